@@ -1,0 +1,163 @@
+# For `promtool test rules` and promtool_test.cc: what makes each alert of `quadraft gen alerts` fire, and what does not yet.
+rule_files: [alerts.yml]
+evaluation_interval: 30s
+
+tests:
+  - name: no leader anywhere, then one
+    interval: 30s
+    input_series:
+      - {series: 'quadraft_raft_has_leader{job="quadraft",instance="a"}', values: '0x10 1x20'}
+      - {series: 'quadraft_raft_has_leader{job="quadraft",instance="b"}', values: '0x40'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="QuadraftNoLeader",alertstate="firing"})', eval_time: 30s, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="QuadraftNoLeader",alertstate="firing"})', eval_time: 2m, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="QuadraftNoLeader",alertstate="firing"})', eval_time: 6m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="QuadraftNodeWithoutLeader",alertstate="firing"})', eval_time: 6m, exp_samples: []}
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: QuadraftNodeWithoutLeader
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quadraft, instance: b}
+            exp_annotations:
+              summary: b knows no leader, though others do
+              description: It does not reach the others, or they do not reach it. Look at the network and the firewall between them; its log says why connections fail.
+              runbook_url: https://example.org/metrics.md#no-leader
+
+  - name: one node of three
+    interval: 1m
+    input_series:
+      - {series: 'up{job="quadraft",instance="a"}', values: '1x20'}
+      - {series: 'up{job="quadraft",instance="b"}', values: '1x5 0x15'}
+      - {series: 'up{job="other",instance="c"}', values: '0x20'}
+      - {series: 'quadraft_build_info{job="quadraft",instance="a",version="1",commit="x",mode="release"}', values: '1x400'}
+      - {series: 'quadraft_build_info{job="quadraft",instance="b",version="1",commit="x",mode="release"}', values: '1x5 _x395'}
+      - {series: 'quadraft_build_info{job="quadraft",instance="c",version="2",commit="y",mode="release"}', values: '1x400'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 6m, exp_samples: []}
+      - {expr: 'count by (instance) (ALERTS{alertname="QuadraftNodeDown",alertstate="firing"})', eval_time: 10m, exp_samples: [{labels: '{instance="b"}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="QuadraftVersionsDiffer",alertstate="firing"})', eval_time: 3h, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="QuadraftVersionsDiffer",alertstate="firing"})', eval_time: 5h, exp_samples: [{value: 1}]}
+
+  - name: disk, memory and descriptors
+    interval: 1m
+    input_series:
+      - {series: 'quadraft_disk_free_bytes{job="quadraft",instance="a"}', values: '50x10 9x30'}
+      - {series: 'quadraft_disk_total_bytes{job="quadraft",instance="a"}', values: '100x40'}
+      - {series: 'quadraft_disk_read_only{job="quadraft",instance="a"}', values: '0x20 1x20'}
+      - {series: 'process_resident_memory_bytes{job="quadraft",instance="a"}', values: '95x40'}
+      - {series: 'quadraft_memory_limit_bytes{job="quadraft",instance="a"}', values: '100x40'}
+      - {series: 'process_resident_memory_bytes{job="quadraft",instance="b"}', values: '80x40'}
+      - {series: 'quadraft_memory_limit_bytes{job="quadraft",instance="b"}', values: '100x40'}
+      - {series: 'process_open_fds{job="quadraft",instance="a"}', values: '900x40'}
+      - {series: 'process_max_fds{job="quadraft",instance="a"}', values: '1000x40'}
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="QuadraftMemoryNearlyUsed",instance="a"}', value: 1}
+          - {labels: '{alertname="QuadraftDescriptorsNearlyUsed",instance="a"}', value: 1}
+      - expr: 'count by (alertname, severity) (ALERTS{alertname=~"QuadraftDisk.*",alertstate="firing"})'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="QuadraftDiskNearlyFull",severity="warning"}', value: 1}
+          - {labels: '{alertname="QuadraftDiskReadOnly",severity="critical"}', value: 1}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: QuadraftDiskNearlyFull
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quadraft, instance: a}
+            exp_annotations:
+              summary: The disk of a has 9% left
+              description: Delete what is not needed, or give it a larger disk. When it is full, inserts are refused with 507.
+              runbook_url: https://example.org/operations.md#memory-and-disk
+
+  - name: slow syncs, a late loop and queries that wait
+    interval: 30s
+    input_series:
+      - {series: 'quadraft_log_sync_duration_seconds_bucket{job="quadraft",instance="a",le="0.1"}', values: '0x60'}
+      - {series: 'quadraft_log_sync_duration_seconds_bucket{job="quadraft",instance="a",le="0.25"}', values: '0+10x60'}
+      - {series: 'quadraft_log_sync_duration_seconds_bucket{job="quadraft",instance="a",le="+Inf"}', values: '0+10x60'}
+      - {series: 'quadraft_log_sync_duration_seconds_bucket{job="quadraft",instance="b",le="0.1"}', values: '0+10x60'}
+      - {series: 'quadraft_log_sync_duration_seconds_bucket{job="quadraft",instance="b",le="+Inf"}', values: '0+10x60'}
+      - {series: 'quadraft_loop_delay_seconds_bucket{job="quadraft",instance="a",le="0.1"}', values: '0x60'}
+      - {series: 'quadraft_loop_delay_seconds_bucket{job="quadraft",instance="a",le="0.25"}', values: '0+10x60'}
+      - {series: 'quadraft_loop_delay_seconds_bucket{job="quadraft",instance="a",le="+Inf"}', values: '0+10x60'}
+      - {series: 'quadraft_query_wait_duration_seconds_bucket{job="quadraft",instance="a",le="5"}', values: '0x60'}
+      - {series: 'quadraft_query_wait_duration_seconds_bucket{job="quadraft",instance="a",le="30"}', values: '0+1x60'}
+      - {series: 'quadraft_query_wait_duration_seconds_bucket{job="quadraft",instance="a",le="+Inf"}', values: '0+1x60'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: []}
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="QuadraftSlowDisk",instance="a"}', value: 1}
+          - {labels: '{alertname="QuadraftLoopDelayed",instance="a"}', value: 1}
+          - {labels: '{alertname="QuadraftQueriesWait",instance="a"}', value: 1}
+
+  - name: certificates
+    interval: 4m
+    input_series: # 21 days and two hours; three days and two hours.
+      - {series: 'quadraft_certificate_ends_timestamp_seconds{job="quadraft",instance="a",certificate="clients"}', values: '1821600x60'}
+      - {series: 'quadraft_certificate_ends_timestamp_seconds{job="quadraft",instance="b",certificate="clients"}', values: '266400x60'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 50m, exp_samples: []}
+      - expr: 'count by (severity, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 200m
+        exp_samples:
+          - {labels: '{severity="warning",instance="a"}', value: 1}
+          - {labels: '{severity="warning",instance="b"}', value: 1}
+          - {labels: '{severity="critical",instance="b"}', value: 1}
+
+  - name: Raft and the store
+    interval: 1m
+    input_series:
+      - {series: 'quadraft_raft_peer_lag_entries{job="quadraft",instance="a",peer="2"}', values: '20000x60'}
+      - {series: 'quadraft_raft_peer_lag_entries{job="quadraft",instance="a",peer="3"}', values: '20000 0 20000x58'} # It had caught up for a moment.
+      - {series: 'quadraft_raft_leader_changes_total{job="quadraft",instance="a"}', values: '0+1x60'}
+      - {series: 'quadraft_groups{job="quadraft",instance="a"}', values: '1x60'}
+      - {series: 'quadraft_raft_leader_changes_total{job="quadraft",instance="b"}', values: '0x10 1x50'}
+      - {series: 'quadraft_groups{job="quadraft",instance="b"}', values: '1x60'}
+      - {series: 'quadraft_store_merge_backlog_rows{job="quadraft",instance="a"}', values: '1000+1000x120'}
+      - {series: 'quadraft_store_merge_backlog_rows{job="quadraft",instance="b"}', values: '0 5000 9000 0 5000 9000 0x114'}
+      - {series: 'quadraft_update_outcomes_total{job="quadraft",instance="a",outcome="unknown"}', values: '0x40 2x20'}
+      - {series: 'quadraft_update_outcomes_total{job="quadraft",instance="a",outcome="done"}', values: '0+9x60'}
+    promql_expr_test:
+      - expr: 'count by (alertname, instance, peer) (ALERTS{alertstate="firing",alertname="QuadraftFollowerBehind"})'
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="QuadraftFollowerBehind",peer="2"}', value: 1}
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 42m
+        exp_samples:
+          - {labels: '{alertname="QuadraftFollowerBehind"}', value: 2}
+          - {labels: '{alertname="QuadraftManyLeaderChanges",instance="a"}', value: 1}
+          - {labels: '{alertname="QuadraftMergeBacklog",instance="a"}', value: 1}
+          - {labels: '{alertname="QuadraftUnknownOutcomes",instance="a"}', value: 1}
+
+  - name: backups, digests, settings, logins and the alerts themselves
+    interval: 4m
+    input_series: # The last backup was 25 hours before the beginning.
+      - {series: 'quadraft_backup_last_timestamp_seconds{job="quadraft",instance="a"}', values: '-90000x30'}
+      - {series: 'quadraft_backup_last_timestamp_seconds{job="quadraft",instance="b"}', values: '-900000x30'} # It is behind.
+      - {series: 'quadraft_digests_differ{job="quadraft",instance="a"}', values: '0x15 1x15'}
+      - {series: 'quadraft_settings_differ{job="quadraft",instance="a"}', values: '0x8 1x22'}
+      - {series: 'quadraft_logins_refused_total{job="quadraft",instance="a"}', values: '0+1x15 100+40x15'}
+      - {series: 'quadraft_alert_rules_failing{job="quadraft",instance="a"}', values: '0x15 1x15'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 55m, exp_samples: []}
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 100m
+        exp_samples:
+          - {labels: '{alertname="QuadraftBackupOverdue"}', value: 1}
+          - {labels: '{alertname="QuadraftDigestsDiffer"}', value: 1}
+          - {labels: '{alertname="QuadraftSettingsDiffer"}', value: 1}
+          - {labels: '{alertname="QuadraftLoginsRefused"}', value: 1}
+          - {labels: '{alertname="QuadraftRulesFail"}', value: 1}
+
+  - name: a receiver that fails once, and one that always does
+    interval: 1m
+    input_series:
+      - {series: 'quadraft_alert_messages_total{job="quadraft",instance="a",receiver="chat",outcome="failed"}', values: '0 1x30'}
+      - {series: 'quadraft_alert_messages_total{job="quadraft",instance="a",receiver="mail",outcome="failed"}', values: '0+1x30'}
+    promql_expr_test:
+      - {expr: 'count by (receiver) (ALERTS{alertstate="firing"})', eval_time: 20m, exp_samples: [{labels: '{receiver="mail"}', value: 1}]}
