@@ -6,8 +6,7 @@
 
 #include "core/audit/syslog.h"
 #include "core/base/check.h"
-#include "net/http/client.h"
-#include "net/http/percent.h"
+#include "net/http/post.h"
 
 namespace quadraft::node {
 namespace {
@@ -116,41 +115,18 @@ class WebhookSink : public AuditSink {
   static constexpr size_t kAnswerBytesMax = 64u << 10;
   static constexpr Duration kTimeout = seconds(30);
 
-  static bool IsFinal(int status) {
-    return status >= 400 && status < 500 && status != 408 && status != 425 && status != 429;
-  }
-
   Task<bool> Deliver(const std::vector<std::string>& lines) {
     std::string body = "[";
     for (const std::string& line : lines) StrAppend(&body, body.size() > 1 ? ",\n" : "", line);
     body += "]";
     for (int attempt = 0; attempt < kWebhookAttemptsMax; ++attempt) {
-      const int status = co_await Post(body);
-      if (status >= 200 && status < 300) co_return true;
-      if (IsFinal(status)) break;
+      const http::Posted posted =
+          co_await http::Post(client_, url_, http::Headers(), body, kTimeout);
+      if (posted.status.ok()) co_return true;
+      co_await Pause(posted.status);
+      if (!absl::IsUnavailable(posted.status)) break;
     }
     co_return false;
-  }
-
-  // The status of the answer; 0: there was none. Waits after a failure.
-  Task<int> Post(std::string body) {
-    http::Request request{.method = "POST",
-                          .path = url_.path,
-                          .query = url_.query,
-                          .headers = {{"content-type", "application/json"}},
-                          .body = std::move(body)};
-    Callback<StatusOr<http::Response>> answered([&](auto done) {
-      client_.Send(std::move(request), {.timeout = kTimeout}, std::move(done));
-    });
-    const StatusOr<http::Response> response = co_await answered;
-    Status trouble = response.status();
-    int status = 0;
-    if (response.ok()) {
-      status = response->status;
-      if (status < 200 || status >= 300) trouble = Unavailable("it answered with status ", status);
-    }
-    if (!trouble.ok()) co_await Pause(trouble);
-    co_return status;
   }
 
   const http::Url url_;

@@ -67,7 +67,14 @@ void ResponseWriter::AlsoSend(Headers headers) {
 AnswerNotes& ResponseWriter::notes() { return exchange_->notes; }
 
 void ResponseWriter::OnDone(absl::AnyInvocable<void(const AnswerNotes&)> done) {
-  exchange_->on_done = std::move(done);
+  if (exchange_->on_done == nullptr) {
+    exchange_->on_done = std::move(done);
+    return;
+  }
+  exchange_->on_done = [first = std::move(exchange_->on_done), second = std::move(done)](const AnswerNotes& notes) mutable {
+    first(notes);
+    second(notes);
+  };
 }
 
 Status ResponseWriter::Respond(Response response) {

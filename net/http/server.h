@@ -22,6 +22,10 @@
 #include "core/env/env.h"
 #include "core/http/message.h"
 
+namespace quadraft::trace {
+class Span;
+}  // namespace quadraft::trace
+
 namespace quadraft::http {
 
 inline constexpr size_t kPipelineBytesMax = 64u << 10;
@@ -62,6 +66,7 @@ struct AnswerNotes {
   std::string reason;            // Of a refusal.
   std::string user;              // Who has logged in by it.
   std::vector<std::string> graphs;  // That its text names; empty for the default one.
+  std::shared_ptr<trace::Span> span;  // Null: the request belongs to no trace.
 };
 
 namespace server_internal {
@@ -83,7 +88,7 @@ class ResponseWriter {
   void AlsoSend(Headers headers);
 
   AnswerNotes& notes();
-  // Called once, when the answer is made or given up; inside of the call that ends it.
+  // Called once, when the answer is made or given up; inside of the call that ends it. Several are called in their order.
   void OnDone(absl::AnyInvocable<void(const AnswerNotes&)> done);
 
   // The whole answer; Content-Length and Connection are added. A body for HEAD, 204 or 304 is left out.
