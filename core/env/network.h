@@ -110,6 +110,10 @@ class Network {
   using ConnectHandler = absl::AnyInvocable<void(StatusOr<std::unique_ptr<Stream>>)>;
   virtual void Connect(std::string_view address, ConnectHandler done) = 0;
 
+  // Goes on by TLS on a plain stream that Connect gave, for protocols with STARTTLS. Nothing may be unsent. `done` gets a new stream, as if
+  // "tls://" had been asked for, or an error as from Connect. False: this network has no TLS, and `done` is not called.
+  virtual bool StartTls(std::unique_ptr<Stream> plain, ConnectHandler done) { return false; }
+
   // How many accepted streams a server may hold at a time, so that files and other nodes always find room beside them.
   virtual size_t accepted_streams_max() const { return std::numeric_limits<size_t>::max(); }
 };

@@ -166,15 +166,22 @@ StatusOr<std::unique_ptr<Listener>> EpollEnv::Listen(std::string_view address,
 void EpollEnv::Connect(std::string_view address, ConnectHandler done) {
   const StreamTuning tuning = {.descriptors = descriptors_};
   if (!address.starts_with(kTlsScheme)) return TcpConnect(loop_, address, std::move(done), tuning);
-  if (tls_client_ == nullptr) {
-    auto context = TlsContext::Load(TlsUse::kClient, options_.tls.client);
-    if (!context.ok()) {
-      return loop_.Post([done = std::move(done), status = context.status()]() mutable { done(status); });
-    }
-    tls_client_ = *std::move(context);
-    certificates_.Add("", tls_client_.get());
-  }
+  if (const Status loaded = LoadClientTls(); !loaded.ok()) return loop_.Post([done = std::move(done), loaded]() mutable { done(loaded); });
   TcpConnect(loop_, address.substr(kTlsScheme.size()), std::move(done), tuning, tls_client_.get());
+}
+bool EpollEnv::StartTls(std::unique_ptr<Stream> plain, ConnectHandler done) {
+  if (const Status loaded = LoadClientTls(); loaded.ok()) {
+    TcpStartTls(loop_, std::move(plain), std::move(done), {.descriptors = descriptors_}, *tls_client_);
+  } else {
+    loop_.Post([done = std::move(done), loaded]() mutable { done(loaded); });
+  }
+  return true;
+}
+Status EpollEnv::LoadClientTls() {
+  if (tls_client_ != nullptr) return OkStatus();
+  QR_ASSIGN_OR_RETURN(tls_client_, TlsContext::Load(TlsUse::kClient, options_.tls.client));
+  certificates_.Add("", tls_client_.get());
+  return OkStatus();
 }
 size_t EpollEnv::accepted_streams_max() const {
   return AllTakenBelow(descriptors_.crowded_from) ? 0 : descriptors_.clients_max;

@@ -69,6 +69,7 @@ class EpollEnv : public Env, private Network {
   void Stop();                      // Signal-safe.
   EventLoop& loop() { return loop_; }
   Status SetLog(const LogOptions& options) { return log_.Set(options); }  // InvalidArgument: the file.
+  std::string RecentLog() const { return log_.Recent(); }
   void ReadCertificates() { certificates_.Read(); }  // If they have changed. It happens by itself, too, a little later.
   const CertificateWatch& certificates() const { return certificates_; }
 
@@ -89,6 +90,7 @@ class EpollEnv : public Env, private Network {
   EpollEnv(EpollOptions options, int offload_threads, uint64_t seed);
   Status FindClusterName();
   Status LoadCertificates();
+  Status LoadClientTls();  // At its first use.
   void RenewCertificates();  // Now and then.
 
   void SetAddress(NodeId node, std::string_view address) override { mesh_->SetPeer(node, address); }
@@ -97,6 +99,7 @@ class EpollEnv : public Env, private Network {
   StatusOr<std::unique_ptr<Listener>> Listen(std::string_view address,
                                              AcceptHandler on_accept) override;
   void Connect(std::string_view address, ConnectHandler done) override;
+  bool StartTls(std::unique_ptr<Stream> plain, ConnectHandler done) override;
   size_t accepted_streams_max() const override;
 
   EpollOptions options_;

@@ -62,13 +62,28 @@ void LogWriter::Look(WallTime now) {
 
 void LogWriter::Write(WallTime now, LogLevel level, std::string_view line) {
   const char* const name = kLevels[static_cast<int>(level)];
-  const std::string text = options_.json ? JsonLine(now, name, node_, line)
-                                         : StrCat(TimeText(now), " ", name, " ", line, "\n");
+  std::string text = StrCat(TimeText(now), " ", name, " ", line, "\n");
+  Remember(text);
+  if (options_.json) text = JsonLine(now, name, node_, line);
   if (file_.valid()) {
     if (now.unix_us - looked_at_.unix_us >= kLookEveryUs || now < looked_at_) Look(now);
     if (write(file_.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size())) return;
   }
   fwrite(text.data(), 1, text.size(), stderr);
+}
+
+void LogWriter::Remember(const std::string& line) {
+  recent_.push_back(line);
+  recent_bytes_ += line.size();
+  for (; recent_bytes_ > kRecentBytesMax; recent_.pop_front(), ++forgotten_)
+    recent_bytes_ -= recent_.front().size();
+}
+
+std::string LogWriter::Recent() const {
+  std::string all =
+      forgotten_ == 0 ? "" : StrCat("(", forgotten_, " older lines are not kept here)\n");
+  for (const std::string& line : recent_) all += line;
+  return all;
 }
 
 }  // namespace quadraft::net

@@ -7,6 +7,7 @@
 #ifndef QUADRAFT_NET_ENV_LOG_WRITER_H_
 #define QUADRAFT_NET_ENV_LOG_WRITER_H_
 
+#include <deque>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,8 @@ struct LogOptions {
 
 class LogWriter {
  public:
+  static constexpr size_t kRecentBytesMax = 1u << 20;
+
   explicit LogWriter(NodeId node) : node_(node) {}
 
   // InvalidArgument: the file cannot be opened; all stays as it was.
@@ -31,14 +34,20 @@ class LogWriter {
   bool Wants(LogLevel level) const { return level >= options_.level; }
   // A file that was moved or removed is begun anew. When it cannot be written, standard error has the line.
   void Write(WallTime now, LogLevel level, std::string_view line);
+  // The newest lines that fit into kRecentBytesMax, oldest first, always in the form for people.
+  std::string Recent() const;
 
  private:
   void Look(WallTime now);
+  void Remember(const std::string& line);
 
   const NodeId node_;
   LogOptions options_;
   Fd file_;
   WallTime looked_at_;
+  std::deque<std::string> recent_;
+  size_t recent_bytes_ = 0;
+  uint64_t forgotten_ = 0;  // Lines that have left `recent_`.
 };
 
 }  // namespace quadraft::net

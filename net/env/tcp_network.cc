@@ -281,4 +281,18 @@ void TcpConnect(EventLoop& loop, std::string_view address, Network::ConnectHandl
                });
 }
 
+void TcpStartTls(EventLoop& loop, std::unique_ptr<Stream> plain, Network::ConnectHandler done, StreamTuning tuning, const TlsContext& tls) {
+  const std::string address = plain->peer();
+  const auto host_port = ParseHostPort(address);
+  Fd socket = TakeSocket(std::move(plain));
+  TlsHandshakeDone finish = [&loop, address, tuning, done = std::move(done)](StatusOr<std::unique_ptr<Transport>> transport) mutable {
+    if (!transport.ok()) return done(Unavailable("cannot begin TLS with ", address, ": ", transport.status().message()));
+    done(MakeTcpStream(loop, *std::move(transport), address, tuning));
+  };
+  if (!host_port.ok() || !socket.valid()) {
+    return loop.Post([finish = std::move(finish)]() mutable { finish(Unavailable("the connection has ended")); });
+  }
+  ShakeHands(loop, std::move(socket), tls.Connect(host_port->host), /*plain_too=*/false, tls.handshakes(), tls.revocations(), std::move(finish));
+}
+
 }  // namespace quadraft::net

@@ -30,6 +30,9 @@ StatusOr<std::unique_ptr<Listener>> TcpListen(EventLoop& loop, std::string_view 
 void TcpConnect(EventLoop& loop, std::string_view address, Network::ConnectHandler done,
                 StreamTuning tuning = {}, const TlsContext* tls = nullptr);
 
+// As Network::StartTls, for a stream that TcpConnect gave.
+void TcpStartTls(EventLoop& loop, std::unique_ptr<Stream> plain, Network::ConnectHandler done, StreamTuning tuning, const TlsContext& tls);
+
 }  // namespace quadraft::net
 
 #endif  // QUADRAFT_NET_ENV_TCP_NETWORK_H_

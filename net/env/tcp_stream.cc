@@ -1,6 +1,7 @@
 #include "net/env/tcp_stream.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -60,6 +61,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t unsent_bytes() const { return unsent_; }
   const std::string& peer() const { return peer_; }
   X509* certificate() const { return transport_ == nullptr ? nullptr : transport_->certificate(); }
+  Fd CopyOfSocket() const { return Fd(transport_ == nullptr ? -1 : fcntl(transport_->fd(), F_DUPFD_CLOEXEC, 0)); }
 
   // The handle is gone. `handlers_` may be running up the stack: they die with the connection, uncalled. What is queued
   // behind CloseWhenSent still goes out, for kLingerMax at most; anything else unsent is a break that the peer must see.
@@ -280,6 +282,7 @@ class TcpStream : public Stream {
     return shown == nullptr ? std::vector<std::string>() : PeopleIn(*shown);
   }
   X509* certificate() const { return connection_->certificate(); }
+  Fd CopyOfSocket() const { return connection_->CopyOfSocket(); }
 
  private:
   std::shared_ptr<Connection> connection_;
@@ -294,5 +297,7 @@ std::unique_ptr<Stream> MakeTcpStream(EventLoop& loop, std::unique_ptr<Transport
 }
 
 X509* CertificateOf(const Stream& made_here) { return static_cast<const TcpStream&>(made_here).certificate(); }
+
+Fd TakeSocket(std::unique_ptr<Stream> made_here) { return static_cast<const TcpStream&>(*made_here).CopyOfSocket(); }
 
 }  // namespace quadraft::net

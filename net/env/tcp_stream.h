@@ -29,6 +29,9 @@ std::unique_ptr<Stream> MakeTcpStream(EventLoop& loop, std::unique_ptr<Transport
 // What the other end of such a stream has shown, for as long as it is open; null: it came without TLS.
 X509* CertificateOf(const Stream& made_here);
 
+// Destroys such a stream and leaves its connection open. The result is not valid when the connection has ended.
+Fd TakeSocket(std::unique_ptr<Stream> made_here);
+
 }  // namespace quadraft::net
 
 #endif  // QUADRAFT_NET_ENV_TCP_STREAM_H_
