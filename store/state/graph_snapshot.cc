@@ -381,6 +381,7 @@ Status GraphState::Installed(const GraphMeta& meta, SideTables tables, bool in_l
   transactions_.TakeChanged();
   records_ = std::move(tables.records);
   records_.TakeChanged();
+  digest_marks_.Clear();
   if (on_change_) on_change_();
   return OkStatus();
 }

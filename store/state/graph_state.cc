@@ -182,6 +182,7 @@ StatusOr<std::vector<StatusOr<std::string>>> GraphState::Apply(
   if (staging_ != nullptr && staging_->PassedBy(meta_.applied_index)) failed_ = DropStaging();
   QR_RETURN_IF_ERROR(failed_);
   if (moving) QR_RETURN_IF_ERROR(failed_ = MoveInto(done.get()));
+  digest_marks_.Add(meta_.applied_index, meta_.digest);
   if (on_change_) on_change_();
   return results;
 }

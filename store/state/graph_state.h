@@ -41,6 +41,7 @@
 #include "store/read/read_view.h"
 #include "store/runs/quad_index.h"
 #include "store/runs/reclaimer.h"
+#include "store/state/digest_marks.h"
 #include "store/state/graph_meta.h"
 #include "store/runs/sweeper.h"
 #include "store/state/snapshot_staging.h"
@@ -120,6 +121,7 @@ class GraphState : public replica::StateMachine {
 
   StatusOr<uint64_t> QuadsIn(const txn::GraphClear& clear) const;  // That it would empty, about.
   Hash128 content_digest() const { return meta_.digest; }
+  const DigestMarks& digest_marks() const { return digest_marks_; }  // Since the start, or the last snapshot.
   uint64_t quad_count() const { return meta_.quad_count; }
   // Once failed(), they may be ahead of applied_index().
   const txn::SessionTable& sessions() const { return sessions_; }
@@ -234,6 +236,7 @@ class GraphState : public replica::StateMachine {
   txn::SessionTable sessions_;
   txn::TransactionTable transactions_;
   txn::RecordTable records_;
+  DigestMarks digest_marks_;
   absl::AnyInvocable<void()> on_change_;
   LogIndex stored_index_;  // The applied index of the last fold.
   std::optional<FoldTask> fold_;
