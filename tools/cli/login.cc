@@ -35,7 +35,14 @@ StatusOr<std::string> ReadSecret(const std::string& path) {
 
 StatusOr<std::string> ReadSecrets(const std::string& path) {
   std::ifstream file(path);
-  std::string text(std::istreambuf_iterator<char>(file), {});
+  std::string text;
+  // Unlike an iterator over the file, read() throws nothing when the path names a folder.
+  char piece[4096];
+  while (file.read(piece, sizeof(piece)).gcount() > 0) {
+    text.append(piece, file.gcount());
+    if (text.size() > kSecretsBytesMax)
+      return InvalidArgument(path, " is longer than ", kSecretsBytesMax, " bytes");
+  }
   if (!file.is_open() || file.bad()) return InvalidArgument(path, " cannot be read");
   return text;
 }

@@ -15,6 +15,7 @@ namespace quadraft::cli {
 // The first line of a file; "-" is standard input. InvalidArgument: it cannot be read, or is empty.
 StatusOr<std::string> ReadSecret(const std::string& path);
 
+inline constexpr size_t kSecretsBytesMax = 16u << 20;
 // A whole file of them. InvalidArgument: it cannot be read.
 StatusOr<std::string> ReadSecrets(const std::string& path);
 
