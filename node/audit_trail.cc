@@ -131,8 +131,7 @@ AuditTrail::RecordPtr AuditTrail::Begin(const Path& path, const http::Request& r
     if (name == "default") record->graphs.emplace_back();
   }
   // Who gave whom which right is no use without its text.
-  const bool data =
-      right == auth::kReadData || right == auth::kReadOrWrite || right == auth::kWriteData;
+  const bool data = IsOnData(right);
   std::string storage;
   record->SetText(TextOf(request, fields, &storage),
                   options_.text || !data ? audit::kTextBytesMax : 0);

@@ -52,6 +52,8 @@ Status ClusterRecords::MayWrite(const std::vector<txn::RecordChange>& changes) c
   // Once there are records the log holds what no older program reads. That a member is down, and has said nothing to a new leader, is no
   // reason then: somebody's rights may have to be taken back.
   if (shard_.state().records().summary().count > 0 && !says_formats) return OkStatus();
+  // No released program without records knows several shards, either.
+  if (replicas_.groups().size() > 1 && !says_formats) return OkStatus();
   if (!replicas_.MembersSpeak(shard_.group(), kNeeded)) {
     return FailedPrecondition(
         "a member runs an older program, or has not answered yet: `quadraft upgrade status` shows "
@@ -68,9 +70,9 @@ Task<Status> ClusterRecords::Propose(std::string payload, MonotonicTime deadline
   if (!changes.ok()) co_return changes.status();
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
   QR_CO_RETURN_IF_ERROR(MayWrite(*changes));
-  // Heads of audit logs change nobody's rights.
+  // Heads of audit logs and alerts change nobody's rights.
   const bool of_rights = std::any_of(changes->begin(), changes->end(), [](const auto& change) {
-    return !change.name.starts_with("audit/");
+    return !change.name.starts_with("audit/") && !change.name.starts_with("alert/");
   });
   std::optional<Shard::RecordChange> under_way;
   if (of_rights) under_way.emplace(shard_);

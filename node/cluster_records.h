@@ -23,6 +23,9 @@ inline constexpr std::string_view kFormatsRecord = "formats";
 inline constexpr std::string_view kClusterRecord = "cluster";
 std::string NewClusterId(Env& env);
 
+// When the last whole backup was stored, in seconds since 1970.
+inline constexpr std::string_view kLastBackupRecord = "backup/last";
+
 class ClusterRecords {
  public:
   ClusterRecords(Env& env, NodeId self, Shard& shard, replica::ReplicaHost& replicas,
@@ -31,6 +34,11 @@ class ClusterRecords {
   // All changes are made, or none. OK once they are applied here. FailedPrecondition: older programs may still have to read the log.
   // Unavailable: nothing was done. DeadlineExceeded: the outcome is unknown.
   Task<Status> Change(std::vector<txn::RecordChange> changes, MonotonicTime deadline);
+  // The same for what only the leader decides: Unavailable when this node does not lead.
+  Task<Status> ChangeAsLeader(const std::vector<txn::RecordChange>& changes,
+                              MonotonicTime deadline) {
+    return Propose(txn::EncodeRecordChanges(changes), deadline);
+  }
 
  private:
   Task<Status> Propose(std::string payload, MonotonicTime deadline);

@@ -50,6 +50,14 @@ void AppendReport(const proto::NodeReport& report, uint64_t committed, bool read
   if (report.has_memory_bytes()) row->Add("memory_bytes", uint64_t{report.memory_bytes()});
   row->Add("queries_running", uint64_t{report.queries_running()});
   row->AddRaw("draining", Bool(report.draining()));
+  std::string certificates;
+  for (const proto::NodeReport::Certificate& certificate : report.certificates()) {
+    JsonObject one;
+    one.Add("name", certificate.name());
+    one.AddRaw("ends", StrCat(certificate.ends()));
+    StrAppend(&certificates, certificates.empty() ? "" : ", ", one.Text());
+  }
+  if (!certificates.empty()) row->AddRaw("certificates", StrCat("[", certificates, "]"));
 }
 
 }  // namespace
@@ -90,6 +98,13 @@ proto::NodeReport ClusterView::Report() const {
     report.set_memory_bytes(node_.options_.process_memory_bytes());
   report.set_queries_running(node_.queries_->running());
   report.set_draining(node_.draining_->on());
+  if (node_.options_.certificate_ends) {
+    for (const auto& [name, ends] : node_.options_.certificate_ends()) {
+      proto::NodeReport::Certificate* const certificate = report.add_certificates();
+      certificate->set_name(name);
+      certificate->set_ends(ends);
+    }
+  }
   AddLongTasks({.env = node_.env_,
                 .replicas = *node_.replicas_,
                 .shards = *node_.shards_,

@@ -237,6 +237,9 @@ TEST_F(LoginsTest, WrongPasswordsHaveToWaitAndTokensEnd) {
   while (Call("GET", "/status", Basic("root", StrCat("wrong ", wrong))).status == 401 && wrong < 20)
     ++wrong;
   EXPECT_EQ(wrong, Logins::kFreeFailures + 1);
+  EXPECT_PRED_FORMAT2(testing::IsSubstring,
+                      StrCat("quadraft_logins_refused_total ", wrong + 1, "\n"),
+                      Call("GET", "/metrics", root).body);
   EXPECT_EQ(Call("GET", "/status", root).status, 200) << "who is known by now has not to wait";
   cluster_.world().RunFor(seconds(2));
   EXPECT_EQ(Call("GET", "/status", Basic("root", "wrong again")).status, 401);

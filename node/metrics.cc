@@ -18,6 +18,7 @@ constexpr std::string_view kReads = "quadraft_reads_total", kReadsHelp = "Querie
 constexpr std::string_view kFailed = "quadraft_raft_proposals_failed_total",
                            kFailedHelp = "Proposals of updates that were not applied, by why.";
 constexpr CounterRow kCounters[] = {
+    {"quadraft_logins_refused_total", "Requests whose password, token or ticket was refused.", &Metrics::logins_refused_total},
     {"quadraft_queries_total", "Queries answered or refused.", &Metrics::queries_total},
     {"quadraft_query_errors_total", "Queries that ended in an error.", &Metrics::query_errors_total},
     {"quadraft_updates_total", "Updates and Graph Store writes received from clients.", &Metrics::updates_total},
@@ -67,13 +68,17 @@ std::string Seconds(int64_t micros) {
   return std::string(text, end.ptr);
 }
 
-void AppendHistogram(std::string* out, std::string_view name, const Histogram& histogram) {
+void EachBucket(const Histogram& histogram, absl::FunctionRef<void(std::string_view labels, uint64_t count)> sink) {
   uint64_t cumulative = 0;
   for (size_t i = 0; i < Histogram::kBoundsMicros.size(); ++i) {
     cumulative += histogram.buckets()[i];
-    StrAppend(out, name, "_bucket{le=\"", Seconds(Histogram::kBoundsMicros[i]), "\"} ", cumulative, "\n");
+    sink(StrCat("{le=\"", Seconds(Histogram::kBoundsMicros[i]), "\"}"), cumulative);
   }
-  StrAppend(out, name, "_bucket{le=\"+Inf\"} ", histogram.count(), "\n");
+  sink("{le=\"+Inf\"}", histogram.count());
+}
+
+void AppendHistogram(std::string* out, std::string_view name, const Histogram& histogram) {
+  EachBucket(histogram, [&](std::string_view labels, uint64_t count) { StrAppend(out, name, "_bucket", labels, " ", count, "\n"); });
   StrAppend(out, name, "_sum ", static_cast<double>(histogram.sum_ns()) / 1e9, "\n");
   StrAppend(out, name, "_count ", histogram.count(), "\n");
 }
@@ -134,6 +139,8 @@ void EachValue(const Metrics& metrics, ValueSink sink) {
   for (const CounterRow& row : kCounters) sink(row.name, row.labels, static_cast<double>((metrics.*row.counter).value()));
   for (const HistogramRow& row : kHistograms) {
     const Histogram& histogram = metrics.*row.histogram;
+    const std::string bucket = StrCat(row.name, "_bucket");
+    EachBucket(histogram, [&](std::string_view labels, uint64_t count) { sink(bucket, labels, static_cast<double>(count)); });
     sink(StrCat(row.name, "_count"), "", static_cast<double>(histogram.count()));
     sink(StrCat(row.name, "_sum"), "", static_cast<double>(histogram.sum_ns()) / 1e9);
   }

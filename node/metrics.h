@@ -49,6 +49,7 @@ struct Metrics {
   Counter quads_inserted_total, quads_deleted_total;
   Counter outcomes_done, outcomes_repeated, outcomes_none, outcomes_unknown;  // Of updates, as their answers say.
   Counter reads_linearizable, reads_bounded, reads_local;
+  Counter logins_refused_total;
   Counter failed_not_leader, failed_overload, failed_too_large, failed_unknown, failed_other;  // Proposals.
   Histogram query_seconds, update_seconds;
   Histogram query_wait_seconds;  // Of those that had to wait for their turn.
@@ -71,7 +72,7 @@ struct Gauge {
 
 std::string PrometheusText(const Metrics& metrics, const std::vector<Gauge>& gauges);
 
-// Each counter, and of each histogram NAME_count and NAME_sum, which are counters as well. The texts are valid during the call.
+// Each counter, and of each histogram NAME_bucket, NAME_count and NAME_sum, which are counters as well. The texts are valid during the call.
 using ValueSink = absl::FunctionRef<void(std::string_view name, std::string_view labels, double value)>;
 void EachValue(const Metrics& metrics, ValueSink sink);
 

@@ -46,14 +46,9 @@ std::string LabelsJson(std::string_view labels) {
   return json + "}";
 }
 
-struct Series {
-  std::string_view type;
-  std::vector<double> values;
-};
-
-void AppendSeries(const KeyView& key, const Series& series, std::string* out) {
-  StrAppend(out, "{\"name\": \"", std::get<0>(key), "\", \"type\": \"", series.type,
-            "\", \"labels\": ", LabelsJson(std::get<1>(key)), ", \"values\": [");
+void AppendSeries(const HistoryRange::Series& series, std::string* out) {
+  StrAppend(out, "{\"name\": \"", series.name, "\", \"type\": \"", series.type,
+            "\", \"labels\": ", LabelsJson(series.labels), ", \"values\": [");
   for (size_t i = 0; i < series.values.size(); ++i) {
     if (i > 0) *out += ',';
     if (std::isfinite(series.values[i])) {
@@ -165,15 +160,18 @@ HistoryRange MetricsHistory::Range(Duration length,
     if (block->first + static_cast<int64_t>(block->samples) > begin + 1)
       range.blocks_.push_back(block);
   }
-  range.blocks_.push_back(std::make_shared<const Block>(open_));
+  Block open{.first = open_.first, .samples = open_.samples};
+  for (const auto& column : open_.columns) {
+    if (range.names_.empty() || range.names_.contains(column.first.name))
+      open.columns.insert(open.columns.end(), column);
+  }
+  range.blocks_.push_back(std::make_shared<const Block>(std::move(open)));
   range.samples_ =
       static_cast<size_t>(range.end_ - std::max(begin, range.blocks_.front()->first - 1));
   return range;
 }
 
-std::string HistoryRange::Json() const {
-  const int64_t step = static_cast<int64_t>(
-      std::max<size_t>(1, (samples_ + kHistoryValuesMax - 1) / kHistoryValuesMax));
+std::vector<HistoryRange::Series> HistoryRange::Thinned(int64_t step) const {
   const int64_t end = end_ / step * step, count = static_cast<int64_t>(samples_) / step,
                 begin = end - count * step;
   std::map<KeyView, Series> all;
@@ -186,21 +184,32 @@ std::string HistoryRange::Json() const {
         const int64_t slot = block->first + static_cast<int64_t>(i);
         if (slot <= begin || slot > end || std::isnan(values[i])) continue;
         if (series == nullptr) {
-          series =
-              &all.try_emplace(KeyView(key.name, key.labels), Series{key.type, {}}).first->second;
+          series = &all.try_emplace(KeyView(key.name, key.labels),
+                                    Series{key.name, key.type, key.labels, {}})
+                        .first->second;
           series->values.resize(static_cast<size_t>(count), None());
         }
         series->values[static_cast<size_t>((slot - begin - 1) / step)] = values[i];
       }
     }
   }
+  std::vector<Series> sorted;
+  sorted.reserve(all.size());
+  for (auto& [key, series] : all) sorted.push_back(std::move(series));
+  return sorted;
+}
+
+std::string HistoryRange::Json() const {
+  const int64_t step = static_cast<int64_t>(
+      std::max<size_t>(1, (samples_ + kHistoryValuesMax - 1) / kHistoryValuesMax));
+  const int64_t end = end_ / step * step;
   std::string out =
       StrCat("{\"step_s\": ", step * kSlotSeconds,
              ", \"end\": ", std::max<int64_t>(end, 0) * kSlotSeconds, ", \"series\": [");
   bool first = true;
-  for (const auto& [key, series] : all) {
+  for (const Series& series : Thinned(step)) {
     if (!std::exchange(first, false)) out += ",\n";
-    AppendSeries(key, series, &out);
+    AppendSeries(series, &out);
   }
   return out + "]}\n";
 }

@@ -7,8 +7,8 @@
 //   std::string json = range.Json();                           // Slow with many series: for an Offload worker.
 //
 // Why this shape: most values are the same as ten seconds before, so a value is stored as the bytes of its double that differ from the
-// one before it: 1 byte when it is the same, 3 or 4 for a counter that moves, 9 at most. The 200 series of a busy node with
-// two peers take some 4 MB a day. An hour's samples are a block; when all blocks take more than kHistoryBytesMax the oldest goes, so a
+// one before it: 1 byte when it is the same, 3 or 4 for a counter that moves, 9 at most. The 300 series of a busy node with
+// two peers take some 7 MB a day. An hour's samples are a block; when all blocks take more than kHistoryBytesMax the oldest goes, so a
 // node with very many series remembers less than a day.
 //
 // Samples belong to fixed ten seconds of the wall clock, so those of several nodes can be added up. A clock that is set back by less
@@ -32,7 +32,7 @@ namespace quadraft::node {
 
 inline constexpr Duration kSampleInterval = seconds(10);
 inline constexpr Duration kHistoryKept = seconds(86'400);
-inline constexpr size_t kHistoryBytesMax = 8u << 20;
+inline constexpr size_t kHistoryBytesMax = 12u << 20;
 inline constexpr size_t kHistoryValuesMax =
     1000;  // Of one series in an answer; longer ranges are thinned.
 inline constexpr Duration kClockBackMax = seconds(60);
@@ -86,8 +86,18 @@ class HistoryRange {
   // Series without a value in the range are left out.
   std::string Json() const;
 
+  struct Series {
+    std::string name, type, labels;
+    std::vector<double> values;  // Up to the end of the range; NaN where there is none.
+  };
+  // Every sample of the range, by name and labels.
+  std::vector<Series> Samples() const { return Thinned(1); }
+
  private:
   friend class MetricsHistory;
+  // The newest value in each `step` slots, up to the last multiple of `step`.
+  std::vector<Series> Thinned(int64_t step) const;
+
   std::vector<std::shared_ptr<const history_internal::Block>> blocks_;
   int64_t end_ = 0;     // The last slot.
   size_t samples_ = 0;  // Up to it.

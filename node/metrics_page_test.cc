@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 
+#include "node/alerts/config.h"
 #include "node/testing/sim_cluster.h"
 
 namespace quadraft::node {
@@ -23,6 +24,7 @@ const std::set<std::string>& Quiet() {
       "quadraft_http_clients_gone_total",        "quadraft_http_connections_refused_total",
       "quadraft_http_connections_displaced_total",
       "quadraft_http_rejected_total",
+      "quadraft_alert_messages_total", "quadraft_logins_refused_total", "quadraft_trace_spans_total",
       "quadraft_query_wait_duration_seconds",
       "quadraft_peer_batches_invalid_total",     "quadraft_peer_batches_other_version_total",
       "quadraft_peer_messages_unknown_group_total", "quadraft_raft_messages_invalid_total",
@@ -63,6 +65,8 @@ class MetricsPageTest : public testing::Test {
                                 .tls_handshake_time = microseconds(calls)};
           };
           options->certificate_ends = [] { return std::map<std::string, int64_t>{{"clients", 2'000'000'000}}; };
+          options->alerts = std::make_shared<alerts::Config>(alerts::Config{.receivers = {{.name = "nobody"}}});
+          options->traces.collector = http::Url{.address = "nobody:4318"};
         }) {}
 
   void TakePages() {
@@ -216,6 +220,8 @@ TEST_F(MetricsPageTest, DocumentedRowsAreThereAndMoveUnderLoad) {
   TakePages();
   Load();
   Sessions();
+  cluster.Call(kNodes[0], {.method = "POST", .path = "/backup/done"}).IgnoreError();
+  cluster.world().RunFor(seconds(11));  // Rules have been evaluated.
   TakePages();
   Snapshot();
   Elections();

@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "node/session_http.h"
+#include "node/traces.h"
 #include "node/vouching.h"
 
 namespace quadraft::node {
@@ -70,7 +71,10 @@ void Mutations::Handle(RpcMethod method) {
         reply(std::move(signed_by));
         co_return;
       }
+      trace::Span span(self.resources_.tracer, TraceOf(request), "forwarded update", trace::SpanKind::kServer);
+      PassOn(span.context(), &request);
       auto response = co_await self.RunHere(std::make_shared<const proto::MutationRequest>(std::move(request)), deadline);
+      span.End(response.status());
       if (response.ok()) {
         reply(response->SerializeAsString());
       } else {
@@ -131,14 +135,17 @@ Task<StatusOr<proto::MutationResponse>> Mutations::Forward(NodeId leader, Reques
   }
   const Duration left = deadline - env_.clock().Now();
   const auto left_ms = static_cast<uint32_t>(std::max<int64_t>(left.count() / 1000000, 1));
-  proto::MutationRequest timeout;
-  timeout.set_timeout_ms(left_ms > 2 * kForwardMarginMs ? left_ms - kForwardMarginMs : left_ms);
+  trace::Span span(resources_.tracer, TraceOf(*request), "forward", trace::SpanKind::kClient);
+  span.Set("quadraft.leader", leader.value());
+  proto::MutationRequest of_this_try;
+  PassOn(span.context(), &of_this_try);
+  of_this_try.set_timeout_ms(left_ms > 2 * kForwardMarginMs ? left_ms - kForwardMarginMs : left_ms);
   if (request->has_by()) {
     std::string signature;
     QR_CO_RETURN_IF_ERROR(co_await resources_.vouching->Sign(*request, &signature, deadline));
-    timeout.mutable_by()->set_signature(std::move(signature));
+    of_this_try.mutable_by()->set_signature(std::move(signature));
   }
-  std::string bytes = request->SerializeAsString() + timeout.SerializeAsString();  // Reads as one message.
+  std::string bytes = request->SerializeAsString() + of_this_try.SerializeAsString();  // Reads as one message.
   // In a session it is sent to the next leader at once.
   const Duration short_patience = InSession(*request) ? Duration(0) : kShortPatience;
   const Duration patience = bytes.size() > kLongBytes ? kOldLeaderPatience : short_patience;
@@ -147,6 +154,7 @@ Task<StatusOr<proto::MutationResponse>> Mutations::Forward(NodeId leader, Reques
                            : request->has_session() ? RpcMethod::kMutateInSession
                                                     : RpcMethod::kMutate;
   auto answer = co_await calls_.Call(shard_, leader, method, std::move(bytes), left, patience);
+  span.End(answer.status());
   if (absl::IsUnimplemented(answer.status()) && request->has_condition()) {
     co_return Annotate(answer.status(), StrCat("node ", leader, ", which leads, refused an update with If-Match or If-None-Match"));
   }

@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "net/http/percent.h"
+#include "node/alerts/config.h"
 #include "node/browser_login.h"
 #include "node/cluster_view.h"
 #include "node/handover.h"
 #include "node/members.h"
+#include "node/monitoring.h"
 #include "node/role_limits.h"
 #include "node/routes.h"
 #include "node/settings.h"
@@ -46,15 +48,21 @@ std::string Sorted(std::vector<std::string> entries) {
   return all;
 }
 
-// What decides on answers, by the flags that set it. Limits that follow from a machine's memory and disk may differ.
-Settings::Values SharedSettings(const Rules& rules, bool reads_files) {
-  return {{"union-default-graph", StrCat(rules.union_default_graph)},
+// What decides on answers and alerts, by the flags that set it. Limits that follow from a machine's memory and disk may differ.
+Settings::Values SharedSettings(const Rules& rules, const NodeOptions& options) {
+  Settings::Values values = {
+          {"union-default-graph", StrCat(rules.union_default_graph)},
           {"auth", StrCat(rules.auth_required)},
           {"service-allow", Sorted(rules.service_allow)},
           {"load-allow", Sorted(rules.load_allow)},
-          {"load-folder", StrCat(reads_files)},
+          {"load-folder", StrCat(options.remote.read_file != nullptr)},
           {"query-timeout", StrCat(rules.query_timeout.count())},
           {"query-memory-mb", StrCat(rules.query_memory_bytes_max)}};
+  if (options.alerts != nullptr) {
+    values["alert-rules"] = options.alerts->rules_summary;
+    values["alert-receivers"] = options.alerts->receivers_summary;
+  }
+  return values;
 }
 
 }  // namespace
@@ -62,6 +70,7 @@ Settings::Values SharedSettings(const Rules& rules, bool reads_files) {
 Status Node::Start() {
   started_at_ = env_.clock().WallNow();
   options_.log.on_synced = [this](Duration took) { metrics_.sync_seconds.Observe(took); };
+  if (options_.traces.collector) tracer_ = std::make_shared<trace::Tracer>(env_.clock(), env_.random("trace"), options_.traces.sampled_ppm);
   const Status started = StartParts();
   if (!absl::IsDataLoss(started)) return started;
   return Annotate(started, StrCat("the disk of node ", options_.id,
@@ -111,7 +120,7 @@ Status Node::StartParts() {
   peers.Erase(options_.id);
   rpc_ = std::make_unique<RpcEndpoint>(env_, peers.nodes());
   settings_ = std::make_unique<Settings>(env_, options_.id, kDataGroup, *replicas_, *rpc_, tasks_,
-                                         SharedSettings(FirstRules(), options_.remote.read_file != nullptr));
+                                         SharedSettings(FirstRules(), options_));
   disk_guard_ = std::make_unique<DiskGuard>(env_, options_.id, kDataGroup, *replicas_, *rpc_);
   rules_ = std::make_unique<LiveRules>(env_, storage_->state(kDataGroup), [this](const Rules& rules) {
     for (const meta::ShardRow& shard : storage_->shards()) storage_->state(shard.group).SetRetention(rules.retention);
@@ -119,27 +128,18 @@ Status Node::StartParts() {
   QR_RETURN_IF_ERROR(rules_->SetOwn(FirstRules(), options_.settings));
   access_ = std::make_unique<Access>(storage_->state(kDataGroup), *rules_);
   logins_ = std::make_unique<Logins>(env_, *access_, std::move(options_.logins));
-  remote_ = std::make_unique<Remote>(env_, options_.remote, *rules_);
+  remote_ = std::make_unique<Remote>(env_, options_.remote, *rules_, tracer_.get());
   OpenSpillSpace();
   query_memory_ = std::make_shared<sparql::MemoryPool>(options_.queries_memory_bytes_max);
   resources_ = {.memory = query_memory_,
                 .spill = spill_,
                 .rules = rules_.get(),
                 .access = access_.get(),
+                .tracer = tracer_.get(),
                 .check_room = [this] { return disk_guard_->CheckRoom(); }};
   MakeShards();
   records_ = std::make_unique<ClusterRecords>(env_, options_.id, shards_->first(), *replicas_, *rpc_, tasks_);
-  vouching_ = std::make_unique<Vouching>(shards_->first(), *records_, *logins_);
-  resources_.vouching = vouching_.get();
-  if (options_.audit.of != AuditTrailOptions::Of::kNothing && !storage_->is_witness()) {
-    audit_ = std::make_unique<AuditTrail>(env_, options_.id, options_.audit, shards_->first(), *records_, *logins_);
-    QR_RETURN_IF_ERROR(audit_->Start());
-  }
-  account_records_ = std::make_unique<AccountRecords>(env_, shards_->first(), *logins_, *records_);
-  codes_ = std::make_unique<OneTimeCodes>(env_, *account_records_, *logins_);
-  roles_ = std::make_unique<RoleLimits>(env_, shards_->first(), *records_);
-  browser_login_ = std::make_unique<BrowserLogin>(env_, *access_, *account_records_, *codes_, *logins_, *vouching_);
-  accounts_ = std::make_unique<Accounts>(env_, *account_records_, *access_, *logins_, *codes_, *browser_login_);
+  QR_RETURN_IF_ERROR(MakeAccounts());
   // No older program knows several shards.
   upgrade_ = std::make_unique<Upgrade>(env_, options_.id, shards_->first(), *replicas_, *records_,
                                        shards_->several() ? replica::kWireVersion : options_.formats_before_upgrade);
@@ -152,6 +152,7 @@ Status Node::StartParts() {
                                            tasks_, resources_, options_.sessions.known);
   members_ = std::make_unique<Members>(env_, options_.id, kDataGroup, *replicas_, same_members_.get());
   cluster_view_ = std::make_unique<ClusterView>(*this);
+  monitoring_ = std::make_unique<Monitoring>(*this);
   routes_ = std::make_unique<Routes>(*this);
 
   auto http = std::make_unique<http::HttpServer>(env_, options_.http);
@@ -165,7 +166,7 @@ Status Node::StartParts() {
   settings_->Compare();
   disk_guard_->Start();
   tasks_.Spawn(scrub_->Run());
-  if (options_.remembers_metrics) tasks_.Spawn(routes_->RememberMetrics());
+  monitoring_->Start();
   if (logins_->admits_first_admin() && !storage_->is_witness()) tasks_.Spawn(AwaitFirstAdmin());
   if (shards_->several()) {
     tasks_.Spawn(AgreeOnShards());
@@ -173,6 +174,21 @@ Status Node::StartParts() {
   }
   env_.Log(LogLevel::kInfo, StrCat("node ", options_.id, " serves ", http::UrlOf(http_->address()), " from applied index ",
                                    storage_->Machine(kDataGroup).applied_index(), storage_->is_witness() ? ", as a witness: without data" : ""));
+  return OkStatus();
+}
+
+Status Node::MakeAccounts() {
+  vouching_ = std::make_unique<Vouching>(shards_->first(), *records_, *logins_);
+  resources_.vouching = vouching_.get();
+  if (options_.audit.of != AuditTrailOptions::Of::kNothing && !storage_->is_witness()) {
+    audit_ = std::make_unique<AuditTrail>(env_, options_.id, options_.audit, shards_->first(), *records_, *logins_);
+    QR_RETURN_IF_ERROR(audit_->Start());
+  }
+  account_records_ = std::make_unique<AccountRecords>(env_, shards_->first(), *logins_, *records_);
+  codes_ = std::make_unique<OneTimeCodes>(env_, *account_records_, *logins_);
+  roles_ = std::make_unique<RoleLimits>(env_, shards_->first(), *records_);
+  browser_login_ = std::make_unique<BrowserLogin>(env_, *access_, *account_records_, *codes_, *logins_, *vouching_);
+  accounts_ = std::make_unique<Accounts>(env_, *account_records_, *access_, *logins_, *codes_, *browser_login_);
   return OkStatus();
 }
 
@@ -195,9 +211,19 @@ Status Node::Follow(Rules rules, SettingsInForce settings) {
   const bool locks_out = rules.auth_required && !rules_->own().auth_required && !access_->HasAdmin();
   if (locks_out) return FailedPrecondition(kNoAdmin);
   QR_RETURN_IF_ERROR(rules_->SetOwn(std::move(rules), std::move(settings)));
-  settings_->SetOwn(SharedSettings(rules_->own(), options_.remote.read_file != nullptr));
-  settings_->Compare();
+  ShareSettings();
   return OkStatus();
+}
+
+void Node::FollowAlerts(std::shared_ptr<const alerts::Config> config) {
+  options_.alerts = config;
+  monitoring_->FollowAlerts(std::move(config));
+  ShareSettings();
+}
+
+void Node::ShareSettings() {
+  settings_->SetOwn(SharedSettings(rules_->own(), options_));
+  settings_->Compare();
 }
 
 Task<void> Node::AwaitFirstAdmin() {

@@ -43,10 +43,15 @@
 #include "node/same_members.h"
 #include "node/shards.h"
 #include "node/storage.h"
+#include "node/traces.h"
 #include "node/transactions.h"
 #include "node/upgrade.h"
 #include "node/vouching.h"
 #include "node/wide_updates.h"
+
+namespace quadraft::alerts {
+struct Config;
+}  // namespace quadraft::alerts
 
 namespace quadraft::node {
 
@@ -94,6 +99,11 @@ struct NodeOptions {
   // Keeps samples of /metrics for /metrics/history (metrics_history.h). Not in the simulator unless a test wants it: its timer would
   // change every run.
   bool remembers_metrics = false;
+  // Rules over those samples, and who is told (node/alerts). Null: this node evaluates none.
+  std::shared_ptr<const alerts::Config> alerts;
+  TraceOptions traces;
+  std::string cluster_name = "quadraft";    // Alerts and traces say it.
+  std::function<std::string()> recent_log;  // For /log. Null: no lines are kept.
   // How much memory the process takes now. Null: nobody knows.
   std::function<uint64_t()> process_memory_bytes;
   std::function<std::map<std::string, int64_t>()> certificate_ends;  // For /metrics: "clients" and when it ends, since 1970. Null: there are none.
@@ -120,6 +130,7 @@ class Node {
 
   // New rules for requests that begin from now on, with the settings that they were made of. InvalidArgument: nothing has changed.
   Status Follow(Rules rules, SettingsInForce settings);
+  void FollowAlerts(std::shared_ptr<const alerts::Config> config);  // Of a node that was started with alerts.
   const Rules& own_rules() const { return rules_->own(); }
 
   // "host:port" as bound. After Start.
@@ -138,12 +149,15 @@ class Node {
  private:
   friend class Routes;
   friend class ClusterView;
+  friend class Monitoring;
 
   Status StartParts();
   void OpenSpillSpace();
   Status OpenStorage();
   Rules FirstRules() const;
   void MakeShards();
+  Status MakeAccounts();
+  void ShareSettings();
   void FollowFormats();
   // Writes the map of the shards into the log, once, and looks whether the others have the same.
   Task<void> AgreeOnShards();
@@ -159,6 +173,7 @@ class Node {
   WallTime started_at_;
   Metrics metrics_;
   // In the order of dependence; tasks_ last, so that waiting flows go first.
+  std::shared_ptr<trace::Tracer> tracer_;  // Null: nothing is traced.
   std::unique_ptr<Storage> storage_;
   std::unique_ptr<replica::ReplicaHost> replicas_;
   std::unique_ptr<RpcEndpoint> rpc_;
@@ -194,6 +209,7 @@ class Node {
   std::unique_ptr<Mutations> mutations_;
   std::unique_ptr<class Members> members_;
   std::unique_ptr<class ClusterView> cluster_view_;
+  std::unique_ptr<class Monitoring> monitoring_;
   std::unique_ptr<class Routes> routes_;
   std::unique_ptr<http::HttpServer> http_;
   TaskScope tasks_;

@@ -42,6 +42,9 @@ FoundPath FindPath(std::string_view path);
 
 bool Takes(const Path& path, std::string_view method);
 auth::Right RightFor(const Path& path, std::string_view method);
+inline bool IsOnData(auth::Right right) {
+  return right == auth::kReadData || right == auth::kReadOrWrite || right == auth::kWriteData;
+}
 // "GET, HEAD, POST, OPTIONS".
 std::string AllowOf(const Path& path);
 // True of every method that RFC 9110 and 5789 know; others are 501, wherever they are sent.

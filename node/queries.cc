@@ -7,6 +7,7 @@
 #include "core/base/sim_points.h"
 #include "node/errors.h"
 #include "node/json.h"
+#include "node/traces.h"
 #include "node/update_parts.h"
 #include "sparql/algebra/lookup.h"
 #include "sparql/exec/context.h"
@@ -328,8 +329,10 @@ Task<Status> Queries::Answer(sparql::Query query, bool lookup, Answering& a) {
   });
   CountRead(a.request.freshness.consistency);
   a.limits = Limits(a.request, a.running);
+  const trace::Context traced = TraceOf(a.writer);
   auto view = a.request.view;
   if (view == nullptr) {
+    const trace::Span span(resources_.tracer, traced, "read barrier");
     std::vector<txn::ReadPattern> looked_at;
     if (moments_ != nullptr) looked_at = LooksAt(query);
     QR_CO_ASSIGN_OR_RETURN(Content content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(looked_at)));
@@ -342,9 +345,12 @@ Task<Status> Queries::Answer(sparql::Query query, bool lookup, Answering& a) {
   a.step->progress = a.running.progress;
   a.step->cancelled = cancelled;
   const auto first = std::make_shared<sparql::Query>(std::move(query));
-  QR_CO_RETURN_IF_ERROR(co_await remote_.AnswerServices(first, view, a.limits, cancelled));
+  QR_CO_RETURN_IF_ERROR(co_await remote_.AnswerServices(first, view, a.limits, cancelled, &traced));
   const size_t piece_bytes = SIM_MAYBE("short-result-piece") ? kShortPieceBytes : kPieceBytes;
+  trace::Span evaluating(resources_.tracer, traced, "evaluate");
   co_await Begin(std::move(*first), std::move(view), lookup && !SIM_MAYBE("lookup-off-loop"), piece_bytes, a);
+  evaluating.Set("quadraft.memory_bytes", a.running.progress->memory_bytes_peak.load());
+  evaluating.End(a.step->piece.status());
   a.writer.notes().rows = a.running.progress->rows.load();
   if (!a.step->piece.ok()) co_return a.step->piece.status();
   QR_CO_RETURN_IF_ERROR(CheckRows(a));
@@ -390,6 +396,7 @@ Task<void> Queries::Begin(sparql::Query query, std::shared_ptr<const store::Read
     a.turn.BeginAnyway();
   } else {
     const MonotonicTime start = env_.clock().Now();
+    const trace::Span span(resources_.tracer, TraceOf(a.writer), "wait for a turn");
     Status turn = co_await a.turn.Wait(a.running.wakeup, a.limits);
     metrics_.query_wait_seconds.Observe(env_.clock().Now() - start);
     if (!turn.ok()) {
@@ -402,6 +409,7 @@ Task<void> Queries::Begin(sparql::Query query, std::shared_ptr<const store::Read
 
 // The first piece is there.
 Task<Status> Queries::Stream(size_t piece_bytes, Answering& a) {
+  const trace::Span span(resources_.tracer, TraceOf(a.writer), "stream");
   HeldBytes held(resources_.memory.get());
   size_t next_bytes = piece_bytes;
   while (true) {

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "core/env/env.h"
+#include "core/trace/tracer.h"
 #include "node/access.h"
 #include "node/live_rules.h"
 #include "sparql/engine.h"
@@ -20,6 +21,7 @@ struct QueryResources {
   LiveRules* rules = nullptr;                  // What one may have of both.
   Access* access = nullptr;                    // Who may read and write what,
   class Vouching* vouching = nullptr;          // and who says so to other nodes.
+  trace::Tracer* tracer = nullptr;             // Null: nothing is traced.
   std::function<Status()> check_room;          // Asked before data are added (node/disk_space.h); null: there is room.
 
   // For one that begins now.

@@ -8,6 +8,7 @@
 #include "net/http/client.h"
 #include "net/http/percent.h"
 #include "node/remote_content.h"
+#include "node/traces.h"
 #include "sparql/federation/documents.h"
 #include "sparql/protocol/errors.h"
 
@@ -222,12 +223,14 @@ Task<Remote::Answers> Remote::SendWhereItWent(std::vector<Call> calls, Monotonic
   co_return answers;
 }
 
-Task<Status> Remote::Answer(std::shared_ptr<Asking> asking) {
+Task<Status> Remote::Answer(std::shared_ptr<Asking> asking, const trace::Context* parent) {
   while (true) {
     Closure next = [asking] { asking->calls = asking->federation.Next(); };
     co_await RunOffloaded(env_.executor(), std::move(next));
     QR_CO_RETURN_IF_ERROR(asking->calls.status());
     if (asking->calls->empty()) co_return OkStatus();
+    trace::Span span(tracer_, parent != nullptr ? *parent : trace::Context(), "SERVICE", trace::SpanKind::kClient);
+    span.Set("quadraft.requests", asking->calls->size());
     std::vector<Call> calls;
     for (const sparql::ServiceCall& call : *asking->calls) {
       const auto url = rules_.services().UrlFor(call.endpoint, "--service-allow");
@@ -238,36 +241,38 @@ Task<Status> Remote::Answer(std::shared_ptr<Asking> asking) {
                                                  {"accept-encoding", std::string(http::kContentCodings)},
                                                  {"user-agent", "quadraft"}},
                                      .body = call.query}});
+      PassOn(span.context(), &calls.back().request.headers);
     }
     asking->answers = co_await SendWhereItWent(std::move(calls), asking->limits.deadline, asking->cancelled);
     if (asking->cancelled != nullptr && asking->cancelled->load()) co_return Cancelled("the query was cancelled");
     Closure take = [asking] { asking->TakeAnswers(); };
     co_await RunOffloaded(env_.executor(), std::move(take));
+    span.End(asking->taken);
     QR_CO_RETURN_IF_ERROR(asking->taken);
   }
 }
 
 Task<Status> Remote::AnswerServices(std::shared_ptr<sparql::Query> query, std::shared_ptr<const store::ReadView> view,
-                                    sparql::QueryLimits limits, Flag cancelled) {
+                                    sparql::QueryLimits limits, Flag cancelled, const trace::Context* parent) {
   if (query->pattern == nullptr || !sparql::HasService(*query->pattern)) co_return OkStatus();
   auto asking = std::make_shared<Asking>(query, query->pattern.get(), query->variables, query->dataset, std::move(view), limits,
                                          std::move(cancelled), options_.answer_bytes_max);
-  co_return co_await Answer(std::move(asking));
+  co_return co_await Answer(std::move(asking), parent);
 }
 
-Task<Status> Remote::Prepare(std::shared_ptr<sparql::Update> update, sparql::QueryLimits limits) {
+Task<Status> Remote::Prepare(std::shared_ptr<sparql::Update> update, sparql::QueryLimits limits, const trace::Context* parent) {
   size_t loads = 0, bytes_left = options_.answer_bytes_max;
   for (size_t i = 0; i < update->operations.size(); ++i) {
     sparql::UpdateOperation& operation = update->operations[i];
     if (operation.kind == sparql::UpdateKind::kLoad) {
       if (++loads > kLoadsMax) co_return ResourceExhausted("an update loads at most ", kLoadsMax, " documents; send it in parts");
-      const Status loaded = co_await Load(update, i, limits.deadline, &bytes_left);
+      const Status loaded = co_await Load(update, i, limits.deadline, &bytes_left, parent);
       if (!loaded.ok() && !operation.silent) co_return loaded;
       if (!loaded.ok()) sparql::TakeNothing(&operation);
     } else if (operation.where != nullptr && sparql::HasService(*operation.where)) {
       auto asking = std::make_shared<Asking>(update, operation.where.get(), operation.variables, operation.dataset, nullptr, limits,
                                              nullptr, options_.answer_bytes_max);
-      QR_CO_RETURN_IF_ERROR(co_await Answer(std::move(asking)));
+      QR_CO_RETURN_IF_ERROR(co_await Answer(std::move(asking), parent));
       ++limits.random_seed;
     }
   }
@@ -276,7 +281,7 @@ Task<Status> Remote::Prepare(std::shared_ptr<sparql::Update> update, sparql::Que
 
 // The document's type and bytes, from a file or a server. `iri` becomes the place where it was: the base of what it says (RFC 3986,
 // section 5.1.3).
-Task<StatusOr<http::Response>> Remote::Fetch(std::string* iri, MonotonicTime deadline, size_t bytes_max) {
+Task<StatusOr<http::Response>> Remote::Fetch(std::string* iri, MonotonicTime deadline, size_t bytes_max, const trace::Context& context) {
   if (iri->starts_with("file:")) {
     QR_CO_ASSIGN_OR_RETURN(const std::string path, sparql::PathOfFileIri(*iri));
     if (options_.read_file == nullptr) {
@@ -296,6 +301,7 @@ Task<StatusOr<http::Response>> Remote::Fetch(std::string* iri, MonotonicTime dea
                                    .headers = {{"accept", std::string(sparql::kReadableDocuments)},
                                                {"accept-encoding", std::string(http::kContentCodings)},
                                                {"user-agent", "quadraft"}}}});
+    PassOn(context, &calls.back().request.headers);
     Answers answers = co_await Send(std::move(calls), deadline, bytes_max, nullptr);
     StatusOr<http::Response>& answer = answers[0];
     if (absl::IsResourceExhausted(answer.status())) co_return std::move(answer);
@@ -308,10 +314,13 @@ Task<StatusOr<http::Response>> Remote::Fetch(std::string* iri, MonotonicTime dea
   co_return sparql::BadGateway(StrCat("it was sent on more than ", kRedirectsMax, " times, at last to <", *iri, ">"));
 }
 
-Task<Status> Remote::Load(std::shared_ptr<sparql::Update> update, size_t number, MonotonicTime deadline, size_t* bytes_left) {
+Task<Status> Remote::Load(std::shared_ptr<sparql::Update> update, size_t number, MonotonicTime deadline, size_t* bytes_left,
+                          const trace::Context* parent) {
   std::string& iri = update->operations[number].source.value;
   const std::string what = StrCat("LOAD <", iri, ">");
-  auto document = co_await Fetch(&iri, deadline, *bytes_left);
+  trace::Span span(tracer_, parent != nullptr ? *parent : trace::Context(), "LOAD", trace::SpanKind::kClient);
+  auto document = co_await Fetch(&iri, deadline, *bytes_left, span.context());
+  span.End(document.status());
   if (!document.ok()) co_return AnnotateWhole(document.status(), what);
   struct Work {
     http::Response document;

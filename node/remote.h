@@ -18,6 +18,7 @@
 #include "core/base/task.h"
 #include "core/env/env.h"
 #include "core/http/message.h"
+#include "core/trace/tracer.h"
 #include "node/live_rules.h"
 #include "sparql/engine.h"
 #include "sparql/federation/federation.h"
@@ -42,17 +43,19 @@ class Remote {
   static constexpr int kRedirectsMax = 5;       // Of one document or request. Each place must be allowed.
   using Flag = std::shared_ptr<std::atomic<bool>>;
 
-  // `rules`: whom it may ask.
-  Remote(Env& env, RemoteOptions options, LiveRules& rules) : env_(env), options_(std::move(options)), rules_(rules) {}
+  // `rules`: whom it may ask. `tracer` may be null.
+  Remote(Env& env, RemoteOptions options, LiveRules& rules, trace::Tracer* tracer = nullptr)
+      : env_(env), options_(std::move(options)), rules_(rules), tracer_(tracer) {}
 
   bool federates() const { return !rules_.services().empty(); }
   bool loads() const { return !rules_.documents().empty() || options_.read_file != nullptr; }
 
-  // Puts answers in the place of every SERVICE of the query. `cancelled` is what limits.cancelled points to.
+  // Puts answers in the place of every SERVICE of the query. `cancelled` is what limits.cancelled points to. `parent`: the trace that its
+  // requests belong to, if any; it outlives the task.
   Task<Status> AnswerServices(std::shared_ptr<sparql::Query> query, std::shared_ptr<const store::ReadView> view,
-                              sparql::QueryLimits limits, Flag cancelled);
+                              sparql::QueryLimits limits, Flag cancelled, const trace::Context* parent = nullptr);
   // The same for every WHERE of the update, without a look at the data; and documents in the place of every LOAD.
-  Task<Status> Prepare(std::shared_ptr<sparql::Update> update, sparql::QueryLimits limits);
+  Task<Status> Prepare(std::shared_ptr<sparql::Update> update, sparql::QueryLimits limits, const trace::Context* parent = nullptr);
 
  private:
   struct Asking;
@@ -64,15 +67,17 @@ class Remote {
   };
   using Answers = std::vector<StatusOr<http::Response>>;
 
-  Task<Status> Answer(std::shared_ptr<Asking> asking);
+  Task<Status> Answer(std::shared_ptr<Asking> asking, const trace::Context* parent);
   Task<Answers> SendWhereItWent(std::vector<Call> calls, MonotonicTime deadline, Flag cancelled);
-  Task<Status> Load(std::shared_ptr<sparql::Update> update, size_t number, MonotonicTime deadline, size_t* bytes_left);
-  Task<StatusOr<http::Response>> Fetch(std::string* iri, MonotonicTime deadline, size_t bytes_max);
+  Task<Status> Load(std::shared_ptr<sparql::Update> update, size_t number, MonotonicTime deadline, size_t* bytes_left,
+                    const trace::Context* parent);
+  Task<StatusOr<http::Response>> Fetch(std::string* iri, MonotonicTime deadline, size_t bytes_max, const trace::Context& context);
   Task<Answers> Send(std::vector<Call> calls, MonotonicTime deadline, size_t bytes_max, Flag cancelled);
 
   Env& env_;
   const RemoteOptions options_;
   LiveRules& rules_;
+  trace::Tracer* const tracer_;
   size_t under_way_ = 0;
 };
 

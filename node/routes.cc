@@ -22,8 +22,6 @@
 #include "node/rights_check.h"
 #include "node/update_text.h"
 #include "node/update_trial.h"
-#include "sparql/exec/memory_pool.h"
-#include "sparql/exec/spill_space.h"
 #include "sparql/parser/parser.h"
 #include "sparql/protocol/description.h"
 #include "sparql/protocol/form.h"
@@ -85,6 +83,11 @@ std::span<const Path> Routes::Table() {
       {"/tasks", "GET", kSee, kSee, &Routes::ClusterPage, "what all nodes are busy with for long: backups, snapshots and the like"},
       {"/metrics", "GET", kSee, kSee, &Routes::MetricsText, "for Prometheus: [metrics.md](metrics.md)"},
       {"/metrics/history", "GET", kSee, kSee, &Routes::MetricsHistoryPage, "what it said in the last day, for charts: `?seconds=3600&names=...`"},
+      {"/log", "GET", kOperate, kOperate, &Routes::LogPage, "the last megabyte of this node's log"},
+      {"/alerts", "GET", kOperate, kOperate, &Routes::AlertsPage, "alerts, silences, receivers and rules: [alerts.md](alerts.md)"},
+      {"/alerts/silences", "POST", kOperate, kOperate, &Routes::AlertsPage, "makes a silence"},
+      {"/alerts/silences/ID", "DELETE", kOperate, kOperate, &Routes::AlertsPage, "ends it"},
+      {"/alerts/test/NAME", "POST", kOperate, kOperate, &Routes::AlertsPage, "sends a test to that receiver"},
       {"/members", "GET, POST", kSee, kOperate, &Routes::MembersPage, "who belongs to the cluster, and changes of that: [operations.md](operations.md)"},
       {"/settings", "GET", kOperate, kOperate, &Routes::SettingsPage, "every setting, its value, and where that comes from: [settings.md](settings.md)"},
       {"/settings/reload", "POST", kOperate, kOperate, &Routes::ReloadSettings, "reads this node's settings file anew"},
@@ -93,6 +96,7 @@ std::span<const Path> Routes::Table() {
       {"/drain", "GET, POST, DELETE", kSee, kOperate, &Routes::DrainPage, "takes this node out of service, or back"},
       {"/backup", "GET", kAdmin, kAdmin, &Routes::BackupPage, "the state, for `quadraft backup`: [backups.md](backups.md)"},
       {"/backup/log", "GET", kAdmin, kAdmin, &Routes::BackupPage, "the log from `?from=INDEX` on, as it grows"},
+      {"/backup/done", "POST", kAdmin, kAdmin, &Routes::BackupDone, "says that a backup was stored just now"},
       {"/audit/heads", "GET", kOperate, kOperate, &Routes::AuditHeads, "the newest signed head of each node's audit log, one a line: [audit.md](audit.md)"},
       {"/ds", "GET, PUT, POST, DELETE", kReadData, kReadOrWrite, &Routes::Fuseki, "as Fuseki has a dataset: queries, updates, graphs and all graphs", true},
       {"/ds/sparql", "GET, POST", kReadData, kReadOrWrite, &Routes::Fuseki, "its queries", true},
@@ -152,9 +156,11 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
     return RespondError(writer, FailedPrecondition("nothing was done: ", header, " means nothing at ", request.path, "; leave it out"), accept);
   }
   request.path = std::move(found.plain);
+  const auth::Right right = RightFor(*found.path, request.method);
+  if (node_.tracer_ != nullptr && IsOnData(right)) TraceRequest(*node_.tracer_, found.path->pattern, request, writer);
   AuditTrail::RecordPtr record;
   if (node_.audit_ != nullptr) record = node_.audit_->Begin(*found.path, request, writer);
-  if (record != nullptr || IsJudged(RightFor(*found.path, request.method))) {
+  if (record != nullptr || IsJudged(right)) {
     return node_.tasks_.Spawn(Admit(*found.path, std::move(request), std::move(record), std::move(writer)));
   }
   Dispatch(*found.path, std::move(request), std::move(writer));
@@ -217,6 +223,7 @@ Task<void> Routes::Update(sparql::ProtocolRequest decoded, http::Request request
     RespondError(writer, allowed, accept);
     co_return;
   }
+  TraceText(writer, "update", decoded.text);
   const auto text = std::make_shared<UpdateText>();
   text->request = std::move(decoded);
   text->url = sparql::RequestUrl(request);
@@ -300,6 +307,7 @@ void Routes::Describe(const http::Request& request, http::ResponseWriter writer)
 }
 
 void Routes::Query(sparql::ProtocolRequest request, std::string base, bool head_only, http::ResponseWriter writer) {
+  TraceText(writer, "query", request.text);
   sparql::ParseOptions options;
   options.base = std::move(base);
   options.dataset = std::move(request.dataset);
@@ -327,6 +335,7 @@ Task<void> Routes::Mutate(proto::MutationRequest request, UpdateTime time, std::
                           Success success, http::ResponseWriter writer) {
   Metrics& metrics = node_.metrics_;
   writer.notes().changes = true;
+  PassOn(TraceOf(writer), &request);
   const MonotonicTime start = node_.env_.clock().Now();
   metrics.updates_total.Add();
   std::string text = request.update().substr(0, SlowQueries::kTextReadMax);  // Empty: it reads nothing.
@@ -545,33 +554,6 @@ void Routes::StatusJson(http::Request request, http::ResponseWriter writer) {
   sessions.Add("outcomes", uint64_t{kept.outcomes()});
   body.AddRaw("sessions", sessions.Text());
   Respond(writer, Text(200, body.Text() + "\n", "application/json"));
-}
-
-std::vector<Gauge> Routes::GaugesNow() const {
-  const auto log = node_.storage_->log().stats();
-  const GaugeSources sources{.replicas = *node_.replicas_,
-                             .log = log,
-                             .log_segment_bytes = node_.options_.log.segment_bytes,
-                             .kv = node_.storage_->kv(),
-                             .shards = *node_.shards_,
-                             .http = node_.http_->stats(),
-                             .queries_running = node_.queries_->running(),
-                             .query_memory_bytes = node_.query_memory_->used_bytes(),
-                             .spilled_bytes = node_.spill_->used_bytes(),
-                             .updates_evaluating = node_.shards_->first().evaluating().users(),
-                             .rpc_calls_pending = node_.rpc_->pending(),
-                             .started = node_.started_at_,
-                             .backups_running = node_.backups_->running(),
-                             .scrub = node_.scrub_->stats(),
-                             .disk = node_.disk_guard_->space(),
-                             .disk_read_only = node_.disk_guard_->read_only(),
-                             .machine = node_.options_.machine ? std::optional(node_.options_.machine()) : std::nullopt,
-                             .certificate_ends = node_.options_.certificate_ends ? node_.options_.certificate_ends() : std::map<std::string, int64_t>()};
-  return Gauges(sources);
-}
-
-void Routes::MetricsText(http::Request, http::ResponseWriter writer) {
-  Respond(writer, Text(200, PrometheusText(node_.metrics_, GaugesNow()), "text/plain; version=0.0.4; charset=utf-8"));
 }
 
 }  // namespace quadraft::node

@@ -27,7 +27,6 @@ class Routes {
   explicit Routes(Node& node);
   void Handle(http::Request request, http::ResponseWriter writer);
   static std::span<const Path> Table();
-  Task<void> RememberMetrics();  // For ever; the first sample at once.
 
  private:
   struct UpdateTime {
@@ -94,10 +93,13 @@ class Routes {
   void BackupPage(http::Request request, http::ResponseWriter writer);
   void DrainPage(http::Request request, http::ResponseWriter writer);
   void StatusJson(http::Request request, http::ResponseWriter writer);
+  // For those who watch the node (routes_metrics.cc).
   void MetricsText(http::Request request, http::ResponseWriter writer);
-  std::vector<Gauge> GaugesNow() const;
-  void MetricsHistoryPage(http::Request request, http::ResponseWriter writer);  // routes_metrics.cc
+  void MetricsHistoryPage(http::Request request, http::ResponseWriter writer);
   Task<void> SendHistory(HistoryRange range, http::ResponseWriter writer);
+  void LogPage(http::Request request, http::ResponseWriter writer);
+  void AlertsPage(http::Request request, http::ResponseWriter writer);
+  void BackupDone(http::Request request, http::ResponseWriter writer);
 
   MonotonicTime Deadline(const sparql::RequestOptions& options, Duration otherwise) const;
   // Of an update of so many bytes, and whether it is to be evaluated. Plain data takes no longer than finding a leader and sending
@@ -111,7 +113,6 @@ class Routes {
   Node& node_;
   RequestDecoder decoder_;
   WitnessLogins witness_logins_;
-  MetricsHistory metrics_history_;
 };
 
 }  // namespace quadraft::node

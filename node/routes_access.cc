@@ -35,7 +35,15 @@ Task<void> Routes::Admit(const Path& path, http::Request request, AuditTrail::Re
   const auth::Right needed = RightFor(path, request.method);
   http::Headers more;
   Status refused;
-  if (IsJudged(needed)) refused = co_await Judge(needed, &request, &more);
+  if (IsJudged(needed)) {
+    trace::Span span(node_.tracer_.get(), TraceOf(writer), "login");
+    refused = co_await Judge(needed, &request, &more);
+    span.End(refused);
+    // Guesses that have to wait count, too. A browser's session that has ended does not.
+    if ((absl::IsUnauthenticated(refused) || absl::IsResourceExhausted(refused)) &&
+        !http::Find(request.headers, "authorization").empty())
+      node_.metrics_.logins_refused_total.Add();
+  }
   if (record != nullptr && request.by != nullptr) record->by = *request.by;
   if (record != nullptr && refused.ok()) {
     const MonotonicTime deadline = node_.env_.clock().Now() + kRecordPatience;
@@ -114,13 +122,15 @@ void Routes::LoginPage(http::Request request, http::ResponseWriter writer) {
         Unavailable("this node is a witness, which logs nobody in: ask another node");
     return RespondError(writer, refused, http::Find(request.headers, "accept"));
   }
-  node_.tasks_.Spawn(
-      [](BrowserLogin& login, http::Request request, http::ResponseWriter writer) -> Task<void> {
-        std::string user;
-        http::Response response = co_await login.Answer(std::move(request), &user);
-        writer.notes().user = std::move(user);
-        writer.Respond(std::move(response)).IgnoreError();
-      }(*node_.browser_login_, std::move(request), std::move(writer)));
+  node_.tasks_.Spawn([](BrowserLogin& login, Counter& refused, http::Request request,
+                        http::ResponseWriter writer) -> Task<void> {
+    std::string user;
+    http::Response response = co_await login.Answer(std::move(request), &user);
+    if (response.status == 401 || response.status == 429) refused.Add();
+    writer.notes().user = std::move(user);
+    writer.Respond(std::move(response)).IgnoreError();
+  }(*node_.browser_login_, node_.metrics_.logins_refused_total, std::move(request),
+                                                     std::move(writer)));
 }
 
 Task<Status> Routes::MayDo(auth::Right needed, By by) {

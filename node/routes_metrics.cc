@@ -1,11 +1,11 @@
-// /metrics/history: the samples that a node keeps of its own /metrics (metrics_history.h).
+// The part of Routes for those who watch a node: metrics and their history, the log, and alerts.
 #include <algorithm>
 #include <charconv>
 #include <set>
 #include <utility>
 
 #include "node/errors.h"
-#include "node/gauges.h"
+#include "node/monitoring.h"
 #include "node/routes.h"
 #include "sparql/protocol/form.h"
 
@@ -47,31 +47,53 @@ StatusOr<HistoryRequest> DecodeHistoryRequest(std::string_view query) {
   return request;
 }
 
-// Groups and shards have rows of their own in /metrics, by the hundred, and the sums say what charts show.
-bool IsOfOneGroup(std::string_view labels) {
-  return labels.starts_with("{group=") || labels.starts_with("{shard=");
+void Send(http::ResponseWriter& writer, std::string content_type, std::string body) {
+  // A client that has gone needs no answer.
+  writer.Respond({.headers = {{"content-type", std::move(content_type)}}, .body = std::move(body)})
+      .IgnoreError();
+}
+
+Task<void> SendJson(Task<StatusOr<std::string>> work, std::string accept,
+                    http::ResponseWriter writer) {
+  const StatusOr<std::string> json = co_await std::move(work);
+  if (!json.ok()) co_return RespondError(writer, json.status(), accept);
+  Send(writer, "application/json", *json + "\n");
+}
+
+Task<StatusOr<std::string>> NoteBackup(ClusterRecords& records, WallTime now,
+                                       MonotonicTime deadline) {
+  const std::string unix_s = StrCat(now.unix_us / 1'000'000);
+  std::vector<txn::RecordChange> changes;
+  changes.push_back({std::string(kLastBackupRecord), unix_s});
+  QR_CO_RETURN_IF_ERROR(co_await records.Change(std::move(changes), deadline));
+  co_return StrCat("{\"last_backup\": ", unix_s, "}");
 }
 
 }  // namespace
 
-Task<void> Routes::RememberMetrics() {
-  while (true) {
-    const WallTime now = node_.env_.clock().WallNow();
-    if (metrics_history_.Begin(now)) {
-      EachValue(node_.metrics_,
-                [this](std::string_view name, std::string_view labels, double value) {
-                  metrics_history_.Add(name, "counter", labels, value);
-                });
-      for (const Gauge& gauge : GaugesNow()) {
-        if (!IsOfOneGroup(gauge.labels))
-          metrics_history_.Add(gauge.name, gauge.type, gauge.labels, gauge.value);
-      }
-    }
-    // Just after the next multiple, so that a timer that is a little early does not miss it.
-    constexpr Duration kAfter = milliseconds(20);
-    const Duration since = microseconds(now.unix_us) % kSampleInterval;
-    co_await Sleep(node_.env_.executor(), kSampleInterval - since + kAfter);
-  }
+void Routes::MetricsText(http::Request, http::ResponseWriter writer) {
+  Send(writer, "text/plain; version=0.0.4; charset=utf-8",
+       PrometheusText(node_.metrics_, node_.monitoring_->GaugesNow()));
+}
+
+void Routes::LogPage(http::Request request, http::ResponseWriter writer) {
+  if (!node_.options_.recent_log)
+    return RespondError(writer, NotFound("this node keeps no lines of its log"),
+                        http::Find(request.headers, "accept"));
+  Send(writer, "text/plain; charset=utf-8", node_.options_.recent_log());
+}
+
+void Routes::AlertsPage(http::Request request, http::ResponseWriter writer) {
+  std::string accept(http::Find(request.headers, "accept"));
+  node_.tasks_.Spawn(SendJson(node_.monitoring_->AnswerAlerts(std::move(request)),
+                              std::move(accept), std::move(writer)));
+}
+
+void Routes::BackupDone(http::Request request, http::ResponseWriter writer) {
+  const Clock& clock = node_.env_.clock();
+  node_.tasks_.Spawn(SendJson(
+      NoteBackup(*node_.records_, clock.WallNow(), clock.Now() + node_.options_.leader_timeout),
+      std::string(http::Find(request.headers, "accept")), std::move(writer)));
 }
 
 void Routes::MetricsHistoryPage(http::Request request, http::ResponseWriter writer) {
@@ -81,8 +103,9 @@ void Routes::MetricsHistoryPage(http::Request request, http::ResponseWriter writ
   }
   auto asked = DecodeHistoryRequest(request.query);
   if (!asked.ok()) return RespondError(writer, asked.status(), accept);
-  node_.tasks_.Spawn(SendHistory(metrics_history_.Range(asked->length, std::move(asked->names)),
-                                 std::move(writer)));
+  node_.tasks_.Spawn(
+      SendHistory(node_.monitoring_->history().Range(asked->length, std::move(asked->names)),
+                  std::move(writer)));
 }
 
 Task<void> Routes::SendHistory(HistoryRange range, http::ResponseWriter writer) {
@@ -90,9 +113,7 @@ Task<void> Routes::SendHistory(HistoryRange range, http::ResponseWriter writer) 
   const auto text = std::make_shared<std::string>();
   Closure work = [text, range = std::move(range)] { *text = range.Json(); };
   co_await RunOffloaded(node_.env_.executor(), std::move(work));
-  http::Response response{.headers = {{"content-type", "application/json"}},
-                          .body = std::move(*text)};
-  writer.Respond(std::move(response)).IgnoreError();  // A client that has gone needs no answer.
+  Send(writer, "application/json", std::move(*text));
 }
 
 }  // namespace quadraft::node

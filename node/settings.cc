@@ -87,10 +87,18 @@ void Settings::OnSettings(NodeId from, std::string_view bytes) {
   }
   std::string list;
   for (const std::string& name : names) StrAppend(&list, list.empty() ? "--" : ", --", name);
-  env_.Log(LogLevel::kWarning,
-           StrCat("node ", from, " was started with another ", list,
-                  " than this one: the same query may have another answer there"));
+  env_.Log(
+      LogLevel::kWarning,
+      StrCat("node ", from, " was started with another ", list,
+             " than this one: the same query may have another answer there, or alerts may differ"));
   different_[from] = std::move(names);
+}
+
+size_t Settings::MembersThatDiffer() const {
+  size_t count = 0;
+  const raft::NodeSet members = replicas_.raft(group_).configuration().Members();
+  for (const NodeId node : members) count += different_.count(node);
+  return count;
 }
 
 std::string Settings::Json() const {

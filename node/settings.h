@@ -38,6 +38,7 @@ class Settings {
   void Compare() { tasks_.Spawn(AskMembers()); }
   void SetOwn(const Values& own);  // Compare tells the others.
   std::string Json() const;
+  size_t MembersThatDiffer() const;
 
  private:
   using Fingerprints = std::map<std::string, uint64_t>;

@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "node/clear_update.h"
+#include "node/traces.h"
 #include "node/update_text.h"
 #include "node/write_rights.h"
 
@@ -66,11 +67,12 @@ Task<StatusOr<proto::MutationResponse>> UpdateProposals::RunUpdate(Request reque
     if (!parsed.ok()) co_return co_await Propose(*request, std::move(parsed).status(), nullptr);
     update = *std::move(parsed);
   }
+  const trace::Context traced = TraceOf(*request);
   if (AsksOthers(update)) {
     // Before it takes its turn: nobody waits for another server but this update, and what it gets does not depend on the data.
     sparql::QueryLimits limits = evaluation_.Limits(deadline);
     const Status asked = co_await remote_.Prepare(std::shared_ptr<sparql::Update>(change, &update),
-                                                  std::move(limits));
+                                                  std::move(limits), &traced);
     if (!asked.ok()) co_return co_await Propose(*request, asked, nullptr);
   }
   if (update.triple_terms || HasTripleTerms(update)) {
@@ -91,7 +93,9 @@ Task<StatusOr<proto::MutationResponse>> UpdateProposals::RunUpdate(Request reque
     co_return co_await ProposeData(change, deadline);
   EvaluationTurn turn(env_.executor(), &shard_.evaluating(), &shard_.latches());
   while (true) {
+    trace::Span span(resources_.tracer, traced, "evaluate");
     auto done = co_await evaluation_.EvaluateUntilFree(change, turn, deadline);
+    span.End(done.status());
     const bool first = !triple_terms_known_ && done.ok() && HasTripleTerms(done->effect.writes);
     if (!first) co_return co_await Propose(*request, std::move(done), &turn);
     const Status known = co_await sessions.CheckMembers(PayloadFormat::kTripleTerms, deadline);
@@ -163,6 +167,7 @@ Task<StatusOr<proto::MutationResponse>> UpdateProposals::Propose(
   Latches& latches = shard_.latches();
   const MonotonicTime proposed = env_.clock().Now();
   uint64_t ticket = 0;
+  trace::Span span(resources_.tracer, TraceOf(request), "commit");
   auto result = co_await Callback<StatusOr<replica::ProposalResult>>([&](auto applied) {
     const auto place = reads ? replica::Place::kWhenReady : replica::Place::kAsProposed;
     ticket = latches.Proposed(std::move(latched), std::move(clear), std::move(reads),
@@ -171,6 +176,8 @@ Task<StatusOr<proto::MutationResponse>> UpdateProposals::Propose(
     if (QR_MUTANT("latch-released-when-proposed")) latches.Forget(ticket);
     if (turn != nullptr) turn->End();
   });
+  if (result.ok()) span.Set("quadraft.log_index", result->index.value());
+  span.End(result.status());
   if (!result.ok()) {
     metrics_.ProposalsFailed(result.status().code()).Add();
     latches.Forget(ticket);

@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "node/clear_update.h"
+#include "node/traces.h"
 #include "node/update_proposals.h"
 #include "node/update_text.h"
 #include "node/write_rights.h"
@@ -72,11 +73,14 @@ Task<StatusOr<proto::MutationResponse>> WideUpdates::Run(Request request, Monoto
   Duration pause = kPause;
   while (true) {
     StatusOr<proto::MutationResponse> response = proto::MutationResponse();
+    trace::Span span(resources_.tracer, TraceOf(*request),
+                     shard ? "update of one shard" : "transaction");
     if (shard) {
       response = co_await alone_.Run(*shard, *change, deadline);
     } else {
       response = co_await Try(*request, change, &first_grant, deadline);
     }
+    span.End(response.status());
     const bool open = absl::IsDeadlineExceeded(response.status());
     unknown |= open;
     const bool again = absl::IsAborted(response.status()) ||
@@ -100,8 +104,9 @@ Task<StatusOr<ChangePtr>> WideUpdates::Read(Request request, MonotonicTime deadl
   }
   if (AsksOthers(change->update)) {
     sparql::QueryLimits limits = evaluation_.Limits(deadline);
+    const trace::Context traced = TraceOf(*request);
     QR_CO_RETURN_IF_ERROR(co_await remote_.Prepare(
-        std::shared_ptr<sparql::Update>(change, &change->update), std::move(limits)));
+        std::shared_ptr<sparql::Update>(change, &change->update), std::move(limits), &traced));
   }
   auto rights = resources_.access->RightsFor(*request);
   if (!rights.ok()) {  // This node may not have heard yet of what he was given.

@@ -23,8 +23,8 @@ printf 'events {}\nhttp {\n%s\n}\n' "$(cat "$folder/nginx")" >"$folder/nginx.con
 look nginx nginx -t -e "$folder/nginx.error" -g "pid $folder/nginx.pid;" -c "$folder/nginx.conf"
 look prometheus promtool check config "$folder/prometheus"
 "$quadraft" gen alerts --docs https://example.org >"$folder/alerts.yml" || fail "gen alerts"
-cp tools/monitoring/alerts_test.yml "$folder"
-look alerts promtool test rules "$folder/alerts_test.yml"
+cp core/alerts/testdata/*.yml "$folder"
+look alerts promtool test rules "$folder/standard_test.yml" "$folder/language_test.yml"
 # Panels and alerts ask for metrics that the manual has, and each alert for a page of it.
 python3 - "$folder/grafana" "$folder/alerts.yml" <<'PY' || fail "what the panels and alerts ask for"
 import json, re, sys

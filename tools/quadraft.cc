@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "jepsen/check_command.h"
+#include "tools/cli/alerts.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/gen/command_line.h"
 #include "tools/cli/roles.h"
@@ -106,7 +107,7 @@ void AddQueries(CLI::App* app, quadraft::cli::QueriesOptions* options) {
 void AddDebug(CLI::App* app, quadraft::cli::BundleOptions* options) {
   CLI::App* debug = app->add_subcommand("debug", "Gather what somebody who looks for a fault wants to see of all nodes of --endpoint");
   AddCommon(debug, &options->common);
-  debug->add_option("verb", options->verb, "zip (status, metrics, members, settings, slow queries and the like, without data and secrets)")
+  debug->add_option("verb", options->verb, "zip (status, metrics, logs, alerts, members, settings, slow queries and the like, without data and secrets)")
       ->required()->check(CLI::IsMember({"zip"}));
   debug->add_option("file", options->file, "The new archive: FILE.zip")->required();
 }
@@ -260,6 +261,8 @@ int main(int argc, char** argv) {
   AddAccounts(&app, AddCommon, &accounts);
   quadraft::cli::RoleOptions roles;
   AddRoles(&app, AddCommon, &roles);
+  quadraft::cli::AlertsOptions alerts;
+  AddAlerts(&app, AddCommon, &alerts);
   quadraft::cli::DeviceLoginOptions login;
   AddDeviceLogin(&app, AddCommon, &login);
   quadraft::cli::ShardOptions shard;
@@ -297,6 +300,7 @@ int main(int argc, char** argv) {
   if (name == "shard") return RunShard(shard);
   if (!accounts.command.empty()) return RunAccounts(accounts);
   if (name == "role") return RunRoles(roles);
+  if (name == "alerts") return RunAlerts(alerts);
   if (name == "login") return RunLogin(login);
   if (name == "logout") return quadraft::cli::RunLogout();
   if (name == "config") return RunConfig(config);

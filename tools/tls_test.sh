@@ -37,6 +37,8 @@ grep -q "CERTIFICATE_VERIFY_FAILED" "$folder/refused" || fail "why not: $(cat "$
 
 curl -sS --cacert "$certs/ca.crt" "$(url 2)/sparql?query=ASK%7B%7D" -H 'accept: text/csv' >"$folder/answer" || fail "curl"
 grep -q true "$folder/answer" || fail "the answer to curl: $(cat "$folder/answer")"
+curl -sS --cacert "$certs/ca.crt" "$(url 2)/cluster" >"$folder/cluster.log"
+[ "$(grep -c '"certificates": \[{"name": "clients", "ends": [1-9]' "$folder/cluster.log")" = 3 ] || fail "each node should say when its certificates end"
 curl -sS "http://127.0.0.1:${ports[4]}/livez" | grep -q "use https://" || fail "plain http is not told what to do"
 
 curl -sS --cacert "$certs/ca.crt" "$(url 3)/livez" 2>"$folder/refused" && fail "node 3 answers anybody"

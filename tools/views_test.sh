@@ -19,7 +19,7 @@ show() { # node, path, Python expression about the answer `a`
 
 for node in 1 2 3; do
   "$quadraft" start --node $node --peers "$peers" --http "$(http $node)" --data "$folder/data$node" --slow-query 0 \
-    --service-allow 'https://ada:pass@example.org/sparql?key=secret' 2>"$folder/$node.log" &
+    --service-allow 'https://ada:pass@example.org/sparql?key=secret' --discover 'exec:/bin/false key=secret' 2>"$folder/$node.log" &
   pids[node]=$!
 done
 for node in 1 2 3; do ready "http://$(http $node)"; done
@@ -39,8 +39,9 @@ sleep 1
 grep -q "http://$(http 3)/status is missing" "$folder/about" || fail "the dead node should be named: $(cat "$folder/about")"
 mkdir "$folder/bundle"
 python3 -m zipfile -e "$folder/all.zip" "$folder/bundle"
-expect "two nodes with nine pages, and a text about it" "$(find "$folder/bundle" -type f | wc -l)" 19
+expect "two nodes with twelve pages, and a text about it" "$(find "$folder/bundle" -type f | wc -l)" 25
 grep -rq 'https://_@example.org/sparql?_' "$folder/bundle" || fail "the setting should be there"
+grep -q 'warning discover: exec:/bin/false _$' "$folder"/bundle/*/log.txt || fail "the log should be there"
 if grep -rE 'Ada|ada:pass|key=secret' "$folder/bundle"; then fail "data or secrets are in the bundle"; fi
 if "$quadraft" debug zip "$folder/all.zip" -e "$all" >/dev/null 2>&1; then fail "a file was written over"; fi
 

@@ -368,12 +368,35 @@ constexpr Setting kAudit[] = {
     {.name = "audit-webhook", .says = "URL that gets copies by POST, several in a JSON array."},
 };
 
+constexpr Setting kWatching[] = {
+    {.name = "alert-rules",
+     .type = kList,
+     .while_running = true,
+     .says = "Files of alerting rules in Prometheus' form, instead of the built-in ones; "
+             "`standard` among them keeps those. See alerts.md."},
+    {.name = "alert-receivers",
+     .while_running = true,
+     .says = "File that says who is told of alerts. Without it they are only logged and shown."},
+    {.name = "trace-endpoint",
+     .says =
+         "URL that takes traces by OTLP over HTTP; without a path, at /v1/traces. See traces.md."},
+    {.name = "trace-headers",
+     .says = "File with headers for that URL, such as its key: a line NAME: VALUE for each."},
+    {.name = "trace-ppm",
+     .type = kNumber,
+     .standard = "10000",
+     .unit = "ppm",
+     .max = 1'000'000,
+     .says = "How many of a million requests without a traceparent header are traced."},
+};
+
 constexpr SettingGroup kTable[] = {
     {"Places", kPlaces},
     {"TLS", kTls},
     {"Who may do what", kAccess},
     {"Logging in by others", kLogins},
     {"Audit", kAudit},
+    {"Alerts and traces", kWatching},
     {"Resources", kResources},
     {"Founding and leading", kLeading},
     {"Other servers, and how queries see the data", kOtherServers},

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "net/http/percent.h"
+#include "re2/re2.h"
 #include "sparql/parser/redact.h"
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/cluster_client.h"
@@ -16,16 +17,6 @@ namespace quadraft::cli {
 namespace {
 
 using nlohmann::ordered_json;
-
-struct Page {
-  const char* path;
-  const char* file;
-};
-constexpr Page kPages[] = {
-    {"/status", "status.json"},   {"/cluster", "cluster.json"},   {"/metrics", "metrics.txt"},
-    {"/members", "members.json"}, {"/shards", "shards.json"},     {"/settings", "settings.json"},
-    {"/tasks", "tasks.json"},     {"/queries/slow", "slow.json"}, {"/upgrade", "upgrade.json"},
-};
 
 // Values may have logins and keys in their URLs, and in the arguments of programs; a webhook's whole path is one.
 std::string WithoutSecrets(const std::string& name, const std::string& value) {
@@ -54,6 +45,39 @@ std::string SettingsWithoutSecrets(const std::string& body) {
   }
   return settings.dump(2) + "\n";
 }
+
+// No line of a log quotes data, but some name the URLs and programs of settings.
+std::string LogWithoutSecrets(const std::string& log) {
+  static const LazyRE2 kValue = {R"((exec:.*|\w+://\S+))"};
+  std::string out;
+  re2::StringPiece rest = log, value;
+  while (RE2::PartialMatch(rest, *kValue, &value)) {
+    out.append(rest.begin(), value.begin());
+    out += WithoutSecrets("", std::string(value));
+    rest.remove_prefix(value.end() - rest.begin());
+  }
+  return out.append(rest.begin(), rest.end());
+}
+
+struct Page {
+  const char* path;
+  const char* file;
+  std::string (*without_secrets)(const std::string& body) = nullptr;  // Null: it has none.
+};
+constexpr Page kPages[] = {
+    {"/status", "status.json"},
+    {"/cluster", "cluster.json"},
+    {"/metrics", "metrics.txt"},
+    {"/metrics/history", "history.json"},
+    {"/members", "members.json"},
+    {"/shards", "shards.json"},
+    {"/settings", "settings.json", SettingsWithoutSecrets},
+    {"/tasks", "tasks.json"},
+    {"/queries/slow", "slow.json"},
+    {"/upgrade", "upgrade.json"},
+    {"/alerts", "alerts.json"},
+    {"/log", "log.txt", LogWithoutSecrets},
+};
 
 // "10.0.0.1_8001": a folder of the archive.
 std::string FolderOf(std::string endpoint) {
@@ -84,10 +108,9 @@ Task<int> Gather(Env& env, std::vector<std::string> endpoints, const BundleOptio
         if (!response.ok()) break;  // The node is not there.
         continue;
       }
-      const bool settings = std::string_view(page.path) == "/settings";
-      const Status added =
-          archive.Add(StrCat(FolderOf(endpoint), "/", page.file),
-                      settings ? SettingsWithoutSecrets(response->body) : response->body);
+      const Status added = archive.Add(
+          StrCat(FolderOf(endpoint), "/", page.file),
+          page.without_secrets != nullptr ? page.without_secrets(response->body) : response->body);
       if (!added.ok()) co_return Complain(added);
       ++pages;
     }

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/alerts/standard_rules.h"
 #include "tools/cli/audit.h"
 #include "tools/cli/inputs.h"
 
@@ -180,7 +181,7 @@ struct GenerateOptions {
   std::string endpoint = ClientCommon().endpoint;  // Of the nodes that the text is about.
   uint64_t nodes = 3;              // Of a StatefulSet.
   std::string image;               // That it runs.
-  std::string docs = "file:///usr/share/doc/quadraft/docs";  // Where alerts link to: as the package installs it.
+  std::string docs{alerts::kInstalledDocs};  // Where alerts link to: as the package installs it.
 };
 // `about_commands`: of the program's own command line, for the last four kinds.
 int RunGenerate(const GenerateOptions& options, const std::function<std::string(std::string_view kind)>& about_commands);

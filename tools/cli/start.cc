@@ -15,6 +15,7 @@
 #include "tools/cli/process_stats.h"
 #include "tools/cli/service_manager.h"
 #include "tools/cli/signal_watch.h"
+#include "tools/cli/watch_options.h"
 #include "tools/cli/world.h"
 #include "tools/console/console_files.h"
 
@@ -37,6 +38,7 @@ class Running {
 
   const SettingSources& sources_;
   SettingsInForce settings_;
+  std::shared_ptr<const alerts::Config> alerts_;
   std::unique_ptr<net::EpollEnv> env_;
   std::unique_ptr<node::Node> node_;
   WallTime began_;
@@ -62,8 +64,15 @@ StatusOr<std::string> Running::Reload() {
     node::SetRule(name, in_force.value, &rules);
   }
   QR_ASSIGN_OR_RETURN(const net::LogOptions log, LogOptionsOf(OptionsOf(next)));
+  QR_ASSIGN_OR_RETURN(auto alerts, AlertsOf(OptionsOf(next)));
   QR_RETURN_IF_ERROR(env_->SetLog(log));
   QR_RETURN_IF_ERROR(node_->Follow(std::move(rules), next));
+  for (const auto& [name, same_content] : {std::pair("alert-rules", alerts->rules_summary == alerts_->rules_summary),
+                                           std::pair("alert-receivers", alerts->receivers_file == alerts_->receivers_file)}) {
+    if (!same_content && next.at(name).value == settings_.at(name).value) changed.emplace_back(name);
+  }
+  alerts_ = std::move(alerts);
+  node_->FollowAlerts(alerts_);
   settings_ = std::move(next);
   env_->ReadCertificates();
   const nlohmann::ordered_json report = {{"changed", changed}, {"need_restart", at_start}};
@@ -121,6 +130,9 @@ int Running::Run(SignalWatch& signals) {
   plan->node.console = ConsoleFiles();
   plan->node.machine = [this] { return Machine(); };
   plan->node.remembers_metrics = true;
+  alerts_ = plan->node.alerts;
+  plan->node.cluster_name = env_->cluster();
+  plan->node.recent_log = [this] { return env_->RecentLog(); };
   plan->node.process_memory_bytes = ProcessMemory;
   plan->node.certificate_ends = [this] { return env_->certificates().Ends(); };
   const FirstAdmin first_admin(data);

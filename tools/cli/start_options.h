@@ -36,6 +36,9 @@ struct StartOptions {
   std::vector<std::string> service_allow, load_allow, discover;
   std::string remote_logins, load_folder, cors_origin;
   bool union_default_graph = false;
+  std::vector<std::string> alert_rules;
+  std::string alert_receivers, trace_endpoint, trace_headers;
+  uint64_t trace_ppm = 0;
   std::string log_level, log_format, log_file;
   uint64_t stop_delay = 0, stop_grace = 0;
 };

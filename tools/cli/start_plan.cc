@@ -14,6 +14,7 @@
 #include "tools/cli/login_sources.h"
 #include "tools/cli/memory_limit.h"
 #include "tools/cli/start.h"
+#include "tools/cli/watch_options.h"
 
 namespace quadraft::cli {
 namespace {
@@ -201,6 +202,22 @@ void SetAudit(const StartOptions& options, node::AuditTrailOptions* audit) {
                 .host = HostName()};
 }
 
+Status ReadNamedFiles(const StartOptions& options, node::NodeOptions* node) {
+  if (!options.remote_logins.empty()) {
+    QR_ASSIGN_OR_RETURN(const std::string text, ReadSecrets(options.remote_logins));
+    auto logins = sparql::RemoteLogins::Parse(text);
+    if (!logins.ok())
+      return Annotate(logins.status(), StrCat("--remote-logins ", options.remote_logins));
+    node->remote.logins = *std::move(logins);
+  }
+  if (!options.load_folder.empty()) {
+    QR_ASSIGN_OR_RETURN(node->remote.read_file, LoadFolder(options.load_folder));
+  }
+  QR_ASSIGN_OR_RETURN(node->alerts, AlertsOf(options));
+  QR_ASSIGN_OR_RETURN(node->traces, TracesOf(options));
+  return OkStatus();
+}
+
 void WarnOfOpenDoors(const StartOptions& options, StartPlan* plan) {
   const bool open = options.auth == "none" &&
                     (options.tls_client_ca.empty() || options.tls_client_cert == "optional");
@@ -276,16 +293,7 @@ StatusOr<StartPlan> PlanStart(const SettingsInForce& settings) {
   WarnOfOpenDoors(options, &plan);
   QR_RETURN_IF_ERROR(SetLoginSources(options, &plan.node.logins));
   SetAudit(options, &plan.node.audit);
-  if (!options.remote_logins.empty()) {
-    QR_ASSIGN_OR_RETURN(const std::string text, ReadSecrets(options.remote_logins));
-    auto logins = sparql::RemoteLogins::Parse(text);
-    if (!logins.ok())
-      return Annotate(logins.status(), StrCat("--remote-logins ", options.remote_logins));
-    plan.node.remote.logins = *std::move(logins);
-  }
-  if (!options.load_folder.empty()) {
-    QR_ASSIGN_OR_RETURN(plan.node.remote.read_file, LoadFolder(options.load_folder));
-  }
+  QR_RETURN_IF_ERROR(ReadNamedFiles(options, &plan.node));
   plan.node.settings = settings;
   return plan;
 }

@@ -207,6 +207,19 @@ class Creation {
   MonotonicTime shown_;
 };
 
+// Only this program knows that a backup is stored. It is whole even if the cluster never hears so.
+Task<void> TellCluster(Env& env, std::vector<std::string> endpoints) {
+  ClusterClient client(env, std::move(endpoints));
+  http::Request request{.method = "POST", .path = "/backup/done"};
+  const auto response = co_await client.Send(std::move(request), seconds(15));
+  const Status told = response.ok() ? ErrorOf(*response) : response.status();
+  if (!told.ok())
+    std::fprintf(
+        stderr,
+        "quadraft: the backup is whole, but the cluster has not noted it for its alerts: %s\n",
+        Message(told).c_str());
+}
+
 }  // namespace
 
 Task<StatusOr<BackupSources>> SourcesOf(Env& env, std::vector<std::string> endpoints,
@@ -252,7 +265,8 @@ Task<StatusOr<uint64_t>> CreateBackup(Env& env, BackupStore& store,
                          co_await SourcesOf(env, std::move(endpoints), catalog));
   const uint64_t number = plan.number;
   Creation creation(env, store, std::move(plan), shows_progress);
-  QR_CO_RETURN_IF_ERROR(co_await creation.Run(std::move(sources.endpoints)));
+  QR_CO_RETURN_IF_ERROR(co_await creation.Run(sources.endpoints));
+  co_await TellCluster(env, std::move(sources.endpoints));
   co_return number;
 }
 

@@ -3,11 +3,11 @@
 #include <iostream>
 #include <utility>
 
+#include "core/alerts/standard_rules.h"
 #include "core/base/build_info.h"
 #include "core/env/network.h"
 #include "tools/cli/cluster_client.h"
 #include "tools/cli/commands.h"
-#include "tools/cli/gen/alerts.h"
 #include "tools/cli/gen/dashboard.h"
 #include "tools/cli/world.h"
 
@@ -265,7 +265,7 @@ int RunGenerate(const GenerateOptions& options,
   if (kind == "systemd") return std::cout << kSystemd, 0;
   if (kind == "kubernetes") return std::cout << Kubernetes(options), 0;
   if (kind == "grafana") return std::cout << GrafanaDashboard(), 0;
-  if (kind == "alerts") return std::cout << AlertRules(options.docs), 0;
+  if (kind == "alerts") return std::cout << alerts::StandardRules(options.docs), 0;
   if (kind != "haproxy" && kind != "nginx" && kind != "prometheus")
     return std::cout << about_commands(kind), 0;
   const auto endpoints = EndpointsOf(options.endpoint);

@@ -1,0 +1,355 @@
+// Alerts of whole nodes in the simulator: what a receiver hears while nodes die and links are cut.
+#include <gtest/gtest.h>
+
+#include <nlohmann/json.hpp>
+
+#include "core/alerts/standard_rules.h"
+#include "node/alerts/config.h"
+#include "node/alerts/digests.h"
+#include "node/testing/sim_cluster.h"
+#include "node/testing/web_receiver.h"
+
+namespace quadraft::alerts {
+namespace {
+
+using nlohmann::json;
+using std::chrono::minutes;
+using Lines = std::vector<std::string>;
+
+constexpr NodeId kNodes[] = {NodeId{1}, NodeId{2}, NodeId{3}};
+constexpr char kRules[] = R"(
+groups:
+- name: test
+  rules:
+  - {alert: Hot, expr: process_open_fds > 0, for: 1m}
+  - {alert: NoLeader, expr: max(quadraft_raft_has_leader) == 0, for: 20s}
+  - {alert: Digests, expr: max(quadraft_digests_differ) > 0}
+)";
+constexpr char kReceivers[] =
+    "receivers:\n- {name: hook, kind: webhook, url: 'http://receiver/hook'}\n";
+
+std::shared_ptr<const Config> ConfigOf(std::string_view rules,
+                                       std::string_view receivers = kReceivers) {
+  auto config = std::make_shared<Config>();
+  EXPECT_EQ(config->AddRules(rules), OkStatus());
+  EXPECT_EQ(config->SetReceivers(receivers), OkStatus());
+  return config;
+}
+
+// Three nodes and a receiver. The alert Hot is active for the nodes in `hot`.
+struct Watched {
+  explicit Watched(std::shared_ptr<const Config> config = ConfigOf(kRules), uint64_t seed = 1,
+                   node::SimCluster::Configure more = {})
+      : cluster(seed, 3, {}, 0,
+                [this, config, more](NodeId id, node::NodeOptions* options) {
+                  options->alerts = config;
+                  options->machine = [this, id] {
+                    return node::MachineStats{.descriptors_open = hot.count(id)};
+                  };
+                  if (more) more(id, options);
+                }),
+        receiver(cluster.world()) {
+    EXPECT_TRUE(cluster.WaitForLeader());
+  }
+
+  // What the receiver hears in that time: "firing Hot node-2".
+  Lines Hear(Duration time) {
+    cluster.world().RunFor(time);
+    Lines lines;
+    for (const http::Request& request : std::exchange(receiver.taken, {})) {
+      const json alert = json::parse(request.body)["alerts"][0];
+      lines.push_back(StrCat(alert.value("status", ""), " ", alert["labels"].value("alertname", ""),
+                             " ", alert["labels"].value("instance", "all")));
+    }
+    return lines;
+  }
+  json Ask(NodeId node, const char* method, std::string path, std::string body = {},
+           int status = 200) {
+    const http::Response response =
+        cluster.Call(node, {.method = method, .path = std::move(path), .body = std::move(body)})
+            .value();
+    EXPECT_EQ(response.status, status) << response.body;
+    return json::parse(response.body, nullptr, false);
+  }
+  void Link(NodeId a, NodeId b, bool up) {
+    auto& network = cluster.world().network();
+    for (const auto& [from, to] : {std::pair(a, b), std::pair(b, a)})
+      up ? network.Heal(from, to) : network.Cut(from, to);
+  }
+  void Isolate(NodeId node, bool isolated) {
+    for (const NodeId other : kNodes) {
+      if (other != node) Link(node, other, !isolated);
+    }
+  }
+  NodeId leader() { return cluster.leader().value(); }
+
+  std::set<NodeId> hot;
+  node::SimCluster cluster;
+  node::WebReceiver receiver;
+};
+
+Lines Hot(const char* state, NodeId node) { return {StrCat(state, " Hot node-", node)}; }
+
+TEST(AlertsTest, NoNewLeaderTellsAgain) {
+  Watched w;
+  const NodeId first = w.leader();
+  w.hot = {first};
+  EXPECT_EQ(w.Hear(seconds(55)), Lines());
+  EXPECT_EQ(w.Hear(seconds(20)), Hot("firing", first));
+  const json list = w.Ask(w.cluster.follower(), "GET", "/alerts");
+  EXPECT_EQ(list["evaluated_by"], first.value());
+  EXPECT_EQ(list["alerts"][0]["told"], json::array({"hook"}));
+  const LogIndex saved = w.cluster.node(first)->state().applied_index();
+  EXPECT_EQ(w.Hear(minutes(2)), Lines());
+  EXPECT_EQ(w.cluster.node(first)->state().applied_index(), saved) << "nothing has changed";
+
+  w.cluster.process(first).Crash();
+  EXPECT_EQ(w.Hear(minutes(2)), Lines()) << "the alert of a dead node is not resolved, either";
+  w.cluster.process(first).Start();
+  EXPECT_EQ(w.Hear(minutes(1)), Lines());
+  for (const NodeId node : kNodes) w.cluster.process(node).Crash();
+  EXPECT_EQ(w.Hear(seconds(5)), Lines());
+  for (const NodeId node : kNodes) w.cluster.process(node).Start();
+  EXPECT_EQ(w.Hear(minutes(2)), Lines());
+  w.hot = {};
+  EXPECT_EQ(w.Hear(minutes(1)), Hot("resolved", first));
+  EXPECT_EQ(w.cluster.node(first)->state().records().summary().count, 0u);
+}
+
+TEST(AlertsTest, TheWaitGoesOnUnderANewLeader) {
+  Watched w;
+  const NodeId node = w.cluster.follower();
+  w.hot = {node};
+  EXPECT_EQ(w.Hear(seconds(50)), Lines());
+  w.cluster.process(w.leader()).Crash();
+  EXPECT_EQ(w.Hear(seconds(30)), Hot("firing", node));
+}
+
+TEST(AlertsTest, TheLastNodeSaysThatThereIsNoLeader) {
+  for (const NodeId last : kNodes) {
+    Watched w;
+    EXPECT_EQ(w.Hear(seconds(15)), Lines());
+    for (const NodeId node : kNodes) {
+      if (node != last) w.cluster.process(node).Crash();
+    }
+    EXPECT_EQ(w.Hear(minutes(2)), Lines{"firing NoLeader all"});
+    EXPECT_EQ(w.Ask(last, "GET", "/alerts")["evaluated_by"], last.value());
+    for (const NodeId node : kNodes) {
+      if (node != last) w.cluster.process(node).Start();
+    }
+    EXPECT_EQ(w.Hear(minutes(2)), Lines{"resolved NoLeader all"});
+  }
+}
+
+TEST(AlertsTest, ANodeThatIsCutOffResolvesNothingOfTheOthers) {
+  Watched w(ConfigOf(StrCat(kRules, "  - {alert: Any, expr: sum(process_open_fds) > 0}\n")));
+  const NodeId alone = w.cluster.follower();
+  w.hot = {w.leader()};
+  EXPECT_EQ(w.Hear(minutes(2)).size(), 2u);
+  w.Isolate(alone, true);
+  EXPECT_EQ(w.Hear(minutes(2)), Lines{"firing NoLeader all"});
+  w.Isolate(alone, false);
+  EXPECT_EQ(w.Hear(minutes(2)), Lines{"resolved NoLeader all"});
+}
+
+TEST(AlertsTest, NothingIsSavedWhileOlderProgramsMayComeBack) {
+  Watched w(ConfigOf(kRules), 1, [](NodeId id, node::NodeOptions* options) {
+    options->formats_before_upgrade = replica::kWireVersionReleased;
+    if (id == NodeId{3}) options->replica.wire_version = replica::kWireVersionReleased;
+  });
+  w.hot = {NodeId{1}};
+  EXPECT_EQ(w.Hear(minutes(2)), Hot("firing", NodeId{1}));
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "alerts are not saved",
+                      w.Ask(NodeId{1}, "GET", "/alerts").dump());
+  const NodeId next = w.cluster.follower();
+  ASSERT_TRUE(
+      w.cluster.node(w.leader())->replicas().TransferLeadership(node::kDataGroup, next).ok());
+  EXPECT_EQ(w.Hear(minutes(2)), Lines()) << "a leader that lives hands its alerts over";
+  EXPECT_EQ(w.leader(), next);
+  EXPECT_EQ(w.cluster.node(next)->state().records().summary().count, 0u);
+}
+
+TEST(AlertsTest, SeveralShardsSaveWhileAMemberHasNeverBeenHeard) {
+  Watched w(ConfigOf(kRules), 1, [](NodeId, node::NodeOptions* options) { options->shards = 2; });
+  EXPECT_EQ(w.Hear(seconds(5)), Lines());
+  w.cluster.process(NodeId{3}).Crash();
+  w.hot = {NodeId{1}};
+  for (const Lines& expected : {Hot("firing", NodeId{1}), Lines()}) {
+    for (const NodeId node : {NodeId{1}, NodeId{2}}) w.cluster.process(node).Crash();
+    EXPECT_EQ(w.Hear(seconds(5)), Lines());
+    for (const NodeId node : {NodeId{1}, NodeId{2}}) w.cluster.process(node).Start();
+    EXPECT_EQ(w.Hear(minutes(2)), expected);
+  }
+}
+
+TEST(AlertsTest, SilencesOutliveTheLeaderAndEnd) {
+  Watched w;
+  const NodeId node = w.cluster.follower();
+  for (const char* const wrong : {R"({"match": "{}", "for": "1h"})", R"({"match": "{a='b'}"})",
+                                  R"({"match": "a", "for": "1h"})", R"({"for": 1})", "["})
+    w.Ask(node, "POST", "/alerts/silences", wrong, 400);
+  const std::string id = w.Ask(node, "POST", "/alerts/silences",
+                               R"({"match": "{alertname=~'H.*'}", "for": "1h"})")["id"];
+  w.Ask(node, "POST", "/alerts/silences", R"({"match": "{alertname='Hot'}", "for": "3m"})");
+  w.hot = {node};
+  w.cluster.process(w.leader()).Crash();
+  EXPECT_EQ(w.Hear(minutes(2)), Lines());
+  w.Ask(node, "DELETE", "/alerts/silences/" + id);
+  w.Ask(node, "DELETE", "/alerts/silences/" + id, "", 404);
+  EXPECT_EQ(w.Hear(seconds(50)), Lines());
+  EXPECT_EQ(w.Hear(seconds(30)), Hot("firing", node));
+  EXPECT_EQ(w.cluster.node(node)->state().records().summary().count, 1u);
+}
+
+TEST(AlertsTest, AReceiverInTroubleIsAskedSeldomAndDelaysNobody) {
+  Watched w(ConfigOf(
+      kRules, StrCat(kReceivers, "- {name: dead, kind: webhook, url: 'http://receiver/dead'}\n")));
+  w.receiver.answer = [](const http::Request& request) {
+    return http::Response{.status = request.path == "/dead" ? 503 : 200};
+  };
+  w.hot = {NodeId{1}};
+  EXPECT_EQ(w.Hear(seconds(75)), Hot("firing", NodeId{1}));
+  EXPECT_EQ(w.Hear(minutes(10)), Lines());
+  ASSERT_NEAR(w.receiver.refused.size(), 15, 1);
+  EXPECT_EQ(http::Find(w.receiver.refused.front().headers, "webhook-id"),
+            http::Find(w.receiver.refused.back().headers, "webhook-id"));
+  w.Ask(NodeId{2}, "POST", "/alerts/test/dead", "", 502);
+  w.receiver.answer = [](const http::Request&) {
+    return http::Response{.status = 429, .headers = {{"retry-after", "300"}}};
+  };
+  EXPECT_EQ(w.Hear(seconds(61)), Lines());
+  w.receiver.answer = nullptr;
+  EXPECT_EQ(w.Hear(minutes(3)), Lines());
+  EXPECT_EQ(w.Hear(minutes(3)), Hot("firing", NodeId{1}));
+}
+
+TEST(AlertsTest, AnAlertThatIsRefusedHoldsUpNoOther) {
+  for (const NodeId refused : kNodes) {
+    Watched w;
+    w.receiver.answer = [&](const http::Request& request) {
+      return http::Response{
+          .status = request.body.find(InstanceOf(refused)) == std::string::npos ? 200 : 400};
+    };
+    w.hot.insert(std::begin(kNodes), std::end(kNodes));
+    EXPECT_EQ(w.Hear(seconds(80)).size(), 2u);
+  }
+}
+
+TEST(AlertsTest, TheStandardRulesAreQuietUntilSomethingIsWrong) {
+  Watched w(ConfigOf(StandardRules("")), 1,
+            [](NodeId, node::NodeOptions* options) { options->shards = 3; });
+  ASSERT_EQ(w.cluster.Update(NodeId{1}, "INSERT DATA { <a:a> <a:b> 1 . <a:c> <a:b> 2 }")->status,
+            200);
+  w.Ask(NodeId{2}, "POST", "/backup/done");
+  EXPECT_EQ(w.Hear(minutes(20)), Lines());
+  const json list = w.Ask(NodeId{1}, "GET", "/alerts");
+  EXPECT_EQ(list["alerts"], json::array());
+  std::set<std::string> without_samples;
+  for (const json& rule : list["rules"]) {
+    for (const json& metric : rule.value("without_samples", json::array()))
+      without_samples.insert(metric.get<std::string>());
+  }
+  EXPECT_EQ(without_samples, std::set<std::string>{"quadraft_certificate_ends_timestamp_seconds"});
+  w.cluster.node(w.cluster.follower())->FollowAlerts(ConfigOf(StandardRules("elsewhere")));
+  EXPECT_EQ(w.Hear(minutes(31)), Lines{"firing QuadraftSettingsDiffer all"});
+  const NodeId dead = w.leader();
+  w.cluster.process(dead).Crash();
+  EXPECT_EQ(w.Hear(minutes(4)), Lines{StrCat("firing QuadraftNodeDown node-", dead)});
+}
+
+TEST(AlertsTest, RulesReadRangesAndTheRowsOfGroups) {
+  Watched w(ConfigOf(
+      R"(groups: [{name: g, rules: [{alert: Six, expr: 'sum(count_over_time(quadraft_group_term{group="1"}[50s] offset 1m)) == 18'}]}])"));
+  EXPECT_EQ(w.Hear(seconds(95)), Lines());
+  EXPECT_EQ(w.Hear(minutes(3)), Lines{"firing Six all"});
+}
+
+TEST(AlertsTest, AReplicaWithAnotherDigestIsNamed) {
+  Watched w;
+  EXPECT_EQ(w.Hear(seconds(30)), Lines());
+  const NodeId odd = w.cluster.follower();
+  const store::GraphState& state = w.cluster.node(odd)->state();
+  const_cast<store::DigestMarks&>(state.digest_marks()).Add(state.applied_index(), {1, 1});
+  ASSERT_TRUE(
+      w.cluster.world().RunUntilTrue([&] { return !w.receiver.taken.empty(); }, seconds(30)));
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, StrCat("Node ", odd, " holds other quads"),
+                      w.Ask(odd, "GET", "/alerts").dump());
+  // The next entry has a true mark again.
+  EXPECT_EQ(w.Hear(minutes(1)), (Lines{"firing Digests all", "resolved Digests all"}));
+}
+
+TEST(AlertsTest, DigestsAreComparedAtTheNewestCommonIndex) {
+  DigestComparison comparison;
+  const auto differ = [&](const std::map<uint64_t, uint64_t>& own,
+                          const std::map<uint64_t, uint64_t>& other) {
+    Answers answers;
+    for (const NodeId node : {NodeId{1}, NodeId{2}}) {
+      auto* const marks = answers[node].add_shards();
+      for (const auto& [index, digest] : node == NodeId{1} ? own : other) {
+        marks->add_indexes(index);
+        marks->add_digests(digest);
+      }
+    }
+    comparison.Compare(NodeId{1}, answers);
+    return !comparison.differing().empty();
+  };
+  EXPECT_FALSE(differ({{5, 50}, {7, 70}}, {{5, 50}, {6, 60}}));
+  EXPECT_TRUE(differ({{5, 50}, {8, 80}, {9, 90}}, {{5, 50}, {8, 81}}));
+  EXPECT_TRUE(differ({{20, 1}}, {{19, 1}}));
+  EXPECT_FALSE(differ({{30, 3}}, {{30, 3}}));
+}
+
+// One fault of up to a minute.
+void Strike(Watched& w, Random& random) {
+  const NodeId a =
+      random.OneIn(2) ? w.cluster.leader().value_or(kNodes[0]) : kNodes[random.Below(3)];
+  const NodeId b = kNodes[a.value() % 3];
+  const uint64_t kind = random.Below(5);
+  const auto set = [&](bool broken) {
+    if (kind <= 1) broken ? w.cluster.process(a).Crash() : w.cluster.process(a).Start();
+    if (kind == 1) broken ? w.cluster.process(b).Crash() : w.cluster.process(b).Start();
+    if (kind == 2) w.Isolate(a, broken);
+    if (kind == 3) w.Link(a, b, !broken);
+    if (kind == 4) w.Link(a, node::WebReceiver::kId, !broken);
+  };
+  set(true);
+  w.cluster.world().RunFor(milliseconds(random.Between(100, 60'000)));
+  set(false);
+}
+
+// Whatever happens, an alert that stays is told once, digests never seem to differ, and in the end
+// the receiver believes what is true.
+TEST(AlertsTest, UnderRandomFaults) {
+  const char* const asked = getenv("QUADRAFT_ALERT_SEEDS");
+  for (uint64_t seed = 1; seed <= (asked != nullptr ? std::stoul(asked) : 30); ++seed) {
+    SCOPED_TRACE(StrCat("seed ", seed));
+    Watched w(ConfigOf(kRules), seed, [seed](NodeId, node::NodeOptions* options) {
+      options->shards = seed % 4 == 0 ? 2 : 1;
+    });
+    Random random(seed);
+    w.hot = {NodeId{1}};
+    ASSERT_EQ(w.Hear(seconds(80)), Hot("firing", NodeId{1}));
+    for (int i = 0; i < 12; ++i) {
+      if (const NodeId node = kNodes[1 + random.Below(2)]; w.hot.erase(node) == 0)
+        w.hot.insert(node);
+      w.cluster.Send(kNodes[i % 3],
+                     node::SimCluster::UpdateRequest(StrCat("INSERT DATA { <a:", i, "> <a:b> 1 }")),
+                     [](const auto&) {});
+      Strike(w, random);
+      // A stand-in that dies before the next leader has polled it takes its alerts along.
+      w.cluster.world().RunFor(milliseconds(random.Between(25'000, 35'000)));
+    }
+    std::set<std::string> believed = {"Hot node-1"}, expected;
+    for (const std::string& line : w.Hear(minutes(3))) {
+      const std::string alert = line.substr(line.find(' ') + 1);
+      ASSERT_TRUE(alert != "Hot node-1" && alert != "Digests all") << line;
+      believed.erase(alert);
+      if (line.starts_with("firing")) believed.insert(alert);
+    }
+    for (const NodeId node : w.hot) expected.insert(StrCat("Hot node-", node));
+    EXPECT_EQ(believed, expected);
+  }
+}
+
+}  // namespace
+}  // namespace quadraft::alerts

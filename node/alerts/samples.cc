@@ -1,0 +1,101 @@
+#include "node/alerts/samples.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "core/promql/parser.h"
+
+namespace quadraft::alerts {
+namespace {
+
+// `instance` is empty where the series have their own.
+void AddSeries(const proto::AlertPollAnswer& answer, std::string_view instance, int64_t now_ms,
+               promql::Database* database) {
+  for (const proto::AlertPollAnswer::Series& sent : answer.series()) {
+    StatusOr<Labels> labels = promql::ParseLabels(sent.labels());
+    if (!labels.ok()) continue;  // No honest node sends that.
+    promql::Series series{.labels = *std::move(labels)};
+    series.labels.emplace("job", "quadraft");
+    series.labels.emplace("instance", instance);
+    series.points.reserve(sent.values_size());
+    int64_t at_ms = now_ms - sent.values_size() * kIntervalMs;
+    for (const double value : sent.values()) series.points.push_back({at_ms += kIntervalMs, value});
+    database->metrics[sent.metric()].push_back(std::move(series));
+  }
+}
+
+}  // namespace
+
+std::string InstanceOf(NodeId node) { return StrCat("node-", node); }
+
+proto::AlertPoll PollFor(const promql::Needs& needs) {
+  // Short ranges come first, so that only the longest are left out when there are too many samples.
+  std::multimap<int64_t, std::string> by_length;
+  for (const auto& [metric, back_ms] : needs) by_length.emplace(back_ms, metric);
+  proto::AlertPoll poll;
+  for (const auto& [back_ms, metric] : by_length) {
+    proto::AlertPoll::Wanted* const wanted = poll.add_wanted();
+    wanted->set_metric(metric);
+    wanted->set_seconds((back_ms + 2 * kIntervalMs) /
+                        1000);  // With a sample at or beyond each end.
+  }
+  return poll;
+}
+
+std::vector<node::HistoryRange> RangesFor(const node::MetricsHistory& history,
+                                          const proto::AlertPoll& poll) {
+  std::vector<node::HistoryRange> ranges;
+  for (const proto::AlertPoll::Wanted& wanted : poll.wanted())
+    ranges.push_back(history.Range(seconds(wanted.seconds()), {wanted.metric()}));
+  return ranges;
+}
+
+void AddSamples(const std::vector<node::HistoryRange>& ranges, proto::AlertPollAnswer* answer) {
+  size_t room = kPolledSamplesMax;
+  for (const node::HistoryRange& range : ranges) {
+    const std::vector<node::HistoryRange::Series> all = range.Samples();
+    const size_t count = all.empty() ? 0 : all.size() * all.front().values.size();
+    if (count > room) {
+      answer->add_too_large(all.front().name);
+      continue;
+    }
+    room -= count;
+    for (const node::HistoryRange::Series& series : all) {
+      proto::AlertPollAnswer::Series* const sent = answer->add_series();
+      sent->set_metric(series.name);
+      sent->set_labels(series.labels);
+      sent->mutable_values()->Add(series.values.begin(), series.values.end());
+    }
+  }
+}
+
+Evaluation EvaluateRules(const std::vector<Rule>& rules, const Answers& answers,
+                         const node::HistoryRange& up, int64_t now_ms, const Labels& external) {
+  promql::Database database{.interval_ms = kIntervalMs};
+  proto::AlertPollAnswer reached;
+  AddSamples({up}, &reached);
+  AddSeries(reached, "", now_ms, &database);
+  std::set<std::string> too_large, unknown;
+  for (const auto& [node, answer] : answers) {
+    AddSeries(answer, InstanceOf(node), now_ms, &database);
+    too_large.insert(answer.too_large().begin(), answer.too_large().end());
+  }
+  Evaluation evaluation;
+  for (const Rule& rule : rules) {
+    Status whole;
+    for (const auto& [metric, back_ms] : rule.needs) {
+      if (too_large.contains(metric)) {
+        whole = ResourceExhausted("the rules read more than ", kPolledSamplesMax,
+                                  " samples of a node; take a shorter range of ", metric);
+      } else if (!database.metrics.contains(metric)) {
+        unknown.insert(metric);
+      }
+    }
+    evaluation.findings.push_back(whole.ok() ? Find(rule, database, now_ms, external) : whole);
+  }
+  evaluation.unknown_metrics.assign(unknown.begin(), unknown.end());
+  return evaluation;
+}
+
+}  // namespace quadraft::alerts

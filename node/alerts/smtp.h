@@ -1,0 +1,36 @@
+// Hands one mail to a server (RFC 5321), with STARTTLS (RFC 3207) and a login by PLAIN or LOGIN
+// (RFC 4954). It is written on the seam's streams because Debian's mail libraries link OpenSSL,
+// which cannot share a process with BoringSSL. Loop only.
+//
+//   const Status sent = co_await SendMail(env, route, "Subject: hello\r\n\r\nworld\r\n", seconds(30));
+#ifndef QUADRAFT_NODE_ALERTS_SMTP_H_
+#define QUADRAFT_NODE_ALERTS_SMTP_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+
+namespace quadraft::alerts {
+
+struct MailRoute {
+  enum Tls : uint8_t { kStartTls, kImplicit, kNone };
+  std::string server;   // host:port
+  Tls tls = kStartTls;  // A server that does not offer it gets nothing.
+  std::string user, password;
+  std::string from;
+  std::vector<std::string> to;
+
+  std::string domain() const { return from.substr(from.find('@') + 1); }
+};
+
+// `message` is ASCII, and each of its lines ends in CRLF. OK: the server has taken it for at least
+// one recipient; those that it refused are logged. Unavailable: says what the server answered.
+Task<Status> SendMail(Env& env, const MailRoute& route, std::string message, Duration timeout);
+
+}  // namespace quadraft::alerts
+
+#endif  // QUADRAFT_NODE_ALERTS_SMTP_H_
