@@ -63,7 +63,7 @@ async function answers(url, child, log) {
   assert.fail(`${url} does not answer: ${await readFile(log, "utf8")}`);
 }
 
-async function newFolder() {
+export async function newFolder() {
   const folder = await mkdtemp(join(tmpdir(), "quadraft-"));
   folders.push(folder);
   return folder;

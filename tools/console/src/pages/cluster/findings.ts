@@ -1,6 +1,7 @@
 // What is wrong with the cluster, the worst first. The page's first sentence is the first of these, so each says what it is and what
 // to do next. Texts hold no numbers that change by themselves: screen readers read them out whenever they change.
 import { bytes, count } from "../../ui/format";
+import type { Alert } from "./alerts_api";
 import type { Cluster, ClusterNode } from "./api";
 import { capital, day, nodes } from "./text";
 
@@ -16,13 +17,14 @@ export const daySeconds = 86_400;
 export const renewDays = 21; // From then on the node's own log warns, too.
 const urgentDays = 3;
 
-export function findings(cluster: Cluster, now: number, shards: number | undefined): Finding[] {
+export function findings(cluster: Cluster, now: number, shards: number | undefined, alerts: Alert[]): Finding[] {
   const all = [
     ...quorum(cluster),
     ...silent(cluster),
     ...different(cluster.nodes, shards),
     ...cluster.nodes.flatMap((node) => [...disk(node), ...certificates(node, now), ...state(node)]),
     ...versions(cluster.nodes),
+    ...firing(alerts),
   ];
   const order = { bad: 0, warn: 1, note: 2 };
   return all.sort((a, b) => order[a.level] - order[b.level]);
@@ -33,6 +35,14 @@ export function allIsWell(cluster: Cluster): string {
   const { spare } = votes(cluster);
   const may = spare === 0 ? "but none may fail" : `and ${spare === 1 ? "one" : spare} may fail`;
   return `All is well: node ${cluster.leader} leads, all ${cluster.nodes.length} nodes answer, ${may}.`;
+}
+
+function firing(alerts: Alert[]): Finding[] {
+  const loud = alerts.filter(({ state, silence }) => state === "firing" && !silence);
+  const names = [...new Set(loud.map(({ name }) => name))];
+  if (names.length === 0) return [];
+  const level = loud.some(({ labels }) => labels["severity"] === "critical") ? "bad" : "warn";
+  return [{ level, what: names.length === 1 ? `The alert ${names[0]} fires.` : `These alerts fire: ${names.join(", ")}.` }];
 }
 
 function votes(cluster: Cluster) {

@@ -1,6 +1,10 @@
 // How the cluster is. It asks nothing that needs a quorum, and each part goes on when another has no answer.
+import { useState } from "preact/hooks";
+import { who } from "../../api/session";
 import { linkTo, place } from "../../router";
 import { usePoll } from "../../ui/poll";
+import { Alerts } from "./alerts";
+import type { AlertList } from "./alerts_api";
 import { ask, type Cluster, type Shard } from "./api";
 import { Charts } from "./charts";
 import "./cluster.css";
@@ -14,6 +18,7 @@ import { Verdict, type Seen } from "./verdict";
 
 const parts = [
   { part: "nodes", title: "Nodes" },
+  { part: "alerts", title: "Alerts" },
   { part: "queries", title: "Queries" },
   { part: "charts", title: "Charts" },
   { part: "members", title: "Members" },
@@ -22,6 +27,8 @@ const everyMs = 1000;
 // The node waits up to a second for others that are silent before it describes the cluster. Of its shards it tells at once who leads
 // them, so a dead leader's successor is seen earlier there.
 const shardsEveryMs = 700;
+const alertsEveryMs = 5000;
+const alertsTimeoutMs = 5000; // Without a leader the node first waits for the newest accounts.
 const firstGroup = 1; // Its leader is the cluster's.
 
 async function look(ended: AbortSignal): Promise<Seen> {
@@ -33,6 +40,10 @@ export default function ClusterPage() {
   const { params } = place.value;
   const polled = usePoll(look, everyMs);
   const { value: shards, error: noShards } = usePoll((ended) => ask<Shard[]>("/shards", ended), shardsEveryMs);
+  const [changes, setChanges] = useState(0);
+  // Each refusal is a record of the audit log, so users without the right ask only on the page of the alerts.
+  const asks = !who.value?.name || who.value.rights?.includes("operate") || params["part"] === "alerts";
+  const alerts = usePoll(async (ended) => (asks ? ask<AlertList>("/alerts", ended, alertsTimeoutMs) : undefined), alertsEveryMs, [asks, changes]);
   const first = noShards ? undefined : shards?.find(({ group }) => group === firstGroup);
   const seen = polled.value && first ? { ...polled, value: { ...polled.value, cluster: { ...polled.value.cluster, leader: first.leader } } } : polled;
   const cluster = seen.value?.cluster;
@@ -47,7 +58,7 @@ export default function ClusterPage() {
           ))}
         </nav>
       </header>
-      <Verdict seen={seen} shards={shards?.length} />
+      <Verdict seen={seen} shards={shards?.length} alerts={(!alerts.error && alerts.value?.alerts) || []} />
       {now.part === "nodes" && (
         <>
           {cluster && <Nodes cluster={cluster} />}
@@ -55,6 +66,7 @@ export default function ClusterPage() {
           <Tasks />
         </>
       )}
+      {now.part === "alerts" && <Alerts polled={alerts} refresh={() => setChanges((count) => count + 1)} />}
       {now.part === "queries" && (
         <>
           <Queries cluster={cluster} />
