@@ -61,7 +61,7 @@ groups:
         labels: {severity: critical}
         annotations: {summary: '{{ $value }} quads in <Köln> & Zürich'}
       - {alert: Down, expr: up == 0, labels: {severity: critical}}
-      - {alert: Alone, expr: max(quadraft_raft_has_leader) == 0}
+      - {alert: Alone, expr: max(quadraft_raft_has_leader) == 0, for: 10s} # One sample may fall into an election.
 END
 if command -v promtool >/dev/null; then promtool check rules "$folder/rules.yml" >"$folder/promtool.log" || fail "promtool"; fi
 mail="kind: mail, from: quadraft@example.org" login="user: node, password: SECRET" never="match: '{never=\"so\"}'"
