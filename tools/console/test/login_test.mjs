@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { before, test } from "node:test";
 import { accessible, open, shot } from "./harness.mjs";
 import { startNodes } from "./nodes.mjs";
-import { modulesOf, readQr } from "./qr_read.mjs";
+import { readQr } from "./qr_read.mjs";
 
 const password = "correct horse";
 let nodes, at, admin;
@@ -102,7 +102,7 @@ test("one-time codes are turned on, asked for, and turned off", async () => {
   await logIn(page, "walter");
   await page.getByRole("button", { name: "Set up an app" }).click();
   const secret = (await page.locator(".secret").innerText()).replaceAll(" ", "");
-  const uri = new URL(readQr(await modulesOf(page.getByRole("img", { name: /^QR code/ }))));
+  const uri = new URL(await readQr(page.getByRole("img", { name: /^QR code/ })));
   assert.equal(uri.protocol, "otpauth:");
   assert.equal(uri.searchParams.get("secret"), secret);
   await page.getByRole("button", { name: "Cancel" }).scrollIntoViewIfNeeded();

@@ -1,20 +1,19 @@
 // A text as a QR code that phones can read from the screen: black on white, also on a dark page.
 import { useMemo } from "preact/hooks";
-import { qrCode } from "./qr";
+import { encode } from "uqr";
 
-const margin = 4; // Modules; readers find the code by it.
+const border = 4; // Modules; readers find the code by it.
+const bytesMax = 858; // What version 20 holds. Phones do not read finer codes from a screen.
 
 export function QrCode({ text, label }: { text: string; label: string }) {
-  const { path, size } = useMemo(() => {
-    const modules = qrCode(text) ?? [];
-    const dark = modules.flatMap((row, y) => row.flatMap((one, x) => (one ? `M${x + margin} ${y + margin}h1v1h-1z` : [])));
-    return { path: dark.join(""), size: modules.length + 2 * margin };
-  }, [text]);
-  if (!path) return null; // The text is too long, and the page has it as text, too.
+  const code = useMemo(() => (new Blob([text]).size > bytesMax ? undefined : encode(text, { border })), [text]);
+  if (!code) return null; // The page has it as text, too.
+  const { data, size } = code;
+  const dark = data.flatMap((row, y) => row.flatMap((one, x) => (one ? `M${x} ${y}h1v1h-1z` : [])));
   return (
     <svg class="qr" role="img" aria-label={label} viewBox={`0 0 ${size} ${size}`} shape-rendering="crispEdges">
       <rect width={size} height={size} fill="white" />
-      <path d={path} fill="black" />
+      <path d={dark.join("")} fill="black" />
     </svg>
   );
 }
