@@ -32,7 +32,10 @@ class Place {
       : sending_(sending), list_(list), at_(list->insert(list->end(), &sending_)) {}
   Place(const Place&) = delete;
   ~Place() { list_->erase(at_); }
-  void Count(size_t bytes) { sending_.bytes += bytes; }
+  void Count(size_t bytes, double share = 0) {
+    sending_.bytes += bytes;
+    sending_.share = share;
+  }
 
  private:
   Backups::Sending sending_;
@@ -153,7 +156,7 @@ Task<void> Backups::SendState(std::string base, std::string cluster, std::string
       writer.Finish().IgnoreError();
       co_return;
     }
-    place.Count((*chunk)->size());
+    place.Count((*chunk)->size(), reader->share_read());
     writer.Write(Record(BackupRecordKind::kChunk, **chunk)).IgnoreError();
     const Duration pause = kPausesPerReading * (env_.clock().Now() - begun);
     if (std::exchange(work, Work()) != work)

@@ -58,6 +58,7 @@ class Backups {
     bool log = false;  // The log; else the state.
     MonotonicTime since;
     uint64_t bytes = 0;  // Handed to the connection so far.
+    double share = 0;    // An estimate of how much of the state was sent. Zero: not known.
   };
   const std::list<const Sending*>& sending() const { return sending_; }  // Oldest first.
   size_t running() const { return sending_.size(); }

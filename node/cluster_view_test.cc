@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <vector>
@@ -22,6 +23,7 @@ class ClusterViewTest : public testing::Test {
       : cluster_(/*seed=*/1, /*nodes=*/3, {}, joiners, [](NodeId, NodeOptions* options) {
           options->process_memory_bytes = [] { return kMemory; };
           options->scrub = {.every = seconds(60), .bytes_per_second_max = 1000};
+          options->state.index.recent_rows_max = 64;
           options->replica.snapshot_chunk_bytes = 1000;
           options->replica.snapshot_bytes_per_second_max = 20'000;
         }) {
@@ -163,14 +165,21 @@ TEST_F(LongTasksTest, BackupsScrubsAndSnapshotsAreShownByEveryNode) {
   cluster_.Send(leader, {.method = "POST", .path = "/members", .query = "add=4"},
                 [](StatusOr<http::Response>) {});
   std::set<std::string> seen;
-  for (int i = 0; i < 100 && seen.size() < 2; ++i) {
+  std::vector<double> totals;
+  double sent = 0;
+  for (int i = 0; i < 100; ++i) {
     const json view = Get(other, "/tasks");
     for (const json& shown : view["tasks"]) {
-      if (shown["kind"] == "snapshot") seen.insert(shown["what"]);
+      if (shown["kind"] != "snapshot") continue;
+      seen.insert(shown["what"]);
+      sent = std::max<double>(sent, shown["done"]);
+      if (shown.contains("total")) totals.push_back(shown["total"]);
     }
     cluster_.world().RunFor(milliseconds(100));
   }
   EXPECT_EQ(seen.size(), 2u) << "one end sends and the other gets it";
+  ASSERT_FALSE(totals.empty());
+  EXPECT_NEAR(totals.front(), sent, sent / 4) << "the first estimate is of use already";
 
   cluster_.world().RunFor(seconds(65));
   task = Find(Get(other, "/tasks"), "scrub");
@@ -178,6 +187,32 @@ TEST_F(LongTasksTest, BackupsScrubsAndSnapshotsAreShownByEveryNode) {
   cluster_.process(leader).Crash();
   cluster_.world().RunFor(seconds(2));  // An answer is shared for a while.
   EXPECT_EQ(Get(other, "/tasks")["unknown"], json::array({leader.value()}));
+}
+
+TEST_F(LongTasksTest, AScrubSaysHowMuchThereIs) {
+  constexpr int kUpdates = 20, kQuads = 100, kTextBytes = 500;
+  const NodeId node = cluster_.follower();
+  for (int i = 0; i < kUpdates; ++i) {
+    std::string text = "INSERT DATA {";
+    for (int j = 0; j < kQuads; ++j)
+      StrAppend(&text, " <urn:", i, "> <urn:p> \"", i, " ", j, std::string(kTextBytes, 'x'),
+                "\" .");
+    ASSERT_EQ(cluster_.Update(node, text + " }")->status, 200);
+  }
+  // What was in LevelDB's memory alone goes to its tables.
+  cluster_.process(node).Crash(sim::CrashKind::kKill);
+  cluster_.process(node).Start();
+  cluster_.world().RunFor(seconds(65 + 300));  // Until it has read its second slice.
+  const json view = Get(node, "/tasks");
+  const auto task = std::find_if(view["tasks"].begin(), view["tasks"].end(), [&](const json& one) {
+    return one["kind"] == "scrub" && one["node"] == node.value();
+  });
+  ASSERT_NE(task, view["tasks"].end()) << view;
+  ASSERT_TRUE(task->contains("total")) << view;
+  EXPECT_GT((*task)["total"], (*task)["done"]);
+  constexpr double kBytes = kUpdates * kQuads * kTextBytes;
+  EXPECT_GT((*task)["total"], kBytes / 2);
+  EXPECT_LT((*task)["total"], kBytes * 4);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@ namespace quadraft::node {
 namespace {
 
 constexpr int64_t kMicrosecondsPerSecond = 1'000'000;
+constexpr double kShareMin = 0.01;  // A smaller beginning says too little about the rest.
 
 void Add(std::string_view kind, std::string what, std::string_view unit, proto::NodeReport* report,
          std::optional<uint64_t> done, std::optional<uint64_t> total, int64_t started) {
@@ -21,6 +22,12 @@ void Add(std::string_view kind, std::string what, std::string_view unit, proto::
   task.set_started(started);
 }
 
+// The total of which `done` is that share.
+std::optional<uint64_t> Extrapolate(uint64_t done, double share) {
+  if (share < kShareMin) return std::nullopt;
+  return static_cast<uint64_t>(static_cast<double>(done) / share);
+}
+
 }  // namespace
 
 void AddLongTasks(const LongTaskSources& sources, proto::NodeReport* report) {
@@ -30,7 +37,8 @@ void AddLongTasks(const LongTaskSources& sources, proto::NodeReport* report) {
   for (const Backups::Sending* sending : sources.backups.sending()) {
     Add("backup",
         sending->log ? "sends the log to an archive, as it grows" : "sends the state to a backup",
-        "bytes", report, sending->bytes, std::nullopt, started(sending->since));
+        "bytes", report, sending->bytes, Extrapolate(sending->bytes, sending->share),
+        started(sending->since));
   }
   for (const GroupId group : sources.replicas.groups()) {
     for (const replica::SnapshotStatus& snapshot : sources.replicas.status(group).snapshots) {
@@ -38,12 +46,14 @@ void AddLongTasks(const LongTaskSources& sources, proto::NodeReport* report) {
           snapshot.receiving
               ? StrCat("gets the state of group ", group, " from node ", snapshot.peer)
               : StrCat("sends the state of group ", group, " to node ", snapshot.peer),
-          "bytes", report, snapshot.bytes, std::nullopt, started(snapshot.since));
+          "bytes", report, snapshot.bytes, Extrapolate(snapshot.bytes, snapshot.share),
+          started(snapshot.since));
     }
   }
   if (const Scrub::Stats& scrub = sources.scrub.stats(); scrub.reading) {
     Add("scrub", "reads the whole store to find what the disk has damaged", "bytes", report,
-        scrub.round_bytes, std::nullopt, started(scrub.reading_since));
+        scrub.round_bytes, Extrapolate(scrub.round_bytes, scrub.round_share),
+        started(scrub.reading_since));
   }
   uint64_t owed = 0;
   for (size_t i = 0; i < sources.shards.size(); ++i)

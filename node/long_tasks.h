@@ -27,7 +27,7 @@ struct LongTaskSources {
 void AddLongTasks(const LongTaskSources& sources, proto::NodeReport* report);
 
 // {"kind": "backup", "node": 1, "what": "sends the state to a backup", "done": 123, "unit": "bytes", "started": 1798675200}; "done", "total"
-// and "started" only when they are known.
+// and "started" only when they are known. Beside "done", "total" is an estimate; alone, it is what remains.
 std::string LongTaskJson(NodeId node, const proto::LongTask& task);
 
 }  // namespace quadraft::node

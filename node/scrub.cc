@@ -1,5 +1,6 @@
 #include "node/scrub.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -12,6 +13,7 @@ constexpr uint64_t kSliceBytes = 256u << 10;  // Read in one go by a worker.
 struct Slice {
   std::string from;  // The first key that has not been read.
   uint64_t bytes = 0;
+  double share = 0;  // How much of the tables lies before `from`.
   bool done = false;
   Status status;
 
@@ -22,7 +24,10 @@ struct Slice {
       bytes += it->key().size() + it->value().size();
     status = it->status();
     done = !it->Valid();
-    if (!done) from = it->key();
+    if (done) return;
+    from = it->key();
+    const uint64_t before = kv.ApproximateBytes({}, from), all = kv.ApproximateBytes({}, "\xff");
+    share = static_cast<double>(before) / static_cast<double>(std::max({all, before, uint64_t{1}}));
   }
 };
 
@@ -37,6 +42,7 @@ Task<void> Scrub::Run() {
     stats_.reading = true;
     stats_.reading_since = env_.clock().Now();
     stats_.round_bytes = 0;
+    stats_.round_share = 0;
     const Status read = co_await ReadAll();
     stats_.reading = false;
     if (read.ok()) {
@@ -59,6 +65,7 @@ Task<Status> Scrub::ReadAll() {
     QR_CO_RETURN_IF_ERROR(slice->status);
     stats_.bytes_read += slice->bytes;
     stats_.round_bytes += slice->bytes;
+    stats_.round_share = slice->share;
     const Duration pace = microseconds(slice->bytes * 1'000'000 / options_.bytes_per_second_max);
     co_await Sleep(env_.executor(), pace - (env_.clock().Now() - begun));
   }

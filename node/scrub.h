@@ -31,6 +31,7 @@ class Scrub {
     bool reading = false;  // A round is under way:
     MonotonicTime reading_since;
     uint64_t round_bytes = 0;
+    double round_share = 0;  // How much of the store's tables the round has passed, from 0 to 1.
   };
 
   // `end`: ends the process, with the reason.

@@ -461,7 +461,11 @@ GroupStatus Replica::status(MonotonicTime now) const {
   status.counters.raft = raft_.counters();
   for (const auto& [peer, sender] : senders_) {
     status.snapshot_sent_bytes += sender.acknowledged();
-    status.snapshots.push_back({.peer = peer, .receiving = false, .bytes = sender.acknowledged(), .since = sender.begun()});
+    status.snapshots.push_back({.peer = peer,
+                                .receiving = false,
+                                .bytes = sender.acknowledged(),
+                                .share = sender.share_acknowledged(),
+                                .since = sender.begun()});
   }
   if (receiver_ != nullptr) {
     status.snapshots.push_back(

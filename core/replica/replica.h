@@ -92,6 +92,7 @@ struct SnapshotStatus {
   NodeId peer;
   bool receiving;      // This node gets it; else it sends.
   uint64_t bytes;      // What the receiver has staged.
+  double share = 0;    // How much of the snapshot is staged, by the sender's estimate. Zero: not known.
   MonotonicTime since;
 };
 

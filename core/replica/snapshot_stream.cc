@@ -41,6 +41,11 @@ bool SnapshotSender::TakeNewsDue(MonotonicTime now) {
   return true;
 }
 
+double SnapshotSender::share_acknowledged() const {
+  if (next_offset_ == 0) return 0;
+  return reader_->share_read() * static_cast<double>(acknowledged()) / static_cast<double>(next_offset_);
+}
+
 raft::SnapshotChunk SnapshotSender::Question() {
   return {.index = at_,
           .index_term = term_,

@@ -51,6 +51,8 @@ class SnapshotSender {
   MonotonicTime next_deadline() const;
   // Bytes that the receiver is known to have staged.
   uint64_t acknowledged() const { return window_.empty() ? next_offset_ : window_.front().offset; }
+  // An estimate of the share of the snapshot that the receiver has staged. Zero: not known.
+  double share_acknowledged() const;
   LogIndex index() const { return reader_ ? reader_->index() : at_; }
   uint64_t stream() const { return stream_; }
   MonotonicTime begun() const { return begun_; }

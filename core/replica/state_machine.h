@@ -31,6 +31,8 @@ class SnapshotReader {
   // The next chunk, of about `bytes_target`; empty at the end. Chunks mean the same on every node
   // (no local ids).
   virtual StatusOr<std::string> NextChunk(size_t bytes_target) = 0;
+  // An estimate of how much of the snapshot NextChunk has returned, from 0 to 1. Zero: not known.
+  virtual double share_read() const { return 0; }
 };
 
 // Receives a snapshot into a staging place; nothing of the live state changes before Commit. DataLoss and

@@ -87,6 +87,23 @@ TEST_F(IncrementalSnapshotTest, WhoIsALittleBehindGetsWhatChanged) {
   ExpectIs(follower, 236);
 }
 
+TEST_F(IncrementalSnapshotTest, AReaderKnowsHowFarItIs) {
+  Grow(200, 8, 300);
+  Node leader, follower, fresh;
+  follower.ApplyTo(model, 200);
+  Grow(60, 8, 300);
+  leader.ApplyTo(model, 260);
+  for (Node* const receiver : {&follower, &fresh}) {
+    const auto reader = *leader.state->OpenSnapshot(*receiver->state->SnapshotBase());
+    std::vector<std::pair<size_t, double>> steps;  // The bytes so far, and the share that it said.
+    size_t bytes = 0;
+    while (const size_t more = reader->NextChunk(200)->size()) steps.emplace_back(bytes += more, reader->share_read());
+    ASSERT_GT(steps.size(), 10u);
+    for (const auto& [so_far, share] : steps) EXPECT_NEAR(share, static_cast<double>(so_far) / bytes, 0.15);
+    EXPECT_EQ(reader->share_read(), 1);
+  }
+}
+
 TEST_F(IncrementalSnapshotTest, WhoeverSendsNextGoesOnWhereAStreamBrokeOff) {
   Grow(200);
   Node one, other, follower;

@@ -35,6 +35,12 @@ class Reader : public replica::SnapshotReader {
     return chunk;
   }
 
+  // A stream that was resumed reads other runs for each part, and their rows in it are not counted anywhere.
+  double share_read() const override {
+    if (parts_.size() > 1 || part_rows_ == 0) return 0;
+    return static_cast<double>(rows_read_) / static_cast<double>(part_rows_);
+  }
+
  private:
   StatusOr<std::string> Next(size_t bytes_target) {
     if (ended_) return std::string();
@@ -71,6 +77,7 @@ class Reader : public replica::SnapshotReader {
       }
       place_ = PlaceOf(merge_->ids()[0]);
       rows += merge_->toggles().size();
+      rows_read_ += merge_->toggles().size();
       const IdQuad ids = QuadOf(merge_->ids(), Permutation::kSpog);
       QR_ASSIGN_OR_RETURN(const News news, NewsOf(ids));
       if (news == News::kNone) continue;
@@ -87,10 +94,15 @@ class Reader : public replica::SnapshotReader {
   Status BeginPart() {
     const BasePart& part = parts_[part_];
     merge_.emplace();
-    for (const auto& run : source_.runs->recent) merge_->Add(RunCursor(*run, Permutation::kSpog, {}));
+    part_rows_ = 0;
+    for (const auto& run : source_.runs->recent) {
+      merge_->Add(RunCursor(*run, Permutation::kSpog, {}));
+      part_rows_ += run->size();
+    }
     for (const auto& run : source_.runs->stored) {
-      if (run->newest.value() > part.version.value())
-        merge_->Add(RunCursor(*run, *source_.snapshot, Permutation::kSpog, {}));
+      if (run->newest.value() <= part.version.value()) continue;
+      merge_->Add(RunCursor(*run, *source_.snapshot, Permutation::kSpog, {}));
+      part_rows_ += run->rows;
     }
     const uint64_t first[] = {uint64_t{part.from} << kPlaceShift};
     return merge_->SeekTo(first);
@@ -162,6 +174,8 @@ class Reader : public replica::SnapshotReader {
   size_t part_ = 0;                // The one that is being read,
   std::optional<RunMerge> merge_;  // by this, once begun.
   Place place_ = 0;                // All before it has been read.
+  uint64_t part_rows_ = 0;         // Of the runs that merge_ reads.
+  uint64_t rows_read_ = 0;
   const std::vector<LogIndex> session_numbers_;
   size_t next_session_ = 0;
   txn::TransactionTable::Records::const_iterator next_transaction_;

@@ -1,5 +1,6 @@
 #include "store/state/view_snapshot.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -22,6 +23,10 @@ class Reader : public replica::SnapshotReader {
 
   StatusOr<std::string> NextChunk(size_t bytes_target) override {
     if (ended_) return std::string();
+    if (next_number_ == 0) {
+      QR_ASSIGN_OR_RETURN(quads_expected_,
+                          view_->EstimateRows({.permutation = Permutation::kSpog}));
+    }
     if (scan_ != nullptr) {
       QR_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads, NextQuads(bytes_target));
       if (!quads.empty()) return EncodeSnapshotChunk({next_number_++, std::move(quads)});
@@ -37,6 +42,11 @@ class Reader : public replica::SnapshotReader {
                                                             .quad_count = quads_,
                                                             .digest = digest_,
                                                             .records = records_.summary()}});
+  }
+
+  double share_read() const override {
+    return static_cast<double>(quads_) /
+           static_cast<double>(std::max({quads_expected_, quads_, uint64_t{1}}));
   }
 
  private:
@@ -75,7 +85,7 @@ class Reader : public replica::SnapshotReader {
   std::unique_ptr<QuadScan> scan_;  // Null: all quads were read.
   ColumnBatch batch_;
   absl::flat_hash_map<TermId, rdf::Term> terms_;  // Of the chunk at hand.
-  uint64_t next_number_ = 0, quads_ = 0;
+  uint64_t next_number_ = 0, quads_ = 0, quads_expected_ = 0;
   Hash128 digest_;
   bool ended_ = false;
 };

@@ -68,10 +68,10 @@ export interface LongTask {
   kind: string;
   node?: number;
   what: string;
-  done: number;
-  total?: number;
+  done?: number;
+  total?: number; // An estimate; without `done`, what remains.
   unit: string;
-  started: number;
+  started?: number;
 }
 
 const timeoutMs = 1500; // A node that says nothing for so long is not asked for longer: the next question may be luckier.

@@ -1,0 +1,58 @@
+// The parts of the cluster's page that a plain cluster at rest does not have: shards, certificates and long tasks.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { before, test } from "node:test";
+import { accessible, open, shot } from "./harness.mjs";
+import { newFolder, startNodes } from "./nodes.mjs";
+
+const quads = 30_000; // With a kilobyte each, more than the buffers of a connection hold.
+let nodes, at;
+
+before(async () => {
+  const certs = await newFolder();
+  execFileSync(process.env.QUADRAFT, ["cert", certs, "nodes", "127.0.0.1", "--days", "10"]);
+  nodes = await startNodes(3, ["--shards", "3", "--peer-ca", `${certs}/ca.crt`, "--peer-cert", `${certs}/nodes.crt`, "--peer-key", `${certs}/nodes.key`]);
+  at = await nodes.console(1);
+  for (let first = 0; first < quads; first += 3000) {
+    const lines = Array.from({ length: 3000 }, (_, i) => `<urn:test:${first + i}> <urn:test:text> "${randomBytes(500).toString("hex")}" .`);
+    const stored = await fetch(`${nodes.http(1)}/store?default`, { method: "POST", headers: { "content-type": "text/turtle" }, body: lines.join("\n") });
+    assert.ok(stored.ok, await stored.text());
+  }
+});
+
+test("shards are listed, and a certificate that ends soon is pointed out", async () => {
+  const page = await open("#/cluster", { at });
+  const shards = page.getByRole("table", { name: "Shards" }).getByRole("row").filter({ hasText: /node \d/ });
+  await shards.nth(2).waitFor();
+  assert.equal(await shards.count(), 3);
+  await page.getByRole("columnheader", { name: "Certificates end" }).waitFor();
+  await page.getByText(/The certificate of node 3 for \w+ ends on/).waitFor();
+  await accessible(page);
+});
+
+test("a backup is shown with how far it is", async () => {
+  const backup = await fetch(`${nodes.http(2)}/backup`); // Its reader stalls.
+  const page = await open("#/cluster", { at, height: 1000 });
+  const bar = page.getByRole("progressbar", { name: "Node 2 sends the state to a backup" });
+  await bar.waitFor();
+  const expected = await bar.evaluate((element) => element.max);
+  await page.getByText(/MB of about [\d.]+ MB, for \d+ s, about \d+ \w+ left/).waitFor();
+  await shot(page, "cluster-shards");
+  await accessible(page);
+  const { byteLength } = await backup.arrayBuffer();
+  assert.ok(Math.abs(expected / byteLength - 1) < 0.25, `${expected} bytes were expected, and ${byteLength} came`);
+  await page.getByText("None is under way.").waitFor({ timeout: 15_000 });
+});
+
+test("a task that knows only what remains says that", async () => {
+  const page = await open("#/query", { at, width: 360, height: 740, dark: true });
+  // As node/long_tasks.cc has it. A real merge is that far behind only while millions of quads are loaded.
+  const tasks = [{ kind: "merge", node: 1, what: "merges what was written", total: 2_500_000, unit: "rows" }];
+  await page.route("**/tasks", (route) => route.fulfill({ json: { tasks } }));
+  await page.goto(`${at}#/cluster`);
+  await page.getByText("2,500,000 rows to go", { exact: true }).waitFor();
+  assert.equal(await page.evaluate(() => document.getElementById("main").scrollWidth), 360);
+  await shot(page, "cluster-shards-phone");
+  await accessible(page);
+});
