@@ -4,7 +4,7 @@
 //        [--port 5173]
 import * as esbuild from "esbuild";
 import { randomBytes } from "node:crypto";
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer, request as ask } from "node:http";
 import { basename, dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -14,6 +14,19 @@ const here = dirname(fileURLToPath(import.meta.url));
 export const policy =
   "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-NONCE'; img-src 'self' blob: data:; font-src 'self'; " +
   "connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
+
+// The licences of the packages in the bundle, which ask to be passed on with their code.
+async function licences(inputs) {
+  const folders = new Set(inputs.flatMap((input) => input.match(/^.*node_modules\/(@[^/]+\/)?[^/]+/)?.[0] ?? []));
+  const texts = await Promise.all([...folders].sort().map(async (inner) => {
+    const folder = join(here, inner);
+    const { name, version } = JSON.parse(await readFile(join(folder, "package.json"), "utf8"));
+    const file = (await readdir(folder)).find((one) => /^licen[cs]e(\.md|\.txt)?$/i.test(one));
+    if (!file) throw new Error(`${name} has no licence file, so it cannot be bundled`);
+    return `== ${name} ${version}\n\n${(await readFile(join(folder, file), "utf8")).trim()}\n`;
+  }));
+  return Buffer.from(texts.join("\n"));
+}
 
 async function bundle(minify) {
   const result = await esbuild.build({
@@ -34,6 +47,7 @@ async function bundle(minify) {
     loader: { ".svg": "dataurl" },
     outdir: "/out",
     write: false,
+    metafile: true,
     logLevel: "warning",
   });
   const files = new Map(result.outputFiles.map((file) => [basename(file.path), Buffer.from(file.contents)]));
@@ -44,10 +58,11 @@ async function bundle(minify) {
     .replace("SCRIPT", names.find((name) => name.startsWith("console-") && name.endsWith(".js")))
     .replace('<link rel="stylesheet" href="STYLE" />', styles.join("\n    "));
   files.set("index.html", Buffer.from(page));
+  files.set("licenses.txt", await licences(Object.keys(result.metafile.inputs)));
   return files;
 }
 
-const types = { ".html": "text/html; charset=utf-8", ".js": "text/javascript", ".css": "text/css" };
+const types = { ".html": "text/html; charset=utf-8", ".js": "text/javascript", ".css": "text/css", ".txt": "text/plain; charset=utf-8" };
 
 async function serve(node, port) {
   const target = new URL(node);

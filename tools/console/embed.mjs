@@ -4,7 +4,7 @@ import { extname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 
 const [folder, out] = process.argv.slice(2);
-const types = { ".html": "text/html; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8" };
+const types = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css", ".txt": "text/plain" };
 const escaped = Array.from({ length: 256 }, (_, byte) => `\\${byte.toString(8).padStart(3, "0")}`);
 
 const rows = readdirSync(folder)
@@ -17,7 +17,7 @@ const rows = readdirSync(folder)
     const bytes = name === "index.html" ? plain : gzipSync(plain, { level: 9 });
     if (name !== "index.html") bytes[9] = 255;
     const text = Array.from(bytes, (byte) => escaped[byte]).join("");
-    return `    {"${name}", "${type}", {"${text}", ${bytes.length}}},\n`;
+    return `    {"${name}", "${type}; charset=utf-8", {"${text}", ${bytes.length}}},\n`;
   });
 writeFileSync(
   out,
