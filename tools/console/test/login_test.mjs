@@ -189,7 +189,13 @@ test("a session that ends in the middle of the work costs a login and nothing el
   await page.getByText("Your session has ended.").waitFor();
   await logIn(page, "otto");
   await page.getByRole("link", { name: "otto" }).waitFor();
-  assert.equal(await page.getByRole("gridcell", { name: "still here" }).count(), 0);
+  await page.getByRole("button", { name: "History" }).click();
+  await page.getByText("What you run is listed here").waitFor();
+  assert.equal(await page.getByText("still here").count(), 0);
+
+  await page.getByRole("button", { name: "Log out" }).click();
+  await logIn(page, "walter");
+  await page.locator(".cm-content").getByText("still here").waitFor();
 });
 
 test("it fits a phone, in the dark", async () => {

@@ -165,6 +165,18 @@ test("a graph is drawn, listed, and written as Turtle", async () => {
   await page.getByRole("columnheader", { name: "predicate" }).waitFor();
 });
 
+test("text from the data is never markup", async () => {
+  const page = await open("#/query");
+  const markup = "<i id='planted'>slanted</i>";
+  await run(page, `CONSTRUCT { <javascript:alert(1)> <http://query.test/says> ?text } { VALUES ?text { "${markup}" } }`);
+  await page.getByRole("list", { name: "Things in the picture" }).getByRole("button", { name: "javascript:alert(1)" }).click();
+  for (const view of ["Graph", "Turtle", "Table"]) {
+    await button(page, view).click();
+    await answer(page).getByText(markup).first().waitFor();
+    assert.equal(await page.locator("#planted, [href^='javascript:']").count(), 0, view);
+  }
+});
+
 test("ASK says yes or no", async () => {
   const page = await open("#/query");
   await run(page, `ASK { GRAPH <${graph}> { ?s ?p "Ada" } }`);
@@ -252,6 +264,33 @@ test("tabs and the history outlive the page", async () => {
   await editor(page).getByText("SELECT ?person ?name").waitFor();
 });
 
+test("two windows of a browser lose none of each other's tabs and history", async () => {
+  const first = await open("#/query");
+  await run(first, names);
+  await answer(first).getByText("3 rows").waitFor();
+  await first.reload();
+  const second = await first.context().newPage();
+  await second.goto(`${base}#/query?name=Linked&query=${encodeURIComponent("ASK { ?linked ?p ?o }")}`);
+  await button(second, "Run").click();
+  await answer(second).waitFor();
+  await run(first, "ASK { ?later ?p ?o }");
+  await answer(first).waitFor();
+  await first.getByRole("tab", { name: "Linked" }).waitFor();
+  await second.getByRole("tab", { name: "Query 1" }).click();
+  await editor(second).getByText("?later").waitFor();
+
+  await second.close();
+  await first.reload();
+  assert.deepEqual(await editor(first).innerText(), "ASK { ?later ?p ?o }");
+  await button(first, "History").click();
+  for (const name of [/\?person/, /\?linked/, /\?later/]) await first.getByRole("button", { name }).waitFor();
+  await first.keyboard.press("Escape");
+  await first.getByRole("tab", { name: "Linked" }).press("Delete");
+  await first.reload();
+  await editor(first).waitFor();
+  assert.deepEqual(await first.getByRole("tab").allInnerTexts(), ["Query 1"]);
+});
+
 test("an update says what it would change before it does", async () => {
   const page = await open("#/query");
   const added = `${graph}/added`;
@@ -298,6 +337,11 @@ test("no rows: the page knows where the data are", async () => {
   await accessible(page);
   await button(page, "Run it in all graphs").click();
   await answer(page).getByText("1 row").waitFor();
+});
+
+test("the licences of the console's packages are served with it", async () => {
+  const text = await (await fetch(new URL("licenses.txt", base))).text();
+  for (const name of ["preact", "@codemirror/view", "@lezer/lr", "cytoscape"]) assert.match(text, new RegExp(`^== ${name} [^=]*Copyright`, "m"));
 });
 
 test("it fits a phone, in the dark", async () => {

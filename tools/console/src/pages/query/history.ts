@@ -1,5 +1,6 @@
 // What was run in this browser, the newest first. Texts only, never answers.
 import { signal } from "@preact/signals";
+import { keptAt } from "./kept";
 
 export interface Past {
   text: string;
@@ -8,11 +9,10 @@ export interface Past {
   outcome: string;
 }
 
-const place = "quadraft.query.history";
 const entriesMax = 200;
 const charactersMax = 500_000;
 
-function read(): Past[] {
+function read(place: string): Past[] {
   try {
     const kept = JSON.parse(localStorage.getItem(place) ?? "[]") as Past[];
     return kept.filter((one) => typeof one.text === "string" && typeof one.when === "number").slice(0, entriesMax);
@@ -20,12 +20,13 @@ function read(): Past[] {
     return [];
   }
 }
-export const history = signal(read());
+export const history = signal<Past[]>([]);
+const place = keptAt("history", (now) => (history.value = read(now)));
 
 function keep(list: Past[]): void {
   history.value = list;
   try {
-    localStorage.setItem(place, JSON.stringify(list));
+    localStorage.setItem(place.value, JSON.stringify(list));
   } catch {
     // Full: it holds until the page is closed.
   }

@@ -1,5 +1,6 @@
 // The texts that people have open: kept in this browser, without answers.
-import { computed, effect, signal } from "@preact/signals";
+import { computed, signal } from "@preact/signals";
+import { keptAt } from "./kept";
 
 export interface Tab {
   id: string;
@@ -11,57 +12,81 @@ interface Kept {
   open: string;
 }
 
-const place = "quadraft.query.tabs";
 export const tabsMax = 30;
 const keptCharactersMax = 1_000_000; // Browsers give about five million to all that a site keeps.
 const saveDelayMs = 300;
 
 const newId = () => Math.random().toString(36).slice(2, 10);
+const blank = (): Tab => ({ id: newId(), name: "Query 1", text: "" });
 
-function read(): Kept {
+function read(place: string): Kept | undefined {
   try {
-    const kept = JSON.parse(localStorage.getItem(place) ?? "") as Kept;
-    const tabs = kept.tabs.filter((tab) => [tab.id, tab.name, tab.text].every((part) => typeof part === "string")).slice(0, tabsMax);
-    if (tabs.length > 0) return { tabs, open: tabs.some((tab) => tab.id === kept.open) ? kept.open : tabs[0]!.id };
+    const { tabs, open } = JSON.parse(localStorage.getItem(place) ?? "") as Kept;
+    return { tabs: tabs.filter((tab) => [tab.id, tab.name, tab.text].every((part) => typeof part === "string")), open };
   } catch {
-    // Nothing yet, or nothing that can be read.
+    return undefined; // Nothing yet, or nothing that can be read.
   }
-  const id = newId();
-  return { tabs: [{ id, name: "Query 1", text: "" }], open: id };
 }
 
-const state = signal(read());
+const state = signal<Kept>({ tabs: [], open: "" });
 export const tabs = computed(() => state.value.tabs);
 export const openTab = computed(() => state.value.tabs.find((tab) => tab.id === state.value.open)!);
 export const notKept = signal(false); // The texts are too long for the browser's storage.
+
+// What this window has opened, changed or closed since it last saved, by the tab's id.
+const unsaved = new Set<string>();
+
+// Takes what other windows have saved, except for the tabs that are unsaved here.
+function takeOver(place: string): void {
+  const mine = state.value;
+  const theirs = read(place) ?? mine;
+  const merged = new Map(theirs.tabs.map((tab) => [tab.id, tab]));
+  for (const id of unsaved) {
+    const tab = mine.tabs.find((one) => one.id === id);
+    if (tab) merged.set(id, tab);
+    else merged.delete(id);
+  }
+  const all = merged.size > 0 ? [...merged.values()] : [blank()];
+  state.value = { tabs: all, open: [mine.open, theirs.open].find((id) => merged.has(id)) ?? all[0]!.id };
+}
+const place = keptAt("tabs", takeOver);
 
 let timer = 0;
 function save(): void {
   clearTimeout(timer);
   timer = 0;
+  takeOver(place.value);
   const text = JSON.stringify(state.value);
   try {
     notKept.value = text.length > keptCharactersMax;
-    if (!notKept.value) localStorage.setItem(place, text);
+    if (notKept.value) return;
+    localStorage.setItem(place.value, text);
+    unsaved.clear();
   } catch {
     notKept.value = true;
   }
 }
-effect(() => {
-  void state.value;
-  clearTimeout(timer);
-  timer = setTimeout(save, saveDelayMs);
-});
 addEventListener("pagehide", () => timer && save());
 
-export function choose(id: string): void {
-  state.value = { ...state.value, open: id };
+// `touched` is the id of the tab that was opened, changed or closed.
+function update(next: Kept, touched?: string): void {
+  if (touched) unsaved.add(touched);
+  state.value = next;
+  clearTimeout(timer);
+  timer = setTimeout(save, saveDelayMs);
 }
 
+export const choose = (id: string) => update({ ...state.value, open: id });
+
 function change(id: string, part: Partial<Tab>): void {
-  state.value = { ...state.value, tabs: state.value.tabs.map((tab) => (tab.id === id ? { ...tab, ...part } : tab)) };
+  update({ ...state.value, tabs: state.value.tabs.map((tab) => (tab.id === id ? { ...tab, ...part } : tab)) }, id);
 }
-export const write = (id: string, text: string) => change(id, { text });
+
+// The editor also reports the text that it was given from another window. Saving that would undo what was typed there since.
+export function write(id: string, text: string): void {
+  if (state.value.tabs.some((tab) => tab.id === id && tab.text !== text)) change(id, { text });
+}
+
 export const rename = (id: string, name: string) => change(id, { name: name.trim().slice(0, 60) || "Query" });
 
 function freeName(): string {
@@ -80,7 +105,7 @@ export function openNew(text = "", name = ""): Tab | undefined {
   }
   if (state.value.tabs.length >= tabsMax) return undefined;
   const tab = { id: newId(), name: name || freeName(), text };
-  state.value = { tabs: [...state.value.tabs, tab], open: tab.id };
+  update({ tabs: [...state.value.tabs, tab], open: tab.id }, tab.id);
   return tab;
 }
 
@@ -89,6 +114,6 @@ export function close(id: string): void {
   const { tabs: before, open } = state.value;
   const at = before.findIndex((tab) => tab.id === id);
   const after = before.filter((tab) => tab.id !== id);
-  if (after.length === 0) after.push({ id: newId(), name: "Query 1", text: "" });
-  state.value = { tabs: after, open: open === id ? after[Math.min(at, after.length - 1)]!.id : open };
+  if (after.length === 0) after.push(blank());
+  update({ tabs: after, open: open === id ? after[Math.min(at, after.length - 1)]!.id : open }, id);
 }
