@@ -33,6 +33,9 @@ expect "what each says of itself" "$(show 2 /cluster '[(n["http"], n["memory_byt
 grep -q 'SELECT ?s { ?s <urn:name> "_" }' "$folder/slow" || fail "the query should be there: $(cat "$folder/slow")"
 expect "its plan" "$("$quadraft" queries --slow -e "$all" -o json | grep -c '"plan": "project')" 1
 
+"$quadraft" debug zip "$folder/one.zip" -e "localhost:$(http 1 | cut -d: -f2)" >"$folder/about"
+expect "one node leads to the others, and each is asked once" "$(python3 -m zipfile -l "$folder/one.zip" | grep -c /status.json)" 3
+
 kill -9 "${pids[3]}"
 sleep 1
 "$quadraft" debug zip "$folder/all.zip" -e "$all" >"$folder/about"
@@ -49,4 +52,6 @@ kill -9 "${pids[2]}"
 sleep 2
 expect "without a quorum" "$(show 1 /cluster '[n["answers"] for n in a["nodes"]], a["quorum"]')" "([True, False, False], False)"
 expect "who did not say" "$(show 1 /tasks 'a["unknown"]')" "[2, 3]"
+"$quadraft" debug zip "$folder/alone.zip" -e "$(http 1)" >"$folder/about"
+expect "the members that are not in it" "$(grep -c '^node [23] is missing' "$folder/about")" 2
 echo "all good"

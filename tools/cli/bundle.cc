@@ -1,7 +1,9 @@
 // quadraft debug zip: what whoever looks for a fault wants to see of a cluster, in one file that can be passed on.
 #include <ctime>
 #include <iostream>
+#include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "net/http/percent.h"
 #include "re2/re2.h"
@@ -59,14 +61,16 @@ std::string LogWithoutSecrets(const std::string& log) {
   return out.append(rest.begin(), rest.end());
 }
 
+constexpr std::string_view kClusterPath = "/cluster";
+
 struct Page {
-  const char* path;
+  std::string_view path;
   const char* file;
   std::string (*without_secrets)(const std::string& body) = nullptr;  // Null: it has none.
 };
 constexpr Page kPages[] = {
     {"/status", "status.json"},
-    {"/cluster", "cluster.json"},
+    {kClusterPath, "cluster.json"},
     {"/metrics", "metrics.txt"},
     {"/metrics/history", "history.json"},
     {"/members", "members.json"},
@@ -90,36 +94,90 @@ std::string FolderOf(std::string endpoint) {
   return endpoint.substr(0, kFolderBytesMax);
 }
 
-Task<int> Gather(Env& env, std::vector<std::string> endpoints, const BundleOptions& options) {
-  const time_t now = time(nullptr);
-  ZipFile archive(now);
-  std::string about = StrCat(VersionText(), "\nmade at ", TimeText(int64_t{now} * 1000), "\n");
-  size_t pages = 0;
-  for (const std::string& endpoint : endpoints) {
-    ClusterClient client(env, {endpoint});
-    for (const Page& page : kPages) {
-      http::Request request;
-      request.method = "GET";
-      request.path = page.path;
-      auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
-      const Status status = response.ok() ? ErrorOf(*response) : response.status();
-      if (!status.ok()) {
-        StrAppend(&about, http::UrlOf(endpoint), page.path, " is missing: ", Message(status), "\n");
-        if (!response.ok()) break;  // The node is not there.
-        continue;
-      }
-      const Status added = archive.Add(
-          StrCat(FolderOf(endpoint), "/", page.file),
-          page.without_secrets != nullptr ? page.without_secrets(response->body) : response->body);
-      if (!added.ok()) co_return Complain(added);
-      ++pages;
+// What the nodes that were asked say of their cluster.
+struct Members {
+  std::set<uint64_t> asked;
+  // Where clients reach each member. Empty when it has not said, or when that would send a login
+  // without the TLS that the user has chosen.
+  std::map<uint64_t, std::string> addresses;
+
+  void Learn(const std::string& endpoint, const std::string& cluster_page) {
+    ordered_json view = ordered_json::parse(cluster_page, nullptr, /*allow_exceptions=*/false);
+    if (!view.is_object() || !view["node"].is_number_unsigned()) return;
+    asked.insert(view["node"].get<uint64_t>());
+    for (ordered_json& row : view["nodes"]) {
+      if (!row.is_object() || !row["node"].is_number_unsigned()) continue;
+      std::string& address = addresses[row["node"].get<uint64_t>()];
+      if (!row["http"].is_string()) continue;
+      const StatusOr<http::Url> url = http::ParseUrl(row["http"].get<std::string>());
+      if (url.ok() && (url->address.starts_with(kTlsScheme) || !endpoint.starts_with(kTlsScheme)))
+        address = url->address;
     }
   }
-  if (const Status added = archive.Add("about.txt", about); !added.ok()) co_return Complain(added);
-  if (pages == 0) co_return Complain(Unavailable("no node has answered:\n", about));
-  if (const Status written = archive.Write(options.file); !written.ok())
-    co_return Complain(written);
-  std::cout << about << options.file << " has " << pages
+};
+
+struct Bundle {
+  explicit Bundle(time_t now)
+      : archive(now), about(StrCat(VersionText(), "\nmade at ", TimeText(now * 1000), "\n")) {}
+
+  ZipFile archive;
+  std::string about;  // With what is missing, and why.
+  size_t pages = 0;
+  std::set<std::string> tried;  // Endpoints.
+  Members members;
+};
+
+// Fails only when the archive takes no more.
+Task<Status> GatherFrom(Env& env, std::string endpoint, Duration timeout, Bundle* bundle) {
+  if (!bundle->tried.insert(endpoint).second) co_return OkStatus();
+  ClusterClient client(env, {endpoint});
+  for (const Page& page : kPages) {
+    http::Request request;
+    request.method = "GET";
+    request.path = page.path;
+    auto response = co_await client.Send(std::move(request), timeout);
+    const Status status = response.ok() ? ErrorOf(*response) : response.status();
+    if (!status.ok()) {
+      StrAppend(&bundle->about, http::UrlOf(endpoint), page.path, " is missing: ", Message(status),
+                "\n");
+      if (!response.ok()) break;  // The node is not there.
+      continue;
+    }
+    if (page.path == kClusterPath) bundle->members.Learn(endpoint, response->body);
+    QR_CO_RETURN_IF_ERROR(bundle->archive.Add(
+        StrCat(FolderOf(endpoint), "/", page.file),
+        page.without_secrets != nullptr ? page.without_secrets(response->body) : response->body));
+    ++bundle->pages;
+  }
+  co_return OkStatus();
+}
+
+// Asks the endpoints, and then the members that they name and that were not among them.
+Task<Status> GatherAll(Env& env, std::vector<std::string> endpoints, Duration timeout,
+                       Bundle* bundle) {
+  for (const std::string& endpoint : endpoints)
+    QR_CO_RETURN_IF_ERROR(co_await GatherFrom(env, endpoint, timeout, bundle));
+  const Members named = bundle->members;
+  for (const auto& [node, address] : named.addresses) {
+    if (!named.asked.contains(node) && !address.empty())
+      QR_CO_RETURN_IF_ERROR(co_await GatherFrom(env, address, timeout, bundle));
+    if (!bundle->members.asked.contains(node))
+      StrAppend(&bundle->about, "node ", node,
+                " is missing: if it runs, add its address to --endpoint\n");
+  }
+  co_return OkStatus();
+}
+
+Task<int> Gather(Env& env, std::vector<std::string> endpoints, const BundleOptions& options) {
+  Bundle bundle(time(nullptr));
+  Status status =
+      co_await GatherAll(env, std::move(endpoints), seconds(options.common.timeout_s), &bundle);
+  if (status.ok() && bundle.pages == 0)
+    status = Unavailable("no node has answered:\n", bundle.about);
+  if (status.ok()) status = bundle.archive.Add("about.txt", bundle.about);
+  if (status.ok()) status = bundle.archive.Write(options.file);
+  if (!status.ok()) co_return Complain(status);
+  std::cout << bundle.about << options.file << " has " << bundle.pages
             << " pages; literals of queries and secrets of settings are not in it\n";
   co_return 0;
 }
