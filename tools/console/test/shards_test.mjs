@@ -27,13 +27,13 @@ test("shards are listed, and a certificate that ends soon is pointed out", async
   await shards.nth(2).waitFor();
   assert.equal(await shards.count(), 3);
   await page.getByRole("columnheader", { name: "Certificates end" }).waitFor();
-  await page.getByText(/The certificate of node 3 for \w+ ends on/).waitFor();
+  await page.getByText(/^On nodes 1, 2 and 3 the certificate for nodes ends on/).waitFor();
   await accessible(page);
 });
 
 test("a backup is shown with how far it is", async () => {
   const backup = await fetch(`${nodes.http(2)}/backup`); // Its reader stalls.
-  const page = await open("#/cluster", { at, height: 1000 });
+  const page = await open("#/cluster", { at });
   const bar = page.getByRole("progressbar", { name: "Node 2 sends the state to a backup" });
   await bar.waitFor();
   const expected = await bar.evaluate((element) => element.max);

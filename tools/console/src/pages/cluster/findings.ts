@@ -22,7 +22,8 @@ export function findings(cluster: Cluster, now: number, shards: number | undefin
     ...quorum(cluster),
     ...silent(cluster),
     ...different(cluster.nodes, shards),
-    ...cluster.nodes.flatMap((node) => [...disk(node), ...certificates(node, now), ...state(node)]),
+    ...cluster.nodes.flatMap((node) => [...disk(node), ...state(node)]),
+    ...certificates(cluster.nodes, now),
     ...versions(cluster.nodes),
     ...firing(alerts),
   ];
@@ -105,14 +106,21 @@ function disk({ node, disk: its }: ClusterNode): Finding[] {
   return [{ level: "warn", what: `The disk of node ${node} is nearly full.`, next: `Of ${bytes(its.total_bytes)} less than a tenth is free.` }];
 }
 
-function certificates({ node, certificates: its }: ClusterNode, now: number): Finding[] {
-  return (its ?? [])
-    .filter(({ ends }) => ends < now + renewDays * daySeconds)
-    .map(({ name, ends }) => ({
-      level: ends < now + urgentDays * daySeconds ? "bad" : "warn",
-      what: `The certificate of node ${node} for ${name} ${ends < now ? "ended" : "ends"} on ${day(ends)}.`,
-      next: "Write a new one in its place; the node takes it within half a minute.",
-    }));
+// A cluster's certificates are mostly made together, so those that end on one day are one finding.
+function certificates(members: ClusterNode[], now: number): Finding[] {
+  const alike = new Map<string, { ends: number; holders: number[] }>();
+  for (const { node, certificates: its = [] } of members) {
+    for (const { name, ends } of its.filter((one) => one.ends < now + renewDays * daySeconds)) {
+      const fate = `for ${name} ${ends < now ? "ended" : "ends"} on ${day(ends)}`;
+      const known = alike.get(fate);
+      alike.set(fate, { ends: Math.min(ends, known?.ends ?? ends), holders: [...(known?.holders ?? []), node] });
+    }
+  }
+  return [...alike].map(([fate, { ends, holders }]) => ({
+    level: ends < now + urgentDays * daySeconds ? "bad" : "warn",
+    what: `On ${nodes(holders)} the certificate ${fate}.`,
+    next: "Write a new one in its place; the node takes it within half a minute.",
+  }));
 }
 
 function state({ node, lag, draining, answers }: ClusterNode): Finding[] {

@@ -4,8 +4,8 @@ import type { Shard } from "./api";
 import { Cell, Row, Table } from "./table";
 
 const columns = [
-  { title: "Shard", number: true }, { title: "Leader" }, { title: "Members" }, { title: "Quads", number: true },
-  { title: "Size", number: true }, { title: "Behind", number: true },
+  { title: "Shard" }, { title: "Leader" }, { title: "Members" }, { title: "Quads", number: true },
+  { title: "On disk", number: true }, { title: "Behind", number: true },
 ];
 
 export function Shards({ shards }: { shards: Shard[] }) {
@@ -15,16 +15,16 @@ export function Shards({ shards }: { shards: Shard[] }) {
       <Table label="Shards" columns={columns}>
         {shards.map(({ shard, leader, members, quads, bytes: size, lag }) => (
           <Row key={shard} marked={leader === undefined}>
-            <Cell title="Shard" number>{shard}</Cell>
+            <Cell title="Shard">{shard}</Cell>
             <Cell title="Leader">{leader === undefined ? <strong class="attention">none</strong> : `node ${leader}`}</Cell>
             <Cell title="Members">{members.join(", ")}</Cell>
             <Cell title="Quads" number>{count(quads)}</Cell>
-            <Cell title="Size" number>{bytes(size)}</Cell>
+            <Cell title="On disk" number>{size === 0 ? "–" : bytes(size)}</Cell>
             <Cell title="Behind" number>{lag === undefined ? "–" : count(lag)}</Cell>
           </Row>
         ))}
       </Table>
-      <p class="soft">As this node sees them. How far the slowest follower is behind is known of the shards that it leads.</p>
+      <p class="soft">As this node sees them. Sizes are estimates, without the log and what was written last. How far the slowest follower is behind is known of the shards that it leads.</p>
     </section>
   );
 }
