@@ -60,8 +60,23 @@ def closure(root: str, path: str) -> list[str]:
     return sorted(seen)
 
 
+def with_headers(root: str, files: list[str]) -> dict[str, str | None]:
+    """The files to run clang-tidy on, each with the header that is checked in the same run.
+
+    Nearly all the time of a run goes to the system's headers, so x.h alone would cost as much as x.cc.
+    """
+    runs: dict[str, str | None] = dict.fromkeys(files)
+    for source in files:
+        header = source.removesuffix(".cc") + ".h"
+        if header in runs and header in closure(root, source):
+            runs[source] = header
+            del runs[header]
+    return runs
+
+
 def tidy(root: str, files: list[str]) -> dict[str, str]:
-    """What clang-tidy says of each file that it finds something in."""
+    """What clang-tidy says of each file that it finds something in. Findings in x.h are listed under x.cc."""
+    runs = with_headers(root, files)
     home = os.environ.get("XDG_CACHE_HOME") or os.path.join(pwd.getpwuid(os.getuid()).pw_dir, ".cache")
     cache = os.path.join(home, "quadraft-tidy")
     os.makedirs(cache, exist_ok=True)
@@ -76,20 +91,23 @@ def tidy(root: str, files: list[str]) -> dict[str, str]:
             flags += ["-isystem", folder]
 
         def look(path: str) -> str:
+            header = runs[path]
+            options = [f"--header-filter=^{re.escape(os.path.join(root, header))}$"] if header else []
             key = common.copy()
+            key.update((header or "").encode())
             for one in closure(root, path):
                 key.update(one.encode() + b"\0" + read(os.path.join(root, one)))
             clean = os.path.join(cache, key.hexdigest())
             if os.path.exists(clean):
                 return ""
-            done = subprocess.run(["clang-tidy", "--quiet", path, "--", *flags], cwd=root, capture_output=True, text=True, check=False)
+            done = subprocess.run(["clang-tidy", "--quiet", *options, path, "--", *flags], cwd=root, capture_output=True, text=True, check=False)
             if done.returncode == 0:
                 with open(clean, "w", encoding="utf-8"):
                     return ""
             return done.stdout.replace(root + "/", "").strip() or done.stderr.strip()
 
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            said = dict(zip(files, pool.map(look, files)))
+            said = dict(zip(runs, pool.map(look, runs)))
     return {path: text for path, text in said.items() if text}
 
 
