@@ -114,6 +114,9 @@ export function close(id: string): void {
   const { tabs: before, open } = state.value;
   const at = before.findIndex((tab) => tab.id === id);
   const after = before.filter((tab) => tab.id !== id);
-  if (after.length === 0) after.push(blank());
+  if (after.length === 0) {
+    after.push(blank());
+    unsaved.add(after[0]!.id);
+  }
   update({ tabs: after, open: open === id ? after[Math.min(at, after.length - 1)]!.id : open }, id);
 }
