@@ -15,6 +15,7 @@ import tempfile
 
 SINCE = "cc73618"  # The first released commit.
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
+USING = re.compile(rb"^\s*using [\w:]+;", re.MULTILINE)
 SYSTEM_FOLDERS = ("/usr/include/android", "/usr/share/include/llhttp")  # BoringSSL and llhttp, as Debian has them.
 
 
@@ -64,11 +65,12 @@ def with_headers(root: str, files: list[str]) -> dict[str, str | None]:
     """The files to run clang-tidy on, each with the header that is checked in the same run.
 
     Nearly all the time of a run goes to the system's headers, so x.h alone would cost as much as x.cc.
+    A header with a using-declaration keeps its own run: misc-unused-using-decls looks at the main file only.
     """
     runs: dict[str, str | None] = dict.fromkeys(files)
     for source in files:
         header = source.removesuffix(".cc") + ".h"
-        if header in runs and header in closure(root, source):
+        if header in runs and header in closure(root, source) and not USING.search(read(os.path.join(root, header))):
             runs[source] = header
             del runs[header]
     return runs
