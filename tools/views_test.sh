@@ -54,4 +54,15 @@ expect "without a quorum" "$(show 1 /cluster '[n["answers"] for n in a["nodes"]]
 expect "who did not say" "$(show 1 /tasks 'a["unknown"]')" "[2, 3]"
 "$quadraft" debug zip "$folder/alone.zip" -e "$(http 1)" >"$folder/about"
 expect "the members that are not in it" "$(grep -c '^node [23] is missing' "$folder/about")" 2
+
+"$quadraft" cert "$folder/certs" two 127.0.0.1 >/dev/null
+"$quadraft" start --node 2 --peers "$peers" --http "$(http 2)" --data "$folder/data2" --tls-cert "$folder/certs/two.crt" \
+  --tls-key "$folder/certs/two.key" 2>>"$folder/2.log" &
+pids[2]=$!
+export CURL_CA_BUNDLE=$folder/certs/ca.crt QUADRAFT_TLS_CA=$folder/certs/ca.crt
+ready "https://$(http 2)"
+curl -fsS "https://$(http 2)/cluster" | grep -F "http://$(http 1)" >/dev/null || fail "node 2 should name node 1"
+"$quadraft" debug zip "$folder/tls.zip" -e "https://$(http 2)" >"$folder/about"
+expect "a member without TLS is not asked after one with it" "$(python3 -m zipfile -l "$folder/tls.zip" | grep -c /status.json)" 1
+grep -q '^node 1 is missing' "$folder/about" || fail "it should be named: $(cat "$folder/about")"
 echo "all good"
