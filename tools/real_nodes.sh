@@ -1,5 +1,21 @@
 # For tests that start processes; to be sourced. `folder` has their logs.
 
+# The number of shards that founders start with. node_sh_test (node/testing/node_tests.bzl) runs each test with 1 and with 3.
+shards=${QUADRAFT_TEST_SHARDS:-1}
+
+# Reports that a part of the test cannot run, because a server or a tool is missing. tools/test counts the test as skipped.
+# With CI=true the test fails instead.
+skip_part() {
+  echo "SKIPPED: $1"
+  [ "${CI:-}" != true ] || exit 1
+}
+
+# The same for the whole test, which ends here.
+skip() {
+  skip_part "$1"
+  exit 0
+}
+
 # So many ports of loopback that nobody uses.
 free_ports() {
   python3 - "$1" <<'PY'

@@ -1,8 +1,14 @@
 #include "node/testing/sim_cluster.h"
 
+#include <cstdlib>
 #include <utility>
 
 namespace quadraft::node {
+
+uint32_t TestShards() {
+  const char* shards = std::getenv("QUADRAFT_TEST_SHARDS");  // lint: allow determinism: it selects the test's variant
+  return shards == nullptr ? 1 : static_cast<uint32_t>(std::atoi(shards));
+}
 
 struct SimCluster::NodeProgram : sim::Program {
   NodeProgram(Env& env, NodeOptions options) : node(env, std::move(options)), started(node.Start()) {}
@@ -27,6 +33,7 @@ SimCluster::SimCluster(uint64_t seed, int nodes, sim::WorldOptions options, int 
         const bool founds = id.value() <= static_cast<uint64_t>(nodes) && node.value() <= static_cast<uint64_t>(nodes);
         (founds ? options.voters : options.others).push_back(node);
       }
+      if (!options.voters.empty() && TestShards() > 1) options.shards = TestShards();
       options.http_address = HttpAddress(id);
       options.kv = store::KvOptions::Small();
       options.on_fatal = [this, id](const Status&) {

@@ -18,6 +18,10 @@
 
 namespace quadraft::node {
 
+// The number of shards that a test's founders start with: QUADRAFT_TEST_SHARDS, or 1.
+// node_tests.bzl runs each test with 1 and with 3.
+uint32_t TestShards();
+
 class SimCluster {
  public:
   using Configure = std::function<void(NodeId, NodeOptions*)>;
