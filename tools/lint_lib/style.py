@@ -1,20 +1,32 @@
 """clang-format and clang-tidy for the C++ files that are younger than the first release.
 
-Older files are left as they are: a pass over all of them would hide every change behind it. clang-tidy takes
-seconds for a file, so what it finds clean is remembered in ~/.cache by the content of the file and of all
+Older files are left as they are: a pass over all of them would hide every change behind it. clang-tidy checks
+the sources of a folder as one unit, and a clean unit is remembered in ~/.cache by its content and that of all
 that it includes.
 """
 
 import concurrent.futures
 import hashlib
+import math
 import os
 import pwd
 import re
 import subprocess
+import sys
 import tempfile
+from dataclasses import dataclass, field
+
+sys.path.append(os.path.join(os.path.dirname(os.path.realpath(__file__)), "../../third_party/units"))
+import join_sources  # noqa: E402
 
 SINCE = "cc73618"  # The first released commit.
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
+CLANG_TIDY = "clang-tidy-22"
+UNIT_SOURCES_MAX = 16
+LINE = re.compile(r'#line 1 "(.*)"')
+# A source with an entry point cannot share a unit with another one.
+CHECKED_ALONE = re.compile(rb"^(int main\(|extern \"C\" int LLVMFuzzer|BENCHMARK_MAIN)", re.MULTILINE)
+# misc-unused-using-decls looks at the main file only, so a header with a using-declaration is checked alone.
 USING = re.compile(rb"^\s*using [\w:]+;", re.MULTILINE)
 SYSTEM_FOLDERS = ("/usr/include/android", "/usr/share/include/llhttp")  # BoringSSL and llhttp, as Debian has them.
 
@@ -47,10 +59,10 @@ def read(path: str) -> bytes:
         return b""
 
 
-def closure(root: str, path: str) -> list[str]:
-    """`path` and every file of the tree that it includes, directly or not."""
+def closure(root: str, paths: list[str]) -> list[str]:
+    """`paths` and every file of the tree that they include, directly or not."""
     seen: set[str] = set()
-    waiting = [path]
+    waiting = list(paths)
     while waiting:
         one = waiting.pop()
         text = read(os.path.join(root, one)).decode("utf-8", "replace")
@@ -61,56 +73,96 @@ def closure(root: str, path: str) -> list[str]:
     return sorted(seen)
 
 
-def with_headers(root: str, files: list[str]) -> dict[str, str | None]:
-    """The files to run clang-tidy on, each with the header that is checked in the same run.
+@dataclass
+class Unit:
+    """One run of clang-tidy: it checks `sources`, joined into one file, and `headers`."""
 
-    Nearly all the time of a run goes to the system's headers, so x.h alone would cost as much as x.cc.
-    A header with a using-declaration keeps its own run: misc-unused-using-decls looks at the main file only.
+    sources: list[str] = field(default_factory=list)
+    headers: list[str] = field(default_factory=list)
+
+
+def is_test(path: str) -> bool:
+    return path.endswith("_test.cc")
+
+
+def plan_units(root: str, files: list[str]) -> list[Unit]:
+    """Groups the files of each folder, with its tests apart. Every file is in exactly one unit.
+
+    Nearly all the time of a run goes to parsing headers, so a unit costs little more than one of its sources.
     """
-    runs: dict[str, str | None] = dict.fromkeys(files)
-    for source in files:
-        header = source.removesuffix(".cc") + ".h"
-        if header in runs and header in closure(root, source) and not USING.search(read(os.path.join(root, header))):
-            runs[source] = header
-            del runs[header]
-    return runs
+    units: list[Unit] = []
+    groups: dict[tuple[str, bool], list[str]] = {}
+    for path in files:
+        if CHECKED_ALONE.search(read(os.path.join(root, path))) or (path.endswith(".h") and USING.search(read(os.path.join(root, path)))):
+            units.append(Unit(sources=[path]))
+        else:
+            groups.setdefault((os.path.dirname(path), is_test(path)), []).append(path)
+    for paths in groups.values():
+        sources = [path for path in paths if path.endswith(".cc")]
+        count = max(1, math.ceil(len(sources) / UNIT_SOURCES_MAX))
+        parts = [Unit(sources[i * len(sources) // count:(i + 1) * len(sources) // count]) for i in range(count)]
+        for header in (path for path in paths if path.endswith(".h")):
+            source = header.removesuffix(".h") + ".cc"
+            next((part for part in parts if source in part.sources), parts[0]).headers.append(header)
+        units += parts
+    return units
 
 
-def tidy(root: str, files: list[str]) -> dict[str, str]:
-    """What clang-tidy says of each file that it finds something in. Findings in x.h are listed under x.cc."""
-    runs = with_headers(root, files)
+def text_of(root: str, unit: Unit) -> str:
+    texts = {path: read(os.path.join(root, path)).decode("utf-8") for path in unit.sources}
+    joined = join_sources.join(texts, tests=all(map(is_test, unit.sources)))
+    return "".join(f'#include "{header}"\n' for header in unit.headers) + joined
+
+
+def with_original_places(output: str, unit_path: str, text: str) -> str:
+    """Replaces lines of the joined file by those of the sources, because clang-tidy ignores `#line`."""
+    starts = [(number, match.group(1)) for number, line in enumerate(text.split("\n"), 1) if (match := LINE.match(line))]
+
+    def original(match: re.Match) -> str:
+        before = [(start, path) for start, path in starts if start < int(match.group(1))]
+        return f"{before[-1][1]}:{int(match.group(1)) - before[-1][0]}" if before else match.group()
+
+    return re.sub(re.escape(unit_path) + r":(\d+)", original, output)
+
+
+def tidy(root: str, files: list[str]) -> list[str]:
+    """Returns what clang-tidy says of each unit in which it finds something."""
     home = os.environ.get("XDG_CACHE_HOME") or os.path.join(pwd.getpwuid(os.getuid()).pw_dir, ".cache")
     cache = os.path.join(home, "quadraft-tidy")
     os.makedirs(cache, exist_ok=True)
-    version = subprocess.run(["clang-tidy", "--version"], capture_output=True, check=True).stdout
+    version = subprocess.run([CLANG_TIDY, "--version"], capture_output=True, check=True).stdout
+    config = os.path.join(root, ".clang-tidy")
     protos = sorted(f"core/proto/{name}" for name in os.listdir(os.path.join(root, "core/proto")) if name.endswith(".proto"))
-    common = hashlib.sha256(version + read(os.path.join(root, ".clang-tidy")) + b"".join(read(os.path.join(root, p)) for p in protos))
+    common = hashlib.sha256(version + read(config) + b"".join(read(os.path.join(root, p)) for p in protos))
 
     with tempfile.TemporaryDirectory() as generated:
         subprocess.run(["protoc", f"--cpp_out={generated}", *protos], cwd=root, check=True)
-        flags = ["-x", "c++", "-std=c++20", f"-I{root}", "-isystem", generated]
+        flags = ["-x", "c++", "-std=c++20", "-w", f"-I{root}", "-isystem", generated]
         for folder in SYSTEM_FOLDERS:
             flags += ["-isystem", folder]
 
-        def look(path: str) -> str:
-            header = runs[path]
-            options = [f"--header-filter=^{re.escape(os.path.join(root, header))}$"] if header else []
+        def look(unit: Unit) -> str:
+            text = text_of(root, unit)
             key = common.copy()
-            key.update((header or "").encode())
-            for one in closure(root, path):
+            key.update(text.encode())
+            for one in closure(root, unit.sources + unit.headers):
                 key.update(one.encode() + b"\0" + read(os.path.join(root, one)))
             clean = os.path.join(cache, key.hexdigest())
             if os.path.exists(clean):
                 return ""
-            done = subprocess.run(["clang-tidy", "--quiet", *options, path, "--", *flags], cwd=root, capture_output=True, text=True, check=False)
+            path = os.path.join(generated, key.hexdigest() + ".cc")
+            with open(path, "w", encoding="utf-8") as file:
+                file.write(text)
+            headers = "|".join(re.escape(os.path.join(root, header)) for header in unit.headers)
+            command = [CLANG_TIDY, "--quiet", f"--config-file={config}", f"--header-filter=^({headers or '/'})$", path, "--", *flags]
+            done = subprocess.run(command, cwd=root, capture_output=True, text=True, check=False)
             if done.returncode == 0:
                 with open(clean, "w", encoding="utf-8"):
                     return ""
-            return done.stdout.replace(root + "/", "").strip() or done.stderr.strip()
+            return with_original_places(done.stdout, path, text).replace(root + "/", "").strip() or done.stderr.strip()
 
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            said = dict(zip(runs, pool.map(look, runs)))
-    return {path: text for path, text in said.items() if text}
+            return [said for said in pool.map(look, plan_units(root, files)) if said]
 
 
 def check(root: str, wanted) -> int:
@@ -120,7 +172,7 @@ def check(root: str, wanted) -> int:
     for path in unformatted:
         print(f"{path}:1: not formatted: clang-format -i {path} [format]")
     found = tidy(root, files)
-    for path, text in found.items():
-        print(f"{text}\n{path}:1: clang-tidy finds the above [tidy]")
+    for text in found:
+        print(f"{text}\nclang-tidy finds the above [tidy]")
     print(f"style: {len(files)} files are newer than {SINCE}")
     return len(unformatted) + len(found)
