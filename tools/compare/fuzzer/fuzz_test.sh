@@ -5,7 +5,7 @@ here=tools/compare/fuzzer
 # The tree that the test was built from: it has the packages.
 modules=$(dirname "$(readlink -f "$here/main.mjs")")/../../../.quadraft/compare
 if ! command -v node >/dev/null || [ ! -d "$modules/node_modules/oxigraph" ]; then
-  echo "skipped: Node.js or the npm package oxigraph is not there. Next: tools/compare/packages .quadraft/compare"
+  echo "SKIPPED: Node.js or the npm package oxigraph is not there. Next: tools/compare/packages .quadraft/compare"
   exit 0
 fi
 exec node "$here/main.mjs" --modules "$modules" --engine "$here/engine" --queries 1500 --seed 1
