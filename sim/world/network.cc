@@ -84,6 +84,10 @@ uint64_t SimNetwork::AddConditions(const NetworkConditions& conditions) {
         (now_.bytes_per_second == 0 || c.bytes_per_second < now_.bytes_per_second)) {
       now_.bytes_per_second = c.bytes_per_second;
     }
+    if (c.link_bytes_per_second > 0 &&
+        (now_.link_bytes_per_second == 0 || c.link_bytes_per_second < now_.link_bytes_per_second)) {
+      now_.link_bytes_per_second = c.link_bytes_per_second;
+    }
   }
   if (now_.bytes_per_second == 0) uplink_free_ns_.clear();
   return next_id_++;
@@ -205,6 +209,7 @@ void SimNetwork::ScheduleDelivery(Pending message, uint64_t digest) {
     message.state = PendingState::kCorrupt;
   }
   pending_[slot] = std::move(message);
+  if (now_.link_bytes_per_second > 0) return QueueOnLink({slot, digest, delay, bytes});
   world_->Schedule(delay, EventKind::kMessage, to, digest, Delivery(this, slot));
 }
 

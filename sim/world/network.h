@@ -12,7 +12,9 @@
 #ifndef QUADRAFT_SIM_WORLD_NETWORK_H_
 #define QUADRAFT_SIM_WORLD_NETWORK_H_
 
+#include <array>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -55,6 +57,9 @@ struct NetworkConditions {
   Duration shape_scale{0};        // Zero: no such delay.
   uint32_t corrupt_ppm = 0;       // Chance that some bits of a message are flipped.
   uint64_t bytes_per_second = 0;  // That each node can send; zero: any number. The least counts.
+  // The bandwidth for messages of each directed link between two nodes; zero is unlimited, and the
+  // least counts. Unlike `bytes_per_second`, such a link lets urgent channels overtake the others.
+  uint64_t link_bytes_per_second = 0;
 };
 
 struct NetworkOptions {
@@ -151,6 +156,17 @@ class SimNetwork {
     SimNetwork* network_;
     uint32_t slot_;
   };
+  // A message that waits for a link with limited bandwidth (network_links.cc).
+  struct Departure {
+    uint32_t slot = 0;
+    uint64_t digest = 0;
+    Duration delay{0};  // From its last byte leaving until it arrives.
+    size_t bytes_left = 0;
+  };
+  struct SlowLink {
+    std::array<std::deque<Departure>, kChannelCount> channels;
+    bool busy = false;
+  };
   struct Listening {
     uint32_t process;
     uint64_t id;
@@ -188,6 +204,8 @@ class SimNetwork {
   }
   // How long `bytes` more from that node take to leave it.
   Duration Transmission(uint32_t from, size_t bytes);
+  void QueueOnLink(Departure departure);
+  void TransmitNext(SlowLink& link);
   void DropHeld(uint32_t to);
   struct Chances {  // Of one link, in one second.
     int64_t begun_ns;
@@ -209,6 +227,7 @@ class SimNetwork {
   NetworkConditions now_;  // The sum.
   std::vector<std::pair<DelayShape, Duration>> shapes_;
   std::map<std::pair<uint32_t, uint32_t>, Clogged> clogs_;
+  std::map<std::pair<uint32_t, uint32_t>, SlowLink> slow_links_;
   std::map<uint64_t, Tap> taps_;
   std::vector<int64_t> uplink_free_ns_;  // By process; while bandwidth is limited.
   uint64_t next_id_ = 1;

@@ -171,6 +171,20 @@ TEST(NetworkFaultsTest, BandwidthIsWhatItSays) {
   EXPECT_EQ(pair.got.size(), 101u);
 }
 
+TEST(NetworkFaultsTest, UrgentChannelOvertakesOnASlowLink) {
+  Pair pair(4);
+  pair.network().AddConditions({.link_bytes_per_second = 1u << 20});
+  int64_t bulk_at_ns = 0;
+  pair.envs[2]->network().OnMessage(
+      Channel::kSnapshot, [&](NodeId, std::string_view) { bulk_at_ns = pair.world.now_ns(); });
+  pair.envs[1]->network().Send(NodeId{2}, Channel::kSnapshot, std::string(2u << 20, 'b'));
+  pair.Send("urgent");
+  pair.world.RunFor(seconds(3));
+  ASSERT_EQ(pair.got.size(), 1u);
+  EXPECT_NEAR(pair.got_at_ns[0], 0.25e9, 5e6);  // It waits for one burst of 256 KiB.
+  EXPECT_NEAR(bulk_at_ns, 2e9, 5e6);
+}
+
 TEST(NetworkFaultsTest, OldMessagesComeAgain) {
   Pair pair(5);
   std::vector<std::string> tapped;
