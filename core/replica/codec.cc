@@ -315,9 +315,9 @@ void Outbox::Close(NodeId to, Batch& batch) {
   batch.closed.push_back(batch.proto.SerializeAsString());
 }
 
-void Outbox::Add(GroupId group, raft::Message message) {
+void Outbox::Add(GroupId group, raft::Message message, Channel channel) {
   const bool bulk = std::holds_alternative<SnapshotChunk>(message.body);
-  Batch& batch = batches_[{message.to, bulk ? Channel::kSnapshot : Channel::kRaft}];
+  Batch& batch = batches_[{message.to, bulk ? Channel::kSnapshot : channel}];
   const size_t bytes = ApproximateBytes(message);
   if (batch.bytes > 0 && batch.bytes + bytes > kBatchBytesMax) {
     Close(message.to, batch);

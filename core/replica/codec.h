@@ -94,7 +94,8 @@ class Outbox {
   explicit Outbox(uint32_t version = kWireVersion, HeadOf head_of = nullptr,
                   VersionOf version_of = nullptr)
       : version_(version), head_of_(std::move(head_of)), version_of_(std::move(version_of)) {}
-  void Add(GroupId group, raft::Message message);
+  // Snapshot chunks go on Channel::kSnapshot, and every other message on `channel`.
+  void Add(GroupId group, raft::Message message, Channel channel = Channel::kRaft);
   void set_disk(uint64_t disk) { disk_ = disk; }  // Of this node; 0: not said.
   // A batch goes to `to` with the next Flush, if only an empty one.
   void Beat(NodeId to) { batches_[{to, Channel::kRaft}].beat = true; }

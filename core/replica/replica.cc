@@ -331,7 +331,10 @@ uint64_t Replica::TakeOutput() {
     for (const raft::Entry& entry : output_.entries)
       counters_.appended_bytes += entry.payload_bytes();
   }
-  for (raft::Message& message : output_.messages) shared_.outbox.Add(group_, std::move(message));
+  for (raft::Message& message : output_.messages) {
+    const Channel channel = append_channels_.For(message, raft_);
+    shared_.outbox.Add(group_, std::move(message), channel);
+  }
   return output_.sync_id;
 }
 

@@ -22,6 +22,7 @@
 #include "core/base/status.h"
 #include "core/env/env.h"
 #include "core/raft/raft.h"
+#include "core/replica/append_channels.h"
 #include "core/replica/codec.h"
 #include "core/replica/log_store.h"
 #include "core/replica/node_monitor.h"
@@ -340,6 +341,7 @@ class Replica {
   StateMachine* const state_machine_;
   raft::Raft raft_;
   raft::Output output_;
+  AppendChannels append_channels_;
   bool output_again_ = false;  // Carrying out one output gave the machine new inputs.
   LogIndex applied_;
 
