@@ -14,6 +14,8 @@ namespace {
 
 constexpr char kFormat = 5;  // Of a payload: see the head of transaction.h.
 enum class Kind : uint8_t { kPrepare = 1, kDecide = 2, kRefuse = 3, kForget = 4 };
+// Enough for the head, the reads and the session of all but unusual prepares.
+constexpr size_t kPrepareRestBytes = 16u << 10;
 
 template <typename Id>
 bool GetNumber(std::string_view* in, Id* id) {
@@ -153,6 +155,9 @@ bool GetTransactionId(std::string_view* in, TransactionId* id) {
 }
 
 void PutPrepare(std::string* out, const Prepare& prepare) {
+  // Without room for what follows long writes, the string would grow and copy them once more.
+  if (prepare.writes.size() > kPrepareRestBytes)
+    out->reserve(out->size() + prepare.writes.size() + kPrepareRestBytes);
   PutHead(out, prepare.head);
   PutBucketRange(out, prepare.range);
   PutVarint(out, prepare.timestamp.value());

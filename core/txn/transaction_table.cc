@@ -42,8 +42,8 @@ void TransactionTable::Wrote(Timestamp timestamp) {
   summary_.last = std::max(summary_.last, timestamp);
 }
 
-TransactionTable::Applied TransactionTable::Apply(const TransactionEntry& entry) {
-  if (const auto* prepare = std::get_if<Prepare>(&entry)) return ApplyPrepare(*prepare);
+TransactionTable::Applied TransactionTable::Apply(TransactionEntry entry) {
+  if (auto* prepare = std::get_if<Prepare>(&entry)) return ApplyPrepare(std::move(*prepare));
   if (const auto* decide = std::get_if<Decide>(&entry)) return ApplyDecide(*decide);
   if (const auto* refuse = std::get_if<Refuse>(&entry)) {
     const TransactionFact known = Find(refuse->id);
@@ -60,14 +60,12 @@ TransactionTable::Applied TransactionTable::Apply(const TransactionEntry& entry)
   return {};
 }
 
-TransactionTable::Applied TransactionTable::ApplyPrepare(const Prepare& prepare) {
-  const TransactionId& id = prepare.head.id;
+TransactionTable::Applied TransactionTable::ApplyPrepare(Prepare prepare) {
+  const TransactionId id = prepare.head.id;
   const TransactionFact known = Find(id);
   if (known.status != TransactionStatus::kUnknown) return {known, nullptr};
-  return {Set(id, {{TransactionStatus::kPrepared, prepare.timestamp},
-                   std::make_shared<const Prepare>(prepare),
-                   {}}),
-          nullptr};
+  const TransactionFact prepared{TransactionStatus::kPrepared, prepare.timestamp};
+  return {Set(id, {prepared, std::make_shared<const Prepare>(std::move(prepare)), {}}), nullptr};
 }
 
 TransactionTable::Applied TransactionTable::ApplyDecide(const Decide& decide) {

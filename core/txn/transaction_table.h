@@ -55,7 +55,7 @@ class TransactionTable {
     // Set when the entry committed it: write these rows, at the timestamp of `fact`.
     std::shared_ptr<const Prepare> commit;
   };
-  Applied Apply(const TransactionEntry& entry);
+  Applied Apply(TransactionEntry entry);
   void Wrote(Timestamp timestamp);
 
   TransactionFact Find(const TransactionId& id) const;
@@ -90,7 +90,7 @@ class TransactionTable {
   TransactionFact Set(const TransactionId& id, Record record);
   void Remove(const TransactionId& id);
   void DropOld();
-  Applied ApplyPrepare(const Prepare& prepare);
+  Applied ApplyPrepare(Prepare prepare);
   Applied ApplyDecide(const Decide& decide);
   bool TooOld(const TransactionId& id) const { return id.snapshot < summary_.oldest_grant; }
 

@@ -21,9 +21,9 @@ std::string KeyOf(SpaceId space, const txn::TransactionId& id) {
 
 StatusOr<std::string> GraphState::ApplyTransaction(const raft::Entry& entry, QuadWriter* writer,
                                                    Status* fatal) {
-  const auto decoded = txn::DecodeTransactionEntry(*entry.payload);
+  auto decoded = txn::DecodeTransactionEntry(*entry.payload);
   if (!decoded.ok()) return Annotate(decoded.status(), StrCat("entry ", entry.index));
-  const txn::TransactionTable::Applied applied = transactions_.Apply(*decoded);
+  const txn::TransactionTable::Applied applied = transactions_.Apply(*std::move(decoded));
   if (applied.commit == nullptr) return std::string();
   const txn::Prepare& commit = *applied.commit;
   const Timestamp at = applied.fact.timestamp;
@@ -33,8 +33,10 @@ StatusOr<std::string> GraphState::ApplyTransaction(const raft::Entry& entry, Qua
   }
   if (commit.session.empty() || QR_MUTANT("commit-forgets-session")) return std::string();
   QR_ASSIGN_OR_RETURN(const txn::SessionCommand command, txn::DecodeSessionCommand(commit.session));
+  // The leader logged the prepare only for an open session. If that has ended since, the commit
+  // still stands, as in the other shards, and every later copy of the update is refused.
   if (sessions_.Begin(command, entry.index).verdict != txn::SessionVerdict::kDone)
-    return std::string();  // It has expired since.
+    return std::string();
   sessions_.Record(command, {.index = LogIndex(at.value()),
                              .fingerprint = command.fingerprint,
                              .code = command.code,
