@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 
 namespace quadraft::node {
@@ -79,6 +80,23 @@ void Sessions::SetTime(std::string* command) {
 
 std::optional<txn::SessionResult> Sessions::KnownAnswer(const proto::SessionRequest& update) const {
   return state_.sessions().KnownAnswer(Decoded(update), state_.applied_index());
+}
+
+std::optional<txn::SessionResult> Sessions::FreshAnswer(const txn::SessionCommand& update) const {
+  const bool waits_for_log = QR_MUTANT("unknown-session-commits");
+  return state_.sessions().KnownAnswer(
+      update, waits_for_log ? state_.applied_index() : update.session.index);
+}
+
+std::optional<std::string> Sessions::ExpiryEntry(const txn::SessionId& session) {
+  txn::SessionCommand command;
+  command.time_ms = TimeMs();
+  if (!state_.sessions().ExpiresBy(session, command.time_ms)) return std::nullopt;
+  // No session has this key, so the entry closes none. The real key would also close a session
+  // that an earlier entry has used in the meantime.
+  command.kind = txn::SessionCommand::Kind::kClose;
+  command.session = {session.index, ~session.key};
+  return txn::EncodeSessionCommand(command);
 }
 
 proto::MutationResponse Sessions::ResponseOf(const txn::SessionCommand& command, const txn::SessionResult& result) {

@@ -46,6 +46,12 @@ class Sessions {
   void SetTime(std::string* command);
   // An answer that needs no entry (SessionTable::KnownAnswer).
   std::optional<txn::SessionResult> KnownAnswer(const proto::SessionRequest& update) const;
+  // As KnownAnswer, for a caller whose state holds everything that was committed when the update
+  // arrived. A session that such a state lacks is unknown, even if its number lies beyond the log.
+  std::optional<txn::SessionResult> FreshAnswer(const txn::SessionCommand& update) const;
+  // Returns the entry that expires `session` if it has been idle for too long by this leader's
+  // time. The entry only advances the clock of the session table.
+  std::optional<std::string> ExpiryEntry(const txn::SessionId& session);
   // What the request itself says.
   static txn::SessionCommand Decoded(const proto::SessionRequest& request);
   static proto::MutationResponse ResponseOf(const txn::SessionCommand& command, const txn::SessionResult& result);

@@ -34,6 +34,19 @@ Status ShardLeader::NotLeading() const {
   return Unavailable("this node does not lead group ", shard_.group());
 }
 
+// A prepare cannot fail once it is logged, so the leader judges its session before. The
+// coordinator of a prepare that is turned away tries again and then finds the verdict in the state.
+bool ShardLeader::AdmitsSession(std::string_view command) {
+  if (command.empty()) return true;
+  Sessions& sessions = shard_.sessions();
+  const auto update = txn::DecodeSessionCommand(command);
+  if (!update.ok() || sessions.FreshAnswer(*update)) return false;
+  std::optional<std::string> expiry = sessions.ExpiryEntry(update->session);
+  if (!expiry) return true;
+  shard_.Propose(*std::move(expiry), [](const StatusOr<replica::ProposalResult>&) {});
+  return false;
+}
+
 txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& request) {
   // Quads that it writes count as read: how many it will change was found out at its snapshot.
   const auto changed = [&](const std::vector<txn::ReadPattern>&, Timestamp after,
@@ -46,7 +59,10 @@ txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& 
     const txn::Footprint& locks = *request.prepare->locks;
     // What is about to be written there changes that number, too: it is waited for, and then has changed.
     if (lead.in_flight.FindRival(locks)) return {};
-    if (lead.precedence.KeepsOut(locks, env_.clock().Now(), &request.id)) {
+    if (!AdmitsSession(request.prepare->session) ||
+        lead.precedence.KeepsOut(locks, env_.clock().Now(), &request.id)) {
+      lead.machine.GiveUp(request.id);  // It may have latched while it waited for a grant.
+      shard_.changed().Notify();
       return {.answer =
                   txn::ShardAnswer{txn::ShardAnswer::Kind::kConflict, request.to, request.id, {}}};
     }

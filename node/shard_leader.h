@@ -18,6 +18,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "core/base/task.h"
@@ -36,6 +37,8 @@ struct TransactionOptions {
   Duration abandoned_after = milliseconds(500);
   // Of outcomes. A transaction that was evaluated at a snapshot older than this is refused, and tried again.
   Duration outcomes_kept = seconds(120);
+  // The most that one update may write to one shard, as encoded for the log.
+  size_t part_bytes_max = 48u << 20;
 };
 
 class ShardLeader {
@@ -100,6 +103,8 @@ class ShardLeader {
   // Null: this node does not lead, or has not applied all that was before.
   LeadPtr Current();
   Status NotLeading() const;
+  // Whether the encoded session command of a prepare, which may be empty, can still be done.
+  bool AdmitsSession(std::string_view command);
   txn::Participant::Step Handle(Lead& lead, const txn::ShardRequest& request);
   void MakeRoom(Lead& lead, const txn::ShardRequest& turned_away);
   void Propose(const LeadPtr& lead, txn::TransactionEntry entry, txn::Participant::Ticket ticket);

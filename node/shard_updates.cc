@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "node/update_parts.h"
 #include "node/update_text.h"
@@ -14,6 +15,8 @@ namespace {
 
 constexpr Duration kGivesWayMax = seconds(1);  // To updates of several shards, all together.
 constexpr Duration kPatience = seconds(1);     // With a node that led the shard a moment ago.
+// A worker destroys the decoded quads of a write set that is longer than this.
+constexpr size_t kFreedAsideBytes = 256u << 10;
 
 std::string EncodeRequest(size_t shard, const proto::MutationRequest& request,
                           std::string_view signature, Duration timeout) {
@@ -54,11 +57,12 @@ ShardUpdates::ShardUpdates(Env& env, NodeId self, Shards& shards, Transactions& 
              });
 }
 
-std::optional<size_t> ShardUpdates::OneShardOf(const Change& change) const {
+std::optional<size_t> ShardUpdates::OneShardOf(
+    const Change& change, const std::vector<txn::ReadPattern>& looked_at) const {
   if (change.clear || change.request->has_session() || change.request->has_condition())
     return std::nullopt;
   std::optional<size_t> only;
-  for (const txn::ReadPattern& pattern : LooksAt(change)) {
+  for (const txn::ReadPattern& pattern : looked_at) {
     if (!pattern.subject) return std::nullopt;
     // A blank node of the text gets its name, and so its shard, when it is written.
     if (pattern.subject->is_blank() && !change.update.operations.empty()) return std::nullopt;
@@ -71,6 +75,8 @@ std::optional<size_t> ShardUpdates::OneShardOf(const Change& change) const {
 
 Task<StatusOr<proto::MutationResponse>> ShardUpdates::Run(size_t shard, ChangePtr change,
                                                           MonotonicTime deadline) {
+  QR_CO_RETURN_IF_ERROR(
+      CheckPartSize(change->request->write_set(), transactions_.options().part_bytes_max));
   const std::optional<NodeId> leader = shards_[shard].leader();
   if (!leader) {
     co_await Sleep(env_.executor(), Shard::kLeaderPollInterval);
@@ -145,17 +151,8 @@ Task<StatusOr<proto::MutationResponse>> ShardUpdates::RunHere(size_t shard, Chan
     auto done = co_await evaluation_.EvaluateAt(change, std::move(content), deadline);
     if (!done.ok()) co_return done.status();
     const auto locks = LocksOf(*done);
-    if (leader.Holds(since, *locks, gives_way()) && !SIM_MAYBE("update-evaluated-again")) {
-      const auto written = co_await leader.Write(locks, std::move(done->encoded), deadline);
-      if (!written.ok()) co_return written.status();
-      QR_CO_ASSIGN_OR_RETURN(const store::ApplyResult counts,
-                             store::DecodeApplyResult(written->result));
-      proto::MutationResponse response;
-      response.set_log_index(written->at.value());
-      response.set_inserted(counts.inserted);
-      response.set_deleted(counts.deleted);
-      co_return response;
-    }
+    if (leader.Holds(since, *locks, gives_way()) && !SIM_MAYBE("update-evaluated-again"))
+      co_return co_await Commit(leader, locks, *std::move(done), deadline);
     metrics_.update_conflicts_total.Add();
     // Evaluated again only once nobody is in the way of what it was the last time.
     for (uint64_t seen = changed.count(); !leader.IsFree(*locks, gives_way());
@@ -167,6 +164,34 @@ Task<StatusOr<proto::MutationResponse>> ShardUpdates::RunHere(size_t shard, Chan
       co_await changed.After(seen, deadline);
     }
   }
+}
+
+Task<StatusOr<proto::MutationResponse>> ShardUpdates::Commit(
+    ShardLeader& leader, std::shared_ptr<const txn::Footprint> locks, Evaluated done,
+    MonotonicTime deadline) {
+  const bool adds = !done.effect.writes.inserts.empty();
+  if (done.encoded.size() > kFreedAsideBytes) {
+    std::vector<txn::WriteSet> large;
+    large.push_back(std::move(done.effect.writes));
+    evaluation_.Free(std::move(large));
+  }
+  QR_CO_RETURN_IF_ERROR(CheckPartSize(done.encoded, transactions_.options().part_bytes_max));
+  if (adds && resources_.check_room && !QR_MUTANT("shard-update-ignores-full-disk"))
+    QR_CO_RETURN_IF_ERROR(resources_.check_room());
+  const MonotonicTime begun = env_.clock().Now();
+  const auto written = co_await leader.Write(std::move(locks), std::move(done.encoded), deadline);
+  if (!written.ok()) {
+    metrics_.ProposalsFailed(written.status().code()).Add();
+    co_return written.status();
+  }
+  metrics_.commit_seconds.Observe(env_.clock().Now() - begun);
+  QR_CO_ASSIGN_OR_RETURN(const store::ApplyResult counts,
+                         store::DecodeApplyResult(written->result));
+  proto::MutationResponse response;
+  response.set_log_index(written->at.value());
+  response.set_inserted(counts.inserted);
+  response.set_deleted(counts.deleted);
+  co_return response;
 }
 
 }  // namespace quadraft::node

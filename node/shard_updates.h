@@ -1,15 +1,18 @@
-// Updates that touch one shard of several: its leader evaluates them at the latest state and writes one entry, as in a cluster with one
-// shard; only a timestamp is asked for besides.
+// Updates that touch one shard of several. The shard's leader evaluates them at the latest state,
+// checks with ShardLeader::Holds that the result is still valid, and logs one entry with a
+// timestamp from the oracle.
 //
-//   if (const auto shard = updates.OneShardOf(change)) response = co_await updates.Run(*shard, request, deadline);   // On any node.
+//   if (const auto shard = updates.OneShardOf(*change, LooksAt(*change)))   // On any node.
+//     response = co_await updates.Run(*shard, change, deadline);
 //
-// Unavailable, Aborted: nothing was done. DeadlineExceeded: the outcome is unknown.
+// Unavailable, Aborted, ResourceExhausted: nothing was done. DeadlineExceeded: the outcome is unknown.
 #ifndef QUADRAFT_NODE_SHARD_UPDATES_H_
 #define QUADRAFT_NODE_SHARD_UPDATES_H_
 
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "core/base/task.h"
 #include "core/env/env.h"
@@ -33,7 +36,8 @@ class ShardUpdates {
 
   // The only shard that the update reads and writes. nullopt: there are more; or it needs what only the other way has (sessions, conditions,
   // emptied graphs).
-  std::optional<size_t> OneShardOf(const Change& change) const;
+  std::optional<size_t> OneShardOf(const Change& change,
+                                   const std::vector<txn::ReadPattern>& looked_at) const;
   Task<StatusOr<proto::MutationResponse>> Run(size_t shard, ChangePtr change,
                                               MonotonicTime deadline);
 
@@ -41,6 +45,10 @@ class ShardUpdates {
   void OnRequest(std::string_view bytes, RpcEndpoint::Reply reply);
   Task<StatusOr<proto::MutationResponse>> RunHere(size_t shard, ChangePtr change,
                                                   MonotonicTime deadline);
+  // Checks the limits and logs `done`. Call it in the turn in which ShardLeader::Holds was true.
+  Task<StatusOr<proto::MutationResponse>> Commit(ShardLeader& leader,
+                                                 std::shared_ptr<const txn::Footprint> locks,
+                                                 Evaluated done, MonotonicTime deadline);
 
   Env& env_;
   const NodeId self_;

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "core/base/bytes.h"
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/txn/recovery.h"
 
@@ -31,6 +32,29 @@ std::string EncodePromise(Timestamp snapshot, const std::vector<size_t>& shards)
   return bytes;
 }
 
+std::vector<LogIndex> DecodePromisedIndexes(std::string_view answer) {
+  std::string copy;
+  if (QR_MUTANT("read-indexes-from-freed-memory")) {
+    copy = answer;
+    answer = copy;
+    // A short string has no buffer to free, so only an answer for many shards shows the bug.
+    if (copy.size() > std::string().capacity()) std::string().swap(copy);
+  }
+  std::vector<LogIndex> indexes;
+  for (uint64_t index = 0; GetVarint(&answer, &index);) indexes.emplace_back(index);
+  return indexes;
+}
+
+// Returns zero if the prepares are small enough to go as single requests.
+size_t ChunkBytesFor(const txn::TransactionPlan& plan) {
+  if (QR_MUTANT("large-prepare-resent-whole")) return 0;
+  size_t bytes = 0;
+  for (const auto& prepare : plan.prepares) bytes += prepare->writes.size();
+  if (bytes > Transactions::kLargeBytes) return PrepareSender::kChunkBytes;
+  constexpr size_t kFewChunks = 8, kTinyChunkBytes = 32;
+  return SIM_MAYBE("prepare-in-chunks") ? std::max(bytes / kFewChunks, kTinyChunkBytes) : 0;
+}
+
 }  // namespace
 
 Transactions::Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle, RpcEndpoint& rpc,
@@ -40,7 +64,11 @@ Transactions::Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle
       shards_(shards),
       rpc_(rpc),
       tasks_(tasks),
-      incarnation_(env.random("transaction/incarnation").Next()) {
+      options_(options),
+      incarnation_(env.random("transaction/incarnation").Next()),
+      sender_(env, rpc, tasks),
+      receiver_(env, shards, rpc, tasks,
+                [this](txn::ShardRequest request) { return AnswerHere(std::move(request)); }) {
   for (size_t i = 0; i < shards.size(); ++i) {
     leaders_.push_back(
         std::make_unique<ShardLeader>(env, shards[i], oracle, tasks, options,
@@ -54,15 +82,23 @@ Transactions::Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle
               [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
                 OnPromise(bytes, std::move(reply));
               });
+  rpc_.Handle(RpcMethod::kKeepAlive,
+              [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
+                OnKeepAlive(bytes, std::move(reply));
+              });
 }
 
 Task<txn::TransactionFact> Transactions::Commit(txn::TransactionPlan plan, MonotonicTime deadline) {
-  const auto machine = std::make_shared<txn::Coordinator>(std::move(plan));
   const auto run = std::make_shared<Run>(env_);
+  run->chunk_bytes = ChunkBytesFor(plan);
+  run->progressed = env_.clock().Now();
+  txn::TransactionHead head = plan.prepares.front()->head;
+  const auto machine = std::make_shared<txn::Coordinator>(std::move(plan));
   run->requests = [machine] { return machine->Requests(); };
   run->receive = [machine](const txn::ShardAnswer& answer) { machine->Receive(answer); };
   run->done = [machine] { return machine->done(); };
   committing_.insert(machine.get());
+  if (run->chunk_bytes > 0) tasks_.Spawn(KeepAlive(run, machine, std::move(head), deadline));
   tasks_.Spawn(Drive(run, deadline + kClearingUpMax));
   const auto unknown = [&] {
     return machine->outcome().status == txn::TransactionStatus::kUnknown;
@@ -97,7 +133,7 @@ Task<void> Transactions::Drive(RunPtr run, MonotonicTime until) {
 }
 
 Task<void> Transactions::Ask(RunPtr run, txn::ShardRequest request) {
-  const auto answer = co_await Send(request);
+  const auto answer = co_await Send(run, request);
   if (answer.ok()) {
     run->receive(*answer);
   } else {
@@ -107,12 +143,24 @@ Task<void> Transactions::Ask(RunPtr run, txn::ShardRequest request) {
   run->news.Notify();
 }
 
-Task<StatusOr<txn::ShardAnswer>> Transactions::Send(const txn::ShardRequest& request) {
-  const size_t shard = shards_.map().OfBucket(request.to.begin);
-  const std::optional<NodeId> leader = shards_[shard].leader();
+Task<StatusOr<txn::ShardAnswer>> Transactions::Send(RunPtr run, const txn::ShardRequest& request) {
+  const Shard& shard = shards_[shards_.map().OfBucket(request.to.begin)];
+  const std::optional<NodeId> leader = shard.leader();
   if (!leader) co_return Unavailable(kNoLeader);
-  if (leader == self_)
-    co_return co_await leaders_[shard]->Answer(request, env_.clock().Now() + kRequestTimeout);
+  if (leader == self_) {
+    auto answer = co_await AnswerHere(request);
+    run->progressed = env_.clock().Now();
+    co_return answer;
+  }
+  if (run->chunk_bytes > 0 && request.kind == txn::ShardRequest::Kind::kPrepare) {
+    PrepareSender::Job job{.request = request, .chunk_bytes = run->chunk_bytes};
+    job.wanted = [run] {
+      const std::vector<txn::ShardRequest> open = run->requests();
+      return !open.empty() && open.front().kind == txn::ShardRequest::Kind::kPrepare;
+    };
+    job.progressed = [this, run] { run->progressed = env_.clock().Now(); };
+    co_return co_await sender_.Send(shard, *leader, std::move(job));
+  }
   const auto answer = co_await Callback<StatusOr<std::string>>([&](auto done) {
     rpc_.Call(*leader, RpcMethod::kTransaction, txn::EncodeShardRequest(request), kRequestTimeout,
               std::move(done));
@@ -121,14 +169,17 @@ Task<StatusOr<txn::ShardAnswer>> Transactions::Send(const txn::ShardRequest& req
   co_return txn::DecodeShardAnswer(*answer);
 }
 
+Task<StatusOr<txn::ShardAnswer>> Transactions::AnswerHere(txn::ShardRequest request) {
+  ShardLeader& leader = *leaders_[shards_.map().OfBucket(request.to.begin)];
+  return leader.Answer(std::move(request), env_.clock().Now() + kRequestTimeout);
+}
+
 void Transactions::OnRequest(std::string_view bytes, RpcEndpoint::Reply reply) {
   auto request = txn::DecodeShardRequest(bytes);
   if (!request.ok()) return reply(request.status());
   tasks_.Spawn(
       [](Transactions& self, txn::ShardRequest request, RpcEndpoint::Reply reply) -> Task<void> {
-        const size_t shard = self.shards_.map().OfBucket(request.to.begin);
-        const MonotonicTime deadline = self.env_.clock().Now() + kRequestTimeout;
-        const auto answer = co_await self.leaders_[shard]->Answer(std::move(request), deadline);
+        const auto answer = co_await self.AnswerHere(std::move(request));
         if (answer.ok()) {
           reply(txn::EncodeShardAnswer(*answer));
         } else {
@@ -137,7 +188,48 @@ void Transactions::OnRequest(std::string_view bytes, RpcEndpoint::Reply reply) {
       }(*this, *std::move(request), std::move(reply)));
 }
 
+Task<void> Transactions::KeepAlive(RunPtr run, std::shared_ptr<const txn::Coordinator> machine,
+                                   txn::TransactionHead head, MonotonicTime deadline) {
+  std::string id;
+  txn::PutTransactionId(&id, head.id);
+  while (machine->outcome().status == txn::TransactionStatus::kUnknown &&
+         env_.clock().Now() < deadline) {
+    std::set<NodeId> leaders;
+    for (const BucketRange& range : head.participants) {
+      const std::optional<NodeId> leader = shards_[shards_.map().OfBucket(range.begin)].leader();
+      if (leader) leaders.insert(*leader);
+    }
+    if (env_.clock().Now() >= run->progressed + kStalledAfter) leaders.clear();
+    for (const NodeId leader : leaders) {
+      if (leader == self_) {
+        DeferRecovery(head.id);
+      } else {
+        rpc_.Call(leader, RpcMethod::kKeepAlive, id, kKeepAliveInterval,
+                  [](const StatusOr<std::string>&) {});
+      }
+    }
+    co_await Sleep(env_.executor(), kKeepAliveInterval);
+  }
+}
+
+void Transactions::OnKeepAlive(std::string_view bytes, RpcEndpoint::Reply reply) {
+  txn::TransactionId id;
+  if (!txn::GetTransactionId(&bytes, &id))
+    return reply(DataLoss("the keep-alive of a transaction could not be decoded"));
+  DeferRecovery(id);
+  reply(std::string());
+}
+
+void Transactions::DeferRecovery(const txn::TransactionId& id) {
+  const MonotonicTime now = env_.clock().Now();
+  std::erase_if(kept_alive_until_, [now](const auto& row) { return row.second <= now; });
+  if (kept_alive_until_.size() < kKeptAliveMax || kept_alive_until_.contains(id))
+    kept_alive_until_[id] = now + kKeepAliveLease;
+}
+
 void Transactions::Recover(const txn::TransactionHead& head) {
+  const auto kept = kept_alive_until_.find(head.id);
+  if (kept != kept_alive_until_.end() && env_.clock().Now() < kept->second) return;
   if (recovering_.size() >= kRecoveriesMax || !recovering_.insert(head.id).second) return;
   tasks_.Spawn(RunRecovery(head));
 }
@@ -181,11 +273,7 @@ Task<StatusOr<std::vector<LogIndex>>> Transactions::Promise(std::vector<size_t> 
       const Duration timeout = std::min(kRequestTimeout, Duration(deadline - env_.clock().Now()));
       rpc_.Call(leader, RpcMethod::kPromise, EncodePromise(snapshot, asked), timeout,
                 [all, place](const StatusOr<std::string>& answer) {
-                  Indexes indexes;
-                  uint64_t index = 0;
-                  for (std::string_view in = answer.ok() ? *answer : ""; GetVarint(&in, &index);)
-                    indexes.emplace_back(index);
-                  all->Set(place, std::move(indexes));
+                  all->Set(place, answer.ok() ? DecodePromisedIndexes(*answer) : Indexes());
                 });
     }
   });

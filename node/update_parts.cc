@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
+#include "absl/strings/cord.h"
 #include "node/update_text.h"
+#include "sparql/own_limit.h"
 #include "sparql/update/read_patterns.h"
 #include "store/read/term_id.h"
 
@@ -116,6 +118,22 @@ bool AddSubjects(const std::vector<rdf::Quad>& quads, std::vector<txn::ReadPatte
   return true;
 }
 
+// Decodes only the subjects, and only as many of them as can be named.
+bool AddEncodedSubjects(std::string_view write_set, std::vector<txn::ReadPattern>* reads) {
+  const auto parts = txn::ParseWriteSet(write_set);
+  if (!parts.ok()) return false;
+  std::optional<uint32_t> last;
+  for (const auto* quads : {&parts->inserts, &parts->deletes}) {
+    for (const txn::WriteSetParts::Numbers& quad : *quads) {
+      if (std::exchange(last, quad[0]) == quad[0]) continue;
+      auto subject = rdf::DecodeTerm(parts->terms[quad[0]]);
+      if (!subject.ok() || reads->size() > kSubjectsMax) return false;
+      reads->push_back({.subject = *std::move(subject)});
+    }
+  }
+  return true;
+}
+
 bool AddLooks(const sparql::UpdateOperation& operation, std::vector<txn::ReadPattern>* reads) {
   if (IsData(operation)) return AddSubjects(operation.quads, reads);
   if (operation.kind != sparql::UpdateKind::kModify) return false;
@@ -138,12 +156,8 @@ std::vector<txn::ReadPattern> LooksAt(const Change& change) {
   for (const sparql::UpdateOperation& operation : change.update.operations) {
     if (!AddLooks(operation, &reads)) return Everything();
   }
-  if (const std::string& added = change.request->write_set(); !added.empty()) {
-    const auto writes = txn::DecodeWriteSet(added);
-    if (!writes.ok() || !AddSubjects(writes->inserts, &reads) ||
-        !AddSubjects(writes->deletes, &reads))
-      return Everything();
-  }
+  const std::string& added = change.request->write_set();
+  if (!added.empty() && !AddEncodedSubjects(added, &reads)) return Everything();
   return reads.size() > kSubjectsMax ? Everything() : reads;
 }
 
@@ -192,6 +206,15 @@ StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& s
     }
   }
   return out;
+}
+
+Status CheckPartSize(std::string_view writes, size_t bytes_max) {
+  if (writes.size() <= bytes_max) return OkStatus();
+  Status status =
+      ResourceExhausted("the update writes ", writes.size(),
+                        " bytes to one shard, and the limit for each shard is ", bytes_max);
+  status.SetPayload(Absl(sparql::kHttpStatusPayload), absl::Cord("413"));
+  return status;
 }
 
 }  // namespace quadraft::node

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/txn/write_set.h"
@@ -33,6 +34,9 @@ std::vector<txn::ReadPattern> LooksAt(const sparql::Query& query);
 
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
                                    const store::ReadView& view);
+
+// Returns an error that clients get as 413 if the encoded `writes` for one shard are too long.
+Status CheckPartSize(std::string_view writes, size_t bytes_max);
 
 }  // namespace quadraft::node
 

@@ -15,6 +15,7 @@ namespace quadraft::node {
 namespace {
 
 constexpr Duration kPause = milliseconds(2), kPauseMax = milliseconds(100);  // Before the next try.
+constexpr size_t kWriteSetBytesOnLoopMax = 256u << 10;
 
 // With its writes in no message yet: the part of the session's own shard is told what became of it.
 std::string OutcomeOf(const proto::MutationRequest& request, const Status& status) {
@@ -44,6 +45,24 @@ proto::MutationResponse ResponseTo(const proto::MutationRequest& request, const 
   return response;
 }
 
+// Runs `work` over write sets of `bytes` in all: on a worker if it would hold up the loop. The
+// closure must own what it touches, because a worker may outlive the flow that waits for it.
+Task<void> RunOverWriteSets(Executor& executor, size_t bytes, Closure work) {
+  if (bytes > kWriteSetBytesOnLoopMax) {
+    co_await RunOffloaded(executor, std::move(work));
+  } else {
+    work();
+  }
+}
+
+Task<std::vector<txn::ReadPattern>> PatternsOfChange(Executor& executor, ChangePtr change) {
+  const auto patterns = std::make_shared<std::vector<txn::ReadPattern>>();
+  const size_t bytes = change->request->write_set().size();
+  Closure find = [patterns, change = std::move(change)] { *patterns = LooksAt(*change); };
+  co_await RunOverWriteSets(executor, bytes, std::move(find));
+  co_return std::move(*patterns);
+}
+
 }  // namespace
 
 WideUpdates::WideUpdates(Env& env, NodeId self, Shards& shards, Moments& moments,
@@ -65,8 +84,13 @@ Task<StatusOr<proto::MutationResponse>> WideUpdates::Run(Request request, Monoto
   const auto change = co_await Read(request, deadline);
   if (!change.ok() && !(InSession(*request) && IsOutcome(change.status())))
     co_return change.status();
-  const std::optional<size_t> shard =
-      change.ok() ? alone_.OneShardOf(**change) : std::optional<size_t>();
+  // An update in a session waits for every open transaction, since one of them may be its copy.
+  std::vector<txn::ReadPattern> looked_at = {{}};
+  std::optional<size_t> shard;
+  if (!InSession(*request)) {
+    looked_at = co_await PatternsOfChange(env_.executor(), *change);
+    shard = alone_.OneShardOf(**change, looked_at);
+  }
   Timestamp first_grant;  // Of the first try.
   bool unknown =
       false;  // An earlier try may yet be done. Only of an update in a session there is a next one then.
@@ -78,7 +102,7 @@ Task<StatusOr<proto::MutationResponse>> WideUpdates::Run(Request request, Monoto
     if (shard) {
       response = co_await alone_.Run(*shard, *change, deadline);
     } else {
-      response = co_await Try(*request, change, &first_grant, deadline);
+      response = co_await Try(*request, change, looked_at, &first_grant, deadline);
     }
     span.End(response.status());
     const bool open = absl::IsDeadlineExceeded(response.status());
@@ -122,11 +146,9 @@ Task<StatusOr<ChangePtr>> WideUpdates::Read(Request request, MonotonicTime deadl
 
 Task<StatusOr<proto::MutationResponse>> WideUpdates::Try(const proto::MutationRequest& request,
                                                          const StatusOr<ChangePtr>& change,
+                                                         std::vector<txn::ReadPattern> looked_at,
                                                          Timestamp* first_grant,
                                                          MonotonicTime deadline) {
-  // The outcomes of sessions are in the first shard.
-  std::vector<txn::ReadPattern> looked_at = {{}};
-  if (!InSession(request)) looked_at = LooksAt(**change);
   auto moment = co_await moments_.Take(std::move(looked_at), deadline);
   if (!moment.ok()) {
     co_return Unavailable("nothing was done: ", moment.status().message(),
@@ -134,8 +156,10 @@ Task<StatusOr<proto::MutationResponse>> WideUpdates::Try(const proto::MutationRe
   }
   if (*first_grant == Timestamp{}) *first_grant = moment->at;
   if (InSession(request)) {
-    if (const auto known = shards_.first().sessions().KnownAnswer(request.session()))
-      co_return Sessions::ResponseOf(Sessions::Decoded(request.session()), *known);
+    // The moment has brought this node's replica of the first shard up to date.
+    const txn::SessionCommand update = Sessions::Decoded(request.session());
+    if (const auto known = shards_.first().sessions().FreshAnswer(update))
+      co_return Sessions::ResponseOf(update, *known);
   }
   StatusOr<UpdateParts> parts = UpdateParts();
   if (change.ok()) {
@@ -191,24 +215,33 @@ Task<StatusOr<UpdateParts>> WideUpdates::Evaluate(ChangePtr change, Content cont
   co_return std::move(work->parts);
 }
 
-txn::TransactionPlan WideUpdates::PlanOf(UpdateParts parts, txn::TransactionId id,
-                                         std::string session) const {
-  std::vector<txn::Prepare> prepares, reads;
+Task<txn::TransactionPlan> WideUpdates::PlanOf(UpdateParts parts, txn::TransactionId id,
+                                               std::string session) {
+  const auto all = std::make_shared<std::vector<txn::Prepare>>();
+  size_t bytes = 0;
   for (size_t i = 0; i < parts.parts.size(); ++i) {
     UpdateParts::Part& part = parts.parts[i];
     const bool records = i == 0 && !session.empty();
     if (part.writes.empty() && part.reads.empty() && !records) continue;
-    txn::Prepare prepare;
+    bytes += part.writes.size();
+    txn::Prepare& prepare = all->emplace_back();
     prepare.range = shards_.part(i).buckets;
     prepare.reads = std::move(part.reads);
-    const bool writes = !part.writes.empty() || records;
     prepare.writes = std::move(part.writes);
     if (records) {
       prepare.session = session;
       prepare.inserted = parts.inserted;
       prepare.deleted = parts.deleted;
     }
-    QR_CHECK(prepare.SetLocks().ok()) << "an update's own encoding";
+  }
+  Closure set_locks = [all] {
+    for (txn::Prepare& prepare : *all)
+      QR_CHECK(prepare.SetLocks().ok()) << "an update's own encoding";
+  };
+  co_await RunOverWriteSets(env_.executor(), bytes, std::move(set_locks));
+  std::vector<txn::Prepare> prepares, reads;
+  for (txn::Prepare& prepare : *all) {
+    const bool writes = !prepare.writes.empty() || !prepare.session.empty();
     (writes ? prepares : reads).push_back(std::move(prepare));
   }
   const BucketRange anchor = prepares.front().range;
@@ -218,8 +251,8 @@ txn::TransactionPlan WideUpdates::PlanOf(UpdateParts parts, txn::TransactionId i
     std::sort(prepares.begin(), prepares.end(),
               [](const txn::Prepare& a, const txn::Prepare& b) { return a.range < b.range; });
   }
-  return txn::TransactionPlan::Make(id, txn::CommitMode::kParallel, anchor, std::move(prepares),
-                                    std::move(reads));
+  co_return txn::TransactionPlan::Make(id, txn::CommitMode::kParallel, anchor, std::move(prepares),
+                                       std::move(reads));
 }
 
 Task<StatusOr<proto::MutationResponse>> WideUpdates::Commit(const proto::MutationRequest& request,
@@ -239,11 +272,7 @@ Task<StatusOr<proto::MutationResponse>> WideUpdates::Commit(const proto::Mutatio
   bool writes = false;
   for (const UpdateParts::Part& part : parts->parts) {
     writes |= !part.writes.empty();
-    if (part.writes.size() > kPartBytesMax) {
-      co_return ResourceExhausted("nothing was done: the update writes ", part.writes.size() >> 20,
-                                  " MiB to one shard, and at most ", kPartBytesMax >> 20,
-                                  " MiB go there at once; do it in parts");
-    }
+    QR_CO_RETURN_IF_ERROR(CheckPartSize(part.writes, transactions_.options().part_bytes_max));
   }
   const uint64_t inserted = parts->inserted, deleted = parts->deleted;
   // What changes nothing was true at the snapshot; only a session wants to know it later.
@@ -252,9 +281,9 @@ Task<StatusOr<proto::MutationResponse>> WideUpdates::Commit(const proto::Mutatio
     for (UpdateParts::Part& part : parts->parts) part.reads.clear();
   }
   const txn::TransactionId id = transactions_.NewId(first_grant, snapshot);
+  txn::TransactionPlan plan = co_await PlanOf(*std::move(parts), id, OutcomeOf(request, status));
   const MonotonicTime begun = env_.clock().Now();
-  const txn::TransactionFact outcome = co_await transactions_.Commit(
-      PlanOf(*std::move(parts), id, OutcomeOf(request, status)), deadline);
+  const txn::TransactionFact outcome = co_await transactions_.Commit(std::move(plan), deadline);
   switch (outcome.status) {
     case txn::TransactionStatus::kCommitted:
       metrics_.commit_seconds.Observe(env_.clock().Now() - begun);
@@ -266,6 +295,7 @@ Task<StatusOr<proto::MutationResponse>> WideUpdates::Commit(const proto::Mutatio
           "nothing was done: other updates kept changing what this one reads or writes, or a shard "
           "did not answer; retry");
     default:
+      metrics_.ProposalsFailed(absl::StatusCode::kDeadlineExceeded).Add();
       co_return DeadlineExceeded("transaction ", txn::FormatTransactionId(id),
                                  " was not decided in time; the outcome is unknown");
   }

@@ -12,6 +12,8 @@
 
 #include <functional>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "core/base/task.h"
 #include "core/env/env.h"
@@ -31,8 +33,6 @@ namespace quadraft::node {
 class WideUpdates {
  public:
   using Request = std::shared_ptr<const proto::MutationRequest>;
-  // What one shard gets of an update: a message to its leader has to hold it.
-  static constexpr size_t kPartBytesMax = 48u << 20;
   // Shards that are only read log that, too, when they are no more than these: then one round is enough.
   static constexpr size_t kLoggedReadsMax = 4;
 
@@ -48,12 +48,13 @@ class WideUpdates {
   // One try. Aborted: others were in the way. `change`: or why there is none, which a session is to know.
   Task<StatusOr<proto::MutationResponse>> Try(const proto::MutationRequest& request,
                                               const StatusOr<ChangePtr>& change,
+                                              std::vector<txn::ReadPattern> looked_at,
                                               Timestamp* first_grant, MonotonicTime deadline);
   Task<StatusOr<UpdateParts>> Evaluate(ChangePtr change, Content content, MonotonicTime deadline);
   Task<StatusOr<proto::MutationResponse>> Commit(const proto::MutationRequest& request,
                                                  StatusOr<UpdateParts> parts, Timestamp first_grant,
                                                  Timestamp snapshot, MonotonicTime deadline);
-  txn::TransactionPlan PlanOf(UpdateParts parts, txn::TransactionId id, std::string session) const;
+  Task<txn::TransactionPlan> PlanOf(UpdateParts parts, txn::TransactionId id, std::string session);
   bool Expired(MonotonicTime deadline) const { return env_.clock().Now() >= deadline; }
 
   Env& env_;

@@ -23,6 +23,7 @@ constexpr std::string_view kMaybeNames[] = {
     "footprint-of-few-writes", // Small write sets are hashed before the latches get them, too.
     "fresh-kv-log",            // An opened store writes its log to a table and begins a new one.
     "lookup-off-loop",         // A query that would be answered at once goes to a worker.
+    "prepare-in-chunks",       // A small transaction is uploaded and kept alive like a large one.
     "proposal-refused",        // As if too many proposals were pending.
     "read-asked-again",        // A read index is asked for again before its answer.
     "reads-confirmed",         // A transaction logs nothing in shards that it only reads, however few.

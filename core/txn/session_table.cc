@@ -57,6 +57,11 @@ std::optional<SessionResult> SessionTable::KnownAnswer(const SessionCommand& upd
   return result;
 }
 
+bool SessionTable::ExpiresBy(const SessionId& id, uint64_t time_ms) const {
+  const Session* const session = Find(id);
+  return session != nullptr && session->deadline_ms < time_ms;
+}
+
 void SessionTable::Record(const SessionCommand& command, const SessionOutcome& outcome) {
   Session& session = Mutable(command.session.index);
   const bool fresh = session.outcomes.emplace(command.sequence, outcome).second;

@@ -42,6 +42,9 @@ class SessionTable {
   // kUnknownSession, kSequenceTooOld, kOtherRequest; kWindowFull as things are now. nullopt: ask the log.
   std::optional<SessionResult> KnownAnswer(const SessionCommand& update, LogIndex applied) const;
 
+  // Whether the session is open, and a command with the time `time_ms` would expire it.
+  bool ExpiresBy(const SessionId& id, uint64_t time_ms) const;
+
   const SessionSummary& summary() const { return summary_; }
   const SessionCounters& counters() const { return counters_; }
   size_t outcomes() const { return outcomes_; }  // Of all sessions.

@@ -30,6 +30,8 @@ constexpr Row kRows[] = {
      "Nothing was changed. Send it again in a moment, ask for less, or raise the limit that is named."},
     {absl::StatusCode::kResourceExhausted, 422,
      "Nothing was changed. It would end so again: ask for less, or raise the limit that is named."},
+    {absl::StatusCode::kResourceExhausted, 413,
+     "Nothing was changed. Split the update into several smaller ones."},
     {absl::StatusCode::kCancelled, 499, "Nothing was changed."},
     {absl::StatusCode::kUnimplemented, 501, "Nothing was done. This version does not support it."},
     {absl::StatusCode::kUnavailable, 503,
@@ -99,6 +101,8 @@ std::string_view HttpReason(int http_status) {
       return "Gone";
     case 412:
       return "Precondition Failed";
+    case 413:
+      return "Content Too Large";
     case 415:
       return "Unsupported Media Type";
     case 422:
