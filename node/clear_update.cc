@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/update_text.h"
+#include "sparql/algebra/graph_sets.h"
 
 namespace quadraft::node {
 namespace {
@@ -18,6 +19,8 @@ std::optional<txn::GraphClear> DeletesAll(const sparql::UpdateOperation& operati
   if (where->kind == sparql::PatternKind::kGraph) {
     graph = where->graph;
     where = where->children[0].get();
+  } else if (operation.dataset.MergesAll() && operation.deletes[0].graph == sparql::VarOrTerm(sparql::EveryGraph())) {
+    graph = sparql::EveryGraph();
   }
   if (where->kind != sparql::PatternKind::kBasic || where->triples.size() != 1) return std::nullopt;
   const sparql::TriplePattern& found = where->triples[0];
@@ -32,6 +35,7 @@ std::optional<txn::GraphClear> DeletesAll(const sparql::UpdateOperation& operati
   }
   const rdf::Term* const name = std::get_if<rdf::Term>(&graph);
   if (name == nullptr) return txn::GraphClear{.target = Target::kNamed};
+  if (sparql::IsEveryGraph(*name)) return txn::GraphClear{.target = Target::kAll};
   return txn::GraphClear{.target = Target::kGraph, .graph = *name};
 }
 

@@ -70,9 +70,10 @@ Task<Status> ClusterRecords::Propose(std::string payload, MonotonicTime deadline
   if (!changes.ok()) co_return changes.status();
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
   QR_CO_RETURN_IF_ERROR(MayWrite(*changes));
-  // Heads of audit logs and alerts change nobody's rights.
+  // Heads of audit logs, alerts and prefixes change nobody's rights.
   const bool of_rights = std::any_of(changes->begin(), changes->end(), [](const auto& change) {
-    return !change.name.starts_with("audit/") && !change.name.starts_with("alert/");
+    return !change.name.starts_with("audit/") && !change.name.starts_with("alert/") &&
+           !change.name.starts_with(kPrefixRecords);
   });
   std::optional<Shard::RecordChange> under_way;
   if (of_rights) under_way.emplace(shard_);

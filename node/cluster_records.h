@@ -26,6 +26,9 @@ std::string NewClusterId(Env& env);
 // When the last whole backup was stored, in seconds since 1970.
 inline constexpr std::string_view kLastBackupRecord = "backup/last";
 
+// The names of stored prefixes (prefixes.h) begin with this.
+inline constexpr std::string_view kPrefixRecords = "prefix/";
+
 class ClusterRecords {
  public:
   ClusterRecords(Env& env, NodeId self, Shard& shard, replica::ReplicaHost& replicas,

@@ -129,7 +129,7 @@ TEST_F(ForeignTest, QueriesAndUpdatesOfRdf4j) {
   }
   const http::Response bound =
       Call("POST", "/repositories/ds", kForm, StrCat(query, "&%24s=%3Chttp%3A%2F%2Fe%2Fb%3E"));
-  EXPECT_EQ(bound.status, 501) << "the answer would be too much";
+  EXPECT_EQ(bound.body, "s\r\n");
   EXPECT_EQ(Call("GET", StrCat("/repositories/other?", query)).status, 404);
   EXPECT_EQ(Call("GET", "/protocol").body, "12");
   EXPECT_NE(Call("GET", "/repositories").body.find(",ds,QuadRaft,true,true"), std::string::npos);

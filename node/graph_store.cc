@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
+#include "core/rdf/chars.h"
 #include "core/rdf/syntax.h"
 #include "core/txn/write_set.h"
 #include "node/content_tag.h"
@@ -15,6 +16,20 @@ namespace {
 
 constexpr size_t kBlankScopeBytesMax = 64;
 constexpr size_t kBytesPerQuad = 64;  // Of a body, about.
+
+// Takes `prefix` off the blank nodes that the document has labelled. Those that its reader has
+// numbered (core/rdf/syntax.h) keep it, so that they are new nodes.
+void RestoreBlankLabels(std::string_view prefix, rdf::Syntax syntax, rdf::Quad* quad) {
+  constexpr std::string_view kNumbered = "anon";
+  const bool numbers = syntax != rdf::Syntax::kNTriples && syntax != rdf::Syntax::kNQuads;
+  for (rdf::Term* term : {&quad->subject, &quad->object, &quad->graph}) {
+    rdf::RenameBlanks(term, [&](std::string_view label) {
+      const std::string_view own = label.substr(prefix.size());
+      const bool numbered = numbers && own.size() > kNumbered.size() && own.starts_with(kNumbered) && rdf::IsAsciiDigit(own[kNumbered.size()]);
+      return std::string(numbered ? label : own);
+    });
+  }
+}
 
 }  // namespace
 
@@ -59,6 +74,7 @@ StatusOr<ParsedBody> ParseBody(const sparql::GraphStoreRequest& request, const s
   if (!request.whole_dataset) options.graph = request.graph;
   if (request.graph.is_iri()) options.base = request.graph.value;
   if (!request.rules.base.empty()) options.base = request.rules.base;
+  options.refuse_losses = true;
   txn::WriteSet writes;
   writes.inserts.reserve(body.size() / kBytesPerQuad);  // Memory that is not used is none; growing by doubling touches it all.
   for (size_t i = 0; i < documents.size(); ++i) {
@@ -67,6 +83,8 @@ StatusOr<ParsedBody> ParseBody(const sparql::GraphStoreRequest& request, const s
     auto reader = rdf::NewReader(documents[i].syntax, options);
     reader->OnQuad([&](rdf::Quad&& quad) -> Status {
       if (!request.whole_dataset && request.rules.any_syntax) quad.graph = request.graph;
+      QR_RETURN_IF_ERROR(sparql::TranslateGraphName(request.rules.vendor, sparql::GraphUse::kInsert, &quad.graph).status());
+      if (request.rules.keep_blank_labels) RestoreBlankLabels(options.blank_prefix, documents[i].syntax, &quad);
       if (!request.whole_dataset && quad.graph != request.graph) {
         return InvalidArgument("the body names a graph of its own; leave ?default and ?graph away to write quads");
       }
@@ -102,6 +120,7 @@ std::string ClearText(const sparql::GraphStoreRequest& request) {
 
 int Success::StatusFor(const proto::MutationResponse& done) const {
   if (missing_when_unchanged && done.deleted() == 0) return 404;
+  if (graph_was_missing && done.inserted() > 0) return 201;
   const bool created = put_quads && *put_quads > 0 && done.deleted() == 0 && done.inserted() == *put_quads;
   return created ? 201 : status;
 }

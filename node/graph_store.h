@@ -38,6 +38,7 @@ std::string ClearText(const sparql::GraphStoreRequest& request);
 struct Success {
   int status = 200;                      // With counts as JSON; 204 without.
   std::optional<uint64_t> put_quads;     // PUT of so many: 201 when all of them are new and none went.
+  bool graph_was_missing = false;        // POST to a named graph: 201 when it adds a quad.
   bool missing_when_unchanged = false;   // DELETE of a graph: 404 when it had no quad.
   std::string location;                  // Of a new graph.
   std::string etag;                      // Of what is there now.

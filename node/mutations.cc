@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "node/session_http.h"
 #include "node/traces.h"
+#include "node/update_dialect.h"
 #include "node/vouching.h"
 
 namespace quadraft::node {
@@ -51,6 +52,7 @@ Mutations::Mutations(Env& env, NodeId self, Shard& shard, WideUpdates* wide, Rpc
   Handle(RpcMethod::kMutateInSession);
   Handle(RpcMethod::kMutateIf);
   Handle(RpcMethod::kMutateBy);
+  Handle(RpcMethod::kMutateInDialect);
 }
 
 void Mutations::Handle(RpcMethod method) {
@@ -149,7 +151,8 @@ Task<StatusOr<proto::MutationResponse>> Mutations::Forward(NodeId leader, Reques
   // In a session it is sent to the next leader at once.
   const Duration short_patience = InSession(*request) ? Duration(0) : kShortPatience;
   const Duration patience = bytes.size() > kLongBytes ? kOldLeaderPatience : short_patience;
-  const RpcMethod method = request->has_by()          ? RpcMethod::kMutateBy
+  const RpcMethod method = request->has_dialect()     ? RpcMethod::kMutateInDialect
+                           : request->has_by()        ? RpcMethod::kMutateBy
                            : request->has_condition() ? RpcMethod::kMutateIf
                            : request->has_session() ? RpcMethod::kMutateInSession
                                                     : RpcMethod::kMutate;
@@ -158,7 +161,7 @@ Task<StatusOr<proto::MutationResponse>> Mutations::Forward(NodeId leader, Reques
   if (absl::IsUnimplemented(answer.status()) && request->has_condition()) {
     co_return Annotate(answer.status(), StrCat("node ", leader, ", which leads, refused an update with If-Match or If-None-Match"));
   }
-  if (!answer.ok()) co_return std::move(answer).status();
+  if (!answer.ok()) co_return ExplainDialectRefusal(*request, leader, answer.status());
   proto::MutationResponse response;
   if (!response.ParseFromString(*answer)) {
     co_return DeadlineExceeded("node ", leader,

@@ -52,6 +52,7 @@ std::string Sorted(std::vector<std::string> entries) {
 Settings::Values SharedSettings(const Rules& rules, const NodeOptions& options) {
   Settings::Values values = {
           {"union-default-graph", StrCat(rules.union_default_graph)},
+          {"union-in-updates", StrCat(rules.union_in_updates)},
           {"auth", StrCat(rules.auth_required)},
           {"service-allow", Sorted(rules.service_allow)},
           {"load-allow", Sorted(rules.load_allow)},
@@ -198,6 +199,7 @@ Rules Node::FirstRules() const {
           .query_memory_bytes_max = options_.query_memory_bytes_max,
           .query_spill_bytes_max = options_.query_spill_bytes_max,
           .union_default_graph = options_.union_default_graph,
+          .union_in_updates = options_.union_in_updates,
           .service_allow = options_.remote.service_allow,
           .load_allow = options_.remote.load_allow,
           .auth_required = options_.auth_required,

@@ -62,6 +62,7 @@ struct NodeOptions {
   bool witness = false;          // It keeps the log and no state, for good (core/replica/witness_state.h). With an empty folder.
   std::vector<NodeId> others;    // All other nodes that may belong to it one day.
   bool union_default_graph = false;  // Queries without a dataset of their own see the merge of all graphs.
+  bool union_in_updates = false;     // As Rules has it.
   std::string http_address;      // "127.0.0.1:8001"; "tls://..." for https.
   std::string peer_address;      // Where the other nodes reach this one: the configuration says it to all. Empty: flags do.
   Duration query_timeout = seconds(60);

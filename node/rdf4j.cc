@@ -36,7 +36,12 @@ StatusOr<rdf::Term> ParseTerm(std::string_view name, std::string_view text) {
     return InvalidArgument("the parameter ", name, " is '", text,
                            "', expected a term as in N-Triples: <IRI> or \"text\"");
   }
-  if (quads[0].object.is_blank()) {
+  bool has_blank = false;  // It may be inside a triple term.
+  rdf::RenameBlanks(&quads[0].object, [&has_blank](std::string_view label) {
+    has_blank = true;
+    return std::string(label);
+  });
+  if (has_blank) {
     return Unimplemented(
         "the parameter ", name,
         " is a blank node, which has no name outside of the answer that it came in");
@@ -49,7 +54,16 @@ StatusOr<rdf::Term> ParseContext(std::string_view text) {
   QR_ASSIGN_OR_RETURN(rdf::Term graph, ParseTerm("context", text));
   if (!graph.is_iri())
     return InvalidArgument("the parameter context is '", text, "', expected <IRI> or null");
+  QR_RETURN_IF_ERROR(
+      sparql::TranslateGraphName(sparql::Vendor::kRdf4j, sparql::GraphUse::kRead, &graph).status());
   return graph;
+}
+
+// `name` is the parameter's, with its '$'.
+Status AddBinding(const std::string& name, std::string_view text, sparql::Bindings* bindings) {
+  QR_ASSIGN_OR_RETURN(const rdf::Term value, ParseTerm(name, text));
+  if (bindings->try_emplace(name.substr(1), value).first->second == value) return OkStatus();
+  return InvalidArgument("the parameter ", name, " has two different values, expected one");
 }
 
 // baseURI comes with and without its brackets.
@@ -74,7 +88,8 @@ void AddField(std::string_view name, std::string_view value, std::string* encode
 }
 
 // Fields of a URL or a form, in our own words. *base: of the text's relative IRIs.
-StatusOr<sparql::FormFields> TranslateFields(std::string_view encoded, std::string* base) {
+StatusOr<sparql::FormFields> TranslateFields(std::string_view encoded, std::string* base,
+                                             sparql::Bindings* bindings) {
   QR_ASSIGN_OR_RETURN(sparql::FormFields fields, sparql::DecodeForm(encoded));
   sparql::FormFields out;
   for (auto& [name, value] : fields) {
@@ -85,6 +100,13 @@ StatusOr<sparql::FormFields> TranslateFields(std::string_view encoded, std::stri
       *base = Unbracketed(value);
       continue;
     }
+    if (name.starts_with('$') && bindings != nullptr) {
+      QR_RETURN_IF_ERROR(AddBinding(name, value, bindings));
+      continue;
+    }
+    // The Java client writes the default graph in a dataset as "null".
+    if ((name == "default-graph-uri" || name == "using-graph-uri") && value == "null")
+      value = sparql::kRdf4jNil;
     const bool changes = name == "distinct" || name == "limit" || name == "offset";
     if (changes && !IsSaid(value)) continue;
     if (changes || name == "queryLn" || name == "insert-graph-uri" || name == "remove-graph-uri" ||
@@ -165,14 +187,14 @@ void UseRegisteredTypes(http::Headers* headers) {
   }
 }
 
-StatusOr<http::Request> SparqlFromRdf4j(http::Request request) {
+StatusOr<http::Request> SparqlFromRdf4j(http::Request request, sparql::Bindings* bindings) {
   const std::string type = sparql::MediaTypeOf(http::Find(request.headers, "content-type"));
   const bool form = request.method == "POST" && type == kFormType;
   std::string base;
-  QR_ASSIGN_OR_RETURN(sparql::FormFields url, TranslateFields(request.query, &base));
+  QR_ASSIGN_OR_RETURN(sparql::FormFields url, TranslateFields(request.query, &base, bindings));
   sparql::FormFields body;
   if (form) {
-    QR_ASSIGN_OR_RETURN(body, TranslateFields(request.body, &base));
+    QR_ASSIGN_OR_RETURN(body, TranslateFields(request.body, &base, bindings));
   }
   std::erase_if(url, [&](const auto& field) {
     const bool direct = !form && field.first == "query" && field.second == request.body;
@@ -195,12 +217,14 @@ StatusOr<http::Request> SparqlFromRdf4j(http::Request request) {
 
 StatusOr<Rdf4jWrite> WriteFromRdf4j(http::Request request) {
   QR_ASSIGN_OR_RETURN(const sparql::FormFields fields, sparql::DecodeForm(request.query));
-  Rdf4jWrite write{.request = {}, .rules = {.any_syntax = true, .base = {}}};
+  Rdf4jWrite write{.request = {},
+                   .rules = {.any_syntax = true, .base = {}, .vendor = sparql::Vendor::kRdf4j}};
   std::string query;
   bool named = false;
   for (const auto& [name, value] : fields) {
-    if (name == "preserveNodeId") continue;
-    if (name == "baseURI") {
+    if (name == "preserveNodeId") {
+      write.rules.keep_blank_labels = IsSaid(value);
+    } else if (name == "baseURI") {
       write.rules.base = Unbracketed(value);
     } else if (name == "timeout") {
       AddField(name, Milliseconds(value), &query);

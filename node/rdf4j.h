@@ -1,10 +1,9 @@
 // Requests of the RDF4J server's REST API, which GraphDB speaks, too, as requests of our own. Pure.
 //
 // There is one repository, kRepository: any other name would be the same data again, and who
-// replaces the one would lose the other. Queries see all graphs as one, as they do there; updates
-// see the default graph, as the standard has it. What has no counterpart here (bindings beside the
-// query, transactions over several requests) is Unimplemented and says so: nothing is left out that
-// would change what is answered or written.
+// replaces the one would lose the other. Queries and updates see all graphs as one, as they do
+// there (sparql/dialect). What has no counterpart here (transactions over several requests) is
+// Unimplemented and says so: nothing is left out that would change what is answered or written.
 #ifndef QUADRAFT_NODE_RDF4J_H_
 #define QUADRAFT_NODE_RDF4J_H_
 
@@ -31,8 +30,9 @@ Status CheckRepository(std::string_view path);
 void UseRegisteredTypes(http::Headers* headers);
 
 // A query or an update, for /sparql. What stands both in the URL and in the body, as graphdb.js
-// sends a query, counts once.
-StatusOr<http::Request> SparqlFromRdf4j(http::Request request);
+// sends a query, counts once. The `$name` parameters go to `bindings`; without it they are refused.
+StatusOr<http::Request> SparqlFromRdf4j(http::Request request,
+                                        sparql::Bindings* bindings = nullptr);
 
 // RDF that is added (POST) or replaces (PUT), for /store under the rules.
 struct Rdf4jWrite {

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "node/json.h"
+#include "sparql/algebra/graph_sets.h"
 #include "sparql/parser/parser.h"
 #include "sparql/update/read_patterns.h"
 
@@ -29,7 +30,8 @@ class Needs {
   void AddTemplates(auth::Action action, const std::vector<sparql::QuadTemplate>& templates) {
     for (const sparql::QuadTemplate& quad : templates) {
       const rdf::Term* const graph = std::get_if<rdf::Term>(&quad.graph);
-      Add(action, graph == nullptr ? std::nullopt : std::optional(*graph));
+      Add(action,
+          graph == nullptr || sparql::IsEveryGraph(*graph) ? std::nullopt : std::optional(*graph));
     }
   }
   void AddQuery(const sparql::Query& query);

@@ -20,6 +20,7 @@
 #include "node/settings_page.h"
 #include "node/shards_page.h"
 #include "node/rights_check.h"
+#include "node/update_dialect.h"
 #include "node/update_text.h"
 #include "node/update_trial.h"
 #include "sparql/parser/parser.h"
@@ -31,6 +32,9 @@ namespace quadraft::node {
 namespace {
 
 constexpr size_t kNonceBytes = 16;
+constexpr std::string_view kUnionWarning =
+    "The WHERE of this update matches only the default graph, while the same pattern in a query matches all graphs "
+    "(union-default-graph). Name the graphs with GRAPH or USING, or turn on the setting union-in-updates.";
 constexpr std::string_view kSessionPrefix = "/sessions/", kQueryPrefix = "/queries/", kSettingPrefix = "/settings/";
 
 http::Response Text(int status, std::string body, std::string_view content_type = "text/plain; charset=utf-8") {
@@ -48,6 +52,7 @@ uint64_t RequestFingerprint(const sparql::ProtocolRequest& request, std::string_
   for (const rdf::Term& graph : request.dataset.default_graphs) StrAppend(&bytes, " default ", graph.value);
   for (const rdf::Term& graph : request.dataset.named_graphs) StrAppend(&bytes, " named ", graph.value);
   if (!request.conditions.empty()) StrAppend(&bytes, " if ", FingerprintOf(request.conditions));
+  for (const auto& [name, value] : request.dialect.bindings) StrAppend(&bytes, " $", name, "=", rdf::TermFingerprint(value).ToHex());
   return Fingerprint64(bytes);
 }
 
@@ -109,8 +114,9 @@ std::span<const Path> Routes::Table() {
       {"/repositories/ID/statements", "GET, PUT, POST, DELETE", kReadData, kReadOrWrite, &Routes::Rdf4jStatements, "its statements, by `subj`, `pred`, `obj`, `context`", true},
       {"/repositories/ID/size", "GET", kReadData, kReadData, &Routes::Rdf4jSize, "how many they are"},
       {"/repositories/ID/contexts", "GET", kReadData, kReadData, &Routes::Rdf4jList, "the names of its graphs"},
-      {"/repositories/ID/namespaces", "GET", kReadData, kReadData, &Routes::Rdf4jList, "no prefixes: none are kept"},
-      {"/repositories/ID/namespaces/PREFIX", "GET, PUT, DELETE", kReadData, kWriteData, &Routes::Rdf4jRefuse, "501"},
+      {"/repositories/ID/namespaces", "GET, DELETE", kReadData, kWriteData, &Routes::Rdf4jNamespaces, "its stored prefixes"},
+      {"/repositories/ID/namespaces/", "GET, PUT, DELETE", kReadData, kWriteData, &Routes::Rdf4jNamespaces, "the namespace of the empty prefix"},
+      {"/repositories/ID/namespaces/PREFIX", "GET, PUT, DELETE", kReadData, kWriteData, &Routes::Rdf4jNamespaces, "the namespace of one prefix, as plain text"},
       {"/repositories/ID/rdf-graphs/service", "GET, PUT, POST, DELETE", kReadData, kWriteData, &Routes::Rdf4jGraphs, "its Graph Store", true},
       {"/repositories/ID/transactions", "POST", kWriteData, kWriteData, &Routes::Rdf4jRefuse, "501: one update is one transaction"},
       {"/whoami", "GET, PUT", kSee, kSee, &Routes::AccountsPage, "who has logged in, and what he may do; a PUT changes his password: [security.md](security.md)"},
@@ -206,11 +212,14 @@ QueryRequest Routes::NewQuery(sparql::ResultFormat format, const sparql::Request
           .freshness = Freshness::Of(options)};
 }
 
-void Routes::Sparql(http::Request request, http::ResponseWriter writer) {
+void Routes::Sparql(http::Request request, http::ResponseWriter writer) { SparqlAs(std::move(request), {}, std::move(writer)); }
+
+void Routes::SparqlAs(http::Request request, sparql::Dialect dialect, http::ResponseWriter writer) {
   const std::string accept(http::Find(request.headers, "accept"));
   if (sparql::AsksForDescription(request)) return Describe(request, std::move(writer));
   auto decoded = sparql::DecodeRequest(request);
   if (!decoded.ok()) return RespondError(writer, decoded.status(), accept);
+  decoded->dialect = std::move(dialect);
   if (decoded->kind == sparql::ProtocolRequest::Kind::kQuery) {
     return Query(*std::move(decoded), sparql::RequestUrl(request), request.method == "HEAD", std::move(writer));
   }
@@ -225,6 +234,7 @@ Task<void> Routes::Update(sparql::ProtocolRequest decoded, http::Request request
   }
   TraceText(writer, "update", decoded.text);
   const auto text = std::make_shared<UpdateText>();
+  decoded.dialect.union_default_graph |= CurrentRules().union_default_graph && CurrentRules().union_in_updates;
   text->request = std::move(decoded);
   text->url = sparql::RequestUrl(request);
   text->blank_prefix = node_.mutations_->FreshBlankPrefix();
@@ -262,15 +272,18 @@ Task<void> Routes::Update(sparql::ProtocolRequest decoded, http::Request request
     *mutation.mutable_condition() = ConditionOf(conditions, std::nullopt);
   }
   const UpdateTime time = TimeOf(text->request.options, bytes, mutation.write_set().empty());
+  if (mutation.write_set().empty() && text->needs_dialect) *mutation.mutable_dialect() = EncodeDialect(text->request.dialect);
   if (mutation.write_set().empty()) mutation.set_update(std::move(text->request.text));
   if (text->request.options.dry_run) {
-    co_await Try(std::move(mutation), request.by, time.deadline, accept, std::move(writer));
+    const std::string_view warning = CurrentRules().union_default_graph && text->matches_only_default_graph ? kUnionWarning : std::string_view();
+    co_await Try(std::move(mutation), request.by, time.deadline, accept, warning, std::move(writer));
     co_return;
   }
   co_await Mutate(std::move(mutation), time, accept, Success(), std::move(writer));
 }
 
-Task<void> Routes::Try(proto::MutationRequest request, By by, MonotonicTime deadline, std::string accept, http::ResponseWriter writer) {
+Task<void> Routes::Try(proto::MutationRequest request, By by, MonotonicTime deadline, std::string accept, std::string_view warning,
+                       http::ResponseWriter writer) {
   sparql::QueryLimits limits = node_.resources_.Limits(node_.env_, deadline);
   std::string blank_prefix = node_.mutations_->FreshBlankPrefix();
   const auto tried = co_await TryUpdate(node_.env_, *node_.queries_, *node_.remote_, std::move(request), std::move(blank_prefix), std::move(by),
@@ -282,6 +295,7 @@ Task<void> Routes::Try(proto::MutationRequest request, By by, MonotonicTime dead
   JsonObject body;
   body.Add("inserted", tried->inserted);
   body.Add("deleted", tried->deleted);
+  if (!warning.empty()) body.Add("warning", warning);
   http::Response done = Text(200, body.Text() + "\n", "application/json");
   done.headers.emplace_back("quadraft-outcome", "none");
   Respond(writer, std::move(done));
@@ -313,7 +327,8 @@ void Routes::Query(sparql::ProtocolRequest request, std::string base, bool head_
   options.dataset = std::move(request.dataset);
   auto query = sparql::ParseQuery(request.text, options);
   if (!query.ok()) return RespondError(writer, query.status(), request.accept);
-  query->dataset.union_default_graph = request.options.union_default_graph.value_or(CurrentRules().union_default_graph);
+  request.dialect.union_default_graph = request.options.union_default_graph.value_or(CurrentRules().union_default_graph);
+  if (const Status applied = sparql::ApplyDialect(request.dialect, &*query); !applied.ok()) return RespondError(writer, applied, request.accept);
   Answer(*std::move(query), std::move(request), head_only, std::move(writer));
 }
 

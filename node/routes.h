@@ -50,10 +50,12 @@ class Routes {
   void RightsPage(http::Request request, http::ResponseWriter writer);
   void AuditHeads(http::Request request, http::ResponseWriter writer);
   void Sparql(http::Request request, http::ResponseWriter writer);
+  void SparqlAs(http::Request request, sparql::Dialect dialect, http::ResponseWriter writer);
   void Query(sparql::ProtocolRequest request, std::string base, bool head_only, http::ResponseWriter writer);
   void Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only, http::ResponseWriter writer);
   Task<void> Update(sparql::ProtocolRequest decoded, http::Request request, http::ResponseWriter writer);
-  Task<void> Try(proto::MutationRequest request, By by, MonotonicTime deadline, std::string accept, http::ResponseWriter writer);
+  Task<void> Try(proto::MutationRequest request, By by, MonotonicTime deadline, std::string accept, std::string_view warning,
+                 http::ResponseWriter writer);
   void Describe(const http::Request& request, http::ResponseWriter writer);
   void Store(http::Request request, http::ResponseWriter writer);
   void StoreAs(http::Request request, const sparql::GraphStoreRules& rules, http::ResponseWriter writer);
@@ -70,6 +72,8 @@ class Routes {
   void Rdf4jRepository(http::Request request, http::ResponseWriter writer);
   void Rdf4jStatements(http::Request request, http::ResponseWriter writer);
   void Rdf4jList(http::Request request, http::ResponseWriter writer);
+  void Rdf4jNamespaces(http::Request request, http::ResponseWriter writer);
+  Task<void> ServeNamespaces(std::optional<std::string> prefix, http::Request request, http::ResponseWriter writer);
   void Rdf4jGraphs(http::Request request, http::ResponseWriter writer);
   void Rdf4jSize(http::Request request, http::ResponseWriter writer);
   Task<void> CountQuads(std::vector<rdf::Term> graphs, http::Request request, http::ResponseWriter writer);

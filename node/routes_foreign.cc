@@ -3,9 +3,12 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "net/http/percent.h"
 #include "node/content_tag.h"
 #include "node/errors.h"
 #include "node/fuseki.h"
+#include "node/prefixes.h"
 #include "node/rdf4j.h"
 #include "node/routes.h"
 #include "sparql/protocol/errors.h"
@@ -24,6 +27,18 @@ http::Response PlainText(std::string text) {
 
 // Every version from 12 on is spoken alike here: later ones changed transactions only.
 constexpr std::string_view kRdf4jProtocol = "12";
+
+std::string PrefixesQuery(const StoredPrefixes::Table& prefixes) {
+  std::string text = "SELECT ?prefix ?namespace { VALUES (?prefix ?namespace) {";
+  for (const auto& [prefix, iri] : prefixes) {
+    text += " (";
+    rdf::AppendNTerm(&text, rdf::Term::Literal(prefix));
+    text += " ";
+    rdf::AppendNTerm(&text, rdf::Term::Literal(iri));
+    text += ")";
+  }
+  return text + " } }";
+}
 
 // Of a graph, or of all, read row by row: estimates are exact for small ones only.
 StatusOr<uint64_t> CountOf(const store::ReadView& view, const std::optional<rdf::Term>& graph,
@@ -53,8 +68,11 @@ StatusOr<uint64_t> CountOf(const store::ReadView& view, const std::optional<rdf:
 
 void Routes::Fuseki(http::Request request, http::ResponseWriter writer) {
   request = FromFuseki(std::move(request));
-  if (request.path == "/sparql") return Sparql(std::move(request), std::move(writer));
-  StoreAs(std::move(request), {.any_syntax = true, .base = {}}, std::move(writer));
+  constexpr sparql::Vendor kFuseki = sparql::Vendor::kFuseki;
+  if (request.path == "/sparql")
+    return SparqlAs(std::move(request), {.vendor = kFuseki, .bindings = {}}, std::move(writer));
+  StoreAs(std::move(request), {.any_syntax = true, .base = {}, .vendor = kFuseki},
+          std::move(writer));
 }
 
 void Routes::Rdf4jProtocol(http::Request, http::ResponseWriter writer) {
@@ -82,10 +100,60 @@ void Routes::Rdf4jList(http::Request request, http::ResponseWriter writer) {
   query.by = request.by;
   if (const Status known = CheckRepository(request.path); !known.ok())
     return RespondError(writer, known, query.accept);
-  const bool contexts = request.path.ends_with("/contexts");
-  query.text = contexts ? "SELECT ?contextID { GRAPH ?contextID {} }"
-                        : "SELECT ?prefix ?namespace { VALUES (?prefix ?namespace) {} }";
+  query.text = "SELECT ?contextID { GRAPH ?contextID {} }";
   Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
+}
+
+void Routes::Rdf4jNamespaces(http::Request request, http::ResponseWriter writer) {
+  if (const Status known = CheckRepository(request.path); !known.ok())
+    return RespondError(writer, known, AcceptOf(request));
+  std::optional<std::string> prefix;
+  if (FindPath(request.path).path->pattern != "/repositories/ID/namespaces") {
+    auto decoded = http::PercentDecode(request.path.substr(request.path.rfind('/') + 1));
+    if (!decoded.ok()) return RespondError(writer, decoded.status(), AcceptOf(request));
+    prefix = *std::move(decoded);
+  }
+  node_.tasks_.Spawn(ServeNamespaces(std::move(prefix), std::move(request), std::move(writer)));
+}
+
+Task<void> Routes::ServeNamespaces(std::optional<std::string> prefix, http::Request request,
+                                   http::ResponseWriter writer) {
+  StoredPrefixes prefixes(node_.shards_->first(), *node_.records_, *node_.access_,
+                          node_.resources_);
+  const MonotonicTime deadline = node_.env_.clock().Now() + node_.options_.leader_timeout;
+  const std::string name = prefix.value_or("");
+  if (request.method == "PUT" || request.method == "DELETE") {
+    writer.notes().changes = true;
+    Status done;
+    if (request.method == "PUT") {
+      const std::string iri(absl::StripAsciiWhitespace(request.body));
+      done = co_await prefixes.Set(name, iri, request.by, deadline);
+    } else {
+      done = co_await prefixes.Remove(prefix, request.by, deadline);
+    }
+    if (done.ok()) {
+      writer.Respond({.status = 204}).IgnoreError();
+    } else {
+      writer.notes().reason = Message(done);
+      RespondError(writer, done, AcceptOf(request));
+    }
+    co_return;
+  }
+  const auto table = co_await prefixes.Read(deadline);
+  if (!table.ok()) {
+    RespondError(writer, table.status(), AcceptOf(request));
+  } else if (!prefix) {
+    sparql::ProtocolRequest query;
+    query.accept = AcceptOf(request);
+    query.by = request.by;
+    query.text = PrefixesQuery(*table);
+    Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
+  } else if (const auto found = table->find(name); found != table->end()) {
+    writer.Respond(PlainText(found->second)).IgnoreError();
+  } else {
+    RespondError(writer, NotFound("the prefix ", http::PercentEncode(name), ": is not stored"),
+                 AcceptOf(request));
+  }
 }
 
 void Routes::Rdf4jRepository(http::Request request, http::ResponseWriter writer) {
@@ -93,9 +161,11 @@ void Routes::Rdf4jRepository(http::Request request, http::ResponseWriter writer)
   const std::string accept = AcceptOf(request);
   if (const Status known = CheckRepository(request.path); !known.ok())
     return RespondError(writer, known, accept);
-  auto translated = SparqlFromRdf4j(std::move(request));
+  sparql::Dialect dialect{
+      .vendor = sparql::Vendor::kRdf4j, .union_default_graph = true, .bindings = {}};
+  auto translated = SparqlFromRdf4j(std::move(request), &dialect.bindings);
   if (!translated.ok()) return RespondError(writer, translated.status(), accept);
-  Sparql(*std::move(translated), std::move(writer));
+  SparqlAs(*std::move(translated), std::move(dialect), std::move(writer));
 }
 
 void Routes::Rdf4jStatements(http::Request request, http::ResponseWriter writer) {
@@ -143,7 +213,7 @@ void Routes::Rdf4jGraphs(http::Request request, http::ResponseWriter writer) {
   if (const Status known = CheckRepository(request.path); !known.ok())
     return RespondError(writer, known, AcceptOf(request));
   request.path = sparql::kGraphStorePath;
-  Store(std::move(request), std::move(writer));
+  StoreAs(std::move(request), {.base = {}, .vendor = sparql::Vendor::kRdf4j}, std::move(writer));
 }
 
 void Routes::Rdf4jSize(http::Request request, http::ResponseWriter writer) {
@@ -198,13 +268,11 @@ Task<void> Routes::CountQuads(std::vector<rdf::Term> graphs, http::Request reque
 }
 
 void Routes::Rdf4jRefuse(http::Request request, http::ResponseWriter writer) {
-  const bool names = request.path.find("/namespaces") != std::string::npos;
-  RespondError(
-      writer,
-      names ? Unimplemented("prefixes are not kept here: queries and documents bring their own")
-            : Unimplemented("transactions over several requests are not supported: send one update "
-                            "with all operations, parted by ';'"),
-      AcceptOf(request));
+  RespondError(writer,
+               Unimplemented("transactions over several requests are not supported, and RDF4J's "
+                             "Java client opens one for begin(), remove() and clear(): send one "
+                             "update with all operations, separated by ';'"),
+               AcceptOf(request));
 }
 
 }  // namespace quadraft::node

@@ -15,6 +15,9 @@ namespace {
 
 using Method = sparql::GraphStoreRequest::Method;
 
+// How long a POST waits to learn whether its graph is new. After that it writes and answers 204.
+constexpr Duration kGraphLookMax = seconds(2);
+
 // Of what a write asks for: a sequence of a session stands for one such only.
 uint64_t RequestFingerprint(const sparql::GraphStoreRequest& request, std::string_view scope,
                             std::string_view body) {
@@ -64,6 +67,17 @@ Task<StatusOr<ContentTag>> TagAside(Executor& executor, Content content,
   Closure read = [work] { work->tag = TagOf(work->content, work->graph); };
   co_await RunOffloaded(executor, std::move(read));
   co_return std::move(work->tag);
+}
+
+// Returns false when that cannot be told, or when the user may not read the graph.
+bool IsMissingGraph(const Content& content, const rdf::Term& graph) {
+  if (content.rights != nullptr && !content.rights->graphs.Judge(auth::kRead, graph.value).allowed)
+    return false;
+  const auto id = content.view->Find(graph);
+  if (!id.ok() || !id->has_value()) return id.ok();
+  store::ColumnBatch batch;
+  const auto rows = content.view->Scan({store::Permutation::kGspo, {**id}, 1})->Next(&batch);
+  return rows.ok() && *rows == 0;
 }
 
 // The answer of a read whose conditions do not let it go on: 304, 412, or the graph is not there.
@@ -198,6 +212,14 @@ Task<void> Routes::StoreWrite(sparql::GraphStoreRequest request, std::string bla
     if (request.method == Method::kPut) success.put_quads = work->parsed->quads;
     if (!work->parsed->tag.empty()) success.etag = EntityTag(work->parsed->tag, "");
     mutation.set_write_set(std::move(work->parsed->write_set));
+  }
+  // RDF4J answers every POST with 204. The look comes before the write, so two requests that create
+  // a graph at the same time may both get 201; If-None-Match lets only one of them through.
+  if (request.method == Method::kPost && request.graph.is_iri() && !request.new_graph &&
+      request.rules.vendor != sparql::Vendor::kRdf4j) {
+    const MonotonicTime until = std::min(time.deadline, node_.env_.clock().Now() + kGraphLookMax);
+    const auto before = co_await node_.queries_->Read(Freshness(), until, request.by);
+    success.graph_was_missing = before.ok() && IsMissingGraph(*before, request.graph);
   }
   co_await Mutate(std::move(mutation), time, request.accept, std::move(success), std::move(writer));
 }

@@ -22,6 +22,8 @@ bool SetRule(std::string_view name, const SettingValue& value, Rules* rules) {
     rules->query_spill_bytes_max = NumberOf(value) << 20;
   } else if (name == "union-default-graph") {
     rules->union_default_graph = value.front() == "true";
+  } else if (name == "union-in-updates") {
+    rules->union_in_updates = value.front() == "true";
   } else if (name == "service-allow") {
     rules->service_allow = value;
   } else if (name == "load-allow") {

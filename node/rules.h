@@ -25,6 +25,7 @@ struct Rules {
                                    << 30;  // and on disk, for what that does not hold. Zero: none.
   bool union_default_graph =
       false;  // Queries without a dataset of their own see the merge of all graphs.
+  bool union_in_updates = false;  // With union_default_graph, the WHERE of updates sees it, too.
   std::vector<std::string> service_allow, load_allow;  // Entries of an AllowList.
   bool auth_required = false;  // Whoever asks for more than the node's health has to log in.
   std::string cors_origins;    // "*", or origins ("https://host"), comma-separated; empty: none.

@@ -6,6 +6,7 @@
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "node/update_dialect.h"
 #include "node/update_parts.h"
 #include "node/update_text.h"
 #include "node/vouching.h"
@@ -51,10 +52,11 @@ ShardUpdates::ShardUpdates(Env& env, NodeId self, Shards& shards, Transactions& 
       evaluation_(evaluation),
       resources_(resources),
       calls_(env, rpc, tasks) {
-  rpc.Handle(RpcMethod::kMutateShard,
-             [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
-               OnRequest(bytes, std::move(reply));
-             });
+  for (const RpcMethod method : {RpcMethod::kMutateShard, RpcMethod::kMutateShardInDialect}) {
+    rpc.Handle(method, [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
+      OnRequest(bytes, std::move(reply));
+    });
+  }
 }
 
 std::optional<size_t> ShardUpdates::OneShardOf(
@@ -87,10 +89,12 @@ Task<StatusOr<proto::MutationResponse>> ShardUpdates::Run(size_t shard, ChangePt
   std::string signature;
   QR_CO_RETURN_IF_ERROR(co_await resources_.vouching->Sign(*change->request, &signature, deadline));
   const Duration left = deadline - env_.clock().Now();
-  const auto answer = co_await calls_.Call(shards_[shard], *leader, RpcMethod::kMutateShard,
+  const RpcMethod method =
+      change->request->has_dialect() ? RpcMethod::kMutateShardInDialect : RpcMethod::kMutateShard;
+  const auto answer = co_await calls_.Call(shards_[shard], *leader, method,
                                            EncodeRequest(shard, *change->request, signature, left),
                                            left, kPatience);
-  if (!answer.ok()) co_return answer.status();
+  if (!answer.ok()) co_return ExplainDialectRefusal(*change->request, *leader, answer.status());
   proto::MutationResponse response;
   if (!response.ParseFromString(*answer)) {
     co_return DeadlineExceeded("node ", *leader,

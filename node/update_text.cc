@@ -4,6 +4,7 @@
 
 #include "core/txn/write_set.h"
 #include "node/rights_check.h"
+#include "node/update_dialect.h"
 #include "sparql/engine.h"
 #include "sparql/federation/federation.h"
 #include "sparql/parser/parser.h"
@@ -36,7 +37,12 @@ StatusOr<sparql::Update> ParseRequest(const proto::MutationRequest& request) {
   for (const std::string& graph : request.using_named_graphs()) {
     options.dataset.named_graphs.push_back(rdf::Term::Iri(graph));
   }
-  return sparql::ParseUpdate(request.update(), options);
+  QR_ASSIGN_OR_RETURN(sparql::Update update, sparql::ParseUpdate(request.update(), options));
+  if (request.has_dialect()) {
+    QR_ASSIGN_OR_RETURN(const sparql::Dialect dialect, DecodeDialect(request.dialect()));
+    QR_RETURN_IF_ERROR(sparql::ApplyDialect(dialect, &update).status());
+  }
+  return update;
 }
 
 bool IsOutcome(const Status& status) {
@@ -61,9 +67,13 @@ void UpdateText::Read() {
     options.base = base = url;
     parsed = sparql::ParseUpdate(request.text, options);
   }
-  status = parsed.status();
-  if (status.ok() && wants_graphs) graphs = GraphsIn(*parsed);
-  if (!status.ok() || !IsDataOnly(*parsed)) return;
+  const StatusOr<bool> changed = parsed.ok() ? sparql::ApplyDialect(request.dialect, &*parsed) : parsed.status();
+  status = changed.status();
+  if (!status.ok()) return;
+  needs_dialect = *changed;
+  matches_only_default_graph = std::any_of(parsed->operations.begin(), parsed->operations.end(), sparql::MatchesOnlyDefaultGraph);
+  if (wants_graphs) graphs = GraphsIn(*parsed);
+  if (!IsDataOnly(*parsed)) return;
   sparql::QueryLimits limits;
   limits.now = now;
   const auto effect = sparql::EvaluateUpdate(*parsed, view, blank_prefix, limits);

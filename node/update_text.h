@@ -44,6 +44,8 @@ struct UpdateText {
   Status status = OkStatus();
   std::string base;       // The URL when the text needs it, which few do.
   std::vector<std::string> graphs;  // Where it is wanted: as GraphsIn has them (rights_check.h).
+  bool needs_dialect = false;  // The request's dialect changes what the text means.
+  bool matches_only_default_graph = false;  // A WHERE would see more with a union default graph.
   std::string write_set;  // txn::EncodeWriteSet of what it does, when it is plain data and looks at none.
 };
 

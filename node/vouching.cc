@@ -26,6 +26,7 @@ std::string SignedText(const proto::MutationRequest& request) {
   StrAppend(&text, Fingerprint(request.update()).ToHex(), Fingerprint(request.write_set()).ToHex(),
             Fingerprint(request.session().SerializeAsString()).ToHex(),
             Fingerprint(request.condition().SerializeAsString()).ToHex());
+  if (request.has_dialect()) text += Fingerprint(request.dialect().SerializeAsString()).ToHex();
   return text;
 }
 

@@ -66,8 +66,10 @@ std::unique_ptr<Writer> NewWriter(Syntax syntax, std::string* out) {
       return std::make_unique<RdfXmlWriter>(out);
     case Syntax::kJsonLd:
       return std::make_unique<jsonld::StreamWriter>(out);
+    case Syntax::kBinary:
+      break;
   }
-  QR_CHECK(false) << "not a syntax: " << static_cast<int>(syntax);
+  QR_CHECK(false) << "not a syntax with a writer: " << static_cast<int>(syntax);
   return nullptr;
 }
 

@@ -2,6 +2,7 @@
 #include "core/rdf/jsonld/reader.h"
 
 #include "core/base/check.h"
+#include "core/rdf/binary_reader.h"
 #include "core/rdf/rdf_xml_reader.h"
 #include "core/rdf/reader_base.h"
 #include "core/rdf/syntax.h"
@@ -25,6 +26,7 @@ constexpr SyntaxRow kSyntaxes[] = {
     {Syntax::kRdfXml, ".owl", "application/rdf+xml"},
     {Syntax::kJsonLd, ".jsonld", "application/ld+json"},
     {Syntax::kJsonLd, ".json", "application/json"},
+    {Syntax::kBinary, ".brf", "application/x-binary-rdf"},
 };
 
 bool EqualIgnoringCase(std::string_view a, std::string_view b) {
@@ -70,6 +72,7 @@ std::string_view MediaType(Syntax syntax) {
 std::unique_ptr<Reader> NewReader(Syntax syntax, const ReaderOptions& options) {
   if (syntax == Syntax::kRdfXml) return std::make_unique<RdfXmlReader>(options);
   if (syntax == Syntax::kJsonLd) return std::make_unique<jsonld::JsonLdReader>(options);
+  if (syntax == Syntax::kBinary) return NewBinaryReader(options);
   const bool graphs = syntax == Syntax::kNQuads || syntax == Syntax::kTriG;
   const bool lines = syntax == Syntax::kNTriples || syntax == Syntax::kNQuads;
   return lines ? NewLineReader(graphs, options) : NewTurtleReader(graphs, options);

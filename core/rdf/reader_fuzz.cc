@@ -1,4 +1,4 @@
-// What must hold for any bytes given to the readers of N-Triples, N-Quads, Turtle and TriG: no crash, the cut of the input changes nothing, an error
+// What must hold for any bytes given to the readers of N-Triples, N-Quads, Turtle, TriG and binary RDF: no crash, the cut of the input changes nothing, an error
 // has a position, and what was read, once written, reads back the same. QUADRAFT_FUZZ_SYNTAX says which of them (third_party/fuzz.bzl).
 #include <cstdint>
 
@@ -18,7 +18,7 @@ void CheckOne(std::string_view text) {
   QR_CHECK(whole.status == cut.status) << ToString(whole.status) << " / " << ToString(cut.status);
   QR_CHECK(whole.quads == cut.quads) << "other quads when cut";
   if (!whole.status.ok()) {
-    QR_CHECK(Message(whole.status).starts_with("line ")) << ToString(whole.status);
+    QR_CHECK(Message(whole.status).starts_with(kSyntax == Syntax::kBinary ? "byte " : "line ")) << ToString(whole.status);
   }
   const Parsed back = Parse(Write(whole.quads), Syntax::kNQuads, {});
   QR_CHECK(back.status.ok()) << ToString(back.status);

@@ -27,7 +27,8 @@
 
 namespace quadraft::rdf {
 
-enum class Syntax : uint8_t { kNTriples, kNQuads, kTurtle, kTriG, kRdfXml, kJsonLd };
+// kBinary is RDF4J's format (binary_reader.h), which has a reader and no writer.
+enum class Syntax : uint8_t { kNTriples, kNQuads, kTurtle, kTriG, kRdfXml, kJsonLd, kBinary };
 
 std::optional<Syntax> SyntaxByExtension(
     std::string_view file_name);  // "x.ttl", ".nt", ".nq", ".trig".
@@ -55,6 +56,9 @@ struct ReaderOptions {
   Term graph;                // Quads without a graph get this one.
   const ContextSource* contexts = nullptr;  // For JSON-LD; null: none. It must outlive the reader.
   JsonLdDirection direction = JsonLdDirection::kLiteral;
+  // JSON-LD's algorithm silently drops what is not RDF. With this option Finish fails when it has
+  // dropped a triple, or when none of the document's keys is an IRI.
+  bool refuse_losses = false;
 };
 inline constexpr size_t kStatementBytesMax = 64u << 20;  // Of an N-Triples line, a Turtle token.
 inline constexpr size_t kJsonLdBytesMax = 64u << 20;  // Of a JSON-LD document, which is held whole.

@@ -238,6 +238,13 @@ constexpr Setting kOtherServers[] = {
      .while_running = true,
      .says = "Queries see the merge of all graphs where they do not say FROM or GRAPH; the same on "
              "all nodes."},
+    {.name = "union-in-updates",
+     .type = kSwitch,
+     .standard = "false",
+     .of_cluster = true,
+     .while_running = true,
+     .says = "With union-default-graph, the WHERE of an update sees the merge of all graphs, too; "
+             "the same on all nodes."},
 };
 
 constexpr Setting kLog[] = {

@@ -1,5 +1,7 @@
 #include "sparql/algebra/lookup.h"
 
+#include "sparql/algebra/graph_sets.h"
+
 namespace quadraft::sparql {
 namespace {
 
@@ -20,7 +22,7 @@ bool IsLookup(const Query& query) {
   if (!rows || query.entailment != Entailment::kSimple || query.dataset.set) return false;
   const Pattern* pattern = query.pattern.get();
   while (pattern->kind == PatternKind::kProject || (pattern->kind == PatternKind::kSlice && pattern->offset == 0) ||
-         (pattern->kind == PatternKind::kGraph && IsTerm(pattern->graph))) {
+         (pattern->kind == PatternKind::kGraph && IsTerm(pattern->graph) && !IsMergedNamedGraphs(std::get<rdf::Term>(pattern->graph)))) {
     pattern = pattern->children[0].get();
   }
   return pattern->kind == PatternKind::kBasic && pattern->triples.size() == 1 && IsOneRange(pattern->triples[0]);

@@ -51,6 +51,7 @@ Status TakeDocument(std::string_view content_type, std::string_view text, size_t
   // No label of the update's own text begins with a dot.
   options.blank_prefix = StrCat(".l", number, ".");
   options.graph = load->destination;
+  options.refuse_losses = true;
   const bool into_graph = !load->destination.is_default_graph();
   std::vector<rdf::Quad> quads;
   const auto reader = rdf::NewReader(*syntax, options);

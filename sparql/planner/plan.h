@@ -55,9 +55,9 @@ enum class PlanKind : uint8_t {
   kGraphLoop,  // `pattern` once for each named graph, which `graph_variable` is bound to
 };
 
-// The graph that patterns match: the default graph, one named graph, or each named graph in turn.
+// The graph that patterns match: the default graph, one named graph, each named graph in turn, or the merge of all named graphs.
 struct ActiveGraph {
-  enum class Kind : uint8_t { kDefault, kNamed, kVariable } kind = Kind::kDefault;
+  enum class Kind : uint8_t { kDefault, kNamed, kVariable, kMerged } kind = Kind::kDefault;
   TermId id;  // kNamed
   Var variable;  // kVariable
 };

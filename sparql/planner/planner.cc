@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "sparql/algebra/graph_sets.h"
+#include "sparql/planner/named_graphs.h"
 
 namespace quadraft::sparql {
 
@@ -18,7 +20,11 @@ void SplitConjuncts(const Expression& condition, std::vector<const Expression*>*
 
 StatusOr<GraphSet> ResolveGraphs(const std::vector<rdf::Term>& graphs, ExecContext* context) {
   auto ids = std::make_shared<std::vector<TermId>>();
+  if (std::any_of(graphs.begin(), graphs.end(), IsMergedNamedGraphs)) {
+    QR_ASSIGN_OR_RETURN(*ids, ListNamedGraphs(context));
+  }
   for (const rdf::Term& graph : graphs) {
+    if (IsMergedNamedGraphs(graph)) continue;
     QR_ASSIGN_OR_RETURN(const TermId id, context->IdOf(graph));
     ids->push_back(id);
   }
@@ -81,18 +87,21 @@ std::optional<QuadPattern> Planner::GraphPattern(const ActiveGraph& graph) const
       slot.var = graph.variable;
       quad.graphs = dataset_.named_graphs;
       return quad;
-    case ActiveGraph::Kind::kDefault: break;
+    case ActiveGraph::Kind::kDefault:
+    case ActiveGraph::Kind::kMerged: break;
   }
-  if (dataset_.merges_all) {
+  const bool merged = graph.kind == ActiveGraph::Kind::kMerged;
+  const GraphSet& graphs = merged ? merged_graphs_ : dataset_.default_graphs;
+  if (dataset_.merges_all && !merged) {
     quad.merge_graphs = true;
-  } else if (dataset_.default_graphs == nullptr) {
+  } else if (graphs == nullptr) {
     slot.id = store::kDefaultGraphId;
-  } else if (dataset_.default_graphs->empty()) {
+  } else if (graphs->empty()) {
     return std::nullopt;
-  } else if (dataset_.default_graphs->size() == 1) {
-    slot.id = dataset_.default_graphs->front();
+  } else if (graphs->size() == 1) {
+    slot.id = graphs->front();
   } else {
-    quad.graphs = dataset_.default_graphs;
+    quad.graphs = graphs;
     quad.merge_graphs = true;
   }
   return quad;

@@ -113,6 +113,7 @@ class Planner {
   const size_t variable_count_;
   size_t next_var_;
   const ResolvedDataset dataset_;
+  GraphSet merged_graphs_;  // The graphs of ActiveGraph::Kind::kMerged; null until a pattern needs them.
   bool count_rows_ = true;  // Of the pattern at hand: whether any choice depends on them.
   // Values that a bind join has for variables which the pattern at hand binds in every solution. The first group of joins below takes them
   // as one of its parts; what cannot hand them on (LIMIT, VALUES) is joined with them as a whole.

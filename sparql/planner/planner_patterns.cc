@@ -1,6 +1,8 @@
 // The planner's leaves: triple patterns, property paths and GRAPH.
 #include <algorithm>
 
+#include "sparql/algebra/graph_sets.h"
+#include "sparql/planner/named_graphs.h"
 #include "sparql/planner/planner.h"
 
 namespace quadraft::sparql {
@@ -304,6 +306,18 @@ StatusOr<PlanPtr> Planner::PlanNamedGraph(const Pattern& child, TermId graph, co
 }
 
 StatusOr<PlanPtr> Planner::PlanGraph(const Pattern& pattern, const PlanScope& scope, Filters* filters) {
+  // Only sparql/dialect puts these two into GRAPH. Both always exist, even when they are empty.
+  const rdf::Term* const name = std::get_if<rdf::Term>(&pattern.graph);
+  if (name != nullptr && (name->is_default_graph() || IsMergedNamedGraphs(*name))) {
+    PlanScope inner = scope;
+    inner.graph = ActiveGraph{name->is_default_graph() ? ActiveGraph::Kind::kNamed : ActiveGraph::Kind::kMerged, store::kDefaultGraphId, {}};
+    if (merged_graphs_ == nullptr) merged_graphs_ = dataset_.named_graphs;
+    if (merged_graphs_ == nullptr && !name->is_default_graph()) {
+      QR_ASSIGN_OR_RETURN(std::vector<TermId> all, ListNamedGraphs(context_));
+      merged_graphs_ = std::make_shared<std::vector<TermId>>(std::move(all));
+    }
+    return PlanPushing(*pattern.children[0], inner, filters);
+  }
   QR_ASSIGN_OR_RETURN(const QuadSlot graph, SlotOf(pattern.graph, scope));
   if (graph.id != kNoTerm) return PlanNamedGraph(*pattern.children[0], graph.id, scope, filters);
   return PlanGraphVariable(pattern, *graph.var, scope, filters);

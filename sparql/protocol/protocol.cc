@@ -212,6 +212,9 @@ bool IsQuadSyntax(rdf::Syntax syntax) {
   return syntax == rdf::Syntax::kNQuads || syntax == rdf::Syntax::kTriG;
 }
 
+// A document in such a syntax may name graphs or not.
+bool FitsAnyTarget(rdf::Syntax syntax) { return syntax == rdf::Syntax::kJsonLd || syntax == rdf::Syntax::kBinary; }
+
 constexpr std::string_view kFormDataType = "multipart/form-data";
 
 // The syntax of a body, or of a part of one, that is to go where `request` says.
@@ -221,11 +224,10 @@ StatusOr<rdf::Syntax> BodySyntax(const GraphStoreRequest& request, std::string_v
     return UnsupportedMediaType(
         content_type,
         "text/turtle, application/n-triples, application/n-quads, application/trig, application/rdf+xml, "
-        "application/ld+json, and by POST multipart/form-data with parts of these");
+        "application/ld+json, application/x-binary-rdf, and by POST multipart/form-data with parts of these");
   }
   if (!CharsetIsUtf8(content_type)) return UnsupportedMediaType(content_type, "the same in UTF-8");
-  // JSON-LD may name graphs or not.
-  if (request.rules.any_syntax || *syntax == rdf::Syntax::kJsonLd || request.whole_dataset == IsQuadSyntax(*syntax)) return *syntax;
+  if (request.rules.any_syntax || FitsAnyTarget(*syntax) || request.whole_dataset == IsQuadSyntax(*syntax)) return *syntax;
   if (request.whole_dataset) {
     return InvalidArgument(
         "triples need a graph to go to: add ?default or ?graph=IRI, or send N-Quads, TriG or JSON-LD");
@@ -245,7 +247,7 @@ Status DecodeGraphStoreBody(const http::Request& request, GraphStoreRequest* dec
   }
   if (posted && decoded->whole_dataset && !decoded->rules.any_syntax) {
     const auto syntax = rdf::SyntaxByMediaType(content_type);
-    decoded->new_graph = syntax.has_value() && !IsQuadSyntax(*syntax) && *syntax != rdf::Syntax::kJsonLd;
+    decoded->new_graph = syntax.has_value() && !IsQuadSyntax(*syntax) && !FitsAnyTarget(*syntax);
     decoded->whole_dataset = !decoded->new_graph;
   }
   QR_ASSIGN_OR_RETURN(decoded->syntax, BodySyntax(*decoded, content_type));
@@ -359,9 +361,11 @@ StatusOr<GraphStoreRequest> DecodeGraphStoreRequest(const http::Request& request
   decoded.client = request.client;
   QR_ASSIGN_OR_RETURN(decoded.method, DecodeMethod(request.method));
   QR_RETURN_IF_ERROR(DecodeTarget(request, &decoded));
+  const bool has_body = request.method == "PUT" || request.method == "POST";
+  const GraphUse use = has_body ? GraphUse::kInsert : request.method == "DELETE" ? GraphUse::kDelete : GraphUse::kRead;
+  QR_RETURN_IF_ERROR(TranslateGraphName(rules.vendor, use, &decoded.graph).status());
   QR_ASSIGN_OR_RETURN(decoded.conditions, DecodePreconditions(request));
-  if (decoded.method == GraphStoreRequest::Method::kPut ||
-      decoded.method == GraphStoreRequest::Method::kPost) {
+  if (has_body) {
     QR_RETURN_IF_ERROR(DecodeGraphStoreBody(request, &decoded));
   }
   return decoded;

@@ -26,6 +26,7 @@
 #include "core/rdf/syntax.h"
 #include "core/rdf/term.h"
 #include "sparql/algebra/algebra.h"
+#include "sparql/dialect/dialect.h"
 #include "sparql/engine.h"
 #include "sparql/protocol/preconditions.h"
 #include "sparql/protocol/errors.h"
@@ -61,6 +62,7 @@ struct ProtocolRequest {
   Dataset dataset;  // default-graph-uri and named-graph-uri, or using-graph-uri and
                     // using-named-graph-uri.
   RequestOptions options;
+  Dialect dialect;  // The standard one, unless the caller of DecodeRequest sets another.
   Preconditions conditions;  // Of an update: on the whole dataset.
   std::string accept;
   std::shared_ptr<const auth::Principal> by;  // As http::Request has it.
@@ -77,6 +79,8 @@ struct GraphStoreRules {
   // body holds goes there, whatever graphs it names itself.
   bool any_syntax = false;
   std::string base;  // Of relative IRIs; empty: the graph's name.
+  Vendor vendor = Vendor::kNone;  // Decides which graph names are special.
+  bool keep_blank_labels = false;  // A label in the body names the store's own blank node, not a new one.
 };
 
 struct GraphStoreRequest {

@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "sparql/engine.h"
 #include "sparql/exec/solutions.h"
+#include "sparql/update/every_graph.h"
 #include "sparql/update/net_writes.h"
 #include "sparql/update/overlay_view.h"
 #include "sparql/update/read_patterns.h"
@@ -138,8 +139,9 @@ class Evaluation {
       if (rows == 0) break;
       for (size_t row = 0; row < rows; ++row) {
         solution.MoveTo(row);
-        QR_RETURN_IF_ERROR(deletes.Instantiate(
-            solution, [this](rdf::Quad quad) { return writes_.Delete(std::move(quad)); }));
+        QR_RETURN_IF_ERROR(deletes.Instantiate(solution, [&](rdf::Quad quad) {
+          return DeleteInstance(std::move(quad), solutions->context().view(), &reads_, &writes_);
+        }));
         QR_RETURN_IF_ERROR(inserts.Instantiate(solution, [&](rdf::Quad quad) {
           if (QR_MUTANT("insert-before-later-delete")) return writes_.Insert(std::move(quad));
           return inserted.Insert(std::move(quad));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "sparql/algebra/graph_sets.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -45,6 +46,7 @@ class WhereReader {
   WhereReader(const Dataset& dataset, ReadPatterns* out) : dataset_(dataset), out_(out) {}
 
   Graphs DefaultGraphs() const {
+    if (dataset_.MergesAll()) return {std::nullopt};
     if (!dataset_.set) return {rdf::Term::DefaultGraph()};
     return Graphs(dataset_.default_graphs.begin(), dataset_.default_graphs.end());
   }
@@ -123,10 +125,15 @@ void ReadPatterns::AddGraph(const rdf::Term& graph) {
   Add({std::nullopt, std::nullopt, std::nullopt, graph});
 }
 
+void ReadPatterns::AddTriple(const rdf::Quad& quad) {
+  if (!all_) Add({quad.subject, quad.predicate, quad.object, std::nullopt});
+}
+
 void ReadPatterns::AddAll() { Add({}); }
 
 void ReadPatterns::Add(txn::ReadPattern pattern) {
   if (all_) return;
+  if (pattern.graph && IsMergedNamedGraphs(*pattern.graph)) pattern.graph.reset();
   const bool is_all = !pattern.subject && !pattern.predicate && !pattern.object && !pattern.graph;
   if (is_all || patterns_.size() == kReadPatternsMax) {
     all_ = true;

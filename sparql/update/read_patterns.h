@@ -19,6 +19,7 @@ class ReadPatterns {
   // named graphs.
   void AddWhere(const Pattern& pattern, const Dataset& dataset);
   void AddGraph(const rdf::Term& graph);  // All of one graph; kDefaultGraph for the default one.
+  void AddTriple(const rdf::Quad& quad);  // The quad's triple, in any graph.
   void AddAll();
   std::vector<txn::ReadPattern> Take();
 

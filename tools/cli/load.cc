@@ -56,6 +56,7 @@ class Loader {
     ClearProgress();
     if (sender_ && !sender_->reached_any() && !status.ok()) co_return Complain(status);
     ShowTotal();
+    if (status.ok() && lost_ && quads_read_ == 0) co_return Complain(InvalidArgument("nothing was loaded: everything in the input was left out"));
     if (status.ok()) co_return 0;
     if (sender_) {
       status = Annotate(status, StrCat("loading stopped after ", Thousands(sender_->stored()),
@@ -96,6 +97,7 @@ class Loader {
       ShowProgress();
     }
     if (const std::string notes = file->Notes(); !notes.empty()) {
+      lost_ = !file_options.skip_bad_lines;
       ClearProgress();
       std::fprintf(stderr, "%s\n", notes.c_str());
     }
@@ -158,6 +160,7 @@ class Loader {
   std::string batch_;
   uint64_t batch_quads_ = 0, quads_read_ = 0, bytes_read_ = 0, bytes_total_ = 0;
   bool bytes_known_ = true;
+  bool lost_ = false;  // Part of a file was left out, which the user had not asked for.
   MonotonicTime start_, shown_;
 };
 

@@ -119,9 +119,8 @@ std::string RdfFile::Notes() const {
     return StrCat(path_, ": ", bad_lines_, bad_lines_ == 1 ? " bad line was left out:" : " bad lines were left out:", shown_bad_lines_,
                   bad_lines_ > kShownBadLinesMax ? "\n  ..." : "");
   }
-  const uint64_t triples = json_ld_ == nullptr ? 0 : json_ld_->left_out();
-  if (triples == 0) return {};
-  return StrCat(path_, ": ", triples, " triples were left out, as JSON-LD has it: an IRI in them is relative or none, or a language tag is none");
+  const std::string losses = json_ld_ == nullptr ? std::string() : json_ld_->DescribeLosses();
+  return losses.empty() ? losses : StrCat(path_, ": ", losses);
 }
 
 Status RdfFile::Step() {

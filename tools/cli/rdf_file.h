@@ -23,7 +23,7 @@
 
 namespace quadraft::cli {
 
-inline constexpr std::string_view kRdfEndings = ".nt .nq .ttl .turtle .trig .rdf .owl .jsonld, each also with .gz or .zst behind it";
+inline constexpr std::string_view kRdfEndings = ".nt .nq .ttl .turtle .trig .rdf .owl .jsonld .brf, each also with .gz or .zst behind it";
 inline constexpr std::string_view kStandardInput = "-";
 
 // By the name's endings, without those of compressed files.

@@ -93,6 +93,7 @@ constexpr Row kFields[] = {
     {"load-folder", &StartOptions::load_folder},
     {"cors-origin", &StartOptions::cors_origin},
     {"union-default-graph", &StartOptions::union_default_graph},
+    {"union-in-updates", &StartOptions::union_in_updates},
     {"alert-rules", &StartOptions::alert_rules},
     {"alert-receivers", &StartOptions::alert_receivers},
     {"trace-endpoint", &StartOptions::trace_endpoint},

@@ -35,7 +35,7 @@ struct StartOptions {
   uint64_t audit_days = 0;
   std::vector<std::string> service_allow, load_allow, discover;
   std::string remote_logins, load_folder, cors_origin;
-  bool union_default_graph = false;
+  bool union_default_graph = false, union_in_updates = false;
   std::vector<std::string> alert_rules;
   std::string alert_receivers, trace_endpoint, trace_headers;
   uint64_t trace_ppm = 0;

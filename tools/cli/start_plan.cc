@@ -174,6 +174,7 @@ void SetRules(const SettingsInForce& settings, node::NodeOptions* node) {
   node->query_memory_bytes_max = rules.query_memory_bytes_max;
   node->query_spill_bytes_max = rules.query_spill_bytes_max;
   node->union_default_graph = rules.union_default_graph;
+  node->union_in_updates = rules.union_in_updates;
   node->remote.service_allow = rules.service_allow;
   node->remote.load_allow = rules.load_allow;
   node->cors_origins = rules.cors_origins;

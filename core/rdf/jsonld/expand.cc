@@ -73,7 +73,10 @@ StatusOr<Json> Expander::ExpandElement(const ContextPtr& active, const std::stri
 
 StatusOr<Json> Expander::ExpandScalar(const ContextPtr& active, const std::string* property,
                                       const Json& element) {
-  if (property == nullptr || *property == "@graph") return Json();
+  if (property == nullptr || *property == "@graph") {
+    dropped_ = true;
+    return Json();
+  }
   const TermDefinition* const definition = active->Find(*property);
   ContextPtr inner = active;
   if (definition != nullptr && definition->context != nullptr) {
@@ -175,7 +178,11 @@ Status Expander::ExpandMembers(Node* node, const Json& element) {
     const std::string& key = it.key();
     if (key == "@context") continue;
     const auto name = node->active->Expand(key, {.vocab = true});
-    if (!name || (!IsKeyword(*name) && name->find(':') == std::string::npos)) continue;
+    if (!name || (!IsKeyword(*name) && name->find(':') == std::string::npos)) {
+      dropped_ = true;
+      continue;
+    }
+    has_property_ |= !IsKeyword(*name);
     if (*name == "@nest") {
       nests.push_back(key);
       continue;

@@ -27,6 +27,8 @@ class Expander {
   Expander(const std::string& base, const ContextSource* contexts)
       : base_(base), contexts_(contexts, base) {}
   StatusOr<Json> Run(const Json& document);
+  // After Run: whether it dropped keys or bare values and found no property, as in plain JSON.
+  bool found_only_plain_json() const { return dropped_ && !has_property_; }
 
  private:
   // The object at hand (the algorithm's variables).
@@ -80,6 +82,7 @@ class Expander {
   const std::string base_;
   ContextProcessor contexts_;
   size_t bytes_ = 0;  // Against kExpandedBytesMax.
+  bool dropped_ = false, has_property_ = false;
 };
 
 // Appends the value, or the values of an array, to the array `name` of `object`.

@@ -22,14 +22,29 @@ Status JsonLdReader::Finish() {
   if (finished_) return FailedPrecondition("rdf reader: finished twice");
   finished_ = true;
   if (status_.ok()) status_ = Read();
+  if (status_.ok() && options_.refuse_losses) {
+    if (const std::string losses = DescribeLosses(); !losses.empty()) status_ = InvalidArgument(losses);
+  }
   return status_;
+}
+
+std::string JsonLdReader::DescribeLosses() const {
+  if (is_plain_json_) {
+    return "no key of the JSON document is an IRI, so its values are left out: a @context that maps "
+           "the keys to IRIs is missing";
+  }
+  if (left_out_ == 0) return {};
+  return StrCat(left_out_, left_out_ == 1 ? " triple was" : " triples were",
+                " left out, as JSON-LD has it: an IRI in them is relative or none, or a language tag is none");
 }
 
 Status JsonLdReader::Read() {
   QR_ASSIGN_OR_RETURN(const Json document, ParseJson(text_));
   text_ = {};
   try {
-    QR_ASSIGN_OR_RETURN(const Json expanded, Expand(document, options_.base, options_.contexts));
+    Expander expander(options_.base, options_.contexts);
+    QR_ASSIGN_OR_RETURN(const Json expanded, expander.Run(document));
+    is_plain_json_ = expander.found_only_plain_json();
     QuadMaker maker(options_, &handler_);
     const Status made = maker.Run(expanded);
     left_out_ = maker.left_out();

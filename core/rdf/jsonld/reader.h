@@ -20,6 +20,10 @@ class JsonLdReader : public Reader {
   // After Finish: triples that the algorithm leaves out without an error, since an IRI in them is
   // relative or none, or a language tag is none.
   uint64_t left_out() const { return left_out_; }
+  // After Finish: whether the document has keys or values, and none of its keys is an IRI.
+  bool is_plain_json() const { return is_plain_json_; }
+  // After Finish: a sentence about either loss. It is empty when there was none.
+  std::string DescribeLosses() const;
 
  private:
   Status Read();
@@ -30,6 +34,7 @@ class JsonLdReader : public Reader {
   Status status_;
   bool finished_ = false;
   uint64_t left_out_ = 0;
+  bool is_plain_json_ = false;
 };
 
 }  // namespace quadraft::rdf::jsonld

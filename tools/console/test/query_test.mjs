@@ -311,6 +311,14 @@ test("an update says what it would change before it does", async () => {
   assert.equal(await exists(), true);
 });
 
+test("the preview of an update shows the dry run's warning", async () => {
+  const page = await open("#/query");
+  const warning = "The WHERE of this update matches only the default graph.";
+  await page.route(/dry-run=true/, (route) => route.fulfill({ json: { inserted: 0, deleted: 2, warning } }));
+  await run(page, "DELETE WHERE { ?s ?p ?o }");
+  await page.getByRole("region", { name: "Confirm the update" }).getByRole("alert").getByText(warning).waitFor();
+});
+
 test("one goes on typing while the server does not answer", async () => {
   const page = await open("#/query");
   await page.route("**/sparql**", () => undefined); // Nor does it refuse.

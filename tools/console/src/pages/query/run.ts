@@ -10,6 +10,7 @@ import { answerBytesMax, Rows } from "./result/rows";
 export interface Changes {
   inserted: number;
   deleted: number;
+  warning?: string; // From a dry run: the WHERE sees other data than the same pattern in a query.
 }
 export interface Run {
   text: string;

@@ -98,6 +98,7 @@ function Confirm({ tab, run }: { tab: Tab; run: Run }) {
           </>
         )}
       </p>
+      {changes?.warning && <Notice kind="error">{changes.warning}</Notice>}
       <p class="row">
         <button class="main" ref={(button) => button?.focus()} onClick={() => void confirm(tab.id, run)}>{nothing ? "Run it all the same" : "Change the data"}</button>
         <button onClick={() => forget(tab.id)}>Cancel</button>

@@ -1,0 +1,151 @@
+#include "sparql/dialect/dialect.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "sparql/algebra/graph_sets.h"
+#include "sparql/dialect/visit.h"
+
+namespace quadraft::sparql {
+namespace {
+
+// Translates the special graph names of one request, and keeps the first error.
+class NameTranslator {
+ public:
+  explicit NameTranslator(Vendor vendor) : vendor_(vendor) {}
+
+  // Returns whether any name was special.
+  StatusOr<bool> result() const {
+    QR_RETURN_IF_ERROR(status_);
+    return changed_;
+  }
+
+  void TranslateWhere(Pattern* where, Dataset* dataset) {
+    Note(TranslateDataset(vendor_, dataset));
+    const bool has_default = !dataset->set || dataset->default_graphs == std::vector{rdf::Term()};
+    VisitPatterns(where, [&](Pattern* pattern) {
+      auto* const graph = std::get_if<rdf::Term>(&pattern->graph);
+      if (pattern->kind != PatternKind::kGraph || graph == nullptr) {
+        return pattern->kind != PatternKind::kService;
+      }
+      Translate(GraphUse::kMatch, graph);
+      if (graph->is_default_graph() && !has_default) {
+        status_.Update(Unimplemented(
+            "GRAPH with a name of the default graph is not supported together with FROM or USING; "
+            "write the pattern outside GRAPH"));
+      }
+      return true;
+    });
+  }
+
+  void TranslateOperation(UpdateOperation* operation) {
+    const UpdateKind kind = operation->kind;
+    if (kind == UpdateKind::kModify) TranslateWhere(operation->where.get(), &operation->dataset);
+    TranslateTemplates(GraphUse::kDelete, &operation->deletes);
+    TranslateTemplates(GraphUse::kInsert, &operation->inserts);
+    const bool removes =
+        kind == UpdateKind::kDeleteData || kind == UpdateKind::kClear || kind == UpdateKind::kDrop;
+    const GraphUse use = removes ? GraphUse::kDelete : GraphUse::kInsert;
+    for (rdf::Quad& quad : operation->quads) Translate(use, &quad.graph);
+    Translate(use, &operation->destination);
+    if (kind != UpdateKind::kLoad) Translate(GraphUse::kRead, &operation->source);
+  }
+
+ private:
+  void Note(const StatusOr<bool>& translated) {
+    status_.Update(translated.status());
+    changed_ |= translated.value_or(false);
+  }
+
+  void Translate(GraphUse use, rdf::Term* graph) { Note(TranslateGraphName(vendor_, use, graph)); }
+
+  void TranslateTemplates(GraphUse use, std::vector<QuadTemplate>* templates) {
+    for (QuadTemplate& quad : *templates) {
+      if (auto* const graph = std::get_if<rdf::Term>(&quad.graph)) Translate(use, graph);
+    }
+  }
+
+  const Vendor vendor_;
+  Status status_;
+  bool changed_ = false;
+};
+
+// Makes deletions without a graph apply to every graph, and returns whether there were any. Such a
+// DELETE DATA has to look the graphs up, so it becomes a DELETE with an empty WHERE.
+bool DeleteFromEveryGraph(UpdateOperation* operation) {
+  const auto has_no_graph = [](const rdf::Quad& quad) { return quad.graph.is_default_graph(); };
+  if (operation->kind == UpdateKind::kDeleteData &&
+      std::any_of(operation->quads.begin(), operation->quads.end(), has_no_graph)) {
+    for (rdf::Quad& quad : std::exchange(operation->quads, {})) {
+      operation->deletes.push_back({std::move(quad.subject),
+                                    std::move(quad.predicate),
+                                    std::move(quad.object),
+                                    std::move(quad.graph),
+                                    {}});
+    }
+    operation->kind = UpdateKind::kModify;
+    operation->where = std::make_unique<Pattern>();
+    operation->where->kind = PatternKind::kBasic;
+  }
+  bool changed = false;
+  for (QuadTemplate& quad : operation->deletes) {
+    auto* const graph = std::get_if<rdf::Term>(&quad.graph);
+    if (graph == nullptr || !graph->is_default_graph()) continue;
+    *graph = EveryGraph();
+    changed = true;
+  }
+  return changed;
+}
+
+}  // namespace
+
+Status ApplyDialect(const Dialect& dialect, Query* query) {
+  query->dataset.union_default_graph = dialect.union_default_graph;
+  QR_RETURN_IF_ERROR(BindVariables(dialect.bindings, query));
+  if (dialect.vendor == Vendor::kNone) return OkStatus();
+  NameTranslator translator(dialect.vendor);
+  translator.TranslateWhere(query->pattern.get(), &query->dataset);
+  QR_ASSIGN_OR_RETURN(const bool special, translator.result());
+  if (special && query->entailment != Entailment::kSimple) {
+    return Unimplemented("ENTAILMENT is not supported together with special graph names");
+  }
+  const std::vector<rdf::Term>& from = query->dataset.default_graphs;
+  if (query->form == QueryForm::kDescribe &&
+      std::any_of(from.begin(), from.end(), IsMergedNamedGraphs)) {
+    return Unimplemented(
+        "DESCRIBE is not supported over the merge of all named graphs; use the parameter "
+        "union-default-graph=true instead of FROM");
+  }
+  return OkStatus();
+}
+
+StatusOr<bool> ApplyDialect(const Dialect& dialect, Update* update) {
+  QR_RETURN_IF_ERROR(BindVariables(dialect.bindings, update));
+  bool changed = !dialect.bindings.empty();
+  NameTranslator translator(dialect.vendor);
+  for (UpdateOperation& operation : update->operations) {
+    // This comes first: a DELETE that names the default graph, as rdf4j:nil, stays in that graph.
+    if (dialect.vendor == Vendor::kRdf4j) changed |= DeleteFromEveryGraph(&operation);
+    if (dialect.vendor != Vendor::kNone) translator.TranslateOperation(&operation);
+    if (dialect.union_default_graph && MatchesOnlyDefaultGraph(operation)) {
+      operation.dataset.union_default_graph = true;
+      changed = true;
+    }
+  }
+  QR_ASSIGN_OR_RETURN(const bool special, translator.result());
+  return changed || special;
+}
+
+bool MatchesOnlyDefaultGraph(const UpdateOperation& operation) {
+  if (operation.dataset.set || operation.dataset.union_default_graph) return false;
+  bool matches = false;
+  VisitPatterns(operation.where.get(), [&matches](Pattern* pattern) {
+    matches |= !pattern->triples.empty();
+    return pattern->kind != PatternKind::kGraph && pattern->kind != PatternKind::kService;
+  });
+  return matches;
+}
+
+}  // namespace quadraft::sparql
