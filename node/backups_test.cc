@@ -113,15 +113,18 @@ TEST_P(BackupsTest, WhatIsRestoredIsWhatWasThere) {
   Write(0, 40);
   TakeBackup(/*crash=*/true);
   ASSERT_TRUE(end_);
-  EXPECT_EQ(end_->digest, cluster_.node(*cluster_.leader())->state().content_digest());
+  EXPECT_EQ(end_->digest, cluster_.node(*cluster_.leader())->shards().content_digest());
   EXPECT_GT(resumed_, 0);
   RestoreAndCompare();
   const size_t whole = pieces_.size();
 
-  Write(40, 43);  // A little more: a backup of changes upon the first.
+  Write(40, 43);                          // A little more: a backup of changes upon the first.
+  if (TestShards() > 1) pieces_.clear();  // Several shards send a whole backup each time.
   TakeBackup(/*crash=*/false);
-  EXPECT_LT(pieces_.size() - whole, whole);
-  EXPECT_EQ(end_->digest, cluster_.node(*cluster_.leader())->state().content_digest());
+  if (TestShards() == 1) {
+    EXPECT_LT(pieces_.size() - whole, whole);
+  }
+  EXPECT_EQ(end_->digest, cluster_.node(*cluster_.leader())->shards().content_digest());
   RestoreAndCompare();
 }
 

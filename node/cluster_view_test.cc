@@ -135,6 +135,21 @@ class LongTasksTest : public ClusterViewTest {
     }
     return {};
   }
+
+  void ExpectArchivingIsShown(NodeId leader, NodeId other) {
+    uint64_t read = 0;
+    cluster_.Stream(
+        leader, {.method = "GET", .path = "/backup/log"},
+        [&](std::string_view bytes) { read += bytes.size(); }, [](StatusOr<http::Response>) {});
+    ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return read > 10'000; }, seconds(5)));
+    cluster_.world().RunFor(seconds(2));
+    const json task = Find(Get(other, "/tasks"), "backup");
+    EXPECT_EQ(task["node"], leader.value()) << task;
+    EXPECT_EQ(task["what"], "sends the log to an archive, as it grows") << task;
+    EXPECT_GT(task["done"], 10'000) << task;
+    EXPECT_GT(task["started"], 0) << task;
+    EXPECT_FALSE(task.contains("total")) << task;
+  }
 };
 
 TEST_F(LongTasksTest, BackupsScrubsAndSnapshotsAreShownByEveryNode) {
@@ -145,18 +160,11 @@ TEST_F(LongTasksTest, BackupsScrubsAndSnapshotsAreShownByEveryNode) {
     StrAppend(&text, " <urn:", i, "> <urn:p> \"", i, " and some text\" .");
   ASSERT_EQ(cluster_.Update(leader, text + " }")->status, 200);
 
-  uint64_t read = 0;
-  cluster_.Stream(
-      leader, {.method = "GET", .path = "/backup/log"},
-      [&](std::string_view bytes) { read += bytes.size(); }, [](StatusOr<http::Response>) {});
-  ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return read > 10'000; }, seconds(5)));
-  cluster_.world().RunFor(seconds(2));
-  json task = Find(Get(other, "/tasks"), "backup");
-  EXPECT_EQ(task["node"], leader.value()) << task;
-  EXPECT_EQ(task["what"], "sends the log to an archive, as it grows") << task;
-  EXPECT_GT(task["done"], 10'000) << task;
-  EXPECT_GT(task["started"], 0) << task;
-  EXPECT_FALSE(task.contains("total")) << task;
+  if (TestShards() == 1) {
+    ExpectArchivingIsShown(leader, other);
+  } else {
+    EXPECT_EQ(cluster_.Call(leader, {.method = "GET", .path = "/backup/log"})->status, 501);
+  }
 
   for (const NodeId node : {NodeId{1}, NodeId{2}, NodeId{3}}) {
     ASSERT_TRUE(
@@ -182,7 +190,7 @@ TEST_F(LongTasksTest, BackupsScrubsAndSnapshotsAreShownByEveryNode) {
   EXPECT_NEAR(totals.front(), sent, sent / 4) << "the first estimate is of use already";
 
   cluster_.world().RunFor(seconds(65));
-  task = Find(Get(other, "/tasks"), "scrub");
+  const json task = Find(Get(other, "/tasks"), "scrub");
   EXPECT_EQ(task["unit"], "bytes") << task;
   cluster_.process(leader).Crash();
   cluster_.world().RunFor(seconds(2));  // An answer is shared for a while.

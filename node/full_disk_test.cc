@@ -26,9 +26,10 @@ struct FullDiskTest : testing::Test {
     return text + " }";
   }
   int Status(StatusOr<http::Response> response) { return response.ok() ? response->status : 0; }
-  std::string Count(uint64_t node, int number) {
+  std::string Count(uint64_t node, int number, std::string parameters = {}) {
     return cluster.Select(NodeId{node},
-                          StrCat("SELECT (COUNT(*) AS ?n) { ?s <urn:p", number, "> ?o }"));
+                          StrCat("SELECT (COUNT(*) AS ?n) { ?s <urn:p", number, "> ?o }"),
+                          std::move(parameters));
   }
   // Somebody else leaves so much, and takes what the node had in reserve.
   void LeaveOnly(uint64_t bytes) {
@@ -57,13 +58,17 @@ TEST_F(FullDiskTest, NoNodeEndsAndAllGoesOnWithoutARestart) {
     cluster.world().RunFor(milliseconds(50));
     LeaveOnly(static_cast<uint64_t>(round) * 1000);  // Merges and compactions are under way.
     EXPECT_EQ(Status(cluster.Update(NodeId{2}, Batch(1000))), 507);
+    for (const uint64_t id : {1, 2, 3}) EXPECT_EQ(Count(id, next - 1), expected) << id;
     int deleted = 0;
     cluster.Send(
         NodeId{3}, SimCluster::UpdateRequest(StrCat("DELETE WHERE { ?s <urn:p", first, "> ?o }")),
         [&](StatusOr<http::Response> response) { deleted = Status(std::move(response)); },
         seconds(60));
     cluster.world().RunFor(seconds(5));
-    for (const uint64_t id : {1, 2, 3}) EXPECT_EQ(Count(id, next - 1), expected) << id;
+    // With several shards the deletion has its timestamp before it is durable, and linearizable
+    // reads wait for it (docs/operations.md).
+    const std::string freshness = TestShards() > 1 ? "consistency=local" : "";
+    for (const uint64_t id : {1, 2, 3}) EXPECT_EQ(Count(id, next - 1, freshness), expected) << id;
     MakeRoom();
     ASSERT_TRUE(cluster.world().RunUntilTrue([&] { return deleted != 0; }, seconds(20)));
     EXPECT_EQ(deleted, 200);

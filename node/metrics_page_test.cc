@@ -36,6 +36,16 @@ const std::set<std::string>& Quiet() {
   return names;
 }
 
+// With several shards the load does not decide whether these move. Leaders are spread over the nodes, and updates and reads
+// are refused or answered before they reach a shard's log.
+bool UndecidedWithShards(std::string_view name) {
+  static const auto& names = *new std::set<std::string_view>{
+      "quadraft_raft_leaders_moved_total",     "quadraft_raft_snapshots_ordered_total", "quadraft_raft_proposals_unknown_total",
+      "quadraft_raft_reads_failed_total",      "quadraft_session_deduplicated_total",   "quadraft_updates_evaluating",
+  };
+  return TestShards() > 1 && names.contains(name);
+}
+
 struct Row {
   std::string type, help;
   std::set<std::string> labels;
@@ -163,6 +173,7 @@ void MetricsPageTest::Sessions() {
   copies.emplace_back(kNodes[0], InSession("99999999-0123456789abcdef", 1));
   Together(copies);
   cluster.Call(kNodes[1], InSession(session, 1)).IgnoreError();
+  TakePages();
   cluster.Call(kNodes[1], {.method = "DELETE", .path = StrCat("/sessions/", session), .headers = {}, .body = {}}).IgnoreError();
   cluster.world().RunFor(seconds(4));  // The other one expires, and the groups fall asleep.
   TakePages();
@@ -231,7 +242,7 @@ TEST_F(MetricsPageTest, DocumentedRowsAreThereAndMoveUnderLoad) {
     std::string labels;
     for (const std::string& label : row.labels) StrAppend(&labels, labels.empty() ? "" : ", ", label);
     StrAppend(&table, "| `", name, "` | ", row.type, " | ", labels, " | ", row.help, " |\n");
-    if (row.type == "gauge") continue;
+    if (row.type == "gauge" || UndecidedWithShards(name)) continue;
     const bool moved = row.values.size() > 1;
     EXPECT_NE(moved, Quiet().contains(name)) << name << (moved ? " moves: take it out of Quiet" : " never moved");
   }
@@ -241,7 +252,7 @@ TEST_F(MetricsPageTest, DocumentedRowsAreThereAndMoveUnderLoad) {
                            "quadraft_group_lag_entries", "quadraft_raft_reads_pending", "quadraft_updates_evaluating", "quadraft_kv_memory_bytes",
                            "quadraft_rpc_calls_pending", "quadraft_store_runs", "quadraft_store_recent_rows"}) {
     ASSERT_TRUE(rows.contains(name)) << name;
-    EXPECT_GT(rows[name].values.size(), 1u) << name << " never moved";
+    EXPECT_TRUE(rows[name].values.size() > 1 || UndecidedWithShards(name)) << name << " never moved";
   }
   std::ifstream file("docs/metrics.md");
   std::stringstream docs;

@@ -248,6 +248,11 @@ TEST(NodeTest, AnswersToUpdatesSayWhatWasDone) {
   for (const NodeId id : kNodes) {
     if (id != leader) cluster.process(id).Crash();
   }
+  if (TestShards() > 1) {
+    // An update needs a timestamp before it is proposed, and that takes a majority.
+    expect(cluster.Update(leader, "INSERT DATA { <http://e/a> <http://e/p> 100 }"), 503, "none", "1", "nothing was done");
+    return;
+  }
   expect(cluster.Update(leader, "INSERT DATA { <http://e/a> <http://e/p> 100 }"), 504, "unknown", "", "unknown");
   expect(cluster.Update(leader, "INSERT DATA { <http://e/a> <http://e/p> 101 }"), 503, "none", "1", "no leader is known");
 }

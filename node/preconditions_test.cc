@@ -185,9 +185,12 @@ TEST_F(PreconditionsTest, ARetryInASessionIsNotRefusedForItsOwnEffect) {
   EXPECT_EQ(http::Find(again.headers, "quadraft-outcome"), "repeated");
 }
 
-// An older program would pass over the condition and write.
+// An older program would pass over the condition and write. No such program has several shards.
 TEST_F(PreconditionsTest, ALeaderThatKnowsNoConditionsDoesNothing) {
-  Begin(7, [](NodeId, NodeOptions* options) { options->sessions.known = false; });
+  Begin(7, [](NodeId, NodeOptions* options) {
+    options->shards = 1;
+    options->sessions.known = false;
+  });
   ASSERT_EQ(Put(kGraph, {}, 0), 201);
   const http::Response refused = Call(
       cluster->follower(), Store("PUT", kGraph, {{"if-match", Tag(NodeId{1}, kGraph)}}, Triple(1)));

@@ -68,11 +68,14 @@ TEST_F(ScrubTest, DamageIsFoundAndBroughtBackByTheOthers) {
   cluster_.world().RunFor(milliseconds(1));
   ASSERT_TRUE(cluster_.world().RunUntilTrue(
       [&] {
-        return cluster_.node(node) != nullptr && cluster_.node(node)->state().quad_count() == 2000;
+        return cluster_.node(node) != nullptr && cluster_.node(node)->shards().quad_count() == 2000;
       },
       seconds(60)));
-  const Status sound = cluster_.node(node)->state().CheckConsistency();
-  EXPECT_TRUE(sound.ok()) << ToString(sound);
+  Shards& shards = cluster_.node(node)->shards();
+  for (size_t i = 0; i < shards.size(); ++i) {
+    const Status sound = shards[i].state().CheckConsistency();
+    EXPECT_TRUE(sound.ok()) << ToString(sound);
+  }
   cluster_.world().RunFor(3 * kEvery);
   EXPECT_EQ(cluster_.fatal_errors(), 1) << "it is given up once";
 }
@@ -87,7 +90,7 @@ TEST_F(ScrubTest, WhatIsSoundWhenReadAgainIsKept) {
   cluster_.process(node).Start();
   cluster_.world().RunFor(seconds(5));
   ASSERT_NE(cluster_.node(node), nullptr);
-  EXPECT_EQ(cluster_.node(node)->state().quad_count(), 2000u);
+  EXPECT_EQ(cluster_.node(node)->shards().quad_count(), 2000u);
   EXPECT_FALSE(disk.Exists("log/state-suspected"));
   EXPECT_FALSE(disk.Exists("state-damaged"));
 }

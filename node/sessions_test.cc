@@ -176,7 +176,8 @@ TEST_F(SessionsTest, ARefusalAfterAnUnknownTrySaysUnknown) {
       EXPECT_TRUE(happened);
     }
   }
-  EXPECT_GT(unknown, 0);
+  // With several shards the node that is asked coordinates the update, and learns its outcome from the next leader.
+  EXPECT_EQ(unknown > 0, TestShards() == 1) << unknown;
   EXPECT_GT(done, 0);
 }
 
@@ -324,7 +325,10 @@ TEST_F(SessionsTest, TheFirstOneWaitsUntilEveryMemberKnowsThem) {
 
 TEST_F(SessionsTest, TheFirstTripleTermWaitsUntilEveryMemberKnowsThem) {
   const std::string annotated = "INSERT DATA { <http://e/s> <http://e/p> 1 {| <http://e/q> 2 |} }";
-  Begin(11, [](NodeId id, NodeOptions* options) { options->sessions.known = id != NodeId{3}; });
+  Begin(11, [](NodeId id, NodeOptions* options) {
+    options->shards = 1;  // Every program with several shards knows triple terms.
+    options->sessions.known = id != NodeId{3};
+  });
   while (*cluster->leader() == NodeId{3}) {
     EXPECT_TRUE(cluster->node(NodeId{3})->replicas().TransferLeadership(kDataGroup, NodeId{1}).ok());
     cluster->world().RunFor(seconds(1));

@@ -20,6 +20,7 @@ class SpillTest : public testing::Test {
       for (const int end = i + 1000; i < end; ++i) StrAppend(&text, " <urn:", i, "> <urn:p> \"text ", i * 7919 % kRows, "\" .");
       EXPECT_EQ(cluster_.Update(kNode, text + " }")->status, 200);
     }
+    cluster_.world().RunFor(milliseconds(100));  // Every shard applies the last commit, so local reads see it.
   }
 
   static http::Request Sorted() {

@@ -3,8 +3,9 @@
 #   dependency_test.sh A_SCRIPT_OF_THE_TREE
 set -euo pipefail
 root=$(dirname "$(dirname "$(readlink -f "$1")")")
+source "$root/tools/real_nodes.sh"
 [ -f "$root/WORKSPACE" ] || { echo "dependency: $root is no workspace: the test must run where the source tree is"; exit 1; }
-command -v bazel >/dev/null || { echo "dependency: SKIPPED: bazel is not on the path"; exit 0; }
+command -v bazel >/dev/null || skip "bazel is not on the path"
 folder=${TEST_TMPDIR:?}/dependency
 mkdir -p "$folder/app"
 commit=$(git -C "$root" rev-parse HEAD)

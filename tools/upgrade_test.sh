@@ -1,16 +1,18 @@
 #!/bin/bash
 # Three nodes go from the released program to this one, back, and forward again, while clients write in sessions: each write is done
 # once, and none fails. Once the upgrade is finalized the new formats may be written.
-#   upgrade_test.sh QUADRAFT [CLIENTS]       with $QUADRAFT_RELEASED: the released program
+#   upgrade_test.sh QUADRAFT [CLIENTS]       with $QUADRAFT_RELEASED (cc73618) and $QUADRAFT_RELEASED_WITH_SHARDS (eacbf9c)
 set -euo pipefail
 source "$(dirname "$0")/real_nodes.sh"
 quadraft=$1
 clients=${2:-4}
 released=${QUADRAFT_RELEASED:-}
-if [ ! -x "$released" ]; then
-  echo "upgrade: SKIPPED: \$QUADRAFT_RELEASED names no program (tools/released makes it)"
-  exit 0
+flags=()
+if [ "$shards" -gt 1 ]; then
+  released=${QUADRAFT_RELEASED_WITH_SHARDS:-}
+  flags=(--shards "$shards")
 fi
+[ -x "$released" ] || skip "the released program is missing; tools/test builds it with tools/released"
 folder=${TEST_TMPDIR:?}/upgrade
 mkdir -p "$folder"
 three_places
@@ -19,7 +21,7 @@ writers=
 trap 'kill -9 "${pids[@]}" $writers 2>/dev/null || true' EXIT
 
 start() { # program, node
-  "$1" start --node "$2" --peers "$peers" --http "$(http "$2")" --data "$folder/$2" >>"$folder/$2.log" 2>&1 &
+  "$1" start --node "$2" --peers "$peers" --http "$(http "$2")" --data "$folder/$2" "${flags[@]}" >>"$folder/$2.log" 2>&1 &
   pids[$2]=$!
 }
 roll_to() { # program: one node after the other
@@ -39,9 +41,11 @@ python3 "$(dirname "$0")/real_writers.py" "$(http 1),$(http 2),$(http 3)" "$clie
 writers=$!
 
 roll_to "$quadraft"
-[ "$(finalized)" = False ] || fail "nobody has finalized the upgrade"
-if "$quadraft" config set query-timeout 30 -e "$all" 2>"$folder/error"; then fail "the released program could not read that"; fi
-grep -q 'quadraft upgrade finalize' "$folder/error" || fail "the error should say what to do: $(cat "$folder/error")"
+if [ "$shards" -eq 1 ]; then # The release with shards reads all formats of this program.
+  [ "$(finalized)" = False ] || fail "nobody has finalized the upgrade"
+  if "$quadraft" config set query-timeout 30 -e "$all" 2>"$folder/error"; then fail "the released program could not read that"; fi
+  grep -q 'quadraft upgrade finalize' "$folder/error" || fail "the error should say what to do: $(cat "$folder/error")"
+fi
 roll_to "$released"
 roll_to "$quadraft"
 touch "$folder/stop"
@@ -49,6 +53,7 @@ wait "$writers"
 writers=
 read -r done errors <"$folder/outcome"
 [ "$errors" -eq 0 ] || fail "$errors errors beside $done writes: $(tail -n +2 "$folder/outcome")"
+[ "$done" -ge 20 ] || fail "only $done writes were done beside the restarts"
 held=$("$quadraft" query -e "$all" -o csv 'SELECT (COUNT(*) AS ?n) { ?s <http://e/n> ?o }' | tail -n 1 | tr -d '\r')
 [ "$held" -eq "$done" ] || fail "$done writes acknowledged, $held there"
 

@@ -133,9 +133,11 @@ TEST_P(ServerTest, IdleConnectionsGiveWayToNewOnes) {
   EXPECT_EQ(server->stats().connections_refused, 0u);
 }
 
+class SimulatedServerTest : public ServerTest {};
+INSTANTIATE_TEST_SUITE_P(Simulated, SimulatedServerTest, testing::Values(World::kSimulated));
+
 // Else its machine throws away what it was told when the connection is reset. By the simulator's clock alone.
-TEST_P(ServerTest, AnUploadThatWasRefusedMayGoOnForAWhile) {
-  if (GetParam() != World::kSimulated) GTEST_SKIP();
+TEST_P(SimulatedServerTest, AnUploadThatWasRefusedMayGoOnForAWhile) {
   StartServer({.body_bytes_max = 1000, .linger_timeout = seconds(2), .linger_max = seconds(30)});
   std::unique_ptr<Stream> client;
   std::string got;

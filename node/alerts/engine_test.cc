@@ -43,6 +43,8 @@ struct Watched {
       : cluster(seed, 3, {}, 0,
                 [this, config, more](NodeId id, node::NodeOptions* options) {
                   options->alerts = config;
+                  options->replica.placement_interval =
+                      Duration(0);  // Only the tests move leaders.
                   options->machine = [this, id] {
                     return node::MachineStats{.descriptors_open = hot.count(id)};
                   };
@@ -154,6 +156,7 @@ TEST(AlertsTest, ANodeThatIsCutOffResolvesNothingOfTheOthers) {
 
 TEST(AlertsTest, NothingIsSavedWhileOlderProgramsMayComeBack) {
   Watched w(ConfigOf(kRules), 1, [](NodeId id, node::NodeOptions* options) {
+    options->shards = 1;  // The first release has no shards.
     options->formats_before_upgrade = replica::kWireVersionReleased;
     if (id == NodeId{3}) options->replica.wire_version = replica::kWireVersionReleased;
   });

@@ -1,14 +1,8 @@
 #include "node/testing/sim_cluster.h"
 
-#include <cstdlib>
 #include <utility>
 
 namespace quadraft::node {
-
-uint32_t TestShards() {
-  const char* shards = std::getenv("QUADRAFT_TEST_SHARDS");  // lint: allow determinism: it selects the test's variant
-  return shards == nullptr ? 1 : static_cast<uint32_t>(std::atoi(shards));
-}
 
 struct SimCluster::NodeProgram : sim::Program {
   NodeProgram(Env& env, NodeOptions options) : node(env, std::move(options)), started(node.Start()) {}

@@ -14,13 +14,10 @@
 
 #include "net/http/client.h"
 #include "node/node.h"
+#include "node/testing/test_shards.h"
 #include "sim/world/world.h"
 
 namespace quadraft::node {
-
-// The number of shards that a test's founders start with: QUADRAFT_TEST_SHARDS, or 1.
-// node_tests.bzl runs each test with 1 and with 3.
-uint32_t TestShards();
 
 class SimCluster {
  public:

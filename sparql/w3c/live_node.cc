@@ -15,6 +15,7 @@
 #include "net/http/percent.h"
 #include "net/http/server.h"
 #include "node/node.h"
+#include "node/testing/test_shards.h"
 
 namespace quadraft::sparql::w3c {
 namespace {
@@ -53,6 +54,7 @@ class RealNode : public LiveNode {
     node.id = NodeId{1};
     node.voters = {node.id};
     node.http_address = "127.0.0.1:0";
+    node.shards = node::TestShards();
     node.kv = store::KvOptions::Small();
     for (size_t i = 0; i < std::size(kEndpoints); ++i) {
       node.remote.service_allow.push_back(StrCat(kEndpoints[i], "=http://", endpoints_->address(), "/", i));
