@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/build_info.h"
+#include "core/base/mutant.h"
 #include "core/rdf/chars.h"
 #include "node/cluster_records.h"
 #include "node/errors.h"
@@ -93,14 +94,18 @@ std::string Backups::ClusterId() const {
 Task<StatusOr<Backups::Reader>> Backups::Open(std::string base, std::string cluster) {
   const MonotonicTime deadline = env_.clock().Now() + kBarrierTimeout;
   store::GraphState& first = shards_.first().state();
+  if (shards_.first().is_witness())
+    co_return FailedPrecondition("this node is a witness, without data: back up another one");
   if (moments_ != nullptr) {
     std::vector<txn::ReadPattern> everything(1);
     QR_CO_ASSIGN_OR_RETURN(const Moment moment,
                            co_await moments_->Take(std::move(everything), deadline));
-    co_return Reader(store::ReadViewAsSnapshot(moment.content.view, first.records()));
+    // The first shard keeps the sessions, and has now applied every commit up to the moment.
+    txn::SessionTable sessions;
+    if (!QR_MUTANT("backup-of-shards-without-sessions")) sessions = first.sessions();
+    co_return Reader(
+        store::ReadViewAsSnapshot(moment.content.view, moment.at, sessions, first.records()));
   }
-  if (shards_.first().is_witness())
-    co_return FailedPrecondition("this node is a witness, without data: back up another one");
   QR_CO_RETURN_IF_ERROR(co_await Callback<Status>(
       [&](auto done) { shards_.first().ReadBarrier(std::move(done), deadline); }));
   // Between two proposals: the rest of a long one would lack its beginning where the log is applied behind the backup.

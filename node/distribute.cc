@@ -1,15 +1,18 @@
 #include "node/distribute.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "core/base/mutant.h"
 #include "core/replica/identity.h"
 #include "node/cluster_records.h"
 #include "node/shards.h"
 #include "node/storage.h"
 #include "store/state/snapshot_chunk.h"
+#include "store/state/view_snapshot.h"
 
 namespace quadraft::node {
 namespace {
@@ -17,14 +20,14 @@ namespace {
 constexpr size_t kChunkQuads = 4096;
 constexpr uint64_t kFirstTimestamps =
     1 << 20;  // Reserved at once: those of the quads are below all that are given out later.
-constexpr LogIndex kIndex{1};
 constexpr RaftTerm kTerm{1};
 
 // Takes in the quads of one shard.
 class Part {
  public:
-  Status Open(store::GraphState& state) {
-    QR_ASSIGN_OR_RETURN(writer_, state.BeginSnapshot(kIndex, kTerm, {}));
+  Status Open(store::GraphState& state, LogIndex index) {
+    index_ = index;
+    QR_ASSIGN_OR_RETURN(writer_, state.BeginSnapshot(index, kTerm, {}));
     return OkStatus();
   }
   Status Add(rdf::Quad quad) {
@@ -33,20 +36,16 @@ class Part {
     quads_.push_back(std::move(quad));
     return quads_.size() < kChunkQuads ? OkStatus() : Flush();
   }
-  template <typename Content>
-  Status AddTable(Content content) {
-    if (content.encoded.empty()) return OkStatus();
+  Status Finish(const txn::SessionTable& sessions, const txn::RecordTable& records) {
     QR_RETURN_IF_ERROR(Flush());
-    return writer_->AddChunk(store::EncodeSnapshotChunk({number_++, std::move(content)}));
-  }
-  Status Finish(const txn::SessionSummary& sessions, const txn::RecordSummary& records) {
-    QR_RETURN_IF_ERROR(Flush());
-    store::SnapshotEnd end{.index = kIndex,
+    for (const std::string& chunk : store::EncodeTableChunks(sessions, records, &number_))
+      QR_RETURN_IF_ERROR(writer_->AddChunk(chunk));
+    store::SnapshotEnd end{.index = index_,
                            .term = kTerm,
                            .quad_count = count_,
                            .digest = digest_,
-                           .sessions = sessions,
-                           .records = records};
+                           .sessions = sessions.summary(),
+                           .records = records.summary()};
     end.transactions.last = Timestamp{1};
     QR_RETURN_IF_ERROR(writer_->AddChunk(store::EncodeSnapshotChunk({number_++, end})));
     return writer_->Commit();
@@ -59,6 +58,7 @@ class Part {
   }
 
   std::unique_ptr<replica::SnapshotWriter> writer_;
+  LogIndex index_;
   std::vector<rdf::Quad> quads_;
   uint64_t number_ = 0, count_ = 0;
   Hash128 digest_;
@@ -96,24 +96,10 @@ class QuadSource {
   absl::flat_hash_map<TermId, rdf::Term> terms_;
 };
 
-Status AddTables(const store::GraphState& from, const std::string& cluster, Part* first,
-                 txn::RecordSummary* summary) {
-  store::SnapshotSessions sessions;
-  for (const LogIndex number : from.sessions().Numbers())
-    sessions.encoded.push_back(from.sessions().Encode(number));
-  QR_RETURN_IF_ERROR(first->AddTable(std::move(sessions)));
-  txn::RecordTable records = from.records();
-  QR_RETURN_IF_ERROR(records.Apply({{std::string(kClusterRecord), cluster}}));
-  *summary = records.summary();
-  store::SnapshotRecords encoded;
-  for (const auto& record : records.records())
-    encoded.encoded.push_back(txn::RecordTable::Encode(record));
-  return first->AddTable(std::move(encoded));
-}
-
-Status FoundMap(uint32_t shards, replica::StateMachine* meta) {
-  for (const std::string& command :
-       {meta::EncodeFound(shards), meta::EncodeReserve(kFirstTimestamps)}) {
+// New timestamps lie above `restored`, so that a client never sees `log_index` go back.
+Status FoundMap(uint32_t shards, LogIndex restored, replica::StateMachine* meta) {
+  const uint64_t reserved = std::max(kFirstTimestamps, restored.value());
+  for (const std::string& command : {meta::EncodeFound(shards), meta::EncodeReserve(reserved)}) {
     const raft::Entry entry{.term = kTerm,
                             .index = meta->applied_index().Next(),
                             .payload = std::make_shared<const std::string>(command)};
@@ -123,6 +109,18 @@ Status FoundMap(uint32_t shards, replica::StateMachine* meta) {
 }
 
 }  // namespace
+
+Status CheckFolderIsUnused(Disk& disk) {
+  if (!disk.Exists("log") && !disk.Exists("state")) return OkStatus();
+  return FailedPrecondition(
+      "the folder is a node's already: name one that is empty, or not there yet");
+}
+
+LogIndex RestoredLogStart(const store::GraphState& restored) {
+  if (QR_MUTANT("restored-log-starts-below-sessions")) return LogIndex{1};
+  const std::vector<LogIndex> numbers = restored.sessions().Numbers();
+  return std::max(restored.applied_index(), numbers.empty() ? LogIndex{} : numbers.back());
+}
 
 Status BelongToOne(NodeId node, replica::StateMachine* machine) {
   const auto payload =
@@ -151,6 +149,7 @@ Status WriteOwnIdentity(Env& env, NodeId node, std::string_view path) {
 }
 
 Task<Status> Distribute(Env& env, DistributeOptions options, const store::GraphState& from) {
+  QR_CO_RETURN_IF_ERROR(CheckFolderIsUnused(env.disk()));
   auto opened = Storage::Open(env, {.id = options.id,
                                     .shards = options.shards,
                                     .voters = {options.id},
@@ -160,11 +159,12 @@ Task<Status> Distribute(Env& env, DistributeOptions options, const store::GraphS
                                     .state = {}});
   if (!opened.ok()) co_return opened.status();
   Storage& storage = **opened;
+  const LogIndex start = RestoredLogStart(from);
   std::vector<uint32_t> begins;
   std::vector<Part> parts(storage.shards().size());
   for (size_t i = 0; i < parts.size(); ++i) {
     begins.push_back(storage.shards()[i].buckets.begin);
-    QR_CO_RETURN_IF_ERROR(parts[i].Open(storage.state(storage.shards()[i].group)));
+    QR_CO_RETURN_IF_ERROR(parts[i].Open(storage.state(storage.shards()[i].group), start));
   }
   const ShardMap map(std::move(begins), store::GraphState::Options().dictionary.fingerprint);
   QuadSource source(from.LatestView());
@@ -177,14 +177,13 @@ Task<Status> Distribute(Env& env, DistributeOptions options, const store::GraphS
     }
     co_await Sleep(env.executor(), Duration(0));  // The store has work of its own to do in between.
   }
-  txn::RecordSummary records;
-  QR_CO_RETURN_IF_ERROR(AddTables(from, options.cluster, &parts.front(), &records));
-  for (size_t i = 0; i < parts.size(); ++i) {
-    const bool first = i == 0;
-    QR_CO_RETURN_IF_ERROR(parts[i].Finish(first ? from.sessions().summary() : txn::SessionSummary{},
-                                          first ? records : txn::RecordSummary{}));
-  }
-  QR_CO_RETURN_IF_ERROR(FoundMap(options.shards, &storage.Machine(meta::MetaData::kMetaGroup)));
+  txn::RecordTable records = from.records();
+  QR_CO_RETURN_IF_ERROR(records.Apply({{std::string(kClusterRecord), options.cluster}}));
+  QR_CO_RETURN_IF_ERROR(parts.front().Finish(from.sessions(), records));
+  for (size_t i = 1; i < parts.size(); ++i)
+    QR_CO_RETURN_IF_ERROR(parts[i].Finish(txn::SessionTable(), txn::RecordTable()));
+  QR_CO_RETURN_IF_ERROR(
+      FoundMap(options.shards, from.applied_index(), &storage.Machine(meta::MetaData::kMetaGroup)));
   for (const GroupId group : storage.groups()) {
     QR_CO_RETURN_IF_ERROR(BelongToOne(options.id, &storage.Machine(group)));
     QR_CO_RETURN_IF_ERROR(BeginLogBehind(group, &storage.Machine(group), &storage.log()));

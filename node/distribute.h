@@ -23,9 +23,15 @@ struct DistributeOptions {
   std::string cluster;  // The new cluster's number (node/cluster_records.h).
 };
 
-// With sessions and records. The node is the only one of its cluster. Errors are those of the disk.
+// With sessions and records. The node is the only one of its cluster. FailedPrecondition: the folder
+// is a node's already. Other errors are those of the disk.
 Task<Status> Distribute(Env& env, DistributeOptions options, const store::GraphState& from);
 
+// FailedPrecondition when the folder holds a log or a state, which a restore must never write into.
+Status CheckFolderIsUnused(Disk& disk);
+// The index behind which the log of a restored cluster begins. A session's number is the index of
+// the entry that registered it, so this is at least the number of every restored session.
+LogIndex RestoredLogStart(const store::GraphState& restored);
 // Makes the group's only member that node, from the next entry on: an entry of its own.
 Status BelongToOne(NodeId node, replica::StateMachine* machine);
 // A state that is in no log yet, as the beginning of one; durable once the log is synced.

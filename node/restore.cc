@@ -5,13 +5,12 @@
 #include "node/cluster_records.h"
 #include "node/distribute.h"
 #include "store/state/snapshot_chunk.h"
+#include "store/state/view_snapshot.h"
 
 namespace quadraft::node {
 
 StatusOr<std::unique_ptr<Restore>> Restore::Begin(Env& env, const RestoreOptions& options) {
-  if (env.disk().Exists("log/identity") || env.disk().Exists("log/identity-shards"))
-    return FailedPrecondition(
-        "the folder is a node's already: name one that is empty, or not there yet");
+  QR_RETURN_IF_ERROR(CheckFolderIsUnused(env.disk()));
   std::unique_ptr<Restore> restore(new Restore(env, options));
   QR_ASSIGN_OR_RETURN(
       restore->storage_,
@@ -84,13 +83,32 @@ Status Restore::AddEntry(const store::BackupEntry& entry) {
 }
 
 Status Restore::AddTime(const store::BackupTime& time) {
-  if (time.unix_ms > options_.until_unix_ms) reached_ = true;
-  if (!reached_) last_time_ms_ = time.unix_ms;
-  for (const raft::Entry& entry : std::exchange(waiting_, {})) {
-    if (entry.index > options_.until) reached_ = true;
-    if (reached_) return OkStatus();
-    if (entry.index > state().applied_index()) QR_RETURN_IF_ERROR(Apply(entry));
+  if (reached_) return OkStatus();
+  const bool interrupted = std::exchange(interrupted_, time.unix_ms == store::kArchiveInterrupted);
+  if (interrupted_) return OkStatus();
+  std::vector<raft::Entry> entries = std::exchange(waiting_, {});
+  const LogIndex applied = state().applied_index();
+  std::erase_if(entries, [applied](const raft::Entry& entry) { return entry.index <= applied; });
+  if (time.unix_ms > options_.until_unix_ms) {
+    reached_ = true;
+    if (entries.empty() || (!interrupted && entries.front().index == applied.Next()))
+      return OkStatus();
+    return FailedPrecondition("the log was not being archived at that time, so it is not known ",
+                              "which of the entries ", applied.Next(), " to ", entries.back().index,
+                              " were committed by then; --to-index ", applied,
+                              " restores what is certain");
   }
+  for (const raft::Entry& entry : entries) {
+    if (options_.stop_at_gap && entry.index != state().applied_index().Next()) {
+      behind_gap_ = entry.index;
+      reached_ = true;
+      return OkStatus();
+    }
+    reached_ = entry.index > options_.until;
+    if (reached_) break;
+    QR_RETURN_IF_ERROR(Apply(entry));
+  }
+  last_time_ms_ = time.unix_ms;
   return OkStatus();
 }
 
@@ -104,7 +122,29 @@ Status Restore::Apply(const raft::Entry& entry) {
       .status();  // An entry that failed then fails again, alike.
 }
 
+// The state takes in a snapshot that builds upon itself and has no changes.
+Status Restore::SkipTo(LogIndex index) {
+  store::GraphState& state = storage_->state(kGroup);
+  if (index <= state.applied_index()) return OkStatus();
+  QR_ASSIGN_OR_RETURN(const auto writer, state.BeginSnapshot(index, state.applied_term(), {}));
+  uint64_t number = 0;
+  store::SnapshotStart start;
+  start.base.push_back({.from = 0, .version = state.applied_index()});
+  QR_RETURN_IF_ERROR(writer->AddChunk(store::EncodeSnapshotChunk({number++, std::move(start)})));
+  for (const auto& chunk : store::EncodeTableChunks(state.sessions(), state.records(), &number))
+    QR_RETURN_IF_ERROR(writer->AddChunk(chunk));
+  const store::SnapshotEnd end{.index = index,
+                               .term = state.applied_term(),
+                               .quad_count = state.quad_count(),
+                               .digest = state.content_digest(),
+                               .sessions = state.sessions().summary(),
+                               .records = state.records().summary()};
+  QR_RETURN_IF_ERROR(writer->AddChunk(store::EncodeSnapshotChunk({number, end})));
+  return writer->Commit();
+}
+
 Status Restore::MakeOwn(const std::string& cluster) {
+  QR_RETURN_IF_ERROR(SkipTo(RestoredLogStart(state())));
   QR_RETURN_IF_ERROR(BelongToOne(options_.id, &storage_->state(kGroup)));
   if (state().records().Find(kClusterRecord) == nullptr)
     return OkStatus();  // Older programs may have to read it.
@@ -123,7 +163,8 @@ StatusOr<Restored> Restore::Result() const {
                   .digest = state().content_digest(),
                   .cluster = NewClusterId(env_),
                   .log_ended = !reached_,
-                  .last_time_ms = last_time_ms_};
+                  .last_time_ms = last_time_ms_,
+                  .behind_gap = behind_gap_};
 }
 
 Task<StatusOr<Restored>> Restore::Finish() {

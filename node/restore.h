@@ -27,6 +27,8 @@ struct RestoreOptions {
   // The last entry, and the last moment, that is taken from an archived log.
   LogIndex until{std::numeric_limits<uint64_t>::max()};
   int64_t until_unix_ms = std::numeric_limits<int64_t>::max();
+  // Whether to stop where entries are missing in the archived log, instead of failing there.
+  bool stop_at_gap = false;
 };
 
 struct Restored {
@@ -36,6 +38,8 @@ struct Restored {
   std::string cluster;       // The new one's number.
   bool log_ended = false;    // Before the moment that was wanted;
   int64_t last_time_ms = 0;  // then this is the last one that it knows. Zero: no log was read.
+  // The first archived entry behind the gap at which the restore stopped, or zero without a gap.
+  LogIndex behind_gap;
 };
 
 class Restore {
@@ -43,6 +47,7 @@ class Restore {
   static StatusOr<std::unique_ptr<Restore>> Begin(Env& env, const RestoreOptions& options);
 
   // DataLoss: the backup is damaged, or records are missing before this one.
+  // FailedPrecondition: the archived log cannot tell what was committed at `until_unix_ms`.
   Status Add(const store::BackupRecord& record);
   // Entries are applied up to here, and there is no use for more.
   bool reached() const { return reached_; }
@@ -60,6 +65,8 @@ class Restore {
   Status AddEntry(const store::BackupEntry& entry);
   Status AddTime(const store::BackupTime& time);
   Status Apply(const raft::Entry& entry);
+  // Raises the applied index without changing anything else.
+  Status SkipTo(LogIndex index);
   // The new cluster's own: its one member, and its number.
   Status MakeOwn(const std::string& cluster);
 
@@ -74,6 +81,8 @@ class Restore {
   std::string pieces_;                // Of a long proposal,
   RaftTerm pieces_term_;              // which is of one term.
   LogIndex last_entry_;
+  LogIndex behind_gap_;
+  bool interrupted_ = false;  // The archive was not running before the waiting entries.
   bool reached_ = false;
   int64_t last_time_ms_ = 0;
 };

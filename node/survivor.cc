@@ -64,7 +64,20 @@ Status Survivor::ReadGroups() {
     }
     groups_.push_back(std::move(group));
   }
+  if (has_several_shards() && !is_witness()) FindTransactionDamage(recovered);
   return OkStatus();
+}
+
+void Survivor::FindTransactionDamage(const std::map<GroupId, replica::RecoveredGroup>& logs) {
+  std::vector<ShardRemains> shards;
+  for (const meta::ShardRow& row : storage_->shards()) {
+    const store::GraphState& state = storage_->state(row.group);
+    shards.push_back(
+        {.row = row, .transactions = &state.transactions(), .applied = state.applied_index()});
+    if (const auto log = logs.find(row.group); log != logs.end())
+      shards.back().log = log->second.entries;
+  }
+  transaction_damage_ = FindTornTransactions(shards);
 }
 
 uint64_t Survivor::quads() const {
@@ -81,6 +94,20 @@ Status Survivor::Check() const {
   return OkStatus();
 }
 
+// What the new cluster must apply in a group before it serves a client.
+std::vector<std::string> Survivor::FirstProposals(GroupId group) {
+  // The oracle's log may be behind those of the shards, and no timestamp may be given out twice.
+  if (group == meta::MetaData::kMetaGroup)
+    return {meta::EncodeReserve(transaction_damage_.newest.Next().value())};
+  std::vector<std::string> proposals = transaction_damage_.endings[group];
+  if (group == meta::MetaData::kFirstGroup &&
+      storage_->state(group).records().Find(kClusterRecord) != nullptr) {
+    proposals.push_back(
+        txn::EncodeRecordChanges({{std::string(kClusterRecord), NewClusterId(env_)}}));
+  }
+  return proposals;
+}
+
 // The last configuration in a log counts, committed or not; so this node can elect itself, and then commits all that is before it.
 Status Survivor::Append(const Group& group) {
   store::WriteAheadLog& log = storage_->log();
@@ -93,16 +120,14 @@ Status Survivor::Append(const Group& group) {
                           .payload = payload};
   QR_RETURN_IF_ERROR(log.SaveHardState(
       group.id, {.term = term, .vote = id_, .commit = std::max(group.committed, group.applied)}));
-  QR_RETURN_IF_ERROR(log.Append(group.id, {&alone, 1}));
-  if (group.id != meta::MetaData::kFirstGroup ||
-      storage_->state(group.id).records().Find(kClusterRecord) == nullptr)
-    return OkStatus();
-  const raft::Entry renamed{.term = term,
-                            .index = alone.index.Next(),
-                            .kind = raft::EntryKind::kNormal,
-                            .payload = std::make_shared<const std::string>(txn::EncodeRecordChanges(
-                                {{std::string(kClusterRecord), NewClusterId(env_)}}))};
-  return log.Append(group.id, {&renamed, 1});
+  std::vector<raft::Entry> entries = {alone};
+  for (std::string& proposal : FirstProposals(group.id)) {
+    entries.push_back({.term = term,
+                       .index = entries.back().index.Next(),
+                       .kind = raft::EntryKind::kNormal,
+                       .payload = std::make_shared<const std::string>(std::move(proposal))});
+  }
+  return log.Append(group.id, entries);
 }
 
 Task<Status> Survivor::FoundCluster() {

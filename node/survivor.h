@@ -18,6 +18,7 @@
 #include "core/env/env.h"
 #include "core/raft/configuration.h"
 #include "node/storage.h"
+#include "node/torn_transactions.h"
 
 namespace quadraft::node {
 
@@ -44,18 +45,25 @@ class Survivor {
   // Everything is read, and nothing believed. DataLoss says what contradicts what.
   Status Check() const;
 
+  bool has_several_shards() const { return storage_->has_several(); }
+  // What this node holds only in part. It is empty with one shard.
+  const TransactionDamage& transaction_damage() const { return transaction_damage_; }
+
   // This node alone is every group's only member from now on. FailedPrecondition: it is a witness, and has no data.
   Task<Status> FoundCluster();
 
  private:
   Survivor(Env& env, NodeId id) : env_(env), id_(id) {}
   Status ReadGroups();
+  void FindTransactionDamage(const std::map<GroupId, replica::RecoveredGroup>& logs);
+  std::vector<std::string> FirstProposals(GroupId group);
   Status Append(const Group& group);
 
   Env& env_;
   NodeId id_;
   std::unique_ptr<Storage> storage_;
   std::vector<Group> groups_;
+  TransactionDamage transaction_damage_;
 };
 
 }  // namespace quadraft::node

@@ -38,6 +38,9 @@ constexpr Planted kPlanted[] = {
      "entries are applied once they are appended, not once they are committed (Jepsen on "
      "Redis-Raft: uncommitted entries applied)",
      "log"},
+    {"backup-of-shards-without-sessions",
+     "a backup of several shards leaves the sessions out: no update is known as done after a restore",
+     "append"},
     {"batch-end-drops-row",
      "a scan that fills its batch skips the row behind it (a classic of iterators that "
      "advance twice)",
@@ -358,6 +361,9 @@ constexpr Planted kPlanted[] = {
      "register"},
     {"rpc-retried-after-restart",
      "a request is sent again to a node that restarted while it had it", "sparql", "stale-replay"},
+    {"restored-log-starts-below-sessions",
+     "a restored log begins below the numbers of the restored sessions, and new sessions take them",
+     "append"},
     {"retry-in-flight-applied-twice",
      "a repeated update is looked for only among what was applied in earlier batches (Raft thesis, "
      "section 6.3)",

@@ -86,6 +86,9 @@ void SessionTable::Register(const SessionCommand& command, LogIndex index) {
     ++counters_.evicted;
     Remove(by_deadline_.begin()->second);
   }
+  // Release eacbf9c began restored logs below the numbers of restored sessions. The restored session
+  // keeps its number, as it does on replicas of that release, and the new one is unknown.
+  if (sessions_.contains(index) && !QR_MUTANT("restored-log-starts-below-sessions")) return;
   ++counters_.registered;
   changed_.insert(index);
   auto session = std::make_shared<Session>();

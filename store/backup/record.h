@@ -63,6 +63,9 @@ struct BackupTime {
   int64_t unix_ms = 0;
   LogIndex index;  // The last entry that was committed.
 };
+// A time record with this value says that the archive was interrupted here: the entries up to the
+// next time record may have been committed at any moment since the previous one.
+inline constexpr int64_t kArchiveInterrupted = 0;
 std::string EncodeBackupTime(const BackupTime& time);
 StatusOr<BackupTime> DecodeBackupTime(std::string_view bytes);  // DataLoss.
 

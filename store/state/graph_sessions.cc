@@ -50,6 +50,13 @@ Status GraphState::LoadSessions() {
   QR_RETURN_IF_ERROR(it->status());
   sessions_.SetClock(meta_.sessions.clock_ms);
   sessions_.TakeChanged();
+  // After a restore into several shards, release eacbf9c counted sessions that it never stored,
+  // because their numbers were taken. Only a restored or recovered folder has this file.
+  if (options_.stamped && sessions_.summary().count < meta_.sessions.count && kv_.env().disk().Exists("cluster-name")) {
+    kv_.env().Log(LogLevel::kWarning, StrCat("state: ", meta_.sessions.count - sessions_.summary().count,
+                                             " sessions were counted but never stored after a restore; the count is corrected"));
+    meta_.sessions = sessions_.summary();
+  }
   if (const txn::SessionSummary& found = sessions_.summary(); found != meta_.sessions) {
     return DataLoss("state: ", found.count, " sessions with digest ", found.digest.ToHex(), ", expected ",
                     meta_.sessions.count, " with ", meta_.sessions.digest.ToHex());

@@ -1,28 +1,48 @@
 #include "store/state/view_snapshot.h"
 
 #include <algorithm>
+#include <array>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "core/txn/session_cut.h"
 #include "store/state/snapshot_chunk.h"
 
 namespace quadraft::store {
 namespace {
 
-class Reader : public replica::SnapshotReader {
+constexpr size_t kTableChunkBytes = 1u << 20;
+
+template <typename Content>
+void AppendTableChunks(std::vector<std::string> rows, uint64_t* next_number,
+                       std::vector<std::string>* chunks) {
+  for (size_t row = 0; row < rows.size();) {
+    Content content;
+    for (size_t bytes = 0; row < rows.size() && bytes < kTableChunkBytes; ++row) {
+      bytes += rows[row].size();
+      content.encoded.push_back(std::move(rows[row]));
+    }
+    chunks->push_back(EncodeSnapshotChunk({(*next_number)++, std::move(content)}));
+  }
+}
+
+class ViewReader : public replica::SnapshotReader {
  public:
-  Reader(std::shared_ptr<const ReadView> view, const txn::RecordTable& records)
+  ViewReader(std::shared_ptr<const ReadView> view, Timestamp at, txn::SessionTable sessions,
+             txn::RecordTable records)
       : view_(std::move(view)),
-        records_(records),
+        at_(at),
+        sessions_(std::move(sessions)),
+        records_(std::move(records)),
         scan_(view_->Scan({.permutation = Permutation::kSpog})) {}
 
-  LogIndex index() const override { return LogIndex{1}; }
+  LogIndex index() const override { return LogIndex(at_.value()); }
   RaftTerm term() const override { return RaftTerm{1}; }
   raft::AppliedConfiguration configuration() const override { return {}; }
 
   StatusOr<std::string> NextChunk(size_t bytes_target) override {
-    if (ended_) return std::string();
     if (next_number_ == 0) {
       QR_ASSIGN_OR_RETURN(quads_expected_,
                           view_->EstimateRows({.permutation = Permutation::kSpog}));
@@ -31,17 +51,10 @@ class Reader : public replica::SnapshotReader {
       QR_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads, NextQuads(bytes_target));
       if (!quads.empty()) return EncodeSnapshotChunk({next_number_++, std::move(quads)});
       scan_ = nullptr;
-      SnapshotRecords all;
-      for (const auto& record : records_.records())
-        all.encoded.push_back(txn::RecordTable::Encode(record));
-      if (!all.encoded.empty()) return EncodeSnapshotChunk({next_number_++, std::move(all)});
+      QR_RETURN_IF_ERROR(EncodeTail());
     }
-    ended_ = true;
-    return EncodeSnapshotChunk({next_number_++, SnapshotEnd{.index = index(),
-                                                            .term = term(),
-                                                            .quad_count = quads_,
-                                                            .digest = digest_,
-                                                            .records = records_.summary()}});
+    if (tail_sent_ == tail_.size()) return std::string();
+    return std::move(tail_[tail_sent_++]);
   }
 
   double share_read() const override {
@@ -50,6 +63,19 @@ class Reader : public replica::SnapshotReader {
   }
 
  private:
+  Status EncodeTail() {
+    QR_ASSIGN_OR_RETURN(const txn::SessionTable sessions, txn::SessionsAsOf(sessions_, at_));
+    tail_ = EncodeTableChunks(sessions, records_, &next_number_);
+    tail_.push_back(
+        EncodeSnapshotChunk({next_number_++, SnapshotEnd{.index = index(),
+                                                         .term = term(),
+                                                         .quad_count = quads_,
+                                                         .digest = digest_,
+                                                         .sessions = sessions.summary(),
+                                                         .records = records_.summary()}}));
+    return OkStatus();
+  }
+
   StatusOr<std::vector<rdf::Quad>> NextQuads(size_t bytes_target) {
     std::vector<rdf::Quad> quads;
     terms_.clear();
@@ -57,14 +83,18 @@ class Reader : public replica::SnapshotReader {
       QR_ASSIGN_OR_RETURN(const size_t rows, scan_->Next(&batch_));
       if (rows == 0) break;
       for (size_t row = 0; row < rows; ++row) {
+        const std::array<TermId, 4> ids = {batch_.columns[0][row], batch_.columns[1][row],
+                                           batch_.columns[2][row], batch_.columns[3][row]};
+        // The scan is sorted, so the copies of a quad follow each other.
+        if (std::exchange(previous_, ids) == ids) continue;
         rdf::Quad& quad = quads.emplace_back();
         rdf::Term* const terms[] = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
         for (size_t column = 0; column < 4; ++column) {
-          QR_ASSIGN_OR_RETURN(*terms[column], Lookup(batch_.columns[column][row], &bytes));
+          QR_ASSIGN_OR_RETURN(*terms[column], Lookup(ids[column], &bytes));
         }
         digest_.Add(rdf::QuadFingerprint(quad));
+        ++quads_;
       }
-      quads_ += rows;
     }
     return quads;
   }
@@ -81,20 +111,42 @@ class Reader : public replica::SnapshotReader {
   }
 
   const std::shared_ptr<const ReadView> view_;
+  const Timestamp at_;
+  const txn::SessionTable sessions_;
   const txn::RecordTable records_;
   std::unique_ptr<QuadScan> scan_;  // Null: all quads were read.
   ColumnBatch batch_;
   absl::flat_hash_map<TermId, rdf::Term> terms_;  // Of the chunk at hand.
   uint64_t next_number_ = 0, quads_ = 0, quads_expected_ = 0;
   Hash128 digest_;
-  bool ended_ = false;
+  std::optional<std::array<TermId, 4>> previous_;  // The last row that was read.
+  std::vector<std::string> tail_;                  // The chunks that follow the quads.
+  size_t tail_sent_ = 0;
 };
 
 }  // namespace
 
 std::unique_ptr<replica::SnapshotReader> ReadViewAsSnapshot(std::shared_ptr<const ReadView> view,
                                                             const txn::RecordTable& records) {
-  return std::make_unique<Reader>(std::move(view), records);
+  return ReadViewAsSnapshot(std::move(view), Timestamp{1}, txn::SessionTable(), records);
+}
+
+std::unique_ptr<replica::SnapshotReader> ReadViewAsSnapshot(std::shared_ptr<const ReadView> view,
+                                                            Timestamp at,
+                                                            const txn::SessionTable& sessions,
+                                                            const txn::RecordTable& records) {
+  return std::make_unique<ViewReader>(std::move(view), at, sessions, records);
+}
+
+std::vector<std::string> EncodeTableChunks(const txn::SessionTable& sessions,
+                                           const txn::RecordTable& records, uint64_t* next_number) {
+  std::vector<std::string> session_rows, record_rows, chunks;
+  for (const LogIndex number : sessions.Numbers()) session_rows.push_back(sessions.Encode(number));
+  for (const auto& record : records.records())
+    record_rows.push_back(txn::RecordTable::Encode(record));
+  AppendTableChunks<SnapshotSessions>(std::move(session_rows), next_number, &chunks);
+  AppendTableChunks<SnapshotRecords>(std::move(record_rows), next_number, &chunks);
+  return chunks;
 }
 
 }  // namespace quadraft::store

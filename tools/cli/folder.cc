@@ -82,6 +82,30 @@ Task<int> Check(Env& env, const FolderOptions& options) {
   co_return 0;
 }
 
+void PrintTransactionDamage(const node::TransactionDamage& damage) {
+  const auto joined = [](const auto& items) {
+    std::string text;
+    for (const auto& item : items) StrAppend(&text, text.empty() ? "" : " ", item);
+    return text;
+  };
+  std::cout << "Each shard's log ends at a point of its own, so an update of several shards may be "
+               "there in part.\nEvery update with a log_index below "
+            << damage.whole_below << " is whole. ";
+  if (damage.torn.empty()) {
+    std::cout << "As far back as the logs reach, no later one is torn.\n";
+    return;
+  }
+  std::cout << "As far back as the logs reach, these are torn:\n";
+  std::vector<std::vector<std::string>> rows = {
+      {"LOG_INDEX", "IN SHARDS", "MISSING IN SHARDS", "SOME SUBJECTS THAT IT CHANGED"}};
+  for (const node::TornTransaction& torn : damage.torn) {
+    rows.push_back({StrCat(torn.committed_at), joined(torn.present), joined(torn.missing),
+                    joined(torn.subjects)});
+  }
+  PrintTable(std::cout, rows);
+  std::cout << "Correct their data in the new cluster, or restore a backup instead.\n";
+}
+
 Task<int> Recover(Env& env, const FolderOptions& options) {
   std::optional<OverlayEnv> looking;
   if (!options.yes) looking.emplace(env);
@@ -93,6 +117,8 @@ Task<int> Recover(Env& env, const FolderOptions& options) {
             << EntriesBehind(**survivor) << " entries of the log behind it.\n"
             << "Updates that the other nodes had acknowledged without this one are missing: it "
                "cannot know of them.\n";
+  if ((*survivor)->has_several_shards() && !(*survivor)->is_witness())
+    PrintTransactionDamage((*survivor)->transaction_damage());
   if (!options.yes) {
     std::cout << "Nothing was changed. Add --yes to make it a new cluster by itself; the other "
                  "nodes must not be started again with their old folders for its clients.\n";
