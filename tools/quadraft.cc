@@ -148,16 +148,16 @@ void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli:
 void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
   CLI::App* backup = app->add_subcommand("backup", "Back up a running cluster, and make a new one of a backup (docs/backups.md)");
   AddCommon(backup, &options->common);
-  backup->add_option("verb", options->verb, "create (what has changed since the last one; the first is full); list; verify; restore; schedule (goes on for ever)")
+  backup->add_option("verb", options->verb, "create (what has changed since the last one; the first is full); list; verify; restore; schedule (goes on until SIGTERM)")
       ->required()->check(CLI::IsMember({"create", "list", "verify", "restore", "schedule"}));
   backup->add_option("place", options->place, "A folder, or s3://BUCKET/PREFIX (with AWS_ACCESS_KEY_ID and the like)")->required();
   backup->add_flag("--full", options->full, "create, schedule: build upon no earlier backup");
-  backup->add_option("--number", options->number, "verify, restore: which backup (default: the last)");
+  backup->add_option("--number", options->number, "verify, restore: which backup; restore then leaves out the archived log (default: the last, with the log)");
   backup->add_option("--data", options->data, "restore: folder of the new node, which is empty or not there yet");
   backup->add_option("--node", options->node, "restore: its number")->capture_default_str()->check(CLI::PositiveNumber);
   backup->add_option("--shards", options->shards, "restore: into how many parts the new cluster's data is cut (default: as many as the old one's)")->check(CLI::Range(1, 1024));
   backup->add_option("--cluster-name", options->cluster_name, "restore: of the new cluster (default: one is made)");
-  backup->add_option("--to-time", options->to_time, "restore: as it was then, in UTC: 2026-12-22T10:47:56Z; needs the log that schedule archives");
+  backup->add_option("--to-time", options->to_time, "restore: as it was then: 2026-12-22T10:47:56Z, or with an offset such as +01:00; needs the log that schedule archives (one shard only)");
   backup->add_option("--to-index", options->to_index, "restore: up to that entry of the log")->excludes("--to-time");
   backup->add_option("--scratch", options->scratch, "verify: folder with room for the data (default: the system's for temporary files)");
   backup->add_option("--every", options->every_s, "schedule: seconds from one backup to the next")->capture_default_str()->check(CLI::PositiveNumber);

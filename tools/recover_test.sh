@@ -1,6 +1,6 @@
 #!/bin/bash
 # Three real nodes die for good but for one: `fsck` reads its folder, `recover` makes it a cluster by itself, and the old nodes stay apart.
-# Then a backup of that cluster is restored with another number of shards. All with one shard and with several.
+# Then a backup of that cluster is restored with another number of shards. restore_test.cc has logs that end at different points.
 #   recover_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/real_nodes.sh"
@@ -22,6 +22,10 @@ stop_all() {
 canonical() {
   curl -fsS "$1/store" -H 'Accept: application/n-quads' >"$folder/dump.nq"
   "$quadraft" convert "$folder/dump.nq" --to canonical | sha256sum | cut -d' ' -f1
+}
+outcome() { # URL: what becomes of the first update of the session
+  curl -sS -o /dev/null -w '%header{quadraft-outcome}' "$1/sparql" -H "Quadraft-Session: $session" -H 'Quadraft-Sequence: 1' \
+    -H 'Content-Type: application/sparql-update' --data 'INSERT DATA { <http://e/once> <http://e/b> 1 }'
 }
 
 recover() { # number of shards, another one for the restored cluster
@@ -47,6 +51,9 @@ PY
   grep -q "is sound" "$folder/fsck" || fail "$(cat "$folder/fsck")"
   "$quadraft" recover --data "$folder/2" >"$folder/looked"
   grep -q "Nothing was changed" "$folder/looked" || fail "recover changes a folder without --yes"
+  if [ "$1" != 1 ]; then
+    grep -q "no later one is torn" "$folder/looked" || fail "recover says nothing about updates of several shards: $(cat "$folder/looked")"
+  fi
   "$quadraft" recover --data "$folder/2" --yes --cluster-name rescued >"$folder/recovered" || fail "recover: $(cat "$folder/recovered")"
 
   # The old nodes come back, too, at the addresses that all of them know, with a majority of the old cluster.
@@ -59,6 +66,8 @@ PY
   "$quadraft" query -e "$survivor" "$ask" -o json | grep -q false || fail "the old cluster writes into the new one"
   "$quadraft" query -e "http://$(http 3)" 'ASK { <http://e/new> ?p ?o }' -o json | grep -q false || fail "the new cluster writes into the old one"
 
+  session=$(curl -fsS -X POST "$survivor/sessions" | python3 -c 'import json, sys; print(json.load(sys.stdin)["session"])')
+  [ "$(outcome "$survivor")" = done ] || fail "an update in a session is not done"
   "$quadraft" backup create "$folder/b" -e "$survivor" >/dev/null
   expected=$(canonical "$survivor")
   "$quadraft" backup verify "$folder/b" --scratch "$folder" >/dev/null || fail "a good backup is refused"
@@ -68,12 +77,12 @@ PY
   start 1 --listen "127.0.0.1:${ports[0]}"
   ready "http://$(http 1)"
   [ "$(canonical "http://$(http 1)")" = "$expected" ] || fail "the dataset restored in $2 shards is another"
+  [ "$(outcome "http://$(http 1)")" = repeated ] || fail "the session is lost in a restore into $2 shards"
   curl -fsS "http://$(http 1)/shards" | python3 -c 'import json, sys; sys.exit(len(json.load(sys.stdin)) != int(sys.argv[1]))' "$2" ||
     fail "not $2 shards: $(curl -fsS "http://$(http 1)/shards")"
   "$quadraft" update -e "http://$(http 1)" 'DELETE WHERE { <http://e/new> ?p ?o }; INSERT DATA { <http://e/x> <http://e/b> 1 . <http://e/y> <http://e/b> 1 }' >/dev/null
   stop_all
 }
 
-recover 1 4
-recover 4 2
+recover "$shards" $((shards == 1 ? 4 : 2))
 echo "recover: ok"

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <system_error>
 #include <utility>
 
@@ -19,6 +20,15 @@ namespace {
 Status CheckReadable(const std::string& path) {
   if (access(path.c_str(), R_OK) == 0) return OkStatus();
   return InvalidArgument("cannot read ", path, ": ", std::generic_category().message(errno));
+}
+
+// SSL_CERT_FILE, or the bundle of Debian, Red Hat, SUSE or Alpine.
+std::string FindSystemAuthorities() {
+  const char* const named = getenv("SSL_CERT_FILE");
+  for (const char* const path : {named, kSystemAuthorities.data(), "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+    if (path != nullptr && access(path, R_OK) == 0) return path;
+  }
+  return std::string(kSystemAuthorities);
 }
 
 std::string LastReason() {
@@ -64,7 +74,7 @@ int64_t Earlier(int64_t end, const X509* certificate) {
 }  // namespace
 
 StatusOr<std::unique_ptr<TlsContext>> TlsContext::Load(TlsUse use, TlsFiles files) {
-  if (use == TlsUse::kClient && files.authorities.empty()) files.authorities = kSystemAuthorities;
+  if (use == TlsUse::kClient && files.authorities.empty()) files.authorities = FindSystemAuthorities();
   if (use != TlsUse::kClient && files.certificate.empty()) return InvalidArgument("TLS needs a certificate and its key");
   if (files.certificate.empty() && !files.key.empty()) return InvalidArgument("the key ", files.key, " needs its certificate, too");
   std::unique_ptr<TlsContext> context(new TlsContext(use, std::move(files)));

@@ -2,6 +2,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <filesystem>
 #include <iostream>
 #include <nlohmann/json.hpp>
@@ -12,6 +13,7 @@
 #include "tools/cli/backup/schedule.h"
 #include "tools/cli/cluster_client.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/signal_watch.h"
 #include "tools/cli/table.h"
 #include "tools/cli/world.h"
 
@@ -30,7 +32,14 @@ Task<int> Create(Env& env, const BackupOptions& options, std::vector<std::string
   if (!number.ok()) co_return ComplainOfRead(number.status());
   const auto catalog = co_await ReadCatalog(**store);
   if (!catalog.ok()) co_return ComplainOfRead(catalog.status());
-  const Backup& backup = catalog->backups.at(*number);
+  const auto listed = catalog->backups.find(*number);
+  if (listed == catalog->backups.end() || !listed->second.end) {
+    co_return Complain(FailedPrecondition(
+        "backup ", *number, " was written to ", options.place,
+        ", but the store does not list it, so it cannot be restored; some S3 services do that "
+        "when a prefix has \"//\", \".\" or \"..\" in it"));
+  }
+  const Backup& backup = listed->second;
   std::cout << "backup " << *number << ": " << backup.end->quads << " quads at index "
             << backup.end->index << ", "
             << (backup.end->upon == 0 ? std::string("full")
@@ -59,8 +68,16 @@ Task<int> List(Env& env, const BackupOptions& options) {
   if (!store.ok()) co_return Complain(store.status()), 2;
   const auto catalog = co_await ReadCatalog(**store);
   if (!catalog.ok()) co_return ComplainOfRead(catalog.status());
+  const auto log_end = co_await ReadLogEnd(**store, *catalog);
+  if (!log_end.ok() && !absl::IsDataLoss(log_end.status()))
+    co_return ComplainOfRead(log_end.status());
   ordered_json rows = ordered_json::array();
-  for (const auto& [number, backup] : catalog->backups) rows.push_back(RowOf(backup));
+  for (const auto& [number, backup] : catalog->backups) {
+    rows.push_back(RowOf(backup));
+    if (&backup != catalog->LastWhole() || catalog->log.empty() || !log_end.ok()) continue;
+    rows.back()["log_end_index"] = log_end->index;
+    rows.back()["log_end_time"] = TimeText(log_end->unix_ms);
+  }
   if (options.output == "json") {
     std::cout << rows.dump(2) << "\n";
     co_return 0;
@@ -77,9 +94,14 @@ Task<int> List(Env& env, const BackupOptions& options) {
         {cell("backup"), cell("kind"), cell("time"), cell("index"), cell("quads"), cell("bytes")});
   }
   PrintTable(std::cout, table);
-  if (!catalog->log.empty())
-    std::cout << "The log is archived from index " << catalog->log.begin()->first << " on, in "
-              << catalog->log.size() << " pieces.\n";
+  if (catalog->log.empty()) co_return 0;
+  const size_t pieces = catalog->log.size();
+  std::cout << "The log is archived from index " << catalog->log.begin()->first << " on, in "
+            << pieces << (pieces == 1 ? " piece. " : " pieces. ")
+            << (log_end.ok() ? StrCat("It ends at index ", log_end->index, ", at ",
+                                      TimeText(log_end->unix_ms))
+                             : StrCat("Its end cannot be read: ", Message(log_end.status())))
+            << ".\n";
   co_return 0;
 }
 
@@ -122,26 +144,34 @@ int Restore(const BackupOptions& options) {
     const auto unix_ms = ParseTimeText(options.to_time);
     if (!unix_ms)
       return Complain(InvalidArgument("--to-time: \"", options.to_time,
-                                      "\" is no time like 2026-12-22T10:47:56Z")),
+                                      "\" is no time like 2026-12-22T10:47:56Z or "
+                                      "2026-12-22T11:47:56+01:00")),
              2;
     request.into.until_unix_ms = *unix_ms;
   }
-  request.with_log = options.to_index != 0 || !options.to_time.empty();
+  const bool has_target = options.to_index != 0 || !options.to_time.empty();
+  request.with_log = has_target || options.number == 0;
+  request.into.stop_at_gap = !has_target;
   request.cluster_name = options.cluster_name;
   request.shards = options.shards;
   const auto result = RestoreBackup(request);
   if (!result.ok()) return ComplainOfRead(result.status());
   const node::Restored& restored = result->restored;
-  if (!options.to_time.empty() && restored.log_ended) {
-    std::cerr << "quadraft: "
-              << (restored.last_time_ms == 0
-                      ? "no log is archived behind the backup"
-                      : "the archived log ends at " + TimeText(restored.last_time_ms))
-              << ": what was committed later, if anything, is missing\n";
+  if (restored.behind_gap != LogIndex{}) {
+    std::cerr << "quadraft: the entries " << restored.index.Next() << " to "
+              << restored.behind_gap.Previous()
+              << " were never archived, so the archived log behind them is left out\n";
+  } else if (result->log_left_out) {
+    std::cerr << "quadraft: the archived log is left out; without --number the newest moment is "
+                 "restored\n";
   }
   std::cout << "restored backup " << result->number << ": " << restored.quads
             << " quads with digest " << restored.digest.ToHex() << ", as of index "
-            << restored.index << " of the old cluster\n"
+            << restored.index << " of the old cluster"
+            << (restored.last_time_ms == 0
+                    ? std::string()
+                    : ", with the archived log up to " + TimeText(restored.last_time_ms))
+            << "\n"
             << "It is a new cluster with the name " << result->cluster_name
             << " and one node. Begin it, then add others (docs/backups.md):\n"
             << "  quadraft start --node " << options.node << " --data " << options.data
@@ -149,6 +179,18 @@ int Restore(const BackupOptions& options) {
             << "  quadraft start --node " << options.node + 1 << " --join --cluster-name "
             << result->cluster_name << " ...\n";
   return 0;
+}
+
+int Schedule(const BackupOptions& options, const std::vector<std::string>& endpoints) {
+  const SignalWatch signals;  // It must exist before the first thread.
+  const auto stop_requested = [&signals] {
+    const int number = static_cast<int>(signals.Next());
+    struct sigaction action = {};
+    // The watch also gets a signal that nohup or a shell has told this process to ignore.
+    return number != 0 && sigaction(number, nullptr, &action) == 0 && action.sa_handler != SIG_IGN;
+  };
+  return RunFlow(options.common,
+                 [&](Env& env) { return RunSchedule(env, options, endpoints, stop_requested); });
 }
 
 }  // namespace
@@ -161,10 +203,8 @@ int RunBackup(const BackupOptions& options) {
     return RunFlow(options.common, [&](Env& env) { return List(env, options); });
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  return RunFlow(options.common, [&](Env& env) {
-    if (options.verb == "schedule") return RunSchedule(env, options, *endpoints);
-    return Create(env, options, *endpoints);
-  });
+  if (options.verb == "schedule") return Schedule(options, *endpoints);
+  return RunFlow(options.common, [&](Env& env) { return Create(env, options, *endpoints); });
 }
 
 }  // namespace quadraft::cli

@@ -7,6 +7,9 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "absl/time/time.h"
+#include "store/backup/record.h"
+
 namespace quadraft::cli {
 namespace {
 
@@ -160,6 +163,24 @@ Task<StatusOr<Catalog>> ReadCatalog(BackupStore& store) {
   co_return catalog;
 }
 
+Task<StatusOr<LogEnd>> ReadLogEnd(BackupStore& store, const Catalog& catalog) {
+  LogEnd end;
+  if (catalog.log.empty()) co_return end;
+  const uint64_t first = catalog.log.rbegin()->first;
+  QR_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await store.Get(LogPieceName(first)));
+  const auto records = store::DecodeBackupPiece(bytes, first);
+  if (!records.ok()) co_return Annotate(records.status(), LogPieceName(first));
+  for (std::string_view in = *records; !in.empty();) {
+    store::BackupRecord record;
+    QR_CO_ASSIGN_OR_RETURN(const bool whole, store::GetBackupRecord(&in, &record));
+    if (!whole) co_return DataLoss(LogPieceName(first), " ends within a record");
+    if (record.kind != store::BackupRecordKind::kTime) continue;
+    QR_CO_ASSIGN_OR_RETURN(const store::BackupTime time, store::DecodeBackupTime(record.bytes));
+    end = {.index = time.index.value(), .unix_ms = time.unix_ms};
+  }
+  co_return end;
+}
+
 std::string TimeText(int64_t unix_ms) {
   const time_t unix_s = unix_ms / 1000;
   tm utc = {};
@@ -170,11 +191,14 @@ std::string TimeText(int64_t unix_ms) {
 }
 
 std::optional<int64_t> ParseTimeText(const std::string& text) {
-  for (const char* const form : {"%Y-%m-%dT%H:%M:%SZ", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%MZ",
-                                 "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M"}) {
-    tm utc = {};
-    const char* const end = strptime(text.c_str(), form, &utc);
-    if (end != nullptr && *end == '\0') return int64_t{timegm(&utc)} * 1000;
+  for (const char* const form :
+       {"%Y-%m-%dT%H:%M:%E*S", "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M:%E*S", "%Y-%m-%d %H:%M"}) {
+    for (const char* const offset : {"", "%Ez"}) {
+      absl::Time time;
+      const bool parsed = absl::ParseTime(StrCat(form, offset), text, &time, nullptr);
+      if (parsed && time != absl::InfiniteFuture() && time != absl::InfinitePast())
+        return absl::ToUnixMillis(time);
+    }
   }
   return std::nullopt;
 }

@@ -55,6 +55,14 @@ struct Catalog {
 };
 Task<StatusOr<Catalog>> ReadCatalog(BackupStore& store);
 
+// The last archived entry and the last time that the archive knows. Both are zero without a log.
+struct LogEnd {
+  uint64_t index = 0;
+  int64_t unix_ms = 0;
+};
+// Reads the last piece of the log. DataLoss: it is damaged.
+Task<StatusOr<LogEnd>> ReadLogEnd(BackupStore& store, const Catalog& catalog);
+
 std::string PieceName(uint64_t backup, uint64_t piece);
 std::string BeginName(uint64_t backup);
 std::string EndName(uint64_t backup);
@@ -62,8 +70,9 @@ std::string LogPieceName(uint64_t first_index);
 std::string EncodeBackupBegin(const std::string& cluster, uint64_t upon, uint64_t first_piece);
 
 std::string TimeText(int64_t unix_ms);  // "2026-12-22T10:47:56Z".
-std::optional<int64_t> ParseTimeText(
-    const std::string& text);  // The same, also without the seconds or the 'Z'; always UTC.
+// Reads RFC 3339, also with a blank for the 'T' and without the seconds. A time without an offset
+// is in UTC.
+std::optional<int64_t> ParseTimeText(const std::string& text);
 
 }  // namespace quadraft::cli
 

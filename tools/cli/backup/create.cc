@@ -25,6 +25,7 @@ struct Plan {
   uint64_t next_piece = 0;
   uint64_t first_piece = 0;  // Of those that count.
   uint64_t upon = 0;
+  bool resumes = false;  // Its note at the beginning is stored already.
   std::string cluster;
   std::string base;  // EncodeSnapshotBase; empty: nothing is there.
 };
@@ -34,6 +35,7 @@ Task<StatusOr<Plan>> PlanOf(BackupStore& store, const Catalog& catalog, bool ful
   Plan plan;
   if (last != nullptr && last->IsBrokenOff()) {
     plan.number = last->number;
+    plan.resumes = true;
     plan.next_piece = last->pieces.back() + 1;
     QR_CO_ASSIGN_OR_RETURN(const std::string bytes,
                            co_await store.Get(PieceName(last->number, last->pieces.back())));
@@ -46,8 +48,7 @@ Task<StatusOr<Plan>> PlanOf(BackupStore& store, const Catalog& catalog, bool ful
     plan.base = base.value_or("");
     co_return plan;
   }
-  if (last != nullptr)
-    plan.number = last->end || !last->damage.ok() ? last->number + 1 : last->number;
+  if (last != nullptr) plan.number = last->number + 1;
   const Backup* const whole = catalog.LastWhole();
   if (full || whole == nullptr || whole->end->cluster.empty() || whole->end->shards > 1)
     co_return plan;
@@ -79,6 +80,12 @@ class Creation {
       const uint64_t before = plan_.next_piece;
       last = co_await ReceiveOne(sources[tried_++ % sources.size()]);
       if (last.ok()) co_return OkStatus();
+      if (absl::IsAlreadyExists(last)) {
+        co_return FailedPrecondition(
+            "another command takes a backup there at this moment, or the store does not list all "
+            "that it has; nothing was overwritten (",
+            Message(last), ")");
+      }
       if (!absl::IsUnavailable(last) && !absl::IsDeadlineExceeded(last)) co_return last;
       if (plan_.next_piece != before) {
         in_vain = -1;
@@ -96,13 +103,14 @@ class Creation {
  private:
   // One stream, as far as it comes.
   Task<Status> ReceiveOne(std::string source) {
-    http::HttpClient client(env_, source, ClientOptionsWithLogin(source));
     store::PieceMaker maker(plan_.next_piece);
     stream_counts_ = false;
     Status broken;
     int status = 0;
     std::string refusal;
     std::optional<StatusOr<http::Response>> done;
+    // The client's destructor calls back, so it is declared after what the callbacks use.
+    http::HttpClient client(env_, source, ClientOptionsWithLogin(source));
     http::SendOptions options{.timeout = kNoDeadline};
     options.on_head = [&](const http::Response& head) { status = head.status; };
     options.on_body = [&](std::string_view bytes) {
@@ -142,27 +150,39 @@ class Creation {
 
   Task<Status> GoOnBehindWhatIsStored() {
     QR_CO_ASSIGN_OR_RETURN(const Catalog catalog, co_await ReadCatalog(store_));
-    QR_CO_ASSIGN_OR_RETURN(plan_, co_await PlanOf(store_, catalog, /*full=*/false));
+    QR_CO_ASSIGN_OR_RETURN(Plan plan, co_await PlanOf(store_, catalog, /*full=*/false));
+    if (plan.number != plan_.number || !plan.resumes) {
+      co_return FailedPrecondition("backup ", plan_.number,
+                                   " is no longer the one to go on with: another command takes a "
+                                   "backup there, or the store does not list all that it has");
+    }
+    plan_ = std::move(plan);
     co_return OkStatus();
   }
 
+  // Only the note at the beginning is ever replaced, and only by the command that has just won the
+  // next piece. So two commands, or a listing that is too short, cannot damage what is stored.
   Task<Status> Store(store::PieceMaker::Piece piece, const store::PieceMaker& maker) {
-    const bool anew = maker.builds_upon() == store::NoBase() || !maker.builds_upon();
-    if (piece.number == plan_.next_piece && anew && !std::exchange(stream_counts_, true)) {
+    const bool whole = maker.builds_upon() == store::NoBase() || !maker.builds_upon();
+    const bool anew = whole && !std::exchange(stream_counts_, true);
+    if (anew) {
       plan_.first_piece = piece.number;  // The node could not build upon what is here.
       plan_.upon = 0;
-      begun_ = false;  // The note at the beginning says so, too.
+      plan_.base.clear();
     }
-    if (!begun_) {
-      QR_CO_RETURN_IF_ERROR(co_await store_.Put(
-          BeginName(plan_.number),
-          EncodeBackupBegin(maker.stream()->cluster, plan_.upon, plan_.first_piece)));
-      begun_ = true;
+    const std::string note =
+        EncodeBackupBegin(maker.stream()->cluster, plan_.upon, plan_.first_piece);
+    const bool has_old_note = plan_.resumes;
+    if (!has_old_note) {
+      QR_CO_RETURN_IF_ERROR(co_await store_.PutNew(BeginName(plan_.number), note));
+      plan_.resumes = true;
     }
     stored_bytes_ += piece.bytes.size();
-    const std::string name = PieceName(plan_.number, piece.number);
+    QR_CO_RETURN_IF_ERROR(
+        co_await store_.PutNew(PieceName(plan_.number, piece.number), std::move(piece.bytes)));
     plan_.next_piece = piece.number + 1;
-    co_return co_await store_.Put(name, std::move(piece.bytes));
+    if (has_old_note && anew) co_return co_await store_.Put(BeginName(plan_.number), note);
+    co_return OkStatus();
   }
 
   Task<Status> Finish(const store::PieceMaker& maker) {
@@ -179,7 +199,7 @@ class Creation {
                          .digest = end.digest.ToHex(),
                          .cluster = stream.cluster,
                          .program = stream.program};
-    QR_CO_RETURN_IF_ERROR(co_await store_.Put(EndName(plan_.number), EncodeBackupEnd(note)));
+    QR_CO_RETURN_IF_ERROR(co_await store_.PutNew(EndName(plan_.number), EncodeBackupEnd(note)));
     if (shows_progress_) std::fputs("\r\x1b[K", stderr);
     for (uint64_t piece = 0; piece < plan_.first_piece; ++piece)
       QR_CO_RETURN_IF_ERROR(co_await store_.Remove(PieceName(plan_.number, piece)));
@@ -201,7 +221,6 @@ class Creation {
   Plan plan_;
   const bool shows_progress_;
   size_t tried_ = 0;
-  bool begun_ = false;
   bool stream_counts_ = false;
   uint64_t stored_bytes_ = 0;
   MonotonicTime shown_;
@@ -264,6 +283,12 @@ Task<StatusOr<uint64_t>> CreateBackup(Env& env, BackupStore& store,
   QR_CO_ASSIGN_OR_RETURN(BackupSources sources,
                          co_await SourcesOf(env, std::move(endpoints), catalog));
   const uint64_t number = plan.number;
+  if (plan.resumes) {
+    std::fprintf(
+        stderr, "quadraft: %s\n",
+        StrCat("backup ", number, " was not finished; going on with piece ", plan.next_piece)
+            .c_str());
+  }
   Creation creation(env, store, std::move(plan), shows_progress);
   QR_CO_RETURN_IF_ERROR(co_await creation.Run(sources.endpoints));
   co_await TellCluster(env, std::move(sources.endpoints));

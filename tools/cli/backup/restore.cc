@@ -1,7 +1,7 @@
 #include "tools/cli/backup/restore.h"
 
+#include <algorithm>
 #include <cstdio>
-#include <filesystem>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -9,14 +9,13 @@
 #include "core/env/replace_file.h"
 #include "net/env/epoll_env.h"
 #include "node/distribute.h"
+#include "tools/cli/backup/target_folder.h"
 
 namespace quadraft::cli {
 namespace {
 
 constexpr Duration kProgressInterval = milliseconds(500);
 constexpr size_t kNameDigits = 8;  // Of the cluster's number, in its name.
-constexpr std::string_view kUndivided =
-    ".restoring";  // Behind the folder's name: the state before it is cut into shards.
 
 StatusOr<std::unique_ptr<net::EpollEnv>> WorldOn(const std::string& folder,
                                                  const ClientCommon& common) {
@@ -45,17 +44,31 @@ struct Plan {
   uint64_t number = 0;
   std::vector<Backup> chain;
   std::map<uint64_t, uint64_t> log;
+  bool log_left_out = false;
   const BackupEnd& end() const { return *chain.back().end; }
 };
 
+bool WantsIndex(const RestoreRequest& request) {
+  return request.into.until.value() != std::numeric_limits<uint64_t>::max();
+}
+bool WantsTime(const RestoreRequest& request) {
+  return request.into.until_unix_ms != std::numeric_limits<int64_t>::max();
+}
+bool IsNewerThanWanted(const BackupEnd& end, const RestoreRequest& request) {
+  return LogIndex(end.index) > request.into.until || end.unix_ms > request.into.until_unix_ms;
+}
+
 // The last whole backup that is not newer than what is wanted.
 StatusOr<uint64_t> Choose(const Catalog& catalog, const RestoreRequest& request) {
+  const Backup* const last = catalog.LastWhole();
+  if (last != nullptr && last->end->shards > 1 && (WantsIndex(request) || WantsTime(request))) {
+    return Unimplemented(
+        "the log of a cluster with several shards is not archived, so --to-time and --to-index "
+        "cannot be honoured: choose a backup with --number (`quadraft backup list` shows them)");
+  }
   if (request.number != 0) return request.number;
   for (auto it = catalog.backups.rbegin(); it != catalog.backups.rend(); ++it) {
-    const auto& end = it->second.end;
-    if (end && LogIndex(end->index) <= request.into.until &&
-        end->unix_ms <= request.into.until_unix_ms)
-      return it->first;
+    if (it->second.end && !IsNewerThanWanted(*it->second.end, request)) return it->first;
   }
   if (catalog.LastWhole() == nullptr) return NotFound(request.place, " has no whole backup");
   return NotFound("all backups in ", request.place,
@@ -69,7 +82,13 @@ Task<StatusOr<Plan>> MakePlan(Env& env, const RestoreRequest& request) {
   QR_CO_ASSIGN_OR_RETURN(plan.number, Choose(catalog, request));
   QR_CO_ASSIGN_OR_RETURN(const std::vector<const Backup*> chain, catalog.ChainOf(plan.number));
   for (const Backup* const backup : chain) plan.chain.push_back(*backup);
+  if (IsNewerThanWanted(plan.end(), request)) {
+    co_return FailedPrecondition("backup ", plan.number, " is of index ", plan.end().index, " at ",
+                                 TimeText(plan.end().unix_ms),
+                                 ", which is later than what was asked for: leave out --number");
+  }
   if (request.with_log) plan.log = catalog.log;
+  plan.log_left_out = !request.with_log && !catalog.log.empty();
   co_return plan;
 }
 
@@ -129,13 +148,32 @@ class Restoration {
   Task<Status> AddLog() {
     auto piece = plan_.log.upper_bound(plan_.end().index + 1);
     if (piece != plan_.log.begin()) --piece;
-    for (; piece != plan_.log.end() && !restore_->reached(); ++piece)
-      QR_CO_RETURN_IF_ERROR(co_await AddPiece(LogPieceName(piece->first), piece->first));
-    const LogIndex applied = restore_->state().applied_index(), wanted = request_.into.until;
-    const bool any = wanted.value() == std::numeric_limits<uint64_t>::max();
-    if (any || applied >= wanted) co_return OkStatus();
-    co_return FailedPrecondition("the archived log ends at index ", applied, ", and ", wanted,
-                                 " was asked for");
+    for (; piece != plan_.log.end() && !restore_->reached(); ++piece) {
+      const Status added = co_await AddPiece(LogPieceName(piece->first), piece->first);
+      if (!added.ok()) {
+        co_return Annotate(added, StrCat("backup ", plan_.number, " is whole, and --number ",
+                                         plan_.number, " restores it without the archived log"));
+      }
+    }
+    co_return CheckTargetIsReached();
+  }
+
+  Status CheckTargetIsReached() const {
+    QR_ASSIGN_OR_RETURN(const node::Restored restored, restore_->Result());
+    constexpr std::string_view kNext = "; without that flag the newest moment is restored";
+    if (WantsIndex(request_) && restored.index < request_.into.until) {
+      return FailedPrecondition("the archived log ends at index ", restored.index, ", and ",
+                                request_.into.until, " was asked for with --to-index", kNext);
+    }
+    const int64_t known_ms = std::max(restored.last_time_ms, plan_.end().unix_ms);
+    if (!WantsTime(request_) || !restored.log_ended || known_ms >= request_.into.until_unix_ms)
+      return OkStatus();
+    return FailedPrecondition(
+        restored.last_time_ms < known_ms
+            ? StrCat("no log is archived behind backup ", plan_.number, " of ")
+            : std::string("the archived log ends at "),
+        TimeText(known_ms), ", and ", TimeText(request_.into.until_unix_ms),
+        " was asked for with --to-time", kNext);
   }
 
   void ShowProgress() {
@@ -157,57 +195,66 @@ class Restoration {
   MonotonicTime shown_;
 };
 
-// With several shards: from the folder of the undivided state to the node's.
-StatusOr<node::Restored> Divide(const RestoreRequest& request, uint32_t shards,
-                                const node::Restore& undivided) {
-  QR_ASSIGN_OR_RETURN(const node::Restored restored, undivided.Result());
-  QR_ASSIGN_OR_RETURN(const auto env, WorldOn(request.data, request.common));
-  const node::DistributeOptions options{
-      .id = request.into.id, .shards = shards, .kv = {}, .cluster = restored.cluster};
-  const Status divided = RunToEnd(*env, node::Distribute(*env, options, undivided.state()));
+// With several shards, the undivided state is put together in `scratch` first.
+StatusOr<node::Restored> ReadAndDivide(net::EpollEnv& target, const RestoreRequest& request,
+                                       const Plan& plan, uint32_t shards,
+                                       const std::string& scratch) {
+  QR_ASSIGN_OR_RETURN(const auto env, WorldOn(scratch, request.common));
+  Restoration restoration(*env, request, plan);
+  const Status read = RunToEnd(*env, restoration.Read());
+  StatusOr<node::Restored> result = read.ok() ? restoration.restore().Result() : read;
+  if (result.ok()) {
+    const node::DistributeOptions options{
+        .id = request.into.id, .shards = shards, .kv = {}, .cluster = result->cluster};
+    const Status divided =
+        RunToEnd(target, node::Distribute(target, options, restoration.restore().state()));
+    if (!divided.ok()) result = divided;
+  }
+  target.loop().Shutdown();
   env->loop().Shutdown();
-  QR_RETURN_IF_ERROR(divided);
-  return restored;
+  return result;
 }
 
-StatusOr<node::Restored> ReadAndFinish(const RestoreRequest& request, const Plan& plan,
-                                       uint32_t shards, const std::string& folder) {
-  QR_ASSIGN_OR_RETURN(const auto env, WorldOn(folder, request.common));
-  Restoration restoration(*env, request, plan);
-  StatusOr<node::Restored> result = Internal("not read");
-  if (const Status read = RunToEnd(*env, restoration.Read()); !read.ok()) {
-    result = read;
-  } else if (shards > 1) {
-    result = Divide(request, shards, restoration.restore());
-  } else {
-    result = RunToEnd(*env, restoration.restore().Finish());
-  }
-  env->loop().Shutdown();
+StatusOr<node::Restored> ReadAndFinish(net::EpollEnv& target, const RestoreRequest& request,
+                                       const Plan& plan) {
+  Restoration restoration(target, request, plan);
+  const Status read = RunToEnd(target, restoration.Read());
+  StatusOr<node::Restored> result =
+      read.ok() ? RunToEnd(target, restoration.restore().Finish()) : read;
+  target.loop().Shutdown();
+  return result;
+}
+
+StatusOr<RestoreResult> FillFolder(net::EpollEnv& target, const RestoreRequest& request,
+                                   const Plan& plan, const std::string& scratch) {
+  RestoreResult result;
+  result.number = plan.number;
+  result.shards = request.shards != 0 ? request.shards : static_cast<uint32_t>(plan.end().shards);
+  result.log_left_out = plan.log_left_out;
+  QR_ASSIGN_OR_RETURN(result.restored, result.shards > 1 ? ReadAndDivide(target, request, plan,
+                                                                         result.shards, scratch)
+                                                         : ReadAndFinish(target, request, plan));
+  result.cluster_name = request.cluster_name.empty()
+                            ? StrCat("restored-", result.restored.cluster.substr(0, kNameDigits))
+                            : request.cluster_name;
+  QR_RETURN_IF_ERROR(
+      ReplaceFile(target.disk(), "", std::string(net::kClusterNameFile), result.cluster_name)
+          .status());
   return result;
 }
 
 }  // namespace
 
 StatusOr<RestoreResult> RestoreBackup(const RestoreRequest& request) {
+  const TargetFolder folder(request.data);
+  QR_RETURN_IF_ERROR(folder.Check());
   QR_ASSIGN_OR_RETURN(const auto reading, WorldOn("", request.common));
   QR_ASSIGN_OR_RETURN(const Plan plan, RunToEnd(*reading, MakePlan(*reading, request)));
-  RestoreResult result{
-      .number = plan.number,
-      .shards = request.shards != 0 ? request.shards : static_cast<uint32_t>(plan.end().shards)};
-  const std::string folder =
-      result.shards > 1 ? request.data + std::string(kUndivided) : request.data;
-  const auto restored = ReadAndFinish(request, plan, result.shards, folder);
-  std::error_code ignored;
-  if (result.shards > 1) std::filesystem::remove_all(folder, ignored);
-  QR_RETURN_IF_ERROR(restored.status());
-  result.restored = *restored;
-  result.cluster_name = request.cluster_name.empty()
-                            ? StrCat("restored-", restored->cluster.substr(0, kNameDigits))
-                            : request.cluster_name;
-  QR_ASSIGN_OR_RETURN(const auto env, WorldOn(request.data, request.common));
-  QR_RETURN_IF_ERROR(
-      ReplaceFile(env->disk(), "", std::string(net::kClusterNameFile), result.cluster_name)
-          .status());
+  QR_ASSIGN_OR_RETURN(const auto target, WorldOn(request.data, request.common));  // Locks it.
+  QR_RETURN_IF_ERROR(folder.Begin());
+  auto result = FillFolder(*target, request, plan, folder.scratch());
+  const Status ended = folder.End(result.ok());
+  if (result.ok() && !ended.ok()) return ended;
   return result;
 }
 

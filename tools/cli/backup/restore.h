@@ -27,6 +27,7 @@ struct RestoreResult {
   uint32_t shards = 1;
   node::Restored restored;
   std::string cluster_name;
+  bool log_left_out = false;  // The place has an archived log, and `with_log` was false.
 };
 
 // Runs to its end, with worlds of its own.

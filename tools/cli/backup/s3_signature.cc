@@ -2,9 +2,13 @@
 
 #include <openssl/digest.h>
 #include <openssl/hmac.h>
+#include <openssl/md5.h>
 #include <openssl/sha.h>
 #include <time.h>
 
+#include <algorithm>
+
+#include "absl/strings/escaping.h"
 #include "core/base/strings.h"
 
 namespace quadraft::cli {
@@ -52,19 +56,27 @@ std::string EncodeForS3(std::string_view text, bool path) {
   return out;
 }
 
+std::string ContentMd5(std::string_view body) {
+  uint8_t digest[MD5_DIGEST_LENGTH];
+  MD5(reinterpret_cast<const uint8_t*>(body.data()), body.size(), digest);
+  return absl::Base64Escape({reinterpret_cast<const char*>(digest), sizeof(digest)});
+}
+
 void SignS3(http::Request* request, std::string_view host, std::string_view region,
             const S3Credentials& credentials, WallTime now) {
   const std::string date = TimeOf(now, "%Y%m%d"), time = TimeOf(now, "%Y%m%dT%H%M%SZ"),
                     content = Sha256Hex(request->body);
-  std::string headers = StrCat("host:", host, "\nx-amz-content-sha256:", content,
-                               "\nx-amz-date:", time, "\n"),
-              names = "host;x-amz-content-sha256;x-amz-date";
   request->headers.emplace_back("x-amz-content-sha256", content);
   request->headers.emplace_back("x-amz-date", time);
-  if (!credentials.session_token.empty()) {
-    StrAppend(&headers, "x-amz-security-token:", credentials.session_token, "\n");
-    names += ";x-amz-security-token";
+  if (!credentials.session_token.empty())
     request->headers.emplace_back("x-amz-security-token", credentials.session_token);
+  http::Headers sorted = request->headers;
+  sorted.emplace_back("host", host);
+  std::sort(sorted.begin(), sorted.end());
+  std::string headers, names;
+  for (const auto& [name, value] : sorted) {
+    StrAppend(&headers, name, ":", value, "\n");
+    StrAppend(&names, names.empty() ? "" : ";", name);
   }
   const std::string canonical = StrCat(request->method, "\n", request->path, "\n", request->query,
                                        "\n", headers, "\n", names, "\n", content);

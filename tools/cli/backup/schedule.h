@@ -2,6 +2,7 @@
 #ifndef QUADRAFT_TOOLS_CLI_BACKUP_SCHEDULE_H_
 #define QUADRAFT_TOOLS_CLI_BACKUP_SCHEDULE_H_
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -10,8 +11,10 @@
 
 namespace quadraft::cli {
 
-// Goes on until the process is told to end; whatever fails is said, and tried again at the next turn.
-Task<int> RunSchedule(Env& env, const BackupOptions& options, std::vector<std::string> endpoints);
+// Goes on until `stop_requested` says so; whatever fails is said, and tried again at the next turn.
+// It then archives what the cluster has committed, and returns 1 if that fails.
+Task<int> RunSchedule(Env& env, const BackupOptions& options, std::vector<std::string> endpoints,
+                      std::function<bool()> stop_requested = nullptr);
 
 }  // namespace quadraft::cli
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "core/base/task.h"
 #include "core/env/env.h"
@@ -22,8 +23,17 @@ class BackupStore {
   virtual Task<StatusOr<std::string>> Get(std::string name) = 0;  // NotFound.
   // Durable once this says OK. Takes the place of what has the name.
   virtual Task<Status> Put(std::string name, std::string bytes) = 0;
+  // Like Put, but AlreadyExists when the name is taken. This version looks first and then writes,
+  // which is safe against other commands only under Lock.
+  virtual Task<Status> PutNew(std::string name, std::string bytes) {
+    const StatusOr<std::string> stored = co_await Get(name);
+    if (stored.ok()) co_return AlreadyExists(name, " is there already");
+    if (!absl::IsNotFound(stored.status())) co_return stored.status();
+    co_return co_await Put(std::move(name), std::move(bytes));
+  }
   virtual Task<Status> Remove(std::string name) = 0;  // OK when there is none.
-  // Nobody else takes a backup there as long as what it returns lives. FailedPrecondition: somebody does. A bucket has no locks.
+  // Nobody else takes a backup there as long as what it returns lives. FailedPrecondition: somebody does. A bucket has no locks:
+  // there PutNew stops the second command.
   virtual StatusOr<std::shared_ptr<void>> Lock() { return std::shared_ptr<void>(); }
 };
 
