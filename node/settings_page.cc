@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/settings/usable.h"
 #include "node/json.h"
 #include "node/live_rules.h"
 
@@ -74,6 +75,7 @@ StatusOr<txn::RecordChange> SettingChange(std::string_view name,
   const SettingValue value = LinesOf(*lines);
   QR_RETURN_IF_ERROR(CheckSetting(*setting, value));
   QR_RETURN_IF_ERROR(CheckRule(name, value));
+  QR_RETURN_IF_ERROR(CheckUsable(name, value));
   change.value = EncodeSettingValue(value);
   return change;
 }

@@ -122,18 +122,18 @@ int Check(const std::string& path) {
   size_t said = 0;
   for (const auto& [name, in_force] : *settings) said += in_force.origin != "default";
   if (settings->at("node").origin == "default") (*settings)["node"].value = {"1"};
-  if (settings->at("http").origin == "default") (*settings)["http"].value = {"127.0.0.1:8001"};
-  if (settings->at("data").origin == "default") (*settings)["data"].value = {"data"};
+  if (settings->at("http").origin == "default") (*settings)["http"].value = {"127.0.0.1:0"};
+  if (settings->at("data").origin == "default") (*settings)["data"].value = {"."};
   const bool placed = settings->at("peers").origin != "default" ||
                       settings->at("listen").origin != "default" ||
                       settings->at("advertise").origin != "default";
-  if (!placed) (*settings)["listen"].value = {"127.0.0.1:7001"};
-  for (const auto& [name, in_force] : *settings) {
-    if (const Status rule = node::CheckRule(name, in_force.value); !rule.ok())
-      return Complain(Annotate(rule, in_force.origin));
+  if (!placed) (*settings)["listen"].value = {"127.0.0.1:1"};
+  const auto plan = PlanStart(*settings);
+  if (!plan.ok()) {
+    const bool located = Message(plan.status()).starts_with(path + ":");
+    return Complain(located ? plan.status() : Annotate(plan.status(), path));
   }
-  if (const auto plan = PlanStart(*settings); !plan.ok())
-    return Complain(Annotate(plan.status(), path));
+  if (!plan->mistakes.empty()) return Complain(plan->mistakes.front());
   std::cout << path << ": " << said << " settings, all good\n";
   return 0;
 }

@@ -20,6 +20,20 @@ SettingValue FromEnvironment(const Setting& setting, std::string_view text) {
   return list;
 }
 
+// A node that is told nothing about a cluster runs by itself, on loopback.
+void DefaultToSingleNode(SettingsInForce* settings) {
+  for (const char* const name :
+       {"node", "peers", "advertise", "bind", "founders", "discover", "join"}) {
+    if (settings->at(name).origin != "default") return;
+  }
+  for (const auto& [name, value] :
+       {std::pair("node", "1"), std::pair("http", "127.0.0.1:8001"),
+        std::pair("listen", "127.0.0.1:7001"), std::pair("data", "quadraft-data")}) {
+    SettingInForce& setting = settings->at(name);
+    if (setting.origin == "default") setting.value = {value};
+  }
+}
+
 }  // namespace
 
 StatusOr<SettingsInForce> SettingSources::Read() const {
@@ -45,6 +59,7 @@ StatusOr<SettingsInForce> SettingSources::Read() const {
       all.emplace(setting.name, std::move(found));
     }
   }
+  DefaultToSingleNode(&all);
   return all;
 }
 

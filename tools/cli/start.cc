@@ -2,12 +2,14 @@
 #include "tools/cli/start.h"
 
 #include <sys/epoll.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
+#include "core/settings/usable.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/discovery.h"
 #include "tools/cli/first_admin.h"
@@ -15,6 +17,7 @@
 #include "tools/cli/process_stats.h"
 #include "tools/cli/service_manager.h"
 #include "tools/cli/signal_watch.h"
+#include "tools/cli/start_checks.h"
 #include "tools/cli/watch_options.h"
 #include "tools/cli/world.h"
 #include "tools/console/console_files.h"
@@ -57,6 +60,7 @@ StatusOr<std::string> Running::Reload() {
     const bool running = FindSetting(name)->while_running;
     (running ? changed : at_start).push_back(name);
     if (running) next[name] = in_force;
+    QR_RETURN_IF_ERROR(Annotate(CheckUsable(name, in_force.value), in_force.origin));
   }
   node::Rules rules;
   for (const auto& [name, in_force] : next) {
@@ -110,8 +114,13 @@ void Running::OnSignal(uint32_t signal) {
 }
 
 int Running::Run(SignalWatch& signals) {
+  const std::vector<std::string> unknown = FindUnknownVariables(environ);
   auto plan = PlanStart(settings_);
-  if (!plan.ok()) return Complain(plan.status()), 2;
+  if (!plan.ok()) {
+    for (const std::string& warning : unknown) Complain(InvalidArgument(warning));  // It may be the cause.
+    return Complain(plan.status()), 2;
+  }
+  plan->warnings.insert(plan->warnings.end(), unknown.begin(), unknown.end());
   const std::string data = plan->env.data_dir;
   auto env = net::EpollEnv::Create(std::move(plan->env));
   if (!env.ok()) return Complain(env.status()), absl::IsInvalidArgument(env.status()) ? 2 : 1;
@@ -122,6 +131,7 @@ int Running::Run(SignalWatch& signals) {
     plan->node.settings = settings_;
   }
   for (const std::string& warning : plan->warnings) env_->Log(LogLevel::kWarning, warning);
+  if (settings_.at("data").origin == "default") env_->Log(LogLevel::kInfo, StrCat("a single node, with its data in ./", data));
   plan->node.on_fatal = [this](const Status&) {
     failed_ = true;
     env_->Stop();

@@ -57,8 +57,18 @@ void AddStart(CLI::App* app, SettingSources* sources) {
     }
   });
   start->footer(
-      "--node, --http and --data have to be said, here, as QUADRAFT_NODE, ... or in the settings "
-      "file.");
+      "Examples:\n"
+      "  One node at http://127.0.0.1:8001, with its data in ./quadraft-data:\n"
+      "    quadraft start\n"
+      "  The first of three founders; the other two get the same --peers:\n"
+      "    quadraft start --node 1 --peers 1=10.0.0.1:7001,2=10.0.0.2:7001,3=10.0.0.3:7001 \\\n"
+      "      --http 10.0.0.1:8001 --data /var/lib/quadraft\n"
+      "  A further node, which waits for `quadraft member add 4 10.0.0.4:7001`:\n"
+      "    quadraft start --node 4 --join --listen 10.0.0.4:7001 --http 10.0.0.4:8001 \\\n"
+      "      --data /var/lib/quadraft\n"
+      "\n"
+      "A node of a cluster needs --node, --http, --data and its own address. Each setting can\n"
+      "also be a variable (QUADRAFT_NODE) or a line of the settings file.");
 }
 
 }  // namespace quadraft::cli

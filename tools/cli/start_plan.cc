@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "core/base/build_info.h"
 #include "tools/cli/discovery.h"
 #include "tools/cli/load_folder.h"
@@ -14,16 +15,22 @@
 #include "tools/cli/login_sources.h"
 #include "tools/cli/memory_limit.h"
 #include "tools/cli/start.h"
+#include "tools/cli/start_checks.h"
 #include "tools/cli/watch_options.h"
 
 namespace quadraft::cli {
 namespace {
 
+std::string_view WithoutBlanks(std::string_view text) {
+  return Std(absl::StripAsciiWhitespace(Absl(text)));
+}
+
 std::vector<std::string_view> SplitAtCommas(std::string_view text) {
   std::vector<std::string_view> parts;
+  text = WithoutBlanks(text);
   while (!text.empty()) {
     const size_t comma = std::min(text.find(','), text.size());
-    parts.push_back(text.substr(0, comma));
+    parts.push_back(WithoutBlanks(text.substr(0, comma)));
     text.remove_prefix(std::min(comma + 1, text.size()));
   }
   return parts;
@@ -34,12 +41,14 @@ StatusOr<std::map<NodeId, std::string>> ParsePeers(std::string_view text) {
   for (const std::string_view one : SplitAtCommas(text)) {
     const size_t equals = one.find('=');
     uint64_t id = 0;
-    const auto parsed = std::from_chars(one.data(), one.data() + std::min(equals, one.size()), id);
-    if (equals == std::string_view::npos || parsed.ptr != one.data() + equals || id == 0 ||
+    const std::string_view number = WithoutBlanks(one.substr(0, equals));
+    const char* const end = number.data() + number.size();
+    const auto parsed = std::from_chars(number.data(), end, id);
+    if (equals == std::string_view::npos || parsed.ptr != end || id == 0 ||
         equals + 1 == one.size()) {
       return InvalidArgument("--peers: \"", one, "\" is not NUMBER=HOST:PORT with a number from 1");
     }
-    if (!peers.emplace(NodeId{id}, one.substr(equals + 1)).second) {
+    if (!peers.emplace(NodeId{id}, WithoutBlanks(one.substr(equals + 1))).second) {
       return InvalidArgument("--peers: node ", id, " is named twice");
     }
   }
@@ -119,13 +128,18 @@ Status CheckSaid(const StartOptions& options) {
   const std::pair<std::string_view, bool> needed[] = {{"node", options.node != 0},
                                                       {"http", !options.http.empty()},
                                                       {"data", !options.data.empty()}};
+  std::string flags, variables;
+  size_t missing = 0;
   for (const auto& [name, said] : needed) {
     if (said) continue;
-    return InvalidArgument("--", name, " is required: as a flag, as ",
-                           EnvironmentName(*FindSetting(name)),
-                           " or in the settings file (--config)");
+    const std::string_view comma = missing++ == 0 ? "" : ", ";
+    StrAppend(&flags, comma, "--", name);
+    StrAppend(&variables, comma, EnvironmentName(*FindSetting(name)));
   }
-  return OkStatus();
+  if (missing == 0) return OkStatus();
+  return InvalidArgument(flags,
+                         missing == 1 ? " is required: as a flag" : " are required: as flags",
+                         ", as ", variables, " or in the settings file (--config)");
 }
 
 // Where this node is reached, in `peers`; returns what it listens at, when that is something else.
@@ -234,20 +248,24 @@ void WarnOfOpenDoors(const StartOptions& options, StartPlan* plan) {
   }
 }
 
-}  // namespace
+Status CheckPeerAddresses(const StartOptions& options, const std::map<NodeId, std::string>& peers) {
+  for (const auto& [id, address] : peers) {
+    std::string_view flag = "--peers";
+    if (id == NodeId{options.node} && !options.listen.empty()) flag = "--listen";
+    if (id == NodeId{options.node} && !options.advertise.empty()) flag = "--advertise";
+    QR_RETURN_IF_ERROR(Annotate(raft::CheckAddress(address), StrCat(flag, ": node ", id)));
+  }
+  return OkStatus();
+}
 
-StatusOr<StartPlan> PlanStart(const SettingsInForce& settings) {
+StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
   const StartOptions options = OptionsOf(settings);
   QR_RETURN_IF_ERROR(CheckSaid(options));
   QR_ASSIGN_OR_RETURN(auto peers, ParsePeers(options.peers));
   const NodeId self{options.node};
   StartPlan plan;
   QR_ASSIGN_OR_RETURN(plan.env.peer_bind, PlaceSelf(options, &peers));
-  for (const auto& [id, address] : peers) {
-    if (const Status status = raft::CheckAddress(address); !status.ok()) {
-      return InvalidArgument("node ", id, ": ", Message(status));
-    }
-  }
+  QR_RETURN_IF_ERROR(CheckPeerAddresses(options, peers));
   QR_ASSIGN_OR_RETURN(const std::set<NodeId> founders, Founders(options, peers));
   plan.node.voters.assign(founders.begin(), founders.end());
   for (const auto& [id, address] : peers) {
@@ -296,6 +314,18 @@ StatusOr<StartPlan> PlanStart(const SettingsInForce& settings) {
   SetAudit(options, &plan.node.audit);
   QR_RETURN_IF_ERROR(ReadNamedFiles(options, &plan.node));
   plan.node.settings = settings;
+  return plan;
+}
+
+}  // namespace
+
+StatusOr<StartPlan> PlanStart(const SettingsInForce& settings) {
+  StatusOr<StartPlan> plan = AssemblePlan(settings);
+  if (!plan.ok()) return WithOrigin(plan.status(), settings);
+  QR_RETURN_IF_ERROR(CheckStartable(settings, plan->env));
+  plan->mistakes = FindMistakes(settings, plan->env);
+  if (!plan->mistakes.empty() && !IsUsedFolder(plan->env.data_dir)) return plan->mistakes.front();
+  for (const Status& mistake : plan->mistakes) plan->warnings.push_back(Message(mistake));
   return plan;
 }
 
