@@ -34,7 +34,7 @@ struct Content {
   std::shared_ptr<const store::ReadView> view;
   Hash128 digest;  // Of all quads.
   uint64_t quads = 0;
-  // False: some shard had newer quads already, so `quads` is not the view's number, and no content has this digest.
+  // If this is false, `quads` is only an estimate for the view, and no content has this digest.
   bool exact = true;
   // Of whoever it was read for; null: everything is allowed (node/access.h).
   std::shared_ptr<const auth::Rights> rights = nullptr;

@@ -144,7 +144,9 @@ Task<Status> Members::Change(raft::ConfigurationChange change, MonotonicTime dea
     }
     co_await Sleep(env_.executor(), kLook);
   }
-  while (same_ != nullptr && !same_->AllAreSame()) {
+  while (same_ != nullptr) {
+    const bool followed = co_await same_->AllHaveFollowed(changed->index);
+    if (followed) break;
     if (env_.clock().Now() >= deadline) {
       co_return DeadlineExceeded("the change is committed at ", changed->index,
                                  "; the groups of some shards have not followed yet, and will: `quadraft shard list` shows them");

@@ -37,7 +37,7 @@ StatusOr<MembersRequest> DecodeMembersRequest(std::string_view query);
 class Members {
  public:
   // `same`: of a cluster with several groups, which follow this one; else null.
-  Members(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas, const SameMembers* same)
+  Members(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas, SameMembers* same)
       : env_(env), self_(self), group_(group), replicas_(replicas), same_(same) {}
 
   // {"node": 1, "leader": 1, "index": 9, "committed": true, "joint": false, "removed": false, "members": [{"id": 1, "votes":
@@ -56,7 +56,7 @@ class Members {
   const NodeId self_;
   const GroupId group_;
   replica::ReplicaHost& replicas_;
-  const SameMembers* const same_;
+  SameMembers* const same_;
 };
 
 }  // namespace quadraft::node

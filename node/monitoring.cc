@@ -126,7 +126,8 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
       .disk_read_only = node_.disk_guard_->read_only(),
       .machine = node_.options_.machine ? std::optional(node_.options_.machine()) : std::nullopt,
       .certificate_ends = node_.options_.certificate_ends ? node_.options_.certificate_ends()
-                                                          : std::map<std::string, int64_t>()};
+                                                          : std::map<std::string, int64_t>(),
+      .moments_reused = node_.moments_ != nullptr ? node_.moments_->reused() : 0};
   std::vector<Gauge> out = Gauges(sources);
   Add(&out, "quadraft_settings_differ",
       "Members whose settings differ from this node's where they must be equal.",

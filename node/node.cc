@@ -3,16 +3,19 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "net/http/percent.h"
 #include "node/alerts/config.h"
 #include "node/browser_login.h"
 #include "node/cluster_view.h"
 #include "node/handover.h"
+#include "node/joining.h"
 #include "node/members.h"
 #include "node/monitoring.h"
 #include "node/role_limits.h"
 #include "node/routes.h"
 #include "node/settings.h"
+#include "node/shard_agreement.h"
 #include "sparql/exec/memory_pool.h"
 #include "sparql/exec/spill_space.h"
 
@@ -40,6 +43,11 @@ constexpr Duration kFormatsPatience = seconds(5);    // and for so long.
 constexpr Duration kMapLook = milliseconds(200);  // While the map of the shards is not in the log.
 
 constexpr std::string_view kSpillFolder = "spill";  // Temporary files of queries.
+
+bool HasCaughtUp(const replica::ReplicaHost& replicas) {
+  const std::vector<GroupId> groups = replicas.groups();
+  return std::all_of(groups.begin(), groups.end(), [&](GroupId group) { return replicas.status(group).caught_up; });
+}
 
 std::string Sorted(std::vector<std::string> entries) {
   std::sort(entries.begin(), entries.end());
@@ -72,6 +80,52 @@ Status Node::Start() {
   started_at_ = env_.clock().WallNow();
   options_.log.on_synced = [this](Duration took) { metrics_.sync_seconds.Observe(took); };
   if (options_.traces.collector) tracer_ = std::make_shared<trace::Tracer>(env_.clock(), env_.random("trace"), options_.traces.sampled_ppm);
+  const bool asks = options_.voters.empty() && options_.shards == 0 && Storage::IsNew(env_.disk());
+  return asks && !QR_MUTANT("joiner-assumes-one-shard") ? AwaitCluster() : StartMember();
+}
+
+Status Node::AwaitCluster() {
+  ConnectPeers({});
+  joining_ = std::make_unique<Joining>(env_, options_.id, *rpc_);
+  QR_RETURN_IF_ERROR(Listen());
+  env_.Log(LogLevel::kInfo, StrCat("node ", options_.id, " listens at ", http::UrlOf(http_->address()),
+                                   " and waits until `quadraft member add` names it"));
+  tasks_.Spawn(Join());
+  return OkStatus();
+}
+
+Task<void> Node::Join() {
+  options_.shards = co_await joining_->LearnShards();
+  if (leaving_) co_return;
+  if (const Status started = StartMember(); !started.ok()) {
+    Fatal(absl::IsResourceExhausted(started) ? Unavailable(started.message()) : started);  // A later start may find space.
+    co_return;
+  }
+  if (!reloaded_) co_return;
+  const Status followed = Follow(std::move(reloaded_->first), std::move(reloaded_->second));
+  if (!followed.ok()) env_.Log(LogLevel::kError, StrCat("the settings stay as they were at the start: ", followed.message()));
+}
+
+Status Node::Listen() {
+  auto http = std::make_unique<http::HttpServer>(env_, options_.http);
+  QR_RETURN_IF_ERROR(http->Start(options_.http_address, [this](http::Request request, http::ResponseWriter writer) {
+    if (leaving_) writer.AlsoSend({{"connection", "close"}});
+    if (routes_ == nullptr) return writer.Respond(joining_->Answer(request)).IgnoreError();
+    routes_->Handle(std::move(request), std::move(writer));
+  }));
+  http_ = std::move(http);
+  return OkStatus();
+}
+
+void Node::ConnectPeers(raft::NodeSet peers) {
+  for (const auto* nodes : {&options_.voters, &options_.others}) {
+    for (const NodeId node : *nodes) peers.Insert(node);
+  }
+  peers.Erase(options_.id);
+  rpc_ = std::make_unique<RpcEndpoint>(env_, peers.nodes());
+}
+
+Status Node::StartMember() {
   const Status started = StartParts();
   if (!absl::IsDataLoss(started)) return started;
   return Annotate(started, StrCat("the disk of node ", options_.id,
@@ -104,22 +158,25 @@ Status Node::OpenStorage() {
   return OkStatus();
 }
 
-Status Node::StartParts() {
-  QR_RETURN_IF_ERROR(OpenStorage());
+Status Node::OpenReplicas() {
   options_.replica.identity_path = storage_->identity_file();
+  options_.replica.shards = static_cast<uint32_t>(storage_->shards().size());
+  options_.replica.admits_peer = [this](NodeId from, uint64_t disk, uint32_t shards) { return shard_agreement_->Admits(from, disk, shards); };
   options_.replica.address = options_.peer_address;
   options_.replica.on_fatal = [this](const Status& status) { Fatal(status); };
   options_.replica.on_timer = [this](Duration late) { metrics_.loop_delay_seconds.Observe(late); };
   replicas_ = std::make_unique<replica::ReplicaHost>(env_, options_.id, storage_->log(), options_.replica);
   for (const GroupId group : storage_->groups())
     QR_RETURN_IF_ERROR(replicas_->AddGroup(group, options_.voters, &storage_->Machine(group)));
+  if (rpc_ == nullptr) ConnectPeers(replicas_->raft(kDataGroup).configuration().Members());
+  shard_agreement_ = std::make_unique<ShardAgreement>(env_, options_.id, options_.voters, *storage_, *replicas_, *rpc_, tasks_,
+                                                      [this](const Status& wrong) { Fatal(wrong); });
+  return shard_agreement_->CheckFolder(storage_->state(kDataGroup));
+}
 
-  raft::NodeSet peers = replicas_->raft(kDataGroup).configuration().Members();
-  for (const auto* nodes : {&options_.voters, &options_.others}) {
-    for (const NodeId node : *nodes) peers.Insert(node);
-  }
-  peers.Erase(options_.id);
-  rpc_ = std::make_unique<RpcEndpoint>(env_, peers.nodes());
+Status Node::StartParts() {
+  QR_RETURN_IF_ERROR(OpenStorage());
+  QR_RETURN_IF_ERROR(OpenReplicas());
   settings_ = std::make_unique<Settings>(env_, options_.id, kDataGroup, *replicas_, *rpc_, tasks_,
                                          SharedSettings(FirstRules(), options_));
   disk_guard_ = std::make_unique<DiskGuard>(env_, options_.id, kDataGroup, *replicas_, *rpc_);
@@ -156,12 +213,10 @@ Status Node::StartParts() {
   monitoring_ = std::make_unique<Monitoring>(*this);
   routes_ = std::make_unique<Routes>(*this);
 
-  auto http = std::make_unique<http::HttpServer>(env_, options_.http);
-  QR_RETURN_IF_ERROR(http->Start(options_.http_address, [this](http::Request request, http::ResponseWriter writer) {
-    if (leaving_) writer.AlsoSend({{"connection", "close"}});
-    routes_->Handle(std::move(request), std::move(writer));
-  }));
-  http_ = std::move(http);
+  if (http_ == nullptr) QR_RETURN_IF_ERROR(Listen());
+  if (options_.voters.empty() && replicas_->last_index(kDataGroup) == LogIndex{}) {
+    queries_->RefuseLocalReadsUntil([this] { return HasCaughtUp(*replicas_); });
+  }
   FollowFormats();
   replicas_->Start();
   settings_->Compare();
@@ -210,6 +265,10 @@ Rules Node::FirstRules() const {
 }
 
 Status Node::Follow(Rules rules, SettingsInForce settings) {
+  if (!started()) {
+    reloaded_.emplace(std::move(rules), std::move(settings));
+    return OkStatus();
+  }
   const bool locks_out = rules.auth_required && !rules_->own().auth_required && !access_->HasAdmin();
   if (locks_out) return FailedPrecondition(kNoAdmin);
   QR_RETURN_IF_ERROR(rules_->SetOwn(std::move(rules), std::move(settings)));
@@ -219,6 +278,7 @@ Status Node::Follow(Rules rules, SettingsInForce settings) {
 
 void Node::FollowAlerts(std::shared_ptr<const alerts::Config> config) {
   options_.alerts = config;
+  if (!started()) return;
   monitoring_->FollowAlerts(std::move(config));
   ShareSettings();
 }
@@ -265,9 +325,10 @@ void Node::MakeShards() {
   shards_ = std::make_unique<Shards>(std::move(parts), options_.state.dictionary.fingerprint);
   if (!shards_->several()) return;
   oracle_ = std::make_unique<Oracle>(env_, options_.id, *replicas_, storage_->meta(), *rpc_, tasks_);
+  oracle_->StayAbove([this] { return shards_->first().state().newest(); });
   transactions_ = std::make_unique<Transactions>(env_, options_.id, *shards_, *oracle_, *rpc_, tasks_, options_.transactions);
-  moments_ = std::make_unique<Moments>(env_, *shards_, *oracle_, *transactions_);
-  same_members_ = std::make_unique<SameMembers>(env_, options_.id, *replicas_, kDataGroup);
+  moments_ = std::make_unique<Moments>(env_, *shards_, *oracle_, *transactions_, tasks_, options_.replica.raft.clock_drift_ppm_max);
+  same_members_ = std::make_unique<SameMembers>(env_, options_.id, *replicas_, *rpc_, kDataGroup);
   wide_updates_ = std::make_unique<WideUpdates>(env_, options_.id, *shards_, *moments_, *transactions_, *rpc_, tasks_, *remote_, metrics_,
                                                 resources_);
 }
@@ -290,6 +351,7 @@ Task<void> Node::AgreeOnShards() {
 
 void Node::Drain(Duration grace, absl::AnyInvocable<void()> done) {
   leaving_ = true;
+  if (!started()) return env_.executor().Post([done = std::move(done)]() mutable { done(); });
   tasks_.Spawn(Leave(grace, std::move(done)));
 }
 

@@ -12,8 +12,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/task.h"
@@ -57,7 +59,7 @@ namespace quadraft::node {
 
 struct NodeOptions {
   NodeId id;
-  uint32_t shards = 0;           // Of the dataset; 0: as the data says, and one when there is none. All nodes say the same.
+  uint32_t shards = 0;           // Of the dataset; 0: as the data says. Without data a founder has one, and a node that joins asks.
   std::vector<NodeId> voters;    // Who founds the cluster. None: this node waits until a leader adds it (node/members.h).
   bool witness = false;          // It keeps the log and no state, for good (core/replica/witness_state.h). With an empty folder.
   std::vector<NodeId> others;    // All other nodes that may belong to it one day.
@@ -123,6 +125,8 @@ class Node {
   ~Node();
 
   // Recovers from the disk and begins to serve. Errors say which file, why, and what to do.
+  // A node that joins with an empty folder and without a number of shards only listens at first (joining.h). It opens its storage once a
+  // cluster has added it, and reports errors of that to on_fatal.
   Status Start();
 
   // Before it ends on purpose: hands leadership over, takes no new connections, finishes what is under way for clients and for other
@@ -137,14 +141,14 @@ class Node {
   // "host:port" as bound. After Start.
   std::string http_address() const { return http_->address(); }
 
-  // For the simulator's checkers and for tests.
+  // For the simulator's checkers and for tests, once started() is true.
   const replica::ReplicaHost& replicas() const { return *replicas_; }
   replica::ReplicaHost& replicas() { return *replicas_; }
   store::GraphState& state() { return shards_->first().state(); }
   Shards& shards() { return *shards_; }
   const Transactions* transactions() const { return transactions_.get(); }  // Null with one shard.
   const SameMembers& same_members() const { return *same_members_; }  // With several shards only.
-  bool started() const { return http_ != nullptr; }
+  bool started() const { return http_ != nullptr && routes_ != nullptr; }
   const class Settings& settings() const { return *settings_; }
 
  private:
@@ -152,6 +156,12 @@ class Node {
   friend class ClusterView;
   friend class Monitoring;
 
+  Status StartMember();
+  Status AwaitCluster();
+  Task<void> Join();
+  Status Listen();
+  void ConnectPeers(raft::NodeSet peers);
+  Status OpenReplicas();
   Status StartParts();
   void OpenSpillSpace();
   Status OpenStorage();
@@ -178,6 +188,9 @@ class Node {
   std::unique_ptr<Storage> storage_;
   std::unique_ptr<replica::ReplicaHost> replicas_;
   std::unique_ptr<RpcEndpoint> rpc_;
+  std::unique_ptr<class Joining> joining_;  // Null unless the node had to wait for a cluster.
+  std::optional<std::pair<Rules, SettingsInForce>> reloaded_;  // What a reload brought while it waited.
+  std::unique_ptr<class ShardAgreement> shard_agreement_;
   std::unique_ptr<class Settings> settings_;
   std::unique_ptr<DiskGuard> disk_guard_;
   std::unique_ptr<LiveRules> rules_;

@@ -130,8 +130,11 @@ Task<Status> Oracle::Reserve(RaftTerm term) {
                meta_.data().reserved().value() + kWindow};
     co_return OkStatus();
   }
+  const uint64_t reserved = meta_.data().reserved().value();
+  const uint64_t written = written_ ? written_().value() : 0;
+  const uint64_t count = kWindow + (written > reserved + 1 ? written - reserved : 0);
   const auto result = co_await Callback<StatusOr<replica::ProposalResult>>(
-      [&](auto done) { replicas_.Propose(kGroup, meta::EncodeReserve(kWindow), std::move(done)); });
+      [&](auto done) { replicas_.Propose(kGroup, meta::EncodeReserve(count), std::move(done)); });
   if (!result.ok())
     co_return Unavailable("no timestamps could be reserved: ", result.status().message());
   QR_CO_ASSIGN_OR_RETURN(const Timestamp last, meta::DecodeReserved(result->result));

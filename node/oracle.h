@@ -12,6 +12,8 @@
 #ifndef QUADRAFT_NODE_ORACLE_H_
 #define QUADRAFT_NODE_ORACLE_H_
 
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -44,6 +46,10 @@ class Oracle {
   // Unavailable: no leader of the meta group answered by `deadline`. ResourceExhausted: kWaitingMax.
   Task<StatusOr<Timestamp>> Grant(MonotonicTime deadline);
 
+  // Makes each new window begin above `written`, the highest timestamp in the data. That is so by
+  // itself, unless an older program without --shards has led and used log indexes as timestamps.
+  void StayAbove(std::function<Timestamp()> written) { written_ = std::move(written); }
+
  private:
   using Done = absl::AnyInvocable<void(StatusOr<Timestamp>)>;
   struct Waiting {
@@ -73,6 +79,7 @@ class Oracle {
   std::vector<Waiting> waiting_;  // For the next question.
   size_t questions_ = 0;
   Window window_;
+  std::function<Timestamp()> written_;  // May be null.
 };
 
 }  // namespace quadraft::node

@@ -28,6 +28,15 @@ constexpr Duration kMemoryPause = milliseconds(50);    // Between looks whether 
 constexpr std::string_view kMoreTime =
     "Nothing was changed. Give the query more time (`timeout` in milliseconds, or the node's --query-timeout), or ask for less.";
 
+Status NotFreshEnough(const Freshness& freshness, const Status& why) {
+  if (freshness.consistency == sparql::Consistency::kBounded) {
+    return Unavailable("what this node has may be more than ", freshness.bound / milliseconds(1), " ms behind: ", why.message(),
+                       "; retry, allow a longer max-staleness, or ask with consistency=local");
+  }
+  return Unavailable("a linearizable read is not possible now: ", why.message(),
+                     "; retry, or ask with consistency=local for what this node has");
+}
+
 // What answers hold that their clients have not taken: it counts in the memory of all queries.
 class HeldBytes {
  public:
@@ -230,22 +239,26 @@ Task<Status> Queries::Barrier(Shard& shard, Freshness freshness, const sparql::Q
 
 Task<StatusOr<Content>> Queries::Read(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
                                       std::vector<txn::ReadPattern> looked_at) {
-  if (moments_ != nullptr && freshness.consistency == sparql::Consistency::kLinearizable && !shards_.first().is_witness()) {
-    const MonotonicTime until = std::min(limits.deadline, env_.clock().Now() + kMomentPatience);
-    auto moment = co_await moments_->Take(std::move(looked_at), until);
-    if (!moment.ok()) {
-      co_return Unavailable("a linearizable read is not possible now: ", moment.status().message(),
-                            "; retry, or ask with consistency=local for what this node has");
-    }
-    QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
-    co_return std::move(moment->content);
+  const bool local = freshness.consistency == sparql::Consistency::kLocal, witness = shards_.first().is_witness();
+  if (local && !witness && caught_up_) {
+    if (!caught_up_()) co_return Unavailable("this node is joining, and does not have the cluster's data yet; retry, or ask another node");
+    caught_up_ = nullptr;
   }
-  QR_CO_RETURN_IF_ERROR(co_await WaitFor(freshness, limits, std::move(wakeup)));
-  if (moments_ != nullptr && freshness.consistency == sparql::Consistency::kBounded) {
-    const MonotonicTime until = std::min(limits.deadline, env_.clock().Now() + kMomentPatience);
-    QR_CO_RETURN_IF_ERROR(co_await moments_->WaitForOpen(std::move(looked_at), until));
+  if (moments_ == nullptr || witness) {
+    QR_CO_RETURN_IF_ERROR(co_await WaitFor(freshness, limits, std::move(wakeup)));  // A witness refuses here.
+    co_return Content::Of(shards_.first().state());
   }
-  co_return moments_ != nullptr ? moments_->Local() : Content::Of(shards_.first().state());
+  if (local) co_return moments_->Local(looked_at);
+  const MonotonicTime until = std::min(limits.deadline, env_.clock().Now() + kMomentPatience);
+  StatusOr<Moment> moment;
+  if (freshness.consistency == sparql::Consistency::kBounded) {
+    moment = co_await moments_->TakeRecent(std::move(looked_at), freshness.bound, until);
+  } else {
+    moment = co_await moments_->Take(std::move(looked_at), until);
+  }
+  if (!moment.ok()) co_return NotFreshEnough(freshness, moment.status());
+  QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
+  co_return std::move(moment->content);
 }
 
 Task<Status> Queries::WaitFor(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup) {
@@ -254,19 +267,9 @@ Task<Status> Queries::WaitFor(Freshness freshness, const sparql::QueryLimits& li
   const bool witness = shards_.first().is_witness();
   const bool local = freshness.consistency == Consistency::kLocal && !witness;
   if (!local && !QR_MUTANT("read-without-barrier")) {
-    const bool bounded = freshness.consistency == Consistency::kBounded;
-    Status barrier;
-    for (size_t i = 0; i < shards_.size() && barrier.ok(); ++i) barrier = co_await Barrier(shards_[i], freshness, limits, wakeup);
+    const Status barrier = co_await Barrier(shards_.first(), freshness, limits, wakeup);
     if (!barrier.ok() && (witness || absl::IsCancelled(barrier))) co_return barrier;
-    if (!barrier.ok() && bounded) {
-      co_return Unavailable("what this node has may be more than ", freshness.bound / milliseconds(1),
-                            " ms behind: ", barrier.message(),
-                            "; retry, allow a longer max-staleness, or ask with consistency=local");
-    }
-    if (!barrier.ok()) {
-      co_return Unavailable("a linearizable read is not possible now: ", barrier.message(),
-                            "; retry, or ask with consistency=local for what this node has");
-    }
+    if (!barrier.ok()) co_return NotFreshEnough(freshness, barrier);
     if (env_.clock().Now() >= limits.deadline)
       co_return DeadlineExceeded("the query's time was over before it could begin");
   }

@@ -6,6 +6,7 @@
 #define QUADRAFT_NODE_QUERIES_H_
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -65,6 +66,10 @@ class Queries {
   // The dataset as fresh as that, as far as `by` may read it; or why it is not to be had in time.
   Task<StatusOr<Content>> Read(Freshness freshness, MonotonicTime deadline, By by);
 
+  // Refuses consistency=local until `caught_up` has returned true. A node that has just joined may have data and lack the cluster's
+  // settings and rights.
+  void RefuseLocalReadsUntil(std::function<bool()> caught_up) { caught_up_ = std::move(caught_up); }
+
   size_t running() const { return running_.size(); }
   // What is running, oldest first: [{"id": 7, "ms": 1250, "rows": ..., "memory_bytes": ..., "spilled_bytes": ..., "user": "alice", "query": "..."}, ...]
   std::string Json() const;
@@ -117,6 +122,7 @@ class Queries {
   SlowQueries slow_;
   std::map<uint64_t, Running> running_;  // By id, in order of arrival.
   uint64_t last_id_ = 0;
+  std::function<bool()> caught_up_;  // Null once local reads are allowed.
 };
 
 }  // namespace quadraft::node

@@ -35,7 +35,8 @@ namespace quadraft::node {
 // program answers Unimplemented to what it does not know. kAskAfter: of the endpoint itself, about an earlier call. kSettings: settings.h. kGrant: oracle.h. kTransaction, kPromise: transactions.h. kMutateShard: shard_updates.h. kRecords: cluster_records.h. kMutateBy: as the three before, for somebody who had to log in. kJudge: logins.h. kReport: cluster_view.h. kAlertPoll, kAlertList: alerts/engine.h.
 // kMutateInDialect and kMutateShardInDialect are kMutateBy and kMutateShard for a request with a dialect (update_dialect.h).
 // kPrepareChunk, kUploadedPrepare: prepare_upload.h. kKeepAlive: transactions.h.
-enum class RpcMethod : uint32_t { kMutate = 1, kMutateInSession = 2, kDescribe = 3, kMutateIf = 4, kAskAfter = 5, kSettings = 6, kGrant = 7, kTransaction = 8, kPromise = 9, kMutateShard = 10, kRecords = 11, kMutateBy = 12, kJudge = 13, kReport = 14, kAlertPoll = 15, kAlertList = 16, kPrepareChunk = 30, kUploadedPrepare = 31, kKeepAlive = 32, kMutateInDialect = 40, kMutateShardInDialect = 41, kDiskLow = 100 };
+// kShardCount: shard_agreement.h. kSameMembers: same_members.h.
+enum class RpcMethod : uint32_t { kMutate = 1, kMutateInSession = 2, kDescribe = 3, kMutateIf = 4, kAskAfter = 5, kSettings = 6, kGrant = 7, kTransaction = 8, kPromise = 9, kMutateShard = 10, kRecords = 11, kMutateBy = 12, kJudge = 13, kReport = 14, kAlertPoll = 15, kAlertList = 16, kPrepareChunk = 30, kUploadedPrepare = 31, kKeepAlive = 32, kMutateInDialect = 40, kMutateShardInDialect = 41, kShardCount = 70, kSameMembers = 71, kDiskLow = 100 };
 
 class RpcEndpoint {
  public:

@@ -1,13 +1,17 @@
 #include "node/same_members.h"
 
+#include <string>
 #include <utility>
 
+#include "core/base/bytes.h"
 #include "core/base/sim_points.h"
 
 namespace quadraft::node {
 namespace {
 
 using raft::ChangeKind;
+
+constexpr std::string_view kGroupsFollowed = "followed";  // An answer to RpcMethod::kSameMembers.
 
 bool IsCommitted(const raft::Raft& raft) {
   return raft.configuration_index() <= raft.commit() && !raft.configuration().joint();
@@ -45,6 +49,37 @@ std::optional<raft::ConfigurationChange> StepTowards(const raft::Configuration& 
   }
   if (rest.changes.empty() && rest.contacts.empty()) return std::nullopt;
   return rest;
+}
+
+SameMembers::SameMembers(Env& env, NodeId self, replica::ReplicaHost& replicas, RpcEndpoint& rpc,
+                         GroupId model)
+    : env_(env), self_(self), replicas_(replicas), rpc_(rpc), model_(model) {
+  rpc_.Handle(
+      RpcMethod::kSameMembers, [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+        uint64_t index = 0;
+        const bool followed = GetVarint(&request, &index) &&
+                              replicas_.raft(model_).configuration_index() >= LogIndex(index) &&
+                              AllAreSame();
+        reply(std::string(followed ? kGroupsFollowed : ""));
+      });
+}
+
+Task<bool> SameMembers::AllHaveFollowed(LogIndex index) {
+  const raft::Configuration model = replicas_.raft(model_).configuration();
+  if (model.IsMember(self_)) co_return AllAreSame();
+  std::string request;
+  PutVarint(&request, index.value());
+  bool told = false, older = false;
+  for (const NodeId voter : model.voters()) {
+    const auto answer = co_await Callback<StatusOr<std::string>>([&](auto done) {
+      rpc_.Call(voter, RpcMethod::kSameMembers, request, kInterval, std::move(done));
+    });
+    if (answer.ok() && *answer == kGroupsFollowed) co_return true;
+    told |= answer.ok();
+    older |= absl::IsUnimplemented(answer.status());
+  }
+  // Older programs cannot say. They finish the change without this node once it leads nothing.
+  co_return older && !told && replicas_.leading_groups() == 0;
 }
 
 bool SameMembers::AllAreSame() const {

@@ -1,7 +1,7 @@
 // All groups of a cluster have the same members: those of the first group, which operators change (node/members.h). Whoever leads another
 // group brings it after the first one, step by step.
 //
-//   SameMembers same(env, self, replicas, kDataGroup);
+//   SameMembers same(env, self, replicas, rpc, kDataGroup);
 //   same.Start();
 //   same.AllAreSame()                    // As far as this node knows.
 #ifndef QUADRAFT_NODE_SAME_MEMBERS_H_
@@ -10,8 +10,10 @@
 #include <memory>
 #include <optional>
 
+#include "core/base/task.h"
 #include "core/env/env.h"
 #include "core/replica/replica_host.h"
+#include "node/rpc.h"
 
 namespace quadraft::node {
 
@@ -24,13 +26,16 @@ class SameMembers {
  public:
   static constexpr Duration kInterval = milliseconds(500);
 
-  SameMembers(Env& env, NodeId self, replica::ReplicaHost& replicas, GroupId model)
-      : env_(env), self_(self), replicas_(replicas), model_(model) {}
+  SameMembers(Env& env, NodeId self, replica::ReplicaHost& replicas, RpcEndpoint& rpc,
+              GroupId model);
   SameMembers(const SameMembers&) = delete;
   SameMembers& operator=(const SameMembers&) = delete;
 
   void Start() { LookLater(); }
   bool AllAreSame() const;
+  // Returns whether all groups have followed the change at `index` of the first group. A node that
+  // the change has removed hears no more of the groups, so it asks the remaining voters.
+  Task<bool> AllHaveFollowed(LogIndex index);
 
  private:
   void LookLater();
@@ -40,6 +45,7 @@ class SameMembers {
   Env& env_;
   const NodeId self_;
   replica::ReplicaHost& replicas_;
+  RpcEndpoint& rpc_;
   const GroupId model_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -31,6 +31,11 @@ StatusOr<std::unique_ptr<Storage>> Storage::Open(Env& env, Options options) {
   return storage;
 }
 
+bool Storage::IsNew(Disk& disk) {
+  return !disk.Exists(kShardsFile) && !disk.Exists(kMetaFile) && !disk.Exists(kIdentityOfSeveral) &&
+         !disk.Exists(kIdentityFile);
+}
+
 replica::StateMachine& Storage::Machine(GroupId group) {
   if (const auto witness = witnesses_.find(group); witness != witnesses_.end())
     return *witness->second;

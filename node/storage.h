@@ -46,6 +46,9 @@ class Storage {
   };
   static StatusOr<std::unique_ptr<Storage>> Open(Env& env, Options options);
 
+  // Returns whether the folder leaves the number of shards open, as an empty one does.
+  static bool IsNew(Disk& disk);
+
   // Where each shard's quads are, and which group decides on them.
   const std::vector<meta::ShardRow>& shards() const { return map_.shards(); }
   bool has_several() const { return shards().size() > 1; }

@@ -27,12 +27,13 @@ query-timeout = 7
 query-memory-mb = 100
 log-format = "json"
 log-file = "$folder/node1.json"
+shards = $shards
 TOML
 "$quadraft" config check "$folder/node1.toml" >/dev/null || fail "the file is good"
 QUADRAFT_QUERY_MEMORY_MB=200 QUADRAFT_SPILL_MB=300 "$quadraft" start --config "$folder/node1.toml" --query-memory-mb 250 2>"$folder/1.log" &
 pids[1]=$!
 for node in 2 3; do
-  "$quadraft" start --node $node --peers "$peers" --http "$(http $node)" --data "$folder/data$node" 2>"$folder/$node.log" &
+  "$quadraft" start --node $node --peers "$peers" --shards "$shards" --http "$(http $node)" --data "$folder/data$node" 2>"$folder/$node.log" &
   pids[node]=$!
 done
 for node in 1 2 3; do ready "http://$(http $node)"; done

@@ -29,7 +29,7 @@ hosts() { # last numbers of the three nodes' addresses
 }
 tls=() # Flags of all nodes.
 start() { # node, last number before its address, settings
-  "$quadraft" start --node "$1" --founders 1,2,3 --listen "127.0.0.$(($2 + $1)):7001" --http "127.0.0.$(($2 + $1)):8001" --data "$folder/${4:-data}$1" --discover "$3" "${tls[@]//NODE/$1}" 2>>"$folder/$1.log" &
+  "$quadraft" start --node "$1" --founders 1,2,3 --shards "$shards" --listen "127.0.0.$(($2 + $1)):7001" --http "127.0.0.$(($2 + $1)):8001" --data "$folder/${4:-data}$1" --discover "$3" "${tls[@]//NODE/$1}" 2>>"$folder/$1.log" &
   pids[$1]=$!
 }
 stop() {

@@ -26,7 +26,7 @@ start() { # node, flags of its part in the cluster
   "$quadraft" start --node "$node" --http "$(http "$node")" --data "$folder/$node" "$@" >>"$folder/$node.log" 2>&1 &
   pids[node]=$!
 }
-for node in 1 2 3; do start "$node" --peers "$peers"; done
+for node in 1 2 3; do start "$node" --peers "$peers" --shards "$shards"; done
 start 4 --join --listen "$(peer 4)"
 for _ in $(seq 100); do
   "$quadraft" update -e "$founders" 'INSERT DATA { <http://e/a> <http://e/p> 1 }' >/dev/null 2>&1 && break
@@ -34,6 +34,19 @@ for _ in $(seq 100); do
 done
 member list >"$folder/list" || fail "list"
 [ "$(grep -c -E 'leader|voter' "$folder/list")" -eq 3 ] || fail "three founders: $(cat "$folder/list")"
+
+# Until it is added, node 4 lives and answers nothing. A reload and a stop do not harm it.
+code_of() { curl -s -o "$folder/body" -w '%{http_code}' "$joiner$1" || true; }
+for _ in $(seq 100); do [ "$(code_of /livez)" = 200 ] && break; sleep 0.1; done
+for path in /readyz '/sparql?query=ASK%7B%7D&consistency=local'; do
+  [ "$(code_of "$path")" = 503 ] && grep -q 'quadraft member add 4' "$folder/body" || fail "$path of a waiting node: $(cat "$folder/body")"
+done
+kill "${pids[4]}"
+wait "${pids[4]}" || fail "a waiting node did not end well"
+start 4 --join --listen "$(peer 4)"
+for _ in $(seq 100); do [ "$(code_of /livez)" = 200 ] && break; sleep 0.1; done
+kill -HUP "${pids[4]}"
+"$quadraft" update -e "$founders" "INSERT DATA { GRAPH <http://e/g> { $(for i in $(seq 30); do echo "<http://e/s$i> <http://e/p> $i ."; done) } }" >/dev/null
 
 member list -o json | python3 -c 'import json, sys; view = json.load(sys.stdin); sys.exit(view["node"] != view["leader"])' ||
   fail "the view is not the leader's"
@@ -51,6 +64,7 @@ grep -q "is a member already" "$folder/refused" || fail "why not: $(cat "$folder
 member promote 4 >"$folder/list" || fail "promote"
 [ "$(grep -c -E 'leader|voter' "$folder/list")" -eq 4 ] || fail "four voters: $(cat "$folder/list")"
 "$quadraft" query -e "$joiner" -o csv 'SELECT ?o { ?s ?p ?o }' | grep -q '^1' || fail "the joiner does not answer"
+"$quadraft" query -e "$joiner" -o csv 'SELECT (COUNT(*) AS ?n) { GRAPH ?g { ?s ?p ?o } }' | grep -q '^30' || fail "the joiner lacks shards"
 
 was=$(leader)
 member remove "$was" >/dev/null || fail "remove the leader"
@@ -89,7 +103,7 @@ sleep 1
 kill -9 "${pids[lost]}"
 wait "${pids[lost]}" 2>/dev/null || true
 rm -rf "${folder:?}/$lost"
-start "$lost" --peers "$peers"
+start "$lost" --peers "$peers" --shards "$shards"
 for _ in $(seq 100); do
   kill -0 "${pids[lost]}" 2>/dev/null || break
   sleep 0.1

@@ -14,7 +14,7 @@ writers=
 trap 'kill -9 "${pids[@]}" $writers 2>/dev/null || true' EXIT
 
 start() {
-  "$quadraft" start --node "$1" --peers "$peers" --http "$(http "$1")" --data "$folder/$1" >>"$folder/$1.log" 2>&1 &
+  "$quadraft" start --node "$1" --peers "$peers" --shards "$shards" --http "$(http "$1")" --data "$folder/$1" >>"$folder/$1.log" 2>&1 &
   pids[$1]=$!
 }
 for node in 1 2 3; do start "$node"; done

@@ -19,7 +19,7 @@ for node in 1 2 3; do
   read -ra flags <"$folder/flags"
   flags+=(--peer-strict)
   [ "$node" = 3 ] && flags+=(--tls-client-ca "$certs/ca.crt")
-  "$quadraft" start --node "$node" --peers "$peers" --http "127.0.0.1:${ports[$((node + 2))]}" --data "$folder/$node" "${flags[@]}" \
+  "$quadraft" start --node "$node" --peers "$peers" --shards "$shards" --http "127.0.0.1:${ports[$((node + 2))]}" --data "$folder/$node" "${flags[@]}" \
     --tls-ca "$certs/ca.crt" --service-allow "$(url 2)/sparql" >"$folder/$node.log" 2>&1 &
   pids[node]=$!
 done

@@ -162,6 +162,8 @@ constexpr Planted kPlanted[] = {
      "sparql"},
     {"inserts-without-a-right",
      "what an update inserts is not held against the grants on graphs, only what it deletes", "rights"},
+    {"joiner-assumes-one-shard",
+     "a node that joins without --shards takes the first shard for the whole dataset", "bank", "lost-disk"},
     {"joint-decided-by-one",
      "of a joint configuration only the new voters are asked (Raft thesis, section 4.3)", "log"},
     {"kv-checksum-ignored", "the checksums of LevelDB's blocks are not verified", "register"},

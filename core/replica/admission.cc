@@ -97,6 +97,7 @@ void Admission::Tell(NodeId to, uint64_t known, bool ask) {
   proto::RaftBatch batch;
   if (version_ > kWireVersionMin) batch.set_version(version_);
   batch.set_disk(identity_.disk);
+  batch.set_shards(shards_);
   batch.mutable_introduction()->set_ask(ask);
   batch.mutable_introduction()->set_address(address_);
   batch.mutable_introduction()->set_known_disk(known);

@@ -51,6 +51,7 @@ class Admission {
   // The configuration that these found, with what is known of them.
   raft::Configuration Founding(const std::vector<NodeId>& founders) const;
 
+  void set_shards(uint32_t shards) { shards_ = shards; }  // As Options::shards.
   uint64_t disk() const { return identity_.disk; }
   const std::string& address() const { return address_; }
   bool waiting() const { return !founders_.empty(); }
@@ -74,6 +75,7 @@ class Admission {
   const NodeId self_;
   const std::string path_, address_;
   const uint32_t version_;
+  uint32_t shards_ = 0;
   Identity identity_;
   std::set<NodeId> founders_;  // The others that are waited for, and those that answered; empty: not waiting.
   std::set<NodeId> answered_;

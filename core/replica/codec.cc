@@ -302,6 +302,7 @@ void Outbox::EncodeAppend(const Append& append, bool compress, proto::RaftMessag
 void Outbox::Close(NodeId to, Batch& batch) {
   if (version_ > kWireVersionMin) batch.proto.set_version(version_);
   if (version_ >= kWireVersionContacts && disk_ != 0) batch.proto.set_disk(disk_);
+  batch.proto.set_shards(shards_);
   if (head_of_ && version_ >= kWireVersionQuiesce) {
     const BatchHead head = head_of_(to);
     batch.proto.set_incarnation(head.incarnation);

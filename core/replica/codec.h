@@ -97,6 +97,7 @@ class Outbox {
   // Snapshot chunks go on Channel::kSnapshot, and every other message on `channel`.
   void Add(GroupId group, raft::Message message, Channel channel = Channel::kRaft);
   void set_disk(uint64_t disk) { disk_ = disk; }  // Of this node; 0: not said.
+  void set_shards(uint32_t shards) { shards_ = shards; }  // As Options::shards.
   // A batch goes to `to` with the next Flush, if only an empty one.
   void Beat(NodeId to) { batches_[{to, Channel::kRaft}].beat = true; }
   void Flush(Network& network);
@@ -116,6 +117,7 @@ class Outbox {
 
   const uint32_t version_;
   uint64_t disk_ = 0;
+  uint32_t shards_ = 0;
   const HeadOf head_of_;
   const VersionOf version_of_;
   // Until the next Flush: most entries go to several peers in one turn. The payloads are held.

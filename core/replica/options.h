@@ -99,6 +99,12 @@ struct Options {
   // Where this node listens for messages, "host:port": founders tell each other. Empty: not said.
   std::string address;
 
+  // The number of shards that this node has. Every batch carries it, unless it is zero.
+  uint32_t shards = 0;
+  // Decides whether a batch is processed, given its sender's disk and number of shards (zero when
+  // the batch does not say). It must not call the host. If it is null, all batches are processed.
+  std::function<bool(NodeId from, uint64_t disk, uint32_t shards)> admits_peer;
+
   // Of those who found a new group the one that is a witness (witness_state.h); all of them say the
   // same. Zero: none is.
   NodeId founding_witness;

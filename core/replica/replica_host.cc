@@ -25,7 +25,10 @@ ReplicaHost::ReplicaHost(Env& env, NodeId self, LogStore& log, Options options)
                                [this](NodeId to) { return VersionOf(to); }),
               .version_of = [this](NodeId to) { return VersionOf(to); }},
       admission_(env, self, options_.identity_path, options_.address, options_.wire_version),
-      alive_(std::make_shared<bool>(true)) {}
+      alive_(std::make_shared<bool>(true)) {
+  shared_.outbox.set_shards(options_.shards);
+  admission_.set_shards(options_.shards);
+}
 
 ReplicaHost::~ReplicaHost() { Stop(); }
 
@@ -353,15 +356,25 @@ void ReplicaHost::OnBatch(NodeId from, std::string_view bytes) {
   ++shared_.counters.batches_received;
   uint32_t version = 0;
   bool tell = false;  // That this is not the disk of that member.
+  std::optional<bool> verdict;
+  const auto admitted = [&] {  // Once the batch is parsed.
+    if (!verdict) verdict = !options_.admits_peer || options_.admits_peer(from, scratch_.disk(), scratch_.shards());
+    return *verdict;
+  };
   const Status status = DecodeBatch(
       from, self_, bytes, options_.wire_version, &scratch_, &version,
-      [&](GroupId group, raft::Message message) { tell |= Receive(group, std::move(message), now); },
-      [&](const BatchHead& head) { OnHead(from, head, now); });
+      [&](GroupId group, raft::Message message) { tell |= admitted() && Receive(group, std::move(message), now); },
+      [&](const BatchHead& head) {
+        if (admitted()) OnHead(from, head, now);
+      });
   if (!status.ok()) ++shared_.counters.batches_invalid;
   if (version != 0) {
     peer_versions_[from] = version;
     if (version != options_.wire_version) ++shared_.counters.batches_of_other_version;
-    if (scratch_.has_introduction()) OnIntroduction(from);
+    // A refused peer founds nothing with this node. Either may still learn that it has lost its disk.
+    const uint64_t known_disk = scratch_.introduction().known_disk();
+    const bool founds = waiting() && (known_disk == 0 || known_disk == admission_.disk());
+    if (scratch_.has_introduction() && (admitted() || !founds)) OnIntroduction(from);
   }
   if (tell) admission_.Tell(from, DiskOf(from));
   Turn();

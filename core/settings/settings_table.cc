@@ -171,8 +171,8 @@ constexpr Setting kLeading[] = {
      .type = kNumber,
      .standard = "0",
      .max = 1024,
-     .says = "Into how many parts a new cluster's data is cut, each with a leader of its own; said "
-             "when a node starts for the first time, the same on all "
+     .says = "Into how many parts a new cluster's data is cut, each with a leader of its own; the "
+             "same on all founders, while a node that joins learns it from the cluster "
              "(0: as the data says, and one of a new cluster)."},
     {.name = "priority",
      .type = kNumber,

@@ -43,7 +43,7 @@ SimCluster::SimCluster(uint64_t seed, int nodes, sim::WorldOptions options, int 
 
 Node* SimCluster::node(NodeId id) {
   auto* program = static_cast<NodeProgram*>(process(id).program());
-  return program != nullptr && program->started.ok() ? &program->node : nullptr;
+  return program != nullptr && program->started.ok() && program->node.started() ? &program->node : nullptr;
 }
 
 std::optional<NodeId> SimCluster::leader() {

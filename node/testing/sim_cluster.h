@@ -27,7 +27,7 @@ class SimCluster {
 
   sim::World& world() { return world_; }
   sim::Process& process(NodeId id) { return world_.process(id); }
-  Node* node(NodeId id);  // Null while it is down.
+  Node* node(NodeId id);  // Null while it is down, or waits to learn the number of shards.
   bool WaitForLeader(Duration limit = seconds(10));
   std::optional<NodeId> leader();
   int fatal_errors() const { return fatal_errors_; }

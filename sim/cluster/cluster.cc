@@ -22,7 +22,7 @@ class Cluster::NodeProgram : public Program {
       cluster->OnStopped(id, started, /*starting=*/true);
     }
   }
-  node::Node* node() { return started_ ? &node_ : nullptr; }
+  node::Node* node() { return started_ && node_.started() ? &node_ : nullptr; }
 
  private:
   static node::NodeOptions Options(Cluster* cluster, NodeId id) {

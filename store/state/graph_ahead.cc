@@ -242,6 +242,7 @@ Status GraphState::Finish(Ahead* ahead, QuadWriter* writer) {
 
 StatusOr<ApplyResult> GraphState::ApplyWrites(const raft::Entry& entry, const Writing& writing, QuadWriter* writer,
                                               Status* fatal) {
+  const ContentSum before{meta_.digest, meta_.quad_count};
   if (ahead_ == nullptr && early_ != nullptr && entry.payload == early_payload_) {
     *fatal = WriteInOrder(writer);
     QR_RETURN_IF_ERROR(*fatal);
@@ -260,7 +261,10 @@ StatusOr<ApplyResult> GraphState::ApplyWrites(const raft::Entry& entry, const Wr
   if (fatal->ok() && known && applier.malformed().ok()) *fatal = Finish(ahead_.get(), writer);
   QR_RETURN_IF_ERROR(*fatal);
   if (!applier.malformed().ok()) return Annotate(applier.malformed(), StrCat("entry ", entry.index));
-  if (options_.stamped) transactions_.Wrote(writing.at);
+  if (options_.stamped) {
+    transactions_.Wrote(writing.at);
+    history_.Add(writing.at, before, {meta_.digest, meta_.quad_count});
+  }
   const QuadWriter& wrote = known ? ahead_->writer : *writer;
   return ApplyResult{applier.inserted() + wrote.more_inserted(), applier.deleted() + wrote.more_deleted()};
 }

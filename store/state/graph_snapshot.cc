@@ -382,6 +382,7 @@ Status GraphState::Installed(const GraphMeta& meta, SideTables tables, bool in_l
   records_ = std::move(tables.records);
   records_.TakeChanged();
   digest_marks_.Clear();
+  history_.Reset(newest());
   if (on_change_) on_change_();
   return OkStatus();
 }

@@ -76,6 +76,7 @@ StatusOr<std::unique_ptr<GraphState>> GraphState::Open(KvStore& kv, GroupId grou
   QR_RETURN_IF_ERROR(state->LoadTransactions());
   QR_RETURN_IF_ERROR(state->LoadRecords());
   if (!state->meta_.has_runs) QR_RETURN_IF_ERROR(state->TakeOver());
+  state->history_.Reset(state->newest());
   state->reclaimer_.Look();
   return state;
 }

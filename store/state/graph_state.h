@@ -41,6 +41,7 @@
 #include "store/read/read_view.h"
 #include "store/runs/quad_index.h"
 #include "store/runs/reclaimer.h"
+#include "store/state/content_history.h"
 #include "store/state/digest_marks.h"
 #include "store/state/graph_meta.h"
 #include "store/runs/sweeper.h"
@@ -123,12 +124,17 @@ class GraphState : public replica::StateMachine {
   Hash128 content_digest() const { return meta_.digest; }
   const DigestMarks& digest_marks() const { return digest_marks_; }  // Since the start, or the last snapshot.
   uint64_t quad_count() const { return meta_.quad_count; }
+  // Returns the digest and count of ViewAt(timestamp) in a stamped state, or nullopt if they are no longer known.
+  std::optional<ContentSum> ContentAt(Timestamp timestamp) const { return history_.At(timestamp, {meta_.digest, meta_.quad_count}); }
   // Once failed(), they may be ahead of applied_index().
   const txn::SessionTable& sessions() const { return sessions_; }
   const txn::TransactionTable& transactions() const { return transactions_; }
   const txn::RecordTable& records() const { return records_; }
   // `changed` is called whenever entries were applied, or a snapshot was installed, from inside of that: it may only take note.
   void OnChange(absl::AnyInvocable<void()> changed) { on_change_ = std::move(changed); }
+  // `committed` is called while the commit of a transaction is applied, with its timestamp. It may only read transaction tables.
+  using CommitObserver = absl::AnyInvocable<void(const txn::TransactionHead&, Timestamp)>;
+  void OnCommit(CommitObserver committed) { on_commit_ = std::move(committed); }
   // Options::retention from now on. What is dropped already does not come back.
   void SetRetention(uint64_t retention) { retention_ = retention; }
   // Why nothing can be applied any more: the node stops.
@@ -237,7 +243,9 @@ class GraphState : public replica::StateMachine {
   txn::TransactionTable transactions_;
   txn::RecordTable records_;
   DigestMarks digest_marks_;
+  ContentHistory history_;
   absl::AnyInvocable<void()> on_change_;
+  CommitObserver on_commit_;
   LogIndex stored_index_;  // The applied index of the last fold.
   std::optional<FoldTask> fold_;
   bool fold_scheduled_ = false;

@@ -27,6 +27,7 @@ StatusOr<std::string> GraphState::ApplyTransaction(const raft::Entry& entry, Qua
   if (applied.commit == nullptr) return std::string();
   const txn::Prepare& commit = *applied.commit;
   const Timestamp at = applied.fact.timestamp;
+  if (on_commit_) on_commit_(commit.head, at);
   if (!commit.writes.empty()) {
     const Writing writing{.at = at, .encoded = commit.writes, .owner = applied.commit};
     QR_RETURN_IF_ERROR(ApplyWrites(entry, writing, writer, fatal).status());

@@ -7,8 +7,10 @@
 #include "absl/functional/any_invocable.h"
 #include "core/env/overlay_env.h"
 #include "core/env/replace_file.h"
+#include "core/rdf/syntax.h"
 #include "net/env/epoll_env.h"
 #include "node/cluster_records.h"
+#include "node/misplaced_quads.h"
 #include "node/survivor.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/table.h"
@@ -65,6 +67,29 @@ void PrintGroups(const Survivor& survivor) {
   PrintTable(std::cout, rows);
 }
 
+// Returns the exit code: 1 if a quad lies in the wrong shard.
+int ReportPlacement(Env& env, NodeId id, const std::string& data) {
+  const StatusOr<node::Placement> placement = node::CheckPlacement(env, id);
+  if (!placement.ok()) return Complain(Annotate(placement.status(), data));
+  if (placement->misplaced == 0) return 0;
+  std::vector<std::vector<std::string>> rows = {{"SUBJECT", "LIES IN SHARD", "BELONGS TO SHARD"}};
+  for (const node::MisplacedSubject& example : placement->examples) {
+    std::string subject;
+    rdf::AppendNTerm(&subject, example.subject);
+    rows.push_back({std::move(subject), StrCat(example.found_in), StrCat(example.belongs_to)});
+  }
+  PrintTable(std::cout, rows);
+  std::cerr << "quadraft: " << data << ": " << placement->misplaced
+            << (placement->misplaced == 1 ? " quad lies" : " quads lie")
+            << " in the wrong shard, where look-ups by subject and deletions miss them; the table "
+               "shows up to "
+            << node::Placement::kExamplesMax << " of their subjects\n"
+            << "quadraft: next: all nodes have the same fault. Run `quadraft backup create`, then "
+               "`quadraft backup restore --shards "
+            << placement->shards << "` into a new cluster (docs/shards.md)\n";
+  return 1;
+}
+
 Task<int> Check(Env& env, const FolderOptions& options) {
   OverlayEnv looking(env);
   const auto survivor = Survivor::Open(looking, NodeId{options.node});
@@ -76,6 +101,8 @@ Task<int> Check(Env& env, const FolderOptions& options) {
                  "damaged from them; else restore a backup\n";
     co_return 1;
   }
+  if (const int code = ReportPlacement(env, (*survivor)->id(), options.data); code != 0)
+    co_return code;
   std::cout << options.data << " is sound: the folder of node " << (*survivor)->id() << ", "
             << (*survivor)->quads() << " quads in its state, and " << EntriesBehind(**survivor)
             << " entries of the log behind it\n";
