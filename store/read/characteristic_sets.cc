@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "store/read/sampled_sets.h"
 
 namespace quadraft::store {
 
@@ -122,10 +123,14 @@ Status ReadSubjects(const ReadView& view, TermId graph, IdTag tag, uint64_t buck
 }  // namespace
 
 StatusOr<std::shared_ptr<const CharacteristicSets>> CharacteristicSets::Collect(const ReadView& view, TermId graph) {
+  return SampleSets(view, graph, kSetSampleRows);
+}
+
+StatusOr<std::shared_ptr<const CharacteristicSets>> SampleSets(const ReadView& view, TermId graph, uint64_t sample_rows) {
   QR_ASSIGN_OR_RETURN(const uint64_t rows, view.EstimateRows({Permutation::kGspo, {graph}}));
   QR_ASSIGN_OR_RETURN(const auto rdf_type, view.Find(rdf::Term::Iri(std::string(rdf::kRdfType))));
-  const uint64_t buckets = rows <= kSetSampleRows ? kBucketCount : std::max<uint64_t>(1, kBucketCount * kSetSampleRows / rows);
-  uint64_t rows_left = 2 * kSetSampleRows;
+  const uint64_t buckets = rows <= sample_rows ? kBucketCount : std::max<uint64_t>(1, kBucketCount * sample_rows / rows);
+  uint64_t rows_left = 2 * sample_rows;
   SetCollector sets(rdf_type);
   for (const IdTag tag : {IdTag::kIri, IdTag::kBlank}) QR_RETURN_IF_ERROR(ReadSubjects(view, graph, tag, buckets, &rows_left, &sets));
   return sets.Finish();

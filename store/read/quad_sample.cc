@@ -24,19 +24,25 @@ double QuadSample::PartBefore(TermId subject) {
   return static_cast<double>(std::max<uint64_t>(bucket, 1)) / kBucketCount;
 }
 
-StatusOr<QuadSample> QuadSample::Collect(const ReadView& view) {
+StatusOr<QuadSample> QuadSample::Collect(const ReadView& view) { return Collect(view, kNoTerm); }
+
+StatusOr<QuadSample> QuadSample::Collect(const ReadView& view, TermId graph) {
   QuadSample sample;
   for (const IdTag tag : {IdTag::kIri, IdTag::kBlank}) {
-    QR_ASSIGN_OR_RETURN(Part part, Read(view, MakeTermId(tag, 0), MakeTermId(tag, kIdValueMask)));
+    QR_ASSIGN_OR_RETURN(Part part,
+                        Read(view, graph, MakeTermId(tag, 0), MakeTermId(tag, kIdValueMask)));
     sample.parts_.push_back(std::move(part));
   }
   return sample;
 }
 
 // Reads the quads of subjects from `first` to `end`, which are all of one kind, until there are enough.
-StatusOr<QuadSample::Part> QuadSample::Read(const ReadView& view, TermId first, TermId end) {
+StatusOr<QuadSample::Part> QuadSample::Read(const ReadView& view, TermId graph, TermId first,
+                                            TermId end) {
   Part part;
-  const auto scan = view.Scan({.permutation = Permutation::kSpog});
+  const bool all = graph == kNoTerm;
+  const auto scan =
+      all ? view.Scan({Permutation::kSpog}) : view.Scan({Permutation::kGspo, {graph}});
   QR_RETURN_IF_ERROR(scan->SeekTo({first}));
   ColumnBatch batch;
   TermId subject;
@@ -45,10 +51,10 @@ StatusOr<QuadSample::Part> QuadSample::Read(const ReadView& view, TermId first, 
     QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
     if (rows == 0) return part;
     for (size_t row = 0; row < rows; ++row) {
-      Quad quad;
-      for (size_t i = 0; i < quad.size(); ++i) quad[i] = batch.columns[i][row];
+      Quad quad = {kNoTerm, kNoTerm, kNoTerm, graph};
+      for (size_t i = 0; i < batch.columns.size(); ++i) quad[i] = batch.columns[i][row];
       if (quad[0] > end) return part;
-      if (quad[0] != subject && part.quads.size() >= kRows) {
+      if (quad[0] != subject && part.quads.size() >= (all ? kRows : kGraphRows)) {
         part.weight = 1 / PartBefore(quad[0]);
         return part;
       }

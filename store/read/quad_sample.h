@@ -21,6 +21,8 @@ class QuadSample {
  public:
   // Read of the subjects that are IRIs, and of the blank nodes.
   static constexpr size_t kRows = 1024;
+  // The same for a sample of one graph, where most patterns are matched.
+  static constexpr size_t kGraphRows = 8192;
   // Of one subject; further ones are passed over.
   static constexpr size_t kSubjectRows = 256;
 
@@ -29,6 +31,8 @@ class QuadSample {
 
   // The view's errors.
   static StatusOr<QuadSample> Collect(const ReadView& view);
+  // A sample of one graph, which answers only for prefixes that name that graph.
+  static StatusOr<QuadSample> Collect(const ReadView& view, TermId graph);
 
   // About how many rows ReadView::Scan has; 0: fewer than the sample can show.
   uint64_t Rows(const ScanSpec& spec) const;
@@ -41,7 +45,8 @@ class QuadSample {
     std::vector<Quad> quads;
     double weight = 1;  // How many quads of the view each stands for.
   };
-  static StatusOr<Part> Read(const ReadView& view, TermId first, TermId end);
+  // `graph` is kNoTerm for all graphs.
+  static StatusOr<Part> Read(const ReadView& view, TermId graph, TermId first, TermId end);
 
   std::vector<Part> parts_;
 };

@@ -1,7 +1,6 @@
 #include "store/read/restricted_view.h"
 
 #include <algorithm>
-#include <bit>
 #include <map>
 #include <optional>
 #include <utility>
@@ -9,6 +8,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "store/read/quad_sample.h"
+#include "store/read/sampled_sets.h"
 #include "store/read/term_id.h"
 #include "store/read/visible_graphs.h"
 #include "store/read/visible_scan.h"
@@ -20,18 +20,11 @@ namespace {
 constexpr size_t kKnownMax = 1u << 16;
 // An estimate of the sample above which there are surely more than kExactCountRows.
 constexpr uint64_t kRowsNotCounted = 8 * kExactCountRows;
-// Rows read at first to see whether a term is used: few, but enough that one of them is likely to be visible.
-constexpr size_t kLookRows = 16;
-// Leading binary digits that estimates keep.
-constexpr int kDigits = 4;
+// Graphs whose samples a view remembers; at so many it forgets all and begins anew.
+constexpr size_t kSampledGraphsMax = 8;
 
-// The index scales large estimates by how much of the whole store is outdated. Without their last digits they do not tell that.
-uint64_t Coarse(uint64_t rows) {
-  if (rows <= kExactCountRows) return rows;
-  const int rest = std::bit_width(rows) - kDigits;
-  return std::max(rows >> rest << rest, kExactCountRows + 1);
-}
-
+// Every estimate is made from visible rows. The index's own estimates depend on hidden graphs even
+// for a prefix that names a visible one: on where blocks begin, and on how many rows are outdated.
 class RestrictedView : public ReadView {
  public:
   explicit RestrictedView(std::shared_ptr<VisibleGraphs> graphs)
@@ -51,30 +44,6 @@ class RestrictedView : public ReadView {
   }
 
   StatusOr<uint64_t> EstimateRows(const ScanSpec& spec) const override {
-    const std::optional<TermId> graph = GraphOf(spec);
-    if (!graph) return RowsInAll(spec);
-    QR_ASSIGN_OR_RETURN(const uint64_t rows, all_.EstimateRows(spec));
-    if (rows == 0) return rows;
-    QR_ASSIGN_OR_RETURN(const bool seen, graphs_->MayRead(*graph));
-    return seen ? Coarse(rows) : 0;
-  }
-
-  StatusOr<std::optional<uint64_t>> EstimateDistinct(const ScanSpec& spec) const override {
-    if (!GraphOf(spec)) return DistinctInAll(spec);
-    QR_ASSIGN_OR_RETURN(const uint64_t rows, EstimateRows(spec));
-    if (rows == 0) return std::optional<uint64_t>();
-    QR_ASSIGN_OR_RETURN(const std::optional<uint64_t> values, all_.EstimateDistinct(spec));
-    return values ? std::optional<uint64_t>(Coarse(*values)) : values;
-  }
-
-  StatusOr<std::shared_ptr<const CharacteristicSets>> SetsOf(TermId graph) const override {
-    QR_ASSIGN_OR_RETURN(const uint64_t rows, EstimateRows({Permutation::kGspo, {graph}}));
-    return rows > 0 ? all_.SetsOf(graph) : std::shared_ptr<const CharacteristicSets>();
-  }
-
- private:
-  // The estimates for prefixes that name no graph. They are made from visible rows only, since the index counts all graphs together.
-  StatusOr<uint64_t> RowsInAll(const ScanSpec& spec) const {
     std::vector<TermId> key = spec.prefix;
     key.emplace_back(static_cast<uint64_t>(spec.permutation));
     if (const auto known = estimates_.find(key); known != estimates_.end()) return known->second;
@@ -84,8 +53,33 @@ class RestrictedView : public ReadView {
     return rows;
   }
 
+  StatusOr<std::optional<uint64_t>> EstimateDistinct(const ScanSpec& spec) const override {
+    const size_t of_triple = spec.prefix.size() - (GraphOf(spec) ? 1 : 0);
+    if (of_triple != 2) {
+      QR_ASSIGN_OR_RETURN(const QuadSample* sample, SampleFor(spec));
+      return sample->Distinct(spec);
+    }
+    // Two terms of a triple are given: the third is another one in nearly every row.
+    QR_ASSIGN_OR_RETURN(const uint64_t rows, EstimateRows(spec));
+    return rows == 0 ? std::optional<uint64_t>() : std::optional<uint64_t>(rows);
+  }
+
+  StatusOr<std::shared_ptr<const CharacteristicSets>> SetsOf(TermId graph) const override {
+    if (const auto known = sets_.find(graph); known != sets_.end()) return known->second;
+    QR_ASSIGN_OR_RETURN(const uint64_t rows, EstimateRows({Permutation::kGspo, {graph}}));
+    if (rows == 0) return std::shared_ptr<const CharacteristicSets>();
+    QR_ASSIGN_OR_RETURN(auto sets, SampleSets(*this, graph, QuadSample::kGraphRows));
+    if (sets_.size() >= kSampledGraphsMax) sets_.clear();
+    return sets_[graph] = std::move(sets);
+  }
+
+ private:
   StatusOr<uint64_t> CountOrGuess(const ScanSpec& spec) const {
-    if (sample_ && sample_->Rows(spec) > kRowsNotCounted) return sample_->Rows(spec);
+    // Counting across graphs may have to pass over many hidden rows, which a sample can save.
+    if (const auto sample = samples_.find(kNoTerm); sample != samples_.end() && !GraphOf(spec)) {
+      const uint64_t rows = sample->second.Rows(spec);
+      if (rows > kRowsNotCounted) return rows;
+    }
     const auto scan = Scan(spec);
     ColumnBatch batch;
     uint64_t counted = 0;
@@ -99,28 +93,20 @@ class RestrictedView : public ReadView {
       const TermId last = batch.columns[0][kExactCountRows - counted];
       return static_cast<uint64_t>((kExactCountRows + 1) / QuadSample::PartBefore(last));
     }
-    QR_RETURN_IF_ERROR(TakeSample());
-    return std::max(kExactCountRows + 1, sample_->Rows(spec));
+    QR_ASSIGN_OR_RETURN(const QuadSample* sample, SampleFor(spec));
+    return std::max(kExactCountRows + 1, sample->Rows(spec));
   }
 
-  StatusOr<std::optional<uint64_t>> DistinctInAll(const ScanSpec& spec) const {
-    if (spec.prefix.size() != 2) {
-      QR_RETURN_IF_ERROR(TakeSample());
-      return sample_->Distinct(spec);
-    }
-    // Two terms of a triple are given: the third is another one in nearly every row.
-    QR_ASSIGN_OR_RETURN(const uint64_t rows, RowsInAll(spec));
-    return rows == 0 ? std::optional<uint64_t>() : std::optional<uint64_t>(rows);
+  // The sample of the graph that the prefix names, or of all graphs. Valid until the next call.
+  StatusOr<const QuadSample*> SampleFor(const ScanSpec& spec) const {
+    const TermId graph = GraphOf(spec).value_or(kNoTerm);
+    if (const auto known = samples_.find(graph); known != samples_.end()) return &known->second;
+    QR_ASSIGN_OR_RETURN(QuadSample sample, QuadSample::Collect(*this, graph));
+    if (samples_.size() >= kSampledGraphsMax) samples_.clear();
+    return &samples_.emplace(graph, std::move(sample)).first->second;
   }
 
-  Status TakeSample() const {
-    if (sample_) return OkStatus();
-    QR_ASSIGN_OR_RETURN(sample_, QuadSample::Collect(*this));
-    return OkStatus();
-  }
-
-  // Whether a visible quad has the term. Blank nodes always count as known: no query can name one, and an update has to
-  // recognize one that occurs in a triple term only.
+  // Whether a visible quad has the term. Blank nodes always count as known: no query can name one.
   StatusOr<bool> IsKnown(TermId id) const {
     const IdTag tag = TagOf(id);
     if (tag != IdTag::kIri && tag != IdTag::kLiteral && tag != IdTag::kTriple) return true;
@@ -135,7 +121,7 @@ class RestrictedView : public ReadView {
     for (const Permutation permutation :
          {Permutation::kPosg, Permutation::kSpog, Permutation::kOspg, Permutation::kGspo}) {
       if (!is_iri && permutation != Permutation::kOspg) continue;  // It can only be an object.
-      const auto scan = Scan({.permutation = permutation, .prefix = {id}, .first_rows = kLookRows});
+      const auto scan = Scan({.permutation = permutation, .prefix = {id}, .first_rows = 1});
       ColumnBatch batch;
       QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
       if (rows > 0) return true;
@@ -147,7 +133,8 @@ class RestrictedView : public ReadView {
   const ReadView& all_;
   mutable absl::flat_hash_map<TermId, bool> known_terms_;      // Never iterated.
   mutable std::map<std::vector<TermId>, uint64_t> estimates_;  // By prefix and permutation.
-  mutable std::optional<QuadSample> sample_;
+  mutable std::map<TermId, QuadSample> samples_;  // By graph; kNoTerm stands for all graphs.
+  mutable std::map<TermId, std::shared_ptr<const CharacteristicSets>> sets_;  // By graph.
 };
 
 }  // namespace

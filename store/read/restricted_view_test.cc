@@ -6,6 +6,8 @@
 #include <map>
 #include <string>
 
+#include "store/index/union_view.h"
+#include "store/read/characteristic_sets.h"
 #include "store/read/term_id.h"
 #include "store/state/graph_state_testing.h"
 
@@ -251,6 +253,84 @@ TEST_F(RestrictedViewTest, EstimatesDoNotTellOfHiddenQuads) {
   EXPECT_EQ(*after->SetsOf(secret), nullptr);
   EXPECT_NE(*after->SetsOf(**whole_->Find(Term::Iri("http://example/g1"))), nullptr);
 }
+
+// States that share a dictionary, each with the subjects of an equal range of buckets.
+class HiddenQuadsTest : public RestrictedViewTest, public testing::WithParamInterface<uint32_t> {
+ protected:
+  // Returns what the first reader sees after the writes.
+  std::shared_ptr<const ReadView> Write(const txn::WriteSet& writes) {
+    const uint32_t width = kBucketCount / GetParam() + 1;
+    const auto shard_of = [width](const Quad& quad) {
+      return BucketOf(rdf::TermFingerprint(quad.subject)) / width;
+    };
+    std::vector<txn::WriteSet> parts(GetParam());
+    for (const Quad& quad : writes.inserts) parts[shard_of(quad)].inserts.push_back(quad);
+    for (const Quad& quad : writes.deletes) parts[shard_of(quad)].deletes.push_back(quad);
+    ++index_;
+    std::vector<UnionView::Part> views;
+    for (uint32_t i = 0; i < GetParam(); ++i) {
+      if (index_ == 1) shards_.push_back(*GraphState::Open(*kv, GroupId{10 + i}, {}));
+      EXPECT_TRUE(shards_[i]->Apply(std::vector{MakeEntry(index_, parts[i])}).ok());
+      EXPECT_TRUE(shards_[i]->MakeDurable(LogIndex{index_}).ok());
+      env.RunUntilIdle();
+      views.push_back({shards_[i]->LatestView(), i * width});
+    }
+    whole_ = std::make_shared<UnionView>(std::move(views), Timestamp(index_));
+    return ViewOf(kReaders[0]);
+  }
+
+  // Every number that a plan can take from the view, for the prefixes of one quad.
+  static std::vector<uint64_t> NumbersOf(const ReadView& view, const Quad& quad) {
+    const TermId ids[] = {**view.Find(quad.subject), **view.Find(quad.predicate),
+                          **view.Find(quad.object), **view.Find(quad.graph)};
+    std::vector<uint64_t> numbers;
+    for (int permutation = 0; permutation < kPermutationCount; ++permutation) {
+      ScanSpec spec{.permutation = static_cast<Permutation>(permutation)};
+      for (const Position position : PermutationColumns(spec.permutation)) {
+        numbers.push_back(*view.EstimateRows(spec));
+        numbers.push_back(view.EstimateDistinct(spec)->value_or(0));
+        const auto scan = view.Scan(spec);
+        ColumnBatch batch;
+        do {
+          numbers.push_back(*scan->Next(&batch));
+        } while (numbers.back() > 0);
+        spec.prefix.push_back(ids[static_cast<size_t>(position)]);
+      }
+    }
+    const auto sets = *view.SetsOf(ids[3]);
+    for (uint32_t set = 0; set < sets->size(); ++set) numbers.push_back(sets->subjects(set));
+    return numbers;
+  }
+
+  std::vector<std::unique_ptr<GraphState>> shards_;
+  uint64_t index_ = 0;
+};
+
+TEST_P(HiddenQuadsTest, ChangeNoEstimateAndNoBatchSize) {
+  Random random(5, "quads");
+  txn::WriteSet shown, hidden, dropped;
+  for (int i = 0; i < 12'000; ++i) {
+    Quad quad = RandomQuad(random, 3000);
+    quad.graph = Term::Iri("http://example/g1");
+    shown.inserts.push_back(quad);
+    quad.graph = Term::Iri("http://secret/1");
+    if (random.OneIn(2)) hidden.inserts.push_back(quad);
+  }
+  dropped.deletes = hidden.inserts;
+  const Quad& quad = shown.inserts[0];
+  const std::vector<uint64_t> alone = NumbersOf(*Write(shown), quad);
+  EXPECT_EQ(NumbersOf(*Write(hidden), quad), alone);
+  const auto view = Write(dropped);
+  EXPECT_EQ(NumbersOf(*view, quad), alone);
+  // The estimates for one graph are still of use.
+  const TermId graph = **view->Find(quad.graph), predicate = **view->Find(quad.predicate);
+  EXPECT_NEAR(static_cast<double>(*view->EstimateRows({Permutation::kGspo, {graph}})), 12'000,
+              3000);
+  EXPECT_NEAR(static_cast<double>(*view->EstimateRows({Permutation::kGpos, {graph, predicate}})),
+              4000, 1000);
+}
+
+INSTANTIATE_TEST_SUITE_P(Shards, HiddenQuadsTest, testing::Values(1u, 3u));
 
 TEST_F(RestrictedViewTest, CanBeInterruptedWhileThereIsNothingToShow) {
   Fill(12'000);

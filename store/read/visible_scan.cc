@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "store/read/full_batches.h"
 #include "store/read/merged_scan.h"
 
 namespace quadraft::store {
@@ -17,6 +18,8 @@ constexpr uint64_t kRowsPerLook = 16;
 // Graphs whose rows are merged: each takes a batch of memory.
 constexpr size_t kMergedMax = 256;
 constexpr size_t kMergedFirstRows = 64;
+// Rows read at first for a caller that wants fewer: enough that one is likely to be visible.
+constexpr size_t kFilteredFirstRowsMin = 16;
 
 void Clear(ColumnBatch* batch, size_t columns) {
   batch->columns.resize(columns);
@@ -230,8 +233,10 @@ std::optional<TermId> GraphOf(const ScanSpec& spec) {
 
 std::unique_ptr<QuadScan> ScanVisible(std::shared_ptr<VisibleGraphs> graphs, const ScanSpec& spec) {
   const std::optional<TermId> graph = GraphOf(spec);
-  if (!graph) return std::make_unique<FilteredScan>(std::move(graphs), spec);
-  return std::make_unique<OneGraphScan>(std::move(graphs), *graph, spec);
+  if (graph) return std::make_unique<OneGraphScan>(std::move(graphs), *graph, spec);
+  ScanSpec filtered = spec;
+  filtered.first_rows = std::max(spec.first_rows, kFilteredFirstRowsMin);
+  return InFullBatches(std::make_unique<FilteredScan>(std::move(graphs), filtered), spec);
 }
 
 }  // namespace quadraft::store

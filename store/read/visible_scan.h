@@ -16,7 +16,7 @@
 
 namespace quadraft::store {
 
-// As ReadView::Scan of graphs->view().
+// As ReadView::Scan of graphs->view(). The sizes of the batches do not depend on hidden rows.
 std::unique_ptr<QuadScan> ScanVisible(std::shared_ptr<VisibleGraphs> graphs, const ScanSpec& spec);
 
 // The graph that the scan's prefix names.
