@@ -10,6 +10,7 @@
 #include "node/remote_content.h"
 #include "node/traces.h"
 #include "sparql/federation/documents.h"
+#include "sparql/federation/refusal.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
@@ -164,7 +165,7 @@ void Remote::Asking::TakeAnswers() {
     }
     const std::string service = StrCat("SERVICE <", (*calls)[i].endpoint, ">: ");
     if (absl::IsPermissionDenied(answer.status()) || absl::IsResourceExhausted(answer.status())) {
-      results.push_back(Annotate(answer.status(), StrCat("SERVICE <", (*calls)[i].endpoint, ">")));
+      results.push_back(AnnotateWhole(answer.status(), StrCat("SERVICE <", (*calls)[i].endpoint, ">")));
     } else if (!answer.ok()) {
       results.push_back(sparql::BadGateway(StrCat(service, answer.status().message())));
     } else if (answer->status != 200) {
@@ -285,11 +286,12 @@ Task<StatusOr<http::Response>> Remote::Fetch(std::string* iri, MonotonicTime dea
   if (iri->starts_with("file:")) {
     QR_CO_ASSIGN_OR_RETURN(const std::string path, sparql::PathOfFileIri(*iri));
     if (options_.read_file == nullptr) {
-      co_return Status(absl::StatusCode::kPermissionDenied, "this node may read no files; it may after a start with --load-folder");
+      co_return sparql::NotAllowedBySettings("this node may read no files; a start with --load-folder allows it");
     }
     const auto text = std::make_shared<StatusOr<std::string>>(std::string());
     Closure read = [text, path, bytes_max, read_file = options_.read_file] { *text = read_file(path, bytes_max); };
     co_await RunOffloaded(env_.executor(), std::move(read));
+    if (absl::IsPermissionDenied(text->status())) co_return sparql::NotAllowedBySettings(Message(text->status()));
     QR_CO_RETURN_IF_ERROR(text->status());
     co_return http::Response{.body = *std::move(*text)};
   }

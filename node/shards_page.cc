@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
 #include "node/json.h"
 
@@ -49,7 +50,7 @@ StatusOr<std::string> ShardOfJson(const Shards& shards, std::string_view text) {
   if (text.starts_with('<') && text.ends_with('>')) text = text.substr(1, text.size() - 2);
   rdf::Term subject = rdf::Term::Iri(std::string(text));
   if (text.starts_with("_:")) {
-    subject = rdf::Term::Blank(std::string(text.substr(2)));
+    subject = rdf::Term::Blank(rdf::StoredLabel(text.substr(2)));
   } else if (text.find(':') == text.npos) {
     return InvalidArgument(
         "\"", text, "\": expected the IRI of a subject, like http://example.org/a, or _:label");
@@ -57,6 +58,7 @@ StatusOr<std::string> ShardOfJson(const Shards& shards, std::string_view text) {
   const uint32_t bucket = shards.map().BucketOf(subject);
   const size_t shard = shards.map().OfBucket(bucket);
   std::string name;
+  rdf::MakeLabelsPortable(&subject);
   rdf::AppendNTerm(&name, subject);
   JsonObject row;
   row.Add("subject", name);

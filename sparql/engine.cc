@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/rdf/portable_labels.h"
 #include "sparql/entailment/entailment.h"
 #include "sparql/exec/row_table.h"
 #include "sparql/exec/solutions.h"
@@ -77,6 +78,11 @@ class RunningBase : public RunningQuery {
     if (bytes <= kTextBytesUncounted && text_charge_ == nullptr) return OkStatus();
     if (text_charge_ == nullptr) text_charge_ = std::make_unique<MemoryCharge>(&solutions_->context());
     return text_charge_->Set(2 * bytes);
+  }
+
+  Status WriteQuad(rdf::Quad* quad) {
+    for (rdf::Term* term : {&quad->subject, &quad->object, &quad->graph}) rdf::MakeLabelsPortable(term);
+    return writer_->Triple(*quad);
   }
 
   void CountRows(size_t rows) {
@@ -156,6 +162,12 @@ class RunningSelect : public RunningBase {
     for (size_t c = 0; !all_there && c < row_.size(); ++c) {
       if (!is_elsewhere(c)) continue;
       QR_ASSIGN_OR_RETURN(terms_[c], context.Lookup(id_of(c)));
+      row_[c] = &terms_[c];
+    }
+    for (size_t c = 0; c < row_.size(); ++c) {
+      if (row_[c] == nullptr || !rdf::MayNeedPortableLabels(*row_[c])) continue;
+      if (row_[c] != &terms_[c]) terms_[c] = *row_[c];
+      rdf::MakeLabelsPortable(&terms_[c]);
       row_[c] = &terms_[c];
     }
     return HoldText(text_bytes);
@@ -313,7 +325,7 @@ class RunningConstruct : public RunningBase {
     QR_ASSIGN_OR_RETURN(quad.object, solutions_->Lookup(ids[2]));
     QR_ASSIGN_OR_RETURN(quad.graph, solutions_->Lookup(ids[3]));
     QR_RETURN_IF_ERROR(HoldText(quad.object.value.size()));
-    return writer_->Triple(quad);
+    return WriteQuad(&quad);
   }
 
   std::vector<std::array<Slot, kParts>> slots_;
@@ -416,7 +428,7 @@ class RunningDescribe : public RunningBase {
       QR_ASSIGN_OR_RETURN(quad.predicate, solutions_->Lookup(batch.columns[0][row]));
       QR_ASSIGN_OR_RETURN(quad.object, solutions_->Lookup(object));
       QR_RETURN_IF_ERROR(HoldText(quad.object.value.size()));
-      QR_RETURN_IF_ERROR(writer_->Triple(quad));
+      QR_RETURN_IF_ERROR(WriteQuad(&quad));
       if (store::TagOf(object) == store::IdTag::kBlank) QR_RETURN_IF_ERROR(known_->Insert(&object).status());
     }
     return OkStatus();

@@ -201,7 +201,7 @@ StatusOr<OperatorPtr> QueryRun::BuildWithChildren(const Plan& plan, std::vector<
     case PlanKind::kDistinct: return OperatorPtr(new DistinctOperator(context_, child(0)));
     case PlanKind::kReduced: return OperatorPtr(new ReducedOperator(context_, child(0)));
     case PlanKind::kSlice: return OperatorPtr(new SliceOperator(context_, child(0), plan.offset, plan.limit));
-    case PlanKind::kGraphLoop: return OperatorPtr(new GraphLoopOperator(this, plan));
+    case PlanKind::kGraphLoop: return OperatorPtr(new GraphLoopOperator(this, plan, children.empty() ? nullptr : child(0)));
   }
   return Internal("unknown plan kind");
 }

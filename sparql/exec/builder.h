@@ -16,6 +16,7 @@
 #include "sparql/exec/explain.h"
 #include "sparql/exec/operator.h"
 #include "sparql/exec/row_table.h"
+#include "sparql/planner/named_graphs.h"
 #include "sparql/planner/planner.h"
 
 namespace quadraft::sparql {
@@ -23,7 +24,8 @@ namespace quadraft::sparql {
 class QueryRun {
  public:
   QueryRun(ExecContext* context, Planner* planner, const std::vector<std::string>* variables)
-      : context_(context), planner_(planner), variables_(variables), env_(context) {}
+      : context_(context), planner_(planner), variables_(variables), env_(context),
+        named_graphs_(context, planner->dataset().named_graphs) {}
 
   // `ordered`: the caller relies on plan.order.
   StatusOr<OperatorPtr> Build(const Plan& plan, bool ordered = false);
@@ -40,6 +42,7 @@ class QueryRun {
   ExecContext& context() { return *context_; }
   Planner& planner() { return *planner_; }
   EvaluationEnvironment& env() { return env_; }
+  NamedGraphs& named_graphs() { return named_graphs_; }
   // A variable that the query's author wrote: no blank node, none of the planner's.
   bool IsVisible(Var var) const;
 
@@ -57,6 +60,7 @@ class QueryRun {
   Planner* const planner_;
   const std::vector<std::string>* const variables_;
   EvaluationEnvironment env_;
+  NamedGraphs named_graphs_;
   PlanMeasures* measures_ = nullptr;  // While a measured plan is built.
   absl::flat_hash_map<const Plan*, const RowTable*> bindings_;  // Never iterated.
 };

@@ -183,12 +183,28 @@ StatusOr<rdf::Term> ExecContext::Lookup(TermId id) {
   return *term;
 }
 
-std::string ExecContext::NewBlankLabel() {
+std::string ExecContext::BlankLabelPrefix() const {
   char digits[17];
   uint64_t salt = blank_salt_;
   for (int i = 15; i >= 0; --i, salt >>= 4) digits[i] = "0123456789abcdef"[salt & 15];
   digits[16] = '\0';
-  return StrCat("q", digits, "b", blank_count_++);
+  return StrCat("q", digits, "b");
+}
+
+std::string ExecContext::NewBlankLabel() { return StrCat(BlankLabelPrefix(), blank_count_++); }
+
+Status ExecContext::AdoptBlanks(const rdf::Term& term) {
+  if (term.is_triple()) {
+    const rdf::TripleParts parts = term.Parts();
+    QR_RETURN_IF_ERROR(AdoptBlanks(parts.subject));
+    return AdoptBlanks(parts.object);
+  }
+  if (!term.is_blank() || !adopted_blanks_.insert(term.value).second) return OkStatus();
+  return Charge(TermBytes(term));  // Given back with the whole query.
+}
+
+bool ExecContext::IsOwnBlankLabel(std::string_view label) const {
+  return label.starts_with(BlankLabelPrefix()) || adopted_blanks_.contains(label);
 }
 
 }  // namespace quadraft::sparql

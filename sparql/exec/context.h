@@ -3,7 +3,7 @@
 //   QR_RETURN_IF_ERROR(context.CheckInterrupted());          // Once per batch, in every loop.
 //   QR_ASSIGN_OR_RETURN(TermId id, context.IdOf(term));      // kLocal when the dictionary does not know the term.
 //   MemoryCharge charge(&context); QR_RETURN_IF_ERROR(charge.Set(buffer_bytes));
-//   if (context.ShouldSpill(charge.bytes(), more_bytes)) ...           // Put it on disk first: spill_file.h.
+//   if (context.ShouldSpill(charge.bytes(), more_bytes)) ...           // Put it on disk first: spill_space.h.
 //   QR_RETURN_IF_ERROR(context.CountWork(text.size()));      // In loops whose steps may be long: over texts, over pairs.
 //
 // Invariants: 1. within a query, id equality is term equality: IdOf asks the dictionary before it makes a local id; 2. every
@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -102,9 +103,15 @@ class ExecContext {
 
   // A label that no other call of this query returns; made from the seed, so queries with other seeds rarely share any.
   std::string NewBlankLabel();
+  // Notes that the blank nodes in `term` belong to this query, as those of a SERVICE's answer do.
+  Status AdoptBlanks(const rdf::Term& term);
+  // Whether NewBlankLabel returned the label, or AdoptBlanks saw it. An id cannot tell that: a
+  // stored blank node that occurs only inside triple terms has a local id, too.
+  bool IsOwnBlankLabel(std::string_view label) const;
 
  private:
   Status TakeFromPool(size_t bytes);
+  std::string BlankLabelPrefix() const;
   // Only this query writes its progress.
   static void NotePeak(uint64_t bytes, std::atomic<uint64_t>* peak) {
     if (bytes > peak->load(std::memory_order_relaxed)) peak->store(bytes, std::memory_order_relaxed);
@@ -126,6 +133,7 @@ class ExecContext {
   OperatorUsage* usage_ = nullptr;
   uint64_t blank_count_ = 0;
   uint64_t blank_salt_ = 0;
+  std::set<std::string, std::less<>> adopted_blanks_;
   std::vector<std::unique_ptr<rdf::Term>> local_terms_;
   absl::flat_hash_map<std::string, uint32_t> local_ids_;  // By EncodeTerm; never iterated.
   CacheBudget caches_;

@@ -1,33 +1,36 @@
 #include "sparql/exec/graph_loop.h"
 
+#include <utility>
+
 #include "sparql/exec/builder.h"
 
 namespace quadraft::sparql {
 
-GraphLoopOperator::GraphLoopOperator(QueryRun* run, const Plan& plan)
+GraphLoopOperator::GraphLoopOperator(QueryRun* run, const Plan& plan, OperatorPtr candidates)
     : Operator(&run->context(), plan.vars),
       run_(run),
       pattern_(plan.pattern),
       scope_(plan.scope),
       variable_(plan.graph_variable),
-      graphs_(run->planner().dataset().named_graphs) {}
+      candidates_(std::move(candidates)) {}
 
 StatusOr<std::optional<TermId>> GraphLoopOperator::NextGraph() {
-  if (graphs_ != nullptr) {
-    if (next_ >= graphs_->size()) return std::optional<TermId>();
-    return std::optional<TermId>((*graphs_)[next_++]);
+  while (candidates_ != nullptr) {
+    if (next_ == candidate_batch_.rows) {
+      next_ = 0;
+      QR_ASSIGN_OR_RETURN(const size_t rows, candidates_->Next(&candidate_batch_));
+      if (rows == 0) return std::optional<TermId>();
+    }
+    const TermId candidate = candidate_batch_.columns[0][next_];
+    if (candidate == kNoTerm) {  // Bindings are ascending, so no graph was opened before.
+      candidates_.reset();
+      break;
+    }
+    ++next_;
+    QR_ASSIGN_OR_RETURN(const bool named, run_->named_graphs().Has(candidate));
+    if (named) return std::optional<TermId>(candidate);
   }
-  if (scan_ == nullptr) scan_ = context().view().Scan({store::Permutation::kGspo, {}});
-  // The default graph has the smallest graph id of all.
-  const TermId after = last_graph_.value_or(store::kDefaultGraphId);
-  QR_RETURN_IF_ERROR(scan_->SeekTo({after.Next()}));
-  store::ColumnBatch raw;
-  QR_ASSIGN_OR_RETURN(const size_t rows, scan_->Next(&raw));
-  if (rows == 0) return std::optional<TermId>();
-  // A batch may run over several graphs and a scan never goes back: the next graph gets a scan of its own.
-  last_graph_ = raw.columns[0][0];
-  scan_ = nullptr;
-  return last_graph_;
+  return run_->named_graphs().At(next_++);
 }
 
 StatusOr<bool> GraphLoopOperator::OpenNext() {

@@ -17,13 +17,15 @@ class QueryRun;
 
 class GraphLoopOperator : public Operator {
  public:
-  GraphLoopOperator(QueryRun* run, const Plan& plan);
+  // `candidates` yields the only graphs that need to be opened, each once; it may yield other terms
+  // too. When it is null, or its first row is unbound, every named graph is opened.
+  GraphLoopOperator(QueryRun* run, const Plan& plan, OperatorPtr candidates = nullptr);
 
  protected:
   Status Produce(Batch* out) override;
 
  private:
-  // The next named graph; nullopt after the last.
+  // The next graph to open; nullopt after the last.
   StatusOr<std::optional<TermId>> NextGraph();
   StatusOr<bool> OpenNext();
 
@@ -31,10 +33,9 @@ class GraphLoopOperator : public Operator {
   const Pattern* const pattern_;
   const PlanScope scope_;
   const Var variable_;
-  const GraphSet graphs_;                  // FROM NAMED; null: every named graph of the store.
-  std::unique_ptr<store::QuadScan> scan_;  // Over the store's graphs, when graphs_ is null.
-  std::optional<TermId> last_graph_;
-  size_t next_ = 0;
+  OperatorPtr candidates_;
+  Batch candidate_batch_;
+  size_t next_ = 0;  // The next row of candidate_batch_, or the number of the next named graph.
   TermId graph_;
   OperatorPtr inner_;
   Batch batch_;

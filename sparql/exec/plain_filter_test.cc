@@ -141,10 +141,12 @@ std::vector<std::string> Answer(const std::string& text, const QueryLimits& limi
   return lines;
 }
 
-void ExpectSame(const std::string& pattern, const std::string& condition, size_t rows_min = 1) {
+// `has_rows`: whether the condition lets anything through.
+void ExpectSame(const std::string& pattern, const std::string& condition, bool has_rows = true) {
   const auto expected =
       Answer(StrCat("SELECT * { ", pattern, " FILTER(IF(", condition, ", true, false)) }"));
-  EXPECT_GT(expected.size(), rows_min) << condition;  // One line is the header.
+  ASSERT_FALSE(expected.empty()) << condition;
+  EXPECT_EQ(expected.size() > 1, has_rows) << condition;  // One line is the header.
   EXPECT_EQ(Answer(StrCat("SELECT * { ", pattern, " FILTER(", condition, ") }")), expected)
       << pattern << condition;
   SpillDisk disk;
@@ -167,7 +169,7 @@ TEST(PlainFilterTest, EqualityJoins) {
   // Where ?z may be unbound, and where another part binds it.
   ExpectSame("?a <p:v> ?x OPTIONAL { ?a <p:even> ?z } ?b <p:odd> ?y", "COALESCE(?z, ?x) = ?y");
   ExpectSame("{ ?a <p:v> ?x OPTIONAL { ?a <p:even> ?z } } { ?b <p:odd> ?y } { ?c <p:even> ?z }",
-             "COALESCE(?z, ?x) = ?y", 0);
+             "COALESCE(?z, ?x) = ?y");
 }
 
 TEST(PlainFilterTest, EqualityInOptional) {
@@ -188,12 +190,14 @@ TEST(PlainFilterTest, Lists) {
       ", 'a'@en, true, '2020-01-01T12:00:00Z'^^<http://www.w3.org/2001/XMLSchema#dateTime>, <e:a>, "
       "'a'^^<e:type>";
   for (const std::string& list : {names, numbers, mixed}) {
-    for (const char* form :
-         {"?x IN (", "?x NOT IN (", "STR(?x) IN (", "?x + 1 IN (", "?x + 1 NOT IN ("}) {
-      ExpectSame("?a <p:v> ?x", StrCat(form, list, ")"), 0);
-    }
-    ExpectSame("?a <p:v> ?x OPTIONAL { ?a <p:even> ?z }", StrCat("?z IN (", list, ")"), 0);
-    ExpectSame("?a <p:v> ?x OPTIONAL { ?a <p:even> ?z }", StrCat("?z NOT IN (", list, ")"), 0);
+    for (const char* form : {"?x IN (", "?x NOT IN ("})
+      ExpectSame("?a <p:v> ?x", StrCat(form, list, ")"));
+    // No string is a number, and a comparison with a literal of an unknown type is an error.
+    ExpectSame("?a <p:v> ?x", StrCat("STR(?x) IN (", list, ")"), list == names);
+    ExpectSame("?a <p:v> ?x", StrCat("?x + 1 IN (", list, ")"), list != names);
+    ExpectSame("?a <p:v> ?x", StrCat("?x + 1 NOT IN (", list, ")"), list != mixed);
+    ExpectSame("?a <p:v> ?x OPTIONAL { ?a <p:even> ?z }", StrCat("?z IN (", list, ")"));
+    ExpectSame("?a <p:v> ?x OPTIONAL { ?a <p:even> ?z }", StrCat("?z NOT IN (", list, ")"));
   }
   ExpectSame("?a <p:v> ?x", "?x = <e:a> || ?x IN ('a', 'A') || 'e:a' = ?x");
   ExpectSame("?a <p:v> ?x . ?b <p:even> ?x", "?a IN (<n:1>, <n:2>, <n:3>) && ?b IN (<n:1>, <n:2>)");
@@ -202,10 +206,12 @@ TEST(PlainFilterTest, Lists) {
 TEST(PlainFilterTest, Ranges) {
   for (const char* condition :
        {"?x >= 100 && ?x < 110", "?x > 100.5 && ?x <= 103.5", "3 > ?x && ?x >= -2.5", "?x = 7",
-        "?x = 7.5", "?x = 7e0", "?x > 1160", "?x < -498", "?x >= 1e30", "?x < 1e30 && ?x > 1100",
-        "?x > 5 && ?x < 5", "?x > 16777216 ", "?x >= 1152921504606846976",
-        "?x < -1152921504606846976 || ?x = 3"}) {
-    ExpectSame("?a <p:many> ?x", condition, 0);
+        "?x = 7e0", "?x > 1160", "?x < -498", "?x >= 1e30", "?x < 1e30 && ?x > 1100",
+        "?x > 16777216 ", "?x >= 1152921504606846976", "?x < -1152921504606846976 || ?x = 3"}) {
+    ExpectSame("?a <p:many> ?x", condition);
+  }
+  for (const char* condition : {"?x = 7.5", "?x > 5 && ?x < 5"}) {
+    ExpectSame("?a <p:many> ?x", condition, /*has_rows=*/false);
   }
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sparql/exec/builder.h"
+#include "sparql/exec/supported.h"
 #include "sparql/planner/plan_nodes.h"
 
 namespace quadraft::sparql {
@@ -37,6 +38,7 @@ class PatternSolutions : public Solutions {
       : variables_(variables), columns_(std::move(columns)), context_(std::move(view), limits) {}
 
   Status Open(const Pattern& pattern, const Dataset& dataset) {
+    QR_RETURN_IF_ERROR(CheckSupported(pattern, context_.view()));
     QR_ASSIGN_OR_RETURN(ResolvedDataset resolved, ResolvedDataset::Resolve(dataset, &context_));
     planner_.emplace(&context_, variables_.size(), std::move(resolved));
     run_.emplace(&context_, &*planner_, &variables_);

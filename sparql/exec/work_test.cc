@@ -9,56 +9,11 @@
 #include "gtest/gtest.h"
 #include "sparql/exec/builder.h"
 #include "sparql/parser/parser.h"
+#include "sparql/testing/counting_view.h"
 #include "sparql/testing/memory_view.h"
 
 namespace quadraft::sparql {
 namespace {
-
-// Counts the rows that are read, scans that are opened, and terms that are looked up.
-class CountingView : public store::ReadView {
- public:
-  explicit CountingView(std::shared_ptr<const MemoryView> base) : base_(std::move(base)) {}
-  uint64_t count() const { return count_; }
-
-  Timestamp timestamp() const override { return base_->timestamp(); }
-  std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
-    ++count_;
-    return std::make_unique<CountingScan>(base_->Scan(spec), &count_);
-  }
-  StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
-    return base_->EstimateRows(spec);
-  }
-  StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override {
-    return base_->EstimateDistinct(spec);
-  }
-  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
-    return base_->Find(term);
-  }
-  StatusOr<rdf::Term> Lookup(TermId id) const override {
-    ++count_;
-    return base_->Lookup(id);
-  }
-
- private:
-  class CountingScan : public store::QuadScan {
-   public:
-    CountingScan(std::unique_ptr<store::QuadScan> base, uint64_t* count)
-        : base_(std::move(base)), count_(count) {}
-    StatusOr<size_t> Next(store::ColumnBatch* batch) override {
-      auto rows = base_->Next(batch);
-      if (rows.ok()) *count_ += *rows;
-      return rows;
-    }
-    Status SeekTo(const std::vector<TermId>& key) override { return base_->SeekTo(key); }
-
-   private:
-    const std::unique_ptr<store::QuadScan> base_;
-    uint64_t* const count_;
-  };
-
-  const std::shared_ptr<const MemoryView> base_;
-  mutable uint64_t count_ = 0;
-};
 
 // `n` orders of n / 2 customers, who live in cities and know the next one. Each order has a buyer, only some have
 // him as a customer.
@@ -247,6 +202,121 @@ TEST(WorkTest, Cycles) {
   ExpectLinear("SELECT * { ?x <e:knows>* ?x }");
   ExpectLinear("SELECT * { ?o <e:customer> ?x . ?x <e:knows>+ ?x }");
   ExpectLinear("ASK { ?x <e:knows>+ ?y }", 0);
+}
+
+// `n` graphs with a chain of two parts each, and in the default graph an index of them.
+std::shared_ptr<const MemoryView> SmallGraphs(uint64_t n) {
+  std::vector<rdf::Quad> quads;
+  const rdf::Term part = rdf::Term::Iri("e:part");
+  for (uint64_t i = 0; i < n; ++i) {
+    const auto iri = [i](std::string_view kind) { return rdf::Term::Iri(StrCat("e:", kind, i)); };
+    quads.push_back({iri("doc"), rdf::Term::Iri("e:in"), iri("g"), {}});
+    quads.push_back({iri("doc"), rdf::Term::Iri("e:about"), iri("x"), {}});
+    quads.push_back({iri("x"), part, iri("y"), iri("g")});
+    quads.push_back({iri("y"), part, iri("z"), iri("g")});
+  }
+  return MemoryView::Of(std::move(quads));
+}
+
+TEST(WorkTest, GraphLoopOpensOnlyTheGraphsThatCanMatch) {
+  const auto data = SmallGraphs(2000);
+  const std::pair<std::string_view, uint64_t> kCases[] = {
+      {"<e:doc7> <e:in> ?g GRAPH ?g { ?x <e:part>+ ?y }", 3},
+      {"GRAPH ?g { ?x <e:part>+ ?y } <e:doc7> <e:in> ?g", 3},
+      {"<e:doc7> <e:in> ?g ; <e:about> ?x GRAPH ?g { ?x <e:part>+ ?y }", 2},
+      {"<e:doc7> <e:in> ?g OPTIONAL { GRAPH ?g { ?x <e:part>+ ?y } }", 3},
+      {"<e:doc7> <e:in> ?g GRAPH ?g { ?x ?p ?y MINUS { ?y ?p ?z } }", 1},
+      {"<e:doc7> <e:in> ?g GRAPH ?g { ?x ?p ?y FILTER EXISTS { ?y ?p ?z } }", 1},
+      {"<e:doc7> <e:in> ?g GRAPH ?g { SELECT (COUNT(*) AS ?n) { ?x ?p ?y } }", 1},
+      {"VALUES ?g { <e:g7> <e:x7> <e:none> 1 } GRAPH ?g { SELECT (COUNT(*) AS ?n) { } }", 1},
+      {"BIND(IRI(CONCAT('e:g', '7')) AS ?g) GRAPH ?g { ?x <e:part>+ ?y }", 3},
+      {"BIND(<e:g7> AS ?g) OPTIONAL { GRAPH ?g { ?x <e:part>+ ?y } }", 3},
+      {"GRAPH ?g { ?x <e:part>+ ?y } FILTER(?g = <e:g7>)", 3},
+      {"GRAPH ?g { ?x <e:part>+ ?y } FILTER(?g IN (<e:g7>, <e:g8>))", 6},
+      {"GRAPH ?g { <e:x7> <e:part>+ ?y }", 2},
+      {"GRAPH ?g { ?x <e:part>+ <e:z7> }", 2},
+      {"GRAPH ?g { <e:z7> (<e:other>|^<e:part>)+ ?y }", 2},
+      {"GRAPH ?g { <e:x7> <e:other>*/<e:part> ?y }", 1},
+      {"GRAPH ?g { { <e:x7> <e:part>+ ?y } UNION { <e:y8> <e:part>+ ?y } }", 3},
+      {"GRAPH ?g { SELECT ?y { <e:x7> ?p ?y } LIMIT 1 }", 1},
+      {"<e:doc7> <e:about> ?x GRAPH ?g { ?x <e:part>+ ?y }", 2},
+      {"<e:doc7> <e:about> ?x GRAPH ?g { ?x <e:part>* ?y }", 3},
+  };
+  for (const auto& [pattern, rows] : kCases) {
+    const Result result = Execute(StrCat("SELECT * { ", pattern, " }"), data);
+    EXPECT_EQ(result.rows, rows) << pattern;
+    // The planner may read one batch as a sample.
+    EXPECT_LT(result.work, kBatchRows + 200) << pattern << "\n" << result.plan;
+  }
+}
+
+TEST(WorkTest, GraphLoopOpensAllGraphsWhereAnyCanMatch) {
+  constexpr uint64_t kGraphs = 2000;
+  const auto data = SmallGraphs(kGraphs);
+  const std::pair<std::string_view, uint64_t> kCases[] = {
+      {"GRAPH ?g { <e:x7> <e:part>* ?y }", kGraphs + 2},
+      {"GRAPH ?g { SELECT (COUNT(*) AS ?n) { <e:x7> ?p ?y } }", kGraphs},
+      {"VALUES ?g { UNDEF <e:g7> } GRAPH ?g { ?x <e:part>+ ?y }", 3 * kGraphs + 3},
+  };
+  for (const auto& [pattern, rows] : kCases) {
+    const Result result = Execute(StrCat("SELECT * { ", pattern, " }"), data);
+    EXPECT_EQ(result.rows, rows) << pattern;
+    EXPECT_LT(result.work, 50 * kGraphs) << pattern << "\n" << result.plan;
+  }
+}
+
+TEST(WorkTest, GraphLoopInsideExists) {
+  constexpr uint64_t kGraphs = 400;
+  const auto data = SmallGraphs(kGraphs);
+  for (const char* text :
+       {"SELECT * { ?d <e:in> [] FILTER NOT EXISTS { GRAPH ?g { ?d <e:part>+ ?y } } }",
+        "SELECT * { ?d <e:about> ?x FILTER EXISTS { GRAPH ?g { ?x <e:part>+ ?y } } }",
+        // The first graph answers, and the graphs are listed once for all rows.
+        "SELECT * { ?d <e:in> [] FILTER EXISTS { GRAPH ?g { ?d <e:part>* ?y } } }"}) {
+    const Result result = Execute(text, data);
+    EXPECT_EQ(result.rows, kGraphs) << text;
+    EXPECT_LT(result.work, 30 * kGraphs) << text << "\n" << result.plan;
+  }
+}
+
+// A ring of `n` people, in which each link is reified, once directly and once inside another term.
+std::shared_ptr<const MemoryView> ReifiedRing(uint64_t n) {
+  std::vector<rdf::Quad> quads;
+  const auto iri = [](std::string_view kind, uint64_t i) {
+    return rdf::Term::Iri(StrCat("e:", kind, i));
+  };
+  for (uint64_t i = 0; i < n; ++i) {
+    const rdf::Term link =
+        rdf::Term::Triple(iri("s", i), rdf::Term::Iri("e:knows"), iri("s", (i + 1) % n));
+    quads.push_back({iri("r", i), rdf::Term::Iri(rdf::kRdfReifies), link, {}});
+    quads.push_back({iri("r", i), rdf::Term::Iri("e:since"), iri("year", i), {}});
+    quads.push_back({iri("w", i),
+                     rdf::Term::Iri("e:heard"),
+                     rdf::Term::Triple(iri("w", i), rdf::Term::Iri("e:says"), link),
+                     {}});
+  }
+  return MemoryView::Of(std::move(quads));
+}
+
+TEST(WorkTest, TripleTermsJoinOnTheirParts) {
+  constexpr uint64_t kPeople = 1500;
+  const auto data = ReifiedRing(kPeople);
+  const auto link = [](char from, char to) {
+    return StrCat("<< ?", std::string(1, from), " <e:knows> ?", std::string(1, to),
+                  " >> <e:since> [] . ");
+  };
+  for (const std::string& pattern : {
+           link('a', 'b') + link('b', 'c'),
+           link('a', 'b') + link('c', 'd') + "FILTER(?b = ?c)",
+           link('a', 'b') + "OPTIONAL { " + link('b', 'c') + "}",
+           link('a', 'b') + "?w <e:heard> <<( ?v <e:says> <<( ?b <e:knows> ?c )>> )>>",
+           // Twelve items, which are ordered greedily.
+           link('a', 'b') + link('b', 'c') + link('c', 'd') + link('d', 'e'),
+       }) {
+    const Result result = Execute("SELECT * { " + pattern + " }", data);
+    EXPECT_EQ(result.rows, kPeople) << pattern;
+    EXPECT_LT(result.work, 100 * kPeople) << pattern << "\n" << result.plan;
+  }
 }
 
 }  // namespace

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/rdf/iri.h"
-#include "sparql/protocol/errors.h"
+#include "sparql/federation/refusal.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -50,9 +50,7 @@ StatusOr<std::string> AllowList::UrlFor(std::string_view iri, std::string_view f
     const std::string_view rest = iri.substr(entry.iri.size());
     if (!Climbs(rest)) return StrCat(entry.url, rest);
   }
-  return WithAdvice(Status(absl::StatusCode::kPermissionDenied,
-                           Absl(StrCat("this node may not ask <", iri, ">; it may after a start with ", flag, " ", iri))),
-                    "Whoever runs the node can allow it: no right of yours is missing.");
+  return NotAllowedBySettings(StrCat("this node may not ask <", iri, ">; a start with ", flag, " ", iri, " allows it"));
 }
 
 }  // namespace quadraft::sparql

@@ -287,10 +287,12 @@ Status Federation::AddRows(const Results& results, const rdf::Term* endpoint) {
     bool fits = true;
     for (size_t c = 0; c < columns.size(); ++c) {
       if (sources[c] < given.size()) row[c] = given[sources[c]];
-      if (row[c] && row[c]->is_blank()) {
-        const auto [label, fresh] = labels.try_emplace(row[c]->value);
-        if (fresh) label->second = StrCat("s", limits_.random_seed, "a", answers_, "n", labels.size());
-        row[c] = rdf::Term::Blank(label->second);
+      if (row[c]) {
+        rdf::RenameBlanks(&*row[c], [&](std::string_view remote) {
+          const auto [label, fresh] = labels.try_emplace(std::string(remote));
+          if (fresh) label->second = StrCat("s", limits_.random_seed, "a", answers_, "n", labels.size());
+          return label->second;
+        });
       }
       if (endpoint != nullptr && columns[c] == std::get<Var>(service_->graph)) {
         fits = !row[c] || *row[c] == *endpoint;

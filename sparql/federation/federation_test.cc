@@ -218,5 +218,23 @@ TEST(DocumentsTest, PackedOnesAreUnpackedOnce) {
   EXPECT_FALSE(TakeDocument("application/n-triples", http::Gzip(packed), 0, &load).ok());
 }
 
+TEST(FederationUpdateTest, RemoteBlankNodesAreNewAlsoInsideTripleTerms) {
+  const rdf::Term blank = rdf::Term::Blank("b0");
+  Endpoints endpoints;
+  endpoints.views["http://e/far"] =
+      MemoryView::Of({{blank, Iri("p"), rdf::Term::Triple(blank, Iri("p"), Iri("o")), {}}});
+  auto update = ParseUpdate("INSERT { ?s ?p ?o } WHERE { SERVICE <http://e/far> { ?s ?p ?o } }", {});
+  UpdateOperation& operation = update->operations[0];
+  Federation federation(operation.where.get(), operation.variables, operation.dataset, nullptr, {});
+  const auto calls = federation.Next();
+  ASSERT_TRUE(federation.Take({endpoints.Ask(calls->at(0))}).ok());
+  const auto effect = EvaluateUpdate(*update, MemoryView::Of({{blank, Iri("q"), Iri("o"), {}}}), "u1", {});
+  ASSERT_TRUE(effect.ok()) << ToString(effect.status());
+  ASSERT_EQ(effect->writes.inserts.size(), 1u);
+  const rdf::Quad& quad = effect->writes.inserts[0];
+  EXPECT_TRUE(quad.subject.value.starts_with("u1")) << quad.subject.value;
+  EXPECT_EQ(quad.object.Parts().subject, quad.subject);
+}
+
 }  // namespace
 }  // namespace quadraft::sparql

@@ -140,18 +140,8 @@ StatusOr<std::unique_ptr<BoundExpression::Node>> BoundExpression::BindLeaf(const
 }
 
 Status BoundExpression::BindFunction(const Expression& expression, Node* node) {
-  std::string name = expression.function;
-  if (name.find(':') == std::string::npos) {
-    for (char& c : name) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
-  }
-  node->function = FindFunction(name);
-  if (node->function == nullptr) return Unimplemented("the function ", expression.function);
-  const int count = static_cast<int>(expression.args.size());
-  const int arity_max = node->function->arity_max;
-  if (count < node->function->arity_min || (arity_max != kAnyArity && count > arity_max)) {
-    return InvalidArgument(expression.function, " called with ", count, " arguments");
-  }
-  node->special = SpecialByName(name);
+  QR_ASSIGN_OR_RETURN(node->function, ResolveFunction(expression.function, expression.args.size()));
+  node->special = SpecialByName(node->function->name);
   if (node->special == SpecialFunction::kBound && expression.args[0]->kind != ExpressionKind::kVariable) {
     return InvalidArgument("BOUND needs a variable");
   }

@@ -101,4 +101,18 @@ const FunctionRow* FindFunction(std::string_view name) {
   return nullptr;
 }
 
+StatusOr<const FunctionRow*> ResolveFunction(std::string_view name, size_t arguments) {
+  std::string key(name);
+  if (key.find(':') == std::string::npos) {
+    for (char& c : key) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
+  }
+  const FunctionRow* const row = FindFunction(key);
+  if (row == nullptr) return Unimplemented("the function ", name, " is not supported");
+  const int count = static_cast<int>(arguments);
+  if (count < row->arity_min || (row->arity_max != kAnyArity && count > row->arity_max)) {
+    return InvalidArgument(name, " called with ", count, " arguments");
+  }
+  return row;
+}
+
 }  // namespace quadraft::sparql

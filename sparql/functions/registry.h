@@ -44,6 +44,9 @@ struct FunctionRow {
 
 std::span<const FunctionRow> FunctionTable();
 const FunctionRow* FindFunction(std::string_view name);
+// The function that a call names, in any case of letters unless the name is an IRI. Unimplemented:
+// there is no such function. InvalidArgument: it does not take that many arguments.
+StatusOr<const FunctionRow*> ResolveFunction(std::string_view name, size_t arguments);
 
 // The families (one file each).
 namespace functions {

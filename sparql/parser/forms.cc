@@ -1,4 +1,5 @@
 // The four query forms and their datasets (rules 7, 10 to 16, 73, 74).
+#include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/parser/parser_impl.h"
 
@@ -67,6 +68,9 @@ Status Parser::ParseConstructWhere(Query* query) {
   QR_RETURN_IF_ERROR(ParseTriplesTemplate(TripleContext::kTemplate, &triples));
   if (!AcceptPunctuation("}"))
     return Unexpected("'}' or a triple (CONSTRUCT WHERE holds triples only)");
+  std::erase_if(triples, [](const TriplePattern& triple) {
+    return IsQueryHint(triple.subject, triple.predicate, triple.object);
+  });
   std::map<std::string, Var> blanks;
   for (TriplePattern& triple : triples) {
     query->construct.push_back(ToTemplate(triple));

@@ -193,7 +193,8 @@ class Parser {
   StatusOr<PatternPtr> ParseGroupPattern();  // The same with its filters applied.
   Status ParseGroupElements(Group* group);
   Status ParseGroupElement(Group* group, bool* known);  // *known: false when token_ starts none.
-  Status ParseTriplesInto(Group* group, bool fresh_block);
+  // Clears *fresh_block once the block has a triple; query hints do not count.
+  Status ParseTriplesInto(Group* group, bool* fresh_block);
   Status ParseOptional(Group* group);
   Status ParseBind(Group* group);
   StatusOr<PatternPtr> ParseGroupOrUnion();

@@ -1,4 +1,5 @@
 // Group graph patterns to algebra (rules 53 to 68, 61; section 18.2.2).
+#include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/parser/parser_impl.h"
 
@@ -56,8 +57,7 @@ Status Parser::ParseGroupElements(Group* group) {
   while (true) {
     if (AtTriples()) {
       if (after_triples) return Unexpected("'.' between triples");
-      QR_RETURN_IF_ERROR(ParseTriplesInto(group, fresh_block));
-      fresh_block = false;
+      QR_RETURN_IF_ERROR(ParseTriplesInto(group, &fresh_block));
       after_triples = !AcceptPunctuation(".");
       continue;
     }
@@ -78,11 +78,15 @@ Status Parser::ParseGroupElements(Group* group) {
   }
 }
 
-Status Parser::ParseTriplesInto(Group* group, bool fresh_block) {
+Status Parser::ParseTriplesInto(Group* group, bool* fresh_block) {
   std::vector<TriplePattern> triples;
   QR_RETURN_IF_ERROR(ParseTriplesSameSubject(TripleContext::kPattern, &triples));
+  std::erase_if(triples, [](const TriplePattern& triple) {
+    return IsQueryHint(triple.subject, triple.predicate, triple.object);
+  });
+  if (triples.empty()) return OkStatus();
   Pattern* last = group->pattern.get();
-  if (!fresh_block) {  // Then the last thing joined was this block.
+  if (!std::exchange(*fresh_block, false)) {  // Then the last thing joined was this block.
     if (last->kind == PatternKind::kJoin) last = last->children[1].get();
     for (TriplePattern& triple : triples) last->triples.push_back(std::move(triple));
     return OkStatus();

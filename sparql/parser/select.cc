@@ -15,8 +15,17 @@ bool Mentions(Expression* expression, const std::set<Var>& variables) {
   return found;
 }
 
-// The first variable outside EXISTS patterns that `allowed` does not hold.
+// A function that an IRI names, other than a cast. The grammar allows it to be a custom aggregate.
+bool MayBeCustomAggregate(const Expression& expression) {
+  return expression.kind == ExpressionKind::kFunction &&
+         expression.function.find(':') != std::string::npos &&
+         !expression.function.starts_with(rdf::kXsd);
+}
+
+// The first variable outside EXISTS patterns and custom aggregates that `allowed` does not hold.
+// The engine refuses a custom aggregate by its name.
 const Var* FindOutside(const Expression& expression, const std::set<Var>& allowed) {
+  if (MayBeCustomAggregate(expression)) return nullptr;
   if (expression.kind == ExpressionKind::kVariable && !allowed.contains(expression.variable)) {
     return &expression.variable;
   }

@@ -1,4 +1,5 @@
 // The update operations (rules 29 to 52; SPARQL 1.1 Update, section 3).
+#include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/parser/parser_impl.h"
 
 namespace quadraft::sparql {
@@ -45,6 +46,7 @@ PatternPtr PatternOf(const std::vector<QuadTemplate>& quads) {
   std::vector<PatternPtr> parts;
   const VarOrTerm* graph = nullptr;
   for (const QuadTemplate& quad : quads) {
+    if (IsQueryHint(quad.subject, quad.predicate, quad.object)) continue;
     const auto* term = std::get_if<rdf::Term>(&quad.graph);
     const bool in_default = term != nullptr && term->is_default_graph();
     if (graph == nullptr || *graph != quad.graph) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <deque>
+#include <map>
 #include <optional>
 
 #include "core/base/check.h"
@@ -74,6 +75,7 @@ class JoinSearch {
       alone_.push_back(std::move(alone));
     }
     QR_RETURN_IF_ERROR(FindStars());
+    FindUnpacked();
     PlanPtr best;
     if (items_.size() <= kExhaustiveItemsMax) {
       best = Exhaustive();
@@ -124,6 +126,42 @@ class JoinSearch {
       }
     }
     return candidates;
+  }
+
+  // An item whose triple terms are taken apart before it is joined, so that the join can be on
+  // their parts. Adding the items one at a time would make a cartesian product first.
+  struct Unpacked {
+    std::vector<size_t> items;  // The item, then its triple terms.
+    PlanPtr plan;
+    VarSet vars;
+  };
+
+  void FindUnpacked() {
+    std::map<Var, size_t> terms;  // The items that are triple terms, by their variables.
+    for (size_t i = 0; i < items_.size(); ++i) {
+      if (const auto& term = items_[i].triple_term) terms.emplace(term->term, i);
+    }
+    for (size_t i = 0; i < items_.size() && !terms.empty(); ++i) {
+      if (alone_[i].plans().empty()) continue;
+      Unpacked unpacked{{i}, alone_[i].Cheapest(), {}};
+      // Taking a term apart appends the variables of the terms inside it.
+      for (size_t v = 0; v < unpacked.plan->certain.size(); ++v) {
+        const auto term = terms.find(unpacked.plan->certain[v]);
+        if (term == terms.end()) continue;
+        const PlanPtr packed = unpacked.plan;
+        unpacked.plan = Filtered(MakeTripleTerm(packed, *items_[term->second].triple_term), {packed.get()});
+        unpacked.items.push_back(term->second);
+      }
+      unpacked.vars = MakeSet(unpacked.plan->vars);
+      if (unpacked.items.size() > 1) unpacked_.push_back(std::move(unpacked));
+    }
+  }
+
+  void Extend(const Candidates& lefts, const Unpacked& unpacked, Candidates* out) const {
+    for (const PlanPtr& left : lefts.plans()) {
+      OfferHashJoin(left, unpacked.plan, std::nullopt, out);
+      OfferHashJoin(unpacked.plan, left, std::nullopt, out);
+    }
   }
 
   Status FindStars() {
@@ -177,7 +215,11 @@ class JoinSearch {
                return part.id != kNoTerm || plan.IsCertain(*part.var);
              });
     }
-    const VarSet& vars = items_[index].vars;
+    return ConnectedTo(plan, items_[index].vars);
+  }
+
+  template <typename Vars>
+  bool ConnectedTo(const Vars& plan, const VarSet& vars) const {
     if (std::any_of(vars.begin(), vars.end(), [&](Var var) { return plan.Has(var); })) return true;
     return std::any_of(equalities_.begin(), equalities_.end(), [&](const Equality& equality) {
       return (IsSubset(equality.right_vars, vars) && Decides(PlanOf(plan), equality.left_vars, shared_)) ||
@@ -211,7 +253,7 @@ class JoinSearch {
 
   void OfferBindJoin(const PlanPtr& left, size_t index, Candidates* out) {
     const PlanPtr& alone = items_[index].leaf;
-    const VarSet vars = Intersection(MakeSet(left->certain), MakeSet(alone->certain));
+    const VarSet vars = BindableVars(*left, MakeSet(alone->certain), items_[index].loop_variable);
     // A look-up for each left row at least.
     if (vars.empty() || !status_.ok() || out->Beat(*left, left->cost + left->rows * kSeekCost)) return;
     const StatusOr<const BoundLeaf*> bound = Bound(*left, index, vars);
@@ -288,6 +330,13 @@ class JoinSearch {
       if (set == cyclic) OfferLeapfrogJoin(set, &best[set]);
       if (best[set].plans().empty()) continue;
       bool any_connected = false;
+      for (const Unpacked& unpacked : unpacked_) {
+        ItemSet added = 0;
+        for (const size_t i : unpacked.items) added |= BitOf(i);
+        if ((set & added) != 0 || !ConnectedTo(*best[set].plans()[0], unpacked.vars)) continue;
+        any_connected = true;
+        Extend(best[set], unpacked, &best[set | added]);
+      }
       for (const bool cartesian : {false, true}) {
         if (cartesian && any_connected) break;
         for (size_t i = 0; i < items_.size(); ++i) {
@@ -331,19 +380,35 @@ class JoinSearch {
     return best->rows + best->cost;
   }
 
-  // The item that is joined next: the one with the fewest rows and the least cost, for a large result hurts everything after it.
-  std::optional<size_t> ChooseNext(const Candidates& current, ItemSet joined, const std::vector<bool>& used) {
+  // One item, or when `unpacked` is set all of its items.
+  struct Choice {
+    size_t index = 0;
+    const Unpacked* unpacked = nullptr;
+  };
+
+  // What is joined next: that with the fewest rows and the least cost, for a large result hurts everything after it.
+  std::optional<Choice> ChooseNext(const Candidates& current, ItemSet joined, const std::vector<bool>& used) {
     std::vector<PlanVars> vars;
     for (const PlanPtr& plan : current.plans()) vars.emplace_back(*plan);
-    std::optional<size_t> chosen;
+    std::optional<Choice> chosen;
     double best = 0;
+    for (const Unpacked& unpacked : unpacked_) {
+      const bool taken = std::any_of(unpacked.items.begin(), unpacked.items.end(), [&used](size_t i) { return used[i]; });
+      // An item that joins by itself is left to the loop below, which knows more ways.
+      if (taken || Connected(vars[0], unpacked.items[0]) || !ConnectedTo(vars[0], unpacked.vars)) continue;
+      if (!context_->CheckInterrupted().ok()) return std::nullopt;
+      Candidates extended;
+      Extend(current, unpacked, &extended);
+      const double score = extended.Cheapest()->rows + extended.Cheapest()->cost;
+      if (!chosen || score < best) chosen = Choice{unpacked.items[0], &unpacked}, best = score;
+    }
     for (const bool cartesian : {false, true}) {
-      if (chosen) break;
+      if (cartesian && chosen) break;
       for (size_t i = 0; i < items_.size(); ++i) {
         if (used[i] || (!cartesian && !Connected(vars[0], i))) continue;
         if (i % kItemsPerCheck == 0 && !context_->CheckInterrupted().ok()) return std::nullopt;
         const std::optional<double> score = ScoreOf(current, vars, joined, i);
-        if (score && (!chosen || *score < best)) chosen = i, best = *score;
+        if (score && (!chosen || *score < best)) chosen = Choice{i}, best = *score;
       }
     }
     return chosen;
@@ -361,14 +426,23 @@ class JoinSearch {
     ItemSet joined = BitOf(first);
     Candidates current = alone_[first];
     MemoryCharge charge(context_);
-    for (size_t step = 1; step < items_.size(); ++step) {
-      const std::optional<size_t> chosen = ChooseNext(current, joined, used);
+    for (size_t step = 1; step < items_.size();) {
+      const std::optional<Choice> chosen = ChooseNext(current, joined, used);
       QR_RETURN_IF_ERROR(context_->CheckInterrupted());
       QR_CHECK(chosen.has_value()) << "something binds each triple term";
       Candidates next;
-      Extend(current, joined, *chosen, &next);
-      used[*chosen] = true;
-      joined |= BitOf(*chosen);
+      std::vector<size_t> added = {chosen->index};
+      if (chosen->unpacked != nullptr) {
+        Extend(current, *chosen->unpacked, &next);
+        added = chosen->unpacked->items;
+      } else {
+        Extend(current, joined, chosen->index, &next);
+      }
+      for (const size_t i : added) {
+        used[i] = true;
+        joined |= BitOf(i);
+      }
+      step += added.size();
       current = std::move(next);
       // Every operator has columns for all that those below it bind: thousands of them need more memory than there may be.
       QR_RETURN_IF_ERROR(charge.Add(current.plans()[0]->vars.size() * kBytesPerColumn));
@@ -384,6 +458,7 @@ class JoinSearch {
   std::vector<Equality> equalities_;  // Those of *filters_ that may join.
   VarSet shared_;                     // Variables of more than one item.
   std::vector<Candidates> alone_;
+  std::vector<Unpacked> unpacked_;
   std::vector<bool> plain_;           // Greedy(): IsPlain(i).
   Stars stars_;
   std::deque<BoundLeaf> bound_leaves_;

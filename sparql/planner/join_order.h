@@ -41,6 +41,7 @@ struct JoinItem {
   // Plans the leaf anew with `bindings` joined to its innermost parts (planner.h); unset when that is no use.
   std::function<StatusOr<PlanPtr>(const PlanPtr& bindings)> bound_leaf;
   VarSet vars;
+  std::optional<Var> loop_variable;  // The leaf is a GRAPH loop over this variable.
 };
 
 StatusOr<PlanPtr> SearchJoins(ExecContext* context, IndexCounts* counts, std::vector<JoinItem> items,

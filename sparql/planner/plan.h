@@ -52,7 +52,7 @@ enum class PlanKind : uint8_t {
   kDistinct,
   kReduced,
   kSlice,      // offset, limit
-  kGraphLoop,  // `pattern` once for each named graph, which `graph_variable` is bound to
+  kGraphLoop,  // `pattern` once for each named graph, which `graph_variable` is bound to; child[0], if any: only for those graphs
 };
 
 // The graph that patterns match: the default graph, one named graph, each named graph in turn, or the merge of all named graphs.

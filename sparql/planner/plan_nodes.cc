@@ -394,6 +394,11 @@ std::shared_ptr<Plan> MakeHashJoin(PlanPtr probe, PlanPtr build, bool optional, 
   return plan;
 }
 
+VarSet BindableVars(const Plan& left, const VarSet& right_certain, std::optional<Var> loop_variable) {
+  if (loop_variable && left.Has(*loop_variable) && !left.IsCertain(*loop_variable)) return {*loop_variable};
+  return Intersection(MakeSet(left.certain), right_certain);
+}
+
 PlanPtr MakeBindings(const Plan& left, const VarSet& vars) {
   auto plan = NewPlan(PlanKind::kBindings, {});
   plan->vars = plan->certain = plan->order = vars;

@@ -65,7 +65,11 @@ PlanPtr MakeTripleTerm(PlanPtr left, const TripleTermSlots& slots);
 // `equal`: what `conditions`, or a filter that the caller puts on top, compare; they are evaluated all the same.
 std::shared_ptr<Plan> MakeHashJoin(PlanPtr probe, PlanPtr build, bool optional, std::vector<PlannedFilter> conditions,
                                    std::vector<EqualSides> equal = {}, std::optional<KnownJoin> known = {});
-// What `left` has for `vars`, which it binds in every row.
+// The variables for whose values in `left` a bind join may evaluate `right`: those that both bind
+// in every row. When `right` is a GRAPH loop over `loop_variable`, and `left` may leave that unbound
+// (BIND, OPTIONAL), it is that variable alone: the loop opens all graphs for an unbound value.
+VarSet BindableVars(const Plan& left, const VarSet& right_certain, std::optional<Var> loop_variable);
+// What `left` has for `vars`, which BindableVars chose.
 PlanPtr MakeBindings(const Plan& left, const VarSet& vars);
 // As MakeHashJoin; `right` was planned with `bindings` among its parts.
 std::shared_ptr<Plan> MakeBindJoin(PlanPtr left, PlanPtr right, PlanPtr bindings, bool optional, std::vector<PlannedFilter> conditions,

@@ -240,6 +240,7 @@ Status Planner::Flatten(const Pattern& pattern, const PlanScope& scope, Filters*
   Filters inside = TakeThoseInside(pattern, scope, filters);
   QR_ASSIGN_OR_RETURN(item.leaf, PlanAlone(pattern, scope, inside));
   item.vars = MakeSet(item.leaf->vars);
+  item.loop_variable = LoopVariable(pattern, *item.leaf);
   if (MayBind(pattern)) {
     item.bound_leaf = [this, &pattern, &scope, inside = std::move(inside)](const PlanPtr& bindings) {
       return PlanBound(pattern, scope, inside, bindings, /*depth=*/1);
@@ -334,7 +335,8 @@ StatusOr<std::shared_ptr<Plan>> Planner::JoinOptional(PlanPtr left, const Patter
   };
   std::vector<EqualSides> equal = between(*left, *right);
   auto by_hash = MakeHashJoin(left, right, true, conditions, std::move(equal));
-  const VarSet shared = Intersection(Intersection(MakeSet(left->certain), MakeSet(right->certain)), Free(Certain(pattern), scope));
+  const VarSet shared =
+      BindableVars(*left, Intersection(MakeSet(right->certain), Free(Certain(pattern), scope)), LoopVariable(pattern, *right));
   if (shared.empty() || !MayBind(pattern) || right->cost <= left->rows) return by_hash;
   const PlanPtr bindings = MakeBindings(*left, shared);
   // For what the rows outside have, each OPTIONAL in another is planned once: such a chain may be as deep as it wants.
@@ -418,6 +420,7 @@ StatusOr<PlanPtr> Planner::PlanValues(const Pattern& pattern, const PlanScope& s
       TermId id = kNoTerm;
       if (cell.has_value()) {
         QR_ASSIGN_OR_RETURN(id, context_->IdOf(*cell));
+        QR_RETURN_IF_ERROR(context_->AdoptBlanks(*cell));  // Only answers of SERVICE have any.
       }
       ids.push_back(id);
     }

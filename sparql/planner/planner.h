@@ -16,6 +16,7 @@
 #include "sparql/algebra/algebra.h"
 #include "sparql/exec/context.h"
 #include "sparql/planner/filter_shapes.h"
+#include "sparql/planner/graph_anchors.h"
 #include "sparql/planner/join_order.h"
 #include "sparql/planner/plan.h"
 
@@ -79,6 +80,18 @@ class Planner {
   StatusOr<PlanPtr> PlanGraph(const Pattern& pattern, const PlanScope& scope, Filters* filters);
   StatusOr<PlanPtr> PlanGraphVariable(const Pattern& pattern, Var variable, const PlanScope& scope,
                                       Filters* filters);
+  StatusOr<PlanPtr> PlanGraphLoop(const Pattern& pattern, Var variable, const PlanScope& scope,
+                                  const Filters& filters);
+  // The graphs that the loop needs to open; null when it must open all, or finding them would cost
+  // more than `cost_max`. Takes bindings_ when the loop makes the join with them unnecessary.
+  StatusOr<PlanPtr> PlanGraphCandidates(const Pattern& child, Var graph, const PlanScope& scope,
+                                        const Filters& filters, double cost_max);
+  // The graphs in which the anchor matches, for any of bindings_.
+  StatusOr<PlanPtr> PlanAnchor(const GraphAnchor& anchor, Var graph, const PlanScope& scope);
+  // The graph's variable when `pattern` is a GRAPH whose plan is a loop. See BindableVars.
+  static std::optional<Var> LoopVariable(const Pattern& pattern, const sparql::Plan& plan);
+  // A table with each of the constants once.
+  StatusOr<PlanPtr> PlanList(Var var, const std::vector<const rdf::Term*>& constants);
   StatusOr<PlanPtr> PlanNamedGraph(const Pattern& child, TermId graph, const PlanScope& scope, Filters* filters);
   StatusOr<PlanPtr> PlanValues(const Pattern& pattern, const PlanScope& scope);
   StatusOr<PlanPtr> PlanGroup(const Pattern& pattern, const PlanScope& scope);

@@ -162,6 +162,22 @@ StatusOr<std::vector<PinnedVar>> Planner::Pin(Filters* filters, std::vector<Join
   return taken;
 }
 
+StatusOr<PlanPtr> Planner::PlanList(Var var, const std::vector<const rdf::Term*>& constants) {
+  std::vector<TermId> ids;
+  for (const rdf::Term* constant : constants) {
+    QR_ASSIGN_OR_RETURN(const TermId id, context_->IdOf(*constant));
+    ids.push_back(id);
+  }
+  std::sort(ids.begin(), ids.end());
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  auto values = NewPlan(PlanKind::kValues, {});
+  values->vars = values->certain = values->order = {var};
+  for (const TermId id : ids) values->value_rows.push_back({id});
+  values->rows = values->cost = static_cast<double>(ids.size());
+  values->distinct = {values->rows};
+  return PlanPtr(values);
+}
+
 Status Planner::AddLists(Filters* filters, std::vector<JoinItem>* items) {
   for (size_t i = 0; i < filters->size(); ++i) {
     const auto listed = ListedBy(*(*filters)[i].filter.expression);
@@ -170,20 +186,8 @@ Status Planner::AddLists(Filters* filters, std::vector<JoinItem>* items) {
       return item.leaf != nullptr ? item.leaf->IsCertain(listed->var) : Contains(item.vars, listed->var);
     });
     if (!bound) continue;
-    std::vector<TermId> ids;
-    for (const rdf::Term* constant : listed->constants) {
-      QR_ASSIGN_OR_RETURN(const TermId id, context_->IdOf(*constant));
-      ids.push_back(id);
-    }
-    std::sort(ids.begin(), ids.end());
-    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
-    auto values = NewPlan(PlanKind::kValues, {});
-    values->vars = values->certain = values->order = {listed->var};
-    for (const TermId id : ids) values->value_rows.push_back({id});
-    values->rows = values->cost = static_cast<double>(ids.size());
-    values->distinct = {values->rows};
     JoinItem item;
-    item.leaf = std::move(values);
+    QR_ASSIGN_OR_RETURN(item.leaf, PlanList(listed->var, listed->constants));
     item.vars = {listed->var};
     items->push_back(std::move(item));
     filters->erase(filters->begin() + static_cast<ptrdiff_t>(i--));
@@ -339,16 +343,7 @@ StatusOr<PlanPtr> Planner::PlanGraphVariable(const Pattern& pattern, Var variabl
     *filters = std::move(outside);
     return PlanWith(child, inner, std::move(inside));
   }
-  auto plan = NewPlan(PlanKind::kGraphLoop, {});
-  plan->pattern = &child;
-  plan->graph_variable = variable;
-  plan->scope = scope;
-  plan->vars = Free(InScope(pattern), scope);
-  plan->certain = Free(Certain(pattern), scope);
-  constexpr double kGuessedRows = 1000;
-  plan->rows = plan->cost = kGuessedRows;
-  plan->distinct.assign(plan->vars.size(), kGuessedRows);
-  return PlanPtr(plan);
+  return PlanGraphLoop(pattern, variable, scope, *filters);
 }
 
 }  // namespace quadraft::sparql

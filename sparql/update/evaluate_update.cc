@@ -2,7 +2,9 @@
 // over the view as the ones before it left it, into one net write set.
 //
 // A graph exists when it holds a quad: CREATE of an empty graph and DROP of a missing one change
-// nothing and succeed.
+// nothing and succeed. A graph that the request created may be the source of ADD, COPY and MOVE
+// while it is still empty.
+#include <set>
 #include <utility>
 
 #include "core/base/check.h"
@@ -33,6 +35,7 @@ class BatchSolution : public Solution {
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return solutions_->Lookup(id); }
   StatusOr<bool> IsNewBlank(const rdf::Term& blank) const override {
+    if (!solutions_->context().IsOwnBlankLabel(blank.value)) return false;
     QR_ASSIGN_OR_RETURN(const auto id, solutions_->context().FindId(blank));
     return !id.has_value() || store::TagOf(*id) == store::IdTag::kLocal;
   }
@@ -92,14 +95,22 @@ class Evaluation {
     return OkStatus();
   }
 
-  // The view as the operations so far have left it.
+  // The view as the operations so far have left it. The next call changes it, so no scan of it may
+  // be open then.
   StatusOr<std::shared_ptr<const store::ReadView>> View() {
     if (writes_.changes() == 0 || QR_MUTANT("operations-see-only-the-base")) return base_;
-    if (overlay_ == nullptr || overlay_changes_ != writes_.changes()) {
-      QR_ASSIGN_OR_RETURN(overlay_, OverlayView::Make(&terms_, writes_.entries()));
-      overlay_changes_ = writes_.changes();
+    if (overlay_ == nullptr) overlay_ = std::make_shared<OverlayView>(&terms_);
+    for (const NetWrites::Entry* change : writes_.TakeChanged()) {
+      QR_RETURN_IF_ERROR(overlay_->Apply(*change, &terms_));
     }
     return std::shared_ptr<const store::ReadView>(overlay_);
+  }
+
+  // Each operation has its own seed, so that UUID(), STRUUID() and RAND() do not repeat.
+  QueryLimits OperationLimits() const {
+    QueryLimits limits = limits_;
+    limits.random_seed = Random(limits_.random_seed, StrCat("operation/", operations_)).Next();
+    return limits;
   }
 
   // A data block's label is the request's, so it is the same node in all its operations (the parser
@@ -128,9 +139,9 @@ class Evaluation {
     QR_ASSIGN_OR_RETURN(auto view, View());
     QR_ASSIGN_OR_RETURN(auto solutions,
                         Solutions::Open(*operation.where, operation.variables, operation.dataset,
-                                        std::move(view), limits_, columns));
+                                        std::move(view), OperationLimits(), columns));
     Templates deletes(&operation.deletes, "");
-    Templates inserts(&operation.inserts, StrCat(blank_prefix_, "t", operations_, "."));
+    Templates inserts(&operation.inserts, StrCat(blank_prefix_, "t", operations_));
     NetWrites inserted(limits_.memory_bytes_max);  // All deletes come before all inserts.
     Batch batch;
     BatchSolution solution(columns, operation.variables.size(), &batch, solutions.get());
@@ -199,6 +210,13 @@ class Evaluation {
   }
 
   Status Clear(const UpdateOperation& operation) {
+    if (operation.kind == UpdateKind::kDrop) {
+      if (operation.target == GraphTarget::kOne) {
+        created_.erase(operation.destination);
+      } else if (operation.target != GraphTarget::kDefault) {
+        created_.clear();
+      }
+    }
     switch (operation.target) {
       case GraphTarget::kOne:
         return ClearGraph(operation.destination);
@@ -224,12 +242,14 @@ class Evaluation {
     store::ScanSpec spec;
     spec.permutation = store::Permutation::kGspo;
     spec.prefix = {*id};
+    spec.first_rows = 1;
     store::ColumnBatch batch;
     QR_ASSIGN_OR_RETURN(const size_t rows, view->Scan(spec)->Next(&batch));
     return rows > 0;
   }
 
   Status Create(const UpdateOperation& operation) {
+    created_.insert(operation.destination);
     if (operation.silent) return OkStatus();
     QR_ASSIGN_OR_RETURN(const bool exists, Exists(operation.destination));
     if (!exists) return OkStatus();
@@ -241,7 +261,7 @@ class Evaluation {
   Status Transfer(const UpdateOperation& operation) {
     const rdf::Term& source = operation.source;
     const rdf::Term& destination = operation.destination;
-    if (!source.is_default_graph()) {
+    if (!source.is_default_graph() && !created_.contains(source)) {
       QR_ASSIGN_OR_RETURN(const bool exists, Exists(source));
       if (!exists && operation.silent) return OkStatus();
       if (!exists)
@@ -249,12 +269,14 @@ class Evaluation {
                         "> to take quads from; SILENT would let that pass");
     }
     if (source == destination) return OkStatus();
+    if (operation.kind == UpdateKind::kMove) created_.erase(source);
     reads_.AddGraph(source);
     std::vector<rdf::Quad> moved;
     NetWrites bound(limits_.memory_bytes_max);
     QR_RETURN_IF_ERROR(
         ForEachQuad(&source, [&bound](rdf::Quad quad) { return bound.Insert(std::move(quad)); }));
     moved = bound.Take().inserts;
+    if (moved.empty()) created_.insert(destination);
     if (operation.kind != UpdateKind::kAdd) QR_RETURN_IF_ERROR(ClearGraph(destination));
     for (rdf::Quad& quad : moved) {
       if (operation.kind == UpdateKind::kMove) QR_RETURN_IF_ERROR(writes_.Delete(quad));
@@ -270,8 +292,8 @@ class Evaluation {
   const QueryLimits limits_;
   NetWrites writes_;
   ReadPatterns reads_;
-  std::shared_ptr<const OverlayView> overlay_;
-  uint64_t overlay_changes_ = 0;
+  std::shared_ptr<OverlayView> overlay_;
+  std::set<rdf::Term> created_;  // Graphs that this request created and has not dropped since.
   uint64_t operations_ = 0;
 };
 

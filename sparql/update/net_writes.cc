@@ -21,7 +21,9 @@ Status NetWrites::Set(rdf::Quad quad, bool inserted) {
   const auto [it, fresh] = index_.try_emplace(rdf::QuadFingerprint(quad), entries_.size());
   if (!fresh) {
     Entry& entry = entries_[it->second];
-    changes_ += entry.inserted != inserted;
+    if (entry.inserted == inserted) return OkStatus();
+    ++changes_;
+    if (it->second < reported_) reversed_.push_back(it->second);
     entry.inserted = inserted;
     return OkStatus();
   }
@@ -35,6 +37,15 @@ Status NetWrites::Set(rdf::Quad quad, bool inserted) {
   return OkStatus();
 }
 
+std::vector<const NetWrites::Entry*> NetWrites::TakeChanged() {
+  std::vector<const Entry*> changed;
+  changed.reserve(reversed_.size() + entries_.size() - reported_);
+  for (const size_t number : reversed_) changed.push_back(&entries_[number]);
+  reversed_.clear();
+  for (; reported_ < entries_.size(); ++reported_) changed.push_back(&entries_[reported_]);
+  return changed;
+}
+
 txn::WriteSet NetWrites::Take() {
   txn::WriteSet writes;
   for (Entry& entry : entries_) {
@@ -42,6 +53,8 @@ txn::WriteSet NetWrites::Take() {
   }
   entries_.clear();
   index_.clear();
+  reversed_.clear();
+  reported_ = 0;
   return writes;
 }
 

@@ -34,6 +34,9 @@ class NetWrites {
 
   const std::vector<Entry>& entries() const { return entries_; }  // In order of first mention.
   uint64_t changes() const { return changes_; }  // Grows with every call that changed something.
+  // The entries that were added or reversed since the last call. An entry may be listed more than
+  // once. The pointers are valid until the next Insert, Delete or Take.
+  std::vector<const Entry*> TakeChanged();
   txn::WriteSet Take();
 
  private:
@@ -43,6 +46,8 @@ class NetWrites {
   size_t bytes_ = 0;
   uint64_t changes_ = 0;
   std::vector<Entry> entries_;
+  size_t reported_ = 0;           // How many entries there were at the last TakeChanged.
+  std::vector<size_t> reversed_;  // Those of them that were reversed since.
   absl::flat_hash_map<Hash128, size_t> index_;  // By QuadFingerprint; never iterated.
 };
 

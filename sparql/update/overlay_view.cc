@@ -1,6 +1,7 @@
 #include "sparql/update/overlay_view.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "store/read/term_id.h"
 
@@ -8,7 +9,7 @@ namespace quadraft::sparql {
 namespace {
 
 using Key = OverlayView::Key;
-using Range = OverlayView::Range;
+using Rows = OverlayView::Rows;
 
 // Sequences from here on are never the dictionary's.
 constexpr uint64_t kOverlaySequence = uint64_t{1} << (store::kIdValueBits - store::kBucketBits - 1);
@@ -38,27 +39,50 @@ int Compare(const Key& row, size_t from, const std::vector<TermId>& part) {
   return 0;
 }
 
-Range WithPrefix(const std::vector<Key>& rows, const std::vector<TermId>& prefix) {
-  const Key* const begin = rows.data();
-  const Key* const end = begin + rows.size();
-  const Key* const low =
-      std::partition_point(begin, end, [&](const Key& row) { return Compare(row, 0, prefix) < 0; });
-  return {low, std::partition_point(low, end,
-                                    [&](const Key& row) { return Compare(row, 0, prefix) <= 0; })};
+Key InOrderOf(size_t permutation, const Key& quad) {
+  const auto columns = store::PermutationColumns(static_cast<store::Permutation>(permutation));
+  Key row;
+  for (size_t i = 0; i < row.size(); ++i) row[i] = quad[static_cast<size_t>(columns[i])];
+  return row;
+}
+
+// The row that begins with `prefix` and has `rest` in its other columns.
+Key Padded(const std::vector<TermId>& prefix, TermId rest) {
+  Key row;
+  row.fill(rest);
+  std::copy(prefix.begin(), prefix.end(), row.begin());
+  return row;
+}
+
+struct Range {
+  Rows::const_iterator next, end;
+};
+
+Range WithPrefix(const Rows& rows, const std::vector<TermId>& prefix) {
+  return {rows.lower_bound(Padded(prefix, store::kNoTerm)),
+          rows.upper_bound(Padded(prefix, TermId(UINT64_MAX)))};
 }
 
 // The base's rows without the removed ones, merged with the added ones; a row in both comes once.
 class MergedScan : public store::QuadScan {
  public:
-  MergedScan(std::unique_ptr<store::QuadScan> base, Range added, Range removed, size_t prefix)
-      : base_(std::move(base)), added_(added), removed_(removed), prefix_(prefix) {}
+  MergedScan(std::unique_ptr<store::QuadScan> base, const Rows& added, const Rows& removed,
+             const store::ScanSpec& spec)
+      : base_(std::move(base)),
+        all_added_(added),
+        all_removed_(removed),
+        added_(WithPrefix(added, spec.prefix)),
+        removed_(WithPrefix(removed, spec.prefix)),
+        first_(Padded(spec.prefix, store::kNoTerm)),
+        prefix_(spec.prefix.size()),
+        next_rows_(std::clamp<size_t>(spec.first_rows, 1, store::kBatchRows)) {}
 
   StatusOr<size_t> Next(store::ColumnBatch* batch) override {
     const size_t width = 4 - prefix_;
     batch->columns.resize(width);
     for (auto& column : batch->columns) column.clear();
     size_t rows = 0;
-    for (; rows < store::kBatchRows; ++rows) {
+    for (const size_t wanted = std::exchange(next_rows_, store::kBatchRows); rows < wanted; ++rows) {
       QR_RETURN_IF_ERROR(FindBaseRow());
       const bool has_added = added_.next != added_.end;
       if (base_done_ && !has_added) break;
@@ -75,16 +99,24 @@ class MergedScan : public store::QuadScan {
 
   Status SeekTo(const std::vector<TermId>& key) override {
     const auto before = [&](const Key& row) { return Compare(row, prefix_, key) < 0; };
-    added_.next = std::partition_point(added_.next, added_.end, before);
+    if (added_.next != added_.end && before(*added_.next)) {
+      Key target = first_;
+      for (size_t i = 0; i < key.size() && prefix_ + i < 4; ++i) target[prefix_ + i] = key[i];
+      added_.next = all_added_.lower_bound(target);
+    }
     for (; at_ < buffered_; ++at_) {
-      Key row{};
-      for (size_t i = prefix_; i < 4; ++i) row[i] = buffer_.columns[i - prefix_][at_];
-      if (!before(row)) return OkStatus();
+      if (!before(BaseRow())) return OkStatus();
     }
     return base_done_ ? OkStatus() : base_->SeekTo(key);
   }
 
  private:
+  Key BaseRow() const {
+    Key row = first_;
+    for (size_t i = prefix_; i < 4; ++i) row[i] = buffer_.columns[i - prefix_][at_];
+    return row;
+  }
+
   // How the base's current row compares with `row`.
   int CompareToBase(const Key& row) const {
     for (size_t i = prefix_; i < 4; ++i) {
@@ -103,9 +135,13 @@ class MergedScan : public store::QuadScan {
         base_done_ = buffered_ == 0;
         continue;
       }
-      while (removed_.next != removed_.end && CompareToBase(*removed_.next) > 0) ++removed_.next;
+      // Many removed rows may be ones that the base never had, so they are not stepped over.
+      if (removed_.next != removed_.end && CompareToBase(*removed_.next) > 0) {
+        removed_.next = all_removed_.lower_bound(BaseRow());
+      }
       if (removed_.next == removed_.end || CompareToBase(*removed_.next) != 0) return OkStatus();
       ++at_;
+      ++removed_.next;
     }
     return OkStatus();
   }
@@ -114,17 +150,23 @@ class MergedScan : public store::QuadScan {
   store::ColumnBatch buffer_;
   size_t buffered_ = 0, at_ = 0;
   bool base_done_ = false;
+  const Rows& all_added_;
+  const Rows& all_removed_;
   Range added_, removed_;
+  const Key first_;  // The smallest row that has the prefix.
   const size_t prefix_;
+  size_t next_rows_;  // The most rows that the next batch may have.
 };
 
 }  // namespace
 
 StatusOr<std::optional<TermId>> OverlayTerms::Find(const rdf::Term& term) const {
-  QR_ASSIGN_OR_RETURN(const std::optional<TermId> known, base_->Find(term));
-  if (known.has_value()) return known;
-  const auto it = ids_.find(rdf::EncodeTerm(term));
-  return it == ids_.end() ? std::optional<TermId>() : std::optional<TermId>(it->second);
+  // The overlay's own ids come first: the dictionary is shared, and may learn a term at any time.
+  if (!ids_.empty()) {
+    const auto it = ids_.find(rdf::EncodeTerm(term));
+    if (it != ids_.end()) return std::optional<TermId>(it->second);
+  }
+  return base_->Find(term);
 }
 
 StatusOr<TermId> OverlayTerms::Intern(const rdf::Term& term) {
@@ -145,56 +187,64 @@ StatusOr<rdf::Term> OverlayTerms::Lookup(TermId id) const {
 
 StatusOr<std::shared_ptr<const OverlayView>> OverlayView::Make(
     OverlayTerms* terms, const std::vector<NetWrites::Entry>& changes) {
-  std::shared_ptr<OverlayView> view(new OverlayView(terms));
-  for (const NetWrites::Entry& change : changes) {
-    Key quad;
-    const rdf::Term* const positions[] = {&change.quad.subject, &change.quad.predicate,
-                                          &change.quad.object, &change.quad.graph};
-    for (size_t i = 0; i < 4; ++i) {
-      QR_ASSIGN_OR_RETURN(quad[i], terms->Intern(*positions[i]));
-    }
-    Append(quad, change.inserted ? &view->added_ : &view->removed_);
-  }
-  view->Sort();
+  auto view = std::make_shared<OverlayView>(terms);
+  for (const NetWrites::Entry& change : changes) QR_RETURN_IF_ERROR(view->Apply(change, terms));
   return std::shared_ptr<const OverlayView>(std::move(view));
 }
 
 std::shared_ptr<const OverlayView> OverlayView::WithAdded(const OverlayTerms* terms,
                                                           const std::vector<Key>& quads) {
-  std::shared_ptr<OverlayView> view(new OverlayView(terms));
-  for (const Key& quad : quads) Append(quad, &view->added_);
-  view->Sort();
+  auto view = std::make_shared<OverlayView>(terms);
+  std::vector<Key> rows(quads.size());
+  for (size_t p = 0; p < store::kPermutationCount; ++p) {
+    for (size_t i = 0; i < quads.size(); ++i) rows[i] = InOrderOf(p, quads[i]);
+    std::sort(rows.begin(), rows.end());  // Rows that come in order fill the tree's nodes.
+    view->added_[p].insert(rows.begin(), rows.end());
+  }
   return view;
 }
 
-void OverlayView::Append(const Key& quad, Permutations* rows) {
-  for (int p = 0; p < store::kPermutationCount; ++p) {
-    const auto columns = store::PermutationColumns(static_cast<store::Permutation>(p));
-    Key& row = (*rows)[static_cast<size_t>(p)].emplace_back();
-    for (size_t i = 0; i < 4; ++i) row[i] = quad[static_cast<size_t>(columns[i])];
+Status OverlayView::Apply(const NetWrites::Entry& change, OverlayTerms* terms) {
+  Key quad;
+  const rdf::Term* const positions[] = {&change.quad.subject, &change.quad.predicate,
+                                        &change.quad.object, &change.quad.graph};
+  for (size_t i = 0; i < 4; ++i) {
+    QR_ASSIGN_OR_RETURN(quad[i], terms->Intern(*positions[i]));
   }
-}
-
-void OverlayView::Sort() {
-  for (auto* rows : {&added_, &removed_}) {
-    for (auto& permutation : *rows) std::sort(permutation.begin(), permutation.end());
+  for (size_t p = 0; p < store::kPermutationCount; ++p) {
+    const Key row = InOrderOf(p, quad);
+    (change.inserted ? removed_ : added_)[p].erase(row);
+    (change.inserted ? added_ : removed_)[p].insert(row);
   }
+  ++changes_;
+  return OkStatus();
 }
 
 std::unique_ptr<store::QuadScan> OverlayView::Scan(const store::ScanSpec& spec) const {
   const auto p = static_cast<size_t>(spec.permutation);
-  return std::make_unique<MergedScan>(terms_->base()->Scan(spec),
-                                      WithPrefix(added_[p], spec.prefix),
-                                      WithPrefix(removed_[p], spec.prefix), spec.prefix.size());
+  return std::make_unique<MergedScan>(terms_->base()->Scan(spec), added_[p], removed_[p], spec);
+}
+
+// A large range is counted again only after changes of a quarter of its size, so that counting
+// takes constant time for each change.
+uint64_t OverlayView::Count(bool added, const store::ScanSpec& spec) const {
+  const auto p = static_cast<size_t>(spec.permutation);
+  Range range = WithPrefix(added ? added_[p] : removed_[p], spec.prefix);
+  uint64_t rows = 0;
+  for (; range.next != range.end && rows <= store::kExactCountRows; ++range.next) ++rows;
+  if (range.next == range.end) return rows;
+  LargeCount& known = large_[{added, spec.permutation, spec.prefix}];
+  if (changes_ - known.changes >= known.rows / 4) {
+    for (; range.next != range.end; ++range.next) ++rows;
+    known = {rows, changes_};
+  }
+  return known.rows;
 }
 
 // What was removed counts: a graph that an earlier operation emptied is not there for the next one.
 StatusOr<uint64_t> OverlayView::EstimateRows(const store::ScanSpec& spec) const {
   QR_ASSIGN_OR_RETURN(const uint64_t base, terms_->base()->EstimateRows(spec));
-  const auto p = static_cast<size_t>(spec.permutation);
-  const Range added = WithPrefix(added_[p], spec.prefix), removed = WithPrefix(removed_[p], spec.prefix);
-  const uint64_t rows = base + static_cast<uint64_t>(added.end - added.next);
-  const auto gone = static_cast<uint64_t>(removed.end - removed.next);
+  const uint64_t rows = base + Count(true, spec), gone = Count(false, spec);
   if (gone == 0) return rows;
   const auto scan = Scan(spec);
   store::ColumnBatch batch;

@@ -12,10 +12,13 @@
 #define QUADRAFT_SPARQL_UPDATE_OVERLAY_VIEW_H_
 
 #include <array>
+#include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
+#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "sparql/update/net_writes.h"
 #include "store/read/read_view.h"
@@ -39,17 +42,20 @@ class OverlayTerms {
 class OverlayView : public store::ReadView {
  public:
   using Key = std::array<TermId, 4>;
-  struct Range {
-    const Key* next;
-    const Key* end;
-  };
+  using Rows = absl::btree_set<Key>;
 
+  // A view without changes. `terms` must outlive it.
+  explicit OverlayView(const OverlayTerms* terms) : terms_(terms) {}
   // `terms` must outlive the view. `changes` are read now and not kept.
   static StatusOr<std::shared_ptr<const OverlayView>> Make(
       OverlayTerms* terms, const std::vector<NetWrites::Entry>& changes);
   // The same of quads to add, as ids of subject, predicate, object and graph.
   static std::shared_ptr<const OverlayView> WithAdded(const OverlayTerms* terms,
                                                       const std::vector<Key>& quads);
+
+  // Adds one change, which overrides an earlier one of the same quad, in logarithmic time. `terms`
+  // are those that the view was made with. No scan of the view may be open.
+  Status Apply(const NetWrites::Entry& change, OverlayTerms* terms);
 
   Timestamp timestamp() const override { return terms_->base()->timestamp(); }
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override;
@@ -65,14 +71,20 @@ class OverlayView : public store::ReadView {
   StatusOr<rdf::Term> Lookup(TermId id) const override { return terms_->Lookup(id); }
 
  private:
-  using Permutations = std::array<std::vector<Key>, store::kPermutationCount>;
-  explicit OverlayView(const OverlayTerms* terms) : terms_(terms) {}
-  static void Append(const Key& quad, Permutations* rows);
-  void Sort();
+  // The size of a range of more than kExactCountRows rows, and changes_ when it was counted.
+  struct LargeCount {
+    uint64_t rows = 0, changes = 0;
+  };
+
+  // How many of the added or removed rows match: exact up to kExactCountRows, an estimate beyond.
+  uint64_t Count(bool added, const store::ScanSpec& spec) const;
 
   const OverlayTerms* const terms_;
-  // Sorted, in each permutation's order of columns.
-  Permutations added_, removed_;
+  // In each permutation's order of columns.
+  std::array<Rows, store::kPermutationCount> added_, removed_;
+  uint64_t changes_ = 0;
+  // By `added`, permutation and prefix. Large ranges are few: a row lies in five of a permutation.
+  mutable std::map<std::tuple<bool, store::Permutation, std::vector<TermId>>, LargeCount> large_;
 };
 
 }  // namespace quadraft::sparql

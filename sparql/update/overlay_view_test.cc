@@ -109,6 +109,28 @@ TEST(OverlayViewTest, ScansLikeTheSetOfQuads) {
   }
 }
 
+TEST(OverlayViewTest, EstimatesFollowARangeThatGrowsAndShrinks) {
+  OverlayTerms terms(MemoryView::Of({}));
+  OverlayView view(&terms);
+  const rdf::Term a = rdf::Term::Iri("http://e/a");
+  constexpr uint64_t kRows = 4000;
+  for (uint64_t step = 0; step < 2 * kRows; ++step) {
+    const bool inserts = step < kRows;
+    const rdf::Term number = rdf::Term::Literal(StrCat(step % kRows), rdf::kXsdInteger);
+    ASSERT_TRUE(view.Apply({{a, a, number, {}}, inserts}, &terms).ok());
+    if (step % 50 != 0) continue;
+    const uint64_t rows = inserts ? step + 1 : 2 * kRows - step - 1;
+    const uint64_t estimate = *view.EstimateRows({});
+    if (rows <= store::kExactCountRows) {
+      EXPECT_EQ(estimate, rows);
+    } else {
+      EXPECT_GT(estimate, store::kExactCountRows);
+      EXPECT_LE(estimate, rows + rows / 2);
+      EXPECT_GE(estimate, inserts ? rows - rows / 4 : 0);
+    }
+  }
+}
+
 TEST(OverlayViewTest, TermsKeepTheirIds) {
   const rdf::Term a = rdf::Term::Iri("http://e/a");
   const auto base = MemoryView::Of({{a, a, a, rdf::Term::DefaultGraph()}});

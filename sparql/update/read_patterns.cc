@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/graph_sets.h"
 
 namespace quadraft::sparql {
@@ -89,6 +90,10 @@ class WhereReader {
   }
 
   void ReadTriple(const TriplePattern& triple, const Graphs& active) {
+    // Whether such a predicate is refused depends on its quads in all graphs and shards.
+    for (const ComputedPredicate& computed : ComputedPredicatesOf(triple)) {
+      out_->Add({std::nullopt, *computed.iri, std::nullopt, std::nullopt});
+    }
     if (triple.path != nullptr) {
       const bool open =
           std::holds_alternative<Var>(triple.subject) && std::holds_alternative<Var>(triple.object);

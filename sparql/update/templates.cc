@@ -41,18 +41,23 @@ StatusOr<bool> Templates::Fill(const QuadTemplate& quad, const VarOrTerm& positi
     if (store::TagOf(id) != store::IdTag::kLocal) return true;
     // No dictionary knows the term, so nobody has checked it as one that may be stored.
     if (!rdf::IsCheckedTerm(*term)) return false;
-    // A blank node among them was made by this query: its label is unique there only.
+    // The label of a blank node that this query made is unique there only. Other blank nodes are
+    // parts of stored triple terms, which have no ids of their own.
     Status status;
     rdf::RenameBlanks(term, [&](std::string_view label) {
       const StatusOr<bool> is_new = solution.IsNewBlank(rdf::Term::Blank(label));
       if (!is_new.ok()) status = is_new.status();
-      return is_new.ok() && *is_new ? StrCat(blank_prefix_, "n.", label) : std::string(label);
+      return is_new.ok() && *is_new ? StrCat(blank_prefix_, ".n.", label) : std::string(label);
     });
     QR_RETURN_IF_ERROR(status);
     return true;
   }
   *term = std::get<rdf::Term>(position);
-  rdf::RenameBlanks(term, [this](std::string_view label) { return StrCat(blank_prefix_, solutions_, ".", label); });
+  rdf::RenameBlanks(term, [this](std::string_view label) {
+    // The parser labels anonymous nodes ".0", ".1" and so on. Some clients refuse two dots in a row.
+    if (label.starts_with('.')) return StrCat(blank_prefix_, "s", solutions_, "a", label.substr(1));
+    return StrCat(blank_prefix_, ".", solutions_, ".", label);
+  });
   return true;
 }
 

@@ -2,7 +2,7 @@
 // section 16.2.1): what has an unbound variable or is no RDF quad is left out, also when only an IRI
 // in it is none (relative, with spaces); blank nodes of the template are new in every solution.
 //
-//   Templates inserts(operation.inserts, columns, "r7t0.");
+//   Templates inserts(operation.inserts, columns, "r7t0");
 //   QR_RETURN_IF_ERROR(inserts.Instantiate(batch, row, solutions, [&](rdf::Quad q) { return
 //   writes.Insert(std::move(q)); }));
 #ifndef QUADRAFT_SPARQL_UPDATE_TEMPLATES_H_
@@ -24,7 +24,7 @@ class Solution {
   virtual ~Solution() = default;
   virtual TermId IdOf(Var variable) const = 0;
   virtual StatusOr<rdf::Term> Lookup(TermId id) const = 0;
-  // Whether the query itself made the blank node (BNODE()): no dictionary knows it.
+  // Whether the blank node comes from BNODE() or from a SERVICE, and not from the store.
   virtual StatusOr<bool> IsNewBlank(const rdf::Term& blank) const = 0;
 };
 
@@ -32,8 +32,9 @@ class Templates {
  public:
   using Emit = std::function<Status(rdf::Quad)>;
 
-  // `quads` must outlive this. Blank nodes come out as `blank_prefix`, the number of the solution,
-  // '.', their own label; a blank node that the query itself made (BNODE()) gets the prefix too.
+  // `quads` must outlive this. The label of a template's blank node is made of `blank_prefix`, the
+  // number of the solution and its own label; a blank node that the query itself made (BNODE())
+  // gets the prefix too.
   Templates(const std::vector<QuadTemplate>* quads, std::string blank_prefix)
       : quads_(quads), blank_prefix_(std::move(blank_prefix)) {}
 

@@ -5,6 +5,7 @@
 #include "gtest/gtest.h"
 #include "sparql/engine.h"
 #include "sparql/parser/parser.h"
+#include "sparql/testing/counting_view.h"
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/w3c.h"
 
@@ -18,7 +19,7 @@ std::shared_ptr<const MemoryView> ViewOf(std::string_view trig) {
   return MemoryView::Of(quads.value_or(std::vector<rdf::Quad>()));
 }
 
-StatusOr<UpdateEffect> Evaluate(std::string_view text, std::shared_ptr<const MemoryView> view,
+StatusOr<UpdateEffect> Evaluate(std::string_view text, std::shared_ptr<const store::ReadView> view,
                                 QueryLimits limits = {}) {
   ParseOptions options;
   options.base = "http://e/";
@@ -145,6 +146,84 @@ TEST(UpdateTest, OperationsSeeEachOther) {
             ":b :m \"2\"^^<http://www.w3.org/2001/XMLSchema#integer> .\n"
             ":count :is \"2\"^^<http://www.w3.org/2001/XMLSchema#integer> .\n"
             ":new :m \"a literal unknown to the store\" .\n");
+}
+
+TEST(UpdateTest, RandomValuesDifferBetweenOperations) {
+  for (const char* call : {"UUID()", "STRUUID()", "RAND()", "BNODE()"}) {
+    const std::string one = StrCat("INSERT { :s :p ?x } WHERE { BIND(", call, " AS ?x) }");
+    const auto effect = Evaluate(StrCat(one, " ; ", one, " ; ", one), ViewOf(""));
+    ASSERT_TRUE(effect.ok()) << ToString(effect.status());
+    EXPECT_EQ(effect->writes.inserts.size(), 3u) << call;
+  }
+}
+
+TEST(UpdateTest, BlankNodeOnlyInsideTripleTermKeepsItsIdentity) {
+  constexpr std::string_view kBefore = ":r :of <<( _:k :p :o )>> .";
+  const std::string stored = ":r :of <<( _:k :p :o )>> .\n";
+  EXPECT_EQ(After(kBefore, "DELETE WHERE { ?r :of <<( ?s ?p ?o )>> }"), "");
+  EXPECT_EQ(After(kBefore, "INSERT { ?s ?p ?o } WHERE { ?r :of <<( ?s ?p ?o )>> }"),
+            stored + "_:k :p :o .\n");
+  EXPECT_EQ(After(kBefore, "INSERT { ?s :q :o } WHERE { ?r :of ?t BIND(SUBJECT(?t) AS ?s) }"),
+            stored + "_:k :q :o .\n");
+  EXPECT_EQ(After(kBefore, "INSERT { :r :to ?n } WHERE { ?r :of ?t BIND(TRIPLE(SUBJECT(?t), :q, :o) AS ?n) }"),
+            stored + ":r :to <<( _:k :q :o )>> .\n");
+  EXPECT_EQ(After("", "INSERT DATA { :r :of <<( _:k :p :o )>> } ; DELETE WHERE { ?r :of <<( ?s ?p ?o )>> }"), "");
+}
+
+TEST(UpdateTest, AnonymousTemplateNodesGetAlphanumericLabels) {
+  EXPECT_EQ(After("", "INSERT { :a :address [ :town 'Bern' ] } WHERE {}"),
+            ":a :address _:u1t1s0a0 .\n_:u1t1s0a0 :town \"Bern\" .\n");
+}
+
+TEST(UpdateTest, CreatedGraphIsASourceWhileEmpty) {
+  constexpr std::string_view kBefore = ":h { :s :p :o }";
+  EXPECT_EQ(After(kBefore, "CREATE GRAPH :g ; ADD :g TO :h"), ":s :p :o :h .\n");
+  EXPECT_EQ(After(kBefore, "CREATE SILENT GRAPH :g ; CLEAR GRAPH :g ; COPY :g TO :h"), "");
+  EXPECT_EQ(After(kBefore, "CREATE GRAPH :g ; MOVE :g TO :i ; MOVE :i TO :h"), "");
+  for (const char* gone : {"DROP GRAPH :g", "DROP NAMED", "MOVE :g TO :i"}) {
+    const auto effect = Evaluate(StrCat("CREATE GRAPH :g ; ", gone, " ; ADD :g TO :h"), ViewOf(kBefore));
+    EXPECT_TRUE(absl::IsNotFound(effect.status())) << gone;
+  }
+}
+
+// Each pending write is entered into the overlay once, which takes a search for its four terms.
+TEST(UpdateTest, WorkIsLinearInTheNumberOfOperations) {
+  constexpr size_t kPairs = 500;
+  std::string data, replace, drop;
+  for (size_t i = 0; i < kPairs; ++i) {
+    StrAppend(&data, ":s", i, " :v 'old' . :g", i, " { :s :v 'old' } ");
+    StrAppend(&replace, "DELETE WHERE { :s", i, " :v ?o } ; INSERT DATA { :s", i, " :v 'new' } ; ");
+    StrAppend(&drop, "DROP GRAPH :g", i, " ; INSERT DATA { GRAPH :g", i, " { :s :v 'new' } } ; ");
+  }
+  for (const std::string& text : {replace, drop}) {
+    const auto view = std::make_shared<CountingView>(ViewOf(data));
+    const auto effect = Evaluate(text, view);
+    ASSERT_TRUE(effect.ok()) << ToString(effect.status());
+    EXPECT_EQ(effect->writes.deletes.size(), kPairs);
+    EXPECT_EQ(effect->writes.inserts.size(), kPairs);
+    EXPECT_LT(view->count() + view->finds(), 30 * kPairs);
+  }
+}
+
+TEST(UpdateTest, OperationsSeeAQuadThatWasReversedSeveralTimes) {
+  EXPECT_EQ(After(":a :p :b .",
+                  "DELETE WHERE { :a :p ?o } ; INSERT { :saw :first ?o } WHERE { :a :p ?o } ; "
+                  "INSERT DATA { :a :p :b } ; INSERT { :saw :second ?o } WHERE { :a :p ?o } ; "
+                  "DELETE DATA { :a :p :b } ; INSERT { :saw :third ?o } WHERE { :a :p ?o }"),
+            ":saw :second :b .\n");
+}
+
+TEST(UpdateTest, VocabularyOfOtherStores) {
+  constexpr std::string_view kHint =
+      "<http://www.bigdata.com/queryHints#Prior> <http://www.bigdata.com/queryHints#runFirst> true";
+  EXPECT_EQ(After(":a :p :b .", StrCat("DELETE WHERE { ?s :p ?o . ", kHint, " }")), "");
+  EXPECT_EQ(After(":a :p :b .", StrCat("DELETE { ?s :p ?o } WHERE { ?s :p ?o . ", kHint, " }")), "");
+  const auto refused = Evaluate(
+      "DELETE { ?s :p ?o } WHERE { ?s :p ?o FILTER NOT EXISTS { ?o <bif:contains> 'x' } }", ViewOf(":a :p :b ."));
+  EXPECT_TRUE(absl::IsUnimplemented(refused.status())) << ToString(refused.status());
+  // The decision reads all graphs and shards, although the pattern names a subject.
+  EXPECT_TRUE(Reads("INSERT DATA { :s <bif:contains> 1 } ; DELETE WHERE { :s <bif:contains> ?o }")
+                  .contains("* bif:contains * *"));
 }
 
 TEST(UpdateTest, WithAndUsing) {

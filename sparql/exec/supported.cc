@@ -1,0 +1,68 @@
+#include "sparql/exec/supported.h"
+
+#include <optional>
+
+#include "sparql/algebra/foreign_vocabulary.h"
+#include "sparql/functions/registry.h"
+#include "store/read/term_id.h"
+
+namespace quadraft::sparql {
+namespace {
+
+StatusOr<bool> IsUsedInData(const ComputedPredicate& predicate, const store::ReadView& view) {
+  QR_ASSIGN_OR_RETURN(const std::optional<TermId> id, view.Find(*predicate.iri));
+  if (!id) return false;
+  const auto scan =
+      view.Scan({.permutation = store::Permutation::kPosg, .prefix = {*id}, .first_rows = 1});
+  // The ids of literals come after those of IRIs and blank nodes.
+  if (predicate.with_literal) {
+    QR_RETURN_IF_ERROR(scan->SeekTo({store::MakeTermId(store::IdTag::kLiteral, 0)}));
+  }
+  store::ColumnBatch batch;
+  QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+  return rows > 0;
+}
+
+Status CheckSupportedPredicates(const TriplePattern& triple, const store::ReadView& view) {
+  for (const ComputedPredicate& predicate : ComputedPredicatesOf(triple)) {
+    QR_ASSIGN_OR_RETURN(const bool used, IsUsedInData(predicate, view));
+    if (used) continue;
+    return Unimplemented("the predicate <", predicate.iri->value, ">",
+                         predicate.with_literal ? " with a literal" : "", " is not supported: it ",
+                         "belongs to ", predicate.feature, ", and no quad has it, so the pattern ",
+                         "would match nothing. Write this part in standard SPARQL.");
+  }
+  return OkStatus();
+}
+
+Status CheckSupportedCalls(const Expression& expression, const store::ReadView& view) {
+  if (expression.kind == ExpressionKind::kFunction) {
+    QR_RETURN_IF_ERROR(ResolveFunction(expression.function, expression.args.size()).status());
+  }
+  for (const auto& arg : expression.args) QR_RETURN_IF_ERROR(CheckSupportedCalls(*arg, view));
+  return expression.pattern == nullptr ? OkStatus() : CheckSupported(*expression.pattern, view);
+}
+
+// Checks one node of the algebra without its children.
+Status CheckSupportedNode(const Pattern& pattern, const store::ReadView& view) {
+  for (const TriplePattern& triple : pattern.triples) {
+    QR_RETURN_IF_ERROR(CheckSupportedPredicates(triple, view));
+  }
+  for (const auto& [variable, aggregate] : pattern.aggregates) {
+    QR_RETURN_IF_ERROR(CheckSupportedCalls(*aggregate, view));
+  }
+  for (const OrderKey& key : pattern.order) {
+    QR_RETURN_IF_ERROR(CheckSupportedCalls(*key.expression, view));
+  }
+  return pattern.condition == nullptr ? OkStatus() : CheckSupportedCalls(*pattern.condition, view);
+}
+
+}  // namespace
+
+Status CheckSupported(const Pattern& pattern, const store::ReadView& view) {
+  if (pattern.kind == PatternKind::kService) return OkStatus();
+  for (const auto& child : pattern.children) QR_RETURN_IF_ERROR(CheckSupported(*child, view));
+  return CheckSupportedNode(pattern, view);
+}
+
+}  // namespace quadraft::sparql
