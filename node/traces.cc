@@ -32,15 +32,31 @@ void EndRequest(const http::AnswerNotes& notes) {
   span.End();
 }
 
-Task<Status> Deliver(Env& env, http::HttpClient& client, const TraceOptions& options,
-                     const std::string& body) {
+// OTLP allows another attempt only without an answer, or after these four statuses.
+bool CollectorAllowsRetry(const http::Posted& posted) {
+  return posted.code == 0 || posted.code == 429 || posted.code == 502 || posted.code == 503 ||
+         posted.code == 504;
+}
+
+Task<http::Posted> Deliver(Env& env, http::HttpClient& client, const TraceOptions& options,
+                           const std::string& body) {
   Duration pause = kFirstPause;
   for (int attempt = 1;; ++attempt, pause *= 2) {
     const http::Posted posted =
         co_await http::Post(client, *options.collector, options.headers, body, kPostTimeout);
-    if (!absl::IsUnavailable(posted.status) || attempt == kAttemptsMax) co_return posted.status;
+    if (!CollectorAllowsRetry(posted) || attempt == kAttemptsMax) co_return posted;
     co_await Sleep(env.executor(), std::max(pause, posted.retry_after));
   }
+}
+
+// Counts a batch of `count` spans as sent or lost. Returns why some were lost.
+Status CountSpans(const http::Posted& posted, uint64_t count, trace::Tracer& tracer) {
+  const trace::Rejection rejection = trace::RejectionIn(posted.body);
+  const uint64_t lost = posted.status.ok() ? std::min(rejection.spans, count) : count;
+  tracer.stats().sent += count - lost;
+  tracer.stats().lost += lost;
+  if (!posted.status.ok() || lost == 0) return posted.status;
+  return InvalidArgument("it rejected ", lost, " of ", count, " spans: ", rejection.reason);
 }
 
 }  // namespace
@@ -105,8 +121,8 @@ Task<void> ExportSpans(Env& env, trace::Tracer& tracer, TraceOptions options,
       *body = trace::OtlpJson(resource, spans);
     };
     co_await RunOffloaded(env.executor(), std::move(encode));
-    const Status delivered = co_await Deliver(env, client, options, *body);
-    (delivered.ok() ? tracer.stats().sent : tracer.stats().lost) += count;
+    const http::Posted posted = co_await Deliver(env, client, options, *body);
+    const Status delivered = CountSpans(posted, count, tracer);
     if (std::exchange(reached, delivered.ok()) == delivered.ok()) continue;
     if (reached) {
       env.Log(LogLevel::kInfo, StrCat("traces reach ", collector, " again"));

@@ -134,5 +134,26 @@ TEST(TracesTest, Traceparents) {
     EXPECT_FALSE(trace::Context::Parse(bad, "").valid()) << bad;
 }
 
+TEST(TracesTest, RejectedSpansAreLostAndOnlyOtlpsRetryableStatusesAreRetried) {
+  Traced t(0);
+  const auto send = [&t](const http::Response& answer) {
+    t.collector.answer = [answer](const http::Request&) { return answer; };
+    t.collector.refused.clear();
+    t.Send(NodeId{1}, Ask(), kParent);
+    t.cluster.world().RunFor(seconds(60));
+    return t.cluster.Call(NodeId{1}, {.method = "GET", .path = "/metrics"})->body;
+  };
+  std::string metrics =
+      send({.body = R"({"partialSuccess":{"rejectedSpans":"1","errorMessage":"too old"}})"});
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "spans_total{outcome=\"lost\"} 1\n", metrics);
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "spans_total{outcome=\"sent\"} 2\n", metrics);
+  metrics = send({.body = R"({"partialSuccess":{"rejectedSpans":99}})"});
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "spans_total{outcome=\"lost\"} 4\n", metrics);
+  for (const int status : {400, 408, 500, 429, 502, 503, 504}) {
+    send({.status = status});
+    EXPECT_EQ(t.collector.refused.size(), status == 429 || status > 500 ? 6u : 1u) << status;
+  }
+}
+
 }  // namespace
 }  // namespace quadraft::node

@@ -9,15 +9,14 @@ mkdir -p "$folder"
 PATH=$PATH:${QUADRAFT_SERVERS:-}
 export PYTHONPATH=${QUADRAFT_SERVERS:-/usr/bin}/../lib/python3/dist-packages
 if ! command -v prometheus-alertmanager >/dev/null || ! python3 -c 'import aiosmtpd.controller' 2>/dev/null; then
-  echo "skipped: Alertmanager or aiosmtpd is not there (tools/test fetches them)"
-  exit 0
+  skip "Alertmanager or aiosmtpd is not there (tools/test_services fetches them)"
 fi
 # Debian's Alertmanager looks for its templates in /usr/share. One that is only unpacked gets them there in a mount namespace of its own.
 apart=()
 if [ ! -d /usr/share/prometheus/alertmanager ]; then
   # shellcheck disable=SC2016
   apart=(unshare --map-root-user --mount sh -c 'mount --bind "$0" /usr/share && exec "$@"' "$QUADRAFT_SERVERS/../share")
-  "${apart[@]}" true || { echo "skipped: without user namespaces, prometheus-alertmanager has to be installed"; exit 0; }
+  "${apart[@]}" true || skip "without user namespaces, prometheus-alertmanager has to be installed"
 fi
 three_places 6
 export QUADRAFT_ENDPOINT=$all
@@ -63,7 +62,11 @@ groups:
       - {alert: Down, expr: up == 0, labels: {severity: critical}}
       - {alert: Alone, expr: max(quadraft_raft_has_leader) == 0, for: 10s} # One sample may fall into an election.
 END
-if command -v promtool >/dev/null; then promtool check rules "$folder/rules.yml" >"$folder/promtool.log" || fail "promtool"; fi
+if command -v promtool >/dev/null; then
+  promtool check rules "$folder/rules.yml" >"$folder/promtool.log" || fail "promtool"
+else
+  skip_part "promtool is not there (tools/test_services fetches it)"
+fi
 mail="kind: mail, from: quadraft@example.org" login="user: node, password: SECRET" never="match: '{never=\"so\"}'"
 cat >"$folder/receivers.yml" <<END
 receivers:
@@ -80,18 +83,18 @@ receivers:
     send_resolved: false
     headers: {Content-Type: application/x-www-form-urlencoded}
     body: 'To=%2B15550100&Body={{ .Status }}+{{ .Annotations.summary | urlquery }}'
-  - {name: mail, $mail, $login, server: '127.0.0.1:$starttls', to: [gone@example.org, ops@example.org]}
+  - {name: mail, $mail, $login, server: '127.0.0.1:$starttls', to: [gone@example.org, grey@example.org, ops@example.org]}
   - {name: implicit, $mail, $never, $login, server: '127.0.0.1:$implicit', tls: implicit, to: b@example.org}
   - {name: plain, $mail, $never, server: '127.0.0.1:$plain', tls: none, to: c@example.org}
   - {name: no-tls, $mail, $never, $login, server: '127.0.0.1:$plain', to: d@example.org}
   - {name: other-name, $mail, $never, $login, server: 'localhost:$starttls', to: d@example.org}
-  - {name: bad-login, $mail, $never, user: node, password: wrong, server: '127.0.0.1:$starttls', to: d@example.org}
+  - {name: bad-login, $mail, match: '{alertname="Quads"}', user: node, password: wrong, server: '127.0.0.1:$starttls', to: d@example.org}
 END
 echo "X-Key: SECRET" >"$folder/headers"
 start() {
   "$quadraft" start --node "$1" --peers "$peers" --http "$(http "$1")" --data "$folder/data$1" --tls-ca "$folder/certs/ca.crt" \
     --alert-rules "$folder/rules.yml" --alert-receivers "$folder/receivers.yml" --trace-endpoint "$web" --trace-headers "$folder/headers" \
-    --trace-ppm 1000000 2>>"$folder/$1.log" &
+    --trace-ppm 1000000 --shards "$shards" 2>>"$folder/$1.log" &
   pids[$1]=$!
 }
 for node in 1 2 3; do start $node; done
@@ -104,14 +107,13 @@ title="Quads (quadraft): 2 quads in <Köln> & Zürich" escaped="Quads (quadraft)
 heard "alertmanager firing Quads" "hook firing Quads" "chat danger [FIRING] $escaped" "pager trigger Quads" \
   "sms +15550100 firing 2 quads in <Köln> & Zürich" "mail ops@example.org new [FIRING] $title"
 soon listed '^firing +Quads .* chat, hook, mail, manager, pager, sms '
-soon grep '^SECRET .*"name":"commit"' "$folder/traces"
+soon grep -E '^SECRET .*"name":"(commit|update of one shard)"' "$folder/traces"
 if grep -q '.SECRET' "$folder/traces"; then fail "a literal is in a trace"; fi
 
 "$quadraft" alerts test implicit plain >/dev/null || fail "alerts test"
 heard mail\ {b,c}"@example.org new [FIRING] QuadraftTest (quadraft): A test from node-1"
 refused "does not offer STARTTLS" alerts test no-tls
 refused "cannot begin TLS with localhost" alerts test other-name
-refused "refused the login: 535" alerts test bad-login
 refused "has no receiver nobody" alerts test nobody
 
 "$quadraft" backup create "$folder/backups" >/dev/null || fail "backup"
@@ -128,6 +130,11 @@ done
 echo "alert-rules = [\"standard\", \"$folder\"]" >"$folder/node.toml"
 refused "cannot be read" config check "$folder/node.toml"
 
+# The recipient that was deferred gets the mail later, by itself. A wrong password was not sent again meanwhile.
+heard "mail grey@example.org new [FIRING] $title"
+[ "$(wc -l <"$folder/wrong-logins")" = 1 ] || fail "a wrong password was sent again"
+refused "refused the login: 535" alerts test bad-login
+
 leader=$("$quadraft" alerts list | awk 'NR == 1 { print $2 }')
 kill -9 "${pids[leader]}"
 soon listed "^firing, silenced +Down +node-$leader "
@@ -135,7 +142,7 @@ cat "$folder/list.log"
 [[ $("$quadraft" alerts rules) == *"no node has samples of quadraft_quadz" ]] || fail "the new rule"
 "$quadraft" update 'CLEAR ALL' >/dev/null
 heard "alertmanager resolved Quads" "hook resolved Quads" "chat good [RESOLVED] $escaped" "pager resolve Quads" \
-  "mail ops@example.org reply [RESOLVED] $title"
+  "mail grey@example.org ops@example.org reply [RESOLVED] $title"
 if grep -E 'Down|^sms .* resolved' "$folder/heard"; then fail "that should not have been told"; fi
 [ -z "$(sort "$folder/heard" | uniq -d)" ] || fail "told twice: $(sort "$folder/heard" | uniq -d)"
 "$quadraft" alerts unsilence "$silence" >/dev/null

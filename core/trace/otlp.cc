@@ -1,5 +1,7 @@
 #include "core/trace/otlp.h"
 
+#include <algorithm>
+#include <charconv>
 #include <nlohmann/json.hpp>
 
 namespace quadraft::trace {
@@ -49,6 +51,27 @@ std::string OtlpJson(const Attributes& resource, std::span<const SpanRecord> spa
     AppendSpan(span, &out);
   }
   return out + "]}]}]}";
+}
+
+Rejection RejectionIn(std::string_view answer) {
+  constexpr size_t kReasonBytesMax = 200;
+  const auto page = nlohmann::json::parse(answer, nullptr, /*allow_exceptions=*/false);
+  const auto partial = page.find("partialSuccess");
+  Rejection rejection;
+  if (partial == page.end()) return rejection;
+  // The JSON encoding writes 64-bit integers as strings, and a reader has to take numbers too.
+  const auto spans = partial->find("rejectedSpans");
+  if (spans != partial->end() && spans->is_primitive()) {
+    const std::string digits = spans->is_string() ? spans->get<std::string>() : spans->dump();
+    std::from_chars(digits.data(), digits.data() + digits.size(), rejection.spans);
+  }
+  const auto message = partial->find("errorMessage");
+  if (message != partial->end() && message->is_string())
+    rejection.reason = message->get<std::string>().substr(0, kReasonBytesMax);
+  std::replace_if(
+      rejection.reason.begin(), rejection.reason.end(), [](char c) { return c < ' ' || c > '~'; },
+      ' ');
+  return rejection;
 }
 
 }  // namespace quadraft::trace

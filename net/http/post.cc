@@ -44,6 +44,7 @@ Task<Posted> Post(HttpClient& client, Url url, Headers headers, std::string body
       [&](auto done) { client.Send(std::move(request), {.timeout = timeout}, std::move(done)); });
   const StatusOr<Response> response = co_await answered;
   Posted posted;
+  if (response.ok()) posted.code = response->status;
   if (!response.ok()) {
     posted.status = Unavailable(response.status().message());
   } else if (response->status / 100 != 2) {
@@ -52,6 +53,8 @@ Task<Posted> Post(HttpClient& client, Url url, Headers headers, std::string body
     posted.status = IsFinal(response->status) ? InvalidArgument(why) : Unavailable(why);
     if (uint32_t asked = 0; absl::SimpleAtoi(Absl(Find(response->headers, "retry-after")), &asked))
       posted.retry_after = std::min<Duration>(seconds(asked), kRetryAfterMax);
+  } else {
+    posted.body = response->body;
   }
   co_return posted;
 }

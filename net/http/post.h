@@ -21,6 +21,8 @@ struct Posted {
   // except 408, 425 and 429). Unavailable: everything else. No message holds the URL's path.
   Status status;
   Duration retry_after{0};  // What Retry-After asks for in seconds, up to kRetryAfterMax.
+  int code = 0;             // The HTTP status of the answer; zero if there was no answer.
+  std::string body;         // The body of an answer with 2xx.
 };
 
 // `client` is connected to the address of `url`. The body is JSON unless `headers` say otherwise.

@@ -47,7 +47,8 @@ Engine::Engine(NodeParts parts, std::shared_ptr<const Config> config)
                               (alert.resolved() ||
                                SilenceOf(silences(), alert.labels, NowMs(parts_.env)).empty());
                      },
-                 .on_told = [this] { parts_.tasks.Spawn(Save()); }}) {
+                 .on_told = [this] { parts_.tasks.Spawn(Save()); },
+                 .may_renew = [this] { return evaluates(); }}) {
   parts_.rpc.Handle(node::RpcMethod::kAlertPoll,
                     [this](NodeId, std::string_view bytes, node::RpcEndpoint::Reply reply) {
                       proto::AlertPoll poll;

@@ -238,6 +238,71 @@ TEST(AlertsTest, AnAlertThatIsRefusedHoldsUpNoOther) {
   }
 }
 
+TEST(AlertsTest, AlertmanagerGetsSilencedAlertsThatItKnowsAndResolvedOnesAgain) {
+  Watched w(
+      ConfigOf(kRules, "receivers: [{name: am, kind: alertmanager, url: 'http://receiver'}]"));
+  // Returns the end of each alert that is posted in that time.
+  const auto ends = [&w](Duration time) {
+    w.cluster.world().RunFor(time);
+    Lines posted;
+    for (const http::Request& request : std::exchange(w.receiver.taken, {})) {
+      for (const json& alert : json::parse(request.body)) {
+        EXPECT_EQ(alert["labels"]["instance"], "node-1");
+        posted.push_back(alert["endsAt"]);
+      }
+    }
+    return posted;
+  };
+  w.hot = {NodeId{1}};
+  ASSERT_EQ(ends(seconds(80)).size(), 1u);
+  w.Ask(NodeId{1}, "POST", "/alerts/silences", R"({"match": "{alertname='Hot'}", "for": "2h"})");
+  w.hot.insert(NodeId{2});  // Alertmanager does not know this one, and must not hear of it.
+  std::string last;
+  for (int i = 0; i < 5; ++i) {
+    const Lines renewed = ends(minutes(2));
+    ASSERT_FALSE(renewed.empty());
+    EXPECT_GT(renewed.back(), std::exchange(last, renewed.back()));
+  }
+  w.hot = {};
+  ends(seconds(25));
+  const Lines resent = ends(minutes(5));
+  ASSERT_GE(resent.size(), 4u);
+  EXPECT_EQ(resent.front(), resent.back());
+  EXPECT_EQ(ends(minutes(5)), Lines());
+}
+
+TEST(AlertsTest, ResolvedAlertIsNotResentOnceItFiresAgain) {
+  Watched w(
+      ConfigOf(kRules, "receivers: [{name: am, kind: alertmanager, url: 'http://receiver'}]"));
+  for (const bool hot : {true, false, true}) {
+    w.hot = hot ? std::set{NodeId{1}} : std::set<NodeId>();
+    w.cluster.world().RunFor(seconds(80));
+  }
+  const json again = json::parse(std::exchange(w.receiver.taken, {}).back().body).back();
+  w.cluster.world().RunFor(minutes(5));
+  ASSERT_FALSE(w.receiver.taken.empty());
+  for (const http::Request& request : w.receiver.taken)
+    EXPECT_EQ(json::parse(request.body)[0]["startsAt"], again["startsAt"]);
+}
+
+TEST(AlertsTest, FinalRefusalIsRetriedSeldomAndStillCountsAsFailing) {
+  for (const int status : {400, 401}) {
+    Watched w;
+    w.receiver.answer = [status](const http::Request&) { return http::Response{.status = status}; };
+    w.hot = {NodeId{1}, NodeId{2}};
+    w.Hear(minutes(15));
+    const size_t attempts = status == 400 ? 2 : 1;  // One for each alert, or one for the receiver.
+    EXPECT_EQ(w.receiver.refused.size(), attempts);
+    EXPECT_GE(w.Ask(w.leader(), "GET", "/alerts")["receivers"][0]["failed"], 10);
+    w.Hear(minutes(2));
+    EXPECT_EQ(w.receiver.refused.size(), 2 * attempts);
+    w.receiver.answer = nullptr;
+    w.cluster.node(w.leader())
+        ->FollowAlerts(ConfigOf(kRules, StrCat(kReceivers, "# Corrected.\n")));
+    EXPECT_EQ(w.Hear(seconds(20)).size(), 2u);
+  }
+}
+
 TEST(AlertsTest, TheStandardRulesAreQuietUntilSomethingIsWrong) {
   Watched w(ConfigOf(StandardRules("")), 1,
             [](NodeId, node::NodeOptions* options) { options->shards = 3; });

@@ -51,6 +51,7 @@ class SmtpSession {
     if (route_.tls == MailRoute::kStartTls) QR_CO_RETURN_IF_ERROR(co_await StartTls());
     if (!route_.user.empty()) QR_CO_RETURN_IF_ERROR(co_await LogIn());
     QR_CO_RETURN_IF_ERROR(co_await Say(StrCat("MAIL FROM:<", route_.from, ">"), '2', "the sender"));
+    final_refusal_ = absl::StatusCode::kInvalidArgument;
     QR_CO_RETURN_IF_ERROR(co_await NameRecipients());
     QR_CO_RETURN_IF_ERROR(co_await Say("DATA", '3', "DATA"));
     const std::string stuffed = absl::StrReplaceAll(message, {{"\n.", "\n.."}}) + ".";
@@ -59,6 +60,8 @@ class SmtpSession {
     stream_->CloseWhenSent();
     co_return OkStatus();
   }
+
+  const std::vector<std::string>& deferred() const { return deferred_; }
 
  private:
   Status Use(Connected stream) {
@@ -93,7 +96,8 @@ class SmtpSession {
     reply_ = received_.substr(0, ReplyLength(received_));
     received_.erase(0, reply_.size());
     if (reply_[0] == expected) co_return OkStatus();
-    co_return Unavailable(route_.server, " refused ", what, ": ", OneLine(reply_));
+    co_return Status(reply_[0] == '5' ? final_refusal_ : absl::StatusCode::kUnavailable,
+                     StrCat(route_.server, " refused ", what, ": ", OneLine(reply_)));
   }
 
   Task<Status> Say(std::string_view line, char expected, std::string_view what) {
@@ -130,7 +134,8 @@ class SmtpSession {
       co_return co_await Say("AUTH PLAIN " + plain, '2', kWhat);
     }
     if (!Offers("AUTH.*[ =]LOGIN"))
-      co_return Unavailable(route_.server, " offers no login by PLAIN or LOGIN");
+      co_return Unavailable(route_.server,
+                            " offers no login by PLAIN or LOGIN; XOAUTH2 needs a relay");
     QR_CO_RETURN_IF_ERROR(co_await Say("AUTH LOGIN", '3', kWhat));
     QR_CO_RETURN_IF_ERROR(co_await Say(absl::Base64Escape(route_.user), '3', kWhat));
     co_return co_await Say(absl::Base64Escape(route_.password), '2', kWhat);
@@ -142,12 +147,17 @@ class SmtpSession {
     for (const std::string& to : route_.to) {
       Status named = co_await Say(StrCat("RCPT TO:<", to, ">"), '2', to);
       if (reply_.empty()) co_return named;
+      if (absl::IsUnavailable(named)) deferred_.push_back(to);
       if (!named.ok()) refusals.push_back(std::move(named));
     }
-    if (refusals.size() == route_.to.size()) co_return refusals.front();
+    if (refusals.size() == route_.to.size()) {
+      const auto temporary = std::find_if(refusals.begin(), refusals.end(), absl::IsUnavailable);
+      co_return temporary == refusals.end() ? refusals.front() : *temporary;
+    }
     for (const Status& refusal : refusals)
       env_.Log(LogLevel::kWarning,
-               StrCat("a mail goes to its other recipients only: ", refusal.message()));
+               StrCat("a mail goes to its other recipients ",
+                      absl::IsUnavailable(refusal) ? "first: " : "only: ", refusal.message()));
     co_return OkStatus();
   }
 
@@ -158,14 +168,19 @@ class SmtpSession {
   std::string received_;
   std::string reply_;  // The last one, with all its lines.
   bool closed_ = false;
+  absl::StatusCode final_refusal_ = absl::StatusCode::kPermissionDenied;  // What 5xx means now.
+  std::vector<std::string> deferred_;
   std::unique_ptr<Stream> stream_;
 };
 
 }  // namespace
 
-Task<Status> SendMail(Env& env, const MailRoute& route, std::string message, Duration timeout) {
+Task<Status> SendMail(Env& env, const MailRoute& route, std::string message, Duration timeout,
+                      std::vector<std::string>* deferred) {
   SmtpSession session(env, route, timeout);
-  co_return co_await session.Send(message);
+  QR_CO_RETURN_IF_ERROR(co_await session.Send(message));
+  if (deferred != nullptr) *deferred = session.deferred();
+  co_return OkStatus();
 }
 
 }  // namespace quadraft::alerts

@@ -27,9 +27,14 @@ struct MailRoute {
   std::string domain() const { return from.substr(from.find('@') + 1); }
 };
 
-// `message` is ASCII, and each of its lines ends in CRLF. OK: the server has taken it for at least
-// one recipient; those that it refused are logged. Unavailable: says what the server answered.
-Task<Status> SendMail(Env& env, const MailRoute& route, std::string message, Duration timeout);
+// `message` is ASCII, and each of its lines ends in CRLF. Errors say what the server answered.
+//   OK                the server has taken it for at least one recipient. Those that it refused are
+//                     logged, and `deferred`, unless it is null, gets those to try again (4xx).
+//   InvalidArgument   the server refuses this mail, or all of its recipients, for good (5xx).
+//   PermissionDenied  the server refuses the login, the sender or the connection for good (5xx).
+//   Unavailable       anything else; another attempt may succeed.
+Task<Status> SendMail(Env& env, const MailRoute& route, std::string message, Duration timeout,
+                      std::vector<std::string>* deferred = nullptr);
 
 }  // namespace quadraft::alerts
 

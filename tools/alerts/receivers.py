@@ -96,6 +96,9 @@ class Mailbox:
     async def handle_RCPT(self, server, session, envelope, address, options):
         if address.startswith("gone@"):
             return "550 no such user"
+        if address.startswith("grey@") and address not in first_try:
+            first_try[address] = True
+            return "451 greylisted, try again later"
         envelope.rcpt_tos.append(address)
         return "250 OK"
 
@@ -108,7 +111,11 @@ class Mailbox:
 
 
 def log_in(server, session, envelope, mechanism, shown):
-    return AuthResult(success=(shown.login, shown.password) == (b"node", b"SECRET"), handled=False)
+    success = (shown.login, shown.password) == (b"node", b"SECRET")
+    if not success:
+        with open(f"{folder}/wrong-logins", "a", encoding="utf-8") as wrong:
+            wrong.write("wrong\n")
+    return AuthResult(success=success, handled=False)
 
 
 tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
