@@ -102,7 +102,7 @@ StatusOr<Wanted> DecodeWanted(std::string_view body, std::string_view records) {
       wanted.groups.emplace();
       for (const json& group : value) {
         if (!group.is_string()) return InvalidArgument("groups is a list of names");
-        QR_RETURN_IF_ERROR(auth::CheckName(group.get<std::string>()));
+        QR_RETURN_IF_ERROR(auth::CheckGroupName(group.get<std::string>()));
         wanted.groups->push_back(group.get<std::string>());
       }
     } else {
@@ -173,7 +173,8 @@ Task<StatusOr<http::Response>> Accounts::Do(http::Request request, std::string_v
   const size_t end = std::min(rest.find('/'), rest.size());
   const bool grants = end < rest.size();
   QR_CO_ASSIGN_OR_RETURN(const std::string name, http::PercentDecode(rest.substr(0, end)));
-  QR_CO_RETURN_IF_ERROR(auth::CheckName(name));
+  QR_CO_RETURN_IF_ERROR(records == auth::kGroupRecords ? auth::CheckGroupName(name)
+                                                       : auth::CheckName(name));
   std::string record = StrCat(records, name);
   if (grants) co_return co_await ChangeGrants(std::move(request), std::move(record));
   if (request.method == "PUT") co_return co_await Put(std::move(request), std::move(record));

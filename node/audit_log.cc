@@ -62,7 +62,8 @@ AuditLog::AuditLog(Env& env, NodeId self, AuditOptions options, HeadKeeper* keep
       queued_(env),
       durable_(env) {
   if (!options_.syslog.empty())
-    sinks_.push_back(MakeSyslogSink(env, options_.syslog, options_.host));
+    sinks_.push_back(
+        MakeSyslogSink(env, options_.syslog, options_.host, options_.syslog_bytes_max));
 }
 
 void AuditLog::Start() {
@@ -285,7 +286,7 @@ Task<void> AuditLog::SignHeads() {
     }
   }
   while (true) {
-    co_await Sleep(env_.executor(), kAuditHeadInterval);
+    co_await Sleep(env_.executor(), options_.head_interval);
     co_await SignHead();
   }
 }
@@ -344,7 +345,7 @@ Task<void> AuditLog::SignHead() {
   }
   if (head_.empty()) co_return;
   const Status kept = co_await keeper_->Keep(head_);
-  if (!kept.ok()) co_return;  // The next minute's will be.
+  if (!kept.ok()) co_return;  // The next head will be.
   head_.clear();
   ++stats_.heads;
 }

@@ -28,6 +28,7 @@
 
 #include "core/audit/chain.h"
 #include "core/audit/record.h"
+#include "core/audit/syslog.h"
 #include "core/base/task.h"
 #include "core/env/env.h"
 #include "node/audit_files.h"
@@ -51,6 +52,8 @@ struct AuditOptions {
   std::string syslog;       // "host:port" or "tls://host:port"; empty: none.
   std::string webhook;      // URL; empty: none.
   std::string host;         // What this machine is called in syslog messages.
+  size_t syslog_bytes_max = audit::kSyslogBytesDefault;  // The length of one syslog message.
+  Duration head_interval = kAuditHeadInterval;           // How often the newest record is signed.
 };
 
 // What the cluster keeps for the audit logs of its nodes, outside of their files.
@@ -63,7 +66,7 @@ class HeadKeeper {
   virtual ~HeadKeeper() = default;
   // The state must be current: one that this node had before it was stopped may lack the newest head. After an error it is asked again.
   virtual Task<StatusOr<Kept>> Read() = 0;
-  // After an error the next head is offered a minute later.
+  // After an error the next head is offered one interval later.
   virtual Task<Status> Keep(std::string head) = 0;
 };
 

@@ -16,8 +16,11 @@ constexpr Duration kSettled = seconds(1);
 
 class SyslogSink : public AuditSink {
  public:
-  SyslogSink(Env& env, std::string address, std::string host)
-      : AuditSink(env, address), address_(std::move(address)), host_(std::move(host)) {}
+  SyslogSink(Env& env, std::string address, std::string host, size_t bytes_max)
+      : AuditSink(env, address),
+        address_(std::move(address)),
+        host_(std::move(host)),
+        bytes_max_(bytes_max) {}
 
   Task<void> Run() override {
     while (true) {
@@ -65,7 +68,7 @@ class SyslogSink : public AuditSink {
       NoteTaken(&written, bytes - stream->unsent_bytes());
       while (!lines_.empty() && stream->unsent_bytes() < kStreamBufferBytes / 2) {
         std::string line = TakeLine();
-        std::string frame = audit::SyslogFrame(line, host_);
+        std::string frame = audit::SyslogFrame(line, host_, bytes_max_);
         bytes += frame.size();
         written.push_back({.end = bytes, .at = env_.clock().Now(), .line = std::move(line)});
         stream->Write(std::move(frame));
@@ -80,6 +83,7 @@ class SyslogSink : public AuditSink {
   }
 
   const std::string address_, host_;
+  const size_t bytes_max_;
 };
 
 class WebhookSink : public AuditSink {
@@ -188,8 +192,9 @@ Task<void> AuditSink::Pause(const Status& trouble) {
   co_await Sleep(env_.executor(), pause);
 }
 
-std::unique_ptr<AuditSink> MakeSyslogSink(Env& env, std::string address, std::string host) {
-  return std::make_unique<SyslogSink>(env, std::move(address), std::move(host));
+std::unique_ptr<AuditSink> MakeSyslogSink(Env& env, std::string address, std::string host,
+                                          size_t bytes_max) {
+  return std::make_unique<SyslogSink>(env, std::move(address), std::move(host), bytes_max);
 }
 
 StatusOr<std::unique_ptr<AuditSink>> MakeWebhookSink(Env& env, std::string_view url) {

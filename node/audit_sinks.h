@@ -16,6 +16,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/audit/syslog.h"
 #include "core/base/task.h"
 #include "core/env/env.h"
 #include "node/signal.h"
@@ -75,7 +76,9 @@ class AuditSink {
 };
 
 // `address`: "host:port", or "tls://host:port". `host`: what this machine is called in messages.
-std::unique_ptr<AuditSink> MakeSyslogSink(Env& env, std::string address, std::string host);
+// `bytes_max` bounds a message, as in audit::SyslogFrame.
+std::unique_ptr<AuditSink> MakeSyslogSink(Env& env, std::string address, std::string host,
+                                          size_t bytes_max = audit::kSyslogBytesDefault);
 
 // How often the same records are posted at most: for about an hour.
 inline constexpr int kWebhookAttemptsMax = 64;

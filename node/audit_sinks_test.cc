@@ -87,7 +87,7 @@ struct AuditSinkTest : testing::Test {
     world.RunFor(milliseconds(10));
   }
   void StartSyslog() {
-    Start([](Env& env) { return MakeSyslogSink(env, kSyslog, "n1"); });
+    Start([](Env& env) { return MakeSyslogSink(env, kSyslog, "n1", audit::kLineBytesMax); });
   }
   void StartWebhook() {
     Start([](Env& env) {

@@ -83,6 +83,16 @@ std::string WordOf(std::string text) {
   return text.substr(0, 64);
 }
 
+// Returns a short text that changes whenever a group is added to the cluster or removed from it.
+std::string MarkOfGroupNames(const txn::RecordTable& table) {
+  std::string names;
+  const txn::RecordTable::Records& records = table.records();
+  for (auto record = records.lower_bound(auth::kGroupRecords);
+       record != records.end() && record->first.starts_with(auth::kGroupRecords); ++record)
+    StrAppend(&names, record->first, "\n");
+  return auth::Sha256Hex(names).substr(0, kMarkDigits);
+}
+
 }  // namespace
 
 Task<http::Response> BrowserLogin::Answer(http::Request request, std::string* user) {
@@ -217,6 +227,8 @@ Task<StatusOr<http::Response>> BrowserLogin::Finish(http::Request request, std::
   QR_CO_ASSIGN_OR_RETURN(const auth::Claims claims,
                          co_await Redeem(FieldOf(fields, "code"), std::move(redirect), state));
   auth::Principal by = logins_.issuer().PrincipalOf(claims);
+  if (const Status own = logins_.CheckNotLocalAccount(by); !own.ok())
+    co_return Refused(Message(own));
   *user = by.name;
   QR_CO_ASSIGN_OR_RETURN(const std::string session, SealSession(std::move(by)));
   http::Response response = SendTo(begun->substr(space + 1));
@@ -270,18 +282,20 @@ Task<StatusOr<auth::Claims>> BrowserLogin::Redeem(std::string code, std::string 
 StatusOr<std::string> BrowserLogin::SealSession(auth::Principal by) {
   const WallTime until = In(kSessionAge);
   if (by.proof == "password") by.login = MarkOf(by.name);
-  const auto seal = [&] {
+  // A session has no client address. That field holds the mark of the groups instead, if any.
+  const auto seal = [&](std::string_view groups_mark) {
     proto::Principal message;
-    EncodeBy(by, /*client=*/"", &message);
+    EncodeBy(by, groups_mark, &message);
     return SealText(vouching_.KeyFor(kSessionKey), message.SerializeAsString(), until);
   };
-  std::string sealed = seal();
+  std::string sealed = seal("");
   if (sealed.size() <= kSessionBytesMax) return sealed;
   // Some directories have hundreds of groups for each of their people. Those without rights here can go.
   std::erase_if(by.groups, [this](const std::string& group) {
     return access_.Find(StrCat(auth::kGroupRecords, group)) == nullptr;
   });
-  sealed = seal();
+  // One of those may be denied something later, so the session ends when a group is added.
+  sealed = seal(MarkOfGroupNames(accounts_.all()));
   if (sealed.size() <= kSessionBytesMax) return sealed;
   return Refused(
       "the names of this user's groups do not fit into a cookie: the provider has to tell fewer");
@@ -313,7 +327,10 @@ std::optional<auth::Principal> BrowserLogin::SessionOf(const http::Request& requ
   proto::Principal by;
   if (!session || !by.ParseFromString(*session)) return std::nullopt;
   if (by.proof() == "password" && by.login() != MarkOf(by.name())) return std::nullopt;
-  return DecodeBy(by);
+  if (!by.client().empty() && by.client() != MarkOfGroupNames(accounts_.all())) return std::nullopt;
+  auth::Principal principal = DecodeBy(by);
+  if (!logins_.CheckNotLocalAccount(principal).ok()) return std::nullopt;
+  return principal;
 }
 
 StatusOr<By> BrowserLogin::Identify(const http::Request& request) const {

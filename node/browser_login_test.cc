@@ -179,6 +179,23 @@ class BrowserLoginTest : public testing::Test {
     EXPECT_EQ(Call("PUT", record, NodeId{1}, first, R"({"role":"writer"})").status, 201);
   }
 
+  // Calls with a token of the provider for alice, with `more` claims.
+  http::Response AsProgram(std::string path, const json& more = json::object(),
+                           const std::string& key_id = "k1") {
+    const int64_t now_s = cluster_.process(NodeId{1}).env()->clock().WallNow().unix_us / 1'000'000;
+    json claims = {{"iss", kIssuer}, {"aud", "programs"}, {"sub", "alice"}, {"exp", now_s + 300}};
+    claims.update(more);
+    const std::string token =
+        auth::SigningKey(auth::KeyType::kEd25519, key_id)
+            .Sign("EdDSA", json{{"alg", "EdDSA"}, {"kid", key_id}}.dump(), claims.dump());
+    return Call("GET", std::move(path), NodeId{1}, {{"authorization", "Bearer " + token}});
+  }
+  int AsFirstAdmin(std::string method, std::string path, std::string body) {
+    return Call(std::move(method), std::move(path), NodeId{1},
+                {{"authorization", StrCat("Bearer ", kFirstToken)}}, std::move(body))
+        .status;
+  }
+
   Provider provider_;
   SimCluster cluster_;
   std::map<std::string, std::string> cookies_;
@@ -305,6 +322,70 @@ TEST_F(BrowserLoginTest, ManyGroupsFitWhereOnlySomeHaveRights) {
   for (int i = 0; i < 400; ++i) provider_.groups.push_back(StrCat("a group with a long name ", i));
   LogIn();
   EXPECT_EQ(WhoAmI()["groups"], json({"staff"}));
+  MakeWriter("/groups/a%20group%20with%20a%20long%20name%207");
+  EXPECT_EQ(Call("GET", "/whoami").status, 401) << "a denial on that group would not hold";
+  LogIn();
+  EXPECT_EQ(WhoAmI()["groups"], json({"staff", "a group with a long name 7"}));
+}
+
+TEST_F(BrowserLoginTest, ProviderCannotLogInAUserWhoHasAPassword) {
+  LogIn();
+  EXPECT_EQ(AsProgram("/whoami").status, 200);
+  ASSERT_EQ(AsFirstAdmin("PUT", "/users/alice", R"({"role":"admin","password":"correct horse"})"),
+            201);
+  EXPECT_EQ(Call("GET", "/users").status, 401) << "the session from before has ended";
+  cookies_.clear();
+  const http::Response program = AsProgram("/users");
+  EXPECT_EQ(program.status, 401);
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "alice has a password", program.body);
+  const http::Response browser = Call("GET", Begin());
+  EXPECT_EQ(browser.status, 403);
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "alice has a password", browser.body);
+  EXPECT_TRUE(cookies_.empty());
+}
+
+TEST_F(BrowserLoginTest, TokenWithGroupOverageIsRefusedWithTheReason) {
+  for (const json& overage :
+       {json{{"_claim_names", {{"groups", "src1"}}}}, json{{"hasgroups", true}}}) {
+    const http::Response refused = AsProgram("/whoami", overage);
+    EXPECT_EQ(refused.status, 401) << overage;
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "left the user's groups", refused.body);
+  }
+  EXPECT_EQ(AsProgram("/whoami", {{"_claim_names", {{"address", "src1"}}}}).status, 200);
+  provider_.wrong = {{"_claim_names", {{"groups", "src1"}}}};
+  EXPECT_EQ(Call("GET", Begin()).status, 403);
+  EXPECT_TRUE(cookies_.empty());
+}
+
+TEST_F(BrowserLoginTest, GroupsWithSlashesAndSpacesGetRolesAndDenials) {
+  MakeWriter("/groups/Data%20Writers");
+  ASSERT_EQ(AsFirstAdmin("PUT", "/groups/%2Fcontractors", "{}"), 201);
+  ASSERT_EQ(AsFirstAdmin("POST", "/groups/%2Fcontractors/grants", "deny read default"), 200);
+  ASSERT_EQ(AsFirstAdmin("PUT", "/users/alice", R"({"groups":["Data Writers"]})"), 201);
+  EXPECT_EQ(AsFirstAdmin("PUT", "/users/a%2Fb", "{}"), 400);
+  LogIn();
+  const std::string csrf = WhoAmI()["csrf"];
+  ASSERT_EQ(Update({{"quadraft-csrf", csrf}}).status, 200);
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "urn:a", AsProgram("/store?default").body);
+  const http::Response denied =
+      AsProgram("/store?default", {{"groups", json::array({"/contractors"})}});
+  EXPECT_EQ(denied.status, 200);
+  EXPECT_PRED_FORMAT2(testing::IsNotSubstring, "urn:a", denied.body);
+}
+
+TEST_F(BrowserLoginTest, UnknownKeyIsUnavailableUntilTheKeysWereFetchedAgain) {
+  const json none = json::object();
+  ASSERT_EQ(AsProgram("/whoami").status, 200);
+  provider_.key = auth::SigningKey(auth::KeyType::kEd25519, "k2");
+  EXPECT_EQ(AsProgram("/whoami", none, "k2").status, 503);
+  cluster_.world().RunFor(Issuer::kFetchPause);
+  EXPECT_EQ(AsProgram("/whoami", none, "k2").status, 200);
+  cluster_.world().RunFor(Issuer::kFetchPause);
+  EXPECT_EQ(AsProgram("/whoami", none, "k1").status, 401);
+  cluster_.process(NodeId{500}).Crash(sim::CrashKind::kKill);
+  cluster_.world().RunFor(Issuer::kFetchPause);
+  EXPECT_EQ(AsProgram("/whoami", none, "k3").status, 503);
+  EXPECT_EQ(AsProgram("/whoami", none, "k2").status, 200);
 }
 
 TEST_F(BrowserLoginTest, WithoutTheProvider) {

@@ -21,6 +21,15 @@ json Parse(const std::string& text) {
   return json::parse(text, nullptr, /*allow_exceptions=*/false);
 }
 
+// Treating such a token as one without groups would lift the denials of those groups.
+Status GroupOverage(std::string_view claim) {
+  return {absl::StatusCode::kUnauthenticated,
+          StrCat("the identity provider left the user's groups (`", claim,
+                 "`) out of the token, as it does when there are too many, so denials on them "
+                 "could not be applied: have it send only the groups that are assigned to this "
+                 "application, or name a claim with roles in --jwt-groups")};
+}
+
 }  // namespace
 
 Issuer::Issuer(Env& env, IssuerOptions options) : env_(env), options_(std::move(options)) {}
@@ -40,16 +49,26 @@ Task<StatusOr<auth::Claims>> Issuer::Verify(std::string token, std::vector<std::
   if (!keys_ && !fetching_ && fetched_at_ && now < *fetched_at_ + kFetchPause)
     co_return Unavailable("the token cannot be verified now: ", options_.issuer,
                           " gave no keys a moment ago");
-  if (!keys_ || now >= *fetched_at_ + kKeysAge) {
+  const bool due = !keys_ || now >= *fetched_at_ + kKeysAge;
+  if (due) {
     const Status fetched = co_await FetchKeys();
     if (!keys_) co_return Annotate(fetched, "the token cannot be verified now");
   }
   auto claims = auth::Verify(token, *keys_, expected, env_.clock().WallNow());
-  if (absl::IsNotFound(claims.status()) && env_.clock().Now() >= *fetched_at_ + kFetchPause) {
-    (co_await FetchKeys()).IgnoreError();  // Then the old ones decide.
+  if (absl::IsNotFound(claims.status()) && !due) {
+    // The key may be new. Only keys that were fetched after the token came can tell that it is not.
+    if (now < *fetched_at_ + kFetchPause)
+      co_return Unavailable("the token names an unknown key (`kid`), and the keys of ",
+                            options_.issuer, " are fetched at most every ",
+                            kFetchPause / seconds(1), " s; retry");
+    (co_await FetchKeys()).IgnoreError();  // It is in last_fetch_.
     claims = auth::Verify(token, *keys_, expected, env_.clock().WallNow());
   }
+  if (absl::IsNotFound(claims.status()) && !last_fetch_.ok())
+    co_return Unavailable("the token names an unknown key (`kid`), and the keys of ",
+                          options_.issuer, " cannot be fetched now; retry");
   if (!claims.ok()) co_return Status(absl::StatusCode::kUnauthenticated, claims.status().message());
+  if (claims->IsLeftOut(options_.groups_claim)) co_return GroupOverage(options_.groups_claim);
   co_return claims;
 }
 
@@ -86,10 +105,14 @@ Task<StatusOr<std::string>> Issuer::Endpoint(std::string name) {
 }
 
 Task<StatusOr<std::string>> Issuer::Scope() {
+  std::string scope = "openid";
+  for (const std::string& one : options_.scopes) {
+    if (one != "openid") StrAppend(&scope, " ", one);
+  }
+  if (!options_.scopes.empty()) co_return scope;
   QR_CO_RETURN_IF_ERROR(co_await FetchDocument());
   const json document = Parse(document_);
   const json known = document.value("scopes_supported", json::array());
-  std::string scope = "openid";
   for (const std::string_view one : kUsefulScopes) {
     if (std::find(known.begin(), known.end(), json(one)) != known.end())
       StrAppend(&scope, " ", one);
@@ -126,6 +149,7 @@ Task<Status> Issuer::FetchKeys() {
   fetching_ = true;
   const Status status = co_await FetchKeysOnce();
   fetching_ = false;
+  last_fetch_ = status;
   fetched_at_ = env_.clock().Now();
   if (!status.ok())
     env_.Log(LogLevel::kWarning,

@@ -30,6 +30,8 @@ struct IssuerOptions {
   std::string name_claim = "sub", groups_claim = "groups";
   // How this cluster is known to it, for people who log in through it (browser_login.h).
   std::string client, client_secret;
+  // The scopes that a login asks for besides "openid". If it is empty, Issuer::Scope chooses them.
+  std::vector<std::string> scopes;
 };
 
 class Issuer {
@@ -40,7 +42,8 @@ class Issuer {
 
   Issuer(Env& env, IssuerOptions options);
 
-  // Unauthenticated: the token is refused, and why. Unavailable: there are no keys to verify it with.
+  // Unauthenticated: the token is refused, and why. Unavailable: there are no keys to verify it with,
+  // or it names an unknown key and the provider's keys cannot be fetched right now.
   Task<StatusOr<By>> Identify(std::string token);
   // The same for a token whose audience is one of `audiences`, with all that it says.
   Task<StatusOr<auth::Claims>> Verify(std::string token, std::vector<std::string> audiences);
@@ -50,7 +53,7 @@ class Issuer {
   // A member of the provider's document: "authorization_endpoint". Unavailable: it cannot be had.
   Task<StatusOr<std::string>> Endpoint(std::string name);
   // What a login asks the provider to tell: "openid", and "profile", "email" and "groups" where its document lists them, because
-  // providers refuse scopes that they do not know.
+  // providers refuse scopes that they do not know. IssuerOptions::scopes replaces those three.
   Task<StatusOr<std::string>> Scope();
   // Sends `request` to `url`; any answer of the provider is OK. Unavailable: there is none.
   Task<StatusOr<http::Response>> Ask(std::string url, http::Request request);
@@ -66,6 +69,7 @@ class Issuer {
   const IssuerOptions options_;
   std::optional<auth::KeySet> keys_;
   std::optional<MonotonicTime> fetched_at_;  // Or tried.
+  Status last_fetch_;
   std::string document_;
   bool fetching_ = false;
 };

@@ -27,6 +27,9 @@ Status Unauthenticated(std::string_view what) {
 // One text for all of them: nobody learns which names there are, nor who judges them.
 Status WrongPassword() { return Unauthenticated("the name or the password is wrong"); }
 
+// A directory's messages repeat the name that the client typed, which may hold any bytes.
+std::string ForLoginLog(const Status& status) { return absl::Utf8SafeCEscape(status.message()); }
+
 // What stands behind the scheme's name, which may be written in any case.
 std::optional<std::string_view> Behind(std::string_view scheme, std::string_view header) {
   if (header.size() <= scheme.size() || header[scheme.size()] != ' ') return std::nullopt;
@@ -76,6 +79,25 @@ std::string Logins::Secret(size_t bytes) {
 }
 
 Task<StatusOr<By>> Logins::Identify(const http::Request& request, http::Headers* answer) {
+  QR_CO_ASSIGN_OR_RETURN(By by, co_await ByCredentials(request, answer));
+  QR_CO_RETURN_IF_ERROR(CheckNotLocalAccount(*by));
+  co_return by;
+}
+
+Status Logins::CheckNotLocalAccount(const auth::Principal& by) const {
+  if (!auth::ClaimsLocalAccount(by, access_.Find(StrCat(auth::kUserRecords, by.name))))
+    return OkStatus();
+  if (IsByPassword(by)) return WrongPassword();
+  const std::string why =
+      StrCat("the cluster's user ", by.name, " has a password, so a login by ", by.proof,
+             " cannot use this name: log in with that password, or ask an admin for an account "
+             "under another name");
+  // After a 401 that accepts its ticket, curl tries again with a new one, fifty times.
+  if (by.proof == "kerberos") return Status(absl::StatusCode::kPermissionDenied, why);
+  return Unauthenticated(why);
+}
+
+Task<StatusOr<By>> Logins::ByCredentials(const http::Request& request, http::Headers* answer) {
   const std::string_view shown = http::Find(request.headers, "authorization");
   if (const auto token = Behind("bearer", shown)) {
     const bool own = token->starts_with(auth::kTokenPrefix) || options_.issuer.issuer.empty();
@@ -174,8 +196,9 @@ By Logins::ByCertificate(const std::vector<std::string>& names) {
     }
   }
   if (first.empty()) return nullptr;
-  return std::make_shared<const auth::Principal>(
-      auth::Principal{.name = std::string(first), .proof = "certificate"});
+  auth::Principal by{.name = std::string(first), .proof = "certificate"};
+  if (options_.external_certificates) by.login = auth::kExternalCertificate;
+  return std::make_shared<const auth::Principal>(std::move(by));
 }
 
 Task<StatusOr<By>> Logins::ByPassword(std::string user, std::string password, std::string client) {
@@ -184,7 +207,8 @@ Task<StatusOr<By>> Logins::ByPassword(std::string user, std::string password, st
   std::string kept = account == nullptr ? std::string() : account->password;
   const std::string digest = auth::HmacSha256(salt_, StrCat(user, "\n", kept, "\n", password));
   const auto fitted = fitted_.find(digest);
-  if (fitted != fitted_.end() && env_.clock().Now() < fitted->second.until)
+  if (fitted != fitted_.end() && env_.clock().Now() < fitted->second.until &&
+      CheckNotLocalAccount(*fitted->second.by).ok())
     co_return fitted->second.by;
   QR_CO_RETURN_IF_ERROR(MayTry(place));
   const bool here = !kept.empty() || !options_.directory;
@@ -209,20 +233,21 @@ Task<StatusOr<By>> Logins::Compare(std::string user, std::string password, std::
     }
   };
   QR_CO_RETURN_IF_ERROR(co_await Aside(std::move(compare)));
+  if (absl::IsPermissionDenied(by->status())) {
+    env_.Log(LogLevel::kWarning, StrCat("a login was refused: ", ForLoginLog(by->status())));
+    co_return WrongPassword();
+  }
   if (absl::IsUnauthenticated(by->status())) co_return WrongPassword();
   if (!by->ok()) co_return Said(by->status());
   // Directories take ROOT for root, whose password may be kept here: then theirs does not count.
-  if ((*by)->name != user) {
-    const auth::Account* const account = access_.Find(StrCat(auth::kUserRecords, (*by)->name));
-    if (account != nullptr && !account->password.empty()) co_return WrongPassword();
-  }
+  QR_CO_RETURN_IF_ERROR(CheckNotLocalAccount(**by));
   co_return std::make_shared<const auth::Principal>(std::move(**by));
 }
 
 // What others have said of a login. Why they could not be asked is the operator's business: it names servers and entries.
 Status Logins::Said(const Status& status) {
   if (absl::IsUnauthenticated(status)) return status;
-  env_.Log(LogLevel::kError, StrCat("a login could not be judged: ", status.message()));
+  env_.Log(LogLevel::kError, StrCat("a login could not be judged: ", ForLoginLog(status)));
   return Unavailable("who that is cannot be asked now: the node's log says why");
 }
 

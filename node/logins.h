@@ -10,7 +10,8 @@
 //
 // Browsers that have logged in show a cookie instead (browser_login.h).
 //
-// Passwords of names that have none here are a directory's to judge, where there is one.
+// Passwords of names that have none here are a directory's to judge, where there is one. No outside
+// party can log in a user who has a password here (CheckNotLocalAccount).
 //
 // Passwords are slow to compare on purpose: that is done off the loop, a few at a time, and what fitted is known for a while. A name that
 // was sent with wrong passwords has to wait before the next, longer each time. Loop only.
@@ -38,8 +39,12 @@ struct LoginOptions {
   // Told when that token begins to be good, and when it is good no more.
   std::function<void(bool good)> on_first_admin;
 
+  // Whether the authority of the clients' certificates is another one than that of the nodes.
+  bool external_certificates = false;
+
   IssuerOptions issuer;
   // Both are called off the loop, and may block; null: there is none. Unauthenticated: it says no. Unavailable: it cannot be asked.
+  // PermissionDenied: the directory's entry for this one name is unusable; the message is logged.
   std::function<StatusOr<auth::Principal>(const std::string& user, const std::string& password)>
       directory;
   struct Ticket {
@@ -63,6 +68,9 @@ class Logins {
 
   // `answer`: headers that go with whatever is answered.
   Task<StatusOr<By>> Identify(const http::Request& request, http::Headers* answer);
+  // Returns Unauthenticated if `by` claims a local account (auth::ClaimsLocalAccount). Identify and
+  // ByPassword have checked what they return.
+  Status CheckNotLocalAccount(const auth::Principal& by) const;
   // The name that comes with a password, be it right or wrong; empty: there is none.
   static std::string ClaimedName(const http::Request& request);
   // What can be shown here: headers of an answer that asks for it.
@@ -99,6 +107,7 @@ class Logins {
     int count = 0;
     MonotonicTime wait_until;
   };
+  Task<StatusOr<By>> ByCredentials(const http::Request& request, http::Headers* answer);
   StatusOr<By> ByToken(std::string_view token);
   Task<StatusOr<By>> ByTicket(std::string token, http::Headers* answer);
   // What that pair proves, by the directory or by what is kept here.

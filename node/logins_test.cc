@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <nlohmann/json.hpp>
 #include <set>
 
 #include "absl/strings/escaping.h"
@@ -11,6 +12,7 @@
 #include "core/auth/secrets.h"
 #include "node/paths.h"
 #include "node/testing/sim_cluster.h"
+#include "node/testing/web_receiver.h"
 #include "node/witness_logins.h"
 
 namespace quadraft::node {
@@ -29,6 +31,8 @@ class LoginsTest : public testing::Test {
       : cluster_(1, 3, {}, 0, [witness, open](NodeId id, NodeOptions* options) {
           options->auth_required = id != open;
           options->logins.first_admin_token = kFirstToken;
+          options->slow_query = Duration(0);
+          options->remote.service_allow = {"http://receiver/sparql"};
           if (witness == 0) return;
           options->replica.founding_witness = NodeId(static_cast<uint64_t>(witness));
           options->witness = id == options->replica.founding_witness;
@@ -390,6 +394,117 @@ TEST_F(LoginsTest, WhatIsSecretIsNotShown) {
       204);
   EXPECT_EQ(Call("GET", "/whoami", Basic("root", kPassword)).status, 401);
   EXPECT_EQ(Call("GET", "/whoami", Basic("root", "another horse")).status, 200);
+}
+
+// Wendy may write to every graph, and read all but <urn:pay>.
+class HiddenCountsTest : public LoginsTest {
+ protected:
+  HiddenCountsTest() {
+    AddUser("root", "admin");
+    AddUser("wendy", "writer");
+    EXPECT_EQ(Call("POST", "/users/wendy/grants", root_, "deny read graph urn:pay").status, 200);
+    cluster_.world().RunFor(seconds(1));
+  }
+
+  // Returns all of the answer to Wendy that could depend on the data.
+  std::string Told(http::Request request) {
+    request.headers.emplace_back("authorization", wendy_);
+    const http::Response answer = cluster_.Call(cluster_.follower(), std::move(request)).value();
+    auto body = nlohmann::json::parse(answer.body, nullptr, /*allow_exceptions=*/false);
+    if (body.is_object()) body.erase("log_index");
+    return StrCat(answer.status, " ", body.is_object() ? body.dump() : "",
+                  http::Find(answer.headers, "quadraft-inserted"));
+  }
+  static http::Request Store(std::string method, std::string query, std::string body) {
+    const char* const type = query.empty() ? "application/n-quads" : "application/n-triples";
+    return {.method = std::move(method),
+            .path = "/store",
+            .query = std::move(query),
+            .headers = {{"content-type", type}},
+            .body = std::move(body)};
+  }
+
+  const std::string root_ = Basic("root", kPassword), wendy_ = Basic("wendy", kPassword);
+};
+
+TEST_F(HiddenCountsTest, AnswersAreEqualWhetherOrNotTheHiddenQuadExists) {
+  const std::string quad = "GRAPH <urn:pay> { <urn:s> <urn:p> <urn:o> }",
+                    triple = "<urn:s> <urn:p> <urn:o>";
+  const auto update = [](const auto&... pieces) {
+    return SimCluster::UpdateRequest(StrCat(pieces...));
+  };
+  http::Request dry_run = update("INSERT DATA { ", quad, " }");
+  dry_run.query = "dry-run=true";
+  const std::vector<std::pair<http::Request, std::string>> cases = {
+      {update("INSERT DATA { ", quad, " }"), "200 {}"},
+      {update("DELETE DATA { ", quad, " }"), "200 {}"},
+      {update("INSERT DATA { <urn:a> <urn:p> 1 . <urn:b> <urn:p> 1 . <urn:c> <urn:p> 1 . ", quad,
+              " }"),
+       "200 {}"},
+      {update("WITH <urn:pay> DELETE { ", triple, " } WHERE {}"), "200 {}"},
+      {update("INSERT { GRAPH ?g { ", triple, " } } WHERE { BIND(<urn:pay> AS ?g) }"), "200 {}"},
+      {update("ADD SILENT DEFAULT TO <urn:pay>"), "200 {}"},
+      {update("CLEAR SILENT GRAPH <urn:pay>"), "200 {}"},
+      {dry_run, "200 {}"},
+      {Store("POST", "", triple + " <urn:pay> ."), "204 "},
+      {Store("PUT", "graph=urn:pay", triple + " ."), "204 "},
+      {Store("DELETE", "graph=urn:pay", ""), "404 "}};
+  for (const auto& [request, expected] : cases) {
+    for (const std::string before : {"INSERT", "DELETE"}) {
+      ASSERT_EQ(Update(StrCat(before, " DATA { ", quad, " }"), root_).status, 200);
+      EXPECT_EQ(Told(request), expected)
+          << request.method << " " << request.body << " after " << before;
+    }
+  }
+}
+
+TEST_F(HiddenCountsTest, RepeatedAnswerOfASessionHasNoCounts) {
+  const auto session = nlohmann::json::parse(Call("POST", "/sessions", wendy_).body);
+  http::Request request =
+      SimCluster::UpdateRequest("INSERT DATA { GRAPH <urn:pay> { <urn:s> <urn:p> 1 } }");
+  request.headers.emplace_back("quadraft-session", session["session"].get<std::string>());
+  request.headers.emplace_back("quadraft-sequence", "1");
+  EXPECT_EQ(Told(request), "200 {}");
+  EXPECT_EQ(Told(request), "200 {}");
+  EXPECT_EQ(Select("SELECT ?o { GRAPH ?g { ?s ?p ?o } }", root_), "o\r\n1\r\n");
+}
+
+TEST_F(HiddenCountsTest, UpdatesOfReadableGraphsKeepTheirCounts) {
+  EXPECT_EQ(Told(SimCluster::UpdateRequest("INSERT DATA { <urn:s> <urn:p> 1 }")),
+            R"(200 {"deleted":0,"inserted":1}1)");
+  EXPECT_EQ(Told(Store("PUT", "graph=urn:open", "<urn:s> <urn:p> <urn:o> .")), "201 1");
+  ASSERT_EQ(Call("POST", "/users/wendy/grants", root_, "deny insert,delete graph urn:pay").status,
+            200);
+  cluster_.world().RunFor(seconds(1));
+  EXPECT_EQ(Told(SimCluster::UpdateRequest("DELETE WHERE { GRAPH ?g { ?s ?p ?o } }")),
+            R"(200 {"deleted":1,"inserted":0}0)");
+}
+
+TEST_F(HiddenCountsTest, OperatorSeesNoCountsOfSlowOrRunningQueries) {
+  AddUser("otto", "operator");
+  const std::string otto = Basic("otto", kPassword);
+  ASSERT_EQ(Update("INSERT { <urn:s> <urn:p> 1, 2 } WHERE {}", root_).status, 200);
+  Select("SELECT * { ?s ?p ?o }", root_);
+  const auto check = [&](const std::string& path, NodeId node, std::vector<std::string> names) {
+    const std::string all = Call("GET", path, root_, "", node).body,
+                      some = Call("GET", path, otto, "", node).body;
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "SELECT", some);
+    for (const std::string& name : names) {
+      EXPECT_PRED_FORMAT2(testing::IsSubstring, name, all);
+      EXPECT_PRED_FORMAT2(testing::IsNotSubstring, name, some);
+    }
+  };
+  check("/queries/slow", NodeId{1}, {"rows", "memory_bytes", "spilled_bytes", "plan"});
+  // The query waits for a server that does not answer.
+  const WebReceiver silent(cluster_.world());
+  cluster_.world().RunFor(seconds(1));
+  cluster_.process(WebReceiver::kId).Pause();
+  http::Request query = SimCluster::QueryRequest(
+      "SELECT * { SERVICE <http://receiver/sparql> { ?s ?p ?o } }", "", "text/csv");
+  query.headers.emplace_back("authorization", root_);
+  cluster_.Send(NodeId{1}, std::move(query), [](const auto&) {});
+  cluster_.world().RunFor(milliseconds(200));
+  check("/queries", NodeId{1}, {"rows", "memory_bytes", "spilled_bytes"});
 }
 
 }  // namespace

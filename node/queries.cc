@@ -287,16 +287,18 @@ void Queries::CountRead(sparql::Consistency consistency) {
   }
 }
 
-std::string Queries::Json() const {
+std::string Queries::Json(bool with_counts) const {
   std::string out = "[";
   for (const auto& [id, running] : running_) {
     JsonObject item;
     const int64_t ms = (env_.clock().Now() - running.started) / milliseconds(1);
     item.Add("id", id);
     item.Add("ms", static_cast<uint64_t>(ms));
-    item.Add("rows", running.progress->rows.load());
-    item.Add("memory_bytes", running.progress->memory_bytes.load());
-    item.Add("spilled_bytes", running.progress->spilled_bytes.load());
+    if (with_counts) {
+      item.Add("rows", running.progress->rows.load());
+      item.Add("memory_bytes", running.progress->memory_bytes.load());
+      item.Add("spilled_bytes", running.progress->spilled_bytes.load());
+    }
     if (!running.user.empty()) item.Add("user", running.user);
     size_t shown = std::min(running.text.size(), kShownTextBytesMax);
     while (shown < running.text.size() && shown > 0 && (static_cast<unsigned char>(running.text[shown]) & 0xC0) == 0x80) --shown;

@@ -72,7 +72,8 @@ class Queries {
 
   size_t running() const { return running_.size(); }
   // What is running, oldest first: [{"id": 7, "ms": 1250, "rows": ..., "memory_bytes": ..., "spilled_bytes": ..., "user": "alice", "query": "..."}, ...]
-  std::string Json() const;
+  // Without `with_counts`, rows and bytes are left out, as in SlowQueries::Json.
+  std::string Json(bool with_counts = true) const;
   SlowQueries& slow() { return slow_; }
   // False: no such query runs. It ends at its next look, whatever it does or waits for, with Cancelled.
   bool Cancel(uint64_t id);

@@ -1,5 +1,6 @@
 #include "node/rights_check.h"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <utility>
@@ -46,6 +47,12 @@ class Needs {
     return {names.begin(), names.end()};
   }
   std::string Judged(const auth::GraphRights& rights) const;
+  bool TargetsAreReadable(const auth::GraphRights& rights) const {
+    return std::all_of(needs_.begin(), needs_.end(), [&rights](const auto& need) {
+      const auto& [action, graph] = need;
+      return action == auth::kRead || (graph && rights.Judge(auth::kRead, *graph).allowed);
+    });
+  }
 
  private:
   std::set<std::pair<auth::Action, std::optional<std::string>>> needs_;
@@ -140,6 +147,17 @@ std::vector<std::string> GraphsIn(const sparql::Update& update) {
   Needs needs;
   for (const sparql::UpdateOperation& operation : update.operations) needs.AddOperation(operation);
   return needs.Graphs();
+}
+
+bool TargetsAreReadable(const sparql::Update& update, const auth::GraphRights& rights) {
+  Needs needs;
+  for (const sparql::UpdateOperation& operation : update.operations) {
+    // The document of a LOAD may name graphs of its own.
+    if (operation.kind == sparql::UpdateKind::kLoad && operation.destination.is_default_graph())
+      return false;
+    needs.AddOperation(operation);
+  }
+  return needs.TargetsAreReadable(rights);
 }
 
 }  // namespace quadraft::node

@@ -24,6 +24,10 @@ StatusOr<std::string> CheckText(std::string_view text, const auth::Rights& right
 std::vector<std::string> GraphsIn(const sparql::Query& query);
 std::vector<std::string> GraphsIn(const sparql::Update& update);
 
+// Returns whether `rights` allow reading each graph that `update` inserts into or deletes from.
+// It is false if the text does not name all of those graphs.
+bool TargetsAreReadable(const sparql::Update& update, const auth::GraphRights& rights);
+
 }  // namespace quadraft::node
 
 #endif  // QUADRAFT_NODE_RIGHTS_CHECK_H_

@@ -20,6 +20,7 @@
 #include "node/settings_page.h"
 #include "node/shards_page.h"
 #include "node/rights_check.h"
+#include "node/update_counts.h"
 #include "node/update_dialect.h"
 #include "node/update_text.h"
 #include "node/update_trial.h"
@@ -286,6 +287,7 @@ Task<void> Routes::Try(proto::MutationRequest request, By by, MonotonicTime dead
                        http::ResponseWriter writer) {
   sparql::QueryLimits limits = node_.resources_.Limits(node_.env_, deadline);
   std::string blank_prefix = node_.mutations_->FreshBlankPrefix();
+  const bool counted = co_await MayLearnCounts(node_.env_.executor(), *node_.access_, &request);
   const auto tried = co_await TryUpdate(node_.env_, *node_.queries_, *node_.remote_, std::move(request), std::move(blank_prefix), std::move(by),
                                         std::move(limits));
   if (!tried.ok()) {
@@ -293,8 +295,10 @@ Task<void> Routes::Try(proto::MutationRequest request, By by, MonotonicTime dead
     co_return;
   }
   JsonObject body;
-  body.Add("inserted", tried->inserted);
-  body.Add("deleted", tried->deleted);
+  if (counted) {
+    body.Add("inserted", tried->inserted);
+    body.Add("deleted", tried->deleted);
+  }
   if (!warning.empty()) body.Add("warning", warning);
   http::Response done = Text(200, body.Text() + "\n", "application/json");
   done.headers.emplace_back("quadraft-outcome", "none");
@@ -353,6 +357,8 @@ Task<void> Routes::Mutate(proto::MutationRequest request, UpdateTime time, std::
   PassOn(TraceOf(writer), &request);
   const MonotonicTime start = node_.env_.clock().Now();
   metrics.updates_total.Add();
+  const bool counted = co_await MayLearnCounts(node_.env_.executor(), *node_.access_, &request);
+  if (!counted) success.put_quads.reset();  // 201 would say that none of the quads was there.
   std::string text = request.update().substr(0, SlowQueries::kTextReadMax);  // Empty: it reads nothing.
   const std::function<bool()> gone = [&writer] { return writer.client_gone(); };
   const auto response = co_await node_.mutations_->Run(std::move(request), time.deadline, time.patience, gone);
@@ -378,8 +384,10 @@ Task<void> Routes::Mutate(proto::MutationRequest request, UpdateTime time, std::
   writer.notes().rows = response->inserted() + response->deleted();
   writer.notes().log_index = response->log_index();
   JsonObject body;
-  body.Add("inserted", uint64_t{response->inserted()});
-  body.Add("deleted", uint64_t{response->deleted()});
+  if (counted) {
+    body.Add("inserted", uint64_t{response->inserted()});
+    body.Add("deleted", uint64_t{response->deleted()});
+  }
   body.Add("log_index", uint64_t{response->log_index()});
   const int status = success.StatusFor(*response);
   http::Response done{.status = status};
@@ -389,7 +397,7 @@ Task<void> Routes::Mutate(proto::MutationRequest request, UpdateTime time, std::
   const bool known = status < 300 && outcome.second == "done";
   if (!success.etag.empty() && known) done.headers.emplace_back("etag", success.etag);
   if (!success.location.empty()) done.headers.emplace_back("location", success.location);
-  done.headers.emplace_back("quadraft-inserted", StrCat(response->inserted()));
+  if (counted) done.headers.emplace_back("quadraft-inserted", StrCat(response->inserted()));
   done.headers.push_back(outcome);
   Respond(writer, std::move(done));
 }
@@ -429,8 +437,9 @@ Task<void> Routes::ChangeSession(proto::SessionRequest session, http::Request fr
 }
 
 void Routes::QueriesPage(http::Request request, http::ResponseWriter writer) {
-  if (request.path == "/queries/slow") return Respond(writer, Text(200, node_.queries_->slow().Json() + "\n", "application/json"));
-  if (request.path == "/queries") return Respond(writer, Text(200, node_.queries_->Json() + "\n", "application/json"));
+  const bool with_counts = node_.access_->CheckReadsAll(request.by).ok();
+  if (request.path == "/queries/slow") return Respond(writer, Text(200, node_.queries_->slow().Json(with_counts) + "\n", "application/json"));
+  if (request.path == "/queries") return Respond(writer, Text(200, node_.queries_->Json(with_counts) + "\n", "application/json"));
   const std::string accept(http::Find(request.headers, "accept"));
   const std::string_view text = std::string_view(request.path).substr(kQueryPrefix.size());
   uint64_t id = 0;

@@ -51,19 +51,21 @@ void SlowQueries::Note(SlowQuery query) {
   if (kept_.size() > kKeptMax) kept_.erase(std::prev(kept_.end()));
 }
 
-std::string SlowQueries::Json() {
+std::string SlowQueries::Json(bool with_counts) {
   Forget();
   std::string rows;
   for (const auto& [took, kept] : kept_) {
     JsonObject row;
     row.Add("ended", static_cast<uint64_t>(kept.ended.unix_us / 1'000'000));
     row.Add("ms", static_cast<uint64_t>(took / milliseconds(1)));
-    row.Add("rows", kept.query.rows);
-    if (kept.query.memory_bytes) row.Add("memory_bytes", *kept.query.memory_bytes);
-    if (kept.query.spilled_bytes) row.Add("spilled_bytes", *kept.query.spilled_bytes);
+    if (with_counts) {
+      row.Add("rows", kept.query.rows);
+      if (kept.query.memory_bytes) row.Add("memory_bytes", *kept.query.memory_bytes);
+      if (kept.query.spilled_bytes) row.Add("spilled_bytes", *kept.query.spilled_bytes);
+    }
     row.Add("outcome", kept.query.outcome);
     row.Add("query", kept.query.text);
-    if (!kept.query.plan.empty()) row.Add("plan", kept.query.plan);
+    if (with_counts && !kept.query.plan.empty()) row.Add("plan", kept.query.plan);
     StrAppend(&rows, rows.empty() ? "" : ",\n ", row.Text());
   }
   return StrCat("[", rows, "]");

@@ -44,8 +44,9 @@ class SlowQueries {
   bool Wants(Duration took);
   void Note(SlowQuery query);
   // [{"ended": 1798675200, "ms": 5300, "rows": 10, "memory_bytes": 1000, "spilled_bytes": 0, "outcome": "ok", "query": "...", "plan": "..."}, ...],
-  // slowest first.
-  std::string Json();
+  // slowest first. Rows, bytes and plans tell of the data, so a user who may not read every graph
+  // gets the list without them (`with_counts` is false).
+  std::string Json(bool with_counts = true);
 
   // "ok", "cancelled" (by an operator, or as the client has gone), "timeout", "limit" (of memory, disk or room) or "error".
   static std::string_view OutcomeOf(const Status& status);

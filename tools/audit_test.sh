@@ -21,20 +21,20 @@ class Messages(socketserver.StreamRequestHandler):
                 out.write(self.rfile.read(int(length)) + b"\n")
 socketserver.TCPServer(("127.0.0.1", int(sys.argv[1])), Messages).serve_forever()
 PY
-read -ra ports < <(free_ports 5)
+read -ra ports < <(free_ports 8)
 python3 "$folder/syslog.py" "${ports[4]}" "$folder/copies" 2>"$folder/syslog.log" &
 others+=($!)
 for _ in $(seq 100); do (: </dev/tcp/127.0.0.1/"${ports[4]}") 2>/dev/null && break; sleep 0.1; done
 
 start() { # node, then its settings; sets `node`, its process id
-  "$quadraft" start --node 1 --peers "1=127.0.0.1:${ports[$(($1 * 2 - 2))]}" --http "127.0.0.1:${ports[$(($1 * 2 - 1))]}" --data "$folder/data$1" "${@:2}" \
-    >>"$folder/$1.log" 2>&1 &
+  "$quadraft" start --node 1 --peers "1=127.0.0.1:${ports[$(($1 * 2 - 2))]}" --http "127.0.0.1:${ports[$(($1 * 2 - 1))]}" --data "$folder/data$1" \
+    --shards "$shards" "${@:2}" >>"$folder/$1.log" 2>&1 &
   node=$!
   others+=("$node")
   ready "http://127.0.0.1:${ports[$(($1 * 2 - 1))]}"
 }
 end() { kill "$node" && wait "$node" || fail "the node ended badly"; }
-first=(--auth required --audit all --audit-text --audit-syslog "127.0.0.1:${ports[4]}")
+first=(--auth required --audit all --audit-text --audit-sign-every 2 --audit-syslog "127.0.0.1:${ports[4]}")
 start 1 "${first[@]}"
 url=http://127.0.0.1:${ports[1]}
 export QUADRAFT_ENDPOINT=$url
@@ -89,13 +89,13 @@ audit show --user rita --outcome refused --since 2020-01-01 | tail -n +2 >"$fold
 [ "$(wc -l <"$folder/shown")" = 1 ] && grep -q "lacks the right 'write'" "$folder/shown" || fail "audit show --user --outcome: $(cat "$folder/shown")"
 audit export -o csv | python3 -c 'import csv, sys; assert any(r["user"] == "rita" and r["rows"] == "2" for r in csv.DictReader(sys.stdin))' || fail "audit export -o csv"
 
-# Of a running node, and of one that has ended. Each minute it signs what there is, and the cluster keeps that.
+# Of a running node, and of one that has ended. Every two seconds it signs what there is, and the cluster keeps that.
 audit verify >"$folder/verified" || fail "audit verify of a running node"
 grep -q '^whole: ' "$folder/verified" || fail "audit verify: $(cat "$folder/verified")"
-for _ in $(seq 90); do
+for _ in $(seq 300); do
   curl -fsS -u 'root:correct horse' "$url/audit/heads" >"$folder/heads"
   [ -s "$folder/heads" ] && break
-  sleep 1
+  sleep 0.1
 done
 end
 audit verify >"$folder/verified" || fail "audit verify of a stopped node"
@@ -119,8 +119,7 @@ sed -i 's/"user":"rita"/"user":"rite"/' "$log"
 bad "a changed byte" "$(basename "$log")"
 sed -i 4d "$log"
 bad "a removed line" "$(basename "$log")"
-sed -i '$d' "$log"
-sed -i '$d' "$log"
+sed -i "/^$(cut -d, -f1 "$folder/heads"),/,\$d" "$log" # From the head that the cluster knew.
 bad "a cut tail" "the end was cut off" --heads "$folder/heads"
 
 # The node goes on with its log; with a cut one it says so.
@@ -144,4 +143,28 @@ recorded "r['rows'] == 1 and r['method'] == 'POST' and r['n'] > 2"
 if audit export | grep '"method":"GET"\|SELECT'; then fail "reads are recorded"; fi
 end
 audit verify >/dev/null || fail "audit verify of changes"
+
+# A real rsyslog with its default limit gets a long record as one message.
+unpacked=${QUADRAFT_SERVERS:-/usr/bin}/..
+[ -x "$unpacked/sbin/rsyslogd" ] || unpacked=/usr
+if [ -x "$unpacked/sbin/rsyslogd" ]; then
+  cat >"$folder/rsyslog.conf" <<CONF
+module(load="imtcp")
+input(type="imtcp" address="127.0.0.1" port="${ports[5]}")
+template(name="line" type="string" string="%app-name% %msg%\n")
+if \$inputname == "imtcp" then action(type="omfile" file="$folder/rsyslog.out" template="line")
+CONF
+  libraries=$(echo "$unpacked"/lib/*-linux-gnu)
+  LD_LIBRARY_PATH=$libraries "$unpacked/sbin/rsyslogd" -n -f "$folder/rsyslog.conf" -i "$folder/rsyslog.pid" -M "$libraries/rsyslog" \
+    >"$folder/rsyslog.log" 2>&1 &
+  others+=($!)
+  start 4 --audit changes --audit-text --audit-syslog "127.0.0.1:${ports[5]}"
+  "$quadraft" update -e "127.0.0.1:${ports[7]}" "INSERT DATA { <urn:s> <urn:p> '$(printf 'long %.0s' $(seq 4000))' }" >/dev/null
+  for _ in $(seq 100); do grep -qs '"line_cut_from_bytes":2[0-9]*}$' "$folder/rsyslog.out" && break; sleep 0.1; done
+  grep -q '^quadraft {"n":.*long.*"line_cut_from_bytes":2[0-9]*}$' "$folder/rsyslog.out" || fail "rsyslog lacks the long record"
+  if grep -v '^quadraft {"n":' "$folder/rsyslog.out"; then fail "rsyslog split a record"; fi
+  end
+else
+  skip_part "rsyslog is not there (tools/test_services fetches it)"
+fi
 echo "audit: ok"

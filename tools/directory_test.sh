@@ -5,7 +5,6 @@ set -euo pipefail
 here=$(dirname "$0")
 source "$here/../net/login/servers.sh"
 in_namespace directory slapd krb5kdc kinit -- "$@"
-source "$here/real_nodes.sh"
 quadraft=$1
 folder=${TEST_TMPDIR:?}/directory
 mkdir -p "$folder"
@@ -15,7 +14,10 @@ unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
 people=ou=people,dc=example,dc=org
 groups=ou=groups,dc=example,dc=org
 {
-  for user in alice bob root; do person $user $user "secret of $user"; done
+  for user in alice bob root dora erin twin; do person $user $user "secret of $user"; done
+  printf 'dn: cn=Twin,%s\nobjectClass: inetOrgPerson\nsn: Twin\nuid: twin\n\n' "$people"
+  printf 'dn: uid=two,%s\nobjectClass: inetOrgPerson\ncn: Two\nsn: Two\nuid: two\nuid: zwei\nuserPassword: secret\n\n' "$people"
+  printf 'dn: cn=Data Readers,%s\nobjectClass: groupOfNames\nmember: uid=dora,%s\n\n' "$groups" "$people"
   printf 'dn: cn=staff,%s\nobjectClass: groupOfNames\nmember: uid=alice,%s\n\n' "$groups" "$people"
 } >"$folder/people.ldif"
 "$quadraft" cert "$folder/certs" ldap 127.0.0.1 >/dev/null
@@ -23,12 +25,14 @@ start_directory "$folder/certs" "$folder/people.ldif"
 start_kdc
 admin addprinc -randkey HTTP/db.test
 admin ktadd -k "$folder/keytab" HTTP/db.test
-for user in alice carol; do admin addprinc -pw secret "$user"; done
+for user in alice carol root; do admin addprinc -pw secret "$user"; done
 
+echo read >"$folder/reader"
 read -ra ports < <(free_ports 2)
 url=http://127.0.0.1:${ports[1]}
 "$quadraft" start --node 1 --peers "1=127.0.0.1:${ports[0]}" --http "127.0.0.1:${ports[1]}" --data "$folder/data1" --auth required \
-  --ldap-server ldaps://127.0.0.1 --ldap-ca "$folder/certs/ca.crt" --ldap-user-dn "uid={user},$people" --ldap-group-base "$groups" \
+  --ldap-server ldaps://127.0.0.1 --ldap-ca "$folder/certs/ca.crt" --ldap-user-base "$people" --ldap-group-base "$groups" \
+  --ldap-service-dn cn=reader,dc=example,dc=org --ldap-service-password-file "$folder/reader" --shards "$shards" \
   --kerberos-keytab "$folder/keytab" --kerberos-realm QUAD.TEST >"$folder/1.log" 2>&1 &
 others+=($!)
 ready "$url"
@@ -75,11 +79,24 @@ done
 # Whose password is kept here is not the directory's to let in, whatever his name is there.
 for name in root ROOT; do expect 401 wrong -u "$name:secret of root" "$url/whoami"; done
 
+# An unusable entry keeps out its own user only. Dora and Erin have not logged in before, so the directory is asked for them.
+"$quadraft" group add 'Data Readers' --role reader >/dev/null
+"$quadraft" grant 'Data Readers' read --graph urn:pay --deny --to group >/dev/null
+expect 401 wrong -u twin:wrong "$url/whoami"
+plain | diff "$folder/unknown" - || fail "an ambiguous name is answered otherwise than an unknown one"
+expect 200 1 -u 'dora:secret of dora' "$url/sparql" "${read[@]}"
+expect 401 wrong -u two:secret "$url/whoami"
+expect 200 erin -u 'erin:secret of erin' "$url/whoami"
+grep -q '(uid=twin).* finds too many entries' "$folder/1.log" || fail "the log does not name the ambiguous name"
+grep -q 'uid=two,.* several values of uid' "$folder/1.log" || fail "the log does not name the entry with two names"
+
 # The directory is down: nobody is let in or told that his password is wrong, and the operator learns why.
 kill "$slapd"
 wait "$slapd" || true
 expect 503 "the node's log says why" -u 'bob:another secret' "$url/whoami"
 grep -q 'ldaps://127.0.0.1: .*Connection refused' "$folder/1.log" || fail "the log does not say that the directory is down"
+expect 503 "the node's log says why" -u 'bob:another secret' "$url/whoami"
+grep -q 'did not answer a moment ago' "$folder/1.log" || fail "a directory that is down is asked at each login"
 if grep -q 'another secret' "$folder/1.log"; then fail "the log has a password"; fi
 expect 200 root -u 'root:correct horse' "$url/whoami"
 run_directory
@@ -96,4 +113,6 @@ expect 200 1 --negotiate -u : "${db[@]}"
 grep -qi '^www-authenticate: Negotiate [A-Za-z0-9+/=]\{20,\}.$' "$folder/headers" || fail "the node does not prove that it is the service: $(cat "$folder/headers")"
 KRB5CCNAME=FILE:$folder/carol become carol
 KRB5CCNAME=FILE:$folder/carol expect 403 "carol lacks the right" --negotiate -u : "${db[@]}"
+KRB5CCNAME=FILE:$folder/root become root
+KRB5CCNAME=FILE:$folder/root expect 403 "root has a password" --negotiate -u : "${db[@]}"
 echo "directory: ok"

@@ -17,7 +17,7 @@ unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
 start() {
   read -ra flags < <("$quadraft" cert "$certs" "n$1" 127.0.0.1 "node:$1")
   "$quadraft" start --node "$1" --peers "$peers" --http "$(http "$1")" --data "$folder/data$1" --auth required "${flags[@]}" \
-    --tls-client-ca "$certs/ca.crt" --tls-client-cert optional >>"$folder/$1.log" 2>&1 &
+    --shards "$shards" --tls-client-ca "${client_ca:-$certs/ca.crt}" --tls-client-cert optional >>"$folder/$1.log" 2>&1 &
   pids[$1]=$!
 }
 for node in 1 2 3; do start $node; done
@@ -79,7 +79,7 @@ store = SPARQLUpdateStore(sys.argv[1] + "/query", sys.argv[1] + "/update", auth=
 assert len(list(Graph(store).query("SELECT * { ?s ?p ?o }"))) == 2
 PY
 else
-  echo "login: rdflib is not installed: skipped"
+  skip_part "rdflib is not installed"
 fi
 if [ -e /usr/share/java/jena-arq.jar ] && command -v javac >/dev/null && command -v keytool >/dev/null; then
   mkdir -p "$folder/jena"
@@ -119,7 +119,7 @@ JAVA
   java -Djavax.net.ssl.trustStore="$folder/jena/trust" -Djavax.net.ssl.trustStorePassword=changeit -cp "$folder/jena:$jars" "$folder/jena/Client.java" "$(url 1)/ds" >"$folder/jena/rows" 2>&1 || true
   [ "$(wc -l <"$folder/jena/rows")" = 2 ] || fail "Jena: $(head -n 5 "$folder/jena/rows")"
 else
-  echo "login: Jena is not installed: skipped"
+  skip_part "Jena or a JDK is not installed"
 fi
 
 # A right that was taken back is gone on every node, and after a restart.
@@ -127,9 +127,17 @@ as_root token remove ci >/dev/null
 for node in 1 2 3; do says="401\|token" QUADRAFT_TOKEN=$token refused "$quadraft" query -e "$(url $node)" 'ASK {}'; done
 kill "${pids[2]}"
 wait "${pids[2]}" || true
-start 2
+for name in root carol; do "$quadraft" cert "$folder/company" $name >/dev/null; done
+client_ca=$folder/company/ca.crt start 2
 ready "$(url 2)"
 says="token" QUADRAFT_TOKEN=$token refused "$quadraft" query -e "$(url 2)" 'ASK {}'
 [ ! -e "$folder/data2/admin-token" ] || fail "a restarted node lets a first admin in"
 as_root whoami -e "$(url 2)" | grep -q '^root' || fail "root on the restarted node"
+
+# Only the cluster's own authority can name a user who has a password here.
+with_cert() { "$quadraft" whoami -e "$(url "$1")" --tls-cert "$2.crt" --tls-key "$2.key"; }
+"$quadraft" cert "$certs" root >/dev/null
+[[ $(with_cert 1 "$certs/root") == root* ]] || fail "root with a certificate of the cluster"
+[[ $(with_cert 2 "$folder/company/carol") == carol* ]] || fail "carol with a certificate of another authority"
+says="root has a password" refused with_cert 2 "$folder/company/root"
 echo "login: ok"

@@ -7,8 +7,7 @@ quadraft=$1 provider=$2 browser=$3
 # The tree that the test was built from: tools/test fetches the packages into it.
 modules=$(dirname "$(readlink -f "$provider")")/../../.quadraft/compare
 if ! command -v node >/dev/null || [ ! -d "$modules/node_modules/oidc-provider" ]; then
-  echo "skipped: Node.js or the npm package oidc-provider is not there. Next: tools/compare/packages .quadraft/compare"
-  exit 0
+  skip "Node.js or the npm package oidc-provider is not there. Next: tools/compare/packages .quadraft/compare"
 fi
 folder=${TEST_TMPDIR:?}/oidc
 certs=$folder/certs
@@ -30,10 +29,12 @@ start_provider first
 
 echo 'a secret: with%signs' >"$folder/secret"
 for node in 1 2 3; do
+  scope=()
+  [ $node != 3 ] || scope=(--oidc-scope openid --oidc-scope profile)
   read -ra flags < <("$quadraft" cert "$certs" "n$node" 127.0.0.1 "node:$node")
   "$quadraft" start --node $node --peers "$peers" --http "$(http $node)" --data "$folder/data$node" --auth required "${flags[@]}" \
     --jwt-issuer "$issuer" --jwt-audience urn:programs --jwt-audience commands --oidc-client cluster \
-    --oidc-client-secret-file "$folder/secret" >"$folder/$node.log" 2>&1 &
+    --oidc-client-secret-file "$folder/secret" --shards "$shards" "${scope[@]}" >"$folder/$node.log" 2>&1 &
   pids[$node]=$!
 done
 export QUADRAFT_TLS_CA=$certs/ca.crt CURL_CA_BUNDLE=$certs/ca.crt SSL_CERT_FILE=$certs/ca.crt XDG_CONFIG_HOME=$folder/config
@@ -50,6 +51,10 @@ QUADRAFT_TOKEN=$old "$quadraft" whoami | grep -q '^robot' || fail "an access tok
 other=$(curl -fsS -u robot:robot "$issuer/token" -d grant_type=client_credentials -d resource=urn:others | sed 's/.*"access_token":"\([^"]*\)".*/\1/')
 QUADRAFT_TOKEN=$other "$quadraft" whoami >"$folder/out" 2>&1 && fail "a token for others logs in"
 grep -q 'meant for others' "$folder/out" || fail "why not: $(cat "$folder/out")"
+
+# The scopes are those that the provider lists, unless the operator names them.
+[[ $(curl -fsS "$(url 1)/login/provider") == *'"scope":"openid groups"'* ]] || fail "the provider's scopes"
+[[ $(curl -fsS -o /dev/null -w '%{redirect_url}' "$(url 3)/login") == *'&scope=openid%20profile&'* ]] || fail "--oidc-scope"
 
 # A browser.
 cookies=$folder/cookies
@@ -70,6 +75,7 @@ login=$!
 for _ in $(seq 100); do grep -q '^or open' "$folder/login" && break; sleep 0.1; done
 python3 "$browser" "$folder/cookies2" "$(sed -n 's/^or open //p' "$folder/login")" bob >/dev/null || fail "entering the code: $(cat "$folder/login")"
 wait $login || fail "quadraft login: $(cat "$folder/login")"
+grep -q "^Open $issuer/device and enter the code [A-Z]" "$folder/login" || fail "the address: $(cat "$folder/login")"
 grep -q '^logged in as bob' "$folder/login" || fail "as whom: $(cat "$folder/login")"
 [ "$(stat -c %a "$XDG_CONFIG_HOME/quadraft/token")" = 600 ] || fail "others can read the token"
 "$quadraft" update -e "$(url 2)" 'INSERT DATA { <urn:s> <urn:p> 2 }' >/dev/null || fail "an update as bob"
@@ -77,13 +83,21 @@ grep -q '^logged in as bob' "$folder/login" || fail "as whom: $(cat "$folder/log
 "$quadraft" logout | grep -q '^logged out' || fail "quadraft logout"
 "$quadraft" whoami >/dev/null 2>&1 && fail "logged in after logging out"
 
-# The provider has a new key. Nodes ask for keys at most every ten seconds.
+# The provider has a new key, for ES512. Nodes ask for keys at most every ten seconds.
 kill "${pids[0]}"
 wait "${pids[0]}" 2>/dev/null || true
 QUADRAFT_TOKEN=$old "$quadraft" whoami >/dev/null || fail "without the provider, tokens are good no more"
 start_provider second
 new=$(robot)
-for _ in $(seq 150); do QUADRAFT_TOKEN=$new "$quadraft" whoami >"$folder/out" 2>&1 && break; sleep 0.1; done
-grep -q '^robot' "$folder/out" || fail "the new key: $(cat "$folder/out")"
-QUADRAFT_TOKEN=$old "$quadraft" whoami >/dev/null 2>&1 && fail "the old key is still good"
+status_with() { curl -sS -o "$folder/out" -w '%{http_code}' -H "authorization: Bearer $1" "$(url 1)/whoami"; }
+for _ in $(seq 150); do [ "$(status_with "$new")" = 503 ] || break; sleep 0.1; done
+grep -q '"name":"robot"' "$folder/out" || fail "the new key: $(cat "$folder/out")"
+status_with "$old" >/dev/null
+grep -q '`kid`' "$folder/out" || fail "the old key is still good: $(cat "$folder/out")"
+
+# This provider names the address of the device flow as Google does.
+"$quadraft" login --client commands >"$folder/login" 2>&1 &
+pids[4]=$!
+for _ in $(seq 100); do [ -s "$folder/login" ] && break; sleep 0.1; done
+grep -q "^Open $issuer/device and enter" "$folder/login" || fail "verification_url: $(cat "$folder/login")"
 echo "oidc: ok"

@@ -18,7 +18,7 @@ show() { # node, path, Python expression about the answer `a`
 }
 
 for node in 1 2 3; do
-  "$quadraft" start --node $node --peers "$peers" --http "$(http $node)" --data "$folder/data$node" --slow-query 0 \
+  "$quadraft" start --node $node --peers "$peers" --http "$(http $node)" --data "$folder/data$node" --slow-query 0 --shards "$shards" \
     --service-allow 'https://ada:pass@example.org/sparql?key=secret' --discover 'exec:/bin/false key=secret' 2>"$folder/$node.log" &
   pids[node]=$!
 done
@@ -56,7 +56,7 @@ expect "who did not say" "$(show 1 /tasks 'a["unknown"]')" "[2, 3]"
 expect "the members that are not in it" "$(grep -c '^node [23] is missing' "$folder/about")" 2
 
 "$quadraft" cert "$folder/certs" two 127.0.0.1 >/dev/null
-"$quadraft" start --node 2 --peers "$peers" --http "$(http 2)" --data "$folder/data2" --tls-cert "$folder/certs/two.crt" \
+"$quadraft" start --node 2 --peers "$peers" --http "$(http 2)" --data "$folder/data2" --shards "$shards" --tls-cert "$folder/certs/two.crt" \
   --tls-key "$folder/certs/two.key" 2>>"$folder/2.log" &
 pids[2]=$!
 export CURL_CA_BUNDLE=$folder/certs/ca.crt QUADRAFT_TLS_CA=$folder/certs/ca.crt

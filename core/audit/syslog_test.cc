@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <nlohmann/json.hpp>
+
 #include "core/audit/chain.h"
 #include "core/audit/record.h"
 
@@ -55,6 +57,35 @@ TEST(AuditSyslogTest, WhatUsersSendStaysInItsParameter) {
 TEST(AuditSyslogTest, AnOddHostNameAddsNoField) {
   const std::string frame = SyslogFrame(LineOf({.node = NodeId(1)}), "a b\nc\u00e4");
   EXPECT_NE(frame.find("Z abc quadraft - request ["), std::string::npos) << frame;
+}
+
+TEST(AuditSyslogTest, LongRecordIsShortenedToOneMessageWithItsHashes) {
+  for (const std::string piece : {"a", "\x01", "\u00e4\"]"}) {
+    std::string text;
+    while (text.size() < kTextBytesMax) text += piece;
+    const std::vector<std::string> many(kGroupsMax + 1, text);
+    Record record{.node = NodeId(1),
+                  .by = {.name = text, .groups = many, .proof = text, .limit = text, .login = text},
+                  .from = text,
+                  .method = text,
+                  .path = text,
+                  .right = text,
+                  .graphs = many,
+                  .status = 400,
+                  .reason = text};
+    record.SetText(text, kTextBytesMax);
+    const std::string line = LineOf(record);
+    for (const size_t bytes_max : {kSyslogBytesMin, kSyslogBytesDefault}) {
+      const std::string message = MessageOf(SyslogFrame(line, std::string(300, 'h'), bytes_max));
+      EXPECT_LE(message.size(), bytes_max);
+      const auto copy = nlohmann::json::parse(message.substr(message.find("] {\"n\":") + 2));
+      EXPECT_EQ(copy["hash"], ReadLink(line).value().hash);
+      EXPECT_EQ(copy["line_cut_from_bytes"], line.size());
+      EXPECT_EQ(copy["status"], 400);
+      EXPECT_TRUE(copy["text"].get<std::string>().ends_with("..."));
+    }
+    EXPECT_TRUE(SyslogFrame(line, "", 2 * kLineBytesMax).ends_with(line));
+  }
 }
 
 }  // namespace

@@ -28,6 +28,13 @@ std::string TakeText(json* object, const char* name) {
   return text;
 }
 
+Status CheckNameLength(std::string_view name) {
+  if (name.empty()) return InvalidArgument("the name is missing");
+  if (name.size() <= kNameBytesMax) return OkStatus();
+  return InvalidArgument("a name has at most ", kNameBytesMax, " bytes, and this one has ",
+                         name.size());
+}
+
 }  // namespace
 
 std::string Account::Encode() const {
@@ -77,16 +84,22 @@ StatusOr<Account> Account::Decode(std::string_view text) {
 }
 
 Status CheckName(std::string_view name) {
-  if (name.empty()) return InvalidArgument("the name is missing");
-  if (name.size() > kNameBytesMax)
-    return InvalidArgument("a name has at most ", kNameBytesMax, " bytes, and this one has ",
-                           name.size());
+  QR_RETURN_IF_ERROR(CheckNameLength(name));
   // ':' ends the name in Basic credentials (RFC 7617), '/' a part of an address.
   const auto bad = std::find_if(name.begin(), name.end(), [](char c) {
     return static_cast<unsigned char>(c) <= ' ' || c == 0x7f || c == ':' || c == '/' || c == ',';
   });
   if (bad == name.end()) return OkStatus();
   return InvalidArgument("a name has no spaces, control characters, ':', ',' or '/'");
+}
+
+Status CheckGroupName(std::string_view name) {
+  QR_RETURN_IF_ERROR(CheckNameLength(name));
+  const bool has_control = std::any_of(name.begin(), name.end(), [](char c) {
+    return static_cast<unsigned char>(c) < ' ' || c == 0x7f;
+  });
+  if (!has_control && name.front() != ' ' && name.back() != ' ') return OkStatus();
+  return InvalidArgument("a group's name has no control characters, and no space at either end");
 }
 
 }  // namespace quadraft::auth

@@ -44,6 +44,9 @@ struct Account {
 
 // InvalidArgument: empty, too long, or with characters that headers, addresses and logs cannot have in a name.
 Status CheckName(std::string_view name);
+// The same for a group. Providers and directories choose these names ("/staff", "Data Readers",
+// "org:team"), so only control characters and spaces at either end are refused.
+Status CheckGroupName(std::string_view name);
 
 }  // namespace quadraft::auth
 

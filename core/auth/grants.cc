@@ -136,4 +136,18 @@ bool GraphRights::Anywhere(Action action) const {
   return some;
 }
 
+bool GraphRights::ReadsWhereverItWrites() const {
+  const auto blind = [this](std::string_view graph) {
+    return !Judge(kRead, graph).allowed &&
+           (Judge(kInsert, graph).allowed || Judge(kDelete, graph).allowed);
+  };
+  // The grants divide the graphs into classes, and one graph of each class is tried. No IRI has a
+  // space, so a prefix with a space stands for the graphs that no narrower grant covers.
+  if (blind(kDefaultGraph) || blind(" ")) return false;
+  return std::none_of(grants_.begin(), grants_.end(), [&blind](const Grant& grant) {
+    return HasIri(grant.scope) &&
+           blind(grant.scope == Grant::Scope::kPrefix ? grant.iri + " " : grant.iri);
+  });
+}
+
 }  // namespace quadraft::auth

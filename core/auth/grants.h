@@ -54,6 +54,8 @@ class GraphRights {
   bool Everywhere(
       Action action) const;            // In every graph there may ever be: no need to look at each.
   bool Anywhere(Action action) const;  // In some graph, maybe.
+  // Returns whether every graph that may be inserted into or deleted from may also be read.
+  bool ReadsWhereverItWrites() const;
   const std::vector<Grant>& grants() const { return grants_; }
 
  private:

@@ -64,5 +64,20 @@ TEST(GrantsTest, ADenialOfManagingLeavesTheRest) {
   EXPECT_FALSE(Rights({"allow read dataset", "deny read dataset"}).Anywhere(kRead));
 }
 
+TEST(GrantsTest, FindsGraphsThatMayBeWrittenButNotRead) {
+  EXPECT_TRUE(Rights({"allow read dataset", "deny read graph urn:a"}).ReadsWhereverItWrites());
+  EXPECT_TRUE(Rights({"allow manage prefix urn:a"}).ReadsWhereverItWrites());
+  EXPECT_TRUE(
+      Rights({"allow insert prefix urn:ab", "allow read prefix urn:a"}).ReadsWhereverItWrites());
+  EXPECT_TRUE(Rights({"allow manage dataset", "deny read,insert,delete prefix urn:a"})
+                  .ReadsWhereverItWrites());
+  EXPECT_FALSE(Rights({"allow insert default"}).ReadsWhereverItWrites());
+  EXPECT_FALSE(Rights({"allow delete dataset", "allow read default"}).ReadsWhereverItWrites());
+  EXPECT_FALSE(
+      Rights({"allow insert prefix urn:a", "allow read graph urn:a"}).ReadsWhereverItWrites());
+  EXPECT_FALSE(
+      Rights({"allow manage dataset", "deny read,insert graph urn:a"}).ReadsWhereverItWrites());
+}
+
 }  // namespace
 }  // namespace quadraft::auth

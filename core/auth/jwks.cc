@@ -87,8 +87,10 @@ StatusOr<KeyType> TypeOf(const Json& jwk) {
   if (type == "RSA") return KeyType::kRsa;
   if (type == "EC" && curve == "P-256") return KeyType::kP256;
   if (type == "EC" && curve == "P-384") return KeyType::kP384;
+  if (type == "EC" && curve == "P-521") return KeyType::kP521;
   if (type == "OKP" && curve == "Ed25519") return KeyType::kEd25519;
-  return InvalidArgument("only RSA, EC P-256, EC P-384 and OKP Ed25519 are known (`kty`, `crv`)");
+  return InvalidArgument(
+      "only RSA, EC P-256, EC P-384, EC P-521 and OKP Ed25519 are known (`kty`, `crv`)");
 }
 
 StatusOr<bssl::UniquePtr<EVP_PKEY>> ReadPublicKey(const Json& jwk, KeyType type) {
@@ -99,6 +101,8 @@ StatusOr<bssl::UniquePtr<EVP_PKEY>> ReadPublicKey(const Json& jwk, KeyType type)
       return ReadCurve(jwk, NID_X9_62_prime256v1, 32);
     case KeyType::kP384:
       return ReadCurve(jwk, NID_secp384r1, 48);
+    case KeyType::kP521:
+      return ReadCurve(jwk, NID_secp521r1, 66);
     case KeyType::kEd25519:
       return ReadEd25519(jwk);
   }

@@ -27,7 +27,7 @@ inline constexpr size_t kKeySetKeysMax = 100;
 inline constexpr unsigned kRsaBitsMin = 2048;  // RFC 7518, section 3.3.
 inline constexpr unsigned kRsaBitsMax = 8192;  // Longer ones take long to verify.
 
-enum class KeyType : uint8_t { kRsa, kP256, kP384, kEd25519 };
+enum class KeyType : uint8_t { kRsa, kP256, kP384, kEd25519, kP521 };
 
 struct VerificationKey {
   std::string id;  // `kid`; empty: it has none.

@@ -12,6 +12,7 @@ namespace {
 
 size_t SignatureBytes(std::string_view algorithm) {
   if (algorithm.starts_with("RS") || algorithm.starts_with("PS")) return kRsaBitsMin / 8;
+  if (algorithm == "ES512") return 132;
   return algorithm == "ES384" ? 96 : 64;
 }
 

@@ -28,15 +28,16 @@ struct Algorithm {
   const EVP_MD* (*digest)();  // Null: the signature has its own.
   bool pss = false;
 };
-constexpr std::array<Algorithm, 9> kAlgorithms = {{{"RS256", KeyType::kRsa, EVP_sha256},
-                                                   {"RS384", KeyType::kRsa, EVP_sha384},
-                                                   {"RS512", KeyType::kRsa, EVP_sha512},
-                                                   {"PS256", KeyType::kRsa, EVP_sha256, true},
-                                                   {"PS384", KeyType::kRsa, EVP_sha384, true},
-                                                   {"PS512", KeyType::kRsa, EVP_sha512, true},
-                                                   {"ES256", KeyType::kP256, EVP_sha256},
-                                                   {"ES384", KeyType::kP384, EVP_sha384},
-                                                   {"EdDSA", KeyType::kEd25519, nullptr}}};
+constexpr std::array<Algorithm, 10> kAlgorithms = {{{"RS256", KeyType::kRsa, EVP_sha256},
+                                                    {"RS384", KeyType::kRsa, EVP_sha384},
+                                                    {"RS512", KeyType::kRsa, EVP_sha512},
+                                                    {"PS256", KeyType::kRsa, EVP_sha256, true},
+                                                    {"PS384", KeyType::kRsa, EVP_sha384, true},
+                                                    {"PS512", KeyType::kRsa, EVP_sha512, true},
+                                                    {"ES256", KeyType::kP256, EVP_sha256},
+                                                    {"ES384", KeyType::kP384, EVP_sha384},
+                                                    {"ES512", KeyType::kP521, EVP_sha512},
+                                                    {"EdDSA", KeyType::kEd25519, nullptr}}};
 
 struct Parts {
   std::string_view header, payload, signature;
@@ -115,7 +116,7 @@ StatusOr<const VerificationKey*> ChooseKey(const Json& header, const Algorithm& 
 // RFC 7518, section 3.4: both numbers in their full length, one behind the other.
 bool EcdsaFits(const Algorithm& algorithm, const VerificationKey& key, std::string_view text,
                std::string_view signature) {
-  const size_t half = key.type == KeyType::kP256 ? 32 : 48;
+  const size_t half = (static_cast<size_t>(EVP_PKEY_bits(key.key.get())) + 7) / 8;
   if (signature.size() != 2 * half) return false;
   const bssl::UniquePtr<ECDSA_SIG> numbers(ECDSA_SIG_new());
   BN_bin2bn(Bytes(signature), half, numbers->r);
@@ -130,8 +131,7 @@ bool EcdsaFits(const Algorithm& algorithm, const VerificationKey& key, std::stri
 
 bool SignatureFits(const Algorithm& algorithm, const VerificationKey& key, std::string_view text,
                    std::string_view signature) {
-  if (key.type == KeyType::kP256 || key.type == KeyType::kP384)
-    return EcdsaFits(algorithm, key, text, signature);
+  if (EVP_PKEY_id(key.key.get()) == EVP_PKEY_EC) return EcdsaFits(algorithm, key, text, signature);
   bssl::ScopedEVP_MD_CTX context;
   EVP_PKEY_CTX* padding = nullptr;
   const EVP_MD* const digest = algorithm.digest == nullptr ? nullptr : algorithm.digest();
@@ -225,6 +225,17 @@ std::vector<std::string> Claims::Texts(std::string_view path) const {
     if (text.is_string()) texts.push_back(text.get_ref<const std::string&>());
   }
   return texts;
+}
+
+bool Claims::IsLeftOut(std::string_view path) const {
+  if (path == "groups" && all->contains("hasgroups") && !all->contains("groups"))
+    return all->at("hasgroups") != false;
+  const auto elsewhere = all->find("_claim_names");
+  if (elsewhere == all->end() || !elsewhere->is_object()) return false;
+  for (const auto& claim : elsewhere->items()) {
+    if (path == claim.key() || path.starts_with(claim.key() + ".")) return true;
+  }
+  return false;
 }
 
 StatusOr<std::string> VerifySignature(std::string_view token, const KeySet& keys,

@@ -30,7 +30,7 @@ inline constexpr size_t kTokenBytesMax = 32 << 10;
 // How far the issuer's clock may be ahead of ours: for `nbf` and `iat`. `exp` has no leeway.
 inline constexpr Duration kIssuerClockLeeway = seconds(60);
 
-// All that can be verified: RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, EdDSA.
+// All that can be verified: RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA.
 std::vector<std::string> SignatureAlgorithms();
 
 // What the operator says about the tokens of one issuer.
@@ -53,6 +53,9 @@ struct Claims {
   std::optional<std::string> Text(std::string_view path) const;
   // The texts of the list at `path`, or the only one there. Whatever is not a text is left out.
   std::vector<std::string> Texts(std::string_view path) const;
+  // Returns whether the issuer says that the claim at `path` has values which are not in the token:
+  // by `_claim_names` (OpenID Connect Core 1.0, section 5.6.2), or by Entra ID's `hasgroups`.
+  bool IsLeftOut(std::string_view path) const;
 
   std::shared_ptr<const nlohmann::json> all;  // An object; never null in what Verify returns.
 };

@@ -55,8 +55,9 @@ class JwtTest : public testing::Test {
   static inline const SigningKey* rsa_ = nullptr;
   const SigningKey p256_ = SigningKey(KeyType::kP256, "p256");
   const SigningKey p384_ = SigningKey(KeyType::kP384, "p384");
+  const SigningKey p521_ = SigningKey(KeyType::kP521, "p521");
   const SigningKey ed25519_ = SigningKey(KeyType::kEd25519, "ed");
-  const KeySet keys_ = KeySet::Parse(KeySetOf({rsa_, &p256_, &p384_, &ed25519_})).value();
+  const KeySet keys_ = KeySet::Parse(KeySetOf({rsa_, &p256_, &p384_, &p521_, &ed25519_})).value();
   Expected expected_ = {.issuer = "https://login.example.org", .audiences = {"other", "quadraft"}};
 };
 
@@ -110,6 +111,7 @@ TEST_F(JwtTest, EveryAlgorithmIsVerified) {
   for (const std::string& name : SignatureAlgorithms()) {
     const SigningKey* const key = name == "ES256"   ? &p256_
                                   : name == "ES384" ? &p384_
+                                  : name == "ES512" ? &p521_
                                   : name == "EdDSA" ? &ed25519_
                                                     : rsa_;
     const std::string id = key->jwk().substr(0, key->jwk().find(','));

@@ -6,9 +6,13 @@
 #define QUADRAFT_CORE_AUTH_PRINCIPAL_H_
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace quadraft::auth {
+
+// The `login` of a client certificate that another authority than the cluster's own has signed.
+inline constexpr std::string_view kExternalCertificate = "external";
 
 struct Principal {
   std::string name;  // "alice". Empty: whoever it is has shown nothing.

@@ -93,6 +93,15 @@ bool Rights::May(Right right) const {
   }
 }
 
+bool ClaimsLocalAccount(const Principal& principal, const Account* user) {
+  if (user == nullptr || user->password.empty()) return false;
+  // The cluster's own proofs are listed, so that any new way to log in starts out as external.
+  const bool own = principal.proof == "password" || principal.proof == "token" ||
+                   principal.proof == "admin-token" ||
+                   (principal.proof == "certificate" && principal.login != kExternalCertificate);
+  return !own;
+}
+
 Rights RightsOf(const Principal& principal,
                 const std::function<const Account*(std::string_view record)>& find,
                 const std::function<Limits(std::string_view role)>& limits_of) {
@@ -102,6 +111,8 @@ Rights RightsOf(const Principal& principal,
   const bool token_itself = principal.proof == "token" && principal.limit.empty();
   const std::string record = StrCat(token_itself ? kTokenRecords : kUserRecords, principal.name);
   if (const Account* const own = find(record)) {
+    if (ClaimsLocalAccount(principal, own))
+      return {.roles = "no role, because a user of the cluster has this name and a password"};
     sum.Add(*own, StrCat(token_itself ? "token " : "user ", principal.name));
     groups.insert(groups.end(), own->groups.begin(), own->groups.end());
   }

@@ -26,6 +26,13 @@ struct Rights {
   bool May(Right right) const;
 };
 
+// Returns whether an outside party (an identity provider, a directory, Kerberos, a certificate
+// authority) vouches for `principal` under the name of a user who has a password in the cluster.
+// Such a principal is not that user: the outside party chooses its names without knowing ours.
+// `user` is the user account with the principal's name, or null.
+bool ClaimsLocalAccount(const Principal& principal, const Account* user);
+
+// A principal that claims a local account has no rights at all.
 // `find`: the account of a record ("user/alice"), or null. `limits_of`: what admins have set for a role; null: nothing for any.
 Rights RightsOf(const Principal& principal,
                 const std::function<const Account*(std::string_view record)>& find,

@@ -89,5 +89,28 @@ TEST(AccountTest, Names) {
   EXPECT_FALSE(CheckName(std::string(kNameBytesMax + 1, 'a')).ok());
 }
 
+TEST(AccountTest, GroupNamesMayBeThoseOfProvidersAndDirectories) {
+  for (const std::string_view good : {"/staff/berlin", "Data Readers", "org:team", "cn=a,ou=b"})
+    EXPECT_TRUE(CheckGroupName(good).ok()) << good;
+  for (const std::string_view bad : {"", " a", "a ", "a\nb", "a\x7f"})
+    EXPECT_FALSE(CheckGroupName(bad).ok()) << bad;
+  EXPECT_FALSE(CheckGroupName(std::string(kNameBytesMax + 1, 'a')).ok());
+}
+
+TEST_F(RightsTest, ExternalIdentityGetsNothingOfAnAccountWithAPassword) {
+  Set("user/root", R"({"role":"admin","password":"p"})");
+  Set("user/alice", R"({"role":"admin"})");
+  Set("group/staff", R"({"role":"reader"})");
+  for (const std::string proof : {"jwt", "ldap", "kerberos", "certificate", "a later one"}) {
+    Principal by{.name = "root", .groups = {"staff"}, .proof = proof};
+    if (proof == "certificate") by.login = kExternalCertificate;
+    for (const Right right : {kSee, kReadData, kAdmin}) EXPECT_FALSE(Of(by).May(right)) << proof;
+    by.name = "alice";
+    EXPECT_TRUE(Of(by).May(kAdmin)) << proof;
+  }
+  for (const std::string proof : {"password", "token", "certificate"})
+    EXPECT_TRUE(Of({.name = "root", .proof = proof, .limit = "admin"}).May(kAdmin)) << proof;
+}
+
 }  // namespace
 }  // namespace quadraft::auth

@@ -313,6 +313,10 @@ constexpr Setting kLogins[] = {
              "there, with a browser or `quadraft login`."},
     {.name = "oidc-client-secret-file",
      .says = "File whose first line is the client's secret; default: it has none."},
+    {.name = "oidc-scope",
+     .type = kList,
+     .says = "Scopes that a login asks for besides openid; default: those of profile, email and "
+             "groups that the provider lists."},
     {.name = "ldap-server",
      .type = kList,
      .says = "Directories that know people's passwords, asked in turn: ldaps://HOST, or "
@@ -370,8 +374,24 @@ constexpr Setting kAudit[] = {
      .standard = "false",
      .says = "Nothing is answered that has no record on the disk yet; when there is no room "
              "for one, it is refused."},
+    {.name = "audit-sign-every",
+     .type = kNumber,
+     .standard = "60",
+     .unit = "seconds",
+     .min = 1,
+     .max = 3600,
+     .says = "How often the node signs its newest record. Changes to later records cannot be "
+             "detected."},
     {.name = "audit-syslog",
      .says = "HOST:PORT (TCP) or tls://HOST:PORT that gets a copy of each record (RFC 5424)."},
+    {.name = "audit-syslog-bytes",
+     .type = kNumber,
+     .standard = "8000",
+     .unit = "bytes",
+     .min = 2048,
+     .max = 2097152,
+     .says = "The longest message that the syslog server takes. Longer records are shortened in "
+             "the copy."},
     {.name = "audit-webhook", .says = "URL that gets copies by POST, several in a JSON array."},
 };
 

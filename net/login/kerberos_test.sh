@@ -8,11 +8,6 @@ client=$(readlink -f "$1")
 folder=${TEST_TMPDIR:?}/kerberos
 mkdir -p "$folder"
 trap 'kill -9 "${others[@]}" 2>/dev/null || true' EXIT
-fail() {
-  echo "FAILED: $1"
-  tail -n 20 "$folder"/*.log
-  exit 1
-}
 
 start_kdc
 service=HTTP/db.test@QUAD.TEST

@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::string_view kUser = "{user}";
 constexpr std::string_view kDn = "{dn}";
+constexpr size_t kTypedNameBytesMax = 1024;
 
 Status Wrong() { return Status(absl::StatusCode::kUnauthenticated, "wrong name or password"); }
 
@@ -91,21 +92,35 @@ StatusOr<auth::Principal> LdapLogin::Check(const std::string& user,
                                            const std::string& password) const {
   // Servers accept an empty password (RFC 4513, section 5.1.2), and some end it at a zero byte.
   if (user.empty() || password.empty() || Has(password, {"\0", 1})) return Wrong();
-  const Deadline deadline = std::chrono::steady_clock::now() + options_.timeout;
+  // Servers hang up at a request that is too long, which would count as an outage.
+  if (user.size() > kTypedNameBytesMax) return Wrong();
+  const Deadline start = std::chrono::steady_clock::now(), deadline = start + options_.timeout;
+  if (start < rests_until_.load()) return Unavailable("the directory did not answer a moment ago");
   const size_t count = options_.servers.size();
   const size_t first = first_;
   std::string failures;
+  bool answered = false;
   for (size_t i = 0; i < count; ++i) {
     const size_t which = (first + i) % count;
+    const std::string& server = options_.servers[which];
     const Deadline now = std::chrono::steady_clock::now();
+    const auto connection =
+        LdapConnection::Open(server, *tls_, options_.plain, now + (deadline - now) / (count - i));
     StatusOr<auth::Principal> by =
-        Ask(options_.servers[which], user, password, now + (deadline - now) / (count - i));
+        connection.ok() ? Ask(connection->get(), user, password) : connection.status();
     if (by.ok() || absl::IsUnauthenticated(by.status())) {
       first_ = which;
       return by;
     }
-    StrAppend(&failures, "; ", options_.servers[which], ": ", by.status().message());
+    // The other servers are replicas, and would find the same entries.
+    if (connection.ok() &&
+        (absl::IsResourceExhausted(by.status()) || absl::IsFailedPrecondition(by.status())))
+      return Status(absl::StatusCode::kPermissionDenied,
+                    StrCat(server, ": ", by.status().message()));
+    answered |= connection.ok() && !(*connection)->broken();
+    StrAppend(&failures, "; ", server, ": ", by.status().message());
   }
+  if (!answered) rests_until_ = std::chrono::steady_clock::now() + options_.rest;
   return Unavailable("the directory cannot say who ", user, " is", failures);
 }
 
@@ -117,15 +132,13 @@ Status LdapLogin::BindService(LdapConnection* connection) const {
                                   " (ldap-service-dn) cannot log in: ", bound.message());
 }
 
-StatusOr<auth::Principal> LdapLogin::Ask(const std::string& server, const std::string& user,
-                                         const std::string& password, Deadline deadline) const {
+StatusOr<auth::Principal> LdapLogin::Ask(LdapConnection* connection, const std::string& user,
+                                         const std::string& password) const {
   using Scope = LdapConnection::Scope;
   using Entries = std::vector<LdapConnection::Entry>;
-  QR_ASSIGN_OR_RETURN(const auto connection,
-                      LdapConnection::Open(server, *tls_, options_.plain, deadline));
   std::string dn = FillDn(options_.user_dn, user);
   if (dn.empty()) {
-    QR_RETURN_IF_ERROR(BindService(connection.get()));
+    QR_RETURN_IF_ERROR(BindService(connection));
     QR_ASSIGN_OR_RETURN(
         const Entries users,
         connection->Search(options_.user_base, Scope::kSubtree,
@@ -138,12 +151,12 @@ StatusOr<auth::Principal> LdapLogin::Ask(const std::string& server, const std::s
   QR_RETURN_IF_ERROR(bound);
 
   // The password is right. The rest finds the one name that this user has, however it was typed, and the groups.
-  QR_RETURN_IF_ERROR(BindService(connection.get()));
+  QR_RETURN_IF_ERROR(BindService(connection));
   QR_ASSIGN_OR_RETURN(const Entries entries, connection->Search(dn, Scope::kBase, "(objectClass=*)",
                                                                 options_.user_attribute, 1));
   if (entries.size() != 1 || entries[0].values.size() != 1) {
-    return Unavailable(dn, " has no or several values of ", options_.user_attribute,
-                       " (ldap-user-attribute) that can be read");
+    return FailedPrecondition(dn, " has no or several values of ", options_.user_attribute,
+                              " (ldap-user-attribute) that can be read");
   }
   auth::Principal by = {.name = entries[0].values[0], .proof = "ldap"};
   if (options_.group_base.empty()) return by;

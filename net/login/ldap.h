@@ -47,6 +47,10 @@ struct LdapOptions {
   std::string group_base;
   std::string group_filter = "(member={dn})";
   std::string group_attribute = "cn";
+
+  // After a check in which the connections to all servers failed, further checks fail at once for
+  // this long, so that they do not all wait for the timeout.
+  std::chrono::milliseconds rest{0};
 };
 
 class LdapLogin {
@@ -61,18 +65,21 @@ class LdapLogin {
   // as the system's resolver takes. From any thread, SIGPIPE being ignored.
   // Unauthenticated: the name or the password is wrong, without saying which. Unavailable: no server could be asked, or the options do not fit
   // the directory; the message names servers and entries, so it is for the operator and not for the user.
+  // PermissionDenied: this one user cannot log in, because several entries have the name, or the
+  // entry has no single name, or too many groups. This message is for the operator, too.
   StatusOr<auth::Principal> Check(const std::string& user, const std::string& password) const;
 
  private:
   LdapLogin(LdapOptions options, std::unique_ptr<TlsContext> tls)
       : options_(std::move(options)), tls_(std::move(tls)) {}
-  StatusOr<auth::Principal> Ask(const std::string& server, const std::string& user,
-                                const std::string& password, Deadline deadline) const;
+  StatusOr<auth::Principal> Ask(LdapConnection* connection, const std::string& user,
+                                const std::string& password) const;
   Status BindService(LdapConnection* connection) const;
 
   const LdapOptions options_;
   const std::unique_ptr<TlsContext> tls_;
   mutable std::atomic<size_t> first_ = 0;  // The server that answered last, and is asked first.
+  mutable std::atomic<Deadline> rests_until_{Deadline::min()};
 };
 
 // `pattern` with `user` in place of {user}, as a value within a distinguished name (RFC 4514, section 2.4).

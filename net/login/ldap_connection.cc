@@ -254,16 +254,19 @@ Status LdapConnection::StartTls() {
 
 Status LdapConnection::Begin() {
   const auto left = Left(deadline_);
+  broken_ |= left.count() == 0;
   if (left.count() == 0) return TooLate();
   const timeval timeout = {.tv_sec = left.count() / 1000, .tv_usec = left.count() % 1000 * 1000};
   ldap_set_option(ldap_, LDAP_OPT_TIMEOUT, &timeout);
   // After the other end has hung up, libldap would connect anew by itself, and without TLS.
   int socket = -1;
   ldap_get_option(ldap_, LDAP_OPT_DESC, &socket);
+  broken_ |= socket != socket_.get();
   return socket == socket_.get() ? OkStatus() : Unavailable("the server hung up");
 }
 
-Status LdapConnection::Explain(int code) const {
+Status LdapConnection::Explain(int code) {
+  broken_ |= code == LDAP_TIMEOUT || code == LDAP_SERVER_DOWN || code == LDAP_DECODING_ERROR;
   if (code == LDAP_TIMEOUT) return TooLate();
   if (code == LDAP_SERVER_DOWN) return Unavailable("the server hung up");
   char* details = nullptr;
@@ -301,7 +304,7 @@ StatusOr<std::vector<LdapConnection::Entry>> LdapConnection::Search(const std::s
       filter.c_str(), attributes, 0, nullptr, nullptr, nullptr, entries_max, &answer);
   const std::unique_ptr<LDAPMessage, int (*)(LDAPMessage*)> owner(answer, ldap_msgfree);
   const std::string where = StrCat("searching ", filter, " below ", base);
-  if (code == LDAP_SIZELIMIT_EXCEEDED) return Unavailable(where, " finds too many entries");
+  if (code == LDAP_SIZELIMIT_EXCEEDED) return ResourceExhausted(where, " finds too many entries");
   if (code != LDAP_SUCCESS) return Annotate(Explain(code), where);
 
   std::vector<Entry> found;

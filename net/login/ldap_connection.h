@@ -56,10 +56,15 @@ class LdapConnection {
   // anonymous login (RFC 4513, section 5.1). Unavailable: anything else.
   Status Bind(const std::string& dn, const std::string& password);
 
-  // The entries that `filter` matches. Unavailable: the server refuses, or there are more than `entries_max`.
+  // The entries that `filter` matches. ResourceExhausted: there are more than `entries_max`, or than
+  // the server returns. Unavailable: any other failure.
   StatusOr<std::vector<Entry>> Search(const std::string& base, Scope scope,
                                       const std::string& filter, const std::string& attribute,
                                       int entries_max);
+
+  // Returns whether a request failed because the server hung up or did not answer in time, as
+  // opposed to an error that the server answered with.
+  bool broken() const { return broken_; }
 
  private:
   struct Io;  // How libldap reads and writes here.
@@ -70,12 +75,13 @@ class LdapConnection {
   Status StartTls();
   Status Wait(short events, Deadline deadline) const;  // Until the socket is ready.
   Status Begin();                                      // Before each request.
-  Status Explain(int code) const;                      // Of libldap's last call.
+  Status Explain(int code);                            // Of libldap's last call.
 
   const Deadline deadline_;
   Fd socket_;
   bssl::UniquePtr<SSL> ssl_;  // Null: in the clear.
   ldap* ldap_ = nullptr;
+  bool broken_ = false;
 };
 
 }  // namespace quadraft::net

@@ -8,11 +8,6 @@ client=$(readlink -f "$1")
 folder=${TEST_TMPDIR:?}/ldap
 mkdir -p "$folder"
 trap 'kill -9 "${others[@]}" 2>/dev/null || true' EXIT
-fail() {
-  echo "FAILED: $1"
-  tail -n 20 "$folder"/*.log
-  exit 1
-}
 
 "$client" cert "$folder/certs" ldap 127.0.0.1 ldap.test || fail "no certificate"
 "$client" cert "$folder/strangers" ldap 127.0.0.1 || fail "no certificate"
@@ -62,12 +57,14 @@ for way in by_name by_search; do
   says "$wrong" 'a*' secret "${options[@]}"
   says "$wrong" alice "" "${options[@]}"
   says "$wrong" "" secret "${options[@]}"
-  says "UNAVAILABLE: the directory cannot say who two is; ldaps://127.0.0.1: uid=two,$people has no or several values of uid" two secret "${options[@]}"
+  says "PERMISSION_DENIED: ldaps://127.0.0.1: uid=two,$people has no or several values of uid" two secret "${options[@]}"
 done
 says "UNAVAILABLE" alice secret "${by_search[@]}" service_password=other
 [[ "$last" == *"cn=reader,dc=example,dc=org (ldap-service-dn) cannot log in"* ]] || fail "$last"
-says "UNAVAILABLE" alice secret "${by_search[@]}" 'user_filter=(|(uid={user})(uid=two))'
+says "PERMISSION_DENIED" alice secret "${by_search[@]}" 'user_filter=(|(uid={user})(uid=two))'
 [[ "$last" == *"finds too many entries"* ]] || fail "$last"
+# The manual's filter for nested groups is a valid one. Only Active Directory knows its matching rule.
+says "alice ldap" alice secret "${by_name[@]}" "${groups[@]}" 'group_filter=(member:1.2.840.113556.1.4.1941:={dn})'
 
 # TLS, in both ways, and who is believed.
 start_tls=("${by_name[@]:1}" server=ldap://ldap.test)

@@ -1,13 +1,13 @@
 # Real servers for tests of logins: Debian's slapd and krb5kdc, with folders, databases and ports of their own. To be sourced.
-#   in_namespace ldap "$0 $*" slapd       # Ends the test where there is no slapd.
 #   in_namespace ldap slapd -- "$@"       # Ends the test where there is no slapd.
 #   start_directory CERTS people.ldif
+source "$(dirname "${BASH_SOURCE[0]}")/../../tools/real_nodes.sh"
 servers=${QUADRAFT_SERVERS:-}
 servers=${servers%/usr/bin}
 others=() # Process ids, for the test's trap.
 
 # Starts the test again in a network namespace of its own, where loopback is up and the usual ports are free. Where that or a program is
-# missing, the test says that it is skipped, and ends well.
+# missing, the test is skipped.
 in_namespace() { # TEST PROGRAM... -- the test's own arguments
   local test=$1 program needed=()
   shift
@@ -21,9 +21,9 @@ in_namespace() { # TEST PROGRAM... -- the test's own arguments
     return
   fi
   for program in "${needed[@]}"; do
-    command -v "$program" >/dev/null || { echo "$test: SKIPPED: there is no $program"; exit 0; }
+    command -v "$program" >/dev/null || skip "the $test test needs $program (tools/test_services fetches it)"
   done
-  unshare --net --mount true 2>/dev/null || { echo "$test: SKIPPED: this user may make no network namespace"; exit 0; }
+  unshare --net --mount true 2>/dev/null || skip "the $test test needs a network namespace, which this user may not make"
   exec env IN_NAMESPACE=1 unshare --net --mount --kill-child bash "$0" "$@"
 }
 

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "core/audit/record.h"
 #include "net/http/percent.h"
 #include "tools/cli/cluster_client.h"
 #include "tools/cli/commands.h"
@@ -108,10 +109,15 @@ Task<StatusOr<std::string>> LogInAtProvider(Env& env, const json& provider) {
                                  {"scope", TextOf(provider, "scope")}};
   QR_CO_ASSIGN_OR_RETURN(const json begun, co_await AskProvider(env, endpoint, form));
   if (TextOf(begun, "device_code").empty()) co_return RefusedBy(begun);
-  std::cout << "Open " << TextOf(begun, "verification_uri") << " and enter the code "
-            << TextOf(begun, "user_code") << "\n";
+  std::string address = TextOf(begun, "verification_uri");
+  if (address.empty()) address = TextOf(begun, "verification_url");  // Google's name for it.
+  const std::string code = TextOf(begun, "user_code");
+  if (address.empty() || code.empty())
+    co_return Internal(endpoint, " answers without `verification_uri` or `user_code`");
+  std::cout << "Open " << audit::Harmless(address) << " and enter the code "
+            << audit::Harmless(code) << "\n";
   const std::string whole = TextOf(begun, "verification_uri_complete");
-  if (!whole.empty()) std::cout << "or open " << whole << "\n";
+  if (!whole.empty()) std::cout << "or open " << audit::Harmless(whole) << "\n";
   std::cout << std::flush;
   co_return co_await AwaitToken(env, provider, begun);
 }

@@ -1,7 +1,6 @@
 #include "tools/cli/login_sources.h"
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
 #include <memory>
 #include <utility>
@@ -16,9 +15,31 @@
 namespace quadraft::cli {
 namespace {
 
-constexpr int64_t kDirectoryRestSeconds = 5;  // After it could not be asked.
+// While no directory server answers, only one login in this time waits for them.
+constexpr std::chrono::seconds kDirectoryRest{5};
+
+// Returns whether the clients' certificates come from another authority than the nodes' own. The
+// nodes' authority can make a node, so it can do everything anyway.
+bool HasExternalClientAuthority(const StartOptions& options) {
+  if (options.tls_client_ca == options.peer_ca) return false;
+  const auto clients = ReadSecrets(options.tls_client_ca), nodes = ReadSecrets(options.peer_ca);
+  return !clients.ok() || !nodes.ok() || *clients != *nodes;
+}
+
+Status CheckScopes(const StartOptions& options) {
+  if (options.oidc_client.empty() && !options.oidc_scope.empty())
+    return InvalidArgument("--oidc-scope goes with --oidc-client");
+  // RFC 6749, section 3.3.
+  const auto allowed = [](char c) { return c > ' ' && c <= '~' && c != '"' && c != '\\'; };
+  for (const std::string& scope : options.oidc_scope) {
+    if (scope.empty() || !std::all_of(scope.begin(), scope.end(), allowed))
+      return InvalidArgument("--oidc-scope: '", scope, "' is not one scope; name each by itself");
+  }
+  return OkStatus();
+}
 
 Status SetIssuer(const StartOptions& options, node::IssuerOptions* issuer) {
+  QR_RETURN_IF_ERROR(CheckScopes(options));
   if (options.jwt_issuer.empty()) {
     if (options.jwt_audience.empty() && options.jwt_keys.empty() && options.oidc_client.empty())
       return OkStatus();
@@ -46,7 +67,8 @@ Status SetIssuer(const StartOptions& options, node::IssuerOptions* issuer) {
              .keys = options.jwt_keys,
              .name_claim = options.jwt_name,
              .groups_claim = options.jwt_groups,
-             .client = options.oidc_client};
+             .client = options.oidc_client,
+             .scopes = options.oidc_scope};
   // `quadraft login` shows the ID token, whose audience is the client.
   if (!options.oidc_client.empty()) issuer->audiences.push_back(options.oidc_client);
   if (!options.oidc_client_secret_file.empty()) {
@@ -67,25 +89,15 @@ Status SetDirectory(const StartOptions& options, node::LoginOptions* logins) {
                         .service_dn = options.ldap_service_dn,
                         .group_base = options.ldap_group_base,
                         .group_filter = options.ldap_group_filter,
-                        .group_attribute = options.ldap_group_attribute};
+                        .group_attribute = options.ldap_group_attribute,
+                        .rest = kDirectoryRest};
   if (!options.ldap_service_password_file.empty()) {
     QR_ASSIGN_OR_RETURN(ldap.service_password, ReadSecret(options.ldap_service_password_file));
   }
   QR_ASSIGN_OR_RETURN(std::shared_ptr<const net::LdapLogin> login,
                       net::LdapLogin::Make(std::move(ldap)));
-  // While it does not answer, only one login in a while waits for it: the node's workers have other things to do.
-  const auto rests_until = std::make_shared<std::atomic<int64_t>>(0);
-  logins->directory = [login, rests_until](
-                          const std::string& user,
-                          const std::string& password) -> StatusOr<auth::Principal> {
-    const auto now = [] {
-      return std::chrono::steady_clock::now().time_since_epoch() / seconds(1);
-    };
-    if (now() < rests_until->load())
-      return Unavailable("the directory did not answer a moment ago");
-    auto by = login->Check(user, password);
-    if (absl::IsUnavailable(by.status())) *rests_until = now() + kDirectoryRestSeconds;
-    return by;
+  logins->directory = [login](const std::string& user, const std::string& password) {
+    return login->Check(user, password);
   };
   return OkStatus();
 }
@@ -106,6 +118,8 @@ Status SetTickets(const StartOptions& options, node::LoginOptions* logins) {
 }  // namespace
 
 Status SetLoginSources(const StartOptions& options, node::LoginOptions* logins) {
+  logins->external_certificates =
+      !options.tls_client_ca.empty() && HasExternalClientAuthority(options);
   QR_RETURN_IF_ERROR(SetIssuer(options, &logins->issuer));
   QR_RETURN_IF_ERROR(SetDirectory(options, logins));
   return SetTickets(options, logins);

@@ -69,7 +69,7 @@ Task<int> List(Env& env, std::vector<std::string> endpoints, const QueriesOption
   } else {
     std::vector<std::vector<std::string>> rows = {{"ENDPOINT", "ID", "MS", "ROWS", "MEMORY", "QUERY"}};
     for (const json& query : all) {
-      rows.push_back({query["endpoint"], query["id"].dump(), query["ms"].dump(), query["rows"].dump(), query["memory_bytes"].dump(),
+      rows.push_back({query["endpoint"], query["id"].dump(), query["ms"].dump(), Cell(query, "rows"), Cell(query, "memory_bytes"),
                       OneLine(query["query"])});
     }
     PrintTable(std::cout, rows);

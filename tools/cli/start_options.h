@@ -30,9 +30,9 @@ struct StartOptions {
       ldap_ca, ldap_user_dn, ldap_user_base, ldap_user_filter, ldap_user_attribute, ldap_service_dn,
       ldap_service_password_file, ldap_group_base, ldap_group_filter, ldap_group_attribute,
       kerberos_keytab, kerberos_service, audit, audit_syslog, audit_webhook;
-  std::vector<std::string> jwt_audience, jwt_algorithms, ldap_server, kerberos_realm;
+  std::vector<std::string> jwt_audience, jwt_algorithms, oidc_scope, ldap_server, kerberos_realm;
   bool ldap_plain = false, audit_text = false, audit_must = false;
-  uint64_t audit_days = 0;
+  uint64_t audit_days = 0, audit_sign_every = 0, audit_syslog_bytes = 0;
   std::vector<std::string> service_allow, load_allow, discover;
   std::string remote_logins, load_folder, cors_origin;
   bool union_default_graph = false, union_in_updates = false;

@@ -214,7 +214,9 @@ void SetAudit(const StartOptions& options, node::AuditTrailOptions* audit) {
                 .keep_days = static_cast<uint32_t>(options.audit_days),
                 .syslog = options.audit_syslog,
                 .webhook = options.audit_webhook,
-                .host = HostName()};
+                .host = HostName(),
+                .syslog_bytes_max = options.audit_syslog_bytes,
+                .head_interval = seconds(options.audit_sign_every)};
 }
 
 Status ReadNamedFiles(const StartOptions& options, node::NodeOptions* node) {

@@ -7,19 +7,21 @@ import { pathToFileURL } from 'node:url';
 const [modules, port, kid, ...nodes] = process.argv.slice(2);
 const { Provider } = await import(pathToFileURL(createRequire(`${modules}/`).resolve('oidc-provider')));
 const issuer = `http://127.0.0.1:${port}`;
-const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ format: 'jwk' });
+const [alg, namedCurve] = kid === 'first' ? ['ES256', 'P-256'] : ['ES512', 'P-521'];
+const key = generateKeyPairSync('ec', { namedCurve }).privateKey.export({ format: 'jwk' });
 const web = { redirect_uris: nodes.map((node) => `${node}/login/done`), response_types: ['code'], grant_types: ['authorization_code'] };
 
 const provider = new Provider(issuer, {
-  jwks: { keys: [{ ...key, kid, alg: 'ES256', use: 'sig' }] },
+  jwks: { keys: [{ ...key, kid, alg, use: 'sig' }] },
+  enabledJWA: { idTokenSigningAlgValues: [alg] },
   cookies: { keys: ['of this test'] },
   clients: [
-    { client_id: 'cluster', client_secret: 'a secret: with%signs', id_token_signed_response_alg: 'ES256', ...web },
+    { client_id: 'cluster', client_secret: 'a secret: with%signs', id_token_signed_response_alg: alg, ...web },
     {
-      client_id: 'commands', token_endpoint_auth_method: 'none', id_token_signed_response_alg: 'ES256', redirect_uris: [], response_types: [],
+      client_id: 'commands', token_endpoint_auth_method: 'none', id_token_signed_response_alg: alg, redirect_uris: [], response_types: [],
       grant_types: ['urn:ietf:params:oauth:grant-type:device_code'],
     },
-    { client_id: 'robot', client_secret: 'robot', id_token_signed_response_alg: 'ES256', redirect_uris: [], response_types: [], grant_types: ['client_credentials'] },
+    { client_id: 'robot', client_secret: 'robot', id_token_signed_response_alg: alg, redirect_uris: [], response_types: [], grant_types: ['client_credentials'] },
   ],
   claims: { openid: ['sub'], groups: ['groups'] },
   scopes: ['openid', 'groups'],
@@ -30,9 +32,18 @@ const provider = new Provider(issuer, {
     deviceFlow: { enabled: true },
     resourceIndicators: {
       enabled: true,
-      getResourceServerInfo: (context, audience) => ({ scope: '', audience, accessTokenFormat: 'jwt', jwt: { sign: { alg: 'ES256' } } }),
+      getResourceServerInfo: (context, audience) => ({ scope: '', audience, accessTokenFormat: 'jwt', jwt: { sign: { alg } } }),
     },
   },
+});
+provider.use(async (context, next) => {
+  await next();
+  if (!context.body?.device_code) return;
+  context.body.interval = 1;
+  if (kid === 'first') return;
+  // Google's name for the address.
+  context.body.verification_url = context.body.verification_uri;
+  delete context.body.verification_uri;
 });
 provider.on('server_error', (context, error) => console.error(error));
 provider.listen(Number(port), '127.0.0.1', () => console.log(`${issuer} is ready`));

@@ -31,7 +31,19 @@ std::string Member(std::string_view name, std::string_view bytes) {
   return StrCat(",\"", name, "\":\"", EncodeBase64Url(bytes), "\"");
 }
 
-size_t CoordinateBytes(KeyType type) { return type == KeyType::kP256 ? 32 : 48; }
+struct TestCurve {
+  int nid;
+  std::string_view name;
+  size_t coordinate_bytes;
+};
+
+TestCurve CurveOf(KeyType type) {
+  if (type == KeyType::kP256) return {NID_X9_62_prime256v1, "P-256", 32};
+  if (type == KeyType::kP384) return {NID_secp384r1, "P-384", 48};
+  return {NID_secp521r1, "P-521", 66};
+}
+
+size_t CoordinateBytes(KeyType type) { return CurveOf(type).coordinate_bytes; }
 
 std::string MakeRsa(EVP_PKEY* key) {
   const bssl::UniquePtr<RSA> rsa(RSA_new());
@@ -44,15 +56,13 @@ std::string MakeRsa(EVP_PKEY* key) {
 }
 
 std::string MakeCurve(EVP_PKEY* key, KeyType type, std::string_view id) {
-  const bool p256 = type == KeyType::kP256;
-  const bssl::UniquePtr<EC_GROUP> group(
-      EC_GROUP_new_by_curve_name(p256 ? NID_X9_62_prime256v1 : NID_secp384r1));
+  const bssl::UniquePtr<EC_GROUP> group(EC_GROUP_new_by_curve_name(CurveOf(type).nid));
   const bssl::UniquePtr<EC_KEY> point(EC_KEY_derive_from_secret(group.get(), Bytes(id), id.size()));
   QR_CHECK(EVP_PKEY_set1_EC_KEY(key, point.get()) == 1);
   const bssl::UniquePtr<BIGNUM> x(BN_new()), y(BN_new());
   QR_CHECK(EC_POINT_get_affine_coordinates_GFp(group.get(), EC_KEY_get0_public_key(point.get()),
                                                x.get(), y.get(), nullptr) == 1);
-  return StrCat("\"kty\":\"EC\",\"crv\":\"", p256 ? "P-256" : "P-384", "\"",
+  return StrCat("\"kty\":\"EC\",\"crv\":\"", CurveOf(type).name, "\"",
                 Member("x", Padded(x.get(), CoordinateBytes(type))),
                 Member("y", Padded(y.get(), CoordinateBytes(type))));
 }

@@ -47,9 +47,9 @@ export interface Shard {
 export interface RunningQuery {
   id: number;
   ms: number;
-  rows: number;
-  memory_bytes: number;
-  spilled_bytes: number;
+  rows?: number; // These three are only for a user who may read every graph.
+  memory_bytes?: number;
+  spilled_bytes?: number;
   query: string;
 }
 

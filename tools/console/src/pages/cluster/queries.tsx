@@ -44,9 +44,9 @@ function Running({ queries, cancel }: { queries: RunningQuery[]; cancel: (id: nu
       {[...queries].sort((a, b) => b.ms - a.ms).map((one) => (
         <Row key={one.id}>
           <Cell title="Time" number>{duration(one.ms)}</Cell>
-          <Cell title="Rows" number>{count(one.rows)}</Cell>
-          <Cell title="Memory" number>{bytes(one.memory_bytes)}</Cell>
-          <Cell title="On disk" number>{bytes(one.spilled_bytes)}</Cell>
+          <Cell title="Rows" number>{one.rows === undefined ? "–" : count(one.rows)}</Cell>
+          <Cell title="Memory" number>{one.memory_bytes === undefined ? "–" : bytes(one.memory_bytes)}</Cell>
+          <Cell title="On disk" number>{one.spilled_bytes === undefined ? "–" : bytes(one.spilled_bytes)}</Cell>
           <Cell wide><QueryText text={one.query} /></Cell>
           <Cell><button onClick={() => void cancel(one.id)} aria-label={`Cancel query ${one.id}`}>Cancel</button></Cell>
         </Row>

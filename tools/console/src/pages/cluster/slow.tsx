@@ -46,7 +46,7 @@ function One({ one }: { one: SlowQuery }) {
         </span>
       </summary>
       <pre tabIndex={0} aria-label="Query">{one.query}</pre>
-      {one.plan ? <pre tabIndex={0} aria-label="Plan">{one.plan}</pre> : <p class="soft">Its plan was not kept.</p>}
+      {one.plan ? <pre tabIndex={0} aria-label="Plan">{one.plan}</pre> : <p class="soft">{one.rows === undefined ? "Plans are shown to users who may read every graph." : "Its plan was not kept."}</p>}
     </details>
   );
 }

@@ -56,7 +56,7 @@ function soFar(run: Run): string {
   const said = [
     whole.length > 0 && `${whole.length > 3 ? `${count(whole.length)} documents are` : `${whole.join(", ")} ${whole.length === 1 ? "is" : "are"}`} stored as a whole.`,
     part?.bytes && `Of ${run.plan.items[run.at]!.name} the first ${bytes(part.bytes)} (${count(part.lines)} lines) are stored.`,
-    `${quads(insertedBy(run))} were added. They stay.`,
+    Number.isNaN(insertedBy(run)) ? "What was added stays." : `${quads(insertedBy(run))} were added. They stay.`,
   ];
   return said.filter(Boolean).join(" ");
 }
@@ -85,7 +85,7 @@ function Running({ run, onStop }: { run: Run; onStop: () => void }) {
         <progress aria-label="Imported" max={total} value={done || undefined} />
         <button onClick={onStop}>Stop</button>
       </p>
-      {done > 0 && <p class="soft">{bytes(done)} of {bytes(total)}, {quads(insertedBy(run))} added</p>}
+      {done > 0 && <p class="soft">{bytes(done)} of {bytes(total)}{!Number.isNaN(insertedBy(run)) && `, ${quads(insertedBy(run))} added`}</p>}
     </div>
   );
 }
@@ -94,7 +94,7 @@ function Done({ run }: { run: Run }) {
   const added = insertedBy(run);
   return (
     <div class="notice good" role="status">
-      <p>{added > 0 ? `${quads(added)} ${added === 1 ? "was" : "were"} added.` : "Nothing was added: all of it is there already, or there is no statement in it."}</p>
+      <p>{Number.isNaN(added) ? "It is stored. There is no count, because it went into graphs that you may not read." : added > 0 ? `${quads(added)} ${added === 1 ? "was" : "were"} added.` : "Nothing was added: all of it is there already, or there is no statement in it."}</p>
       <p class="row"><Links target={run.plan.target} /></p>
     </div>
   );

@@ -15,5 +15,5 @@ export async function loadRemote({ url }: Remote, target: Target, replace: boole
   // One request is one transaction: if the document cannot be read, nothing is gone.
   const update = `${replace ? `CLEAR SILENT ${cleared} ; ` : ""}LOAD ${iriRef(url)}${graph ? ` INTO GRAPH ${graph}` : ""}`;
   const answer = await send("POST", "/update", { body: update, headers: { "content-type": "application/sparql-update" } });
-  return Number(answer.headers.get("quadraft-inserted") ?? 0);
+  return Number(answer.headers.get("quadraft-inserted") ?? NaN);
 }

@@ -15,7 +15,7 @@ export type Target = { kind: "said" } | { kind: "default" } | { kind: "named"; g
 export interface Stored {
   bytes: number;
   lines: number;
-  inserted: number;
+  inserted: number; // NaN, as is any sum with it, if the node does not tell: the user may not read the graph.
 }
 export const nothingStored: Stored = { bytes: 0, lines: 0, inserted: 0 };
 
@@ -40,7 +40,7 @@ export async function sendItem(
     const method = replace && first ? "PUT" : "POST";
     const answer = await patiently(() =>
       send(method, pathOf(item, target, replace && first, scope), { body, headers: { "content-type": item.syntax.type, ...headers } }), stop);
-    return Number(answer.headers.get("quadraft-inserted") ?? 0);
+    return Number(answer.headers.get("quadraft-inserted") ?? NaN);
   };
   if (!isTooLarge(item)) {
     const inserted = await request(item.blob, true, item.coding ? { "content-encoding": item.coding } : {});

@@ -24,7 +24,7 @@ export interface Run {
   triples?: boolean; // The rows are triples.
   answer?: boolean; // Of ASK.
   sent?: boolean; // The update itself is under way, and cannot be called back.
-  changes?: Changes; // Made, or to be made. Without them the node cannot tell beforehand.
+  changes?: Changes | undefined; // Made, or to be made. Without them the node does not tell.
   message?: string;
   place?: { line: number; column: number; offset: number } | undefined;
 }
@@ -103,6 +103,7 @@ async function guarded(tab: string, run: Run, work: (signal: AbortSignal) => Pro
 function outcomeOf(run: Run): string {
   if (run.phase !== "done") return run.phase;
   if (run.changes) return `+${run.changes.inserted} −${run.changes.deleted}`;
+  if (run.form === "update") return "done";
   return run.answer === undefined ? `${run.seen} ${run.triples ? "triples" : "rows"}` : run.answer ? "yes" : "no";
 }
 
@@ -129,13 +130,19 @@ async function ask(run: Run, signal: AbortSignal): Promise<void> {
   if (/^(true|false)$/.test(rows.header)) run.answer = rows.header === "true";
 }
 
+// The node leaves the counts out if the update may write to a graph that the user may not read.
+async function changesIn(response: Response): Promise<Changes | undefined> {
+  const { inserted, deleted } = (await response.json()) as Partial<Changes>;
+  return inserted === undefined || deleted === undefined ? undefined : { inserted, deleted };
+}
+
 // Asks what an update would change.
 async function foresee(run: Run, signal: AbortSignal): Promise<void> {
   try {
     const response = await send("POST", `/update${parameters(timeOnly(run.options), { "dry-run": "true" })}`, {
       body: run.text, signal, headers: { "content-type": "application/sparql-update" },
     });
-    run.changes = (await response.json()) as Changes;
+    run.changes = await changesIn(response);
   } catch (error) {
     // A node that does not know the parameter does nothing and says so.
     if (!(error instanceof ApiError) || !error.message.includes("no parameter 'dry-run'")) throw error;
@@ -147,7 +154,7 @@ async function update(run: Run): Promise<void> {
   const response = await send("POST", `/update${parameters(timeOnly(run.options))}`, {
     body: run.text, headers: { "content-type": "application/sparql-update" },
   });
-  run.changes = (await response.json()) as Changes;
+  run.changes = await changesIn(response);
 }
 
 function timeOnly({ timeoutMs }: Options): Options {

@@ -110,5 +110,6 @@ function Confirm({ tab, run }: { tab: Tab; run: Run }) {
 function Updated({ run }: { run: Run }) {
   if (run.phase === "running") return <Waiting>{run.sent ? "Changing the data…" : "Finding out what would change…"} {duration(run.ms)}</Waiting>;
   if (run.phase === "cancelled") return <Notice>Cancelled. Nothing was changed.</Notice>;
-  return <Notice kind="good">Done in {duration(run.ms)}: {quads(run.changes!.inserted)} added, {quads(run.changes!.deleted)} deleted.</Notice>;
+  if (!run.changes) return <Notice kind="good">Done in {duration(run.ms)}. There are no counts, because it may write to graphs that you may not read.</Notice>;
+  return <Notice kind="good">Done in {duration(run.ms)}: {quads(run.changes.inserted)} added, {quads(run.changes.deleted)} deleted.</Notice>;
 }
