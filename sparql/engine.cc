@@ -134,6 +134,7 @@ class RunningSelect : public RunningBase {
     for (; next_row_ < batch_.rows && out_.size() < bytes_target; ++next_row_) {
       QR_RETURN_IF_ERROR(FindTerms());
       writer_->Row(row_);
+      QR_RETURN_IF_ERROR(writer_->status());
     }
     return OkStatus();
   }

@@ -44,6 +44,9 @@ class ResultWriter {
   virtual void Begin(const std::vector<std::string>& variables) = 0;
   // One term per variable of Begin; null where unbound.
   virtual void Row(std::span<const rdf::Term* const> terms) = 0;
+  // Returns InvalidArgument once a row held a character that the format does not have, as XML lacks
+  // most control characters. That row is not in *out, and the caller must break the answer off.
+  virtual Status status() const { return OkStatus(); }
   // The graph is written where the format has graphs. InvalidArgument: RDF/XML cannot say it
   // (core/rdf/document_writer.h); the answer is broken off then.
   virtual Status Triple(const rdf::Quad& quad) = 0;

@@ -27,6 +27,7 @@ std::string Written(const Results& results) {
     std::vector<const rdf::Term*> terms;
     for (const auto& term : row) terms.push_back(term ? &*term : nullptr);
     (*writer)->Row(terms);
+    if (!(*writer)->status().ok()) return {};
   }
   (*writer)->End();
   return text;
@@ -59,7 +60,8 @@ void CheckOne(std::string_view text) {
   }
   for (const auto& row : results->rows) QR_CHECK(row.size() == results->variables.size()) << "a row of " << row.size();
   const std::string again = Written(*results);
-  // Stands for characters that XML 1.0 does not have and a reader may let pass.
+  // A reader may let characters pass that XML 1.0 does not have. Terms with them are refused, and in names U+FFFD stands for them.
+  if (again.empty()) return;
   if (kFormat == ResultFormat::kXml && again.find("\uFFFD") != std::string::npos) return;
   const auto back = ReadResults(type, again);
   QR_CHECK(back.ok()) << ToString(back.status()) << "\n" << again;

@@ -18,13 +18,13 @@ const Term kInteger = Term::Literal("-07", rdf::kXsdInteger);
 const Term kTyped = Term::Literal("x", "http://e/t");
 
 // The rows (iri, plain), (unbound, tagged), (blank, integer), (typed, unbound).
-std::string Table(ResultFormat format) {
+std::string Table(ResultFormat format, const Term& plain = kPlain) {
   std::string out;
   const auto writer = ResultWriter::New(format, QueryForm::kSelect, &out);
   EXPECT_TRUE(writer.ok()) << ToString(writer.status());
   (*writer)->Begin({"x", "long_name"});
   const Term* const rows[][2] = {
-      {&kIri, &kPlain}, {nullptr, &kTagged}, {&kBlank, &kInteger}, {&kTyped, nullptr}};
+      {&kIri, &plain}, {nullptr, &kTagged}, {&kBlank, &kInteger}, {&kTyped, nullptr}};
   for (const auto& row : rows) (*writer)->Row(row);
   (*writer)->End();
   return out;
@@ -49,13 +49,11 @@ TEST(ResultWriterTest, Json) {
 }
 
 TEST(ResultWriterTest, Xml) {
-  EXPECT_EQ(Table(ResultFormat::kXml), R"(<?xml version="1.0" encoding="UTF-8"?>
+  EXPECT_EQ(Table(ResultFormat::kXml, Term::Literal("a \"quoted\" \\ <&> \t\r\n line, é")), R"(<?xml version="1.0" encoding="UTF-8"?>
 <sparql xmlns="http://www.w3.org/2005/sparql-results#">
 <head><variable name="x"/><variable name="long_name"/></head>
 <results>
-<result><binding name="x"><uri>http://e/a?b&amp;c</uri></binding><binding name="long_name"><literal>a &quot;quoted&quot; \ &lt;&amp;&gt; &#9;&#13;&#10; line, é)"
-                                       "\xEF\xBF\xBD"
-                                       R"(</literal></binding></result>
+<result><binding name="x"><uri>http://e/a?b&amp;c</uri></binding><binding name="long_name"><literal>a &quot;quoted&quot; \ &lt;&amp;&gt; &#9;&#13;&#10; line, é</literal></binding></result>
 <result><binding name="long_name"><literal xml:lang="fr-ca">chat</literal></binding></result>
 <result><binding name="x"><bnode>b.1</bnode></binding><binding name="long_name"><literal datatype="http://www.w3.org/2001/XMLSchema#integer">-07</literal></binding></result>
 <result><binding name="x"><literal datatype="http://e/t">x</literal></binding></result>
@@ -63,6 +61,21 @@ TEST(ResultWriterTest, Xml) {
 </sparql>
 )");
   EXPECT_NE(Answer(ResultFormat::kXml, false).find("<boolean>false</boolean>"), std::string::npos);
+}
+
+TEST(ResultWriterTest, XmlRefusesCharactersThatItCannotHold) {
+  const Term nul = Term::Literal(std::string("a\0b", 3));
+  for (const Term& term : {nul, kPlain, Term::Iri("http://e/\xEF\xBF\xBE"), Term::Literal("x", "http://e/\xEF\xBF\xBF"), Term::Triple(kIri, kIri, nul)}) {
+    std::string out;
+    const auto writer = ResultWriter::New(ResultFormat::kXml, QueryForm::kSelect, &out);
+    (*writer)->Begin({"x"});
+    const std::string head = out;
+    const Term* const row[] = {&term};
+    (*writer)->Row(row);
+    (*writer)->End();
+    EXPECT_EQ((*writer)->status().code(), absl::StatusCode::kInvalidArgument);
+    EXPECT_EQ(out, head);
+  }
 }
 
 TEST(ResultWriterTest, TripleTermsAndDirections) {
