@@ -2,7 +2,7 @@
 # The console's sources have the types that they say, and the whole bundle stays small enough to load at once.
 set -euo pipefail
 if [ $# -eq 0 ]; then
-  echo "skipped: the console's packages are not there (tools/setup)"
+  echo "SKIPPED: the console's packages are not there (tools/setup)"
   exit 0
 fi
 packages=$1 node=$2

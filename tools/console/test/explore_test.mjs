@@ -83,6 +83,20 @@ test("triple terms, graphs and unknown IRIs have pages, too", async () => {
   await page.getByText("Nothing is stored about this IRI").or(page.getByText("could not be read")).first().waitFor();
 });
 
+test("a label cannot reverse what stands beside it, and graphs are listed apart", async () => {
+  const body = `@prefix : <http://explore.test/> . @prefix rdfs: <http://www.w3.org/2000/01/rdf-schema#> .
+    <urn:test:one> { :odd :next :s12, :s13 ; rdfs:label "odd\\u202E" . :s12 rdfs:label "twelve\\u202E" . :s13 rdfs:label "שלום" }
+    <urn:test:two> { :odd :next :s12 }`;
+  const stored = await fetch(new URL("/store", base), { method: "POST", headers: { "content-type": "application/trig" }, body });
+  assert.ok(stored.ok, await stored.text());
+  const page = await open(iri("odd"));
+  await page.getByRole("heading", { name: "odd\\u202E" }).waitFor();
+  await page.getByRole("listitem").filter({ hasText: /^twelve\\u202E http:\/\/explore\.test\/s12 in urn:test:(one|two), urn:test:(one|two)$/ }).waitFor();
+  assert.doesNotMatch(await page.content(), /\u202E/);
+  assert.equal(await page.getByText("שלום").evaluate((element) => getComputedStyle(element).unicodeBidi), "isolate");
+  await shot(page, "explore-controls");
+});
+
 test("search finds by IRI and by words", async () => {
   const page = await open("#/explore");
   const box = page.getByRole("searchbox", { name: "Search" });

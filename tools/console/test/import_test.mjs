@@ -57,7 +57,8 @@ test("replacing asks first, and says what will be gone", async () => {
   await dialog.getByText("3 quads will be gone").waitFor();
   await shot(page, "import-replace");
   await accessible(page);
-  await dialog.getByRole("button", { name: "Keep it" }).click();
+  await page.keyboard.press("Enter"); // A key that is pressed once too often keeps the data.
+  await dialog.waitFor({ state: "detached" });
   assert.equal((await (await fetch(store(graph), { headers: { accept: "application/n-triples" } })).text()).trim().split("\n").length, 3);
   await page.getByRole("button", { name: "Replace…" }).click();
   await dialog.getByRole("button", { name: "Replace" }).click();

@@ -94,11 +94,12 @@ export async function startNodes(count, more = []) {
   const ports = await freePorts(2 * count);
   const numbers = Array.from({ length: count }, (_, i) => i + 1);
   const peers = numbers.map((node) => `${node}=127.0.0.1:${ports[node - 1]}`).join(",");
+  const shards = more.includes("--shards") ? [] : ["--shards", process.env.QUADRAFT_TEST_SHARDS ?? "1"];
   const running = new Map();
   const http = (node) => `http://127.0.0.1:${ports[count + node - 1]}`;
   const data = (node) => join(folder, `data${node}`);
   const begin = (node) => {
-    const parts = ["start", "--node", node, "--peers", peers, "--http", new URL(http(node)).host, "--data", data(node), ...more];
+    const parts = ["start", "--node", node, "--peers", peers, "--http", new URL(http(node)).host, "--data", data(node), ...shards, ...more];
     running.set(node, run(program, parts.map(String), openSync(join(folder, `${node}.log`), "a")));
   };
   const ready = (node) => answers(`${http(node)}/readyz`, running.get(node), join(folder, `${node}.log`));

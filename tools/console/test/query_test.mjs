@@ -53,7 +53,8 @@ async function inView(page, row) {
     const element = document.querySelector(`[role="grid"] [aria-rowindex="${index}"]`);
     if (!element) return false;
     const [inner, outer] = [element, element.closest('[role="grid"]')].map((one) => one.getBoundingClientRect());
-    return inner.top >= outer.top && inner.bottom <= outer.bottom;
+    // The table's height need not be a whole number of pixels, while its scroll position is.
+    return inner.top > outer.top - 1 && inner.bottom < outer.bottom + 1;
   }, row);
 }
 const copied = (page) => page.evaluate(() => navigator.clipboard.readText());
@@ -197,7 +198,7 @@ test("an answer leaves as text, as a file and as a command", async () => {
   await page.getByLabel("Text of the answer").getByText('"Mary"@en').waitFor();
 
   const coming = page.waitForEvent("download");
-  await fromMenu(page, "Download", "CSV");
+  await fromMenu(page, "Download", /^CSV\s*Exact/);
   const file = await coming;
   assert.equal(file.suggestedFilename(), "Query-1.csv");
   const csv = ["person,name", "http://query.test/ada,Ada", "http://query.test/charles,Charles", "http://query.test/mary,Mary", ""].join("\r\n");
@@ -317,6 +318,82 @@ test("the preview of an update shows the dry run's warning", async () => {
   await page.route(/dry-run=true/, (route) => route.fulfill({ json: { inserted: 0, deleted: 2, warning } }));
   await run(page, "DELETE WHERE { ?s ?p ?o }");
   await page.getByRole("region", { name: "Confirm the update" }).getByRole("alert").getByText(warning).waitFor();
+});
+
+test("a change of the text withdraws the question about an update", async () => {
+  const five = new URL("/store?graph=urn:test:five", base);
+  await fetch(five, { method: "PUT", headers: { "content-type": "text/turtle" }, body: "<urn:test:s> <urn:test:p> 1, 2, 3, 4, 5 ." });
+  const left = async () => (await (await fetch(five, { headers: { accept: "application/n-triples" } })).text()).match(/urn:test:s/g)?.length;
+  const page = await open("#/query");
+  await run(page, "DELETE { GRAPH <urn:test:five> { ?s ?p ?o } } WHERE { GRAPH <urn:test:five> { ?s ?p ?o } }");
+  const question = page.getByRole("region", { name: "Confirm the update" });
+  await question.getByText("would delete 5 quads.").waitFor();
+  await page.keyboard.press("ArrowLeft"); // Without a click: the focus has not left the editor.
+  await page.keyboard.type("FILTER(?o = 1) ", { delay: 20 });
+  await page.getByText("The text has changed").waitFor();
+  assert.equal(await question.count(), 0);
+  assert.match(await editor(page).innerText(), /FILTER\(\?o = 1\) }$/);
+  assert.equal(await left(), 5);
+
+  // A preview that is still under way when the text changes asks no question either.
+  await page.route(/dry-run/, () => undefined, { times: 1 });
+  await page.keyboard.press("ControlOrMeta+Enter");
+  await page.getByText("Finding out what would change").waitFor();
+  await page.keyboard.type(" ");
+  await page.getByText("The text has changed").waitFor();
+
+  await page.keyboard.press("ControlOrMeta+Enter");
+  await question.getByText("would delete 1 quad.").waitFor();
+  await question.getByRole("button", { name: "Change the data" }).click();
+  await page.getByText("1 quad deleted").waitFor();
+  assert.equal(await left(), 4);
+});
+
+test("a tab is renamed while its query runs", async () => {
+  const page = await open("#/query");
+  await page.route("**/sparql**", () => undefined);
+  await run(page, "ASK { }");
+  await page.getByText(/^Running/).waitFor();
+  await page.getByRole("tab", { name: "Query 1" }).dblclick();
+  await page.keyboard.type("People", { delay: 100 }); // The page is rendered between the keys.
+  await page.keyboard.press("Enter");
+  await page.getByRole("tab", { name: "People", exact: true }).waitFor();
+});
+
+test("formulas stay text in the CSV for spreadsheets", async () => {
+  const page = await open("#/query");
+  const long = "é".repeat(200_000); // The answer comes in several pieces, which end inside this cell.
+  const cells = [
+    ['"=1+1"', `"'=1+1"`], ['"+1+1"', `"'+1+1"`], ['"-1+1"', `"'-1+1"`], ['"@SUM(1,2)"', `"'@SUM(1,2)"`], ['"\\t=1+1"', `"'\t=1+1"`],
+    ['"=\\"a\\",\\n=b"', `"'=""a"",\n=b"`], ["-5", "-5"], ["1.5e-3", "1.5e-3"], ['"a;=1"', '"a;=1"'], ['"a=1"', "a=1"],
+    ['"LONG"', `"'=,${long}"`],
+  ];
+  const rows = cells.map(([term], at) => `(${at} ${term})`).join(" ");
+  const grown = [..."12345"].reduce((text) => `REPLACE(${text}, "é", "${"é".repeat(10)}")`, '"=,éé"');
+  await run(page, `SELECT ?n (IF(sameTerm(?o, "LONG"), ${grown}, ?o) AS ?text) { VALUES (?n ?o) { ${rows} } } ORDER BY ?n`);
+  const coming = page.waitForEvent("download");
+  await fromMenu(page, "Download", "CSV for spreadsheets");
+  const expected = ["\uFEFFn,text", ...cells.map(([, cell], at) => `${at},${cell}`), ""].join("\r\n");
+  assert.ok(readFileSync(await (await coming).path(), "utf8") === expected, "the file has other cells");
+});
+
+test("control characters and blanks in results are visible", async () => {
+  const page = await open("#/query");
+  await run(page, 'CONSTRUCT { <http://query.test/\\u202Egpj.txt> <urn:test:p> ?o } { VALUES ?o { "\\t=1+1" "=1+1" " a  b c " "x\\u009B\\u202Ey" "" } }');
+  for (const view of ["Graph", "Turtle", "Table"]) {
+    await button(page, view).click();
+    await answer(page).getByText("http://query.test/\\u202Egpj.txt").first().waitFor();
+    assert.doesNotMatch(await answer(page).evaluate((element) => element.outerHTML), /[\u009B\u202E]/, view);
+  }
+  const shown = await page.locator(".vt-row .literal bdi").evaluateAll((all) =>
+    all.map((one) => [...one.childNodes].map((part) => (part.dataset ? getComputedStyle(part, "::before").content.slice(1, -1) : part.data)).join("")));
+  assert.deepEqual(shown.sort(), ["→=1+1", "=1+1", "·a··b c·", "x\\u009B\\u202Ey", '\\"\\"'].sort());
+  await page.getByRole("gridcell", { name: "x\\u009B" }).click();
+  await page.getByRole("region", { name: "Chosen cell" }).getByRole("button", { name: "Copy" }).click();
+  await page.getByText("Copied").waitFor();
+  assert.equal(await copied(page), "x\u009B\u202Ey");
+  await shot(page, "query-controls");
+  await accessible(page);
 });
 
 test("one goes on typing while the server does not answer", async () => {

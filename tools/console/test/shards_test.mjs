@@ -26,6 +26,7 @@ test("shards are listed, and a certificate that ends soon is pointed out", async
   const shards = page.getByRole("table", { name: "Shards" }).getByRole("row").filter({ hasText: /node \d/ });
   await shards.nth(2).waitFor();
   assert.equal(await shards.count(), 3);
+  await page.waitForFunction(() => [...document.body.innerText.matchAll(/leads (\d) of 3 shards/g)].reduce((sum, [, led]) => sum + Number(led), 0) === 3);
   await page.getByRole("columnheader", { name: "Certificates end" }).waitFor();
   await page.getByText(/^On nodes 1, 2 and 3 the certificate for nodes ends on/).waitFor();
   await accessible(page);

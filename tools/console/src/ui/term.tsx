@@ -2,6 +2,7 @@
 import type { Term } from "../api/sparql";
 import { linkTo } from "../router";
 import { shorten } from "./prefixes";
+import { Blanks } from "./visible";
 
 export function TermView({ term, plain = false }: { term: Term | undefined; plain?: boolean }) {
   if (!term) return <span class="term none">—</span>;
@@ -24,7 +25,7 @@ export function TermView({ term, plain = false }: { term: Term | undefined; plai
   const type = term.datatype && shorten(term.datatype);
   return (
     <span class="term literal" title={term.value}>
-      {term.value}
+      <bdi><Blanks text={term.value} /></bdi>
       {language ? <small class="tag">{language}</small> : type && type !== "xsd:string" ? <small class="tag">{type}</small> : null}
     </span>
   );

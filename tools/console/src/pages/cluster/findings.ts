@@ -31,11 +31,12 @@ export function findings(cluster: Cluster, now: number, shards: number | undefin
   return all.sort((a, b) => order[a.level] - order[b.level]);
 }
 
-export function allIsWell(cluster: Cluster): string {
+export function allIsWell(cluster: Cluster, shards = 1): string {
   if (cluster.nodes.length === 1) return "All is well. This node is the only one, so nobody else has its data.";
   const { spare } = votes(cluster);
   const may = spare === 0 ? "but none may fail" : `and ${spare === 1 ? "one" : spare} may fail`;
-  return `All is well: node ${cluster.leader} leads, all ${cluster.nodes.length} nodes answer, ${may}.`;
+  const leader = shards > 1 ? "" : `node ${cluster.leader} leads, `; // Each of several shards has its own.
+  return `All is well: ${leader}all ${cluster.nodes.length} nodes answer, ${may}.`;
 }
 
 function firing(alerts: Alert[]): Finding[] {

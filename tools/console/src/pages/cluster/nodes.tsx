@@ -1,7 +1,7 @@
 // Every member: what it does, and what it has left.
 import { useState } from "preact/hooks";
 import { bytes, count } from "../../ui/format";
-import type { Cluster, ClusterNode } from "./api";
+import type { Cluster, ClusterNode, Shard } from "./api";
 import { daySeconds, lagMax, renewDays } from "./findings";
 import { Cell, Row, Table } from "./table";
 import { age, capital, consoleAt, day } from "./text";
@@ -12,7 +12,7 @@ const columns = [
 ];
 const certified = [...columns, { title: "Certificates end" }]; // Without TLS there are none.
 
-export function Nodes({ cluster }: { cluster: Cluster }) {
+export function Nodes({ cluster, shards }: { cluster: Cluster; shards: Shard[] }) {
   const [opened, setOpened] = useState<number>();
   const shown = cluster.nodes.some((one) => one.certificates?.length) ? certified : columns;
   const toggle = (node: number) => setOpened(opened === node ? undefined : node);
@@ -21,7 +21,7 @@ export function Nodes({ cluster }: { cluster: Cluster }) {
       <h2 id="nodes">Nodes</h2>
       <Table label="Nodes" columns={shown}>
         {cluster.nodes.map((one) => (
-          <NodeRow key={one.node} one={one} cluster={cluster} columns={shown.length} opened={opened === one.node} toggle={() => toggle(one.node)} />
+          <NodeRow key={one.node} one={one} cluster={cluster} shards={shards} columns={shown.length} opened={opened === one.node} toggle={() => toggle(one.node)} />
         ))}
       </Table>
     </section>
@@ -31,12 +31,13 @@ export function Nodes({ cluster }: { cluster: Cluster }) {
 interface RowProps {
   one: ClusterNode;
   cluster: Cluster;
+  shards: Shard[];
   columns: number;
   opened: boolean;
   toggle: () => void;
 }
 
-function NodeRow({ one, cluster, columns: all, opened, toggle }: RowProps) {
+function NodeRow({ one, cluster, shards, columns: all, opened, toggle }: RowProps) {
   const { node, answers, disk, certificates = [] } = one;
   const next = certificates.reduce<number | undefined>((least, { ends }) => Math.min(least ?? ends, ends), undefined);
   const low = !!disk && (!!disk.read_only || (disk.free_bytes ?? Infinity) < (disk.total_bytes ?? 0) / 10);
@@ -47,7 +48,7 @@ function NodeRow({ one, cluster, columns: all, opened, toggle }: RowProps) {
           <button class="quiet opens" aria-expanded={opened} onClick={toggle}>Node {node}</button>
           {node === cluster.node && <span class="soft"> this one</span>}
         </Cell>
-        <Cell>{stateOf(one, cluster)}</Cell>
+        <Cell>{stateOf(one, cluster, shards)}</Cell>
         {answers ? (
           <>
             <Cell title="Behind" number><Marked when={(one.lag ?? 0) > lagMax}>{one.lag === undefined ? "–" : count(one.lag)}</Marked></Cell>
@@ -79,10 +80,12 @@ function Marked({ when, children }: { when: boolean; children: string }) {
   return <span class={when ? "attention" : undefined}>{children}</span>;
 }
 
-function stateOf(one: ClusterNode, cluster: Cluster) {
+function stateOf(one: ClusterNode, cluster: Cluster, shards: Shard[]) {
   if (!one.answers) return <strong class="attention">does not answer</strong>;
+  const led = shards.filter(({ leader }) => leader === one.node).length;
   const said =
-    one.node === cluster.leader ? <strong>leads</strong>
+    shards.length > 1 && led > 0 ? <strong>leads {led} of {shards.length} shards</strong>
+    : one.node === cluster.leader ? <strong>leads</strong>
     : one.witness ? "witness"
     : one.votes === false ? "learns, without a vote"
     : one.role === "candidate" ? "wants to lead"

@@ -61,7 +61,7 @@ export default function ClusterPage() {
       <Verdict seen={seen} shards={shards?.length} alerts={(!alerts.error && alerts.value?.alerts) || []} />
       {now.part === "nodes" && (
         <>
-          {cluster && <Nodes cluster={cluster} />}
+          {cluster && <Nodes cluster={cluster} shards={(!noShards && shards) || []} />}
           {shards && shards.length > 1 && <Shards shards={shards} />}
           <Tasks />
         </>

@@ -19,7 +19,7 @@ export function Verdict({ seen, shards, alerts }: { seen: Polled<Seen>; shards: 
   if (error) return <Silent seen={value} error={error} />;
   const found = findings(value.cluster, value.at, shards, alerts);
   const first = found[0];
-  if (!first || first.level === "note") return <Said first={{ level: "good", what: allIsWell(value.cluster) }} more={found} />;
+  if (!first || first.level === "note") return <Said first={{ level: "good", what: allIsWell(value.cluster, shards) }} more={found} />;
   return <Said first={first} more={found.slice(1)} />;
 }
 

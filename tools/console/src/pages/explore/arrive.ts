@@ -1,12 +1,13 @@
 // What browsers do between pages, for places within one: a new place begins at its top, and going back leads to where one was.
 import { useEffect } from "preact/hooks";
 import { place } from "../../router";
+import { visible } from "../../ui/visible";
 
 const contentComesWithinMs = 3000;
 
 export function useArrival(title: string): void {
   const here = place.value;
-  useEffect(() => void (document.title = `${title} · QuadRaft`), [title]);
+  useEffect(() => void (document.title = `${visible(title)} · QuadRaft`), [title]);
   useEffect(() => {
     const main = document.getElementById("main")!;
     if (document.activeElement === document.body) main.focus({ preventScroll: true });

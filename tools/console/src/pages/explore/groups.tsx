@@ -1,4 +1,5 @@
 // Statements by predicate. Long lists are folded; of resources with very many statements each predicate is read when it is opened.
+import { Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { linkTo } from "../../router";
 import { count } from "../../ui/format";
@@ -107,7 +108,13 @@ function List({ statements, blanks, holders, oneGraph }: { statements: Statement
           {holders && other.type === "bnode" ? <Held node={other.value} holders={holders} /> : <Value term={other} blanks={blanks} />}
           {!oneGraph && (
             <span class="graphs">
-              {graphs.map((graph) => (graph ? <Name key={graph} iri={graph} to={linkTo("explore", { graph })} /> : <span key="">default graph</span>))}
+              {" in "}
+              {graphs.map((graph, index) => (
+                <Fragment key={graph}>
+                  {index > 0 && ", "}
+                  {graph ? <Name iri={graph} to={linkTo("explore", { graph })} /> : "the default graph"}
+                </Fragment>
+              ))}
             </span>
           )}
         </li>

@@ -8,7 +8,9 @@ import type { Target } from "./send";
 
 export function Confirm({ target, onYes, onNo }: { target: Target; onYes: () => void; onNo: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => dialog.current?.showModal(), []);
+  const keep = useRef<HTMLButtonElement>(null);
+  // The focus goes to the harmless button, since the key that opened the dialog may be pressed again.
+  useEffect(() => (dialog.current?.showModal(), keep.current?.focus()), []);
   const size = useAsk(async (options) => {
     if (target.kind !== "said") return sizeOf(target.kind === "named" ? target.graph : "", options);
     const rows = await select("SELECT (COUNT(*) AS ?count) { { ?s ?p ?o } UNION { GRAPH ?g { ?s ?p ?o } } }", { ...options, unionDefaultGraph: false });
@@ -27,7 +29,7 @@ export function Confirm({ target, onYes, onNo }: { target: Target; onYes: () => 
       <Rest pages={size} what="size" />
       <p class="row buttons">
         <button class="main" onClick={onYes}>Replace</button>
-        <button onClick={() => dialog.current?.close()}>Keep it</button>
+        <button ref={keep} onClick={() => dialog.current?.close()}>Keep it</button>
       </p>
     </dialog>
   );

@@ -33,7 +33,8 @@ export default function QueryPage() {
   const run = runs.value[tab.id];
   const [plan, setPlan] = useState<{ tab: string; request: PlanRequest }>();
   const [shown, setShown] = useState(0);
-  const begin = (text = tab.text, id = tab.id, union = options.value.union) => {
+  // The last keystroke may not have been rendered yet, so the text is taken from the tab as it is now.
+  const begin = (text = openTab.value.text, id = openTab.value.id, union = options.value.union) => {
     if (!text.trim() || runs.value[id]?.sent && runs.value[id]?.phase === "running") return;
     setPlan(undefined);
     void start(id, text, { union });

@@ -12,7 +12,8 @@ export interface PlanRequest {
 type Kind = "svg" | "text";
 
 export function Plan({ request, close }: { request: PlanRequest; close: () => void }) {
-  const [kind, setKind] = useState<Kind>("svg");
+  // The picture is much wider than a phone, and its numbers stand at the far end.
+  const [kind, setKind] = useState<Kind>(matchMedia("(max-width: 40rem)").matches ? "text" : "svg");
   const [answer, setAnswer] = useState<{ kind?: Kind; body?: string; error?: string }>({});
   useEffect(() => {
     const abort = new AbortController();

@@ -6,6 +6,7 @@ import { formOf, placeOf, type Form } from "./editor/syntax";
 import { remember } from "./history";
 import { options, parameters, type Options } from "./options";
 import { answerBytesMax, Rows } from "./result/rows";
+import { tabs } from "./tabs";
 
 export interface Changes {
   inserted: number;
@@ -17,7 +18,8 @@ export interface Run {
   form: Form;
   options: Options;
   // confirm: an update waits for a yes. broken: the answer did not come to its end; what came is kept.
-  phase: "running" | "confirm" | "done" | "broken" | "cancelled" | "failed";
+  // withdrawn: the text of an update was changed before the yes.
+  phase: "running" | "confirm" | "withdrawn" | "done" | "broken" | "cancelled" | "failed";
   ms: number;
   rows?: Rows;
   seen: number; // Rows that were there when the page was last told.
@@ -50,6 +52,18 @@ export function cancel(tab: string): void {
   aborts.get(tab)?.abort();
 }
 
+// The question about an update holds only for the text that it was asked about. Any change of that
+// text, also from another window, withdraws the question or ends the preview that leads to it.
+tabs.subscribe((all) => {
+  for (const { id, text } of all) {
+    const run = runs.peek()[id];
+    if (run?.form !== "update" || run.sent || run.text === text || (run.phase !== "running" && run.phase !== "confirm")) continue;
+    cancel(id);
+    aborts.delete(id);
+    runs.value = { ...runs.peek(), [id]: { ...run, phase: "withdrawn" } };
+  }
+});
+
 // Answers of other tabs go when all together are too large, the oldest first.
 function makeRoom(tab: string): void {
   let bytes = 0;
@@ -70,6 +84,7 @@ export async function start(tab: string, text: string, also: Partial<Options> = 
 }
 
 export async function confirm(tab: string, asked: Run): Promise<void> {
+  if (runs.peek()[tab] !== asked) return; // The button of a withdrawn question is there until the next render.
   // Hanging up would not say whether it was done, so nothing ends it but its answer.
   const run: Run = { ...asked, phase: "running", sent: true };
   await guarded(tab, run, () => update(run));
@@ -80,7 +95,7 @@ async function guarded(tab: string, run: Run, work: (signal: AbortSignal) => Pro
   const started = performance.now();
   aborts.set(tab, abort);
   tell(tab, run, {});
-  const clock = setInterval(() => tell(tab, run, { ms: performance.now() - started, seen: run.rows?.count ?? 0 }), tellMs);
+  const clock = setInterval(() => aborts.get(tab) === abort && tell(tab, run, { ms: performance.now() - started, seen: run.rows?.count ?? 0 }), tellMs);
   let end: Partial<Run> = {};
   try {
     await work(abort.signal);
@@ -93,7 +108,7 @@ async function guarded(tab: string, run: Run, work: (signal: AbortSignal) => Pro
   } finally {
     clearInterval(clock);
   }
-  if (aborts.get(tab) !== abort) return; // Another run took its place.
+  if (aborts.get(tab) !== abort) return; // It was withdrawn, or another run took its place.
   run.rows?.end();
   tell(tab, run, { ...end, ms: performance.now() - started, seen: run.rows?.count ?? 0 });
   makeRoom(tab);

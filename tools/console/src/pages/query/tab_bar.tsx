@@ -1,10 +1,28 @@
 // The open texts. Arrows go from one to the next, F2 or a double click renames, Delete closes.
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { say } from "./copy";
 import { forget } from "./run";
 import { choose, close, openNew, openTab, rename, tabs, tabsMax, type Tab } from "./tabs";
 
 export const addTab = () => void (openNew() ?? say(`No more than ${tabsMax} tabs: close one first`));
+
+// The page is rendered again and again while a query runs, which must neither reset nor select what is typed.
+function NameField({ name, done }: { name: string; done: (name: string) => void }) {
+  const box = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => {
+    box.current!.value = name;
+    box.current!.focus();
+    box.current!.select();
+  }, []);
+  return (
+    <input
+      aria-label="Name of the query" ref={box} maxLength={60} onBlur={(event) => done(event.currentTarget.value)}
+      onKeyDown={(event) => {
+        if (event.key === "Enter" || event.key === "Escape") event.currentTarget.blur();
+      }}
+    />
+  );
+}
 
 export function TabBar() {
   const [renamed, setRenamed] = useState<string>();
@@ -40,13 +58,7 @@ export function TabBar() {
         ))}
       </div>
       {renamed !== undefined && tabs.value.some((tab) => tab.id === renamed) && (
-        <input
-          aria-label="Name of the query" value={tabs.value.find((tab) => tab.id === renamed)!.name} ref={(box) => box?.select()} maxLength={60}
-          onBlur={(event) => (rename(renamed, event.currentTarget.value), setRenamed(undefined))}
-          onKeyDown={(event) => {
-            if (event.key === "Enter" || event.key === "Escape") event.currentTarget.blur();
-          }}
-        />
+        <NameField key={renamed} name={tabs.value.find((tab) => tab.id === renamed)!.name} done={(name) => (rename(renamed, name), setRenamed(undefined))} />
       )}
       <button class="q-icon" aria-label="New query" title="New query" onClick={addTab}>+</button>
       <button class="q-icon" aria-label={`Close ${open.name}`} title={`Close ${open.name}`} onClick={() => shut(open)}>×</button>

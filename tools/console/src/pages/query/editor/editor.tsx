@@ -5,7 +5,7 @@ import { bracketMatching, indentOnInput } from "@codemirror/language";
 import { lintKeymap } from "@codemirror/lint";
 import { highlightSelectionMatches, search, searchKeymap } from "@codemirror/search";
 import { EditorState, Prec } from "@codemirror/state";
-import { drawSelection, EditorView, keymap, lineNumbers, placeholder } from "@codemirror/view";
+import { drawSelection, EditorView, highlightSpecialChars, keymap, lineNumbers, placeholder } from "@codemirror/view";
 import { sparql } from "codemirror-lang-sparql";
 import { useEffect, useRef } from "preact/hooks";
 import { completion } from "../complete/source";
@@ -25,6 +25,7 @@ export interface Props {
 // Without it the page's policy allows no styles.
 const nonce = EditorView.cspNonce.of(document.querySelector<HTMLMetaElement>('meta[name="style-nonce"]')?.content ?? "");
 const statesMax = 30; // Tabs whose history of changes is kept.
+const lineCharacters = 120; // About as many fit into a line before it is wrapped.
 const states = new Map<string, EditorState>();
 
 function stateOf(tab: Tab, run: () => void): EditorState {
@@ -33,6 +34,7 @@ function stateOf(tab: Tab, run: () => void): EditorState {
   const extensions = [
     nonce,
     Prec.highest(keymap.of([{ key: "Mod-Enter", run: () => (run(), true) }])),
+    highlightSpecialChars(), // A link can bring a text whose control characters would hide what it does.
     lineNumbers(), history(), drawSelection(), indentOnInput(), bracketMatching(), closeBrackets(), search({ top: true }), highlightSelectionMatches(),
     EditorView.lineWrapping, EditorView.contentAttributes.of({ "aria-label": "Query", spellcheck: "false" }),
     placeholder("SELECT …"),
@@ -79,5 +81,6 @@ export function Editor({ tab, run, verdict }: Props) {
     const place = verdict === "good" ? {} : { selection: { anchor: Math.min(verdict.offset, shown.state.doc.length) }, scrollIntoView: true };
     shown.dispatch({ effects: setVerdict.of(verdict), ...place });
   }, [verdict]);
-  return <div id="q-editor" class="q-editor" role="tabpanel" aria-labelledby={`tab-${tab.id}`} ref={box} />;
+  const lines = tab.text.split("\n").reduce((sum, line) => sum + 1 + Math.floor(line.length / lineCharacters), 0);
+  return <div id="q-editor" class="q-editor" style={{ "--lines": lines }} role="tabpanel" aria-labelledby={`tab-${tab.id}`} ref={box} />;
 }

@@ -2,6 +2,7 @@
 import type { Term } from "../../../api/sparql";
 import { linkTo } from "../../../router";
 import { shorten } from "../../../ui/prefixes";
+import { Blanks } from "../../../ui/visible";
 
 const shownMax = 300; // Characters in a cell.
 const tooltipMax = 2000;
@@ -15,7 +16,7 @@ export function Cell({ term, own }: { term: Term | undefined; own: Prefixes }) {
   if (term.type === "uri") return <a class="term iri" href={linkTo("explore", { iri: term.value })} title={title}>{shorten(term.value, own).slice(0, shownMax)}</a>;
   if (term.type === "bnode") return <span class="term blank">_:{text}</span>;
   const tag = tagOf(term, own);
-  return <span class="term literal" title={title}>{text}{tag && <small class="tag">{tag}</small>}</span>;
+  return <span class="term literal" title={title}><bdi><Blanks text={text} oneLine /></bdi>{tag && <small class="tag">{tag}</small>}</span>;
 }
 
 export function tagOf(term: Term, own: Prefixes): string {

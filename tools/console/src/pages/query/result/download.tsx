@@ -6,11 +6,14 @@ import { messageOf } from "../../../ui/notice";
 import { Menu } from "../menu";
 import { parameters } from "../options";
 import type { Run } from "../run";
+import { forSpreadsheets } from "./spreadsheet";
 
-type Format = [name: string, type: string, ending: string];
+type Format = [name: string, type: string, ending: string, note?: string];
+const spreadsheet: Format = ["CSV for spreadsheets", "text/csv", "csv", "Text that looks like a formula gets an apostrophe before it"];
+const exact = "Exact values, which a spreadsheet may run as formulas";
 const ofRows: Format[] = [
-  ["CSV", "text/csv", "csv"], ["TSV", "text/tab-separated-values", "tsv"], ["JSON", "application/sparql-results+json", "json"],
-  ["XML", "application/sparql-results+xml", "xml"],
+  spreadsheet, ["CSV", "text/csv", "csv", exact], ["TSV", "text/tab-separated-values", "tsv", exact],
+  ["JSON", "application/sparql-results+json", "json"], ["XML", "application/sparql-results+xml", "xml"],
 ];
 const ofTriples: Format[] = [
   ["Turtle", "text/turtle", "ttl"], ["N-Triples", "application/n-triples", "nt"], ["N-Quads", "application/n-quads", "nq"], ["TriG", "application/trig", "trig"],
@@ -19,7 +22,8 @@ const ofTriples: Format[] = [
 const pieceBytes = 16 << 20; // Browsers keep pieces that are done on their disk.
 const keepLinkMs = 60_000;
 
-async function save(run: Run, [, type, ending]: Format, name: string, signal: AbortSignal, came: (count: number) => void): Promise<void> {
+async function save(run: Run, format: Format, name: string, signal: AbortSignal, came: (count: number) => void): Promise<void> {
+  const [, type, ending] = format;
   const response = await send("POST", `/sparql${parameters(run.options)}`, {
     body: run.text, signal, headers: { "content-type": "application/sparql-query", accept: `${type}, application/problem+json;q=0.1` },
   });
@@ -27,7 +31,10 @@ async function save(run: Run, [, type, ending]: Format, name: string, signal: Ab
   let open: Uint8Array<ArrayBuffer>[] = [];
   let size = 0;
   let total = 0;
-  const reader = response.body!.getReader();
+  const body = format === spreadsheet
+    ? response.body!.pipeThrough(new TextDecoderStream()).pipeThrough(forSpreadsheets()).pipeThrough(new TextEncoderStream())
+    : response.body!;
+  const reader = body.getReader();
   for (;;) {
     const { done, value } = await reader.read().catch(() => {
       if (signal.aborted) signal.throwIfAborted();
@@ -68,7 +75,9 @@ export function Download({ run, name }: { run: Run; name: string }) {
   return (
     <>
       <Menu label="Download" disabled={!!state.abort}>
-        {(close) => formats.map((format) => <button key={format[0]} class="q-item" onClick={() => void begin(format, close)}>{format[0]}</button>)}
+        {(close) => formats.map((format) => (
+          <button key={format[0]} class="q-item" onClick={() => void begin(format, close)}>{format[0]}{format[3] && <small>{format[3]}</small>}</button>
+        ))}
       </Menu>
       {state.text && <span class="soft" role="status">{state.text}</span>}
       {state.abort && <button class="quiet" onClick={() => state.abort!.abort()}>Stop the download</button>}

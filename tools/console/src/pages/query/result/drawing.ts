@@ -1,11 +1,21 @@
 // Draws a network with cytoscape, which is fetched when the first one is drawn.
 import type { Core } from "cytoscape";
 import { shorten } from "../../../ui/prefixes";
+import { visible } from "../../../ui/visible";
 import type { Prefixes } from "./cell";
 import type { Network } from "./network";
 
 const labelMax = 28;
-const short = (text: string) => (text.length > labelMax ? `${text.slice(0, labelMax - 1)}…` : text);
+// With more links than this, a link shows its predicate only while one of its ends is chosen.
+const labelledLinksMax = 20;
+
+// IRIs differ at their ends, so a long one loses its beginning, if possible up to a slash or a hash.
+function short(text: string): string {
+  const letters = [...visible(text)];
+  if (letters.length <= labelMax) return letters.join("");
+  const end = letters.slice(1 - labelMax).join("");
+  return `…${/[/#][^/#]+\/?$/.exec(end)?.[0] ?? end}`;
+}
 
 // Cytoscape would add this by itself, without the nonce that the page's policy wants.
 function allowStyle(): void {
@@ -33,6 +43,8 @@ export async function draw(box: HTMLElement, network: Network, own: Prefixes, ch
   const text = colour("--text");
   const soft = colour("--soft");
   const accent = colour("--accent");
+  const backed = { "text-background-color": colour("--surface"), "text-background-opacity": 0.85, "text-background-padding": "1px" };
+  const few = network.links.length <= labelledLinksMax;
   return cytoscape({
     container: box,
     elements: [
@@ -40,10 +52,10 @@ export async function draw(box: HTMLElement, network: Network, own: Prefixes, ch
       ...network.links.map((link, i) => ({ data: { id: `link ${i}`, source: link.from, target: link.to, label: short(shorten(link.predicate, own)) } })),
     ],
     style: [
-      { selector: "node", style: { label: "data(label)", width: 12, height: 12, "background-color": colour("--iri"), color: text, "font-size": 12, "text-valign": "bottom", "text-margin-y": 3 } },
-      { selector: "edge", style: { width: 1, "line-color": soft, "target-arrow-color": soft, "target-arrow-shape": "triangle", "arrow-scale": 0.7, "curve-style": "bezier", label: "data(label)", color: soft, "font-size": 10, "text-rotation": "autorotate", "min-zoomed-font-size": 7 } },
+      { selector: "node", style: { ...backed, label: "data(label)", width: 12, height: 12, "background-color": colour("--iri"), color: text, "font-size": 12, "text-valign": "bottom", "text-margin-y": 3 } },
+      { selector: "edge", style: { ...backed, width: 1, "line-color": soft, "target-arrow-color": soft, "target-arrow-shape": "triangle", "arrow-scale": 0.7, "curve-style": "bezier", label: few ? "data(label)" : "", color: soft, "font-size": 10, "text-rotation": "autorotate", "min-zoomed-font-size": 7 } },
       { selector: "node:selected", style: { "background-color": accent, width: 18, height: 18, "font-weight": "bold" } },
-      { selector: "edge.near", style: { "line-color": accent, "target-arrow-color": accent, width: 2 } },
+      { selector: "edge.near", style: { label: "data(label)", "line-color": accent, "target-arrow-color": accent, width: 2 } },
     ],
     // Within the box, so that a few things are not drawn small.
     layout: { name: "cose", animate: false, padding: 24, nodeDimensionsIncludeLabels: true, idealEdgeLength: () => 40, nodeRepulsion: () => 1000, boundingBox: { x1: 0, y1: 0, w: box.clientWidth, h: box.clientHeight } },

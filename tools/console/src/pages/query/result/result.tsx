@@ -28,6 +28,7 @@ export function Result({ tab, run, runInAll, show }: Props) {
     return (
       <Notice kind="error">
         {run.message}
+        {run.message?.includes("consistency=local") && <div>On this page, choose “what the node has” under Data.</div>}
         {run.place && <div><button class="quiet" onClick={show}>Show line {run.place.line}, column {run.place.column}</button></div>}
       </Notice>
     );
@@ -82,6 +83,7 @@ function Waiting({ children }: { children: ComponentChildren }) {
 
 const quads = (number: number) => `${count(number)} quad${number === 1 ? "" : "s"}`;
 
+// It never takes the focus: a user who goes on typing would press its button with the next space.
 function Confirm({ tab, run }: { tab: Tab; run: Run }) {
   const { changes } = run;
   const nothing = changes && changes.inserted + changes.deleted === 0;
@@ -100,7 +102,7 @@ function Confirm({ tab, run }: { tab: Tab; run: Run }) {
       </p>
       {changes?.warning && <Notice kind="error">{changes.warning}</Notice>}
       <p class="row">
-        <button class="main" ref={(button) => button?.focus()} onClick={() => void confirm(tab.id, run)}>{nothing ? "Run it all the same" : "Change the data"}</button>
+        <button class="main" onClick={() => void confirm(tab.id, run)}>{nothing ? "Run it all the same" : "Change the data"}</button>
         <button onClick={() => forget(tab.id)}>Cancel</button>
       </p>
     </section>
@@ -109,6 +111,7 @@ function Confirm({ tab, run }: { tab: Tab; run: Run }) {
 
 function Updated({ run }: { run: Run }) {
   if (run.phase === "running") return <Waiting>{run.sent ? "Changing the data…" : "Finding out what would change…"} {duration(run.ms)}</Waiting>;
+  if (run.phase === "withdrawn") return <Notice>The text has changed, so the update was not made. Run it again to see what it would change now.</Notice>;
   if (run.phase === "cancelled") return <Notice>Cancelled. Nothing was changed.</Notice>;
   if (!run.changes) return <Notice kind="good">Done in {duration(run.ms)}. There are no counts, because it may write to graphs that you may not read.</Notice>;
   return <Notice kind="good">Done in {duration(run.ms)}: {quads(run.changes.inserted)} added, {quads(run.changes.deleted)} deleted.</Notice>;

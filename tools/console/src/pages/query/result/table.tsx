@@ -5,6 +5,7 @@ import { linkTo } from "../../../router";
 import { count } from "../../../ui/format";
 import { declaredPrefixes, known, shorten } from "../../../ui/prefixes";
 import { VirtualTable, type Cell as Place } from "../../../ui/virtual_table";
+import { Blanks } from "../../../ui/visible";
 import { copyText } from "../copy";
 import type { Run } from "../run";
 import { Cell, tagOf, type Prefixes } from "./cell";
@@ -90,7 +91,7 @@ export function Table({ run }: { run: Run }) {
       const text = term.type === "uri" ? shorten(term.value, own) : `${term.value} ${tagOf(term, own)}`;
       width = Math.max(width, text.length + 2);
     }
-    return { title, width: Math.max(8, Math.min(width, 48)) };
+    return { title, width: Math.max(8, Math.min(width, rows.names.length > 3 ? 36 : 48)) };
   }), [rows, rows.names, widths]);
 
   const rowOf = (at: number) => (order ? order[at]! : at);
@@ -123,7 +124,7 @@ function Whole({ term, own, name }: { term: Term; own: Prefixes; name: string })
   return (
     <div class="q-whole" role="region" aria-label="Chosen cell">
       <span class="soft">{name}</span>
-      <span class="q-value" tabIndex={0}>{term.type === "bnode" ? `_:${term.value}` : term.value}{tag && <small class="tag">{tag}</small>}</span>
+      <span class="q-value" tabIndex={0}>{term.type === "bnode" ? `_:${term.value}` : <bdi><Blanks text={term.value} /></bdi>}{tag && <small class="tag">{tag}</small>}</span>
       <button class="quiet" onClick={() => void copyText(term.value)}>Copy</button>
       {term.type === "uri" && <a href={linkTo("explore", { iri: term.value })}>Explore</a>}
     </div>
