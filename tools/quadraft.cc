@@ -12,6 +12,8 @@
 #include "tools/cli/gen/command_line.h"
 #include "tools/cli/roles.h"
 #include "tools/cli/start.h"
+#include "tools/cli/terminal.h"
+#include "tools/cli/usage.h"
 #include "tools/cli/version.h"
 
 namespace {
@@ -53,7 +55,7 @@ void AddLoad(CLI::App* app, quadraft::cli::LoadOptions* options) {
       ->capture_default_str()->check(CLI::Range(uint64_t{1} << 10, uint64_t{8} << 20));
   load->add_option("--in-flight", options->in_flight, "Transactions under way at once")->capture_default_str()->check(CLI::Range(1, 64));
   load->add_flag("--dry-run", options->dry_run, "Only read the files and count");
-  load->add_flag("--quiet", options->quiet, "No progress");
+  load->add_flag("--quiet", options->quiet, "Print neither progress nor a summary, only warnings and errors");
 }
 
 void AddStatus(CLI::App* app, quadraft::cli::StatusOptions* options) {
@@ -203,6 +205,9 @@ void AddGenerate(CLI::App* app, quadraft::cli::GenerateOptions* options) {
   generate->add_option("--endpoint,-e", options->endpoint, "Of the nodes, comma-separated")->envname("QUADRAFT_ENDPOINT")->capture_default_str();
   generate->add_option("--nodes", options->nodes, "Of the StatefulSet")->capture_default_str()->check(CLI::Range(1, 7));
   generate->add_option("--image", options->image, "That its pods run");
+  generate->add_option("--shards", options->shards, "kubernetes: the number of shards of the new cluster")->capture_default_str()->check(CLI::Range(1, 1024));
+  generate->add_option("--token-file", options->token_file, "prometheus: the file from which Prometheus reads its token, for nodes that ask for a login");
+  generate->add_option("--program", options->program, "systemd: the absolute path of the program that the unit starts")->envname("QUADRAFT_PROGRAM")->capture_default_str();
   generate->add_option("--docs", options->docs, "URL of the manual's folder, for links of alerts")->capture_default_str();
 }
 
@@ -229,6 +234,7 @@ void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  quadraft::cli::TerminalGuard terminal;
   // Jepsen's checker has its own command line: quadraft check --model M FILE...
   if (argc >= 2 && std::string(argv[1]) == "check") {
     return quadraft::jepsen::RunCheckCommand(std::vector<std::string>(argv + 2, argv + argc), std::cout, std::cerr);
@@ -282,12 +288,10 @@ int main(int argc, char** argv) {
   AddGenerate(&app, &generate);
   app.add_subcommand("check", "Check a history for linearizability (quadraft check --help)");
 
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : 2;
-  }
+  quadraft::cli::AddExamples(&app);
+  if (const auto code = quadraft::cli::ParseCommandLine(&app, argc, argv)) return *code;
   const std::string name = app.get_subcommands().front()->get_name();
+  if (name == "query" || name == "convert" || name == "audit") terminal.KeepRedirectedOutputExact();
   if (name == "start") return RunStart(start);
   if (name == "load") return RunLoad(load);
   if (name == "convert") return RunConvert(convert);

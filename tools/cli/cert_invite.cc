@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <system_error>
@@ -219,8 +220,8 @@ int RunCertJoin(const CertOptions& options) {
     const net::Identity own{.certificate = node::TextIn(said, "certificate"), .key = request->key};
     const auto files = net::KeepCertificate(options.folder, node::TextIn(said, "name"), own);
     if (!files.ok()) co_return Complain(files.status());
-    std::printf("--tls-cert %s --tls-key %s --peer-ca %s\n", files->certificate.c_str(),
-                files->key.c_str(), files->authorities.c_str());
+    std::cout << "--tls-cert " << files->certificate << " --tls-key " << files->key << " --peer-ca "
+              << files->authorities << "\n";
     co_return 0;
   });
 }

@@ -182,6 +182,9 @@ struct GenerateOptions {
   uint64_t nodes = 3;              // Of a StatefulSet.
   std::string image;               // That it runs.
   std::string docs{alerts::kInstalledDocs};  // Where alerts link to: as the package installs it.
+  uint32_t shards = 1;             // The number of shards with which a StatefulSet founds its cluster.
+  std::string token_file;          // The file from which Prometheus reads its token; empty: it sends none.
+  std::string program = "/usr/bin/quadraft";  // The path that the systemd unit starts.
 };
 // `about_commands`: of the program's own command line, for the last four kinds.
 int RunGenerate(const GenerateOptions& options, const std::function<std::string(std::string_view kind)>& about_commands);

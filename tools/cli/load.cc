@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <iostream>
 #include <memory>
 
 #include "core/rdf/checked_term.h"
@@ -11,6 +12,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/load_sender.h"
+#include "tools/cli/quantity.h"
 #include "tools/cli/rdf_file.h"
 #include "tools/cli/world.h"
 
@@ -55,7 +57,7 @@ class Loader {
     }
     ClearProgress();
     if (sender_ && !sender_->reached_any() && !status.ok()) co_return Complain(status);
-    ShowTotal();
+    if (!options_.quiet || options_.dry_run || !status.ok()) ShowTotal();
     if (status.ok() && lost_ && quads_read_ == 0) co_return Complain(InvalidArgument("nothing was loaded: everything in the input was left out"));
     if (status.ok()) co_return 0;
     if (sender_) {
@@ -99,7 +101,7 @@ class Loader {
     if (const std::string notes = file->Notes(); !notes.empty()) {
       lost_ = !file_options.skip_bad_lines;
       ClearProgress();
-      std::fprintf(stderr, "%s\n", notes.c_str());
+      std::cerr << notes << "\n";
     }
     co_return OkStatus();
   }
@@ -148,8 +150,8 @@ class Loader {
     const uint64_t done = sender_ ? sender_->stored().load() : quads_read_;
     const auto inserted = sender_ ? sender_->inserted() : std::nullopt;
     const std::string news = inserted && done > 0 ? StrCat(" (", Thousands(*inserted), " new, ", Thousands(done - std::min(done, *inserted)), " already there)") : "";
-    std::fprintf(stderr, "load: %s quads %s%s from %zu files in %.1f s (%s quads/s)\n", Thousands(done).c_str(), sender_ ? "stored" : "read", news.c_str(),
-                 inputs_.files.size(), Elapsed(), Thousands(static_cast<uint64_t>(static_cast<double>(quads_read_) / Elapsed())).c_str());
+    std::fprintf(stderr, "load: %s %s %s%s from %s in %.1f s (%s quads/s)\n", Thousands(done).c_str(), done == 1 ? "quad" : "quads", sender_ ? "stored" : "read", news.c_str(),
+                 Quantity(inputs_.files.size(), "file").c_str(), Elapsed(), Thousands(static_cast<uint64_t>(static_cast<double>(quads_read_) / Elapsed())).c_str());
   }
 
   Env& env_;
@@ -175,7 +177,9 @@ int RunLoad(const LoadOptions& options) {
   auto inputs = Inputs::Find(options.input);
   if (!inputs.ok()) return Complain(inputs.status()), 2;
   inputs->options.reader.contexts = &inputs->contexts;
-  if (inputs->others > 0) std::fprintf(stderr, "load: %zu files were left out: their endings say no syntax\n", inputs->others);
+  if (inputs->others > 0) {
+    std::cerr << "load: " << Quantity(inputs->others, "file was left out: its ending says", "files were left out: their endings say") << " no syntax\n";
+  }
   return RunFlow(options.common, [&](Env& env) -> Task<int> {
     Loader loader(env, options, *inputs);
     co_return co_await loader.Run(*endpoints);

@@ -4,7 +4,9 @@
 #include <cstdio>
 
 #include "core/base/strings.h"
+#include "core/rdf/chars.h"
 #include "core/rdf/text.h"
+#include "tools/cli/terminal.h"
 
 namespace quadraft::cli {
 namespace {
@@ -14,8 +16,10 @@ constexpr size_t kShownCharactersMax = 160;
 // The byte at which character `number` of `line` begins; its end when it has fewer.
 size_t ByteOf(std::string_view line, size_t number) {
   size_t at = 0;
-  for (; at < line.size(); ++at) {
-    if ((line[at] & 0xC0) != 0x80 && number-- == 0) break;
+  for (; at < line.size() && number > 0; --number) {
+    char32_t c = 0;
+    const int length = rdf::DecodeUtf8(line.data() + at, line.data() + line.size(), &c);
+    at += static_cast<size_t>(std::max(length, 1));  // A byte that is not UTF-8 counts as one.
   }
   return at;
 }
@@ -39,10 +43,10 @@ std::string QuoteOf(std::string_view message, std::istream& text) {
   line.remove_prefix(ByteOf(line, column - 1 - before));
   line = line.substr(0, ByteOf(line, kShownCharactersMax));
   std::string mark;
-  for (const char c : line.substr(0, ByteOf(line, before))) {
+  for (const char c : Printable(line.substr(0, ByteOf(line, before)), TextLayout::kLines)) {
     if ((c & 0xC0) != 0x80) mark.push_back(c == '\t' ? '\t' : ' ');
   }
-  return StrCat("\n  ", line, "\n  ", mark, "^");
+  return StrCat("\n  ", Printable(line, TextLayout::kLines), "\n  ", mark, "^");
 }
 
 }  // namespace quadraft::cli

@@ -62,14 +62,15 @@ Task<int> List(Env& env, std::vector<std::string> endpoints, const ShardOptions&
     co_return failed.ok() ? 0 : 1;
   }
   std::vector<std::vector<std::string>> rows = {
-      {"SHARD", "BUCKETS", "EPOCH", "LEADER", "MEMBERS", "QUADS", "BYTES", "LAG", "OPEN"}};
+      {"SHARD", "BUCKETS", "EPOCH", "LEADER", "MEMBERS", "QUADS", "BYTES", "LAG", "OPEN", "GROUP"}};
   for (const auto& [id, row] : shards) {
     std::string members;
     for (const json& node : row["members"])
       StrAppend(&members, members.empty() ? "" : ",", node.dump());
     rows.push_back({StrCat(id), StrCat(row["buckets"][0].dump(), "-", row["buckets"][1].dump()),
                     Cell(row, "epoch"), Cell(row, "leader"), members, Cell(row, "quads"),
-                    Cell(row, "bytes"), Cell(row, "lag"), Cell(row, "open_transactions")});
+                    Cell(row, "bytes"), Cell(row, "lag"), Cell(row, "open_transactions"),
+                    Cell(row, "group")});
   }
   PrintTable(std::cout, rows);
   co_return failed.ok() ? 0 : 1;

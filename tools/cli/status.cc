@@ -5,6 +5,7 @@
 #include "tools/cli/cluster_client.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/table.h"
+#include "tools/cli/terminal.h"
 #include "tools/cli/world.h"
 
 namespace quadraft::cli {
@@ -18,20 +19,37 @@ std::string Cell(const json& node, const char* key) {
   return it->is_string() ? it->get<std::string>() : it->dump();
 }
 
+Task<StatusOr<json>> AskForStatusPage(ClusterClient& client, std::string path, Duration timeout) {
+  http::Request request;
+  request.method = "GET";
+  request.path = std::move(path);
+  const auto response = co_await client.Send(std::move(request), timeout);
+  QR_CO_RETURN_IF_ERROR(response.ok() ? ErrorOf(*response) : response.status());
+  json page = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
+  if (!page.is_object()) co_return Internal("the answer is not JSON");
+  co_return page;
+}
+
 Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusOptions& options) {
   json nodes = json::array();
   int unreachable = 0;
+  bool wants_login = false;
+  const Duration timeout = seconds(options.common.timeout_s);
   for (const std::string& endpoint : endpoints) {
     ClusterClient client(env, {endpoint});
-    http::Request request;
-    request.method = "GET";
-    request.path = "/status";
-    auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
-    json node = response.ok() ? json::parse(response->body, nullptr, /*allow_exceptions=*/false) : json();
-    if (!node.is_object()) {
+    auto page = co_await AskForStatusPage(client, "/status", timeout);
+    json node;
+    if (page.ok()) {
+      node = *std::move(page);
+      // A node of an older release does not have this page, and cannot be drained either.
+      const auto drain = co_await AskForStatusPage(client, "/drain", timeout);
+      if (drain.ok() && Cell(*drain, "draining") == "true") node["draining"] = true;
+    } else {
       ++unreachable;
-      node = json{{"role", "unreachable"},
-                  {"error", response.ok() ? "the answer is not JSON" : Message(response.status())}};
+      const bool refused = absl::IsUnauthenticated(page.status());
+      wants_login = wants_login || refused;
+      node["role"] = refused ? "needs a login" : "unreachable";
+      node["error"] = Printable(Message(page.status()), TextLayout::kLines);  // JSON has to be UTF-8.
     }
     node["endpoint"] = http::UrlOf(endpoint);
     nodes.push_back(std::move(node));
@@ -42,7 +60,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
     std::vector<std::vector<std::string>> rows = {
         {"NODE", "ENDPOINT", "ROLE", "LEADER", "TERM", "COMMIT", "APPLIED", "QUADS", "DIGEST"}};
     for (const json& node : nodes) {
-      const std::string role = StrCat(Cell(node, "role"), node.contains("witness") ? ", witness" : "");
+      const std::string role = StrCat(Cell(node, "role"), node.contains("witness") ? ", witness" : "", node.contains("draining") ? ", drained" : "");
       rows.push_back({Cell(node, "node"), Cell(node, "endpoint"), role, Cell(node, "leader"), Cell(node, "term"),
                       Cell(node, "commit_index"), Cell(node, "applied_index"), Cell(node, "quads"), Cell(node, "digest").substr(0, 12)});
     }
@@ -51,6 +69,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
       if (node.contains("error")) std::cerr << "quadraft: " << Cell(node, "endpoint") << ": " << Cell(node, "error") << "\n";
     }
   }
+  if (wants_login) Complain(Status(absl::StatusCode::kUnauthenticated, "log in to see the status"));
   co_return unreachable == 0 ? 0 : 1;
 }
 

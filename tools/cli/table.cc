@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tools/cli/terminal.h"
+
 namespace quadraft::cli {
 namespace {
 
@@ -44,7 +46,7 @@ void TablePrinter::AddLine(std::string_view line) {
   Row row;
   while (true) {
     const size_t tab = line.find('\t');
-    row.emplace_back(line.substr(0, tab));
+    row.push_back(Printable(line.substr(0, tab)));
     if (tab == std::string_view::npos) break;
     line.remove_prefix(tab + 1);
   }
@@ -80,8 +82,12 @@ void TablePrinter::Finish() {
 
 void PrintTable(std::ostream& out, const std::vector<std::vector<std::string>>& rows) {
   std::vector<size_t> widths;
-  for (const auto& row : rows) Measure(row, &widths);
-  for (const auto& row : rows) Print(out, row, widths);
+  std::vector<std::vector<std::string>> printable = rows;
+  for (auto& row : printable) {
+    for (std::string& cell : row) cell = Printable(cell);
+    Measure(row, &widths);
+  }
+  for (const auto& row : printable) Print(out, row, widths);
 }
 
 }  // namespace quadraft::cli

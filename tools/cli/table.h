@@ -1,5 +1,5 @@
 // SPARQL TSV results as an aligned table for a terminal, streaming: the widths come from the first rows; later cells that are
-// wider push their row to the right. Nothing is cut.
+// wider push their row to the right. Nothing is cut. Control characters in cells are escaped (terminal.h).
 //
 //   TablePrinter printer(std::cout); printer.Feed(bytes); ... printer.Finish();
 #ifndef QUADRAFT_TOOLS_CLI_TABLE_H_

@@ -3,6 +3,8 @@
 #include "core/base/strings.h"
 #include "gtest/gtest.h"
 #include "tools/cli/quote.h"
+#include "tools/cli/table.h"
+#include "tools/cli/terminal.h"
 #include "tools/cli/turtle_output.h"
 
 namespace quadraft::cli {
@@ -31,6 +33,42 @@ TEST(QuoteTest, LongLinesAreCutAroundIt) {
   const std::string shown = line.substr(919, 160), mark(80, ' ');
   EXPECT_EQ(Quote("line 1, column 1000: found 'c'", line),
             StrCat("\n  ", shown, "\n  ", mark, "^"));
+}
+
+TEST(QuoteTest, EscapesControlsAndKeepsTheMarkBelowItsCharacter) {
+  EXPECT_EQ(Quote("line 1, column 3: found 'c'", "\x1b[c\r!"), "\n  \\u001B[c\\u000D!\n         ^");
+  EXPECT_EQ(Quote("line 1, column 2: found byte 0x96", "a\x96z"), "\n  a\\x96z\n   ^");
+}
+
+// U+202E, the right-to-left override, is put together so that this file does not contain it.
+std::string Override() { return {'\xE2', '\x80', '\xAE'}; }
+
+TEST(PrintableTest, EscapesControlsAndKeepsOtherText) {
+  EXPECT_EQ(Printable(std::string("\0\x1b\x7f\t\n", 5)), R"(\u0000\u001B\u007F\u0009\u000A)");
+  EXPECT_EQ(Printable("\xC2\x9B" + Override() + "\xD8\x9C"), R"(\u009B\u202E\u061C)");
+  EXPECT_EQ(Printable("\x9Bx\xC0\x9B\xE2\x80"), R"(\x9Bx\xC0\x9B\xE2\x80)");
+  EXPECT_EQ(Printable("é שלום 👩‍🔬 \\u0041"), "é שלום 👩‍🔬 \\u0041");
+  EXPECT_EQ(Printable("a\tb\nc\r\nd\re", TextLayout::kLines), "a\tb\nc\r\nd\\u000De");
+}
+
+TEST(PrintableFilterTest, GivesTheSameTextWhereverTheWritesAreSplit) {
+  const std::string text = "é\r\n👩" + Override() + "\xC2\x9B\rx\x1b\xE2\x80";
+  for (size_t split = 0; split <= text.size(); ++split) {
+    std::ostringstream out;
+    {
+      const PrintableFilter filter(out);
+      out << text.substr(0, split) << std::flush;
+      for (const char c : text.substr(split)) out.put(c);
+    }
+    out << "\x1b";  // The filter has given the stream back.
+    EXPECT_EQ(out.str(), "é\r\n👩\\u202E\\u009B\\u000Dx\\u001B\\xE2\\x80\x1b") << split;
+  }
+}
+
+TEST(PrintableTest, TablesAlignEscapedCells) {
+  std::ostringstream out;
+  PrintTable(out, {{"A", "B"}, {"x\ny", Override()}});
+  EXPECT_EQ(out.str(), "A         B\nx\\u000Ay  \\u202E\n");
 }
 
 TEST(TurtleOutputTest, TakesTheQuerysPrefixes) {

@@ -1,6 +1,6 @@
 #include "tools/cli/world.h"
 
-#include <cstdio>
+#include <iostream>
 #include <optional>
 #include <utility>
 
@@ -28,8 +28,8 @@ std::string_view NextStep(const Status& status, bool reads) {
 }
 
 void Print(const Status& status, std::string_view next) {
-  std::fprintf(stderr, "quadraft: %s\n", Message(status).c_str());
-  if (!next.empty()) std::fprintf(stderr, "quadraft: next: %.*s\n", static_cast<int>(next.size()), next.data());
+  std::cerr << StrCat("quadraft: ", Message(status), "\n");
+  if (!next.empty()) std::cerr << StrCat("quadraft: next: ", next, "\n");
 }
 
 }  // namespace

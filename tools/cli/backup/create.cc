@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <iostream>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -91,7 +92,7 @@ class Creation {
         in_vain = -1;
         QR_CO_RETURN_IF_ERROR(co_await GoOnBehindWhatIsStored());
       }
-      std::fprintf(stderr, "quadraft: %s; trying again\n", Message(last).c_str());
+      std::cerr << "quadraft: " << Message(last) << "; trying again\n";
       co_await Sleep(env_.executor(), kRetryPause);
     }
     co_return Annotate(
@@ -233,10 +234,8 @@ Task<void> TellCluster(Env& env, std::vector<std::string> endpoints) {
   const auto response = co_await client.Send(std::move(request), seconds(15));
   const Status told = response.ok() ? ErrorOf(*response) : response.status();
   if (!told.ok())
-    std::fprintf(
-        stderr,
-        "quadraft: the backup is whole, but the cluster has not noted it for its alerts: %s\n",
-        Message(told).c_str());
+    std::cerr << "quadraft: the backup is whole, but the cluster has not noted it for its alerts: "
+              << Message(told) << "\n";
 }
 
 }  // namespace

@@ -3,8 +3,12 @@
 #include <CLI/CLI.hpp>
 #include <vector>
 
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "core/base/build_info.h"
 #include "core/base/strings.h"
+#include "core/settings/setting.h"
+#include "tools/cli/usage.h"
 
 namespace quadraft::cli {
 namespace {
@@ -22,29 +26,84 @@ std::string FlagsOf(const CLI::App& command) {
   return flags;
 }
 
+// Returns the choices of the command's first argument, such as the verbs of `backup`.
+std::string VerbsOf(const CLI::App& command) {
+  // CLI11 takes the verbs of `cert` for the name of a folder.
+  if (command.get_name() == "cert") return "list revoke invite join";
+  for (const CLI::Option* const option : command.get_options()) {
+    if (option->get_positional()) return absl::StrJoin(ChoicesOf(*option), " ");
+  }
+  return "";
+}
+
+std::string SettingNames() {
+  std::string names;
+  for (const SettingGroup& group : SettingsTable()) {
+    for (const Setting& setting : group.settings)
+      StrAppend(&names, names.empty() ? "" : " ", setting.name);
+  }
+  return names;
+}
+
+// Returns the branches of a `case` over "COMMAND FLAG" for the flags that take a value.
+std::string BashValueCases(const CLI::App& command) {
+  std::string cases, free_flags;
+  for (const CLI::Option* const option : command.get_options()) {
+    if (option->get_positional() || option->get_expected_min() == 0) continue;
+    std::string patterns;
+    for (const std::string& name : option->get_lnames())
+      StrAppend(&patterns, "|'", command.get_name(), " --", name, "'");
+    for (const std::string& name : option->get_snames())
+      StrAppend(&patterns, "|'", command.get_name(), " -", name, "'");
+    const std::string values = absl::StrJoin(ChoicesOf(*option), " ");
+    if (values.empty()) {
+      free_flags += patterns;
+    } else {
+      StrAppend(&cases, "    ", patterns.substr(1), ") offers=\"", values, "\" ;;\n");
+    }
+  }
+  if (!free_flags.empty()) StrAppend(&cases, "    ", free_flags.substr(1), ") offers= ;;\n");
+  return cases;
+}
+
+// zsh runs the same function through bashcompinit, so it uses no builtin that only bash has.
+constexpr std::string_view kBashCompletion =
+    R"sh(# Completion of quadraft. For one shell: source <(quadraft gen bash)
+_quadraft() {
+  local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]}
+  local command= flags= verbs= offers= i
+  for ((i = 1; i < COMP_CWORD; i++)); do
+    case ${COMP_WORDS[i]} in -*) ;; *) command=${COMP_WORDS[i]}; break ;; esac
+  done
+  case $command in
+@COMMANDS@    '' | help) flags="--help --version" verbs="@NAMES@ help version" ;;
+  esac
+  offers=$verbs
+  for ((i++; i < COMP_CWORD; i++)); do
+    case " $verbs " in *" ${COMP_WORDS[i]} "*) offers= ;; esac
+  done
+  case "$command $before" in
+    'config explain' | 'config set' | 'config unset') offers="@SETTINGS@" ;;
+@VALUES@  esac
+  case $word in -*) offers=$flags ;; esac
+  COMPREPLY=()
+  [ -z "$offers" ] || COMPREPLY=($(compgen -W "$offers" -- "$word"))
+}
+complete -o default -F _quadraft quadraft
+)sh";
+
 std::string Bash(const CLI::App& app) {
-  std::string names, cases;
+  std::string names, commands, values;
   for (const CLI::App* const command : CommandsOf(app)) {
     StrAppend(&names, names.empty() ? "" : " ", command->get_name());
-    StrAppend(&cases, "    ", command->get_name(), ") words=\"", FlagsOf(*command), "\" ;;\n");
+    StrAppend(&commands, "    ", command->get_name(), ") flags=\"", FlagsOf(*command),
+              "\" verbs=\"", VerbsOf(*command), "\" ;;\n");
+    values += BashValueCases(*command);
   }
-  return StrCat(
-      "# Completion of quadraft. For one shell: source <(quadraft gen bash)\n"
-      "_quadraft() {\n"
-      "  local word=${COMP_WORDS[COMP_CWORD]} command= words= i\n"
-      "  for ((i = 1; i < COMP_CWORD; i++)); do\n"
-      "    case ${COMP_WORDS[i]} in -*) ;; *) command=${COMP_WORDS[i]}; break ;; esac\n"
-      "  done\n"
-      "  case $command in\n",
-      cases, "    '') words=\"", names, " --help --version\" ;;\n",
-      "  esac\n"
-      "  if [[ $word == -* || -z $command ]]; then\n"
-      "    mapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$word\")\n"
-      "  else\n"
-      "    mapfile -t COMPREPLY < <(compgen -f -- \"$word\")\n"
-      "  fi\n"
-      "}\n"
-      "complete -o filenames -F _quadraft quadraft\n");
+  return absl::StrReplaceAll(std::string(kBashCompletion), {{"@COMMANDS@", commands},
+                                                            {"@NAMES@", names},
+                                                            {"@SETTINGS@", SettingNames()},
+                                                            {"@VALUES@", values}});
 }
 
 std::string QuotedForFish(std::string_view text) {
@@ -62,15 +121,26 @@ std::string Fish(const CLI::App& app) {
     const std::string& name = command->get_name();
     StrAppend(&out, "complete -c quadraft -n __fish_use_subcommand -f -a ", name, " -d ",
               QuotedForFish(command->get_description()), "\n");
+    const std::string start = StrCat("complete -c quadraft -n '__fish_seen_subcommand_from ", name);
+    if (const std::string verbs = VerbsOf(*command); !verbs.empty())
+      StrAppend(&out, start, "; and not __fish_seen_subcommand_from ", verbs, "' -a '", verbs,
+                "'\n");
     for (const CLI::Option* const option : command->get_options()) {
+      const std::string values = absl::StrJoin(ChoicesOf(*option), " ");
+      std::string rest;
+      for (const std::string& letter : option->get_snames()) StrAppend(&rest, " -s ", letter);
+      if (option->get_expected_min() > 0)
+        rest += values.empty() ? " -r" : StrCat(" -x -a '", values, "'");
       for (const std::string& flag : option->get_lnames()) {
-        StrAppend(&out, "complete -c quadraft -n '__fish_seen_subcommand_from ", name, "' -l ",
-                  flag, option->get_type_size() > 0 ? " -r" : "", " -d ",
+        StrAppend(&out, start, "' -l ", flag, rest, " -d ",
                   QuotedForFish(option->get_description()), "\n");
       }
     }
   }
-  return out;
+  return StrCat(out,
+                "complete -c quadraft -n '__fish_seen_subcommand_from config; and "
+                "__fish_seen_subcommand_from explain set unset' -f -a '",
+                SettingNames(), "'\n");
 }
 
 // Text for troff: no line may begin with a command of it, and '-' is to stay one.

@@ -3,12 +3,13 @@
 #include <iostream>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "core/alerts/standard_rules.h"
-#include "core/base/build_info.h"
 #include "core/env/network.h"
 #include "tools/cli/cluster_client.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/gen/dashboard.h"
+#include "tools/cli/gen/kubernetes.h"
 #include "tools/cli/world.h"
 
 namespace quadraft::cli {
@@ -25,7 +26,7 @@ Type=notify
 User=quadraft
 Group=quadraft
 EnvironmentFile=-/etc/default/quadraft
-ExecStart=/usr/bin/quadraft start --config /etc/quadraft/quadraft.toml
+ExecStart=@PROGRAM@ start --config /etc/quadraft/quadraft.toml
 ExecReload=/bin/kill -HUP $MAINPID
 Restart=on-failure
 RestartSec=2
@@ -64,115 +65,14 @@ RestrictSUIDSGID=yes
 SystemCallArchitectures=native
 SystemCallFilter=@system-service
 SystemCallFilter=~@privileged @resources
+# A node lowers the priority of threads that do long work, so that short requests pass them.
+SystemCallFilter=setpriority
+# A forbidden call fails and does not end the node.
+SystemCallErrorNumber=EPERM
 
 [Install]
 WantedBy=multi-user.target
 )";
-
-constexpr std::string_view kKubernetes =
-    R"yaml(# QuadRaft on Kubernetes: @NODES@ nodes, each with a disk of its own. kubectl apply -f FILE
-# Names of pods stay when they move, and the nodes look each other up by name: nothing has to be said when one comes back elsewhere.
-apiVersion: v1
-kind: Service
-metadata:
-  name: quadraft-nodes
-  labels: {app: quadraft}
-spec:
-  clusterIP: None
-  publishNotReadyAddresses: true # They have to find each other before they are ready.
-  selector: {app: quadraft}
-  ports:
-    - {name: peers, port: 7001}
-    - {name: http, port: 8001}
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: quadraft
-  labels: {app: quadraft}
-spec:
-  selector: {app: quadraft}
-  ports:
-    - {name: http, port: 8001}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: quadraft
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app: quadraft}
----
-apiVersion: apps/v1
-kind: StatefulSet
-metadata:
-  name: quadraft
-spec:
-  serviceName: quadraft-nodes
-  replicas: @NODES@
-  podManagementPolicy: Parallel # The founders wait for each other.
-  selector:
-    matchLabels: {app: quadraft}
-  template:
-    metadata:
-      labels: {app: quadraft}
-      annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "8001"
-    spec:
-      terminationGracePeriodSeconds: 90 # More than stop-delay and stop-grace together.
-      securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001}
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: {app: quadraft}
-      containers:
-        - name: quadraft
-          image: @IMAGE@
-          command: ["/bin/sh", "-c"]
-          # Pod quadraft-0 is node 1.
-          args:
-            - >-
-              exec quadraft start --node "$((${HOSTNAME##*-} + 1))"
-              --advertise "$HOSTNAME.quadraft-nodes:7001" --listen 0.0.0.0:7001 --http 0.0.0.0:8001 --data /data
-              --peers "@PEERS@" --stop-delay 5 --stop-grace 60
-          ports:
-            - {name: peers, containerPort: 7001}
-            - {name: http, containerPort: 8001}
-          startupProbe: # A node reads its log before it listens.
-            httpGet: {path: /livez, port: http}
-            periodSeconds: 5
-            failureThreshold: 360
-          livenessProbe:
-            httpGet: {path: /livez, port: http}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: http}
-            periodSeconds: 2
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: ["ALL"]}
-          resources:
-            requests: {cpu: "1", memory: 2Gi}
-            limits: {memory: 4Gi}
-          volumeMounts:
-            - {name: data, mountPath: /data}
-  volumeClaimTemplates:
-    - metadata:
-        name: data
-      spec:
-        accessModes: ["ReadWriteOnce"]
-        resources:
-          requests: {storage: 20Gi}
-)yaml";
 
 struct Endpoint {
   std::string address;
@@ -198,7 +98,9 @@ std::string Haproxy(const std::vector<Endpoint>& endpoints) {
       "backend quadraft_nodes\n  mode http\n  balance leastconn\n  timeout connect 2s\n"
       "  timeout server 75s  # More than the setting query-timeout.\n"
       "  option httpchk GET /readyz\n  http-check expect status 200\n"
-      "  default-server inter 1s fall 2 rise 1 on-marked-down shutdown-sessions\n"
+      "  # A node that is drained fails the check while it finishes its requests, so do not add\n"
+      "  # `on-marked-down shutdown-sessions`.\n"
+      "  default-server inter 1s fall 2 rise 1\n"
       "  # What a node has not begun is safe to send to another one.\n"
       "  option redispatch\n  retries 3\n  retry-on conn-failure 503\n";
   for (size_t i = 0; i < endpoints.size(); ++i) {
@@ -227,7 +129,18 @@ std::string Nginx(const std::vector<Endpoint>& endpoints) {
       "  }\n}\n");
 }
 
-std::string Prometheus(const std::vector<Endpoint>& endpoints) {
+std::string PrometheusCredentials(const std::string& token_file) {
+  if (!token_file.empty()) {
+    return StrCat("    authorization:\n      credentials_file: '",
+                  absl::StrReplaceAll(token_file, {{"'", "''"}}), "'\n");
+  }
+  return "    # Nodes that ask for a login answer 401. Make a token that may read no data with\n"
+         "    # `quadraft token create prometheus >FILE`, and name its file:\n"
+         "    # authorization:\n"
+         "    #   credentials_file: /etc/prometheus/quadraft.token\n";
+}
+
+std::string Prometheus(const std::vector<Endpoint>& endpoints, const std::string& token_file) {
   std::string targets;
   for (const Endpoint& endpoint : endpoints)
     StrAppend(&targets, targets.empty() ? "" : ", ", "\"", endpoint.address, "\"");
@@ -237,24 +150,14 @@ std::string Prometheus(const std::vector<Endpoint>& endpoints) {
       endpoints.front().tls
           ? "    scheme: https\n    tls_config:\n      ca_file: /etc/quadraft/ca.crt\n"
           : "",
-      "    static_configs:\n      - targets: [", targets, "]\n");
+      PrometheusCredentials(token_file), "    static_configs:\n      - targets: [", targets, "]\n");
 }
 
-std::string Replaced(std::string text, std::string_view what, std::string_view with) {
-  for (size_t at = text.find(what); at != std::string::npos; at = text.find(what, at + with.size()))
-    text.replace(at, what.size(), with);
-  return text;
-}
-
-std::string Kubernetes(const GenerateOptions& options) {
-  std::string peers;
-  for (uint64_t i = 0; i < options.nodes; ++i)
-    StrAppend(&peers, i == 0 ? "" : ",", i + 1, "=quadraft-", i, ".quadraft-nodes:7001");
-  const std::string image =
-      options.image.empty() ? StrCat("quadraft:", ThisBuild().version) : options.image;
-  return Replaced(Replaced(Replaced(std::string(kKubernetes), "@NODES@", StrCat(options.nodes)),
-                           "@IMAGE@", image),
-                  "@PEERS@", peers);
+// Returns the unit with `program` in its ExecStart, quoted as systemd.syntax(7) asks if need be.
+std::string SystemdUnit(const std::string& program) {
+  std::string word = absl::StrReplaceAll(program, {{"%", "%%"}, {"\\", "\\\\"}, {"\"", "\\\""}});
+  if (word.find_first_of(" '\\") != std::string::npos) word = StrCat("\"", word, "\"");
+  return absl::StrReplaceAll(std::string(kSystemd), {{"@PROGRAM@", word}});
 }
 
 }  // namespace
@@ -262,8 +165,8 @@ std::string Kubernetes(const GenerateOptions& options) {
 int RunGenerate(const GenerateOptions& options,
                 const std::function<std::string(std::string_view kind)>& about_commands) {
   const std::string& kind = options.kind;
-  if (kind == "systemd") return std::cout << kSystemd, 0;
-  if (kind == "kubernetes") return std::cout << Kubernetes(options), 0;
+  if (kind == "systemd") return std::cout << SystemdUnit(options.program), 0;
+  if (kind == "kubernetes") return std::cout << KubernetesManifests(options), 0;
   if (kind == "grafana") return std::cout << GrafanaDashboard(), 0;
   if (kind == "alerts") return std::cout << alerts::StandardRules(options.docs), 0;
   if (kind != "haproxy" && kind != "nginx" && kind != "prometheus")
@@ -272,7 +175,7 @@ int RunGenerate(const GenerateOptions& options,
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
   std::cout << (kind == "haproxy" ? Haproxy(*endpoints)
                 : kind == "nginx" ? Nginx(*endpoints)
-                                  : Prometheus(*endpoints));
+                                  : Prometheus(*endpoints, options.token_file));
   return 0;
 }
 
