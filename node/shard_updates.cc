@@ -63,6 +63,8 @@ std::optional<size_t> ShardUpdates::OneShardOf(
     const Change& change, const std::vector<txn::ReadPattern>& looked_at) const {
   if (change.clear || change.request->has_session() || change.request->has_condition())
     return std::nullopt;
+  // A forwarded update travels as text, so the shard's leader would lack the fetched data.
+  if (change.fetched) return std::nullopt;
   std::optional<size_t> only;
   for (const txn::ReadPattern& pattern : looked_at) {
     if (!pattern.subject) return std::nullopt;

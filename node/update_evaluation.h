@@ -42,6 +42,8 @@ struct Change {
   std::shared_ptr<const proto::MutationRequest> request;
   std::optional<txn::GraphClear> clear;
   sparql::Update update;
+  // Whether `update` holds what its LOAD and SERVICE fetched, which the text of `request` lacks.
+  bool fetched = false;
 };
 using ChangePtr = std::shared_ptr<const Change>;
 

@@ -127,6 +127,7 @@ Task<StatusOr<ChangePtr>> WideUpdates::Read(Request request, MonotonicTime deadl
     QR_CO_ASSIGN_OR_RETURN(change->update, ParseRequest(*request));
   }
   if (AsksOthers(change->update)) {
+    change->fetched = true;
     sparql::QueryLimits limits = evaluation_.Limits(deadline);
     const trace::Context traced = TraceOf(*request);
     QR_CO_RETURN_IF_ERROR(co_await remote_.Prepare(
