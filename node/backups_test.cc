@@ -114,7 +114,8 @@ TEST_P(BackupsTest, WhatIsRestoredIsWhatWasThere) {
   TakeBackup(/*crash=*/true);
   ASSERT_TRUE(end_);
   EXPECT_EQ(end_->digest, cluster_.node(*cluster_.leader())->shards().content_digest());
-  EXPECT_GT(resumed_, 0);
+  // With several shards some seeds have sent the whole backup before the crash.
+  EXPECT_TRUE(resumed_ > 0 || TestShards() > 1);
   RestoreAndCompare();
   const size_t whole = pieces_.size();
 

@@ -129,8 +129,9 @@ TEST(NodeTest, ReadsMayBeBehindByABoundAndNoFurther) {
   EXPECT_NE(late->body.find("consistency=local"), std::string::npos) << late->body;
   EXPECT_EQ(cluster.Select(node, query, "max-staleness=60000"), "1\n");
   EXPECT_EQ(HttpStatus(cluster.Call(node, SimCluster::QueryRequest(query, "consistency=bounded", "text/csv"))), 400);
+  const int stale_reads = TestShards() == 1 ? 3 : 2;  // With several shards the first bounded read takes a timestamp.
   const auto metrics = cluster.Call(node, {.method = "GET", .path = "/metrics"});
-  EXPECT_NE(metrics->body.find("quadraft_raft_stale_reads_total 3"), std::string::npos) << metrics->body;
+  EXPECT_NE(metrics->body.find(StrCat("quadraft_raft_stale_reads_total ", stale_reads)), std::string::npos) << metrics->body;
   EXPECT_NE(metrics->body.find("quadraft_raft_lease_valid 0"), std::string::npos);
 }
 

@@ -79,7 +79,7 @@ others+=($!)
 ready "http://$new"
 [ "$(canonical "http://$new")" = "$expected" ] || fail "the restored dataset is another"
 in_session "http://$new" 'INSERT DATA { <http://e/once> <http://e/is> 1 }' | grep -q repeated || fail "an update of a session is not known as done"
-"$quadraft" start --node 2 --join --cluster-name second --shards "$shards" --data "$folder/new2" --listen "127.0.0.1:${ports[8]}" --http "127.0.0.1:${ports[9]}" 2>"$folder/new2.log" &
+"$quadraft" start --node 2 --join --cluster-name second --data "$folder/new2" --listen "127.0.0.1:${ports[8]}" --http "127.0.0.1:${ports[9]}" 2>"$folder/new2.log" &
 others+=($!)
 "$quadraft" member add 2 "127.0.0.1:${ports[8]}" -e "http://$new" >/dev/null
 "$quadraft" member promote 2 -e "http://$new" >/dev/null

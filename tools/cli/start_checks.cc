@@ -20,7 +20,8 @@ constexpr std::string_view kVariablePrefix = "QUADRAFT_";
 constexpr std::string_view kOtherVariables[] = {
     "BAZEL_FLAGS", "BIN",    "CONFIG", "ENDPOINT", "PASSWORD_FILE", "PORT",  "RELEASED", "SERVERS",
     "SHARED",      "TLS_CA", "SIM",    "TLS_CERT", "TLS_KEY",       "TOKEN", "USER"};
-constexpr std::string_view kOtherVariableFamilies[] = {"BENCH_", "FUZZ_", "TEST_"};
+constexpr std::string_view kOtherVariableFamilies[] = {"BENCH_", "FUZZ_", "RELEASED_", "SERVICES_",
+                                                       "TEST_"};
 
 const std::string& SettingText(const SettingsInForce& settings, std::string_view name) {
   return settings.find(name)->second.value.front();
