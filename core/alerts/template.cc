@@ -69,7 +69,7 @@ std::string ForQuery(const std::string& text) {
 StatusOr<std::string> Formatted(std::string verb, const Value& value) {
   std::string out;
   const bool as_text = verb.back() == 's' || verb.back() == 'v' || verb == "%g";
-  const std::string text = TextOf(value);
+  std::string text = TextOf(value);
   QR_ASSIGN_OR_RETURN(const double number, as_text ? StatusOr<double>(0) : NumberOf(value));
   if (!std::isfinite(number)) return text;
   if (as_text) verb.back() = 's';

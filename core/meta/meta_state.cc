@@ -65,7 +65,7 @@ std::string MetaState::State::Encode() const {
 }
 
 StatusOr<MetaState::State> MetaState::State::Decode(std::string_view bytes) {
-  const Status damaged = DataLoss("the cluster's map, ", bytes.size(), " bytes: damaged");
+  Status damaged = DataLoss("the cluster's map, ", bytes.size(), " bytes: damaged");
   uint32_t crc = 0;
   if (!GetFixed(&bytes, &crc) || Crc32c(bytes) != crc || !bytes.starts_with(kMagic)) return damaged;
   bytes.remove_prefix(kMagic.size());

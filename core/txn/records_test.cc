@@ -36,6 +36,7 @@ TEST(RecordsTest, WhoWritesBackMustHaveReadTheLatest) {
 TEST(RecordsTest, ThereIsRoomForSoMany) {
   RecordTable table;
   std::vector<RecordChange> all;
+  all.reserve(kRecordsMax);
   for (size_t i = 0; i < kRecordsMax; ++i) all.push_back({StrCat("r", i), ""});
   ASSERT_TRUE(table.Apply(all).ok());
   EXPECT_TRUE(absl::IsResourceExhausted(table.Apply({{"one more", ""}})));

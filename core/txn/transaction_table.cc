@@ -166,6 +166,7 @@ Timestamp TransactionTable::resolved() const {
 
 std::vector<TransactionHead> TransactionTable::Unfinished() const {
   std::vector<TransactionHead> heads;
+  heads.reserve(unfinished_.size());
   for (const TransactionId& id : unfinished_) heads.push_back(records_.at(id)->prepare->head);
   return heads;
 }

@@ -69,6 +69,7 @@ Status CompatibleIndex::GroupRows() {
   if (groups_.size() < 2) return OkStatus();
   std::vector<uint32_t> order(rows);
   std::vector<size_t> next;
+  next.reserve(groups_.size());
   for (const Group& one : groups_) next.push_back(one.begin);
   for (size_t row = 0; row < rows; ++row) order[next[group_of[row]]++] = static_cast<uint32_t>(row);
   return table_->Rearrange(order);

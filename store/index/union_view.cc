@@ -39,6 +39,7 @@ const ReadView* UnionView::OwnerOf(const ScanSpec& spec) const {
 std::unique_ptr<QuadScan> UnionView::Scan(const ScanSpec& spec) const {
   if (const ReadView* const owner = OwnerOf(spec)) return owner->Scan(spec);
   std::vector<std::unique_ptr<QuadScan>> scans;
+  scans.reserve(parts_.size());
   for (const Part& part : parts_) scans.push_back(part.view->Scan(spec));
   return MergeScans(std::move(scans), 4 - spec.prefix.size());
 }

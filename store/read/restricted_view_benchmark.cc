@@ -140,6 +140,7 @@ constexpr uint64_t kLookups = 1000;
 
 std::vector<TermId> SomeSubjects() {
   std::vector<TermId> subjects;
+  subjects.reserve(kLookups);
   for (uint64_t i = 0; i < kLookups; ++i) subjects.push_back(IdOf("product", i * 37 % kSubjects));
   return subjects;
 }
@@ -166,6 +167,7 @@ void BM_LookupInGraph(benchmark::State& bench) {
 // As for the constants of queries.
 void BM_FindTerm(benchmark::State& bench) {
   std::vector<Term> terms;
+  terms.reserve(kLookups);
   for (uint64_t i = 0; i < kLookups; ++i)
     terms.push_back(Term::Iri(StrCat("http://example/product", i * 37 % kSubjects)));
   Compare(bench, [&terms](const ReadView& view) {

@@ -26,7 +26,7 @@ constexpr size_t kPieceBytes = 1u << 20;
 // With --key: a head is written each minute, and now and then the cluster has no leader.
 constexpr Duration kUnsignedMax = std::chrono::minutes(10);
 
-int Complain(std::ostream& errors, std::string_view what, std::string_view next = {}) {
+int ReportError(std::ostream& errors, std::string_view what, std::string_view next = {}) {
   errors << "quadraft: " << what << "\n";
   if (!next.empty()) errors << "quadraft: next: " << next << "\n";
   return 2;
@@ -243,7 +243,7 @@ void PrintCsv(std::ostream& out, const std::function<std::string(const char*)>& 
 int Show(const AuditOptions& options, const path& folder, std::ostream& out, std::ostream& errors,
          const std::function<bool()>& more) {
   const auto wanted = Wanted::From(options);
-  if (!wanted.ok()) return Complain(errors, Message(wanted.status()));
+  if (!wanted.ok()) return ReportError(errors, Message(wanted.status()));
   const bool exports = options.verb == "export", csv = options.output == "csv",
              table = !exports && options.output != "json";
   const bool all = options.user.empty() && options.outcome.empty();
@@ -255,7 +255,7 @@ int Show(const AuditOptions& options, const path& folder, std::ostream& out, std
   uint64_t unread = 0;
   while (true) {
     const auto next = lines.Next(&line);
-    if (!next.ok()) return Complain(errors, Message(next.status()));
+    if (!next.ok()) return ReportError(errors, Message(next.status()));
     if (!*next) {
       out.flush();
       if (!options.follow || !out || !more()) break;
@@ -321,25 +321,25 @@ int Verify(const AuditOptions& options, const path& folder, std::ostream& out,
   for (const std::string& key : options.keys) {
     if (key.size() != audit::kKeyDigits ||
         key.find_first_not_of("0123456789abcdef") != std::string::npos)
-      return Complain(errors,
-                      StrCat("--key: \"", audit::Harmless(key), "\" is no public key: it has ",
-                             audit::kKeyDigits, " hexadecimal digits"));
+      return ReportError(errors,
+                         StrCat("--key: \"", audit::Harmless(key), "\" is no public key: it has ",
+                                audit::kKeyDigits, " hexadecimal digits"));
   }
   auto heads = ReadHeads(options.heads);
-  if (!heads.ok()) return Complain(errors, Message(heads.status()));
+  if (!heads.ok()) return ReportError(errors, Message(heads.status()));
   const auto names = ListFiles(folder);
-  if (!names.ok()) return Complain(errors, Message(names.status()));
+  if (!names.ok()) return ReportError(errors, Message(names.status()));
   audit::Verifier verifier({.keys = options.keys,
                             .known = *std::move(heads),
                             .unsigned_max = options.keys.empty() ? Duration(0) : kUnsignedMax});
   for (const std::string& name : *names) {
     if (const Status read = ReadInto(verifier, folder, name); !read.ok())
-      return Complain(errors, Message(read));
+      return ReportError(errors, Message(read));
   }
   const audit::Verifier::Report report = verifier.Finish();
   if (report.bad) {
-    Complain(errors, audit::Harmless(report.bad->Text()),
-             "keep a copy of the folder, and compare it with what syslog or the webhook has");
+    ReportError(errors, audit::Harmless(report.bad->Text()),
+                "keep a copy of the folder, and compare it with what syslog or the webhook has");
     return 1;
   }
   out << "whole: " << Count(report.records, "record") << " in " << Count(names->size(), "file")
@@ -370,14 +370,14 @@ int Audit(const AuditOptions& options, std::ostream& out, std::ostream& errors,
           const std::function<bool()>& more) {
   const bool shows = options.verb == "show";
   if (options.output == (shows ? "csv" : "table"))
-    return Complain(errors, StrCat("audit ", options.verb, " has no output ", options.output),
-                    shows ? "quadraft audit export -o csv" : "quadraft audit show");
-  if (options.follow && !shows) return Complain(errors, "--follow is for audit show");
+    return ReportError(errors, StrCat("audit ", options.verb, " has no output ", options.output),
+                       shows ? "quadraft audit export -o csv" : "quadraft audit show");
+  if (options.follow && !shows) return ReportError(errors, "--follow is for audit show");
   const path folder = path(options.data) / audit::kFolder;
   std::error_code error;
   if (!std::filesystem::is_directory(folder, error))
-    return Complain(errors, StrCat("there is no audit log in ", options.data),
-                    "--data names the folder of a node that was started with --audit");
+    return ReportError(errors, StrCat("there is no audit log in ", options.data),
+                       "--data names the folder of a node that was started with --audit");
   return options.verb == "verify" ? Verify(options, folder, out, errors)
                                   : Show(options, folder, out, errors, more);
 }

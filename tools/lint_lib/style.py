@@ -110,7 +110,7 @@ def plan_units(root: str, files: list[str]) -> list[Unit]:
 
 def text_of(root: str, unit: Unit) -> str:
     texts = {path: read(os.path.join(root, path)).decode("utf-8") for path in unit.sources}
-    joined = join_sources.join(texts, tests=all(map(is_test, unit.sources)))
+    joined = join_sources.join(texts, tests=len(unit.sources) > 1 and is_test(unit.sources[0]))
     return "".join(f'#include "{header}"\n' for header in unit.headers) + joined
 
 

@@ -127,8 +127,8 @@ class Runner {
     });
     if (message == bag.end()) return InvalidArgument("no message ", link, " is under way");
     if (verb == "double") {
-      const Cluster::Message copy = *message;
-      bag.push_back(copy);
+      Cluster::Message copy = *message;
+      bag.push_back(std::move(copy));
     } else if (verb == "deliver") {
       cluster_->Deliver(static_cast<size_t>(message - bag.begin()));
     } else {

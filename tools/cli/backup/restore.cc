@@ -253,7 +253,7 @@ StatusOr<RestoreResult> RestoreBackup(const RestoreRequest& request) {
   QR_ASSIGN_OR_RETURN(const auto target, WorldOn(request.data, request.common));  // Locks it.
   QR_RETURN_IF_ERROR(folder.Begin());
   auto result = FillFolder(*target, request, plan, folder.scratch());
-  const Status ended = folder.End(result.ok());
+  Status ended = folder.End(result.ok());
   if (result.ok() && !ended.ok()) return ended;
   return result;
 }
