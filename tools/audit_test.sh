@@ -66,7 +66,7 @@ rita() { curl -sS -o "$folder/answer" -w '%{http_code}\n' -u 'rita:correct horse
 [ "$(rita --data-urlencode 'query=SELECT * { ?s ?p ?o }')" = 200 ] || fail "rita reads"
 [ "$(rita --data-urlencode 'update=CLEAR ALL')" = 403 ] || fail "rita writes"
 [ "$(curl -sS -o "$folder/answer" -w '%{http_code}' -u 'rita:wrong' "$url/sparql?query=ASK%7B%7D")" = 401 ] || fail "a wrong password"
-here='r["from"].startswith("127.0.0.1:") and r["event"] == "request"'
+here='r["event"] == "request" and r["from"].startswith("127.0.0.1:")'
 recorded "$here and r['user'] == 'first-admin' and r['method'] == 'PUT' and r['path'] == '/users/root' and r['right'] == 'admin' and r['status'] == 201"
 recorded "$here and r['user'] == 'root' and r['path'] == '/users/rita' and r['proof'] == 'password'"
 recorded "$here and r['user'] == 'root' and r['path'] == '/sparql' and r['rows'] == 3 and r['status'] == 200 and r['index'] > 0 and 'INSERT' in r['text']"

@@ -80,7 +80,7 @@ serves_as() { # ordinal, number of its node
   curl -fs "$(url "$1")/status" | grep -q "\"node\": *$2," || fail "quadraft-$1 is not node $2"
   [ "$(answer "$(url "$1")" 'SELECT (SUM(?o) AS ?sum) { ?s ?p ?o }')" = 210 ] || fail "quadraft-$1 has other data"
 }
-member() { quadraft member "$@" -e "$(url 0)" >>"$folder/member.log" 2>&1 || fail "member $*"; }
+member() { quadraft member "$@" -e "$(url 0),$(url 1),$(url 2),$(url 3)" >>"$folder/member.log" 2>&1 || fail "member $*"; }
 
 for pod in 0 1 2; do start_pod $pod; done
 for pod in 0 1 2; do ready "$(url $pod)"; done

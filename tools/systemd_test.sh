@@ -29,11 +29,11 @@ auth = "required"
 audit = "all"
 discover = ["exec:echo 127.0.0.1:${ports[0]}", "dns:localhost:${ports[0]}"]
 TOML
-start() { # unit
+launch() { # unit
   "$python" "$here/packaging/under_filter.py" "$1" "$quadraft" start --config "$folder/quadraft.toml" "${tls[@]}" 2>>"$folder/node.log" &
   node=$!
-  ready "$QUADRAFT_ENDPOINT"
 }
+start() { launch "$1" && ready "$QUADRAFT_ENDPOINT"; }
 run() { "$quadraft" "$@" >"$folder/command.log" 2>&1 || fail "quadraft $1 fails, perhaps because the filter killed the node"; }
 digits=$(for digit in a b c d e f; do echo "VALUES ?$digit { 0 1 2 3 4 5 6 7 8 9 }"; done)
 long_query="SELECT (COUNT(DISTINCT CONCAT(STR(?a), STR(?b), STR(?c), STR(?d), STR(?e), STR(?f))) AS ?n) { $digits }"
@@ -60,7 +60,12 @@ wait "$node" || fail "the node ended with $? ($killed_by_filter: it made a forbi
 
 # The test can fail: without the exception for setpriority, the node opens its data and dies at its first long work.
 grep -vx SystemCallFilter=setpriority "$folder/unit" >"$folder/stricter-unit"
-start "$folder/stricter-unit"
+launch "$folder/stricter-unit"
+# On a busy machine the start itself is long work, so the node may die before it is ready.
+for _ in $(seq 300); do
+  if ! kill -0 "$node" 2>/dev/null || curl -fsS "$QUADRAFT_ENDPOINT/readyz" >/dev/null 2>&1; then break; fi
+  sleep 0.1
+done
 ! "$quadraft" query "$long_query" >"$folder/command.log" 2>&1 || fail "the stricter filter had no effect"
 code=0
 wait "$node" || code=$?
