@@ -194,6 +194,7 @@ void PrintCells(std::ostream& out, const std::vector<std::pair<std::string, size
 void PrintRow(std::ostream& out, const std::vector<std::string>& texts) {
   constexpr size_t kWidths[] = {24, 12, 21, 24, 13, 6, 6, 0};
   std::vector<std::pair<std::string, size_t>> cells;
+  cells.reserve(texts.size());
   for (size_t i = 0; i < texts.size(); ++i)
     cells.emplace_back(texts[i].empty() && i + 1 < texts.size() ? "-" : texts[i], kWidths[i]);
   PrintCells(out, cells);
