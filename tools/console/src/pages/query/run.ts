@@ -147,8 +147,8 @@ async function ask(run: Run, signal: AbortSignal): Promise<void> {
 
 // The node leaves the counts out if the update may write to a graph that the user may not read.
 async function changesIn(response: Response): Promise<Changes | undefined> {
-  const { inserted, deleted } = (await response.json()) as Partial<Changes>;
-  return inserted === undefined || deleted === undefined ? undefined : { inserted, deleted };
+  const { inserted, deleted, warning } = (await response.json()) as Partial<Changes>;
+  return inserted === undefined || deleted === undefined ? undefined : { inserted, deleted, warning };
 }
 
 // Asks what an update would change.
