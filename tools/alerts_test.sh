@@ -22,7 +22,7 @@ three_places 6
 export QUADRAFT_ENDPOINT=$all
 web=http://127.0.0.1:${ports[6]} starttls=${ports[7]} implicit=${ports[8]} plain=${ports[9]} silent=${ports[10]} manager=127.0.0.1:${ports[11]}
 pids=()
-trap 'kill -9 "${pids[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}"' EXIT
 
 soon() { # a command that has to succeed
   for _ in $(seq 300); do

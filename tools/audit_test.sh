@@ -8,7 +8,7 @@ folder=${TEST_TMPDIR:?}/audit
 data=$folder/data1
 mkdir -p "$folder"
 others=()
-trap 'kill -9 "${others[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${others[@]}"' EXIT
 unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
 
 # A syslog server by TCP: it writes down each message, which its length comes before (RFC 6587).

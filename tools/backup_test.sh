@@ -10,7 +10,7 @@ mkdir -p "$folder"
 three_places 6
 pids=()
 others=()
-trap 'kill -9 "${pids[@]}" "${others[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}" "${others[@]}"' EXIT
 
 for node in 1 2 3; do
   "$quadraft" start --node $node --peers "$peers" --shards "$shards" --http "$(http $node)" --data "$folder/$node" 2>"$folder/$node.log" &

@@ -10,7 +10,7 @@ folder=${TEST_TMPDIR:?}/clients
 mkdir -p "$folder"
 three_places 2
 pids=()
-trap 'kill -9 "${pids[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}"' EXIT
 
 for node in 1 2 3; do
   "$quadraft" start --node $node --peers "$peers" --http "$(http $node)" --data "$folder/$node" \

@@ -8,7 +8,7 @@ folder=${TEST_TMPDIR:?}/config
 mkdir -p "$folder"
 three_places
 pids=()
-trap 'kill -9 "${pids[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}"' EXIT
 
 expect() { # what, found, expected
   [ "$2" = "$3" ] || fail "$1: found '$2', expected '$3'"

@@ -8,7 +8,7 @@ in_namespace directory slapd krb5kdc kinit -- "$@"
 quadraft=$1
 folder=${TEST_TMPDIR:?}/directory
 mkdir -p "$folder"
-trap 'kill -9 "${others[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${others[@]}"' EXIT
 unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
 
 people=ou=people,dc=example,dc=org

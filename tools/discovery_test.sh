@@ -18,7 +18,7 @@ folder=${TEST_TMPDIR:?}/discovery
 mkdir -p "$folder"
 pids=()
 others=()
-trap 'kill -9 "${pids[@]}" "${others[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}" "${others[@]}"' EXIT
 ip link set lo up
 echo "nameserver 127.0.0.1" >"$folder/resolv.conf"
 mount --bind "$folder/resolv.conf" /etc/resolv.conf

@@ -94,7 +94,7 @@ done
 
 # A node that asks for a login: `status` says so, and Prometheus gets in with its token.
 pids=()
-trap 'kill -9 "${pids[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}"' EXIT
 export QUADRAFT_ENDPOINT=http://127.0.0.1:${ports[1]}
 unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
 "$quadraft" start --node 1 --shards "$shards" --listen "127.0.0.1:${ports[0]}" --http "127.0.0.1:${ports[1]}" --data "$folder/data" --auth required 2>"$folder/node.log" &

@@ -11,7 +11,7 @@ command -v haproxy >/dev/null || skip "haproxy is not installed"
 three_places 2
 front=127.0.0.1:${ports[6]} stats=127.0.0.1:${ports[7]}
 pids=()
-trap 'kill -9 "${pids[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}"' EXIT
 for node in 1 2 3; do
   "$quadraft" start --node $node --peers "$peers" --shards "$shards" --http "$(http $node)" --data "$folder/data$node" 2>"$folder/$node.log" &
   pids+=($!)

@@ -19,7 +19,7 @@ mkdir -p "$folder"/{bin,account}
 ln -s "$(readlink -f "$1")" "$folder/bin/quadraft"
 export PATH=$folder/bin:$PATH HOME=$folder KUBECONFIG=$folder/kubeconfig
 servers=() nodes=()
-trap 'kill -9 "${servers[@]}" "${nodes[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${servers[@]}" "${nodes[@]}"' EXIT
 mount -t tmpfs tmpfs /run # For the names of `ip netns`.
 ip link set lo up
 ip link add pods type bridge

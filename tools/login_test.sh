@@ -11,7 +11,7 @@ mkdir -p "$folder"
 three_places
 url() { echo "https://$(http "$1")"; }
 pids=()
-trap 'kill -9 "${pids[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}"' EXIT
 unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
 
 start() {

@@ -15,7 +15,7 @@ founders=http://$(http 1),http://$(http 2),http://$(http 3)
 joiner=http://$(http 4)
 pids=()
 writer=
-trap 'kill -9 "${pids[@]}" $writer 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}" $writer' EXIT
 
 member() { "$quadraft" member "$@" -e "$founders" --timeout 30; }
 leader() { member list -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["leader"])'; }

@@ -13,7 +13,7 @@ read -r peer web < <(free_ports 2)
 export QUADRAFT_ENDPOINT=http://127.0.0.1:$web
 places=(--listen "127.0.0.1:$peer" --http "127.0.0.1:$web")
 pid=
-trap 'kill -9 $pid 2>/dev/null || true' EXIT
+trap 'end_processes $pid' EXIT
 
 start() {
   "$quadraft" start --node 1 "${places[@]}" --data "$folder/$1" >"$folder/$1.log" 2>&1 &

@@ -16,7 +16,7 @@ three_places 1
 url() { echo "https://$(http "$1")"; }
 issuer=http://127.0.0.1:${ports[6]}
 pids=()
-trap 'kill -9 "${pids[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}"' EXIT
 unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
 
 start_provider() { # the id of its key
@@ -96,8 +96,8 @@ status_with "$old" >/dev/null
 grep -q '`kid`' "$folder/out" || fail "the old key is still good: $(cat "$folder/out")"
 
 # This provider names the address of the device flow as Google does.
-"$quadraft" login --client commands >"$folder/login" 2>&1 &
+"$quadraft" login --client commands >"$folder/device" 2>&1 &
 pids[4]=$!
-for _ in $(seq 100); do [ -s "$folder/login" ] && break; sleep 0.1; done
-grep -q "^Open $issuer/device and enter" "$folder/login" || fail "verification_url: $(cat "$folder/login")"
+for _ in $(seq 100); do [ -s "$folder/device" ] && break; sleep 0.1; done
+grep -q "^Open $issuer/device and enter" "$folder/device" || fail "verification_url: $(cat "$folder/device")"
 echo "oidc: ok"

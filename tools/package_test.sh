@@ -99,7 +99,7 @@ done
 "$program" gen systemd | grep -qF "ExecStart=$(readlink -f "$program") start" || fail "the tarball's unit starts another program"
 (cd "$folder" && exec "$program" start --config "$tree/quadraft.toml" --shards 3 --listen "127.0.0.1:${ports[2]}" --http "127.0.0.1:${ports[3]}") 2>"$folder/node.log" &
 node=$!
-trap 'kill -9 $node 2>/dev/null || true' EXIT
+trap 'end_processes $node' EXIT
 ready "http://127.0.0.1:${ports[3]}"
 [ "$(cat /proc/$node/comm)" = quadraft ] || fail "the tarball's process is called $(cat /proc/$node/comm)"
 [ -d "$folder/quadraft-data/state" ] || fail "the tarball's node keeps its data elsewhere"

@@ -16,6 +16,13 @@ skip() {
   exit 0
 }
 
+# For a test's EXIT trap: kills the processes that it started, and deletes the nodes' disk reserves.
+# Bazel keeps TEST_TMPDIR after a test, and the reserves of all tests together would take 35 GB.
+end_processes() { # PID...
+  kill -9 "$@" 2>/dev/null || true
+  [ -z "${TEST_TMPDIR:-}" ] || find "$TEST_TMPDIR" -type f -name reserve -delete 2>/dev/null || true
+}
+
 # So many ports of loopback that nobody uses.
 free_ports() {
   python3 - "$1" <<'PY'

@@ -6,7 +6,7 @@ set -euo pipefail
 source "$(dirname "$0")/real_nodes.sh"
 quadraft=$1
 pids=()
-trap 'kill -9 "${pids[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}"' EXIT
 
 start() { # node, its other flags
   local node=$1

@@ -11,7 +11,7 @@ mkdir -p "$folder"
 three_places
 pids=()
 writers=
-trap 'kill -9 "${pids[@]}" $writers 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}" $writers' EXIT
 
 start() {
   "$quadraft" start --node "$1" --peers "$peers" --shards "$shards" --http "$(http "$1")" --data "$folder/$1" >>"$folder/$1.log" 2>&1 &

@@ -11,7 +11,7 @@ mkdir -p "$folder/home/.aws" "$folder/weed"
 read -r peer_port node_port mock_port tls_port proxy_port s3_port weed_ports < <(free_ports 13)
 pids=()
 clean_up() {
-  kill -9 "${pids[@]}" 2>/dev/null || true
+  end_processes "${pids[@]}"
   # SeaweedFS makes a socket in /tmp for each of its gRPC ports.
   for port in $weed_ports; do rm -f /tmp/seaweedfs-*-grpc-"$port".sock; done
 }

@@ -10,7 +10,7 @@ cd "$folder"
 : >node.log
 read -r peer web other < <(free_ports 3)
 pid=
-trap 'kill -9 $pid 2>/dev/null || true' EXIT
+trap 'end_processes $pid' EXIT
 
 # Writes node.toml with the given lines first, and good values for the settings that they leave out.
 settings() {

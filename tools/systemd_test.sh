@@ -12,7 +12,7 @@ command -v systemd-analyze >/dev/null || skip "systemd-analyze is not installed"
 "$python" -c 'import seccomp' 2>/dev/null || skip "python3-seccomp is not installed"
 read -ra ports < <(free_ports 2)
 node=
-trap 'kill -9 $node 2>/dev/null || true' EXIT
+trap 'end_processes $node' EXIT
 ulimit -c 0
 unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
 killed_by_filter=159 # 128 + SIGSYS

@@ -12,7 +12,7 @@ read -ra ports < <(free_ports 7)
 peers="1=127.0.0.1:${ports[0]},2=127.0.0.1:${ports[1]},3=127.0.0.1:${ports[2]}"
 url() { echo "https://127.0.0.1:${ports[$(($1 + 2))]}"; }
 pids=()
-trap 'kill -9 "${pids[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}"' EXIT
 
 for node in 1 2 3; do
   "$quadraft" cert "$certs" "n$node" 127.0.0.1 "node:$node" >"$folder/flags" || fail "cert"

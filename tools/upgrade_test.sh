@@ -18,7 +18,7 @@ mkdir -p "$folder"
 three_places
 pids=()
 writers=
-trap 'kill -9 "${pids[@]}" $writers 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}" $writers' EXIT
 
 start() { # program, node
   "$1" start --node "$2" --peers "$peers" --http "$(http "$2")" --data "$folder/$2" "${flags[@]}" >>"$folder/$2.log" 2>&1 &

@@ -3,6 +3,7 @@
 #   nemesis_test.sh NEMESIS QUADRAFT [SHARDS]
 set -euo pipefail
 folder="${TEST_TMPDIR:?}/cluster"
+trap 'rm -f "$folder"/node-*/reserve' EXIT
 if "$1" --quadraft "$2" --seconds 18 --seed "${NEMESIS_SEED:-1}" --shards "${3:-1}" --failover-rounds 1 --folder "$folder"; then
   exit 0
 fi

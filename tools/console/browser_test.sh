@@ -12,7 +12,7 @@ packages=$3 node=$4
 folder=${TEST_TMPDIR:?}/console
 mkdir -p "$folder"
 pids=()
-trap 'kill -9 "${pids[@]}" 2>/dev/null || true' EXIT
+trap 'end_processes "${pids[@]}"' EXIT
 
 here=$PWD/tools/console
 mapfile -t files < <(find -L "$here" -type f -name '*.mjs')
