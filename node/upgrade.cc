@@ -1,5 +1,6 @@
 #include "node/upgrade.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "core/base/build_info.h"
@@ -10,6 +11,9 @@ namespace quadraft::node {
 namespace {
 
 constexpr Duration kLook = milliseconds(200);
+// A script may use a new cluster as soon as it is ready, so a node that has just started looks often.
+constexpr Duration kFoundingTime = seconds(5);
+constexpr Duration kLookWhileFounding = milliseconds(5);
 constexpr LogIndex kFoundingEntriesMax{
     64};  // Of a cluster that has just been founded: leaders' own, and changes of members.
 
@@ -32,17 +36,38 @@ void Upgrade::Follow() {
 }
 
 Task<void> Upgrade::FinalizeIfNew() {
-  const store::GraphState& state = shard_.state();
+  const MonotonicTime started = env_.clock().Now();
+  bool first_leader = false;
   while (!Said()) {
-    const bool has_data =
-        state.quad_count() > 0 || state.sessions().summary() != txn::SessionSummary{};
-    if (has_data || state.applied_index() > kFoundingEntriesMax) co_return;
+    first_leader = first_leader || LeadsSinceFirstEntry();
+    if (!IsEmpty() && (!first_leader || HasOlderMember())) co_return;
     if (shard_.leads() && replicas_.MembersSpeak(shard_.group(), replica::kWireVersion)) {
       const Status done = co_await Finalize(env_.clock().Now() + seconds(1));
       if (done.ok()) co_return;
     }
-    co_await Sleep(env_.executor(), kLook);
+    const bool founding = env_.clock().Now() < started + kFoundingTime;
+    co_await Sleep(env_.executor(), founding ? kLookWhileFounding : kLook);
   }
+}
+
+bool Upgrade::IsEmpty() const {
+  const store::GraphState& state = shard_.state();
+  return state.quad_count() == 0 && state.sessions().summary() == txn::SessionSummary{} &&
+         state.applied_index() <= kFoundingEntriesMax;
+}
+
+bool Upgrade::LeadsSinceFirstEntry() const {
+  if (!shard_.leads()) return false;
+  const raft::Raft& raft = replicas_.raft(shard_.group());
+  return raft.log().term_at(LogIndex{1}) == raft.term();
+}
+
+bool Upgrade::HasOlderMember() const {
+  const raft::NodeSet members = replicas_.raft(shard_.group()).configuration().Members();
+  return std::any_of(members.begin(), members.end(), [this](NodeId node) {
+    const uint32_t version = replicas_.Speaks(node);
+    return node != self_ && version != 0 && version < replica::kWireVersion;
+  });
 }
 
 std::string Upgrade::Json() const {

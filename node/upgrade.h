@@ -1,7 +1,8 @@
 // Which formats and messages the cluster may use. After an upgrade it goes on with those that the program before it knows, so that this one
 // can come back, until an operator says that it stays: `quadraft upgrade finalize` writes that into the log.
 //
-// A cluster without any data yet has nothing to go back for: its first leader says so itself.
+// A new cluster has no older program to go back to, so its leader finalizes it. A cluster counts as new while it has no
+// data. For its first leader it stays new, unless a member turns out to run an older program.
 #ifndef QUADRAFT_NODE_UPGRADE_H_
 #define QUADRAFT_NODE_UPGRADE_H_
 
@@ -34,6 +35,9 @@ class Upgrade {
 
  private:
   bool Said() const { return shard_.state().records().Find(kFormatsRecord) != nullptr; }
+  bool IsEmpty() const;
+  bool LeadsSinceFirstEntry() const;
+  bool HasOlderMember() const;
 
   Env& env_;
   const NodeId self_;
