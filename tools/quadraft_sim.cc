@@ -21,6 +21,7 @@
 #include "tools/sim/commands.h"
 #include "tools/sim/determinism_commands.h"
 #include "tools/sim/mutants_command.h"
+#include "tools/sim/scoreboard.h"
 #include "tools/sim/see.h"
 #include "tools/sim/swarm.h"
 #include "tools/sim/trace_check.h"
@@ -56,11 +57,14 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
   mutants  the mutation scoreboard: each planted bug (or those named by --mutant), until a seed finds it
            --seeds N (2000): how many seeds at most   --jobs J (1)   --first F (1)
            --repeats R (1): so many hunts, over seeds that have nothing in common; medians are shown   --markdown: a table
+           --file docs/mutants.md: replays the run that each row of its table names; a stale row fails
+           --file docs/mutants.md --rewrite: hunts where a row is stale, and writes the table   --cpu SECONDS (60): for each bug
   serve    a small cluster to steer by hand, as a page: run, kill, cut, ask it, take steps back, share what was done
            --port N (8090)   --seed N (1)   --nodes N (3)   --mutant NAME ...
   list     scenarios, faults, invariants, planted bugs, and the points and marks in the code
 of all: --scenario NAME (run: register; mutants: where each is hunted; else any: each second seed is log)   --seed N   --nodes N
-        --seconds S (of faults)   --mutant NAME ...   --fault NAME ...
+        --seconds S (of faults)   --mutant NAME ...   --fault NAME ...   --set SETTING=NUMBER ...: in place of what is drawn
+        --short: the seed draws a short tape, as explore does
 exit: 0 all is well, 1 a violation (or a planted bug that lives), 2 bad usage
 )";
 
@@ -71,6 +75,7 @@ struct Flags {
   int jobs = 1;
   bool until_violation = false;
   uint64_t repeats = 1;
+  uint64_t cpu_seconds = 60;  // For the hunt of one bug of the table.
   bool markdown = false;
   bool require_all_faults = false;
   std::string trace, history, raft_trace;
@@ -115,6 +120,7 @@ bool* SwitchFlag(std::string_view flag, Flags* flags) {
   if (flag == "--until-violation") return &flags->until_violation;
   if (flag == "--markdown") return &flags->markdown;
   if (flag == "--require-all-faults") return &flags->require_all_faults;
+  if (flag == "--short") return &flags->run.short_tape;
   if (flag == "--rewrite") return &flags->determinism.rewrite;
   return nullptr;
 }
@@ -144,6 +150,10 @@ StatusOr<Flags> ParseFlags(const std::vector<std::string>& args) {
       flags.run.mutants.push_back(value);
     } else if (flag == "--fault") {
       flags.run.faults.push_back(value);
+    } else if (flag == "--set") {
+      QR_RETURN_IF_ERROR(AddSetting(value, &flags.run));
+    } else if (flag == "--cpu") {
+      QR_RETURN_IF_ERROR(ParseNumber(flag, value, 1'000'000, &flags.cpu_seconds));
     } else if (flag == "--history") {
       flags.history = value;
       flags.run.keep_histories = true;
@@ -367,6 +377,12 @@ int Main(const std::vector<std::string>& args) {
   }
   if (args[0] == "golden") return GoldenCommand(flags->determinism);
   if (args[0] == "probe") return ProbeCommand(flags->run, flags->determinism);
+  if (args[0] == "mutants" && !flags->determinism.file.empty()) {
+    const bool rewrite = flags->determinism.rewrite;
+    const auto hunt_cpu_us = static_cast<int64_t>(rewrite ? flags->cpu_seconds * 1'000'000 : 0);
+    return ScoreboardCommand(flags->determinism.file, rewrite,
+                             {.mutants = flags->run.mutants, .hunt_cpu_us = hunt_cpu_us, .jobs = flags->jobs});
+  }
   if (args[0] == "mutants") {
     return MutantsCommand({.run = flags->run,
                            .first = flags->first,

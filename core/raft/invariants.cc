@@ -200,6 +200,7 @@ Status Invariants::CheckConfigurations(const Raft& replica, const Seen& seen) co
                     replica.configuration_index());
   }
   for (size_t i = 1; i < configurations.size(); ++i) {
+    if (trusted_through_ != LogIndex{} && configurations[i].index <= trusted_through_) continue;
     const Configuration& before = configurations[i - 1].configuration;
     const Configuration& after = configurations[i].configuration;
     const size_t apart =

@@ -51,6 +51,8 @@ class Invariants {
   // Forgets what lies at or below `index` (every replica's snapshot index), to bound the memory of
   // long runs.
   void ForgetThrough(LogIndex index);
+  // Accepts any change of members at or below `index`. A recovery forces one that Raft would not make.
+  void TrustConfigurationsThrough(LogIndex index) { trusted_through_ = index; }
 
  private:
   struct Seen {
@@ -96,6 +98,7 @@ class Invariants {
   std::map<RaftTerm, NodeId> leaders_;
   std::map<std::pair<LogIndex, RaftTerm>, Identity> entries_;
   std::map<LogIndex, Committed> committed_;
+  LogIndex trusted_through_;
 };
 
 }  // namespace quadraft::raft

@@ -110,6 +110,7 @@ Replica::Replica(ReplicaShared* shared, GroupId group, raft::Configuration confi
       // An answer to a question of our earlier life must not pass for one to ours: ids begin
       // anywhere.
       next_read_id_(shared->env.random(StrCat("raft/", group, "/read")).Next() >> 1) {
+  if (QR_MUTANT("pieces-forgotten-at-restart")) return;
   const raft::Log& log = raft_.log();
   for (LogIndex index = log.snapshot_index().Next(); index <= std::min(applied_, log.last_index()); index = index.Next()) Gather(log.at(index));
 }
@@ -149,7 +150,7 @@ LogIndex Replica::Propose(std::string payload, ProposalCallback done, Place plac
                              " bytes are pending (pending_proposals_max, pending_proposal_bytes_max)"));
     return LogIndex{};
   }
-  if (!in_pieces && (MayPassThoseWaiting() || QR_MUTANT("proposal-among-pieces"))) return Append(std::move(payload), std::move(done));
+  if (!in_pieces && MayPassThoseWaiting()) return Append(std::move(payload), std::move(done));
   if (!in_pieces || !AllSpeak(kWireVersionPlaces)) place = Place::kAsProposed;
   proposal_bytes_ += bytes;
   waiting_.push_back({.payload = std::move(payload), .bytes = bytes, .in_pieces = in_pieces, .place = place, .done = std::move(done), .term = raft_.term()});

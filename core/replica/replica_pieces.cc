@@ -138,7 +138,8 @@ bool Replica::ProposeForLater(Waiting& first) {
 
 // Keeps the pieces of what comes later: of every entry that is applied, and at the start of those that were.
 void Replica::Gather(const raft::Entry& applied) {
-  if (open_ && (applied.term != open_->term || applied.kind == EntryKind::kLastPiece)) ForgetPieces();
+  const bool leader_gone = open_ && applied.term != open_->term && !QR_MUTANT("pieces-outlive-their-term");
+  if (leader_gone || (open_ && applied.kind == EntryKind::kLastPiece)) ForgetPieces();
   if (applied.kind != EntryKind::kPiece) return;
   if (!open_) open_ = OpenPieces{.term = applied.term, .first = applied.index};
   if (state_machine_->witness()) return;
@@ -194,7 +195,7 @@ std::vector<raft::Entry> Replica::NextTogether(LogIndex limit) {
     entries.back() = whole_;
     return entries;
   }
-  if (open_ || QR_MUTANT("pieces-applied-as-they-come")) return WithoutPieces(std::move(entries));
+  if (open_) return WithoutPieces(std::move(entries));
   no_end_between_ = {applied_, limit};
   return {};
 }

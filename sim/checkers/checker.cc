@@ -15,6 +15,11 @@ Checkers::Checkers(World* world) : world_(world) {
   });
 }
 
+void Checkers::RetireAll() {
+  for (auto& checker : checkers_) retired_.push_back(std::move(checker));
+  checkers_.clear();
+}
+
 Status Checkers::AtEnd() {
   for (const auto& checker : checkers_) {
     QR_RETURN_IF_ERROR(Annotate(checker->AtEnd(), checker->name()));

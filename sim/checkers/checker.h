@@ -31,12 +31,14 @@ class Checkers {
   // Hooks itself into the world, which must end no later than this object's last event.
   explicit Checkers(World* world);
   void Add(std::unique_ptr<Checker> checker) { checkers_.push_back(std::move(checker)); }
+  // The checkers that were added so far look no more, but stay alive: their cluster has ended.
+  void RetireAll();
   Status AtEnd();
   const Status& violation() const { return violation_; }
 
  private:
   World* world_;
-  std::vector<std::unique_ptr<Checker>> checkers_;
+  std::vector<std::unique_ptr<Checker>> checkers_, retired_;
   Status violation_;
 };
 

@@ -23,6 +23,17 @@ StatusOr<txn::WriteSet> CommittedLog::WritesOf(LogIndex index, std::string_view 
   return Decode((*command)->writes);
 }
 
+Status CommittedLog::StartAfter(LogIndex index, const txn::SessionTable& sessions) {
+  start_ = index;
+  SkipThrough(index);
+  for (const rdf::Quad& quad : data().Quads()) digest_.Add(rdf::QuadFingerprint(quad));
+  QR_RETURN_IF_ERROR(sessions_.Load(sessions));
+  session_summary_ = sessions_.Summary();
+  entries_[0].digest = digest_;
+  entries_[0].sessions = session_summary_;
+  return OkStatus();
+}
+
 Status CommittedLog::Append(const raft::Entry& entry) {
   Entry& done = entries_.emplace_back();
   done.digest = digest_;
@@ -52,7 +63,7 @@ Status CommittedLog::Append(const raft::Entry& entry) {
 }
 
 std::string CommittedLog::Contradiction(uint64_t place, uint64_t inserted, uint64_t deleted) const {
-  if (place == 0 || LogIndex{place} > commit()) return "acknowledged write lost: no server was seen to have committed that entry";
+  if (LogIndex{place} <= start_ || LogIndex{place} > commit()) return "acknowledged write lost: no server was seen to have committed that entry";
   const Entry& entry = at(LogIndex{place});
   if (inserted == entry.inserted.size() && deleted == entry.erased.size()) return "";
   return StrCat("acknowledged write: the entry inserted ", entry.inserted.size(), " and deleted ", entry.erased.size(), " quads");

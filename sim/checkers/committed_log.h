@@ -29,8 +29,13 @@ class CommittedLog : public GroupLog, public History {
 
   std::string_view name() const override { return "committed-log"; }
 
-  LogIndex commit() const override { return LogIndex{entries_.size()}; }  // The highest that was seen.
-  const Entry& at(LogIndex index) const override { return entries_[index.value() - 1]; }
+  // The log begins after `index`, where the state holds data() and `sessions`. Call it before any event.
+  Status StartAfter(LogIndex index, const txn::SessionTable& sessions);
+  LogIndex start() const override { return start_; }
+
+  LogIndex commit() const override { return LogIndex{start_.value() + entries_.size() - 1}; }  // The highest that was seen.
+  // `index` is at least start().
+  const Entry& at(LogIndex index) const override { return entries_[index.value() - start_.value()]; }
   LogIndex Before(LogIndex index) const override { return index.Previous(); }
   std::string Contradiction(uint64_t place, uint64_t inserted, uint64_t deleted) const override;
 
@@ -42,7 +47,8 @@ class CommittedLog : public GroupLog, public History {
   // What the entry does to the quads; a copy, or a command without quads: nothing.
   StatusOr<txn::WriteSet> WritesOf(LogIndex index, std::string_view payload, std::optional<txn::SessionCommand>* command);
 
-  std::vector<Entry> entries_;  // From index 1.
+  LogIndex start_;
+  std::vector<Entry> entries_ = std::vector<Entry>(1);  // The first one changes nothing and stands for the state at start_.
   SessionModel sessions_;
   txn::SessionSummary session_summary_;
   Hash128 digest_;

@@ -23,6 +23,8 @@ class GroupLog : public Checker {
 
   Status AfterEvent(const EventRecord& event) override;
   LogIndex taken() const { return taken_; }  // The last entry that Take has got.
+  // The entries up to `index` were committed before this checker existed. Call it before any event.
+  void SkipThrough(LogIndex index) { taken_ = index; }
 
  protected:
   // The next one. Not OK: a violation.

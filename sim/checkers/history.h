@@ -32,6 +32,7 @@ class History {
   };
   virtual ~History() = default;
 
+  virtual LogIndex start() const { return {}; }  // All versions come after this one.
   virtual LogIndex commit() const = 0;  // The latest version.
   virtual const Entry& at(LogIndex index) const = 0;
   virtual LogIndex Before(LogIndex index) const = 0;
@@ -45,6 +46,12 @@ class History {
   // For each version with marks, once data() has it. Not OK: a violation.
   using Listener = std::function<Status(LogIndex index, const Entry& entry)>;
   void Listen(Listener listener) { listeners_.push_back(std::move(listener)); }
+  // Makes this history, which is still empty, that of a new cluster that begins with `data`. It
+  // takes over the listeners of the old cluster's history.
+  void Succeed(const History& old, oracle::Dataset data) {
+    listeners_ = old.listeners_;
+    data_ = std::move(data);
+  }
 
   static std::string MarkText(uint64_t id);  // An update operation.
 

@@ -10,6 +10,7 @@ constexpr std::string_view kRaft = "core/raft/invariants.cc";
 constexpr std::string_view kState = "sim/checkers/state_checker.cc";
 constexpr std::string_view kClients = "sim/workloads/client_workload.cc";
 constexpr std::string_view kSparql = "sim/workloads/sparql_workload.cc";
+constexpr std::string_view kLedger = "sim/workloads/ledger_workload.cc";
 
 constexpr InvariantRow kRows[] = {
     {"election safety", "at most one leader in a term", "every event of a server", kRaft},
@@ -46,6 +47,8 @@ constexpr InvariantRow kRows[] = {
     {"replicas",
      "replicas of a shard that have applied as much hold the same quads, sessions and transactions",
      "every event of a server, with several shards", "sim/checkers/replica_checker.cc"},
+    {"placement", "every quad lies in the shard of its subject", "at the end, and when a new cluster begins",
+     "sim/checkers/replica_checker.cc"},
     {"commit timestamps",
      "a transaction over several shards commits at the highest timestamp of its prepares",
      "every entry, with several shards", "sim/checkers/shard_history.cc"},
@@ -78,6 +81,13 @@ constexpr InvariantRow kRows[] = {
     {"session answers",
      "copies of one update in a session are answered alike, and no session is forgotten before its time", "every answer",
      "sim/workloads/client_session.cc"},
+    {"exactly once",
+     "counters equal the number of updates that a session has done, also in a new cluster; an unknown session does nothing",
+     "every answer", kLedger},
+    {"session numbers", "a new session has a higher number than all that the cluster has, restored ones included", "every answer",
+     kLedger},
+    {"atomicity", "no read shows a part of an update, whatever its shards and `max-staleness`", "every answer", kLedger},
+    {"disk guard", "no update adds data while the disks of all servers are nearly full", "every answer", kClients},
     {"linearizability",
      "registers and graphs: the history has an order that real time and the model allow",
      "at the end", "jepsen/linear"},
@@ -95,6 +105,10 @@ constexpr InvariantRow kRows[] = {
     {"permutations", "one query counts the same along every index", "every answer",
      "sim/workloads/set_workload.cc"},
     {"backups", "what is restored of a backup is what the node has", "at the end", "sim/checkers/backup_checker.cc"},
+    {"new cluster", "a restored or recovered cluster begins with a version of the old one's data, and misses nothing that it must have",
+     "when it begins", "sim/explore/new_cluster.cc"},
+    {"large update", "an update that takes seconds to cross the links commits whole, without an election, and is sent about once",
+     "after the faults, in scenario bulk", "sim/explore/large_update.cc"},
     {"progress",
      "after the faults, every client's write is acknowledged and all servers come to hold the "
      "same, "

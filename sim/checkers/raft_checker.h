@@ -19,6 +19,8 @@ class RaftChecker : public Checker {
       : raft_of_(std::move(raft_of)), world_(world), servers_(std::move(servers)) {}
   std::string_view name() const override { return "raft"; }
   Status AfterEvent(const EventRecord& event) override;
+  // For a recovered cluster, whose log up to `index` has a forced change of members.
+  void TrustConfigurationsThrough(LogIndex index) { invariants_.TrustConfigurationsThrough(index); }
 
  private:
   static constexpr uint64_t kForgetEvery = 20'000;  // Events; bounds the memory of long runs.

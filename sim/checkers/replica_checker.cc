@@ -1,6 +1,43 @@
 #include "sim/checkers/replica_checker.h"
 
 namespace quadraft::sim {
+namespace {
+
+StatusOr<std::vector<rdf::Quad>> QuadsOfState(const store::GraphState& state) {
+  const auto view = state.LatestView();
+  const auto scan = view->Scan({.permutation = store::Permutation::kSpog});
+  std::vector<rdf::Quad> quads;
+  store::ColumnBatch batch;
+  while (true) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    if (rows == 0) return quads;
+    for (size_t row = 0; row < rows; ++row) {
+      rdf::Quad& quad = quads.emplace_back();
+      rdf::Term* const terms[] = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
+      for (size_t column = 0; column < 4; ++column) {
+        QR_ASSIGN_OR_RETURN(*terms[column], view->Lookup(batch.columns[column][row]));
+      }
+    }
+  }
+}
+
+}  // namespace
+
+StatusOr<oracle::Dataset> ReadDataset(node::Node& node) {
+  oracle::Dataset data;
+  node::Shards& shards = node.shards();
+  for (size_t i = 0; i < shards.size(); ++i) {
+    QR_ASSIGN_OR_RETURN(const std::vector<rdf::Quad> quads, QuadsOfState(shards[i].state()));
+    for (const rdf::Quad& quad : quads) {
+      if (const size_t home = shards.map().Of(quad.subject); home != i) {
+        return Internal("placement: a quad about ", quad.subject.value, " lies in shard ", i + 1,
+                        " and belongs to shard ", home + 1);
+      }
+      data.Insert(quad);
+    }
+  }
+  return data;
+}
 
 Status ReplicaChecker::AfterEvent(const EventRecord& event) {
   node::Node* const node = cluster_->IsServer(event.node) ? cluster_->node(event.node) : nullptr;
@@ -29,6 +66,7 @@ Status ReplicaChecker::Look(NodeId node, GroupId group, const store::GraphState&
 }
 
 Status ReplicaChecker::AtEnd() {
+  bool placement_checked = false;  // One node is enough, since the replicas hold the same.
   for (const NodeId id : cluster_->Intact()) {
     node::Node* const node = cluster_->node(id);
     if (node == nullptr) continue;  // An outsider; that the core runs was waited for.
@@ -38,6 +76,7 @@ Status ReplicaChecker::AtEnd() {
       QR_RETURN_IF_ERROR(
           Annotate(state.CheckConsistency(), StrCat("shard ", i + 1, " on node ", id)));
     }
+    if (!std::exchange(placement_checked, true)) QR_RETURN_IF_ERROR(ReadDataset(*node).status());
   }
   return OkStatus();
 }

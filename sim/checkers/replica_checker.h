@@ -1,5 +1,6 @@
 // The replicated states of a cluster with several shards: wherever replicas of one shard have applied as much, they hold the same quads,
-// sessions and transactions. At the end none is open any more, and each node's permutations, dictionary and digests agree.
+// sessions and transactions. At the end none is open any more, each node's permutations, dictionary and digests agree,
+// and every quad lies in the shard of its subject.
 #ifndef QUADRAFT_SIM_CHECKERS_REPLICA_CHECKER_H_
 #define QUADRAFT_SIM_CHECKERS_REPLICA_CHECKER_H_
 
@@ -11,6 +12,7 @@
 #include "core/txn/transaction_table.h"
 #include "sim/checkers/checker.h"
 #include "sim/cluster/cluster.h"
+#include "sim/oracle/dataset.h"
 
 namespace quadraft::sim {
 
@@ -35,6 +37,10 @@ class ReplicaChecker : public Checker {
   std::map<std::pair<GroupId, LogIndex>, std::pair<NodeId, Content>> seen_;  // And where first.
   std::map<std::pair<NodeId, GroupId>, LogIndex> looked_at_;
 };
+
+// All quads that `node` has applied, in any number of shards. It is a violation if one lies in
+// another shard than that of its subject.
+StatusOr<oracle::Dataset> ReadDataset(node::Node& node);
 
 }  // namespace quadraft::sim
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/bytes.h"
+
 namespace quadraft::sim {
 
 SessionModel::Ruling SessionModel::Append(const txn::SessionCommand& command, LogIndex index) {
@@ -24,6 +26,23 @@ SessionModel::Ruling SessionModel::Append(const txn::SessionCommand& command, Lo
   std::erase_if(session.outcomes, [&](const auto& item) { return item.first < session.kept_from; });
   const bool within = command.sequence >= session.kept_from && command.sequence - session.kept_from < txn::kSessionWindow;
   return within && !session.outcomes.contains(command.sequence) ? Ruling::kDo : Ruling::kNothing;
+}
+
+Status SessionModel::Load(const txn::SessionTable& table) {
+  clock_ms_ = table.summary().clock_ms;
+  for (const LogIndex number : table.Numbers()) {
+    const std::string encoded = table.Encode(number);
+    std::string_view in = encoded;
+    Session& session = sessions_[number];
+    uint64_t index = 0, deadline_ms = 0, outcomes = 0;
+    bool good = GetVarint(&in, &index) && GetFixed(&in, &session.key) && GetVarint(&in, &session.timeout_ms) &&
+                GetVarint(&in, &deadline_ms) && GetVarint(&in, &session.kept_from) && GetVarint(&in, &outcomes);
+    session.used_ms = deadline_ms - session.timeout_ms;
+    for (uint64_t sequence = 0; good && outcomes > 0; --outcomes)
+      good = GetVarint(&in, &sequence) && txn::GetOutcome(&in, &session.outcomes[sequence]);
+    if (!good) return Internal("sessions: session ", number, " cannot be decoded");
+  }
+  return OkStatus();
 }
 
 void SessionModel::DropSoonestToExpire() {

@@ -10,6 +10,7 @@
 #include <map>
 
 #include "core/txn/session.h"
+#include "core/txn/session_table.h"
 
 namespace quadraft::sim {
 
@@ -22,6 +23,8 @@ class SessionModel {
     sessions_.at(command.session.index).outcomes[command.sequence] = outcome;
   }
   txn::SessionSummary Summary() const;
+  // Begins with the sessions that a new cluster has inherited. The model must be empty.
+  Status Load(const txn::SessionTable& table);
 
  private:
   struct Session {

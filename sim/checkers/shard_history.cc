@@ -12,6 +12,7 @@ class ShardHistory::Group : public GroupLog {
  public:
   Group(RaftOf raft_of, ShardHistory* history) : GroupLog(std::move(raft_of)), history_(*history) {}
   std::string_view name() const override { return "group"; }
+  void set_table(const txn::TransactionTable& table) { table_ = table; }
 
  private:
   Status Take(const raft::Entry& entry) override {
@@ -30,6 +31,12 @@ ShardHistory::ShardHistory(const RaftOf& raft_of, const std::vector<GroupId>& gr
 }
 
 ShardHistory::~ShardHistory() = default;
+
+void ShardHistory::StartAfter(size_t place, LogIndex index,
+                              const txn::TransactionTable& transactions) {
+  groups_[place]->SkipThrough(index);
+  groups_[place]->set_table(transactions);
+}
 
 Status ShardHistory::AfterEvent(const EventRecord& event) {
   for (const auto& group : groups_) QR_RETURN_IF_ERROR(group->AfterEvent(event));

@@ -26,6 +26,10 @@ class ShardHistory : public Checker, public History {
   ShardHistory(const RaftOf& raft_of, const std::vector<GroupId>& groups);
   ~ShardHistory() override;
 
+  // The log of the shard at `place` in the constructor's `groups` begins after `index`, where its
+  // state holds `transactions`, none of them prepared. Call it before any event.
+  void StartAfter(size_t place, LogIndex index, const txn::TransactionTable& transactions);
+
   std::string_view name() const override { return "history"; }
   Status AfterEvent(const EventRecord& event) override;
 

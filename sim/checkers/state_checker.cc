@@ -15,6 +15,8 @@ Status StateChecker::AfterEvent(const EventRecord& event) {
     return Internal("state machine safety: node ", event.node, " has applied entry ", applied,
                     ", and no server was seen to have committed it");
   }
+  // A restarted node applies its log again, also the part from before the checker existed.
+  if (applied != LogIndex{} && applied < committed_->start()) return OkStatus();
   const Hash128 expected = applied == LogIndex{} ? Hash128{} : committed_->at(applied).digest;
   if (node->state().content_digest() != expected) {
     return Internal("digests: node ", event.node, " at applied index ", applied,

@@ -1,13 +1,22 @@
 #include "sim/cluster/cluster.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "sim/cluster/folders.h"
 #include "sim/cluster/vouched.h"
 
 namespace quadraft::sim {
 namespace {
 
 constexpr Duration kSupervisorDelay = seconds(1);
+constexpr Duration kQuickPlacement = milliseconds(500);
+
+void PreferOneLeader(bool preferred, replica::Options* options) {
+  options->raft.priority = preferred ? raft::kPriorityMax : 0;
+  options->placement_interval = kQuickPlacement;
+  options->placement_moves_max = SIZE_MAX;
+}
 
 }  // namespace
 
@@ -28,8 +37,10 @@ class Cluster::NodeProgram : public Program {
   static node::NodeOptions Options(Cluster* cluster, NodeId id) {
     node::NodeOptions options;
     options.id = id;
-    if (cluster->servers_.IsFounder(id)) options.voters = cluster->servers_.founders();
-    if (cluster->options_.shards > 1) options.shards = cluster->options_.shards;
+    const bool founder = cluster->servers_.IsFounder(id);
+    if (founder) options.voters = cluster->servers_.founders();
+    // The folder of a restored or recovered node has the number.
+    if (founder && !cluster->refounded_ && cluster->shards() > 1) options.shards = cluster->shards();
     options.transactions = cluster->options_.transactions;
     options.http_address = cluster->address(id);
     options.peer_address = ServerSet::PeerAddress(id);
@@ -41,6 +52,7 @@ class Cluster::NodeProgram : public Program {
     options.state = cluster->options_.state;
     options.log.segment_bytes = from.segment_bytes;
     options.replica = from.replica;
+    if (cluster->options_.one_leader) PreferOneLeader(id == cluster->servers_.founders().front(), &options.replica);
     options.query_memory_bytes_max = from.query_memory_bytes_max;
     options.queries_memory_bytes_max = from.queries_memory_bytes_max;
     options.query_spill_bytes_max = from.query_spill_bytes_max;
@@ -74,10 +86,22 @@ Cluster::Cluster(World* world, ClusterOptions options)
 std::string Cluster::address(NodeId node) const { return StrCat("10.0.0.", node, ":8001"); }
 
 void Cluster::StartAll() {
+  if (options_.first_index != LogIndex{}) {
+    const auto folders = AgedFolders(servers_.founders(), shards(), options_.first_index, world_->seed());
+    QR_CHECK(folders.ok()) << ToString(folders.status());
+    for (const auto& [id, folder] : *folders) process(id).disk().Restore(folder);
+  }
   for (const NodeId id : servers_.founders()) process(id).Start();
 }
 
 void Cluster::Restart(NodeId node, Duration delay) { process(node).StartAfter(delay); }
+
+void Cluster::Refound(NodeId founder, int joiners, uint32_t shards) {
+  servers_.Refound(founder, joiners);
+  options_.shards = shards;
+  configured_.clear();
+  refounded_ = true;
+}
 
 node::Node* Cluster::node(NodeId node) const {
   auto* program = static_cast<NodeProgram*>(process(node).program());
@@ -111,6 +135,38 @@ NodeId Cluster::Leader() const {
     highest = raft.term();
   }
   return leader;
+}
+
+const raft::Raft* Cluster::RaftOf(NodeId id, GroupId group) const {
+  node::Node* const server = IsServer(id) ? node(id) : nullptr;
+  if (server == nullptr || server->replicas().waiting() || process(id).lost_disk()) return nullptr;
+  if (group != node::kDataGroup && server->shards().size() != shards()) return nullptr;
+  return &server->replicas().raft(group);
+}
+
+bool Cluster::LeadsAll(NodeId id) const {
+  node::Node* const server = node(id);
+  if (server == nullptr) return false;
+  const std::vector<GroupId> groups = server->replicas().groups();
+  return std::all_of(groups.begin(), groups.end(), [&](GroupId group) { return server->replicas().is_leader(group); });
+}
+
+bool Cluster::Settled(const std::vector<NodeId>& nodes) const {
+  for (const NodeId id : nodes) {
+    if (node(id) == nullptr || node(id)->shards().size() != shards()) return false;
+  }
+  node::Node& first = *node(nodes[0]);
+  for (const GroupId group : first.replicas().groups()) {
+    const LogIndex last = first.replicas().last_index(group);
+    for (const NodeId id : nodes) {
+      const auto& replicas = node(id)->replicas();
+      if (replicas.applied_index(group) != last || replicas.last_index(group) != last) return false;
+    }
+  }
+  for (size_t i = 0; i < first.shards().size(); ++i) {
+    if (first.shards()[i].state().transactions().has_prepared()) return false;
+  }
+  return true;
 }
 
 void Cluster::OnStopped(NodeId node, const Status& why, bool starting) {

@@ -27,7 +27,9 @@ namespace quadraft::sim {
 
 struct ClusterOptions {
   int nodes = 3;
-  uint32_t shards = 1;
+  uint32_t shards = 1;  // Only the founders are told; a node that joins has no such flag.
+  LogIndex first_index;  // The logs of the shards begin after this index.
+  bool one_leader = false;  // The first founder has a high priority, and all others have none.
   uint64_t segment_bytes = 256u << 10;
   replica::Options replica;
   store::KvOptions kv = store::KvOptions::Small();
@@ -49,6 +51,11 @@ class Cluster {
   void Configure(NodeId node, ClusterOptions options) { configured_[node] = std::move(options); }
   // Nothing when the node runs or is about to.
   void Restart(NodeId node, Duration delay);
+  // From now on the cluster is the one with `shards` shards in the folder of `founder`, and up to
+  // `joiners` spare servers should be its members, too. No server may run.
+  void Refound(NodeId founder, int joiners, uint32_t shards);
+  // Ends the colliding fingerprints of ClusterOptions::state, for folders written without them.
+  void UsePlainFingerprints() { options_.state.dictionary.fingerprint = store::Dictionary::Options().fingerprint; }
 
   // Those that should be members now; the founders at first.
   const std::vector<NodeId>& ids() const { return servers_.current(); }
@@ -63,6 +70,12 @@ class Cluster {
   std::vector<NodeId> Intact() const;  // Those whose disks were not harmed.
   // The leader of the highest term among running nodes; zero when there is none.
   NodeId Leader() const;
+  // The replica of `group` on `node`. Null if the node is down, waits for admission, has lost its
+  // disk or has no such group.
+  const raft::Raft* RaftOf(NodeId node, GroupId group) const;
+  bool LeadsAll(NodeId node) const;
+  // Whether `nodes` run, have applied all of the same logs, and hold no locks.
+  bool Settled(const std::vector<NodeId>& nodes) const;
 
   // Not OK: a node stopped for a reason that no injected fault explains.
   const Status& violation() const { return violation_; }
@@ -76,6 +89,7 @@ class Cluster {
   ClusterOptions options_;
   std::map<NodeId, ClusterOptions> configured_;
   ServerSet servers_;
+  bool refounded_ = false;
   Status violation_;
   uint64_t self_stops_ = 0;
 };

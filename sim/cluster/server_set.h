@@ -34,12 +34,17 @@ class ServerSet {
   const std::vector<NodeId>& founders() const { return founders_; }
   const std::vector<NodeId>& current() const { return current_; }  // In order; should be members.
   bool Has(NodeId node) const { return node.value() >= 1 && node.value() <= all_.size(); }
-  bool IsFounder(NodeId node) const { return Has(node) && node <= founders_.back(); }
+  bool IsFounder(NodeId node) const { return std::binary_search(founders_.begin(), founders_.end(), node); }
 
   NodeId TakeSpare() { return next_spare_ < all_.size() ? all_[next_spare_++] : NodeId{}; }
   void Replace(NodeId lost, NodeId spare) {
     std::erase(current_, lost);
     current_.insert(std::lower_bound(current_.begin(), current_.end(), spare), spare);
+  }
+  // `founder` alone founds a new cluster, which up to `joiners` spare servers are to join.
+  void Refound(NodeId founder, int joiners) {
+    founders_ = current_ = {founder};
+    for (; joiners > 0 && next_spare_ < all_.size(); --joiners) current_.push_back(TakeSpare());
   }
 
   // Where a server listens for messages: those of the founders stand in each other's flags.

@@ -9,6 +9,7 @@
 #include "sim/workloads/bank_workload.h"
 #include "sim/workloads/graphs_workload.h"
 #include "sim/workloads/heavy_workload.h"
+#include "sim/workloads/ledger_workload.h"
 #include "sim/workloads/register_workload.h"
 #include "sim/workloads/rights_workload.h"
 #include "sim/workloads/set_workload.h"
@@ -28,6 +29,22 @@ ClientOptions Clients(const Settings& settings, std::string_view clients, std::s
   options.clients = static_cast<int>(settings[clients]);
   options.think_max = milliseconds(settings[think]);
   return options;
+}
+
+// Changes how `name` is drawn.
+void Redraw(SettingTable* rows, std::string_view name, int64_t (*draw)(Random& random)) {
+  for (SettingRow& row : *rows) {
+    if (row.name == name) row.draw = draw;
+  }
+}
+
+// Gives `name` its plain value in every run; a tape cannot change that.
+void KeepPlain(SettingTable* rows, std::string_view name) {
+  for (SettingRow& row : *rows) {
+    if (row.name != name) continue;
+    row.min = row.max = row.plain;
+    row.draw = nullptr;
+  }
 }
 
 int IntOf(const Settings& settings, std::string_view name) {
@@ -80,6 +97,7 @@ const SettingTable& BankRows() {
       {"bank.graphs", "graphs that the balances lie in", 1, 100, 2, Between<1, 3>},
       {"bank.predicates", "predicates of balances", 1, 100, 2, Between<1, 3>},
       {"bank.opening", "what each account begins with", 1, 1'000'000, 20, Between<5, 40>},
+      {"bank.stale-reads", "1: some reads of the sum have max-staleness", 0, 1, 0, Between<0, 1>},
   };
   return rows;
 }
@@ -90,6 +108,7 @@ BankOptions MakeBank(const Settings& settings) {
   options.graphs = IntOf(settings, "bank.graphs");
   options.predicates = IntOf(settings, "bank.predicates");
   options.opening = settings["bank.opening"];
+  options.stale_reads = settings["bank.stale-reads"] != 0;
   return options;
 }
 
@@ -228,6 +247,18 @@ class Mixed : public ClusterScenario {
   }
 };
 
+// Its workloads can go on after a loss of updates, which those that check linearizability cannot.
+class RestoreUnderLoad : public ClusterScenario {
+ public:
+  explicit RestoreUnderLoad(const ScenarioContext& context) : ClusterScenario(context) {
+    LedgerOptions ledger;
+    ledger.clients = Clients(settings(), "ledger.clients", "ledger.think-ms", ledger.clients);
+    Add<LedgerWorkload>(ledger);
+    Add<BankWorkload>(MakeBank(settings()));
+    LoseClusterUnderLoad(milliseconds(settings()["new-cluster.load-ms"]));
+  }
+};
+
 int64_t TwoOrThree(Random& random) {
   const int wanted = static_cast<int>(random.Between(2, 3));
   uint64_t kinds = 0;
@@ -304,6 +335,7 @@ const SettingTable& HeavySettings() {
       if (row.name == "query.all-memory-kb") row.draw = Between<2048, 8192>;
       if (row.name == "query.spill-kb") row.draw = [](Random&) { return int64_t{0}; };  // The disks of a run are in memory, too.
     }
+    KeepPlain(rows, "new-cluster");  // The bound on memory is that of one cluster.
     return rows;
   }();
   return table;
@@ -318,7 +350,11 @@ std::unique_ptr<Scenario> MakeHeavyScenario(const ScenarioContext& context) {
 }
 
 const SettingTable& RightsSettings() {
-  static const auto& table = *new SettingTable(WithClusterSettings(RightsRows()));
+  static const auto& table = *[] {
+    auto* const rows = new SettingTable(WithClusterSettings(RightsRows()));
+    KeepPlain(rows, "new-cluster");  // The workload places rights and writes in one log.
+    return rows;
+  }();
   return table;
 }
 std::unique_ptr<Scenario> MakeRightsScenario(const ScenarioContext& context) {
@@ -345,6 +381,67 @@ const SettingTable& PassingSettings() {
 }
 std::unique_ptr<Scenario> MakeMixedScenario(const ScenarioContext& context) {
   return std::make_unique<Mixed>(context);
+}
+
+const SettingTable& ExtremesSettings() {
+  static const auto& table = *[] {
+    auto* const rows = new SettingTable(MixedSettings());
+    Redraw(rows, "nodes", Between<3, 3>);
+    Redraw(rows, "shards", [](Random& random) { return random.OneIn(2) ? DrawManyShards(random) : random.Between(2, 7); });
+    Redraw(rows, "shards.one-leader", Between<0, 1>);
+    Redraw(rows, "log.first-index", [](Random& random) { return random.OneIn(2) ? DrawHighIndex(random) : 0; });
+    Redraw(rows, "disks.full-ms", [](Random& random) { return random.OneIn(2) ? random.Between(300, 1500) : 0; });
+    Redraw(rows, "new-cluster", Between<0, 2>);
+    return rows;
+  }();
+  return table;
+}
+
+const SettingTable& RestoreSettings() {
+  static const auto& table = *[] {
+    SettingTable own = {
+        {"ledger.clients", "clients", 1, 100, 3, Between<2, 4>},
+        {"ledger.think-ms", "between two operations of a client, at most", 1, 10'000, 40, Between<10, 80>},
+        {"new-cluster.load-ms", "how long clients work before the backup or the loss; 0: the cluster is at rest", 0, 10'000, 0,
+         [](Random& random) { return random.OneIn(4) ? 0 : random.Between(50, 400); }},
+    };
+    own.insert(own.end(), BankRows().begin(), BankRows().end());
+    auto* const rows = new SettingTable(WithClusterSettings(std::move(own)));
+    Redraw(rows, "bank.clients", Between<2, 2>);
+    Redraw(rows, "new-cluster", [](Random& random) { return int64_t{random.OneIn(3) ? 2 : 1}; });
+    KeepPlain(rows, "session.max");
+    KeepPlain(rows, "session.timeout-ms");
+    return rows;
+  }();
+  return table;
+}
+std::unique_ptr<Scenario> MakeRestoreScenario(const ScenarioContext& context) {
+  return std::make_unique<RestoreUnderLoad>(context);
+}
+
+const SettingTable& BulkSettings() {
+  static const auto& table = *[] {
+    auto* const rows = new SettingTable(SetSettings());
+    for (SettingRow& row : *rows) {
+      if (row.name == "large-update.kb") row.max = 64 << 10;
+    }
+    Redraw(rows, "large-update.kb", Between<2048, 4096>);
+    Redraw(rows, "large-update.link-kb", Between<1024, 1536>);
+    Redraw(rows, "nodes", Between<3, 3>);
+    Redraw(rows, "shards", Between<1, 7>);
+    Redraw(rows, "set.think-ms", Between<100, 300>);
+    // Timeouts and sizes are close to those of real nodes, since the trial judges elections and traffic.
+    for (const std::string_view name :
+         {"sim.points", "shards.one-leader", "shards.outcomes-ms", "raft.election-ms", "raft.election-spread-percent", "raft.heartbeat-ms",
+          "raft.append-entries-max", "raft.append-bytes-max", "raft.inflight-messages-max", "replica.piece-bytes",
+          "replica.retained-entries-max", "state.terms-collide", "state.retention", "disks.full-ms", "new-cluster"}) {
+      KeepPlain(rows, name);
+    }
+    for (const std::string_view name : {"log.segment-bytes", "kv.write-buffer-bytes", "kv.table-bytes"})
+      Redraw(rows, name, Between<4 << 20, 4 << 20>);
+    return rows;
+  }();
+  return table;
 }
 
 }  // namespace quadraft::sim

@@ -8,6 +8,7 @@
 #include "sim/checkers/replica_checker.h"
 #include "sim/checkers/shard_history.h"
 #include "sim/checkers/state_checker.h"
+#include "sim/explore/large_update.h"
 #include "sim/explore/server_command.h"
 #include "sim/workloads/client_workload.h"
 
@@ -22,14 +23,27 @@ Hash128 OneOfSixtyFour(std::string_view bytes) { return {0, Fingerprint64(bytes)
 
 int64_t PlainSliceItems(Random&) { return 2048; }
 
+// Nearly full disks have this much left: the disk guard is on, and the log still has room.
+constexpr uint64_t kNearlyFullBytes = kReserveBytesMax + (32u << 20);
+
+// Half of the clusters have one shard. Few have many, as those runs cost more.
+int64_t DrawShards(Random& random) {
+  const int64_t few = random.OneIn(2) ? 1 : random.Between(2, 7);
+  return random.OneIn(24) ? DrawManyShards(random) : few;
+}
+
 ClusterOptions MakeOptions(const Settings& settings, std::string_view first_admin_token = {}) {
   ClusterOptions options;
   options.first_admin_token = first_admin_token;
   options.nodes = static_cast<int>(settings["nodes"]);
   options.shards = static_cast<uint32_t>(settings["shards"]);
+  options.one_leader = settings["shards.one-leader"] != 0;
+  options.first_index = LogIndex{static_cast<uint64_t>(settings["log.first-index"])};
   options.transactions.outcomes_kept = milliseconds(settings["shards.outcomes-ms"]);
   options.segment_bytes = static_cast<uint64_t>(settings["log.segment-bytes"]);
   options.replica = settings.ReplicaOptions();
+  // A leader that is moved could not be told from an election.
+  if (settings["large-update.kb"] != 0) options.replica.placement_interval = Duration(0);
   options.kv.write_buffer_bytes = static_cast<size_t>(settings["kv.write-buffer-bytes"]);
   options.kv.table_bytes = static_cast<size_t>(settings["kv.table-bytes"]);
   options.state.retention = static_cast<uint64_t>(settings["state.retention"]);
@@ -48,9 +62,31 @@ ClusterOptions MakeOptions(const Settings& settings, std::string_view first_admi
 
 }  // namespace
 
+int64_t DrawManyShards(Random& random) { return random.OneIn(4) ? kShardsDrawnMax : random.Between(8, 24); }
+
+// Indexes that soon need another byte as varints, or more than 32 bits.
+int64_t DrawHighIndex(Random& random) {
+  static constexpr int kBits[] = {14, 21, 28, 31, 32, 35, 42};
+  const int bits = kBits[random.Below(std::size(kBits))];
+  return (int64_t{1} << bits) - random.Between(1, 100);
+}
+
 SettingTable WithClusterSettings(SettingTable more) {
   SettingTable all = WithServerSettings({
-      {"shards", "of the dataset", 1, 16, 1, [](Random& random) { return random.OneIn(2) ? 1 : random.Between(2, 7); }},
+      {"shards", "of the dataset", 1, 256, 1, DrawShards},
+      {"shards.one-leader", "1: one node is to lead every shard", 0, 1, 0, [](Random& random) { return int64_t{random.OneIn(12)}; }},
+      {"log.first-index", "the logs of the shards begin after this index", 0, int64_t{1} << 43, 0,
+       [](Random& random) { return random.OneIn(12) ? DrawHighIndex(random) : 0; }},
+      {"disks.full-ms", "after the repair all disks are nearly full for so long", 0, 60'000, 0,
+       [](Random& random) { return random.OneIn(24) ? random.Between(200, 800) : 0; }},
+      {"large-update.kb", "after the repair one update of this size goes over slow links; 0: none", 0, 0, 0, nullptr},
+      {"large-update.link-kb", "what such a link carries in a second", 64, 1 << 20, 1024, nullptr},
+      {"new-cluster", "the run goes on with a new cluster: 1 restored from a backup, 2 recovered from one node", 0, 2, 0,
+       [](Random& random) { return random.OneIn(12) ? random.Between(1, 2) : 0; }},
+      {"new-cluster.shards", "how many shards a backup is restored into; 0: as many as before", 0, 256, 0,
+       [](Random& random) { return random.OneIn(3) ? 0 : random.OneIn(3) ? 1 : random.Between(2, 7); }},
+      {"new-cluster.faults-ms", "how long the new cluster has faults", 0, 60'000, 1000,
+       [](Random& random) { return random.Between(500, 1500); }},
       {"shards.outcomes-ms", "for which shards know what became of a transaction", 100, 1'000'000, 120'000,
        [](Random& random) { return random.OneIn(2) ? int64_t{120'000} : random.Between(500, 3000); }},
       {"kv.write-buffer-bytes", "of LevelDB before it is flushed", 16 << 10, 64 << 20, 256 << 10,
@@ -83,6 +119,7 @@ SettingTable WithClusterSettings(SettingTable more) {
 
 ClusterScenario::ClusterScenario(const ScenarioContext& context, std::string_view first_admin_token)
     : world_(context.world),
+      checkers_(*context.checkers),
       random_(context.world->random("sim/run")),
       settings_(*context.settings),
       operations_(context.operations),
@@ -90,28 +127,59 @@ ClusterScenario::ClusterScenario(const ScenarioContext& context, std::string_vie
       cluster_(context.world, MakeOptions(settings_, first_admin_token)),
       core_(cluster_.ids()),
       next_client_id_(kFirstClientId) {
+  QR_CHECK(AddCheckers(nullptr, {}).ok());
+  if (settings_["new-cluster"] != 0 || settings_["large-update.kb"] != 0) operator_.emplace(world_);
+}
+
+void ClusterScenario::AddRaftChecker(GroupId group, const node::Node* founder) {
+  const auto of_group = [this, group](NodeId id) { return cluster_.RaftOf(id, group); };
+  auto checker = std::make_unique<RaftChecker>(of_group, world_, cluster_.servers().all());
+  if (founder != nullptr) checker->TrustConfigurationsThrough(founder->replicas().last_index(group));
+  checkers_.Add(std::move(checker));
+}
+
+Status ClusterScenario::AddCheckers(node::Node* founder, oracle::Dataset data) {
   const auto raft_of = [this](NodeId id) { return RaftOf(id); };
-  context.checkers->Add(std::make_unique<RaftChecker>(raft_of, world_, cluster_.servers().all()));
+  AddRaftChecker(node::kDataGroup, founder);
   if (several()) {
-    // The first group has a checker already; the second has the map, and each shard but the first one more.
-    std::vector<GroupId> groups = {node::kDataGroup};
-    for (uint64_t group = 2; group < 2 + cluster_.shards(); ++group) {
-      if (group > 2) groups.push_back(GroupId{group});
-      const auto of_group = [this, group](NodeId id) { return RaftOf(id, GroupId{group}); };
-      context.checkers->Add(std::make_unique<RaftChecker>(of_group, world_, cluster_.servers().all()));
-    }
-    context.checkers->Add(std::make_unique<ReplicaChecker>(&cluster_));
-    auto history = std::make_unique<ShardHistory>([this](NodeId id, GroupId group) { return RaftOf(id, group); }, groups);
-    committed_ = history.get();
-    context.checkers->Add(std::move(history));
-    return;
+    AddShardCheckers(founder, std::move(data));
+    return OkStatus();
   }
   auto committed = std::make_unique<CommittedLog>(raft_of);
-  const CommittedLog* const log = committed.get();
-  committed_ = committed.get();
-  context.checkers->Add(std::move(committed));
-  context.checkers->Add(std::make_unique<StateChecker>(&cluster_, log));
-  context.checkers->Add(std::make_unique<BackupChecker>(&cluster_));
+  CommittedLog* const log = committed.get();
+  if (founder == nullptr) {
+    QR_RETURN_IF_ERROR(log->StartAfter(LogIndex{static_cast<uint64_t>(settings_["log.first-index"])}, {}));
+  } else {
+    log->Succeed(*committed_, std::move(data));
+    QR_RETURN_IF_ERROR(log->StartAfter(founder->state().applied_index(), founder->state().sessions()));
+  }
+  committed_ = log;
+  checkers_.Add(std::move(committed));
+  checkers_.Add(std::make_unique<StateChecker>(&cluster_, log));
+  checkers_.Add(std::make_unique<BackupChecker>(&cluster_));
+  return OkStatus();
+}
+
+void ClusterScenario::AddShardCheckers(node::Node* founder, oracle::Dataset data) {
+  // The first group has a checker already; the second has the map, and each shard but the first one more.
+  std::vector<GroupId> groups = {node::kDataGroup};
+  for (uint64_t group = 2; group < 2 + cluster_.shards(); ++group) {
+    if (group > 2) groups.push_back(GroupId{group});
+    AddRaftChecker(GroupId{group}, founder);
+  }
+  checkers_.Add(std::make_unique<ReplicaChecker>(&cluster_));
+  auto history = std::make_unique<ShardHistory>([this](NodeId id, GroupId group) { return cluster_.RaftOf(id, group); }, groups);
+  if (founder != nullptr) history->Succeed(*committed_, std::move(data));
+  for (size_t i = 0; i < groups.size(); ++i) {
+    if (founder == nullptr) {
+      history->StartAfter(i, LogIndex{static_cast<uint64_t>(settings_["log.first-index"])}, {});
+    } else {
+      const store::GraphState& state = founder->shards()[i].state();
+      history->StartAfter(i, state.applied_index(), state.transactions());
+    }
+  }
+  committed_ = history.get();
+  checkers_.Add(std::move(history));
 }
 
 void ClusterScenario::SetSessions(ClientOptions* options) const {
@@ -120,13 +188,7 @@ void ClusterScenario::SetSessions(ClientOptions* options) const {
       settings_["session.max"] >= kSessionsPlain && settings_["session.timeout-ms"] >= kSessionTimeoutPlain;
 }
 
-const raft::Raft* ClusterScenario::RaftOf(NodeId id) const { return RaftOf(id, node::kDataGroup); }
-
-const raft::Raft* ClusterScenario::RaftOf(NodeId id, GroupId group) const {
-  node::Node* const node = cluster_.IsServer(id) ? cluster_.node(id) : nullptr;
-  if (node == nullptr || node->replicas().waiting() || world_->process(id).lost_disk()) return nullptr;
-  return &node->replicas().raft(group);
-}
+const raft::Raft* ClusterScenario::RaftOf(NodeId id) const { return cluster_.RaftOf(id, node::kDataGroup); }
 
 bool ClusterScenario::GroupsAgree() const {
   if (!several()) return true;
@@ -152,7 +214,7 @@ LogIndex ClusterScenario::AppliedBy(NodeId id) const {
 
 WorkloadContext ClusterScenario::NextContext(int clients) {
   WorkloadContext context{
-      .world = world_, .committed = committed_, .first_client = next_client_id_};
+      .world = world_, .committed = committed_, .first_client = next_client_id_, .disks_full_since = &disks_full_since_};
   for (const NodeId id : cluster_.servers().all()) context.addresses.push_back(cluster_.address(id));
   next_client_id_ += static_cast<uint64_t>(clients);
   return context;
@@ -220,6 +282,7 @@ Status ClusterScenario::Violation() const {
 
 void ClusterScenario::BeginRepair(const std::vector<NodeId>& core) {
   core_ = core;
+  work_before_.clear();
   std::vector<std::string> addresses;
   for (const NodeId id : core_) {
     addresses.push_back(cluster_.address(id));
@@ -241,6 +304,35 @@ bool ClusterScenario::Progressed() const {
   return true;
 }
 
+Status ClusterScenario::Strain(RunClock& clock) {
+  if (settings_["large-update.kb"] != 0) {
+    QR_RETURN_IF_ERROR(RunLargeUpdate({.world = *world_,
+                                       .cluster = cluster_,
+                                       .committed = *committed_,
+                                       .client = *operator_,
+                                       .core = core_,
+                                       .bytes = static_cast<uint64_t>(settings_["large-update.kb"]) << 10,
+                                       .link_bytes_per_second = static_cast<uint64_t>(settings_["large-update.link-kb"]) << 10},
+                                      clock));
+  }
+  const Duration full = milliseconds(settings_["disks.full-ms"]);
+  return full > Duration(0) ? FillDisks(clock, full) : OkStatus();
+}
+
+// Clients judge each acknowledgement meanwhile (ClientWorkload::Client::CheckAcknowledged).
+Status ClusterScenario::FillDisks(RunClock& clock, Duration duration) {
+  for (const NodeId id : cluster_.ids()) {
+    SimDisk& disk = world_->process(id).disk();
+    disk.set_capacity_bytes(disk.used_bytes() + kNearlyFullBytes);
+  }
+  disks_full_since_ = world_->now();
+  QR_RETURN_IF_ERROR(clock.RunFor(duration));
+  disks_full_since_.reset();
+  for (const NodeId id : cluster_.ids()) world_->process(id).disk().set_capacity_bytes(SimDiskOptions().capacity_bytes);
+  BeginRepair(core_);
+  return clock.Await(kProgressBound, "updates do not go on when the disks have room again", [this] { return Progressed(); });
+}
+
 void ClusterScenario::StopIssuing() {
   for (const auto& workload : workloads_) workload->StopIssuing();
 }
@@ -252,24 +344,7 @@ bool ClusterScenario::Idle() const {
   return true;
 }
 
-bool ClusterScenario::Settled() const {
-  for (const NodeId id : core_) {
-    if (cluster_.node(id) == nullptr) return false;
-  }
-  for (const GroupId group : cluster_.node(core_[0])->replicas().groups()) {
-    const LogIndex first = cluster_.node(core_[0])->replicas().last_index(group);
-    for (const NodeId id : core_) {
-      const auto& replicas = cluster_.node(id)->replicas();
-      if (replicas.applied_index(group) != first || replicas.last_index(group) != first) return false;
-    }
-  }
-  // Nobody holds a lock any more.
-  node::Shards& shards = cluster_.node(core_[0])->shards();
-  for (size_t i = 0; i < shards.size(); ++i) {
-    if (shards[i].state().transactions().has_prepared()) return false;
-  }
-  return true;
-}
+bool ClusterScenario::Settled() const { return cluster_.Settled(core_); }
 
 void ClusterScenario::BeginFinalReads() {
   const std::string address = cluster_.address(core_[random_.Below(core_.size())]);
@@ -281,6 +356,53 @@ bool ClusterScenario::FinalReadsDone() const {
     if (!workload->FinalReadsDone()) return false;
   }
   return true;
+}
+
+// Before a recovery under load the survivor stops hearing one other node, so that its logs of the
+// shards that this node leads end earlier than the rest.
+Status ClusterScenario::WorkUntilLoss(RunClock& clock, NodeId survivor, bool backs_up, Random& random) {
+  if (load_before_loss_ > Duration(0)) {
+    BeginRepair(core_);
+    for (const auto& workload : workloads_) workload->ResumeIssuing();
+    QR_RETURN_IF_ERROR(clock.RunFor(load_before_loss_));
+  }
+  oldest_kept_ = committed_->commit();
+  if (backs_up) QR_RETURN_IF_ERROR(new_cluster_.BackUp(clock, *operator_, survivor));
+  const NodeId unheard = core_[random.Below(core_.size())];
+  if (!backs_up && unheard != survivor) world_->network().Cut(unheard, survivor);
+  QR_RETURN_IF_ERROR(clock.RunFor(Duration(random.Between(0, load_before_loss_.count()))));
+  StopIssuing();
+  new_cluster_.LoseAllServers();
+  checkers_.RetireAll();
+  return clock.Await(kProgressBound, "an operation never ended", [this] { return Idle(); });
+}
+
+Status ClusterScenario::MoveToNewCluster(RunClock& clock) {
+  Random& random = world_->random("sim/new-cluster");
+  const NodeId founder = core_[random.Below(core_.size())];
+  // `quadraft recover` cannot read a folder that was written with colliding fingerprints.
+  const bool restores = settings_["new-cluster"] == static_cast<int64_t>(NewClusterKind::kRestore) ||
+                        settings_["state.terms-collide"] != 0;
+  Loss loss = load_before_loss_ > Duration(0) ? Loss::kLatestUpdates : Loss::kNothing;
+  QR_RETURN_IF_ERROR(WorkUntilLoss(clock, founder, restores, random));
+  const auto shards = static_cast<uint32_t>(settings_["new-cluster.shards"]);
+  QR_RETURN_IF_ERROR(restores ? new_cluster_.Restore(clock, founder, shards == 0 ? cluster_.shards() : shards)
+                              : new_cluster_.Recover(clock, founder));
+
+  QR_ASSIGN_OR_RETURN(oracle::Dataset data, ReadDataset(*cluster_.node(founder)));
+  // A survivor under load may have more than was committed, and more of one shard than of another.
+  if (restores || loss == Loss::kNothing) QR_RETURN_IF_ERROR(CheckIsVersionOf(*committed_, oldest_kept_, data));
+  if (new_cluster_.torn_transactions() > 0) {
+    if (loss == Loss::kNothing) return Internal("new cluster: the recovery of a node at rest reports torn transactions");
+    loss = Loss::kPartsOfUpdates;
+  }
+  QR_RETURN_IF_ERROR(AddCheckers(cluster_.node(founder), std::move(data)));
+  AskCurrent();
+  for (const auto& workload : workloads_) {
+    workload->OnNewCluster(committed_, loss);
+    workload->ResumeIssuing();
+  }
+  return OkStatus();
 }
 
 Status ClusterScenario::CheckHistory() const {

@@ -2,12 +2,15 @@
 #ifndef QUADRAFT_SIM_EXPLORE_CLUSTER_SCENARIO_H_
 #define QUADRAFT_SIM_EXPLORE_CLUSTER_SCENARIO_H_
 
+#include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "sim/checkers/history.h"
 #include "sim/cluster/cluster.h"
+#include "sim/explore/new_cluster.h"
 #include "sim/explore/scenario.h"
 #include "sim/workloads/client_workload.h"
 
@@ -15,6 +18,11 @@ namespace quadraft::sim {
 
 // "nodes" and all other options of servers with LevelDB, and of `more`.
 SettingTable WithClusterSettings(SettingTable more);
+
+// Draws for the settings "shards" and "log.first-index".
+inline constexpr int64_t kShardsDrawnMax = 64;
+int64_t DrawManyShards(Random& random);
+int64_t DrawHighIndex(Random& random);
 
 class ClusterScenario : public Scenario {
  public:
@@ -39,11 +47,14 @@ class ClusterScenario : public Scenario {
   bool GroupsAgree() const override;
   void BeginRepair(const std::vector<NodeId>& core) override;
   bool Progressed() const override;
+  Status Strain(RunClock& clock) override;
   void StopIssuing() override;
   bool Idle() const override;
   bool Settled() const override;
   void BeginFinalReads() override;
   bool FinalReadsDone() const override;
+  bool MovesToNewCluster() const override { return settings_["new-cluster"] != 0; }
+  Status MoveToNewCluster(RunClock& clock) override;
   Status CheckHistory() const override;
   std::string Operations() const override;
   std::vector<const Workload*> workloads() const override;
@@ -54,20 +65,32 @@ class ClusterScenario : public Scenario {
   template <typename T, typename Options>
   void Add(Options options) {
     options.clients.operations = operations_;
+    // An operation costs about as much as it has shards, so with many there are fewer operations.
+    options.clients.think_max *= std::max<int64_t>(1, cluster_.shards() / 4);
     SetSessions(&options.clients);
     workloads_.push_back(std::make_unique<T>(NextContext(options.clients.clients), options));
   }
+  // The clients work for `duration` before the cluster is lost, so the new cluster may lack their
+  // latest updates. Every workload must be able to go on after such a loss.
+  void LoseClusterUnderLoad(Duration duration) { load_before_loss_ = duration; }
 
  private:
+  // `founder` is null at the start of the run. Otherwise it is the only node of a new cluster, at
+  // rest, and holds `data`.
+  Status AddCheckers(node::Node* founder, oracle::Dataset data);
+  void AddRaftChecker(GroupId group, const node::Node* founder);
+  void AddShardCheckers(node::Node* founder, oracle::Dataset data);
+  Status FillDisks(RunClock& clock, Duration duration);
+  Status WorkUntilLoss(RunClock& clock, NodeId survivor, bool backs_up, Random& random);
   void SetSessions(ClientOptions* options) const;
   WorkloadContext NextContext(int clients);
   void AskCurrent();
-  const raft::Raft* RaftOf(NodeId node, GroupId group) const;
-  bool several() const { return settings_["shards"] > 1; }
+  bool several() const { return cluster_.shards() > 1; }
   // Of all shards together.
   uint64_t WorkOf(NodeId node) const;
 
   World* const world_;
+  Checkers& checkers_;
   Random& random_;
   const Settings& settings_;
   OperationTape* const operations_;
@@ -77,6 +100,11 @@ class ClusterScenario : public Scenario {
   std::vector<uint64_t> work_before_;  // Of core_.
   History* committed_ = nullptr;  // The checkers'.
   uint64_t next_client_id_;
+  std::optional<Duration> disks_full_since_;
+  NewCluster new_cluster_{world_, &cluster_};
+  std::optional<OperatorClient> operator_;  // Only in runs that need it.
+  Duration load_before_loss_{0};
+  LogIndex oldest_kept_;  // The oldest version that the new cluster may begin with.
   std::vector<std::unique_ptr<Workload>> workloads_;
 };
 

@@ -13,6 +13,7 @@ namespace quadraft::sim {
 namespace {
 
 constexpr Duration kSlice = milliseconds(20);  // How often a wait looks.
+constexpr Duration kJoinStep = milliseconds(50);
 constexpr size_t kLogTailLines = 15;
 
 WorldOptions MakeWorldOptions(const RunOptions& options) {
@@ -21,6 +22,19 @@ WorldOptions MakeWorldOptions(const RunOptions& options) {
   world.print_level = options.log_level;
   world.keep_level = std::min(options.log_level, LogLevel::kInfo);
   return world;
+}
+
+// The faults of a new cluster. None breaks a disk, since no spare server may be left.
+NemesisOptions NewClusterFaults() {
+  NemesisOptions options{.gap_min = milliseconds(100),
+                         .gap_max = milliseconds(700),
+                         .length_max = milliseconds(500),
+                         .at_once_max = 2};
+  for (const std::string_view name :
+       {"compact-now", "coordinator-crash", "crash", "isolation", "kill", "leader-transfer"}) {
+    options.kinds.push_back(FindFault(name));
+  }
+  return options;
 }
 
 OperationTape MakeOperations(const Tape& tape) {
@@ -49,8 +63,7 @@ PhasedRun::PhasedRun(const Tape& tape, const RunOptions& options)
     return moments_ != nullptr && moments_->aim() != NodeId{} ? moments_->aim()
                                                               : scenario_->Leader();
   };
-  if (scenario_->HasTransactions())
-    context_.is_committing = [this](NodeId node) { return scenario_->IsCommitting(node); };
+  FollowTransactions();
   context_.restart = [this](NodeId node, Duration delay) {
     world_.process(node).StartAfter(delay);
   };
@@ -89,6 +102,12 @@ PhasedRun::PhasedRun(const Tape& tape, const RunOptions& options)
   if (observer_ == nullptr) return;
   world_.set_observer(observer_);
   observer_->Begin(&world_, [this](NodeId id) { return scenario_->RaftOf(id); });
+}
+
+void PhasedRun::FollowTransactions() {
+  context_.is_committing = nullptr;
+  if (scenario_->HasTransactions())
+    context_.is_committing = [this](NodeId node) { return scenario_->IsCommitting(node); };
 }
 
 void PhasedRun::EnterPhase(std::string_view name) {
@@ -159,7 +178,44 @@ Status PhasedRun::ToEnd() {
   if (tape_.beyond_end > tape_.safety_end) EnterPhase("beyond tolerance");
   QR_RETURN_IF_ERROR(To(tape_.beyond_end));
   QR_RETURN_IF_ERROR(Repair());
+  QR_RETURN_IF_ERROR(scenario_->Strain(*this));
+  QR_RETURN_IF_ERROR(Rest());
+  if (scenario_->MovesToNewCluster()) QR_RETURN_IF_ERROR(GoOnWithNewCluster());
+  return scenario_->CheckHistory();
+}
+
+Status PhasedRun::GoOnWithNewCluster() {
+  EnterPhase("new cluster");
+  QR_RETURN_IF_ERROR(scenario_->MoveToNewCluster(*this));
+  core_.clear();
+  outsiders_.clear();
+  context_.nodes = scenario_->servers();
+  FollowTransactions();
+  for (const NodeId id : context_.nodes) world_.process(id).Start();
+  *context_.members_changing = true;
+  AddJoiners();
+
+  const Duration length = milliseconds(tape_.settings["new-cluster.faults-ms"]);
+  Random random(tape_.seed, "sim/new-cluster/faults");
+  nemesis_->Resume();
+  for (FaultEntry& entry : DrawFaults(NewClusterFaults(), random, world_.now(), world_.now() + length))
+    nemesis_->Add(std::move(entry));
+  QR_RETURN_IF_ERROR(RunFor(length));
+  nemesis_->StopAll();
+  for (const NodeId id : context_.nodes) world_.process(id).Crash(CrashKind::kPower);
+  QR_RETURN_IF_ERROR(Repair());
   return Rest();
+}
+
+// Asks the leader for the next step towards all servers as voters, until RestoreMembers sees them.
+void PhasedRun::AddJoiners() {
+  if (!*context_.members_changing) return;
+  if (const NodeId leader = scenario_->Leader(); leader != NodeId{}) {
+    world_.Schedule(Duration(0), EventKind::kPost, world_.index_of(leader), 0, [this, leader] {
+      context_.change_members(leader, world_.random("sim/new-cluster/joiners"), MemberStep::kRestore);
+    });
+  }
+  world_.After(kJoinStep, [this] { AddJoiners(); });
 }
 
 // The outsiders of the tape and the nodes that faults broke for good; of the former only as many as
@@ -268,8 +324,7 @@ Status PhasedRun::Rest() {
   scenario_->BeginFinalReads();
   QR_RETURN_IF_ERROR(
       Await(kRestBound, "the final reads do not end", [&] { return scenario_->FinalReadsDone(); }));
-  QR_RETURN_IF_ERROR(checkers_.AtEnd());
-  return scenario_->CheckHistory();
+  return checkers_.AtEnd();
 }
 
 Tape PhasedRun::Recorded() const {

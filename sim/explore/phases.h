@@ -8,6 +8,8 @@
 //      paused; also those whose disk is gone). Within kProgressBound of virtual time every client
 //      has a write acknowledged and every node of the core gets on. Then rest: no new operations,
 //      the core comes to hold the same, final reads, the checkers' last look.
+// Some runs then move to a restored or recovered cluster. Nodes join it under further faults, all
+// of its nodes lose power once, and the third phase is repeated there.
 //
 //   PhasedRun run(tape, options);
 //   const Status status = run.ToEnd();        // Not OK: a violation, or Cancelled: options.stop.
@@ -33,13 +35,12 @@
 namespace quadraft::sim {
 
 inline constexpr Duration kWarmUp = seconds(1);  // Before the first fault that is drawn.
-inline constexpr Duration kProgressBound = seconds(30);
 inline constexpr Duration kRestBound = seconds(30);
 
-class PhasedRun {
+class PhasedRun : private RunClock {
  public:
   PhasedRun(const Tape& tape, const RunOptions& options);
-  ~PhasedRun();
+  ~PhasedRun() override;
 
   // Until `time` in the first two phases. May be called again.
   Status To(Duration time);
@@ -55,12 +56,15 @@ class PhasedRun {
 
  private:
   Status Violation() const;
-  Status RunFor(Duration duration);
-  Status Await(Duration bound, std::string_view what, absl::AnyInvocable<bool()> condition);
+  Status RunFor(Duration duration) override;
+  Status Await(Duration bound, std::string_view what, absl::AnyInvocable<bool()> condition) override;
   Status RestoreMembers();
   Status FinishReplacements();
   Status Repair();
   Status Rest();
+  Status GoOnWithNewCluster();
+  void AddJoiners();
+  void FollowTransactions();
   void ChooseCore();
   void KeepOutsidersBroken();
   void WatchForStop();

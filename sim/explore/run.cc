@@ -1,10 +1,12 @@
 #include "sim/explore/run.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "core/base/mutant.h"
 #include "sim/explore/phases.h"
+#include "sim/explore/short_tape.h"
 
 namespace quadraft::sim {
 namespace {
@@ -45,6 +47,19 @@ std::vector<Outsider> DrawOutsiders(uint64_t seed, int64_t nodes) {
   return outsiders;
 }
 
+// A scenario that lacks a setting goes without it, since many seeds may run several scenarios.
+void OverrideSettings(const RunOptions& options, Settings* settings) {
+  if (options.nodes > 0) (void)settings->Set("nodes", options.nodes);
+  for (const auto& [name, value] : options.settings) (void)settings->Set(name, value);
+}
+
+Tape DrawShortTapeOfSeed(const RunOptions& options) {
+  Random random(options.seed, "sim/short-tape");
+  Tape tape = DrawShortTape(FindScenario(options.scenario), options.mutants, KindsNamed(options.faults), random);
+  OverrideSettings(options, &tape.settings);
+  return tape;
+}
+
 std::string Describe(const Tape& tape) {
   std::string out = StrCat(tape.settings.Describe(), "\nphases: safety until ",
                            FormatDuration(tape.safety_end), ", beyond tolerance until ",
@@ -69,6 +84,18 @@ RunOptions ForSeed(RunOptions options, uint64_t seed) {
   return options;
 }
 
+Status AddSetting(std::string_view assignment, RunOptions* options) {
+  const size_t equals = std::min(assignment.find('='), assignment.size());
+  const std::string_view digits = assignment.substr(std::min(equals + 1, assignment.size()));
+  int64_t value = 0;
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
+  if (error != std::errc() || end != digits.data() + digits.size()) {
+    return InvalidArgument("--set wants NAME=NUMBER, as in the first line that `run` prints, not '", assignment, "'");
+  }
+  options->settings[std::string(assignment.substr(0, equals))] = value;
+  return OkStatus();
+}
+
 Status CheckOptions(const RunOptions& options) {
   if (options.scenario != kAnyScenario && FindScenario(options.scenario) == nullptr) {
     return InvalidArgument("no scenario '", options.scenario, "'; `quadraft-sim list` names them");
@@ -76,6 +103,8 @@ Status CheckOptions(const RunOptions& options) {
   if (options.nodes < 0 || options.nodes > kNodesMax) {
     return InvalidArgument("--nodes is 1 to ", kNodesMax, ", not ", options.nodes);
   }
+  Settings plain(&FindScenario(ForSeed(options, 1).scenario)->settings());
+  for (const auto& [name, value] : options.settings) QR_RETURN_IF_ERROR(plain.Set(name, value));
   for (const std::string& name : options.faults) {
     if (FindFault(name) == nullptr) return InvalidArgument("no fault '", name, "'");
   }
@@ -90,12 +119,13 @@ Status CheckOptions(const RunOptions& options) {
 }
 
 Tape DrawTape(const RunOptions& options) {
+  if (options.short_tape) return DrawShortTapeOfSeed(options);
   const ScenarioRow* const row = FindScenario(options.scenario);
   Tape tape(row);
   tape.seed = options.seed;
   tape.mutants = options.mutants;
   tape.settings = Settings::Draw(options.seed, &row->settings());
-  if (options.nodes > 0) (void)tape.settings.Set("nodes", options.nodes);
+  OverrideSettings(options, &tape.settings);
   Random random(options.seed, "sim/phases");
   const int64_t drawn = random.Between(row->seconds_min, row->seconds_max);
   tape.safety_end = kWarmUp + seconds(options.seconds > 0 ? options.seconds : drawn);
@@ -125,6 +155,8 @@ RunReport RunScenario(const RunOptions& options) {
 std::string ReplayCommand(const RunOptions& options) {
   std::string command =
       StrCat("quadraft-sim run --scenario ", options.scenario, " --seed ", options.seed);
+  if (options.short_tape) command += " --short";
+  for (const auto& [name, value] : options.settings) StrAppend(&command, " --set ", name, "=", value);
   if (options.nodes > 0) StrAppend(&command, " --nodes ", options.nodes);
   if (options.seconds > 0) StrAppend(&command, " --seconds ", options.seconds);
   for (const std::string& name : options.mutants) StrAppend(&command, " --mutant ", name);

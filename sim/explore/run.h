@@ -38,6 +38,8 @@ struct RunOptions {
   int64_t seconds = 0;               // Of the first phase; 0: drawn.
   std::vector<std::string> mutants;  // Planted bugs to switch on.
   std::vector<std::string> faults;   // The kinds to use; empty: drawn.
+  std::map<std::string, int64_t> settings;  // These take the place of what is drawn.
+  bool short_tape = false;           // The seed draws a tape of the search (short_tape.h); `seconds` is unused.
   std::shared_ptr<const Tape> tape;  // Not null: all of the above is there instead.
   StopAt stop;
   bool record = false;  // RunReport::tape.
@@ -76,7 +78,9 @@ struct RunReport {
 inline constexpr std::string_view kAnyScenario = "any";
 RunOptions ForSeed(RunOptions options, uint64_t seed);
 
-// InvalidArgument: no such scenario, fault or mutant, or a size out of bounds.
+// Adds "NAME=NUMBER" to the options' settings. InvalidArgument: it has another form.
+Status AddSetting(std::string_view assignment, RunOptions* options);
+// InvalidArgument: no such scenario, setting, fault or mutant, or a size out of bounds.
 Status CheckOptions(const RunOptions& options);
 // What the seed and the other options say. They must be valid, the scenario one of the table.
 Tape DrawTape(const RunOptions& options);

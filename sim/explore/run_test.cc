@@ -1,11 +1,14 @@
 #include "sim/explore/run.h"
 
+#include <algorithm>
 #include <memory>
 #include <sstream>
 
 #include "gtest/gtest.h"
 #include "jepsen/history/read_history.h"
+#include "sim/cluster/cluster.h"
 #include "sim/explore/scenario.h"
+#include "sim/trace/run_observer.h"
 
 namespace quadraft::sim {
 namespace {
@@ -63,6 +66,88 @@ TEST(RunTest, BadOptionsAreRefused) {
   EXPECT_FALSE(CheckOptions({.nodes = 1000}).ok());
   EXPECT_FALSE(CheckOptions({.mutants = {"none"}}).ok());
   EXPECT_FALSE(CheckOptions({.faults = {"none"}}).ok());
+  EXPECT_FALSE(CheckOptions({.settings = {{"none", 1}}}).ok());
+  EXPECT_FALSE(CheckOptions({.settings = {{"shards", 0}}}).ok());
+  RunOptions options;
+  for (const char* const bad : {"shards", "shards=", "shards=many", "shards=1x"})
+    EXPECT_FALSE(AddSetting(bad, &options).ok()) << bad;
+}
+
+TEST(RunTest, ASettingThatIsSetReplacesOnlyItsOwnDraw) {
+  RunOptions options{.seed = 3};
+  Tape expected = DrawTape(options);
+  ASSERT_TRUE(expected.settings.Set("shards", 33).ok());
+  ASSERT_TRUE(AddSetting("shards=33", &options).ok());
+  EXPECT_EQ(FormatTape(DrawTape(options)), FormatTape(expected));
+  options.short_tape = true;
+  EXPECT_EQ(DrawTape(options).settings["shards"], 33);
+  EXPECT_EQ(ReplayCommand(options), "quadraft-sim run --scenario register --seed 3 --short --set shards=33");
+}
+
+TEST(RunTest, OrdinarySeedsDrawTheExtremes) {
+  std::map<std::string, int64_t> highest;
+  for (uint64_t seed = 1; seed <= 500; ++seed) {
+    const Tape tape = DrawTape({.seed = seed});
+    for (const auto& [name, value] : tape.settings.values()) highest[name] = std::max(highest[name], value);
+  }
+  EXPECT_EQ(highest["shards"], 64);
+  EXPECT_EQ(highest["shards.one-leader"], 1);
+  EXPECT_GT(highest["log.first-index"], int64_t{1} << 32);
+  EXPECT_GT(highest["disks.full-ms"], 0);
+  EXPECT_EQ(highest["new-cluster"], 2);
+}
+
+TEST(RunTest, OneNodeComesToLeadAllShardsAtHighIndexes) {
+  constexpr LogIndex kFirst{uint64_t{1} << 40};
+  World world(1);
+  Cluster cluster(&world, {.shards = 64, .first_index = kFirst, .one_leader = true});
+  cluster.StartAll();
+  ASSERT_TRUE(world.RunUntilTrue([&] { return cluster.LeadsAll(NodeId{1}) && cluster.Settled(cluster.ids()); }, seconds(10)));
+  node::Shards& shards = cluster.node(NodeId{3})->shards();
+  ASSERT_EQ(shards.size(), 64u);
+  for (size_t i = 0; i < shards.size(); ++i) EXPECT_GT(shards[i].state().applied_index(), kFirst);
+}
+
+// Counts the operations that succeed in a new cluster, and the nodes that start there.
+class NewClusterObserver : public RunObserver {
+ public:
+  void OnPhase(std::string_view name) override { moved_ |= name == "new cluster"; }
+  void OnProcess(NodeId node, ProcessChange change) override {
+    if (moved_ && change == ProcessChange::kStarted) ++starts[node];
+  }
+  void OnComplete(int64_t, NodeId, OperationOutcome outcome, std::string_view) override {
+    succeeded += !starts.empty() && outcome == OperationOutcome::kOk;
+  }
+  std::map<NodeId, int> starts;
+  int succeeded = 0;
+
+ private:
+  bool moved_ = false;
+};
+
+TEST(RunTest, ClientsGoOnAfterARestoreOrARecovery) {
+  struct Move {
+    int64_t kind, shards_before, shards_after;
+  };
+  for (const Move& move : {Move{1, 1, 1}, {1, 1, 5}, {1, 5, 1}, {1, 5, 3}, {2, 1, 0}, {2, 5, 0}}) {
+    NewClusterObserver observer;
+    const RunOptions options{.scenario = "append",
+                             .nodes = 3,
+                             .seconds = 1,
+                             .faults = {"kill"},
+                             .settings = {{"new-cluster", move.kind},
+                                          {"shards", move.shards_before},
+                                          {"new-cluster.shards", move.shards_after},
+                                          {"state.terms-collide", 0},
+                                          {"session.of-ten", 10},
+                                          {"session.max", 4096},
+                                          {"session.timeout-ms", 3'600'000}},
+                             .observer = &observer};
+    EXPECT_EQ(RunScenario(options).violation, "") << ReplayCommand(options);
+    EXPECT_GT(observer.succeeded, 10) << ReplayCommand(options);
+    const auto restarted = std::count_if(observer.starts.begin(), observer.starts.end(), [](const auto& node) { return node.second > 1; });
+    EXPECT_GE(restarted, 3) << ReplayCommand(options);
+  }
 }
 
 TEST(RunTest, TheReplayCommandHasEveryChoice) {

@@ -26,6 +26,12 @@ const std::vector<ScenarioRow>& ScenarioTable() {
        MakeMixedScenario},
       {"passing", "as mixed, and updates of some quads are large: they take many turns, and small ones pass them", 3, 8, PassingSettings,
        MakeMixedScenario},
+      {"extremes", "as mixed, mostly with many shards, one leader for all, high log indexes, full disks and nodes that join", 2, 4,
+       ExtremesSettings, MakeMixedScenario},
+      {"restore", "whole nodes; counters in sessions and transfers, through a restore or a recovery under load", 1, 3,
+       RestoreSettings, MakeRestoreScenario},
+      {"bulk", "as set, and then an update of megabytes over slow links: it commits without an election", 1, 2, BulkSettings,
+       MakeSetScenario},
   };
   return table;
 }

@@ -20,6 +20,19 @@
 
 namespace quadraft::sim {
 
+inline constexpr Duration kProgressBound = seconds(30);
+
+// Lets the virtual time of a run pass. A result that is not OK is a violation, or Cancelled if the
+// run was asked to stop; the caller returns it at once.
+class RunClock {
+ public:
+  virtual ~RunClock() = default;
+  virtual Status RunFor(Duration duration) = 0;
+  // It is a violation of progress, described by `what`, if `condition` does not hold within `bound`.
+  virtual Status Await(Duration bound, std::string_view what,
+                       absl::AnyInvocable<bool()> condition) = 0;
+};
+
 class Scenario {
  public:
   virtual ~Scenario() = default;
@@ -52,11 +65,18 @@ class Scenario {
   // client and each node of the core got further since.
   virtual void BeginRepair(const std::vector<NodeId>& core) = 0;
   virtual bool Progressed() const = 0;
+  // Trials that need a healthy core, such as full disks. Clients go on meanwhile.
+  virtual Status Strain(RunClock& clock) { return OkStatus(); }
   virtual void StopIssuing() = 0;
   virtual bool Idle() const = 0;     // No operation is under way.
   virtual bool Settled() const = 0;  // All of the core runs and holds the same.
   virtual void BeginFinalReads() = 0;
   virtual bool FinalReadsDone() const = 0;
+  // After the final reads a run may go on with a restored or recovered cluster. When the move has
+  // succeeded, servers() are its founder, which runs, and the servers that are to join it, and the
+  // clients are at work again.
+  virtual bool MovesToNewCluster() const { return false; }
+  virtual Status MoveToNewCluster(RunClock& clock) { return OkStatus(); }
   virtual Status CheckHistory() const = 0;     // Once, at the very end.
   virtual std::string Operations() const = 0;  // "ok 812, fail 33, unknown 9"
   // Those whose histories can be written down; owned by the scenario.
@@ -103,6 +123,10 @@ std::unique_ptr<Scenario> MakeRightsScenario(const ScenarioContext& context);
 const SettingTable& MixedSettings();
 const SettingTable& PassingSettings();
 std::unique_ptr<Scenario> MakeMixedScenario(const ScenarioContext& context);
+const SettingTable& ExtremesSettings();
+const SettingTable& BulkSettings();
+const SettingTable& RestoreSettings();
+std::unique_ptr<Scenario> MakeRestoreScenario(const ScenarioContext& context);
 
 }  // namespace quadraft::sim
 

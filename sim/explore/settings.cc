@@ -92,7 +92,7 @@ Settings Settings::Draw(uint64_t seed, const SettingTable* table) {
   Settings settings(table);
   for (const SettingRow& row : *table) {
     Random random(seed, StrCat("sim/setting/", row.name));
-    settings.values_[std::string(row.name)] = row.draw(random);
+    settings.values_[std::string(row.name)] = row.draw == nullptr ? row.plain : row.draw(random);
   }
   return settings;
 }

@@ -26,7 +26,7 @@ struct SettingRow {
   std::string_view what;
   int64_t min, max;  // What a tape may say.
   int64_t plain;     // The simplest value.
-  int64_t (*draw)(Random& random);
+  int64_t (*draw)(Random& random);  // Null: it is always plain.
 };
 using SettingTable = std::vector<SettingRow>;
 

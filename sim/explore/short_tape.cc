@@ -73,6 +73,15 @@ NemesisOptions DrawPace(Duration election, Random& random) {
 
 }  // namespace
 
+std::vector<const FaultRow*> KindsNamed(const std::vector<std::string>& names) {
+  std::vector<const FaultRow*> rows;
+  for (const FaultRow& row : FaultTable()) {
+    if (names.empty() || std::find(names.begin(), names.end(), row.name) != names.end())
+      rows.push_back(&row);
+  }
+  return rows;
+}
+
 Tape DrawShortTape(const ScenarioRow* scenario, const std::vector<std::string>& mutants,
                    const std::vector<const FaultRow*>& kinds, Random& random) {
   QR_CHECK(!kinds.empty());

@@ -15,6 +15,9 @@
 
 namespace quadraft::sim {
 
+// The kinds of faults with these names, in the order of their table; all of them if there is no name.
+std::vector<const FaultRow*> KindsNamed(const std::vector<std::string>& names);
+
 // `kinds`: those that it may use, at least one. Everything is drawn from `random`, the seed too.
 Tape DrawShortTape(const ScenarioRow* scenario, const std::vector<std::string>& mutants,
                    const std::vector<const FaultRow*>& kinds, Random& random);

@@ -60,6 +60,8 @@ class Nemesis {
   void Add(FaultEntry entry);
   // Ends what is there, and begins no more of the list.
   void StopAll();
+  // After StopAll, lets the entries begin that are added from now on.
+  void Resume() { running_ = true; }
 
   const std::vector<FaultEntry>& entries() const { return entries_; }
   // How often each kind took effect, in order of name; kinds that never did are absent.

@@ -13,6 +13,7 @@ namespace {
 using jepsen::Value;
 
 constexpr Duration kRetryDelay = milliseconds(200);
+constexpr Duration kBankStaleness = milliseconds(500);
 
 // The comma-separated cells of a CSV row without quotes.
 std::vector<std::string> Cells(std::string_view row) {
@@ -62,7 +63,28 @@ Task<void> BankWorkload::Prepare(Client& client) {
   }
 }
 
+void BankWorkload::OnNewCluster(History* committed, Loss loss) {
+  ClientWorkload::OnNewCluster(committed, loss);
+  if (loss != Loss::kPartsOfUpdates) return;
+  torn_ = true;
+  options_.stale_reads = false;  // They might show the balances from before the reset.
+}
+
+// Doing it twice, or late, keeps the sum.
+Task<void> BankWorkload::ResetBalances(Client& client) {
+  std::string text = StrCat("DELETE { GRAPH ?g { ?s ?p ?a } } WHERE { ", AllBalances(), " } ; INSERT DATA { ");
+  for (int i = 0; i < options_.accounts; ++i) text += Balance(i, StrCat(options_.opening));
+  text += "}";
+  const Answer answer = co_await client.Update(std::move(text));
+  client.Count(answer.outcome);
+  if (answer.ok()) torn_ = false;
+}
+
 Task<void> BankWorkload::Operate(Client& client) {
+  if (torn_) {
+    co_await ResetBalances(client);
+    co_return;
+  }
   switch (client.random().Below(5)) {
     case 0 ... 2:
       co_await Transfer(client);
@@ -71,7 +93,8 @@ Task<void> BankWorkload::Operate(Client& client) {
       co_await ReadAll(client);
       break;
     default:
-      co_await ReadSum(client);
+      const bool stale = options_.stale_reads && client.random().OneIn(2);
+      co_await ReadSum(client, stale);
   }
 }
 
@@ -126,19 +149,26 @@ Task<void> BankWorkload::ReadAll(Client& client) {
   }
 }
 
-Task<void> BankWorkload::ReadSum(Client& client) {
-  const Answer answer = co_await client.Query(
+Task<void> BankWorkload::ReadSum(Client& client, bool stale) {
+  std::string text =
       StrCat("SELECT (SUM(?a) AS ?sum) (COUNT(*) AS ?n) (MIN(?a) AS ?least) WHERE { ",
-             AllBalances(), " }"));
+             AllBalances(), " }");
+  Answer answer;
+  if (stale) {
+    answer = co_await client.QueryBehind(std::move(text), kBankStaleness);
+  } else {
+    answer = co_await client.Query(std::move(text));
+  }
   client.Count(answer.outcome);
   if (!answer.ok()) co_return;
   const auto rows = CsvRows(answer.body);
   const auto cells = rows.size() == 1 ? Cells(rows[0]) : std::vector<std::string>();
+  if (stale && cells.size() == 3 && Number(cells[1]) == 0) co_return;  // The bank was not open yet.
   const bool good = cells.size() == 3 && Number(cells[0]) == total() &&
                     Number(cells[1]) == options_.accounts && Number(cells[2]).value_or(-1) >= 0;
   if (!good) {
     Fail(Internal("bank: sum, count and least balance are ", answer.body, "; expected ", total(),
-                  ", ", options_.accounts, ", 0 or more"));
+                  ", ", options_.accounts, ", 0 or more", stale ? "; read with max-staleness" : ""));
   }
 }
 

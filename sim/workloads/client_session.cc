@@ -51,6 +51,7 @@ Task<ClientWorkload::Answer> ClientWorkload::Client::CallInSession(std::string t
 }
 
 Task<ClientWorkload::Answer> ClientWorkload::Client::UpdateInSession(std::string text, bool may_miss) {
+  if (std::exchange(repeats_last_, false) && last_) co_await SendCopy(*last_);
   if (session_.empty()) co_await RegisterSession();
   if (session_.empty()) co_return co_await Call("application/sparql-update", "application/json", text, may_miss);
   const uint64_t sequence = next_sequence_++;

@@ -77,6 +77,14 @@ void ClientWorkload::AskOnly(const std::vector<std::string>& addresses) {
   }
 }
 
+void ClientWorkload::OnNewCluster(History* committed, Loss loss) {
+  context_.committed = committed;
+  for (Client* const client : clients_) {
+    client->repeats_last_ = loss == Loss::kNothing;
+    if (loss != Loss::kNothing) client->session_.clear();  // The session or its last outcomes may be gone.
+  }
+}
+
 Task<void> ClientWorkload::Prepare(Client&) { co_return; }
 
 bool ClientWorkload::Progressed() const {
@@ -252,17 +260,23 @@ Task<ClientWorkload::Answer> ClientWorkload::Client::Send(http::Request request)
 }
 
 Task<ClientWorkload::Answer> ClientWorkload::Client::Update(std::string text, bool may_miss) {
+  const Duration sent = workload_.world()->now();
   Answer answer;
   if (in_sessions_) {
     answer = co_await UpdateInSession(text, may_miss);
   } else {
     answer = co_await Call("application/sparql-update", "application/json", text, may_miss);
   }
-  if (answer.ok()) CheckAcknowledged(answer.body, text);
+  if (answer.ok()) CheckAcknowledged(answer.body, text, sent);
   co_return answer;
 }
 
-void ClientWorkload::Client::CheckAcknowledged(std::string_view body, std::string_view request) {
+void ClientWorkload::Client::CheckAcknowledged(std::string_view body, std::string_view request, Duration sent) {
+  const std::optional<Duration>* const full = workload_.context_.disks_full_since;
+  if (full != nullptr && full->has_value() && **full < sent && NumberAfter(body, "\"inserted\":") > 0) {
+    workload_.Fail(Internal("disk guard: an update added data while every disk was nearly full; the answer is ", body,
+                            "; the request was ", request));
+  }
   if (workload_.context_.committed == nullptr) return;
   const std::string contradiction = workload_.context_.committed->Contradiction(
       NumberAfter(body, "\"log_index\":"), NumberAfter(body, "\"inserted\":"), NumberAfter(body, "\"deleted\":"));

@@ -42,6 +42,8 @@ struct WorkloadContext {
   std::vector<std::string> addresses;  // Of the servers.
   History* committed = nullptr;   // What the answers are held against; null: nothing.
   uint64_t first_client = kFirstClientId;
+  // Holds a time while the disks of all servers have been nearly full since then. May be null.
+  const std::optional<Duration>* disks_full_since = nullptr;
 };
 
 struct ClientOptions {
@@ -66,6 +68,8 @@ class ClientWorkload : public Workload {
   void Start() override;
   void AskOnly(const std::vector<std::string>& addresses) override;
   void StopIssuing() override { issuing_ = false; }
+  void ResumeIssuing() override { issuing_ = true, final_reads_done_ = false; }
+  void OnNewCluster(History* committed, Loss loss) override;
   bool Idle() const override { return busy_ == 0; }
   void MarkProgress() override { acknowledged_before_ = acknowledged_; }
   bool Progressed() const override;
@@ -111,7 +115,7 @@ class ClientWorkload : public Workload {
     return NodeId{context_.first_client + static_cast<uint64_t>(client)};
   }
 
-  const WorkloadContext context_;
+  WorkloadContext context_;
   const std::string name_;
   const ClientOptions options_;
   OperationTape drawn_;
@@ -190,7 +194,7 @@ class ClientWorkload::Client : public Program {
   Task<void> SendCopy(SentInSession sent);
   Task<Answer> CallInSession(std::string text, uint64_t sequence, bool may_miss);
   http::Headers SessionHeaders(uint64_t sequence);
-  void CheckAcknowledged(std::string_view body, std::string_view request);
+  void CheckAcknowledged(std::string_view body, std::string_view request, Duration sent);
   Answer Judge(const StatusOr<http::Response>& response, std::string_view request, bool may_miss);
   http::HttpClient& Pick();
   bool DrawsSessions() const;
@@ -209,6 +213,7 @@ class ClientWorkload::Client : public Program {
   uint64_t next_sequence_ = 1;
   int updates_without_ = 0;  // Until the next try to register.
   std::optional<SentInSession> last_;
+  bool repeats_last_ = false;  // Before its next update, to see that a new cluster knows it.
   std::vector<std::unique_ptr<http::HttpClient>> http_;
   TaskScope tasks_;
 };

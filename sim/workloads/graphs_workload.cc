@@ -136,7 +136,7 @@ Task<void> GraphsWorkload::FinalReads(Client& client) {
   const auto open = [](const auto& entry) { return entry.second.process >= 0 && !entry.second.done; };
   if (std::any_of(sent_.begin(), sent_.end(), open)) co_await Sleep(client.env().executor(), kUpdateLifeMax);
   for (auto& [mark, sent] : sent_) {
-    if (sent.process >= 0 && !sent.done) CompleteOpen(sent.process, false, sent.value);
+    if (sent.process >= 0 && !sent.done) CompleteOpen(std::exchange(sent.process, -1), false, sent.value);
   }
   co_await Read(client);
 }

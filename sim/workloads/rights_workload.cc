@@ -370,7 +370,7 @@ Status RightsWorkload::CheckOrder() const {
     auth::Account known = auth::Account::Decode(*text).value_or(auth::Account());
     return HeldRights{std::move(known.role), std::move(known.grants)};
   };
-  for (LogIndex index{1}; index <= log_->commit(); index = index.Next()) {
+  for (LogIndex index = log_->start().Next(); index <= log_->commit(); index = index.Next()) {
     const History::Entry& entry = log_->at(index);
     if (!entry.records.empty())
       records.Apply(entry.records).IgnoreError();  // As on every replica: all or nothing.

@@ -17,6 +17,15 @@
 
 namespace quadraft::sim {
 
+class History;
+
+// What a restored or recovered cluster may lack of the old one's updates.
+enum class Loss : uint8_t {
+  kNothing,
+  kLatestUpdates,   // Each of them as a whole.
+  kPartsOfUpdates,  // The recovery has reported torn transactions.
+};
+
 class Workload {
  public:
   virtual ~Workload() = default;
@@ -25,6 +34,10 @@ class Workload {
   // From now on only these servers are asked (at least one): the others will not come back.
   virtual void AskOnly(const std::vector<std::string>& addresses) = 0;
   virtual void StopIssuing() = 0;
+  virtual void ResumeIssuing() = 0;  // After StopIssuing; the final reads may then be made again.
+  // The servers are now a restored or recovered cluster, whose truth is `committed`. No operation
+  // is under way.
+  virtual void OnNewCluster(History* committed, Loss loss) = 0;
   virtual bool Idle() const = 0;  // No operation is under way.
   // How far the clients are now, and whether each got a write acknowledged since.
   virtual void MarkProgress() = 0;

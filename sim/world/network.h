@@ -165,6 +165,8 @@ class SimNetwork {
   };
   struct SlowLink {
     std::array<std::deque<Departure>, kChannelCount> channels;
+    // When the latest message of each channel arrives. No later one overtakes it.
+    std::array<Duration, kChannelCount> last_arrival{};
     bool busy = false;
   };
   struct Listening {

@@ -1,6 +1,6 @@
 // Links with limited bandwidth (NetworkConditions::link_bytes_per_second). They follow
 // net/env/peer_mesh.h: each channel is a queue, and the most urgent channel that has a message goes
-// next.
+// next. The messages of a channel arrive in order, as they do over a connection.
 #include <algorithm>
 
 #include "sim/world/network.h"
@@ -43,7 +43,9 @@ void SimNetwork::TransmitNext(SlowLink& link) {
       queue->pop_front();
       const uint32_t from = pending_[sent.slot].from, to = pending_[sent.slot].to;
       if (world_->process_at(from).running() && world_->process_at(to).running()) {
-        world_->Schedule(sent.delay, EventKind::kMessage, to, sent.digest,
+        Duration& arrival = link.last_arrival[queue - link.channels.begin()];
+        arrival = std::max(arrival + Duration(1), world_->now() + sent.delay);
+        world_->Schedule(arrival - world_->now(), EventKind::kMessage, to, sent.digest,
                          Delivery(this, sent.slot));
       } else {
         NoteArrival(sent.slot, false);

@@ -21,6 +21,9 @@ class ScratchEnv : public Env, private Network {
   explicit ScratchEnv(uint64_t seed) : seed_(seed), disk_(seed, &executor_) {}
 
   void RunUntilIdle() { executor_.RunUntilIdle(); }
+  // Runs the next closure and moves the time to it. Returns false if there is none.
+  bool RunOne() { return executor_.RunOne(); }
+  SimDisk& sim_disk() { return disk_; }
 
   Clock& clock() override { return executor_; }
   Executor& executor() override { return executor_; }

@@ -68,6 +68,9 @@ StatusOr<RunOptions> Arguments::Run() {
   run.seconds = static_cast<int64_t>(seconds);
   QR_ASSIGN_OR_RETURN(run.mutants, Texts("--mutant"));
   QR_ASSIGN_OR_RETURN(run.faults, Texts("--fault"));
+  QR_ASSIGN_OR_RETURN(const std::vector<std::string> settings, Texts("--set"));
+  for (const std::string& assignment : settings) QR_RETURN_IF_ERROR(AddSetting(assignment, &run));
+  run.short_tape = Has("--short");
   QR_RETURN_IF_ERROR(CheckOptions(run));
   return run;
 }

@@ -1,6 +1,5 @@
 #include "tools/sim/explorer.h"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 #include <vector>
@@ -12,23 +11,11 @@
 #include "tools/sim/workers.h"
 
 namespace quadraft::sim {
-namespace {
-
-std::vector<const FaultRow*> UsableKinds(const std::vector<std::string>& wanted) {
-  std::vector<const FaultRow*> rows;
-  for (const FaultRow& row : FaultTable()) {
-    if (wanted.empty() || std::find(wanted.begin(), wanted.end(), row.name) != wanted.end())
-      rows.push_back(&row);
-  }
-  return rows;
-}
-
-}  // namespace
 
 ExploreResult Explore(const ExploreOptions& options) {
   const ScenarioRow* const scenario = FindScenario(options.run.scenario);
   QR_CHECK(scenario != nullptr) << options.run.scenario;
-  const std::vector<const FaultRow*> kinds = UsableKinds(options.run.faults);
+  const std::vector<const FaultRow*> kinds = KindsNamed(options.run.faults);
   Random random(options.seed, "explorer");
   Workers workers(options.jobs);
   std::map<uint64_t, Tape> under_way;
@@ -38,6 +25,7 @@ ExploreResult Explore(const ExploreOptions& options) {
   while (result.violation.empty() && spent() < options.cpu_us_max) {
     if (workers.idle() > 0) {
       Tape tape = DrawShortTape(scenario, options.run.mutants, kinds, random);
+      for (const auto& [name, value] : options.run.settings) (void)tape.settings.Set(name, value);
       workers.Start(result.runs, {.tape = tape});
       under_way.emplace(result.runs++, std::move(tape));
       continue;

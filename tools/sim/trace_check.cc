@@ -8,6 +8,17 @@
 #include "sim/trace/raft_trace.h"
 
 namespace quadraft::sim {
+namespace {
+
+// The specification knows one cluster, whose logs are empty at first.
+RunOptions WithinSpecification(RunOptions options, RaftTrace* trace) {
+  options.settings["log.first-index"] = 0;
+  options.settings["new-cluster"] = 0;
+  options.observer = trace;
+  return options;
+}
+
+}  // namespace
 
 TraceVerdict RunAndCheckTrace(const RunOptions& options) {
   TraceVerdict verdict;
@@ -15,9 +26,7 @@ TraceVerdict RunAndCheckTrace(const RunOptions& options) {
   RaftTrace trace([&](const jepsen::RaftTraceEvent& event) {
     if (verdict.trace.ok()) verdict.trace = checker.Check(event);
   });
-  RunOptions watched = options;
-  watched.observer = &trace;
-  verdict.report = RunScenario(watched);
+  verdict.report = RunScenario(WithinSpecification(options, &trace));
   verdict.lines = checker.lines();
   return verdict;
 }
@@ -26,9 +35,7 @@ StatusOr<RunReport> RunAndWriteTrace(const RunOptions& options, const std::strin
   std::ofstream out(path, std::ios::trunc);
   RaftTrace trace(
       [&out](const jepsen::RaftTraceEvent& event) { out << jepsen::ToJson(event) << '\n'; });
-  RunOptions watched = options;
-  watched.observer = &trace;
-  RunReport report = RunScenario(watched);
+  RunReport report = RunScenario(WithinSpecification(options, &trace));
   if (!out.flush()) return Unavailable("cannot write ", path);
   return report;
 }

@@ -1,0 +1,79 @@
+#include "tools/sim/scoreboard.h"
+
+#include <sstream>
+
+#include "core/base/strings.h"
+#include "gtest/gtest.h"
+#include "tools/sim/arguments.h"
+
+namespace quadraft::sim {
+namespace {
+
+using Names = std::vector<std::string>;
+
+constexpr std::string_view kQuickBug = "apply-before-commit";
+constexpr int64_t kAmpleCpuUs = 600'000'000;
+
+Scoreboard ScoreboardOf(std::string_view page, int64_t hunt_cpu_us) {
+  std::ostringstream progress;
+  auto board = MakeScoreboard(
+      page, {.mutants = {std::string(kQuickBug)}, .hunt_cpu_us = hunt_cpu_us}, progress);
+  EXPECT_TRUE(board.ok()) << board.status();
+  return board.value_or(Scoreboard{});
+}
+
+std::string RowOfQuickBug(const std::string& page) {
+  const size_t begin = page.find(StrCat("| ", kQuickBug, " |"));
+  return page.substr(begin, page.find('\n', begin) - begin);
+}
+
+std::string EmptyPage() { return StrCat("Before\n", kScoreboardBegin, kScoreboardEnd, "After\n"); }
+
+TEST(ScoreboardTest, HuntRecordsARunThatReplays) {
+  const Scoreboard hunted = ScoreboardOf(EmptyPage(), kAmpleCpuUs);
+  EXPECT_EQ(hunted.stale, Names{std::string(kQuickBug)});
+  EXPECT_EQ(RowOfQuickBug(hunted.page).find("not killed"), std::string::npos);
+  EXPECT_NE(hunted.page.find("**Killed: 1 of "), std::string::npos);
+  EXPECT_TRUE(hunted.page.starts_with("Before\n") && hunted.page.ends_with("After\n"));
+
+  const Scoreboard replayed = ScoreboardOf(hunted.page, 0);
+  EXPECT_EQ(replayed.stale, Names{});
+  EXPECT_EQ(replayed.violations, Names{});
+  EXPECT_EQ(replayed.page, hunted.page);
+}
+
+TEST(ScoreboardTest, RowThatItsRunDoesNotConfirmIsStale) {
+  std::string page = ScoreboardOf(EmptyPage(), kAmpleCpuUs).page;
+  const std::string row = RowOfQuickBug(page);
+  page.insert(page.find(row) + row.size() - 2, " and more");
+  EXPECT_EQ(ScoreboardOf(page, 0).stale, Names{std::string(kQuickBug)});
+}
+
+TEST(ScoreboardTest, BugWithoutARunIsListedAsNotKilled) {
+  const Scoreboard board = ScoreboardOf(EmptyPage(), 0);
+  EXPECT_NE(RowOfQuickBug(board.page).find("**not killed**"), std::string::npos);
+  EXPECT_NE(board.page.find("**Killed: 0 of "), std::string::npos);
+}
+
+TEST(ScoreboardTest, RowOfARemovedBugIsStale) {
+  std::string page = ScoreboardOf(EmptyPage(), kAmpleCpuUs).page;
+  page.insert(page.find(kScoreboardEnd), "| removed | a bug | log | seed 1 | progress |\n");
+  EXPECT_EQ(ScoreboardOf(page, 0).stale, Names{"removed"});
+}
+
+TEST(ScoreboardTest, ManualHasARowForEveryPlantedBug) {
+  const StatusOr<std::string> page = ReadWhole("docs/mutants.md");
+  ASSERT_TRUE(page.ok()) << page.status();
+  std::ostringstream progress;
+  const auto board = MakeScoreboard(*page, {.mutants = {"replay none of them"}}, progress);
+  ASSERT_TRUE(board.ok()) << board.status();
+  EXPECT_EQ(board->page, *page) << "run: quadraft-sim mutants --file docs/mutants.md --rewrite";
+}
+
+TEST(ScoreboardTest, PageWithoutMarkersIsRefused) {
+  std::ostringstream progress;
+  EXPECT_TRUE(absl::IsInvalidArgument(MakeScoreboard("# Title\n", {}, progress).status()));
+}
+
+}  // namespace
+}  // namespace quadraft::sim
