@@ -19,6 +19,9 @@ namespace quadraft::sim {
 // "nodes" and all other options of servers with LevelDB, and of `more`.
 SettingTable WithClusterSettings(SettingTable more);
 
+// Clients of many shards pause longer, but not so long that a run seems to make no progress.
+inline constexpr Duration kLongerThinkMax = seconds(2);
+
 // Draws for the settings "shards" and "log.first-index".
 inline constexpr int64_t kShardsDrawnMax = 64;
 int64_t DrawManyShards(Random& random);
@@ -66,7 +69,8 @@ class ClusterScenario : public Scenario {
   void Add(Options options) {
     options.clients.operations = operations_;
     // An operation costs about as much as it has shards, so with many there are fewer operations.
-    options.clients.think_max *= std::max<int64_t>(1, cluster_.shards() / 4);
+    Duration& think = options.clients.think_max;
+    think = std::max(think, std::min(think * (cluster_.shards() / 4), kLongerThinkMax));
     SetSessions(&options.clients);
     workloads_.push_back(std::make_unique<T>(NextContext(options.clients.clients), options));
   }

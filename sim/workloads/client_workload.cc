@@ -277,7 +277,8 @@ void ClientWorkload::Client::CheckAcknowledged(std::string_view body, std::strin
     workload_.Fail(Internal("disk guard: an update added data while every disk was nearly full; the answer is ", body,
                             "; the request was ", request));
   }
-  if (workload_.context_.committed == nullptr) return;
+  const bool counted = body.find("\"inserted\":") != body.npos;  // Not for a user who may not read the graph.
+  if (workload_.context_.committed == nullptr || !counted) return;
   const std::string contradiction = workload_.context_.committed->Contradiction(
       NumberAfter(body, "\"log_index\":"), NumberAfter(body, "\"inserted\":"), NumberAfter(body, "\"deleted\":"));
   if (contradiction.empty()) return;

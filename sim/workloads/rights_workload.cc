@@ -122,6 +122,13 @@ void RightsWorkload::Finish(Change& change, const Answer& answer, bool happened,
   }
 }
 
+// A user who may not read the graph that an update writes is not told what the update changed.
+bool RightsWorkload::EndedWithoutCounts(Change& change, const Answer& answer) {
+  if (!answer.ok() || NumberAfter(answer.body, "\"inserted\":")) return false;
+  change.end = world()->now();
+  return true;
+}
+
 Task<void> RightsWorkload::Insert(Client& client, size_t by) {
   const size_t graph = client.random().Below(static_cast<uint64_t>(options_.graphs));
   const size_t number = AddElement(graph, by);
@@ -152,8 +159,9 @@ Task<void> RightsWorkload::Copy(Client& client, size_t by) {
       StrCat("INSERT { ", Quad(graph, StrCat("<", kElement, number, ">")), " } WHERE { ",
              Quad(from, StrCat("<", kElement, source, ">")), " }"));
   client.Complete(answer.outcome, value);
-  const bool happened = answer.ok() && NumberAfter(answer.body, "\"inserted\":").value_or(0) > 0;
   Change& write = elements_[number].write;
+  if (EndedWithoutCounts(write, answer)) co_return;
+  const bool happened = answer.ok() && NumberAfter(answer.body, "\"inserted\":").value_or(0) > 0;
   Finish(write, answer, happened, auth::kInsert, graph);
   const Account& writer = accounts_[by];
   if (happened && !WasAllowed(write, auth::kRead, from, world()->now()))
@@ -182,6 +190,7 @@ Task<void> RightsWorkload::Erase(Client& client, size_t by) {
   const Answer answer = co_await client.Update(
       StrCat(how, Quad(element.graph, StrCat("<", kElement, number, ">")), " }"));
   client.Complete(answer.outcome, value);
+  if (EndedWithoutCounts(element.erase, answer)) co_return;
   const bool happened = answer.ok() && NumberAfter(answer.body, "\"deleted\":").value_or(0) > 0;
   Finish(element.erase, answer, happened, auth::kDelete, element.graph);
   const bool sees = accounts_[by].rights.Always(auth::kRead, Graph(element.graph),

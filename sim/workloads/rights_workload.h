@@ -98,6 +98,7 @@ class RightsWorkload : public ClientWorkload {
   std::string Quad(size_t graph, std::string_view element) const;
   size_t AddElement(size_t graph, size_t by);
   // After an answer. `needed`: the right whose lack is the only excuse for a refusal.
+  bool EndedWithoutCounts(Change& change, const Answer& answer);
   void Finish(Change& change, const Answer& answer, bool happened, auth::Action needed,
               size_t graph);
   // Whether `change` may have happened at a moment up to `until` when that right was there.
