@@ -1,5 +1,6 @@
 #!/bin/bash
-# Another workspace builds on this one with the lines that the README gives.
+# Another workspace builds on this one with the lines that the README gives. It can use every label and include every header
+# of the released commits.
 #   dependency_test.sh A_SCRIPT_OF_THE_TREE
 set -euo pipefail
 root=$(dirname "$(dirname "$(readlink -f "$1")")")
@@ -32,4 +33,17 @@ run() { bazel --output_user_root="$folder/bazel" --host_jvm_args=-Xmx1g "$@"; }
 trap 'run shutdown >/dev/null 2>&1 || true; chmod -R u+w "$folder/bazel" 2>/dev/null || true; rm -rf "$folder/bazel"' EXIT
 run build --disk_cache="$HOME/.cache/quadraft-dependency" //:app @quadraft//sim/world >"$folder/log" 2>&1 || { tail -n 30 "$folder/log"; exit 1; }
 [ "$(bazel-bin/app)" = "voters=(1 2)" ] || { echo "the program says $(bazel-bin/app)"; exit 1; }
-echo "dependency: ok"
+
+# The labels are analysed here, and `tools/test` builds them: building them a second time would take twenty minutes.
+mapfile -t labels < <(sed 's|^|@quadraft|' "$root/third_party/released/labels")
+mkdir released
+for release in cc73618 eacbf9c; do git -C "$root" ls-tree -r --name-only $release; done | grep '\.h$' | sort -u | sed 's/.*/#include "&"/' >released/headers.cc
+run query "kind(cc_library, set(${labels[*]}))" 2>"$folder/log" >"$folder/libraries" || { tail -n 30 "$folder/log"; exit 1; }
+cat >released/BUILD.bazel <<BUILD
+filegroup(name = "labels", testonly = True, srcs = [$(printf '"%s", ' "${labels[@]}")])
+cc_library(name = "headers", testonly = True, srcs = ["headers.cc"], deps = [$(sed 's/.*/"&",/' "$folder/libraries")])
+BUILD
+run build --nobuild //released:labels >"$folder/log" 2>&1 || { tail -n 30 "$folder/log"; exit 1; }
+run build --disk_cache="$HOME/.cache/quadraft-dependency" --output_groups=compilation_outputs //released:headers >"$folder/log" 2>&1 ||
+  { tail -n 30 "$folder/log"; exit 1; }
+echo "dependency: ok, with ${#labels[@]} labels and $(wc -l <released/headers.cc) headers"
