@@ -24,32 +24,32 @@
 #include "core/replica/replica_host.h"
 #include "core/settings/setting.h"
 #include "net/http/server.h"
-#include "node/accounts.h"
-#include "node/audit_trail.h"
-#include "node/backups.h"
-#include "node/cluster_records.h"
-#include "node/console.h"
-#include "node/disk_space.h"
-#include "node/draining.h"
-#include "node/live_rules.h"
-#include "node/logins.h"
-#include "node/machine_stats.h"
-#include "node/metrics.h"
-#include "node/moments.h"
-#include "node/mutations.h"
-#include "node/oracle.h"
-#include "node/queries.h"
-#include "node/remote.h"
-#include "node/scrub.h"
-#include "node/rpc.h"
-#include "node/same_members.h"
-#include "node/shards.h"
-#include "node/storage.h"
-#include "node/traces.h"
-#include "node/transactions.h"
-#include "node/upgrade.h"
-#include "node/vouching.h"
-#include "node/wide_updates.h"
+#include "node/auth/accounts.h"
+#include "node/auth/logins.h"
+#include "node/auth/request_signer.h"
+#include "node/backup/backups.h"
+#include "node/base/machine_stats.h"
+#include "node/base/metrics.h"
+#include "node/base/rpc.h"
+#include "node/base/traces.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/cluster/draining.h"
+#include "node/cluster/live_settings.h"
+#include "node/cluster/same_members.h"
+#include "node/cluster/upgrade.h"
+#include "node/http/audit_trail.h"
+#include "node/http/console.h"
+#include "node/query/queries.h"
+#include "node/query/remote.h"
+#include "node/shard/disk_space.h"
+#include "node/shard/scrub.h"
+#include "node/shard/shards.h"
+#include "node/shard/storage.h"
+#include "node/txn/cross_shard_snapshots.h"
+#include "node/txn/oracle.h"
+#include "node/txn/transactions.h"
+#include "node/update/cross_shard_update.h"
+#include "node/update/mutations.h"
 
 namespace quadraft::alerts {
 struct Config;
@@ -60,7 +60,7 @@ namespace quadraft::node {
 struct NodeOptions {
   NodeId id;
   uint32_t shards = 0;           // Of the dataset; 0: as the data says. Without data a founder has one, and a node that joins asks.
-  std::vector<NodeId> voters;    // Who founds the cluster. None: this node waits until a leader adds it (node/members.h).
+  std::vector<NodeId> voters;    // Who founds the cluster. None: this node waits until a leader adds it (node/cluster/members.h).
   bool witness = false;          // It keeps the log and no state, for good (core/replica/witness_state.h). With an empty folder.
   std::vector<NodeId> others;    // All other nodes that may belong to it one day.
   bool union_default_graph = false;  // Queries without a dataset of their own see the merge of all graphs.

@@ -2,7 +2,7 @@
 //
 //   audit::Record record{.time = env.clock().WallNow(), .node = self, .method = "POST", .path = "/sparql", .status = 200};
 //   record.SetText(request.body, /*keep_bytes=*/0);
-//   log.Write(record);                          // node/audit_log.h
+//   log.Write(record);                          // node/audit/audit_log.h
 //
 // A record becomes one line with one JSON object (RFC 8259); chain.h adds its number and hashes. Texts that users send cannot end a line,
 // begin a field or pass for something else in a terminal: quotes, control characters, invisible characters and those that change the

@@ -10,7 +10,7 @@
 
 namespace quadraft::auth {
 
-// What a path asks for (node/paths.h). Bits, of which a role has several.
+// What a path asks for (node/http/paths.h). Bits, of which a role has several.
 enum Right : uint8_t {
   kOpen = 0,       // Nothing: whoever reaches the node.
   kSee = 1,        // To have logged in: the cluster's health, and what one may do oneself.

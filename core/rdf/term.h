@@ -81,7 +81,7 @@ struct Quad {
 
 // One byte of kind and flags, then the parts, length-prefixed but for the last. The wire, the log and the dictionary use it.
 // The bytes of RDF 1.1's terms are as they were before there were triple terms; a program of before refuses those of a
-// triple term as damage (who may send them: node/sessions.h).
+// triple term as damage (who may send them: node/shard/sessions.h).
 void AppendTerm(std::string* out, const Term& term);
 std::string EncodeTerm(const Term& term);
 StatusOr<Term> DecodeTerm(std::string_view bytes);  // DataLoss on anything that AppendTerm does not write.

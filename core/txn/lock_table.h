@@ -12,7 +12,7 @@
 // table was last empty; most tables see two or three.
 //
 // Terms are compared by 64-bit hashes. Equal terms have equal hashes, so no conflict is missed; a collision makes somebody wait in vain.
-// Who may hold what at the same time is the caller's decision: node/latches.h and participant.h judge differently.
+// Who may hold what at the same time is the caller's decision: node/shard/latches.h and participant.h judge differently.
 #ifndef QUADRAFT_CORE_TXN_LOCK_TABLE_H_
 #define QUADRAFT_CORE_TXN_LOCK_TABLE_H_
 

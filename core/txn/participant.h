@@ -70,7 +70,7 @@ class Participant {
   std::optional<Forget> TakeForget(const TransactionTable& state, Timestamp oldest_grant);
 
   // ---- Updates of this shard alone
-  // Whether one must wait: check it together with the evaluation's snapshot (node/latches.h), in one turn with Latch.
+  // Whether one must wait: check it together with the evaluation's snapshot (node/shard/latches.h), in one turn with Latch.
   bool MustWait(const TransactionTable& state, const Footprint& locks) const;
   Ticket Latch(std::shared_ptr<const Footprint> locks);
   // Its timestamp; propose it now. nullopt: a grant must come first (duty 6), then call again. `grant` was asked for after the update began.

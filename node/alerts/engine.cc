@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "node/alerts/letters.h"
+#include "node/alerts/notifications.h"
 
 namespace quadraft::alerts {
 namespace {

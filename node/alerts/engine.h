@@ -17,12 +17,12 @@
 #include <set>
 #include <string>
 
-#include "node/alerts/couriers.h"
 #include "node/alerts/digests.h"
+#include "node/alerts/notifiers.h"
 #include "node/alerts/samples.h"
 #include "node/alerts/saved.h"
-#include "node/cluster_records.h"
-#include "node/shards.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/shard/shards.h"
 
 namespace quadraft::alerts {
 

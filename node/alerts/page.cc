@@ -7,7 +7,7 @@
 
 #include "core/alerts/number_text.h"
 #include "core/promql/parser.h"
-#include "node/small_json.h"
+#include "node/base/small_json.h"
 #include "sparql/protocol/protocol.h"
 
 namespace quadraft::alerts {

@@ -18,7 +18,7 @@ class AlertsPage {
 
   explicit AlertsPage(Engine& engine);
 
-  // The JSON of the answer, for a request that node/paths.h has led here.
+  // The JSON of the answer, for a request that node/http/paths.h has led here.
   Task<StatusOr<std::string>> Answer(http::Request request);
 
  private:

@@ -13,7 +13,7 @@
 #include "core/alerts/rule.h"
 #include "core/base/ids.h"
 #include "core/proto/alerts.pb.h"
-#include "node/metrics_history.h"
+#include "node/base/metrics_history.h"
 
 namespace quadraft::alerts {
 

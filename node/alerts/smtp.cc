@@ -7,7 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
-#include "node/signal.h"
+#include "node/base/signal.h"
 #include "re2/re2.h"
 
 namespace quadraft::alerts {

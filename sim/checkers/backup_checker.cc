@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "node/restore.h"
+#include "node/backup/restore.h"
 #include "sim/world/scratch_env.h"
 #include "store/backup/piece_maker.h"
 

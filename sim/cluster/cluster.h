@@ -39,7 +39,7 @@ struct ClusterOptions {
   size_t query_memory_bytes_max = node::NodeOptions().query_memory_bytes_max;    // Of one query,
   size_t queries_memory_bytes_max = node::NodeOptions().queries_memory_bytes_max;  // and of all of a node;
   uint64_t query_spill_bytes_max = node::NodeOptions().query_spill_bytes_max;      // on its disk, of one.
-  std::string first_admin_token;  // Not empty: everybody has to log in (node/logins.h).
+  std::string first_admin_token;  // Not empty: everybody has to log in (node/auth/logins.h).
 };
 
 class Cluster {

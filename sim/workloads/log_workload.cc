@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/meta/meta_state.h"
-#include "node/oracle.h"
+#include "node/txn/oracle.h"
 #include "sim/cluster/vouched.h"
 
 namespace quadraft::sim {

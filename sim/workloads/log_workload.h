@@ -24,7 +24,7 @@ namespace quadraft::sim {
 struct LogOptions {
   int nodes = 3;
   int groups = 1;  // All but the first have an item now and then, and share its log.
-  bool oracle = false;  // One group more gives out timestamps (node/oracle.h), which some reads are replaced by.
+  bool oracle = false;  // One group more gives out timestamps (node/txn/oracle.h), which some reads are replaced by.
   uint64_t segment_bytes = 16u << 10;
   replica::Options replica;             // on_fatal is overwritten.
   Duration gap_max = milliseconds(20);  // Between two proposals (or reads) of one server, uniform.

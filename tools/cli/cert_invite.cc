@@ -19,7 +19,7 @@
 #include "net/http/percent.h"
 #include "net/http/server.h"
 #include "net/tls/certificate_folder.h"
-#include "node/small_json.h"
+#include "node/base/small_json.h"
 #include "tools/cli/cluster_client.h"
 #include "tools/cli/first_admin.h"
 #include "tools/cli/signal_watch.h"

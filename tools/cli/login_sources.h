@@ -3,7 +3,7 @@
 #define QUADRAFT_TOOLS_CLI_LOGIN_SOURCES_H_
 
 #include "core/base/status.h"
-#include "node/logins.h"
+#include "node/auth/logins.h"
 #include "tools/cli/start_options.h"
 
 namespace quadraft::cli {

@@ -1,4 +1,4 @@
-// quadraft member: who belongs to the cluster, shown and changed (node/members.h).
+// quadraft member: who belongs to the cluster, shown and changed (node/cluster/members.h).
 #include <iostream>
 #include <nlohmann/json.hpp>
 

@@ -2,7 +2,7 @@
 #ifndef QUADRAFT_TOOLS_CLI_PROCESS_STATS_H_
 #define QUADRAFT_TOOLS_CLI_PROCESS_STATS_H_
 
-#include "node/machine_stats.h"
+#include "node/base/machine_stats.h"
 
 namespace quadraft::cli {
 

@@ -9,7 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "core/settings/usable.h"
 #include "net/env/address.h"
-#include "node/live_rules.h"
+#include "node/cluster/live_settings.h"
 
 namespace quadraft::cli {
 namespace {

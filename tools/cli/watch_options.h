@@ -6,7 +6,7 @@
 
 #include "core/base/status.h"
 #include "node/alerts/config.h"
-#include "node/traces.h"
+#include "node/base/traces.h"
 #include "tools/cli/start_options.h"
 
 namespace quadraft::cli {

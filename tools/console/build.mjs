@@ -10,7 +10,7 @@ import { basename, dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const here = dirname(fileURLToPath(import.meta.url));
-// Of every answer with a page, here and in node/console.cc. `NONCE` is another text each time.
+// Of every answer with a page, here and in node/http/console.cc. `NONCE` is another text each time.
 export const policy =
   "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-NONCE'; img-src 'self' blob: data:; font-src 'self'; " +
   "connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";

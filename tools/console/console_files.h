@@ -4,7 +4,7 @@
 
 #include <span>
 
-#include "node/console.h"
+#include "node/http/console.h"
 
 namespace quadraft::cli {
 

@@ -24,6 +24,38 @@ LAYERS = {
     "jepsen": ["core/base", "core/env", "core/rdf", "core/http", "net", "jepsen"],
     "tools": ["core", "store", "sparql", "node", "net", "sim", "jepsen", "tools"],
 }
+
+# The rooms of node/, with the other rooms that each may use.
+NODE_ROOMS = {
+    "base": [],
+    "shard": ["base"],
+    "audit": ["base"],
+    "cluster": ["base", "shard"],
+    "txn": ["base", "shard"],
+    "auth": ["base", "shard", "cluster"],
+    "alerts": ["base", "shard", "cluster"],
+    "backup": ["base", "shard", "cluster", "txn"],
+    "query": ["base", "shard", "cluster", "txn", "auth"],
+    "update": ["base", "shard", "cluster", "txn", "auth", "query"],
+    "monitor": ["base", "shard", "audit", "cluster", "txn", "auth", "alerts", "backup", "query", "update"],
+    "http": ["base", "shard", "audit", "cluster", "txn", "auth", "alerts", "backup", "query", "update", "monitor"],
+}
+for room, below in NODE_ROOMS.items():
+    LAYERS[f"node/{room}"] = ["core", "store", "sparql", "net/http"] + [f"node/{one}" for one in [room, *below]]
+
+# The same for the commands of the program.
+CLI_ROOMS = {
+    "common": [],
+    "server": ["common"],
+    "data": ["common"],
+    "backup": ["common"],
+    "gen": ["common"],
+    "admin": ["common", "backup"],
+    "security": ["common", "server"],
+}
+for room, below in CLI_ROOMS.items():
+    LAYERS[f"tools/cli/{room}"] = ["core", "store", "sparql", "node", "net", "tools/console"] + [f"tools/cli/{one}" for one in [room, *below]]
+
 # Tests (and targets that are testonly) may moreover use these, and testonly targets of other rooms.
 TESTS_MAY_USE = ["sim/world"]
 
@@ -45,6 +77,8 @@ def may_use(folder, used, is_test):
     if row is None or fits(used, "third_party"):
         return True
     allowed = LAYERS[row] + (TESTS_MAY_USE if is_test else [])
+    if is_test and fits(folder, "node"):
+        allowed = allowed + ["node"]  # The tests of a room start whole nodes.
     return any(fits(used, prefix) for prefix in allowed)
 
 

@@ -31,14 +31,21 @@ USING = re.compile(rb"^\s*using [\w:]+;", re.MULTILINE)
 SYSTEM_FOLDERS = ("/usr/include/android", "/usr/share/include/llhttp")  # BoringSSL and llhttp, as Debian has them.
 
 
+def moved_files(root: str) -> dict[str, str]:
+    """The present paths of released files that have moved, by their old paths."""
+    text = read(os.path.join(root, "third_party/released/moved.bzl")).decode()
+    return dict(re.findall(r'^ +"(.+)": "(.+)",$', text, re.MULTILINE))
+
+
 def added_files(root: str) -> list[str]:
-    """C++ files that the first release does not have. RuntimeError: the history does not go back so far."""
+    """C++ files that the first release does not have, under any path. RuntimeError: the history does not go back so far."""
     git = ["git", "-c", f"safe.directory={root}", "-C", root]
     old = subprocess.run([*git, "ls-tree", "-r", "--name-only", SINCE], capture_output=True, text=True, check=False)
     if old.returncode != 0:
         raise RuntimeError(f"the history has no commit {SINCE}, so nobody can tell which files are new: {old.stderr.strip()}")
     now = subprocess.run([*git, "ls-files", "-co", "--exclude-standard"], capture_output=True, text=True, check=True)
-    new = set(now.stdout.splitlines()) - set(old.stdout.splitlines())
+    moved = moved_files(root)
+    new = set(now.stdout.splitlines()) - {moved.get(path, path) for path in old.stdout.splitlines()}
     return sorted(f for f in new if f.endswith((".h", ".cc")) and os.path.isfile(os.path.join(root, f)))
 
 

@@ -139,7 +139,7 @@ void World::ChangeLeader(int shard, size_t survivors) {
   End(&step);
 }
 
-// What node/oracle.h promises.
+// What node/txn/oracle.h promises.
 Timestamp World::Grant(Step* step) { return step->world.highest = step->world.highest.Next(); }
 
 // ---- Operations

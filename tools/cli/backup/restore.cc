@@ -8,7 +8,7 @@
 
 #include "core/env/replace_file.h"
 #include "net/env/epoll_env.h"
-#include "node/distribute.h"
+#include "node/backup/reshard.h"
 #include "tools/cli/backup/target_folder.h"
 
 namespace quadraft::cli {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "node/restore.h"
+#include "node/backup/restore.h"
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/commands.h"
 

@@ -48,7 +48,7 @@ test("a backup is shown with how far it is", async () => {
 
 test("a task that knows only what remains says that", async () => {
   const page = await open("#/query", { at, width: 360, height: 740, dark: true });
-  // As node/long_tasks.cc has it. A real merge is that far behind only while millions of quads are loaded.
+  // As node/monitor/long_tasks.cc has it. A real merge is that far behind only while millions of quads are loaded.
   const tasks = [{ kind: "merge", node: 1, what: "merges what was written", total: 2_500_000, unit: "rows" }];
   await page.route("**/tasks", (route) => route.fulfill({ json: { tasks } }));
   await page.goto(`${at}#/cluster`);

@@ -1,0 +1,57 @@
+#include "node/auth/account_records.h"
+
+#include <utility>
+
+namespace quadraft::node {
+namespace {
+
+constexpr int kTriesMax = 20;  // Of a change that others keep overtaking.
+
+}  // namespace
+
+Task<Status> AccountRecords::Change(std::string record, Edit edit) {
+  const MonotonicTime deadline = env_.clock().Now() + kTimeout;
+  Status last;
+  for (int tries = 0; tries < kTriesMax; ++tries) {
+    QR_CO_RETURN_IF_ERROR(co_await first_.Freshen(deadline));
+    const std::string* const text = first_.state().records().Find(record);
+    std::optional<auth::Account> before;
+    if (text != nullptr) {
+      QR_CO_ASSIGN_OR_RETURN(before, auth::Account::Decode(*text));
+    }
+    std::optional<auth::Account> after = before;
+    QR_CO_RETURN_IF_ERROR(edit(&after));
+    if (after == before) co_return OkStatus();
+    QR_CO_ASSIGN_OR_RETURN(std::vector<txn::RecordChange> changes,
+                           WriteBack(record, before, after));
+    last = co_await records_.Change(std::move(changes), deadline);
+    if (!absl::IsAborted(last)) co_return last;
+  }
+  co_return last;
+}
+
+StatusOr<std::vector<txn::RecordChange>> AccountRecords::WriteBack(
+    const std::string& record, const std::optional<auth::Account>& before,
+    const std::optional<auth::Account>& after) {
+  const txn::RecordTable& all = this->all();
+  std::vector<txn::RecordChange> changes = {
+      {record, after ? std::optional(after->Encode()) : std::nullopt, all.FingerprintOf(record)}};
+  const auto is_admin = [&record](const std::optional<auth::Account>& account) {
+    return record.starts_with(auth::kUserRecords) && account && account->role == "admin";
+  };
+  if (!is_admin(before) || is_admin(after)) return changes;
+  // Another one has to stay, and must not be removed at the same time. One without a password may never get in, unless others judge that.
+  const bool needs_password = !before->password.empty() && !logins_.AsksOthers();
+  const auto end = all.records().end();
+  for (auto other = all.records().lower_bound(auth::kUserRecords);
+       other != end && other->first.starts_with(auth::kUserRecords); ++other) {
+    const auto account = auth::Account::Decode(other->second).value_or(auth::Account());
+    if (other->first == record || !is_admin(account)) continue;
+    if (needs_password && account.password.empty()) continue;
+    changes.push_back({other->first, other->second, all.FingerprintOf(other->first)});
+    return changes;
+  }
+  return FailedPrecondition("this is the last admin who can log in: make another one first");
+}
+
+}  // namespace quadraft::node

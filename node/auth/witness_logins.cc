@@ -1,0 +1,109 @@
+#include "node/auth/witness_logins.h"
+
+#include <utility>
+
+#include "core/auth/secrets.h"
+#include "core/base/bytes.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr Duration kOldLeaderPatience = seconds(1);
+constexpr std::string_view kNotRequired = "open";  // The answer where nobody has to log in.
+
+// What Logins::Identify looks at, and the right.
+std::string EncodeQuestion(const http::Request& request, auth::Right needed) {
+  std::string question;
+  PutVarint(&question, needed);
+  PutLengthPrefixed(&question, http::Find(request.headers, "authorization"));
+  PutLengthPrefixed(&question,
+                    request.client.substr(0, request.client.rfind(':')));  // Not its port.
+  for (const std::string& name : request.certificate_names) PutLengthPrefixed(&question, name);
+  return question;
+}
+
+bool DecodeQuestion(std::string_view question, http::Request* request, uint64_t* needed) {
+  std::string_view authorization, client, name;
+  if (!GetVarint(&question, needed) || !GetLengthPrefixed(&question, &authorization) ||
+      !GetLengthPrefixed(&question, &client))
+    return false;
+  if (!authorization.empty()) request->headers = {{"authorization", std::string(authorization)}};
+  request->client = client;
+  while (!question.empty()) {
+    if (!GetLengthPrefixed(&question, &name)) return false;
+    request->certificate_names.emplace_back(name);
+  }
+  return true;
+}
+
+}  // namespace
+
+WitnessLogins::WitnessLogins(Env& env, Shard& first, Access& access, Logins& logins,
+                             RpcEndpoint& rpc, TaskScope& tasks)
+    : env_(env),
+      first_(first),
+      access_(access),
+      logins_(logins),
+      tasks_(tasks),
+      calls_(env, rpc, tasks) {
+  rpc.Handle(
+      RpcMethod::kJudge, [this](NodeId, std::string_view question, RpcEndpoint::Reply reply) {
+        tasks_.Spawn(
+            [](WitnessLogins& self, std::string question, RpcEndpoint::Reply reply) -> Task<void> {
+              reply(co_await self.Answer(std::move(question)));
+            }(*this, std::string(question), std::move(reply)));
+      });
+}
+
+Task<StatusOr<std::string>> WitnessLogins::Answer(std::string question) {
+  http::Request request;
+  uint64_t needed = 0;
+  if (!DecodeQuestion(question, &request, &needed))
+    co_return DataLoss("a login that a witness passed on could not be decoded");
+  if (first_.is_witness()) co_return Unavailable("this node is a witness, too");
+  if (!access_.required()) co_return std::string(kNotRequired);
+  http::Headers more;  // A witness cannot pass a ticket's reply on.
+  QR_CO_ASSIGN_OR_RETURN(const By by, co_await logins_.Identify(request, &more));
+  QR_CO_RETURN_IF_ERROR(access_.Check(by, static_cast<auth::Right>(needed)));
+  co_return std::string();
+}
+
+Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right needed) {
+  required_ |= access_.required();  // By its own setting.
+  const MonotonicTime deadline = env_.clock().Now() + (required_ ? kPatience : kOpenPatience);
+  const bool of_data = needed != auth::kSee && needed != auth::kOperate && needed != auth::kAdmin;
+  if (of_data && required_)
+    co_return Unavailable("this node is a witness, which has no data: ask another node");
+  if (of_data)
+    co_return OkStatus();  // Whoever leads refuses updates of nobody where logins are asked for.
+  std::string question = EncodeQuestion(request, needed);
+  const std::string digest = auth::Sha256Hex(question);
+  Status last = Unavailable("no leader is known");
+  while (env_.clock().Now() < deadline) {
+    if (const auto leader = first_.leader(); leader && !first_.leads()) {
+      const Duration left = deadline - env_.clock().Now();
+      const auto answer = co_await calls_.Call(first_, *leader, RpcMethod::kJudge, question, left,
+                                               kOldLeaderPatience);
+      last = answer.status();
+      const bool said =
+          last.ok() || absl::IsUnauthenticated(last) || absl::IsPermissionDenied(last);
+      if (said) required_ = !answer.ok() || *answer != kNotRequired;
+      if (absl::IsUnimplemented(last))
+        co_return OkStatus();  // An older program, which knows no logins.
+      if (last.ok()) {
+        if (known_.size() >= kKnownMax) known_.clear();
+        known_[digest] = env_.clock().Now() + kKnownFor;
+      }
+      if (!absl::IsUnavailable(last) && !absl::IsDeadlineExceeded(last)) co_return last;
+    }
+    co_await Sleep(env_.executor(), Shard::kLeaderPollInterval);
+  }
+  if (!required_) co_return OkStatus();
+  const auto known = known_.find(digest);
+  if (known != known_.end() && env_.clock().Now() < known->second) co_return OkStatus();
+  co_return Unavailable(
+      "this node is a witness, which keeps no accounts, and the node that leads cannot be asked: ",
+      last.message());
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,94 @@
+#include "node/backup/misplaced_quads.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "core/env/overlay_env.h"
+#include "node/cluster/shard_agreement.h"
+#include "node/shard/shards.h"
+#include "node/shard/storage.h"
+
+namespace quadraft::node {
+namespace {
+
+// Applies the entries that the state lacks, and joins the pieces of long proposals as a replica
+// does. The commit index on disk lags, so all entries count.
+Status ApplyLogTail(const std::vector<raft::Entry>& entries, store::GraphState* state) {
+  std::string pieces;
+  RaftTerm pieces_term;
+  for (raft::Entry entry : entries) {
+    if (std::exchange(pieces_term, entry.term) != entry.term) pieces.clear();
+    if (entry.kind == raft::EntryKind::kPiece || entry.kind == raft::EntryKind::kLastPiece) {
+      if (entry.payload != nullptr) pieces += *entry.payload;
+      entry.payload = nullptr;
+    }
+    if (entry.kind == raft::EntryKind::kLastPiece) {
+      entry.payload = std::make_shared<const std::string>(std::exchange(pieces, {}));
+    }
+    if (entry.index != state->applied_index().Next()) continue;
+    QR_RETURN_IF_ERROR(state->Apply({&entry, 1}).status());
+  }
+  return OkStatus();
+}
+
+Status FindMisplacedIn(const Storage& storage, const ShardMap& map, size_t shard,
+                       Placement* placement) {
+  const std::vector<meta::ShardRow>& rows = storage.shards();
+  const auto view = storage.state(rows[shard].group).LatestView();
+  const auto scan = view->Scan({.permutation = store::Permutation::kSpog});
+  store::ColumnBatch batch;
+  TermId last;
+  size_t owner = shard;
+  while (true) {
+    QR_ASSIGN_OR_RETURN(const size_t count, scan->Next(&batch));
+    if (count == 0) return OkStatus();
+    for (const TermId id : batch.columns[0]) {
+      if (std::exchange(last, id) != id) {
+        QR_ASSIGN_OR_RETURN(rdf::Term subject, view->Lookup(id));
+        owner = map.Of(subject);
+        if (owner != shard && placement->examples.size() < Placement::kExamplesMax) {
+          placement->examples.push_back({std::move(subject), rows[shard].id, rows[owner].id});
+        }
+      }
+      if (owner != shard) ++placement->misplaced;
+    }
+  }
+}
+
+}  // namespace
+
+StatusOr<Placement> CheckPlacement(Env& env, NodeId id) {
+  OverlayEnv overlay(env);
+  // The log's tail stays in memory, because only this thread may use the overlay.
+  constexpr size_t kNever = size_t{1} << 48;
+  Storage::Options options{.id = id, .voters = {id}, .alone = true};
+  options.state.index.recent_rows_max = options.state.recent_term_bytes_max = kNever;
+  options.state.moved_from = kNever;
+  QR_ASSIGN_OR_RETURN(const auto storage, Storage::Open(overlay, std::move(options)));
+  auto recovered = storage->log().TakeRecovered();
+  Placement placement{.shards = static_cast<uint32_t>(storage->shards().size())};
+  if (!storage->has_several()) {
+    constexpr GroupId kGroup = meta::MetaData::kFirstGroup;
+    const std::vector<raft::Entry>& entries = recovered[kGroup].entries;
+    const bool several = IsOfSeveralShards(storage->state(kGroup)) ||
+                         std::any_of(entries.begin(), entries.end(), [](const raft::Entry& entry) {
+                           return IsOfSeveralShards(entry);
+                         });
+    if (several) return FolderLacksShards(id);
+    return placement;
+  }
+  if (storage->is_witness()) return placement;
+  std::vector<uint32_t> begins;
+  for (const meta::ShardRow& row : storage->shards()) begins.push_back(row.buckets.begin);
+  const ShardMap map(std::move(begins), store::GraphState::Options().dictionary.fingerprint);
+  for (size_t shard = 0; shard < map.size(); ++shard) {
+    const GroupId group = storage->shards()[shard].group;
+    QR_RETURN_IF_ERROR(ApplyLogTail(recovered[group].entries, &storage->state(group)));
+    QR_RETURN_IF_ERROR(FindMisplacedIn(*storage, map, shard, &placement));
+  }
+  return placement;
+}
+
+}  // namespace quadraft::node

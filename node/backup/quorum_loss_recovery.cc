@@ -1,0 +1,150 @@
+#include "node/backup/quorum_loss_recovery.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/replica/identity.h"
+#include "node/cluster/cluster_metadata.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr std::string_view kIdentityFiles[] = {"log/identity", "log/identity-shards"};
+
+StatusOr<NodeId> OwnerOf(Disk& disk) {
+  for (const std::string_view path : kIdentityFiles) {
+    QR_ASSIGN_OR_RETURN(const std::optional<replica::Identity> identity,
+                        replica::ReadIdentity(disk, std::string(path)));
+    if (!identity) continue;
+    for (const auto& [node, contact] : identity->founders) {
+      if (contact.disk == identity->disk) return node;
+    }
+    return InvalidArgument("the folder does not say which node's it is: say --node NUMBER");
+  }
+  return NotFound("this is no folder of a node: there is no log/identity in it");
+}
+
+}  // namespace
+
+StatusOr<std::unique_ptr<Survivor>> Survivor::Open(Env& env, NodeId id) {
+  const auto owner = OwnerOf(env.disk());
+  if (absl::IsNotFound(owner.status()) || (id == NodeId{} && !owner.ok())) return owner.status();
+  if (owner.ok() && id != NodeId{} && id != *owner)
+    return InvalidArgument("the folder is that of node ", *owner, ", and not of node ", id);
+  std::unique_ptr<Survivor> survivor(new Survivor(env, owner.value_or(id)));
+  QR_ASSIGN_OR_RETURN(
+      survivor->storage_,
+      Storage::Open(env, {.id = survivor->id_, .voters = {survivor->id_}, .alone = true}));
+  QR_RETURN_IF_ERROR(survivor->ReadGroups());
+  return survivor;
+}
+
+Status Survivor::ReadGroups() {
+  const auto recovered = storage_->log().TakeRecovered();
+  for (const GroupId id : storage_->groups()) {
+    const replica::StateMachine& machine = storage_->Machine(id);
+    Group group{.id = id,
+                .applied = machine.applied_index(),
+                .last = machine.applied_index(),
+                .term = machine.applied_term()};
+    std::string members = machine.configuration().payload;
+    if (const auto found = recovered.find(id); found != recovered.end()) {
+      const replica::RecoveredGroup& log = found->second;
+      group.committed = log.hard_state.commit;
+      group.term = std::max(group.term, log.hard_state.term);
+      for (const raft::Entry& entry : log.entries) {
+        group.last = std::max(group.last, entry.index);
+        if (entry.kind == raft::EntryKind::kConfiguration && entry.payload != nullptr)
+          members = *entry.payload;
+      }
+    }
+    if (!members.empty()) {
+      QR_ASSIGN_OR_RETURN(group.members, raft::DecodeConfiguration(members));
+    }
+    groups_.push_back(std::move(group));
+  }
+  if (has_several_shards() && !is_witness()) FindTransactionDamage(recovered);
+  return OkStatus();
+}
+
+void Survivor::FindTransactionDamage(const std::map<GroupId, replica::RecoveredGroup>& logs) {
+  std::vector<ShardRemains> shards;
+  for (const meta::ShardRow& row : storage_->shards()) {
+    const store::GraphState& state = storage_->state(row.group);
+    shards.push_back(
+        {.row = row, .transactions = &state.transactions(), .applied = state.applied_index()});
+    if (const auto log = logs.find(row.group); log != logs.end())
+      shards.back().log = log->second.entries;
+  }
+  transaction_damage_ = FindTornTransactions(shards);
+}
+
+uint64_t Survivor::quads() const {
+  uint64_t quads = 0;
+  for (const meta::ShardRow& shard : storage_->shards())
+    quads += storage_->state(shard.group).quad_count();
+  return quads;
+}
+
+Status Survivor::Check() const {
+  for (const meta::ShardRow& shard : storage_->shards())
+    QR_RETURN_IF_ERROR(
+        Annotate(storage_->state(shard.group).CheckConsistency(), StrCat("group ", shard.group)));
+  return OkStatus();
+}
+
+// What the new cluster must apply in a group before it serves a client.
+std::vector<std::string> Survivor::FirstProposals(GroupId group) {
+  // The oracle's log may be behind those of the shards, and no timestamp may be given out twice.
+  if (group == meta::MetaData::kMetaGroup)
+    return {meta::EncodeReserve(transaction_damage_.newest.Next().value())};
+  std::vector<std::string> proposals = transaction_damage_.endings[group];
+  if (group == meta::MetaData::kFirstGroup &&
+      storage_->state(group).records().Find(kClusterRecord) != nullptr) {
+    proposals.push_back(
+        txn::EncodeRecordChanges({{std::string(kClusterRecord), NewClusterId(env_)}}));
+  }
+  return proposals;
+}
+
+// The last configuration in a log counts, committed or not; so this node can elect itself, and then commits all that is before it.
+Status Survivor::Append(const Group& group) {
+  store::WriteAheadLog& log = storage_->log();
+  const RaftTerm term = group.term.Next();
+  const auto payload =
+      std::make_shared<const std::string>(raft::EncodeConfiguration(raft::Configuration({id_})));
+  const raft::Entry alone{.term = term,
+                          .index = group.last.Next(),
+                          .kind = raft::EntryKind::kConfiguration,
+                          .payload = payload};
+  QR_RETURN_IF_ERROR(log.SaveHardState(
+      group.id, {.term = term, .vote = id_, .commit = std::max(group.committed, group.applied)}));
+  std::vector<raft::Entry> entries = {alone};
+  for (std::string& proposal : FirstProposals(group.id)) {
+    entries.push_back({.term = term,
+                       .index = entries.back().index.Next(),
+                       .kind = raft::EntryKind::kNormal,
+                       .payload = std::make_shared<const std::string>(std::move(proposal))});
+  }
+  return log.Append(group.id, entries);
+}
+
+Task<Status> Survivor::FoundCluster() {
+  if (is_witness())
+    co_return FailedPrecondition(
+        "node ", id_,
+        " is a witness: it has the log and no data, and cannot be a cluster by itself");
+  for (const Group& group : groups_) {
+    // What a state has and its log has not is no use before an entry: the log begins behind it then.
+    if (group.last == group.applied) {
+      QR_CO_RETURN_IF_ERROR(storage_->Machine(group.id).MakeDurable(group.applied));
+      QR_CO_RETURN_IF_ERROR(storage_->log().SaveSnapshotMark(
+          group.id, group.applied, storage_->Machine(group.id).applied_term()));
+    }
+    QR_CO_RETURN_IF_ERROR(Append(group));
+  }
+  co_return co_await Callback<Status>([&](auto done) { storage_->log().Sync(std::move(done)); });
+}
+
+}  // namespace quadraft::node

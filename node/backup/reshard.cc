@@ -1,0 +1,196 @@
+#include "node/backup/reshard.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "core/base/mutant.h"
+#include "core/replica/identity.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/shard/shards.h"
+#include "node/shard/storage.h"
+#include "store/state/snapshot_chunk.h"
+#include "store/state/view_snapshot.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr size_t kChunkQuads = 4096;
+constexpr uint64_t kFirstTimestamps =
+    1 << 20;  // Reserved at once: those of the quads are below all that are given out later.
+constexpr RaftTerm kTerm{1};
+
+// Takes in the quads of one shard.
+class Part {
+ public:
+  Status Open(store::GraphState& state, LogIndex index) {
+    index_ = index;
+    QR_ASSIGN_OR_RETURN(writer_, state.BeginSnapshot(index, kTerm, {}));
+    return OkStatus();
+  }
+  Status Add(rdf::Quad quad) {
+    digest_.Add(rdf::QuadFingerprint(quad));
+    ++count_;
+    quads_.push_back(std::move(quad));
+    return quads_.size() < kChunkQuads ? OkStatus() : Flush();
+  }
+  Status Finish(const txn::SessionTable& sessions, const txn::RecordTable& records) {
+    QR_RETURN_IF_ERROR(Flush());
+    for (const std::string& chunk : store::EncodeTableChunks(sessions, records, &number_))
+      QR_RETURN_IF_ERROR(writer_->AddChunk(chunk));
+    store::SnapshotEnd end{.index = index_,
+                           .term = kTerm,
+                           .quad_count = count_,
+                           .digest = digest_,
+                           .sessions = sessions.summary(),
+                           .records = records.summary()};
+    end.transactions.last = Timestamp{1};
+    QR_RETURN_IF_ERROR(writer_->AddChunk(store::EncodeSnapshotChunk({number_++, end})));
+    return writer_->Commit();
+  }
+
+ private:
+  Status Flush() {
+    if (quads_.empty()) return OkStatus();
+    return writer_->AddChunk(store::EncodeSnapshotChunk({number_++, std::exchange(quads_, {})}));
+  }
+
+  std::unique_ptr<replica::SnapshotWriter> writer_;
+  LogIndex index_;
+  std::vector<rdf::Quad> quads_;
+  uint64_t number_ = 0, count_ = 0;
+  Hash128 digest_;
+};
+
+// Each subject's terms come together, so a few of them are looked up once.
+class QuadSource {
+ public:
+  explicit QuadSource(std::shared_ptr<const store::ReadView> view)
+      : view_(std::move(view)), scan_(view_->Scan({.permutation = store::Permutation::kSpog})) {}
+
+  // The next few; empty: there are no more.
+  StatusOr<std::vector<rdf::Quad>> Next() {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan_->Next(&batch_));
+    std::vector<rdf::Quad> quads(rows);
+    terms_.clear();
+    for (size_t row = 0; row < rows; ++row) {
+      rdf::Term* const terms[] = {&quads[row].subject, &quads[row].predicate, &quads[row].object,
+                                  &quads[row].graph};
+      for (size_t column = 0; column < 4; ++column) {
+        const auto [known, fresh] = terms_.try_emplace(batch_.columns[column][row]);
+        if (fresh) {
+          QR_ASSIGN_OR_RETURN(known->second, view_->Lookup(known->first));
+        }
+        *terms[column] = known->second;
+      }
+    }
+    return quads;
+  }
+
+ private:
+  const std::shared_ptr<const store::ReadView> view_;
+  const std::unique_ptr<store::QuadScan> scan_;
+  store::ColumnBatch batch_;
+  absl::flat_hash_map<TermId, rdf::Term> terms_;
+};
+
+// New timestamps lie above `restored`, so that a client never sees `log_index` go back.
+Status FoundMap(uint32_t shards, LogIndex restored, replica::StateMachine* meta) {
+  const uint64_t reserved = std::max(kFirstTimestamps, restored.value());
+  for (const std::string& command : {meta::EncodeFound(shards), meta::EncodeReserve(reserved)}) {
+    const raft::Entry entry{.term = kTerm,
+                            .index = meta->applied_index().Next(),
+                            .payload = std::make_shared<const std::string>(command)};
+    QR_RETURN_IF_ERROR(meta->Apply({&entry, 1}).status());
+  }
+  return OkStatus();
+}
+
+}  // namespace
+
+Status CheckFolderIsUnused(Disk& disk) {
+  if (!disk.Exists("log") && !disk.Exists("state")) return OkStatus();
+  return FailedPrecondition(
+      "the folder is a node's already: name one that is empty, or not there yet");
+}
+
+LogIndex RestoredLogStart(const store::GraphState& restored) {
+  if (QR_MUTANT("restored-log-starts-below-sessions")) return LogIndex{1};
+  const std::vector<LogIndex> numbers = restored.sessions().Numbers();
+  return std::max(restored.applied_index(), numbers.empty() ? LogIndex{} : numbers.back());
+}
+
+Status BelongToOne(NodeId node, replica::StateMachine* machine) {
+  const auto payload =
+      std::make_shared<const std::string>(raft::EncodeConfiguration(raft::Configuration({node})));
+  const raft::Entry alone{.term = std::max(machine->applied_term(), kTerm),
+                          .index = machine->applied_index().Next(),
+                          .kind = raft::EntryKind::kConfiguration,
+                          .payload = payload};
+  return machine->Apply({&alone, 1}).status();
+}
+
+Status BeginLogBehind(GroupId group, replica::StateMachine* machine, replica::LogStore* log) {
+  const LogIndex index = machine->applied_index();
+  const RaftTerm term = machine->applied_term();
+  QR_RETURN_IF_ERROR(machine->MakeDurable(index));
+  QR_RETURN_IF_ERROR(log->SaveHardState(group, {.term = term, .vote = {}, .commit = index}));
+  return log->SaveSnapshotMark(group, index, term);
+}
+
+Status WriteOwnIdentity(Env& env, NodeId node, std::string_view path) {
+  const uint64_t disk = env.random("restore/disk").Next() | 1;
+  const replica::Identity identity{
+      .disk = disk, .admitted = true, .founders = {{node, {.address = {}, .disk = disk}}}};
+  return replica::WriteIdentity(env.disk(), std::string(path.substr(0, path.rfind('/'))),
+                                std::string(path), identity);
+}
+
+Task<Status> Distribute(Env& env, DistributeOptions options, const store::GraphState& from) {
+  QR_CO_RETURN_IF_ERROR(CheckFolderIsUnused(env.disk()));
+  auto opened = Storage::Open(env, {.id = options.id,
+                                    .shards = options.shards,
+                                    .voters = {options.id},
+                                    .witness = false,
+                                    .log = {},
+                                    .kv = options.kv,
+                                    .state = {}});
+  if (!opened.ok()) co_return opened.status();
+  Storage& storage = **opened;
+  const LogIndex start = RestoredLogStart(from);
+  std::vector<uint32_t> begins;
+  std::vector<Part> parts(storage.shards().size());
+  for (size_t i = 0; i < parts.size(); ++i) {
+    begins.push_back(storage.shards()[i].buckets.begin);
+    QR_CO_RETURN_IF_ERROR(parts[i].Open(storage.state(storage.shards()[i].group), start));
+  }
+  const ShardMap map(std::move(begins), store::GraphState::Options().dictionary.fingerprint);
+  QuadSource source(from.LatestView());
+  while (true) {
+    QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads, source.Next());
+    if (quads.empty()) break;
+    for (rdf::Quad& quad : quads) {
+      const size_t part = map.Of(quad.subject);
+      QR_CO_RETURN_IF_ERROR(parts[part].Add(std::move(quad)));
+    }
+    co_await Sleep(env.executor(), Duration(0));  // The store has work of its own to do in between.
+  }
+  txn::RecordTable records = from.records();
+  QR_CO_RETURN_IF_ERROR(records.Apply({{std::string(kClusterRecord), options.cluster}}));
+  QR_CO_RETURN_IF_ERROR(parts.front().Finish(from.sessions(), records));
+  for (size_t i = 1; i < parts.size(); ++i)
+    QR_CO_RETURN_IF_ERROR(parts[i].Finish(txn::SessionTable(), txn::RecordTable()));
+  QR_CO_RETURN_IF_ERROR(
+      FoundMap(options.shards, from.applied_index(), &storage.Machine(meta::MetaData::kMetaGroup)));
+  for (const GroupId group : storage.groups()) {
+    QR_CO_RETURN_IF_ERROR(BelongToOne(options.id, &storage.Machine(group)));
+    QR_CO_RETURN_IF_ERROR(BeginLogBehind(group, &storage.Machine(group), &storage.log()));
+  }
+  QR_CO_RETURN_IF_ERROR(
+      co_await Callback<Status>([&](auto done) { storage.log().Sync(std::move(done)); }));
+  co_return WriteOwnIdentity(env, options.id, storage.identity_file());
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,180 @@
+#include "node/backup/restore.h"
+
+#include <utility>
+
+#include "node/backup/reshard.h"
+#include "node/cluster/cluster_metadata.h"
+#include "store/state/snapshot_chunk.h"
+#include "store/state/view_snapshot.h"
+
+namespace quadraft::node {
+
+StatusOr<std::unique_ptr<Restore>> Restore::Begin(Env& env, const RestoreOptions& options) {
+  QR_RETURN_IF_ERROR(CheckFolderIsUnused(env.disk()));
+  std::unique_ptr<Restore> restore(new Restore(env, options));
+  QR_ASSIGN_OR_RETURN(
+      restore->storage_,
+      Storage::Open(env,
+                    {.id = options.id, .shards = 1, .voters = {options.id}, .kv = options.kv}));
+  return restore;
+}
+
+Status Restore::Add(const store::BackupRecord& record) {
+  switch (record.kind) {
+    case store::BackupRecordKind::kStream: {
+      QR_ASSIGN_OR_RETURN(const store::BackupStream stream,
+                          store::DecodeBackupStream(record.bytes));
+      writer_ = nullptr;  // What a stream that broke off has brought stays for this one.
+      nothing_new_ = whole_ && stream.index == state().applied_index();
+      if (nothing_new_) return OkStatus();
+      QR_ASSIGN_OR_RETURN(writer_,
+                          storage_->state(kGroup).BeginSnapshot(stream.index, stream.term, {}));
+      return OkStatus();
+    }
+    case store::BackupRecordKind::kChunk:
+      return AddChunk(record.bytes);
+    case store::BackupRecordKind::kBase:
+      return OkStatus();
+    case store::BackupRecordKind::kEntry: {
+      QR_ASSIGN_OR_RETURN(const store::BackupEntry entry, store::DecodeBackupEntry(record.bytes));
+      return AddEntry(entry);
+    }
+    case store::BackupRecordKind::kTime: {
+      QR_ASSIGN_OR_RETURN(const store::BackupTime time, store::DecodeBackupTime(record.bytes));
+      return AddTime(time);
+    }
+  }
+  return DataLoss("backup: unknown record");
+}
+
+Status Restore::AddChunk(std::string_view chunk) {
+  if (nothing_new_) return OkStatus();
+  if (writer_ == nullptr) return DataLoss("backup: a chunk without a stream");
+  QR_ASSIGN_OR_RETURN(const store::ChunkOutline outline, store::OutlineOf(chunk));
+  QR_RETURN_IF_ERROR(writer_->AddChunk(chunk));
+  if (!outline.end) return OkStatus();
+  QR_RETURN_IF_ERROR(writer_->Commit());
+  writer_ = nullptr;
+  whole_ = true;
+  return OkStatus();
+}
+
+// Entries from before the state are there for the pieces of long proposals that end behind it.
+Status Restore::AddEntry(const store::BackupEntry& entry) {
+  if (!whole_) return DataLoss("backup: entries of the log before a whole state");
+  if (last_entry_ != LogIndex{} && entry.index != last_entry_.Next()) {
+    if (entry.index <= last_entry_) return OkStatus();  // Two archives overlap.
+    pieces_.clear();  // A gap: good if the state has what is missing, else Apply says so.
+  }
+  last_entry_ = entry.index;
+  const auto kind = static_cast<raft::EntryKind>(entry.kind);
+  if (std::exchange(pieces_term_, entry.term) != entry.term) pieces_.clear();
+  raft::Entry next{.term = entry.term, .index = entry.index, .kind = raft::EntryKind::kNoop};
+  if (kind == raft::EntryKind::kPiece) {
+    pieces_ += entry.payload;
+  } else if (kind == raft::EntryKind::kLastPiece || kind == raft::EntryKind::kNormal) {
+    next.kind = raft::EntryKind::kNormal;
+    const std::string before =
+        kind == raft::EntryKind::kLastPiece ? std::exchange(pieces_, "") : "";
+    next.payload = std::make_shared<const std::string>(before + std::string(entry.payload));
+  }
+  waiting_.push_back(std::move(next));
+  return OkStatus();
+}
+
+Status Restore::AddTime(const store::BackupTime& time) {
+  if (reached_) return OkStatus();
+  const bool interrupted = std::exchange(interrupted_, time.unix_ms == store::kArchiveInterrupted);
+  if (interrupted_) return OkStatus();
+  std::vector<raft::Entry> entries = std::exchange(waiting_, {});
+  const LogIndex applied = state().applied_index();
+  std::erase_if(entries, [applied](const raft::Entry& entry) { return entry.index <= applied; });
+  if (time.unix_ms > options_.until_unix_ms) {
+    reached_ = true;
+    if (entries.empty() || (!interrupted && entries.front().index == applied.Next()))
+      return OkStatus();
+    return FailedPrecondition("the log was not being archived at that time, so it is not known ",
+                              "which of the entries ", applied.Next(), " to ", entries.back().index,
+                              " were committed by then; --to-index ", applied,
+                              " restores what is certain");
+  }
+  for (const raft::Entry& entry : entries) {
+    if (options_.stop_at_gap && entry.index != state().applied_index().Next()) {
+      behind_gap_ = entry.index;
+      reached_ = true;
+      return OkStatus();
+    }
+    reached_ = entry.index > options_.until;
+    if (reached_) break;
+    QR_RETURN_IF_ERROR(Apply(entry));
+  }
+  last_time_ms_ = time.unix_ms;
+  return OkStatus();
+}
+
+Status Restore::Apply(const raft::Entry& entry) {
+  if (entry.index != state().applied_index().Next()) {
+    return DataLoss("backup: entries ", state().applied_index().Next(), " to ",
+                    entry.index.Previous(), " of the log are missing");
+  }
+  return storage_->state(kGroup)
+      .Apply({&entry, 1})
+      .status();  // An entry that failed then fails again, alike.
+}
+
+// The state takes in a snapshot that builds upon itself and has no changes.
+Status Restore::SkipTo(LogIndex index) {
+  store::GraphState& state = storage_->state(kGroup);
+  if (index <= state.applied_index()) return OkStatus();
+  QR_ASSIGN_OR_RETURN(const auto writer, state.BeginSnapshot(index, state.applied_term(), {}));
+  uint64_t number = 0;
+  store::SnapshotStart start;
+  start.base.push_back({.from = 0, .version = state.applied_index()});
+  QR_RETURN_IF_ERROR(writer->AddChunk(store::EncodeSnapshotChunk({number++, std::move(start)})));
+  for (const auto& chunk : store::EncodeTableChunks(state.sessions(), state.records(), &number))
+    QR_RETURN_IF_ERROR(writer->AddChunk(chunk));
+  const store::SnapshotEnd end{.index = index,
+                               .term = state.applied_term(),
+                               .quad_count = state.quad_count(),
+                               .digest = state.content_digest(),
+                               .sessions = state.sessions().summary(),
+                               .records = state.records().summary()};
+  QR_RETURN_IF_ERROR(writer->AddChunk(store::EncodeSnapshotChunk({number, end})));
+  return writer->Commit();
+}
+
+Status Restore::MakeOwn(const std::string& cluster) {
+  QR_RETURN_IF_ERROR(SkipTo(RestoredLogStart(state())));
+  QR_RETURN_IF_ERROR(BelongToOne(options_.id, &storage_->state(kGroup)));
+  if (state().records().Find(kClusterRecord) == nullptr)
+    return OkStatus();  // Older programs may have to read it.
+  const auto payload = std::make_shared<const std::string>(
+      txn::EncodeRecordChanges({{std::string(kClusterRecord), cluster}}));
+  return Apply({.term = state().applied_term(),
+                .index = state().applied_index().Next(),
+                .kind = raft::EntryKind::kNormal,
+                .payload = payload});
+}
+
+StatusOr<Restored> Restore::Result() const {
+  if (!whole_) return DataLoss("the backup has no whole state: it was not finished");
+  return Restored{.index = state().applied_index(),
+                  .quads = state().quad_count(),
+                  .digest = state().content_digest(),
+                  .cluster = NewClusterId(env_),
+                  .log_ended = !reached_,
+                  .last_time_ms = last_time_ms_,
+                  .behind_gap = behind_gap_};
+}
+
+Task<StatusOr<Restored>> Restore::Finish() {
+  QR_CO_ASSIGN_OR_RETURN(const Restored restored, Result());
+  QR_CO_RETURN_IF_ERROR(MakeOwn(restored.cluster));
+  QR_CO_RETURN_IF_ERROR(BeginLogBehind(kGroup, &storage_->state(kGroup), &storage_->log()));
+  QR_CO_RETURN_IF_ERROR(
+      co_await Callback<Status>([&](auto done) { storage_->log().Sync(std::move(done)); }));
+  QR_CO_RETURN_IF_ERROR(WriteOwnIdentity(env_, options_.id, storage_->identity_file()));
+  co_return restored;
+}
+
+}  // namespace quadraft::node

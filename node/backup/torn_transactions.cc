@@ -1,0 +1,165 @@
+#include "node/backup/torn_transactions.h"
+
+#include <algorithm>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "core/txn/stamp.h"
+#include "core/txn/write_set.h"
+
+namespace quadraft::node {
+namespace {
+
+// What all shards together say about one transaction.
+struct TransactionTraces {
+  std::vector<std::shared_ptr<const txn::Prepare>> prepares;
+  std::map<ShardId, bool> decided;  // True where it is committed.
+  std::optional<Timestamp> committed_at;
+
+  void NoteDecision(ShardId shard, bool commit, Timestamp at) {
+    const bool first = decided.emplace(shard, commit).second;  // The first decision counts.
+    if (first && commit) committed_at = at;
+  }
+};
+
+class TornTransactionSearch {
+ public:
+  explicit TornTransactionSearch(std::span<const ShardRemains> shards) : shards_(shards) {
+    damage_.whole_below = Timestamp(std::numeric_limits<uint64_t>::max());
+  }
+
+  TransactionDamage Run() && {
+    for (const ShardRemains& shard : shards_) Replay(shard);
+    for (const auto& [id, traces] : traces_) {
+      if (traces.prepares.empty()) continue;
+      if (traces.committed_at) {
+        Complete(id, traces, *traces.committed_at);
+      } else if (traces.decided.empty()) {
+        NoteForgottenOutcome(id, *traces.prepares.front());
+      }
+    }
+    std::stable_sort(damage_.torn.begin(), damage_.torn.end(),
+                     [](const auto& a, const auto& b) { return a.committed_at < b.committed_at; });
+    return std::move(damage_);
+  }
+
+ private:
+  // Brings a copy of the shard's transaction table to the end of its log.
+  void Replay(const ShardRemains& shard) {
+    txn::TransactionTable& table = tables_.emplace(shard.row.id, *shard.transactions).first->second;
+    for (const auto& [id, record] : table.records()) {
+      if (record->prepare != nullptr) traces_[id].prepares.push_back(record->prepare);
+      if (!record->fact.decided()) continue;
+      const bool committed = record->fact.status == txn::TransactionStatus::kCommitted;
+      traces_[id].NoteDecision(shard.row.id, committed, record->fact.timestamp);
+    }
+    std::string pieces;
+    RaftTerm term;
+    for (const raft::Entry& entry : shard.log) {
+      if (std::exchange(term, entry.term) != entry.term) pieces.clear();
+      if (entry.payload == nullptr) continue;
+      txn::TransactionTable* const unapplied = entry.index > shard.applied ? &table : nullptr;
+      if (entry.kind == raft::EntryKind::kPiece) {
+        pieces += *entry.payload;
+      } else if (entry.kind == raft::EntryKind::kLastPiece) {
+        Read(shard.row.id, std::exchange(pieces, {}) + *entry.payload, unapplied);
+      } else if (entry.kind == raft::EntryKind::kNormal) {
+        Read(shard.row.id, *entry.payload, unapplied);
+      }
+    }
+    // A prepare that this shard lacks would have got at least the shard's last timestamp.
+    damage_.whole_below = std::min(damage_.whole_below, table.summary().last);
+    damage_.newest = std::max(damage_.newest, table.summary().last);
+    for (const auto& [id, record] : table.records())
+      damage_.newest = std::max(damage_.newest, record->fact.timestamp);
+  }
+
+  // `table` is null for an entry that the state has applied already.
+  void Read(ShardId shard, std::string_view payload, txn::TransactionTable* table) {
+    if (!txn::IsTransactionEntry(payload)) {
+      const auto stamp = txn::TakeStamp(&payload);
+      if (stamp && table != nullptr) table->Wrote(*stamp);
+      return;
+    }
+    auto entry = txn::DecodeTransactionEntry(payload);
+    if (!entry.ok()) return;  // The state machine passes over such an entry, too.
+    const bool commits = table != nullptr && table->Apply(*entry).commit != nullptr;
+    if (auto* const prepare = std::get_if<txn::Prepare>(&*entry)) {
+      TransactionTraces& traces = traces_[prepare->head.id];
+      traces.prepares.push_back(std::make_shared<const txn::Prepare>(std::move(*prepare)));
+    } else if (const auto* const decide = std::get_if<txn::Decide>(&*entry)) {
+      traces_[decide->id].NoteDecision(shard, table != nullptr ? commits : decide->commit,
+                                       decide->timestamp);
+    }
+  }
+
+  void Complete(const txn::TransactionId& id, const TransactionTraces& traces, Timestamp at) {
+    TornTransaction torn;
+    torn.committed_at = at;
+    const std::vector<BucketRange>& participants = traces.prepares.front()->head.participants;
+    for (const ShardRemains& shard : shards_) {
+      if (std::count(participants.begin(), participants.end(), shard.row.buckets) == 0) continue;
+      const txn::TransactionStatus status = tables_.at(shard.row.id).Find(id).status;
+      if (status == txn::TransactionStatus::kPrepared) {
+        End(shard, txn::Decide{.id = id, .commit = true, .timestamp = at});
+      } else if (status == txn::TransactionStatus::kUnknown) {
+        End(shard, txn::Refuse{id});
+      }
+      // A shard forgets a transaction only long after it has ended there.
+      const bool present = status == txn::TransactionStatus::kPrepared ||
+                           status == txn::TransactionStatus::kCommitted ||
+                           status == txn::TransactionStatus::kForgotten;
+      (present ? torn.present : torn.missing).push_back(shard.row.id);
+    }
+    if (torn.missing.empty()) return;
+    for (const auto& prepare : traces.prepares) AddSubjects(*prepare, &torn.subjects);
+    damage_.whole_below = std::min(damage_.whole_below, at);
+    damage_.torn.push_back(std::move(torn));
+  }
+
+  // A shard that is far behind may hold a prepare whose outcome the others have forgotten. Recovery
+  // aborts it, although it may have committed.
+  void NoteForgottenOutcome(const txn::TransactionId& id, const txn::Prepare& prepare) {
+    bool open = false, forgotten = false;
+    for (const auto& [shard, table] : tables_) {
+      const txn::TransactionStatus status = table.Find(id).status;
+      open |= status == txn::TransactionStatus::kPrepared;
+      forgotten |= status == txn::TransactionStatus::kForgotten;
+    }
+    if (open && forgotten) damage_.whole_below = std::min(damage_.whole_below, prepare.timestamp);
+  }
+
+  void End(const ShardRemains& shard, const txn::TransactionEntry& entry) {
+    damage_.endings[shard.row.group].push_back(txn::EncodeTransactionEntry(entry));
+  }
+
+  static void AddSubjects(const txn::Prepare& prepare, std::vector<std::string>* subjects) {
+    const auto writes = txn::DecodeWriteSet(prepare.writes);
+    if (!writes.ok()) return;  // It only reads in this shard, or it empties graphs.
+    for (const auto* quads : {&writes->deletes, &writes->inserts}) {
+      for (const rdf::Quad& quad : *quads) {
+        if (subjects->size() == TornTransaction::kSubjectsMax) return;
+        std::string text = quad.subject.kind == rdf::TermKind::kIri
+                               ? StrCat("<", quad.subject.value, ">")
+                               : StrCat("_:", quad.subject.value);
+        if (std::count(subjects->begin(), subjects->end(), text) == 0)
+          subjects->push_back(std::move(text));
+      }
+    }
+  }
+
+  const std::span<const ShardRemains> shards_;
+  std::map<ShardId, txn::TransactionTable> tables_;
+  std::map<txn::TransactionId, TransactionTraces> traces_;
+  TransactionDamage damage_;
+};
+
+}  // namespace
+
+TransactionDamage FindTornTransactions(std::span<const ShardRemains> shards) {
+  return TornTransactionSearch(shards).Run();
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,48 @@
+// Traces of a node's requests (docs/traces.md): where they begin, how they reach the leader and
+// other servers, and how they get to a collector.
+//
+//   TraceRequest(tracer, "/sparql", request, writer);             // Ends with the answer.
+//   trace::Span span(&tracer, TraceOf(writer), "read barrier");
+//
+// Loop only.
+#ifndef QUADRAFT_NODE_BASE_TRACES_H_
+#define QUADRAFT_NODE_BASE_TRACES_H_
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "core/proto/rpc.pb.h"
+#include "core/trace/tracer.h"
+#include "net/http/percent.h"
+#include "net/http/server.h"
+
+namespace quadraft::node {
+
+struct TraceOptions {
+  std::optional<http::Url> collector;  // Without one, nothing is traced.
+  http::Headers headers;               // Sent with each request to the collector.
+  uint64_t sampled_ppm = 0;            // As trace::Tracer takes it.
+};
+
+// Begins the span of a request, if its traceparent or chance wants one.
+void TraceRequest(trace::Tracer& tracer, std::string_view route, const http::Request& request,
+                  http::ResponseWriter& writer);
+// Adds the text of a query or update to the request's span, without its literals.
+void TraceText(http::ResponseWriter& writer, std::string_view operation, std::string_view text);
+
+// The parent for work that is done for a request.
+trace::Context TraceOf(http::ResponseWriter& writer);
+trace::Context TraceOf(const proto::MutationRequest& request);
+void PassOn(const trace::Context& context, proto::MutationRequest* request);
+void PassOn(const trace::Context& context, http::Headers* headers);
+
+// Sends the tracer's spans to the collector, for ever. `resource` describes this node.
+Task<void> ExportSpans(Env& env, trace::Tracer& tracer, TraceOptions options,
+                       trace::Attributes resource);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_BASE_TRACES_H_

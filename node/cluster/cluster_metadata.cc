@@ -1,0 +1,126 @@
+#include "node/cluster/cluster_metadata.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/replica/codec.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr Duration kLeaderTimeout = seconds(5);  // Of one request that is passed on.
+constexpr Duration kOldLeaderPatience{
+    0};  // A change is small: what an old leader did not answer at once has an unknown outcome.
+
+}  // namespace
+
+std::string NewClusterId(Env& env) {
+  Random& random = env.random("cluster/id");
+  const Hash128 id{random.Next(), random.Next()};
+  return id.ToHex();
+}
+
+ClusterRecords::ClusterRecords(Env& env, NodeId self, Shard& shard, replica::ReplicaHost& replicas,
+                               RpcEndpoint& rpc, TaskScope& tasks)
+    : env_(env),
+      self_(self),
+      shard_(shard),
+      replicas_(replicas),
+      tasks_(tasks),
+      calls_(env, rpc, tasks) {
+  rpc.Handle(
+      RpcMethod::kRecords, [this](NodeId, std::string_view payload, RpcEndpoint::Reply reply) {
+        tasks_.Spawn([](ClusterRecords& self, std::string payload,
+                        RpcEndpoint::Reply reply) -> Task<void> {
+          const Status done =
+              co_await self.Propose(std::move(payload), self.env_.clock().Now() + kLeaderTimeout);
+          if (done.ok()) {
+            reply(std::string());
+          } else {
+            reply(done);
+          }
+        }(*this, std::string(payload), std::move(reply)));
+      });
+}
+
+Status ClusterRecords::MayWrite(const std::vector<txn::RecordChange>& changes) const {
+  constexpr uint32_t kNeeded = replica::kWireVersionRecords;
+  const bool says_formats = std::any_of(changes.begin(), changes.end(), [](const auto& change) {
+    return change.name == kFormatsRecord;
+  });
+  // Once there are records the log holds what no older program reads. That a member is down, and has said nothing to a new leader, is no
+  // reason then: somebody's rights may have to be taken back.
+  if (shard_.state().records().summary().count > 0 && !says_formats) return OkStatus();
+  // No released program without records knows several shards, either.
+  if (replicas_.groups().size() > 1 && !says_formats) return OkStatus();
+  if (!replicas_.MembersSpeak(shard_.group(), kNeeded)) {
+    return FailedPrecondition(
+        "a member runs an older program, or has not answered yet: `quadraft upgrade status` shows "
+        "which");
+  }
+  if (says_formats || replicas_.AllSpeak(shard_.group(), kNeeded)) return OkStatus();
+  return FailedPrecondition(
+      "the cluster still writes only what the program of before its upgrade can read: `quadraft "
+      "upgrade finalize` ends that");
+}
+
+Task<Status> ClusterRecords::Propose(std::string payload, MonotonicTime deadline) {
+  const auto changes = txn::DecodeRecordChanges(payload);
+  if (!changes.ok()) co_return changes.status();
+  QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
+  QR_CO_RETURN_IF_ERROR(MayWrite(*changes));
+  // Heads of audit logs, alerts and prefixes change nobody's rights.
+  const bool of_rights = std::any_of(changes->begin(), changes->end(), [](const auto& change) {
+    return !change.name.starts_with("audit/") && !change.name.starts_with("alert/") &&
+           !change.name.starts_with(kPrefixRecords);
+  });
+  std::optional<Shard::RecordChange> under_way;
+  if (of_rights) under_way.emplace(shard_);
+  const auto applied = co_await Callback<StatusOr<replica::ProposalResult>>(
+      [&](auto done) { shard_.Propose(std::move(payload), std::move(done)); });
+  if (!applied.ok()) co_return applied.status();
+  co_return OkStatus();
+}
+
+Task<Status> ClusterRecords::Forward(NodeId leader, std::string payload, MonotonicTime deadline) {
+  const Duration timeout = std::min<Duration>(kLeaderTimeout, deadline - env_.clock().Now());
+  const auto answer = co_await calls_.Call(shard_, leader, RpcMethod::kRecords, std::move(payload),
+                                           timeout, kOldLeaderPatience);
+  if (absl::IsUnimplemented(answer.status()))
+    co_return FailedPrecondition("node ", leader,
+                                 ", which leads, runs an older program: upgrade it first");
+  QR_CO_RETURN_IF_ERROR(answer.status());
+  // It is done, whatever comes now: nobody is to send it again, or to be told that it is not.
+  while (!shard_.is_witness()) {
+    auto barrier = [&](auto done) { shard_.ReadBarrier(std::move(done), deadline); };
+    const Status applied = co_await Callback<Status>(std::move(barrier));
+    if (!absl::IsUnavailable(applied)) co_return applied;
+    if (env_.clock().Now() >= deadline)
+      co_return DeadlineExceeded("the change is made, and not known on this node yet: ",
+                                 applied.message());
+    co_await Sleep(env_.executor(), Shard::kLeaderPollInterval);
+  }
+  co_return OkStatus();
+}
+
+Task<Status> ClusterRecords::Change(std::vector<txn::RecordChange> changes,
+                                    MonotonicTime deadline) {
+  const std::string payload = txn::EncodeRecordChanges(changes);
+  Status last = Unavailable("no leader is known");
+  while (env_.clock().Now() < deadline) {
+    if (const auto leader = shard_.leader()) {
+      if (leader == self_) {
+        last = co_await Propose(payload, deadline);
+      } else {
+        last = co_await Forward(*leader, payload, deadline);
+      }
+      if (!absl::IsUnavailable(last)) co_return last;
+    }
+    co_await Sleep(env_.executor(), Shard::kLeaderPollInterval);
+  }
+  co_return Unavailable("nothing was done: ", last.message(),
+                        "; retry, and check that a majority of the nodes runs");
+}
+
+}  // namespace quadraft::node

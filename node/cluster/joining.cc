@@ -1,0 +1,52 @@
+#include "node/cluster/joining.h"
+
+#include <string>
+#include <utility>
+
+#include "node/base/errors.h"
+#include "node/cluster/shard_agreement.h"
+
+namespace quadraft::node {
+
+Joining::Joining(Env& env, NodeId self, RpcEndpoint& rpc) : env_(env), self_(self), rpc_(rpc) {
+  env_.network().OnMessage(Channel::kRaft,
+                           [weak = std::weak_ptr<Waiter>(waiter_)](NodeId from, std::string_view) {
+                             const std::shared_ptr<Waiter> waiter = weak.lock();
+                             if (waiter && *waiter) std::exchange(*waiter, nullptr)(from);
+                           });
+  // Without a handler this node would be taken for an older program with one shard.
+  rpc_.Handle(RpcMethod::kShardCount, [self](NodeId, std::string_view, RpcEndpoint::Reply reply) {
+    reply(Unavailable("node ", self, " has not joined a cluster yet"));
+  });
+}
+
+Task<uint32_t> Joining::LearnShards() {
+  while (true) {
+    const NodeId contact =
+        co_await Callback<NodeId>([&](auto done) { *waiter_ = std::move(done); });
+    const StatusOr<ShardCount> count = co_await AskShardCount(rpc_, contact);
+    if (!count.ok()) {
+      co_await Sleep(env_.executor(), ShardAgreement::kRetryDelay);
+      continue;
+    }
+    env_.Log(LogLevel::kInfo,
+             StrCat("node ", self_, " joins the cluster of node ", contact, ", which has ",
+                    count->shards, count->shards == 1 ? " shard" : " shards"));
+    co_return count->shards;
+  }
+}
+
+http::Response Joining::Answer(const http::Request& request) const {
+  const std::string why = StrCat("node ", self_, " belongs to no cluster yet: it waits for ",
+                                 "`quadraft member add ", self_, " HOST:PORT`");
+  const bool live = request.path == "/livez";
+  if (!live && request.path != "/readyz") {
+    return ErrorResponse(Unavailable("nothing was done: ", why),
+                         http::Find(request.headers, "accept"));
+  }
+  return {.status = live ? 200 : 503,
+          .headers = {{"content-type", "text/plain; charset=utf-8"}},
+          .body = live ? std::string("ok\n") : StrCat("[-]leader failed: ", why, "\n")};
+}
+
+}  // namespace quadraft::node

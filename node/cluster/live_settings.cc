@@ -1,0 +1,90 @@
+#include "node/cluster/live_settings.h"
+
+#include <utility>
+
+#include "core/base/bytes.h"
+
+namespace quadraft::node {
+namespace {
+
+// The records of settings, each with the setting that it is of.
+template <typename Do>
+void ForEachSetting(const txn::RecordTable& table, Do what) {
+  const auto& records = table.records();
+  for (auto it = records.lower_bound(kSettingRecords);
+       it != records.end() && it->first.starts_with(kSettingRecords); ++it) {
+    const Setting* const setting =
+        FindSetting(std::string_view(it->first).substr(kSettingRecords.size()));
+    if (setting != nullptr)
+      what(*setting, DecodeSettingValue(it->second));  // A newer program may know others.
+  }
+}
+
+}  // namespace
+
+std::string EncodeSettingValue(const SettingValue& value) {
+  std::string bytes;
+  for (const std::string& one : value) PutLengthPrefixed(&bytes, one);
+  return bytes;
+}
+
+StatusOr<SettingValue> DecodeSettingValue(std::string_view bytes) {
+  SettingValue value;
+  while (!bytes.empty()) {
+    std::string_view one;
+    if (!GetLengthPrefixed(&bytes, &one)) return DataLoss("a setting's value: malformed");
+    value.emplace_back(one);
+  }
+  return value;
+}
+
+Status CheckRule(std::string_view name, const SettingValue& value) {
+  if (name != "service-allow" && name != "load-allow") return OkStatus();
+  return Annotate(sparql::AllowList::Parse(value).status(), name);
+}
+
+Status LiveRules::SetOwn(Rules rules, SettingsInForce settings) {
+  QR_RETURN_IF_ERROR(sparql::AllowList::Parse(rules.service_allow).status());
+  QR_RETURN_IF_ERROR(sparql::AllowList::Parse(rules.load_allow).status());
+  own_ = std::move(rules);
+  settings_ = std::move(settings);
+  Refresh();
+  return OkStatus();
+}
+
+const Rules& LiveRules::Now() {
+  if (state_.records().summary() != seen_) Refresh();
+  return rules_;
+}
+
+void LiveRules::Refresh() {
+  seen_ = state_.records().summary();
+  rules_ = own_;
+  ForEachSetting(
+      state_.records(), [this](const Setting& setting, const StatusOr<SettingValue>& value) {
+        const bool good = value.ok() && CheckSetting(setting, *value).ok() &&
+                          CheckRule(setting.name, *value).ok();
+        if (!good)
+          return env_.Log(LogLevel::kError, StrCat("the cluster's value of ", setting.name,
+                                                   " cannot be read: this node's own counts"));
+        SetRule(setting.name, *value, &rules_);
+      });
+  services_ = sparql::AllowList::Parse(rules_.service_allow).value_or(sparql::AllowList());
+  documents_ = sparql::AllowList::Parse(rules_.load_allow).value_or(sparql::AllowList());
+  changed_(rules_);
+}
+
+SettingsInForce LiveRules::InForce() {
+  SettingsInForce all = settings_;
+  for (const SettingGroup& group : SettingsTable()) {
+    for (const Setting& setting : group.settings)
+      all.try_emplace(std::string(setting.name), SettingInForce{StandardValue(setting), "default"});
+  }
+  ForEachSetting(state_.records(),
+                 [&all](const Setting& setting, const StatusOr<SettingValue>& value) {
+                   if (value.ok()) all[std::string(setting.name)] = {*value, "cluster"};
+                 });
+  return all;
+}
+
+}  // namespace quadraft::node

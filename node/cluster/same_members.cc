@@ -1,0 +1,125 @@
+#include "node/cluster/same_members.h"
+
+#include <string>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/sim_points.h"
+
+namespace quadraft::node {
+namespace {
+
+using raft::ChangeKind;
+
+constexpr std::string_view kGroupsFollowed = "followed";  // An answer to RpcMethod::kSameMembers.
+
+bool IsCommitted(const raft::Raft& raft) {
+  return raft.configuration_index() <= raft.commit() && !raft.configuration().joint();
+}
+
+void AddContact(const raft::Configuration& model, const raft::Configuration& now, NodeId node,
+                raft::ConfigurationChange* change) {
+  const std::string& address = model.ContactOf(node).address;
+  if (!address.empty() && now.ContactOf(node).address != address)
+    change->contacts[node].address = address;
+}
+
+}  // namespace
+
+std::optional<raft::ConfigurationChange> StepTowards(const raft::Configuration& model,
+                                                     const raft::Configuration& now) {
+  raft::ConfigurationChange learners, rest;
+  for (const NodeId node : model.Members()) {
+    const bool witness = model.IsWitness(node);
+    if (!now.IsMember(node)) {
+      learners.changes.push_back(
+          {witness ? ChangeKind::kAddWitness : ChangeKind::kAddLearner, node});
+      AddContact(model, now, node, &learners);
+      continue;
+    }
+    if (model.IsVoter(node) && !now.IsVoter(node))
+      rest.changes.push_back({ChangeKind::kAddVoter, node});
+    if (!model.IsVoter(node) && now.IsVoter(node))
+      rest.changes.push_back({ChangeKind::kAddLearner, node});
+    AddContact(model, now, node, &rest);
+  }
+  if (!learners.changes.empty()) return learners;
+  for (const NodeId node : now.Members()) {
+    if (!model.IsMember(node)) rest.changes.push_back({ChangeKind::kRemove, node});
+  }
+  if (rest.changes.empty() && rest.contacts.empty()) return std::nullopt;
+  return rest;
+}
+
+SameMembers::SameMembers(Env& env, NodeId self, replica::ReplicaHost& replicas, RpcEndpoint& rpc,
+                         GroupId model)
+    : env_(env), self_(self), replicas_(replicas), rpc_(rpc), model_(model) {
+  rpc_.Handle(
+      RpcMethod::kSameMembers, [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+        uint64_t index = 0;
+        const bool followed = GetVarint(&request, &index) &&
+                              replicas_.raft(model_).configuration_index() >= LogIndex(index) &&
+                              AllAreSame();
+        reply(std::string(followed ? kGroupsFollowed : ""));
+      });
+}
+
+Task<bool> SameMembers::AllHaveFollowed(LogIndex index) {
+  const raft::Configuration model = replicas_.raft(model_).configuration();
+  if (model.IsMember(self_)) co_return AllAreSame();
+  std::string request;
+  PutVarint(&request, index.value());
+  bool told = false, older = false;
+  for (const NodeId voter : model.voters()) {
+    const auto answer = co_await Callback<StatusOr<std::string>>([&](auto done) {
+      rpc_.Call(voter, RpcMethod::kSameMembers, request, kInterval, std::move(done));
+    });
+    if (answer.ok() && *answer == kGroupsFollowed) co_return true;
+    told |= answer.ok();
+    older |= absl::IsUnimplemented(answer.status());
+  }
+  // Older programs cannot say. They finish the change without this node once it leads nothing.
+  co_return older && !told && replicas_.leading_groups() == 0;
+}
+
+bool SameMembers::AllAreSame() const {
+  const raft::Configuration& model = replicas_.raft(model_).configuration();
+  for (const GroupId group : replicas_.groups()) {
+    const raft::Raft& raft = replicas_.raft(group);
+    if (!IsCommitted(raft) || StepTowards(model, raft.configuration())) return false;
+  }
+  return true;
+}
+
+void SameMembers::LookLater() {
+  env_.executor().RunAfter(kInterval, [this, alive = std::weak_ptr<bool>(alive_)] {
+    if (alive.expired()) return;
+    Look();
+    LookLater();
+  });
+}
+
+void SameMembers::Look() {
+  const raft::Raft& first = replicas_.raft(model_);
+  if (first.configuration().voters().empty() || !IsCommitted(first) || replicas_.waiting()) return;
+  for (const GroupId group : replicas_.groups()) {
+    if (group != model_ && replicas_.is_leader(group) && IsCommitted(replicas_.raft(group)))
+      Follow(group, first.configuration());
+  }
+}
+
+void SameMembers::Follow(GroupId group, const raft::Configuration& model) {
+  auto change = StepTowards(model, replicas_.raft(group).configuration());
+  if (!change) return;
+  SIM_SOMETIMES(true, "group-follows-members");
+  if (!model.IsVoter(self_)) {  // Somebody who stays is to lead.
+    if (const auto next = replicas_.Successor(group, {}))
+      replicas_.TransferLeadership(group, *next).IgnoreError();
+    return;
+  }
+  // What is refused now (a learner that lacks too much) is asked for again.
+  replicas_.ChangeMembership(group, *std::move(change),
+                             [](const StatusOr<replica::ProposalResult>&) {});
+}
+
+}  // namespace quadraft::node

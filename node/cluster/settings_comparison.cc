@@ -1,0 +1,118 @@
+#include "node/cluster/settings_comparison.h"
+
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/hash.h"
+#include "node/base/json.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr size_t kSettingsMax = 256;  // That another node may name.
+
+}  // namespace
+
+Settings::Settings(Env& env, NodeId self, GroupId group, const replica::ReplicaHost& replicas,
+                   RpcEndpoint& rpc, TaskScope& tasks, const Values& own)
+    : env_(env), self_(self), group_(group), replicas_(replicas), rpc_(rpc), tasks_(tasks) {
+  SetOwn(own);
+  rpc_.Handle(RpcMethod::kSettings,
+              [this](NodeId from, std::string_view theirs, RpcEndpoint::Reply reply) {
+                OnSettings(from, theirs);
+                reply(Encode(own_));
+              });
+}
+
+void Settings::SetOwn(const Values& own) {
+  for (const auto& [name, value] : own) own_[name] = Fingerprint64(value);
+}
+
+std::string Settings::Encode(const Fingerprints& fingerprints) {
+  std::string bytes;
+  for (const auto& [name, fingerprint] : fingerprints) {
+    PutLengthPrefixed(&bytes, name);
+    PutFixed<uint64_t>(&bytes, fingerprint);
+  }
+  return bytes;
+}
+
+bool Settings::Decode(std::string_view bytes, Fingerprints* fingerprints) {
+  while (!bytes.empty() && fingerprints->size() < kSettingsMax) {
+    std::string_view name;
+    uint64_t fingerprint = 0;
+    if (!GetLengthPrefixed(&bytes, &name) || !GetFixed(&bytes, &fingerprint)) return false;
+    fingerprints->emplace(name, fingerprint);
+  }
+  return bytes.empty();
+}
+
+// Until each has answered, or is too old to know the question.
+Task<void> Settings::AskMembers() {
+  std::set<NodeId> answered = {self_};
+  while (true) {
+    bool all = !replicas_.raft(group_).configuration().Members().empty();
+    const raft::NodeSet members = replicas_.raft(group_).configuration().Members();
+    for (const NodeId node : members) {
+      if (answered.contains(node)) continue;
+      const auto theirs = co_await Callback<StatusOr<std::string>>([&](auto done) {
+        rpc_.Call(node, RpcMethod::kSettings, Encode(own_), kAskTimeout, std::move(done));
+      });
+      if (theirs.ok()) OnSettings(node, *theirs);
+      if (theirs.ok() || absl::IsUnimplemented(theirs.status())) {
+        answered.insert(node);
+      } else {
+        all = false;
+      }
+    }
+    if (all) co_return;
+    co_await Sleep(env_.executor(), kAskPause);
+  }
+}
+
+void Settings::OnSettings(NodeId from, std::string_view bytes) {
+  Fingerprints theirs;
+  if (!Decode(bytes, &theirs)) return;
+  std::vector<std::string> names;
+  for (const auto& [name, fingerprint] : own_) {
+    const auto found = theirs.find(name);  // Another version may not have it.
+    if (found != theirs.end() && found->second != fingerprint) names.push_back(name);
+  }
+  const auto known = different_.find(from);
+  if (known == different_.end() ? names.empty() : known->second == names) return;
+  if (names.empty()) {
+    env_.Log(LogLevel::kInfo, StrCat("node ", from, " has the same settings as this one now"));
+    different_.erase(known);
+    return;
+  }
+  std::string list;
+  for (const std::string& name : names) StrAppend(&list, list.empty() ? "--" : ", --", name);
+  env_.Log(
+      LogLevel::kWarning,
+      StrCat("node ", from, " was started with another ", list,
+             " than this one: the same query may have another answer there, or alerts may differ"));
+  different_[from] = std::move(names);
+}
+
+size_t Settings::MembersThatDiffer() const {
+  size_t count = 0;
+  const raft::NodeSet members = replicas_.raft(group_).configuration().Members();
+  for (const NodeId node : members) count += different_.count(node);
+  return count;
+}
+
+std::string Settings::Json() const {
+  std::string rows;
+  for (const auto& [node, names] : different_) {
+    std::string list;
+    for (const std::string& name : names)
+      StrAppend(&list, list.empty() ? "\"" : ", \"", name, "\"");
+    JsonObject row;
+    row.Add("node", node.value());
+    row.AddRaw("settings", StrCat("[", list, "]"));
+    StrAppend(&rows, rows.empty() ? "" : ", ", row.Text());
+  }
+  return StrCat("[", rows, "]");
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,197 @@
+#include "node/cluster/shard_agreement.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/mutant.h"
+#include "core/txn/stamp.h"
+#include "core/txn/transaction.h"
+
+namespace quadraft::node {
+namespace {
+
+Task<StatusOr<std::string>> CallAboutShards(RpcEndpoint& rpc, NodeId peer, RpcMethod method,
+                                            std::string request) {
+  co_return co_await Callback<StatusOr<std::string>>([&](auto done) {
+    rpc.Call(peer, method, std::move(request), ShardAgreement::kAskTimeout, std::move(done));
+  });
+}
+
+// An update of `shard` with a syntax error. An older program answers it at once and changes
+// nothing: with Unimplemented when it has one shard, with DataLoss when it lacks that shard, and
+// with InvalidArgument otherwise.
+std::string ShardProbe(uint32_t shard) {
+  proto::MutationRequest request;
+  request.set_update("?");
+  std::string bytes;
+  PutVarint(&bytes, shard);
+  PutVarint(&bytes, 1);  // The timeout in milliseconds.
+  return bytes + request.SerializeAsString();
+}
+
+// Finds the number of shards of a program without RpcMethod::kShardCount, by binary search.
+Task<StatusOr<ShardCount>> ProbeShardCount(RpcEndpoint& rpc, NodeId peer) {
+  uint32_t least = 1, most = meta::kShardsMax;
+  while (least < most) {
+    const uint32_t shard = least + (most - least) / 2;
+    const auto answer =
+        co_await CallAboutShards(rpc, peer, RpcMethod::kMutateShard, ShardProbe(shard));
+    if (absl::IsUnimplemented(answer.status())) co_return ShardCount{.shards = 1};
+    if (absl::IsInvalidArgument(answer.status())) {
+      least = shard + 1;
+    } else if (absl::IsDataLoss(answer.status())) {
+      most = shard;
+    } else {
+      co_return Unavailable("node ", peer, " did not say how many shards it has");
+    }
+  }
+  // Only the elected leader of the map's group grants a timestamp.
+  const auto granted = co_await CallAboutShards(rpc, peer, RpcMethod::kGrant, std::string());
+  co_return ShardCount{.shards = least, .committed = granted.ok()};
+}
+
+std::string ShardsText(uint32_t shards) {
+  return StrCat(shards, shards == 1 ? " shard" : " shards");
+}
+
+std::string ReplaceNodeAdvice(NodeId node) {
+  return StrCat("remove it with `quadraft member remove ", node,
+                "`, and let it join again with an empty folder. If it has been the leader, look "
+                "for quads in the wrong shard with `quadraft fsck` on another node's folder "
+                "(docs/shards.md)");
+}
+
+}  // namespace
+
+Task<StatusOr<ShardCount>> AskShardCount(RpcEndpoint& rpc, NodeId peer) {
+  const auto answer = co_await CallAboutShards(rpc, peer, RpcMethod::kShardCount, std::string());
+  if (absl::IsUnimplemented(answer.status())) co_return co_await ProbeShardCount(rpc, peer);
+  if (!answer.ok()) co_return answer.status();
+  std::string_view in = *answer;
+  uint64_t shards = 0, committed = 0;
+  if (!GetVarint(&in, &shards) || !GetVarint(&in, &committed) || shards == 0 ||
+      shards > meta::kShardsMax) {
+    co_return DataLoss("node ", peer, " sent a number of shards that could not be decoded");
+  }
+  co_return ShardCount{.shards = static_cast<uint32_t>(shards), .committed = committed != 0};
+}
+
+bool IsOfSeveralShards(const raft::Entry& entry) {
+  if (entry.kind != raft::EntryKind::kNormal || entry.payload_bytes() == 0) return false;
+  std::string_view payload = *entry.payload;
+  return txn::IsTransactionEntry(payload) || txn::TakeStamp(&payload).has_value();
+}
+
+bool IsOfSeveralShards(const store::GraphState& state) {
+  const txn::TransactionSummary& transactions = state.transactions().summary();
+  return transactions.count > 0 || transactions.oldest_grant != Timestamp{};
+}
+
+Status FolderLacksShards(NodeId node) {
+  return FailedPrecondition("node ", node,
+                            " was started without --shards in a cluster with several shards, and "
+                            "its folder holds only the first: ",
+                            ReplaceNodeAdvice(node));
+}
+
+ShardAgreement::ShardAgreement(Env& env, NodeId self, std::vector<NodeId> founders,
+                               const Storage& storage, const replica::ReplicaHost& replicas,
+                               RpcEndpoint& rpc, TaskScope& tasks, Stop stop)
+    : env_(env),
+      self_(self),
+      founders_(std::move(founders)),
+      storage_(storage),
+      replicas_(replicas),
+      rpc_(rpc),
+      tasks_(tasks),
+      stop_(std::move(stop)) {
+  rpc_.Handle(RpcMethod::kShardCount, [this](NodeId, std::string_view, RpcEndpoint::Reply reply) {
+    const ShardCount own = Own();
+    std::string answer;
+    PutVarint(&answer, own.shards);
+    PutVarint(&answer, own.committed ? 1 : 0);
+    reply(std::move(answer));
+  });
+}
+
+ShardCount ShardAgreement::Own() const {
+  return {
+      .shards = static_cast<uint32_t>(storage_.shards().size()),
+      .committed = storage_.has_several() && storage_.meta().data().shards() == storage_.shards()};
+}
+
+Status ShardAgreement::CheckFolder(const store::GraphState& first) const {
+  if (storage_.has_several() || QR_MUTANT("joiner-assumes-one-shard")) return OkStatus();
+  bool several = IsOfSeveralShards(first);
+  const auto& log = replicas_.raft(meta::MetaData::kFirstGroup).log();
+  for (LogIndex index = log.last_index(); !several && index > log.snapshot_index();
+       index = index.Previous()) {
+    several = IsOfSeveralShards(log.at(index));
+  }
+  return several ? FolderLacksShards(self_) : OkStatus();
+}
+
+bool ShardAgreement::Admits(NodeId peer, uint64_t disk, uint32_t shards) {
+  const size_t own = storage_.shards().size();
+  if (shards == own || QR_MUTANT("joiner-assumes-one-shard")) {
+    peers_.erase(peer);
+    return true;
+  }
+  Peer& known = peers_[peer];
+  if (shards == 0 && known.disk == disk && known.shards == own) return true;
+  if (env_.clock().Now() >= known.ask_from) {
+    known.ask_from = MonotonicTime::max();
+    tasks_.Spawn(Ask(peer, disk));
+  }
+  return false;
+}
+
+Task<void> ShardAgreement::Ask(NodeId peer, uint64_t disk) {
+  const StatusOr<ShardCount> other = co_await AskShardCount(rpc_, peer);
+  Peer& known = peers_[peer];
+  known.ask_from = env_.clock().Now() + (other.ok() ? kAskAgainDelay : kRetryDelay);
+  if (!other.ok()) co_return;
+  const bool news = std::exchange(known.shards, other->shards) != other->shards;
+  known.disk = disk;
+  const uint32_t own = Own().shards;
+  if (other->shards == own) co_return;
+  if (IsWrong(*other)) {
+    stop_(Refusal(peer, other->shards));
+  } else if (news) {
+    env_.Log(LogLevel::kError,
+             StrCat("node ", peer, " has ", ShardsText(other->shards), " and this node has ", own,
+                    ", so its messages are ignored. All founders need the same --shards; a member "
+                    "with the wrong number has to be removed (docs/shards.md)"));
+  }
+}
+
+bool ShardAgreement::HoldsNothing() const {
+  return std::all_of(storage_.groups().begin(), storage_.groups().end(),
+                     [this](GroupId group) { return replicas_.last_index(group) == LogIndex{}; });
+}
+
+bool ShardAgreement::IsWrong(const ShardCount& other) const {
+  if (Own().committed) return false;
+  if (other.committed) return true;
+  if (!HoldsNothing()) return false;
+  size_t votes = 0;
+  for (const NodeId founder : founders_) {
+    const auto found = peers_.find(founder);
+    if (found != peers_.end() && found->second.shards == other.shards) ++votes;
+  }
+  return founders_.empty() || 2 * votes > founders_.size();
+}
+
+Status ShardAgreement::Refusal(NodeId peer, uint32_t shards) const {
+  std::string next = ReplaceNodeAdvice(self_);
+  if (HoldsNothing()) {
+    next = founders_.empty() ? std::string("start it with an empty folder and without --shards")
+                             : StrCat("start it with an empty folder and --shards=", shards);
+  }
+  return FailedPrecondition("the cluster has ", ShardsText(shards), ", as node ", peer,
+                            " says, and this node has ", Own().shards, ": ", next);
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,103 @@
+#include "node/cluster/upgrade.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "core/base/build_info.h"
+#include "core/replica/codec.h"
+#include "node/base/json.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr Duration kLook = milliseconds(200);
+// A script may use a new cluster as soon as it is ready, so a node that has just started looks often.
+constexpr Duration kFoundingTime = seconds(5);
+constexpr Duration kLookWhileFounding = milliseconds(5);
+constexpr LogIndex kFoundingEntriesMax{
+    64};  // Of a cluster that has just been founded: leaders' own, and changes of members.
+
+}  // namespace
+
+Upgrade::Upgrade(Env& env, NodeId self, Shard& first, replica::ReplicaHost& replicas,
+                 ClusterRecords& records, uint32_t before)
+    : env_(env),
+      self_(self),
+      shard_(first),
+      replicas_(replicas),
+      records_(records),
+      before_(before) {}
+
+void Upgrade::Follow() {
+  uint32_t formats = before_;
+  if (const std::string* const said = shard_.state().records().Find(kFormatsRecord))
+    std::from_chars(said->data(), said->data() + said->size(), formats);
+  replicas_.AllowFormats(formats);
+}
+
+Task<void> Upgrade::FinalizeIfNew() {
+  const MonotonicTime started = env_.clock().Now();
+  bool first_leader = false;
+  while (!Said()) {
+    first_leader = first_leader || LeadsSinceFirstEntry();
+    if (!IsEmpty() && (!first_leader || HasOlderMember())) co_return;
+    if (shard_.leads() && replicas_.MembersSpeak(shard_.group(), replica::kWireVersion)) {
+      const Status done = co_await Finalize(env_.clock().Now() + seconds(1));
+      if (done.ok()) co_return;
+    }
+    const bool founding = env_.clock().Now() < started + kFoundingTime;
+    co_await Sleep(env_.executor(), founding ? kLookWhileFounding : kLook);
+  }
+}
+
+bool Upgrade::IsEmpty() const {
+  const store::GraphState& state = shard_.state();
+  return state.quad_count() == 0 && state.sessions().summary() == txn::SessionSummary{} &&
+         state.applied_index() <= kFoundingEntriesMax;
+}
+
+bool Upgrade::LeadsSinceFirstEntry() const {
+  if (!shard_.leads()) return false;
+  const raft::Raft& raft = replicas_.raft(shard_.group());
+  return raft.log().term_at(LogIndex{1}) == raft.term();
+}
+
+bool Upgrade::HasOlderMember() const {
+  const raft::NodeSet members = replicas_.raft(shard_.group()).configuration().Members();
+  return std::any_of(members.begin(), members.end(), [this](NodeId node) {
+    const uint32_t version = replicas_.Speaks(node);
+    return node != self_ && version != 0 && version < replica::kWireVersion;
+  });
+}
+
+std::string Upgrade::Json() const {
+  const uint32_t formats = replicas_.formats();
+  JsonObject out;
+  out.Add("program", ThisBuild().version);
+  out.Add("commit", ThisBuild().commit);
+  out.Add("formats", uint64_t{formats});
+  out.Add("newest", uint64_t{replica::kWireVersion});
+  out.AddRaw("finalized", formats >= replica::kWireVersion ? "true" : "false");
+  std::string rows;
+  const raft::NodeSet members = replicas_.raft(shard_.group()).configuration().Members();
+  for (const NodeId node : members) {
+    JsonObject row;
+    row.Add("node", node.value());
+    row.Add("speaks",
+            uint64_t{node == self_ ? replica::kWireVersion
+                                   : replicas_.Speaks(node)});  // 0: nothing was heard yet.
+    StrAppend(&rows, rows.empty() ? "" : ", ", row.Text());
+  }
+  out.AddRaw("members", StrCat("[", rows, "]"));
+  return out.Text();
+}
+
+Task<Status> Upgrade::Finalize(MonotonicTime deadline) {
+  std::vector<txn::RecordChange> changes;
+  changes.push_back({std::string(kFormatsRecord), StrCat(replica::kWireVersion)});
+  if (shard_.state().records().Find(kClusterRecord) == nullptr)
+    changes.push_back({std::string(kClusterRecord), NewClusterId(env_)});
+  co_return co_await records_.Change(std::move(changes), deadline);
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,227 @@
+// The Graph Store Protocol's part of Routes.
+#include <optional>
+#include <utility>
+
+#include "node/base/errors.h"
+#include "node/http/cors.h"
+#include "node/http/routes.h"
+#include "node/shard/content_tag.h"
+#include "node/shard/session_http.h"
+#include "sparql/protocol/errors.h"
+#include "sparql/results/result_writer.h"
+
+namespace quadraft::node {
+namespace {
+
+using Method = sparql::GraphStoreRequest::Method;
+
+// How long a POST waits to learn whether its graph is new. After that it writes and answers 204.
+constexpr Duration kGraphLookMax = seconds(2);
+
+// Of what a write asks for: a sequence of a session stands for one such only.
+uint64_t RequestFingerprint(const sparql::GraphStoreRequest& request, std::string_view scope,
+                            std::string_view body) {
+  std::string head =
+      StrCat("store ", static_cast<int>(request.method), " ", static_cast<int>(request.syntax), " ",
+             request.whole_dataset, " ", scope, " ", request.graph.value);
+  if (!request.conditions.empty()) StrAppend(&head, " if ", FingerprintOf(request.conditions));
+  return Fingerprint64(body, Fingerprint64(head));
+}
+
+// Where a graph that a client posted without a name is found from now on. In a session a copy of
+// the request gets the same (sent to another host it is another request: the name has the host in
+// it).
+std::string NewGraphName(const std::string& store,
+                         const std::optional<proto::SessionRequest>& session,
+                         const std::string& fresh) {
+  if (!session) return StrCat(store, "/", fresh);
+  const std::string request =
+      StrCat(session->number(), " ", session->key(), " ", session->sequence());
+  return StrCat(store, "/", Fingerprint(request).ToHex());
+}
+
+// What the conditions and the ETag of a request speak of; nullopt: the whole dataset.
+std::optional<rdf::Term> Subject(const sparql::GraphStoreRequest& request) {
+  if (request.whole_dataset || request.new_graph) return std::nullopt;
+  return request.graph;
+}
+
+// "text/turtle; charset=utf-8" -> "turtle".
+std::string FormatOf(sparql::ResultFormat format) {
+  const std::string type = sparql::MediaTypeOf(sparql::ContentType(format));
+  return type.substr(type.find('/') + 1);
+}
+
+Task<StatusOr<ContentTag>> TagAside(Executor& executor, Content content,
+                                    std::optional<rdf::Term> graph) {
+  if (!graph) co_return TagOf(content, graph);  // The state knows it.
+  // Shared, not on this frame: a worker may still be at it when the frame is destroyed.
+  struct Work {
+    Content content;
+    std::optional<rdf::Term> graph;
+    StatusOr<ContentTag> tag = ContentTag();
+  };
+  auto work = std::make_shared<Work>();
+  work->content = std::move(content);
+  work->graph = std::move(graph);
+  Closure read = [work] { work->tag = TagOf(work->content, work->graph); };
+  co_await RunOffloaded(executor, std::move(read));
+  co_return std::move(work->tag);
+}
+
+// Returns false when that cannot be told, or when the user may not read the graph.
+bool IsMissingGraph(const Content& content, const rdf::Term& graph) {
+  if (content.rights != nullptr && !content.rights->graphs.Judge(auth::kRead, graph.value).allowed)
+    return false;
+  const auto id = content.view->Find(graph);
+  if (!id.ok() || !id->has_value()) return id.ok();
+  store::ColumnBatch batch;
+  const auto rows = content.view->Scan({store::Permutation::kGspo, {**id}, 1})->Next(&batch);
+  return rows.ok() && *rows == 0;
+}
+
+// The answer of a read whose conditions do not let it go on: 304, 412, or the graph is not there.
+std::optional<http::Response> AnswerByTag(const sparql::GraphStoreRequest& request,
+                                          const ContentTag& tag, const std::string& etag) {
+  if (!tag.exists && request.graph.is_iri())
+    return ErrorResponse(NotFound("the graph does not exist"), request.accept);
+  const sparql::Preconditions& conditions = request.conditions;
+  if (!conditions.match.empty() && !sparql::AnyMatches(conditions.match, tag.text, tag.exists)) {
+    return ErrorResponse(FailedPrecondition("If-Match does not hold: the ETag is ", etag, " now"),
+                         request.accept);
+  }
+  for (const std::string& known : conditions.none_match) {
+    if (known == sparql::kAnyTag ? tag.exists : StrCat("\"", known, "\"") == etag) {
+      return http::Response{.status = 304, .headers = {{"etag", etag}}};
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void Routes::Store(http::Request request, http::ResponseWriter writer) {
+  StoreAs(std::move(request), {}, std::move(writer));
+}
+
+void Routes::StoreAs(http::Request request, const sparql::GraphStoreRules& rules,
+                     http::ResponseWriter writer) {
+  const std::string accept(http::Find(request.headers, "accept"));
+  auto decoded = sparql::DecodeGraphStoreRequest(request, rules);
+  if (!decoded.ok()) return RespondError(writer, decoded.status(), accept);
+  if (decoded->method == Method::kGet || decoded->method == Method::kHead) {
+    http::Headers common = CommonHeaders(request, CurrentRules().cors_origins);
+    return node_.tasks_.Spawn(StoreRead(*std::move(decoded), std::move(common), std::move(writer)));
+  }
+  auto scope = BlankScope(request);
+  if (!scope.ok()) return RespondError(writer, scope.status(), accept);
+  auto session = DecodeSessionHeaders(request.headers);
+  if (!session.ok()) return RespondError(writer, session.status(), accept);
+  if (decoded->new_graph) {
+    const std::string store = sparql::RequestUrl(request);
+    if (store.empty())
+      return RespondError(
+          writer,
+          InvalidArgument("a new graph is named after the request's Host, which is missing"),
+          accept);
+    decoded->graph =
+        rdf::Term::Iri(NewGraphName(store, *session, node_.mutations_->FreshBlankPrefix()));
+  }
+  if (*session) (*session)->set_fingerprint(RequestFingerprint(*decoded, *scope, request.body));
+  node_.tasks_.Spawn(StoreWrite(*std::move(decoded), *std::move(scope), std::move(request.body),
+                                *std::move(session), std::move(writer)));
+}
+
+Task<void> Routes::StoreRead(sparql::GraphStoreRequest request, http::Headers common,
+                             http::ResponseWriter writer) {
+  auto query = GraphQuery(request);
+  const auto format = sparql::NegotiateGraphFormat(request.whole_dataset, request.accept);
+  if (!query.ok() || !format.ok()) {
+    RespondError(writer, query.ok() ? format.status() : query.status(), request.accept);
+    co_return;
+  }
+  QueryRequest run = NewQuery(format->format, request.options);
+  // The tag and the answer are of one moment.
+  run.by = std::move(request.by);
+  auto read = co_await node_.queries_->Read(run.freshness, run.deadline, run.by);
+  if (!read.ok()) {
+    RespondError(writer, read.status(), request.accept);
+    co_return;
+  }
+  Content content = *std::move(read);
+  run.view = content.view;
+  if (!request.options.timeout_ms)
+    run.deadline = MonotonicTime::max();  // An export takes as long as its reader does.
+  std::optional<rdf::Term> subject = Subject(request);
+  const auto tag = co_await TagAside(node_.env_.executor(), std::move(content), std::move(subject));
+  if (!tag.ok()) {
+    RespondError(writer, tag.status(), request.accept);
+    co_return;
+  }
+  const std::string etag = EntityTag(tag->text, FormatOf(format->format));
+  if (auto answer = AnswerByTag(request, *tag, etag)) {
+    writer.Respond(*std::move(answer)).IgnoreError();
+    co_return;
+  }
+  common.emplace_back("etag", etag);
+  writer.AlsoSend(std::move(common));
+  run.not_found_when_empty = request.graph.is_iri();
+  run.head_only = request.method == Method::kHead;
+  run.accept = std::move(request.accept);
+  run.text =
+      request.whole_dataset ? "GET /store" : StrCat("GET /store of <", request.graph.value, ">");
+  co_await node_.queries_->Serve(*std::move(query), std::move(run), std::move(writer));
+}
+
+// PUT replaces, POST adds, DELETE empties; each is one transaction.
+Task<void> Routes::StoreWrite(sparql::GraphStoreRequest request, std::string blank_scope,
+                              std::string body, std::optional<proto::SessionRequest> session,
+                              http::ResponseWriter writer) {
+  const UpdateTime time = TimeOf(request.options, body.size(), request.method != Method::kPost);
+  proto::MutationRequest mutation;
+  if (session) *mutation.mutable_session() = *session;
+  if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
+  if (!request.conditions.empty())
+    *mutation.mutable_condition() = ConditionOf(request.conditions, Subject(request));
+  Success success{.status = request.new_graph ? 201 : 204};
+  if (request.new_graph) success.location = request.graph.value;
+  success.missing_when_unchanged = request.method == Method::kDelete && request.graph.is_iri();
+  if (request.method == Method::kPut || request.method == Method::kDelete)
+    mutation.set_update(ClearText(request));
+  if (request.method != Method::kDelete) {
+    struct Work {
+      sparql::GraphStoreRequest request;
+      std::string blank_prefix, body;
+      StatusOr<ParsedBody> parsed = ParsedBody();
+    };
+    auto work = std::make_shared<Work>();
+    work->request = request;
+    work->blank_prefix =
+        blank_scope.empty() ? node_.mutations_->FreshBlankPrefix() : StrCat("s", blank_scope, "x");
+    work->body = std::move(body);
+    Closure parse = [work] {
+      work->parsed = ParseBody(work->request, work->blank_prefix, work->body);
+    };
+    co_await RunOffloaded(node_.env_.executor(), std::move(parse));
+    if (!work->parsed.ok()) {
+      RespondError(writer, work->parsed.status(), request.accept);
+      co_return;
+    }
+    if (request.new_graph && work->parsed->empty)
+      success = {.status = 204};  // No graph came to be (Graph Store Protocol, section 5.5).
+    if (request.method == Method::kPut) success.put_quads = work->parsed->quads;
+    if (!work->parsed->tag.empty()) success.etag = EntityTag(work->parsed->tag, "");
+    mutation.set_write_set(std::move(work->parsed->write_set));
+  }
+  // RDF4J answers every POST with 204. The look comes before the write, so two requests that create
+  // a graph at the same time may both get 201; If-None-Match lets only one of them through.
+  if (request.method == Method::kPost && request.graph.is_iri() && !request.new_graph &&
+      request.rules.vendor != sparql::Vendor::kRdf4j) {
+    const MonotonicTime until = std::min(time.deadline, node_.env_.clock().Now() + kGraphLookMax);
+    const auto before = co_await node_.queries_->Read(Freshness(), until, request.by);
+    success.graph_was_missing = before.ok() && IsMissingGraph(*before, request.graph);
+  }
+  co_await Mutate(std::move(mutation), time, request.accept, std::move(success), std::move(writer));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,278 @@
+// The parts of Routes that speak as other stores do (fuseki.h, rdf4j.h): each translates and hands
+// on.
+#include <optional>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "net/http/percent.h"
+#include "node/base/errors.h"
+#include "node/http/fuseki.h"
+#include "node/http/prefixes.h"
+#include "node/http/rdf4j.h"
+#include "node/http/routes.h"
+#include "node/shard/content_tag.h"
+#include "sparql/protocol/errors.h"
+#include "store/read/term_id.h"
+
+namespace quadraft::node {
+namespace {
+
+std::string AcceptOf(const http::Request& request) {
+  return std::string(http::Find(request.headers, "accept"));
+}
+
+http::Response PlainText(std::string text) {
+  return {.headers = {{"content-type", "text/plain; charset=utf-8"}}, .body = std::move(text)};
+}
+
+// Every version from 12 on is spoken alike here: later ones changed transactions only.
+constexpr std::string_view kRdf4jProtocol = "12";
+
+std::string PrefixesQuery(const StoredPrefixes::Table& prefixes) {
+  std::string text = "SELECT ?prefix ?namespace { VALUES (?prefix ?namespace) {";
+  for (const auto& [prefix, iri] : prefixes) {
+    text += " (";
+    rdf::AppendNTerm(&text, rdf::Term::Literal(prefix));
+    text += " ";
+    rdf::AppendNTerm(&text, rdf::Term::Literal(iri));
+    text += ")";
+  }
+  return text + " } }";
+}
+
+// Of a graph, or of all, read row by row: estimates are exact for small ones only.
+StatusOr<uint64_t> CountOf(const store::ReadView& view, const std::optional<rdf::Term>& graph,
+                           const Clock& clock, MonotonicTime deadline) {
+  std::vector<TermId> prefix;
+  if (graph) {
+    std::optional<TermId> id = store::InlineId(*graph);
+    if (!id) {
+      QR_ASSIGN_OR_RETURN(id, view.Find(*graph));
+    }
+    if (!id) return uint64_t{0};
+    prefix.push_back(*id);
+  }
+  const auto scan = view.Scan({store::Permutation::kGspo, std::move(prefix)});
+  store::ColumnBatch batch;
+  uint64_t count = 0;
+  while (true) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    count += rows;
+    if (rows == 0) return count;
+    if (clock.Now() >= deadline)
+      return DeadlineExceeded("there are more than ", count, " quads, which take longer to count");
+  }
+}
+
+}  // namespace
+
+void Routes::Fuseki(http::Request request, http::ResponseWriter writer) {
+  request = FromFuseki(std::move(request));
+  constexpr sparql::Vendor kFuseki = sparql::Vendor::kFuseki;
+  if (request.path == "/sparql")
+    return SparqlAs(std::move(request), {.vendor = kFuseki, .bindings = {}}, std::move(writer));
+  StoreAs(std::move(request), {.any_syntax = true, .base = {}, .vendor = kFuseki},
+          std::move(writer));
+}
+
+void Routes::Rdf4jProtocol(http::Request, http::ResponseWriter writer) {
+  writer.Respond(PlainText(std::string(kRdf4jProtocol))).IgnoreError();
+}
+
+// Lists are answers to queries, so that they come in whatever form a client asks for.
+void Routes::Rdf4jRepositories(http::Request request, http::ResponseWriter writer) {
+  const std::string url = sparql::RequestUrl(request);
+  const std::string uri =
+      url.empty() ? std::string("UNDEF") : StrCat("<", url, "/", kRepository, ">");
+  sparql::ProtocolRequest query;
+  query.accept = AcceptOf(request);
+  query.by = request.by;
+  query.text = StrCat(
+      "SELECT ?uri ?id ?title ?readable ?writable { VALUES (?uri ?id ?title ?readable ?writable) { "
+      "(",
+      uri, " \"", kRepository, "\" \"QuadRaft\" true true) } }");
+  Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
+}
+
+void Routes::Rdf4jList(http::Request request, http::ResponseWriter writer) {
+  sparql::ProtocolRequest query;
+  query.accept = AcceptOf(request);
+  query.by = request.by;
+  if (const Status known = CheckRepository(request.path); !known.ok())
+    return RespondError(writer, known, query.accept);
+  query.text = "SELECT ?contextID { GRAPH ?contextID {} }";
+  Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
+}
+
+void Routes::Rdf4jNamespaces(http::Request request, http::ResponseWriter writer) {
+  if (const Status known = CheckRepository(request.path); !known.ok())
+    return RespondError(writer, known, AcceptOf(request));
+  std::optional<std::string> prefix;
+  if (FindPath(request.path).path->pattern != "/repositories/ID/namespaces") {
+    auto decoded = http::PercentDecode(request.path.substr(request.path.rfind('/') + 1));
+    if (!decoded.ok()) return RespondError(writer, decoded.status(), AcceptOf(request));
+    prefix = *std::move(decoded);
+  }
+  node_.tasks_.Spawn(ServeNamespaces(std::move(prefix), std::move(request), std::move(writer)));
+}
+
+Task<void> Routes::ServeNamespaces(std::optional<std::string> prefix, http::Request request,
+                                   http::ResponseWriter writer) {
+  StoredPrefixes prefixes(node_.shards_->first(), *node_.records_, *node_.access_,
+                          node_.resources_);
+  const MonotonicTime deadline = node_.env_.clock().Now() + node_.options_.leader_timeout;
+  const std::string name = prefix.value_or("");
+  if (request.method == "PUT" || request.method == "DELETE") {
+    writer.notes().changes = true;
+    Status done;
+    if (request.method == "PUT") {
+      const std::string iri(absl::StripAsciiWhitespace(request.body));
+      done = co_await prefixes.Set(name, iri, request.by, deadline);
+    } else {
+      done = co_await prefixes.Remove(prefix, request.by, deadline);
+    }
+    if (done.ok()) {
+      writer.Respond({.status = 204}).IgnoreError();
+    } else {
+      writer.notes().reason = Message(done);
+      RespondError(writer, done, AcceptOf(request));
+    }
+    co_return;
+  }
+  const auto table = co_await prefixes.Read(deadline);
+  if (!table.ok()) {
+    RespondError(writer, table.status(), AcceptOf(request));
+  } else if (!prefix) {
+    sparql::ProtocolRequest query;
+    query.accept = AcceptOf(request);
+    query.by = request.by;
+    query.text = PrefixesQuery(*table);
+    Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
+  } else if (const auto found = table->find(name); found != table->end()) {
+    writer.Respond(PlainText(found->second)).IgnoreError();
+  } else {
+    RespondError(writer, NotFound("the prefix ", http::PercentEncode(name), ": is not stored"),
+                 AcceptOf(request));
+  }
+}
+
+void Routes::Rdf4jRepository(http::Request request, http::ResponseWriter writer) {
+  UseRegisteredTypes(&request.headers);
+  const std::string accept = AcceptOf(request);
+  if (const Status known = CheckRepository(request.path); !known.ok())
+    return RespondError(writer, known, accept);
+  sparql::Dialect dialect{
+      .vendor = sparql::Vendor::kRdf4j, .union_default_graph = true, .bindings = {}};
+  auto translated = SparqlFromRdf4j(std::move(request), &dialect.bindings);
+  if (!translated.ok()) return RespondError(writer, translated.status(), accept);
+  SparqlAs(*std::move(translated), std::move(dialect), std::move(writer));
+}
+
+void Routes::Rdf4jStatements(http::Request request, http::ResponseWriter writer) {
+  UseRegisteredTypes(&request.headers);
+  const std::string accept = AcceptOf(request);
+  if (const Status known = CheckRepository(request.path); !known.ok())
+    return RespondError(writer, known, accept);
+  const std::string type = sparql::MediaTypeOf(http::Find(request.headers, "content-type"));
+  if (request.method == "POST" &&
+      (type == "application/x-www-form-urlencoded" || type == "application/sparql-update")) {
+    return Rdf4jRepository(std::move(request), std::move(writer));
+  }
+  if (request.method == "POST" || request.method == "PUT") {
+    auto write = WriteFromRdf4j(std::move(request));
+    if (!write.ok()) return RespondError(writer, write.status(), accept);
+    return StoreAs(std::move(write->request), write->rules, std::move(writer));
+  }
+  const auto pattern = DecodeStatementPattern(request.query);
+  if (!pattern.ok()) return RespondError(writer, pattern.status(), accept);
+  if (request.method == "DELETE") {
+    request.method = "POST";
+    request.path = "/sparql";
+    request.query.clear();
+    std::erase_if(request.headers,
+                  [](const auto& header) { return header.first == "content-type"; });
+    request.headers.emplace_back("content-type", "application/sparql-update");
+    request.body = DeleteText(*pattern);
+    return Sparql(std::move(request), std::move(writer));
+  }
+  const auto format = sparql::NegotiateFormat(sparql::QueryForm::kConstruct, accept);
+  const sparql::ResultFormat form = format.value_or(sparql::Agreed()).format;
+  const bool quads = form == sparql::ResultFormat::kNQuads || form == sparql::ResultFormat::kTriG ||
+                     form == sparql::ResultFormat::kJsonLd;
+  auto query = StatementsQuery(*pattern, quads);
+  if (!query.ok()) return RespondError(writer, query.status(), accept);
+  sparql::ProtocolRequest read;
+  read.accept = accept;
+  read.by = request.by;
+  read.text = StrCat("GET ", request.path, "?", request.query);
+  Answer(*std::move(query), std::move(read), request.method == "HEAD", std::move(writer));
+}
+
+void Routes::Rdf4jGraphs(http::Request request, http::ResponseWriter writer) {
+  UseRegisteredTypes(&request.headers);
+  if (const Status known = CheckRepository(request.path); !known.ok())
+    return RespondError(writer, known, AcceptOf(request));
+  request.path = sparql::kGraphStorePath;
+  StoreAs(std::move(request), {.base = {}, .vendor = sparql::Vendor::kRdf4j}, std::move(writer));
+}
+
+void Routes::Rdf4jSize(http::Request request, http::ResponseWriter writer) {
+  const Status known = CheckRepository(request.path);
+  auto pattern = DecodeStatementPattern(request.query);
+  if (!known.ok() || !pattern.ok())
+    return RespondError(writer, known.ok() ? pattern.status() : known, AcceptOf(request));
+  node_.tasks_.Spawn(
+      CountQuads(std::move(pattern->contexts), std::move(request), std::move(writer)));
+}
+
+Task<void> Routes::CountQuads(std::vector<rdf::Term> graphs, http::Request request,
+                              http::ResponseWriter writer) {
+  const MonotonicTime deadline = node_.env_.clock().Now() + CurrentRules().query_timeout;
+  const Freshness freshness;
+  const auto content = co_await node_.queries_->Read(freshness, deadline, request.by);
+  if (!content.ok()) {
+    RespondError(writer, content.status(), AcceptOf(request));
+    co_return;
+  }
+  // Shared, not on this frame: a worker may still be at it when the frame is destroyed.
+  struct Work {
+    std::shared_ptr<const store::ReadView> view;
+    std::vector<rdf::Term> graphs;
+    StatusOr<uint64_t> count = uint64_t{0};
+  };
+  auto work = std::make_shared<Work>();
+  work->view = content->view;
+  work->graphs = std::move(graphs);
+  const bool all = work->graphs.empty();
+  if (all && content->exact) {
+    work->count = content->quads;
+  } else {
+    Closure count = [work, all, deadline, &clock = node_.env_.clock()] {
+      if (all) {
+        work->count = CountOf(*work->view, std::nullopt, clock, deadline);
+        return;
+      }
+      for (const rdf::Term& graph : work->graphs) {
+        const auto more = CountOf(*work->view, graph, clock, deadline);
+        work->count = more.ok() ? StatusOr<uint64_t>(*work->count + *more) : more.status();
+        if (!more.ok()) return;
+      }
+    };
+    co_await RunOffloaded(node_.env_.executor(), std::move(count));
+  }
+  if (work->count.ok()) {
+    writer.Respond(PlainText(StrCat(*work->count))).IgnoreError();
+  } else {
+    RespondError(writer, work->count.status(), AcceptOf(request));
+  }
+}
+
+void Routes::Rdf4jRefuse(http::Request request, http::ResponseWriter writer) {
+  RespondError(writer,
+               Unimplemented("transactions over several requests are not supported, and RDF4J's "
+                             "Java client opens one for begin(), remove() and clear(): send one "
+                             "update with all operations, separated by ';'"),
+               AcceptOf(request));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,55 @@
+// Every path that a node serves, once: what it takes, who answers, and a sentence for people. 404,
+// 405, Allow, OPTIONS, CORS, who may do it and the table of docs/usage.md (paths_test) all come from here.
+//
+//   const FoundPath found = FindPath("/%73essions/17-1");   // found.path->pattern == "/sessions/ID", found.plain == "/sessions/17-1"
+#ifndef QUADRAFT_NODE_HTTP_PATHS_H_
+#define QUADRAFT_NODE_HTTP_PATHS_H_
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "core/auth/roles.h"
+#include "core/http/message.h"
+#include "net/http/server.h"
+
+namespace quadraft::node {
+
+class Routes;
+
+struct Path {
+  // A segment in capitals stands for any text but '/'; "..." at the end for whatever follows, at
+  // least a character.
+  std::string_view pattern;
+  std::string_view methods;  // Between commas. HEAD goes where GET does, OPTIONS everywhere.
+  auth::Right reads,
+      writes;  // What GET asks for, and what the other methods do (core/auth/roles.h).
+  void (Routes::*handle)(http::Request request, http::ResponseWriter writer);
+  std::string_view says;
+  // It judges If-Match and the like itself (sparql/protocol/preconditions.h). Elsewhere a write
+  // that has one is refused.
+  bool has_conditions = false;
+};
+std::span<const Path> Paths();  // node/http/routes.cc; the first that fits counts.
+
+struct FoundPath {
+  const Path* path = nullptr;  // Null: nothing is there.
+  // The path with its fixed segments as the pattern has them: %73 and s are the same (RFC 3986,
+  // section 6.2.2.2). What the client chose, the name of a graph for one, stays as it was written.
+  std::string plain;
+};
+FoundPath FindPath(std::string_view path);
+
+bool Takes(const Path& path, std::string_view method);
+auth::Right RightFor(const Path& path, std::string_view method);
+inline bool IsOnData(auth::Right right) {
+  return right == auth::kReadData || right == auth::kReadOrWrite || right == auth::kWriteData;
+}
+// "GET, HEAD, POST, OPTIONS".
+std::string AllowOf(const Path& path);
+// True of every method that RFC 9110 and 5789 know; others are 501, wherever they are sent.
+bool IsKnownMethod(std::string_view method);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_HTTP_PATHS_H_

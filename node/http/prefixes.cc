@@ -1,0 +1,104 @@
+#include "node/http/prefixes.h"
+
+#include <utility>
+#include <vector>
+
+#include "core/rdf/chars.h"
+#include "core/rdf/checked_term.h"
+#include "core/rdf/text.h"
+#include "sparql/protocol/errors.h"
+
+namespace quadraft::node {
+namespace {
+
+// Checks the rule PN_PREFIX of SPARQL and Turtle. The empty prefix is allowed.
+bool IsPrefixName(std::string_view prefix) {
+  const char* const end = prefix.data() + prefix.size();
+  for (const char* at = prefix.data(); at < end;) {
+    char32_t c = 0;
+    const int length = rdf::DecodeUtf8(at, end, &c);
+    if (length <= 0) return false;
+    const bool inner = rdf::IsPnCharsU(c) || rdf::IsPnChars(c) || c == '.';
+    if (at == prefix.data() ? !rdf::IsPnCharsBase(c) : !inner) return false;
+    at += length;
+  }
+  return !prefix.ends_with('.');
+}
+
+Status CheckPrefixEntry(std::string_view prefix, std::string_view iri) {
+  if (prefix.size() > kPrefixBytesMax || iri.size() > kNamespaceBytesMax) {
+    return InvalidArgument("a prefix has at most ", kPrefixBytesMax,
+                           " bytes, and its namespace at most ", kNamespaceBytesMax);
+  }
+  QR_RETURN_IF_ERROR(Annotate(rdf::CheckUtf8(prefix), "the prefix"));
+  if (!IsPrefixName(prefix)) {
+    return InvalidArgument(rdf::DescribeText(prefix),
+                           " is not a prefix: expected a letter, then letters, digits, '_', '-' or "
+                           "'.', and no colon");
+  }
+  QR_RETURN_IF_ERROR(Annotate(rdf::CheckUtf8(iri), "the namespace"));
+  return Annotate(rdf::CheckedIri(iri).status(), "the namespace");
+}
+
+}  // namespace
+
+Task<StatusOr<StoredPrefixes::Table>> StoredPrefixes::Read(MonotonicTime deadline) {
+  if (first_.is_witness()) {
+    co_return Unavailable("this node is a witness, which keeps no prefixes: ask another node");
+  }
+  QR_CO_RETURN_IF_ERROR(co_await first_.Freshen(deadline));
+  Table table;
+  const txn::RecordTable::Records& all = first_.state().records().records();
+  for (auto record = all.lower_bound(kPrefixRecords);
+       record != all.end() && record->first.starts_with(kPrefixRecords); ++record) {
+    table.emplace(record->first.substr(kPrefixRecords.size()), record->second);
+  }
+  co_return table;
+}
+
+Status StoredPrefixes::CheckRight(const By& by, auth::Action action) {
+  if (by == nullptr && access_.required()) {
+    return Status(absl::StatusCode::kUnauthenticated, "this cluster requires a login");
+  }
+  if (by == nullptr || access_.RightsOf(*by)->graphs.Everywhere(action)) return OkStatus();
+  return Status(absl::StatusCode::kPermissionDenied,
+                StrCat("prefixes belong to the whole dataset, so this change needs the right ",
+                       auth::NameOf(action), " on all graphs, which ", by->name, " lacks"));
+}
+
+Task<Status> StoredPrefixes::Set(std::string prefix, std::string iri, By by,
+                                 MonotonicTime deadline) {
+  QR_CO_RETURN_IF_ERROR(CheckPrefixEntry(prefix, iri));
+  QR_CO_ASSIGN_OR_RETURN(const Table table, co_await Read(deadline));
+  const auto old = table.find(prefix);
+  // rdflib sends about thirty prefixes whenever it opens a dataset.
+  if (old != table.end() && old->second == iri) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(CheckRight(by, auth::kInsert));
+  if (old != table.end()) {
+    QR_CO_RETURN_IF_ERROR(CheckRight(by, auth::kDelete));
+  } else if (table.size() >= kPrefixesMax) {
+    co_return sparql::UnprocessableContent(
+        StrCat("the repository has ", kPrefixesMax, " prefixes already; delete one first"));
+  }
+  if (resources_.check_room) QR_CO_RETURN_IF_ERROR(resources_.check_room());
+  std::vector<txn::RecordChange> changes(1);
+  changes[0].name = StrCat(kPrefixRecords, prefix);
+  changes[0].value = std::move(iri);
+  co_return co_await records_.Change(std::move(changes), deadline);
+}
+
+Task<Status> StoredPrefixes::Remove(std::optional<std::string> prefix, By by,
+                                    MonotonicTime deadline) {
+  QR_CO_ASSIGN_OR_RETURN(const Table table, co_await Read(deadline));
+  std::vector<txn::RecordChange> changes;
+  for (const auto& entry : table) {
+    if (!prefix || prefix == entry.first) {
+      changes.emplace_back().name = StrCat(kPrefixRecords, entry.first);
+    }
+  }
+  if (changes.empty()) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(CheckRight(by, auth::kDelete));
+  co_return co_await records_.Change(std::move(changes), deadline);
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,61 @@
+// The prefixes that RDF4J's clients keep in a repository, at /repositories/ds/namespaces.
+//
+//   StoredPrefixes prefixes(first_shard, records, access, resources);
+//   QR_CO_RETURN_IF_ERROR(co_await prefixes.Set("ex", "http://example/", request.by, deadline));
+//
+// Each prefix is one record of the cluster (core/txn/records.h), so it is replicated and backed up
+// like an account, and is written only when the upgrade rule for records allows it. Queries do not
+// use these prefixes: clients read them and write their own PREFIX lines. Loop only.
+#ifndef QUADRAFT_NODE_HTTP_PREFIXES_H_
+#define QUADRAFT_NODE_HTTP_PREFIXES_H_
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/task.h"
+#include "node/auth/access.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/query/query_resources.h"
+#include "node/shard/shard.h"
+
+namespace quadraft::node {
+
+// These limits keep writers from using up the records, which accounts need as well. Requests that
+// add prefixes at the same time are each checked against the count before them.
+inline constexpr size_t kPrefixesMax = 4096;
+inline constexpr size_t kPrefixBytesMax = 128;
+inline constexpr size_t kNamespaceBytesMax = 2048;
+
+class StoredPrefixes {
+ public:
+  using Table = std::map<std::string, std::string>;  // From a prefix to its namespace.
+
+  StoredPrefixes(Shard& first, ClusterRecords& records, Access& access,
+                 const QueryResources& resources)
+      : first_(first), records_(records), access_(access), resources_(resources) {}
+
+  // Reads linearizably. Returns Unavailable without a quorum, and on a witness.
+  Task<StatusOr<Table>> Read(MonotonicTime deadline);
+
+  // Prefixes belong to the whole dataset. Adding one needs the insert right on all graphs, removing
+  // one the delete right, and changing one both. A call that changes nothing needs neither. The
+  // other errors are those of ClusterRecords::Change.
+  Task<Status> Set(std::string prefix, std::string iri, By by, MonotonicTime deadline);
+  // Removes all prefixes when none is given.
+  Task<Status> Remove(std::optional<std::string> prefix, By by, MonotonicTime deadline);
+
+ private:
+  Status CheckRight(const By& by, auth::Action action);
+
+  Shard& first_;
+  ClusterRecords& records_;
+  Access& access_;
+  const QueryResources& resources_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_HTTP_PREFIXES_H_

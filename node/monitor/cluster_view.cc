@@ -1,0 +1,256 @@
+#include "node/monitor/cluster_view.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/build_info.h"
+#include "net/http/percent.h"
+#include "node/base/json.h"
+#include "node/monitor/long_tasks.h"
+
+namespace quadraft::node {
+namespace {
+
+std::string_view Bool(bool value) { return value ? "true" : "false"; }
+
+// Where clients reach a node that listens at `bound`. When that is every address of its machine, the other nodes' one is taken.
+std::string ClientUrl(std::string_view bound, std::string_view peer_address) {
+  std::string url = http::UrlOf(bound);
+  for (const std::string_view all : {"://0.0.0.0:", "://[::]:"}) {
+    const size_t at = url.find(all);
+    if (at == std::string::npos || peer_address.empty()) continue;
+    url.replace(at, all.size(),
+                StrCat("://", peer_address.substr(0, peer_address.rfind(':')), ":"));
+  }
+  return url;
+}
+
+void AppendReport(const proto::NodeReport& report, uint64_t committed, bool reads_all,
+                  JsonObject* row) {
+  if (!report.http().empty()) row->Add("http", report.http());
+  row->Add("role", report.role());
+  row->Add("version", report.version());
+  if (!report.commit().empty()) row->Add("commit", report.commit());
+  row->Add("uptime_s", uint64_t{report.uptime_s()});
+  row->Add("term", uint64_t{report.term()});
+  row->Add("commit_index", uint64_t{report.commit_index()});
+  row->Add("applied_index", uint64_t{report.applied_index()});
+  row->Add("lag", committed - std::min<uint64_t>(committed, report.applied_index()));
+  if (reads_all && report.has_quads()) {  // They tell of every quad.
+    row->Add("quads", uint64_t{report.quads()});
+    row->Add("digest", report.digest());
+  }
+  if (report.has_disk_free_bytes()) {
+    JsonObject disk;
+    disk.Add("free_bytes", uint64_t{report.disk_free_bytes()});
+    disk.Add("total_bytes", uint64_t{report.disk_total_bytes()});
+    disk.AddRaw("read_only", Bool(report.disk_read_only()));
+    row->AddRaw("disk", disk.Text());
+  }
+  if (report.has_memory_bytes()) row->Add("memory_bytes", uint64_t{report.memory_bytes()});
+  row->Add("queries_running", uint64_t{report.queries_running()});
+  row->AddRaw("draining", Bool(report.draining()));
+  std::string certificates;
+  for (const proto::NodeReport::Certificate& certificate : report.certificates()) {
+    JsonObject one;
+    one.Add("name", certificate.name());
+    one.AddRaw("ends", StrCat(certificate.ends()));
+    StrAppend(&certificates, certificates.empty() ? "" : ", ", one.Text());
+  }
+  if (!certificates.empty()) row->AddRaw("certificates", StrCat("[", certificates, "]"));
+}
+
+}  // namespace
+
+ClusterView::ClusterView(Node& node) : node_(node), ended_(node.env_) {
+  node_.rpc_->Handle(RpcMethod::kReport,
+                     [this](NodeId, std::string_view, RpcEndpoint::Reply reply) {
+                       reply(Report().SerializeAsString());
+                     });
+}
+
+proto::NodeReport ClusterView::Report() const {
+  proto::NodeReport report;
+  const replica::GroupStatus status = node_.replicas_->status(kDataGroup);
+  if (node_.http_ != nullptr) {
+    const std::string& known = status.configuration.ContactOf(node_.options_.id).address;
+    report.set_http(
+        ClientUrl(node_.http_->address(), known.empty() ? node_.options_.peer_address : known));
+  }
+  report.set_role(std::string(raft::RoleName(status.role)));
+  report.set_version(std::string(ThisBuild().version));
+  report.set_commit(std::string(ThisBuild().commit));
+  const int64_t uptime_us = node_.env_.clock().WallNow().unix_us - node_.started_at_.unix_us;
+  report.set_uptime_s(static_cast<uint64_t>(std::max<int64_t>(0, uptime_us) / 1'000'000));
+  report.set_term(status.term.value());
+  report.set_commit_index(status.commit.value());
+  report.set_applied_index(status.applied.value());
+  if (!status.witness) {
+    report.set_quads(node_.shards_->quad_count());
+    report.set_digest(node_.shards_->content_digest().ToHex());
+  }
+  if (const DiskSpace& disk = node_.disk_guard_->space(); disk.total_bytes > 0) {
+    report.set_disk_free_bytes(disk.free_bytes);
+    report.set_disk_total_bytes(disk.total_bytes);
+    report.set_disk_read_only(node_.disk_guard_->read_only());
+  }
+  if (node_.options_.process_memory_bytes)
+    report.set_memory_bytes(node_.options_.process_memory_bytes());
+  report.set_queries_running(node_.queries_->running());
+  report.set_draining(node_.draining_->on());
+  if (node_.options_.certificate_ends) {
+    for (const auto& [name, ends] : node_.options_.certificate_ends()) {
+      proto::NodeReport::Certificate* const certificate = report.add_certificates();
+      certificate->set_name(name);
+      certificate->set_ends(ends);
+    }
+  }
+  AddLongTasks({.env = node_.env_,
+                .replicas = *node_.replicas_,
+                .shards = *node_.shards_,
+                .backups = *node_.backups_,
+                .scrub = *node_.scrub_},
+               &report);
+  return report;
+}
+
+Task<ClusterView::RoundPtr> ClusterView::Look() {
+  const MonotonicTime now = node_.env_.clock().Now();
+  if (last_ != nullptr && !asking_ && now < last_->ended + kSharedFor) co_return last_;
+  const uint64_t seen = ended_.count();
+  if (!asking_) Ask();
+  // Every question ends by itself, at kAskTimeout.
+  while (asking_ && ended_.count() == seen) co_await ended_.After(seen, now + 2 * kAskTimeout);
+  co_return last_;
+}
+
+void ClusterView::Ask() {
+  asking_ = true;
+  const auto round = std::make_shared<Round>();
+  round->begun = node_.env_.clock().Now();
+  const NodeId self = node_.options_.id;
+  round->answers[self] = {.answers = true, .report = Report(), .error = {}};
+  raft::NodeSet others = node_.replicas_->raft(kDataGroup).configuration().Members();
+  others.Erase(self);
+  round->open = others.size();
+  for (const NodeId node : others) {
+    node_.rpc_->Call(node, RpcMethod::kReport, {}, kAskTimeout,
+                     [this, round, node](StatusOr<std::string> answer) {
+                       OnAnswer(round, node, std::move(answer));
+                     });
+  }
+  if (round->open == 0) End(round);
+}
+
+void ClusterView::OnAnswer(const RoundPtr& round, NodeId from, StatusOr<std::string> answer) {
+  Answer& known = round->answers[from];
+  // A program that does not know the question is there all the same.
+  known.answers = answer.ok() || absl::IsUnimplemented(answer.status());
+  proto::NodeReport report;
+  if (answer.ok() && report.ParseFromString(*answer)) known.report = std::move(report);
+  if (known.answers) {
+    silent_since_.erase(from);
+  } else if (absl::IsDeadlineExceeded(answer.status())) {
+    known.error = Silence(from, round);
+  } else {
+    known.error = Message(answer.status());
+  }
+  if (--round->open == 0) End(round);
+}
+
+std::string ClusterView::Silence(NodeId node, const RoundPtr& round) {
+  const MonotonicTime now = node_.env_.clock().Now();
+  Duration silence = now - silent_since_.try_emplace(node, round->begun).first->second;
+  for (const replica::PeerStatus& peer : node_.replicas_->status(kDataGroup).peers) {
+    if (peer.node == node)
+      silence = std::max(silence,
+                         peer.silent_for);  // As its leader, this node has listened all the time.
+  }
+  return StrCat("has not answered for ", silence / seconds(1), " s");
+}
+
+void ClusterView::End(const RoundPtr& round) {
+  std::erase_if(silent_since_,
+                [&](const auto& silent) { return !round->answers.contains(silent.first); });
+  round->ended = node_.env_.clock().Now();
+  last_ = round;
+  asking_ = false;
+  ended_.Notify();
+}
+
+std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
+  const replica::GroupStatus status = node_.replicas_->status(kDataGroup);
+  const raft::Configuration& configuration = status.configuration;
+  const auto answers = [&](NodeId node) {
+    const auto found = round.answers.find(node);
+    return found != round.answers.end() && found->second.answers;
+  };
+  const auto ballot = [&](NodeId node) {
+    return answers(node) ? raft::Ballot::kGranted : raft::Ballot::kRefused;
+  };
+  const bool quorum =
+      !configuration.voters().empty() && configuration.Tally(ballot) == raft::VoteResult::kWon;
+  // Who leads says so itself. An old leader that was cut off may still think that it does, in an earlier term.
+  NodeId leader = status.leader;
+  uint64_t leads_in = 0, committed = status.commit.value();
+  if (leader != NodeId{} && !answers(leader)) leader = NodeId{};
+  for (const auto& [node, answer] : round.answers) {
+    if (!answer.report) continue;
+    committed = std::max<uint64_t>(committed, answer.report->commit_index());
+    if (answer.report->role() != raft::RoleName(raft::Role::kLeader) ||
+        answer.report->term() < leads_in)
+      continue;
+    leads_in = answer.report->term();
+    leader = node;
+  }
+  std::string rows;
+  for (const auto& [node, answer] : round.answers) {
+    JsonObject row;
+    row.Add("node", node.value());
+    row.AddRaw("answers", Bool(answer.answers));
+    if (!answer.error.empty()) row.Add("error", answer.error);
+    row.AddRaw("votes", Bool(configuration.IsVoter(node)));
+    row.AddRaw("witness", Bool(configuration.IsWitness(node)));
+    if (const auto& address = configuration.ContactOf(node).address; !address.empty())
+      row.Add("address", address);
+    if (answer.report) {
+      AppendReport(*answer.report, committed, reads_all, &row);
+    } else if (answer.answers && node == leader) {
+      row.Add("role", raft::RoleName(raft::Role::kLeader));
+    }
+    StrAppend(&rows, rows.empty() ? "" : ",\n ", row.Text());
+  }
+  JsonObject out;
+  out.Add("node", node_.options_.id.value());
+  if (leader != NodeId{}) out.Add("leader", leader.value());
+  out.AddRaw("quorum", Bool(quorum));
+  out.AddRaw("nodes", StrCat("[", rows, "]"));
+  return out.Text();
+}
+
+std::string ClusterView::TasksJson(const Round& round) const {
+  std::string rows, unknown;
+  for (const auto& [node, answer] : round.answers) {
+    if (!answer.report) StrAppend(&unknown, unknown.empty() ? "" : ", ", node);
+    if (!answer.report) continue;
+    for (const proto::LongTask& task : answer.report->tasks())
+      StrAppend(&rows, rows.empty() ? "" : ",\n ", LongTaskJson(node, task));
+  }
+  JsonObject out;
+  out.AddRaw("tasks", StrCat("[", rows, "]"));
+  if (!unknown.empty()) out.AddRaw("unknown", StrCat("[", unknown, "]"));
+  return out.Text();
+}
+
+Task<void> ClusterView::Serve(http::Request request, http::ResponseWriter writer) {
+  const RoundPtr round = co_await Look();
+  std::string body = request.path == "/tasks"
+                         ? TasksJson(*round)
+                         : ClusterJson(*round, node_.access_->CheckReadsAll(request.by).ok());
+  http::Response response{
+      .status = 200, .headers = {{"content-type", "application/json"}}, .body = {}};
+  response.body = body + "\n";
+  writer.Respond(std::move(response)).IgnoreError();
+}
+
+}  // namespace quadraft::node

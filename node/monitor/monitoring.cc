@@ -1,0 +1,177 @@
+#include "node/monitor/monitoring.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "core/base/build_info.h"
+#include "node/alerts/page.h"
+#include "node/cluster/settings_comparison.h"
+#include "node/monitor/gauges.h"
+#include "sparql/exec/memory_pool.h"
+#include "sparql/exec/spill_space.h"
+
+namespace quadraft::node {
+namespace {
+
+// A timer that is a little early must not miss its slot.
+constexpr Duration kSampleAfter = milliseconds(20);
+// By then, members whose clocks are a little behind have their samples, too.
+constexpr Duration kEvaluateAfter = milliseconds(500);
+
+// Groups and shards have rows of their own in /metrics, by the hundred, and the sums say what charts show.
+bool IsOfOneGroup(std::string_view labels) {
+  return labels.starts_with("{group=") || labels.starts_with("{shard=");
+}
+
+void Add(std::vector<Gauge>* out, std::string_view name, std::string_view help, uint64_t value,
+         std::string labels = {}) {
+  out->push_back({name, help, name.ends_with("_total") ? "counter" : "gauge", std::move(labels),
+                  static_cast<double>(value)});
+}
+
+void AddAlerts(const alerts::Engine& engine, std::vector<Gauge>* out) {
+  for (const alerts::Receiver& receiver : engine.config()->receivers) {
+    const alerts::Couriers::Stats stats = engine.couriers().StatsOf(receiver.name);
+    for (const auto& [outcome, count] :
+         {std::pair("delivered", stats.delivered), std::pair("failed", stats.failed)}) {
+      Add(out, "quadraft_alert_messages_total",
+          "Attempts of this node to tell a receiver of alerts.", count,
+          StrCat("{receiver=\"", receiver.name, "\",outcome=\"", outcome, "\"}"));
+    }
+  }
+  if (!engine.evaluates()) return;
+  const auto& all = engine.board().alerts();
+  const auto& findings = engine.last_round().evaluation.findings;
+  Add(out, "quadraft_alerts_firing", "Alerts that fire; on the node that evaluates the rules.",
+      std::count_if(all.begin(), all.end(),
+                    [](const auto& entry) { return entry.second.firing(); }));
+  Add(out, "quadraft_alert_rules_failing",
+      "Rules that could not be evaluated; on the node that evaluates them.",
+      std::count_if(findings.begin(), findings.end(),
+                    [](const auto& found) { return !found.ok(); }));
+  Add(out, "quadraft_digests_differ",
+      "Replicas with other quads than this node at the same index; on the node that evaluates the "
+      "rules.",
+      engine.digests().differing().size());
+}
+
+void AddTraces(const trace::Tracer::Stats& stats, std::vector<Gauge>* out) {
+  for (const auto& [outcome, count] :
+       {std::pair("sent", stats.sent), std::pair("lost", stats.lost)})
+    Add(out, "quadraft_trace_spans_total",
+        "Spans that the collector took, and those that were lost.", count,
+        StrCat("{outcome=\"", outcome, "\"}"));
+}
+
+}  // namespace
+
+Monitoring::Monitoring(Node& node) : node_(node) {
+  if (node.options_.alerts == nullptr) return;
+  alerts_ =
+      std::make_unique<alerts::Engine>(alerts::NodeParts{.env = node.env_,
+                                                         .self = node.options_.id,
+                                                         .cluster = node.options_.cluster_name,
+                                                         .shards = *node.shards_,
+                                                         .replicas = *node.replicas_,
+                                                         .rpc = *node.rpc_,
+                                                         .records = *node.records_,
+                                                         .history = history_,
+                                                         .tasks = node.tasks_},
+                                       node.options_.alerts);
+  alerts_page_ = std::make_unique<alerts::AlertsPage>(*alerts_);
+}
+
+Monitoring::~Monitoring() = default;
+
+void Monitoring::Start() {
+  const NodeOptions& options = node_.options_;
+  if (options.remembers_metrics || alerts_ != nullptr) node_.tasks_.Spawn(KeepSampling());
+  if (alerts_ != nullptr) node_.tasks_.Spawn(KeepEvaluating());
+  if (node_.tracer_ == nullptr) return;
+  node_.tasks_.Spawn(ExportSpans(node_.env_, *node_.tracer_, options.traces,
+                                 {{"service.name", "quadraft"},
+                                  {"service.namespace", options.cluster_name},
+                                  {"service.instance.id", alerts::InstanceOf(options.id)},
+                                  {"service.version", std::string(ThisBuild().version)}}));
+}
+
+void Monitoring::FollowAlerts(std::shared_ptr<const alerts::Config> config) {
+  alerts_->Follow(std::move(config));
+}
+
+Task<StatusOr<std::string>> Monitoring::AnswerAlerts(http::Request request) {
+  if (alerts_ == nullptr) co_return NotFound("this node evaluates no alerts");
+  co_return co_await alerts_page_->Answer(std::move(request));
+}
+
+std::vector<Gauge> Monitoring::GaugesNow() const {
+  const auto log = node_.storage_->log().stats();
+  const GaugeSources sources{
+      .replicas = *node_.replicas_,
+      .log = log,
+      .log_segment_bytes = node_.options_.log.segment_bytes,
+      .kv = node_.storage_->kv(),
+      .shards = *node_.shards_,
+      .http = node_.http_->stats(),
+      .queries_running = node_.queries_->running(),
+      .query_memory_bytes = node_.query_memory_->used_bytes(),
+      .spilled_bytes = node_.spill_->used_bytes(),
+      .updates_evaluating = node_.shards_->first().evaluating().users(),
+      .rpc_calls_pending = node_.rpc_->pending(),
+      .started = node_.started_at_,
+      .backups_running = node_.backups_->running(),
+      .scrub = node_.scrub_->stats(),
+      .disk = node_.disk_guard_->space(),
+      .disk_read_only = node_.disk_guard_->read_only(),
+      .machine = node_.options_.machine ? std::optional(node_.options_.machine()) : std::nullopt,
+      .certificate_ends = node_.options_.certificate_ends ? node_.options_.certificate_ends()
+                                                          : std::map<std::string, int64_t>(),
+      .moments_reused = node_.moments_ != nullptr ? node_.moments_->reused() : 0};
+  std::vector<Gauge> out = Gauges(sources);
+  Add(&out, "quadraft_settings_differ",
+      "Members whose settings differ from this node's where they must be equal.",
+      node_.settings_->MembersThatDiffer());
+  const std::string* const backup =
+      node_.shards_->first().state().records().Find(kLastBackupRecord);
+  if (uint64_t unix_s = 0; backup != nullptr && absl::SimpleAtoi(*backup, &unix_s))
+    Add(&out, "quadraft_backup_last_timestamp_seconds",
+        "When the last backup of the cluster was stored, since 1970; missing before the first.",
+        unix_s);
+  if (alerts_ != nullptr) AddAlerts(*alerts_, &out);
+  if (node_.tracer_ != nullptr) AddTraces(node_.tracer_->stats(), &out);
+  return out;
+}
+
+Task<void> Monitoring::SleepUntilNext(Duration after) {
+  const Duration since = microseconds(node_.env_.clock().WallNow().unix_us) % kSampleInterval;
+  return Sleep(node_.env_.executor(), kSampleInterval - since + after);
+}
+
+void Monitoring::TakeSample() {
+  if (!history_.Begin(node_.env_.clock().WallNow())) return;
+  EachValue(node_.metrics_, [this](std::string_view name, std::string_view labels, double value) {
+    history_.Add(name, "counter", labels, value);
+  });
+  for (const Gauge& gauge : GaugesNow()) {
+    if (!IsOfOneGroup(gauge.labels) ||
+        (alerts_ != nullptr && alerts_->config()->needs.contains(gauge.name)))
+      history_.Add(gauge.name, gauge.type, gauge.labels, gauge.value);
+  }
+}
+
+Task<void> Monitoring::KeepSampling() {
+  while (true) {
+    TakeSample();
+    co_await SleepUntilNext(kSampleAfter);
+  }
+}
+
+Task<void> Monitoring::KeepEvaluating() {
+  while (true) {
+    co_await SleepUntilNext(kEvaluateAfter);
+    co_await alerts_->Round();
+  }
+}
+
+}  // namespace quadraft::node

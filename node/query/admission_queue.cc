@@ -1,0 +1,115 @@
+#include "node/query/admission_queue.h"
+
+#include <algorithm>
+
+#include "sparql/exec/context.h"
+
+namespace quadraft::node {
+
+void Wakeup::Resume(const std::shared_ptr<State>& state) {
+  if (auto resume = std::exchange(state->resume, nullptr)) resume(true);
+}
+
+void Wakeup::Wake() {
+  state_->woken = true;
+  // Never inside the call: the waker is in the middle of something.
+  if (state_->resume) env_.executor().Post([state = state_] { Resume(state); });
+}
+
+Task<void> Wakeup::Until(MonotonicTime time) {
+  if (!state_->woken) {
+    TimerId timer;
+    co_await Callback<bool>([&](auto done) {
+      state_->resume = std::move(done);
+      if (time == MonotonicTime::max()) return;
+      timer =
+          env_.executor().RunAfter(time - env_.clock().Now(), [state = state_] { Resume(state); });
+    });
+    env_.executor().Cancel(timer);
+  }
+  state_->woken = false;
+}
+
+Duration QueryTurns::Pause() const {
+  if (working_ < kWorkingFreely) return Duration(0);
+  const int64_t beyond = static_cast<int64_t>(working_ + 1 - kWorkingFreely);
+  return std::min(kPauseMax, kPause * (beyond * beyond));
+}
+
+// A quarter is for those that are at work already.
+bool QueryTurns::HasRoom() const {
+  return memory_ == nullptr || memory_->used_bytes() <= memory_->bytes_max() / 4 * 3;
+}
+
+bool QueryTurns::MayBegin() const {
+  if (working_ == 0) return true;
+  return HasRoom() && env_.clock().Now() - last_let_in_ >= Pause();
+}
+
+void QueryTurns::LetIn() {
+  ++working_;
+  last_let_in_ = env_.clock().Now();
+}
+
+void QueryTurns::End() {
+  --working_;
+  Admit();
+}
+
+void QueryTurns::Admit() {
+  while (!line_.empty() && MayBegin()) {
+    const std::shared_ptr<Waiting> next = std::move(line_.front());
+    line_.pop_front();
+    next->admitted = true;
+    LetIn();
+    next->wakeup->Wake();
+  }
+  if (line_.empty() || timer_set_) return;
+  timer_set_ = true;
+  const Duration left = last_let_in_ + Pause() - env_.clock().Now();
+  env_.executor().RunAfter(HasRoom() ? left : std::max(left, kMemoryPause),
+                           [this, alive = std::weak_ptr<bool>(alive_)] {
+                             if (alive.expired()) return;
+                             timer_set_ = false;
+                             Admit();
+                           });
+}
+
+bool QueryTurn::TryBegin() {
+  if (!turns_->line_.empty() || !turns_->MayBegin()) return false;
+  turns_->LetIn();
+  return working_ = true;
+}
+
+void QueryTurn::BeginAnyway() {
+  if (!std::exchange(working_, true)) ++turns_->working_;
+}
+
+void QueryTurn::End() {
+  if (std::exchange(working_, false)) turns_->End();
+}
+
+Task<Status> QueryTurn::Wait(std::shared_ptr<Wakeup> wakeup, const sparql::QueryLimits& limits) {
+  if (turns_->line_.size() >= QueryTurns::kWaitingMax) {
+    co_return Unavailable("this node is busy: ", turns_->working(), " queries are at work and ",
+                          QueryTurns::kWaitingMax, " more wait for their turn");
+  }
+  const auto waiting = std::make_shared<QueryTurns::Waiting>(QueryTurns::Waiting{wakeup});
+  turns_->line_.push_back(waiting);
+  turns_->Admit();
+  while (!waiting->admitted) {
+    const Status stopped = sparql::CheckInterrupted(limits);
+    if (!stopped.ok()) {
+      turns_->line_.remove(waiting);
+      if (!absl::IsDeadlineExceeded(stopped)) co_return stopped;
+      co_return Unavailable("this node is busy: the query's time was over before its turn came; ",
+                            turns_->working(), " queries are at work and ", turns_->waiting(),
+                            " wait");
+    }
+    co_await wakeup->Until(Past(limits.deadline));
+  }
+  working_ = true;
+  co_return OkStatus();
+}
+
+}  // namespace quadraft::node

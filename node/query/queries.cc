@@ -1,0 +1,482 @@
+#include "node/query/queries.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/sim_points.h"
+#include "node/base/errors.h"
+#include "node/base/json.h"
+#include "node/base/traces.h"
+#include "node/query/read_set.h"
+#include "sparql/algebra/lookup.h"
+#include "sparql/exec/context.h"
+#include "sparql/exec/memory_pool.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr size_t kPieceBytes = 64u << 10;
+constexpr size_t kPieceBytesMax = 512u << 10;  // Each piece of a long answer is twice the last: every one costs two switches between threads.
+constexpr size_t kShortPieceBytes = 16;
+constexpr size_t kLookupBytes = 4u << 10;  // Of a lookup's answer are made on the loop.
+constexpr double kCheapCost = 20'000;      // Rows touched: such a query takes some milliseconds, and waits for nobody.
+constexpr size_t kFreedOnLoopBytes = 1u << 20;
+constexpr Duration kRestsAfter = seconds(1);           // Of waiting for its client.
+constexpr Duration kMomentPatience = seconds(5);       // For one of several shards.
+constexpr Duration kMemoryPause = milliseconds(50);    // Between looks whether there is room for a piece.
+constexpr std::string_view kMoreTime =
+    "Nothing was changed. Give the query more time (`timeout` in milliseconds, or the node's --query-timeout), or ask for less.";
+
+Status NotFreshEnough(const Freshness& freshness, const Status& why) {
+  if (freshness.consistency == sparql::Consistency::kBounded) {
+    return Unavailable("what this node has may be more than ", freshness.bound / milliseconds(1), " ms behind: ", why.message(),
+                       "; retry, allow a longer max-staleness, or ask with consistency=local");
+  }
+  return Unavailable("a linearizable read is not possible now: ", why.message(),
+                     "; retry, or ask with consistency=local for what this node has");
+}
+
+// What answers hold that their clients have not taken: it counts in the memory of all queries.
+class HeldBytes {
+ public:
+  explicit HeldBytes(sparql::MemoryPool* pool) : pool_(pool) {}
+  HeldBytes(const HeldBytes&) = delete;
+  ~HeldBytes() { Set(0); }
+
+  // False: there is no room for so many, and it stays as it was.
+  bool Set(size_t bytes) {
+    if (pool_ == nullptr) return true;
+    if (bytes > bytes_ && !pool_->Take(bytes - bytes_)) return false;
+    if (bytes < bytes_) pool_->Give(bytes_ - bytes);
+    bytes_ = bytes;
+    return true;
+  }
+
+ private:
+  sparql::MemoryPool* const pool_;
+  size_t bytes_ = 0;
+};
+
+}  // namespace
+
+// One query off the loop: everything that a worker touches. The worker may still be at it when the flow has gone.
+struct Queries::Step {
+  std::shared_ptr<sparql::QueryProgress> progress;  // The query uses these two to its end.
+  Remote::Flag cancelled;
+  std::unique_ptr<sparql::RunningQuery> run;        // Null once it is done: a large one is destroyed by the worker, too.
+  std::string content_type;
+  StatusOr<std::string> piece = std::string();
+  bool done = false;
+  double cost = 0;  // When it was asked for.
+  const Clock* clock = nullptr;
+  MonotonicTime slow_from;  // Of a query that ends then or later the plan is kept.
+  std::string plan;
+
+  void Open(sparql::Query query, std::shared_ptr<const store::ReadView> view, const QueryRequest& request,
+            const sparql::QueryLimits& limits) {
+    auto opened = request.explain ? sparql::StartExplain(std::move(query), std::move(view), *request.explain, limits)
+                                  : sparql::StartQuery(std::move(query), std::move(view), request.format, limits);
+    if (!opened.ok()) {
+      piece = opened.status();
+      return;
+    }
+    run = *std::move(opened);
+    content_type = run->content_type();
+  }
+  void Append(size_t bytes) {
+    if (!piece.ok()) return;
+    auto more = run->NextPiece(bytes);
+    done = !more.ok() || run->done();
+    if (done && clock->Now() >= slow_from) KeepPlan();
+    if (done) run = nullptr;
+    piece = more.ok() && !piece->empty() ? StrCat(*piece, *more) : std::move(more);
+  }
+  void KeepPlan() { plan = SlowQueries::CutPlan(run->PlanText(SlowQueries::EditPlanDetails)); }
+};
+
+// One query on the loop.
+struct Queries::Answering {
+  const QueryRequest& request;
+  const Running& running;
+  http::ResponseWriter& writer;
+  const std::shared_ptr<Step> step;
+  QueryTurn turn;
+  bool begun = false;  // Part of the answer is on its way, so an error can only break it off.
+  sparql::QueryLimits limits = {};
+  Duration waited{0};  // For its client to read.
+};
+
+Queries::Queries(Env& env, Shards& shards, Moments* moments, Remote& remote, Metrics& metrics, QueryResources resources)
+    : env_(env),
+      shards_(shards),
+      moments_(moments),
+      remote_(remote),
+      metrics_(metrics),
+      resources_(std::move(resources)),
+      random_(env.random("query")),
+      turns_(env, resources_.memory),
+      slow_(env) {}
+
+Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::ResponseWriter writer) {
+  const MonotonicTime start = env_.clock().Now();
+  metrics_.queries_total.Add();
+  Status status;
+  bool begun = false;
+  const bool lookup = !request.explain && sparql::IsLookup(query);
+  if (running_.size() >= kRunningMax + (lookup ? kLookupsMax : 0)) {
+    status = ResourceExhausted("more than ", kRunningMax,
+                               " queries are running on this node; retry later or elsewhere");
+  } else if (const uint64_t most = resources_.access->LimitsOf(request.by).queries; most != 0 && RunningOf(request.by->name) >= most) {
+    status = sparql::WithAdvice(ResourceExhausted("the roles of ", request.by->name, " allow ", most, " queries at once on a node"),
+                                "Nothing was changed. Send it again when one of them has ended.");
+  } else {
+    const uint64_t id = ++last_id_;
+    Running& running = running_[id];
+    running.started = start;
+    running.text = std::move(request.text);
+    if (request.by != nullptr) running.user = request.by->name;
+    running.wakeup = std::make_shared<Wakeup>(env_);
+    const auto step = std::make_shared<Step>();
+    const Duration slow = resources_.rules->Now().slow_query;
+    step->clock = &env_.clock();
+    step->slow_from = start + slow;
+    Answering answering{request, running, writer, step, QueryTurn(&turns_)};
+    status = co_await Answer(std::move(query), lookup, answering);
+    if (running.by_operator && absl::IsCancelled(status)) status = Cancelled("the query was cancelled by an operator");
+    begun = answering.begun;
+    const Duration took = env_.clock().Now() - start - answering.waited;
+    if (took >= slow && slow_.Wants(took)) {
+      const bool left = status.ok() && !step->done && writer.client_gone();
+      const std::string_view outcome = left ? "cancelled" : SlowQueries::OutcomeOf(status);
+      co_await NoteSlow(took, running, outcome, step);
+    }
+    if (step->run != nullptr && running.progress->memory_bytes > kFreedOnLoopBytes) {
+      env_.executor().Offload([step] { step->run = nullptr; }, [] {});
+    }
+    running_.erase(id);
+  }
+  metrics_.query_seconds.Observe(env_.clock().Now() - start);
+  if (status.ok()) co_return;
+  metrics_.query_errors_total.Add();
+  if (begun) {
+    writer.Abort(Message(status));
+  } else {
+    const uint64_t allowed = resources_.access->LimitsOf(request.by).seconds;
+    const bool by_role = allowed != 0 && env_.clock().Now() - start >= seconds(allowed);
+    if (absl::IsDeadlineExceeded(status) && by_role) {
+      status = sparql::WithAdvice(std::move(status), StrCat("Nothing was changed. The roles of ", request.by->name, " allow ", allowed,
+                                                            " s for a query: ask for less, or an administrator for more."));
+    } else if (absl::IsDeadlineExceeded(status)) {
+      status = sparql::WithAdvice(std::move(status), kMoreTime);
+    }
+    RespondError(writer, status, request.accept);
+  }
+}
+
+size_t Queries::RunningOf(const std::string& user) const {
+  return static_cast<size_t>(std::count_if(running_.begin(), running_.end(), [&](const auto& one) { return one.second.user == user; }));
+}
+
+Task<void> Queries::NoteSlow(Duration took, const Running& running, std::string_view outcome, std::shared_ptr<Step> step) {
+  if (step->run != nullptr) {  // It was broken off between two pieces.
+    Closure keep = [step] { step->KeepPlan(); };
+    co_await RunOffloaded(env_.executor(), std::move(keep));
+  }
+  const sparql::QueryProgress& progress = *running.progress;
+  slow_.Note({.took = took,
+              .rows = progress.rows,
+              .memory_bytes = progress.memory_bytes_peak,
+              .spilled_bytes = progress.spilled_bytes_peak,
+              .outcome = outcome,
+              .text = running.text,
+              .plan = std::move(step->plan)});
+}
+
+Task<StatusOr<Content>> Queries::Read(Freshness freshness, MonotonicTime deadline, By by) {
+  sparql::QueryLimits limits;
+  limits.clock = &env_.clock();
+  limits.deadline = deadline;
+  const auto wakeup = std::make_shared<Wakeup>(env_);
+  std::vector<txn::ReadPattern> everything = {{}};
+  co_return co_await ReadFor(std::move(by), freshness, limits, wakeup, std::move(everything));
+}
+
+Task<StatusOr<Content>> Queries::ReadFor(By by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
+                                         std::vector<txn::ReadPattern> looked_at) {
+  QR_CO_ASSIGN_OR_RETURN(Content content, co_await Read(freshness, limits, wakeup, std::move(looked_at)));
+  if (by == nullptr && resources_.access->required()) {
+    co_return Status(absl::StatusCode::kUnauthenticated, "whoever asks has to log in: who is there?");  // This node had not heard of it.
+  }
+  if (by == nullptr) co_return content;
+  // The accounts are the first shard's, and the data of others may be newer than what is known of those here.
+  if (shards_.several() && freshness.consistency != sparql::Consistency::kLocal) {
+    QR_CO_RETURN_IF_ERROR(co_await Barrier(shards_.first(), Freshness(), limits, std::move(wakeup)));
+  }
+  co_return resources_.access->Restrict(std::move(content), by);
+}
+
+// The deadline and an operator end the wait as well.
+Task<Status> Queries::Barrier(Shard& shard, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup) {
+  const auto barrier = std::make_shared<std::optional<Status>>();
+  const auto done = [barrier, wakeup](Status status) {
+    *barrier = std::move(status);
+    wakeup->Wake();
+  };
+  if (freshness.consistency == sparql::Consistency::kBounded) {
+    shard.ReadStale(freshness.bound, done, limits.deadline);
+  } else {
+    shard.ReadBarrier(done, limits.deadline);
+  }
+  while (!barrier->has_value()) {
+    const Status stopped = sparql::CheckInterrupted(limits);
+    if (absl::IsDeadlineExceeded(stopped)) co_return Unavailable("no answer of the other nodes came within the query's time");
+    QR_CO_RETURN_IF_ERROR(stopped);
+    co_await wakeup->Until(Past(limits.deadline));
+  }
+  co_return **barrier;
+}
+
+Task<StatusOr<Content>> Queries::Read(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
+                                      std::vector<txn::ReadPattern> looked_at) {
+  const bool local = freshness.consistency == sparql::Consistency::kLocal, witness = shards_.first().is_witness();
+  if (local && !witness && caught_up_) {
+    if (!caught_up_()) co_return Unavailable("this node is joining, and does not have the cluster's data yet; retry, or ask another node");
+    caught_up_ = nullptr;
+  }
+  if (moments_ == nullptr || witness) {
+    QR_CO_RETURN_IF_ERROR(co_await WaitFor(freshness, limits, std::move(wakeup)));  // A witness refuses here.
+    co_return Content::Of(shards_.first().state());
+  }
+  if (local) co_return moments_->Local(looked_at);
+  const MonotonicTime until = std::min(limits.deadline, env_.clock().Now() + kMomentPatience);
+  StatusOr<Moment> moment;
+  if (freshness.consistency == sparql::Consistency::kBounded) {
+    moment = co_await moments_->TakeRecent(std::move(looked_at), freshness.bound, until);
+  } else {
+    moment = co_await moments_->Take(std::move(looked_at), until);
+  }
+  if (!moment.ok()) co_return NotFreshEnough(freshness, moment.status());
+  QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
+  co_return std::move(moment->content);
+}
+
+Task<Status> Queries::WaitFor(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup) {
+  using sparql::Consistency;
+  // It has nothing, however little is asked for.
+  const bool witness = shards_.first().is_witness();
+  const bool local = freshness.consistency == Consistency::kLocal && !witness;
+  if (!local && !QR_MUTANT("read-without-barrier")) {
+    const Status barrier = co_await Barrier(shards_.first(), freshness, limits, wakeup);
+    if (!barrier.ok() && (witness || absl::IsCancelled(barrier))) co_return barrier;
+    if (!barrier.ok()) co_return NotFreshEnough(freshness, barrier);
+    if (env_.clock().Now() >= limits.deadline)
+      co_return DeadlineExceeded("the query's time was over before it could begin");
+  }
+  co_return OkStatus();
+}
+
+void Queries::CountRead(sparql::Consistency consistency) {
+  switch (consistency) {
+    case sparql::Consistency::kLinearizable:
+      return metrics_.reads_linearizable.Add();
+    case sparql::Consistency::kBounded:
+      return metrics_.reads_bounded.Add();
+    case sparql::Consistency::kLocal:
+      return metrics_.reads_local.Add();
+  }
+}
+
+std::string Queries::Json(bool with_counts) const {
+  std::string out = "[";
+  for (const auto& [id, running] : running_) {
+    JsonObject item;
+    const int64_t ms = (env_.clock().Now() - running.started) / milliseconds(1);
+    item.Add("id", id);
+    item.Add("ms", static_cast<uint64_t>(ms));
+    if (with_counts) {
+      item.Add("rows", running.progress->rows.load());
+      item.Add("memory_bytes", running.progress->memory_bytes.load());
+      item.Add("spilled_bytes", running.progress->spilled_bytes.load());
+    }
+    if (!running.user.empty()) item.Add("user", running.user);
+    size_t shown = std::min(running.text.size(), kShownTextBytesMax);
+    while (shown < running.text.size() && shown > 0 && (static_cast<unsigned char>(running.text[shown]) & 0xC0) == 0x80) --shown;
+    item.Add("query", std::string_view(running.text).substr(0, shown));
+    StrAppend(&out, out.size() > 1 ? ",\n " : "", item.Text());
+  }
+  return out + "]";
+}
+
+bool Queries::Cancel(uint64_t id) {
+  const auto found = running_.find(id);
+  if (found == running_.end()) return false;
+  found->second.by_operator = true;
+  found->second.cancelled->store(true);
+  found->second.wakeup->Wake();
+  return true;
+}
+
+sparql::QueryLimits Queries::Limits(const QueryRequest& request, const Running& running) {
+  sparql::QueryLimits limits = resources_.Limits(env_, request.deadline);
+  limits.cancelled = running.cancelled.get();
+  limits.random_seed = random_.Next();
+  limits.progress = running.progress.get();
+  Narrow(resources_.access->LimitsOf(request.by), env_.clock(), &limits);
+  return limits;
+}
+
+Task<Status> Queries::Answer(sparql::Query query, bool lookup, Answering& a) {
+  const Remote::Flag cancelled = a.running.cancelled;
+  a.writer.OnClientGone([cancelled, wakeup = a.running.wakeup] {
+    cancelled->store(true);
+    wakeup->Wake();
+  });
+  CountRead(a.request.freshness.consistency);
+  a.limits = Limits(a.request, a.running);
+  const trace::Context traced = TraceOf(a.writer);
+  auto view = a.request.view;
+  if (view == nullptr) {
+    const trace::Span span(resources_.tracer, traced, "read barrier");
+    std::vector<txn::ReadPattern> looked_at;
+    if (moments_ != nullptr) looked_at = LooksAt(query);
+    QR_CO_ASSIGN_OR_RETURN(Content content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(looked_at)));
+    view = std::move(content.view);
+    // To pass over what is hidden may take long.
+    lookup = lookup && (content.rights == nullptr || content.rights->graphs.Everywhere(auth::kRead));
+  }
+  a.limits.now = env_.clock().WallNow();
+
+  a.step->progress = a.running.progress;
+  a.step->cancelled = cancelled;
+  const auto first = std::make_shared<sparql::Query>(std::move(query));
+  QR_CO_RETURN_IF_ERROR(co_await remote_.AnswerServices(first, view, a.limits, cancelled, &traced));
+  const size_t piece_bytes = SIM_MAYBE("short-result-piece") ? kShortPieceBytes : kPieceBytes;
+  trace::Span evaluating(resources_.tracer, traced, "evaluate");
+  co_await Begin(std::move(*first), std::move(view), lookup && !SIM_MAYBE("lookup-off-loop"), piece_bytes, a);
+  evaluating.Set("quadraft.memory_bytes", a.running.progress->memory_bytes_peak.load());
+  evaluating.End(a.step->piece.status());
+  a.writer.notes().rows = a.running.progress->rows.load();
+  if (!a.step->piece.ok()) co_return a.step->piece.status();
+  QR_CO_RETURN_IF_ERROR(CheckRows(a));
+
+  const bool named = !a.request.content_type.empty() && !a.request.explain;
+  const http::Headers headers = {{"content-type", named ? a.request.content_type : a.step->content_type}};
+  if (a.request.not_found_when_empty && a.step->done && a.running.progress->rows == 0) {
+    co_return NotFound("the graph does not exist");
+  }
+  if (a.step->done) {
+    a.writer.Respond({.status = 200, .headers = headers, .body = *std::move(a.step->piece)}).IgnoreError();
+    co_return OkStatus();
+  }
+  a.begun = true;
+  a.writer.StartStream(200, headers).IgnoreError();
+  if (!a.request.head_only) QR_CO_RETURN_IF_ERROR(co_await Stream(piece_bytes, a));
+  a.writer.notes().rows = a.running.progress->rows.load();
+  a.writer.Finish().IgnoreError();
+  co_return OkStatus();
+}
+
+// Makes the first piece. `lookup`: its beginning on the loop, as two switches between threads cost more than a lookup does.
+Task<void> Queries::Begin(sparql::Query query, std::shared_ptr<const store::ReadView> view, bool lookup, size_t piece_bytes,
+                          Answering& a) {
+  Step& step = *a.step;
+  Closure append = [step = a.step, piece_bytes] { step->Append(piece_bytes); };
+  if (lookup) {
+    step.Open(std::move(query), std::move(view), a.request, a.limits);
+    step.Append(std::min(piece_bytes, kLookupBytes));
+    if (step.piece.ok() && !step.done) co_await RunOffloaded(env_.executor(), std::move(append));
+    co_return;
+  }
+  const bool at_once = a.turn.TryBegin();
+  Closure open = [step = a.step, query = std::move(query), view = std::move(view), request = a.request, limits = a.limits, at_once,
+                  piece_bytes]() mutable {
+    step->Open(std::move(query), std::move(view), request, limits);
+    if (at_once) return step->Append(piece_bytes);
+    if (step->run != nullptr) step->cost = step->run->cost();
+  };
+  co_await RunOffloaded(env_.executor(), std::move(open));
+  if (at_once || !step.piece.ok()) co_return;
+  if (step.cost <= kCheapCost) {
+    a.turn.BeginAnyway();
+  } else {
+    const MonotonicTime start = env_.clock().Now();
+    const trace::Span span(resources_.tracer, TraceOf(a.writer), "wait for a turn");
+    Status turn = co_await a.turn.Wait(a.running.wakeup, a.limits);
+    metrics_.query_wait_seconds.Observe(env_.clock().Now() - start);
+    if (!turn.ok()) {
+      step.piece = std::move(turn);
+      co_return;
+    }
+  }
+  co_await RunOffloaded(env_.executor(), std::move(append));
+}
+
+// The first piece is there.
+Task<Status> Queries::Stream(size_t piece_bytes, Answering& a) {
+  const trace::Span span(resources_.tracer, TraceOf(a.writer), "stream");
+  HeldBytes held(resources_.memory.get());
+  size_t next_bytes = piece_bytes;
+  while (true) {
+    if (!a.step->piece->empty() && !a.writer.Write(*std::move(a.step->piece)).ok()) co_return OkStatus();
+    if (a.step->done) co_return OkStatus();
+    if (a.writer.unsent_bytes() > kStreamBufferBytes) {
+      const MonotonicTime full = env_.clock().Now();
+      const Status writable = co_await WaitForClient(a);
+      a.waited += env_.clock().Now() - full;
+      if (!writable.ok()) co_return writable;
+    }
+    if (piece_bytes == kPieceBytes) next_bytes = std::min(2 * next_bytes, kPieceBytesMax);
+    while (!held.Set(a.writer.unsent_bytes() + next_bytes)) {
+      next_bytes = piece_bytes;
+      if (a.writer.unsent_bytes() == 0) break;  // Everybody may go on with one short piece.
+      a.turn.End();
+      QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(a.limits));
+      co_await a.running.wakeup->Until(env_.clock().Now() + kMemoryPause);
+    }
+    if (a.writer.client_gone()) co_return OkStatus();  // Nobody to tell.
+    a.turn.BeginAnyway();
+    Closure next = [step = a.step, next_bytes] {
+      step->piece = std::string();
+      step->Append(next_bytes);
+    };
+    co_await RunOffloaded(env_.executor(), std::move(next));
+    if (!a.step->piece.ok()) co_return a.step->piece.status();
+    QR_CO_RETURN_IF_ERROR(CheckRows(a));
+  }
+}
+
+Status Queries::CheckRows(const Answering& a) const {
+  const uint64_t most = resources_.access->LimitsOf(a.request.by).rows;
+  if (most == 0 || a.running.progress->rows <= most) return OkStatus();
+  return sparql::WithAdvice(sparql::UnprocessableContent(StrCat("the answer has more rows than the ", most, " that the roles of ",
+                                                                a.request.by->name, " allow")),
+                            StrCat("Nothing was changed. Ask for less (LIMIT ", most, "), or an administrator for more."));
+}
+
+// Until it has taken most of what was written, or has gone.
+Task<Status> Queries::WaitForClient(Answering& a) {
+  const auto writable = std::make_shared<bool>(false);
+  a.writer.WhenWritable([writable, wakeup = a.running.wakeup](const Status&) {
+    *writable = true;
+    wakeup->Wake();
+  });
+  a.turn.End();
+  const MonotonicTime rests_at = env_.clock().Now() + kRestsAfter;
+  bool rests = false;
+  while (!*writable && !a.writer.client_gone()) {
+    QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(a.limits));
+    if (!rests && env_.clock().Now() >= rests_at) {
+      rests = true;
+      Closure rest = [step = a.step] { step->run->Rest(); };
+      co_await RunOffloaded(env_.executor(), std::move(rest));
+      continue;
+    }
+    MonotonicTime until = Past(a.limits.deadline);
+    if (!rests) until = std::min(until, rests_at);
+    co_await a.running.wakeup->Until(until);
+  }
+  co_return OkStatus();
+}
+
+}  // namespace quadraft::node

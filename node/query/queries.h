@@ -1,0 +1,131 @@
+// Every query, from its parsed form to the last byte of the answer (docs/life_of_a_query.md): waits until a read here is
+// linearizable, takes an immutable view, and steps the engine off the loop, piece by piece, as fast as the client reads.
+//
+//   tasks.Spawn(queries.Serve(std::move(query), {.format = ResultFormat::kJson, .deadline = d}, std::move(writer)));
+#ifndef QUADRAFT_NODE_QUERY_QUERIES_H_
+#define QUADRAFT_NODE_QUERY_QUERIES_H_
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "net/http/server.h"
+#include "node/auth/access.h"
+#include "node/base/metrics.h"
+#include "node/query/admission_queue.h"
+#include "node/query/query_resources.h"
+#include "node/query/remote.h"
+#include "node/query/slow_queries.h"
+#include "node/shard/shards.h"
+#include "node/txn/cross_shard_snapshots.h"
+#include "sparql/engine.h"
+#include "sparql/protocol/protocol.h"
+
+namespace quadraft::node {
+
+// How far behind what is committed an answer may be.
+struct Freshness {
+  sparql::Consistency consistency = sparql::Consistency::kLinearizable;  // kLocal: whatever this node has applied.
+  Duration bound{0};                                                     // Of kBounded.
+  static Freshness Of(const sparql::RequestOptions& options) {
+    return {options.consistency, milliseconds(options.max_staleness_ms)};
+  }
+};
+
+struct QueryRequest {
+  sparql::ResultFormat format = sparql::ResultFormat::kJson;
+  MonotonicTime deadline = MonotonicTime::max();
+  Freshness freshness;
+  bool not_found_when_empty = false;  // Graph Store GET of a graph that does not exist.
+  bool head_only = false;
+  By by;                              // For whom it is asked.
+  std::string accept;                 // Of the request, for the form of errors.
+  std::string text;                   // For those who look at what is running.
+  std::optional<sparql::ExplainForm> explain;
+  std::shared_ptr<const store::ReadView> view;  // Taken by the caller with Read; null: one as fresh as said.
+  std::string content_type;                     // The name that the client has for the format; empty: our own.
+};
+
+class Queries {
+ public:
+  static constexpr size_t kRunningMax = 512;  // Those that wait for their turn included. More: 429, nothing was done.
+  static constexpr size_t kLookupsMax = 512;  // Beyond that, of those that are over at once.
+  static constexpr size_t kShownTextBytesMax = 4096;
+
+  // `moments`: null in a cluster with one shard.
+  Queries(Env& env, Shards& shards, Moments* moments, Remote& remote, Metrics& metrics, QueryResources resources);
+
+  // Answers through `writer`, always. An error after the answer has begun breaks it off visibly.
+  Task<void> Serve(sparql::Query query, QueryRequest request, http::ResponseWriter writer);
+
+  // The dataset as fresh as that, as far as `by` may read it; or why it is not to be had in time.
+  Task<StatusOr<Content>> Read(Freshness freshness, MonotonicTime deadline, By by);
+
+  // Refuses consistency=local until `caught_up` has returned true. A node that has just joined may have data and lack the cluster's
+  // settings and rights.
+  void RefuseLocalReadsUntil(std::function<bool()> caught_up) { caught_up_ = std::move(caught_up); }
+
+  size_t running() const { return running_.size(); }
+  // What is running, oldest first: [{"id": 7, "ms": 1250, "rows": ..., "memory_bytes": ..., "spilled_bytes": ..., "user": "alice", "query": "..."}, ...]
+  // Without `with_counts`, rows and bytes are left out, as in SlowQueries::Json.
+  std::string Json(bool with_counts = true) const;
+  SlowQueries& slow() { return slow_; }
+  // False: no such query runs. It ends at its next look, whatever it does or waits for, with Cancelled.
+  bool Cancel(uint64_t id);
+
+ private:
+  struct Running {
+    MonotonicTime started;
+    std::string text;
+    std::string user;  // Empty: nobody had to log in.
+    Remote::Flag cancelled = std::make_shared<std::atomic<bool>>(false);
+    std::shared_ptr<sparql::QueryProgress> progress = std::make_shared<sparql::QueryProgress>();
+    std::shared_ptr<Wakeup> wakeup;
+    bool by_operator = false;  // Who cancelled it.
+  };
+  struct Step;
+  struct Answering;
+
+  // After its end, however that came. `took`: without waiting for the client.
+  Task<void> NoteSlow(Duration took, const Running& running, std::string_view outcome, std::shared_ptr<Step> step);
+  void CountRead(sparql::Consistency consistency);
+  size_t RunningOf(const std::string& user) const;
+  // InvalidArgument: more than whoever asks may have. What is cut off is never taken for a whole answer.
+  Status CheckRows(const Answering& answering) const;
+  sparql::QueryLimits Limits(const QueryRequest& request, const Running& running);
+  Task<Status> Barrier(Shard& shard, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup);
+  // Of several shards: quads that match none of `looked_at` may be of another moment.
+  Task<StatusOr<Content>> Read(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
+                               std::vector<txn::ReadPattern> looked_at);
+  // The same, as far as `by` may read it.
+  Task<StatusOr<Content>> ReadFor(By by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
+                                  std::vector<txn::ReadPattern> looked_at);
+  Task<Status> WaitFor(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup);
+  Task<Status> Answer(sparql::Query query, bool lookup, Answering& answering);
+  Task<void> Begin(sparql::Query query, std::shared_ptr<const store::ReadView> view, bool lookup, size_t piece_bytes,
+                   Answering& answering);
+  Task<Status> Stream(size_t piece_bytes, Answering& answering);
+  Task<Status> WaitForClient(Answering& answering);
+
+  Env& env_;
+  Shards& shards_;
+  Moments* const moments_;
+  Remote& remote_;
+  Metrics& metrics_;
+  const QueryResources resources_;
+  Random& random_;
+  QueryTurns turns_;
+  SlowQueries slow_;
+  std::map<uint64_t, Running> running_;  // By id, in order of arrival.
+  uint64_t last_id_ = 0;
+  std::function<bool()> caught_up_;  // Null once local reads are allowed.
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_QUERY_QUERIES_H_

@@ -1,0 +1,34 @@
+#include "node/query/query_resources.h"
+
+#include <algorithm>
+
+#include "core/base/mutant.h"
+#include "core/base/sim_points.h"
+
+namespace quadraft::node {
+
+sparql::QueryLimits QueryResources::Limits(Env& env, MonotonicTime deadline) const {
+  sparql::QueryLimits limits;
+  limits.clock = &env.clock();
+  limits.deadline = deadline;
+  const Rules& now = rules->Now();
+  const bool bounded = !QR_MUTANT("query-memory-not-bounded");
+  limits.memory_bytes_max = bounded ? now.query_memory_bytes_max : SIZE_MAX;
+  if (bounded) limits.pool = memory;
+  limits.spill_bytes_max = now.query_spill_bytes_max;
+  if (now.query_spill_bytes_max > 0) limits.spill = spill;
+  if (SIM_MAYBE("early-spill")) limits.spill_from_bytes = 0;
+  limits.now = env.clock().WallNow();
+  return limits;
+}
+
+void Narrow(const auth::Limits& by, const Clock& clock, sparql::QueryLimits* limits) {
+  if (by.memory_mb != 0) {
+    const size_t bytes = static_cast<size_t>(by.memory_mb) << 20;
+    limits->memory_bytes_max = std::min(limits->memory_bytes_max, bytes);
+    limits->spill_bytes_max = std::min<uint64_t>(limits->spill_bytes_max, bytes);
+  }
+  if (by.seconds != 0) limits->deadline = std::min(limits->deadline, clock.Now() + seconds(by.seconds));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,36 @@
+// What queries, and the WHERE parts of updates, may take of a node.
+#ifndef QUADRAFT_NODE_QUERY_QUERY_RESOURCES_H_
+#define QUADRAFT_NODE_QUERY_QUERY_RESOURCES_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "core/env/env.h"
+#include "core/trace/tracer.h"
+#include "node/auth/access.h"
+#include "node/cluster/live_settings.h"
+#include "sparql/engine.h"
+
+namespace quadraft::node {
+
+struct QueryResources {
+  std::shared_ptr<sparql::MemoryPool> memory;  // Of all together,
+  std::shared_ptr<sparql::SpillSpace> spill;   // and on disk.
+  LiveRules* rules = nullptr;                  // What one may have of both.
+  Access* access = nullptr;                    // Who may read and write what,
+  class Vouching* vouching = nullptr;          // and who says so to other nodes.
+  trace::Tracer* tracer = nullptr;             // Null: nothing is traced.
+  std::function<Status()> check_room;          // Asked before data are added (node/shard/disk_space.h); null: there is room.
+
+  // For one that begins now.
+  sparql::QueryLimits Limits(Env& env, MonotonicTime deadline) const;
+};
+
+// Takes off what the roles of whoever asks do not allow, from now on.
+void Narrow(const auth::Limits& by, const Clock& clock, sparql::QueryLimits* limits);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_QUERY_QUERY_RESOURCES_H_

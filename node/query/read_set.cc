@@ -1,0 +1,24 @@
+#include "node/query/read_set.h"
+
+#include <utility>
+
+#include "sparql/update/read_patterns.h"
+
+namespace quadraft::node {
+
+std::vector<txn::ReadPattern> LooksAt(const sparql::Query& query) {
+  const bool wider =
+      query.form == sparql::QueryForm::kDescribe || query.entailment != sparql::Entailment::kSimple;
+  if (query.pattern == nullptr || wider) return {{}};
+  sparql::ReadPatterns where;
+  where.AddWhere(*query.pattern, query.dataset);
+  std::vector<txn::ReadPattern> reads;
+  for (txn::ReadPattern& pattern : where.Take()) {
+    if (!pattern.subject || reads.size() == kReadSetSubjectsMax) return {{}};
+    // The pattern names no graph, because the default graph may be the union of all.
+    reads.push_back({.subject = std::move(pattern.subject)});
+  }
+  return reads;
+}
+
+}  // namespace quadraft::node

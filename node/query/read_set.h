@@ -1,0 +1,21 @@
+// The read set of a query: the patterns that cover every quad that its evaluation may read. With
+// several shards, the read set decides which shards the query has to wait for.
+#ifndef QUADRAFT_NODE_QUERY_READ_SET_H_
+#define QUADRAFT_NODE_QUERY_READ_SET_H_
+
+#include <cstddef>
+#include <vector>
+
+#include "core/txn/write_set.h"
+#include "sparql/algebra/algebra.h"
+
+namespace quadraft::node {
+
+// A read set names at most this many subjects. A request with more reads the whole dataset.
+inline constexpr size_t kReadSetSubjectsMax = 64;
+
+std::vector<txn::ReadPattern> LooksAt(const sparql::Query& query);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_QUERY_READ_SET_H_

@@ -1,0 +1,177 @@
+#include "node/shard/disk_space.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/cord.h"
+#include "core/base/sim_points.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr Duration kLookInterval = seconds(1);
+constexpr Duration kReserveInterval = milliseconds(20);  // Between parts of the reserve.
+constexpr Duration kLowFor = seconds(5);                 // What a member said holds so long.
+// The others hold the same data, and may be full in a moment, too; updates that are under way do not like a new leader.
+constexpr Duration kHandOverAfter = seconds(10);
+// It writes what is in memory to the store, deletions too: only there can they give space back.
+constexpr Duration kFreeLogInterval = seconds(10);
+
+// Of the disk: a memtable. Two of them make a segment of the log, eight are what it keeps for others.
+constexpr uint64_t kPartOfDisk = 128;
+constexpr uint64_t kWriteBufferBytesMin = 256u << 10;
+constexpr uint64_t kTableBytesMin = 1u << 20;  // LevelDB takes no less.
+
+template <typename Size>
+void Limit(Size* size, uint64_t to, uint64_t at_least) {
+  *size = static_cast<Size>(std::min<uint64_t>(*size, std::max(to, at_least)));
+}
+
+std::string Megabytes(uint64_t bytes) { return StrCat(bytes >> 20, " MB"); }
+
+Status NoSpace(std::string_view why) {
+  Status status =
+      ResourceExhausted("nothing was done: ", why,
+                        "; queries and deletions go on. Delete quads (DROP gives their space back "
+                        "within seconds; long "
+                        "texts stay) or make room on the disk: inserts then go on by themselves");
+  status.SetPayload("quadraft/http-status",
+                    absl::Cord("507"));  // As sparql/protocol/errors.h reads it.
+  return status;
+}
+
+}  // namespace
+
+void FitToDisk(Disk& disk, store::WriteAheadLog::Options* log, store::KvOptions* kv,
+               replica::Options* replica) {
+  const StatusOr<DiskSpace> space = SpaceOn(disk);
+  if (!space.ok() || space->total_bytes == 0) return;
+  const uint64_t part = space->total_bytes / kPartOfDisk;
+  Limit(&kv->write_buffer_bytes, part, kWriteBufferBytesMin);
+  Limit(&kv->table_bytes, part, kTableBytesMin);
+  Limit(&log->segment_bytes, 2 * part, kWriteBufferBytesMin);
+  Limit(&replica->retained_bytes_max, 8 * part, kWriteBufferBytesMin);
+  Limit(&replica->log_bytes_max, 32 * part, kWriteBufferBytesMin);
+}
+
+DiskGuard::DiskGuard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas,
+                     RpcEndpoint& rpc)
+    : env_(env), self_(self), group_(group), replicas_(replicas), rpc_(rpc) {}
+
+void DiskGuard::Start() {
+  // An empty request: "the disk of the sender is nearly full". Older programs do not know it, and answer so.
+  rpc_.Handle(RpcMethod::kDiskLow, [this, alive = std::weak_ptr<bool>(alive_)](
+                                       NodeId from, std::string_view, RpcEndpoint::Reply reply) {
+    if (!alive.expired()) low_since_[from] = env_.clock().Now();
+    reply(std::string());
+  });
+  Look();
+}
+
+void DiskGuard::LookIn(Duration delay) {
+  env_.executor().RunAfter(delay, [this, alive = std::weak_ptr<bool>(alive_)] {
+    if (!alive.expired()) Look();
+  });
+}
+
+void DiskGuard::Look() {
+  const StatusOr<DiskSpace> found = SpaceOn(env_.disk());
+  if (!found.ok()) return LookIn(kLookInterval);  // The next write tells what is wrong.
+  space_ = *found;
+  const DiskRoom before = std::exchange(room_, RoomOf(space_));
+  if (room_ != before) NoteChange(before);
+  if (before == DiskRoom::kAmple) low_from_ = env_.clock().Now();
+  const bool grows = KeepReserve();
+  if (room_ == DiskRoom::kAmple) return LookIn(grows ? kReserveInterval : kLookInterval);
+  SIM_SOMETIMES(true, "disk-low");
+  TellOthers();
+  FreeLog(env_.clock().Now());
+  HandOver();
+  LookIn(kLookInterval);
+}
+
+bool DiskGuard::KeepReserve() {
+  const uint64_t wanted = ReserveFor(space_.total_bytes);
+  return space_.reserve_bytes < wanted &&
+         dynamic_cast<SizedDisk&>(env_.disk()).KeepReserve(wanted).ok();
+}
+
+void DiskGuard::NoteChange(DiskRoom before) const {
+  if (room_ == DiskRoom::kAmple) {
+    return env_.Log(LogLevel::kInfo,
+                    StrCat("there is space on the disk again: ", Megabytes(space_.free_bytes),
+                           ". Updates may add data"));
+  }
+  if (before != DiskRoom::kAmple) return;
+  env_.Log(LogLevel::kWarning,
+           StrCat("the disk is nearly full: ", Megabytes(space_.free_bytes), " of ",
+                  Megabytes(space_.total_bytes), " are free, and ", Megabytes(space_.reserve_bytes),
+                  " in reserve. Updates that add data are refused until there is more; queries and "
+                  "deletions go on"));
+}
+
+void DiskGuard::TellOthers() {
+  const raft::NodeSet members = replicas_.raft(group_).configuration().Members();
+  for (const NodeId node : members.nodes()) {
+    if (node != self_)
+      rpc_.Call(node, RpcMethod::kDiskLow, {}, kLookInterval, [](const StatusOr<std::string>&) {});
+  }
+}
+
+void DiskGuard::FreeLog(MonotonicTime now) {
+  if (now < log_freed_ + kFreeLogInterval || replicas_.waiting()) return;
+  log_freed_ = now;
+  for (const GroupId group : replicas_.groups()) {
+    // Nothing to drop, mostly, or no space to write what is in memory. A failure stops the node.
+    replicas_.CompactNow(group, /*keep_for_followers=*/true).IgnoreError();
+  }
+}
+
+// The others can go on adding data when a majority of them has room.
+void DiskGuard::HandOver() {
+  const MonotonicTime now = env_.clock().Now();
+  if (now < low_from_ + kHandOverAfter) return;
+  for (const GroupId group : replicas_.groups()) {
+    if (!replicas_.is_leader(group)) continue;
+    low_from_ = now;
+    HandOver(group, now);
+  }
+}
+
+void DiskGuard::HandOver(GroupId group, MonotonicTime now) {
+  const replica::GroupStatus status = replicas_.status(group);
+  const replica::PeerStatus* best = nullptr;
+  for (const replica::PeerStatus& peer : status.peers) {
+    const bool fits = status.configuration.IsVoter(peer.node) &&
+                      !status.configuration.IsWitness(peer.node) && !IsLow(peer.node, now) &&
+                      peer.silent_for < kLookInterval;
+    if (fits && (best == nullptr || peer.match > best->match)) best = &peer;
+  }
+  if (best != nullptr)
+    replicas_.TransferLeadership(group, best->node).IgnoreError();  // It is tried again.
+}
+
+bool DiskGuard::IsLow(NodeId node, MonotonicTime now) const {
+  const auto said = low_since_.find(node);
+  return said != low_since_.end() && now - said->second < kLowFor;
+}
+
+Status DiskGuard::CheckRoom() const {
+  // Not as of the last look: a disk is filled within a second.
+  if (RoomOn(env_.disk()) != DiskRoom::kAmple)
+    return NoSpace(StrCat("the disk of node ", self_, " is nearly full"));
+  if (low_since_.empty()) return OkStatus();
+  const MonotonicTime now = env_.clock().Now();
+  const auto has_room = [&](NodeId node) -> uint64_t { return !IsLow(node, now); };
+  const auto& configuration = replicas_.raft(group_).configuration();
+  if (configuration.voters().empty() || configuration.QuorumValue(has_room) > 0) return OkStatus();
+  std::string full;
+  for (const NodeId node : configuration.voters()) {
+    if (IsLow(node, now)) StrAppend(&full, full.empty() ? "" : ", ", node);
+  }
+  return NoSpace(
+      StrCat("no majority of the nodes has room: the disks of nodes ", full, " are nearly full"));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,70 @@
+#include "node/shard/shard.h"
+
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/sim_points.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr Duration kRecordsPause = milliseconds(1);  // A change takes a sync of the log.
+
+}  // namespace
+
+Shard::Shard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas,
+             store::GraphState& state, RpcEndpoint& rpc, const SessionOptions& sessions)
+    : env_(env),
+      self_(self),
+      group_(group),
+      replicas_(replicas),
+      state_(state),
+      evaluating_(env.executor()),
+      sessions_(env, self, group, replicas, state, rpc, sessions),
+      changed_(env) {}
+
+Task<Status> Shard::WaitUntilReady(MonotonicTime deadline) {
+  while (leads()) {
+    const bool ready = state_.applied_term() == term();
+    if (ready || QR_MUTANT("update-on-unready-leader")) co_return OkStatus();
+    SIM_SOMETIMES(true, "leader-not-ready");
+    if (env_.clock().Now() >= deadline)
+      co_return Unavailable("the new leader has not applied its log in time");
+    co_await Sleep(env_.executor(), kLeaderPollInterval);
+  }
+  co_return Unavailable("node ", self_, " does not lead");
+}
+
+Task<StatusOr<LogIndex>> Shard::FreshIndex() {
+  const Status barrier =
+      co_await Callback<Status>([&](auto done) { replicas_.ReadBarrier(group_, std::move(done)); });
+  if (!barrier.ok()) co_return Unavailable("nothing was done: ", barrier.message(), "; retry");
+  co_return state_.applied_index();
+}
+
+void Shard::ReadBarrier(replica::ReadCallback done, MonotonicTime deadline) {
+  replicas_.ReadBarrier(group_, std::move(done), deadline);
+}
+
+void Shard::ReadStale(Duration bound, replica::ReadCallback done, MonotonicTime deadline) {
+  replicas_.ReadStale(group_, bound, std::move(done), deadline);
+}
+
+Task<Status> Shard::Freshen(MonotonicTime deadline) {
+  co_return co_await Callback<Status>([&](auto done) { ReadBarrier(std::move(done), deadline); });
+}
+
+Task<Status> Shard::WaitForRecords(MonotonicTime deadline) {
+  while (record_changes_open_ > 0) {
+    if (env_.clock().Now() >= deadline)
+      co_return Unavailable("nothing was done: who may write is being changed");
+    co_await Sleep(env_.executor(), kRecordsPause);
+  }
+  co_return OkStatus();
+}
+
+void Shard::Propose(std::string payload, replica::ProposalCallback applied, replica::Place place) {
+  replicas_.Propose(group_, std::move(payload), std::move(applied), place);
+}
+
+}  // namespace quadraft::node

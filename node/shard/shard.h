@@ -1,0 +1,106 @@
+// One shard of the dataset as this node holds it: the Raft group that decides on it, the state that the group's entries make, and what
+// its leader keeps in memory about updates under way. Whoever reads or changes a shard gets this object, and nothing else says which
+// group or state is meant.
+//
+//   QR_CO_RETURN_IF_ERROR(co_await shard.WaitUntilReady(deadline));   // This node leads, and has applied all that was before.
+//   auto view = shard.state().LatestView();
+//
+// Loop only. The node owns it, and destroys it after everything that uses it.
+#ifndef QUADRAFT_NODE_SHARD_SHARD_H_
+#define QUADRAFT_NODE_SHARD_SHARD_H_
+
+#include <optional>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "core/replica/replica_host.h"
+#include "node/base/rpc.h"
+#include "node/base/signal.h"
+#include "node/shard/evaluation_turn.h"
+#include "node/shard/latches.h"
+#include "node/shard/sessions.h"
+#include "store/state/graph_state.h"
+
+namespace quadraft::node {
+
+class Shard {
+ public:
+  // How often a flow looks again while no leader is known, or a new one is not ready.
+  static constexpr Duration kLeaderPollInterval = milliseconds(20);
+
+  Shard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas,
+        store::GraphState& state, RpcEndpoint& rpc, const SessionOptions& sessions);
+  Shard(const Shard&) = delete;
+  Shard& operator=(const Shard&) = delete;
+
+  GroupId group() const { return group_; }
+  store::GraphState& state() { return state_; }
+  const store::GraphState& state() const { return state_; }
+  bool is_witness() const { return replicas_.raft(group_).IsWitness(); }
+
+  std::optional<NodeId> leader() const { return replicas_.leader(group_); }
+  bool leads() const { return leader() == self_; }
+  RaftTerm term() const { return replicas_.raft(group_).term(); }
+  // Whether every member's program knows that version of the messages between nodes (core/replica/options.h).
+  bool AllSpeak(uint32_t wire_version) const { return replicas_.AllSpeak(group_, wire_version); }
+
+  // Ends with OK once this node leads and has applied an entry of its own term; then everything before it is in the state.
+  // Unavailable: it does not lead, or was not ready in time.
+  Task<Status> WaitUntilReady(MonotonicTime deadline);
+  // Everything that was committed when this was asked is applied here, up to at least this index. Unavailable: cannot know.
+  Task<StatusOr<LogIndex>> FreshIndex();
+  // `done` gets OK once this node's state holds everything that was committed when this was asked; with a bound, once it is at most that
+  // far behind.
+  void ReadBarrier(replica::ReadCallback done, MonotonicTime deadline);
+  void ReadStale(Duration bound, replica::ReadCallback done, MonotonicTime deadline);
+  Task<Status> Freshen(MonotonicTime deadline);  // As ReadBarrier, for flows.
+
+  // Proposes at once. `applied` gets the entry's result, or an error as replica::ReplicaHost::Propose describes it.
+  void Propose(std::string payload, replica::ProposalCallback applied,
+               replica::Place place = replica::Place::kAsProposed);
+  // A proposal of so many bytes may take its place later than others that follow it (replica::Place::kWhenReady).
+  bool MayBePassed(size_t payload_bytes) const {
+    return replicas_.IsLong(payload_bytes) && AllSpeak(replica::kWireVersionPlaces);
+  }
+
+  // Changes of the records (node/cluster/cluster_metadata.h), which say who may write. Of the leader: what was judged by them holds at its place in
+  // the log if none has begun since, and none was under way.
+  class RecordChange {
+   public:
+    explicit RecordChange(Shard& shard) : shard_(shard) {
+      ++shard_.record_changes_, ++shard_.record_changes_open_;
+    }
+    RecordChange(const RecordChange&) = delete;
+    ~RecordChange() { --shard_.record_changes_open_; }
+
+   private:
+    Shard& shard_;
+  };
+  uint64_t record_changes() const { return record_changes_; }
+  Task<Status> WaitForRecords(MonotonicTime deadline);  // Unavailable: one is still under way then.
+
+  // Of the leader: what is proposed and not in every snapshot yet, and whose turn it is to be evaluated.
+  Latches& latches() { return latches_; }
+  EvaluationLine& evaluating() { return evaluating_; }
+  const EvaluationLine& evaluating() const { return evaluating_; }
+  Sessions& sessions() { return sessions_; }
+  // Of a cluster with several shards: told whenever the state or the leader's work has moved on.
+  Signal& changed() { return changed_; }
+
+ private:
+  Env& env_;
+  const NodeId self_;
+  const GroupId group_;
+  replica::ReplicaHost& replicas_;
+  store::GraphState& state_;
+  Latches latches_;
+  EvaluationLine evaluating_;
+  Sessions sessions_;
+  Signal changed_;
+  uint64_t record_changes_ = 0;
+  size_t record_changes_open_ = 0;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_SHARD_SHARD_H_

@@ -1,0 +1,272 @@
+#include "node/shard/storage.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/crc32c.h"
+#include "core/env/read_file.h"
+#include "core/env/replace_file.h"
+#include "core/raft/configuration.h"
+#include "store/log/durable_directory.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr std::string_view kLogFolder = "log", kStateFolder = "state",
+                           kDamagedFolder = "state-damaged", kShardsFile = "log/shards",
+                           kMetaFile = "log/meta", kSuspectedFile = "log/state-suspected";
+
+// That it is there makes the folder a witness's. The first group's has the name that a node with one group gives it.
+std::string WitnessFile(GroupId group) {
+  return group == GroupId{1} ? "log/witness" : StrCat("log/witness-", group);
+}
+
+}  // namespace
+
+StatusOr<std::unique_ptr<Storage>> Storage::Open(Env& env, Options options) {
+  std::unique_ptr<Storage> storage(new Storage(env, std::move(options)));
+  QR_RETURN_IF_ERROR(storage->FindShards());
+  QR_RETURN_IF_ERROR(storage->OpenOrReplace());
+  return storage;
+}
+
+bool Storage::IsNew(Disk& disk) {
+  return !disk.Exists(kShardsFile) && !disk.Exists(kMetaFile) && !disk.Exists(kIdentityOfSeveral) &&
+         !disk.Exists(kIdentityFile);
+}
+
+replica::StateMachine& Storage::Machine(GroupId group) {
+  if (const auto witness = witnesses_.find(group); witness != witnesses_.end())
+    return *witness->second;
+  if (group == meta::MetaData::kMetaGroup) return *meta_;
+  return *states_.at(group);
+}
+
+// The file is there when the cluster has several shards.
+StatusOr<uint32_t> Storage::ReadShards() const {
+  Status damage;
+  for (int attempt = 0; attempt < 2; ++attempt) {  // A reading may be at fault, and not the file.
+    QR_ASSIGN_OR_RETURN(const std::string bytes, ReadFile(env_.disk(), std::string(kShardsFile)));
+    std::string_view in = bytes;
+    uint32_t crc = 0, shards = 0;
+    if (GetFixed(&in, &crc) && Crc32c(in) == crc && GetFixed(&in, &shards) && in.empty())
+      return shards;
+    damage = DataLoss(kShardsFile, ", ", bytes.size(),
+                      " bytes: damaged; start the node with --shards and their number");
+  }
+  return damage;
+}
+
+Status Storage::FindShards() {
+  StatusOr<uint32_t> found = uint32_t{0};
+  const bool known = env_.disk().Exists(kShardsFile);
+  if (known) {
+    found = ReadShards();
+  } else if (env_.disk().Exists(kMetaFile) || env_.disk().Exists(kIdentityOfSeveral)) {
+    found = DataLoss(kShardsFile, " is missing; start the node with --shards and their number");
+  } else if (env_.disk().Exists(kIdentityFile)) {
+    found = uint32_t{1};
+  }
+  uint32_t shards = std::max<uint32_t>(options_.shards, 1);
+  const bool rewrites = absl::IsDataLoss(found.status()) && options_.shards > 1;
+  if (!rewrites) {
+    QR_RETURN_IF_ERROR(found.status());
+    if (*found != 0 && options_.shards != 0 && *found != options_.shards) {
+      return FailedPrecondition("the data of node ", options_.id, " is of a cluster with ", *found,
+                                *found == 1 ? " shard" : " shards",
+                                ", which --shards=", options_.shards,
+                                " does not change: leave it away");
+    }
+    if (*found != 0) shards = *found;
+  }
+  QR_RETURN_IF_ERROR(map_.Apply(meta::EncodeFound(shards)).status());
+  for (const meta::ShardRow& row : map_.shards()) groups_.push_back(row.group);
+  if (shards == 1) return OkStatus();
+  groups_.push_back(meta::MetaData::kMetaGroup);
+  options_.state.stamped = true;
+  if (known && !rewrites) return OkStatus();
+  std::string body, bytes;
+  PutFixed<uint32_t>(&body, shards);
+  PutFixed<uint32_t>(&bytes, Crc32c(body));
+  QR_RETURN_IF_ERROR(store::CreateDirectoryDurably(env_.disk(), kLogFolder));
+  return ReplaceFile(env_.disk(), std::string(kLogFolder), std::string(kShardsFile), bytes + body)
+      .status();
+}
+
+Status Storage::OpenOrReplace() {
+  const bool suspected = env_.disk().Exists(kSuspectedFile) && !options_.alone;
+  Status opened = OpenSound(suspected);
+  if (opened.ok()) return suspected ? EndSuspicion() : OkStatus();
+  const bool states_opened =
+      states_.size() == map_.shards().size() && (meta_ != nullptr || !has_several());
+  const bool of_log = states_opened && log_ == nullptr;
+  if (!absl::IsDataLoss(opened) || of_log || !(suspected || OthersSuffice({}))) return opened;
+  // A bit that flipped on its way from the disk is not on it.
+  const Status again = OpenSound(suspected);
+  if (!absl::IsDataLoss(again)) {
+    return Unavailable("two readings of the state differ: ", Message(opened),
+                       "; then: ", again.ok() ? "nothing wrong" : Message(again));
+  }
+  QR_RETURN_IF_ERROR(ReplaceStates(again));
+  return suspected ? EndSuspicion() : OkStatus();
+}
+
+// A state in which something was wrong while the node ran is read as a whole, and nothing in it believed.
+Status Storage::OpenSound(bool suspected) {
+  QR_RETURN_IF_ERROR(OpenAll());
+  for (const auto& [group, state] : states_) {
+    if (suspected) QR_RETURN_IF_ERROR(state->CheckConsistency());
+  }
+  return OkStatus();
+}
+
+Status Storage::DamageOfStates() const {
+  for (const auto& [group, state] : states_) {
+    if (absl::IsDataLoss(state->failed())) return state->failed();
+  }
+  return OkStatus();
+}
+
+StatusOr<bool> Storage::SuspectStates(const Status& damage) {
+  const bool others_suffice = std::all_of(groups_.begin(), groups_.end(), [this](GroupId group) {
+    return OthersSuffice(Machine(group).configuration());
+  });
+  if (!others_suffice || is_witness()) return false;
+  QR_RETURN_IF_ERROR(ReplaceFile(env_.disk(), std::string(kLogFolder), std::string(kSuspectedFile),
+                                 Message(damage))
+                         .status());
+  return true;
+}
+
+Status Storage::EndSuspicion() {
+  QR_RETURN_IF_ERROR(env_.disk().Remove(kSuspectedFile));
+  return env_.disk().SyncDirectory(kLogFolder);
+}
+
+Status Storage::OpenAll() {
+  witnesses_.clear();
+  QR_RETURN_IF_ERROR(OpenStates());
+  const bool was_witness = env_.disk().Exists(WitnessFile(groups_.front()));
+  if (was_witness) {
+    QR_RETURN_IF_ERROR(OpenWitnesses());  // Whatever the flags say.
+  } else if (options_.witness && env_.disk().Exists(identity_file())) {
+    return FailedPrecondition("the data of node ", options_.id,
+                              " is a full member's: a witness begins with an empty folder, and ",
+                              "the group must not know its number as another member's");
+  }
+  options_.log.rebuild_damaged = std::all_of(groups_.begin(), groups_.end(), [this](GroupId group) {
+    return OthersSuffice(Machine(group).configuration());
+  });
+  QR_RETURN_IF_ERROR(OpenLog());
+  if (options_.witness && !was_witness) QR_RETURN_IF_ERROR(OpenWitnesses());
+  for (const GroupId group : groups_) {
+    const LogIndex begins_after = log_->recovered_snapshot(group);
+    if (Machine(group).applied_index() >= begins_after) continue;
+    return DataLoss("the state ends at ", Machine(group).applied_index(), ", its log begins after ",
+                    begins_after);
+  }
+  return FindOpenPieces();
+}
+
+// What the state has applied of a proposal without its end is in the log alone.
+Status Storage::FindOpenPieces() const {
+  for (const auto& [group, state] : states_) {
+    const LogIndex first = state->open_pieces();
+    if (witnesses_.contains(group) || first == LogIndex{}) continue;
+    const bool all_there = log_->recovered_snapshot(group) < first &&
+                           log_->recovered_last(group) >= state->applied_index();
+    if (all_there) continue;
+    return DataLoss("the log has lost pieces of the proposal that begins at ", first,
+                    ", and the state at ", state->applied_index(), " is to have the rest of it");
+  }
+  return OkStatus();
+}
+
+// DataLoss: a state cannot be read, or is behind what the log still has of it (LevelDB has lost the end of its own log, or everything).
+Status Storage::OpenStates() {
+  log_.reset();
+  CloseStates();
+  QR_ASSIGN_OR_RETURN(kv_, store::KvStore::Open(env_, std::string(kStateFolder), options_.kv));
+  for (const meta::ShardRow& row : map_.shards()) {
+    QR_ASSIGN_OR_RETURN(states_[row.group],
+                        store::GraphState::Open(*kv_, row.group, options_.state));
+  }
+  if (!has_several()) return OkStatus();
+  QR_ASSIGN_OR_RETURN(
+      meta_, meta::MetaState::Open(env_.disk(), std::string(kLogFolder), std::string(kMetaFile)));
+  return OkStatus();
+}
+
+void Storage::CloseStates() {
+  meta_.reset();
+  states_.clear();
+  kv_.reset();
+}
+
+Status Storage::OpenLog() {
+  auto log = store::WriteAheadLog::Open(env_, std::string(kLogFolder), options_.log);
+  if (!log.ok()) return Annotate(log.status(), kLogFolder);
+  log_ = *std::move(log);
+  return OkStatus();
+}
+
+Status Storage::OpenWitnesses() {
+  for (const GroupId group : groups_) {
+    QR_ASSIGN_OR_RETURN(
+        witnesses_[group],
+        replica::WitnessState::Open(env_.disk(), std::string(kLogFolder), WitnessFile(group)));
+  }
+  return OkStatus();
+}
+
+// The log first: as long as the damaged state is there, the next start comes here again. What is damaged is moved out of the way, not
+// destroyed.
+Status Storage::ReplaceStates(const Status& damage) {
+  log_.reset();
+  CloseStates();
+  options_.log.rebuild_damaged = true;
+  options_.log.state_lost = Message(damage);
+  QR_RETURN_IF_ERROR(OpenLog());
+  env_.Log(
+      LogLevel::kError,
+      StrCat(Message(damage), ". The state is fetched from the other nodes; the damaged one is in ",
+             kDamagedFolder, "/, which nothing needs"));
+  QR_RETURN_IF_ERROR(store::CreateDirectoryDurably(env_.disk(), kDamagedFolder));
+  QR_ASSIGN_OR_RETURN(const auto older, env_.disk().List(kDamagedFolder));
+  for (const std::string& name : older) {
+    QR_RETURN_IF_ERROR(env_.disk().Remove(StrCat(kDamagedFolder, "/", name)));
+  }
+  QR_ASSIGN_OR_RETURN(const auto names, env_.disk().List(kStateFolder));
+  for (const std::string& name : names) {
+    QR_RETURN_IF_ERROR(
+        env_.disk().Rename(StrCat(kStateFolder, "/", name), StrCat(kDamagedFolder, "/", name)));
+  }
+  if (env_.disk().Exists(kMetaFile)) {
+    QR_RETURN_IF_ERROR(env_.disk().Rename(std::string(kMetaFile), StrCat(kDamagedFolder, "/meta")));
+    QR_RETURN_IF_ERROR(env_.disk().SyncDirectory(kLogFolder));
+  }
+  QR_RETURN_IF_ERROR(env_.disk().SyncDirectory(kDamagedFolder));
+  QR_RETURN_IF_ERROR(env_.disk().SyncDirectory(kStateFolder));
+  auto log = std::move(log_);
+  Status opened = OpenStates();
+  log_ = std::move(log);
+  return opened;
+}
+
+// Whether the others can elect a leader without this node, as far as a state knows: then they can bring back what its disk has damaged.
+bool Storage::OthersSuffice(const raft::AppliedConfiguration& applied) const {
+  if (options_.alone) return false;
+  raft::Configuration configuration;
+  if (applied.index != LogIndex{}) {
+    auto decoded = raft::DecodeConfiguration(applied.payload);
+    if (decoded.ok()) configuration = *std::move(decoded);
+  }
+  if (configuration.voters().empty()) {
+    if (options_.voters.empty()) return true;  // Others have added it, or nobody has yet.
+    configuration = raft::Configuration(options_.voters);
+  }
+  return configuration.HasQuorumWithout(options_.id);
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,172 @@
+#include "node/txn/cross_shard_snapshots.h"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/sim_points.h"
+#include "core/raft/lease.h"
+#include "core/txn/replica_read.h"
+#include "store/index/union_view.h"
+
+namespace quadraft::node {
+namespace {
+
+bool ReadsWholeDataset(const std::vector<txn::ReadPattern>& reads) {
+  return std::any_of(reads.begin(), reads.end(), [](const txn::ReadPattern& pattern) {
+    return !pattern.subject && !pattern.predicate && !pattern.object && !pattern.graph;
+  });
+}
+
+}  // namespace
+
+std::vector<size_t> Moments::ShardsOf(const std::vector<txn::ReadPattern>& reads) const {
+  std::vector<size_t> shards;
+  for (const txn::ReadPattern& pattern : reads) {
+    if (!pattern.subject) {
+      shards.resize(shards_.size());
+      std::iota(shards.begin(), shards.end(), size_t{0});
+      return shards;
+    }
+    shards.push_back(shards_.map().Of(*pattern.subject));
+  }
+  std::sort(shards.begin(), shards.end());
+  shards.erase(std::unique(shards.begin(), shards.end()), shards.end());
+  return shards;
+}
+
+Task<StatusOr<Moment>> Moments::Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline) {
+  auto locks = std::make_shared<txn::Footprint>();
+  locks->AddReads(reads);
+  const std::vector<size_t> asked = ShardsOf(reads);
+  while (true) {
+    const MonotonicTime begun = env_.clock().Now();
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await oracle_.Grant(deadline));
+    const MonotonicTime until = std::min(deadline, env_.clock().Now() + kAttemptTimeout);
+    auto taken = co_await TakeAt(at, asked, locks, until);
+    if (taken.ok() && ReadsWholeDataset(reads) && (!whole_ || whole_->asked < begun)) {
+      whole_ = Whole{.at = at, .asked = begun};
+    }
+    // A moment that is not kept any more: another one is.
+    const bool again =
+        absl::IsUnavailable(taken.status()) || absl::IsFailedPrecondition(taken.status());
+    if (!again) co_return taken;
+    if (env_.clock().Now() >= deadline) co_return Unavailable(taken.status().message());
+    co_await Sleep(env_.executor(), kRetryDelay);
+  }
+}
+
+Task<StatusOr<Moment>> Moments::TakeAt(Timestamp at, std::vector<size_t> asked,
+                                       std::shared_ptr<const txn::Footprint> locks,
+                                       MonotonicTime deadline) {
+  std::vector<std::shared_ptr<const store::ReadView>> views(shards_.size());
+  if (!asked.empty()) {
+    QR_CO_ASSIGN_OR_RETURN(const std::vector<LogIndex> indexes,
+                           co_await transactions_.Promise(asked, at, deadline));
+    for (size_t i = 0; i < asked.size(); ++i) {
+      Shard& shard = shards_[asked[i]];
+      QR_CO_RETURN_IF_ERROR(co_await WaitFor(shard, indexes[i], locks, at, deadline));
+      QR_CO_ASSIGN_OR_RETURN(views[asked[i]], shard.state().ViewAt(at));
+    }
+  }
+  co_return Moment{.at = at, .content = ContentOf(std::move(views), at)};
+}
+
+Task<Status> Moments::WaitFor(Shard& shard, LogIndex index,
+                              std::shared_ptr<const txn::Footprint> locks, Timestamp at,
+                              MonotonicTime deadline) {
+  const store::GraphState& state = shard.state();
+  if (state.applied_index() < index) {
+    QR_CO_RETURN_IF_ERROR(co_await Callback<Status>(
+        [&](auto done) { shard.ReadBarrier(std::move(done), deadline); }));
+  }
+  txn::ReplicaRead read(std::move(locks), at);
+  while (state.applied_index() < index || read.WaitsFor(state.transactions())) {
+    SIM_SOMETIMES(true, "read-waits-for-transaction");
+    if (env_.clock().Now() >= deadline)
+      co_return Unavailable("a transaction over several shards is not decided in time");
+    co_await shard.changed().After(shard.changed().count(), deadline);
+  }
+  co_return OkStatus();
+}
+
+// A null view stands for a shard that is not read, and may be of any moment.
+Content Moments::ContentOf(std::vector<std::shared_ptr<const store::ReadView>> views,
+                           Timestamp at) const {
+  std::vector<store::UnionView::Part> parts;
+  Content content;
+  Timestamp written;  // Unlike `at`, it stays the same while nothing is written.
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    const store::GraphState& state = shards_[i].state();
+    const auto sum = views[i] != nullptr ? state.ContentAt(at) : std::nullopt;
+    if (sum) content.digest.Add(sum->digest);
+    content.quads += sum ? sum->quads : state.quad_count();
+    content.exact &= sum.has_value();
+    written = std::max(written, std::min(state.newest(), at));
+    auto view = views[i] != nullptr ? std::move(views[i]) : state.LatestView();
+    parts.push_back({std::move(view), shards_.part(i).buckets.begin});
+  }
+  if (!content.exact) content.digest = Fingerprint(StrCat("moment ", at));
+  content.view = std::make_shared<store::UnionView>(std::move(parts), written);
+  return content;
+}
+
+StatusOr<Content> Moments::ContentAt(Timestamp at) const {
+  std::vector<std::shared_ptr<const store::ReadView>> views(shards_.size());
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    QR_ASSIGN_OR_RETURN(views[i], shards_[i].state().ViewAt(at));
+  }
+  return ContentOf(std::move(views), at);
+}
+
+void Moments::Renew() {
+  if (!std::exchange(renewing_, true)) tasks_.Spawn(TakeWhole());
+}
+
+Task<void> Moments::TakeWhole() {
+  std::vector<txn::ReadPattern> everything(1);
+  const auto taken = co_await Take(std::move(everything), env_.clock().Now() + kRenewTimeout);
+  taken.IgnoreError();  // The next read that needs one tries again.
+  renewing_ = false;
+}
+
+Task<StatusOr<Moment>> Moments::TakeRecent(std::vector<txn::ReadPattern> reads, Duration bound,
+                                           MonotonicTime deadline) {
+  if (const std::optional<Whole> whole = whole_) {
+    const Duration age = env_.clock().Now() - whole->asked;
+    if (age <= raft::LocalBound(bound, clock_drift_ppm_max_)) {
+      StatusOr<Content> content = ContentAt(whole->at);
+      if (content.ok() && content->exact) {
+        if (age > bound / 2) Renew();
+        ++reused_;
+        co_return Moment{.at = whole->at, .content = *std::move(content)};
+      }
+    }
+  }
+  // A narrow read does not wait for the shards and transactions that it does not look at.
+  if (!ReadsWholeDataset(reads)) Renew();
+  co_return co_await Take(std::move(reads), deadline);
+}
+
+Content Moments::Local(const std::vector<txn::ReadPattern>& reads) {
+  std::optional<Timestamp> partial;
+  if (ShardsOf(reads).size() > 1) {
+    partial = partial_commits_.OldestAbove(whole_ ? whole_->at : Timestamp{});
+  }
+  if (partial) {
+    StatusOr<Content> content = ContentAt(partial->Previous());
+    // A commit that never completes here, as after `recover`, must not hold reads back for ever.
+    if (!whole_ || env_.clock().Now() - whole_->asked > kLocalRenewInterval) Renew();
+    if (content.ok()) return *std::move(content);
+  }
+  Timestamp newest;
+  std::vector<std::shared_ptr<const store::ReadView>> views(shards_.size());
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    newest = std::max(newest, shards_[i].state().newest());
+    views[i] = shards_[i].state().LatestView();
+  }
+  return ContentOf(std::move(views), newest);
+}
+
+}  // namespace quadraft::node

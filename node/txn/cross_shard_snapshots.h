@@ -1,0 +1,102 @@
+// The dataset of a cluster with several shards at one moment, for reads of any width: on any node, and above all that was committed when it
+// was asked for.
+//
+//   StatusOr<Moment> now = co_await moments.Take(reads, deadline);
+//   now->content.view                                          // All shards as one (store/index/union_view.h).
+//
+// The moment is a timestamp that the oracle gives. The leaders of the shards promise to write nothing at or below it any more, and this
+// node's replicas apply what was written before; what is prepared there and concerns the reads is waited for.
+#ifndef QUADRAFT_NODE_TXN_CROSS_SHARD_SNAPSHOTS_H_
+#define QUADRAFT_NODE_TXN_CROSS_SHARD_SNAPSHOTS_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "core/txn/lock_table.h"
+#include "core/txn/write_set.h"
+#include "node/shard/content_tag.h"
+#include "node/shard/shards.h"
+#include "node/txn/oracle.h"
+#include "node/txn/partial_commits.h"
+#include "node/txn/transactions.h"
+
+namespace quadraft::node {
+
+struct Moment {
+  Timestamp at;
+  Content content;
+};
+
+class Moments {
+ public:
+  static constexpr Duration kAttemptTimeout = seconds(1);
+  static constexpr Duration kRetryDelay = milliseconds(10);
+  // A moment that is taken in the background is given up after this time.
+  static constexpr Duration kRenewTimeout = seconds(1);
+  // Local reads that have to leave out a transaction take such a moment at most this often.
+  static constexpr Duration kLocalRenewInterval = seconds(1);
+
+  // `tasks` are destroyed before this object.
+  Moments(Env& env, Shards& shards, Oracle& oracle, Transactions& transactions, TaskScope& tasks,
+          int64_t clock_drift_ppm_max)
+      : env_(env),
+        shards_(shards),
+        oracle_(oracle),
+        transactions_(transactions),
+        tasks_(tasks),
+        clock_drift_ppm_max_(clock_drift_ppm_max),
+        partial_commits_(shards) {}
+
+  // Every quad that is looked at must match one of `reads`; {{}}: all. Those of other subjects may be of any moment. Unavailable: some shard
+  // could not be read in time.
+  Task<StatusOr<Moment>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline);
+  // Like Take, but the moment may miss what was committed within the last `bound`. It returns the
+  // last moment of the whole dataset at once if that is recent enough, and renews it in the
+  // background after half of the bound.
+  Task<StatusOr<Moment>> TakeRecent(std::vector<txn::ReadPattern> reads, Duration bound,
+                                    MonotonicTime deadline);
+  // Returns what this node has applied, without waiting, at the highest timestamp that shows no
+  // transaction in part. A shard that lags lacks whole updates. If some shard no longer keeps that
+  // timestamp, each shard is read as it is.
+  Content Local(const std::vector<txn::ReadPattern>& reads);
+
+  // Returns how many calls of TakeRecent were answered without asking another node.
+  uint64_t reused() const { return reused_; }
+
+ private:
+  // A moment up to which this node has applied every write of every shard.
+  struct Whole {
+    Timestamp at;
+    MonotonicTime asked;  // It has everything that was committed before this time.
+  };
+
+  void Renew();
+  Task<void> TakeWhole();
+  StatusOr<Content> ContentAt(Timestamp at) const;
+  std::vector<size_t> ShardsOf(const std::vector<txn::ReadPattern>& reads) const;
+  Task<StatusOr<Moment>> TakeAt(Timestamp at, std::vector<size_t> asked,
+                                std::shared_ptr<const txn::Footprint> locks,
+                                MonotonicTime deadline);
+  Task<Status> WaitFor(Shard& shard, LogIndex index, std::shared_ptr<const txn::Footprint> locks,
+                       Timestamp at, MonotonicTime deadline);
+  Content ContentOf(std::vector<std::shared_ptr<const store::ReadView>> views, Timestamp at) const;
+
+  Env& env_;
+  Shards& shards_;
+  Oracle& oracle_;
+  Transactions& transactions_;
+  TaskScope& tasks_;
+  const int64_t clock_drift_ppm_max_;
+  PartialCommits partial_commits_;
+  std::optional<Whole> whole_;
+  bool renewing_ = false;
+  uint64_t reused_ = 0;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_TXN_CROSS_SHARD_SNAPSHOTS_H_

@@ -1,0 +1,285 @@
+#include "node/txn/shard_leader.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "core/base/sim_points.h"
+#include "core/txn/stamp.h"
+
+namespace quadraft::node {
+
+ShardLeader::ShardLeader(Env& env, Shard& shard, Oracle& oracle, TaskScope& tasks,
+                         const TransactionOptions& options, Recover recover)
+    : env_(env),
+      shard_(shard),
+      oracle_(oracle),
+      tasks_(tasks),
+      options_(options),
+      recover_(std::move(recover)) {
+  shard_.state().OnChange([this] {
+    shard_.changed().Notify();
+    if (!shard_.state().transactions().records().empty()) LookIn(kLookInterval);
+  });
+}
+
+ShardLeader::LeadPtr ShardLeader::Current() {
+  const bool leads = shard_.leads() && shard_.state().applied_term() == shard_.term();
+  if (lead_ != nullptr && (!leads || lead_->term != shard_.term())) lead_ = nullptr;
+  if (leads && lead_ == nullptr)
+    lead_ = std::make_shared<Lead>(shard_.term(), shard_.state().newest());
+  return lead_;
+}
+
+Status ShardLeader::NotLeading() const {
+  return Unavailable("this node does not lead group ", shard_.group());
+}
+
+// A prepare cannot fail once it is logged, so the leader judges its session before. The
+// coordinator of a prepare that is turned away tries again and then finds the verdict in the state.
+bool ShardLeader::AdmitsSession(std::string_view command) {
+  if (command.empty()) return true;
+  Sessions& sessions = shard_.sessions();
+  const auto update = txn::DecodeSessionCommand(command);
+  if (!update.ok() || sessions.FreshAnswer(*update)) return false;
+  std::optional<std::string> expiry = sessions.ExpiryEntry(update->session);
+  if (!expiry) return true;
+  shard_.Propose(*std::move(expiry), [](const StatusOr<replica::ProposalResult>&) {});
+  return false;
+}
+
+txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& request) {
+  // Quads that it writes count as read: how many it will change was found out at its snapshot.
+  const auto changed = [&](const std::vector<txn::ReadPattern>&, Timestamp after,
+                           std::optional<Timestamp> up_to) {
+    return lead.recent.Touch(*request.prepare->locks, after, up_to);
+  };
+  const bool undecided = request.kind == txn::ShardRequest::Kind::kPrepare &&
+                         !txn::Participant::KnownAnswer(shard_.state().transactions(), request);
+  if (undecided) {
+    const txn::Footprint& locks = *request.prepare->locks;
+    // What is about to be written there changes that number, too: it is waited for, and then has changed.
+    if (lead.in_flight.FindRival(locks)) return {};
+    if (!AdmitsSession(request.prepare->session) ||
+        lead.precedence.KeepsOut(locks, env_.clock().Now(), &request.id)) {
+      lead.machine.GiveUp(request.id);  // It may have latched while it waited for a grant.
+      shard_.changed().Notify();
+      return {.answer =
+                  txn::ShardAnswer{txn::ShardAnswer::Kind::kConflict, request.to, request.id, {}}};
+    }
+  }
+  return lead.machine.Handle(shard_.state().transactions(), request, changed);
+}
+
+Task<StatusOr<txn::ShardAnswer>> ShardLeader::Answer(txn::ShardRequest request,
+                                                     MonotonicTime deadline) {
+  QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
+  const LeadPtr lead = Current();
+  while (lead != nullptr && lead == Current()) {
+    const uint64_t seen = shard_.changed().count();
+    txn::Participant::Step step = Handle(*lead, request);
+    if (step.propose) Propose(lead, *std::move(step.propose), step.ticket);
+    if (step.answer) {
+      if (step.answer->kind == txn::ShardAnswer::Kind::kConflict) MakeRoom(*lead, request);
+      if (step.confirm_leadership) QR_CO_RETURN_IF_ERROR((co_await shard_.FreshIndex()).status());
+      co_return *step.answer;
+    }
+    if (env_.clock().Now() >= deadline) {
+      if (request.kind == txn::ShardRequest::Kind::kPrepare) lead->machine.GiveUp(request.id);
+      shard_.changed().Notify();
+      co_return Unavailable("others are in the way of transaction ",
+                            txn::FormatTransactionId(request.id));
+    }
+    AskForGrant(lead);
+    co_await shard_.changed().After(seen, deadline);
+  }
+  co_return NotLeading();
+}
+
+Task<StatusOr<LogIndex>> ShardLeader::Promise(Timestamp snapshot, MonotonicTime deadline) {
+  QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
+  const LeadPtr lead = Current();
+  if (lead == nullptr) co_return NotLeading();
+  const uint64_t last = lead->machine.Promise(snapshot).value();
+  // A round that begins now says that no other leader knows nothing of the promise.
+  QR_CO_RETURN_IF_ERROR((co_await shard_.FreshIndex()).status());
+  while (lead == Current() && !lead->open.empty() && *lead->open.begin() <= last) {
+    if (env_.clock().Now() >= deadline)
+      co_return Unavailable("writes of before are not applied in time");
+    co_await shard_.changed().After(shard_.changed().count(), deadline);
+  }
+  if (lead != Current()) co_return NotLeading();
+  co_return shard_.state().applied_index();
+}
+
+Task<StatusOr<ShardLeader::Since>> ShardLeader::Begin(MonotonicTime deadline) {
+  QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
+  const LeadPtr lead = Current();
+  if (lead == nullptr) co_return NotLeading();
+  co_return Since{lead->term, lead->recent.position()};
+}
+
+bool ShardLeader::Holds(const Since& since, const txn::Footprint& locks, bool gives_way) {
+  const LeadPtr lead = Current();
+  return lead != nullptr && lead->term == since.term &&
+         !lead->recent.TouchSince(locks, since.position) && IsFree(locks, gives_way);
+}
+
+bool ShardLeader::IsFree(const txn::Footprint& locks, bool gives_way) {
+  const LeadPtr lead = Current();
+  if (lead != nullptr && gives_way && lead->precedence.KeepsOut(locks, env_.clock().Now())) {
+    SIM_SOMETIMES(true, "update-gave-way");
+    return false;
+  }
+  return lead == nullptr || !lead->machine.MustWait(shard_.state().transactions(), locks);
+}
+
+Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const txn::Footprint> locks,
+                                                        std::string payload,
+                                                        MonotonicTime deadline) {
+  const LeadPtr lead = Current();
+  if (lead == nullptr) co_return NotLeading();
+  if (lead->machine.full()) {
+    co_return ResourceExhausted("nothing was done: ", txn::kOperationsMax,
+                                " updates of this shard are under way; retry later");
+  }
+  const txn::Participant::Ticket ticket = lead->machine.Latch(locks);
+  const auto grant = co_await oracle_.Grant(deadline);
+  std::optional<Timestamp> at;
+  while (grant.ok() && lead == Current() && env_.clock().Now() < deadline) {
+    const uint64_t seen = shard_.changed().count();
+    at = lead->machine.Stamp(shard_.state().transactions(), ticket, *grant);
+    if (at) break;
+    AskForGrant(lead);
+    co_await shard_.changed().After(seen, deadline);
+  }
+  if (!at || lead != Current()) {
+    lead->machine.Ended(ticket);
+    shard_.changed().Notify();
+    co_return Unavailable("nothing was done: no timestamp could be had for the update");
+  }
+  const uint64_t number = ++lead->proposed;
+  lead->open.insert(number);
+  lead->machine.Proposed(ticket, LogIndex{number});
+  lead->in_flight.Hold(number, locks);
+  auto result = co_await Callback<StatusOr<replica::ProposalResult>>(
+      [&](auto done) { shard_.Propose(txn::EncodeStamped(*at, payload), std::move(done)); });
+  if (result.ok()) lead->recent.Add(*at, *locks);
+  lead->in_flight.Release(number);
+  lead->open.erase(number);
+  lead->machine.Ended(ticket);
+  shard_.changed().Notify();
+  if (!result.ok()) co_return std::move(result).status();
+  co_return Written{*at, std::move(result->result)};
+}
+
+void ShardLeader::MakeRoom(Lead& lead, const txn::ShardRequest& turned_away) {
+  if (turned_away.kind != txn::ShardRequest::Kind::kPrepare) return;
+  const Duration room =
+      lead.precedence.TurnedAway(turned_away.id, turned_away.prepare->locks, env_.clock().Now());
+  if (room == Duration(0)) return;
+  env_.executor().RunAfter(room, [this, alive = std::weak_ptr<bool>(alive_)] {
+    if (!alive.expired()) shard_.changed().Notify();  // Those who were kept out go on.
+  });
+}
+
+void ShardLeader::Propose(const LeadPtr& lead, txn::TransactionEntry entry,
+                          txn::Participant::Ticket ticket) {
+  const uint64_t number = ++lead->proposed;
+  lead->open.insert(number);
+  lead->machine.Proposed(ticket, LogIndex{number});
+  if (auto* prepare = std::get_if<txn::Prepare>(&entry))
+    shard_.sessions().SetTime(&prepare->session);
+  // Of a commit: what it writes, for updates that are evaluated meanwhile, and for those who read before it.
+  std::shared_ptr<const txn::Footprint> written;
+  Timestamp at;
+  if (const auto* decide = std::get_if<txn::Decide>(&entry); decide != nullptr && decide->commit) {
+    lead->precedence.Done(decide->id);
+    const auto prepare = shard_.state().transactions().FindPrepared(decide->id);
+    if (prepare != nullptr) written = prepare->locks;
+    at = decide->timestamp;
+  }
+  shard_.Propose(
+      txn::EncodeTransactionEntry(entry),
+      [this, lead, number, ticket, written, at](const StatusOr<replica::ProposalResult>& result) {
+        if (result.ok() && written != nullptr) lead->recent.Add(at, *written);
+        lead->open.erase(number);
+        lead->machine.Ended(ticket);
+        shard_.changed().Notify();
+      });
+}
+
+void ShardLeader::AskForGrant(const LeadPtr& lead) {
+  if (!lead->machine.wants_grant()) return;
+  lead->machine.Asked();
+  tasks_.Spawn(Ask(lead));
+}
+
+Task<void> ShardLeader::Ask(LeadPtr lead) {
+  const auto grant = co_await oracle_.Grant(env_.clock().Now() + kGrantTimeout);
+  if (grant.ok()) {
+    lead->machine.Granted(*grant);
+  } else {
+    lead->machine.NotGranted();
+  }
+  shard_.changed().Notify();
+}
+
+void ShardLeader::LookIn(Duration delay) {
+  if (std::exchange(look_armed_, true)) return;
+  env_.executor().RunAfter(delay, [this, alive = std::weak_ptr<bool>(alive_)] {
+    if (alive.expired()) return;
+    look_armed_ = false;
+    Look();
+  });
+}
+
+// Without the lead there is nothing to do; an entry comes with the next one.
+void ShardLeader::Look() {
+  const LeadPtr lead = Current();
+  if (lead == nullptr || shard_.state().transactions().records().empty()) return;
+  RecoverAbandoned(*lead);
+  Forget(lead);
+  LookIn(lead->met.empty() ? kIdleInterval : kLookInterval);
+}
+
+void ShardLeader::RecoverAbandoned(Lead& lead) {
+  const MonotonicTime now = env_.clock().Now();
+  std::map<txn::TransactionId, MonotonicTime> met;
+  for (const txn::TransactionHead& head : shard_.state().transactions().Unfinished()) {
+    const auto known = lead.met.find(head.id);
+    MonotonicTime due = known == lead.met.end() ? now + options_.abandoned_after : known->second;
+    if (now >= due) {
+      SIM_SOMETIMES(true, "transaction-recovered");
+      recover_(head);
+      due = now + 4 * options_.abandoned_after;
+    }
+    met.emplace(head.id, due);
+  }
+  lead.met = std::move(met);
+}
+
+void ShardLeader::Forget(const LeadPtr& lead) {
+  const MonotonicTime now = env_.clock().Now();
+  if (now < lead->forget_at) return;
+  lead->forget_at = now + kForgetInterval;
+  Timestamp oldest;
+  while (!lead->grants.empty() && lead->grants.front().first + options_.outcomes_kept <= now) {
+    oldest = lead->grants.front().second;
+    lead->grants.pop_front();
+  }
+  const auto entry = lead->machine.TakeForget(shard_.state().transactions(), oldest);
+  if (entry) {
+    shard_.Propose(txn::EncodeTransactionEntry(*entry),
+                   [](const StatusOr<replica::ProposalResult>&) {});
+  }
+  const bool due =
+      lead->grants.empty() || lead->grants.back().first + options_.outcomes_kept / 8 <= now;
+  if (due) tasks_.Spawn(NoteGrant(lead));
+}
+
+Task<void> ShardLeader::NoteGrant(LeadPtr lead) {
+  const auto grant = co_await oracle_.Grant(env_.clock().Now() + kGrantTimeout);
+  if (grant.ok()) lead->grants.emplace_back(env_.clock().Now(), *grant);
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,53 @@
+#include "node/txn/starvation_guard.h"
+
+#include <gtest/gtest.h>
+
+namespace quadraft::node {
+namespace {
+
+std::shared_ptr<const txn::Footprint> Reads(uint64_t subject) {
+  auto locks = std::make_shared<txn::Footprint>();
+  locks->reads.push_back({.constants = 1, .terms = {subject, 0, 0, 0}});
+  return locks;
+}
+
+txn::Footprint Writes(uint64_t subject) {
+  txn::Footprint locks;
+  locks.writes.push_back({subject, 2, 3, 4});
+  return locks;
+}
+
+txn::TransactionId Try(uint64_t first_grant, uint64_t snapshot) {
+  return {Timestamp{first_grant}, Timestamp{snapshot}, 1, snapshot};
+}
+
+TEST(PrecedenceTest, RoomComesWithTheThirdTimeAndEnds) {
+  Precedence precedence;
+  MonotonicTime now{};
+  EXPECT_EQ(precedence.TurnedAway(Try(5, 5), Reads(1), now), Duration(0));
+  now += milliseconds(200);
+  EXPECT_EQ(precedence.TurnedAway(Try(5, 7), Reads(1), now), Duration(0));
+  EXPECT_FALSE(precedence.KeepsOut(Writes(1), now));
+  now += milliseconds(300);
+  EXPECT_EQ(precedence.TurnedAway(Try(5, 9), Reads(1), now), milliseconds(600));
+  EXPECT_TRUE(precedence.KeepsOut(Writes(1), now));
+  EXPECT_FALSE(precedence.KeepsOut(Writes(2), now));
+  EXPECT_FALSE(precedence.KeepsOut(*Reads(1), now));
+  EXPECT_FALSE(precedence.KeepsOut(Writes(1), now + milliseconds(600)));
+  precedence.Done(Try(5, 11));
+  EXPECT_FALSE(precedence.KeepsOut(Writes(1), now));
+}
+
+TEST(PrecedenceTest, OfTransactionsTheOldestGoesFirst) {
+  Precedence precedence;
+  const MonotonicTime now{};
+  for (int i = 0; i < Precedence::kTriesBefore; ++i)
+    precedence.TurnedAway(Try(5, 5), Reads(1), now);
+  const txn::TransactionId older = Try(4, 9), same = Try(5, 9), younger = Try(6, 9);
+  EXPECT_FALSE(precedence.KeepsOut(Writes(1), now, &older));
+  EXPECT_FALSE(precedence.KeepsOut(Writes(1), now, &same));
+  EXPECT_TRUE(precedence.KeepsOut(Writes(1), now, &younger));
+}
+
+}  // namespace
+}  // namespace quadraft::node

@@ -1,0 +1,334 @@
+#include "node/txn/transactions.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "core/base/bytes.h"
+#include "core/base/mutant.h"
+#include "core/base/sim_points.h"
+#include "core/txn/recovery.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr std::string_view kNoLeader = "a shard has no leader now";
+
+// Calls `done` once, when all of several things have come.
+template <typename T>
+struct Gathering {
+  std::vector<T> results;
+  size_t missing = 0;
+  absl::AnyInvocable<void(std::vector<T>)> done;
+  void Set(size_t i, T result) {
+    results[i] = std::move(result);
+    if (--missing == 0) done(std::move(results));
+  }
+};
+
+std::string EncodePromise(Timestamp snapshot, const std::vector<size_t>& shards) {
+  std::string bytes;
+  PutVarint(&bytes, snapshot.value());
+  for (const size_t shard : shards) PutVarint(&bytes, shard);
+  return bytes;
+}
+
+std::vector<LogIndex> DecodePromisedIndexes(std::string_view answer) {
+  std::string copy;
+  if (QR_MUTANT("read-indexes-from-freed-memory")) {
+    copy = answer;
+    answer = copy;
+    // A short string has no buffer to free, so only an answer for many shards shows the bug.
+    if (copy.size() > std::string().capacity()) std::string().swap(copy);
+  }
+  std::vector<LogIndex> indexes;
+  for (uint64_t index = 0; GetVarint(&answer, &index);) indexes.emplace_back(index);
+  return indexes;
+}
+
+// Returns zero if the prepares are small enough to go as single requests.
+size_t ChunkBytesFor(const txn::TransactionPlan& plan) {
+  if (QR_MUTANT("large-prepare-resent-whole")) return 0;
+  size_t bytes = 0;
+  for (const auto& prepare : plan.prepares) bytes += prepare->writes.size();
+  if (bytes > Transactions::kLargeBytes) return PrepareSender::kChunkBytes;
+  constexpr size_t kFewChunks = 8, kTinyChunkBytes = 32;
+  return SIM_MAYBE("prepare-in-chunks") ? std::max(bytes / kFewChunks, kTinyChunkBytes) : 0;
+}
+
+}  // namespace
+
+Transactions::Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle, RpcEndpoint& rpc,
+                           TaskScope& tasks, const TransactionOptions& options)
+    : env_(env),
+      self_(self),
+      shards_(shards),
+      rpc_(rpc),
+      tasks_(tasks),
+      options_(options),
+      incarnation_(env.random("transaction/incarnation").Next()),
+      sender_(env, rpc, tasks),
+      receiver_(env, shards, rpc, tasks,
+                [this](txn::ShardRequest request) { return AnswerHere(std::move(request)); }) {
+  for (size_t i = 0; i < shards.size(); ++i) {
+    leaders_.push_back(
+        std::make_unique<ShardLeader>(env, shards[i], oracle, tasks, options,
+                                      [this](const txn::TransactionHead& head) { Recover(head); }));
+  }
+  rpc_.Handle(RpcMethod::kTransaction,
+              [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
+                OnRequest(bytes, std::move(reply));
+              });
+  rpc_.Handle(RpcMethod::kPromise,
+              [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
+                OnPromise(bytes, std::move(reply));
+              });
+  rpc_.Handle(RpcMethod::kKeepAlive,
+              [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
+                OnKeepAlive(bytes, std::move(reply));
+              });
+}
+
+Task<txn::TransactionFact> Transactions::Commit(txn::TransactionPlan plan, MonotonicTime deadline) {
+  const auto run = std::make_shared<Run>(env_);
+  run->chunk_bytes = ChunkBytesFor(plan);
+  run->progressed = env_.clock().Now();
+  txn::TransactionHead head = plan.prepares.front()->head;
+  const auto machine = std::make_shared<txn::Coordinator>(std::move(plan));
+  run->requests = [machine] { return machine->Requests(); };
+  run->receive = [machine](const txn::ShardAnswer& answer) { machine->Receive(answer); };
+  run->done = [machine] { return machine->done(); };
+  committing_.insert(machine.get());
+  if (run->chunk_bytes > 0) tasks_.Spawn(KeepAlive(run, machine, std::move(head), deadline));
+  tasks_.Spawn(Drive(run, deadline + kClearingUpMax));
+  const auto unknown = [&] {
+    return machine->outcome().status == txn::TransactionStatus::kUnknown;
+  };
+  while (unknown() && env_.clock().Now() < deadline)
+    co_await run->news.After(run->news.count(), deadline);
+  if (unknown()) {
+    SIM_SOMETIMES(true, "transaction-given-up");
+    machine->GiveUp();
+    run->news.Notify();
+  }
+  const MonotonicTime last = deadline + kOutcomePatience;
+  while (unknown() && env_.clock().Now() < last) co_await run->news.After(run->news.count(), last);
+  committing_.erase(machine.get());
+  co_return machine->outcome();
+}
+
+bool Transactions::IsCommitting() const {
+  return std::any_of(committing_.begin(), committing_.end(),
+                     [](const txn::Coordinator* one) { return one->halfway(); });
+}
+
+Task<void> Transactions::Drive(RunPtr run, MonotonicTime until) {
+  while (!run->done() && env_.clock().Now() < until) {
+    const uint64_t seen = run->news.count();
+    for (txn::ShardRequest& request : run->requests()) {
+      if (run->asked.emplace(request.kind, request.to).second)
+        tasks_.Spawn(Ask(run, std::move(request)));
+    }
+    co_await run->news.After(seen, until);  // Some may have been answered at once.
+  }
+}
+
+Task<void> Transactions::Ask(RunPtr run, txn::ShardRequest request) {
+  const auto answer = co_await Send(run, request);
+  if (answer.ok()) {
+    run->receive(*answer);
+  } else {
+    co_await Sleep(env_.executor(), kRetryDelay);
+  }
+  run->asked.erase({request.kind, request.to});
+  run->news.Notify();
+}
+
+Task<StatusOr<txn::ShardAnswer>> Transactions::Send(RunPtr run, const txn::ShardRequest& request) {
+  const Shard& shard = shards_[shards_.map().OfBucket(request.to.begin)];
+  const std::optional<NodeId> leader = shard.leader();
+  if (!leader) co_return Unavailable(kNoLeader);
+  if (leader == self_) {
+    auto answer = co_await AnswerHere(request);
+    run->progressed = env_.clock().Now();
+    co_return answer;
+  }
+  if (run->chunk_bytes > 0 && request.kind == txn::ShardRequest::Kind::kPrepare) {
+    PrepareSender::Job job{.request = request, .chunk_bytes = run->chunk_bytes};
+    job.wanted = [run] {
+      const std::vector<txn::ShardRequest> open = run->requests();
+      return !open.empty() && open.front().kind == txn::ShardRequest::Kind::kPrepare;
+    };
+    job.progressed = [this, run] { run->progressed = env_.clock().Now(); };
+    co_return co_await sender_.Send(shard, *leader, std::move(job));
+  }
+  const auto answer = co_await Callback<StatusOr<std::string>>([&](auto done) {
+    rpc_.Call(*leader, RpcMethod::kTransaction, txn::EncodeShardRequest(request), kRequestTimeout,
+              std::move(done));
+  });
+  if (!answer.ok()) co_return answer.status();
+  co_return txn::DecodeShardAnswer(*answer);
+}
+
+Task<StatusOr<txn::ShardAnswer>> Transactions::AnswerHere(txn::ShardRequest request) {
+  ShardLeader& leader = *leaders_[shards_.map().OfBucket(request.to.begin)];
+  return leader.Answer(std::move(request), env_.clock().Now() + kRequestTimeout);
+}
+
+void Transactions::OnRequest(std::string_view bytes, RpcEndpoint::Reply reply) {
+  auto request = txn::DecodeShardRequest(bytes);
+  if (!request.ok()) return reply(request.status());
+  tasks_.Spawn(
+      [](Transactions& self, txn::ShardRequest request, RpcEndpoint::Reply reply) -> Task<void> {
+        const auto answer = co_await self.AnswerHere(std::move(request));
+        if (answer.ok()) {
+          reply(txn::EncodeShardAnswer(*answer));
+        } else {
+          reply(answer.status());
+        }
+      }(*this, *std::move(request), std::move(reply)));
+}
+
+Task<void> Transactions::KeepAlive(RunPtr run, std::shared_ptr<const txn::Coordinator> machine,
+                                   txn::TransactionHead head, MonotonicTime deadline) {
+  std::string id;
+  txn::PutTransactionId(&id, head.id);
+  while (machine->outcome().status == txn::TransactionStatus::kUnknown &&
+         env_.clock().Now() < deadline) {
+    std::set<NodeId> leaders;
+    for (const BucketRange& range : head.participants) {
+      const std::optional<NodeId> leader = shards_[shards_.map().OfBucket(range.begin)].leader();
+      if (leader) leaders.insert(*leader);
+    }
+    if (env_.clock().Now() >= run->progressed + kStalledAfter) leaders.clear();
+    for (const NodeId leader : leaders) {
+      if (leader == self_) {
+        DeferRecovery(head.id);
+      } else {
+        rpc_.Call(leader, RpcMethod::kKeepAlive, id, kKeepAliveInterval,
+                  [](const StatusOr<std::string>&) {});
+      }
+    }
+    co_await Sleep(env_.executor(), kKeepAliveInterval);
+  }
+}
+
+void Transactions::OnKeepAlive(std::string_view bytes, RpcEndpoint::Reply reply) {
+  txn::TransactionId id;
+  if (!txn::GetTransactionId(&bytes, &id))
+    return reply(DataLoss("the keep-alive of a transaction could not be decoded"));
+  DeferRecovery(id);
+  reply(std::string());
+}
+
+void Transactions::DeferRecovery(const txn::TransactionId& id) {
+  const MonotonicTime now = env_.clock().Now();
+  std::erase_if(kept_alive_until_, [now](const auto& row) { return row.second <= now; });
+  if (kept_alive_until_.size() < kKeptAliveMax || kept_alive_until_.contains(id))
+    kept_alive_until_[id] = now + kKeepAliveLease;
+}
+
+void Transactions::Recover(const txn::TransactionHead& head) {
+  const auto kept = kept_alive_until_.find(head.id);
+  if (kept != kept_alive_until_.end() && env_.clock().Now() < kept->second) return;
+  if (recovering_.size() >= kRecoveriesMax || !recovering_.insert(head.id).second) return;
+  tasks_.Spawn(RunRecovery(head));
+}
+
+Task<void> Transactions::RunRecovery(txn::TransactionHead head) {
+  const txn::TransactionId id = head.id;
+  const auto machine = std::make_shared<txn::Recovery>(std::move(head));
+  const auto run = std::make_shared<Run>(env_);
+  run->requests = [machine] { return machine->Requests(); };
+  run->receive = [machine](const txn::ShardAnswer& answer) { machine->Receive(answer); };
+  run->done = [machine] { return machine->done(); };
+  co_await Drive(run, env_.clock().Now() + kClearingUpMax);
+  recovering_.erase(id);
+}
+
+Task<StatusOr<std::vector<LogIndex>>> Transactions::Promise(std::vector<size_t> shards,
+                                                            Timestamp snapshot,
+                                                            MonotonicTime deadline) {
+  std::map<NodeId, std::vector<size_t>> by_leader;  // Positions in `shards`.
+  for (size_t i = 0; i < shards.size(); ++i) {
+    const std::optional<NodeId> leader = shards_[shards[i]].leader();
+    if (!leader) co_return Unavailable(kNoLeader);
+    by_leader[*leader].push_back(i);
+  }
+  const auto all = std::make_shared<Gathering<Indexes>>();
+  all->results.resize(by_leader.size());
+  all->missing = by_leader.size();
+  const auto answers = co_await Callback<std::vector<Indexes>>([&](auto done) {
+    all->done = std::move(done);
+    size_t next = 0;
+    for (const auto& [leader, positions] : by_leader) {
+      std::vector<size_t> asked;
+      for (const size_t position : positions) asked.push_back(shards[position]);
+      const size_t place = next++;
+      if (leader == self_) {
+        tasks_.Spawn(
+            PromiseHere(std::move(asked), snapshot, deadline,
+                        [all, place](Indexes indexes) { all->Set(place, std::move(indexes)); }));
+        continue;
+      }
+      const Duration timeout = std::min(kRequestTimeout, Duration(deadline - env_.clock().Now()));
+      rpc_.Call(leader, RpcMethod::kPromise, EncodePromise(snapshot, asked), timeout,
+                [all, place](const StatusOr<std::string>& answer) {
+                  all->Set(place, answer.ok() ? DecodePromisedIndexes(*answer) : Indexes());
+                });
+    }
+  });
+  Indexes indexes(shards.size());
+  size_t next = 0;
+  for (const auto& [leader, positions] : by_leader) {
+    const Indexes& answer = answers[next++];
+    for (size_t i = 0; i < positions.size(); ++i) {
+      if (i >= answer.size() || answer[i] == LogIndex{})
+        co_return Unavailable("node ", leader, " could not answer for a shard that it led");
+      indexes[positions[i]] = answer[i];
+    }
+  }
+  co_return indexes;
+}
+
+void Transactions::OnPromise(std::string_view bytes, RpcEndpoint::Reply reply) {
+  uint64_t snapshot = 0, shard = 0;
+  std::vector<size_t> shards;
+  bool good = GetVarint(&bytes, &snapshot);
+  while (good && !bytes.empty()) {
+    good = GetVarint(&bytes, &shard) && shard < shards_.size();
+    shards.push_back(shard);
+  }
+  if (!good || shards.empty())
+    return reply(DataLoss("the question for a promise could not be decoded"));
+  tasks_.Spawn(PromiseHere(std::move(shards), Timestamp(snapshot),
+                           env_.clock().Now() + kRequestTimeout,
+                           [reply = std::move(reply)](const Indexes& indexes) mutable {
+                             std::string answer;
+                             for (const LogIndex index : indexes) PutVarint(&answer, index.value());
+                             reply(std::move(answer));
+                           }));
+}
+
+Task<void> Transactions::PromiseHere(std::vector<size_t> shards, Timestamp snapshot,
+                                     MonotonicTime deadline,
+                                     absl::AnyInvocable<void(Indexes)> done) {
+  const auto all = std::make_shared<Gathering<LogIndex>>();
+  all->results.resize(shards.size());
+  all->missing = shards.size();
+  Indexes indexes = co_await Callback<Indexes>([&](auto gathered) {
+    all->done = std::move(gathered);
+    for (size_t i = 0; i < shards.size(); ++i) {
+      tasks_.Spawn(PromiseOne(shards[i], snapshot, deadline,
+                              [all, i](LogIndex index) { all->Set(i, index); }));
+    }
+  });
+  done(std::move(indexes));
+}
+
+Task<void> Transactions::PromiseOne(size_t shard, Timestamp snapshot, MonotonicTime deadline,
+                                    absl::AnyInvocable<void(LogIndex)> done) {
+  const auto index = co_await leaders_[shard]->Promise(snapshot, deadline);
+  done(index.ok() ? *index : LogIndex{});
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,77 @@
+#include "node/update/clear_update.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/update/update_text.h"
+#include "sparql/algebra/graph_sets.h"
+
+namespace quadraft::node {
+namespace {
+
+using Target = txn::GraphClear::Target;
+
+// DELETE { ?s ?p ?o } WHERE { ?s ?p ?o }, with the same GRAPH around both or none: how many clients empty a graph.
+std::optional<txn::GraphClear> DeletesAll(const sparql::UpdateOperation& operation) {
+  if (!operation.inserts.empty() || operation.deletes.size() != 1 || operation.dataset.set) return std::nullopt;
+  const sparql::Pattern* where = operation.where.get();
+  sparql::VarOrTerm graph = rdf::Term::DefaultGraph();
+  if (where->kind == sparql::PatternKind::kGraph) {
+    graph = where->graph;
+    where = where->children[0].get();
+  } else if (operation.dataset.MergesAll() && operation.deletes[0].graph == sparql::VarOrTerm(sparql::EveryGraph())) {
+    graph = sparql::EveryGraph();
+  }
+  if (where->kind != sparql::PatternKind::kBasic || where->triples.size() != 1) return std::nullopt;
+  const sparql::TriplePattern& found = where->triples[0];
+  const sparql::QuadTemplate& deleted = operation.deletes[0];
+  const sparql::VarOrTerm slots[] = {found.subject, found.predicate, found.object, graph};
+  const sparql::VarOrTerm same[] = {deleted.subject, deleted.predicate, deleted.object, deleted.graph};
+  if (found.path != nullptr || !found.terms.empty() || !deleted.terms.empty()) return std::nullopt;  // Not any object, but triple terms of a form.
+  if (!std::equal(std::begin(slots), std::end(slots), std::begin(same))) return std::nullopt;
+  for (size_t i = 0; i < 3; ++i) {
+    const bool again = std::find(slots + i + 1, std::end(slots), slots[i]) != std::end(slots);
+    if (again || !std::holds_alternative<sparql::Var>(slots[i])) return std::nullopt;
+  }
+  const rdf::Term* const name = std::get_if<rdf::Term>(&graph);
+  if (name == nullptr) return txn::GraphClear{.target = Target::kNamed};
+  if (sparql::IsEveryGraph(*name)) return txn::GraphClear{.target = Target::kAll};
+  return txn::GraphClear{.target = Target::kGraph, .graph = *name};
+}
+
+std::optional<txn::GraphClear> ClearOf(const sparql::UpdateOperation& operation) {
+  if (operation.kind == sparql::UpdateKind::kModify) return DeletesAll(operation);
+  if (operation.kind != sparql::UpdateKind::kClear && operation.kind != sparql::UpdateKind::kDrop) return std::nullopt;
+  switch (operation.target) {
+    case sparql::GraphTarget::kOne:
+      return txn::GraphClear{.target = Target::kGraph, .graph = operation.destination};
+    case sparql::GraphTarget::kDefault:
+      return txn::GraphClear{.target = Target::kGraph, .graph = rdf::Term::DefaultGraph()};
+    case sparql::GraphTarget::kNamed:
+      return txn::GraphClear{.target = Target::kNamed};
+    case sparql::GraphTarget::kAll:
+      break;
+  }
+  return txn::GraphClear{.target = Target::kAll};
+}
+
+}  // namespace
+
+std::optional<txn::GraphClear> TakeClear(sparql::Update* update) {
+  auto& operations = update->operations;
+  if (operations.empty()) return std::nullopt;
+  auto clear = ClearOf(operations.front());
+  if (!clear || !std::all_of(operations.begin() + 1, operations.end(), IsData)) return std::nullopt;
+  operations.erase(operations.begin());
+  return clear;
+}
+
+Status CheckClear(const txn::GraphClear& clear, const store::GraphState& state) {
+  QR_ASSIGN_OR_RETURN(const uint64_t quads, state.QuadsIn(clear));
+  const uint64_t others = state.quad_count() - quads;
+  if (std::min(quads, others) <= kClearedQuadsMax) return OkStatus();
+  return InvalidArgument("nothing was done: about ", quads, " quads, with ", others, " beside them, are more than the ", kClearedQuadsMax,
+                         " that one transaction deletes; do it in parts: DELETE { GRAPH ?g { ?s ?p ?o } } WHERE { SELECT * { GRAPH ?g { ?s ?p ?o } } LIMIT 500000 }");
+}
+
+}  // namespace quadraft::node

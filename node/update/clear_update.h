@@ -1,0 +1,26 @@
+// Updates that begin by emptying graphs and go on with plain data: DROP, CLEAR and DELETE WHERE { ?s ?p ?o } alone, PUT of a graph. The
+// state does that where the entry is applied (core/txn/clear.h), so no leader reads the graph, and the log does not get it a second time.
+#ifndef QUADRAFT_NODE_UPDATE_CLEAR_UPDATE_H_
+#define QUADRAFT_NODE_UPDATE_CLEAR_UPDATE_H_
+
+#include <optional>
+
+#include "core/base/status.h"
+#include "core/txn/clear.h"
+#include "sparql/algebra/algebra.h"
+#include "store/state/graph_state.h"
+
+namespace quadraft::node {
+
+// Of what is emptied, or of what is left, whichever is less: the former takes some 250 bytes of memory each, on every node, and the
+// latter is written anew (store/state/graph_ahead.cc).
+inline constexpr uint64_t kClearedQuadsMax = 4'000'000;
+
+// Takes that beginning off the update; nullopt: it is none of these.
+std::optional<txn::GraphClear> TakeClear(sparql::Update* update);
+// InvalidArgument: both are more than kClearedQuadsMax.
+Status CheckClear(const txn::GraphClear& clear, const store::GraphState& state);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_UPDATE_CLEAR_UPDATE_H_

@@ -1,0 +1,41 @@
+#include "node/update/update_dialect.h"
+
+#include "sparql/protocol/errors.h"
+
+namespace quadraft::node {
+
+proto::Dialect EncodeDialect(const sparql::Dialect& dialect) {
+  proto::Dialect encoded;
+  encoded.set_vendor(static_cast<uint32_t>(dialect.vendor));
+  encoded.set_union_default_graph(dialect.union_default_graph);
+  for (const auto& [name, value] : dialect.bindings) {
+    proto::Dialect::Binding* const binding = encoded.add_bindings();
+    binding->set_name(name);
+    binding->set_term(rdf::EncodeTerm(value));
+  }
+  return encoded;
+}
+
+StatusOr<sparql::Dialect> DecodeDialect(const proto::Dialect& encoded) {
+  if (encoded.vendor() > static_cast<uint32_t>(sparql::Vendor::kFuseki)) {
+    return Unimplemented("the leader's program does not know the dialect ", encoded.vendor());
+  }
+  sparql::Dialect dialect;
+  dialect.vendor = static_cast<sparql::Vendor>(encoded.vendor());
+  dialect.union_default_graph = encoded.union_default_graph();
+  for (const proto::Dialect::Binding& binding : encoded.bindings()) {
+    QR_ASSIGN_OR_RETURN(dialect.bindings[binding.name()], rdf::DecodeTerm(binding.term()));
+  }
+  return dialect;
+}
+
+Status ExplainDialectRefusal(const proto::MutationRequest& request, NodeId leader,
+                             const Status& status) {
+  if (!request.has_dialect() || !absl::IsUnimplemented(status)) return status;
+  return sparql::WithAdvice(
+      status, StrCat("Nothing was changed. This update depends on the rules of RDF4J, Fuseki or "
+                     "union-in-updates. If node ",
+                     leader, ", which leads, runs an older program, upgrade it first."));
+}
+
+}  // namespace quadraft::node

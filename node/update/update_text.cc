@@ -1,0 +1,83 @@
+#include "node/update/update_text.h"
+
+#include <algorithm>
+
+#include "core/txn/write_set.h"
+#include "node/auth/rights_check.h"
+#include "node/update/update_dialect.h"
+#include "sparql/engine.h"
+#include "sparql/federation/federation.h"
+#include "sparql/parser/parser.h"
+
+namespace quadraft::node {
+
+bool IsData(const sparql::UpdateOperation& operation) {
+  return operation.kind == sparql::UpdateKind::kInsertData || operation.kind == sparql::UpdateKind::kDeleteData;
+}
+
+bool IsDataOnly(const sparql::Update& update) {
+  return std::all_of(update.operations.begin(), update.operations.end(), IsData);
+}
+
+bool AsksOthers(const sparql::Update& update) {
+  return std::any_of(update.operations.begin(), update.operations.end(),
+                     [](const sparql::UpdateOperation& operation) {
+                       return operation.kind == sparql::UpdateKind::kLoad ||
+                              (operation.where != nullptr && sparql::HasService(*operation.where));
+                     });
+}
+
+StatusOr<sparql::Update> ParseRequest(const proto::MutationRequest& request) {
+  sparql::ParseOptions options;
+  options.base = request.base();
+  options.dataset.set = request.has_using();
+  for (const std::string& graph : request.using_graphs()) {
+    options.dataset.default_graphs.push_back(rdf::Term::Iri(graph));
+  }
+  for (const std::string& graph : request.using_named_graphs()) {
+    options.dataset.named_graphs.push_back(rdf::Term::Iri(graph));
+  }
+  QR_ASSIGN_OR_RETURN(sparql::Update update, sparql::ParseUpdate(request.update(), options));
+  if (request.has_dialect()) {
+    QR_ASSIGN_OR_RETURN(const sparql::Dialect dialect, DecodeDialect(request.dialect()));
+    QR_RETURN_IF_ERROR(sparql::ApplyDialect(dialect, &update).status());
+  }
+  return update;
+}
+
+bool IsOutcome(const Status& status) {
+  switch (status.code()) {
+    case absl::StatusCode::kInvalidArgument:
+    case absl::StatusCode::kOutOfRange:
+    case absl::StatusCode::kNotFound:
+    case absl::StatusCode::kAlreadyExists:
+    case absl::StatusCode::kFailedPrecondition:
+    case absl::StatusCode::kUnimplemented:
+      return true;
+    default:
+      return status.ok();
+  }
+}
+
+void UpdateText::Read() {
+  sparql::ParseOptions options;
+  options.dataset = request.dataset;
+  auto parsed = sparql::ParseUpdate(request.text, options);
+  if (!parsed.ok()) {
+    options.base = base = url;
+    parsed = sparql::ParseUpdate(request.text, options);
+  }
+  const StatusOr<bool> changed = parsed.ok() ? sparql::ApplyDialect(request.dialect, &*parsed) : parsed.status();
+  status = changed.status();
+  if (!status.ok()) return;
+  needs_dialect = *changed;
+  matches_only_default_graph = std::any_of(parsed->operations.begin(), parsed->operations.end(), sparql::MatchesOnlyDefaultGraph);
+  if (wants_graphs) graphs = GraphsIn(*parsed);
+  if (!IsDataOnly(*parsed)) return;
+  sparql::QueryLimits limits;
+  limits.now = now;
+  const auto effect = sparql::EvaluateUpdate(*parsed, view, blank_prefix, limits);
+  if (effect.ok() && effect->reads.empty()) write_set = txn::EncodeWriteSet(effect->writes);
+}
+
+}  // namespace quadraft::node
