@@ -7,14 +7,15 @@
 #include <vector>
 
 #include "jepsen/check_command.h"
-#include "tools/cli/alerts.h"
-#include "tools/cli/commands.h"
+#include "tools/cli/admin/alerts.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/common/terminal.h"
+#include "tools/cli/common/usage.h"
+#include "tools/cli/common/version.h"
 #include "tools/cli/gen/command_line.h"
-#include "tools/cli/roles.h"
-#include "tools/cli/start.h"
-#include "tools/cli/terminal.h"
-#include "tools/cli/usage.h"
-#include "tools/cli/version.h"
+#include "tools/cli/security/audit.h"
+#include "tools/cli/security/roles.h"
+#include "tools/cli/server/start.h"
 
 namespace {
 

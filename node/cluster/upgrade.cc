@@ -46,7 +46,8 @@ Task<void> Upgrade::FinalizeIfNew() {
       if (done.ok()) co_return;
     }
     const bool founding = env_.clock().Now() < started + kFoundingTime;
-    co_await Sleep(env_.executor(), founding ? kLookWhileFounding : kLook);
+    const Duration pause = founding ? kLookWhileFounding : kLook;
+    co_await Sleep(env_.executor(), pause);
   }
 }
 

@@ -11,11 +11,11 @@
 #include "tools/cli/backup/create.h"
 #include "tools/cli/backup/restore.h"
 #include "tools/cli/backup/schedule.h"
-#include "tools/cli/cluster_client.h"
-#include "tools/cli/commands.h"
-#include "tools/cli/signal_watch.h"
-#include "tools/cli/table.h"
-#include "tools/cli/world.h"
+#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/common/signal_watch.h"
+#include "tools/cli/common/table.h"
+#include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include "net/http/client.h"
 #include "net/http/percent.h"
 #include "store/backup/piece_maker.h"
-#include "tools/cli/cluster_client.h"
-#include "tools/cli/login.h"
+#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/login.h"
 
 namespace quadraft::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "tools/cli/backup/catalog.h"
-#include "tools/cli/commands.h"
+#include "tools/cli/common/commands.h"
 
 namespace quadraft::cli {
 

@@ -8,8 +8,8 @@
 #include "store/backup/record.h"
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/backup/create.h"
-#include "tools/cli/cluster_client.h"
-#include "tools/cli/login.h"
+#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/login.h"
 
 namespace quadraft::cli {
 namespace {

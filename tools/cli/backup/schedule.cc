@@ -9,7 +9,7 @@
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/backup/create.h"
 #include "tools/cli/backup/log_archive.h"
-#include "tools/cli/world.h"
+#include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
 namespace {

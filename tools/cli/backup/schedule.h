@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "tools/cli/backup/store.h"
-#include "tools/cli/commands.h"
+#include "tools/cli/common/commands.h"
 
 namespace quadraft::cli {
 

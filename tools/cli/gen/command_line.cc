@@ -8,7 +8,7 @@
 #include "core/base/build_info.h"
 #include "core/base/strings.h"
 #include "core/settings/setting.h"
-#include "tools/cli/usage.h"
+#include "tools/cli/common/usage.h"
 
 namespace quadraft::cli {
 namespace {

@@ -6,11 +6,11 @@
 #include "absl/strings/str_replace.h"
 #include "core/alerts/standard_rules.h"
 #include "core/env/network.h"
-#include "tools/cli/cluster_client.h"
-#include "tools/cli/commands.h"
+#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/common/world.h"
 #include "tools/cli/gen/dashboard.h"
 #include "tools/cli/gen/kubernetes.h"
-#include "tools/cli/world.h"
 
 namespace quadraft::cli {
 namespace {

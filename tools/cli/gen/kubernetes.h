@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "tools/cli/commands.h"
+#include "tools/cli/common/commands.h"
 
 namespace quadraft::cli {
 

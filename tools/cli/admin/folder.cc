@@ -1,0 +1,178 @@
+// quadraft fsck, quadraft recover: the folder of a stopped node.
+#include <filesystem>
+#include <iostream>
+#include <optional>
+#include <utility>
+
+#include "absl/functional/any_invocable.h"
+#include "core/env/overlay_env.h"
+#include "core/env/replace_file.h"
+#include "core/rdf/syntax.h"
+#include "net/env/epoll_env.h"
+#include "node/backup/misplaced_quads.h"
+#include "node/backup/quorum_loss_recovery.h"
+#include "node/cluster/cluster_metadata.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/common/table.h"
+#include "tools/cli/common/world.h"
+
+namespace quadraft::cli {
+namespace {
+
+using node::Survivor;
+
+constexpr size_t kNameDigits = 8;  // Of a number drawn for the new cluster, in its name.
+
+uint64_t EntriesBehind(const Survivor& survivor) {
+  uint64_t entries = 0;
+  for (const Survivor::Group& group : survivor.groups())
+    entries += group.last.value() - group.applied.value();
+  return entries;
+}
+
+// A world on that folder, for one flow; the folder must be there, and no node may run with it.
+int RunOnFolder(const std::string& data, absl::AnyInvocable<Task<int>(Env&)> flow) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(data, error))
+    return Complain(InvalidArgument(data, " is no folder")), 2;
+  net::EpollOptions options;
+  options.data_dir = data;
+  options.log_level = LogLevel::kError;
+  const auto env = net::EpollEnv::Create(std::move(options));
+  if (!env.ok()) return Complain(env.status());
+  std::optional<int> code;
+  TaskScope tasks;
+  tasks.Spawn([](net::EpollEnv& env, absl::AnyInvocable<Task<int>(Env&)>& flow,
+                 std::optional<int>& code) -> Task<void> {
+    code = co_await flow(env);
+    env.Stop();
+  }(**env, flow, code));
+  if (!code) (*env)->Run();
+  (*env)->loop().Shutdown();
+  tasks.DestroyAll();
+  return code.value_or(1);
+}
+
+void PrintGroups(const Survivor& survivor) {
+  std::vector<std::vector<std::string>> rows = {
+      {"GROUP", "STATE AT", "LOG ENDS AT", "KNOWN AS COMMITTED", "TERM", "VOTERS"}};
+  for (const Survivor::Group& group : survivor.groups()) {
+    std::string voters;
+    for (const NodeId node : group.members.voters())
+      StrAppend(&voters, voters.empty() ? "" : " ", node);
+    rows.push_back({StrCat(group.id), StrCat(group.applied), StrCat(group.last),
+                    StrCat(group.committed), StrCat(group.term),
+                    voters.empty() ? "as founded" : voters});
+  }
+  PrintTable(std::cout, rows);
+}
+
+// Returns the exit code: 1 if a quad lies in the wrong shard.
+int ReportPlacement(Env& env, NodeId id, const std::string& data) {
+  const StatusOr<node::Placement> placement = node::CheckPlacement(env, id);
+  if (!placement.ok()) return Complain(Annotate(placement.status(), data));
+  if (placement->misplaced == 0) return 0;
+  std::vector<std::vector<std::string>> rows = {{"SUBJECT", "LIES IN SHARD", "BELONGS TO SHARD"}};
+  for (const node::MisplacedSubject& example : placement->examples) {
+    std::string subject;
+    rdf::AppendNTerm(&subject, example.subject);
+    rows.push_back({std::move(subject), StrCat(example.found_in), StrCat(example.belongs_to)});
+  }
+  PrintTable(std::cout, rows);
+  std::cerr << "quadraft: " << data << ": " << placement->misplaced
+            << (placement->misplaced == 1 ? " quad lies" : " quads lie")
+            << " in the wrong shard, where look-ups by subject and deletions miss them; the table "
+               "shows up to "
+            << node::Placement::kExamplesMax << " of their subjects\n"
+            << "quadraft: next: all nodes have the same fault. Run `quadraft backup create`, then "
+               "`quadraft backup restore --shards "
+            << placement->shards << "` into a new cluster (docs/shards.md)\n";
+  return 1;
+}
+
+Task<int> Check(Env& env, const FolderOptions& options) {
+  OverlayEnv looking(env);
+  const auto survivor = Survivor::Open(looking, NodeId{options.node});
+  if (!survivor.ok()) co_return Complain(Annotate(survivor.status(), options.data));
+  PrintGroups(**survivor);
+  if (const Status sound = (*survivor)->Check(); !sound.ok()) {
+    Complain(Annotate(sound, options.data));
+    std::cerr << "quadraft: next: where the other nodes run, start this one: it fetches what is "
+                 "damaged from them; else restore a backup\n";
+    co_return 1;
+  }
+  if (const int code = ReportPlacement(env, (*survivor)->id(), options.data); code != 0)
+    co_return code;
+  std::cout << options.data << " is sound: the folder of node " << (*survivor)->id() << ", "
+            << (*survivor)->quads() << " quads in its state, and " << EntriesBehind(**survivor)
+            << " entries of the log behind it\n";
+  co_return 0;
+}
+
+void PrintTransactionDamage(const node::TransactionDamage& damage) {
+  const auto joined = [](const auto& items) {
+    std::string text;
+    for (const auto& item : items) StrAppend(&text, text.empty() ? "" : " ", item);
+    return text;
+  };
+  std::cout << "Each shard's log ends at a point of its own, so an update of several shards may be "
+               "there in part.\nEvery update with a log_index below "
+            << damage.whole_below << " is whole. ";
+  if (damage.torn.empty()) {
+    std::cout << "As far back as the logs reach, no later one is torn.\n";
+    return;
+  }
+  std::cout << "As far back as the logs reach, these are torn:\n";
+  std::vector<std::vector<std::string>> rows = {
+      {"LOG_INDEX", "IN SHARDS", "MISSING IN SHARDS", "SOME SUBJECTS THAT IT CHANGED"}};
+  for (const node::TornTransaction& torn : damage.torn) {
+    rows.push_back({StrCat(torn.committed_at), joined(torn.present), joined(torn.missing),
+                    joined(torn.subjects)});
+  }
+  PrintTable(std::cout, rows);
+  std::cout << "Correct their data in the new cluster, or restore a backup instead.\n";
+}
+
+Task<int> Recover(Env& env, const FolderOptions& options) {
+  std::optional<OverlayEnv> looking;
+  if (!options.yes) looking.emplace(env);
+  auto survivor = Survivor::Open(looking ? *looking : env, NodeId{options.node});
+  if (!survivor.ok()) co_return Complain(Annotate(survivor.status(), options.data));
+  PrintGroups(**survivor);
+  const NodeId id = (*survivor)->id();
+  std::cout << "Node " << id << " has " << (*survivor)->quads() << " quads in its state, and "
+            << EntriesBehind(**survivor) << " entries of the log behind it.\n"
+            << "Updates that the other nodes had acknowledged without this one are missing: it "
+               "cannot know of them.\n";
+  if ((*survivor)->has_several_shards() && !(*survivor)->is_witness())
+    PrintTransactionDamage((*survivor)->transaction_damage());
+  if (!options.yes) {
+    std::cout << "Nothing was changed. Add --yes to make it a new cluster by itself; the other "
+                 "nodes must not be started again with their old folders for its clients.\n";
+    co_return 0;
+  }
+  if (const Status done = co_await (*survivor)->FoundCluster(); !done.ok())
+    co_return Complain(done);
+  std::string name = options.cluster_name;
+  if (name.empty()) name = StrCat("recovered-", node::NewClusterId(env).substr(0, kNameDigits));
+  if (const auto written = ReplaceFile(env.disk(), "", std::string(net::kClusterNameFile), name);
+      !written.ok())
+    co_return Complain(written.status());
+  std::cout << "It is a cluster by itself now, with the name " << name
+            << ": the nodes of the old one are refused. Start it, then add others:\n"
+            << "  quadraft start --node " << id << " --data " << options.data << " ...\n"
+            << "  quadraft start --node NEW --join --cluster-name " << name << " ...\n";
+  co_return 0;
+}
+
+}  // namespace
+
+int RunFsck(const FolderOptions& options) {
+  return RunOnFolder(options.data, [&options](Env& env) { return Check(env, options); });
+}
+
+int RunRecover(const FolderOptions& options) {
+  return RunOnFolder(options.data, [&options](Env& env) { return Recover(env, options); });
+}
+
+}  // namespace quadraft::cli

@@ -1,0 +1,104 @@
+// quadraft queries: what is running on a node, and an end to it; and what took long of late.
+#include <algorithm>
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "net/http/percent.h"
+#include "tools/cli/backup/catalog.h"
+#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/common/table.h"
+#include "tools/cli/common/world.h"
+
+namespace quadraft::cli {
+namespace {
+
+using nlohmann::json;
+
+constexpr size_t kShownTextMax = 80;
+
+std::string OneLine(std::string text) {
+  for (char& c : text) {
+    if (static_cast<unsigned char>(c) < 0x20) c = ' ';
+  }
+  return text.size() <= kShownTextMax ? text : text.substr(0, kShownTextMax) + "...";
+}
+
+std::string Cell(const json& query, const char* key) {
+  const auto found = query.find(key);
+  if (found == query.end()) return "-";
+  return found->is_string() ? found->get<std::string>() : found->dump();
+}
+
+// Slowest first, whichever node they come from.
+void PrintSlow(json all) {
+  std::stable_sort(all.begin(), all.end(), [](const json& a, const json& b) { return a.value("ms", 0) > b.value("ms", 0); });
+  std::vector<std::vector<std::string>> rows = {{"ENDPOINT", "ENDED", "MS", "ROWS", "MEMORY", "OUTCOME", "QUERY"}};
+  for (const json& query : all) {
+    rows.push_back({Cell(query, "endpoint"), TimeText(query.value("ended", int64_t{0}) * 1000), Cell(query, "ms"),
+                    Cell(query, "rows"), Cell(query, "memory_bytes"), Cell(query, "outcome"), OneLine(Cell(query, "query"))});
+  }
+  PrintTable(std::cout, rows);
+}
+
+Task<int> List(Env& env, std::vector<std::string> endpoints, const QueriesOptions& options) {
+  json all = json::array();
+  bool failed = false;
+  for (const std::string& endpoint : endpoints) {
+    ClusterClient client(env, {endpoint});
+    http::Request request;
+    request.method = "GET";
+    request.path = options.slow ? "/queries/slow" : "/queries";
+    auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
+    const Status status = response.ok() ? ErrorOf(*response) : response.status();
+    const json queries = status.ok() ? json::parse(response->body, nullptr, /*allow_exceptions=*/false) : json();
+    if (!queries.is_array()) {
+      failed = true;
+      Complain(status.ok() ? DataLoss(endpoint, ": the answer is not a JSON list") : status);
+      continue;
+    }
+    for (json query : queries) {
+      query["endpoint"] = http::UrlOf(endpoint);
+      all.push_back(std::move(query));
+    }
+  }
+  if (options.output == "json") {
+    std::cout << all.dump(2) << "\n";
+  } else if (options.slow) {
+    PrintSlow(std::move(all));
+  } else {
+    std::vector<std::vector<std::string>> rows = {{"ENDPOINT", "ID", "MS", "ROWS", "MEMORY", "QUERY"}};
+    for (const json& query : all) {
+      rows.push_back({query["endpoint"], query["id"].dump(), query["ms"].dump(), Cell(query, "rows"), Cell(query, "memory_bytes"),
+                      OneLine(query["query"])});
+    }
+    PrintTable(std::cout, rows);
+  }
+  co_return failed ? 1 : 0;
+}
+
+Task<int> Cancel(Env& env, std::vector<std::string> endpoints, const QueriesOptions& options) {
+  ClusterClient client(env, std::move(endpoints));
+  http::Request request;
+  request.method = "DELETE";
+  request.path = StrCat("/queries/", options.id);
+  auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
+  const Status status = response.ok() ? ErrorOf(*response) : response.status();
+  if (!status.ok()) co_return Complain(status);
+  std::cout << "cancelled\n";
+  co_return 0;
+}
+
+}  // namespace
+
+int RunQueries(const QueriesOptions& options) {
+  auto endpoints = ParseEndpoints(options.common.endpoint);
+  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  if (options.verb == "list") return RunFlow(options.common, [&](Env& env) { return List(env, *endpoints, options); });
+  if (options.slow) return Complain(InvalidArgument("--slow goes with list: what has ended cannot be cancelled")), 2;
+  if (options.id == 0) return Complain(InvalidArgument("cancel needs the ID that `quadraft queries` shows")), 2;
+  if (endpoints->size() != 1) return Complain(InvalidArgument("IDs are a node's own: name the one node in --endpoint")), 2;
+  return RunFlow(options.common, [&](Env& env) { return Cancel(env, *endpoints, options); });
+}
+
+}  // namespace quadraft::cli

@@ -1,0 +1,84 @@
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "net/http/percent.h"
+#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/common/table.h"
+#include "tools/cli/common/terminal.h"
+#include "tools/cli/common/world.h"
+
+namespace quadraft::cli {
+namespace {
+
+using nlohmann::json;
+
+std::string Cell(const json& node, const char* key) {
+  const auto it = node.find(key);
+  if (it == node.end() || it->is_null()) return "-";
+  return it->is_string() ? it->get<std::string>() : it->dump();
+}
+
+Task<StatusOr<json>> AskForStatusPage(ClusterClient& client, std::string path, Duration timeout) {
+  http::Request request;
+  request.method = "GET";
+  request.path = std::move(path);
+  const auto response = co_await client.Send(std::move(request), timeout);
+  QR_CO_RETURN_IF_ERROR(response.ok() ? ErrorOf(*response) : response.status());
+  json page = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
+  if (!page.is_object()) co_return Internal("the answer is not JSON");
+  co_return page;
+}
+
+Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusOptions& options) {
+  json nodes = json::array();
+  int unreachable = 0;
+  bool wants_login = false;
+  const Duration timeout = seconds(options.common.timeout_s);
+  for (const std::string& endpoint : endpoints) {
+    ClusterClient client(env, {endpoint});
+    auto page = co_await AskForStatusPage(client, "/status", timeout);
+    json node;
+    if (page.ok()) {
+      node = *std::move(page);
+      // A node of an older release does not have this page, and cannot be drained either.
+      const auto drain = co_await AskForStatusPage(client, "/drain", timeout);
+      if (drain.ok() && Cell(*drain, "draining") == "true") node["draining"] = true;
+    } else {
+      ++unreachable;
+      const bool refused = absl::IsUnauthenticated(page.status());
+      wants_login = wants_login || refused;
+      node["role"] = refused ? "needs a login" : "unreachable";
+      node["error"] = Printable(Message(page.status()), TextLayout::kLines);  // JSON has to be UTF-8.
+    }
+    node["endpoint"] = http::UrlOf(endpoint);
+    nodes.push_back(std::move(node));
+  }
+  if (options.output == "json") {
+    std::cout << nodes.dump(2) << "\n";
+  } else {
+    std::vector<std::vector<std::string>> rows = {
+        {"NODE", "ENDPOINT", "ROLE", "LEADER", "TERM", "COMMIT", "APPLIED", "QUADS", "DIGEST"}};
+    for (const json& node : nodes) {
+      const std::string role = StrCat(Cell(node, "role"), node.contains("witness") ? ", witness" : "", node.contains("draining") ? ", drained" : "");
+      rows.push_back({Cell(node, "node"), Cell(node, "endpoint"), role, Cell(node, "leader"), Cell(node, "term"),
+                      Cell(node, "commit_index"), Cell(node, "applied_index"), Cell(node, "quads"), Cell(node, "digest").substr(0, 12)});
+    }
+    PrintTable(std::cout, rows);
+    for (const json& node : nodes) {
+      if (node.contains("error")) std::cerr << "quadraft: " << Cell(node, "endpoint") << ": " << Cell(node, "error") << "\n";
+    }
+  }
+  if (wants_login) Complain(Status(absl::StatusCode::kUnauthenticated, "log in to see the status"));
+  co_return unreachable == 0 ? 0 : 1;
+}
+
+}  // namespace
+
+int RunStatus(const StatusOptions& options) {
+  auto endpoints = ParseEndpoints(options.common.endpoint);
+  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  return RunFlow(options.common, [&](Env& env) { return ShowStatus(env, *endpoints, options); });
+}
+
+}  // namespace quadraft::cli

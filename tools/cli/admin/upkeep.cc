@@ -1,0 +1,99 @@
+// quadraft node, quadraft upgrade: nodes out of service and back, and the end of an upgrade.
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/common/table.h"
+#include "tools/cli/common/world.h"
+
+namespace quadraft::cli {
+namespace {
+
+using nlohmann::json;
+
+constexpr Duration kLook = milliseconds(200);
+
+Task<StatusOr<json>> Ask(ClusterClient& client, std::string method, std::string path,
+                         Duration timeout) {
+  http::Request request;
+  request.method = std::move(method);
+  request.path = std::move(path);
+  auto response = co_await client.Send(std::move(request), timeout);
+  if (!response.ok()) co_return response.status();
+  if (const Status failed = ErrorOf(*response); !failed.ok()) co_return failed;
+  json answer = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
+  if (!answer.is_object()) co_return DataLoss("the answer is no JSON object");
+  co_return answer;
+}
+
+Task<int> Drain(Env& env, std::vector<std::string> endpoints, const UpkeepOptions& options) {
+  ClusterClient client(env, std::move(endpoints));
+  const Duration timeout = seconds(options.common.timeout_s);
+  const MonotonicTime deadline = env.clock().Now() + timeout;
+  const std::string method = options.verb == "drain" ? "POST" : "DELETE";
+  auto state = co_await Ask(client, method, "/drain", timeout);
+  while (state.ok() && options.verb == "drain" && (*state)["leads"] != 0) {
+    if (env.clock().Now() + kLook >= deadline || state->contains("waits_for")) {
+      const std::string why =
+          state->contains("waits_for") ? (*state)["waits_for"].get<std::string>() : "time is up";
+      co_return Complain(FailedPrecondition("the node says that it is not ready, and still leads ",
+                                            (*state)["leads"].dump(), " groups: ", why));
+    }
+    co_await Sleep(env.executor(), kLook);
+    state = co_await Ask(client, "GET", "/drain", timeout);
+  }
+  if (!state.ok()) co_return Complain(state.status());
+  std::cout << (options.verb == "drain" ? "drained: it leads nothing and says that it is not "
+                                          "ready; stop it, or `quadraft node undrain`\n"
+                                        : "in service\n");
+  co_return 0;
+}
+
+void PrintUpgrade(const json& state, const UpkeepOptions& options) {
+  if (options.output == "json") {
+    std::cout << state.dump(2) << "\n";
+    return;
+  }
+  std::vector<std::vector<std::string>> rows = {{"NODE", "KNOWS FORMATS"}};
+  for (const json& member : state["members"])
+    rows.push_back(
+        {member["node"].dump(), member["speaks"] == 0 ? "not heard yet" : member["speaks"].dump()});
+  PrintTable(std::cout, rows);
+  std::cout << "The cluster writes formats " << state["formats"] << ", and this program knows "
+            << state["newest"] << ".\n";
+  if (state["finalized"] == true) {
+    std::cout << "Nothing is left to do.\n";
+  } else {
+    std::cout << "The program of before can come back until `quadraft upgrade finalize`, which "
+                 "needs all nodes to run the new one.\n";
+  }
+}
+
+Task<int> Upgrade(Env& env, std::vector<std::string> endpoints, const UpkeepOptions& options) {
+  ClusterClient client(env, std::move(endpoints));
+  const std::string method = options.verb == "finalize" ? "POST" : "GET";
+  const auto state = co_await Ask(client, method, "/upgrade", seconds(options.common.timeout_s));
+  if (!state.ok()) co_return Complain(state.status());
+  PrintUpgrade(*state, options);
+  co_return 0;
+}
+
+}  // namespace
+
+int RunNode(const UpkeepOptions& options) {
+  auto endpoints = ParseEndpoints(options.common.endpoint);
+  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  if (endpoints->size() != 1)
+    return Complain(InvalidArgument("name the one node in --endpoint")), 2;
+  return RunFlow(options.common, [&](Env& env) { return Drain(env, *endpoints, options); });
+}
+
+int RunUpgrade(const UpkeepOptions& options) {
+  auto endpoints = ParseEndpoints(options.common.endpoint);
+  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  return RunFlow(options.common, [&](Env& env) { return Upgrade(env, *endpoints, options); });
+}
+
+}  // namespace quadraft::cli

@@ -1,0 +1,103 @@
+#include "tools/cli/common/cluster_client.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "net/http/percent.h"
+#include "tools/cli/common/login.h"
+
+namespace quadraft::cli {
+
+StatusOr<std::vector<std::string>> ParseEndpoints(std::string_view text) {
+  std::vector<std::string> endpoints;
+  while (!text.empty()) {
+    const size_t comma = std::min(text.find(','), text.size());
+    QR_ASSIGN_OR_RETURN(http::Url url, http::ParseUrl(text.substr(0, comma)));
+    text.remove_prefix(std::min(comma + 1, text.size()));
+    endpoints.push_back(std::move(url.address));
+  }
+  if (endpoints.empty()) return InvalidArgument("no endpoint; say --endpoint http://HOST:PORT[,http://...]");
+  return endpoints;
+}
+
+ClusterClient::ClusterClient(Env& env, std::vector<std::string> endpoints)
+    : env_(env), endpoints_(std::move(endpoints)), connections_(endpoints_.size()) {}
+
+http::HttpClient& ClusterClient::Connection(size_t i) {
+  if (!connections_[i]) {
+    connections_[i] = std::make_unique<http::HttpClient>(env_, endpoints_[i], ClientOptionsWithLogin(endpoints_[i]));
+  }
+  return *connections_[i];
+}
+
+Task<StatusOr<http::Response>> ClusterClient::Send(http::Request request, Duration timeout) {
+  StatusOr<http::Response> response = Unavailable("no endpoint was tried");
+  for (size_t tried = 0; tried < endpoints_.size(); ++tried) {
+    http::SendOptions options;
+    options.timeout = timeout;
+    http::HttpClient& connection = Connection(current_);
+    response = co_await Callback<StatusOr<http::Response>>([&](auto done) {
+      connection.Send(request, std::move(options), std::move(done));
+    });
+    reached_any_ = reached_any_ || response.ok();
+    const bool nothing_done = response.ok() ? response->status == 503 && !IsCancelled(*response) : absl::IsUnavailable(response.status());
+    if (!nothing_done) break;
+    current_ = (current_ + 1) % endpoints_.size();
+  }
+  co_return response;
+}
+
+Failure FailureOf(const http::Response& response) {
+  std::string_view body = response.body;
+  while (body.ends_with('\n')) body.remove_suffix(1);
+  if (http::Find(response.headers, "content-type").starts_with("application/problem+json")) {
+    const auto problem = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
+    if (problem.is_object() && problem.contains("detail") && problem["detail"].is_string()) {
+      return {problem["detail"], problem.value("next", std::string())};
+    }
+  }
+  // "503 Service Unavailable", the detail, and often a line of advice (sparql/protocol/errors.cc).
+  const size_t first = body.find('\n');
+  if (first == std::string_view::npos || !body.starts_with(StrCat(response.status, " "))) return {std::string(body), {}};
+  body.remove_prefix(first + 1);
+  const size_t last = response.status == 400 ? std::string_view::npos : body.rfind('\n');
+  if (last == std::string_view::npos) return {std::string(body), {}};
+  return {std::string(body.substr(0, last)), std::string(body.substr(last + 1))};
+}
+
+bool IsCancelled(const http::Response& response) {
+  return response.status >= 400 && FailureOf(response).detail.find("was cancelled") != std::string::npos;
+}
+
+Status ErrorOf(const http::Response& response) {
+  if (response.status >= 200 && response.status < 300) return OkStatus();
+  const Failure failure = FailureOf(response);
+  std::string text = failure.detail.empty() ? StrCat("HTTP ", response.status) : failure.detail;
+  if (!failure.next.empty()) StrAppend(&text, "\n", failure.next);
+  if (IsCancelled(response)) return Cancelled(text);
+  switch (response.status) {
+    case 400:
+    case 404:
+    case 406:
+    case 413:
+    case 415:
+      return InvalidArgument(text);
+    case 401:
+      return Status(absl::StatusCode::kUnauthenticated, Absl(text));
+    case 403:
+      return Status(absl::StatusCode::kPermissionDenied, Absl(text));
+    case 409:
+      return Aborted(text);
+    case 501:
+      return Unimplemented(text);
+    case 503:
+      return Unavailable(text);
+    case 504:
+      return DeadlineExceeded(text);
+    default:
+      return Internal(text);
+  }
+}
+
+}  // namespace quadraft::cli

@@ -1,0 +1,116 @@
+#include "tools/cli/common/inputs.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+#include <utility>
+
+#include "core/rdf/checked_term.h"
+#include "core/rdf/file_iri.h"
+
+namespace quadraft::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr size_t kReadBytes = 1 << 20;
+
+// Full names, beside the endings and the media types.
+constexpr std::pair<std::string_view, rdf::Syntax> kNames[] = {
+    {"ntriples", rdf::Syntax::kNTriples}, {"n-triples", rdf::Syntax::kNTriples},
+    {"nquads", rdf::Syntax::kNQuads},     {"n-quads", rdf::Syntax::kNQuads},
+    {"turtle", rdf::Syntax::kTurtle},     {"rdfxml", rdf::Syntax::kRdfXml},
+    {"rdf/xml", rdf::Syntax::kRdfXml},    {"xml", rdf::Syntax::kRdfXml},
+    {"json-ld", rdf::Syntax::kJsonLd}};
+
+// The files below a folder whose names say a syntax. Hidden ones are the tools' that made them.
+Status AddFolder(const std::string& folder, Inputs* inputs) {
+  std::vector<std::string> found;
+  std::error_code error;
+  fs::recursive_directory_iterator at(folder, error);
+  for (; !error && at != fs::recursive_directory_iterator(); at.increment(error)) {
+    const std::string name = at->path().filename().string();
+    std::error_code ignored;
+    if (name.starts_with('.')) {
+      at.disable_recursion_pending();
+    } else if (at->is_regular_file(ignored)) {
+      if (SyntaxOfFile(name)) {
+        found.push_back(at->path().string());
+      } else {
+        ++inputs->others;
+      }
+    }
+  }
+  if (error) return InvalidArgument(folder, ": cannot be read: ", error.message());
+  if (found.empty())
+    return InvalidArgument(folder, ": no file below it has one of the endings ", kRdfEndings);
+  std::sort(found.begin(), found.end());
+  inputs->files.insert(inputs->files.end(), found.begin(), found.end());
+  return OkStatus();
+}
+
+Status CheckIriOption(std::string_view option, std::string_view iri) {
+  const auto checked = rdf::CheckedIri(iri);
+  return checked.ok() ? OkStatus() : Annotate(checked.status(), option);
+}
+
+}  // namespace
+
+std::string BaseIriOf(const std::string& path) {
+  std::error_code error;
+  const fs::path from_root =
+      path == kStandardInput ? fs::current_path(error) / "" : fs::absolute(path, error);
+  // A working folder that is gone leaves the name alone, which is as good as any.
+  return rdf::FileIri(error ? "/" + path : from_root.lexically_normal().string());
+}
+
+StatusOr<rdf::Syntax> SyntaxByName(std::string_view name) {
+  for (const auto& [known, syntax] : kNames) {
+    if (name == known) return syntax;
+  }
+  if (const auto syntax =
+          rdf::SyntaxByExtension(name.starts_with('.') ? std::string(name) : StrCat(".", name)))
+    return *syntax;
+  if (const auto syntax = rdf::SyntaxByMediaType(name)) return *syntax;
+  return InvalidArgument("--syntax ", name, ": expected one of nt, nq, ttl, trig, rdf, jsonld");
+}
+
+StatusOr<Hash128> HashOfFile(const std::string& path) {
+  std::ifstream in(path, std::ios::binary);
+  std::string piece(kReadBytes, '\0');
+  RunHash hash;
+  while (in) {
+    in.read(piece.data(), static_cast<std::streamsize>(piece.size()));
+    const auto count = static_cast<size_t>(in.gcount());
+    const Hash128 part = Fingerprint(std::string_view(piece).substr(0, count));
+    hash.Fold(part.high);
+    hash.Fold(part.low);
+  }
+  if (!in.eof()) return InvalidArgument(path, ": cannot be read");
+  return hash.value();
+}
+
+StatusOr<Inputs> Inputs::Find(const InputOptions& options) {
+  Inputs inputs;
+  QR_ASSIGN_OR_RETURN(inputs.contexts, FileContexts::Of(options.contexts));
+  if (!options.syntax.empty()) {
+    QR_ASSIGN_OR_RETURN(inputs.options.syntax, SyntaxByName(options.syntax));
+  }
+  if (!options.base.empty()) QR_RETURN_IF_ERROR(CheckIriOption("--base", options.base));
+  inputs.options.reader.base = options.base;
+  inputs.options.skip_bad_lines = options.skip_bad_lines;
+  for (const std::string& path : options.paths) {
+    std::error_code error;
+    if (path != kStandardInput && fs::is_directory(path, error)) {
+      QR_RETURN_IF_ERROR(AddFolder(path, &inputs));
+    } else {
+      inputs.files.push_back(path);
+    }
+  }
+  if (std::count(inputs.files.begin(), inputs.files.end(), kStandardInput) > 1)
+    return InvalidArgument("standard input (-) can be read once");
+  return inputs;
+}
+
+}  // namespace quadraft::cli

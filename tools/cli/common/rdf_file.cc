@@ -1,0 +1,140 @@
+#include "tools/cli/common/rdf_file.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <filesystem>
+#include <iostream>
+#include <iterator>
+#include <system_error>
+
+#include "core/rdf/skipping_reader.h"
+#include "tools/cli/common/inputs.h"
+#include "tools/cli/common/quote.h"
+
+namespace quadraft::cli {
+namespace {
+
+constexpr size_t kReadBytes = 256 << 10;
+
+}  // namespace
+
+StatusOr<FileContexts> FileContexts::Of(const std::vector<std::string>& pairs) {
+  FileContexts contexts;
+  for (const std::string& pair : pairs) {
+    // An IRI may hold '=': the last one counts.
+    const size_t split = pair.rfind('=');
+    if (split == std::string::npos) return InvalidArgument("--context ", pair, ": expected IRI=FILE");
+    std::ifstream in(pair.substr(split + 1), std::ios::binary);
+    if (!in) return InvalidArgument("--context ", pair, ": ", pair.substr(split + 1), " cannot be read");
+    contexts.texts_[pair.substr(0, split)] = std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
+  }
+  return contexts;
+}
+
+StatusOr<std::string> FileContexts::Load(const std::string& iri) const {
+  const auto found = texts_.find(iri);
+  if (found != texts_.end()) return found->second;
+  return NotFound("no context is given for ", iri, "; nothing is fetched: fetch it yourself and add --context ", iri, "=FILE");
+}
+
+RdfFile::RdfFile(std::string path, const FileOptions& options, rdf::Syntax syntax, http::ContentCoding coding)
+    : path_(std::move(path)), coding_(coding), in_(&file_) {
+  if (options.skip_bad_lines && rdf::HasLines(syntax)) {
+    reader_ = rdf::NewSkippingReader(syntax, options.reader, [this](const std::string& what) {
+      if (bad_lines_++ < kShownBadLinesMax) StrAppend(&shown_bad_lines_, "\n  ", what);
+    });
+  } else if (syntax == rdf::Syntax::kJsonLd) {
+    auto reader = std::make_unique<rdf::jsonld::JsonLdReader>(options.reader);
+    json_ld_ = reader.get();
+    reader_ = std::move(reader);
+  } else {
+    reader_ = rdf::NewReader(syntax, options.reader);
+  }
+  buffer_.resize(kReadBytes);
+  if (path_ == kStandardInput) {
+    in_ = &std::cin;
+    return;
+  }
+  std::error_code error;
+  const uintmax_t size = std::filesystem::file_size(path_, error);
+  if (!error) bytes_total_ = size;  // Pipes have none.
+  file_.open(path_, std::ios::binary);
+}
+
+std::optional<rdf::Syntax> SyntaxOfFile(std::string_view name) {
+  http::ContentCodingOfFile(&name);
+  if (name.ends_with(".turtle")) return rdf::Syntax::kTurtle;
+  return rdf::SyntaxByExtension(name);
+}
+
+StatusOr<std::unique_ptr<RdfFile>> RdfFile::Open(const std::string& path, FileOptions options) {
+  std::error_code error;
+  if (path != kStandardInput && !std::filesystem::exists(path, error)) {
+    return InvalidArgument(path, error ? StrCat(": cannot be read: ", error.message()) : ": no such file");
+  }
+  const auto syntax = options.syntax ? options.syntax : SyntaxOfFile(path);
+  if (!syntax) {
+    return InvalidArgument(path == kStandardInput ? std::string("standard input") : path,
+                           ": nothing says its syntax: name it, as in --syntax ttl; endings that say one are ", kRdfEndings);
+  }
+  if (options.reader.base.empty()) options.reader.base = BaseIriOf(path);
+  std::string_view name = path;
+  const http::ContentCoding coding = http::ContentCodingOfFile(&name);
+  errno = 0;
+  std::unique_ptr<RdfFile> file(new RdfFile(path, options, *syntax, coding));
+  if (path != kStandardInput && !file->file_.is_open()) return InvalidArgument(path, ": cannot be read: ", std::strerror(errno));
+  return file;
+}
+
+Status RdfFile::Read() {
+  in_->read(buffer_.data(), static_cast<std::streamsize>(buffer_.size()));
+  const auto count = static_cast<size_t>(in_->gcount());
+  if (in_->bad()) return Unavailable("reading failed");
+  bytes_read_ += count;
+  rest_ = std::string_view(buffer_).substr(0, count);
+  if (decoder_) return OkStatus();
+  // No RDF syntax begins so.
+  if (rest_.starts_with("\x1F\x8B")) coding_ = http::ContentCoding::kGzip;
+  if (rest_.starts_with("\x28\xB5\x2F\xFD")) coding_ = http::ContentCoding::kZstd;
+  decoder_ = std::make_unique<http::ContentDecoder>(coding_, http::ContentLimits());
+  return OkStatus();
+}
+
+Status RdfFile::Feed() {
+  if (decoder_) {
+    QR_ASSIGN_OR_RETURN(const std::string_view plain, decoder_->Next(&rest_));
+    if (!plain.empty()) return reader_->Feed(plain);
+  }
+  QR_RETURN_IF_ERROR(Read());
+  if (!rest_.empty()) return OkStatus();
+  done_ = true;
+  QR_RETURN_IF_ERROR(decoder_->Finish());
+  return reader_->Finish();
+}
+
+std::string RdfFile::Notes() const {
+  if (bad_lines_ > 0) {
+    return StrCat(path_, ": ", bad_lines_, bad_lines_ == 1 ? " bad line was left out:" : " bad lines were left out:", shown_bad_lines_,
+                  bad_lines_ > kShownBadLinesMax ? "\n  ..." : "");
+  }
+  const std::string losses = json_ld_ == nullptr ? std::string() : json_ld_->DescribeLosses();
+  return losses.empty() ? losses : StrCat(path_, ": ", losses);
+}
+
+Status RdfFile::Step() {
+  const Status status = Feed();
+  if (status.ok()) return status;
+  done_ = true;
+  return Status(status.code(), Absl(StrCat(path_, ": ", status.message(), Quote(Message(status)))));
+}
+
+// The line that a reader's "line L, column C: ..." speaks of, with a mark below the column.
+std::string RdfFile::Quote(std::string_view message) const {
+  if (coding_ != http::ContentCoding::kIdentity || path_ == kStandardInput) return {};
+  std::ifstream in(path_, std::ios::binary);
+  return QuoteOf(message, in);
+}
+
+}  // namespace quadraft::cli

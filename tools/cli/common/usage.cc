@@ -1,0 +1,139 @@
+#include "tools/cli/common/usage.h"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <iostream>
+#include <string_view>
+
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "core/base/edit_distance.h"
+#include "core/base/strings.h"
+
+namespace quadraft::cli {
+namespace {
+
+constexpr std::string_view kExampleLead = "Example: quadraft ";
+constexpr size_t kCommandTyposMax = 2;  // A command that differs by more is not suggested.
+
+// Each example begins with the name of its command.
+constexpr std::string_view kCommandExamples[] = {
+    "alerts silence QuadraftNodeDown instance=node-2 --for 2h --comment 'new disk'",
+    "audit show --data /var/lib/quadraft --user alice --outcome refused",
+    "auth check alice 'SELECT * { GRAPH ?g { ?s ?p ?o } }'",
+    "backup create /var/backups/quadraft",
+    "cert certs n1 10.0.0.1 node:1",
+    "config explain query-timeout",
+    "convert people.ttl --to jsonld",
+    "debug zip cluster.zip",
+    "fsck /var/lib/quadraft",
+    "gen haproxy -e http://10.0.0.1:8001,http://10.0.0.2:8001,http://10.0.0.3:8001",
+    "load people.ttl --graph http://example.org/people",
+    "login -e https://quadraft.example.org:8001",
+    "logout",
+    "member add 4 10.0.0.4:7001",
+    "node drain -e http://10.0.0.1:8001",
+    "queries --slow",
+    "query -e http://127.0.0.1:8001 'SELECT * { ?s ?p ?o } LIMIT 10'",
+    "recover --data /var/lib/quadraft",
+    "role limit reader --rows 100000",
+    "shard explain http://example.org/alice",
+    "status -e http://10.0.0.1:8001,http://10.0.0.2:8001,http://10.0.0.3:8001",
+    "update 'INSERT DATA { <http://example.org/alice> <http://example.org/age> 41 }'",
+    "upgrade status",
+    "whoami",
+};
+
+std::vector<CLI::App*> AllCommands(CLI::App* app) {
+  return app->get_subcommands([](CLI::App*) { return true; });
+}
+
+CLI::App* CommandNamed(CLI::App* app, std::string_view name) {
+  for (CLI::App* const command : AllCommands(app)) {
+    if (command->get_name() == name) return command;
+  }
+  return nullptr;
+}
+
+int RefuseUnknownCommand(CLI::App* app, std::string_view word) {
+  std::string nearest;
+  size_t least = kCommandTyposMax + 1;
+  for (const CLI::App* const command : AllCommands(app)) {
+    const size_t distance = EditDistance(word, command->get_name());
+    if (distance >= least) continue;
+    least = distance;
+    nearest = command->get_name();
+  }
+  std::cerr << "quadraft: there is no command '" << word << "'"
+            << (nearest.empty() ? "" : StrCat("; did you mean '", nearest, "'?"))
+            << "\nquadraft: next: `quadraft help` lists the commands\n";
+  return 2;
+}
+
+// Prints the verbs of the chosen command if the user gave none of them, and returns whether it did.
+bool ExplainMissingVerb(const CLI::App& app) {
+  if (app.get_subcommands().empty()) return false;
+  const CLI::App& command = *app.get_subcommands().front();
+  const auto positionals =
+      command.get_options([](const CLI::Option* option) { return option->get_positional(); });
+  if (positionals.empty()) return false;
+  const CLI::Option& verb = *positionals.front();
+  const std::vector<std::string> choices = ChoicesOf(verb);
+  if (!verb.get_required() || verb.count() > 0 || choices.empty()) return false;
+  std::cerr << "quadraft: " << command.get_name()
+            << " needs one of these: " << absl::StrJoin(choices, ", ")
+            << "\nquadraft: next: `quadraft help " << command.get_name() << "` explains them\n";
+  return true;
+}
+
+}  // namespace
+
+// CLI11 shows a validator's set only in the name of the type: "TEXT:{table,json}".
+std::vector<std::string> ChoicesOf(const CLI::Option& option) {
+  const std::string type = option.get_type_name();
+  const size_t open = type.find(":{");
+  if (open == std::string::npos || !type.ends_with('}')) return {};
+  const std::string list = type.substr(open + 2, type.size() - open - 3);
+  return absl::StrSplit(list, ',');
+}
+
+void AddExamples(CLI::App* app) {
+  for (CLI::App* const command : AllCommands(app)) {
+    // A command inherits the program's footer, whose example is that of another command.
+    std::string footer = command->get_footer();
+    if (footer == app->get_footer()) footer = footer.substr(0, footer.find("\nExample:"));
+    for (const std::string_view example : kCommandExamples) {
+      const bool own = example.substr(0, example.find(' ')) == command->get_name();
+      if (own && footer.find(kExampleLead) == std::string::npos)
+        StrAppend(&footer, "\n", kExampleLead, example);
+    }
+    command->footer(footer);
+  }
+}
+
+std::optional<int> ParseCommandLine(CLI::App* app, int argc, char** argv) {
+  std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+  if (words.empty()) {
+    std::cerr << app->help();
+    return 2;
+  }
+  if (words[0] == "version") words[0] = "--version";
+  if (words[0] == "help") {
+    words.erase(words.begin());
+    words.emplace_back("--help");
+  }
+  if (!words[0].starts_with('-') && CommandNamed(app, words[0]) == nullptr)
+    return RefuseUnknownCommand(app, words[0]);
+  std::reverse(words.begin(), words.end());  // CLI11 takes the words from the back.
+  try {
+    app->name("quadraft")->parse(words);
+  } catch (const CLI::RequiredError& error) {
+    if (!ExplainMissingVerb(*app)) app->exit(error);
+    return 2;
+  } catch (const CLI::ParseError& error) {
+    return app->exit(error) == 0 ? 0 : 2;
+  }
+  return std::nullopt;
+}
+
+}  // namespace quadraft::cli

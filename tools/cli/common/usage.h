@@ -1,0 +1,29 @@
+// What the program says about its own command line: examples in the help, `help` and `version`, and
+// the messages for a missing or misspelt command or verb.
+#ifndef QUADRAFT_TOOLS_CLI_COMMON_USAGE_H_
+#define QUADRAFT_TOOLS_CLI_COMMON_USAGE_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace CLI {
+class App;
+class Option;
+}  // namespace CLI
+
+namespace quadraft::cli {
+
+// Returns the values that CLI::IsMember allows for `option`, or none if it takes any value.
+std::vector<std::string> ChoicesOf(const CLI::Option& option);
+
+// Ends the help of each command with an example of that command. Call it after all are added.
+void AddExamples(CLI::App* app);
+
+// Parses the command line. Returns an exit code if no command is to run, because the help, the
+// version or an error was printed.
+std::optional<int> ParseCommandLine(CLI::App* app, int argc, char** argv);
+
+}  // namespace quadraft::cli
+
+#endif  // QUADRAFT_TOOLS_CLI_COMMON_USAGE_H_

@@ -1,0 +1,37 @@
+#include "tools/cli/common/version.h"
+
+#include <cstdint>
+
+#include "core/base/build_info.h"
+#include "core/base/bytes.h"
+#include "core/replica/options.h"
+#include "store/log/format.h"
+#include "store/state/graph_meta.h"
+
+namespace quadraft::cli {
+namespace {
+
+// Records begin with the number of their format, behind `skipped` bytes.
+uint32_t FormatOf(std::string_view record, size_t skipped) {
+  uint32_t format = 0;
+  record.remove_prefix(skipped);
+  GetFixed(&record, &format);
+  return format;
+}
+
+}  // namespace
+
+std::string VersionText() {
+  constexpr size_t kMagicBytes =
+      8;  // Before the version of a log segment (store/FORMAT.md, section 1).
+  store::GraphMeta newest;
+  newest.records.count = 1;  // A state without records is written as the format before.
+  const BuildInfo& build = ThisBuild();
+  return StrCat("quadraft ", build.version, "\nbuild: ", build.mode, ", ",
+                build.commit.empty() ? "without a commit's name" : StrCat("commit ", build.commit),
+                "\nmessages between nodes: version ", replica::Options().wire_version,
+                "\nlog: format ", FormatOf(store::EncodeSegmentHeader({}), kMagicBytes),
+                "\nstate: format ", FormatOf(store::EncodeGraphMeta(newest), 0));
+}
+
+}  // namespace quadraft::cli

@@ -1,0 +1,67 @@
+#include "tools/cli/common/world.h"
+
+#include <iostream>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "net/env/epoll_env.h"
+#include "tools/cli/common/login.h"
+
+namespace quadraft::cli {
+namespace {
+
+std::string_view NextStep(const Status& status, bool reads) {
+  if (absl::StrContains(status.message(), "CERTIFICATE_VERIFY_FAILED")) {
+    return "--tls-ca FILE (or QUADRAFT_TLS_CA) names the authority to believe; `quadraft cert` makes a certificate for other hosts";
+  }
+  switch (status.code()) {
+    case absl::StatusCode::kUnauthenticated:
+      return "QUADRAFT_TOKEN, or QUADRAFT_USER with QUADRAFT_PASSWORD_FILE, log the commands in; `quadraft login` does where there is an identity provider";
+    case absl::StatusCode::kUnavailable:
+      return "is the cluster running? `quadraft status` shows the nodes; --endpoint may name several";
+    case absl::StatusCode::kDeadlineExceeded:
+      return reads ? "raise --timeout, or ask for less" : "raise --timeout; after an update, look whether it happened before doing it again";
+    default:
+      return {};
+  }
+}
+
+void Print(const Status& status, std::string_view next) {
+  std::cerr << StrCat("quadraft: ", Message(status), "\n");
+  if (!next.empty()) std::cerr << StrCat("quadraft: next: ", next, "\n");
+}
+
+}  // namespace
+
+int RunFlow(const ClientCommon& common, absl::AnyInvocable<Task<int>(Env&)> flow) {
+  if (const auto login = LoginHeaders(); !login.ok()) return Complain(login.status()), 2;
+  net::EpollOptions options;
+  options.tls.client = {.certificate = common.tls_cert, .key = common.tls_key, .authorities = common.tls_ca};
+  options.log_level = LogLevel::kError;
+  options.offload_threads = 1;
+  auto env = net::EpollEnv::Create(std::move(options));
+  if (!env.ok()) return Complain(env.status());
+  std::optional<int> code;
+  TaskScope tasks;
+  tasks.Spawn([](net::EpollEnv& env, absl::AnyInvocable<Task<int>(Env&)>& flow, std::optional<int>& code) -> Task<void> {
+    code = co_await flow(env);
+    env.Stop();
+  }(**env, flow, code));
+  if (!code.has_value()) (*env)->Run();
+  (*env)->loop().Shutdown();
+  tasks.DestroyAll();
+  return code.value_or(1);
+}
+
+int Complain(const Status& status) {
+  Print(status, NextStep(status, /*reads=*/false));
+  return 1;
+}
+
+int ComplainOfRead(const Status& status) {
+  Print(status, NextStep(status, /*reads=*/true));
+  return 1;
+}
+
+}  // namespace quadraft::cli

@@ -1,0 +1,216 @@
+#include "tools/cli/server/discovery.h"
+
+#include <arpa/inet.h>
+#include <arpa/nameser.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <poll.h>
+#include <resolv.h>
+#include <signal.h>
+#include <spawn.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/raft/configuration.h"
+
+extern char** environ;
+
+namespace quadraft::cli {
+namespace {
+
+constexpr std::string_view kDns = "dns:", kSrv = "srv:", kExec = "exec:";
+constexpr Duration kEagerFor = seconds(60), kEagerPause = seconds(1), kPause = seconds(10);
+constexpr size_t kAddressesMax = 1024;  // Of one source.
+constexpr size_t kOutputBytesMax = 64u << 10;
+constexpr auto kProgramTimeout = std::chrono::seconds(10);
+
+std::string TextOf(const sockaddr* address, std::string_view port) {
+  char text[INET6_ADDRSTRLEN] = {};
+  if (address->sa_family == AF_INET6) {
+    inet_ntop(AF_INET6, &reinterpret_cast<const sockaddr_in6*>(address)->sin6_addr, text,
+              sizeof(text));
+    return StrCat("[", text, "]:", port);
+  }
+  inet_ntop(AF_INET, &reinterpret_cast<const sockaddr_in*>(address)->sin_addr, text, sizeof(text));
+  return StrCat(text, ":", port);
+}
+
+StatusOr<std::vector<std::string>> LookUpAddresses(std::string_view name_and_port) {
+  const size_t colon = name_and_port.rfind(':');
+  const std::string name(name_and_port.substr(0, colon)), port(name_and_port.substr(colon + 1));
+  addrinfo hints = {}, *found = nullptr;
+  hints.ai_socktype = SOCK_STREAM;
+  if (const int error = getaddrinfo(name.c_str(), nullptr, &hints, &found); error != 0)
+    return Unavailable(name, ": ", gai_strerror(error));
+  std::vector<std::string> addresses;
+  for (const addrinfo* one = found; one != nullptr && addresses.size() < kAddressesMax;
+       one = one->ai_next)
+    addresses.push_back(TextOf(one->ai_addr, port));
+  freeaddrinfo(found);
+  return addresses;
+}
+
+StatusOr<std::vector<std::string>> LookUpServices(const std::string& name) {
+  struct __res_state resolver = {};
+  if (res_ninit(&resolver) != 0) return Unavailable("the resolver cannot be set up");
+  std::vector<unsigned char> answer(64u << 10);
+  const int length = res_nquery(&resolver, name.c_str(), ns_c_in, ns_t_srv, answer.data(),
+                                static_cast<int>(answer.size()));
+  const int error = resolver.res_h_errno;
+  res_nclose(&resolver);
+  ns_msg message;
+  if (length < 0 || ns_initparse(answer.data(), length, &message) != 0)
+    return Unavailable(name, ": ", hstrerror(error));
+  std::vector<std::string> addresses;
+  for (int i = 0; i < ns_msg_count(message, ns_s_an) && addresses.size() < kAddressesMax; ++i) {
+    ns_rr record;
+    constexpr int kPortAt = 4, kTargetAt = 6;  // Behind priority and weight (RFC 2782).
+    if (ns_parserr(&message, ns_s_an, i, &record) != 0 || ns_rr_type(record) != ns_t_srv ||
+        ns_rr_rdlen(record) <= kTargetAt)
+      continue;
+    char target[NS_MAXDNAME];
+    if (dn_expand(ns_msg_base(message), ns_msg_end(message), ns_rr_rdata(record) + kTargetAt,
+                  target, sizeof(target)) < 0)
+      continue;
+    addresses.push_back(StrCat(target, ":", ns_get16(ns_rr_rdata(record) + kPortAt)));
+  }
+  return addresses;
+}
+
+// What the program prints, until it ends.
+StatusOr<std::string> OutputOf(pid_t child, int from) {
+  const auto until = std::chrono::steady_clock::now() + kProgramTimeout;
+  std::string output;
+  Status failed;
+  while (failed.ok()) {
+    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
+                          until - std::chrono::steady_clock::now())
+                          .count();
+    pollfd wait = {.fd = from, .events = POLLIN, .revents = 0};
+    char bytes[4096];
+    if (left <= 0 || poll(&wait, 1, static_cast<int>(left)) == 0) {
+      failed = DeadlineExceeded("it did not end within ", kProgramTimeout.count(), " s");
+    } else if (const ssize_t got = read(from, bytes, sizeof(bytes)); got <= 0) {
+      break;
+    } else if (output.append(bytes, static_cast<size_t>(got)).size() > kOutputBytesMax) {
+      failed = ResourceExhausted("it prints more than ", kOutputBytesMax, " bytes");
+    }
+  }
+  if (!failed.ok()) kill(child, SIGKILL);
+  int status = 0;
+  waitpid(child, &status, 0);
+  QR_RETURN_IF_ERROR(failed);
+  if (status != 0)
+    return Unavailable("it ended with ", WIFEXITED(status) ? StrCat("code ", WEXITSTATUS(status))
+                                                           : StrCat("signal ", WTERMSIG(status)));
+  return output;
+}
+
+StatusOr<std::vector<std::string>> RunProgram(const std::string& command, NodeId node,
+                                              const std::string& address) {
+  int pipe_ends[2];
+  if (pipe2(pipe_ends, O_CLOEXEC) != 0) return Unavailable("no pipe: ", strerror(errno));
+  std::vector<std::string> variables = {StrCat("QUADRAFT_NODE=", node),
+                                        StrCat("QUADRAFT_ADVERTISE=", address)};
+  std::vector<char*> environment = {variables[0].data(), variables[1].data()};
+  for (char** one = environ; *one != nullptr; ++one) environment.push_back(*one);
+  environment.push_back(nullptr);
+  std::string shell = "sh", flag = "-c", line = StrCat("exec ", command);
+  char* const arguments[] = {shell.data(), flag.data(), line.data(), nullptr};
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  posix_spawn_file_actions_adddup2(&actions, pipe_ends[1], STDOUT_FILENO);
+  posix_spawnattr_t attributes;  // The node's signals are blocked, the program's are not.
+  posix_spawnattr_init(&attributes);
+  sigset_t none;
+  sigemptyset(&none);
+  posix_spawnattr_setsigmask(&attributes, &none);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+  pid_t child = 0;
+  const int error =
+      posix_spawn(&child, "/bin/sh", &actions, &attributes, arguments, environment.data());
+  posix_spawnattr_destroy(&attributes);
+  posix_spawn_file_actions_destroy(&actions);
+  close(pipe_ends[1]);
+  StatusOr<std::string> output = Unavailable("it cannot be started: ", strerror(error));
+  if (error == 0) output = OutputOf(child, pipe_ends[0]);
+  close(pipe_ends[0]);
+  QR_RETURN_IF_ERROR(output.status());
+  std::vector<std::string> addresses;
+  for (std::string_view rest = *output; !rest.empty() && addresses.size() < kAddressesMax;) {
+    const size_t end = std::min(rest.find('\n'), rest.size());
+    const std::string found(rest.substr(0, end));
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+    if (found.empty()) continue;
+    QR_RETURN_IF_ERROR(
+        Annotate(raft::CheckAddress(found), "it printed a line that is no HOST:PORT"));
+    addresses.push_back(found);
+  }
+  return addresses;
+}
+
+}  // namespace
+
+Status CheckDiscovery(const std::vector<std::string>& sources) {
+  for (const std::string& source : sources) {
+    const bool dns = source.starts_with(kDns) &&
+                     raft::CheckAddress(std::string_view(source).substr(kDns.size())).ok();
+    const bool srv = source.starts_with(kSrv) && source.size() > kSrv.size();
+    const bool exec = source.starts_with(kExec) && source.size() > kExec.size();
+    if (!dns && !srv && !exec)
+      return InvalidArgument("discover: \"", source,
+                             "\" is none of dns:NAME:PORT, srv:NAME, exec:PROGRAM");
+  }
+  return OkStatus();
+}
+
+StatusOr<std::vector<std::string>> LookUp(const std::string& source, NodeId node,
+                                          const std::string& address) {
+  StatusOr<std::vector<std::string>> found = InvalidArgument("unknown form");
+  if (source.starts_with(kDns))
+    found = LookUpAddresses(std::string_view(source).substr(kDns.size()));
+  if (source.starts_with(kSrv)) found = LookUpServices(source.substr(kSrv.size()));
+  if (source.starts_with(kExec)) found = RunProgram(source.substr(kExec.size()), node, address);
+  if (!found.ok()) return Annotate(found.status(), StrCat("discover: ", source));
+  return found;
+}
+
+Task<void> Discovery::Run() {
+  const MonotonicTime eager_until = env_.clock().Now() + kEagerFor;
+  while (!sources_.empty()) {
+    co_await LookOnce();
+    const Duration pause = env_.clock().Now() < eager_until ? kEagerPause : kPause;
+    co_await Sleep(env_.executor(), pause);
+  }
+}
+
+Task<void> Discovery::LookOnce() {
+  for (const std::string& source : sources_) {
+    const auto found =
+        std::make_shared<StatusOr<std::vector<std::string>>>(std::vector<std::string>());
+    Closure look = [found, source, node = node_, address = address_] {
+      *found = LookUp(source, node, address);
+    };
+    co_await RunOffloaded(env_.executor(), std::move(look));
+    if (!found->ok()) {
+      const std::string why = Message(found->status());
+      if (why != said_) env_.Log(LogLevel::kWarning, why);
+      said_ = why;
+      continue;
+    }
+    said_.clear();
+    for (const std::string& address : **found) {
+      if (found_.insert(address).second)
+        env_.Log(LogLevel::kInfo, StrCat("found ", address, " by ", source));
+      env_.Greet(address);
+    }
+  }
+}
+
+}  // namespace quadraft::cli

@@ -1,0 +1,35 @@
+// How much memory this process may come to use: what the machine has, or its control group allows (of either version), whichever is less;
+// and what each part of a node gets of it.
+//
+//   const MemoryShares shares = ShareMemory(MemoryLimit(), /*cache_wanted=*/256u << 20);
+#ifndef QUADRAFT_TOOLS_CLI_SERVER_MEMORY_LIMIT_H_
+#define QUADRAFT_TOOLS_CLI_SERVER_MEMORY_LIMIT_H_
+
+#include <cstdint>
+#include <string>
+
+namespace quadraft::cli {
+
+// Bytes. `root`: where /proc and /sys are.
+uint64_t MemoryLimit(const std::string& root = "");
+
+// Bytes that this process has in memory now; 0: the system does not say.
+uint64_t ProcessMemory();
+
+// Upper bounds in bytes that a node keeps by itself. Together they are well below the limit: the log's entries in memory, the
+// store's recent rows, connections, updates under way and the allocator's holes need the rest.
+struct MemoryShares {
+  uint64_t cache = 0;           // Blocks of the store.
+  uint64_t queries = 0;         // All queries and the WHERE parts of updates together.
+  uint64_t request_bodies = 0;  // Requests while they are read.
+};
+// The cache gets `cache_wanted`, but at most a quarter.
+MemoryShares ShareMemory(uint64_t limit, uint64_t cache_wanted);
+
+// Has the C library give freed memory back to the system: long-running queries leave by themselves as much unused memory behind
+// as they had. Before the first thread is started.
+void TuneAllocator();
+
+}  // namespace quadraft::cli
+
+#endif  // QUADRAFT_TOOLS_CLI_SERVER_MEMORY_LIMIT_H_

@@ -1,0 +1,182 @@
+// quadraft start: one node in production, until a signal.
+#include "tools/cli/server/start.h"
+
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "core/settings/usable.h"
+#include "tools/cli/common/commands.h"
+#include "tools/cli/common/signal_watch.h"
+#include "tools/cli/common/world.h"
+#include "tools/cli/server/discovery.h"
+#include "tools/cli/server/first_admin.h"
+#include "tools/cli/server/memory_limit.h"
+#include "tools/cli/server/process_stats.h"
+#include "tools/cli/server/service_manager.h"
+#include "tools/cli/server/start_checks.h"
+#include "tools/cli/server/watch_options.h"
+#include "tools/console/console_files.h"
+
+namespace quadraft::cli {
+namespace {
+
+// The node of this process, and what it goes by.
+class Running {
+ public:
+  Running(const SettingSources& sources, SettingsInForce settings) : sources_(sources), settings_(std::move(settings)) {}
+
+  // The exit code.
+  int Run(SignalWatch& signals);
+
+ private:
+  // Takes over what has changed in the sources: all that can change while the node runs, or with an error nothing. Answers what did, as JSON.
+  StatusOr<std::string> Reload();
+  void OnSignal(uint32_t signal);
+  node::MachineStats Machine() const;  // For /metrics.
+
+  const SettingSources& sources_;
+  SettingsInForce settings_;
+  std::shared_ptr<const alerts::Config> alerts_;
+  std::unique_ptr<net::EpollEnv> env_;
+  std::unique_ptr<node::Node> node_;
+  WallTime began_;
+  const uint64_t memory_limit_ = MemoryLimit();
+  bool failed_ = false;
+  bool stopping_ = false;
+};
+
+StatusOr<std::string> Running::Reload() {
+  QR_ASSIGN_OR_RETURN(const SettingsInForce now, sources_.Read());
+  SettingsInForce next = settings_;
+  std::vector<std::string> changed, at_start;
+  for (const auto& [name, in_force] : now) {
+    const bool of_folder = name == "cluster-name" && in_force.origin == "default";
+    if (of_folder || in_force.value == settings_.at(name).value) continue;
+    const bool running = FindSetting(name)->while_running;
+    (running ? changed : at_start).push_back(name);
+    if (running) next[name] = in_force;
+    QR_RETURN_IF_ERROR(Annotate(CheckUsable(name, in_force.value), in_force.origin));
+  }
+  node::Rules rules;
+  for (const auto& [name, in_force] : next) {
+    QR_RETURN_IF_ERROR(node::CheckRule(name, in_force.value));
+    node::SetRule(name, in_force.value, &rules);
+  }
+  QR_ASSIGN_OR_RETURN(const net::LogOptions log, LogOptionsOf(OptionsOf(next)));
+  QR_ASSIGN_OR_RETURN(auto alerts, AlertsOf(OptionsOf(next)));
+  QR_RETURN_IF_ERROR(env_->SetLog(log));
+  QR_RETURN_IF_ERROR(node_->Follow(std::move(rules), next));
+  for (const auto& [name, same_content] : {std::pair("alert-rules", alerts->rules_summary == alerts_->rules_summary),
+                                           std::pair("alert-receivers", alerts->receivers_file == alerts_->receivers_file)}) {
+    if (!same_content && next.at(name).value == settings_.at(name).value) changed.emplace_back(name);
+  }
+  alerts_ = std::move(alerts);
+  node_->FollowAlerts(alerts_);
+  settings_ = std::move(next);
+  env_->ReadCertificates();
+  const nlohmann::ordered_json report = {{"changed", changed}, {"need_restart", at_start}};
+  env_->Log(LogLevel::kInfo, StrCat("settings and certificates were read anew: ", report.dump()));
+  return report.dump();
+}
+
+node::MachineStats Running::Machine() const {
+  node::MachineStats stats;
+  ReadProcess(&stats);
+  stats.process_started = began_;
+  stats.memory_limit_bytes = memory_limit_;
+  for (const auto& [node, traffic] : env_->mesh_stats().traffic)
+    stats.peers[node] = {.sent_bytes = traffic.sent_bytes, .received_bytes = traffic.received_bytes};
+  const net::TlsHandshakes tls = env_->tls_handshakes();
+  stats.tls_handshakes = tls.done;
+  stats.tls_handshakes_failed = tls.failed;
+  stats.tls_handshake_time = Duration(tls.busy_ns);
+  return stats;
+}
+
+void Running::OnSignal(uint32_t signal) {
+  if (signal == 0) return;
+  if (signal == SIGHUP) {  // `systemctl reload`, logrotate, or a terminal that was closed.
+    if (const auto report = Reload(); !report.ok()) {
+      env_->Log(LogLevel::kError, StrCat("SIGHUP: all settings stay as they were: ", Message(report.status())));
+      env_->ReadCertificates();
+    }
+    return;
+  }
+  if (std::exchange(stopping_, true)) return env_->Stop();  // Told twice: now.
+  TellServiceManager("STOPPING=1");
+  env_->Log(LogLevel::kInfo, "told to stop; finishing what is under way");
+  node_->Drain(seconds(OptionsOf(settings_).stop_grace), [this] { env_->Stop(); });
+}
+
+int Running::Run(SignalWatch& signals) {
+  const std::vector<std::string> unknown = FindUnknownVariables(environ);
+  auto plan = PlanStart(settings_);
+  if (!plan.ok()) {
+    for (const std::string& warning : unknown) Complain(InvalidArgument(warning));  // It may be the cause.
+    return Complain(plan.status()), 2;
+  }
+  plan->warnings.insert(plan->warnings.end(), unknown.begin(), unknown.end());
+  const std::string data = plan->env.data_dir;
+  auto env = net::EpollEnv::Create(std::move(plan->env));
+  if (!env.ok()) return Complain(env.status()), absl::IsInvalidArgument(env.status()) ? 2 : 1;
+  env_ = *std::move(env);
+  began_ = env_->clock().WallNow();
+  if (SettingInForce& name = settings_.at("cluster-name"); name.value.front() != env_->cluster()) {
+    name = {{env_->cluster()}, StrCat(data, "/", net::kClusterNameFile)};
+    plan->node.settings = settings_;
+  }
+  for (const std::string& warning : plan->warnings) env_->Log(LogLevel::kWarning, warning);
+  if (settings_.at("data").origin == "default") env_->Log(LogLevel::kInfo, StrCat("a single node, with its data in ./", data));
+  plan->node.on_fatal = [this](const Status&) {
+    failed_ = true;
+    env_->Stop();
+  };
+  plan->node.reload = [this] { return Reload(); };
+  plan->node.console = ConsoleFiles();
+  plan->node.machine = [this] { return Machine(); };
+  plan->node.remembers_metrics = true;
+  alerts_ = plan->node.alerts;
+  plan->node.cluster_name = env_->cluster();
+  plan->node.recent_log = [this] { return env_->RecentLog(); };
+  plan->node.process_memory_bytes = ProcessMemory;
+  plan->node.certificate_ends = [this] { return env_->certificates().Ends(); };
+  const FirstAdmin first_admin(data);
+  plan->node.logins.secrets = KernelSecret;
+  if (plan->node.auth_required) plan->node.logins.first_admin_token = first_admin.token();
+  plan->node.logins.on_first_admin = [this, &first_admin](bool good) {
+    const Status shown = first_admin.Show(good);
+    if (!shown.ok()) return env_->Log(LogLevel::kError, StrCat("the first admin's token: ", Message(shown)));
+    if (good) env_->Log(LogLevel::kWarning, StrCat("nobody can log in yet: with the token in ", first_admin.path(), " make an admin (`quadraft user add NAME --role admin`, docs/security.md)"));
+  };
+  const NodeId id = plan->node.id;
+  Discovery discovery(*env_, OptionsOf(settings_).discover, id, plan->node.peer_address);
+  TaskScope discovering;
+  node_ = std::make_unique<node::Node>(*env_, std::move(plan->node));
+  if (const Status started = node_->Start(); !started.ok()) {
+    return Complain(Annotate(started, StrCat("node ", id, " cannot start (data: ", data, ")")));
+  }
+  const auto watch = env_->loop().WatchFd(signals.fd(), EPOLLIN, [&](uint32_t) { OnSignal(signals.Next()); });
+  discovering.Spawn(discovery.Run());
+  TellServiceManager("READY=1");
+  env_->Run();
+  env_->loop().Shutdown();  // No worker may touch the node while it is destroyed.
+  discovering.DestroyAll();
+  return failed_ ? 1 : 0;
+}
+
+}  // namespace
+
+int RunStart(const SettingSources& sources) {
+  TuneAllocator();
+  SignalWatch signals;
+  auto settings = sources.Read();
+  if (!settings.ok()) return Complain(settings.status()), 2;
+  return Running(sources, *std::move(settings)).Run(signals);
+}
+
+}  // namespace quadraft::cli
