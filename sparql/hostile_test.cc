@@ -1,5 +1,5 @@
 // Queries made to hurt: each ends soon, within its memory, and says why. What nests is tested with the parser (parser/limits_test.cc), documents with
-// their readers, all of it once more over HTTP in tools/hostile_test.cc.
+// their readers, all of it once more over HTTP in tools/e2e/hostile_test.cc.
 #include <chrono>
 #include <string>
 #include <vector>

@@ -1,4 +1,4 @@
-// Runs the files that `promtool test rules` runs in //tools:gen_test, so that nodes and Prometheus
+// Runs the files that `promtool test rules` runs in //tools/e2e:gen_test, so that nodes and Prometheus
 // are held to the same results.
 #include <gtest/gtest.h>
 

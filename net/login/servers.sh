@@ -1,7 +1,7 @@
 # Real servers for tests of logins: Debian's slapd and krb5kdc, with folders, databases and ports of their own. To be sourced.
 #   in_namespace ldap slapd -- "$@"       # Ends the test where there is no slapd.
 #   start_directory CERTS people.ldif
-source "$(dirname "${BASH_SOURCE[0]}")/../../tools/real_nodes.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../../tools/e2e/lib/real_nodes.sh"
 servers=${QUADRAFT_SERVERS:-}
 servers=${servers%/usr/bin}
 others=() # Process ids, for the test's trap.

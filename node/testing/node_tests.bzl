@@ -10,6 +10,6 @@ def node_test(name, srcs, deps, **kwargs):
     shared_test(name = name + "_sharded", srcs = srcs, env = _SHARDED, **kwargs)
 
 def node_sh_test(name, **kwargs):
-    """A shell test whose founders take their number of shards from `$shards` (tools/real_nodes.sh)."""
+    """A shell test whose founders take their number of shards from `$shards` (tools/e2e/lib/real_nodes.sh)."""
     native.sh_test(name = name, **kwargs)
     native.sh_test(name = name + "_sharded", env = _SHARDED, **kwargs)

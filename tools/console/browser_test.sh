@@ -4,7 +4,7 @@
 # With one shard it runs every file but shards_test.mjs. With several it runs that one, and of the others the cases in which
 # the node's answers matter most. CONSOLE_FILES="query import" and CONSOLE_CASES=REGEX choose others.
 set -euo pipefail
-source tools/real_nodes.sh
+source tools/e2e/lib/real_nodes.sh
 quadraft=$PWD/$1 simulator=$PWD/$2
 [ $# -ge 4 ] || skip "the console's packages are not there (tools/setup)"
 command -v chromium >/dev/null || skip "chromium is not installed"

@@ -1,0 +1,105 @@
+#!/bin/bash
+# Three real nodes answer the clients of RDF4J and Fuseki: requests by curl, RDF4J's Java library and
+# rdflib's RDF4JStore. Stored prefixes reach the audit log and survive a backup.
+#   clients_test.sh QUADRAFT
+set -euo pipefail
+source "$(dirname "$0")/lib/real_nodes.sh"
+quadraft=$1
+clients=$(dirname "$0")/lib/clients
+folder=${TEST_TMPDIR:?}/clients
+mkdir -p "$folder"
+three_places 2
+pids=()
+trap 'end_processes "${pids[@]}"' EXIT
+
+for node in 1 2 3; do
+  "$quadraft" start --node $node --peers "$peers" --http "$(http $node)" --data "$folder/$node" \
+    --shards "$shards" --audit changes 2>"$folder/$node.log" &
+  pids+=($!)
+done
+for node in 1 2 3; do ready "http://$(http $node)"; done
+url=http://$(http 2)
+# Prefixes need the newest formats, which a new cluster allows by itself only before it has data.
+for _ in $(seq 100); do
+  curl -s "$url/upgrade" | grep -q '"finalized": true' && break
+  sleep 0.1
+done
+prefix='PREFIX : <http://example/>'
+
+expect() { [ "$2" = "$3" ] || fail "$1: expected '$3', got '$2'"; }
+status() { curl -s -o "$folder/body" -w '%{http_code}' "$@"; }
+rows() { # PATH QUERY: prints the lines of the CSV answer on one line.
+  curl -s "$url$1" -H 'Accept: text/csv' --data-urlencode "query=$prefix $2" |
+    tr -d '\r' | sed 's|http://example/|:|g' | paste -sd' '
+}
+update() { # PATH UPDATE: prints the counts.
+  curl -s "$url$1" --data-urlencode "update=$prefix $2" | sed 's/, "log_index.*//; s/[{"]//g'
+}
+reset() { update /update "DROP ALL; INSERT DATA { $1 }" | grep -q inserted || fail "reset: $1"; }
+
+# At RDF4J's paths an update sees what the same query sees.
+reset 'GRAPH :people { :a a :Person } GRAPH :notes { :a :note "in use" . :gone :note "orphan" }'
+where='WHERE { GRAPH :notes { ?s :note ?n } FILTER NOT EXISTS { ?s a :Person } }'
+statements=/repositories/ds/statements
+expect "orphans" "$(rows /repositories/ds "SELECT ?n $where")" "n orphan"
+expect "deleted orphans" "$(update $statements "DELETE { GRAPH :notes { ?s :note ?n } } $where")" \
+  "inserted: 0, deleted: 1"
+expect "DELETE without GRAPH" "$(update $statements 'DELETE WHERE { ?s a :Person }')" \
+  "inserted: 0, deleted: 1"
+expect "persons" "$(rows /repositories/ds 'ASK { ?s a :Person }')" false
+
+# Special graph names.
+reset ':a :name "red apple" GRAPH :g { :b :name "green apple" }'
+names() { rows "$1" "SELECT ?s FROM <$2> { ?s :name ?n } ORDER BY ?s"; }
+expect UnionGraph "$(rows /ds/query 'SELECT ?s { GRAPH <urn:x-arq:UnionGraph> { ?s :name ?n } }')" "s :b"
+expect DefaultGraph "$(names /ds/query urn:x-arq:DefaultGraph)" "s :a"
+expect onto:explicit "$(names /repositories/ds http://www.ontotext.com/explicit)" "s :a :b"
+expect rdf4j:nil "$(names /repositories/ds 'http://rdf4j.org/schema/rdf4j#nil')" "s :a"
+update /ds/update 'INSERT DATA { GRAPH <urn:x-arq:DefaultGraph> { :c :p 1 } }' >/dev/null
+expect "a write to DefaultGraph" "$(rows /sparql 'ASK { :c :p 1 }')" true
+
+# Fuseki's parameters.
+expect graph=default "$(status -X PUT "$url/ds/data?graph=default" -H 'Content-Type: text/turtle' -d '<urn:a> <urn:p> 1 .')" 204
+expect graph=union "$(curl -s "$url/ds/data?graph=union&output=nt")" '<http://example/b> <http://example/name> "green apple" .'
+type_of() { curl -s -o /dev/null -w '%{content_type}' "$url/ds/query" "$@"; }
+expect output=csv "$(type_of -G -d output=csv --data-urlencode 'query=SELECT * {}')" "text/csv; charset=utf-8"
+expect "format=xml in a form" "$(type_of -d format=xml -d 'query=ASK{}' | cut -d';' -f1)" application/sparql-results+xml
+expect "a format that does not fit" "$(type_of -d format=csv -d 'query=CONSTRUCT{}{}' | cut -d';' -f1)" text/turtle
+expect transactions "$(status -X POST "$url/repositories/ds/transactions")" 501
+
+# JSON that yields no triples leaves the graph alone.
+echo '{"id": "http://example/a", "name": "new name"}' >"$folder/plain.json"
+echo '{"@context": {"@vocab": "http://example/"}, "@id": "http://example/a b", "name": "x"}' >"$folder/space.jsonld"
+for file in plain.json:application/json space.jsonld:application/ld+json; do
+  expect "$file" "$(status -X PUT "$url/store?graph=http://example/g" -H "Content-Type: ${file#*:}" --data-binary "@$folder/${file%%:*}")" 400
+  expect "the graph after $file" "$(rows /sparql 'ASK { GRAPH :g { ?s ?p ?o } }')" true
+done
+if "$quadraft" load --quiet -e "$url" "$folder/plain.json" 2>"$folder/said"; then fail "load accepted plain JSON"; fi
+grep -q 'no key of the JSON document is an IRI.*@context' "$folder/said" || fail "load said: $(cat "$folder/said")"
+
+if [ -e /usr/share/java/rdf4j-rio-binary.jar ] && command -v javac >/dev/null; then
+  reset ''
+  jars=$(printf '%s:' /usr/share/java/{rdf4j-*[a-z],slf4j-api,slf4j-nop,commons-io,commons-text,commons-lang3,commons-codec,guava,jaxb-api,jackson-core}.jar)
+  java -XX:TieredStopAtLevel=1 -cp "$jars" "$clients/Rdf4jRequests.java" "$url/repositories/ds" || fail "RDF4J's library"
+else
+  skip_part "RDF4J's Java library (librdf4j-java) is not installed"
+fi
+
+if [ -x "${QUADRAFT_SERVERS:-}/rdfpipe" ]; then
+  python=$(dirname "$(readlink "$QUADRAFT_SERVERS/rdfpipe")")/python
+  reset ''
+  NO_PROXY=127.0.0.1 "$python" "$clients/rdflib_store.py" "$url" || fail "rdflib's RDF4JStore"
+else
+  skip_part "rdflib 7.5 or later is not installed"
+fi
+
+# A stored prefix is audited and backed up.
+expect "a prefix" "$(status -X PUT "$url/repositories/ds/namespaces/kept" -H 'Content-Type: text/plain' -d urn:kept:)" 204
+"$quadraft" backup create "$folder/backup" -e "$all" >/dev/null
+"$quadraft" backup restore "$folder/backup" --data "$folder/restored" --cluster-name second >/dev/null
+restored=127.0.0.1:${ports[6]}
+"$quadraft" start --node 1 --data "$folder/restored" --listen "127.0.0.1:${ports[7]}" --http "$restored" 2>"$folder/restored.log" &
+pids+=($!)
+ready "http://$restored"
+expect "the restored prefix" "$(curl -s "http://$restored/repositories/ds/namespaces/kept")" urn:kept:
+grep -rq /repositories/ds/namespaces/kept "$folder/2/audit" || fail "the audit log has no record of the prefix"

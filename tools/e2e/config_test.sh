@@ -1,0 +1,108 @@
+#!/bin/bash
+# Settings of real nodes: where they come from, changes while a node runs, and those of the whole cluster.
+#   config_test.sh QUADRAFT
+set -euo pipefail
+source "$(dirname "$0")/lib/real_nodes.sh"
+quadraft=$1
+folder=${TEST_TMPDIR:?}/config
+mkdir -p "$folder"
+three_places
+pids=()
+trap 'end_processes "${pids[@]}"' EXIT
+
+expect() { # what, found, expected
+  [ "$2" = "$3" ] || fail "$1: found '$2', expected '$3'"
+}
+value() { # node, setting: its value and where that comes from
+  "$quadraft" config show -e "http://$(http "$1")" -o json |
+    python3 -c 'import json, sys; print(*[(r["value"], r["origin"]) for r in json.load(sys.stdin) if r["name"] == sys.argv[1]][0])' "$2"
+}
+
+cat >"$folder/node1.toml" <<TOML
+node = 1
+peers = "$peers"
+http = "$(http 1)"
+data = "$folder/data1"
+query-timeout = 7
+query-memory-mb = 100
+log-format = "json"
+log-file = "$folder/node1.json"
+shards = $shards
+TOML
+"$quadraft" config check "$folder/node1.toml" >/dev/null || fail "the file is good"
+QUADRAFT_QUERY_MEMORY_MB=200 QUADRAFT_SPILL_MB=300 "$quadraft" start --config "$folder/node1.toml" --query-memory-mb 250 2>"$folder/1.log" &
+pids[1]=$!
+for node in 2 3; do
+  "$quadraft" start --node $node --peers "$peers" --shards "$shards" --http "$(http $node)" --data "$folder/data$node" 2>"$folder/$node.log" &
+  pids[node]=$!
+done
+for node in 1 2 3; do ready "http://$(http $node)"; done
+
+expect "a flag counts most" "$(value 1 query-memory-mb)" "250 --query-memory-mb"
+expect "then a variable" "$(value 1 spill-mb)" "300 QUADRAFT_SPILL_MB"
+expect "then the file" "$(value 1 query-timeout)" "7 $folder/node1.toml:5"
+expect "then the default" "$(value 1 priority)" "100 default"
+
+# A file with an error changes nothing; a good one all that may change now.
+sed -i 's/^query-timeout = 7/query-timeout = 8\nlog-level = "loud"/; s/^query-memory/priority = 5\nquery-memory/' "$folder/node1.toml"
+if "$quadraft" config reload -e "http://$(http 1)" 2>"$folder/error"; then fail "a wrong file was taken"; fi
+grep -q 'node1.toml:6.*log-level.*"loud".*one of debug' "$folder/error" || fail "the error should say where and what: $(cat "$folder/error")"
+expect "nothing has changed" "$(value 1 query-timeout)" "7 $folder/node1.toml:5"
+sed -i 's/"loud"/"debug"/' "$folder/node1.toml"
+expect "a reload says what waits" "$("$quadraft" config reload -e "http://$(http 1)" | tr '\n' ';')" "changed: log-level, query-timeout;waits for a restart: priority;"
+expect "the new value" "$(value 1 query-timeout)" "8 $folder/node1.toml:5"
+sed -i 's/^query-timeout = 8/query-timeout = 9/' "$folder/node1.toml"
+kill -HUP "${pids[1]}"
+for _ in $(seq 50); do
+  [ "$(value 1 query-timeout)" = "9 $folder/node1.toml:5" ] && break
+  sleep 0.1
+done
+expect "SIGHUP does the same" "$(value 1 query-timeout)" "9 $folder/node1.toml:5"
+
+# The log goes on in a new file when the old one was moved away; each line is JSON.
+mv "$folder/node1.json" "$folder/node1.json.1"
+sleep 1.1
+kill -HUP "${pids[1]}"
+for _ in $(seq 50); do
+  [ -s "$folder/node1.json" ] && break
+  sleep 0.1
+done
+python3 - "$folder/node1.json.1" "$folder/node1.json" <<'PY' || fail "the log should be JSON lines"
+import json, sys
+lines = [[json.loads(line) for line in open(name)] for name in sys.argv[1:]]
+assert lines[1] and all(set(l) == {"time", "level", "node", "message"} for part in lines for l in part), lines
+assert lines[0][0]["message"].startswith("quadraft "), lines[0][0]
+PY
+
+# What the cluster says counts on every node, for queries, too, and outlives restarts.
+"$quadraft" update -e "$all" 'INSERT DATA { GRAPH <http://e/g> { <http://e/s> <http://e/p> 1 } }' >/dev/null
+count() { "$quadraft" query -e "http://$(http "$1")" -o csv 'SELECT (COUNT(*) AS ?n) { ?s ?p ?o }' | tail -n 1 | tr -d '\r'; }
+expect "the default graph is empty" "$(count 2)" 0
+"$quadraft" config set union-default-graph true -e "http://$(http 2)" >/dev/null
+"$quadraft" config set service-allow http://a/sparql http://b/sparql -e "$all" >/dev/null
+for node in 1 2 3; do
+  expect "the cluster's value on node $node" "$(count $node)" 1
+  expect "a list on node $node" "$(value $node service-allow)" "['http://a/sparql', 'http://b/sparql'] cluster"
+done
+if "$quadraft" config set http 1.2.3.4:5 -e "$all" 2>"$folder/error"; then fail "http is each node's own"; fi
+grep -q "each node's own" "$folder/error" || fail "$(cat "$folder/error")"
+if "$quadraft" config set query-timeout soon -e "$all" 2>"$folder/error"; then fail "no number"; fi
+grep -q 'expected: number of s' "$folder/error" || fail "$(cat "$folder/error")"
+kill "${pids[3]}"
+wait "${pids[3]}" || fail "node 3 did not end well"
+"$quadraft" start --node 3 --peers "$peers" --http "$(http 3)" --data "$folder/data3" 2>>"$folder/3.log" &
+pids[3]=$!
+ready "http://$(http 3)"
+expect "after a restart" "$(count 3)" 1
+"$quadraft" config unset union-default-graph -e "$all" >/dev/null
+for node in 1 2 3; do expect "each node's own again" "$(value $node union-default-graph)" "False default"; done
+
+# Clusters with different names keep apart.
+"$quadraft" start --node 2 --peers "$peers" --cluster-name other --http 127.0.0.1:0 --data "$folder/other" --bind 127.0.0.1:0 2>"$folder/other.log" &
+pids[4]=$!
+for _ in $(seq 50); do
+  grep -q "belongs to cluster 'other'" "$folder/node1.json" "$folder/3.log" && break
+  sleep 0.1
+done
+grep -q "belongs to cluster 'other', we to 'quadraft'" "$folder/node1.json" "$folder/3.log" || fail "a node of another cluster was not refused"
+echo "config: ok"

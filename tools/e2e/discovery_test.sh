@@ -1,0 +1,99 @@
+#!/bin/bash
+# Nodes that know no addresses find each other: by DNS (a real dnsmasq), by etcd (a real one), and by Kubernetes' API (a mock of its answer).
+# In a network namespace of its own.
+#   discovery_test.sh QUADRAFT
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+PATH=$PATH:/usr/sbin:/sbin:${QUADRAFT_SERVERS:-}
+if [ -z "${IN_NAMESPACE:-}" ]; then
+  for program in dnsmasq etcd ip unshare curl; do
+    command -v "$program" >/dev/null || { echo "discovery: SKIPPED: $program is not installed"; exit 0; }
+  done
+  unshare --net --mount true 2>/dev/null || { echo "discovery: SKIPPED: this user may make no network namespace"; exit 0; }
+  exec env IN_NAMESPACE=1 PATH="$PATH" unshare --net --mount --kill-child bash "$0" "$@"
+fi
+source "$here/lib/real_nodes.sh"
+quadraft=$(readlink -f "$1")
+folder=${TEST_TMPDIR:?}/discovery
+mkdir -p "$folder"
+pids=()
+others=()
+trap 'end_processes "${pids[@]}" "${others[@]}"' EXIT
+ip link set lo up
+echo "nameserver 127.0.0.1" >"$folder/resolv.conf"
+mount --bind "$folder/resolv.conf" /etc/resolv.conf
+
+hosts() { # last numbers of the three nodes' addresses
+  : >"$folder/hosts"
+  for node in 1 2 3; do echo "127.0.0.$(($1 + node)) nodes.test n$node.test" >>"$folder/hosts"; done
+}
+tls=() # Flags of all nodes.
+start() { # node, last number before its address, settings
+  "$quadraft" start --node "$1" --founders 1,2,3 --shards "$shards" --listen "127.0.0.$(($2 + $1)):7001" --http "127.0.0.$(($2 + $1)):8001" --data "$folder/${4:-data}$1" --discover "$3" "${tls[@]//NODE/$1}" 2>>"$folder/$1.log" &
+  pids[$1]=$!
+}
+stop() {
+  kill "${pids[@]}"
+  wait "${pids[@]}" || fail "the nodes did not end well"
+}
+all() { echo "http://127.0.0.$(($1 + 1)):8001,http://127.0.0.$(($1 + 2)):8001,http://127.0.0.$(($1 + 3)):8001"; }
+all_ready() { for node in 1 2 3; do ready "http://127.0.0.$(($1 + node)):8001"; done; }
+
+hosts 10
+dnsmasq --keep-in-foreground --no-resolv --no-hosts --addn-hosts="$folder/hosts" --local-ttl=1 --listen-address=127.0.0.1 --bind-interfaces --user=root --pid-file= \
+  --srv-host=_quadraft._tcp.test,n1.test,7001 --srv-host=_quadraft._tcp.test,n2.test,7001 --srv-host=_quadraft._tcp.test,n3.test,7001 2>"$folder/dnsmasq.log" &
+others+=($!)
+for node in 1 2 3; do start $node 10 dns:nodes.test:7001; done
+all_ready 10
+"$quadraft" update -e "$(all 10)" 'INSERT DATA { <http://e/a> <http://e/b> 1 }' >/dev/null
+
+# All come back elsewhere: what the cluster knows of them is wrong, and the names are right. From now on they talk by TLS, and believe
+# each other by their numbers.
+stop
+for node in 1 2 3; do "$quadraft" cert "$folder/certs" "n$node" "node:$node" >/dev/null; done
+tls=(--peer-ca "$folder/certs/ca.crt" --peer-cert "$folder/certs/nNODE.crt" --peer-key "$folder/certs/nNODE.key" --peer-strict)
+hosts 20
+kill -HUP "${others[0]}"
+for node in 1 2 3; do start $node 20 srv:_quadraft._tcp.test; done
+all_ready 20
+[ "$("$quadraft" query -e "$(all 20)" -o csv 'SELECT ?o { ?s ?p ?o }' | tail -n 1 | tr -d '\r')" = 1 ] || fail "the data is gone"
+stop
+
+# etcd, by the script that is shipped.
+etcd --data-dir "$folder/etcd" --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 --listen-peer-urls http://127.0.0.1:2380 \
+  --initial-advertise-peer-urls http://127.0.0.1:2380 --initial-cluster default=http://127.0.0.1:2380 >"$folder/etcd.log" 2>&1 &
+others+=($!)
+for node in 1 2 3; do start $node 30 "exec:$here/../discovery/etcd http://127.0.0.1:2379 test" etcd-data; done
+all_ready 30
+stop
+
+# Kubernetes' list of EndpointSlices, as its API sends it.
+mkdir -p "$folder/account"
+echo -n secret >"$folder/account/token"
+echo -n space >"$folder/account/namespace"
+cat >"$folder/kubernetes.py" <<'PY'
+import http.server, json
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        right = self.headers["Authorization"] == "Bearer secret" and self.path == (
+            "/apis/discovery.k8s.io/v1/namespaces/space/endpointslices?labelSelector=kubernetes.io%2Fservice-name%3Dquadraft-nodes")
+        slices = [{"addressType": "IPv4", "endpoints": [{"addresses": ["10.1.0.4"], "conditions": {"ready": False}}, {"addresses": ["10.1.0.5"]}],
+                   "ports": [{"name": "peers", "port": 7001}]}, {"addressType": "IPv6", "endpoints": [{"addresses": ["fd00::5"]}]}]
+        body = json.dumps({"kind": "EndpointSliceList", "items": slices}, indent=2).encode()
+        self.send_response(200 if right else 403)
+        self.end_headers()
+        self.wfile.write(body)
+http.server.HTTPServer(("127.0.0.1", 6443), Handler).serve_forever()
+PY
+python3 "$folder/kubernetes.py" 2>"$folder/kubernetes.log" &
+others+=($!)
+export KUBERNETES_API=http://127.0.0.1:6443 KUBERNETES_ACCOUNT=$folder/account
+for _ in $(seq 50); do
+  found=$("$here/../discovery/kubernetes" quadraft-nodes 7001 2>/dev/null | tr '\n' ' ') && [ -n "$found" ] && break
+  sleep 0.1
+done
+[ "$found" = "10.1.0.4:7001 10.1.0.5:7001 [fd00::5]:7001 " ] || fail "of the EndpointSlices: $found"
+
+if "$quadraft" start --node 1 --http 127.0.0.1:0 --listen 127.0.0.1:1 --data "$folder/x" --discover nodes.test 2>"$folder/error"; then fail "no source was taken for one"; fi
+grep -q 'dns:NAME:PORT' "$folder/error" || fail "$(cat "$folder/error")"
+echo "discovery: ok"

@@ -1,0 +1,108 @@
+#!/bin/bash
+# What an operator does first: a fresh Debian 12, the package installed, a node up, data loaded, a backup, the disk wiped, a restore: the same
+# dataset. Then the tarball, in a folder that has nothing else. Packing and installing take most of the time, so one run of this test
+# goes through the first day twice, with one shard and with three.
+#   package_test.sh QUADRAFT SIMULATOR PACKAGE
+set -euo pipefail
+source "$(dirname "$0")/../e2e/lib/real_nodes.sh"
+quadraft=$1
+simulator=$2
+package=$3
+folder=${TEST_TMPDIR:?}/package
+mkdir -p "$folder"
+export PATH=$PATH:/usr/sbin:/sbin # chroot, and what dpkg looks for.
+[ "$(id -u)" -eq 0 ] || skip "only root can install a package"
+command -v mmdebstrap >/dev/null || skip "mmdebstrap is not installed"
+"$package" "$folder/packages" "$quadraft" "$simulator" >/dev/null
+
+# The bare system is fetched once for this machine.
+bare=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/quadraft-root/bookworm.tar
+if [ ! -f "$bare" ]; then
+  mkdir -p "$(dirname "$bare")"
+  mmdebstrap --variant=minbase --include=ca-certificates bookworm "$bare.new.tar" 2>"$folder/mmdebstrap.log" || skip "Debian's packages cannot be fetched: $(tail -n 1 "$folder/mmdebstrap.log")"
+  mv "$bare.new.tar" "$bare"
+fi
+root=$folder/root
+mkdir "$root"
+tar -C "$root" -xf "$bare"
+cp "$folder"/packages/*.deb "$root/quadraft.deb"
+cp /etc/resolv.conf "$root/etc/resolv.conf"
+in_root() { unshare --mount --pid --fork --kill-child --mount-proc="$root/proc" chroot "$root" "$@"; }
+in_root sh -c 'apt-get update && apt-get install -y --no-install-recommends /quadraft.deb' >"$folder/install.log" 2>&1 || fail "the package does not install"
+
+cat >"$root/first-day" <<'SH'
+set -eu
+quadraft --version | grep -q '^quadraft '
+quadraft config check /etc/quadraft/quadraft.toml
+shards=$3
+rm -rf /var/lib/quadraft/* /tmp/backups
+export QUADRAFT_HTTP=127.0.0.1:$1 QUADRAFT_LISTEN=127.0.0.1:$2 QUADRAFT_ENDPOINT=http://127.0.0.1:$1
+up() {
+  setpriv --reuid=quadraft --regid=quadraft --clear-groups quadraft start --config /etc/quadraft/quadraft.toml "$@" 2>>/tmp/node.log &
+  node=$!
+  for _ in $(seq 100); do quadraft query 'ASK {}' >/dev/null 2>&1 && return; sleep 0.1; done
+  cat /tmp/node.log; exit 1
+}
+down() { kill $node; wait $node; }
+hash() { quadraft query 'CONSTRUCT { ?s ?p ?o } WHERE { ?s ?p ?o }' -o nt >/tmp/all.nt; quadraft convert /tmp/all.nt --to canonical | sha256sum; }
+up --shards "$shards"
+printf '@prefix : <http://example.org/> . :ann :knows :bob, [ :name "Zoe" ] . :bob :age 41 .\n' >/tmp/people.ttl
+quadraft load /tmp/people.ttl --quiet
+before=$(hash)
+quadraft backup create /tmp/backups
+quadraft backup verify /tmp/backups
+down
+rm -rf /var/lib/quadraft/*
+setpriv --reuid=quadraft --regid=quadraft --clear-groups quadraft backup restore /tmp/backups --data /var/lib/quadraft
+up
+[ "$(hash)" = "$before" ]
+[ "$(quadraft shard list | grep -c '^[0-9]')" = "$shards" ]
+quadraft fsck /var/lib/quadraft 2>&1 | grep -q 'process' # It runs: refused.
+down
+quadraft fsck /var/lib/quadraft
+quadraft-sim run --scenario register --seed 3 | tail -n 1
+SH
+read -ra ports < <(free_ports 4)
+for shards in 1 3; do
+  in_root sh /first-day "${ports[0]}" "${ports[1]}" "$shards" >"$folder/first-day.log" 2>&1 || fail "the first day on a fresh Debian, with --shards $shards"
+done
+python3 - "$root/usr/share/doc/quadraft" <<'PY' || fail "links of the packaged manual lead nowhere"
+import pathlib, re, sys
+links = [(page, target) for page in pathlib.Path(sys.argv[1]).rglob("*.md")
+         for target in re.findall(r"\]\(([^):#\s]+)[#)]", re.sub(r"(?s)```.*?```|`[^`\n]*`", "", page.read_text()))]
+assert any(target.endswith(".png") for _, target in links) and any(target.endswith("FORMAT.md") for _, target in links)
+dead = [(str(page), target) for page, target in links if not (page.parent / target).exists()]
+assert not dead, dead
+PY
+in_root sh -c 'apt-get remove -y quadraft' >>"$folder/install.log" 2>&1 || fail "the package is not removed"
+[ -d "$root/var/lib/quadraft/state" ] || fail "removing the package took the data"
+
+# The tarball: from any folder, with nothing of this system but a shell.
+mkdir -p "$folder/other"/{bin,dev,lib64,somewhere}
+tar -C "$folder/other/somewhere" -xzf "$folder"/packages/*.tar.gz
+for program in sh dirname basename readlink; do
+  cp -L "$(command -v $program)" "$folder/other/bin/"
+  for library in $(ldd "$(command -v $program)" | grep -o '/[^ ]*'); do
+    mkdir -p "$folder/other/$(dirname "$library")"
+    cp -L "$library" "$folder/other/$library"
+  done
+done
+program=$(cd "$folder/other" && ls -d somewhere/*/bin/quadraft)
+enter=$(command -v chroot)
+PATH=/bin "$enter" "$folder/other" "/$program" --version >"$folder/tarball.log" 2>&1 || fail "the tarball's program does not run"
+program=$folder/other/$program
+tree=${program%/bin/quadraft}
+for library in "$tree"/lib/*; do
+  [ -s "$tree/licenses/$(awk -v name="${library##*/}" '$1 == name {print $2}' "$tree/licenses/INDEX")" ] && grep -q "^${library##*/} " "$tree/licenses/INDEX" ||
+    fail "the tarball has no licence for ${library##*/}"
+done
+"$program" gen systemd | grep -qF "ExecStart=$(readlink -f "$program") start" || fail "the tarball's unit starts another program"
+(cd "$folder" && exec "$program" start --config "$tree/quadraft.toml" --shards 3 --listen "127.0.0.1:${ports[2]}" --http "127.0.0.1:${ports[3]}") 2>"$folder/node.log" &
+node=$!
+trap 'end_processes $node' EXIT
+ready "http://127.0.0.1:${ports[3]}"
+[ "$(cat /proc/$node/comm)" = quadraft ] || fail "the tarball's process is called $(cat /proc/$node/comm)"
+[ -d "$folder/quadraft-data/state" ] || fail "the tarball's node keeps its data elsewhere"
+"$program" update -e "http://127.0.0.1:${ports[3]}" 'INSERT DATA { <http://e/a> <http://e/b> 1 }' >/dev/null
+[ "$("$program" query -e "http://127.0.0.1:${ports[3]}" -o csv 'SELECT ?o { ?s ?p ?o }' | tail -n 1 | tr -d '\r')" = 1 ] || fail "the tarball's node has another answer"
+echo "package: ok, $(ls "$folder/packages" | tr '\n' ' ')"
