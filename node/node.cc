@@ -57,8 +57,8 @@ std::string Sorted(std::vector<std::string> entries) {
 }
 
 // What decides on answers and alerts, by the flags that set it. Limits that follow from a machine's memory and disk may differ.
-Settings::Values SharedSettings(const Rules& rules, const NodeOptions& options) {
-  Settings::Values values = {
+SettingsComparison::Values SharedSettings(const RuntimeSettings& rules, const NodeOptions& options) {
+  SettingsComparison::Values values = {
           {"union-default-graph", StrCat(rules.union_default_graph)},
           {"union-in-updates", StrCat(rules.union_in_updates)},
           {"auth", StrCat(rules.auth_required)},
@@ -177,10 +177,10 @@ Status Node::OpenReplicas() {
 Status Node::StartParts() {
   QR_RETURN_IF_ERROR(OpenStorage());
   QR_RETURN_IF_ERROR(OpenReplicas());
-  settings_ = std::make_unique<Settings>(env_, options_.id, kDataGroup, *replicas_, *rpc_, tasks_,
+  settings_ = std::make_unique<SettingsComparison>(env_, options_.id, kDataGroup, *replicas_, *rpc_, tasks_,
                                          SharedSettings(FirstRules(), options_));
   disk_guard_ = std::make_unique<DiskGuard>(env_, options_.id, kDataGroup, *replicas_, *rpc_);
-  rules_ = std::make_unique<LiveRules>(env_, storage_->state(kDataGroup), [this](const Rules& rules) {
+  rules_ = std::make_unique<LiveSettings>(env_, storage_->state(kDataGroup), [this](const RuntimeSettings& rules) {
     for (const meta::ShardRow& shard : storage_->shards()) storage_->state(shard.group).SetRetention(rules.retention);
   });
   QR_RETURN_IF_ERROR(rules_->SetOwn(FirstRules(), options_.settings));
@@ -196,7 +196,7 @@ Status Node::StartParts() {
                 .tracer = tracer_.get(),
                 .check_room = [this] { return disk_guard_->CheckRoom(); }};
   MakeShards();
-  records_ = std::make_unique<ClusterRecords>(env_, options_.id, shards_->first(), *replicas_, *rpc_, tasks_);
+  records_ = std::make_unique<ClusterMetadata>(env_, options_.id, shards_->first(), *replicas_, *rpc_, tasks_);
   QR_RETURN_IF_ERROR(MakeAccounts());
   // No older program knows several shards.
   upgrade_ = std::make_unique<Upgrade>(env_, options_.id, shards_->first(), *replicas_, *records_,
@@ -234,8 +234,8 @@ Status Node::StartParts() {
 }
 
 Status Node::MakeAccounts() {
-  vouching_ = std::make_unique<Vouching>(shards_->first(), *records_, *logins_);
-  resources_.vouching = vouching_.get();
+  signer_ = std::make_unique<RequestSigner>(shards_->first(), *records_, *logins_);
+  resources_.signer = signer_.get();
   if (options_.audit.of != AuditTrailOptions::Of::kNothing && !storage_->is_witness()) {
     audit_ = std::make_unique<AuditTrail>(env_, options_.id, options_.audit, shards_->first(), *records_, *logins_);
     QR_RETURN_IF_ERROR(audit_->Start());
@@ -243,12 +243,12 @@ Status Node::MakeAccounts() {
   account_records_ = std::make_unique<AccountRecords>(env_, shards_->first(), *logins_, *records_);
   codes_ = std::make_unique<OneTimeCodes>(env_, *account_records_, *logins_);
   roles_ = std::make_unique<RoleLimits>(env_, shards_->first(), *records_);
-  browser_login_ = std::make_unique<BrowserLogin>(env_, *access_, *account_records_, *codes_, *logins_, *vouching_);
+  browser_login_ = std::make_unique<BrowserLogin>(env_, *access_, *account_records_, *codes_, *logins_, *signer_);
   accounts_ = std::make_unique<Accounts>(env_, *account_records_, *access_, *logins_, *codes_, *browser_login_);
   return OkStatus();
 }
 
-Rules Node::FirstRules() const {
+RuntimeSettings Node::FirstRules() const {
   return {.query_timeout = options_.query_timeout,
           .update_timeout = options_.update_timeout,
           .query_memory_bytes_max = options_.query_memory_bytes_max,
@@ -264,7 +264,7 @@ Rules Node::FirstRules() const {
           .stop_delay = options_.stop_delay};
 }
 
-Status Node::Follow(Rules rules, SettingsInForce settings) {
+Status Node::Follow(RuntimeSettings rules, SettingsInForce settings) {
   if (!started()) {
     reloaded_.emplace(std::move(rules), std::move(settings));
     return OkStatus();
@@ -327,7 +327,7 @@ void Node::MakeShards() {
   oracle_ = std::make_unique<Oracle>(env_, options_.id, *replicas_, storage_->meta(), *rpc_, tasks_);
   oracle_->StayAbove([this] { return shards_->first().state().newest(); });
   transactions_ = std::make_unique<Transactions>(env_, options_.id, *shards_, *oracle_, *rpc_, tasks_, options_.transactions);
-  moments_ = std::make_unique<Moments>(env_, *shards_, *oracle_, *transactions_, tasks_, options_.replica.raft.clock_drift_ppm_max);
+  moments_ = std::make_unique<CrossShardSnapshots>(env_, *shards_, *oracle_, *transactions_, tasks_, options_.replica.raft.clock_drift_ppm_max);
   same_members_ = std::make_unique<SameMembers>(env_, options_.id, *replicas_, *rpc_, kDataGroup);
   wide_updates_ = std::make_unique<WideUpdates>(env_, options_.id, *shards_, *moments_, *transactions_, *rpc_, tasks_, *remote_, metrics_,
                                                 resources_);

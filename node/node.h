@@ -134,9 +134,9 @@ class Node {
   void Drain(Duration grace, absl::AnyInvocable<void()> done);
 
   // New rules for requests that begin from now on, with the settings that they were made of. InvalidArgument: nothing has changed.
-  Status Follow(Rules rules, SettingsInForce settings);
+  Status Follow(RuntimeSettings rules, SettingsInForce settings);
   void FollowAlerts(std::shared_ptr<const alerts::Config> config);  // Of a node that was started with alerts.
-  const Rules& own_rules() const { return rules_->own(); }
+  const RuntimeSettings& own_rules() const { return rules_->own(); }
 
   // "host:port" as bound. After Start.
   std::string http_address() const { return http_->address(); }
@@ -149,7 +149,7 @@ class Node {
   const Transactions* transactions() const { return transactions_.get(); }  // Null with one shard.
   const SameMembers& same_members() const { return *same_members_; }  // With several shards only.
   bool started() const { return http_ != nullptr && routes_ != nullptr; }
-  const class Settings& settings() const { return *settings_; }
+  const class SettingsComparison& settings() const { return *settings_; }
 
  private:
   friend class Routes;
@@ -165,7 +165,7 @@ class Node {
   Status StartParts();
   void OpenSpillSpace();
   Status OpenStorage();
-  Rules FirstRules() const;
+  RuntimeSettings FirstRules() const;
   void MakeShards();
   Status MakeAccounts();
   void ShareSettings();
@@ -189,11 +189,11 @@ class Node {
   std::unique_ptr<replica::ReplicaHost> replicas_;
   std::unique_ptr<RpcEndpoint> rpc_;
   std::unique_ptr<class Joining> joining_;  // Null unless the node had to wait for a cluster.
-  std::optional<std::pair<Rules, SettingsInForce>> reloaded_;  // What a reload brought while it waited.
+  std::optional<std::pair<RuntimeSettings, SettingsInForce>> reloaded_;  // What a reload brought while it waited.
   std::unique_ptr<class ShardAgreement> shard_agreement_;
-  std::unique_ptr<class Settings> settings_;
+  std::unique_ptr<class SettingsComparison> settings_;
   std::unique_ptr<DiskGuard> disk_guard_;
-  std::unique_ptr<LiveRules> rules_;
+  std::unique_ptr<LiveSettings> rules_;
   std::unique_ptr<Access> access_;
   std::unique_ptr<Logins> logins_;
   std::unique_ptr<Remote> remote_;
@@ -204,11 +204,11 @@ class Node {
   // Only in a cluster with several shards.
   std::unique_ptr<Oracle> oracle_;
   std::unique_ptr<Transactions> transactions_;
-  std::unique_ptr<Moments> moments_;
+  std::unique_ptr<CrossShardSnapshots> moments_;
   std::unique_ptr<WideUpdates> wide_updates_;
   std::unique_ptr<SameMembers> same_members_;
-  std::unique_ptr<ClusterRecords> records_;
-  std::unique_ptr<Vouching> vouching_;
+  std::unique_ptr<ClusterMetadata> records_;
+  std::unique_ptr<RequestSigner> signer_;
   std::unique_ptr<AccountRecords> account_records_;
   std::unique_ptr<OneTimeCodes> codes_;
   std::unique_ptr<class RoleLimits> roles_;

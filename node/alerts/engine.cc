@@ -40,7 +40,7 @@ void AddMarks(const store::GraphState& state, proto::AlertPollAnswer::Marks* out
 Engine::Engine(NodeParts parts, std::shared_ptr<const Config> config)
     : parts_(std::move(parts)),
       config_(std::move(config)),
-      couriers_(parts_.env, board_,
+      notifiers_(parts_.env, board_,
                 {.may_tell =
                      [this](const Alert& alert) {
                        return evaluates() &&
@@ -227,7 +227,7 @@ Task<void> Engine::Round() {
   last_ = {.at_ms = now_ms, .config = config, .evaluation = std::move(evaluation)};
   // A new leader's last sample may lack the metrics that only leaders have.
   UpdateBoard(*polled, /*sees_all=*/role == Role::kLeader && !new_in_office);
-  couriers_.Wake(config);
+  notifiers_.Wake(config);
   parts_.tasks.Spawn(Save());
 }
 

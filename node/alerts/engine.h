@@ -34,7 +34,7 @@ struct NodeParts {
   node::Shards& shards;
   const replica::ReplicaHost& replicas;
   node::RpcEndpoint& rpc;
-  node::ClusterRecords& records;
+  node::ClusterMetadata& records;
   const node::MetricsHistory& history;
   TaskScope& tasks;
 };
@@ -63,7 +63,7 @@ class Engine {
   const std::shared_ptr<const Config>& config() const { return config_; }
   const txn::RecordTable& records() const { return parts_.shards.first().state().records(); }
   const Silences& silences() { return silences_.In(records()); }
-  const Couriers& couriers() const { return couriers_; }
+  const Notifiers& notifiers() const { return notifiers_; }
   // The node that evaluates, as far as this one knows.
   std::optional<NodeId> evaluator() const;
 
@@ -110,7 +110,7 @@ class Engine {
   SavedSilences silences_;
   bool saves_ = false;  // Save is under way.
   Status saving_;
-  Couriers couriers_;
+  Notifiers notifiers_;
 };
 
 }  // namespace quadraft::alerts

@@ -99,14 +99,14 @@ std::string ForWebhook(const Receiver& receiver, const Alert& alert) {
 }
 
 // The headers of the Standard Webhooks specification.
-void Sign(const Receiver& receiver, const Alert& alert, int64_t now_ms, Letter* letter) {
+void Sign(const Receiver& receiver, const Alert& alert, int64_t now_ms, Notification* notification) {
   const std::string id = MessageId(receiver, alert), timestamp = StrCat(now_ms / 1000);
-  letter->headers.emplace_back("webhook-id", id);
-  letter->headers.emplace_back("webhook-timestamp", timestamp);
+  notification->headers.emplace_back("webhook-id", id);
+  notification->headers.emplace_back("webhook-timestamp", timestamp);
   if (receiver.secret.empty()) return;
   const std::string signature =
-      auth::HmacSha256(receiver.secret, StrCat(id, ".", timestamp, ".", letter->body));
-  letter->headers.emplace_back("webhook-signature", "v1," + absl::Base64Escape(signature));
+      auth::HmacSha256(receiver.secret, StrCat(id, ".", timestamp, ".", notification->body));
+  notification->headers.emplace_back("webhook-signature", "v1," + absl::Base64Escape(signature));
 }
 
 std::string ForSlack(std::span<const Alert> alerts) {
@@ -213,35 +213,35 @@ size_t AlertsPerLetter(const Receiver& receiver) {
   return receiver.kind == Receiver::kSlack ? kSlackAlertsMax : 1;
 }
 
-Letter LetterOf(const Receiver& receiver, std::span<const Alert> alerts, int64_t now_ms) {
+Notification NotificationOf(const Receiver& receiver, std::span<const Alert> alerts, int64_t now_ms) {
   const Alert& alert = alerts.front();
-  Letter letter{.headers = receiver.headers};
+  Notification notification{.headers = receiver.headers};
   switch (receiver.kind) {
     case Receiver::kAlertmanager:
-      letter.body = ForAlertmanager(receiver, alerts, now_ms);
+      notification.body = ForAlertmanager(receiver, alerts, now_ms);
       break;
     case Receiver::kWebhook:
-      letter.body = ForWebhook(receiver, alert);
-      Sign(receiver, alert, now_ms, &letter);
+      notification.body = ForWebhook(receiver, alert);
+      Sign(receiver, alert, now_ms, &notification);
       break;
     case Receiver::kMail:
-      letter.body = ForMail(receiver, alert, now_ms);
+      notification.body = ForMail(receiver, alert, now_ms);
       break;
     case Receiver::kSlack:
-      letter.body = ForSlack(alerts);
+      notification.body = ForSlack(alerts);
       break;
     case Receiver::kPagerDuty:
-      letter.body = ForPagerDuty(receiver, alert);
+      notification.body = ForPagerDuty(receiver, alert);
       break;
     case Receiver::kSms:
-      letter.body = receiver.body.Expand({.labels = alert.labels,
+      notification.body = receiver.body.Expand({.labels = alert.labels,
                                           .value = alert.value,
                                           .external = alert.labels,
                                           .annotations = alert.annotations,
                                           .status = alert.state()});
       break;
   }
-  return letter;
+  return notification;
 }
 
 }  // namespace quadraft::alerts

@@ -11,7 +11,7 @@
 
 namespace quadraft::alerts {
 
-struct Letter {
+struct Notification {
   http::Headers headers;  // Of the POST, with the receiver's own.
   std::string body;       // Of the POST, or a whole mail.
 };
@@ -19,7 +19,7 @@ struct Letter {
 // How many alerts go into one letter at most.
 size_t AlertsPerLetter(const Receiver& receiver);
 // `alerts` fire or are resolved, and there is at least one.
-Letter LetterOf(const Receiver& receiver, std::span<const Alert> alerts, int64_t now_ms);
+Notification NotificationOf(const Receiver& receiver, std::span<const Alert> alerts, int64_t now_ms);
 
 // One line: "[FIRING] QuadraftNodeDown (production): node-2 does not answer".
 std::string TitleOf(const Alert& alert);

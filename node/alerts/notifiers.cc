@@ -18,36 +18,36 @@ bool RefusesThisMessage(int code) { return code == 400 || code == 413 || code ==
 
 Task<http::Posted> Deliver(Env& env, const Receiver& receiver, std::vector<Alert> alerts,
                            std::vector<std::string>* recipients) {
-  Letter letter = LetterOf(receiver, alerts, NowMs(env));
+  Notification notification = NotificationOf(receiver, alerts, NowMs(env));
   http::Posted posted;
   if (receiver.kind == Receiver::kMail) {
     MailRoute route = receiver.mail;
     if (recipients != nullptr) route.to = *recipients;
-    posted.status = co_await SendMail(env, route, std::move(letter.body), kMailTimeout, recipients);
+    posted.status = co_await SendMail(env, route, std::move(notification.body), kMailTimeout, recipients);
     co_return posted;
   }
   http::HttpClient client(env, receiver.url.address, {.body_bytes_max = kAnswerBytesMax});
-  posted = co_await http::Post(client, receiver.url, std::move(letter.headers),
-                               std::move(letter.body), kPostTimeout);
+  posted = co_await http::Post(client, receiver.url, std::move(notification.headers),
+                               std::move(notification.body), kPostTimeout);
   if (absl::IsInvalidArgument(posted.status) && !RefusesThisMessage(posted.code))
     posted.status = Status(absl::StatusCode::kPermissionDenied, posted.status.message());
   co_return posted;
 }
 
-void Couriers::Wake(std::shared_ptr<const Config> config) {
+void Notifiers::Wake(std::shared_ptr<const Config> config) {
   // The operator may have corrected what was refused.
   const bool changed = config_ != nullptr && config_->receivers_file != config->receivers_file;
   const MonotonicTime now = env_.clock().Now();
-  for (auto& [name, courier] : couriers_) {
-    if (changed) courier.paused_until = now;
-    std::erase_if(courier.refused_until, [&](const auto& entry) {
+  for (auto& [name, notifier] : notifiers_) {
+    if (changed) notifier.paused_until = now;
+    std::erase_if(notifier.refused_until, [&](const auto& entry) {
       return changed || now >= entry.second || !board_.alerts().contains(entry.first);
     });
     // A message that is held back keeps counting as failed, for QuadraftAlertsNotDelivered.
-    const bool held = now < courier.paused_until || !courier.refused_until.empty();
-    if (held && now - courier.failed_at >= kPauseMax) {
-      ++courier.stats.failed;
-      courier.failed_at = now;
+    const bool held = now < notifier.paused_until || !notifier.refused_until.empty();
+    if (held && now - notifier.failed_at >= kPauseMax) {
+      ++notifier.stats.failed;
+      notifier.failed_at = now;
     }
   }
   config_ = std::move(config);
@@ -55,43 +55,43 @@ void Couriers::Wake(std::shared_ptr<const Config> config) {
     const Receiver* const receiver = config_->FindReceiver(name);
     return receiver == nullptr || !receiver->send_resolved;
   });
-  std::erase_if(couriers_, [this](const auto& entry) {
+  std::erase_if(notifiers_, [this](const auto& entry) {
     return !entry.second.under_way && config_->FindReceiver(entry.first) == nullptr;
   });
   for (const Receiver& receiver : config_->receivers) {
-    if (!std::exchange(couriers_[receiver.name].under_way, true)) tasks_.Spawn(Run(receiver.name));
+    if (!std::exchange(notifiers_[receiver.name].under_way, true)) tasks_.Spawn(Run(receiver.name));
   }
 }
 
-Couriers::Stats Couriers::StatsOf(const std::string& receiver) const {
-  const auto found = couriers_.find(receiver);
-  return found == couriers_.end() ? Stats() : found->second.stats;
+Notifiers::Stats Notifiers::StatsOf(const std::string& receiver) const {
+  const auto found = notifiers_.find(receiver);
+  return found == notifiers_.end() ? Stats() : found->second.stats;
 }
 
-std::vector<Alert> Couriers::NewsFor(const Receiver& receiver, Courier* courier) const {
+std::vector<Alert> Notifiers::NewsFor(const Receiver& receiver, Notifier* notifier) const {
   const Board::Alerts& all = board_.alerts();
   const int64_t now_ms = NowMs(env_);
   std::vector<Alert> news;
-  auto next = all.upper_bound(courier->last_id);
+  auto next = all.upper_bound(notifier->last_id);
   for (size_t i = 0; i < all.size() && news.size() < AlertsPerLetter(receiver); ++i, ++next) {
     if (next == all.end()) next = all.begin();
     const auto& [id, alert] = *next;
     if (!IsNews(alert, receiver.name, receiver.repeat_ms, now_ms)) continue;
     const bool wanted =
         alert.resolved() ? receiver.send_resolved : promql::Matches(receiver.match, alert.labels);
-    if (!wanted || courier->refused_until.contains(id)) continue;
+    if (!wanted || notifier->refused_until.contains(id)) continue;
     const bool renews = receiver.kind == Receiver::kAlertmanager && hooks_.may_renew &&
                         alert.told.contains(receiver.name);
     if (!(renews ? hooks_.may_renew() : hooks_.may_tell(alert))) continue;
     news.push_back(alert);
-    courier->last_id = id;
+    notifier->last_id = id;
   }
   return news;
 }
 
-void Couriers::Count(const Receiver& receiver, const Status& outcome, Courier* courier) {
-  Stats* const stats = &courier->stats;
-  if (!outcome.ok()) courier->failed_at = env_.clock().Now();
+void Notifiers::Count(const Receiver& receiver, const Status& outcome, Notifier* notifier) {
+  Stats* const stats = &notifier->stats;
+  if (!outcome.ok()) notifier->failed_at = env_.clock().Now();
   ++(outcome.ok() ? stats->delivered : stats->failed);
   if (std::exchange(stats->last, outcome).ok() == outcome.ok()) return;
   if (outcome.ok())
@@ -100,34 +100,34 @@ void Couriers::Count(const Receiver& receiver, const Status& outcome, Courier* c
                                       outcome.message(), "; it is tried again until they do"));
 }
 
-bool Couriers::HoldBack(const Receiver& receiver, const std::vector<Alert>& sent,
-                        const Status& outcome, Courier* courier) {
+bool Notifiers::HoldBack(const Receiver& receiver, const std::vector<Alert>& sent,
+                        const Status& outcome, Notifier* notifier) {
   const MonotonicTime until = env_.clock().Now() + kRefusedPause;
   if (absl::IsPermissionDenied(outcome)) {
-    courier->paused_until = until;
+    notifier->paused_until = until;
     return true;
   }
   // Alertmanager takes the valid alerts of a request that it refuses, and those must not lapse.
   if (!absl::IsInvalidArgument(outcome) || receiver.kind == Receiver::kAlertmanager) return false;
-  for (const Alert& alert : sent) courier->refused_until[IdOf(alert.labels)] = until;
+  for (const Alert& alert : sent) notifier->refused_until[IdOf(alert.labels)] = until;
   return true;
 }
 
-void Couriers::NoteDelivered(const Receiver& receiver, const Alert& alert,
-                             const std::vector<std::string>& deferred, Courier* courier) {
+void Notifiers::NoteDelivered(const Receiver& receiver, const Alert& alert,
+                             const std::vector<std::string>& deferred, Notifier* notifier) {
   const bool manager = receiver.kind == Receiver::kAlertmanager;
   board_.NoteTold(alert, receiver.name, NowMs(env_), !manager);
   const std::string id = IdOf(alert.labels);
-  courier->follow_ups.erase(id);
+  notifier->follow_ups.erase(id);
   if (manager ? !alert.resolved() : deferred.empty()) return;
-  if (courier->follow_ups.size() >= kAlertsMax) {
+  if (notifier->follow_ups.size() >= kAlertsMax) {
     return env_.Log(LogLevel::kWarning,
                     StrCat(TitleOf(alert), " is not sent to ", receiver.name,
                            " again: ", kAlertsMax, " messages wait for that already"));
   }
   const MonotonicTime now = env_.clock().Now();
   const Duration pause = manager ? milliseconds(receiver.repeat_ms) : kDeferredFirstPause;
-  courier->follow_ups[id] = {.alert = alert,
+  notifier->follow_ups[id] = {.alert = alert,
                              .recipients = deferred,
                              .due = now + pause,
                              .until = now + (manager ? kResolvedResentFor : kDeferredFor),
@@ -135,21 +135,21 @@ void Couriers::NoteDelivered(const Receiver& receiver, const Alert& alert,
 }
 
 // A follow-up is stale when its time is over, or when the alert has fired again or has ended.
-void Couriers::DropStaleFollowUps(Courier* courier) const {
-  std::erase_if(courier->follow_ups, [this](const auto& entry) {
+void Notifiers::DropStaleFollowUps(Notifier* notifier) const {
+  std::erase_if(notifier->follow_ups, [this](const auto& entry) {
     const auto present = board_.alerts().find(entry.first);
     const bool fires = present != board_.alerts().end() && present->second.firing();
     return env_.clock().Now() > entry.second.until || fires != entry.second.alert.firing();
   });
 }
 
-Task<bool> Couriers::SendFollowUps(const Receiver& receiver, Courier* courier) {
-  DropStaleFollowUps(courier);
+Task<bool> Notifiers::SendFollowUps(const Receiver& receiver, Notifier* notifier) {
+  DropStaleFollowUps(notifier);
   const bool mail = receiver.kind == Receiver::kMail;
   const MonotonicTime now = env_.clock().Now();
   std::vector<Alert> alerts;
   std::vector<std::string> recipients;
-  for (auto& [id, follow_up] : courier->follow_ups) {
+  for (auto& [id, follow_up] : notifier->follow_ups) {
     if (alerts.size() == AlertsPerLetter(receiver)) break;
     if (now < follow_up.due || !hooks_.may_tell(follow_up.alert)) continue;
     if (mail) follow_up.pause = std::min(2 * follow_up.pause, kDeferredPauseMax);
@@ -164,43 +164,43 @@ Task<bool> Couriers::SendFollowUps(const Receiver& receiver, Courier* courier) {
     return std::find(to.begin(), to.end(), one) == to.end();
   });
   if (receiver.kind != Receiver::kAlertmanager && recipients.empty()) {
-    courier->follow_ups.erase(first_id);
+    notifier->follow_ups.erase(first_id);
     co_return true;
   }
   const http::Posted posted = co_await Deliver(env_, receiver, alerts, &recipients);
-  Count(receiver, posted.status, courier);
-  if (absl::IsPermissionDenied(posted.status)) HoldBack(receiver, alerts, posted.status, courier);
+  Count(receiver, posted.status, notifier);
+  if (absl::IsPermissionDenied(posted.status)) HoldBack(receiver, alerts, posted.status, notifier);
   if (mail && absl::IsInvalidArgument(posted.status)) recipients.clear();
-  if (mail) courier->follow_ups[first_id].recipients = std::move(recipients);
+  if (mail) notifier->follow_ups[first_id].recipients = std::move(recipients);
   co_return posted.status.ok();
 }
 
-Task<void> Couriers::Run(std::string name) {
-  Courier& courier = couriers_[name];
+Task<void> Notifiers::Run(std::string name) {
+  Notifier& notifier = notifiers_[name];
   Duration pause = kFirstPause;
-  while (env_.clock().Now() >= courier.paused_until) {
+  while (env_.clock().Now() >= notifier.paused_until) {
     const std::shared_ptr<const Config> config = config_;
     const Receiver* const receiver = config->FindReceiver(name);
     if (receiver == nullptr) break;
-    const std::vector<Alert> news = NewsFor(*receiver, &courier);
+    const std::vector<Alert> news = NewsFor(*receiver, &notifier);
     if (news.empty()) {
-      const bool sent = co_await SendFollowUps(*receiver, &courier);
+      const bool sent = co_await SendFollowUps(*receiver, &notifier);
       if (!sent) break;
       continue;
     }
     std::vector<std::string> recipients = receiver->mail.to;
     const http::Posted posted = co_await Deliver(env_, *receiver, news, &recipients);
-    Count(*receiver, posted.status, &courier);
+    Count(*receiver, posted.status, &notifier);
     if (posted.status.ok()) {
       pause = kFirstPause;
-      for (const Alert& alert : news) NoteDelivered(*receiver, alert, recipients, &courier);
+      for (const Alert& alert : news) NoteDelivered(*receiver, alert, recipients, &notifier);
       hooks_.on_told();
-    } else if (config != config_ || !HoldBack(*receiver, news, posted.status, &courier)) {
+    } else if (config != config_ || !HoldBack(*receiver, news, posted.status, &notifier)) {
       co_await Sleep(env_.executor(), std::max(pause, posted.retry_after));
       pause = std::min(2 * pause, kPauseMax);
     }
   }
-  courier.under_way = false;
+  notifier.under_way = false;
 }
 
 }  // namespace quadraft::alerts

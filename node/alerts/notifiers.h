@@ -1,6 +1,6 @@
 // Tells each receiver what is news to it on the board.
 //
-//   Couriers couriers(env, board, {.may_tell = ..., .on_told = ...});
+//   Notifiers couriers(env, board, {.may_tell = ..., .on_told = ...});
 //   couriers.Wake(config);   // After each evaluation.
 //
 // There is no queue: the board says what is owed. So a dead receiver holds no memory, costs one
@@ -32,7 +32,7 @@ inline int64_t NowMs(Env& env) { return env.clock().WallNow().unix_us / 1000; }
 Task<http::Posted> Deliver(Env& env, const Receiver& receiver, std::vector<Alert> alerts,
                            std::vector<std::string>* recipients = nullptr);
 
-class Couriers {
+class Notifiers {
  public:
   // The pause after a failed attempt doubles with each further one.
   static constexpr Duration kFirstPause = seconds(1), kPauseMax = seconds(60);
@@ -57,7 +57,7 @@ class Couriers {
     Status last;                         // Of the last attempt.
   };
 
-  Couriers(Env& env, Board& board, Hooks hooks)
+  Notifiers(Env& env, Board& board, Hooks hooks)
       : env_(env), board_(board), hooks_(std::move(hooks)) {}
 
   void Wake(std::shared_ptr<const Config> config);
@@ -72,7 +72,7 @@ class Couriers {
     MonotonicTime due, until;
     Duration pause{0};
   };
-  struct Courier {
+  struct Notifier {
     Stats stats;
     bool under_way = false;
     // The next letter begins behind this alert, so that one which is refused holds up no other.
@@ -85,22 +85,22 @@ class Couriers {
   };
 
   Task<void> Run(std::string name);
-  std::vector<Alert> NewsFor(const Receiver& receiver, Courier* courier) const;
+  std::vector<Alert> NewsFor(const Receiver& receiver, Notifier* notifier) const;
   // Returns false if there is no follow-up that is due, or if it could not be sent.
-  Task<bool> SendFollowUps(const Receiver& receiver, Courier* courier);
-  void DropStaleFollowUps(Courier* courier) const;
+  Task<bool> SendFollowUps(const Receiver& receiver, Notifier* notifier);
+  void DropStaleFollowUps(Notifier* notifier) const;
   void NoteDelivered(const Receiver& receiver, const Alert& alert,
-                     const std::vector<std::string>& deferred, Courier* courier);
+                     const std::vector<std::string>& deferred, Notifier* notifier);
   // Returns whether `outcome` was a final refusal, and then holds back what it concerns.
   bool HoldBack(const Receiver& receiver, const std::vector<Alert>& sent, const Status& outcome,
-                Courier* courier);
-  void Count(const Receiver& receiver, const Status& outcome, Courier* courier);
+                Notifier* notifier);
+  void Count(const Receiver& receiver, const Status& outcome, Notifier* notifier);
 
   Env& env_;
   Board& board_;
   const Hooks hooks_;
   std::shared_ptr<const Config> config_;
-  std::map<std::string, Courier> couriers_;  // By the receiver's name.
+  std::map<std::string, Notifier> notifiers_;  // By the receiver's name.
   TaskScope tasks_;
 };
 

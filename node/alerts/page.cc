@@ -74,7 +74,7 @@ ordered_json RuleRows(const std::vector<Rule>& rules, const Evaluation& evaluati
 ordered_json ReceiverRows(const Engine& engine) {
   ordered_json rows = ordered_json::array();
   for (const Receiver& receiver : engine.config()->receivers) {
-    const Couriers::Stats stats = engine.couriers().StatsOf(receiver.name);
+    const Notifiers::Stats stats = engine.notifiers().StatsOf(receiver.name);
     rows.push_back({{"name", receiver.name},
                     {"kind", receiver.kind_name()},
                     {"delivered", stats.delivered},

@@ -87,17 +87,17 @@ Access::RightsPtr Access::RightsOf(const auth::Principal& by) {
   return rights_[std::move(key)] = std::move(rights);
 }
 
-Status Access::Check(const By& by, auth::Right right) {
+Status Access::Check(const PrincipalPtr& by, auth::Right right) {
   if (by == nullptr) return OkStatus();
   const RightsPtr rights = RightsOf(*by);
   return rights->May(right) ? OkStatus() : Refusal(*by, *rights, right);
 }
 
-auth::Limits Access::LimitsOf(const By& by) {
+auth::Limits Access::LimitsOf(const PrincipalPtr& by) {
   return by == nullptr ? auth::Limits() : RightsOf(*by)->limits;
 }
 
-Status Access::CheckReadsAll(const By& by) {
+Status Access::CheckReadsAll(const PrincipalPtr& by) {
   if (by == nullptr || RightsOf(*by)->graphs.Everywhere(auth::kRead)) return OkStatus();
   return Denied(by->name, " may not read every graph, and this holds them all");
 }
@@ -115,14 +115,14 @@ StatusOr<Access::RightsPtr> Access::RightsFor(const proto::MutationRequest& requ
   return rights;
 }
 
-StatusOr<Content> Access::Restrict(Content content, const By& by) {
+StatusOr<DatasetView> Access::Restrict(DatasetView content, const PrincipalPtr& by) {
   if (by == nullptr) return content;
   RightsPtr rights = RightsOf(*by);
   if (!rights->May(auth::kReadData)) return Refusal(*by, *rights, auth::kReadData);
   return RestrictTo(std::move(content), std::move(rights));
 }
 
-Content RestrictTo(Content content, Access::RightsPtr rights) {
+DatasetView RestrictTo(DatasetView content, Access::RightsPtr rights) {
   if (!rights->graphs.Everywhere(auth::kRead)) {
     content.view = store::Restrict(std::move(content.view), rights->graphs);
     content.exact = false;

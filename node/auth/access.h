@@ -23,7 +23,7 @@
 
 namespace quadraft::node {
 
-using By = std::shared_ptr<const auth::Principal>;  // Null: nobody had to log in.
+using PrincipalPtr = std::shared_ptr<const auth::Principal>;  // Null: nobody had to log in.
 
 // How whoever makes the first admin has logged in (logins.h): he may run the cluster, too, and sees no data.
 inline constexpr std::string_view kFirstAdminProof = "admin-token";
@@ -35,7 +35,7 @@ class Access {
       10'000;  // Accounts and logins whose rights are kept; then they are worked out anew.
 
   // `state`: of the first shard.
-  Access(const store::GraphState& state, LiveRules& rules) : state_(state), rules_(rules) {}
+  Access(const store::GraphState& state, LiveSettings& rules) : state_(state), rules_(rules) {}
 
   bool required() { return rules_.Now().auth_required; }
   // Null: there is none, or it cannot be read. Good until the next call.
@@ -43,21 +43,21 @@ class Access {
   bool HasAdmin();  // Some user has that role.
   RightsPtr RightsOf(const auth::Principal& by);
   // PermissionDenied: `by` lacks the right. Null may do everything.
-  Status Check(const By& by, auth::Right right);
-  Status CheckReadsAll(const By& by);   // Every graph there is.
-  auth::Limits LimitsOf(const By& by);  // Of his queries. Null has none.
+  Status Check(const PrincipalPtr& by, auth::Right right);
+  Status CheckReadsAll(const PrincipalPtr& by);   // Every graph there is.
+  auth::Limits LimitsOf(const PrincipalPtr& by);  // Of his queries. Null has none.
 
   // For whom the leader does an update. Null: everything is allowed. PermissionDenied: somebody should have logged in.
   StatusOr<RightsPtr> RightsFor(const proto::MutationRequest& request);
 
   // `content` without what `by` may not read, and with his rights. PermissionDenied: he may read nothing.
-  StatusOr<Content> Restrict(Content content, const By& by);
+  StatusOr<DatasetView> Restrict(DatasetView content, const PrincipalPtr& by);
 
  private:
   void Refresh();  // After a change of the records.
 
   const store::GraphState& state_;
-  LiveRules& rules_;
+  LiveSettings& rules_;
   txn::RecordSummary seen_;
   std::map<std::string, std::unique_ptr<auth::Account>, std::less<>> accounts_;  // By record.
   std::map<std::string, RightsPtr, std::less<>> rights_;                         // By login.
@@ -69,7 +69,7 @@ void EncodeBy(const auth::Principal& by, std::string_view client, proto::Princip
 auth::Principal DecodeBy(const proto::Principal& by);
 
 // Only the graphs that they may read.
-Content RestrictTo(Content content, Access::RightsPtr rights);
+DatasetView RestrictTo(DatasetView content, Access::RightsPtr rights);
 
 // PermissionDenied names the right that is missing, and who lacks it.
 Status Refusal(const auth::Principal& by, const auth::Rights& rights, auth::Right missing);

@@ -30,7 +30,7 @@ class AccountRecords {
   using Edit = std::function<Status(std::optional<auth::Account>*)>;
 
   // `first`: the shard that keeps them.
-  AccountRecords(Env& env, Shard& first, Logins& logins, ClusterRecords& records)
+  AccountRecords(Env& env, Shard& first, Logins& logins, ClusterMetadata& records)
       : env_(env), first_(first), logins_(logins), records_(records) {}
 
   Task<Status> Change(std::string record, Edit edit);
@@ -47,7 +47,7 @@ class AccountRecords {
   Env& env_;
   Shard& first_;
   Logins& logins_;
-  ClusterRecords& records_;
+  ClusterMetadata& records_;
 };
 
 }  // namespace quadraft::node

@@ -327,7 +327,7 @@ std::string Accounts::List(std::string_view prefix) {
 }
 
 std::string Accounts::WhoAmI(const http::Request& request) {
-  const By& by = request.by;
+  const PrincipalPtr& by = request.by;
   json row = {{"name", by == nullptr ? "" : by->name}};
   std::vector<std::string> may;
   const Access::RightsPtr rights = by == nullptr ? nullptr : access_.RightsOf(*by);

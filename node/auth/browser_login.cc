@@ -25,7 +25,7 @@ constexpr Duration kAccountsPatience = seconds(2);  // For the newest accounts.
 constexpr size_t kStateBytes = 16;
 constexpr size_t kMarkDigits = 16;
 constexpr size_t kReturnBytesMax = 2048;
-// Of Vouching::KeyFor.
+// Of RequestSigner::KeyFor.
 constexpr std::string_view kSessionKey = "browser session", kLoginKey = "browser login",
                            kCsrfKey = "browser csrf", kNonceKey = "browser nonce",
                            kVerifierKey = "browser verifier";
@@ -132,10 +132,10 @@ Task<StatusOr<http::Response>> BrowserLogin::TakePassword(http::Request request,
               code = TextIn(said, "code");
   if (name.empty())
     co_return InvalidArgument(R"(expected application/json: {"user": "...", "password": "..."})");
-  QR_CO_RETURN_IF_ERROR(co_await vouching_.MakeKey(env_.clock().Now() + kKeyPatience));
+  QR_CO_RETURN_IF_ERROR(co_await signer_.MakeKey(env_.clock().Now() + kKeyPatience));
   // Without a quorum people log in by what this node knows.
   (co_await accounts_.Freshen(kAccountsPatience)).IgnoreError();
-  QR_CO_ASSIGN_OR_RETURN(const By by,
+  QR_CO_ASSIGN_OR_RETURN(const PrincipalPtr by,
                          co_await logins_.ByPassword(std::move(name), std::move(password),
                                                      Logins::HostOf(request.client)));
   if (logins_.AsksForCode(*by)) {
@@ -182,7 +182,7 @@ Task<StatusOr<http::Response>> BrowserLogin::Begin(http::Request request) {
   QR_CO_ASSIGN_OR_RETURN(const http::FormFields fields, http::ParseForm(request.query));
   QR_CO_ASSIGN_OR_RETURN(const std::string return_to, ReturnTo(fields));
   QR_CO_ASSIGN_OR_RETURN(const std::string redirect, RedirectOf(request));
-  QR_CO_RETURN_IF_ERROR(co_await vouching_.MakeKey(env_.clock().Now() + kKeyPatience));
+  QR_CO_RETURN_IF_ERROR(co_await signer_.MakeKey(env_.clock().Now() + kKeyPatience));
   Issuer& issuer = logins_.issuer();
   QR_CO_ASSIGN_OR_RETURN(std::string url, co_await issuer.Endpoint("authorization_endpoint"));
   QR_CO_ASSIGN_OR_RETURN(const std::string scope, co_await issuer.Scope());
@@ -200,7 +200,7 @@ Task<StatusOr<http::Response>> BrowserLogin::Begin(http::Request request) {
   StrAppend(&url, url.find('?') == std::string::npos ? "?" : "&", FormOf(query));
   http::Response response = SendTo(std::move(url));
   const std::string sealed =
-      SealText(vouching_.KeyFor(kLoginKey), StrCat(state, " ", return_to), In(kLoginAge));
+      SealText(signer_.KeyFor(kLoginKey), StrCat(state, " ", return_to), In(kLoginAge));
   response.headers.push_back(
       SetCookie(LoginCookie(request.secure), sealed, kLoginAge, request.secure));
   co_return response;
@@ -210,7 +210,7 @@ Task<StatusOr<http::Response>> BrowserLogin::Finish(http::Request request, std::
   QR_CO_ASSIGN_OR_RETURN(const http::FormFields fields, http::ParseForm(request.query));
   const std::string state = FieldOf(fields, "state");
   const auto begun =
-      OpenText(vouching_.KeyFor(kLoginKey), FindCookie(request, LoginCookie(request.secure)),
+      OpenText(signer_.KeyFor(kLoginKey), FindCookie(request, LoginCookie(request.secure)),
                env_.clock().WallNow());
   const size_t space = begun ? begun->find(' ') : 0;
   if (!begun || !auth::SameSecret(state, begun->substr(0, space)))
@@ -286,7 +286,7 @@ StatusOr<std::string> BrowserLogin::SealSession(auth::Principal by) {
   const auto seal = [&](std::string_view groups_mark) {
     proto::Principal message;
     EncodeBy(by, groups_mark, &message);
-    return SealText(vouching_.KeyFor(kSessionKey), message.SerializeAsString(), until);
+    return SealText(signer_.KeyFor(kSessionKey), message.SerializeAsString(), until);
   };
   std::string sealed = seal("");
   if (sealed.size() <= kSessionBytesMax) return sealed;
@@ -309,7 +309,7 @@ std::string BrowserLogin::MarkOf(const std::string& user) const {
 }
 
 StatusOr<http::Response> BrowserLogin::End(const http::Request& request, std::string* user) const {
-  QR_ASSIGN_OR_RETURN(const By by, Identify(request));
+  QR_ASSIGN_OR_RETURN(const PrincipalPtr by, Identify(request));
   if (by != nullptr) *user = by->name;
   http::Response response{.status = 204};
   const std::string name = SessionCookie(request.secure);
@@ -322,7 +322,7 @@ StatusOr<http::Response> BrowserLogin::End(const http::Request& request, std::st
 std::optional<auth::Principal> BrowserLogin::SessionOf(const http::Request& request) const {
   if (!http::Find(request.headers, "authorization").empty()) return std::nullopt;
   const auto session =
-      OpenText(vouching_.KeyFor(kSessionKey), FindCookie(request, SessionCookie(request.secure)),
+      OpenText(signer_.KeyFor(kSessionKey), FindCookie(request, SessionCookie(request.secure)),
                env_.clock().WallNow());
   proto::Principal by;
   if (!session || !by.ParseFromString(*session)) return std::nullopt;
@@ -333,9 +333,9 @@ std::optional<auth::Principal> BrowserLogin::SessionOf(const http::Request& requ
   return principal;
 }
 
-StatusOr<By> BrowserLogin::Identify(const http::Request& request) const {
+StatusOr<PrincipalPtr> BrowserLogin::Identify(const http::Request& request) const {
   auto by = SessionOf(request);
-  if (!by) return By();
+  if (!by) return PrincipalPtr();
   const bool reads = request.method == "GET" || request.method == "HEAD";
   if (!reads && !auth::SameSecret(http::Find(request.headers, kCsrfHeader), CsrfToken(request)))
     return Refused(StrCat("nothing was done: in a browser's session ", request.method,
@@ -350,7 +350,7 @@ std::string BrowserLogin::CsrfToken(const http::Request& request) const {
 }
 
 std::string BrowserLogin::Derive(std::string_view purpose, std::string_view text) const {
-  return auth::EncodeBase64Url(auth::HmacSha256(vouching_.KeyFor(purpose), text));
+  return auth::EncodeBase64Url(auth::HmacSha256(signer_.KeyFor(purpose), text));
 }
 
 WallTime BrowserLogin::In(Duration time) const {

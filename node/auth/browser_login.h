@@ -39,19 +39,19 @@ class BrowserLogin {
   static constexpr size_t kSessionBytesMax = 3800;  // Browsers drop cookies of more than 4096.
 
   BrowserLogin(Env& env, Access& access, AccountRecords& accounts, OneTimeCodes& codes,
-               Logins& logins, Vouching& vouching)
+               Logins& logins, RequestSigner& signer)
       : env_(env),
         access_(access),
         accounts_(accounts),
         codes_(codes),
         logins_(logins),
-        vouching_(vouching) {}
+        signer_(signer) {}
 
   // Of the paths above. `user`: who has logged in or out by it, if somebody has.
   Task<http::Response> Answer(http::Request request, std::string* user);
 
   // Null: the request shows no session that is good, or an Authorization header, which goes before. PermissionDenied: it lacks kCsrfHeader.
-  StatusOr<By> Identify(const http::Request& request) const;
+  StatusOr<PrincipalPtr> Identify(const http::Request& request) const;
   // What kCsrfHeader has to say in this request's session. Empty: there is none.
   std::string CsrfToken(const http::Request& request) const;
   // Answers somebody who has changed how he logs in. His session ends by that, so he gets a new one, with another CsrfToken.
@@ -80,7 +80,7 @@ class BrowserLogin {
   AccountRecords& accounts_;
   OneTimeCodes& codes_;
   Logins& logins_;
-  Vouching& vouching_;
+  RequestSigner& signer_;
   size_t under_way_ = 0;
 };
 

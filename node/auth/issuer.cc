@@ -34,7 +34,7 @@ Status GroupOverage(std::string_view claim) {
 
 Issuer::Issuer(Env& env, IssuerOptions options) : env_(env), options_(std::move(options)) {}
 
-Task<StatusOr<By>> Issuer::Identify(std::string token) {
+Task<StatusOr<PrincipalPtr>> Issuer::Identify(std::string token) {
   const auto claims = co_await Verify(std::move(token), options_.audiences);
   if (!claims.ok()) co_return claims.status();
   co_return std::make_shared<const auth::Principal>(PrincipalOf(*claims));

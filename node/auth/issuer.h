@@ -44,7 +44,7 @@ class Issuer {
 
   // Unauthenticated: the token is refused, and why. Unavailable: there are no keys to verify it with,
   // or it names an unknown key and the provider's keys cannot be fetched right now.
-  Task<StatusOr<By>> Identify(std::string token);
+  Task<StatusOr<PrincipalPtr>> Identify(std::string token);
   // The same for a token whose audience is one of `audiences`, with all that it says.
   Task<StatusOr<auth::Claims>> Verify(std::string token, std::vector<std::string> audiences);
   auth::Principal PrincipalOf(const auth::Claims& claims) const;

@@ -78,8 +78,8 @@ std::string Logins::Secret(size_t bytes) {
   return secret;
 }
 
-Task<StatusOr<By>> Logins::Identify(const http::Request& request, http::Headers* answer) {
-  QR_CO_ASSIGN_OR_RETURN(By by, co_await ByCredentials(request, answer));
+Task<StatusOr<PrincipalPtr>> Logins::Identify(const http::Request& request, http::Headers* answer) {
+  QR_CO_ASSIGN_OR_RETURN(PrincipalPtr by, co_await ByCredentials(request, answer));
   QR_CO_RETURN_IF_ERROR(CheckNotLocalAccount(*by));
   co_return by;
 }
@@ -97,7 +97,7 @@ Status Logins::CheckNotLocalAccount(const auth::Principal& by) const {
   return Unauthenticated(why);
 }
 
-Task<StatusOr<By>> Logins::ByCredentials(const http::Request& request, http::Headers* answer) {
+Task<StatusOr<PrincipalPtr>> Logins::ByCredentials(const http::Request& request, http::Headers* answer) {
   const std::string_view shown = http::Find(request.headers, "authorization");
   if (const auto token = Behind("bearer", shown)) {
     const bool own = token->starts_with(auth::kTokenPrefix) || options_.issuer.issuer.empty();
@@ -125,7 +125,7 @@ Task<StatusOr<By>> Logins::ByCredentials(const http::Request& request, http::Hea
   }
   if (!shown.empty())
     co_return Unauthenticated("Authorization has a scheme that is not known here");
-  if (By by = ByCertificate(request.certificate_names)) co_return by;
+  if (PrincipalPtr by = ByCertificate(request.certificate_names)) co_return by;
   co_return Unauthenticated("who is there? Nobody has logged in");
 }
 
@@ -145,7 +145,7 @@ http::Headers Logins::Challenges() const {
   return headers;
 }
 
-Task<StatusOr<By>> Logins::ByTicket(std::string token, http::Headers* answer) {
+Task<StatusOr<PrincipalPtr>> Logins::ByTicket(std::string token, http::Headers* answer) {
   const auto ticket = std::make_shared<StatusOr<LoginOptions::Ticket>>(LoginOptions::Ticket());
   Closure accept = [ticket, token = std::move(token), &how = options_.ticket] {
     *ticket = how(token);
@@ -157,7 +157,7 @@ Task<StatusOr<By>> Logins::ByTicket(std::string token, http::Headers* answer) {
   co_return std::make_shared<const auth::Principal>(std::move((*ticket)->by));
 }
 
-StatusOr<By> Logins::ByToken(std::string_view token) {
+StatusOr<PrincipalPtr> Logins::ByToken(std::string_view token) {
   const auto refused = [] {
     return Unauthenticated("the token is not known here, has ended, or was taken back");
   };
@@ -185,7 +185,7 @@ StatusOr<By> Logins::ByToken(std::string_view token) {
   return std::make_shared<const auth::Principal>(std::move(by));
 }
 
-By Logins::ByCertificate(const std::vector<std::string>& names) {
+PrincipalPtr Logins::ByCertificate(const std::vector<std::string>& names) {
   std::string_view first;
   for (const std::string& name : names) {
     if (name.starts_with(kNodeNames)) return nullptr;
@@ -201,7 +201,7 @@ By Logins::ByCertificate(const std::vector<std::string>& names) {
   return std::make_shared<const auth::Principal>(std::move(by));
 }
 
-Task<StatusOr<By>> Logins::ByPassword(std::string user, std::string password, std::string client) {
+Task<StatusOr<PrincipalPtr>> Logins::ByPassword(std::string user, std::string password, std::string client) {
   const std::string place = StrCat(user, "\n", client);
   const auth::Account* const account = access_.Find(StrCat(auth::kUserRecords, user));
   std::string kept = account == nullptr ? std::string() : account->password;
@@ -221,7 +221,7 @@ Task<StatusOr<By>> Logins::ByPassword(std::string user, std::string password, st
   co_return by;
 }
 
-Task<StatusOr<By>> Logins::Compare(std::string user, std::string password, std::string kept) {
+Task<StatusOr<PrincipalPtr>> Logins::Compare(std::string user, std::string password, std::string kept) {
   const auto by = std::make_shared<StatusOr<auth::Principal>>(WrongPassword());
   Closure compare = [by, user, password = std::move(password), kept = std::move(kept),
                      &directory = options_.directory] {

@@ -67,7 +67,7 @@ class Logins {
   Logins(Env& env, Access& access, LoginOptions options);
 
   // `answer`: headers that go with whatever is answered.
-  Task<StatusOr<By>> Identify(const http::Request& request, http::Headers* answer);
+  Task<StatusOr<PrincipalPtr>> Identify(const http::Request& request, http::Headers* answer);
   // Returns Unauthenticated if `by` claims a local account (auth::ClaimsLocalAccount). Identify and
   // ByPassword have checked what they return.
   Status CheckNotLocalAccount(const auth::Principal& by) const;
@@ -90,7 +90,7 @@ class Logins {
   Task<StatusOr<std::string>> Hash(std::string password);
 
   // `client`: HostOf the request's.
-  Task<StatusOr<By>> ByPassword(std::string user, std::string password, std::string client);
+  Task<StatusOr<PrincipalPtr>> ByPassword(std::string user, std::string password, std::string client);
   static std::string HostOf(std::string_view client);
   static bool IsByPassword(const auth::Principal& by) {
     return by.proof == "password" || by.proof == "ldap";
@@ -107,12 +107,12 @@ class Logins {
     int count = 0;
     MonotonicTime wait_until;
   };
-  Task<StatusOr<By>> ByCredentials(const http::Request& request, http::Headers* answer);
-  StatusOr<By> ByToken(std::string_view token);
-  Task<StatusOr<By>> ByTicket(std::string token, http::Headers* answer);
+  Task<StatusOr<PrincipalPtr>> ByCredentials(const http::Request& request, http::Headers* answer);
+  StatusOr<PrincipalPtr> ByToken(std::string_view token);
+  Task<StatusOr<PrincipalPtr>> ByTicket(std::string token, http::Headers* answer);
   // What that pair proves, by the directory or by what is kept here.
-  Task<StatusOr<By>> Compare(std::string user, std::string password, std::string kept);
-  By ByCertificate(const std::vector<std::string>& names);
+  Task<StatusOr<PrincipalPtr>> Compare(std::string user, std::string password, std::string kept);
+  PrincipalPtr ByCertificate(const std::vector<std::string>& names);
   Status Said(const Status& status);
   Task<Status> Aside(Closure work);  // With kHashingMax at most.
 
@@ -122,7 +122,7 @@ class Logins {
   const std::string salt_;  // Of fitted_.
   // By a digest of a name, its password, and what the record keeps of it: who that is, and until when it counts.
   struct Fitted {
-    By by;
+    PrincipalPtr by;
     MonotonicTime until;
   };
   std::map<std::string, Fitted> fitted_;

@@ -44,7 +44,7 @@ Task<Status> OneTimeCodes::Use(std::string user, std::string code) {
 }
 
 Task<StatusOr<http::Response>> OneTimeCodes::Answer(http::Request request) {
-  const By by = request.by;
+  const PrincipalPtr by = request.by;
   if (by == nullptr || !Logins::IsByPassword(*by))
     co_return FailedPrecondition("one-time codes go with a password: log in with one first");
   if (request.method == "POST") co_return co_await Begin(by->name, std::move(request.body));

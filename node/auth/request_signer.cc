@@ -32,7 +32,7 @@ std::string SignedText(const proto::MutationRequest& request) {
 
 }  // namespace
 
-Task<Status> Vouching::MakeKey(MonotonicTime deadline) {
+Task<Status> RequestSigner::MakeKey(MonotonicTime deadline) {
   const txn::RecordTable& records = first_.state().records();
   if (records.Find(kVouchingRecord) == nullptr) {
     std::vector<txn::RecordChange> changes;
@@ -45,12 +45,12 @@ Task<Status> Vouching::MakeKey(MonotonicTime deadline) {
   co_return OkStatus();
 }
 
-std::string Vouching::KeyFor(std::string_view purpose) const {
+std::string RequestSigner::KeyFor(std::string_view purpose) const {
   const std::string* const key = first_.state().records().Find(kVouchingRecord);
   return key == nullptr ? std::string() : auth::HmacSha256(*key, purpose);
 }
 
-Task<Status> Vouching::Sign(const proto::MutationRequest& request, std::string* signature,
+Task<Status> RequestSigner::Sign(const proto::MutationRequest& request, std::string* signature,
                             MonotonicTime deadline) {
   if (!request.has_by()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await MakeKey(deadline));
@@ -59,7 +59,7 @@ Task<Status> Vouching::Sign(const proto::MutationRequest& request, std::string* 
   co_return OkStatus();
 }
 
-Status Vouching::Check(const proto::MutationRequest& request) const {
+Status RequestSigner::Check(const proto::MutationRequest& request) const {
   if (!request.has_by()) return OkStatus();  // Access::RightsFor knows whether that will do.
   const std::string* const key = first_.state().records().Find(kVouchingRecord);
   if (key != nullptr &&

@@ -21,18 +21,18 @@ namespace quadraft::node {
 
 inline constexpr std::string_view kVouchingRecord = "auth/key";
 
-class Vouching {
+class RequestSigner {
  public:
   static constexpr size_t kKeyBytes = 32;
 
   // `first`: the shard that keeps the records.
-  Vouching(Shard& first, ClusterRecords& records, Logins& logins)
+  RequestSigner(Shard& first, ClusterMetadata& records, Logins& logins)
       : first_(first), records_(records), logins_(logins) {}
 
   // Nothing to do for a request without a principal.
   Task<Status> Sign(const proto::MutationRequest& request, std::string* signature,
                     MonotonicTime deadline);
-  // Makes the cluster's key if there is none yet. Unavailable, or as ClusterRecords::Change: it is not here.
+  // Makes the cluster's key if there is none yet. Unavailable, or as ClusterMetadata::Change: it is not here.
   Task<Status> MakeKey(MonotonicTime deadline);
   // A key that the cluster's nodes have for this purpose alone. Empty: MakeKey comes first. `purpose` is a short text of our own, so that
   // it is never what Sign signs.
@@ -42,7 +42,7 @@ class Vouching {
 
  private:
   Shard& first_;
-  ClusterRecords& records_;
+  ClusterMetadata& records_;
   Logins& logins_;
 };
 

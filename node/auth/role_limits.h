@@ -26,7 +26,7 @@ class RoleLimits {
   static constexpr Duration kTimeout = seconds(10);  // Of one change.
 
   // `first`: the shard that keeps them.
-  RoleLimits(Env& env, Shard& first, ClusterRecords& records)
+  RoleLimits(Env& env, Shard& first, ClusterMetadata& records)
       : env_(env), first_(first), records_(records) {}
 
   Task<StatusOr<http::Response>> Answer(http::Request request);
@@ -34,7 +34,7 @@ class RoleLimits {
  private:
   Env& env_;
   Shard& first_;
-  ClusterRecords& records_;
+  ClusterMetadata& records_;
 };
 
 }  // namespace quadraft::node

@@ -63,7 +63,7 @@ Task<StatusOr<std::string>> WitnessLogins::Answer(std::string question) {
   if (first_.is_witness()) co_return Unavailable("this node is a witness, too");
   if (!access_.required()) co_return std::string(kNotRequired);
   http::Headers more;  // A witness cannot pass a ticket's reply on.
-  QR_CO_ASSIGN_OR_RETURN(const By by, co_await logins_.Identify(request, &more));
+  QR_CO_ASSIGN_OR_RETURN(const PrincipalPtr by, co_await logins_.Identify(request, &more));
   QR_CO_RETURN_IF_ERROR(access_.Check(by, static_cast<auth::Right>(needed)));
   co_return std::string();
 }

@@ -98,7 +98,7 @@ Task<StatusOr<Backups::Reader>> Backups::Open(std::string base, std::string clus
     co_return FailedPrecondition("this node is a witness, without data: back up another one");
   if (moments_ != nullptr) {
     std::vector<txn::ReadPattern> everything(1);
-    QR_CO_ASSIGN_OR_RETURN(const Moment moment,
+    QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot moment,
                            co_await moments_->Take(std::move(everything), deadline));
     // The first shard keeps the sessions, and has now applied every commit up to the moment.
     txn::SessionTable sessions;

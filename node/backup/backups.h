@@ -40,7 +40,7 @@ class Backups {
   static constexpr Duration kPauseMax = seconds(1);
 
   // `moments`: null in a cluster with one shard. `chunk_bytes`: that are read and sent together. `requests`: how many there have been.
-  Backups(Env& env, Shards& shards, const replica::ReplicaHost& replicas, Moments* moments,
+  Backups(Env& env, Shards& shards, const replica::ReplicaHost& replicas, CrossShardSnapshots* moments,
           size_t chunk_bytes, std::function<uint64_t()> requests)
       : env_(env),
         shards_(shards),
@@ -77,7 +77,7 @@ class Backups {
   Env& env_;
   Shards& shards_;
   const replica::ReplicaHost& replicas_;
-  Moments* const moments_;
+  CrossShardSnapshots* const moments_;
   const size_t chunk_bytes_;
   const std::function<uint64_t()> requests_;
   std::list<const Sending*> sending_;

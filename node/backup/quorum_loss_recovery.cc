@@ -27,12 +27,12 @@ StatusOr<NodeId> OwnerOf(Disk& disk) {
 
 }  // namespace
 
-StatusOr<std::unique_ptr<Survivor>> Survivor::Open(Env& env, NodeId id) {
+StatusOr<std::unique_ptr<QuorumLossRecovery>> QuorumLossRecovery::Open(Env& env, NodeId id) {
   const auto owner = OwnerOf(env.disk());
   if (absl::IsNotFound(owner.status()) || (id == NodeId{} && !owner.ok())) return owner.status();
   if (owner.ok() && id != NodeId{} && id != *owner)
     return InvalidArgument("the folder is that of node ", *owner, ", and not of node ", id);
-  std::unique_ptr<Survivor> survivor(new Survivor(env, owner.value_or(id)));
+  std::unique_ptr<QuorumLossRecovery> survivor(new QuorumLossRecovery(env, owner.value_or(id)));
   QR_ASSIGN_OR_RETURN(
       survivor->storage_,
       Storage::Open(env, {.id = survivor->id_, .voters = {survivor->id_}, .alone = true}));
@@ -40,7 +40,7 @@ StatusOr<std::unique_ptr<Survivor>> Survivor::Open(Env& env, NodeId id) {
   return survivor;
 }
 
-Status Survivor::ReadGroups() {
+Status QuorumLossRecovery::ReadGroups() {
   const auto recovered = storage_->log().TakeRecovered();
   for (const GroupId id : storage_->groups()) {
     const replica::StateMachine& machine = storage_->Machine(id);
@@ -68,7 +68,7 @@ Status Survivor::ReadGroups() {
   return OkStatus();
 }
 
-void Survivor::FindTransactionDamage(const std::map<GroupId, replica::RecoveredGroup>& logs) {
+void QuorumLossRecovery::FindTransactionDamage(const std::map<GroupId, replica::RecoveredGroup>& logs) {
   std::vector<ShardRemains> shards;
   for (const meta::ShardRow& row : storage_->shards()) {
     const store::GraphState& state = storage_->state(row.group);
@@ -80,14 +80,14 @@ void Survivor::FindTransactionDamage(const std::map<GroupId, replica::RecoveredG
   transaction_damage_ = FindTornTransactions(shards);
 }
 
-uint64_t Survivor::quads() const {
+uint64_t QuorumLossRecovery::quads() const {
   uint64_t quads = 0;
   for (const meta::ShardRow& shard : storage_->shards())
     quads += storage_->state(shard.group).quad_count();
   return quads;
 }
 
-Status Survivor::Check() const {
+Status QuorumLossRecovery::Check() const {
   for (const meta::ShardRow& shard : storage_->shards())
     QR_RETURN_IF_ERROR(
         Annotate(storage_->state(shard.group).CheckConsistency(), StrCat("group ", shard.group)));
@@ -95,7 +95,7 @@ Status Survivor::Check() const {
 }
 
 // What the new cluster must apply in a group before it serves a client.
-std::vector<std::string> Survivor::FirstProposals(GroupId group) {
+std::vector<std::string> QuorumLossRecovery::FirstProposals(GroupId group) {
   // The oracle's log may be behind those of the shards, and no timestamp may be given out twice.
   if (group == meta::MetaData::kMetaGroup)
     return {meta::EncodeReserve(transaction_damage_.newest.Next().value())};
@@ -109,7 +109,7 @@ std::vector<std::string> Survivor::FirstProposals(GroupId group) {
 }
 
 // The last configuration in a log counts, committed or not; so this node can elect itself, and then commits all that is before it.
-Status Survivor::Append(const Group& group) {
+Status QuorumLossRecovery::Append(const Group& group) {
   store::WriteAheadLog& log = storage_->log();
   const RaftTerm term = group.term.Next();
   const auto payload =
@@ -130,7 +130,7 @@ Status Survivor::Append(const Group& group) {
   return log.Append(group.id, entries);
 }
 
-Task<Status> Survivor::FoundCluster() {
+Task<Status> QuorumLossRecovery::FoundCluster() {
   if (is_witness())
     co_return FailedPrecondition(
         "node ", id_,

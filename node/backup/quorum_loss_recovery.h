@@ -1,6 +1,6 @@
 // The folder of a stopped node, by itself: whether it is sound, and a new cluster of it when the majority of the old one is lost for good.
 //
-//   QR_ASSIGN_OR_RETURN(auto survivor, Survivor::Open(env, NodeId{}));       // As the folder says whose it is.
+//   QR_ASSIGN_OR_RETURN(auto survivor, QuorumLossRecovery::Open(env, NodeId{}));       // As the folder says whose it is.
 //   for (const Survivor::Group& group : survivor->groups()) ...             // What it has, and whom it knew.
 //   QR_CO_RETURN_IF_ERROR(co_await survivor->FoundCluster("rescued"));      // Then `quadraft start --node N --data FOLDER` goes on.
 //
@@ -22,7 +22,7 @@
 
 namespace quadraft::node {
 
-class Survivor {
+class QuorumLossRecovery {
  public:
   struct Group {
     GroupId id;
@@ -35,7 +35,7 @@ class Survivor {
 
   // `id`: zero for the node that the folder says. InvalidArgument: it says none, as older programs wrote it. DataLoss: it is damaged;
   // nothing of it is moved aside.
-  static StatusOr<std::unique_ptr<Survivor>> Open(Env& env, NodeId id);
+  static StatusOr<std::unique_ptr<QuorumLossRecovery>> Open(Env& env, NodeId id);
 
   NodeId id() const { return id_; }
   bool is_witness() const { return storage_->is_witness(); }
@@ -53,7 +53,7 @@ class Survivor {
   Task<Status> FoundCluster();
 
  private:
-  Survivor(Env& env, NodeId id) : env_(env), id_(id) {}
+  QuorumLossRecovery(Env& env, NodeId id) : env_(env), id_(id) {}
   Status ReadGroups();
   void FindTransactionDamage(const std::map<GroupId, replica::RecoveredGroup>& logs);
   std::vector<std::string> FirstProposals(GroupId group);

@@ -148,7 +148,7 @@ Status WriteOwnIdentity(Env& env, NodeId node, std::string_view path) {
                                 std::string(path), identity);
 }
 
-Task<Status> Distribute(Env& env, DistributeOptions options, const store::GraphState& from) {
+Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& from) {
   QR_CO_RETURN_IF_ERROR(CheckFolderIsUnused(env.disk()));
   auto opened = Storage::Open(env, {.id = options.id,
                                     .shards = options.shards,

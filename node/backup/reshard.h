@@ -16,7 +16,7 @@
 
 namespace quadraft::node {
 
-struct DistributeOptions {
+struct ReshardOptions {
   NodeId id{1};
   uint32_t shards = 1;
   store::KvOptions kv;
@@ -25,7 +25,7 @@ struct DistributeOptions {
 
 // With sessions and records. The node is the only one of its cluster. FailedPrecondition: the folder
 // is a node's already. Other errors are those of the disk.
-Task<Status> Distribute(Env& env, DistributeOptions options, const store::GraphState& from);
+Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& from);
 
 // FailedPrecondition when the folder holds a log or a state, which a restore must never write into.
 Status CheckFolderIsUnused(Disk& disk);

@@ -132,9 +132,9 @@ class RestoredSessionsTest : public testing::TestWithParam<std::tuple<uint32_t, 
     const auto restore = BeginRestore(shards == 1 ? folder : undivided);
     QR_RETURN_IF_ERROR(AddRecords(*restore, backup));
     if (shards == 1) return RunInScratch(folder, restore->Finish()).status();
-    const DistributeOptions options{
+    const ReshardOptions options{
         .shards = shards, .kv = store::KvOptions::Small(), .cluster = "new"};
-    return RunInScratch(folder, Distribute(folder, options, restore->state()));
+    return RunInScratch(folder, Reshard(folder, options, restore->state()));
   }
 };
 
@@ -331,7 +331,7 @@ class RecoveryOfShardsTest : public testing::Test {
     env_.RunUntilIdle();
     EXPECT_TRUE(WriteOwnIdentity(env_, kRestoredNode, storage_->identity_file()).ok());
     storage_.reset();
-    const auto survivor = *Survivor::Open(env_, NodeId{});
+    const auto survivor = *QuorumLossRecovery::Open(env_, NodeId{});
     EXPECT_TRUE(RunInScratch(env_, survivor->FoundCluster()).ok());
     return survivor->transaction_damage();
   }

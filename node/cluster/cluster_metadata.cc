@@ -21,7 +21,7 @@ std::string NewClusterId(Env& env) {
   return id.ToHex();
 }
 
-ClusterRecords::ClusterRecords(Env& env, NodeId self, Shard& shard, replica::ReplicaHost& replicas,
+ClusterMetadata::ClusterMetadata(Env& env, NodeId self, Shard& shard, replica::ReplicaHost& replicas,
                                RpcEndpoint& rpc, TaskScope& tasks)
     : env_(env),
       self_(self),
@@ -31,7 +31,7 @@ ClusterRecords::ClusterRecords(Env& env, NodeId self, Shard& shard, replica::Rep
       calls_(env, rpc, tasks) {
   rpc.Handle(
       RpcMethod::kRecords, [this](NodeId, std::string_view payload, RpcEndpoint::Reply reply) {
-        tasks_.Spawn([](ClusterRecords& self, std::string payload,
+        tasks_.Spawn([](ClusterMetadata& self, std::string payload,
                         RpcEndpoint::Reply reply) -> Task<void> {
           const Status done =
               co_await self.Propose(std::move(payload), self.env_.clock().Now() + kLeaderTimeout);
@@ -44,7 +44,7 @@ ClusterRecords::ClusterRecords(Env& env, NodeId self, Shard& shard, replica::Rep
       });
 }
 
-Status ClusterRecords::MayWrite(const std::vector<txn::RecordChange>& changes) const {
+Status ClusterMetadata::MayWrite(const std::vector<txn::RecordChange>& changes) const {
   constexpr uint32_t kNeeded = replica::kWireVersionRecords;
   const bool says_formats = std::any_of(changes.begin(), changes.end(), [](const auto& change) {
     return change.name == kFormatsRecord;
@@ -65,7 +65,7 @@ Status ClusterRecords::MayWrite(const std::vector<txn::RecordChange>& changes) c
       "upgrade finalize` ends that");
 }
 
-Task<Status> ClusterRecords::Propose(std::string payload, MonotonicTime deadline) {
+Task<Status> ClusterMetadata::Propose(std::string payload, MonotonicTime deadline) {
   const auto changes = txn::DecodeRecordChanges(payload);
   if (!changes.ok()) co_return changes.status();
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
@@ -83,7 +83,7 @@ Task<Status> ClusterRecords::Propose(std::string payload, MonotonicTime deadline
   co_return OkStatus();
 }
 
-Task<Status> ClusterRecords::Forward(NodeId leader, std::string payload, MonotonicTime deadline) {
+Task<Status> ClusterMetadata::Forward(NodeId leader, std::string payload, MonotonicTime deadline) {
   const Duration timeout = std::min<Duration>(kLeaderTimeout, deadline - env_.clock().Now());
   const auto answer = co_await calls_.Call(shard_, leader, RpcMethod::kRecords, std::move(payload),
                                            timeout, kOldLeaderPatience);
@@ -104,7 +104,7 @@ Task<Status> ClusterRecords::Forward(NodeId leader, std::string payload, Monoton
   co_return OkStatus();
 }
 
-Task<Status> ClusterRecords::Change(std::vector<txn::RecordChange> changes,
+Task<Status> ClusterMetadata::Change(std::vector<txn::RecordChange> changes,
                                     MonotonicTime deadline) {
   const std::string payload = txn::EncodeRecordChanges(changes);
   Status last = Unavailable("no leader is known");

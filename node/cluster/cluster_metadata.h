@@ -29,9 +29,9 @@ inline constexpr std::string_view kLastBackupRecord = "backup/last";
 // The names of stored prefixes (prefixes.h) begin with this.
 inline constexpr std::string_view kPrefixRecords = "prefix/";
 
-class ClusterRecords {
+class ClusterMetadata {
  public:
-  ClusterRecords(Env& env, NodeId self, Shard& shard, replica::ReplicaHost& replicas,
+  ClusterMetadata(Env& env, NodeId self, Shard& shard, replica::ReplicaHost& replicas,
                  RpcEndpoint& rpc, TaskScope& tasks);
 
   // All changes are made, or none. OK once they are applied here. FailedPrecondition: older programs may still have to read the log.

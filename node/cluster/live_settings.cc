@@ -43,7 +43,7 @@ Status CheckRule(std::string_view name, const SettingValue& value) {
   return Annotate(sparql::AllowList::Parse(value).status(), name);
 }
 
-Status LiveRules::SetOwn(Rules rules, SettingsInForce settings) {
+Status LiveSettings::SetOwn(RuntimeSettings rules, SettingsInForce settings) {
   QR_RETURN_IF_ERROR(sparql::AllowList::Parse(rules.service_allow).status());
   QR_RETURN_IF_ERROR(sparql::AllowList::Parse(rules.load_allow).status());
   own_ = std::move(rules);
@@ -52,12 +52,12 @@ Status LiveRules::SetOwn(Rules rules, SettingsInForce settings) {
   return OkStatus();
 }
 
-const Rules& LiveRules::Now() {
+const RuntimeSettings& LiveSettings::Now() {
   if (state_.records().summary() != seen_) Refresh();
   return rules_;
 }
 
-void LiveRules::Refresh() {
+void LiveSettings::Refresh() {
   seen_ = state_.records().summary();
   rules_ = own_;
   ForEachSetting(
@@ -74,7 +74,7 @@ void LiveRules::Refresh() {
   changed_(rules_);
 }
 
-SettingsInForce LiveRules::InForce() {
+SettingsInForce LiveSettings::InForce() {
   SettingsInForce all = settings_;
   for (const SettingGroup& group : SettingsTable()) {
     for (const Setting& setting : group.settings)

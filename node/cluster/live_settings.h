@@ -24,19 +24,19 @@ StatusOr<SettingValue> DecodeSettingValue(std::string_view bytes);  // DataLoss.
 // What CheckSetting cannot know: whether allow lists can be read.
 Status CheckRule(std::string_view name, const SettingValue& value);
 
-class LiveRules {
+class LiveSettings {
  public:
   // `state`: of the first shard. `changed`: told the new rules, for those who do not ask for them each time.
-  LiveRules(Env& env, const store::GraphState& state, std::function<void(const Rules&)> changed)
+  LiveSettings(Env& env, const store::GraphState& state, std::function<void(const RuntimeSettings&)> changed)
       : env_(env), state_(state), changed_(std::move(changed)) {}
 
   // The node's own, at its start and when they are read anew. InvalidArgument: an allow list; nothing has changed then.
-  Status SetOwn(Rules rules, SettingsInForce settings);
+  Status SetOwn(RuntimeSettings rules, SettingsInForce settings);
 
-  const Rules& Now();
+  const RuntimeSettings& Now();
   const sparql::AllowList& services() { return Now(), services_; }
   const sparql::AllowList& documents() { return Now(), documents_; }
-  const Rules& own() const { return own_; }
+  const RuntimeSettings& own() const { return own_; }
   // Of every setting the value that counts, for people.
   SettingsInForce InForce();
 
@@ -45,8 +45,8 @@ class LiveRules {
 
   Env& env_;
   const store::GraphState& state_;
-  const std::function<void(const Rules&)> changed_;
-  Rules own_, rules_;
+  const std::function<void(const RuntimeSettings&)> changed_;
+  RuntimeSettings own_, rules_;
   SettingsInForce settings_;
   sparql::AllowList services_, documents_;
   txn::RecordSummary seen_;  // Of the records that rules_ are made of.

@@ -13,7 +13,7 @@ uint64_t NumberOf(const SettingValue& value) {
 
 }  // namespace
 
-bool SetRule(std::string_view name, const SettingValue& value, Rules* rules) {
+bool SetRule(std::string_view name, const SettingValue& value, RuntimeSettings* rules) {
   if (name == "query-timeout") {
     rules->query_timeout = rules->update_timeout = seconds(NumberOf(value));
   } else if (name == "query-memory-mb") {

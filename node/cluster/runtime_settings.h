@@ -16,7 +16,7 @@
 
 namespace quadraft::node {
 
-struct Rules {
+struct RuntimeSettings {
   Duration query_timeout = seconds(60);
   Duration update_timeout = seconds(10);  // And a second for each megabyte of its request.
   size_t query_memory_bytes_max = size_t{1}
@@ -38,7 +38,7 @@ struct Rules {
 };
 
 // The rule that a setting makes; false: that setting is none of these. `value` has passed CheckSetting.
-bool SetRule(std::string_view name, const SettingValue& value, Rules* rules);
+bool SetRule(std::string_view name, const SettingValue& value, RuntimeSettings* rules);
 
 }  // namespace quadraft::node
 

@@ -13,7 +13,7 @@ constexpr size_t kSettingsMax = 256;  // That another node may name.
 
 }  // namespace
 
-Settings::Settings(Env& env, NodeId self, GroupId group, const replica::ReplicaHost& replicas,
+SettingsComparison::SettingsComparison(Env& env, NodeId self, GroupId group, const replica::ReplicaHost& replicas,
                    RpcEndpoint& rpc, TaskScope& tasks, const Values& own)
     : env_(env), self_(self), group_(group), replicas_(replicas), rpc_(rpc), tasks_(tasks) {
   SetOwn(own);
@@ -24,11 +24,11 @@ Settings::Settings(Env& env, NodeId self, GroupId group, const replica::ReplicaH
               });
 }
 
-void Settings::SetOwn(const Values& own) {
+void SettingsComparison::SetOwn(const Values& own) {
   for (const auto& [name, value] : own) own_[name] = Fingerprint64(value);
 }
 
-std::string Settings::Encode(const Fingerprints& fingerprints) {
+std::string SettingsComparison::Encode(const Fingerprints& fingerprints) {
   std::string bytes;
   for (const auto& [name, fingerprint] : fingerprints) {
     PutLengthPrefixed(&bytes, name);
@@ -37,7 +37,7 @@ std::string Settings::Encode(const Fingerprints& fingerprints) {
   return bytes;
 }
 
-bool Settings::Decode(std::string_view bytes, Fingerprints* fingerprints) {
+bool SettingsComparison::Decode(std::string_view bytes, Fingerprints* fingerprints) {
   while (!bytes.empty() && fingerprints->size() < kSettingsMax) {
     std::string_view name;
     uint64_t fingerprint = 0;
@@ -48,7 +48,7 @@ bool Settings::Decode(std::string_view bytes, Fingerprints* fingerprints) {
 }
 
 // Until each has answered, or is too old to know the question.
-Task<void> Settings::AskMembers() {
+Task<void> SettingsComparison::AskMembers() {
   std::set<NodeId> answered = {self_};
   while (true) {
     bool all = !replicas_.raft(group_).configuration().Members().empty();
@@ -70,7 +70,7 @@ Task<void> Settings::AskMembers() {
   }
 }
 
-void Settings::OnSettings(NodeId from, std::string_view bytes) {
+void SettingsComparison::OnSettings(NodeId from, std::string_view bytes) {
   Fingerprints theirs;
   if (!Decode(bytes, &theirs)) return;
   std::vector<std::string> names;
@@ -94,14 +94,14 @@ void Settings::OnSettings(NodeId from, std::string_view bytes) {
   different_[from] = std::move(names);
 }
 
-size_t Settings::MembersThatDiffer() const {
+size_t SettingsComparison::MembersThatDiffer() const {
   size_t count = 0;
   const raft::NodeSet members = replicas_.raft(group_).configuration().Members();
   for (const NodeId node : members) count += different_.count(node);
   return count;
 }
 
-std::string Settings::Json() const {
+std::string SettingsComparison::Json() const {
   std::string rows;
   for (const auto& [node, names] : different_) {
     std::string list;

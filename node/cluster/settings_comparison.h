@@ -25,7 +25,7 @@
 
 namespace quadraft::node {
 
-class Settings {
+class SettingsComparison {
  public:
   using Values =
       std::map<std::string, std::string>;  // By the names of the flags of `quadraft start`.
@@ -33,7 +33,7 @@ class Settings {
       kAskTimeout = seconds(2),
       kAskPause = seconds(5);  // Of one member; until those that did not answer are asked again.
 
-  Settings(Env& env, NodeId self, GroupId group, const replica::ReplicaHost& replicas,
+  SettingsComparison(Env& env, NodeId self, GroupId group, const replica::ReplicaHost& replicas,
            RpcEndpoint& rpc, TaskScope& tasks, const Values& own);
   void Compare() { tasks_.Spawn(AskMembers()); }
   void SetOwn(const Values& own);  // Compare tells the others.

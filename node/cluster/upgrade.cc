@@ -20,7 +20,7 @@ constexpr LogIndex kFoundingEntriesMax{
 }  // namespace
 
 Upgrade::Upgrade(Env& env, NodeId self, Shard& first, replica::ReplicaHost& replicas,
-                 ClusterRecords& records, uint32_t before)
+                 ClusterMetadata& records, uint32_t before)
     : env_(env),
       self_(self),
       shard_(first),

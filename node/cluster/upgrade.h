@@ -21,7 +21,7 @@ class Upgrade {
  public:
   // `before`: the formats that are used while nobody has said anything (replica::kWireVersion...).
   Upgrade(Env& env, NodeId self, Shard& first, replica::ReplicaHost& replicas,
-          ClusterRecords& records, uint32_t before);
+          ClusterMetadata& records, uint32_t before);
 
   // Has the groups use what the state says. Called whenever it may have changed.
   void Follow();
@@ -43,7 +43,7 @@ class Upgrade {
   const NodeId self_;
   Shard& shard_;
   replica::ReplicaHost& replicas_;
-  ClusterRecords& records_;
+  ClusterMetadata& records_;
   const uint32_t before_;
 };
 

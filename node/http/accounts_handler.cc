@@ -133,7 +133,7 @@ void Routes::LoginPage(http::Request request, http::ResponseWriter writer) {
                                                      std::move(writer)));
 }
 
-Task<Status> Routes::MayDo(auth::Right needed, By by) {
+Task<Status> Routes::MayDo(auth::Right needed, PrincipalPtr by) {
   const Status allowed = node_.access_->Check(by, needed);
   if (allowed.ok()) co_return allowed;
   const Status fresh =

@@ -82,7 +82,7 @@ std::string_view TextOf(const http::Request& request, const http::FormFields& fi
 }  // namespace
 
 AuditTrail::AuditTrail(Env& env, NodeId self, AuditTrailOptions options, Shard& first,
-                       ClusterRecords& records, Logins& logins)
+                       ClusterMetadata& records, Logins& logins)
     : env_(env),
       self_(self),
       options_(std::move(options)),

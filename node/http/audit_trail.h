@@ -43,7 +43,7 @@ class AuditTrail : private HeadKeeper {
 
   // `first`: the shard that keeps the records of the cluster.
   AuditTrail(Env& env, NodeId self, AuditTrailOptions options, Shard& first,
-             ClusterRecords& records, Logins& logins);
+             ClusterMetadata& records, Logins& logins);
   Status Start();  // InvalidArgument: the webhook's URL.
 
   // Null: the request has none, whatever comes of it.
@@ -70,7 +70,7 @@ class AuditTrail : private HeadKeeper {
   const NodeId self_;
   const AuditTrailOptions options_;
   Shard& first_;
-  ClusterRecords& records_;
+  ClusterMetadata& records_;
   Logins& logins_;
   std::unique_ptr<AuditLog> log_;
   std::shared_ptr<AuditTrail*> alive_;  // For answers that end after this node does.

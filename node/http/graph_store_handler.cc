@@ -52,12 +52,12 @@ std::string FormatOf(sparql::ResultFormat format) {
   return type.substr(type.find('/') + 1);
 }
 
-Task<StatusOr<ContentTag>> TagAside(Executor& executor, Content content,
+Task<StatusOr<ContentTag>> TagAside(Executor& executor, DatasetView content,
                                     std::optional<rdf::Term> graph) {
   if (!graph) co_return TagOf(content, graph);  // The state knows it.
   // Shared, not on this frame: a worker may still be at it when the frame is destroyed.
   struct Work {
-    Content content;
+    DatasetView content;
     std::optional<rdf::Term> graph;
     StatusOr<ContentTag> tag = ContentTag();
   };
@@ -70,7 +70,7 @@ Task<StatusOr<ContentTag>> TagAside(Executor& executor, Content content,
 }
 
 // Returns false when that cannot be told, or when the user may not read the graph.
-bool IsMissingGraph(const Content& content, const rdf::Term& graph) {
+bool IsMissingGraph(const DatasetView& content, const rdf::Term& graph) {
   if (content.rights != nullptr && !content.rights->graphs.Judge(auth::kRead, graph.value).allowed)
     return false;
   const auto id = content.view->Find(graph);
@@ -148,7 +148,7 @@ Task<void> Routes::StoreRead(sparql::GraphStoreRequest request, http::Headers co
     RespondError(writer, read.status(), request.accept);
     co_return;
   }
-  Content content = *std::move(read);
+  DatasetView content = *std::move(read);
   run.view = content.view;
   if (!request.options.timeout_ms)
     run.deadline = MonotonicTime::max();  // An export takes as long as its reader does.

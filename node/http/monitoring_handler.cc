@@ -60,7 +60,7 @@ Task<void> SendJson(Task<StatusOr<std::string>> work, std::string accept,
   Send(writer, "application/json", *json + "\n");
 }
 
-Task<StatusOr<std::string>> NoteBackup(ClusterRecords& records, WallTime now,
+Task<StatusOr<std::string>> NoteBackup(ClusterMetadata& records, WallTime now,
                                        MonotonicTime deadline) {
   const std::string unix_s = StrCat(now.unix_us / 1'000'000);
   std::vector<txn::RecordChange> changes;

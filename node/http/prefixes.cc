@@ -56,7 +56,7 @@ Task<StatusOr<StoredPrefixes::Table>> StoredPrefixes::Read(MonotonicTime deadlin
   co_return table;
 }
 
-Status StoredPrefixes::CheckRight(const By& by, auth::Action action) {
+Status StoredPrefixes::CheckRight(const PrincipalPtr& by, auth::Action action) {
   if (by == nullptr && access_.required()) {
     return Status(absl::StatusCode::kUnauthenticated, "this cluster requires a login");
   }
@@ -66,7 +66,7 @@ Status StoredPrefixes::CheckRight(const By& by, auth::Action action) {
                        auth::NameOf(action), " on all graphs, which ", by->name, " lacks"));
 }
 
-Task<Status> StoredPrefixes::Set(std::string prefix, std::string iri, By by,
+Task<Status> StoredPrefixes::Set(std::string prefix, std::string iri, PrincipalPtr by,
                                  MonotonicTime deadline) {
   QR_CO_RETURN_IF_ERROR(CheckPrefixEntry(prefix, iri));
   QR_CO_ASSIGN_OR_RETURN(const Table table, co_await Read(deadline));
@@ -87,7 +87,7 @@ Task<Status> StoredPrefixes::Set(std::string prefix, std::string iri, By by,
   co_return co_await records_.Change(std::move(changes), deadline);
 }
 
-Task<Status> StoredPrefixes::Remove(std::optional<std::string> prefix, By by,
+Task<Status> StoredPrefixes::Remove(std::optional<std::string> prefix, PrincipalPtr by,
                                     MonotonicTime deadline) {
   QR_CO_ASSIGN_OR_RETURN(const Table table, co_await Read(deadline));
   std::vector<txn::RecordChange> changes;

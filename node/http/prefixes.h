@@ -33,7 +33,7 @@ class StoredPrefixes {
  public:
   using Table = std::map<std::string, std::string>;  // From a prefix to its namespace.
 
-  StoredPrefixes(Shard& first, ClusterRecords& records, Access& access,
+  StoredPrefixes(Shard& first, ClusterMetadata& records, Access& access,
                  const QueryResources& resources)
       : first_(first), records_(records), access_(access), resources_(resources) {}
 
@@ -42,16 +42,16 @@ class StoredPrefixes {
 
   // Prefixes belong to the whole dataset. Adding one needs the insert right on all graphs, removing
   // one the delete right, and changing one both. A call that changes nothing needs neither. The
-  // other errors are those of ClusterRecords::Change.
-  Task<Status> Set(std::string prefix, std::string iri, By by, MonotonicTime deadline);
+  // other errors are those of ClusterMetadata::Change.
+  Task<Status> Set(std::string prefix, std::string iri, PrincipalPtr by, MonotonicTime deadline);
   // Removes all prefixes when none is given.
-  Task<Status> Remove(std::optional<std::string> prefix, By by, MonotonicTime deadline);
+  Task<Status> Remove(std::optional<std::string> prefix, PrincipalPtr by, MonotonicTime deadline);
 
  private:
-  Status CheckRight(const By& by, auth::Action action);
+  Status CheckRight(const PrincipalPtr& by, auth::Action action);
 
   Shard& first_;
-  ClusterRecords& records_;
+  ClusterMetadata& records_;
   Access& access_;
   const QueryResources& resources_;
 };

@@ -283,12 +283,12 @@ Task<void> Routes::Update(sparql::ProtocolRequest decoded, http::Request request
   co_await Mutate(std::move(mutation), time, accept, Success(), std::move(writer));
 }
 
-Task<void> Routes::Try(proto::MutationRequest request, By by, MonotonicTime deadline, std::string accept, std::string_view warning,
+Task<void> Routes::Try(proto::MutationRequest request, PrincipalPtr by, MonotonicTime deadline, std::string accept, std::string_view warning,
                        http::ResponseWriter writer) {
   sparql::QueryLimits limits = node_.resources_.Limits(node_.env_, deadline);
   std::string blank_prefix = node_.mutations_->FreshBlankPrefix();
   const bool counted = co_await MayLearnCounts(node_.env_.executor(), *node_.access_, &request);
-  const auto tried = co_await TryUpdate(node_.env_, *node_.queries_, *node_.remote_, std::move(request), std::move(blank_prefix), std::move(by),
+  const auto tried = co_await DryRun(node_.env_, *node_.queries_, *node_.remote_, std::move(request), std::move(blank_prefix), std::move(by),
                                         std::move(limits));
   if (!tried.ok()) {
     RespondError(writer, tried.status(), accept);

@@ -42,7 +42,7 @@ class Routes {
   Task<Status> Judge(auth::Right needed, http::Request* request, http::Headers* answer);
   Task<Status> JudgeByWhatIsKnown(auth::Right needed, http::Request* request, http::Headers* answer);
   // As Access::Check, but nobody is refused for what this node has not heard of yet.
-  Task<Status> MayDo(auth::Right needed, By by);
+  Task<Status> MayDo(auth::Right needed, PrincipalPtr by);
   void Dispatch(const Path& path, http::Request request, http::ResponseWriter writer);
   void LoginPage(http::Request request, http::ResponseWriter writer);
   void AccountsPage(http::Request request, http::ResponseWriter writer);
@@ -54,7 +54,7 @@ class Routes {
   void Query(sparql::ProtocolRequest request, std::string base, bool head_only, http::ResponseWriter writer);
   void Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only, http::ResponseWriter writer);
   Task<void> Update(sparql::ProtocolRequest decoded, http::Request request, http::ResponseWriter writer);
-  Task<void> Try(proto::MutationRequest request, By by, MonotonicTime deadline, std::string accept, std::string_view warning,
+  Task<void> Try(proto::MutationRequest request, PrincipalPtr by, MonotonicTime deadline, std::string accept, std::string_view warning,
                  http::ResponseWriter writer);
   void Describe(const http::Request& request, http::ResponseWriter writer);
   void Store(http::Request request, http::ResponseWriter writer);
@@ -112,7 +112,7 @@ class Routes {
   // With the node's bounds and the request's.
   QueryRequest NewQuery(sparql::ResultFormat format, const sparql::RequestOptions& options) const;
 
-  const Rules& CurrentRules() const { return node_.rules_->Now(); }
+  const RuntimeSettings& CurrentRules() const { return node_.rules_->Now(); }
 
   Node& node_;
   RequestDecoder decoder_;

@@ -365,7 +365,7 @@ replica::GroupStatus Sum(const std::vector<replica::GroupStatus>& groups) {
 std::vector<Gauge> Gauges(const GaugeSources& s) {
   const std::vector<replica::GroupStatus> groups = Statuses(s.replicas);
   replica::GroupStatus sum = Sum(groups);
-  sum.counters.stale_reads += s.moments_reused;
+  sum.counters.stale_reads += s.snapshots_reused;
   const store::StateStats state = StatsOf(s.shards);
   uint64_t apply_lag = 0;
   for (const replica::GroupStatus& group : groups)

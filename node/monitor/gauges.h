@@ -44,7 +44,7 @@ struct GaugeSources {
   bool disk_read_only = false;
   std::optional<MachineStats> machine;
   std::map<std::string, int64_t> certificate_ends;  // As NodeOptions has them.
-  uint64_t moments_reused = 0;  // Bounded reads of several shards that asked no other node.
+  uint64_t snapshots_reused = 0;  // Bounded reads of several shards that asked no other node.
 };
 std::vector<Gauge> Gauges(const GaugeSources& sources);
 

@@ -32,7 +32,7 @@ void Add(std::vector<Gauge>* out, std::string_view name, std::string_view help, 
 
 void AddAlerts(const alerts::Engine& engine, std::vector<Gauge>* out) {
   for (const alerts::Receiver& receiver : engine.config()->receivers) {
-    const alerts::Couriers::Stats stats = engine.couriers().StatsOf(receiver.name);
+    const alerts::Notifiers::Stats stats = engine.notifiers().StatsOf(receiver.name);
     for (const auto& [outcome, count] :
          {std::pair("delivered", stats.delivered), std::pair("failed", stats.failed)}) {
       Add(out, "quadraft_alert_messages_total",
@@ -127,7 +127,7 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
       .machine = node_.options_.machine ? std::optional(node_.options_.machine()) : std::nullopt,
       .certificate_ends = node_.options_.certificate_ends ? node_.options_.certificate_ends()
                                                           : std::map<std::string, int64_t>(),
-      .moments_reused = node_.moments_ != nullptr ? node_.moments_->reused() : 0};
+      .snapshots_reused = node_.moments_ != nullptr ? node_.moments_->reused() : 0};
   std::vector<Gauge> out = Gauges(sources);
   Add(&out, "quadraft_settings_differ",
       "Members whose settings differ from this node's where they must be equal.",

@@ -30,33 +30,33 @@ Task<void> Wakeup::Until(MonotonicTime time) {
   state_->woken = false;
 }
 
-Duration QueryTurns::Pause() const {
+Duration AdmissionQueue::Pause() const {
   if (working_ < kWorkingFreely) return Duration(0);
   const int64_t beyond = static_cast<int64_t>(working_ + 1 - kWorkingFreely);
   return std::min(kPauseMax, kPause * (beyond * beyond));
 }
 
 // A quarter is for those that are at work already.
-bool QueryTurns::HasRoom() const {
+bool AdmissionQueue::HasRoom() const {
   return memory_ == nullptr || memory_->used_bytes() <= memory_->bytes_max() / 4 * 3;
 }
 
-bool QueryTurns::MayBegin() const {
+bool AdmissionQueue::MayBegin() const {
   if (working_ == 0) return true;
   return HasRoom() && env_.clock().Now() - last_let_in_ >= Pause();
 }
 
-void QueryTurns::LetIn() {
+void AdmissionQueue::LetIn() {
   ++working_;
   last_let_in_ = env_.clock().Now();
 }
 
-void QueryTurns::End() {
+void AdmissionQueue::End() {
   --working_;
   Admit();
 }
 
-void QueryTurns::Admit() {
+void AdmissionQueue::Admit() {
   while (!line_.empty() && MayBegin()) {
     const std::shared_ptr<Waiting> next = std::move(line_.front());
     line_.pop_front();
@@ -90,11 +90,11 @@ void QueryTurn::End() {
 }
 
 Task<Status> QueryTurn::Wait(std::shared_ptr<Wakeup> wakeup, const sparql::QueryLimits& limits) {
-  if (turns_->line_.size() >= QueryTurns::kWaitingMax) {
+  if (turns_->line_.size() >= AdmissionQueue::kWaitingMax) {
     co_return Unavailable("this node is busy: ", turns_->working(), " queries are at work and ",
-                          QueryTurns::kWaitingMax, " more wait for their turn");
+                          AdmissionQueue::kWaitingMax, " more wait for their turn");
   }
-  const auto waiting = std::make_shared<QueryTurns::Waiting>(QueryTurns::Waiting{wakeup});
+  const auto waiting = std::make_shared<AdmissionQueue::Waiting>(AdmissionQueue::Waiting{wakeup});
   turns_->line_.push_back(waiting);
   turns_->Admit();
   while (!waiting->admitted) {

@@ -54,7 +54,7 @@ class Wakeup {
   const std::shared_ptr<State> state_;  // Closures that come late find it.
 };
 
-class QueryTurns {
+class AdmissionQueue {
  public:
   static constexpr size_t kWorkingFreely = 4;
   static constexpr Duration kPause = milliseconds(10);  // Before the first one beyond that.
@@ -64,7 +64,7 @@ class QueryTurns {
       milliseconds(50);  // Between looks whether there is room again.
 
   // `memory` may be null.
-  QueryTurns(Env& env, std::shared_ptr<sparql::MemoryPool> memory)
+  AdmissionQueue(Env& env, std::shared_ptr<sparql::MemoryPool> memory)
       : env_(env), memory_(std::move(memory)) {}
 
   size_t working() const { return working_; }
@@ -96,7 +96,7 @@ class QueryTurns {
 // One query's. Ends with it.
 class QueryTurn {
  public:
-  explicit QueryTurn(QueryTurns* turns) : turns_(turns) {}
+  explicit QueryTurn(AdmissionQueue* turns) : turns_(turns) {}
   QueryTurn(const QueryTurn&) = delete;
   ~QueryTurn() {
     if (working_) turns_->End();
@@ -109,7 +109,7 @@ class QueryTurn {
   void End();
 
  private:
-  QueryTurns* const turns_;
+  AdmissionQueue* const turns_;
   bool working_ = false;
 };
 

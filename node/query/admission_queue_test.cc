@@ -18,13 +18,13 @@ struct Program : sim::Program {
       : env(world), memory(std::make_shared<sparql::MemoryPool>(kMemory)), turns(env, memory) {}
   Env& env;
   std::shared_ptr<sparql::MemoryPool> memory;
-  QueryTurns turns;
+  AdmissionQueue turns;
   TaskScope tasks;
 };
 
-class QueryTurnsTest : public testing::Test {
+class AdmissionQueueTest : public testing::Test {
  protected:
-  QueryTurnsTest() {
+  AdmissionQueueTest() {
     world_
         .AddProcess(kNode, "node",
                     [this](Env& env) {
@@ -74,27 +74,27 @@ class QueryTurnsTest : public testing::Test {
   size_t working_max_ = 0;
 };
 
-TEST_F(QueryTurnsTest, ManyTakeTurnsInTheirOrder) {
+TEST_F(AdmissionQueueTest, ManyTakeTurnsInTheirOrder) {
   constexpr size_t kMany = 100;
   for (size_t i = 0; i < kMany; ++i) Begin(milliseconds(200));
-  EXPECT_EQ(program_->turns.working(), QueryTurns::kWorkingFreely);
+  EXPECT_EQ(program_->turns.working(), AdmissionQueue::kWorkingFreely);
   world_.RunFor(seconds(30));
   ASSERT_EQ(order_.size(), kMany);
   for (size_t i = 0; i < kMany; ++i) EXPECT_EQ(order_[i], queries_[i].get()) << i;
-  EXPECT_LT(working_max_, 4 * QueryTurns::kWorkingFreely);
+  EXPECT_LT(working_max_, 4 * AdmissionQueue::kWorkingFreely);
   EXPECT_EQ(program_->turns.working(), 0u);
 }
 
-TEST_F(QueryTurnsTest, ThoseThatNeverEndHoldUpNobodyForLong) {
-  for (size_t i = 0; i < 2 * QueryTurns::kWorkingFreely; ++i) Begin(seconds(1000));
+TEST_F(AdmissionQueueTest, ThoseThatNeverEndHoldUpNobodyForLong) {
+  for (size_t i = 0; i < 2 * AdmissionQueue::kWorkingFreely; ++i) Begin(seconds(1000));
   world_.RunFor(seconds(5));
-  EXPECT_EQ(program_->turns.working(), 2 * QueryTurns::kWorkingFreely);
+  EXPECT_EQ(program_->turns.working(), 2 * AdmissionQueue::kWorkingFreely);
   const Query& next = Begin(milliseconds(1));
   world_.RunFor(milliseconds(1));
   EXPECT_TRUE(next.ended) << "the last one was let in long ago";
 }
 
-TEST_F(QueryTurnsTest, WaitingEnds) {
+TEST_F(AdmissionQueueTest, WaitingEnds) {
   for (size_t i = 0; i < 100; ++i) Begin(seconds(10));
   const Query& late = Begin(seconds(1), /*timeout=*/milliseconds(500));
   Query& cancelled = Begin(seconds(1));
@@ -110,13 +110,13 @@ TEST_F(QueryTurnsTest, WaitingEnds) {
   EXPECT_TRUE(absl::IsCancelled(*cancelled.began)) << *cancelled.began;
 
   const size_t waiting = program_->turns.waiting();
-  for (size_t i = waiting; i < QueryTurns::kWaitingMax; ++i) Begin(seconds(1));
+  for (size_t i = waiting; i < AdmissionQueue::kWaitingMax; ++i) Begin(seconds(1));
   const Query& refused = Begin(seconds(1));
   ASSERT_TRUE(refused.began.has_value()) << "at once";
   EXPECT_TRUE(absl::IsUnavailable(*refused.began)) << *refused.began;
 }
 
-TEST_F(QueryTurnsTest, WithoutRoomOnlyOneWorks) {
+TEST_F(AdmissionQueueTest, WithoutRoomOnlyOneWorks) {
   ASSERT_TRUE(program_->memory->Take(kMemory - 1));
   for (int i = 0; i < 3; ++i) Begin(seconds(1));
   world_.RunFor(milliseconds(900));
@@ -124,7 +124,7 @@ TEST_F(QueryTurnsTest, WithoutRoomOnlyOneWorks) {
   world_.RunFor(milliseconds(200));
   EXPECT_EQ(order_.size(), 2u);
   program_->memory->Give(kMemory - 1);
-  world_.RunFor(2 * QueryTurns::kMemoryPause);
+  world_.RunFor(2 * AdmissionQueue::kMemoryPause);
   EXPECT_EQ(order_.size(), 3u);
 }
 

@@ -107,7 +107,7 @@ struct Queries::Answering {
   Duration waited{0};  // For its client to read.
 };
 
-Queries::Queries(Env& env, Shards& shards, Moments* moments, Remote& remote, Metrics& metrics, QueryResources resources)
+Queries::Queries(Env& env, Shards& shards, CrossShardSnapshots* moments, Remote& remote, Metrics& metrics, QueryResources resources)
     : env_(env),
       shards_(shards),
       moments_(moments),
@@ -193,7 +193,7 @@ Task<void> Queries::NoteSlow(Duration took, const Running& running, std::string_
               .plan = std::move(step->plan)});
 }
 
-Task<StatusOr<Content>> Queries::Read(Freshness freshness, MonotonicTime deadline, By by) {
+Task<StatusOr<DatasetView>> Queries::Read(Freshness freshness, MonotonicTime deadline, PrincipalPtr by) {
   sparql::QueryLimits limits;
   limits.clock = &env_.clock();
   limits.deadline = deadline;
@@ -202,9 +202,9 @@ Task<StatusOr<Content>> Queries::Read(Freshness freshness, MonotonicTime deadlin
   co_return co_await ReadFor(std::move(by), freshness, limits, wakeup, std::move(everything));
 }
 
-Task<StatusOr<Content>> Queries::ReadFor(By by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
-                                         std::vector<txn::ReadPattern> looked_at) {
-  QR_CO_ASSIGN_OR_RETURN(Content content, co_await Read(freshness, limits, wakeup, std::move(looked_at)));
+Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
+                                         std::vector<txn::ReadPattern> read_set) {
+  QR_CO_ASSIGN_OR_RETURN(DatasetView content, co_await Read(freshness, limits, wakeup, std::move(read_set)));
   if (by == nullptr && resources_.access->required()) {
     co_return Status(absl::StatusCode::kUnauthenticated, "whoever asks has to log in: who is there?");  // This node had not heard of it.
   }
@@ -237,8 +237,8 @@ Task<Status> Queries::Barrier(Shard& shard, Freshness freshness, const sparql::Q
   co_return **barrier;
 }
 
-Task<StatusOr<Content>> Queries::Read(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
-                                      std::vector<txn::ReadPattern> looked_at) {
+Task<StatusOr<DatasetView>> Queries::Read(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
+                                      std::vector<txn::ReadPattern> read_set) {
   const bool local = freshness.consistency == sparql::Consistency::kLocal, witness = shards_.first().is_witness();
   if (local && !witness && caught_up_) {
     if (!caught_up_()) co_return Unavailable("this node is joining, and does not have the cluster's data yet; retry, or ask another node");
@@ -246,15 +246,15 @@ Task<StatusOr<Content>> Queries::Read(Freshness freshness, const sparql::QueryLi
   }
   if (moments_ == nullptr || witness) {
     QR_CO_RETURN_IF_ERROR(co_await WaitFor(freshness, limits, std::move(wakeup)));  // A witness refuses here.
-    co_return Content::Of(shards_.first().state());
+    co_return DatasetView::Of(shards_.first().state());
   }
-  if (local) co_return moments_->Local(looked_at);
+  if (local) co_return moments_->Local(read_set);
   const MonotonicTime until = std::min(limits.deadline, env_.clock().Now() + kMomentPatience);
-  StatusOr<Moment> moment;
+  StatusOr<ReadSnapshot> moment;
   if (freshness.consistency == sparql::Consistency::kBounded) {
-    moment = co_await moments_->TakeRecent(std::move(looked_at), freshness.bound, until);
+    moment = co_await moments_->TakeRecent(std::move(read_set), freshness.bound, until);
   } else {
-    moment = co_await moments_->Take(std::move(looked_at), until);
+    moment = co_await moments_->Take(std::move(read_set), until);
   }
   if (!moment.ok()) co_return NotFreshEnough(freshness, moment.status());
   QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
@@ -338,9 +338,9 @@ Task<Status> Queries::Answer(sparql::Query query, bool lookup, Answering& a) {
   auto view = a.request.view;
   if (view == nullptr) {
     const trace::Span span(resources_.tracer, traced, "read barrier");
-    std::vector<txn::ReadPattern> looked_at;
-    if (moments_ != nullptr) looked_at = LooksAt(query);
-    QR_CO_ASSIGN_OR_RETURN(Content content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(looked_at)));
+    std::vector<txn::ReadPattern> read_set;
+    if (moments_ != nullptr) read_set = ReadSetOf(query);
+    QR_CO_ASSIGN_OR_RETURN(DatasetView content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set)));
     view = std::move(content.view);
     // To pass over what is hidden may take long.
     lookup = lookup && (content.rights == nullptr || content.rights->graphs.Everywhere(auth::kRead));

@@ -43,7 +43,7 @@ struct QueryRequest {
   Freshness freshness;
   bool not_found_when_empty = false;  // Graph Store GET of a graph that does not exist.
   bool head_only = false;
-  By by;                              // For whom it is asked.
+  PrincipalPtr by;                              // For whom it is asked.
   std::string accept;                 // Of the request, for the form of errors.
   std::string text;                   // For those who look at what is running.
   std::optional<sparql::ExplainForm> explain;
@@ -58,13 +58,13 @@ class Queries {
   static constexpr size_t kShownTextBytesMax = 4096;
 
   // `moments`: null in a cluster with one shard.
-  Queries(Env& env, Shards& shards, Moments* moments, Remote& remote, Metrics& metrics, QueryResources resources);
+  Queries(Env& env, Shards& shards, CrossShardSnapshots* moments, Remote& remote, Metrics& metrics, QueryResources resources);
 
   // Answers through `writer`, always. An error after the answer has begun breaks it off visibly.
   Task<void> Serve(sparql::Query query, QueryRequest request, http::ResponseWriter writer);
 
   // The dataset as fresh as that, as far as `by` may read it; or why it is not to be had in time.
-  Task<StatusOr<Content>> Read(Freshness freshness, MonotonicTime deadline, By by);
+  Task<StatusOr<DatasetView>> Read(Freshness freshness, MonotonicTime deadline, PrincipalPtr by);
 
   // Refuses consistency=local until `caught_up` has returned true. A node that has just joined may have data and lack the cluster's
   // settings and rights.
@@ -100,11 +100,11 @@ class Queries {
   sparql::QueryLimits Limits(const QueryRequest& request, const Running& running);
   Task<Status> Barrier(Shard& shard, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup);
   // Of several shards: quads that match none of `looked_at` may be of another moment.
-  Task<StatusOr<Content>> Read(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
-                               std::vector<txn::ReadPattern> looked_at);
+  Task<StatusOr<DatasetView>> Read(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
+                               std::vector<txn::ReadPattern> read_set);
   // The same, as far as `by` may read it.
-  Task<StatusOr<Content>> ReadFor(By by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
-                                  std::vector<txn::ReadPattern> looked_at);
+  Task<StatusOr<DatasetView>> ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
+                                  std::vector<txn::ReadPattern> read_set);
   Task<Status> WaitFor(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup);
   Task<Status> Answer(sparql::Query query, bool lookup, Answering& answering);
   Task<void> Begin(sparql::Query query, std::shared_ptr<const store::ReadView> view, bool lookup, size_t piece_bytes,
@@ -114,12 +114,12 @@ class Queries {
 
   Env& env_;
   Shards& shards_;
-  Moments* const moments_;
+  CrossShardSnapshots* const moments_;
   Remote& remote_;
   Metrics& metrics_;
   const QueryResources resources_;
   Random& random_;
-  QueryTurns turns_;
+  AdmissionQueue turns_;
   SlowQueries slow_;
   std::map<uint64_t, Running> running_;  // By id, in order of arrival.
   uint64_t last_id_ = 0;

@@ -11,7 +11,7 @@ sparql::QueryLimits QueryResources::Limits(Env& env, MonotonicTime deadline) con
   sparql::QueryLimits limits;
   limits.clock = &env.clock();
   limits.deadline = deadline;
-  const Rules& now = rules->Now();
+  const RuntimeSettings& now = rules->Now();
   const bool bounded = !QR_MUTANT("query-memory-not-bounded");
   limits.memory_bytes_max = bounded ? now.query_memory_bytes_max : SIZE_MAX;
   if (bounded) limits.pool = memory;

@@ -18,9 +18,9 @@ namespace quadraft::node {
 struct QueryResources {
   std::shared_ptr<sparql::MemoryPool> memory;  // Of all together,
   std::shared_ptr<sparql::SpillSpace> spill;   // and on disk.
-  LiveRules* rules = nullptr;                  // What one may have of both.
+  LiveSettings* rules = nullptr;                  // What one may have of both.
   Access* access = nullptr;                    // Who may read and write what,
-  class Vouching* vouching = nullptr;          // and who says so to other nodes.
+  class RequestSigner* signer = nullptr;          // and who says so to other nodes.
   trace::Tracer* tracer = nullptr;             // Null: nothing is traced.
   std::function<Status()> check_room;          // Asked before data are added (node/shard/disk_space.h); null: there is room.
 

@@ -6,7 +6,7 @@
 
 namespace quadraft::node {
 
-std::vector<txn::ReadPattern> LooksAt(const sparql::Query& query) {
+std::vector<txn::ReadPattern> ReadSetOf(const sparql::Query& query) {
   const bool wider =
       query.form == sparql::QueryForm::kDescribe || query.entailment != sparql::Entailment::kSimple;
   if (query.pattern == nullptr || wider) return {{}};

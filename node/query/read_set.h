@@ -14,7 +14,7 @@ namespace quadraft::node {
 // A read set names at most this many subjects. A request with more reads the whole dataset.
 inline constexpr size_t kReadSetSubjectsMax = 64;
 
-std::vector<txn::ReadPattern> LooksAt(const sparql::Query& query);
+std::vector<txn::ReadPattern> ReadSetOf(const sparql::Query& query);
 
 }  // namespace quadraft::node
 

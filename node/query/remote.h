@@ -44,7 +44,7 @@ class Remote {
   using Flag = std::shared_ptr<std::atomic<bool>>;
 
   // `rules`: whom it may ask. `tracer` may be null.
-  Remote(Env& env, RemoteOptions options, LiveRules& rules, trace::Tracer* tracer = nullptr)
+  Remote(Env& env, RemoteOptions options, LiveSettings& rules, trace::Tracer* tracer = nullptr)
       : env_(env), options_(std::move(options)), rules_(rules), tracer_(tracer) {}
 
   bool federates() const { return !rules_.services().empty(); }
@@ -76,7 +76,7 @@ class Remote {
 
   Env& env_;
   const RemoteOptions options_;
-  LiveRules& rules_;
+  LiveSettings& rules_;
   trace::Tracer* const tracer_;
   size_t under_way_ = 0;
 };

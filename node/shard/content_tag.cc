@@ -45,7 +45,7 @@ StatusOr<std::optional<Hash128>> DigestOf(const store::ReadView& view, const rdf
 
 }  // namespace
 
-StatusOr<ContentTag> TagOf(const Content& content, const std::optional<rdf::Term>& graph) {
+StatusOr<ContentTag> TagOf(const DatasetView& content, const std::optional<rdf::Term>& graph) {
   if (!graph)
     return ContentTag{.text = content.digest.ToHex(), .exists = content.quads > 0, .depends = {}};
   ContentTag tag{.text = {}, .exists = false, .depends = {.graph = *graph}};
@@ -87,7 +87,7 @@ proto::Condition ConditionOf(const sparql::Preconditions& conditions,
   return condition;
 }
 
-Status CheckCondition(const proto::Condition& condition, const Content& content,
+Status CheckCondition(const proto::Condition& condition, const DatasetView& content,
                       std::vector<txn::ReadPattern>* reads) {
   if (condition.match().empty() && condition.none_match().empty()) return OkStatus();
   std::optional<rdf::Term> graph;

@@ -30,7 +30,7 @@ inline constexpr uint64_t kTaggedQuadsMax = 10'000;
 inline constexpr uint64_t kTaggedBytesMax = 16u << 20;  // Of their terms.
 
 // All that a tag is made of, at one index. May be handed to an Offload worker.
-struct Content {
+struct DatasetView {
   std::shared_ptr<const store::ReadView> view;
   Hash128 digest;  // Of all quads.
   uint64_t quads = 0;
@@ -38,7 +38,7 @@ struct Content {
   bool exact = true;
   // Of whoever it was read for; null: everything is allowed (node/auth/access.h).
   std::shared_ptr<const auth::Rights> rights = nullptr;
-  static Content Of(const store::GraphState& state) {
+  static DatasetView Of(const store::GraphState& state) {
     return {state.LatestView(), state.content_digest(), state.quad_count()};
   }
 };
@@ -49,7 +49,7 @@ struct ContentTag {
   txn::ReadPattern depends;  // Quads that change the tag when they come or go.
 };
 // Of a graph, or with nullopt of the whole dataset. Reads up to kTaggedQuadsMax quads.
-StatusOr<ContentTag> TagOf(const Content& content, const std::optional<rdf::Term>& graph);
+StatusOr<ContentTag> TagOf(const DatasetView& content, const std::optional<rdf::Term>& graph);
 
 // The tag of a graph that holds these quads and no others, for who has just written them.
 class TagOfQuads {
@@ -76,7 +76,7 @@ proto::Condition ConditionOf(const sparql::Preconditions& conditions,
 
 // FailedPrecondition: it does not hold, which the quads that match *reads decided. No condition
 // always holds.
-Status CheckCondition(const proto::Condition& condition, const Content& content,
+Status CheckCondition(const proto::Condition& condition, const DatasetView& content,
                       std::vector<txn::ReadPattern>* reads);
 
 }  // namespace quadraft::node

@@ -21,7 +21,7 @@ bool ReadsWholeDataset(const std::vector<txn::ReadPattern>& reads) {
 
 }  // namespace
 
-std::vector<size_t> Moments::ShardsOf(const std::vector<txn::ReadPattern>& reads) const {
+std::vector<size_t> CrossShardSnapshots::ShardsOf(const std::vector<txn::ReadPattern>& reads) const {
   std::vector<size_t> shards;
   for (const txn::ReadPattern& pattern : reads) {
     if (!pattern.subject) {
@@ -36,13 +36,13 @@ std::vector<size_t> Moments::ShardsOf(const std::vector<txn::ReadPattern>& reads
   return shards;
 }
 
-Task<StatusOr<Moment>> Moments::Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline) {
+Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline) {
   auto locks = std::make_shared<txn::Footprint>();
   locks->AddReads(reads);
   const std::vector<size_t> asked = ShardsOf(reads);
   while (true) {
     const MonotonicTime begun = env_.clock().Now();
-    QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await oracle_.Grant(deadline));
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await oracle_.AllocateTimestamp(deadline));
     const MonotonicTime until = std::min(deadline, env_.clock().Now() + kAttemptTimeout);
     auto taken = co_await TakeAt(at, asked, locks, until);
     if (taken.ok() && ReadsWholeDataset(reads) && (!whole_ || whole_->asked < begun)) {
@@ -57,7 +57,7 @@ Task<StatusOr<Moment>> Moments::Take(std::vector<txn::ReadPattern> reads, Monoto
   }
 }
 
-Task<StatusOr<Moment>> Moments::TakeAt(Timestamp at, std::vector<size_t> asked,
+Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeAt(Timestamp at, std::vector<size_t> asked,
                                        std::shared_ptr<const txn::Footprint> locks,
                                        MonotonicTime deadline) {
   std::vector<std::shared_ptr<const store::ReadView>> views(shards_.size());
@@ -70,10 +70,10 @@ Task<StatusOr<Moment>> Moments::TakeAt(Timestamp at, std::vector<size_t> asked,
       QR_CO_ASSIGN_OR_RETURN(views[asked[i]], shard.state().ViewAt(at));
     }
   }
-  co_return Moment{.at = at, .content = ContentOf(std::move(views), at)};
+  co_return ReadSnapshot{.at = at, .content = ContentOf(std::move(views), at)};
 }
 
-Task<Status> Moments::WaitFor(Shard& shard, LogIndex index,
+Task<Status> CrossShardSnapshots::WaitFor(Shard& shard, LogIndex index,
                               std::shared_ptr<const txn::Footprint> locks, Timestamp at,
                               MonotonicTime deadline) {
   const store::GraphState& state = shard.state();
@@ -92,10 +92,10 @@ Task<Status> Moments::WaitFor(Shard& shard, LogIndex index,
 }
 
 // A null view stands for a shard that is not read, and may be of any moment.
-Content Moments::ContentOf(std::vector<std::shared_ptr<const store::ReadView>> views,
+DatasetView CrossShardSnapshots::ContentOf(std::vector<std::shared_ptr<const store::ReadView>> views,
                            Timestamp at) const {
   std::vector<store::UnionView::Part> parts;
-  Content content;
+  DatasetView content;
   Timestamp written;  // Unlike `at`, it stays the same while nothing is written.
   for (size_t i = 0; i < shards_.size(); ++i) {
     const store::GraphState& state = shards_[i].state();
@@ -112,7 +112,7 @@ Content Moments::ContentOf(std::vector<std::shared_ptr<const store::ReadView>> v
   return content;
 }
 
-StatusOr<Content> Moments::ContentAt(Timestamp at) const {
+StatusOr<DatasetView> CrossShardSnapshots::ContentAt(Timestamp at) const {
   std::vector<std::shared_ptr<const store::ReadView>> views(shards_.size());
   for (size_t i = 0; i < shards_.size(); ++i) {
     QR_ASSIGN_OR_RETURN(views[i], shards_[i].state().ViewAt(at));
@@ -120,27 +120,27 @@ StatusOr<Content> Moments::ContentAt(Timestamp at) const {
   return ContentOf(std::move(views), at);
 }
 
-void Moments::Renew() {
+void CrossShardSnapshots::Renew() {
   if (!std::exchange(renewing_, true)) tasks_.Spawn(TakeWhole());
 }
 
-Task<void> Moments::TakeWhole() {
+Task<void> CrossShardSnapshots::TakeWhole() {
   std::vector<txn::ReadPattern> everything(1);
   const auto taken = co_await Take(std::move(everything), env_.clock().Now() + kRenewTimeout);
   taken.IgnoreError();  // The next read that needs one tries again.
   renewing_ = false;
 }
 
-Task<StatusOr<Moment>> Moments::TakeRecent(std::vector<txn::ReadPattern> reads, Duration bound,
+Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeRecent(std::vector<txn::ReadPattern> reads, Duration bound,
                                            MonotonicTime deadline) {
   if (const std::optional<Whole> whole = whole_) {
     const Duration age = env_.clock().Now() - whole->asked;
     if (age <= raft::LocalBound(bound, clock_drift_ppm_max_)) {
-      StatusOr<Content> content = ContentAt(whole->at);
+      StatusOr<DatasetView> content = ContentAt(whole->at);
       if (content.ok() && content->exact) {
         if (age > bound / 2) Renew();
         ++reused_;
-        co_return Moment{.at = whole->at, .content = *std::move(content)};
+        co_return ReadSnapshot{.at = whole->at, .content = *std::move(content)};
       }
     }
   }
@@ -149,13 +149,13 @@ Task<StatusOr<Moment>> Moments::TakeRecent(std::vector<txn::ReadPattern> reads, 
   co_return co_await Take(std::move(reads), deadline);
 }
 
-Content Moments::Local(const std::vector<txn::ReadPattern>& reads) {
+DatasetView CrossShardSnapshots::Local(const std::vector<txn::ReadPattern>& reads) {
   std::optional<Timestamp> partial;
   if (ShardsOf(reads).size() > 1) {
     partial = partial_commits_.OldestAbove(whole_ ? whole_->at : Timestamp{});
   }
   if (partial) {
-    StatusOr<Content> content = ContentAt(partial->Previous());
+    StatusOr<DatasetView> content = ContentAt(partial->Previous());
     // A commit that never completes here, as after `recover`, must not hold reads back for ever.
     if (!whole_ || env_.clock().Now() - whole_->asked > kLocalRenewInterval) Renew();
     if (content.ok()) return *std::move(content);

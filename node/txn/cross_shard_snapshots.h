@@ -26,12 +26,12 @@
 
 namespace quadraft::node {
 
-struct Moment {
+struct ReadSnapshot {
   Timestamp at;
-  Content content;
+  DatasetView content;
 };
 
-class Moments {
+class CrossShardSnapshots {
  public:
   static constexpr Duration kAttemptTimeout = seconds(1);
   static constexpr Duration kRetryDelay = milliseconds(10);
@@ -41,7 +41,7 @@ class Moments {
   static constexpr Duration kLocalRenewInterval = seconds(1);
 
   // `tasks` are destroyed before this object.
-  Moments(Env& env, Shards& shards, Oracle& oracle, Transactions& transactions, TaskScope& tasks,
+  CrossShardSnapshots(Env& env, Shards& shards, Oracle& oracle, Transactions& transactions, TaskScope& tasks,
           int64_t clock_drift_ppm_max)
       : env_(env),
         shards_(shards),
@@ -53,16 +53,16 @@ class Moments {
 
   // Every quad that is looked at must match one of `reads`; {{}}: all. Those of other subjects may be of any moment. Unavailable: some shard
   // could not be read in time.
-  Task<StatusOr<Moment>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline);
+  Task<StatusOr<ReadSnapshot>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline);
   // Like Take, but the moment may miss what was committed within the last `bound`. It returns the
   // last moment of the whole dataset at once if that is recent enough, and renews it in the
   // background after half of the bound.
-  Task<StatusOr<Moment>> TakeRecent(std::vector<txn::ReadPattern> reads, Duration bound,
+  Task<StatusOr<ReadSnapshot>> TakeRecent(std::vector<txn::ReadPattern> reads, Duration bound,
                                     MonotonicTime deadline);
   // Returns what this node has applied, without waiting, at the highest timestamp that shows no
   // transaction in part. A shard that lags lacks whole updates. If some shard no longer keeps that
   // timestamp, each shard is read as it is.
-  Content Local(const std::vector<txn::ReadPattern>& reads);
+  DatasetView Local(const std::vector<txn::ReadPattern>& reads);
 
   // Returns how many calls of TakeRecent were answered without asking another node.
   uint64_t reused() const { return reused_; }
@@ -76,14 +76,14 @@ class Moments {
 
   void Renew();
   Task<void> TakeWhole();
-  StatusOr<Content> ContentAt(Timestamp at) const;
+  StatusOr<DatasetView> ContentAt(Timestamp at) const;
   std::vector<size_t> ShardsOf(const std::vector<txn::ReadPattern>& reads) const;
-  Task<StatusOr<Moment>> TakeAt(Timestamp at, std::vector<size_t> asked,
+  Task<StatusOr<ReadSnapshot>> TakeAt(Timestamp at, std::vector<size_t> asked,
                                 std::shared_ptr<const txn::Footprint> locks,
                                 MonotonicTime deadline);
   Task<Status> WaitFor(Shard& shard, LogIndex index, std::shared_ptr<const txn::Footprint> locks,
                        Timestamp at, MonotonicTime deadline);
-  Content ContentOf(std::vector<std::shared_ptr<const store::ReadView>> views, Timestamp at) const;
+  DatasetView ContentOf(std::vector<std::shared_ptr<const store::ReadView>> views, Timestamp at) const;
 
   Env& env_;
   Shards& shards_;

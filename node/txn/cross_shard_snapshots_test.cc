@@ -14,7 +14,7 @@
 namespace quadraft::node {
 namespace {
 
-class MomentsTest : public testing::Test {
+class CrossShardSnapshotsTest : public testing::Test {
  protected:
   static constexpr int kAccounts = 10;
   static constexpr NodeId kWriter{1}, kOther{2}, kReader{3};
@@ -85,7 +85,7 @@ class MomentsTest : public testing::Test {
   int open_ = 0, sent_ = 0, done_ = 0;
 };
 
-TEST_F(MomentsTest, BoundedAndLocalReadsNeverShowHalfATransfer) {
+TEST_F(CrossShardSnapshotsTest, BoundedAndLocalReadsNeverShowHalfATransfer) {
   for (const NodeId node : {kWriter, kOther, kReader}) KeepWriting(node, Transfer);
   for (uint64_t i = 0; i < 600; ++i) {
     const char* const parameters = i % 4 == 0 ? "max-staleness=50" : "consistency=local";
@@ -94,7 +94,7 @@ TEST_F(MomentsTest, BoundedAndLocalReadsNeverShowHalfATransfer) {
   EXPECT_GT(done_, 20);
 }
 
-TEST_F(MomentsTest, LocalReadLeavesOutTransfersThatALaggingShardLacks) {
+TEST_F(CrossShardSnapshotsTest, LocalReadLeavesOutTransfersThatALaggingShardLacks) {
   Disconnect(kReader, kOther);  // The reader hears nothing of the shards that this node leads.
   for (int i = 1; i <= 20; ++i) {
     ASSERT_EQ(cluster_.Update(kWriter, Transfer(i))->status, 200);
@@ -105,7 +105,7 @@ TEST_F(MomentsTest, LocalReadLeavesOutTransfersThatALaggingShardLacks) {
   EXPECT_EQ(cluster_.Select(kReader, kTotal, "consistency=local"), kWhole);
 }
 
-TEST_F(MomentsTest, LocalReadWithoutAQuorumShowsAllThatIsApplied) {
+TEST_F(CrossShardSnapshotsTest, LocalReadWithoutAQuorumShowsAllThatIsApplied) {
   ASSERT_EQ(cluster_.Select(kReader, kTotal), kWhole);
   ASSERT_EQ(
       cluster_.Update(kWriter, "INSERT DATA { <urn:b> <urn:v> 1 . <urn:c> <urn:v> 2 }")->status,
@@ -116,7 +116,7 @@ TEST_F(MomentsTest, LocalReadWithoutAQuorumShowsAllThatIsApplied) {
   EXPECT_EQ(cluster_.Select(kReader, kTotal, "consistency=local"), "1003,12\n");
 }
 
-TEST_F(MomentsTest, BoundedReadAnswersAloneWithinItsBoundOnly) {
+TEST_F(CrossShardSnapshotsTest, BoundedReadAnswersAloneWithinItsBoundOnly) {
   ASSERT_EQ(cluster_.Select(kReader, kTotal, "max-staleness=2000"), kWhole);
   Disconnect(kReader, kWriter);
   Disconnect(kReader, kOther);
@@ -128,7 +128,7 @@ TEST_F(MomentsTest, BoundedReadAnswersAloneWithinItsBoundOnly) {
   EXPECT_NE(late.find("more than 2000 ms behind"), std::string::npos) << late;
 }
 
-TEST_F(MomentsTest, BoundedReadSeesWhatWasCommittedBeforeItsBound) {
+TEST_F(CrossShardSnapshotsTest, BoundedReadSeesWhatWasCommittedBeforeItsBound) {
   for (int i = 1; i <= 5; ++i) {
     ASSERT_EQ(cluster_.Update(kWriter, StrCat("INSERT DATA { <urn:n", i, "> <urn:v> 0 }"))->status,
               200);
@@ -137,7 +137,7 @@ TEST_F(MomentsTest, BoundedReadSeesWhatWasCommittedBeforeItsBound) {
   }
 }
 
-TEST_F(MomentsTest, UpdatesThatChangeNothingKeepTheEntityTag) {
+TEST_F(CrossShardSnapshotsTest, UpdatesThatChangeNothingKeepTheEntityTag) {
   const std::string tag(http::Find(GetDataset(kReader).headers, "etag"));
   ASSERT_FALSE(tag.empty());
   for (const NodeId node : {kWriter, kOther, kReader}) {
@@ -155,7 +155,7 @@ TEST_F(MomentsTest, UpdatesThatChangeNothingKeepTheEntityTag) {
   EXPECT_GT(done_, 30);
 }
 
-TEST_F(MomentsTest, EntityTagDependsOnTheContentOnly) {
+TEST_F(CrossShardSnapshotsTest, EntityTagDependsOnTheContentOnly) {
   // Three quads come and go, so the same content returns.
   for (const NodeId node : {kWriter, kOther, kReader}) {
     KeepWriting(node, [](int i) {

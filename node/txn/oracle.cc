@@ -27,7 +27,7 @@ Oracle::Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta
   });
 }
 
-Task<StatusOr<Timestamp>> Oracle::Grant(MonotonicTime deadline) {
+Task<StatusOr<Timestamp>> Oracle::AllocateTimestamp(MonotonicTime deadline) {
   if (waiting_.size() >= kWaitingMax)
     co_return ResourceExhausted("more than ", kWaitingMax,
                                 " transactions wait for a timestamp; retry later");

@@ -2,7 +2,7 @@
 // transactions that get theirs this way are ordered as they happened, whatever the nodes' clocks say.
 //
 //   Oracle oracle(env, self, replicas, meta, rpc, tasks);
-//   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await oracle.Grant(deadline));
+//   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await oracle.AllocateTimestamp(deadline));
 //
 // The leader of the meta group (core/meta) gives them out, from a window whose end is in the log before any of it is used, and only while
 // it leads in the term in which the window was reserved: so no two leaders ever give out the same. It answers a question only after a
@@ -44,7 +44,9 @@ class Oracle {
   Oracle& operator=(const Oracle&) = delete;
 
   // Unavailable: no leader of the meta group answered by `deadline`. ResourceExhausted: kWaitingMax.
-  Task<StatusOr<Timestamp>> Grant(MonotonicTime deadline);
+  Task<StatusOr<Timestamp>> AllocateTimestamp(MonotonicTime deadline);
+  // The released name of AllocateTimestamp.
+  Task<StatusOr<Timestamp>> Grant(MonotonicTime deadline) { return AllocateTimestamp(deadline); }
 
   // Makes each new window begin above `written`, the highest timestamp in the data. That is so by
   // itself, unless an older program without --shards has led and used log indexes as timestamps.

@@ -60,7 +60,7 @@ txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& 
     // What is about to be written there changes that number, too: it is waited for, and then has changed.
     if (lead.in_flight.FindRival(locks)) return {};
     if (!AdmitsSession(request.prepare->session) ||
-        lead.precedence.KeepsOut(locks, env_.clock().Now(), &request.id)) {
+        lead.starvation_guard.ConflictsWithReservation(locks, env_.clock().Now(), &request.id)) {
       lead.machine.GiveUp(request.id);  // It may have latched while it waited for a grant.
       shard_.changed().Notify();
       return {.answer =
@@ -126,7 +126,7 @@ bool ShardLeader::Holds(const Since& since, const txn::Footprint& locks, bool gi
 
 bool ShardLeader::IsFree(const txn::Footprint& locks, bool gives_way) {
   const LeadPtr lead = Current();
-  if (lead != nullptr && gives_way && lead->precedence.KeepsOut(locks, env_.clock().Now())) {
+  if (lead != nullptr && gives_way && lead->starvation_guard.ConflictsWithReservation(locks, env_.clock().Now())) {
     SIM_SOMETIMES(true, "update-gave-way");
     return false;
   }
@@ -143,7 +143,7 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
                                 " updates of this shard are under way; retry later");
   }
   const txn::Participant::Ticket ticket = lead->machine.Latch(locks);
-  const auto grant = co_await oracle_.Grant(deadline);
+  const auto grant = co_await oracle_.AllocateTimestamp(deadline);
   std::optional<Timestamp> at;
   while (grant.ok() && lead == Current() && env_.clock().Now() < deadline) {
     const uint64_t seen = shard_.changed().count();
@@ -175,7 +175,7 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
 void ShardLeader::MakeRoom(Lead& lead, const txn::ShardRequest& turned_away) {
   if (turned_away.kind != txn::ShardRequest::Kind::kPrepare) return;
   const Duration room =
-      lead.precedence.TurnedAway(turned_away.id, turned_away.prepare->locks, env_.clock().Now());
+      lead.starvation_guard.TurnedAway(turned_away.id, turned_away.prepare->locks, env_.clock().Now());
   if (room == Duration(0)) return;
   env_.executor().RunAfter(room, [this, alive = std::weak_ptr<bool>(alive_)] {
     if (!alive.expired()) shard_.changed().Notify();  // Those who were kept out go on.
@@ -193,7 +193,7 @@ void ShardLeader::Propose(const LeadPtr& lead, txn::TransactionEntry entry,
   std::shared_ptr<const txn::Footprint> written;
   Timestamp at;
   if (const auto* decide = std::get_if<txn::Decide>(&entry); decide != nullptr && decide->commit) {
-    lead->precedence.Done(decide->id);
+    lead->starvation_guard.Done(decide->id);
     const auto prepare = shard_.state().transactions().FindPrepared(decide->id);
     if (prepare != nullptr) written = prepare->locks;
     at = decide->timestamp;
@@ -215,7 +215,7 @@ void ShardLeader::AskForGrant(const LeadPtr& lead) {
 }
 
 Task<void> ShardLeader::Ask(LeadPtr lead) {
-  const auto grant = co_await oracle_.Grant(env_.clock().Now() + kGrantTimeout);
+  const auto grant = co_await oracle_.AllocateTimestamp(env_.clock().Now() + kGrantTimeout);
   if (grant.ok()) {
     lead->machine.Granted(*grant);
   } else {
@@ -278,7 +278,7 @@ void ShardLeader::Forget(const LeadPtr& lead) {
 }
 
 Task<void> ShardLeader::NoteGrant(LeadPtr lead) {
-  const auto grant = co_await oracle_.Grant(env_.clock().Now() + kGrantTimeout);
+  const auto grant = co_await oracle_.AllocateTimestamp(env_.clock().Now() + kGrantTimeout);
   if (grant.ok()) lead->grants.emplace_back(env_.clock().Now(), *grant);
 }
 

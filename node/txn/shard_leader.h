@@ -88,7 +88,7 @@ class ShardLeader {
     const RaftTerm term;
     txn::Participant machine;
     txn::RecentWrites recent;
-    Precedence precedence;
+    StarvationGuard starvation_guard;
     // Proposals are numbered: the machine knows them by these numbers in place of log indexes.
     uint64_t proposed = 0;
     std::set<uint64_t> open;

@@ -4,7 +4,7 @@
 
 namespace quadraft::node {
 
-Duration Precedence::TurnedAway(const txn::TransactionId& id,
+Duration StarvationGuard::TurnedAway(const txn::TransactionId& id,
                                 std::shared_ptr<const txn::Footprint> locks, MonotonicTime now) {
   for (auto it = waiting_.begin(); it != waiting_.end();) {
     const auto next = std::next(it);
@@ -27,18 +27,18 @@ Duration Precedence::TurnedAway(const txn::TransactionId& id,
   return room;
 }
 
-void Precedence::Done(const txn::TransactionId& id) {
+void StarvationGuard::Done(const txn::TransactionId& id) {
   const auto found = waiting_.find(KeyOf(id));
   if (found != waiting_.end()) Forget(found);
 }
 
-void Precedence::Forget(std::map<Key, Waiting>::iterator waiting) {
+void StarvationGuard::Forget(std::map<Key, Waiting>::iterator waiting) {
   locks_.Release(waiting->second.holder);
   by_holder_.erase(waiting->second.holder);
   waiting_.erase(waiting);
 }
 
-bool Precedence::KeepsOut(const txn::Footprint& locks, MonotonicTime now,
+bool StarvationGuard::ConflictsWithReservation(const txn::Footprint& locks, MonotonicTime now,
                           const txn::TransactionId* by) const {
   const auto counts = [&](uint64_t holder) {
     const Key& key = by_holder_.at(holder);

@@ -2,7 +2,7 @@
 // they were evaluated.
 //
 //   if (Duration room = precedence.TurnedAway(id, locks, now); room > Duration(0)) ...     // Others are kept out for so long.
-//   if (precedence.KeepsOut(locks, now)) wait                                              // One of this shard alone; or of another transaction.
+//   if (precedence.ConflictsWithReservation(locks, now)) wait                                              // One of this shard alone; or of another transaction.
 //   precedence.Done(id);
 //
 // A leader's own memory, and a courtesy: nothing rests on it but progress. Who waits longest goes first.
@@ -20,7 +20,7 @@
 
 namespace quadraft::node {
 
-class Precedence {
+class StarvationGuard {
  public:
   static constexpr int kTriesBefore = 3;  // That fail before room is made.
   // Twice as long as the last try took, within these.
@@ -33,7 +33,7 @@ class Precedence {
                       MonotonicTime now);
   void Done(const txn::TransactionId& id);
   // Whether somebody has room now whom a write of `locks` would turn away once more; with `by`, somebody older than that one.
-  bool KeepsOut(const txn::Footprint& locks, MonotonicTime now,
+  bool ConflictsWithReservation(const txn::Footprint& locks, MonotonicTime now,
                 const txn::TransactionId* by = nullptr) const;
 
  private:

@@ -21,32 +21,32 @@ txn::TransactionId Try(uint64_t first_grant, uint64_t snapshot) {
   return {Timestamp{first_grant}, Timestamp{snapshot}, 1, snapshot};
 }
 
-TEST(PrecedenceTest, RoomComesWithTheThirdTimeAndEnds) {
-  Precedence precedence;
+TEST(StarvationGuardTest, RoomComesWithTheThirdTimeAndEnds) {
+  StarvationGuard starvation_guard;
   MonotonicTime now{};
-  EXPECT_EQ(precedence.TurnedAway(Try(5, 5), Reads(1), now), Duration(0));
+  EXPECT_EQ(starvation_guard.TurnedAway(Try(5, 5), Reads(1), now), Duration(0));
   now += milliseconds(200);
-  EXPECT_EQ(precedence.TurnedAway(Try(5, 7), Reads(1), now), Duration(0));
-  EXPECT_FALSE(precedence.KeepsOut(Writes(1), now));
+  EXPECT_EQ(starvation_guard.TurnedAway(Try(5, 7), Reads(1), now), Duration(0));
+  EXPECT_FALSE(starvation_guard.ConflictsWithReservation(Writes(1), now));
   now += milliseconds(300);
-  EXPECT_EQ(precedence.TurnedAway(Try(5, 9), Reads(1), now), milliseconds(600));
-  EXPECT_TRUE(precedence.KeepsOut(Writes(1), now));
-  EXPECT_FALSE(precedence.KeepsOut(Writes(2), now));
-  EXPECT_FALSE(precedence.KeepsOut(*Reads(1), now));
-  EXPECT_FALSE(precedence.KeepsOut(Writes(1), now + milliseconds(600)));
-  precedence.Done(Try(5, 11));
-  EXPECT_FALSE(precedence.KeepsOut(Writes(1), now));
+  EXPECT_EQ(starvation_guard.TurnedAway(Try(5, 9), Reads(1), now), milliseconds(600));
+  EXPECT_TRUE(starvation_guard.ConflictsWithReservation(Writes(1), now));
+  EXPECT_FALSE(starvation_guard.ConflictsWithReservation(Writes(2), now));
+  EXPECT_FALSE(starvation_guard.ConflictsWithReservation(*Reads(1), now));
+  EXPECT_FALSE(starvation_guard.ConflictsWithReservation(Writes(1), now + milliseconds(600)));
+  starvation_guard.Done(Try(5, 11));
+  EXPECT_FALSE(starvation_guard.ConflictsWithReservation(Writes(1), now));
 }
 
-TEST(PrecedenceTest, OfTransactionsTheOldestGoesFirst) {
-  Precedence precedence;
+TEST(StarvationGuardTest, OfTransactionsTheOldestGoesFirst) {
+  StarvationGuard starvation_guard;
   const MonotonicTime now{};
-  for (int i = 0; i < Precedence::kTriesBefore; ++i)
-    precedence.TurnedAway(Try(5, 5), Reads(1), now);
+  for (int i = 0; i < StarvationGuard::kTriesBefore; ++i)
+    starvation_guard.TurnedAway(Try(5, 5), Reads(1), now);
   const txn::TransactionId older = Try(4, 9), same = Try(5, 9), younger = Try(6, 9);
-  EXPECT_FALSE(precedence.KeepsOut(Writes(1), now, &older));
-  EXPECT_FALSE(precedence.KeepsOut(Writes(1), now, &same));
-  EXPECT_TRUE(precedence.KeepsOut(Writes(1), now, &younger));
+  EXPECT_FALSE(starvation_guard.ConflictsWithReservation(Writes(1), now, &older));
+  EXPECT_FALSE(starvation_guard.ConflictsWithReservation(Writes(1), now, &same));
+  EXPECT_TRUE(starvation_guard.ConflictsWithReservation(Writes(1), now, &younger));
 }
 
 }  // namespace

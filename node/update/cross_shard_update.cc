@@ -58,14 +58,14 @@ Task<void> RunOverWriteSets(Executor& executor, size_t bytes, Closure work) {
 Task<std::vector<txn::ReadPattern>> PatternsOfChange(Executor& executor, ChangePtr change) {
   const auto patterns = std::make_shared<std::vector<txn::ReadPattern>>();
   const size_t bytes = change->request->write_set().size();
-  Closure find = [patterns, change = std::move(change)] { *patterns = LooksAt(*change); };
+  Closure find = [patterns, change = std::move(change)] { *patterns = ReadSetOf(*change); };
   co_await RunOverWriteSets(executor, bytes, std::move(find));
   co_return std::move(*patterns);
 }
 
 }  // namespace
 
-WideUpdates::WideUpdates(Env& env, NodeId self, Shards& shards, Moments& moments,
+WideUpdates::WideUpdates(Env& env, NodeId self, Shards& shards, CrossShardSnapshots& moments,
                          Transactions& transactions, RpcEndpoint& rpc, TaskScope& tasks,
                          Remote& remote, Metrics& metrics, const QueryResources& resources)
     : env_(env),
@@ -85,11 +85,11 @@ Task<StatusOr<proto::MutationResponse>> WideUpdates::Run(Request request, Monoto
   if (!change.ok() && !(InSession(*request) && IsOutcome(change.status())))
     co_return change.status();
   // An update in a session waits for every open transaction, since one of them may be its copy.
-  std::vector<txn::ReadPattern> looked_at = {{}};
+  std::vector<txn::ReadPattern> read_set = {{}};
   std::optional<size_t> shard;
   if (!InSession(*request)) {
-    looked_at = co_await PatternsOfChange(env_.executor(), *change);
-    shard = alone_.OneShardOf(**change, looked_at);
+    read_set = co_await PatternsOfChange(env_.executor(), *change);
+    shard = alone_.OneShardOf(**change, read_set);
   }
   Timestamp first_grant;  // Of the first try.
   bool unknown =
@@ -102,7 +102,7 @@ Task<StatusOr<proto::MutationResponse>> WideUpdates::Run(Request request, Monoto
     if (shard) {
       response = co_await alone_.Run(*shard, *change, deadline);
     } else {
-      response = co_await Try(*request, change, looked_at, &first_grant, deadline);
+      response = co_await Try(*request, change, read_set, &first_grant, deadline);
     }
     span.End(response.status());
     const bool open = absl::IsDeadlineExceeded(response.status());
@@ -147,10 +147,10 @@ Task<StatusOr<ChangePtr>> WideUpdates::Read(Request request, MonotonicTime deadl
 
 Task<StatusOr<proto::MutationResponse>> WideUpdates::Try(const proto::MutationRequest& request,
                                                          const StatusOr<ChangePtr>& change,
-                                                         std::vector<txn::ReadPattern> looked_at,
+                                                         std::vector<txn::ReadPattern> read_set,
                                                          Timestamp* first_grant,
                                                          MonotonicTime deadline) {
-  auto moment = co_await moments_.Take(std::move(looked_at), deadline);
+  auto moment = co_await moments_.Take(std::move(read_set), deadline);
   if (!moment.ok()) {
     co_return Unavailable("nothing was done: ", moment.status().message(),
                           "; retry, and check that a majority of the nodes runs");
@@ -175,12 +175,12 @@ Task<StatusOr<proto::MutationResponse>> WideUpdates::Try(const proto::MutationRe
   co_return co_await Commit(request, std::move(parts), *first_grant, moment->at, deadline);
 }
 
-Task<StatusOr<UpdateParts>> WideUpdates::Evaluate(ChangePtr change, Content content,
+Task<StatusOr<UpdateParts>> WideUpdates::Evaluate(ChangePtr change, DatasetView content,
                                                   MonotonicTime deadline) {
   // Shared, not on this frame: a worker may still be at it when the frame is destroyed.
   struct Work {
     ChangePtr change;
-    Content content;                               // As far as whoever asks may read it,
+    DatasetView content;                               // As far as whoever asks may read it,
     std::shared_ptr<const store::ReadView> whole;  // and all that his writes may meet.
     std::string blank_prefix;
     sparql::QueryLimits limits;

@@ -36,7 +36,7 @@ class WideUpdates {
   // Shards that are only read log that, too, when they are no more than these: then one round is enough.
   static constexpr size_t kLoggedReadsMax = 4;
 
-  WideUpdates(Env& env, NodeId self, Shards& shards, Moments& moments, Transactions& transactions,
+  WideUpdates(Env& env, NodeId self, Shards& shards, CrossShardSnapshots& moments, Transactions& transactions,
               RpcEndpoint& rpc, TaskScope& tasks, Remote& remote, Metrics& metrics,
               const QueryResources& resources);
 
@@ -48,9 +48,9 @@ class WideUpdates {
   // One try. Aborted: others were in the way. `change`: or why there is none, which a session is to know.
   Task<StatusOr<proto::MutationResponse>> Try(const proto::MutationRequest& request,
                                               const StatusOr<ChangePtr>& change,
-                                              std::vector<txn::ReadPattern> looked_at,
+                                              std::vector<txn::ReadPattern> read_set,
                                               Timestamp* first_grant, MonotonicTime deadline);
-  Task<StatusOr<UpdateParts>> Evaluate(ChangePtr change, Content content, MonotonicTime deadline);
+  Task<StatusOr<UpdateParts>> Evaluate(ChangePtr change, DatasetView content, MonotonicTime deadline);
   Task<StatusOr<proto::MutationResponse>> Commit(const proto::MutationRequest& request,
                                                  StatusOr<UpdateParts> parts, Timestamp first_grant,
                                                  Timestamp snapshot, MonotonicTime deadline);
@@ -59,7 +59,7 @@ class WideUpdates {
 
   Env& env_;
   Shards& shards_;
-  Moments& moments_;
+  CrossShardSnapshots& moments_;
   Transactions& transactions_;
   Remote& remote_;
   Metrics& metrics_;

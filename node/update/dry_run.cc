@@ -35,12 +35,12 @@ class ChangeCounter {
       tried.inserted += there ? 0 : 1;
       stay_in_cleared_ += there && clear && clear->Empties(quad.graph) ? 1 : 0;
     }
-    absl::flat_hash_set<Hash128> looked_at;
+    absl::flat_hash_set<Hash128> read_set;
     for (const rdf::Quad& quad : writes.deletes) {
       QR_RETURN_IF_ERROR(Look());
       const Hash128 fingerprint = rdf::QuadFingerprint(quad);
       const bool cleared = clear && clear->Empties(quad.graph);
-      if (cleared || inserts_.contains(fingerprint) || !looked_at.insert(fingerprint).second)
+      if (cleared || inserts_.contains(fingerprint) || !read_set.insert(fingerprint).second)
         continue;
       QR_ASSIGN_OR_RETURN(const bool there, IsThere(quad));
       tried.deleted += there ? 1 : 0;
@@ -111,8 +111,8 @@ class ChangeCounter {
 
 }  // namespace
 
-Task<StatusOr<Tried>> TryUpdate(Env& env, Queries& queries, Remote& remote,
-                                proto::MutationRequest request, std::string blank_prefix, By by,
+Task<StatusOr<Tried>> DryRun(Env& env, Queries& queries, Remote& remote,
+                                proto::MutationRequest request, std::string blank_prefix, PrincipalPtr by,
                                 sparql::QueryLimits limits) {
   const auto change = std::make_shared<Change>();
   change->request = std::make_shared<const proto::MutationRequest>(std::move(request));
@@ -122,13 +122,13 @@ Task<StatusOr<Tried>> TryUpdate(Env& env, Queries& queries, Remote& remote,
   if (AsksOthers(change->update))
     QR_CO_RETURN_IF_ERROR(
         co_await remote.Prepare(std::shared_ptr<sparql::Update>(change, &change->update), limits));
-  QR_CO_ASSIGN_OR_RETURN(Content content,
+  QR_CO_ASSIGN_OR_RETURN(DatasetView content,
                          co_await queries.Read(Freshness(), limits.deadline, std::move(by)));
   if (MayClear(content.rights)) change->clear = TakeClear(&change->update);
   if (content.rights != nullptr) Narrow(content.rights->limits, env.clock(), &limits);
   struct Work {
     ChangePtr change;
-    Content content;
+    DatasetView content;
     std::string blank_prefix;
     sparql::QueryLimits limits;
     StatusOr<Tried> tried = Tried();

@@ -1,6 +1,6 @@
 // What an update would change, for people who want to know before they do it: `dry-run=true` at /update.
 //
-//   StatusOr<Tried> tried = co_await TryUpdate(env, queries, remote, std::move(request), by, std::move(limits));
+//   StatusOr<Tried> tried = co_await DryRun(env, queries, remote, std::move(request), by, std::move(limits));
 //
 // It is worked out on this node, at a linearizable view as far as whoever asks may see it, and nothing is written. Others may change the data
 // before the update is really sent.
@@ -23,8 +23,8 @@ struct Tried {
 };
 
 // Errors are those of the update itself. `blank_prefix`: Mutations::FreshBlankPrefix.
-Task<StatusOr<Tried>> TryUpdate(Env& env, Queries& queries, Remote& remote,
-                                proto::MutationRequest request, std::string blank_prefix, By by,
+Task<StatusOr<Tried>> DryRun(Env& env, Queries& queries, Remote& remote,
+                                proto::MutationRequest request, std::string blank_prefix, PrincipalPtr by,
                                 sparql::QueryLimits limits);
 
 }  // namespace quadraft::node

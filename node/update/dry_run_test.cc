@@ -17,9 +17,9 @@ struct Case {
   const char* update;
 };
 
-class UpdateTrialTest : public testing::TestWithParam<Case> {};
+class DryRunTest : public testing::TestWithParam<Case> {};
 
-TEST_P(UpdateTrialTest, SaysWhatTheUpdateThenDoes) {
+TEST_P(DryRunTest, SaysWhatTheUpdateThenDoes) {
   SimCluster cluster(1, 1);
   ASSERT_TRUE(cluster.WaitForLeader());
   ASSERT_EQ(
@@ -48,7 +48,7 @@ TEST_P(UpdateTrialTest, SaysWhatTheUpdateThenDoes) {
 }
 
 INSTANTIATE_TEST_SUITE_P(
-    All, UpdateTrialTest,
+    All, DryRunTest,
     testing::Values(
         Case{"Insert", "INSERT DATA { <urn:a> <urn:p> 1, 5, 6 }"},
         Case{"Delete", "DELETE DATA { <urn:a> <urn:p> 1, 9 }"},

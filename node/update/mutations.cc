@@ -64,10 +64,10 @@ void Mutations::Handle(RpcMethod method) {
     tasks_.Spawn([](Mutations& self, proto::MutationRequest request,
                     RpcEndpoint::Reply reply) -> Task<void> {
       const MonotonicTime deadline = self.env_.clock().Now() + milliseconds(request.timeout_ms());
-      Status signed_by = self.resources_.vouching->Check(request);
+      Status signed_by = self.resources_.signer->Check(request);
       if (!signed_by.ok()) {  // The cluster's key may be among what a new leader has not applied yet.
         const auto fresh = co_await self.shard_.FreshIndex();
-        signed_by = fresh.ok() ? self.resources_.vouching->Check(request) : fresh.status();
+        signed_by = fresh.ok() ? self.resources_.signer->Check(request) : fresh.status();
       }
       if (!signed_by.ok()) {
         reply(std::move(signed_by));
@@ -144,7 +144,7 @@ Task<StatusOr<proto::MutationResponse>> Mutations::Forward(NodeId leader, Reques
   of_this_try.set_timeout_ms(left_ms > 2 * kForwardMarginMs ? left_ms - kForwardMarginMs : left_ms);
   if (request->has_by()) {
     std::string signature;
-    QR_CO_RETURN_IF_ERROR(co_await resources_.vouching->Sign(*request, &signature, deadline));
+    QR_CO_RETURN_IF_ERROR(co_await resources_.signer->Sign(*request, &signature, deadline));
     of_this_try.mutable_by()->set_signature(std::move(signature));
   }
   std::string bytes = request->SerializeAsString() + of_this_try.SerializeAsString();  // Reads as one message.

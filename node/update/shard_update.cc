@@ -60,13 +60,13 @@ ShardUpdates::ShardUpdates(Env& env, NodeId self, Shards& shards, Transactions& 
 }
 
 std::optional<size_t> ShardUpdates::OneShardOf(
-    const Change& change, const std::vector<txn::ReadPattern>& looked_at) const {
+    const Change& change, const std::vector<txn::ReadPattern>& read_set) const {
   if (change.clear || change.request->has_session() || change.request->has_condition())
     return std::nullopt;
   // A forwarded update travels as text, so the shard's leader would lack the fetched data.
   if (change.fetched) return std::nullopt;
   std::optional<size_t> only;
-  for (const txn::ReadPattern& pattern : looked_at) {
+  for (const txn::ReadPattern& pattern : read_set) {
     if (!pattern.subject) return std::nullopt;
     // A blank node of the text gets its name, and so its shard, when it is written.
     if (pattern.subject->is_blank() && !change.update.operations.empty()) return std::nullopt;
@@ -89,7 +89,7 @@ Task<StatusOr<proto::MutationResponse>> ShardUpdates::Run(size_t shard, ChangePt
   if (leader == self_) co_return co_await RunHere(shard, std::move(change), deadline);
   metrics_.updates_forwarded_total.Add();
   std::string signature;
-  QR_CO_RETURN_IF_ERROR(co_await resources_.vouching->Sign(*change->request, &signature, deadline));
+  QR_CO_RETURN_IF_ERROR(co_await resources_.signer->Sign(*change->request, &signature, deadline));
   const Duration left = deadline - env_.clock().Now();
   const RpcMethod method =
       change->request->has_dialect() ? RpcMethod::kMutateShardInDialect : RpcMethod::kMutateShard;
@@ -120,11 +120,11 @@ void ShardUpdates::OnRequest(std::string_view bytes, RpcEndpoint::Reply reply) {
   }
   tasks_.Spawn([](ShardUpdates& self, size_t shard, ChangePtr change, Duration timeout,
                   RpcEndpoint::Reply reply) -> Task<void> {
-    const Vouching& vouching = *self.resources_.vouching;
-    Status signed_by = vouching.Check(*change->request);
+    const RequestSigner& signer = *self.resources_.signer;
+    Status signed_by = signer.Check(*change->request);
     if (!signed_by.ok()) {  // The cluster's key may be among what this node has not applied yet.
       const auto fresh = co_await self.shards_.first().FreshIndex();
-      signed_by = fresh.ok() ? vouching.Check(*change->request) : fresh.status();
+      signed_by = fresh.ok() ? signer.Check(*change->request) : fresh.status();
     }
     if (!signed_by.ok()) {
       reply(std::move(signed_by));
@@ -152,7 +152,7 @@ Task<StatusOr<proto::MutationResponse>> ShardUpdates::RunHere(size_t shard, Chan
       QR_CO_RETURN_IF_ERROR(co_await shards_.first().Freshen(deadline));
     QR_CO_ASSIGN_OR_RETURN(Access::RightsPtr rights,
                            resources_.access->RightsFor(*change->request));
-    Content content = Content::Of(shards_[shard].state());
+    DatasetView content = DatasetView::Of(shards_[shard].state());
     if (rights != nullptr) content = RestrictTo(std::move(content), std::move(rights));
     auto done = co_await evaluation_.EvaluateAt(change, std::move(content), deadline);
     if (!done.ok()) co_return done.status();

@@ -2,7 +2,7 @@
 // checks with ShardLeader::Holds that the result is still valid, and logs one entry with a
 // timestamp from the oracle.
 //
-//   if (const auto shard = updates.OneShardOf(*change, LooksAt(*change)))   // On any node.
+//   if (const auto shard = updates.OneShardOf(*change, ReadSetOf(*change)))   // On any node.
 //     response = co_await updates.Run(*shard, change, deadline);
 //
 // Unavailable, Aborted, ResourceExhausted: nothing was done. DeadlineExceeded: the outcome is unknown.
@@ -37,7 +37,7 @@ class ShardUpdates {
   // The only shard that the update reads and writes. nullopt: there are more; or it needs what only the other way has (sessions, conditions,
   // emptied graphs).
   std::optional<size_t> OneShardOf(const Change& change,
-                                   const std::vector<txn::ReadPattern>& looked_at) const;
+                                   const std::vector<txn::ReadPattern>& read_set) const;
   Task<StatusOr<proto::MutationResponse>> Run(size_t shard, ChangePtr change,
                                               MonotonicTime deadline);
 

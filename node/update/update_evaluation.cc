@@ -74,7 +74,7 @@ StatusOr<Evaluated> AsItCame(const Change& change) {
 
 }  // namespace
 
-StatusOr<Evaluated> EvaluateChange(const Change& change, const Content& content,
+StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& content,
                                    std::string_view blank_prefix,
                                    const sparql::QueryLimits& limits) {
   std::vector<txn::ReadPattern> reads;
@@ -125,9 +125,9 @@ StatusOr<Evaluated> UpdateEvaluation::Nothing(
   return Together(sparql::UpdateEffect(), {.request = std::move(request)});
 }
 
-StatusOr<Content> UpdateEvaluation::ContentFor(const Change& change) {
+StatusOr<DatasetView> UpdateEvaluation::ContentFor(const Change& change) {
   QR_ASSIGN_OR_RETURN(Access::RightsPtr rights, resources_.access->RightsFor(*change.request));
-  Content content = Content::Of(shard_.state());
+  DatasetView content = DatasetView::Of(shard_.state());
   return rights == nullptr ? content : RestrictTo(std::move(content), std::move(rights));
 }
 
@@ -162,7 +162,7 @@ Task<StatusOr<Evaluated>> UpdateEvaluation::EvaluateData(ChangePtr change, Monot
       QR_CO_RETURN_IF_ERROR(CheckWrites(done->effect.writes, change->clear, rights->graphs));
     co_return done;
   }
-  QR_CO_ASSIGN_OR_RETURN(const Content content, ContentFor(*change));
+  QR_CO_ASSIGN_OR_RETURN(const DatasetView content, ContentFor(*change));
   sparql::QueryLimits limits;
   limits.now = env_.clock().WallNow();
   co_return EvaluateChange(*change, content, FreshBlankPrefix(), limits);
@@ -245,7 +245,7 @@ Task<StatusOr<Evaluated>> UpdateEvaluation::EvaluateUntilFree(ChangePtr change,
 
 Task<StatusOr<Evaluated>> UpdateEvaluation::Evaluate(ChangePtr change, MonotonicTime deadline) {
   const store::GraphState& state = shard_.state();
-  QR_CO_ASSIGN_OR_RETURN(Content content, ContentFor(*change));
+  QR_CO_ASSIGN_OR_RETURN(DatasetView content, ContentFor(*change));
   if (QR_MUTANT("update-reads-earlier-view") && state.applied_index() > LogIndex{1}) {
     const auto earlier = state.ViewAt(Timestamp(state.applied_index().value() - 1));
     if (earlier.ok()) content.view = *earlier;
@@ -253,7 +253,7 @@ Task<StatusOr<Evaluated>> UpdateEvaluation::Evaluate(ChangePtr change, Monotonic
   co_return co_await EvaluateAside(std::move(change), std::move(content), deadline);
 }
 
-Task<StatusOr<Evaluated>> UpdateEvaluation::EvaluateAt(ChangePtr change, Content content,
+Task<StatusOr<Evaluated>> UpdateEvaluation::EvaluateAt(ChangePtr change, DatasetView content,
                                                        MonotonicTime deadline) {
   if (IsShortData(*change)) {
     sparql::QueryLimits limits;
@@ -263,7 +263,7 @@ Task<StatusOr<Evaluated>> UpdateEvaluation::EvaluateAt(ChangePtr change, Content
   co_return co_await EvaluateAside(std::move(change), std::move(content), deadline);
 }
 
-Task<StatusOr<Evaluated>> UpdateEvaluation::EvaluateAside(ChangePtr change, Content content,
+Task<StatusOr<Evaluated>> UpdateEvaluation::EvaluateAside(ChangePtr change, DatasetView content,
                                                           MonotonicTime deadline) {
   sparql::QueryLimits limits = Limits(deadline);
   if (content.rights != nullptr) Narrow(content.rights->limits, env_.clock(), &limits);

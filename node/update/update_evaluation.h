@@ -50,7 +50,7 @@ using ChangePtr = std::shared_ptr<const Change>;
 // What the change does to `content`, whose parts others may use meanwhile. FailedPrecondition: its condition does not hold there.
 bool IsShortData(const Change& change);  // Not worth a switch between threads.
 // PermissionDenied: whoever `content` was read for may not write what the change writes.
-StatusOr<Evaluated> EvaluateChange(const Change& change, const Content& content,
+StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& content,
                                    std::string_view blank_prefix,
                                    const sparql::QueryLimits& limits);
 
@@ -66,7 +66,7 @@ class UpdateEvaluation {
   // What `change` does when its update reads nothing; a large one is worked out off the loop.
   Task<StatusOr<Evaluated>> EvaluateData(ChangePtr change, MonotonicTime deadline);
   // What `change` does to `content`; on a worker, unless it is short plain data. Aborted: its WHERE part took too long.
-  Task<StatusOr<Evaluated>> EvaluateAt(ChangePtr change, Content content, MonotonicTime deadline);
+  Task<StatusOr<Evaluated>> EvaluateAt(ChangePtr change, DatasetView content, MonotonicTime deadline);
   // An effect that holds for the log as it is now: propose it before anything else runs, then end `turn`, as after an error. Aborted: others
   // kept changing what it reads. ResourceExhausted: too many wait for a turn.
   Task<StatusOr<Evaluated>> EvaluateUntilFree(ChangePtr change, EvaluationTurn& turn,
@@ -81,9 +81,9 @@ class UpdateEvaluation {
  private:
   Task<StatusOr<Evaluated>> Aside(absl::AnyInvocable<StatusOr<Evaluated>()> work);  // By a worker.
   // The latest state, as far as whoever sends the change may read it.
-  StatusOr<Content> ContentFor(const Change& change);
+  StatusOr<DatasetView> ContentFor(const Change& change);
   Task<StatusOr<Evaluated>> Evaluate(ChangePtr change, MonotonicTime deadline);
-  Task<StatusOr<Evaluated>> EvaluateAside(ChangePtr change, Content content,
+  Task<StatusOr<Evaluated>> EvaluateAside(ChangePtr change, DatasetView content,
                                           MonotonicTime deadline);
   Task<void> WaitFor(
       uint64_t ticket,

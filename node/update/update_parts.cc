@@ -148,7 +148,7 @@ std::vector<txn::ReadPattern> Everything() { return {{}}; }
 
 }  // namespace
 
-std::vector<txn::ReadPattern> LooksAt(const Change& change) {
+std::vector<txn::ReadPattern> ReadSetOf(const Change& change) {
   std::vector<txn::ReadPattern> reads;
   if (change.clear || change.request->has_condition()) return Everything();
   for (const sparql::UpdateOperation& operation : change.update.operations) {

@@ -1,6 +1,6 @@
 // What an update does, cut into the parts of the shards.
 //
-//   std::vector<txn::ReadPattern> looked_at = LooksAt(change);                  // Before it is evaluated: which shards it needs.
+//   std::vector<txn::ReadPattern> looked_at = ReadSetOf(change);                  // Before it is evaluated: which shards it needs.
 //   StatusOr<UpdateParts> parts = CutIntoParts(evaluated, shards, view);         // On a worker when there is much.
 #ifndef QUADRAFT_NODE_UPDATE_UPDATE_PARTS_H_
 #define QUADRAFT_NODE_UPDATE_UPDATE_PARTS_H_
@@ -30,7 +30,7 @@ struct UpdateParts {
 };
 
 // Every quad that evaluating the change looks at matches one of these.
-std::vector<txn::ReadPattern> LooksAt(const Change& change);
+std::vector<txn::ReadPattern> ReadSetOf(const Change& change);
 
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
                                    const store::ReadView& view);

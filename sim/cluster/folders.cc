@@ -112,16 +112,16 @@ StatusOr<SimDisk::Image> RestoredFolder(std::string_view backup, NodeId node, ui
   }
   QR_ASSIGN_OR_RETURN(const node::Restored restored, restore->Result());
   ScratchEnv divided(seed + 1);
-  const node::DistributeOptions options{
+  const node::ReshardOptions options{
       .id = node, .shards = shards, .kv = kv, .cluster = restored.cluster};
-  QR_RETURN_IF_ERROR(RunOnScratch(divided, node::Distribute(divided, options, restore->state())));
+  QR_RETURN_IF_ERROR(RunOnScratch(divided, node::Reshard(divided, options, restore->state())));
   return divided.sim_disk().TakeImage();
 }
 
 StatusOr<Recovered> RecoveredFolder(const SimDisk::Image& survivor, NodeId node, uint64_t seed) {
   ScratchEnv env(seed);
   env.sim_disk().Restore(survivor);
-  QR_ASSIGN_OR_RETURN(const auto opened, node::Survivor::Open(env, node));
+  QR_ASSIGN_OR_RETURN(const auto opened, node::QuorumLossRecovery::Open(env, node));
   const size_t torn = opened->transaction_damage().torn.size();
   QR_RETURN_IF_ERROR(RunOnScratch(env, opened->FoundCluster()));
   return Recovered{.image = env.sim_disk().TakeImage(), .torn_transactions = torn};

@@ -26,7 +26,7 @@ RunReport RunFaults(const Tape& tape) {
   return run.Report(run.To(tape.safety_end));
 }
 
-TEST(MomentsTest, EachOneComesAndIsAFunctionOfTheTape) {
+TEST(CrossShardSnapshotsTest, EachOneComesAndIsAFunctionOfTheTape) {
   for (size_t i = 0; i < std::size(kMomentNames); ++i) {
     uint64_t seed = 1;
     RunReport report;
@@ -42,7 +42,7 @@ TEST(MomentsTest, EachOneComesAndIsAFunctionOfTheTape) {
 }
 
 // The spare one starts, and its disk was lost as well: it never came into the place of the first.
-TEST(MomentsTest, SparesAreLeftAlone) {
+TEST(CrossShardSnapshotsTest, SparesAreLeftAlone) {
   const auto tape = ParseTape(R"(quadraft-tape 1
 scenario log
 seed 8252740207884124042
@@ -78,7 +78,7 @@ class Kills : public RunObserver {
 };
 
 // Crashes at drawn times hardly ever fall between the writing of an entry and its sync.
-TEST(MomentsTest, AFaultBeginsBeforeAnythingElseHappens) {
+TEST(CrossShardSnapshotsTest, AFaultBeginsBeforeAnythingElseHappens) {
   Kills drawn, waited;
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     Tape tape = DrawTape({.scenario = "log", .seed = seed, .nodes = 3, .seconds = 2});

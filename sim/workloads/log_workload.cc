@@ -153,7 +153,7 @@ class LogWorkload::Server : public Program {
     ++under_way_;
     const Timestamp before = workload_.highest_granted_;
     const int64_t operation = workload_.Invoke(id_, "grant, above ", before);
-    const StatusOr<Timestamp> granted = co_await oracle_->Grant(env_.clock().Now() + kGrantTimeout);
+    const StatusOr<Timestamp> granted = co_await oracle_->AllocateTimestamp(env_.clock().Now() + kGrantTimeout);
     --under_way_;
     workload_.Complete(operation, id_, granted.status(), granted.ok() ? LogIndex(granted->value()) : LogIndex{});
     if (granted.ok()) workload_.OnGranted(id_, before, *granted);

@@ -19,13 +19,13 @@
 namespace quadraft::cli {
 namespace {
 
-using node::Survivor;
+using node::QuorumLossRecovery;
 
 constexpr size_t kNameDigits = 8;  // Of a number drawn for the new cluster, in its name.
 
-uint64_t EntriesBehind(const Survivor& survivor) {
+uint64_t EntriesBehind(const QuorumLossRecovery& survivor) {
   uint64_t entries = 0;
-  for (const Survivor::Group& group : survivor.groups())
+  for (const QuorumLossRecovery::Group& group : survivor.groups())
     entries += group.last.value() - group.applied.value();
   return entries;
 }
@@ -53,10 +53,10 @@ int RunOnFolder(const std::string& data, absl::AnyInvocable<Task<int>(Env&)> flo
   return code.value_or(1);
 }
 
-void PrintGroups(const Survivor& survivor) {
+void PrintGroups(const QuorumLossRecovery& survivor) {
   std::vector<std::vector<std::string>> rows = {
       {"GROUP", "STATE AT", "LOG ENDS AT", "KNOWN AS COMMITTED", "TERM", "VOTERS"}};
-  for (const Survivor::Group& group : survivor.groups()) {
+  for (const QuorumLossRecovery::Group& group : survivor.groups()) {
     std::string voters;
     for (const NodeId node : group.members.voters())
       StrAppend(&voters, voters.empty() ? "" : " ", node);
@@ -92,7 +92,7 @@ int ReportPlacement(Env& env, NodeId id, const std::string& data) {
 
 Task<int> Check(Env& env, const FolderOptions& options) {
   OverlayEnv looking(env);
-  const auto survivor = Survivor::Open(looking, NodeId{options.node});
+  const auto survivor = QuorumLossRecovery::Open(looking, NodeId{options.node});
   if (!survivor.ok()) co_return Complain(Annotate(survivor.status(), options.data));
   PrintGroups(**survivor);
   if (const Status sound = (*survivor)->Check(); !sound.ok()) {
@@ -136,7 +136,7 @@ void PrintTransactionDamage(const node::TransactionDamage& damage) {
 Task<int> Recover(Env& env, const FolderOptions& options) {
   std::optional<OverlayEnv> looking;
   if (!options.yes) looking.emplace(env);
-  auto survivor = Survivor::Open(looking ? *looking : env, NodeId{options.node});
+  auto survivor = QuorumLossRecovery::Open(looking ? *looking : env, NodeId{options.node});
   if (!survivor.ok()) co_return Complain(Annotate(survivor.status(), options.data));
   PrintGroups(**survivor);
   const NodeId id = (*survivor)->id();

@@ -204,10 +204,10 @@ StatusOr<node::Restored> ReadAndDivide(net::EpollEnv& target, const RestoreReque
   const Status read = RunToEnd(*env, restoration.Read());
   StatusOr<node::Restored> result = read.ok() ? restoration.restore().Result() : read;
   if (result.ok()) {
-    const node::DistributeOptions options{
+    const node::ReshardOptions options{
         .id = request.into.id, .shards = shards, .kv = {}, .cluster = result->cluster};
     const Status divided =
-        RunToEnd(target, node::Distribute(target, options, restoration.restore().state()));
+        RunToEnd(target, node::Reshard(target, options, restoration.restore().state()));
     if (!divided.ok()) result = divided;
   }
   target.loop().Shutdown();

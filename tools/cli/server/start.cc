@@ -62,7 +62,7 @@ StatusOr<std::string> Running::Reload() {
     if (running) next[name] = in_force;
     QR_RETURN_IF_ERROR(Annotate(CheckUsable(name, in_force.value), in_force.origin));
   }
-  node::Rules rules;
+  node::RuntimeSettings rules;
   for (const auto& [name, in_force] : next) {
     QR_RETURN_IF_ERROR(node::CheckRule(name, in_force.value));
     node::SetRule(name, in_force.value, &rules);

@@ -181,7 +181,7 @@ std::string HostName() {
 }
 
 void SetRules(const SettingsInForce& settings, node::NodeOptions* node) {
-  node::Rules rules;
+  node::RuntimeSettings rules;
   for (const auto& [name, in_force] : settings) node::SetRule(name, in_force.value, &rules);
   node->query_timeout = rules.query_timeout;
   node->update_timeout = rules.update_timeout;
