@@ -5,17 +5,18 @@
 
 #include "core/base/mutant.h"
 #include "net/http/percent.h"
-#include "node/alerts/config.h"
 #include "node/auth/browser_login.h"
+#include "node/auth/first_admin.h"
 #include "node/auth/role_limits.h"
-#include "node/cluster/handover.h"
 #include "node/cluster/joining.h"
 #include "node/cluster/members.h"
 #include "node/cluster/settings_comparison.h"
 #include "node/cluster/shard_agreement.h"
+#include "node/http/handlers.h"
 #include "node/http/routes.h"
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
+#include "node/shutdown.h"
 #include "sparql/exec/memory_pool.h"
 #include "sparql/exec/spill_space.h"
 
@@ -33,15 +34,6 @@ Node::~Node() {
 
 namespace {
 
-// Of a node that ends on purpose: how long it answers on the connections that there are, and lets its last messages to other nodes leave.
-constexpr Duration kLastAnswers = milliseconds(500), kLastWords = milliseconds(20);
-constexpr Duration kLastRecords = seconds(1);  // Of the audit log, on their way to the disk.
-constexpr Duration kLook = milliseconds(5);
-constexpr Duration kAdminLook = seconds(1);    // While there is no admin.
-constexpr Duration kFormatsLook = milliseconds(50);  // While a new cluster keeps no accounts yet,
-constexpr Duration kFormatsPatience = seconds(5);    // and for so long.
-constexpr Duration kMapLook = milliseconds(200);  // While the map of the shards is not in the log.
-
 constexpr std::string_view kSpillFolder = "spill";  // Temporary files of queries.
 
 bool HasCaughtUp(const replica::ReplicaHost& replicas) {
@@ -49,37 +41,13 @@ bool HasCaughtUp(const replica::ReplicaHost& replicas) {
   return std::all_of(groups.begin(), groups.end(), [&](GroupId group) { return replicas.status(group).caught_up; });
 }
 
-std::string Sorted(std::vector<std::string> entries) {
-  std::sort(entries.begin(), entries.end());
-  std::string all;
-  for (const std::string& entry : entries) StrAppend(&all, entry, "\n");
-  return all;
-}
-
-// What decides on answers and alerts, by the flags that set it. Limits that follow from a machine's memory and disk may differ.
-SettingsComparison::Values SharedSettings(const RuntimeSettings& rules, const NodeOptions& options) {
-  SettingsComparison::Values values = {
-          {"union-default-graph", StrCat(rules.union_default_graph)},
-          {"union-in-updates", StrCat(rules.union_in_updates)},
-          {"auth", StrCat(rules.auth_required)},
-          {"service-allow", Sorted(rules.service_allow)},
-          {"load-allow", Sorted(rules.load_allow)},
-          {"load-folder", StrCat(options.remote.read_file != nullptr)},
-          {"query-timeout", StrCat(rules.query_timeout.count())},
-          {"query-memory-mb", StrCat(rules.query_memory_bytes_max)}};
-  if (options.alerts != nullptr) {
-    values["alert-rules"] = options.alerts->rules_summary;
-    values["alert-receivers"] = options.alerts->receivers_summary;
-  }
-  return values;
-}
-
 }  // namespace
 
 Status Node::Start() {
-  started_at_ = env_.clock().WallNow();
+  lifecycle_.started_at = env_.clock().WallNow();
   options_.log.on_synced = [this](Duration took) { metrics_.sync_seconds.Observe(took); };
   if (options_.traces.collector) tracer_ = std::make_shared<trace::Tracer>(env_.clock(), env_.random("trace"), options_.traces.sampled_ppm);
+  http_ = std::make_unique<http::HttpServer>(env_, options_.http);
   const bool asks = options_.voters.empty() && options_.shards == 0 && Storage::IsNew(env_.disk());
   return asks && !QR_MUTANT("joiner-assumes-one-shard") ? AwaitCluster() : StartMember();
 }
@@ -96,7 +64,7 @@ Status Node::AwaitCluster() {
 
 Task<void> Node::Join() {
   options_.shards = co_await joining_->LearnShards();
-  if (leaving_) co_return;
+  if (lifecycle_.leaving) co_return;
   if (const Status started = StartMember(); !started.ok()) {
     Fatal(absl::IsResourceExhausted(started) ? Unavailable(started.message()) : started);  // A later start may find space.
     co_return;
@@ -107,14 +75,11 @@ Task<void> Node::Join() {
 }
 
 Status Node::Listen() {
-  auto http = std::make_unique<http::HttpServer>(env_, options_.http);
-  QR_RETURN_IF_ERROR(http->Start(options_.http_address, [this](http::Request request, http::ResponseWriter writer) {
-    if (leaving_) writer.AlsoSend({{"connection", "close"}});
+  return http_->Start(options_.http_address, [this](http::Request request, http::ResponseWriter writer) {
+    if (lifecycle_.leaving) writer.AlsoSend({{"connection", "close"}});
     if (routes_ == nullptr) return writer.Respond(joining_->Answer(request)).IgnoreError();
     routes_->Handle(std::move(request), std::move(writer));
-  }));
-  http_ = std::move(http);
-  return OkStatus();
+  });
 }
 
 void Node::ConnectPeers(raft::NodeSet peers) {
@@ -177,29 +142,29 @@ Status Node::OpenReplicas() {
 Status Node::StartParts() {
   QR_RETURN_IF_ERROR(OpenStorage());
   QR_RETURN_IF_ERROR(OpenReplicas());
-  settings_ = std::make_unique<SettingsComparison>(env_, options_.id, kDataGroup, *replicas_, *rpc_, tasks_,
-                                         SharedSettings(FirstRules(), options_));
+  comparison_ = std::make_unique<SettingsComparison>(env_, options_.id, kDataGroup, *replicas_, *rpc_, tasks_,
+                                         SharedSettings(InitialSettings(options_), options_));
   disk_guard_ = std::make_unique<DiskGuard>(env_, options_.id, kDataGroup, *replicas_, *rpc_);
-  rules_ = std::make_unique<LiveSettings>(env_, storage_->state(kDataGroup), [this](const RuntimeSettings& rules) {
+  live_settings_ = std::make_unique<LiveSettings>(env_, storage_->state(kDataGroup), [this](const RuntimeSettings& rules) {
     for (const meta::ShardRow& shard : storage_->shards()) storage_->state(shard.group).SetRetention(rules.retention);
   });
-  QR_RETURN_IF_ERROR(rules_->SetOwn(FirstRules(), options_.settings));
-  access_ = std::make_unique<Access>(storage_->state(kDataGroup), *rules_);
+  QR_RETURN_IF_ERROR(live_settings_->SetOwn(InitialSettings(options_), options_.settings));
+  access_ = std::make_unique<Access>(storage_->state(kDataGroup), *live_settings_);
   logins_ = std::make_unique<Logins>(env_, *access_, std::move(options_.logins));
-  remote_ = std::make_unique<Remote>(env_, options_.remote, *rules_, tracer_.get());
+  remote_ = std::make_unique<Remote>(env_, options_.remote, *live_settings_, tracer_.get());
   OpenSpillSpace();
   query_memory_ = std::make_shared<sparql::MemoryPool>(options_.queries_memory_bytes_max);
   resources_ = {.memory = query_memory_,
                 .spill = spill_,
-                .rules = rules_.get(),
+                .rules = live_settings_.get(),
                 .access = access_.get(),
                 .tracer = tracer_.get(),
                 .check_room = [this] { return disk_guard_->CheckRoom(); }};
   MakeShards();
-  records_ = std::make_unique<ClusterMetadata>(env_, options_.id, shards_->first(), *replicas_, *rpc_, tasks_);
+  metadata_ = std::make_unique<ClusterMetadata>(env_, options_.id, shards_->first(), *replicas_, *rpc_, tasks_);
   QR_RETURN_IF_ERROR(MakeAccounts());
   // No older program knows several shards.
-  upgrade_ = std::make_unique<Upgrade>(env_, options_.id, shards_->first(), *replicas_, *records_,
+  upgrade_ = std::make_unique<Upgrade>(env_, options_.id, shards_->first(), *replicas_, *metadata_,
                                        shards_->several() ? replica::kWireVersion : options_.formats_before_upgrade);
   draining_ = std::make_unique<Draining>(env_, *replicas_, tasks_);
   backups_ = std::make_unique<Backups>(env_, *shards_, *replicas_, moments_.get(), options_.replica.snapshot_chunk_bytes,
@@ -209,21 +174,22 @@ Status Node::StartParts() {
   mutations_ = std::make_unique<Mutations>(env_, options_.id, shards_->first(), wide_updates_.get(), *rpc_, *remote_, metrics_,
                                            tasks_, resources_, options_.sessions.known);
   members_ = std::make_unique<Members>(env_, options_.id, kDataGroup, *replicas_, same_members_.get());
-  cluster_view_ = std::make_unique<ClusterView>(*this);
-  monitoring_ = std::make_unique<Monitoring>(*this);
-  routes_ = std::make_unique<Routes>(*this);
+  MakeWatchers();
+  MakeRoutes();
 
-  if (http_ == nullptr) QR_RETURN_IF_ERROR(Listen());
+  if (joining_ == nullptr) QR_RETURN_IF_ERROR(Listen());
+  started_ = true;
   if (options_.voters.empty() && replicas_->last_index(kDataGroup) == LogIndex{}) {
     queries_->RefuseLocalReadsUntil([this] { return HasCaughtUp(*replicas_); });
   }
   FollowFormats();
   replicas_->Start();
-  settings_->Compare();
+  comparison_->Compare();
   disk_guard_->Start();
   tasks_.Spawn(scrub_->Run());
   monitoring_->Start();
-  if (logins_->admits_first_admin() && !storage_->is_witness()) tasks_.Spawn(AwaitFirstAdmin());
+  if (logins_->admits_first_admin() && !storage_->is_witness())
+    tasks_.Spawn(AwaitFirstAdmin(env_, *replicas_, shards_->first(), *access_, *logins_));
   if (shards_->several()) {
     tasks_.Spawn(AgreeOnShards());
     same_members_->Start();
@@ -234,34 +200,18 @@ Status Node::StartParts() {
 }
 
 Status Node::MakeAccounts() {
-  signer_ = std::make_unique<RequestSigner>(shards_->first(), *records_, *logins_);
+  signer_ = std::make_unique<RequestSigner>(shards_->first(), *metadata_, *logins_);
   resources_.signer = signer_.get();
   if (options_.audit.of != AuditTrailOptions::Of::kNothing && !storage_->is_witness()) {
-    audit_ = std::make_unique<AuditTrail>(env_, options_.id, options_.audit, shards_->first(), *records_, *logins_);
+    audit_ = std::make_unique<AuditTrail>(env_, options_.id, options_.audit, shards_->first(), *metadata_, *logins_);
     QR_RETURN_IF_ERROR(audit_->Start());
   }
-  account_records_ = std::make_unique<AccountRecords>(env_, shards_->first(), *logins_, *records_);
+  account_records_ = std::make_unique<AccountRecords>(env_, shards_->first(), *logins_, *metadata_);
   codes_ = std::make_unique<OneTimeCodes>(env_, *account_records_, *logins_);
-  roles_ = std::make_unique<RoleLimits>(env_, shards_->first(), *records_);
+  roles_ = std::make_unique<RoleLimits>(env_, shards_->first(), *metadata_);
   browser_login_ = std::make_unique<BrowserLogin>(env_, *access_, *account_records_, *codes_, *logins_, *signer_);
   accounts_ = std::make_unique<Accounts>(env_, *account_records_, *access_, *logins_, *codes_, *browser_login_);
   return OkStatus();
-}
-
-RuntimeSettings Node::FirstRules() const {
-  return {.query_timeout = options_.query_timeout,
-          .update_timeout = options_.update_timeout,
-          .query_memory_bytes_max = options_.query_memory_bytes_max,
-          .query_spill_bytes_max = options_.query_spill_bytes_max,
-          .union_default_graph = options_.union_default_graph,
-          .union_in_updates = options_.union_in_updates,
-          .service_allow = options_.remote.service_allow,
-          .load_allow = options_.remote.load_allow,
-          .auth_required = options_.auth_required,
-          .cors_origins = options_.cors_origins,
-          .retention = options_.state.retention,
-          .slow_query = options_.slow_query,
-          .stop_delay = options_.stop_delay};
 }
 
 Status Node::Follow(RuntimeSettings rules, SettingsInForce settings) {
@@ -269,9 +219,9 @@ Status Node::Follow(RuntimeSettings rules, SettingsInForce settings) {
     reloaded_.emplace(std::move(rules), std::move(settings));
     return OkStatus();
   }
-  const bool locks_out = rules.auth_required && !rules_->own().auth_required && !access_->HasAdmin();
+  const bool locks_out = rules.auth_required && !live_settings_->own().auth_required && !access_->HasAdmin();
   if (locks_out) return FailedPrecondition(kNoAdmin);
-  QR_RETURN_IF_ERROR(rules_->SetOwn(std::move(rules), std::move(settings)));
+  QR_RETURN_IF_ERROR(live_settings_->SetOwn(std::move(rules), std::move(settings)));
   ShareSettings();
   return OkStatus();
 }
@@ -284,26 +234,8 @@ void Node::FollowAlerts(std::shared_ptr<const alerts::Config> config) {
 }
 
 void Node::ShareSettings() {
-  settings_->SetOwn(SharedSettings(rules_->own(), options_));
-  settings_->Compare();
-}
-
-Task<void> Node::AwaitFirstAdmin() {
-  bool told = false;
-  // A new cluster keeps no accounts in its first moments; one that is being upgraded may not for long, and wants somebody who ends that.
-  const MonotonicTime patience = env_.clock().Now() + kFormatsPatience;
-  while (true) {
-    const MonotonicTime deadline = env_.clock().Now() + kAdminLook;
-    const Status fresh = co_await shards_->first().Freshen(deadline);
-    const bool admin = access_->HasAdmin();
-    const bool may_have_one = replicas_->formats() >= replica::kWireVersionRecords || env_.clock().Now() >= patience;
-    const bool tells = fresh.ok() && (admin || (!told && may_have_one));
-    if (tells) logins_->TellOfFirstAdmin(!admin);
-    if (fresh.ok() && admin) co_return;
-    told |= tells;
-    const Duration pause = told ? kAdminLook : kFormatsLook;
-    co_await Sleep(env_.executor(), pause);
-  }
+  comparison_->SetOwn(SharedSettings(live_settings_->own(), options_));
+  comparison_->Compare();
 }
 
 void Node::FollowFormats() {
@@ -334,47 +266,19 @@ void Node::MakeShards() {
 }
 
 Task<void> Node::AgreeOnShards() {
-  constexpr GroupId kGroup = meta::MetaData::kMetaGroup;
-  const meta::MetaData& map = storage_->meta().data();
-  while (map.shards().empty()) {
-    if (replicas_->is_leader(kGroup)) {
-      co_await Callback<StatusOr<replica::ProposalResult>>([&](auto done) {
-        replicas_->Propose(kGroup, meta::EncodeFound(static_cast<uint32_t>(shards_->size())), std::move(done));
-      });
-    }
-    co_await Sleep(env_.executor(), kMapLook);
-  }
-  if (map.shards() == storage_->shards()) co_return;
-  Fatal(FailedPrecondition("the cluster has ", map.shards().size(), " shards, and this node was started with --shards=", shards_->size(),
-                           ": start it with an empty folder and the same number"));
+  const Status agreed = co_await FoundShardMap(env_, *replicas_, *storage_);
+  if (!agreed.ok()) Fatal(agreed);
 }
 
 void Node::Drain(Duration grace, absl::AnyInvocable<void()> done) {
-  leaving_ = true;
+  lifecycle_.leaving = true;
   if (!started()) return env_.executor().Post([done = std::move(done)]() mutable { done(); });
-  tasks_.Spawn(Leave(grace, std::move(done)));
-}
-
-Task<void> Node::Leave(Duration grace, absl::AnyInvocable<void()> done) {
-  if (const Duration delay = rules_->Now().stop_delay; delay > Duration(0)) co_await Sleep(env_.executor(), delay);
-  const MonotonicTime until = env_.clock().Now() + grace;
-  const MonotonicTime half = env_.clock().Now() + grace / 2;  // For all groups together.
-  for (const GroupId group : replicas_->groups()) co_await HandOver(env_, *replicas_, group, half);
-  // A connection that is closed while its next request is on the way leaves a client in doubt. So answers say first that it is over.
-  const MonotonicTime told = std::min(until, env_.clock().Now() + kLastAnswers);
-  while (http_->stats().connections_open > 0 && env_.clock().Now() < told) co_await Sleep(env_.executor(), kLook);
-  co_await Callback<bool>([&](auto stopped) {
-    http_->Stop(std::max(until - env_.clock().Now(), Duration(0)), [stopped = std::move(stopped)]() mutable { stopped(true); });
-  });
-  for (const GroupId group : replicas_->groups()) co_await HandOver(env_, *replicas_, group, until);  // It may have been elected again.
-  if (audit_ != nullptr) co_await audit_->Flush(std::max(until, env_.clock().Now() + kLastRecords));
-  while (rpc_->answering() > 0 && env_.clock().Now() < until) co_await Sleep(env_.executor(), kLook);
-  co_await Sleep(env_.executor(), kLastWords);
-  done();
+  const ShutdownParts parts{.env = env_, .replicas = *replicas_, .rpc = *rpc_, .server = *http_, .audit = audit_.get()};
+  tasks_.Spawn(ShutDown(parts, live_settings_->Now().stop_delay, grace, std::move(done)));
 }
 
 void Node::Fatal(const Status& status) {
-  if (std::exchange(failed_, true)) return;
+  if (std::exchange(lifecycle_.failed, true)) return;
   env_.Log(LogLevel::kError, StrCat("node ", options_.id, " cannot go on: ", status.message()));
   // The next start would come to the same place.
   const Status damage = storage_ != nullptr ? storage_->DamageOfStates() : OkStatus();

@@ -28,6 +28,7 @@
 #include "node/auth/logins.h"
 #include "node/auth/request_signer.h"
 #include "node/backup/backups.h"
+#include "node/base/lifecycle.h"
 #include "node/base/machine_stats.h"
 #include "node/base/metrics.h"
 #include "node/base/rpc.h"
@@ -39,6 +40,7 @@
 #include "node/cluster/upgrade.h"
 #include "node/http/audit_trail.h"
 #include "node/http/console.h"
+#include "node/node_options.h"
 #include "node/query/queries.h"
 #include "node/query/remote.h"
 #include "node/shard/disk_space.h"
@@ -50,72 +52,9 @@
 #include "node/txn/transactions.h"
 #include "node/update/cross_shard_update.h"
 #include "node/update/mutations.h"
-
-namespace quadraft::alerts {
-struct Config;
-}  // namespace quadraft::alerts
+#include "third_party/released/names.h"
 
 namespace quadraft::node {
-
-struct NodeOptions {
-  NodeId id;
-  uint32_t shards = 0;           // Of the dataset; 0: as the data says. Without data a founder has one, and a node that joins asks.
-  std::vector<NodeId> voters;    // Who founds the cluster. None: this node waits until a leader adds it (node/cluster/members.h).
-  bool witness = false;          // It keeps the log and no state, for good (core/replica/witness_state.h). With an empty folder.
-  std::vector<NodeId> others;    // All other nodes that may belong to it one day.
-  bool union_default_graph = false;  // Queries without a dataset of their own see the merge of all graphs.
-  bool union_in_updates = false;     // As Rules has it.
-  std::string http_address;      // "127.0.0.1:8001"; "tls://..." for https.
-  std::string peer_address;      // Where the other nodes reach this one: the configuration says it to all. Empty: flags do.
-  Duration query_timeout = seconds(60);
-  Duration update_timeout = seconds(10);  // And a second for each megabyte of its request.
-  Duration stop_delay{0};  // As Rules has it.
-  Duration slow_query = seconds(1);  // The same.
-  Duration leader_timeout = seconds(10);  // An update looks for a leader no longer.
-  size_t query_memory_bytes_max = size_t{1} << 30;    // Of one query or update, for intermediate results,
-  size_t queries_memory_bytes_max = size_t{4} << 30;  // and of all.
-  // On disk, for what that does not hold: of one query, and of all. Zero: none.
-  uint64_t query_spill_bytes_max = uint64_t{4} << 30;
-  uint64_t spill_bytes_max = uint64_t{16} << 30;
-  replica::Options replica;
-  store::WriteAheadLog::Options log;
-  store::KvOptions kv;
-  store::GraphState::Options state;
-  http::ServerOptions http = {.body_advice = "; `quadraft load` sends files of any size, in parts"};
-  SessionOptions sessions;
-  TransactionOptions transactions;
-  RemoteOptions remote;
-  ScrubOptions scrub;
-  bool auth_required = false;  // As Rules has it.
-  LoginOptions logins;
-  AuditTrailOptions audit;
-  // Whose pages may read answers in a browser: "*", or origins ("https://host"), comma-separated; empty: none.
-  std::string cors_origins;
-  std::span<const ConsoleFile> console;  // Empty: it has none.
-  // The formats that it writes until `quadraft upgrade finalize` says that no older program comes back (upgrade.h).
-  uint32_t formats_before_upgrade = replica::kWireVersion;
-  // Every setting's value and where it comes from, for /settings; and how they are read anew, which answers what has changed. Null: they are not.
-  SettingsInForce settings;
-  std::function<StatusOr<std::string>()> reload;
-  // For /metrics; null: nothing is said of them. Called on the loop, for each answer and each sample.
-  std::function<MachineStats()> machine;
-  // Keeps samples of /metrics for /metrics/history (metrics_history.h). Not in the simulator unless a test wants it: its timer would
-  // change every run.
-  bool remembers_metrics = false;
-  // Rules over those samples, and who is told (node/alerts). Null: this node evaluates none.
-  std::shared_ptr<const alerts::Config> alerts;
-  TraceOptions traces;
-  std::string cluster_name = "quadraft";    // Alerts and traces say it.
-  std::function<std::string()> recent_log;  // For /log. Null: no lines are kept.
-  // How much memory the process takes now. Null: nobody knows.
-  std::function<uint64_t()> process_memory_bytes;
-  std::function<std::map<std::string, int64_t>()> certificate_ends;  // For /metrics: "clients" and when it ends, since 1970. Null: there are none.
-  // Called once when the node cannot go on (disk, log or state failed): the process must end, and may be started again.
-  absl::AnyInvocable<void(Status)> on_fatal;
-};
-
-// Of the first shard, which is the only one in most clusters. The members of the cluster are those of this group.
-inline constexpr GroupId kDataGroup = meta::MetaData::kFirstGroup;
 
 class Node {
  public:
@@ -136,7 +75,7 @@ class Node {
   // New rules for requests that begin from now on, with the settings that they were made of. InvalidArgument: nothing has changed.
   Status Follow(RuntimeSettings rules, SettingsInForce settings);
   void FollowAlerts(std::shared_ptr<const alerts::Config> config);  // Of a node that was started with alerts.
-  const RuntimeSettings& own_rules() const { return rules_->own(); }
+  const RuntimeSettings& own_rules() const { return live_settings_->own(); }
 
   // "host:port" as bound. After Start.
   std::string http_address() const { return http_->address(); }
@@ -148,14 +87,10 @@ class Node {
   Shards& shards() { return *shards_; }
   const Transactions* transactions() const { return transactions_.get(); }  // Null with one shard.
   const SameMembers& same_members() const { return *same_members_; }  // With several shards only.
-  bool started() const { return http_ != nullptr && routes_ != nullptr; }
-  const class SettingsComparison& settings() const { return *settings_; }
+  bool started() const { return started_; }
+  const class SettingsComparison& settings() const { return *comparison_; }
 
  private:
-  friend class Routes;
-  friend class ClusterView;
-  friend class Monitoring;
-
   Status StartMember();
   Status AwaitCluster();
   Task<void> Join();
@@ -165,23 +100,21 @@ class Node {
   Status StartParts();
   void OpenSpillSpace();
   Status OpenStorage();
-  RuntimeSettings FirstRules() const;
   void MakeShards();
   Status MakeAccounts();
   void ShareSettings();
   void FollowFormats();
-  // Writes the map of the shards into the log, once, and looks whether the others have the same.
+  void MakeWatchers();
+  void MakeRoutes();
+  void AddDataHandlers();
+  void AddOperatorHandlers();
   Task<void> AgreeOnShards();
-  // Lets somebody make the first admin, for as long as there is none.
-  Task<void> AwaitFirstAdmin();
   void Fatal(const Status& status);
-  Task<void> Leave(Duration grace, absl::AnyInvocable<void()> done);
 
   Env& env_;
   NodeOptions options_;
-  bool failed_ = false;
-  bool leaving_ = false;  // Clients are told to make their next connection elsewhere.
-  WallTime started_at_;
+  bool started_ = false;
+  Lifecycle lifecycle_;
   Metrics metrics_;
   // In the order of dependence; tasks_ last, so that waiting flows go first.
   std::shared_ptr<trace::Tracer> tracer_;  // Null: nothing is traced.
@@ -191,9 +124,9 @@ class Node {
   std::unique_ptr<class Joining> joining_;  // Null unless the node had to wait for a cluster.
   std::optional<std::pair<RuntimeSettings, SettingsInForce>> reloaded_;  // What a reload brought while it waited.
   std::unique_ptr<class ShardAgreement> shard_agreement_;
-  std::unique_ptr<class SettingsComparison> settings_;
+  std::unique_ptr<class SettingsComparison> comparison_;
   std::unique_ptr<DiskGuard> disk_guard_;
-  std::unique_ptr<LiveSettings> rules_;
+  std::unique_ptr<LiveSettings> live_settings_;
   std::unique_ptr<Access> access_;
   std::unique_ptr<Logins> logins_;
   std::unique_ptr<Remote> remote_;
@@ -207,7 +140,7 @@ class Node {
   std::unique_ptr<CrossShardSnapshots> moments_;
   std::unique_ptr<WideUpdates> wide_updates_;
   std::unique_ptr<SameMembers> same_members_;
-  std::unique_ptr<ClusterMetadata> records_;
+  std::unique_ptr<ClusterMetadata> metadata_;
   std::unique_ptr<RequestSigner> signer_;
   std::unique_ptr<AccountRecords> account_records_;
   std::unique_ptr<OneTimeCodes> codes_;
@@ -224,6 +157,10 @@ class Node {
   std::unique_ptr<class Members> members_;
   std::unique_ptr<class ClusterView> cluster_view_;
   std::unique_ptr<class Monitoring> monitoring_;
+  std::unique_ptr<class WitnessLogins> witness_logins_;
+  std::unique_ptr<class Authorizer> authorizer_;
+  std::unique_ptr<class StoredPrefixes> prefixes_;
+  std::unique_ptr<class Handlers> handlers_;
   std::unique_ptr<class Routes> routes_;
   std::unique_ptr<http::HttpServer> http_;
   TaskScope tasks_;

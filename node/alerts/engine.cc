@@ -41,14 +41,14 @@ Engine::Engine(NodeParts parts, std::shared_ptr<const Config> config)
     : parts_(std::move(parts)),
       config_(std::move(config)),
       notifiers_(parts_.env, board_,
-                {.may_tell =
-                     [this](const Alert& alert) {
-                       return evaluates() &&
-                              (alert.resolved() ||
-                               SilenceOf(silences(), alert.labels, NowMs(parts_.env)).empty());
-                     },
-                 .on_told = [this] { parts_.tasks.Spawn(Save()); },
-                 .may_renew = [this] { return evaluates(); }}) {
+                 {.may_tell =
+                      [this](const Alert& alert) {
+                        return evaluates() &&
+                               (alert.resolved() ||
+                                SilenceOf(silences(), alert.labels, NowMs(parts_.env)).empty());
+                      },
+                  .on_told = [this] { parts_.tasks.Spawn(Save()); },
+                  .may_renew = [this] { return evaluates(); }}) {
   parts_.rpc.Handle(node::RpcMethod::kAlertPoll,
                     [this](NodeId, std::string_view bytes, node::RpcEndpoint::Reply reply) {
                       proto::AlertPoll poll;

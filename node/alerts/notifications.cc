@@ -99,7 +99,8 @@ std::string ForWebhook(const Receiver& receiver, const Alert& alert) {
 }
 
 // The headers of the Standard Webhooks specification.
-void Sign(const Receiver& receiver, const Alert& alert, int64_t now_ms, Notification* notification) {
+void Sign(const Receiver& receiver, const Alert& alert, int64_t now_ms,
+          Notification* notification) {
   const std::string id = MessageId(receiver, alert), timestamp = StrCat(now_ms / 1000);
   notification->headers.emplace_back("webhook-id", id);
   notification->headers.emplace_back("webhook-timestamp", timestamp);
@@ -213,7 +214,8 @@ size_t AlertsPerLetter(const Receiver& receiver) {
   return receiver.kind == Receiver::kSlack ? kSlackAlertsMax : 1;
 }
 
-Notification NotificationOf(const Receiver& receiver, std::span<const Alert> alerts, int64_t now_ms) {
+Notification NotificationOf(const Receiver& receiver, std::span<const Alert> alerts,
+                            int64_t now_ms) {
   const Alert& alert = alerts.front();
   Notification notification{.headers = receiver.headers};
   switch (receiver.kind) {
@@ -235,10 +237,10 @@ Notification NotificationOf(const Receiver& receiver, std::span<const Alert> ale
       break;
     case Receiver::kSms:
       notification.body = receiver.body.Expand({.labels = alert.labels,
-                                          .value = alert.value,
-                                          .external = alert.labels,
-                                          .annotations = alert.annotations,
-                                          .status = alert.state()});
+                                                .value = alert.value,
+                                                .external = alert.labels,
+                                                .annotations = alert.annotations,
+                                                .status = alert.state()});
       break;
   }
   return notification;

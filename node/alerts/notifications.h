@@ -19,7 +19,8 @@ struct Notification {
 // How many alerts go into one letter at most.
 size_t AlertsPerLetter(const Receiver& receiver);
 // `alerts` fire or are resolved, and there is at least one.
-Notification NotificationOf(const Receiver& receiver, std::span<const Alert> alerts, int64_t now_ms);
+Notification NotificationOf(const Receiver& receiver, std::span<const Alert> alerts,
+                            int64_t now_ms);
 
 // One line: "[FIRING] QuadraftNodeDown (production): node-2 does not answer".
 std::string TitleOf(const Alert& alert);

@@ -23,7 +23,8 @@ Task<http::Posted> Deliver(Env& env, const Receiver& receiver, std::vector<Alert
   if (receiver.kind == Receiver::kMail) {
     MailRoute route = receiver.mail;
     if (recipients != nullptr) route.to = *recipients;
-    posted.status = co_await SendMail(env, route, std::move(notification.body), kMailTimeout, recipients);
+    posted.status =
+        co_await SendMail(env, route, std::move(notification.body), kMailTimeout, recipients);
     co_return posted;
   }
   http::HttpClient client(env, receiver.url.address, {.body_bytes_max = kAnswerBytesMax});
@@ -101,7 +102,7 @@ void Notifiers::Count(const Receiver& receiver, const Status& outcome, Notifier*
 }
 
 bool Notifiers::HoldBack(const Receiver& receiver, const std::vector<Alert>& sent,
-                        const Status& outcome, Notifier* notifier) {
+                         const Status& outcome, Notifier* notifier) {
   const MonotonicTime until = env_.clock().Now() + kRefusedPause;
   if (absl::IsPermissionDenied(outcome)) {
     notifier->paused_until = until;
@@ -114,7 +115,7 @@ bool Notifiers::HoldBack(const Receiver& receiver, const std::vector<Alert>& sen
 }
 
 void Notifiers::NoteDelivered(const Receiver& receiver, const Alert& alert,
-                             const std::vector<std::string>& deferred, Notifier* notifier) {
+                              const std::vector<std::string>& deferred, Notifier* notifier) {
   const bool manager = receiver.kind == Receiver::kAlertmanager;
   board_.NoteTold(alert, receiver.name, NowMs(env_), !manager);
   const std::string id = IdOf(alert.labels);
@@ -128,10 +129,10 @@ void Notifiers::NoteDelivered(const Receiver& receiver, const Alert& alert,
   const MonotonicTime now = env_.clock().Now();
   const Duration pause = manager ? milliseconds(receiver.repeat_ms) : kDeferredFirstPause;
   notifier->follow_ups[id] = {.alert = alert,
-                             .recipients = deferred,
-                             .due = now + pause,
-                             .until = now + (manager ? kResolvedResentFor : kDeferredFor),
-                             .pause = pause};
+                              .recipients = deferred,
+                              .due = now + pause,
+                              .until = now + (manager ? kResolvedResentFor : kDeferredFor),
+                              .pause = pause};
 }
 
 // A follow-up is stale when its time is over, or when the alert has fired again or has ended.

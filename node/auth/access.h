@@ -28,6 +28,10 @@ using PrincipalPtr = std::shared_ptr<const auth::Principal>;  // Null: nobody ha
 // How whoever makes the first admin has logged in (logins.h): he may run the cluster, too, and sees no data.
 inline constexpr std::string_view kFirstAdminProof = "admin-token";
 
+// The refusal of a setting that would require logins while no admin exists.
+inline constexpr std::string_view kNoAdmin =
+    "nobody could log in: make an admin first (`quadraft user add NAME --role admin`)";
+
 class Access {
  public:
   using RightsPtr = std::shared_ptr<const auth::Rights>;

@@ -97,7 +97,8 @@ Status Logins::CheckNotLocalAccount(const auth::Principal& by) const {
   return Unauthenticated(why);
 }
 
-Task<StatusOr<PrincipalPtr>> Logins::ByCredentials(const http::Request& request, http::Headers* answer) {
+Task<StatusOr<PrincipalPtr>> Logins::ByCredentials(const http::Request& request,
+                                                   http::Headers* answer) {
   const std::string_view shown = http::Find(request.headers, "authorization");
   if (const auto token = Behind("bearer", shown)) {
     const bool own = token->starts_with(auth::kTokenPrefix) || options_.issuer.issuer.empty();
@@ -201,7 +202,8 @@ PrincipalPtr Logins::ByCertificate(const std::vector<std::string>& names) {
   return std::make_shared<const auth::Principal>(std::move(by));
 }
 
-Task<StatusOr<PrincipalPtr>> Logins::ByPassword(std::string user, std::string password, std::string client) {
+Task<StatusOr<PrincipalPtr>> Logins::ByPassword(std::string user, std::string password,
+                                                std::string client) {
   const std::string place = StrCat(user, "\n", client);
   const auth::Account* const account = access_.Find(StrCat(auth::kUserRecords, user));
   std::string kept = account == nullptr ? std::string() : account->password;
@@ -221,7 +223,8 @@ Task<StatusOr<PrincipalPtr>> Logins::ByPassword(std::string user, std::string pa
   co_return by;
 }
 
-Task<StatusOr<PrincipalPtr>> Logins::Compare(std::string user, std::string password, std::string kept) {
+Task<StatusOr<PrincipalPtr>> Logins::Compare(std::string user, std::string password,
+                                             std::string kept) {
   const auto by = std::make_shared<StatusOr<auth::Principal>>(WrongPassword());
   Closure compare = [by, user, password = std::move(password), kept = std::move(kept),
                      &directory = options_.directory] {

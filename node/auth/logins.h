@@ -90,7 +90,8 @@ class Logins {
   Task<StatusOr<std::string>> Hash(std::string password);
 
   // `client`: HostOf the request's.
-  Task<StatusOr<PrincipalPtr>> ByPassword(std::string user, std::string password, std::string client);
+  Task<StatusOr<PrincipalPtr>> ByPassword(std::string user, std::string password,
+                                          std::string client);
   static std::string HostOf(std::string_view client);
   static bool IsByPassword(const auth::Principal& by) {
     return by.proof == "password" || by.proof == "ldap";

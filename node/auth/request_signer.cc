@@ -51,7 +51,7 @@ std::string RequestSigner::KeyFor(std::string_view purpose) const {
 }
 
 Task<Status> RequestSigner::Sign(const proto::MutationRequest& request, std::string* signature,
-                            MonotonicTime deadline) {
+                                 MonotonicTime deadline) {
   if (!request.has_by()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await MakeKey(deadline));
   const std::string* const key = first_.state().records().Find(kVouchingRecord);

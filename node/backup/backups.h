@@ -40,8 +40,8 @@ class Backups {
   static constexpr Duration kPauseMax = seconds(1);
 
   // `moments`: null in a cluster with one shard. `chunk_bytes`: that are read and sent together. `requests`: how many there have been.
-  Backups(Env& env, Shards& shards, const replica::ReplicaHost& replicas, CrossShardSnapshots* moments,
-          size_t chunk_bytes, std::function<uint64_t()> requests)
+  Backups(Env& env, Shards& shards, const replica::ReplicaHost& replicas,
+          CrossShardSnapshots* moments, size_t chunk_bytes, std::function<uint64_t()> requests)
       : env_(env),
         shards_(shards),
         replicas_(replicas),

@@ -68,7 +68,8 @@ Status QuorumLossRecovery::ReadGroups() {
   return OkStatus();
 }
 
-void QuorumLossRecovery::FindTransactionDamage(const std::map<GroupId, replica::RecoveredGroup>& logs) {
+void QuorumLossRecovery::FindTransactionDamage(
+    const std::map<GroupId, replica::RecoveredGroup>& logs) {
   std::vector<ShardRemains> shards;
   for (const meta::ShardRow& row : storage_->shards()) {
     const store::GraphState& state = storage_->state(row.group);

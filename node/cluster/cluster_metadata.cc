@@ -21,8 +21,8 @@ std::string NewClusterId(Env& env) {
   return id.ToHex();
 }
 
-ClusterMetadata::ClusterMetadata(Env& env, NodeId self, Shard& shard, replica::ReplicaHost& replicas,
-                               RpcEndpoint& rpc, TaskScope& tasks)
+ClusterMetadata::ClusterMetadata(Env& env, NodeId self, Shard& shard,
+                                 replica::ReplicaHost& replicas, RpcEndpoint& rpc, TaskScope& tasks)
     : env_(env),
       self_(self),
       shard_(shard),
@@ -105,7 +105,7 @@ Task<Status> ClusterMetadata::Forward(NodeId leader, std::string payload, Monoto
 }
 
 Task<Status> ClusterMetadata::Change(std::vector<txn::RecordChange> changes,
-                                    MonotonicTime deadline) {
+                                     MonotonicTime deadline) {
   const std::string payload = txn::EncodeRecordChanges(changes);
   Status last = Unavailable("no leader is known");
   while (env_.clock().Now() < deadline) {

@@ -32,7 +32,7 @@ inline constexpr std::string_view kPrefixRecords = "prefix/";
 class ClusterMetadata {
  public:
   ClusterMetadata(Env& env, NodeId self, Shard& shard, replica::ReplicaHost& replicas,
-                 RpcEndpoint& rpc, TaskScope& tasks);
+                  RpcEndpoint& rpc, TaskScope& tasks);
 
   // All changes are made, or none. OK once they are applied here. FailedPrecondition: older programs may still have to read the log.
   // Unavailable: nothing was done. DeadlineExceeded: the outcome is unknown.

@@ -27,7 +27,8 @@ Status CheckRule(std::string_view name, const SettingValue& value);
 class LiveSettings {
  public:
   // `state`: of the first shard. `changed`: told the new rules, for those who do not ask for them each time.
-  LiveSettings(Env& env, const store::GraphState& state, std::function<void(const RuntimeSettings&)> changed)
+  LiveSettings(Env& env, const store::GraphState& state,
+               std::function<void(const RuntimeSettings&)> changed)
       : env_(env), state_(state), changed_(std::move(changed)) {}
 
   // The node's own, at its start and when they are read anew. InvalidArgument: an allow list; nothing has changed then.

@@ -13,8 +13,9 @@ constexpr size_t kSettingsMax = 256;  // That another node may name.
 
 }  // namespace
 
-SettingsComparison::SettingsComparison(Env& env, NodeId self, GroupId group, const replica::ReplicaHost& replicas,
-                   RpcEndpoint& rpc, TaskScope& tasks, const Values& own)
+SettingsComparison::SettingsComparison(Env& env, NodeId self, GroupId group,
+                                       const replica::ReplicaHost& replicas, RpcEndpoint& rpc,
+                                       TaskScope& tasks, const Values& own)
     : env_(env), self_(self), group_(group), replicas_(replicas), rpc_(rpc), tasks_(tasks) {
   SetOwn(own);
   rpc_.Handle(RpcMethod::kSettings,

@@ -34,7 +34,7 @@ class SettingsComparison {
       kAskPause = seconds(5);  // Of one member; until those that did not answer are asked again.
 
   SettingsComparison(Env& env, NodeId self, GroupId group, const replica::ReplicaHost& replicas,
-           RpcEndpoint& rpc, TaskScope& tasks, const Values& own);
+                     RpcEndpoint& rpc, TaskScope& tasks, const Values& own);
   void Compare() { tasks_.Spawn(AskMembers()); }
   void SetOwn(const Values& own);  // Compare tells the others.
   std::string Json() const;

@@ -89,6 +89,24 @@ bool IsOfSeveralShards(const store::GraphState& state) {
   return transactions.count > 0 || transactions.oldest_grant != Timestamp{};
 }
 
+Task<Status> FoundShardMap(Env& env, replica::ReplicaHost& replicas, Storage& storage) {
+  constexpr GroupId kGroup = meta::MetaData::kMetaGroup;
+  constexpr Duration kPollInterval = milliseconds(200);
+  const meta::MetaData& map = storage.meta().data();
+  const auto count = static_cast<uint32_t>(storage.shards().size());
+  while (map.shards().empty()) {
+    if (replicas.is_leader(kGroup)) {
+      co_await Callback<StatusOr<replica::ProposalResult>>(
+          [&](auto done) { replicas.Propose(kGroup, meta::EncodeFound(count), std::move(done)); });
+    }
+    co_await Sleep(env.executor(), kPollInterval);
+  }
+  if (map.shards() == storage.shards()) co_return OkStatus();
+  co_return FailedPrecondition("the cluster has ", map.shards().size(),
+                               " shards, and this node was started with --shards=", count,
+                               ": start it with an empty folder and the same number");
+}
+
 Status FolderLacksShards(NodeId node) {
   return FailedPrecondition("node ", node,
                             " was started without --shards in a cluster with several shards, and "

@@ -47,6 +47,10 @@ bool IsOfSeveralShards(const store::GraphState& state);
 // Returns the error for a folder with one shard in which such an entry or state was found.
 Status FolderLacksShards(NodeId node);
 
+// Waits until the log has the map of the shards, and proposes it while this node leads. Returns
+// FailedPrecondition if the map differs from the shards of `storage`.
+Task<Status> FoundShardMap(Env& env, replica::ReplicaHost& replicas, Storage& storage);
+
 class ShardAgreement {
  public:
   static constexpr Duration kAskTimeout = milliseconds(500);

@@ -1,10 +1,12 @@
-// The Graph Store Protocol's part of Routes.
+#include "node/http/graph_store_handler.h"
+
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "node/base/errors.h"
 #include "node/http/cors.h"
-#include "node/http/routes.h"
+#include "node/http/responses.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"
 #include "sparql/protocol/errors.h"
@@ -100,18 +102,18 @@ std::optional<http::Response> AnswerByTag(const sparql::GraphStoreRequest& reque
 
 }  // namespace
 
-void Routes::Store(http::Request request, http::ResponseWriter writer) {
+void GraphStoreHandler::Store(http::Request request, http::ResponseWriter writer) {
   StoreAs(std::move(request), {}, std::move(writer));
 }
 
-void Routes::StoreAs(http::Request request, const sparql::GraphStoreRules& rules,
-                     http::ResponseWriter writer) {
-  const std::string accept(http::Find(request.headers, "accept"));
+void GraphStoreHandler::StoreAs(http::Request request, const sparql::GraphStoreRules& rules,
+                                http::ResponseWriter writer) {
+  const std::string accept = AcceptOf(request);
   auto decoded = sparql::DecodeGraphStoreRequest(request, rules);
   if (!decoded.ok()) return RespondError(writer, decoded.status(), accept);
   if (decoded->method == Method::kGet || decoded->method == Method::kHead) {
-    http::Headers common = CommonHeaders(request, CurrentRules().cors_origins);
-    return node_.tasks_.Spawn(StoreRead(*std::move(decoded), std::move(common), std::move(writer)));
+    http::Headers common = CommonHeaders(request, parts_.settings.Now().cors_origins);
+    return parts_.tasks.Spawn(StoreRead(*std::move(decoded), std::move(common), std::move(writer)));
   }
   auto scope = BlankScope(request);
   if (!scope.ok()) return RespondError(writer, scope.status(), accept);
@@ -125,25 +127,25 @@ void Routes::StoreAs(http::Request request, const sparql::GraphStoreRules& rules
           InvalidArgument("a new graph is named after the request's Host, which is missing"),
           accept);
     decoded->graph =
-        rdf::Term::Iri(NewGraphName(store, *session, node_.mutations_->FreshBlankPrefix()));
+        rdf::Term::Iri(NewGraphName(store, *session, parts_.mutations.FreshBlankPrefix()));
   }
   if (*session) (*session)->set_fingerprint(RequestFingerprint(*decoded, *scope, request.body));
-  node_.tasks_.Spawn(StoreWrite(*std::move(decoded), *std::move(scope), std::move(request.body),
+  parts_.tasks.Spawn(StoreWrite(*std::move(decoded), *std::move(scope), std::move(request.body),
                                 *std::move(session), std::move(writer)));
 }
 
-Task<void> Routes::StoreRead(sparql::GraphStoreRequest request, http::Headers common,
-                             http::ResponseWriter writer) {
+Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http::Headers common,
+                                        http::ResponseWriter writer) {
   auto query = GraphQuery(request);
   const auto format = sparql::NegotiateGraphFormat(request.whole_dataset, request.accept);
   if (!query.ok() || !format.ok()) {
     RespondError(writer, query.ok() ? format.status() : query.status(), request.accept);
     co_return;
   }
-  QueryRequest run = NewQuery(format->format, request.options);
+  QueryRequest run = parts_.query_handler.NewQuery(format->format, request.options);
   // The tag and the answer are of one moment.
   run.by = std::move(request.by);
-  auto read = co_await node_.queries_->Read(run.freshness, run.deadline, run.by);
+  auto read = co_await parts_.queries.Read(run.freshness, run.deadline, run.by);
   if (!read.ok()) {
     RespondError(writer, read.status(), request.accept);
     co_return;
@@ -153,7 +155,7 @@ Task<void> Routes::StoreRead(sparql::GraphStoreRequest request, http::Headers co
   if (!request.options.timeout_ms)
     run.deadline = MonotonicTime::max();  // An export takes as long as its reader does.
   std::optional<rdf::Term> subject = Subject(request);
-  const auto tag = co_await TagAside(node_.env_.executor(), std::move(content), std::move(subject));
+  const auto tag = co_await TagAside(parts_.env.executor(), std::move(content), std::move(subject));
   if (!tag.ok()) {
     RespondError(writer, tag.status(), request.accept);
     co_return;
@@ -170,14 +172,16 @@ Task<void> Routes::StoreRead(sparql::GraphStoreRequest request, http::Headers co
   run.accept = std::move(request.accept);
   run.text =
       request.whole_dataset ? "GET /store" : StrCat("GET /store of <", request.graph.value, ">");
-  co_await node_.queries_->Serve(*std::move(query), std::move(run), std::move(writer));
+  co_await parts_.queries.Serve(*std::move(query), std::move(run), std::move(writer));
 }
 
 // PUT replaces, POST adds, DELETE empties; each is one transaction.
-Task<void> Routes::StoreWrite(sparql::GraphStoreRequest request, std::string blank_scope,
-                              std::string body, std::optional<proto::SessionRequest> session,
-                              http::ResponseWriter writer) {
-  const UpdateTime time = TimeOf(request.options, body.size(), request.method != Method::kPost);
+Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std::string blank_scope,
+                                         std::string body,
+                                         std::optional<proto::SessionRequest> session,
+                                         http::ResponseWriter writer) {
+  const UpdateTime time =
+      parts_.update_handler.TimeOf(request.options, body.size(), request.method != Method::kPost);
   proto::MutationRequest mutation;
   if (session) *mutation.mutable_session() = *session;
   if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
@@ -197,12 +201,12 @@ Task<void> Routes::StoreWrite(sparql::GraphStoreRequest request, std::string bla
     auto work = std::make_shared<Work>();
     work->request = request;
     work->blank_prefix =
-        blank_scope.empty() ? node_.mutations_->FreshBlankPrefix() : StrCat("s", blank_scope, "x");
+        blank_scope.empty() ? parts_.mutations.FreshBlankPrefix() : StrCat("s", blank_scope, "x");
     work->body = std::move(body);
     Closure parse = [work] {
       work->parsed = ParseBody(work->request, work->blank_prefix, work->body);
     };
-    co_await RunOffloaded(node_.env_.executor(), std::move(parse));
+    co_await RunOffloaded(parts_.env.executor(), std::move(parse));
     if (!work->parsed.ok()) {
       RespondError(writer, work->parsed.status(), request.accept);
       co_return;
@@ -217,11 +221,12 @@ Task<void> Routes::StoreWrite(sparql::GraphStoreRequest request, std::string bla
   // a graph at the same time may both get 201; If-None-Match lets only one of them through.
   if (request.method == Method::kPost && request.graph.is_iri() && !request.new_graph &&
       request.rules.vendor != sparql::Vendor::kRdf4j) {
-    const MonotonicTime until = std::min(time.deadline, node_.env_.clock().Now() + kGraphLookMax);
-    const auto before = co_await node_.queries_->Read(Freshness(), until, request.by);
+    const MonotonicTime until = std::min(time.deadline, parts_.env.clock().Now() + kGraphLookMax);
+    const auto before = co_await parts_.queries.Read(Freshness(), until, request.by);
     success.graph_was_missing = before.ok() && IsMissingGraph(*before, request.graph);
   }
-  co_await Mutate(std::move(mutation), time, request.accept, std::move(success), std::move(writer));
+  co_await parts_.update_handler.Mutate(std::move(mutation), time, request.accept,
+                                        std::move(success), std::move(writer));
 }
 
 }  // namespace quadraft::node

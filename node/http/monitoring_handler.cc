@@ -1,12 +1,16 @@
-// The part of Routes for those who watch a node: metrics and their history, the log, and alerts.
+#include "node/http/monitoring_handler.h"
+
 #include <algorithm>
 #include <charconv>
 #include <set>
 #include <utility>
 
+#include "core/base/build_info.h"
 #include "node/base/errors.h"
-#include "node/http/routes.h"
-#include "node/monitor/monitoring.h"
+#include "node/base/json.h"
+#include "node/http/readiness.h"
+#include "node/http/responses.h"
+#include "node/monitor/gauges.h"
 #include "sparql/protocol/form.h"
 
 namespace quadraft::node {
@@ -47,73 +51,99 @@ StatusOr<HistoryRequest> DecodeHistoryRequest(std::string_view query) {
   return request;
 }
 
-void Send(http::ResponseWriter& writer, std::string content_type, std::string body) {
-  // A client that has gone needs no answer.
-  writer.Respond({.headers = {{"content-type", std::move(content_type)}}, .body = std::move(body)})
-      .IgnoreError();
-}
-
 Task<void> SendJson(Task<StatusOr<std::string>> work, std::string accept,
                     http::ResponseWriter writer) {
-  const StatusOr<std::string> json = co_await std::move(work);
+  StatusOr<std::string> json = co_await std::move(work);
   if (!json.ok()) co_return RespondError(writer, json.status(), accept);
-  Send(writer, "application/json", *json + "\n");
-}
-
-Task<StatusOr<std::string>> NoteBackup(ClusterMetadata& records, WallTime now,
-                                       MonotonicTime deadline) {
-  const std::string unix_s = StrCat(now.unix_us / 1'000'000);
-  std::vector<txn::RecordChange> changes;
-  changes.push_back({std::string(kLastBackupRecord), unix_s});
-  QR_CO_RETURN_IF_ERROR(co_await records.Change(std::move(changes), deadline));
-  co_return StrCat("{\"last_backup\": ", unix_s, "}");
+  RespondJson(writer, *std::move(json));
 }
 
 }  // namespace
 
-void Routes::MetricsText(http::Request, http::ResponseWriter writer) {
-  Send(writer, "text/plain; version=0.0.4; charset=utf-8",
-       PrometheusText(node_.metrics_, node_.monitoring_->GaugesNow()));
+void MonitoringHandler::Live(http::Request, http::ResponseWriter writer) {
+  SendResponse(writer, TextResponse(200, "ok\n"));
 }
 
-void Routes::LogPage(http::Request request, http::ResponseWriter writer) {
-  if (!node_.options_.recent_log)
-    return RespondError(writer, NotFound("this node keeps no lines of its log"),
-                        http::Find(request.headers, "accept"));
-  Send(writer, "text/plain; charset=utf-8", node_.options_.recent_log());
+void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
+  std::string_view leaving;
+  if (parts_.draining.on())
+    leaving = "an operator drains this node: `quadraft node undrain` ends that";
+  if (parts_.lifecycle.leaving) leaving = "this node is ending";
+  SendResponse(writer, Readiness(parts_.replicas, !parts_.lifecycle.failed, leaving));
 }
 
-void Routes::AlertsPage(http::Request request, http::ResponseWriter writer) {
-  std::string accept(http::Find(request.headers, "accept"));
-  node_.tasks_.Spawn(SendJson(node_.monitoring_->AnswerAlerts(std::move(request)),
-                              std::move(accept), std::move(writer)));
+void MonitoringHandler::StatusJson(http::Request request, http::ResponseWriter writer) {
+  const auto status = parts_.replicas.status(kDataGroup);
+  const auto leader = parts_.replicas.leader(kDataGroup);
+  JsonObject body;
+  body.Add("node", parts_.id.value());
+  body.Add("role", raft::RoleName(status.role));
+  if (status.witness) body.AddRaw("witness", "true");
+  body.Add("lease", status.lease ? "valid" : "none");
+  if (leader) body.Add("leader", leader->value());
+  body.Add("term", status.term.value());
+  body.Add("commit_index", status.commit.value());
+  body.Add("applied_index", status.applied.value());
+  body.Add("last_index", status.last.value());
+  body.Add("shards", uint64_t{parts_.shards.size()});
+  if (parts_.access.CheckReadsAll(request.by).ok()) {  // They tell of every quad.
+    body.Add("quads", parts_.shards.quad_count());
+    body.Add("digest", parts_.shards.content_digest().ToHex());
+  }
+  body.AddRaw("groups", GroupsJson(parts_.replicas));
+  body.Add("version", ThisBuild().version);
+  if (!ThisBuild().commit.empty()) body.Add("commit", ThisBuild().commit);
+  if (const std::string id = parts_.backups.ClusterId(); !id.empty()) body.Add("cluster", id);
+  body.AddRaw("different_settings", parts_.comparison.Json());  // Of other nodes.
+  JsonObject sessions;
+  const txn::SessionTable& kept = parts_.shards.first().state().sessions();
+  sessions.Add("open", kept.summary().count);
+  sessions.Add("outcomes", uint64_t{kept.outcomes()});
+  body.AddRaw("sessions", sessions.Text());
+  RespondJson(writer, body.Text());
 }
 
-void Routes::BackupDone(http::Request request, http::ResponseWriter writer) {
-  const Clock& clock = node_.env_.clock();
-  node_.tasks_.Spawn(SendJson(
-      NoteBackup(*node_.records_, clock.WallNow(), clock.Now() + node_.options_.leader_timeout),
-      std::string(http::Find(request.headers, "accept")), std::move(writer)));
+void MonitoringHandler::ClusterPage(http::Request request, http::ResponseWriter writer) {
+  parts_.tasks.Spawn(parts_.cluster_view.Serve(std::move(request), std::move(writer)));
 }
 
-void Routes::MetricsHistoryPage(http::Request request, http::ResponseWriter writer) {
-  const std::string accept(http::Find(request.headers, "accept"));
-  if (!node_.options_.remembers_metrics) {
+void MonitoringHandler::MetricsText(http::Request, http::ResponseWriter writer) {
+  SendResponse(writer,
+               TextResponse(200, PrometheusText(parts_.metrics, parts_.monitoring.GaugesNow()),
+                            "text/plain; version=0.0.4; charset=utf-8"));
+}
+
+void MonitoringHandler::MetricsHistoryPage(http::Request request, http::ResponseWriter writer) {
+  const std::string accept = AcceptOf(request);
+  if (!parts_.remembers_metrics) {
     return RespondError(writer, NotFound("this node keeps no samples of its metrics"), accept);
   }
   auto asked = DecodeHistoryRequest(request.query);
   if (!asked.ok()) return RespondError(writer, asked.status(), accept);
-  node_.tasks_.Spawn(
-      SendHistory(node_.monitoring_->history().Range(asked->length, std::move(asked->names)),
+  parts_.tasks.Spawn(
+      SendHistory(parts_.monitoring.history().Range(asked->length, std::move(asked->names)),
                   std::move(writer)));
 }
 
-Task<void> Routes::SendHistory(HistoryRange range, http::ResponseWriter writer) {
+Task<void> MonitoringHandler::SendHistory(HistoryRange range, http::ResponseWriter writer) {
   // A day of all series takes tens of milliseconds to write down. The worker has its own share of everything: the flow may end before it.
   const auto text = std::make_shared<std::string>();
   Closure work = [text, range = std::move(range)] { *text = range.Json(); };
-  co_await RunOffloaded(node_.env_.executor(), std::move(work));
-  Send(writer, "application/json", std::move(*text));
+  co_await RunOffloaded(parts_.env.executor(), std::move(work));
+  SendResponse(writer, TextResponse(200, std::move(*text), "application/json"));
+}
+
+void MonitoringHandler::LogPage(http::Request request, http::ResponseWriter writer) {
+  if (!parts_.recent_log)
+    return RespondError(writer, NotFound("this node keeps no lines of its log"),
+                        http::Find(request.headers, "accept"));
+  SendResponse(writer, TextResponse(200, parts_.recent_log(), "text/plain; charset=utf-8"));
+}
+
+void MonitoringHandler::AlertsPage(http::Request request, http::ResponseWriter writer) {
+  std::string accept(http::Find(request.headers, "accept"));
+  parts_.tasks.Spawn(SendJson(parts_.monitoring.AnswerAlerts(std::move(request)), std::move(accept),
+                              std::move(writer)));
 }
 
 }  // namespace quadraft::node

@@ -1,5 +1,5 @@
-// The parts of Routes that speak as other stores do (fuseki.h, rdf4j.h): each translates and hands
-// on.
+#include "node/http/other_stores_handler.h"
+
 #include <optional>
 #include <utility>
 
@@ -7,23 +7,15 @@
 #include "net/http/percent.h"
 #include "node/base/errors.h"
 #include "node/http/fuseki.h"
-#include "node/http/prefixes.h"
+#include "node/http/paths.h"
 #include "node/http/rdf4j.h"
-#include "node/http/routes.h"
+#include "node/http/responses.h"
 #include "node/shard/content_tag.h"
 #include "sparql/protocol/errors.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::node {
 namespace {
-
-std::string AcceptOf(const http::Request& request) {
-  return std::string(http::Find(request.headers, "accept"));
-}
-
-http::Response PlainText(std::string text) {
-  return {.headers = {{"content-type", "text/plain; charset=utf-8"}}, .body = std::move(text)};
-}
 
 // Every version from 12 on is spoken alike here: later ones changed transactions only.
 constexpr std::string_view kRdf4jProtocol = "12";
@@ -66,21 +58,22 @@ StatusOr<uint64_t> CountOf(const store::ReadView& view, const std::optional<rdf:
 
 }  // namespace
 
-void Routes::Fuseki(http::Request request, http::ResponseWriter writer) {
+void OtherStoresHandler::Fuseki(http::Request request, http::ResponseWriter writer) {
   request = FromFuseki(std::move(request));
   constexpr sparql::Vendor kFuseki = sparql::Vendor::kFuseki;
   if (request.path == "/sparql")
-    return SparqlAs(std::move(request), {.vendor = kFuseki, .bindings = {}}, std::move(writer));
-  StoreAs(std::move(request), {.any_syntax = true, .base = {}, .vendor = kFuseki},
-          std::move(writer));
+    return parts_.sparql_handler.SparqlAs(std::move(request), {.vendor = kFuseki, .bindings = {}},
+                                          std::move(writer));
+  parts_.store_handler.StoreAs(
+      std::move(request), {.any_syntax = true, .base = {}, .vendor = kFuseki}, std::move(writer));
 }
 
-void Routes::Rdf4jProtocol(http::Request, http::ResponseWriter writer) {
-  writer.Respond(PlainText(std::string(kRdf4jProtocol))).IgnoreError();
+void OtherStoresHandler::Rdf4jProtocol(http::Request, http::ResponseWriter writer) {
+  SendResponse(writer, TextResponse(200, std::string(kRdf4jProtocol)));
 }
 
 // Lists are answers to queries, so that they come in whatever form a client asks for.
-void Routes::Rdf4jRepositories(http::Request request, http::ResponseWriter writer) {
+void OtherStoresHandler::Rdf4jRepositories(http::Request request, http::ResponseWriter writer) {
   const std::string url = sparql::RequestUrl(request);
   const std::string uri =
       url.empty() ? std::string("UNDEF") : StrCat("<", url, "/", kRepository, ">");
@@ -91,20 +84,20 @@ void Routes::Rdf4jRepositories(http::Request request, http::ResponseWriter write
       "SELECT ?uri ?id ?title ?readable ?writable { VALUES (?uri ?id ?title ?readable ?writable) { "
       "(",
       uri, " \"", kRepository, "\" \"QuadRaft\" true true) } }");
-  Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
+  parts_.query_handler.Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
 }
 
-void Routes::Rdf4jList(http::Request request, http::ResponseWriter writer) {
+void OtherStoresHandler::Rdf4jList(http::Request request, http::ResponseWriter writer) {
   sparql::ProtocolRequest query;
   query.accept = AcceptOf(request);
   query.by = request.by;
   if (const Status known = CheckRepository(request.path); !known.ok())
     return RespondError(writer, known, query.accept);
   query.text = "SELECT ?contextID { GRAPH ?contextID {} }";
-  Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
+  parts_.query_handler.Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
 }
 
-void Routes::Rdf4jNamespaces(http::Request request, http::ResponseWriter writer) {
+void OtherStoresHandler::Rdf4jNamespaces(http::Request request, http::ResponseWriter writer) {
   if (const Status known = CheckRepository(request.path); !known.ok())
     return RespondError(writer, known, AcceptOf(request));
   std::optional<std::string> prefix;
@@ -113,14 +106,13 @@ void Routes::Rdf4jNamespaces(http::Request request, http::ResponseWriter writer)
     if (!decoded.ok()) return RespondError(writer, decoded.status(), AcceptOf(request));
     prefix = *std::move(decoded);
   }
-  node_.tasks_.Spawn(ServeNamespaces(std::move(prefix), std::move(request), std::move(writer)));
+  parts_.tasks.Spawn(ServeNamespaces(std::move(prefix), std::move(request), std::move(writer)));
 }
 
-Task<void> Routes::ServeNamespaces(std::optional<std::string> prefix, http::Request request,
-                                   http::ResponseWriter writer) {
-  StoredPrefixes prefixes(node_.shards_->first(), *node_.records_, *node_.access_,
-                          node_.resources_);
-  const MonotonicTime deadline = node_.env_.clock().Now() + node_.options_.leader_timeout;
+Task<void> OtherStoresHandler::ServeNamespaces(std::optional<std::string> prefix,
+                                               http::Request request, http::ResponseWriter writer) {
+  StoredPrefixes& prefixes = parts_.prefixes;
+  const MonotonicTime deadline = parts_.env.clock().Now() + parts_.leader_timeout;
   const std::string name = prefix.value_or("");
   if (request.method == "PUT" || request.method == "DELETE") {
     writer.notes().changes = true;
@@ -147,16 +139,16 @@ Task<void> Routes::ServeNamespaces(std::optional<std::string> prefix, http::Requ
     query.accept = AcceptOf(request);
     query.by = request.by;
     query.text = PrefixesQuery(*table);
-    Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
+    parts_.query_handler.Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
   } else if (const auto found = table->find(name); found != table->end()) {
-    writer.Respond(PlainText(found->second)).IgnoreError();
+    SendResponse(writer, TextResponse(200, found->second));
   } else {
     RespondError(writer, NotFound("the prefix ", http::PercentEncode(name), ": is not stored"),
                  AcceptOf(request));
   }
 }
 
-void Routes::Rdf4jRepository(http::Request request, http::ResponseWriter writer) {
+void OtherStoresHandler::Rdf4jRepository(http::Request request, http::ResponseWriter writer) {
   UseRegisteredTypes(&request.headers);
   const std::string accept = AcceptOf(request);
   if (const Status known = CheckRepository(request.path); !known.ok())
@@ -165,10 +157,10 @@ void Routes::Rdf4jRepository(http::Request request, http::ResponseWriter writer)
       .vendor = sparql::Vendor::kRdf4j, .union_default_graph = true, .bindings = {}};
   auto translated = SparqlFromRdf4j(std::move(request), &dialect.bindings);
   if (!translated.ok()) return RespondError(writer, translated.status(), accept);
-  SparqlAs(*std::move(translated), std::move(dialect), std::move(writer));
+  parts_.sparql_handler.SparqlAs(*std::move(translated), std::move(dialect), std::move(writer));
 }
 
-void Routes::Rdf4jStatements(http::Request request, http::ResponseWriter writer) {
+void OtherStoresHandler::Rdf4jStatements(http::Request request, http::ResponseWriter writer) {
   UseRegisteredTypes(&request.headers);
   const std::string accept = AcceptOf(request);
   if (const Status known = CheckRepository(request.path); !known.ok())
@@ -181,7 +173,7 @@ void Routes::Rdf4jStatements(http::Request request, http::ResponseWriter writer)
   if (request.method == "POST" || request.method == "PUT") {
     auto write = WriteFromRdf4j(std::move(request));
     if (!write.ok()) return RespondError(writer, write.status(), accept);
-    return StoreAs(std::move(write->request), write->rules, std::move(writer));
+    return parts_.store_handler.StoreAs(std::move(write->request), write->rules, std::move(writer));
   }
   const auto pattern = DecodeStatementPattern(request.query);
   if (!pattern.ok()) return RespondError(writer, pattern.status(), accept);
@@ -193,7 +185,7 @@ void Routes::Rdf4jStatements(http::Request request, http::ResponseWriter writer)
                   [](const auto& header) { return header.first == "content-type"; });
     request.headers.emplace_back("content-type", "application/sparql-update");
     request.body = DeleteText(*pattern);
-    return Sparql(std::move(request), std::move(writer));
+    return parts_.sparql_handler.Sparql(std::move(request), std::move(writer));
   }
   const auto format = sparql::NegotiateFormat(sparql::QueryForm::kConstruct, accept);
   const sparql::ResultFormat form = format.value_or(sparql::Agreed()).format;
@@ -205,31 +197,33 @@ void Routes::Rdf4jStatements(http::Request request, http::ResponseWriter writer)
   read.accept = accept;
   read.by = request.by;
   read.text = StrCat("GET ", request.path, "?", request.query);
-  Answer(*std::move(query), std::move(read), request.method == "HEAD", std::move(writer));
+  parts_.query_handler.Answer(*std::move(query), std::move(read), request.method == "HEAD",
+                              std::move(writer));
 }
 
-void Routes::Rdf4jGraphs(http::Request request, http::ResponseWriter writer) {
+void OtherStoresHandler::Rdf4jGraphs(http::Request request, http::ResponseWriter writer) {
   UseRegisteredTypes(&request.headers);
   if (const Status known = CheckRepository(request.path); !known.ok())
     return RespondError(writer, known, AcceptOf(request));
   request.path = sparql::kGraphStorePath;
-  StoreAs(std::move(request), {.base = {}, .vendor = sparql::Vendor::kRdf4j}, std::move(writer));
+  parts_.store_handler.StoreAs(std::move(request), {.base = {}, .vendor = sparql::Vendor::kRdf4j},
+                               std::move(writer));
 }
 
-void Routes::Rdf4jSize(http::Request request, http::ResponseWriter writer) {
+void OtherStoresHandler::Rdf4jSize(http::Request request, http::ResponseWriter writer) {
   const Status known = CheckRepository(request.path);
   auto pattern = DecodeStatementPattern(request.query);
   if (!known.ok() || !pattern.ok())
     return RespondError(writer, known.ok() ? pattern.status() : known, AcceptOf(request));
-  node_.tasks_.Spawn(
+  parts_.tasks.Spawn(
       CountQuads(std::move(pattern->contexts), std::move(request), std::move(writer)));
 }
 
-Task<void> Routes::CountQuads(std::vector<rdf::Term> graphs, http::Request request,
-                              http::ResponseWriter writer) {
-  const MonotonicTime deadline = node_.env_.clock().Now() + CurrentRules().query_timeout;
+Task<void> OtherStoresHandler::CountQuads(std::vector<rdf::Term> graphs, http::Request request,
+                                          http::ResponseWriter writer) {
+  const MonotonicTime deadline = parts_.env.clock().Now() + parts_.settings.Now().query_timeout;
   const Freshness freshness;
-  const auto content = co_await node_.queries_->Read(freshness, deadline, request.by);
+  const auto content = co_await parts_.queries.Read(freshness, deadline, request.by);
   if (!content.ok()) {
     RespondError(writer, content.status(), AcceptOf(request));
     co_return;
@@ -247,7 +241,7 @@ Task<void> Routes::CountQuads(std::vector<rdf::Term> graphs, http::Request reque
   if (all && content->exact) {
     work->count = content->quads;
   } else {
-    Closure count = [work, all, deadline, &clock = node_.env_.clock()] {
+    Closure count = [work, all, deadline, &clock = parts_.env.clock()] {
       if (all) {
         work->count = CountOf(*work->view, std::nullopt, clock, deadline);
         return;
@@ -258,16 +252,16 @@ Task<void> Routes::CountQuads(std::vector<rdf::Term> graphs, http::Request reque
         if (!more.ok()) return;
       }
     };
-    co_await RunOffloaded(node_.env_.executor(), std::move(count));
+    co_await RunOffloaded(parts_.env.executor(), std::move(count));
   }
   if (work->count.ok()) {
-    writer.Respond(PlainText(StrCat(*work->count))).IgnoreError();
+    SendResponse(writer, TextResponse(200, StrCat(*work->count)));
   } else {
     RespondError(writer, work->count.status(), AcceptOf(request));
   }
 }
 
-void Routes::Rdf4jRefuse(http::Request request, http::ResponseWriter writer) {
+void OtherStoresHandler::Rdf4jRefuse(http::Request request, http::ResponseWriter writer) {
   RespondError(writer,
                Unimplemented("transactions over several requests are not supported, and RDF4J's "
                              "Java client opens one for begin(), remove() and clear(): send one "

@@ -70,6 +70,16 @@ std::optional<std::string> Fit(std::string_view pattern, std::string_view path) 
 
 }  // namespace
 
+std::string PathsInShort() {
+  std::string names;
+  for (const Path& path : Paths()) {
+    const bool below = path.pattern.find('/', 1) != std::string_view::npos;
+    if (!below && path.pattern != "/")
+      StrAppend(&names, names.empty() ? "try " : ", ", path.pattern);
+  }
+  return names;
+}
+
 FoundPath FindPath(std::string_view path) {
   for (const Path& row : Paths()) {
     if (auto plain = Fit(row.pattern, path)) return {&row, *std::move(plain)};

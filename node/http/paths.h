@@ -15,7 +15,7 @@
 
 namespace quadraft::node {
 
-class Routes;
+class Handlers;
 
 struct Path {
   // A segment in capitals stands for any text but '/'; "..." at the end for whatever follows, at
@@ -24,13 +24,16 @@ struct Path {
   std::string_view methods;  // Between commas. HEAD goes where GET does, OPTIONS everywhere.
   auth::Right reads,
       writes;  // What GET asks for, and what the other methods do (core/auth/roles.h).
-  void (Routes::*handle)(http::Request request, http::ResponseWriter writer);
+  void (*handle)(Handlers& handlers, http::Request request, http::ResponseWriter writer);
   std::string_view says;
   // It judges If-Match and the like itself (sparql/protocol/preconditions.h). Elsewhere a write
   // that has one is refused.
   bool has_conditions = false;
 };
-std::span<const Path> Paths();  // node/http/routes.cc; the first that fits counts.
+// The rows of path_table.cc. The first row that fits a request counts.
+std::span<const Path> Paths();
+// Returns "try /sparql, /query, ...", for a client that has asked for another path.
+std::string PathsInShort();
 
 struct FoundPath {
   const Path* path = nullptr;  // Null: nothing is there.

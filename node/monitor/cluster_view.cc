@@ -62,60 +62,56 @@ void AppendReport(const proto::NodeReport& report, uint64_t committed, bool read
 
 }  // namespace
 
-ClusterView::ClusterView(Node& node) : node_(node), ended_(node.env_) {
-  node_.rpc_->Handle(RpcMethod::kReport,
-                     [this](NodeId, std::string_view, RpcEndpoint::Reply reply) {
-                       reply(Report().SerializeAsString());
-                     });
+ClusterView::ClusterView(WatchedParts parts) : parts_(std::move(parts)), ended_(parts_.env) {
+  parts_.rpc.Handle(RpcMethod::kReport, [this](NodeId, std::string_view, RpcEndpoint::Reply reply) {
+    reply(Report().SerializeAsString());
+  });
 }
 
 proto::NodeReport ClusterView::Report() const {
   proto::NodeReport report;
-  const replica::GroupStatus status = node_.replicas_->status(kDataGroup);
-  if (node_.http_ != nullptr) {
-    const std::string& known = status.configuration.ContactOf(node_.options_.id).address;
-    report.set_http(
-        ClientUrl(node_.http_->address(), known.empty() ? node_.options_.peer_address : known));
-  }
+  const replica::GroupStatus status = parts_.replicas.status(kDataGroup);
+  const std::string& known = status.configuration.ContactOf(parts_.id).address;
+  report.set_http(ClientUrl(parts_.server.address(), known.empty() ? parts_.peer_address : known));
   report.set_role(std::string(raft::RoleName(status.role)));
   report.set_version(std::string(ThisBuild().version));
   report.set_commit(std::string(ThisBuild().commit));
-  const int64_t uptime_us = node_.env_.clock().WallNow().unix_us - node_.started_at_.unix_us;
+  const int64_t uptime_us =
+      parts_.env.clock().WallNow().unix_us - parts_.lifecycle.started_at.unix_us;
   report.set_uptime_s(static_cast<uint64_t>(std::max<int64_t>(0, uptime_us) / 1'000'000));
   report.set_term(status.term.value());
   report.set_commit_index(status.commit.value());
   report.set_applied_index(status.applied.value());
   if (!status.witness) {
-    report.set_quads(node_.shards_->quad_count());
-    report.set_digest(node_.shards_->content_digest().ToHex());
+    report.set_quads(parts_.shards.quad_count());
+    report.set_digest(parts_.shards.content_digest().ToHex());
   }
-  if (const DiskSpace& disk = node_.disk_guard_->space(); disk.total_bytes > 0) {
+  if (const DiskSpace& disk = parts_.disk_guard.space(); disk.total_bytes > 0) {
     report.set_disk_free_bytes(disk.free_bytes);
     report.set_disk_total_bytes(disk.total_bytes);
-    report.set_disk_read_only(node_.disk_guard_->read_only());
+    report.set_disk_read_only(parts_.disk_guard.read_only());
   }
-  if (node_.options_.process_memory_bytes)
-    report.set_memory_bytes(node_.options_.process_memory_bytes());
-  report.set_queries_running(node_.queries_->running());
-  report.set_draining(node_.draining_->on());
-  if (node_.options_.certificate_ends) {
-    for (const auto& [name, ends] : node_.options_.certificate_ends()) {
+  if (parts_.process_memory_bytes) report.set_memory_bytes(parts_.process_memory_bytes());
+  report.set_queries_running(parts_.queries.running());
+  report.set_draining(parts_.draining.on());
+  if (parts_.certificate_ends) {
+    for (const auto& [name, ends] : parts_.certificate_ends()) {
       proto::NodeReport::Certificate* const certificate = report.add_certificates();
       certificate->set_name(name);
       certificate->set_ends(ends);
     }
   }
-  AddLongTasks({.env = node_.env_,
-                .replicas = *node_.replicas_,
-                .shards = *node_.shards_,
-                .backups = *node_.backups_,
-                .scrub = *node_.scrub_},
+  AddLongTasks({.env = parts_.env,
+                .replicas = parts_.replicas,
+                .shards = parts_.shards,
+                .backups = parts_.backups,
+                .scrub = parts_.scrub},
                &report);
   return report;
 }
 
 Task<ClusterView::RoundPtr> ClusterView::Look() {
-  const MonotonicTime now = node_.env_.clock().Now();
+  const MonotonicTime now = parts_.env.clock().Now();
   if (last_ != nullptr && !asking_ && now < last_->ended + kSharedFor) co_return last_;
   const uint64_t seen = ended_.count();
   if (!asking_) Ask();
@@ -127,17 +123,17 @@ Task<ClusterView::RoundPtr> ClusterView::Look() {
 void ClusterView::Ask() {
   asking_ = true;
   const auto round = std::make_shared<Round>();
-  round->begun = node_.env_.clock().Now();
-  const NodeId self = node_.options_.id;
+  round->begun = parts_.env.clock().Now();
+  const NodeId self = parts_.id;
   round->answers[self] = {.answers = true, .report = Report(), .error = {}};
-  raft::NodeSet others = node_.replicas_->raft(kDataGroup).configuration().Members();
+  raft::NodeSet others = parts_.replicas.raft(kDataGroup).configuration().Members();
   others.Erase(self);
   round->open = others.size();
   for (const NodeId node : others) {
-    node_.rpc_->Call(node, RpcMethod::kReport, {}, kAskTimeout,
-                     [this, round, node](StatusOr<std::string> answer) {
-                       OnAnswer(round, node, std::move(answer));
-                     });
+    parts_.rpc.Call(node, RpcMethod::kReport, {}, kAskTimeout,
+                    [this, round, node](StatusOr<std::string> answer) {
+                      OnAnswer(round, node, std::move(answer));
+                    });
   }
   if (round->open == 0) End(round);
 }
@@ -159,9 +155,9 @@ void ClusterView::OnAnswer(const RoundPtr& round, NodeId from, StatusOr<std::str
 }
 
 std::string ClusterView::Silence(NodeId node, const RoundPtr& round) {
-  const MonotonicTime now = node_.env_.clock().Now();
+  const MonotonicTime now = parts_.env.clock().Now();
   Duration silence = now - silent_since_.try_emplace(node, round->begun).first->second;
-  for (const replica::PeerStatus& peer : node_.replicas_->status(kDataGroup).peers) {
+  for (const replica::PeerStatus& peer : parts_.replicas.status(kDataGroup).peers) {
     if (peer.node == node)
       silence = std::max(silence,
                          peer.silent_for);  // As its leader, this node has listened all the time.
@@ -172,14 +168,14 @@ std::string ClusterView::Silence(NodeId node, const RoundPtr& round) {
 void ClusterView::End(const RoundPtr& round) {
   std::erase_if(silent_since_,
                 [&](const auto& silent) { return !round->answers.contains(silent.first); });
-  round->ended = node_.env_.clock().Now();
+  round->ended = parts_.env.clock().Now();
   last_ = round;
   asking_ = false;
   ended_.Notify();
 }
 
 std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
-  const replica::GroupStatus status = node_.replicas_->status(kDataGroup);
+  const replica::GroupStatus status = parts_.replicas.status(kDataGroup);
   const raft::Configuration& configuration = status.configuration;
   const auto answers = [&](NodeId node) {
     const auto found = round.answers.find(node);
@@ -221,7 +217,7 @@ std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
     StrAppend(&rows, rows.empty() ? "" : ",\n ", row.Text());
   }
   JsonObject out;
-  out.Add("node", node_.options_.id.value());
+  out.Add("node", parts_.id.value());
   if (leader != NodeId{}) out.Add("leader", leader.value());
   out.AddRaw("quorum", Bool(quorum));
   out.AddRaw("nodes", StrCat("[", rows, "]"));
@@ -246,7 +242,7 @@ Task<void> ClusterView::Serve(http::Request request, http::ResponseWriter writer
   const RoundPtr round = co_await Look();
   std::string body = request.path == "/tasks"
                          ? TasksJson(*round)
-                         : ClusterJson(*round, node_.access_->CheckReadsAll(request.by).ok());
+                         : ClusterJson(*round, parts_.access.CheckReadsAll(request.by).ok());
   http::Response response{
       .status = 200, .headers = {{"content-type", "application/json"}}, .body = {}};
   response.body = body + "\n";

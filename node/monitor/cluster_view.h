@@ -1,12 +1,12 @@
 // What every member of the cluster says of itself, for whoever looks at one node: /cluster and /tasks.
 //
-//   node.tasks_.Spawn(view.Serve(std::move(request), std::move(writer)));
+//   tasks.Spawn(view.Serve(std::move(request), std::move(writer)));
 //
 // All are asked at once, and nobody has to agree with anybody: so it works without a quorum, and a dead node costs kAskTimeout. However many
 // look, there is one round of questions at a time, and its answers serve everybody for kSharedFor.
 //
 // Something new that a node says of itself: a field of proto::NodeReport, filled in by Report and shown by AppendReport (cluster_view.cc).
-// Loop only. Part of a Node, which it looks into as Routes does.
+// Loop only.
 #ifndef QUADRAFT_NODE_MONITOR_CLUSTER_VIEW_H_
 #define QUADRAFT_NODE_MONITOR_CLUSTER_VIEW_H_
 
@@ -19,7 +19,7 @@
 #include "core/proto/rpc.pb.h"
 #include "net/http/server.h"
 #include "node/base/signal.h"
-#include "node/node.h"
+#include "node/monitor/watched_parts.h"
 
 namespace quadraft::node {
 
@@ -28,7 +28,7 @@ class ClusterView {
   static constexpr Duration kAskTimeout = seconds(1);
   static constexpr Duration kSharedFor = milliseconds(500);
 
-  explicit ClusterView(Node& node);
+  explicit ClusterView(WatchedParts parts);
 
   // GET /cluster and GET /tasks.
   Task<void> Serve(http::Request request, http::ResponseWriter writer);
@@ -56,7 +56,7 @@ class ClusterView {
   std::string ClusterJson(const Round& round, bool reads_all) const;
   std::string TasksJson(const Round& round) const;
 
-  Node& node_;
+  const WatchedParts parts_;
   RoundPtr last_;  // Null: none has ended yet.
   bool asking_ = false;
   Signal ended_;

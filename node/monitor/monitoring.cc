@@ -66,33 +66,32 @@ void AddTraces(const trace::Tracer::Stats& stats, std::vector<Gauge>* out) {
 
 }  // namespace
 
-Monitoring::Monitoring(Node& node) : node_(node) {
-  if (node.options_.alerts == nullptr) return;
-  alerts_ =
-      std::make_unique<alerts::Engine>(alerts::NodeParts{.env = node.env_,
-                                                         .self = node.options_.id,
-                                                         .cluster = node.options_.cluster_name,
-                                                         .shards = *node.shards_,
-                                                         .replicas = *node.replicas_,
-                                                         .rpc = *node.rpc_,
-                                                         .records = *node.records_,
-                                                         .history = history_,
-                                                         .tasks = node.tasks_},
-                                       node.options_.alerts);
+Monitoring::Monitoring(WatchedParts parts, MonitoringOptions options)
+    : parts_(std::move(parts)), options_(std::move(options)) {
+  if (options_.alerts == nullptr) return;
+  alerts_ = std::make_unique<alerts::Engine>(alerts::NodeParts{.env = parts_.env,
+                                                               .self = parts_.id,
+                                                               .cluster = options_.cluster_name,
+                                                               .shards = parts_.shards,
+                                                               .replicas = parts_.replicas,
+                                                               .rpc = parts_.rpc,
+                                                               .records = parts_.metadata,
+                                                               .history = history_,
+                                                               .tasks = parts_.tasks},
+                                             options_.alerts);
   alerts_page_ = std::make_unique<alerts::AlertsPage>(*alerts_);
 }
 
 Monitoring::~Monitoring() = default;
 
 void Monitoring::Start() {
-  const NodeOptions& options = node_.options_;
-  if (options.remembers_metrics || alerts_ != nullptr) node_.tasks_.Spawn(KeepSampling());
-  if (alerts_ != nullptr) node_.tasks_.Spawn(KeepEvaluating());
-  if (node_.tracer_ == nullptr) return;
-  node_.tasks_.Spawn(ExportSpans(node_.env_, *node_.tracer_, options.traces,
+  if (options_.remembers_metrics || alerts_ != nullptr) parts_.tasks.Spawn(KeepSampling());
+  if (alerts_ != nullptr) parts_.tasks.Spawn(KeepEvaluating());
+  if (parts_.resources.tracer == nullptr) return;
+  parts_.tasks.Spawn(ExportSpans(parts_.env, *parts_.resources.tracer, options_.traces,
                                  {{"service.name", "quadraft"},
-                                  {"service.namespace", options.cluster_name},
-                                  {"service.instance.id", alerts::InstanceOf(options.id)},
+                                  {"service.namespace", options_.cluster_name},
+                                  {"service.instance.id", alerts::InstanceOf(parts_.id)},
                                   {"service.version", std::string(ThisBuild().version)}}));
 }
 
@@ -106,51 +105,50 @@ Task<StatusOr<std::string>> Monitoring::AnswerAlerts(http::Request request) {
 }
 
 std::vector<Gauge> Monitoring::GaugesNow() const {
-  const auto log = node_.storage_->log().stats();
+  const auto log = parts_.storage.log().stats();
   const GaugeSources sources{
-      .replicas = *node_.replicas_,
+      .replicas = parts_.replicas,
       .log = log,
-      .log_segment_bytes = node_.options_.log.segment_bytes,
-      .kv = node_.storage_->kv(),
-      .shards = *node_.shards_,
-      .http = node_.http_->stats(),
-      .queries_running = node_.queries_->running(),
-      .query_memory_bytes = node_.query_memory_->used_bytes(),
-      .spilled_bytes = node_.spill_->used_bytes(),
-      .updates_evaluating = node_.shards_->first().evaluating().users(),
-      .rpc_calls_pending = node_.rpc_->pending(),
-      .started = node_.started_at_,
-      .backups_running = node_.backups_->running(),
-      .scrub = node_.scrub_->stats(),
-      .disk = node_.disk_guard_->space(),
-      .disk_read_only = node_.disk_guard_->read_only(),
-      .machine = node_.options_.machine ? std::optional(node_.options_.machine()) : std::nullopt,
-      .certificate_ends = node_.options_.certificate_ends ? node_.options_.certificate_ends()
-                                                          : std::map<std::string, int64_t>(),
-      .snapshots_reused = node_.moments_ != nullptr ? node_.moments_->reused() : 0};
+      .log_segment_bytes = parts_.log_segment_bytes,
+      .kv = parts_.storage.kv(),
+      .shards = parts_.shards,
+      .http = parts_.server.stats(),
+      .queries_running = parts_.queries.running(),
+      .query_memory_bytes = parts_.resources.memory->used_bytes(),
+      .spilled_bytes = parts_.resources.spill->used_bytes(),
+      .updates_evaluating = parts_.shards.first().evaluating().users(),
+      .rpc_calls_pending = parts_.rpc.pending(),
+      .started = parts_.lifecycle.started_at,
+      .backups_running = parts_.backups.running(),
+      .scrub = parts_.scrub.stats(),
+      .disk = parts_.disk_guard.space(),
+      .disk_read_only = parts_.disk_guard.read_only(),
+      .machine = parts_.machine ? std::optional(parts_.machine()) : std::nullopt,
+      .certificate_ends =
+          parts_.certificate_ends ? parts_.certificate_ends() : std::map<std::string, int64_t>(),
+      .snapshots_reused = parts_.snapshots != nullptr ? parts_.snapshots->reused() : 0};
   std::vector<Gauge> out = Gauges(sources);
   Add(&out, "quadraft_settings_differ",
       "Members whose settings differ from this node's where they must be equal.",
-      node_.settings_->MembersThatDiffer());
-  const std::string* const backup =
-      node_.shards_->first().state().records().Find(kLastBackupRecord);
+      parts_.comparison.MembersThatDiffer());
+  const std::string* const backup = parts_.shards.first().state().records().Find(kLastBackupRecord);
   if (uint64_t unix_s = 0; backup != nullptr && absl::SimpleAtoi(*backup, &unix_s))
     Add(&out, "quadraft_backup_last_timestamp_seconds",
         "When the last backup of the cluster was stored, since 1970; missing before the first.",
         unix_s);
   if (alerts_ != nullptr) AddAlerts(*alerts_, &out);
-  if (node_.tracer_ != nullptr) AddTraces(node_.tracer_->stats(), &out);
+  if (parts_.resources.tracer != nullptr) AddTraces(parts_.resources.tracer->stats(), &out);
   return out;
 }
 
 Task<void> Monitoring::SleepUntilNext(Duration after) {
-  const Duration since = microseconds(node_.env_.clock().WallNow().unix_us) % kSampleInterval;
-  return Sleep(node_.env_.executor(), kSampleInterval - since + after);
+  const Duration since = microseconds(parts_.env.clock().WallNow().unix_us) % kSampleInterval;
+  return Sleep(parts_.env.executor(), kSampleInterval - since + after);
 }
 
 void Monitoring::TakeSample() {
-  if (!history_.Begin(node_.env_.clock().WallNow())) return;
-  EachValue(node_.metrics_, [this](std::string_view name, std::string_view labels, double value) {
+  if (!history_.Begin(parts_.env.clock().WallNow())) return;
+  EachValue(parts_.metrics, [this](std::string_view name, std::string_view labels, double value) {
     history_.Add(name, "counter", labels, value);
   });
   for (const Gauge& gauge : GaugesNow()) {

@@ -1,26 +1,37 @@
 // How a node watches itself: it reads its gauges, keeps samples of all metrics, has the alerting
 // rules evaluated over them, and sends off its traces.
 //
-// Loop only. Part of a Node, which it looks into as Routes does.
+// Loop only.
 #ifndef QUADRAFT_NODE_MONITOR_MONITORING_H_
 #define QUADRAFT_NODE_MONITOR_MONITORING_H_
 
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "node/base/metrics_history.h"
-#include "node/node.h"
+#include "node/base/traces.h"
+#include "node/monitor/watched_parts.h"
 
 namespace quadraft::alerts {
 class AlertsPage;
 class Engine;
+struct Config;
 }  // namespace quadraft::alerts
 
 namespace quadraft::node {
 
+// The fields are those of NodeOptions.
+struct MonitoringOptions {
+  std::string cluster_name;
+  bool remembers_metrics = false;
+  std::shared_ptr<const alerts::Config> alerts;
+  TraceOptions traces;
+};
+
 class Monitoring {
  public:
-  explicit Monitoring(Node& node);
+  Monitoring(WatchedParts parts, MonitoringOptions options);
   ~Monitoring();
 
   // Once the node serves. The first sample is taken at once.
@@ -39,7 +50,8 @@ class Monitoring {
   Task<void> KeepSampling();
   Task<void> KeepEvaluating();
 
-  Node& node_;
+  const WatchedParts parts_;
+  const MonitoringOptions options_;
   MetricsHistory history_;
   std::unique_ptr<alerts::Engine> alerts_;  // Null without NodeOptions::alerts, as is the page.
   std::unique_ptr<alerts::AlertsPage> alerts_page_;

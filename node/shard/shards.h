@@ -13,11 +13,18 @@
 #include <vector>
 
 #include "core/base/hash.h"
+#include "core/meta/meta_state.h"
 #include "core/rdf/term.h"
 #include "core/shard/bucket.h"
 #include "node/shard/shard.h"
 
 namespace quadraft::node {
+
+// The Raft group of the system shard, which is the only shard in most clusters. The members of the
+// cluster are those of this group.
+inline constexpr GroupId kSystemGroup = meta::MetaData::kFirstGroup;
+// The released name of kSystemGroup.
+inline constexpr GroupId kDataGroup = kSystemGroup;
 
 // Where each quad lives. May be copied, for workers.
 class ShardMap {

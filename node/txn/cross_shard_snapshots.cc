@@ -21,7 +21,8 @@ bool ReadsWholeDataset(const std::vector<txn::ReadPattern>& reads) {
 
 }  // namespace
 
-std::vector<size_t> CrossShardSnapshots::ShardsOf(const std::vector<txn::ReadPattern>& reads) const {
+std::vector<size_t> CrossShardSnapshots::ShardsOf(
+    const std::vector<txn::ReadPattern>& reads) const {
   std::vector<size_t> shards;
   for (const txn::ReadPattern& pattern : reads) {
     if (!pattern.subject) {
@@ -36,7 +37,8 @@ std::vector<size_t> CrossShardSnapshots::ShardsOf(const std::vector<txn::ReadPat
   return shards;
 }
 
-Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline) {
+Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPattern> reads,
+                                                       MonotonicTime deadline) {
   auto locks = std::make_shared<txn::Footprint>();
   locks->AddReads(reads);
   const std::vector<size_t> asked = ShardsOf(reads);
@@ -57,9 +59,9 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPatt
   }
 }
 
-Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeAt(Timestamp at, std::vector<size_t> asked,
-                                       std::shared_ptr<const txn::Footprint> locks,
-                                       MonotonicTime deadline) {
+Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeAt(
+    Timestamp at, std::vector<size_t> asked, std::shared_ptr<const txn::Footprint> locks,
+    MonotonicTime deadline) {
   std::vector<std::shared_ptr<const store::ReadView>> views(shards_.size());
   if (!asked.empty()) {
     QR_CO_ASSIGN_OR_RETURN(const std::vector<LogIndex> indexes,
@@ -74,8 +76,8 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeAt(Timestamp at, std::vect
 }
 
 Task<Status> CrossShardSnapshots::WaitFor(Shard& shard, LogIndex index,
-                              std::shared_ptr<const txn::Footprint> locks, Timestamp at,
-                              MonotonicTime deadline) {
+                                          std::shared_ptr<const txn::Footprint> locks, Timestamp at,
+                                          MonotonicTime deadline) {
   const store::GraphState& state = shard.state();
   if (state.applied_index() < index) {
     QR_CO_RETURN_IF_ERROR(co_await Callback<Status>(
@@ -92,8 +94,8 @@ Task<Status> CrossShardSnapshots::WaitFor(Shard& shard, LogIndex index,
 }
 
 // A null view stands for a shard that is not read, and may be of any moment.
-DatasetView CrossShardSnapshots::ContentOf(std::vector<std::shared_ptr<const store::ReadView>> views,
-                           Timestamp at) const {
+DatasetView CrossShardSnapshots::ContentOf(
+    std::vector<std::shared_ptr<const store::ReadView>> views, Timestamp at) const {
   std::vector<store::UnionView::Part> parts;
   DatasetView content;
   Timestamp written;  // Unlike `at`, it stays the same while nothing is written.
@@ -131,8 +133,9 @@ Task<void> CrossShardSnapshots::TakeWhole() {
   renewing_ = false;
 }
 
-Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeRecent(std::vector<txn::ReadPattern> reads, Duration bound,
-                                           MonotonicTime deadline) {
+Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeRecent(std::vector<txn::ReadPattern> reads,
+                                                             Duration bound,
+                                                             MonotonicTime deadline) {
   if (const std::optional<Whole> whole = whole_) {
     const Duration age = env_.clock().Now() - whole->asked;
     if (age <= raft::LocalBound(bound, clock_drift_ppm_max_)) {

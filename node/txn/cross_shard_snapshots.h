@@ -41,8 +41,8 @@ class CrossShardSnapshots {
   static constexpr Duration kLocalRenewInterval = seconds(1);
 
   // `tasks` are destroyed before this object.
-  CrossShardSnapshots(Env& env, Shards& shards, Oracle& oracle, Transactions& transactions, TaskScope& tasks,
-          int64_t clock_drift_ppm_max)
+  CrossShardSnapshots(Env& env, Shards& shards, Oracle& oracle, Transactions& transactions,
+                      TaskScope& tasks, int64_t clock_drift_ppm_max)
       : env_(env),
         shards_(shards),
         oracle_(oracle),
@@ -58,7 +58,7 @@ class CrossShardSnapshots {
   // last moment of the whole dataset at once if that is recent enough, and renews it in the
   // background after half of the bound.
   Task<StatusOr<ReadSnapshot>> TakeRecent(std::vector<txn::ReadPattern> reads, Duration bound,
-                                    MonotonicTime deadline);
+                                          MonotonicTime deadline);
   // Returns what this node has applied, without waiting, at the highest timestamp that shows no
   // transaction in part. A shard that lags lacks whole updates. If some shard no longer keeps that
   // timestamp, each shard is read as it is.
@@ -79,11 +79,12 @@ class CrossShardSnapshots {
   StatusOr<DatasetView> ContentAt(Timestamp at) const;
   std::vector<size_t> ShardsOf(const std::vector<txn::ReadPattern>& reads) const;
   Task<StatusOr<ReadSnapshot>> TakeAt(Timestamp at, std::vector<size_t> asked,
-                                std::shared_ptr<const txn::Footprint> locks,
-                                MonotonicTime deadline);
+                                      std::shared_ptr<const txn::Footprint> locks,
+                                      MonotonicTime deadline);
   Task<Status> WaitFor(Shard& shard, LogIndex index, std::shared_ptr<const txn::Footprint> locks,
                        Timestamp at, MonotonicTime deadline);
-  DatasetView ContentOf(std::vector<std::shared_ptr<const store::ReadView>> views, Timestamp at) const;
+  DatasetView ContentOf(std::vector<std::shared_ptr<const store::ReadView>> views,
+                        Timestamp at) const;
 
   Env& env_;
   Shards& shards_;

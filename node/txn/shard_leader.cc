@@ -126,7 +126,8 @@ bool ShardLeader::Holds(const Since& since, const txn::Footprint& locks, bool gi
 
 bool ShardLeader::IsFree(const txn::Footprint& locks, bool gives_way) {
   const LeadPtr lead = Current();
-  if (lead != nullptr && gives_way && lead->starvation_guard.ConflictsWithReservation(locks, env_.clock().Now())) {
+  if (lead != nullptr && gives_way &&
+      lead->starvation_guard.ConflictsWithReservation(locks, env_.clock().Now())) {
     SIM_SOMETIMES(true, "update-gave-way");
     return false;
   }
@@ -174,8 +175,8 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
 
 void ShardLeader::MakeRoom(Lead& lead, const txn::ShardRequest& turned_away) {
   if (turned_away.kind != txn::ShardRequest::Kind::kPrepare) return;
-  const Duration room =
-      lead.starvation_guard.TurnedAway(turned_away.id, turned_away.prepare->locks, env_.clock().Now());
+  const Duration room = lead.starvation_guard.TurnedAway(turned_away.id, turned_away.prepare->locks,
+                                                         env_.clock().Now());
   if (room == Duration(0)) return;
   env_.executor().RunAfter(room, [this, alive = std::weak_ptr<bool>(alive_)] {
     if (!alive.expired()) shard_.changed().Notify();  // Those who were kept out go on.

@@ -5,7 +5,8 @@
 namespace quadraft::node {
 
 Duration StarvationGuard::TurnedAway(const txn::TransactionId& id,
-                                std::shared_ptr<const txn::Footprint> locks, MonotonicTime now) {
+                                     std::shared_ptr<const txn::Footprint> locks,
+                                     MonotonicTime now) {
   for (auto it = waiting_.begin(); it != waiting_.end();) {
     const auto next = std::next(it);
     if (it->second.last + kKept < now) Forget(it);
@@ -39,7 +40,7 @@ void StarvationGuard::Forget(std::map<Key, Waiting>::iterator waiting) {
 }
 
 bool StarvationGuard::ConflictsWithReservation(const txn::Footprint& locks, MonotonicTime now,
-                          const txn::TransactionId* by) const {
+                                               const txn::TransactionId* by) const {
   const auto counts = [&](uint64_t holder) {
     const Key& key = by_holder_.at(holder);
     return waiting_.at(key).until > now && (by == nullptr || key < KeyOf(*by));

@@ -34,7 +34,7 @@ class StarvationGuard {
   void Done(const txn::TransactionId& id);
   // Whether somebody has room now whom a write of `locks` would turn away once more; with `by`, somebody older than that one.
   bool ConflictsWithReservation(const txn::Footprint& locks, MonotonicTime now,
-                const txn::TransactionId* by = nullptr) const;
+                                const txn::TransactionId* by = nullptr) const;
 
  private:
   // All tries of one update have it in common.

@@ -180,7 +180,7 @@ Task<StatusOr<UpdateParts>> WideUpdates::Evaluate(ChangePtr change, DatasetView 
   // Shared, not on this frame: a worker may still be at it when the frame is destroyed.
   struct Work {
     ChangePtr change;
-    DatasetView content;                               // As far as whoever asks may read it,
+    DatasetView content;                           // As far as whoever asks may read it,
     std::shared_ptr<const store::ReadView> whole;  // and all that his writes may meet.
     std::string blank_prefix;
     sparql::QueryLimits limits;

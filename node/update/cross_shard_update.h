@@ -36,9 +36,9 @@ class WideUpdates {
   // Shards that are only read log that, too, when they are no more than these: then one round is enough.
   static constexpr size_t kLoggedReadsMax = 4;
 
-  WideUpdates(Env& env, NodeId self, Shards& shards, CrossShardSnapshots& moments, Transactions& transactions,
-              RpcEndpoint& rpc, TaskScope& tasks, Remote& remote, Metrics& metrics,
-              const QueryResources& resources);
+  WideUpdates(Env& env, NodeId self, Shards& shards, CrossShardSnapshots& moments,
+              Transactions& transactions, RpcEndpoint& rpc, TaskScope& tasks, Remote& remote,
+              Metrics& metrics, const QueryResources& resources);
 
   Task<StatusOr<proto::MutationResponse>> Run(Request request, MonotonicTime deadline,
                                               std::function<bool()> client_gone);
@@ -50,7 +50,8 @@ class WideUpdates {
                                               const StatusOr<ChangePtr>& change,
                                               std::vector<txn::ReadPattern> read_set,
                                               Timestamp* first_grant, MonotonicTime deadline);
-  Task<StatusOr<UpdateParts>> Evaluate(ChangePtr change, DatasetView content, MonotonicTime deadline);
+  Task<StatusOr<UpdateParts>> Evaluate(ChangePtr change, DatasetView content,
+                                       MonotonicTime deadline);
   Task<StatusOr<proto::MutationResponse>> Commit(const proto::MutationRequest& request,
                                                  StatusOr<UpdateParts> parts, Timestamp first_grant,
                                                  Timestamp snapshot, MonotonicTime deadline);

@@ -112,8 +112,8 @@ class ChangeCounter {
 }  // namespace
 
 Task<StatusOr<Tried>> DryRun(Env& env, Queries& queries, Remote& remote,
-                                proto::MutationRequest request, std::string blank_prefix, PrincipalPtr by,
-                                sparql::QueryLimits limits) {
+                             proto::MutationRequest request, std::string blank_prefix,
+                             PrincipalPtr by, sparql::QueryLimits limits) {
   const auto change = std::make_shared<Change>();
   change->request = std::make_shared<const proto::MutationRequest>(std::move(request));
   if (!change->request->update().empty()) {

@@ -24,8 +24,8 @@ struct Tried {
 
 // Errors are those of the update itself. `blank_prefix`: Mutations::FreshBlankPrefix.
 Task<StatusOr<Tried>> DryRun(Env& env, Queries& queries, Remote& remote,
-                                proto::MutationRequest request, std::string blank_prefix, PrincipalPtr by,
-                                sparql::QueryLimits limits);
+                             proto::MutationRequest request, std::string blank_prefix,
+                             PrincipalPtr by, sparql::QueryLimits limits);
 
 }  // namespace quadraft::node
 

@@ -66,7 +66,8 @@ class UpdateEvaluation {
   // What `change` does when its update reads nothing; a large one is worked out off the loop.
   Task<StatusOr<Evaluated>> EvaluateData(ChangePtr change, MonotonicTime deadline);
   // What `change` does to `content`; on a worker, unless it is short plain data. Aborted: its WHERE part took too long.
-  Task<StatusOr<Evaluated>> EvaluateAt(ChangePtr change, DatasetView content, MonotonicTime deadline);
+  Task<StatusOr<Evaluated>> EvaluateAt(ChangePtr change, DatasetView content,
+                                       MonotonicTime deadline);
   // An effect that holds for the log as it is now: propose it before anything else runs, then end `turn`, as after an error. Aborted: others
   // kept changing what it reads. ResourceExhausted: too many wait for a turn.
   Task<StatusOr<Evaluated>> EvaluateUntilFree(ChangePtr change, EvaluationTurn& turn,

@@ -33,7 +33,7 @@ class History {
   virtual ~History() = default;
 
   virtual LogIndex start() const { return {}; }  // All versions come after this one.
-  virtual LogIndex commit() const = 0;  // The latest version.
+  virtual LogIndex commit() const = 0;           // The latest version.
   virtual const Entry& at(LogIndex index) const = 0;
   virtual LogIndex Before(LogIndex index) const = 0;
   const oracle::Dataset& data() const { return data_; }  // All that was ever done.

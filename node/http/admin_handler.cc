@@ -1,0 +1,140 @@
+#include "node/http/admin_handler.h"
+
+#include <utility>
+
+#include "node/base/errors.h"
+#include "node/http/responses.h"
+#include "node/http/settings_page.h"
+#include "node/http/shards_page.h"
+#include "sparql/protocol/form.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr std::string_view kSettingPrefix = "/settings/";
+
+}  // namespace
+
+void AdminHandler::MembersPage(http::Request request, http::ResponseWriter writer) {
+  if (request.method == "GET" || request.method == "HEAD") {
+    return RespondJson(writer, parts_.members.Json());
+  }
+  const std::string accept = AcceptOf(request);
+  auto decoded = DecodeMembersRequest(request.query);
+  if (!decoded.ok()) return RespondError(writer, decoded.status(), accept);
+  parts_.tasks.Spawn(ChangeMembers(*std::move(decoded), accept, std::move(writer)));
+}
+
+Task<void> AdminHandler::ChangeMembers(MembersRequest request, std::string accept,
+                                       http::ResponseWriter writer) {
+  const MonotonicTime deadline = parts_.env.clock().Now() + parts_.leader_timeout;
+  const Status done = co_await parts_.members.Run(std::move(request), deadline);
+  if (!done.ok()) {
+    RespondError(writer, done, accept);
+    co_return;
+  }
+  RespondJson(writer, parts_.members.Json());
+}
+
+void AdminHandler::ShardsPage(http::Request request, http::ResponseWriter writer) {
+  const std::string accept = AcceptOf(request);
+  const auto fields = sparql::DecodeForm(request.query);
+  if (!fields.ok()) return RespondError(writer, fields.status(), accept);
+  StatusOr<std::string> body = std::string();
+  if (fields->empty()) {
+    body = ShardsJson(parts_.shards, parts_.replicas, parts_.storage.kv().stats().size_bytes);
+  } else if (fields->size() == 1 && fields->front().first == "subject") {
+    body = ShardOfJson(parts_.shards, fields->front().second);
+  } else {
+    body = InvalidArgument("/shards takes one parameter: subject=IRI");
+  }
+  if (!body.ok()) return RespondError(writer, body.status(), accept);
+  RespondJson(writer, *body);
+}
+
+void AdminHandler::SettingsPage(http::Request request, http::ResponseWriter writer) {
+  if (request.path == "/settings")
+    return RespondJson(writer, SettingsJson(parts_.settings.InForce()));
+  const std::string accept = AcceptOf(request);
+  const std::string_view name = std::string_view(request.path).substr(kSettingPrefix.size());
+  if (name == "auth" && request.method == "PUT" && request.body.starts_with("required") &&
+      !parts_.access.HasAdmin()) {
+    return RespondError(writer, FailedPrecondition(kNoAdmin), accept);
+  }
+  auto change = SettingChange(
+      name, request.method == "PUT" ? std::optional<std::string_view>(request.body) : std::nullopt);
+  if (!change.ok()) return RespondError(writer, change.status(), accept);
+  parts_.tasks.Spawn(ChangeSetting(*std::move(change), accept, std::move(writer)));
+}
+
+Task<void> AdminHandler::ChangeSetting(txn::RecordChange change, std::string accept,
+                                       http::ResponseWriter writer) {
+  std::vector<txn::RecordChange> changes;
+  changes.push_back(std::move(change));
+  const Status done = co_await parts_.metadata.Change(
+      std::move(changes), parts_.env.clock().Now() + parts_.leader_timeout);
+  if (!done.ok()) {
+    RespondError(writer, done, accept);
+    co_return;
+  }
+  RespondJson(writer, SettingsJson(parts_.settings.InForce()));
+}
+
+void AdminHandler::ReloadSettings(http::Request request, http::ResponseWriter writer) {
+  StatusOr<std::string> report =
+      FailedPrecondition("this node was not started by `quadraft start`");
+  if (parts_.reload) report = parts_.reload();
+  if (!report.ok())
+    return RespondError(writer, report.status(), http::Find(request.headers, "accept"));
+  RespondJson(writer, *report);
+}
+
+void AdminHandler::UpgradePage(http::Request request, http::ResponseWriter writer) {
+  if (request.method != "POST") return RespondJson(writer, parts_.upgrade.Json());
+  parts_.tasks.Spawn(FinalizeUpgrade(AcceptOf(request), std::move(writer)));
+}
+
+Task<void> AdminHandler::FinalizeUpgrade(std::string accept, http::ResponseWriter writer) {
+  const Status done =
+      co_await parts_.upgrade.Finalize(parts_.env.clock().Now() + parts_.leader_timeout);
+  if (!done.ok()) {
+    RespondError(writer, done, accept);
+    co_return;
+  }
+  RespondJson(writer, parts_.upgrade.Json());
+}
+
+void AdminHandler::BackupPage(http::Request request, http::ResponseWriter writer) {
+  const std::string accept = AcceptOf(request);
+  auto asked = DecodeBackupRequest(request.query);
+  if (!asked.ok()) return RespondError(writer, asked.status(), accept);
+  if (const Status allowed = parts_.access.CheckReadsAll(request.by); !allowed.ok())
+    return RespondError(writer, allowed, accept);
+  if (request.path == "/backup/log")
+    return parts_.tasks.Spawn(parts_.backups.SendLog(asked->from, accept, std::move(writer)));
+  parts_.tasks.Spawn(parts_.backups.SendState(std::move(asked->base), std::move(asked->cluster),
+                                              accept, std::move(writer)));
+}
+
+void AdminHandler::DrainPage(http::Request request, http::ResponseWriter writer) {
+  if (request.method == "POST") parts_.draining.Begin();
+  if (request.method == "DELETE") parts_.draining.End();
+  RespondJson(writer, parts_.draining.Json());
+}
+
+void AdminHandler::BackupDone(http::Request request, http::ResponseWriter writer) {
+  parts_.tasks.Spawn(NoteBackup(AcceptOf(request), std::move(writer)));
+}
+
+Task<void> AdminHandler::NoteBackup(std::string accept, http::ResponseWriter writer) {
+  const Clock& clock = parts_.env.clock();
+  const std::string unix_s = StrCat(clock.WallNow().unix_us / 1'000'000);
+  std::vector<txn::RecordChange> changes;
+  changes.push_back({std::string(kLastBackupRecord), unix_s});
+  const Status done =
+      co_await parts_.metadata.Change(std::move(changes), clock.Now() + parts_.leader_timeout);
+  if (!done.ok()) co_return RespondError(writer, done, accept);
+  RespondJson(writer, StrCat("{\"last_backup\": ", unix_s, "}"));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,67 @@
+// The paths with which operators run a cluster: members, shards, settings, upgrades, drains, backups.
+#ifndef QUADRAFT_NODE_HTTP_ADMIN_HANDLER_H_
+#define QUADRAFT_NODE_HTTP_ADMIN_HANDLER_H_
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "net/http/server.h"
+#include "node/auth/access.h"
+#include "node/backup/backups.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/cluster/draining.h"
+#include "node/cluster/live_settings.h"
+#include "node/cluster/members.h"
+#include "node/cluster/upgrade.h"
+#include "node/shard/shards.h"
+#include "node/shard/storage.h"
+
+namespace quadraft::node {
+
+class AdminHandler {
+ public:
+  struct Parts {
+    Env& env;
+    TaskScope& tasks;
+    LiveSettings& settings;
+    Storage& storage;
+    replica::ReplicaHost& replicas;
+    Shards& shards;
+    Access& access;
+    ClusterMetadata& metadata;
+    Members& members;
+    Upgrade& upgrade;
+    Draining& draining;
+    Backups& backups;
+    // How long a request waits for a leader.
+    Duration leader_timeout;
+    // Reads the settings file anew and reports what has changed. May be null.
+    std::function<StatusOr<std::string>()> reload;
+  };
+  explicit AdminHandler(Parts parts) : parts_(std::move(parts)) {}
+
+  void MembersPage(http::Request request, http::ResponseWriter writer);
+  void ShardsPage(http::Request request, http::ResponseWriter writer);
+  void SettingsPage(http::Request request, http::ResponseWriter writer);
+  void ReloadSettings(http::Request request, http::ResponseWriter writer);
+  void UpgradePage(http::Request request, http::ResponseWriter writer);
+  void BackupPage(http::Request request, http::ResponseWriter writer);
+  void DrainPage(http::Request request, http::ResponseWriter writer);
+  void BackupDone(http::Request request, http::ResponseWriter writer);
+
+ private:
+  Task<void> ChangeMembers(MembersRequest request, std::string accept, http::ResponseWriter writer);
+  Task<void> ChangeSetting(txn::RecordChange change, std::string accept,
+                           http::ResponseWriter writer);
+  Task<void> FinalizeUpgrade(std::string accept, http::ResponseWriter writer);
+  Task<void> NoteBackup(std::string accept, http::ResponseWriter writer);
+
+  const Parts parts_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_HTTP_ADMIN_HANDLER_H_

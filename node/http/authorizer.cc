@@ -1,0 +1,84 @@
+#include "node/http/authorizer.h"
+
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "core/base/mutant.h"
+#include "node/base/errors.h"
+#include "node/http/responses.h"
+
+namespace quadraft::node {
+namespace {
+
+// How long a request waits for the newest accounts. After that, operators are judged by the accounts
+// that this node has, so that they can repair a cluster without a leader.
+constexpr Duration kAccountsTimeout = seconds(2);
+
+}  // namespace
+
+Task<Status> Authorizer::Authorize(auth::Right needed, http::Request* request,
+                                   http::Headers* answer) {
+  if (parts_.witness) {
+    co_return co_await parts_.witness_logins.Judge(*request, needed);
+  }
+  if (needed == auth::kOperate || needed == auth::kAdmin) {
+    const MonotonicTime deadline = parts_.env.clock().Now() + kAccountsTimeout;
+    const Status fresh = co_await parts_.system.Freshen(deadline);
+    if (!parts_.access.required()) co_return OkStatus();
+    if (!fresh.ok() && needed == auth::kAdmin)
+      co_return Annotate(fresh, "who may do this cannot be known now");
+  }
+  const txn::RecordSummary known = parts_.system.state().records().summary();
+  Status judged = co_await AuthorizeByLocalAccounts(needed, request, answer);
+  const bool shows_nothing = http::Find(request->headers, "authorization").empty() &&
+                             http::Find(request->headers, "cookie").empty() &&
+                             request->certificate_names.empty();
+  const bool refused = absl::IsUnauthenticated(judged) || absl::IsPermissionDenied(judged);
+  if (!refused || shows_nothing || needed == auth::kOperate || needed == auth::kAdmin)
+    co_return judged;
+  if (QR_MUTANT("refused-by-a-node-that-is-behind")) co_return judged;
+  // This node may be behind: nobody is refused for what has changed since.
+  const Status fresh = co_await parts_.system.Freshen(parts_.env.clock().Now() + kAccountsTimeout);
+  if (!fresh.ok()) co_return Annotate(fresh, "who may do this cannot be known now");
+  if (parts_.system.state().records().summary() == known) co_return judged;
+  // A ticket cannot be shown twice.
+  if (request->by != nullptr && request->by->proof == "kerberos")
+    co_return parts_.access.Check(request->by, needed);
+  answer->clear();
+  co_return co_await AuthorizeByLocalAccounts(needed, request, answer);
+}
+
+Task<Status> Authorizer::AuthorizeByLocalAccounts(auth::Right needed, http::Request* request,
+                                                  http::Headers* answer) {
+  QR_CO_ASSIGN_OR_RETURN(request->by, parts_.browser_login.Identify(*request));
+  if (request->by == nullptr) {
+    QR_CO_ASSIGN_OR_RETURN(request->by, co_await parts_.logins.Identify(*request, answer));
+  }
+  const Access::RightsPtr rights = parts_.access.RightsOf(*request->by);
+  if (!rights->May(needed)) co_return Refusal(*request->by, *rights, needed);
+  co_return OkStatus();
+}
+
+Task<Status> Authorizer::MayDo(auth::Right needed, PrincipalPtr by) {
+  const Status allowed = parts_.access.Check(by, needed);
+  if (allowed.ok()) co_return allowed;
+  const Status fresh = co_await parts_.system.Freshen(parts_.env.clock().Now() + kAccountsTimeout);
+  if (!fresh.ok()) co_return Annotate(fresh, "who may do this cannot be known now");
+  co_return parts_.access.Check(by, needed);
+}
+
+http::Response Authorizer::Challenge(const http::Request& request, const Status& refused) const {
+  http::Response response = ErrorResponse(refused, AcceptOf(request));
+  // A page asks for the password itself. A challenge would make its browser ask, too.
+  if (http::Find(request.headers, "x-requested-with").empty()) {
+    for (auto& header : parts_.logins.Challenges()) response.headers.push_back(std::move(header));
+  }
+  // Jena 4.5 fails at a scheme that it does not know, so only a client that used Bearer gets it.
+  if (absl::StartsWithIgnoreCase(Absl(http::Find(request.headers, "authorization")), "bearer")) {
+    response.headers.emplace_back("www-authenticate",
+                                  "Bearer realm=\"QuadRaft\", error=\"invalid_token\"");
+  }
+  return response;
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,55 @@
+// Finds out who sent a request, and whether that user has the right that its path needs.
+//
+// The accounts are replicated, so this node may be behind. It never refuses a request before it has
+// caught up, and it catches up before it allows anything that only operators or admins may do.
+#ifndef QUADRAFT_NODE_HTTP_AUTHORIZER_H_
+#define QUADRAFT_NODE_HTTP_AUTHORIZER_H_
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "net/http/server.h"
+#include "node/auth/access.h"
+#include "node/auth/browser_login.h"
+#include "node/auth/logins.h"
+#include "node/auth/witness_logins.h"
+#include "node/shard/shard.h"
+
+namespace quadraft::node {
+
+class Authorizer {
+ public:
+  struct Parts {
+    Env& env;
+    Shard& system;
+    Access& access;
+    Logins& logins;
+    BrowserLogin& browser_login;
+    WitnessLogins& witness_logins;
+    bool witness = false;
+  };
+  explicit Authorizer(Parts parts) : parts_(parts) {}
+
+  // Returns false if the request may go on without a call of Authorize.
+  bool Applies(auth::Right needed) const {
+    return needed != auth::kOpen &&
+           (parts_.access.required() || needed == auth::kAdmin || parts_.witness);
+  }
+  // Sets `request->by`, and adds to `answer` the headers that the login wants sent. Returns
+  // Unauthenticated or PermissionDenied for a refusal, and Unavailable if the accounts are needed
+  // and cannot be read.
+  Task<Status> Authorize(auth::Right needed, http::Request* request, http::Headers* answer);
+  // Checks a further right of a user whom Authorize has identified.
+  Task<Status> MayDo(auth::Right needed, PrincipalPtr by);
+  // Returns the 401 response for a refused login.
+  http::Response Challenge(const http::Request& request, const Status& refused) const;
+
+ private:
+  Task<Status> AuthorizeByLocalAccounts(auth::Right needed, http::Request* request,
+                                        http::Headers* answer);
+
+  const Parts parts_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_HTTP_AUTHORIZER_H_

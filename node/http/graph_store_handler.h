@@ -1,0 +1,47 @@
+// The SPARQL 1.1 Graph Store HTTP Protocol.
+#ifndef QUADRAFT_NODE_HTTP_GRAPH_STORE_HANDLER_H_
+#define QUADRAFT_NODE_HTTP_GRAPH_STORE_HANDLER_H_
+
+#include <optional>
+#include <string>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "net/http/server.h"
+#include "node/http/query_handler.h"
+#include "node/http/update_handler.h"
+
+namespace quadraft::node {
+
+class GraphStoreHandler {
+ public:
+  struct Parts {
+    Env& env;
+    TaskScope& tasks;
+    LiveSettings& settings;
+    Queries& queries;
+    Mutations& mutations;
+    QueryHandler& query_handler;
+    UpdateHandler& update_handler;
+  };
+  explicit GraphStoreHandler(Parts parts) : parts_(parts) {}
+
+  void Store(http::Request request, http::ResponseWriter writer);
+  // As Store, for a request that came by another store's path.
+  void StoreAs(http::Request request, const sparql::GraphStoreRules& rules,
+               http::ResponseWriter writer);
+
+ private:
+  // `common` has the headers of every response, to which this adds the ETag.
+  Task<void> StoreRead(sparql::GraphStoreRequest request, http::Headers common,
+                       http::ResponseWriter writer);
+  Task<void> StoreWrite(sparql::GraphStoreRequest request, std::string blank_scope,
+                        std::string body, std::optional<proto::SessionRequest> session,
+                        http::ResponseWriter writer);
+
+  const Parts parts_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_HTTP_GRAPH_STORE_HANDLER_H_

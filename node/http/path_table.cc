@@ -1,0 +1,172 @@
+// The table of all HTTP paths (paths.h). A new path is a row here and a method of a handler.
+#include <utility>
+
+#include "node/http/handlers.h"
+#include "node/http/paths.h"
+
+namespace quadraft::node {
+namespace {
+
+template <typename Handler>
+Handler& OwnerOf(void (Handler::*)(http::Request, http::ResponseWriter), Handlers& handlers) {
+  return handlers.Get<Handler>();
+}
+
+template <auto kMethod>
+void Call(Handlers& handlers, http::Request request, http::ResponseWriter writer) {
+  (OwnerOf(kMethod, handlers).*kMethod)(std::move(request), std::move(writer));
+}
+
+using auth::kAdmin, auth::kOpen, auth::kOperate, auth::kReadData, auth::kReadOrWrite, auth::kSee,
+    auth::kWriteData;
+
+constexpr Path kPaths[] = {
+    {"/sparql", "GET, POST", kReadData, kReadOrWrite, Call<&SparqlHandler::Sparql>,
+     "SPARQL 1.1 Protocol: queries, updates and data of 1.2, too; a GET without a query says what "
+     "the service is",
+     true},
+    {"/query", "GET, POST", kReadData, kReadOrWrite, Call<&SparqlHandler::Sparql>, "the same",
+     true},
+    {"/update", "GET, POST", kReadData, kReadOrWrite, Call<&SparqlHandler::Sparql>, "the same",
+     true},
+    {"/store", "GET, PUT, POST, DELETE", kReadData, kWriteData, Call<&GraphStoreHandler::Store>,
+     "Graph Store Protocol: `?graph=IRI`, `?default`, or `?all` graphs", true},
+    {"/store/...", "GET, PUT, POST, DELETE", kReadData, kWriteData, Call<&GraphStoreHandler::Store>,
+     "the graph whose name is this URL", true},
+    {"/sessions", "POST", kWriteData, kWriteData, Call<&UpdateHandler::SessionsPage>,
+     "begins a session, in which updates are done exactly once: [sessions.md](sessions.md)"},
+    {"/sessions/ID", "DELETE", kWriteData, kWriteData, Call<&UpdateHandler::SessionsPage>,
+     "ends it"},
+    {"/queries", "GET", kOperate, kOperate, Call<&QueryHandler::QueriesPage>,
+     "what runs on this node"},
+    {"/queries/slow", "GET", kOperate, kOperate, Call<&QueryHandler::QueriesPage>,
+     "the slowest of the last hour, with their plans: [operations.md](operations.md)"},
+    {"/queries/ID", "DELETE", kOperate, kOperate, Call<&QueryHandler::QueriesPage>, "cancels one"},
+    {"/livez", "GET", kOpen, kOpen, Call<&MonitoringHandler::Live>,
+     "200 while the node's loop turns"},
+    {"/readyz", "GET", kOpen, kOpen, Call<&MonitoringHandler::Ready>,
+     "200 when clients should be sent here: [operations.md](operations.md)"},
+    {"/shards", "GET", kSee, kSee, Call<&AdminHandler::ShardsPage>,
+     "the shards of the dataset; with `?subject=IRI` the one that has this subject's quads"},
+    {"/status", "GET", kSee, kSee, Call<&MonitoringHandler::StatusJson>,
+     "this node's view of itself"},
+    {"/cluster", "GET", kSee, kSee, Call<&MonitoringHandler::ClusterPage>,
+     "what every node says of itself, also without a quorum: [operations.md](operations.md)"},
+    {"/tasks", "GET", kSee, kSee, Call<&MonitoringHandler::ClusterPage>,
+     "what all nodes are busy with for long: backups, snapshots and the like"},
+    {"/metrics", "GET", kSee, kSee, Call<&MonitoringHandler::MetricsText>,
+     "for Prometheus: [metrics.md](metrics.md)"},
+    {"/metrics/history", "GET", kSee, kSee, Call<&MonitoringHandler::MetricsHistoryPage>,
+     "what it said in the last day, for charts: `?seconds=3600&names=...`"},
+    {"/log", "GET", kOperate, kOperate, Call<&MonitoringHandler::LogPage>,
+     "the last megabyte of this node's log"},
+    {"/alerts", "GET", kOperate, kOperate, Call<&MonitoringHandler::AlertsPage>,
+     "alerts, silences, receivers and rules: [alerts.md](alerts.md)"},
+    {"/alerts/silences", "POST", kOperate, kOperate, Call<&MonitoringHandler::AlertsPage>,
+     "makes a silence"},
+    {"/alerts/silences/ID", "DELETE", kOperate, kOperate, Call<&MonitoringHandler::AlertsPage>,
+     "ends it"},
+    {"/alerts/test/NAME", "POST", kOperate, kOperate, Call<&MonitoringHandler::AlertsPage>,
+     "sends a test to that receiver"},
+    {"/members", "GET, POST", kSee, kOperate, Call<&AdminHandler::MembersPage>,
+     "who belongs to the cluster, and changes of that: [operations.md](operations.md)"},
+    {"/settings", "GET", kOperate, kOperate, Call<&AdminHandler::SettingsPage>,
+     "every setting, its value, and where that comes from: [settings.md](settings.md)"},
+    {"/settings/reload", "POST", kOperate, kOperate, Call<&AdminHandler::ReloadSettings>,
+     "reads this node's settings file anew"},
+    {"/settings/NAME", "PUT, DELETE", kAdmin, kAdmin, Call<&AdminHandler::SettingsPage>,
+     "gives the cluster a value for it, or takes that back"},
+    {"/upgrade", "GET, POST", kSee, kOperate, Call<&AdminHandler::UpgradePage>,
+     "which formats the cluster writes; a POST allows the newest: [operations.md](operations.md)"},
+    {"/drain", "GET, POST, DELETE", kSee, kOperate, Call<&AdminHandler::DrainPage>,
+     "takes this node out of service, or back"},
+    {"/backup", "GET", kAdmin, kAdmin, Call<&AdminHandler::BackupPage>,
+     "the state, for `quadraft backup`: [backups.md](backups.md)"},
+    {"/backup/log", "GET", kAdmin, kAdmin, Call<&AdminHandler::BackupPage>,
+     "the log from `?from=INDEX` on, as it grows"},
+    {"/backup/done", "POST", kAdmin, kAdmin, Call<&AdminHandler::BackupDone>,
+     "says that a backup was stored just now"},
+    {"/audit/heads", "GET", kOperate, kOperate, Call<&AccountsHandler::AuditHeads>,
+     "the newest signed head of each node's audit log, one a line: [audit.md](audit.md)"},
+    {"/ds", "GET, PUT, POST, DELETE", kReadData, kReadOrWrite, Call<&OtherStoresHandler::Fuseki>,
+     "as Fuseki has a dataset: queries, updates, graphs and all graphs", true},
+    {"/ds/sparql", "GET, POST", kReadData, kReadOrWrite, Call<&OtherStoresHandler::Fuseki>,
+     "its queries", true},
+    {"/ds/query", "GET, POST", kReadData, kReadOrWrite, Call<&OtherStoresHandler::Fuseki>,
+     "its queries", true},
+    {"/ds/update", "POST", kReadOrWrite, kReadOrWrite, Call<&OtherStoresHandler::Fuseki>,
+     "its updates", true},
+    {"/ds/data", "GET, PUT, POST, DELETE", kReadData, kWriteData, Call<&OtherStoresHandler::Fuseki>,
+     "its graphs", true},
+    {"/protocol", "GET", kSee, kSee, Call<&OtherStoresHandler::Rdf4jProtocol>,
+     "as RDF4J and GraphDB have it: the version of their protocol"},
+    {"/repositories", "GET", kReadData, kReadData, Call<&OtherStoresHandler::Rdf4jRepositories>,
+     "the one repository, `ds`"},
+    {"/repositories/ID", "GET, POST", kReadData, kReadOrWrite,
+     Call<&OtherStoresHandler::Rdf4jRepository>, "its queries and updates", true},
+    {"/repositories/ID/statements", "GET, PUT, POST, DELETE", kReadData, kReadOrWrite,
+     Call<&OtherStoresHandler::Rdf4jStatements>,
+     "its statements, by `subj`, `pred`, `obj`, `context`", true},
+    {"/repositories/ID/size", "GET", kReadData, kReadData, Call<&OtherStoresHandler::Rdf4jSize>,
+     "how many they are"},
+    {"/repositories/ID/contexts", "GET", kReadData, kReadData, Call<&OtherStoresHandler::Rdf4jList>,
+     "the names of its graphs"},
+    {"/repositories/ID/namespaces", "GET, DELETE", kReadData, kWriteData,
+     Call<&OtherStoresHandler::Rdf4jNamespaces>, "its stored prefixes"},
+    {"/repositories/ID/namespaces/", "GET, PUT, DELETE", kReadData, kWriteData,
+     Call<&OtherStoresHandler::Rdf4jNamespaces>, "the namespace of the empty prefix"},
+    {"/repositories/ID/namespaces/PREFIX", "GET, PUT, DELETE", kReadData, kWriteData,
+     Call<&OtherStoresHandler::Rdf4jNamespaces>, "the namespace of one prefix, as plain text"},
+    {"/repositories/ID/rdf-graphs/service", "GET, PUT, POST, DELETE", kReadData, kWriteData,
+     Call<&OtherStoresHandler::Rdf4jGraphs>, "its Graph Store", true},
+    {"/repositories/ID/transactions", "POST", kWriteData, kWriteData,
+     Call<&OtherStoresHandler::Rdf4jRefuse>, "501: one update is one transaction"},
+    {"/whoami", "GET, PUT", kSee, kSee, Call<&AccountsHandler::AccountsPage>,
+     "who has logged in, and what he may do; a PUT changes his password: "
+     "[security.md](security.md)"},
+    {"/whoami/code", "POST, DELETE", kSee, kSee, Call<&AccountsHandler::AccountsPage>,
+     "one-time codes beside his password: [security.md](security.md)"},
+    {"/login", "GET, POST", kOpen, kOpen, Call<&AccountsHandler::LoginPage>,
+     "logs a browser in: a GET through the identity provider, to `?return_to=PATH`; a POST with a "
+     "password: [logins.md](logins.md)"},
+    {"/login/done", "GET", kOpen, kOpen, Call<&AccountsHandler::LoginPage>,
+     "where the provider sends the browser back"},
+    {"/login/provider", "GET", kOpen, kOpen, Call<&AccountsHandler::LoginPage>,
+     "which provider that is, for `quadraft login`"},
+    {"/logout", "POST", kOpen, kOpen, Call<&AccountsHandler::LoginPage>,
+     "ends the browser's session"},
+    {"/roles", "GET", kSee, kSee, Call<&AccountsHandler::RolesPage>,
+     "what each role gives, and how much its queries may take"},
+    {"/roles/NAME", "PUT, DELETE", kAdmin, kAdmin, Call<&AccountsHandler::RolesPage>,
+     "sets those limits, or lifts them"},
+    {"/users", "GET", kAdmin, kAdmin, Call<&AccountsHandler::AccountsPage>, "who may log in"},
+    {"/users/NAME", "PUT, DELETE", kAdmin, kAdmin, Call<&AccountsHandler::AccountsPage>,
+     "makes, changes or removes one"},
+    {"/users/NAME/check", "GET", kAdmin, kAdmin, Call<&AccountsHandler::RightsPage>,
+     "which rights `?text=`, a query or an update, needs, and whether he has them"},
+    {"/users/NAME/grants", "POST, DELETE", kSee, kSee, Call<&AccountsHandler::AccountsPage>,
+     "gives him a right on a graph, or takes it back: for admins, and for those who manage that "
+     "graph"},
+    {"/groups", "GET", kAdmin, kAdmin, Call<&AccountsHandler::AccountsPage>,
+     "what members of groups may do"},
+    {"/groups/NAME", "PUT, DELETE", kAdmin, kAdmin, Call<&AccountsHandler::AccountsPage>,
+     "the same for a group"},
+    {"/groups/NAME/grants", "POST, DELETE", kSee, kSee, Call<&AccountsHandler::AccountsPage>,
+     "the same for a group"},
+    {"/tokens", "GET", kAdmin, kAdmin, Call<&AccountsHandler::AccountsPage>, "tokens of programs"},
+    {"/tokens/NAME", "PUT, DELETE", kAdmin, kAdmin, Call<&AccountsHandler::AccountsPage>,
+     "makes one, which is shown this once, or takes it back"},
+    {"/tokens/NAME/grants", "POST, DELETE", kSee, kSee, Call<&AccountsHandler::AccountsPage>,
+     "the same for a token"},
+    {"/console", "GET", kOpen, kOpen, Call<&ConsoleHandler::Console>, "leads to the next"},
+    {"/console/", "GET", kOpen, kOpen, Call<&ConsoleHandler::Console>, "the console, for browsers"},
+    {"/console/...", "GET", kOpen, kOpen, Call<&ConsoleHandler::Console>, "its parts"},
+    {"/", "GET", kOpen, kOpen, Call<&ConsoleHandler::Greeting>,
+     "a greeting; browsers are led to the console"},
+};
+
+}  // namespace
+
+std::span<const Path> Paths() { return kPaths; }
+
+}  // namespace quadraft::node

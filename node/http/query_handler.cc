@@ -1,0 +1,76 @@
+#include "node/http/query_handler.h"
+
+#include <charconv>
+#include <utility>
+
+#include "node/auth/rights_check.h"
+#include "node/base/errors.h"
+#include "node/base/traces.h"
+#include "node/http/responses.h"
+#include "sparql/parser/parser.h"
+#include "sparql/results/result_writer.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr std::string_view kQueryPrefix = "/queries/";
+
+}  // namespace
+
+QueryRequest QueryHandler::NewQuery(sparql::ResultFormat format,
+                                    const sparql::RequestOptions& options) const {
+  return {.format = format,
+          .deadline = DeadlineOf(parts_.env.clock(), options, parts_.settings.Now().query_timeout),
+          .freshness = Freshness::Of(options)};
+}
+
+void QueryHandler::Query(sparql::ProtocolRequest request, std::string base, bool head_only,
+                         http::ResponseWriter writer) {
+  TraceText(writer, "query", request.text);
+  sparql::ParseOptions options;
+  options.base = std::move(base);
+  options.dataset = std::move(request.dataset);
+  auto query = sparql::ParseQuery(request.text, options);
+  if (!query.ok()) return RespondError(writer, query.status(), request.accept);
+  request.dialect.union_default_graph =
+      request.options.union_default_graph.value_or(parts_.settings.Now().union_default_graph);
+  if (const Status applied = sparql::ApplyDialect(request.dialect, &*query); !applied.ok())
+    return RespondError(writer, applied, request.accept);
+  Answer(*std::move(query), std::move(request), head_only, std::move(writer));
+}
+
+void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only,
+                          http::ResponseWriter writer) {
+  if (parts_.audited) writer.notes().graphs = GraphsIn(query);
+  const auto format = sparql::NegotiateFormat(query.form, request.accept);
+  if (!format.ok()) return RespondError(writer, format.status(), request.accept);
+  QueryRequest run = NewQuery(format->format, request.options);
+  run.head_only = head_only;
+  run.by = std::move(request.by);
+  run.accept = std::move(request.accept);
+  run.text = std::move(request.text);
+  run.explain = request.options.explain;
+  if (sparql::MediaTypeOf(sparql::ContentType(format->format)) != format->media_type)
+    run.content_type = format->media_type;
+  parts_.tasks.Spawn(parts_.queries.Serve(std::move(query), std::move(run), std::move(writer)));
+}
+
+void QueryHandler::QueriesPage(http::Request request, http::ResponseWriter writer) {
+  const bool with_counts = parts_.access.CheckReadsAll(request.by).ok();
+  if (request.path == "/queries/slow")
+    return RespondJson(writer, parts_.queries.slow().Json(with_counts));
+  if (request.path == "/queries") return RespondJson(writer, parts_.queries.Json(with_counts));
+  const std::string accept = AcceptOf(request);
+  const std::string_view text = std::string_view(request.path).substr(kQueryPrefix.size());
+  uint64_t id = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), id);
+  if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size() ||
+      !parts_.queries.Cancel(id)) {
+    return RespondError(
+        writer, NotFound("no query ", text, " is running on this node; GET /queries lists them"),
+        accept);
+  }
+  SendResponse(writer, http::Response{.status = 204});
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,47 @@
+// Parses queries and starts them, whichever protocol they came by, and lists or cancels running ones.
+#ifndef QUADRAFT_NODE_HTTP_QUERY_HANDLER_H_
+#define QUADRAFT_NODE_HTTP_QUERY_HANDLER_H_
+
+#include <string>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "net/http/server.h"
+#include "node/auth/access.h"
+#include "node/cluster/live_settings.h"
+#include "node/query/queries.h"
+#include "sparql/protocol/protocol.h"
+
+namespace quadraft::node {
+
+class QueryHandler {
+ public:
+  struct Parts {
+    Env& env;
+    TaskScope& tasks;
+    LiveSettings& settings;
+    Access& access;
+    Queries& queries;
+    // Whether the audit log wants the graphs that a query names.
+    bool audited = false;
+  };
+  explicit QueryHandler(Parts parts) : parts_(parts) {}
+
+  // Parses the request's text, in which relative IRIs are resolved against `base`, and answers it.
+  void Query(sparql::ProtocolRequest request, std::string base, bool head_only,
+             http::ResponseWriter writer);
+  // Answers a query that is parsed already.
+  void Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only,
+              http::ResponseWriter writer);
+  // Returns a request with the deadline and the freshness that `options` or the node's settings give.
+  QueryRequest NewQuery(sparql::ResultFormat format, const sparql::RequestOptions& options) const;
+
+  void QueriesPage(http::Request request, http::ResponseWriter writer);
+
+ private:
+  const Parts parts_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_HTTP_QUERY_HANDLER_H_

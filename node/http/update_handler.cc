@@ -1,0 +1,233 @@
+#include "node/http/update_handler.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "node/base/errors.h"
+#include "node/base/json.h"
+#include "node/base/traces.h"
+#include "node/http/responses.h"
+#include "node/shard/content_tag.h"
+#include "node/shard/session_http.h"
+#include "node/update/dry_run.h"
+#include "node/update/update_counts.h"
+#include "node/update/update_dialect.h"
+#include "node/update/update_text.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr std::string_view kUnionWarning =
+    "The WHERE of this update matches only the default graph, while the same pattern in a query "
+    "matches all graphs "
+    "(union-default-graph). Name the graphs with GRAPH or USING, or turn on the setting "
+    "union-in-updates.";
+constexpr std::string_view kSessionPrefix = "/sessions/";
+
+// A session refuses a sequence number that comes again with another fingerprint.
+uint64_t RequestFingerprint(const sparql::ProtocolRequest& request, std::string_view base) {
+  std::string bytes = StrCat(request.text.size(), " ", request.text, request.dataset.set);
+  if (!base.empty()) StrAppend(&bytes, " base ", base);
+  for (const rdf::Term& graph : request.dataset.default_graphs)
+    StrAppend(&bytes, " default ", graph.value);
+  for (const rdf::Term& graph : request.dataset.named_graphs)
+    StrAppend(&bytes, " named ", graph.value);
+  if (!request.conditions.empty()) StrAppend(&bytes, " if ", FingerprintOf(request.conditions));
+  for (const auto& [name, value] : request.dialect.bindings)
+    StrAppend(&bytes, " $", name, "=", rdf::TermFingerprint(value).ToHex());
+  return Fingerprint64(bytes);
+}
+
+}  // namespace
+
+UpdateTime UpdateHandler::TimeOf(const sparql::RequestOptions& options, size_t bytes,
+                                 bool evaluated) const {
+  const Duration timeout = parts_.leader_timeout;
+  const Duration work =
+      evaluated ? std::max(parts_.settings.Now().update_timeout, timeout) : timeout;
+  return {DeadlineOf(parts_.env.clock(), options, work + microseconds(bytes)),
+          options.timeout_ms ? Duration(milliseconds(*options.timeout_ms)) : timeout};
+}
+
+Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request request,
+                                 http::ResponseWriter writer) {
+  const std::string accept = AcceptOf(request);
+  if (const Status allowed = co_await parts_.authorizer.MayDo(auth::kWriteData, request.by);
+      !allowed.ok()) {
+    RespondError(writer, allowed, accept);
+    co_return;
+  }
+  TraceText(writer, "update", decoded.text);
+  const auto text = std::make_shared<UpdateText>();
+  decoded.dialect.union_default_graph |=
+      parts_.settings.Now().union_default_graph && parts_.settings.Now().union_in_updates;
+  text->request = std::move(decoded);
+  text->url = sparql::RequestUrl(request);
+  text->blank_prefix = parts_.mutations.FreshBlankPrefix();
+  text->view = parts_.system.state().LatestView();
+  text->now = parts_.env.clock().WallNow();
+  text->wants_graphs = parts_.audited;
+  const size_t bytes = text->request.text.size();
+  if (bytes <= UpdateText::kLongBytes) {
+    text->Read();
+  } else {
+    Closure read = [text] { text->Read(); };
+    co_await RunOffloaded(parts_.env.executor(), std::move(read));
+  }
+  if (!text->status.ok()) {
+    RespondError(writer, text->status, accept);
+    co_return;
+  }
+  writer.notes().graphs = std::move(text->graphs);
+  auto session = DecodeSessionHeaders(request.headers);
+  if (!session.ok()) {
+    RespondError(writer, session.status(), accept);
+    co_return;
+  }
+  if (*session) (*session)->set_fingerprint(RequestFingerprint(text->request, text->base));
+  const sparql::Dataset& dataset = text->request.dataset;
+  proto::MutationRequest mutation;
+  if (*session) *mutation.mutable_session() = **std::move(session);
+  if (!text->base.empty()) mutation.set_base(text->base);
+  if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
+  mutation.set_write_set(std::move(text->write_set));
+  mutation.set_has_using(dataset.set);
+  for (const rdf::Term& graph : dataset.default_graphs) mutation.add_using_graphs(graph.value);
+  for (const rdf::Term& graph : dataset.named_graphs) mutation.add_using_named_graphs(graph.value);
+  if (const auto& conditions = text->request.conditions; !conditions.empty()) {
+    *mutation.mutable_condition() = ConditionOf(conditions, std::nullopt);
+  }
+  const UpdateTime time = TimeOf(text->request.options, bytes, mutation.write_set().empty());
+  if (mutation.write_set().empty() && text->needs_dialect)
+    *mutation.mutable_dialect() = EncodeDialect(text->request.dialect);
+  if (mutation.write_set().empty()) mutation.set_update(std::move(text->request.text));
+  if (text->request.options.dry_run) {
+    const std::string_view warning =
+        parts_.settings.Now().union_default_graph && text->matches_only_default_graph
+            ? kUnionWarning
+            : std::string_view();
+    co_await Preview(std::move(mutation), request.by, time.deadline, accept, warning,
+                     std::move(writer));
+    co_return;
+  }
+  co_await Mutate(std::move(mutation), time, accept, Success(), std::move(writer));
+}
+
+Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr by,
+                                  MonotonicTime deadline, std::string accept,
+                                  std::string_view warning, http::ResponseWriter writer) {
+  sparql::QueryLimits limits = parts_.resources.Limits(parts_.env, deadline);
+  std::string blank_prefix = parts_.mutations.FreshBlankPrefix();
+  const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &request);
+  const auto tried = co_await DryRun(parts_.env, parts_.queries, parts_.remote, std::move(request),
+                                     std::move(blank_prefix), std::move(by), std::move(limits));
+  if (!tried.ok()) {
+    RespondError(writer, tried.status(), accept);
+    co_return;
+  }
+  JsonObject body;
+  if (counted) {
+    body.Add("inserted", tried->inserted);
+    body.Add("deleted", tried->deleted);
+  }
+  if (!warning.empty()) body.Add("warning", warning);
+  http::Response done = TextResponse(200, body.Text() + "\n", "application/json");
+  done.headers.emplace_back("quadraft-outcome", "none");
+  SendResponse(writer, std::move(done));
+}
+
+Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time,
+                                 std::string accept, Success success, http::ResponseWriter writer) {
+  Metrics& metrics = parts_.metrics;
+  writer.notes().changes = true;
+  PassOn(TraceOf(writer), &request);
+  const MonotonicTime start = parts_.env.clock().Now();
+  metrics.updates_total.Add();
+  const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &request);
+  if (!counted) success.put_quads.reset();  // 201 would say that none of the quads was there.
+  std::string text =
+      request.update().substr(0, SlowQueries::kTextReadMax);  // Empty: it reads nothing.
+  const std::function<bool()> gone = [&writer] { return writer.client_gone(); };
+  const auto response =
+      co_await parts_.mutations.Run(std::move(request), time.deadline, time.leader_timeout, gone);
+  const Duration took = parts_.env.clock().Now() - start;
+  metrics.update_seconds.Observe(took);
+  const Status failed = response.ok() ? SessionError(*response) : response.status();
+  if (!text.empty() && took >= parts_.settings.Now().slow_query) {
+    const uint64_t rows = response.ok() ? response->inserted() + response->deleted() : 0;
+    parts_.queries.slow().Note({.took = took,
+                                .rows = rows,
+                                .outcome = SlowQueries::OutcomeOf(failed),
+                                .text = std::move(text)});
+  }
+  const std::pair<std::string, std::string> outcome = {"quadraft-outcome",
+                                                       std::string(OutcomeOf(response))};
+  metrics.OutcomesOf(outcome.second).Add();
+  if (!failed.ok()) {
+    metrics.update_errors_total.Add();
+    writer.notes().reason = Message(failed);
+    http::Response error = ErrorResponse(failed, accept);
+    error.headers.push_back(outcome);
+    SendResponse(writer, std::move(error));
+    co_return;
+  }
+  metrics.quads_inserted_total.Add(response->inserted());
+  metrics.quads_deleted_total.Add(response->deleted());
+  writer.notes().rows = response->inserted() + response->deleted();
+  writer.notes().log_index = response->log_index();
+  JsonObject body;
+  if (counted) {
+    body.Add("inserted", uint64_t{response->inserted()});
+    body.Add("deleted", uint64_t{response->deleted()});
+  }
+  body.Add("log_index", uint64_t{response->log_index()});
+  const int status = success.StatusFor(*response);
+  http::Response done{.status = status};
+  if (status == 200) done = TextResponse(status, body.Text() + "\n", "application/json");
+  if (status == 404) done = ErrorResponse(NotFound("the graph does not exist"), accept);
+  // A copy of a request has other blank nodes than the one that was done.
+  const bool known = status < 300 && outcome.second == "done";
+  if (!success.etag.empty() && known) done.headers.emplace_back("etag", success.etag);
+  if (!success.location.empty()) done.headers.emplace_back("location", success.location);
+  if (counted) done.headers.emplace_back("quadraft-inserted", StrCat(response->inserted()));
+  done.headers.push_back(outcome);
+  SendResponse(writer, std::move(done));
+}
+
+void UpdateHandler::SessionsPage(http::Request request, http::ResponseWriter writer) {
+  const std::string accept = AcceptOf(request);
+  proto::SessionRequest session;
+  if (request.path == "/sessions") {
+    session.set_kind(proto::SessionRequest::REGISTER);
+  } else {
+    const auto id = DecodeSessionId(std::string_view(request.path).substr(kSessionPrefix.size()));
+    if (!id.ok()) return RespondError(writer, id.status(), accept);
+    session.set_kind(proto::SessionRequest::CLOSE);
+    session.set_number(id->index.value());
+    session.set_key(id->key);
+  }
+  parts_.tasks.Spawn(ChangeSession(std::move(session), std::move(request), std::move(writer)));
+}
+
+Task<void> UpdateHandler::ChangeSession(proto::SessionRequest session, http::Request from,
+                                        http::ResponseWriter writer) {
+  const std::string accept = AcceptOf(from);
+  const bool registers = session.kind() == proto::SessionRequest::REGISTER;
+  const Duration timeout = std::min(parts_.settings.Now().update_timeout, parts_.leader_timeout);
+  proto::MutationRequest request;
+  *request.mutable_session() = std::move(session);
+  if (from.by != nullptr) EncodeBy(*from.by, from.client, request.mutable_by());
+  const auto response = co_await parts_.mutations.Run(std::move(request),
+                                                      parts_.env.clock().Now() + timeout, timeout);
+  const Status failed = response.ok() ? SessionError(*response) : response.status();
+  if (!failed.ok()) {
+    RespondError(writer, failed, accept);
+  } else if (registers) {
+    SendResponse(writer, TextResponse(201, SessionJson(*response) + "\n", "application/json"));
+  } else {
+    SendResponse(writer, http::Response{.status = 204});
+  }
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,71 @@
+// Turns HTTP requests that change data into requests for the update path (node/update/mutations.h),
+// and their outcomes into responses. The SPARQL protocol and the Graph Store both end here.
+#ifndef QUADRAFT_NODE_HTTP_UPDATE_HANDLER_H_
+#define QUADRAFT_NODE_HTTP_UPDATE_HANDLER_H_
+
+#include <string>
+#include <string_view>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "net/http/server.h"
+#include "node/base/metrics.h"
+#include "node/http/authorizer.h"
+#include "node/http/graph_store.h"
+#include "node/query/queries.h"
+#include "node/update/mutations.h"
+#include "sparql/protocol/protocol.h"
+
+namespace quadraft::node {
+
+struct UpdateTime {
+  MonotonicTime deadline;
+  // How long to look for a leader, not counting time spent executing.
+  Duration leader_timeout;
+};
+
+class UpdateHandler {
+ public:
+  struct Parts {
+    Env& env;
+    TaskScope& tasks;
+    LiveSettings& settings;
+    Metrics& metrics;
+    Shard& system;
+    Access& access;
+    Authorizer& authorizer;
+    Queries& queries;
+    Mutations& mutations;
+    Remote& remote;
+    const QueryResources& resources;
+    // How long a request waits for a leader.
+    Duration leader_timeout;
+    // Whether the audit log wants the graphs that an update names.
+    bool audited = false;
+  };
+  explicit UpdateHandler(Parts parts) : parts_(parts) {}
+
+  // Runs a SPARQL update, or its dry run.
+  Task<void> Update(sparql::ProtocolRequest decoded, http::Request request,
+                    http::ResponseWriter writer);
+  // Runs `request` and responds as `success` says.
+  Task<void> Mutate(proto::MutationRequest request, UpdateTime time, std::string accept,
+                    Success success, http::ResponseWriter writer);
+  // Returns the time limits for an update of `bytes`. Unless the request sets a timeout, plain data
+  // gets only the time to find a leader and to travel, and an `evaluated` update gets more.
+  UpdateTime TimeOf(const sparql::RequestOptions& options, size_t bytes, bool evaluated) const;
+
+  void SessionsPage(http::Request request, http::ResponseWriter writer);
+
+ private:
+  Task<void> Preview(proto::MutationRequest request, PrincipalPtr by, MonotonicTime deadline,
+                     std::string accept, std::string_view warning, http::ResponseWriter writer);
+  Task<void> ChangeSession(proto::SessionRequest session, http::Request from,
+                           http::ResponseWriter writer);
+
+  const Parts parts_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_HTTP_UPDATE_HANDLER_H_

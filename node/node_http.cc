@@ -1,0 +1,159 @@
+// The part of Node that wires its HTTP handlers and its monitoring.
+#include <memory>
+
+#include "node/cluster/members.h"
+#include "node/http/handlers.h"
+#include "node/http/routes.h"
+#include "node/monitor/cluster_view.h"
+#include "node/monitor/monitoring.h"
+#include "node/node.h"
+
+namespace quadraft::node {
+
+void Node::MakeWatchers() {
+  const WatchedParts parts{.env = env_,
+                           .tasks = tasks_,
+                           .id = options_.id,
+                           .lifecycle = lifecycle_,
+                           .metrics = metrics_,
+                           .storage = *storage_,
+                           .replicas = *replicas_,
+                           .rpc = *rpc_,
+                           .server = *http_,
+                           .shards = *shards_,
+                           .metadata = *metadata_,
+                           .comparison = *comparison_,
+                           .disk_guard = *disk_guard_,
+                           .access = *access_,
+                           .draining = *draining_,
+                           .backups = *backups_,
+                           .scrub = *scrub_,
+                           .queries = *queries_,
+                           .resources = resources_,
+                           .snapshots = moments_.get(),
+                           .peer_address = options_.peer_address,
+                           .log_segment_bytes = options_.log.segment_bytes,
+                           .machine = options_.machine,
+                           .process_memory_bytes = options_.process_memory_bytes,
+                           .certificate_ends = options_.certificate_ends};
+  cluster_view_ = std::make_unique<ClusterView>(parts);
+  monitoring_ = std::make_unique<Monitoring>(
+      parts, MonitoringOptions{.cluster_name = options_.cluster_name,
+                               .remembers_metrics = options_.remembers_metrics,
+                               .alerts = options_.alerts,
+                               .traces = options_.traces});
+}
+
+void Node::MakeRoutes() {
+  Shard& system = shards_->first();
+  witness_logins_ =
+      std::make_unique<WitnessLogins>(env_, system, *access_, *logins_, *rpc_, tasks_);
+  authorizer_ = std::make_unique<Authorizer>(Authorizer::Parts{.env = env_,
+                                                               .system = system,
+                                                               .access = *access_,
+                                                               .logins = *logins_,
+                                                               .browser_login = *browser_login_,
+                                                               .witness_logins = *witness_logins_,
+                                                               .witness = storage_->is_witness()});
+  prefixes_ = std::make_unique<StoredPrefixes>(system, *metadata_, *access_, resources_);
+  handlers_ = std::make_unique<Handlers>();
+  AddDataHandlers();
+  AddOperatorHandlers();
+  routes_ = std::make_unique<Routes>(Routes::Parts{.env = env_,
+                                                   .tasks = tasks_,
+                                                   .settings = *live_settings_,
+                                                   .metrics = metrics_,
+                                                   .authorizer = *authorizer_,
+                                                   .handlers = *handlers_,
+                                                   .tracer = tracer_.get(),
+                                                   .audit = audit_.get()});
+}
+
+void Node::AddDataHandlers() {
+  const bool audited = audit_ != nullptr;
+  auto& queries = handlers_->Add<QueryHandler>({.env = env_,
+                                                .tasks = tasks_,
+                                                .settings = *live_settings_,
+                                                .access = *access_,
+                                                .queries = *queries_,
+                                                .audited = audited});
+  auto& updates = handlers_->Add<UpdateHandler>({.env = env_,
+                                                 .tasks = tasks_,
+                                                 .settings = *live_settings_,
+                                                 .metrics = metrics_,
+                                                 .system = shards_->first(),
+                                                 .access = *access_,
+                                                 .authorizer = *authorizer_,
+                                                 .queries = *queries_,
+                                                 .mutations = *mutations_,
+                                                 .remote = *remote_,
+                                                 .resources = resources_,
+                                                 .leader_timeout = options_.leader_timeout,
+                                                 .audited = audited});
+  auto& sparql = handlers_->Add<SparqlHandler>({.tasks = tasks_,
+                                                .settings = *live_settings_,
+                                                .remote = *remote_,
+                                                .server = *http_,
+                                                .queries = queries,
+                                                .updates = updates});
+  auto& store = handlers_->Add<GraphStoreHandler>({.env = env_,
+                                                   .tasks = tasks_,
+                                                   .settings = *live_settings_,
+                                                   .queries = *queries_,
+                                                   .mutations = *mutations_,
+                                                   .query_handler = queries,
+                                                   .update_handler = updates});
+  handlers_->Add<OtherStoresHandler>({.env = env_,
+                                      .tasks = tasks_,
+                                      .settings = *live_settings_,
+                                      .queries = *queries_,
+                                      .prefixes = *prefixes_,
+                                      .query_handler = queries,
+                                      .sparql_handler = sparql,
+                                      .store_handler = store,
+                                      .leader_timeout = options_.leader_timeout});
+}
+
+void Node::AddOperatorHandlers() {
+  handlers_->Add<AccountsHandler>({.tasks = tasks_,
+                                   .metrics = metrics_,
+                                   .system = shards_->first(),
+                                   .access = *access_,
+                                   .accounts = *accounts_,
+                                   .roles = *roles_,
+                                   .browser_login = *browser_login_,
+                                   .witness = storage_->is_witness()});
+  handlers_->Add<AdminHandler>({.env = env_,
+                                .tasks = tasks_,
+                                .settings = *live_settings_,
+                                .storage = *storage_,
+                                .replicas = *replicas_,
+                                .shards = *shards_,
+                                .access = *access_,
+                                .metadata = *metadata_,
+                                .members = *members_,
+                                .upgrade = *upgrade_,
+                                .draining = *draining_,
+                                .backups = *backups_,
+                                .leader_timeout = options_.leader_timeout,
+                                .reload = options_.reload});
+  handlers_->Add<MonitoringHandler>({.env = env_,
+                                     .tasks = tasks_,
+                                     .id = options_.id,
+                                     .lifecycle = lifecycle_,
+                                     .metrics = metrics_,
+                                     .replicas = *replicas_,
+                                     .shards = *shards_,
+                                     .access = *access_,
+                                     .comparison = *comparison_,
+                                     .draining = *draining_,
+                                     .backups = *backups_,
+                                     .monitoring = *monitoring_,
+                                     .cluster_view = *cluster_view_,
+                                     .remembers_metrics = options_.remembers_metrics,
+                                     .recent_log = options_.recent_log});
+  handlers_->Add<ConsoleHandler>(
+      {.id = options_.id, .logins = *logins_, .console = options_.console});
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,30 @@
+// The steps by which a node stops without failing a request.
+#ifndef QUADRAFT_NODE_SHUTDOWN_H_
+#define QUADRAFT_NODE_SHUTDOWN_H_
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "core/replica/replica_host.h"
+#include "net/http/server.h"
+#include "node/base/rpc.h"
+#include "node/http/audit_trail.h"
+
+namespace quadraft::node {
+
+struct ShutdownParts {
+  Env& env;
+  replica::ReplicaHost& replicas;
+  RpcEndpoint& rpc;
+  http::HttpServer& server;
+  // Null if the node keeps no audit log.
+  AuditTrail* audit = nullptr;
+};
+
+// Serves for `delay` more, hands over every leadership, finishes the requests of clients and of
+// other nodes, and calls `done`. That is soon after `delay` and `grace` at the latest.
+Task<void> ShutDown(ShutdownParts parts, Duration delay, Duration grace,
+                    absl::AnyInvocable<void()> done);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_SHUTDOWN_H_
