@@ -133,23 +133,23 @@ Status Node::OpenReplicas() {
   replicas_ = std::make_unique<replica::ReplicaHost>(env_, options_.id, storage_->log(), options_.replica);
   for (const GroupId group : storage_->groups())
     QR_RETURN_IF_ERROR(replicas_->AddGroup(group, options_.voters, &storage_->Machine(group)));
-  if (rpc_ == nullptr) ConnectPeers(replicas_->raft(kDataGroup).configuration().Members());
+  if (rpc_ == nullptr) ConnectPeers(replicas_->raft(kSystemGroup).configuration().Members());
   shard_agreement_ = std::make_unique<ShardAgreement>(env_, options_.id, options_.voters, *storage_, *replicas_, *rpc_, tasks_,
                                                       [this](const Status& wrong) { Fatal(wrong); });
-  return shard_agreement_->CheckFolder(storage_->state(kDataGroup));
+  return shard_agreement_->CheckFolder(storage_->state(kSystemGroup));
 }
 
 Status Node::StartParts() {
   QR_RETURN_IF_ERROR(OpenStorage());
   QR_RETURN_IF_ERROR(OpenReplicas());
-  comparison_ = std::make_unique<SettingsComparison>(env_, options_.id, kDataGroup, *replicas_, *rpc_, tasks_,
+  comparison_ = std::make_unique<SettingsComparison>(env_, options_.id, kSystemGroup, *replicas_, *rpc_, tasks_,
                                          SharedSettings(InitialSettings(options_), options_));
-  disk_guard_ = std::make_unique<DiskGuard>(env_, options_.id, kDataGroup, *replicas_, *rpc_);
-  live_settings_ = std::make_unique<LiveSettings>(env_, storage_->state(kDataGroup), [this](const RuntimeSettings& rules) {
+  disk_guard_ = std::make_unique<DiskGuard>(env_, options_.id, kSystemGroup, *replicas_, *rpc_);
+  live_settings_ = std::make_unique<LiveSettings>(env_, storage_->state(kSystemGroup), [this](const RuntimeSettings& rules) {
     for (const meta::ShardRow& shard : storage_->shards()) storage_->state(shard.group).SetRetention(rules.retention);
   });
   QR_RETURN_IF_ERROR(live_settings_->SetOwn(InitialSettings(options_), options_.settings));
-  access_ = std::make_unique<Access>(storage_->state(kDataGroup), *live_settings_);
+  access_ = std::make_unique<Access>(storage_->state(kSystemGroup), *live_settings_);
   logins_ = std::make_unique<Logins>(env_, *access_, std::move(options_.logins));
   remote_ = std::make_unique<Remote>(env_, options_.remote, *live_settings_, tracer_.get());
   OpenSpillSpace();
@@ -161,26 +161,36 @@ Status Node::StartParts() {
                 .tracer = tracer_.get(),
                 .check_room = [this] { return disk_guard_->CheckRoom(); }};
   MakeShards();
-  metadata_ = std::make_unique<ClusterMetadata>(env_, options_.id, shards_->first(), *replicas_, *rpc_, tasks_);
+  snapshots_ = std::make_unique<ReadSnapshots>(env_, *shards_, cross_shard_snapshots_.get());
+  metadata_ = std::make_unique<ClusterMetadata>(env_, options_.id, shards_->system(), *replicas_, *rpc_, tasks_);
   QR_RETURN_IF_ERROR(MakeAccounts());
   // No older program knows several shards.
-  upgrade_ = std::make_unique<Upgrade>(env_, options_.id, shards_->first(), *replicas_, *metadata_,
+  upgrade_ = std::make_unique<Upgrade>(env_, options_.id, shards_->system(), *replicas_, *metadata_,
                                        shards_->several() ? replica::kWireVersion : options_.formats_before_upgrade);
   draining_ = std::make_unique<Draining>(env_, *replicas_, tasks_);
-  backups_ = std::make_unique<Backups>(env_, *shards_, *replicas_, moments_.get(), options_.replica.snapshot_chunk_bytes,
+  backups_ = std::make_unique<Backups>(env_, *shards_, *replicas_, *snapshots_, options_.replica.snapshot_chunk_bytes,
                                        [this] { return http_->stats().requests; });
   scrub_ = std::make_unique<Scrub>(env_, *storage_, options_.scrub, [this](const Status& damage) { Fatal(damage); });
-  queries_ = std::make_unique<Queries>(env_, *shards_, moments_.get(), *remote_, metrics_, resources_);
-  mutations_ = std::make_unique<Mutations>(env_, options_.id, shards_->first(), wide_updates_.get(), *rpc_, *remote_, metrics_,
-                                           tasks_, resources_, options_.sessions.known);
-  members_ = std::make_unique<Members>(env_, options_.id, kDataGroup, *replicas_, same_members_.get());
+  queries_ = std::make_unique<Queries>(env_, *snapshots_, *remote_, metrics_, resources_);
+  mutations_ = std::make_unique<Mutations>(Mutations::Parts{.env = env_,
+                                                            .self = options_.id,
+                                                            .tasks = tasks_,
+                                                            .shards = *shards_,
+                                                            .snapshots = *snapshots_,
+                                                            .transactions = transactions_.get(),
+                                                            .rpc = *rpc_,
+                                                            .remote = *remote_,
+                                                            .metrics = metrics_,
+                                                            .resources = resources_,
+                                                            .sessions_known = options_.sessions.known});
+  members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get());
   MakeWatchers();
   MakeRoutes();
 
   if (joining_ == nullptr) QR_RETURN_IF_ERROR(Listen());
   started_ = true;
-  if (options_.voters.empty() && replicas_->last_index(kDataGroup) == LogIndex{}) {
-    queries_->RefuseLocalReadsUntil([this] { return HasCaughtUp(*replicas_); });
+  if (options_.voters.empty() && replicas_->last_index(kSystemGroup) == LogIndex{}) {
+    snapshots_->RefuseLocalReadsUntil([this] { return HasCaughtUp(*replicas_); });
   }
   FollowFormats();
   replicas_->Start();
@@ -189,26 +199,26 @@ Status Node::StartParts() {
   tasks_.Spawn(scrub_->Run());
   monitoring_->Start();
   if (logins_->admits_first_admin() && !storage_->is_witness())
-    tasks_.Spawn(AwaitFirstAdmin(env_, *replicas_, shards_->first(), *access_, *logins_));
+    tasks_.Spawn(AwaitFirstAdmin(env_, *replicas_, shards_->system(), *access_, *logins_));
   if (shards_->several()) {
     tasks_.Spawn(AgreeOnShards());
     same_members_->Start();
   }
   env_.Log(LogLevel::kInfo, StrCat("node ", options_.id, " serves ", http::UrlOf(http_->address()), " from applied index ",
-                                   storage_->Machine(kDataGroup).applied_index(), storage_->is_witness() ? ", as a witness: without data" : ""));
+                                   storage_->Machine(kSystemGroup).applied_index(), storage_->is_witness() ? ", as a witness: without data" : ""));
   return OkStatus();
 }
 
 Status Node::MakeAccounts() {
-  signer_ = std::make_unique<RequestSigner>(shards_->first(), *metadata_, *logins_);
+  signer_ = std::make_unique<RequestSigner>(shards_->system(), *metadata_, *logins_);
   resources_.signer = signer_.get();
   if (options_.audit.of != AuditTrailOptions::Of::kNothing && !storage_->is_witness()) {
-    audit_ = std::make_unique<AuditTrail>(env_, options_.id, options_.audit, shards_->first(), *metadata_, *logins_);
+    audit_ = std::make_unique<AuditTrail>(env_, options_.id, options_.audit, shards_->system(), *metadata_, *logins_);
     QR_RETURN_IF_ERROR(audit_->Start());
   }
-  account_records_ = std::make_unique<AccountRecords>(env_, shards_->first(), *logins_, *metadata_);
+  account_records_ = std::make_unique<AccountRecords>(env_, shards_->system(), *logins_, *metadata_);
   codes_ = std::make_unique<OneTimeCodes>(env_, *account_records_, *logins_);
-  roles_ = std::make_unique<RoleLimits>(env_, shards_->first(), *metadata_);
+  roles_ = std::make_unique<RoleLimits>(env_, shards_->system(), *metadata_);
   browser_login_ = std::make_unique<BrowserLogin>(env_, *access_, *account_records_, *codes_, *logins_, *signer_);
   accounts_ = std::make_unique<Accounts>(env_, *account_records_, *access_, *logins_, *codes_, *browser_login_);
   return OkStatus();
@@ -241,7 +251,7 @@ void Node::ShareSettings() {
 void Node::FollowFormats() {
   if (shards_->several() || storage_->is_witness()) return;
   upgrade_->Follow();
-  shards_->first().state().OnChange([this] { upgrade_->Follow(); });
+  shards_->system().state().OnChange([this] { upgrade_->Follow(); });
   if (options_.formats_before_upgrade < replica::kWireVersion) tasks_.Spawn(upgrade_->FinalizeIfNew());
 }
 
@@ -257,12 +267,11 @@ void Node::MakeShards() {
   shards_ = std::make_unique<Shards>(std::move(parts), options_.state.dictionary.fingerprint);
   if (!shards_->several()) return;
   oracle_ = std::make_unique<Oracle>(env_, options_.id, *replicas_, storage_->meta(), *rpc_, tasks_);
-  oracle_->StayAbove([this] { return shards_->first().state().newest(); });
+  oracle_->StayAbove([this] { return shards_->system().state().newest(); });
   transactions_ = std::make_unique<Transactions>(env_, options_.id, *shards_, *oracle_, *rpc_, tasks_, options_.transactions);
-  moments_ = std::make_unique<CrossShardSnapshots>(env_, *shards_, *oracle_, *transactions_, tasks_, options_.replica.raft.clock_drift_ppm_max);
-  same_members_ = std::make_unique<SameMembers>(env_, options_.id, *replicas_, *rpc_, kDataGroup);
-  wide_updates_ = std::make_unique<WideUpdates>(env_, options_.id, *shards_, *moments_, *transactions_, *rpc_, tasks_, *remote_, metrics_,
-                                                resources_);
+  cross_shard_snapshots_ =
+      std::make_unique<CrossShardSnapshots>(env_, *shards_, *oracle_, *transactions_, tasks_, options_.replica.raft.clock_drift_ppm_max);
+  same_members_ = std::make_unique<SameMembers>(env_, options_.id, *replicas_, *rpc_, kSystemGroup);
 }
 
 Task<void> Node::AgreeOnShards() {

@@ -47,10 +47,9 @@
 #include "node/shard/scrub.h"
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"
-#include "node/txn/cross_shard_snapshots.h"
 #include "node/txn/oracle.h"
+#include "node/txn/read_snapshots.h"
 #include "node/txn/transactions.h"
-#include "node/update/cross_shard_update.h"
 #include "node/update/mutations.h"
 #include "third_party/released/names.h"
 
@@ -83,7 +82,7 @@ class Node {
   // For the simulator's checkers and for tests, once started() is true.
   const replica::ReplicaHost& replicas() const { return *replicas_; }
   replica::ReplicaHost& replicas() { return *replicas_; }
-  store::GraphState& state() { return shards_->first().state(); }
+  store::GraphState& state() { return shards_->system().state(); }
   Shards& shards() { return *shards_; }
   const Transactions* transactions() const { return transactions_.get(); }  // Null with one shard.
   const SameMembers& same_members() const { return *same_members_; }  // With several shards only.
@@ -137,9 +136,10 @@ class Node {
   // Only in a cluster with several shards.
   std::unique_ptr<Oracle> oracle_;
   std::unique_ptr<Transactions> transactions_;
-  std::unique_ptr<CrossShardSnapshots> moments_;
-  std::unique_ptr<WideUpdates> wide_updates_;
+  std::unique_ptr<CrossShardSnapshots> cross_shard_snapshots_;
   std::unique_ptr<SameMembers> same_members_;
+  // In every cluster again.
+  std::unique_ptr<ReadSnapshots> snapshots_;
   std::unique_ptr<ClusterMetadata> metadata_;
   std::unique_ptr<RequestSigner> signer_;
   std::unique_ptr<AccountRecords> account_records_;

@@ -30,7 +30,8 @@ void Node::MakeWatchers() {
                            .scrub = *scrub_,
                            .queries = *queries_,
                            .resources = resources_,
-                           .snapshots = moments_.get(),
+                           .snapshots = *snapshots_,
+                           .mutations = *mutations_,
                            .peer_address = options_.peer_address,
                            .log_segment_bytes = options_.log.segment_bytes,
                            .machine = options_.machine,
@@ -45,7 +46,7 @@ void Node::MakeWatchers() {
 }
 
 void Node::MakeRoutes() {
-  Shard& system = shards_->first();
+  Shard& system = shards_->system();
   witness_logins_ =
       std::make_unique<WitnessLogins>(env_, system, *access_, *logins_, *rpc_, tasks_);
   authorizer_ = std::make_unique<Authorizer>(Authorizer::Parts{.env = env_,
@@ -81,13 +82,12 @@ void Node::AddDataHandlers() {
                                                  .tasks = tasks_,
                                                  .settings = *live_settings_,
                                                  .metrics = metrics_,
-                                                 .system = shards_->first(),
+                                                 .system = shards_->system(),
                                                  .access = *access_,
                                                  .authorizer = *authorizer_,
                                                  .queries = *queries_,
                                                  .mutations = *mutations_,
-                                                 .remote = *remote_,
-                                                 .resources = resources_,
+
                                                  .leader_timeout = options_.leader_timeout,
                                                  .audited = audited});
   auto& sparql = handlers_->Add<SparqlHandler>({.tasks = tasks_,
@@ -117,7 +117,7 @@ void Node::AddDataHandlers() {
 void Node::AddOperatorHandlers() {
   handlers_->Add<AccountsHandler>({.tasks = tasks_,
                                    .metrics = metrics_,
-                                   .system = shards_->first(),
+                                   .system = shards_->system(),
                                    .access = *access_,
                                    .accounts = *accounts_,
                                    .roles = *roles_,

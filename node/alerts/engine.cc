@@ -60,9 +60,9 @@ Engine::Engine(NodeParts parts, std::shared_ptr<const Config> config)
 
 // A witness that leads does not count, because it has no records.
 std::optional<NodeId> Engine::Leader() const {
-  const node::Shard& first = parts_.shards.first();
-  const std::optional<NodeId> leader = first.leader();
-  if (leader && parts_.replicas.raft(first.group()).configuration().IsWitness(*leader))
+  const node::Shard& system = parts_.shards.system();
+  const std::optional<NodeId> leader = system.leader();
+  if (leader && parts_.replicas.raft(system.group()).configuration().IsWitness(*leader))
     return std::nullopt;
   return leader;
 }
@@ -70,7 +70,8 @@ std::optional<NodeId> Engine::Leader() const {
 std::optional<NodeId> Engine::evaluator() const { return Leader() ? Leader() : stand_in_; }
 
 bool Engine::MayHave(Role role, RaftTerm term) const {
-  if (role == Role::kLeader) return Leader() == parts_.self && parts_.shards.first().term() == term;
+  if (role == Role::kLeader)
+    return Leader() == parts_.self && parts_.shards.system().term() == term;
   return role == Role::kStandIn && !Leader();
 }
 
@@ -79,7 +80,7 @@ bool Engine::evaluates() const { return MayHave(role_, term_); }
 Engine::Role Engine::WantedRole() {
   leaderless_rounds_ = Leader() ? 0 : std::min(leaderless_rounds_ + 1, kLeaderlessRounds);
   if (Leader() == parts_.self) return Role::kLeader;
-  const replica::GroupStatus status = parts_.replicas.status(parts_.shards.first().group());
+  const replica::GroupStatus status = parts_.replicas.status(parts_.shards.system().group());
   const bool member = !status.removed && status.configuration.Members().Contains(parts_.self);
   return member && leaderless_rounds_ == kLeaderlessRounds ? Role::kStandIn : Role::kNone;
 }
@@ -106,7 +107,7 @@ void Engine::Answer(const proto::AlertPoll& poll, node::RpcEndpoint::Reply reply
   proto::AlertPollAnswer answer;
   answer.set_knows_leader(Leader().has_value());
   answer.set_evaluates(evaluates());
-  answer.set_witness(parts_.shards.first().is_witness());
+  answer.set_witness(parts_.shards.system().is_witness());
   for (size_t i = 0; i < parts_.shards.size() && !answer.witness(); ++i)
     AddMarks(parts_.shards[i].state(), answer.add_shards());
   if (role_ == Role::kNone) {
@@ -128,7 +129,7 @@ void Engine::Answer(const proto::AlertPoll& poll, node::RpcEndpoint::Reply reply
 Task<std::shared_ptr<Engine::Polled>> Engine::Poll(proto::AlertPoll poll) {
   const auto polled = std::make_shared<Polled>();
   raft::NodeSet members =
-      parts_.replicas.raft(parts_.shards.first().group()).configuration().Members();
+      parts_.replicas.raft(parts_.shards.system().group()).configuration().Members();
   members.Insert(parts_.self);
   Callback<bool> all([&](auto done) {
     const auto finish = std::make_shared<Callback<bool>::Done>(std::move(done));
@@ -199,13 +200,13 @@ void Engine::UpdateBoard(const Polled& polled, bool sees_all) {
 
 Task<void> Engine::Round() {
   const Role role = WantedRole();
-  const RaftTerm term = parts_.shards.first().term();
+  const RaftTerm term = parts_.shards.system().term();
   if (role != Role::kStandIn) stand_in_.reset();
   if (role == Role::kNone) co_return StepDown();
   if (role == Role::kLeader) {
     // Only then do its records hold all that its predecessor has saved.
     const Status ready =
-        co_await parts_.shards.first().WaitUntilReady(parts_.env.clock().Now() + kPollTimeout);
+        co_await parts_.shards.system().WaitUntilReady(parts_.env.clock().Now() + kPollTimeout);
     if (!ready.ok()) co_return;
   }
   const int64_t now_ms = NowMs(parts_.env) / kIntervalMs * kIntervalMs;

@@ -61,7 +61,7 @@ class Engine {
 
   const NodeParts& parts() const { return parts_; }
   const std::shared_ptr<const Config>& config() const { return config_; }
-  const txn::RecordTable& records() const { return parts_.shards.first().state().records(); }
+  const txn::RecordTable& records() const { return parts_.shards.system().state().records(); }
   const Silences& silences() { return silences_.In(records()); }
   const Notifiers& notifiers() const { return notifiers_; }
   // The node that evaluates, as far as this one knows.

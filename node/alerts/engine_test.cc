@@ -166,7 +166,7 @@ TEST(AlertsTest, NothingIsSavedWhileOlderProgramsMayComeBack) {
                       w.Ask(NodeId{1}, "GET", "/alerts").dump());
   const NodeId next = w.cluster.follower();
   ASSERT_TRUE(
-      w.cluster.node(w.leader())->replicas().TransferLeadership(node::kDataGroup, next).ok());
+      w.cluster.node(w.leader())->replicas().TransferLeadership(node::kSystemGroup, next).ok());
   EXPECT_EQ(w.Hear(minutes(2)), Lines()) << "a leader that lives hands its alerts over";
   EXPECT_EQ(w.leader(), next);
   EXPECT_EQ(w.cluster.node(next)->state().records().summary().count, 0u);

@@ -194,7 +194,7 @@ Task<StatusOr<std::string>> AlertsPage::AddSilence(const http::Request& request)
 
 Task<StatusOr<std::string>> AlertsPage::EndSilence(std::string id) {
   const MonotonicTime deadline = parts_.env.clock().Now() + kChangeTimeout;
-  QR_CO_RETURN_IF_ERROR(co_await parts_.shards.first().Freshen(deadline));
+  QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(deadline));
   if (!engine_.silences().contains(id))
     co_return NotFound("there is no silence ", id, "; `quadraft alerts list` shows those in force");
   std::string ended = Dump(SilenceRow(id, engine_.silences().at(id)));

@@ -13,8 +13,8 @@ Task<Status> AccountRecords::Change(std::string record, Edit edit) {
   const MonotonicTime deadline = env_.clock().Now() + kTimeout;
   Status last;
   for (int tries = 0; tries < kTriesMax; ++tries) {
-    QR_CO_RETURN_IF_ERROR(co_await first_.Freshen(deadline));
-    const std::string* const text = first_.state().records().Find(record);
+    QR_CO_RETURN_IF_ERROR(co_await system_.Freshen(deadline));
+    const std::string* const text = system_.state().records().Find(record);
     std::optional<auth::Account> before;
     if (text != nullptr) {
       QR_CO_ASSIGN_OR_RETURN(before, auth::Account::Decode(*text));

@@ -29,14 +29,14 @@ class AccountRecords {
   // Changes what there is, or with nothing makes it anew; leaves nothing to remove it. Called again after another one was faster.
   using Edit = std::function<Status(std::optional<auth::Account>*)>;
 
-  // `first`: the shard that keeps them.
-  AccountRecords(Env& env, Shard& first, Logins& logins, ClusterMetadata& records)
-      : env_(env), first_(first), logins_(logins), records_(records) {}
+  // `system`: the shard that keeps them.
+  AccountRecords(Env& env, Shard& system, Logins& logins, ClusterMetadata& records)
+      : env_(env), system_(system), logins_(logins), records_(records) {}
 
   Task<Status> Change(std::string record, Edit edit);
   // Waits until this node knows of every change that was answered before.
-  Task<Status> Freshen(Duration patience) { return first_.Freshen(env_.clock().Now() + patience); }
-  const txn::RecordTable& all() const { return first_.state().records(); }
+  Task<Status> Freshen(Duration patience) { return system_.Freshen(env_.clock().Now() + patience); }
+  const txn::RecordTable& all() const { return system_.state().records(); }
 
  private:
   // The changes that write it back: for a last admin none.
@@ -45,7 +45,7 @@ class AccountRecords {
                                                      const std::optional<auth::Account>& after);
 
   Env& env_;
-  Shard& first_;
+  Shard& system_;
   Logins& logins_;
   ClusterMetadata& records_;
 };

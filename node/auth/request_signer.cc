@@ -33,7 +33,7 @@ std::string SignedText(const proto::MutationRequest& request) {
 }  // namespace
 
 Task<Status> RequestSigner::MakeKey(MonotonicTime deadline) {
-  const txn::RecordTable& records = first_.state().records();
+  const txn::RecordTable& records = system_.state().records();
   if (records.Find(kVouchingRecord) == nullptr) {
     std::vector<txn::RecordChange> changes;
     changes.push_back({std::string(kVouchingRecord), logins_.Secret(kKeyBytes), Fingerprint("")});
@@ -46,7 +46,7 @@ Task<Status> RequestSigner::MakeKey(MonotonicTime deadline) {
 }
 
 std::string RequestSigner::KeyFor(std::string_view purpose) const {
-  const std::string* const key = first_.state().records().Find(kVouchingRecord);
+  const std::string* const key = system_.state().records().Find(kVouchingRecord);
   return key == nullptr ? std::string() : auth::HmacSha256(*key, purpose);
 }
 
@@ -54,14 +54,14 @@ Task<Status> RequestSigner::Sign(const proto::MutationRequest& request, std::str
                                  MonotonicTime deadline) {
   if (!request.has_by()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await MakeKey(deadline));
-  const std::string* const key = first_.state().records().Find(kVouchingRecord);
+  const std::string* const key = system_.state().records().Find(kVouchingRecord);
   *signature = auth::HmacSha256(*key, SignedText(request));
   co_return OkStatus();
 }
 
 Status RequestSigner::Check(const proto::MutationRequest& request) const {
   if (!request.has_by()) return OkStatus();  // Access::RightsFor knows whether that will do.
-  const std::string* const key = first_.state().records().Find(kVouchingRecord);
+  const std::string* const key = system_.state().records().Find(kVouchingRecord);
   if (key != nullptr &&
       auth::SameSecret(request.by().signature(), auth::HmacSha256(*key, SignedText(request))))
     return OkStatus();

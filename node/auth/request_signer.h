@@ -25,9 +25,9 @@ class RequestSigner {
  public:
   static constexpr size_t kKeyBytes = 32;
 
-  // `first`: the shard that keeps the records.
-  RequestSigner(Shard& first, ClusterMetadata& records, Logins& logins)
-      : first_(first), records_(records), logins_(logins) {}
+  // `system`: the shard that keeps the records.
+  RequestSigner(Shard& system, ClusterMetadata& records, Logins& logins)
+      : system_(system), records_(records), logins_(logins) {}
 
   // Nothing to do for a request without a principal.
   Task<Status> Sign(const proto::MutationRequest& request, std::string* signature,
@@ -41,7 +41,7 @@ class RequestSigner {
   Status Check(const proto::MutationRequest& request) const;
 
  private:
-  Shard& first_;
+  Shard& system_;
   ClusterMetadata& records_;
   Logins& logins_;
 };

@@ -36,13 +36,13 @@ auth::Limits LimitsIn(const txn::RecordTable& records, std::string_view role) {
 }
 
 Task<StatusOr<http::Response>> RoleLimits::Answer(http::Request request) {
-  const txn::RecordTable& all = first_.state().records();
+  const txn::RecordTable& all = system_.state().records();
   if (!request.path.starts_with(kPath)) co_return Json(ListOf(all));
   const std::string role = request.path.substr(kPath.size());
   if (auth::FindRole(role) == nullptr)
     co_return NotFound("there is no role ", role, "; GET /roles lists them");
   const MonotonicTime deadline = env_.clock().Now() + kTimeout;
-  QR_CO_RETURN_IF_ERROR(co_await first_.Freshen(deadline));
+  QR_CO_RETURN_IF_ERROR(co_await system_.Freshen(deadline));
   const std::string record = StrCat(auth::kRoleRecords, role);
   auth::Limits limits;
   if (request.method == "PUT") {

@@ -25,15 +25,15 @@ class RoleLimits {
  public:
   static constexpr Duration kTimeout = seconds(10);  // Of one change.
 
-  // `first`: the shard that keeps them.
-  RoleLimits(Env& env, Shard& first, ClusterMetadata& records)
-      : env_(env), first_(first), records_(records) {}
+  // `system`: the shard that keeps them.
+  RoleLimits(Env& env, Shard& system, ClusterMetadata& records)
+      : env_(env), system_(system), records_(records) {}
 
   Task<StatusOr<http::Response>> Answer(http::Request request);
 
  private:
   Env& env_;
-  Shard& first_;
+  Shard& system_;
   ClusterMetadata& records_;
 };
 

@@ -38,10 +38,10 @@ bool DecodeQuestion(std::string_view question, http::Request* request, uint64_t*
 
 }  // namespace
 
-WitnessLogins::WitnessLogins(Env& env, Shard& first, Access& access, Logins& logins,
+WitnessLogins::WitnessLogins(Env& env, Shard& system, Access& access, Logins& logins,
                              RpcEndpoint& rpc, TaskScope& tasks)
     : env_(env),
-      first_(first),
+      system_(system),
       access_(access),
       logins_(logins),
       tasks_(tasks),
@@ -60,7 +60,7 @@ Task<StatusOr<std::string>> WitnessLogins::Answer(std::string question) {
   uint64_t needed = 0;
   if (!DecodeQuestion(question, &request, &needed))
     co_return DataLoss("a login that a witness passed on could not be decoded");
-  if (first_.is_witness()) co_return Unavailable("this node is a witness, too");
+  if (system_.is_witness()) co_return Unavailable("this node is a witness, too");
   if (!access_.required()) co_return std::string(kNotRequired);
   http::Headers more;  // A witness cannot pass a ticket's reply on.
   QR_CO_ASSIGN_OR_RETURN(const PrincipalPtr by, co_await logins_.Identify(request, &more));
@@ -80,9 +80,9 @@ Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right need
   const std::string digest = auth::Sha256Hex(question);
   Status last = Unavailable("no leader is known");
   while (env_.clock().Now() < deadline) {
-    if (const auto leader = first_.leader(); leader && !first_.leads()) {
+    if (const auto leader = system_.leader(); leader && !system_.leads()) {
       const Duration left = deadline - env_.clock().Now();
-      const auto answer = co_await calls_.Call(first_, *leader, RpcMethod::kJudge, question, left,
+      const auto answer = co_await calls_.Call(system_, *leader, RpcMethod::kJudge, question, left,
                                                kOldLeaderPatience);
       last = answer.status();
       const bool said =

@@ -31,7 +31,7 @@ class WitnessLogins {
                             kOpenPatience = milliseconds(200);  // With and without logins.
 
   // On every node: those that lead answer.
-  WitnessLogins(Env& env, Shard& first, Access& access, Logins& logins, RpcEndpoint& rpc,
+  WitnessLogins(Env& env, Shard& system, Access& access, Logins& logins, RpcEndpoint& rpc,
                 TaskScope& tasks);
 
   // Unauthenticated, PermissionDenied: as the leader says. Unavailable: it cannot be asked.
@@ -42,7 +42,7 @@ class WitnessLogins {
   Task<StatusOr<std::string>> Answer(std::string question);
 
   Env& env_;
-  Shard& first_;
+  Shard& system_;
   Access& access_;
   Logins& logins_;
   TaskScope& tasks_;

@@ -86,30 +86,29 @@ StatusOr<BackupRequest> DecodeBackupRequest(std::string_view query) {
 }
 
 std::string Backups::ClusterId() const {
-  const std::string* const id = shards_.first().state().records().Find(kClusterRecord);
+  const std::string* const id = shards_.system().state().records().Find(kClusterRecord);
   return id == nullptr ? std::string() : *id;
 }
 
 // Everything that was acknowledged before it began is in a backup.
 Task<StatusOr<Backups::Reader>> Backups::Open(std::string base, std::string cluster) {
   const MonotonicTime deadline = env_.clock().Now() + kBarrierTimeout;
-  store::GraphState& first = shards_.first().state();
-  if (shards_.first().is_witness())
+  store::GraphState& system = shards_.system().state();
+  if (shards_.system().is_witness())
     co_return FailedPrecondition("this node is a witness, without data: back up another one");
-  if (moments_ != nullptr) {
-    std::vector<txn::ReadPattern> everything(1);
-    QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot moment,
-                           co_await moments_->Take(std::move(everything), deadline));
-    // The first shard keeps the sessions, and has now applied every commit up to the moment.
+  ReadRequest read{.read_set = WholeDataset(), .deadline = deadline};
+  QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot snapshot, co_await snapshots_.Take(std::move(read)));
+  // A backup of several shards is the content of a view. A backup of one is a copy of its state,
+  // which can be incremental.
+  if (shards_.several()) {
+    // The system shard keeps the sessions, and has now applied every commit up to the snapshot.
     txn::SessionTable sessions;
-    if (!QR_MUTANT("backup-of-shards-without-sessions")) sessions = first.sessions();
+    if (!QR_MUTANT("backup-of-shards-without-sessions")) sessions = system.sessions();
     co_return Reader(
-        store::ReadViewAsSnapshot(moment.content.view, moment.at, sessions, first.records()));
+        store::ReadViewAsSnapshot(snapshot.dataset.view, snapshot.at, sessions, system.records()));
   }
-  QR_CO_RETURN_IF_ERROR(co_await Callback<Status>(
-      [&](auto done) { shards_.first().ReadBarrier(std::move(done), deadline); }));
   // Between two proposals: the rest of a long one would lack its beginning where the log is applied behind the backup.
-  while (first.open_pieces() != LogIndex{}) {
+  while (system.open_pieces() != LogIndex{}) {
     if (env_.clock().Now() >= deadline)
       co_return Unavailable("a long update is being written: try again in a moment");
     co_await Sleep(env_.executor(), kPiecesLook);
@@ -117,7 +116,7 @@ Task<StatusOr<Backups::Reader>> Backups::Open(std::string base, std::string clus
   const bool same = !cluster.empty() && cluster == ClusterId();
   QR_CO_ASSIGN_OR_RETURN(
       auto reader,
-      first.OpenBackup(same && !base.empty() ? base : replica::StateMachine::kUnknownBase));
+      system.OpenBackup(same && !base.empty() ? base : replica::StateMachine::kUnknownBase));
   co_return Reader(std::move(reader));
 }
 
@@ -173,14 +172,14 @@ Status Backups::CheckLog(LogIndex from) const {
   if (shards_.several())
     return Unimplemented(
         "the log of a cluster with several shards is not archived: only whole backups are there");
-  const raft::Log& log = replicas_.raft(shards_.first().group()).log();
+  const raft::Log& log = replicas_.raft(shards_.system().group()).log();
   if (from > log.snapshot_index()) return OkStatus();
   return FailedPrecondition("the log of this node begins at ", log.snapshot_index().Next(),
                             ", and ", from, " was asked for: begin with a new backup");
 }
 
 std::string Backups::NewEntries(LogIndex* next) const {
-  const raft::Raft& raft = replicas_.raft(shards_.first().group());
+  const raft::Raft& raft = replicas_.raft(shards_.system().group());
   std::string bytes;
   for (; *next <= raft.commit() && bytes.size() < kEntriesBytes; *next = next->Next()) {
     const raft::Entry& entry = raft.log().at(*next);

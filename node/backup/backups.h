@@ -19,7 +19,7 @@
 #include "core/replica/replica_host.h"
 #include "net/http/server.h"
 #include "node/shard/shards.h"
-#include "node/txn/cross_shard_snapshots.h"
+#include "node/txn/read_snapshots.h"
 
 namespace quadraft::node {
 
@@ -39,13 +39,13 @@ class Backups {
   static constexpr int kPausesPerReading = 9;
   static constexpr Duration kPauseMax = seconds(1);
 
-  // `moments`: null in a cluster with one shard. `chunk_bytes`: that are read and sent together. `requests`: how many there have been.
-  Backups(Env& env, Shards& shards, const replica::ReplicaHost& replicas,
-          CrossShardSnapshots* moments, size_t chunk_bytes, std::function<uint64_t()> requests)
+  // `chunk_bytes`: that are read and sent together. `requests`: how many there have been.
+  Backups(Env& env, Shards& shards, const replica::ReplicaHost& replicas, ReadSnapshots& snapshots,
+          size_t chunk_bytes, std::function<uint64_t()> requests)
       : env_(env),
         shards_(shards),
         replicas_(replicas),
-        moments_(moments),
+        snapshots_(snapshots),
         chunk_bytes_(chunk_bytes),
         requests_(std::move(requests)) {}
 
@@ -68,7 +68,7 @@ class Backups {
  private:
   using Reader = std::shared_ptr<replica::SnapshotReader>;
   // What this node has done for others: clients, and the leader.
-  uint64_t Work() const { return requests_() + shards_.first().state().applied_index().value(); }
+  uint64_t Work() const { return requests_() + shards_.system().state().applied_index().value(); }
   Task<StatusOr<Reader>> Open(std::string base, std::string cluster);
   Status CheckLog(LogIndex from) const;
   // Entries from *next on, and the time; empty: there is nothing new.
@@ -77,7 +77,7 @@ class Backups {
   Env& env_;
   Shards& shards_;
   const replica::ReplicaHost& replicas_;
-  CrossShardSnapshots* const moments_;
+  ReadSnapshots& snapshots_;
   const size_t chunk_bytes_;
   const std::function<uint64_t()> requests_;
   std::list<const Sending*> sending_;

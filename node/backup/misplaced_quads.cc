@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/env/overlay_env.h"
+#include "node/backup/piece_joiner.h"
 #include "node/cluster/shard_agreement.h"
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"
@@ -13,20 +14,11 @@
 namespace quadraft::node {
 namespace {
 
-// Applies the entries that the state lacks, and joins the pieces of long proposals as a replica
-// does. The commit index on disk lags, so all entries count.
+// Applies the entries that the state lacks. The commit index on disk lags, so all entries count.
 Status ApplyLogTail(const std::vector<raft::Entry>& entries, store::GraphState* state) {
-  std::string pieces;
-  RaftTerm pieces_term;
-  for (raft::Entry entry : entries) {
-    if (std::exchange(pieces_term, entry.term) != entry.term) pieces.clear();
-    if (entry.kind == raft::EntryKind::kPiece || entry.kind == raft::EntryKind::kLastPiece) {
-      if (entry.payload != nullptr) pieces += *entry.payload;
-      entry.payload = nullptr;
-    }
-    if (entry.kind == raft::EntryKind::kLastPiece) {
-      entry.payload = std::make_shared<const std::string>(std::exchange(pieces, {}));
-    }
+  PieceJoiner joiner;
+  for (const raft::Entry& logged : entries) {
+    const raft::Entry entry = joiner.Join(logged);
     if (entry.index != state->applied_index().Next()) continue;
     QR_RETURN_IF_ERROR(state->Apply({&entry, 1}).status());
   }

@@ -8,6 +8,7 @@
 
 #include "core/txn/stamp.h"
 #include "core/txn/write_set.h"
+#include "node/backup/piece_joiner.h"
 
 namespace quadraft::node {
 namespace {
@@ -55,19 +56,11 @@ class TornTransactionSearch {
       const bool committed = record->fact.status == txn::TransactionStatus::kCommitted;
       traces_[id].NoteDecision(shard.row.id, committed, record->fact.timestamp);
     }
-    std::string pieces;
-    RaftTerm term;
-    for (const raft::Entry& entry : shard.log) {
-      if (std::exchange(term, entry.term) != entry.term) pieces.clear();
-      if (entry.payload == nullptr) continue;
-      txn::TransactionTable* const unapplied = entry.index > shard.applied ? &table : nullptr;
-      if (entry.kind == raft::EntryKind::kPiece) {
-        pieces += *entry.payload;
-      } else if (entry.kind == raft::EntryKind::kLastPiece) {
-        Read(shard.row.id, std::exchange(pieces, {}) + *entry.payload, unapplied);
-      } else if (entry.kind == raft::EntryKind::kNormal) {
-        Read(shard.row.id, *entry.payload, unapplied);
-      }
+    PieceJoiner joiner;
+    for (const raft::Entry& logged : shard.log) {
+      const raft::Entry entry = joiner.Join(logged);
+      if (!entry.is_proposal() || entry.payload == nullptr) continue;
+      Read(shard.row.id, *entry.payload, entry.index > shard.applied ? &table : nullptr);
     }
     // A prepare that this shard lacks would have got at least the shard's last timestamp.
     damage_.whole_below = std::min(damage_.whole_below, table.summary().last);

@@ -208,7 +208,7 @@ TEST_F(JoiningTest, ReadsAfterARestartSeeQuadsAboveAllGrantedTimestamps) {
                        rdf::Term::DefaultGraph()};
   cluster_->node(*cluster_->leader())
       ->replicas()
-      .Propose(kDataGroup,
+      .Propose(kSystemGroup,
                txn::EncodeStamped(Timestamp{100 * Oracle::kWindow},
                                   txn::EncodeWriteSet({.deletes = {}, .inserts = {quad}})),
                [](const StatusOr<replica::ProposalResult>&) {});

@@ -1,7 +1,7 @@
 // All groups of a cluster have the same members: those of the first group, which operators change (node/cluster/members.h). Whoever leads another
 // group brings it after the first one, step by step.
 //
-//   SameMembers same(env, self, replicas, rpc, kDataGroup);
+//   SameMembers same(env, self, replicas, rpc, kSystemGroup);
 //   same.Start();
 //   same.AllAreSame()                    // As far as this node knows.
 #ifndef QUADRAFT_NODE_CLUSTER_SAME_MEMBERS_H_

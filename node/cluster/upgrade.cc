@@ -19,11 +19,11 @@ constexpr LogIndex kFoundingEntriesMax{
 
 }  // namespace
 
-Upgrade::Upgrade(Env& env, NodeId self, Shard& first, replica::ReplicaHost& replicas,
+Upgrade::Upgrade(Env& env, NodeId self, Shard& system, replica::ReplicaHost& replicas,
                  ClusterMetadata& records, uint32_t before)
     : env_(env),
       self_(self),
-      shard_(first),
+      shard_(system),
       replicas_(replicas),
       records_(records),
       before_(before) {}

@@ -20,7 +20,7 @@ namespace quadraft::node {
 class Upgrade {
  public:
   // `before`: the formats that are used while nobody has said anything (replica::kWireVersion...).
-  Upgrade(Env& env, NodeId self, Shard& first, replica::ReplicaHost& replicas,
+  Upgrade(Env& env, NodeId self, Shard& system, replica::ReplicaHost& replicas,
           ClusterMetadata& records, uint32_t before);
 
   // Has the groups use what the state says. Called whenever it may have changed.

@@ -81,12 +81,12 @@ std::string_view TextOf(const http::Request& request, const http::FormFields& fi
 
 }  // namespace
 
-AuditTrail::AuditTrail(Env& env, NodeId self, AuditTrailOptions options, Shard& first,
+AuditTrail::AuditTrail(Env& env, NodeId self, AuditTrailOptions options, Shard& system,
                        ClusterMetadata& records, Logins& logins)
     : env_(env),
       self_(self),
       options_(std::move(options)),
-      first_(first),
+      system_(system),
       records_(records),
       logins_(logins),
       alive_(std::make_shared<AuditTrail*>(this)) {}
@@ -172,15 +172,15 @@ std::string AuditTrail::HeadsIn(const txn::RecordTable& records) {
 
 Task<StatusOr<HeadKeeper::Kept>> AuditTrail::Read() {
   const MonotonicTime deadline = env_.clock().Now() + kKeepTimeout;
-  const txn::RecordTable& all = first_.state().records();
-  QR_CO_RETURN_IF_ERROR(co_await first_.Freshen(deadline));
+  const txn::RecordTable& all = system_.state().records();
+  QR_CO_RETURN_IF_ERROR(co_await system_.Freshen(deadline));
   if (all.Find(kKeyRecord) == nullptr) {
     std::vector<txn::RecordChange> changes;
     changes.push_back(
         {std::string(kKeyRecord), logins_.Secret(audit::SigningKey::kSeedBytes), Fingerprint("")});
     const Status made = co_await records_.Change(std::move(changes), deadline);
     if (!made.ok() && !absl::IsAborted(made)) co_return made;  // Aborted: another node was first.
-    QR_CO_RETURN_IF_ERROR(co_await first_.Freshen(deadline));
+    QR_CO_RETURN_IF_ERROR(co_await system_.Freshen(deadline));
   }
   const std::string* const seed = all.Find(kKeyRecord);
   if (seed == nullptr) co_return Unavailable("the cluster has no key for audit logs yet");

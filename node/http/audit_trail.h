@@ -41,8 +41,8 @@ class AuditTrail : private HeadKeeper {
   };
   using RecordPtr = std::shared_ptr<Begun>;
 
-  // `first`: the shard that keeps the records of the cluster.
-  AuditTrail(Env& env, NodeId self, AuditTrailOptions options, Shard& first,
+  // `system`: the shard that keeps the records of the cluster.
+  AuditTrail(Env& env, NodeId self, AuditTrailOptions options, Shard& system,
              ClusterMetadata& records, Logins& logins);
   Status Start();  // InvalidArgument: the webhook's URL.
 
@@ -69,7 +69,7 @@ class AuditTrail : private HeadKeeper {
   Env& env_;
   const NodeId self_;
   const AuditTrailOptions options_;
-  Shard& first_;
+  Shard& system_;
   ClusterMetadata& records_;
   Logins& logins_;
   std::unique_ptr<AuditLog> log_;

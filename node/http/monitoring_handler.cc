@@ -73,8 +73,8 @@ void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
 }
 
 void MonitoringHandler::StatusJson(http::Request request, http::ResponseWriter writer) {
-  const auto status = parts_.replicas.status(kDataGroup);
-  const auto leader = parts_.replicas.leader(kDataGroup);
+  const auto status = parts_.replicas.status(kSystemGroup);
+  const auto leader = parts_.replicas.leader(kSystemGroup);
   JsonObject body;
   body.Add("node", parts_.id.value());
   body.Add("role", raft::RoleName(status.role));
@@ -96,7 +96,7 @@ void MonitoringHandler::StatusJson(http::Request request, http::ResponseWriter w
   if (const std::string id = parts_.backups.ClusterId(); !id.empty()) body.Add("cluster", id);
   body.AddRaw("different_settings", parts_.comparison.Json());  // Of other nodes.
   JsonObject sessions;
-  const txn::SessionTable& kept = parts_.shards.first().state().sessions();
+  const txn::SessionTable& kept = parts_.shards.system().state().sessions();
   sessions.Add("open", kept.summary().count);
   sessions.Add("outcomes", uint64_t{kept.outcomes()});
   body.AddRaw("sessions", sessions.Text());

@@ -43,12 +43,12 @@ Status CheckPrefixEntry(std::string_view prefix, std::string_view iri) {
 }  // namespace
 
 Task<StatusOr<StoredPrefixes::Table>> StoredPrefixes::Read(MonotonicTime deadline) {
-  if (first_.is_witness()) {
+  if (system_.is_witness()) {
     co_return Unavailable("this node is a witness, which keeps no prefixes: ask another node");
   }
-  QR_CO_RETURN_IF_ERROR(co_await first_.Freshen(deadline));
+  QR_CO_RETURN_IF_ERROR(co_await system_.Freshen(deadline));
   Table table;
-  const txn::RecordTable::Records& all = first_.state().records().records();
+  const txn::RecordTable::Records& all = system_.state().records().records();
   for (auto record = all.lower_bound(kPrefixRecords);
        record != all.end() && record->first.starts_with(kPrefixRecords); ++record) {
     table.emplace(record->first.substr(kPrefixRecords.size()), record->second);

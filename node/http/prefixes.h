@@ -33,9 +33,9 @@ class StoredPrefixes {
  public:
   using Table = std::map<std::string, std::string>;  // From a prefix to its namespace.
 
-  StoredPrefixes(Shard& first, ClusterMetadata& records, Access& access,
+  StoredPrefixes(Shard& system, ClusterMetadata& records, Access& access,
                  const QueryResources& resources)
-      : first_(first), records_(records), access_(access), resources_(resources) {}
+      : system_(system), records_(records), access_(access), resources_(resources) {}
 
   // Reads linearizably. Returns Unavailable without a quorum, and on a witness.
   Task<StatusOr<Table>> Read(MonotonicTime deadline);
@@ -50,7 +50,7 @@ class StoredPrefixes {
  private:
   Status CheckRight(const PrincipalPtr& by, auth::Action action);
 
-  Shard& first_;
+  Shard& system_;
   ClusterMetadata& records_;
   Access& access_;
   const QueryResources& resources_;

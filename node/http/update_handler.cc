@@ -117,11 +117,9 @@ Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request 
 Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr by,
                                   MonotonicTime deadline, std::string accept,
                                   std::string_view warning, http::ResponseWriter writer) {
-  sparql::QueryLimits limits = parts_.resources.Limits(parts_.env, deadline);
-  std::string blank_prefix = parts_.mutations.FreshBlankPrefix();
   const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &request);
-  const auto tried = co_await DryRun(parts_.env, parts_.queries, parts_.remote, std::move(request),
-                                     std::move(blank_prefix), std::move(by), std::move(limits));
+  const auto tried = co_await DryRun(parts_.env.executor(), parts_.mutations.evaluation(),
+                                     parts_.queries, std::move(request), std::move(by), deadline);
   if (!tried.ok()) {
     RespondError(writer, tried.status(), accept);
     co_return;

@@ -36,8 +36,6 @@ class UpdateHandler {
     Authorizer& authorizer;
     Queries& queries;
     Mutations& mutations;
-    Remote& remote;
-    const QueryResources& resources;
     // How long a request waits for a leader.
     Duration leader_timeout;
     // Whether the audit log wants the graphs that an update names.

@@ -70,7 +70,7 @@ ClusterView::ClusterView(WatchedParts parts) : parts_(std::move(parts)), ended_(
 
 proto::NodeReport ClusterView::Report() const {
   proto::NodeReport report;
-  const replica::GroupStatus status = parts_.replicas.status(kDataGroup);
+  const replica::GroupStatus status = parts_.replicas.status(kSystemGroup);
   const std::string& known = status.configuration.ContactOf(parts_.id).address;
   report.set_http(ClientUrl(parts_.server.address(), known.empty() ? parts_.peer_address : known));
   report.set_role(std::string(raft::RoleName(status.role)));
@@ -126,7 +126,7 @@ void ClusterView::Ask() {
   round->begun = parts_.env.clock().Now();
   const NodeId self = parts_.id;
   round->answers[self] = {.answers = true, .report = Report(), .error = {}};
-  raft::NodeSet others = parts_.replicas.raft(kDataGroup).configuration().Members();
+  raft::NodeSet others = parts_.replicas.raft(kSystemGroup).configuration().Members();
   others.Erase(self);
   round->open = others.size();
   for (const NodeId node : others) {
@@ -157,7 +157,7 @@ void ClusterView::OnAnswer(const RoundPtr& round, NodeId from, StatusOr<std::str
 std::string ClusterView::Silence(NodeId node, const RoundPtr& round) {
   const MonotonicTime now = parts_.env.clock().Now();
   Duration silence = now - silent_since_.try_emplace(node, round->begun).first->second;
-  for (const replica::PeerStatus& peer : parts_.replicas.status(kDataGroup).peers) {
+  for (const replica::PeerStatus& peer : parts_.replicas.status(kSystemGroup).peers) {
     if (peer.node == node)
       silence = std::max(silence,
                          peer.silent_for);  // As its leader, this node has listened all the time.
@@ -175,7 +175,7 @@ void ClusterView::End(const RoundPtr& round) {
 }
 
 std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
-  const replica::GroupStatus status = parts_.replicas.status(kDataGroup);
+  const replica::GroupStatus status = parts_.replicas.status(kSystemGroup);
   const raft::Configuration& configuration = status.configuration;
   const auto answers = [&](NodeId node) {
     const auto found = round.answers.find(node);

@@ -167,8 +167,10 @@ TEST_F(LongTasksTest, BackupsScrubsAndSnapshotsAreShownByEveryNode) {
   }
 
   for (const NodeId node : {NodeId{1}, NodeId{2}, NodeId{3}}) {
-    ASSERT_TRUE(
-        cluster_.node(node)->replicas().CompactNow(kDataGroup, /*keep_for_followers=*/false).ok());
+    ASSERT_TRUE(cluster_.node(node)
+                    ->replicas()
+                    .CompactNow(kSystemGroup, /*keep_for_followers=*/false)
+                    .ok());
   }
   cluster_.Send(leader, {.method = "POST", .path = "/members", .query = "add=4"},
                 [](StatusOr<http::Response>) {});

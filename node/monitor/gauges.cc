@@ -385,7 +385,7 @@ std::vector<Gauge> Gauges(const GaugeSources& s) {
   AddLog(s, &out);
   AddStore(s, state, &out);
   AddShards(s.shards, &out);
-  AddSessions(s.shards.first().state().sessions(), &out);
+  AddSessions(s.shards.system().state().sessions(), &out);
   AddHttp(s, &out);
   if (s.machine) AddMachine(*s.machine, &out);
   return out.Take();

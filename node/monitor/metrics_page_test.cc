@@ -41,7 +41,7 @@ const std::set<std::string>& Quiet() {
 bool UndecidedWithShards(std::string_view name) {
   static const auto& names = *new std::set<std::string_view>{
       "quadraft_raft_leaders_moved_total",     "quadraft_raft_snapshots_ordered_total", "quadraft_raft_proposals_unknown_total",
-      "quadraft_raft_reads_failed_total",      "quadraft_session_deduplicated_total",   "quadraft_updates_evaluating",
+      "quadraft_raft_reads_failed_total",      "quadraft_session_deduplicated_total",
       "quadraft_session_refused_total",
   };
   return TestShards() > 1 && names.contains(name);
@@ -213,7 +213,7 @@ void MetricsPageTest::Elections() {
       TakePages();
       cluster.process(leader).Start();
     } else {
-      cluster.node(leader)->replicas().TransferLeadership(kDataGroup, other).IgnoreError();
+      cluster.node(leader)->replicas().TransferLeadership(kSystemGroup, other).IgnoreError();
     }
     cluster.world().RunFor(seconds(2));
     TakePages();

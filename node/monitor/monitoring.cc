@@ -116,7 +116,7 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
       .queries_running = parts_.queries.running(),
       .query_memory_bytes = parts_.resources.memory->used_bytes(),
       .spilled_bytes = parts_.resources.spill->used_bytes(),
-      .updates_evaluating = parts_.shards.first().evaluating().users(),
+      .updates_evaluating = parts_.mutations.evaluating(),
       .rpc_calls_pending = parts_.rpc.pending(),
       .started = parts_.lifecycle.started_at,
       .backups_running = parts_.backups.running(),
@@ -126,12 +126,13 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
       .machine = parts_.machine ? std::optional(parts_.machine()) : std::nullopt,
       .certificate_ends =
           parts_.certificate_ends ? parts_.certificate_ends() : std::map<std::string, int64_t>(),
-      .snapshots_reused = parts_.snapshots != nullptr ? parts_.snapshots->reused() : 0};
+      .snapshots_reused = parts_.snapshots.reused()};
   std::vector<Gauge> out = Gauges(sources);
   Add(&out, "quadraft_settings_differ",
       "Members whose settings differ from this node's where they must be equal.",
       parts_.comparison.MembersThatDiffer());
-  const std::string* const backup = parts_.shards.first().state().records().Find(kLastBackupRecord);
+  const std::string* const backup =
+      parts_.shards.system().state().records().Find(kLastBackupRecord);
   if (uint64_t unix_s = 0; backup != nullptr && absl::SimpleAtoi(*backup, &unix_s))
     Add(&out, "quadraft_backup_last_timestamp_seconds",
         "When the last backup of the cluster was stored, since 1970; missing before the first.",

@@ -26,6 +26,7 @@
 #include "node/shard/scrub.h"
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"
+#include "node/update/mutations.h"
 
 namespace quadraft::node {
 
@@ -49,8 +50,8 @@ struct WatchedParts {
   Scrub& scrub;
   Queries& queries;
   const QueryResources& resources;
-  // Null with one shard.
-  const CrossShardSnapshots* snapshots = nullptr;
+  const ReadSnapshots& snapshots;
+  const Mutations& mutations;
 
   // The fields below are those of NodeOptions, and each function may be null.
   std::string peer_address;

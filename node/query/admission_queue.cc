@@ -6,30 +6,6 @@
 
 namespace quadraft::node {
 
-void Wakeup::Resume(const std::shared_ptr<State>& state) {
-  if (auto resume = std::exchange(state->resume, nullptr)) resume(true);
-}
-
-void Wakeup::Wake() {
-  state_->woken = true;
-  // Never inside the call: the waker is in the middle of something.
-  if (state_->resume) env_.executor().Post([state = state_] { Resume(state); });
-}
-
-Task<void> Wakeup::Until(MonotonicTime time) {
-  if (!state_->woken) {
-    TimerId timer;
-    co_await Callback<bool>([&](auto done) {
-      state_->resume = std::move(done);
-      if (time == MonotonicTime::max()) return;
-      timer =
-          env_.executor().RunAfter(time - env_.clock().Now(), [state = state_] { Resume(state); });
-    });
-    env_.executor().Cancel(timer);
-  }
-  state_->woken = false;
-}
-
 Duration AdmissionQueue::Pause() const {
   if (working_ < kWorkingFreely) return Duration(0);
   const int64_t beyond = static_cast<int64_t>(working_ + 1 - kWorkingFreely);

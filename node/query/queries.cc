@@ -23,7 +23,7 @@ constexpr size_t kLookupBytes = 4u << 10;  // Of a lookup's answer are made on t
 constexpr double kCheapCost = 20'000;      // Rows touched: such a query takes some milliseconds, and waits for nobody.
 constexpr size_t kFreedOnLoopBytes = 1u << 20;
 constexpr Duration kRestsAfter = seconds(1);           // Of waiting for its client.
-constexpr Duration kMomentPatience = seconds(5);       // For one of several shards.
+constexpr Duration kShardsTimeout = seconds(5);        // For a shard of several that cannot answer.
 constexpr Duration kMemoryPause = milliseconds(50);    // Between looks whether there is room for a piece.
 constexpr std::string_view kMoreTime =
     "Nothing was changed. Give the query more time (`timeout` in milliseconds, or the node's --query-timeout), or ask for less.";
@@ -107,10 +107,9 @@ struct Queries::Answering {
   Duration waited{0};  // For its client to read.
 };
 
-Queries::Queries(Env& env, Shards& shards, CrossShardSnapshots* moments, Remote& remote, Metrics& metrics, QueryResources resources)
+Queries::Queries(Env& env, ReadSnapshots& snapshots, Remote& remote, Metrics& metrics, QueryResources resources)
     : env_(env),
-      shards_(shards),
-      moments_(moments),
+      snapshots_(snapshots),
       remote_(remote),
       metrics_(metrics),
       resources_(std::move(resources)),
@@ -197,83 +196,31 @@ Task<StatusOr<DatasetView>> Queries::Read(Freshness freshness, MonotonicTime dea
   sparql::QueryLimits limits;
   limits.clock = &env_.clock();
   limits.deadline = deadline;
-  const auto wakeup = std::make_shared<Wakeup>(env_);
-  std::vector<txn::ReadPattern> everything = {{}};
-  co_return co_await ReadFor(std::move(by), freshness, limits, wakeup, std::move(everything));
+  co_return co_await ReadFor(std::move(by), freshness, limits, nullptr, WholeDataset());
 }
 
-Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
-                                         std::vector<txn::ReadPattern> read_set) {
-  QR_CO_ASSIGN_OR_RETURN(DatasetView content, co_await Read(freshness, limits, wakeup, std::move(read_set)));
+Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits,
+                                             std::shared_ptr<Wakeup> wakeup, std::vector<txn::ReadPattern> read_set) {
+  const auto request = [&](std::vector<txn::ReadPattern> patterns) {
+    return ReadRequest{.read_set = std::move(patterns),
+                       .freshness = freshness,
+                       .deadline = limits.deadline,
+                       .retry_timeout = kShardsTimeout,
+                       .cancelled = limits.cancelled,
+                       .wakeup = wakeup};
+  };
+  const bool local = freshness.consistency == sparql::Consistency::kLocal;
+  auto snapshot = co_await snapshots_.Take(request(std::move(read_set)));
+  if (absl::IsCancelled(snapshot.status())) QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
+  if (!snapshot.ok() && (local || !snapshots_.has_data())) co_return snapshot.status();
+  if (!snapshot.ok()) co_return NotFreshEnough(freshness, snapshot.status());
+  if (!local && env_.clock().Now() >= limits.deadline) co_return DeadlineExceeded("the query's time was over before it could begin");
   if (by == nullptr && resources_.access->required()) {
     co_return Status(absl::StatusCode::kUnauthenticated, "whoever asks has to log in: who is there?");  // This node had not heard of it.
   }
-  if (by == nullptr) co_return content;
-  // The accounts are the first shard's, and the data of others may be newer than what is known of those here.
-  if (shards_.several() && freshness.consistency != sparql::Consistency::kLocal) {
-    QR_CO_RETURN_IF_ERROR(co_await Barrier(shards_.first(), Freshness(), limits, std::move(wakeup)));
-  }
-  co_return resources_.access->Restrict(std::move(content), by);
-}
-
-// The deadline and an operator end the wait as well.
-Task<Status> Queries::Barrier(Shard& shard, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup) {
-  const auto barrier = std::make_shared<std::optional<Status>>();
-  const auto done = [barrier, wakeup](Status status) {
-    *barrier = std::move(status);
-    wakeup->Wake();
-  };
-  if (freshness.consistency == sparql::Consistency::kBounded) {
-    shard.ReadStale(freshness.bound, done, limits.deadline);
-  } else {
-    shard.ReadBarrier(done, limits.deadline);
-  }
-  while (!barrier->has_value()) {
-    const Status stopped = sparql::CheckInterrupted(limits);
-    if (absl::IsDeadlineExceeded(stopped)) co_return Unavailable("no answer of the other nodes came within the query's time");
-    QR_CO_RETURN_IF_ERROR(stopped);
-    co_await wakeup->Until(Past(limits.deadline));
-  }
-  co_return **barrier;
-}
-
-Task<StatusOr<DatasetView>> Queries::Read(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
-                                      std::vector<txn::ReadPattern> read_set) {
-  const bool local = freshness.consistency == sparql::Consistency::kLocal, witness = shards_.first().is_witness();
-  if (local && !witness && caught_up_) {
-    if (!caught_up_()) co_return Unavailable("this node is joining, and does not have the cluster's data yet; retry, or ask another node");
-    caught_up_ = nullptr;
-  }
-  if (moments_ == nullptr || witness) {
-    QR_CO_RETURN_IF_ERROR(co_await WaitFor(freshness, limits, std::move(wakeup)));  // A witness refuses here.
-    co_return DatasetView::Of(shards_.first().state());
-  }
-  if (local) co_return moments_->Local(read_set);
-  const MonotonicTime until = std::min(limits.deadline, env_.clock().Now() + kMomentPatience);
-  StatusOr<ReadSnapshot> moment;
-  if (freshness.consistency == sparql::Consistency::kBounded) {
-    moment = co_await moments_->TakeRecent(std::move(read_set), freshness.bound, until);
-  } else {
-    moment = co_await moments_->Take(std::move(read_set), until);
-  }
-  if (!moment.ok()) co_return NotFreshEnough(freshness, moment.status());
-  QR_CO_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
-  co_return std::move(moment->content);
-}
-
-Task<Status> Queries::WaitFor(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup) {
-  using sparql::Consistency;
-  // It has nothing, however little is asked for.
-  const bool witness = shards_.first().is_witness();
-  const bool local = freshness.consistency == Consistency::kLocal && !witness;
-  if (!local && !QR_MUTANT("read-without-barrier")) {
-    const Status barrier = co_await Barrier(shards_.first(), freshness, limits, wakeup);
-    if (!barrier.ok() && (witness || absl::IsCancelled(barrier))) co_return barrier;
-    if (!barrier.ok()) co_return NotFreshEnough(freshness, barrier);
-    if (env_.clock().Now() >= limits.deadline)
-      co_return DeadlineExceeded("the query's time was over before it could begin");
-  }
-  co_return OkStatus();
+  if (by == nullptr) co_return std::move(snapshot->dataset);
+  QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitAccounts(request({})));
+  co_return resources_.access->Restrict(std::move(snapshot->dataset), by);
 }
 
 void Queries::CountRead(sparql::Consistency consistency) {
@@ -339,7 +286,7 @@ Task<Status> Queries::Answer(sparql::Query query, bool lookup, Answering& a) {
   if (view == nullptr) {
     const trace::Span span(resources_.tracer, traced, "read barrier");
     std::vector<txn::ReadPattern> read_set;
-    if (moments_ != nullptr) read_set = ReadSetOf(query);
+    if (snapshots_.uses_read_set()) read_set = ReadSetOf(query);
     QR_CO_ASSIGN_OR_RETURN(DatasetView content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set)));
     view = std::move(content.view);
     // To pass over what is hidden may take long.

@@ -22,20 +22,11 @@
 #include "node/query/remote.h"
 #include "node/query/slow_queries.h"
 #include "node/shard/shards.h"
-#include "node/txn/cross_shard_snapshots.h"
+#include "node/txn/read_snapshots.h"
 #include "sparql/engine.h"
 #include "sparql/protocol/protocol.h"
 
 namespace quadraft::node {
-
-// How far behind what is committed an answer may be.
-struct Freshness {
-  sparql::Consistency consistency = sparql::Consistency::kLinearizable;  // kLocal: whatever this node has applied.
-  Duration bound{0};                                                     // Of kBounded.
-  static Freshness Of(const sparql::RequestOptions& options) {
-    return {options.consistency, milliseconds(options.max_staleness_ms)};
-  }
-};
 
 struct QueryRequest {
   sparql::ResultFormat format = sparql::ResultFormat::kJson;
@@ -57,18 +48,13 @@ class Queries {
   static constexpr size_t kLookupsMax = 512;  // Beyond that, of those that are over at once.
   static constexpr size_t kShownTextBytesMax = 4096;
 
-  // `moments`: null in a cluster with one shard.
-  Queries(Env& env, Shards& shards, CrossShardSnapshots* moments, Remote& remote, Metrics& metrics, QueryResources resources);
+  Queries(Env& env, ReadSnapshots& snapshots, Remote& remote, Metrics& metrics, QueryResources resources);
 
   // Answers through `writer`, always. An error after the answer has begun breaks it off visibly.
   Task<void> Serve(sparql::Query query, QueryRequest request, http::ResponseWriter writer);
 
   // The dataset as fresh as that, as far as `by` may read it; or why it is not to be had in time.
   Task<StatusOr<DatasetView>> Read(Freshness freshness, MonotonicTime deadline, PrincipalPtr by);
-
-  // Refuses consistency=local until `caught_up` has returned true. A node that has just joined may have data and lack the cluster's
-  // settings and rights.
-  void RefuseLocalReadsUntil(std::function<bool()> caught_up) { caught_up_ = std::move(caught_up); }
 
   size_t running() const { return running_.size(); }
   // What is running, oldest first: [{"id": 7, "ms": 1250, "rows": ..., "memory_bytes": ..., "spilled_bytes": ..., "user": "alice", "query": "..."}, ...]
@@ -98,14 +84,9 @@ class Queries {
   // InvalidArgument: more than whoever asks may have. What is cut off is never taken for a whole answer.
   Status CheckRows(const Answering& answering) const;
   sparql::QueryLimits Limits(const QueryRequest& request, const Running& running);
-  Task<Status> Barrier(Shard& shard, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup);
-  // Of several shards: quads that match none of `looked_at` may be of another moment.
-  Task<StatusOr<DatasetView>> Read(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
-                               std::vector<txn::ReadPattern> read_set);
-  // The same, as far as `by` may read it.
+  // Takes a snapshot within `limits`, and restricts it to what `by` may read.
   Task<StatusOr<DatasetView>> ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
-                                  std::vector<txn::ReadPattern> read_set);
-  Task<Status> WaitFor(Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup);
+                                      std::vector<txn::ReadPattern> read_set);
   Task<Status> Answer(sparql::Query query, bool lookup, Answering& answering);
   Task<void> Begin(sparql::Query query, std::shared_ptr<const store::ReadView> view, bool lookup, size_t piece_bytes,
                    Answering& answering);
@@ -113,8 +94,7 @@ class Queries {
   Task<Status> WaitForClient(Answering& answering);
 
   Env& env_;
-  Shards& shards_;
-  CrossShardSnapshots* const moments_;
+  ReadSnapshots& snapshots_;
   Remote& remote_;
   Metrics& metrics_;
   const QueryResources resources_;
@@ -123,7 +103,6 @@ class Queries {
   SlowQueries slow_;
   std::map<uint64_t, Running> running_;  // By id, in order of arrival.
   uint64_t last_id_ = 0;
-  std::function<bool()> caught_up_;  // Null once local reads are allowed.
 };
 
 }  // namespace quadraft::node

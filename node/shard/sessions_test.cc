@@ -204,7 +204,7 @@ TEST_F(SessionsTest, OutcomesOutliveSnapshotsAndRestarts) {
   cluster->world().RunFor(seconds(5));
   ASSERT_TRUE(cluster->WaitForLeader());
   if (*cluster->leader() != late) {
-    EXPECT_TRUE(cluster->node(*cluster->leader())->replicas().TransferLeadership(kDataGroup, late).ok());
+    EXPECT_TRUE(cluster->node(*cluster->leader())->replicas().TransferLeadership(kSystemGroup, late).ok());
     cluster->world().RunFor(seconds(2));
   }
   for (const uint64_t sequence : {1, 50, 100}) {
@@ -311,7 +311,7 @@ TEST_F(SessionsTest, TheFirstOneWaitsUntilEveryMemberKnowsThem) {
     options->update_timeout = seconds(3);
   });
   while (*cluster->leader() == NodeId{3}) {
-    EXPECT_TRUE(cluster->node(NodeId{3})->replicas().TransferLeadership(kDataGroup, NodeId{1}).ok());
+    EXPECT_TRUE(cluster->node(NodeId{3})->replicas().TransferLeadership(kSystemGroup, NodeId{1}).ok());
     cluster->world().RunFor(seconds(1));
   }
   auto refused = TryRegister(NodeId{1});
@@ -330,7 +330,7 @@ TEST_F(SessionsTest, TheFirstTripleTermWaitsUntilEveryMemberKnowsThem) {
     options->sessions.known = id != NodeId{3};
   });
   while (*cluster->leader() == NodeId{3}) {
-    EXPECT_TRUE(cluster->node(NodeId{3})->replicas().TransferLeadership(kDataGroup, NodeId{1}).ok());
+    EXPECT_TRUE(cluster->node(NodeId{3})->replicas().TransferLeadership(kSystemGroup, NodeId{1}).ok());
     cluster->world().RunFor(seconds(1));
   }
   const auto refused = cluster->Update(NodeId{1}, annotated);

@@ -58,7 +58,11 @@ class Shard {
   // Proposes at once. `applied` gets the entry's result, or an error as replica::ReplicaHost::Propose describes it.
   void Propose(std::string payload, replica::ProposalCallback applied,
                replica::Place place = replica::Place::kAsProposed);
-  // A proposal of so many bytes may take its place later than others that follow it (replica::Place::kWhenReady).
+  // Returns kWhenReady for a large proposal, which smaller ones may then pass on its way into the
+  // log. Its proposer must keep them away from what it has read and what it writes.
+  replica::Place PlaceFor(size_t payload_bytes) const {
+    return MayBePassed(payload_bytes) ? replica::Place::kWhenReady : replica::Place::kAsProposed;
+  }
   bool MayBePassed(size_t payload_bytes) const {
     return replicas_.IsLong(payload_bytes) && AllSpeak(replica::kWireVersionPlaces);
   }

@@ -36,8 +36,28 @@ size_t ShardMap::OfBucket(uint32_t bucket) const {
          1;
 }
 
+BucketRange ShardMap::RangeAt(size_t position) const {
+  const bool last = position + 1 == begins_.size();
+  return {begins_[position], last ? kShardBucketCount : begins_[position + 1]};
+}
+
 Shards::Shards(std::vector<Part> parts, ShardMap::FingerprintOf fingerprint)
-    : parts_(std::move(parts)), map_(BeginsOf(parts_), fingerprint) {}
+    : parts_(std::move(parts)), map_(BeginsOf(parts_), fingerprint) {
+  for (size_t i = 0; i < parts_.size(); ++i) positions_.emplace(parts_[i].id, i);
+}
+
+StatusOr<Shard*> Shards::Find(ShardRef ref) const {
+  const auto found = positions_.find(ref.id);
+  if (found == positions_.end() || parts_[found->second].epoch != ref.epoch) {
+    return Unavailable("this node has no shard ", ref.id, " at epoch ", ref.epoch);
+  }
+  return parts_[found->second].shard.get();
+}
+
+std::optional<ShardRef> Shards::FromWireNumber(uint64_t number) const {
+  if (number >= parts_.size()) return std::nullopt;
+  return parts_[number].ref();
+}
 
 uint64_t Shards::quad_count() const {
   uint64_t quads = 0;

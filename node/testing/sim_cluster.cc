@@ -49,14 +49,14 @@ Node* SimCluster::node(NodeId id) {
 std::optional<NodeId> SimCluster::leader() {
   for (const NodeId id : ids_) {
     Node* candidate = node(id);
-    if (candidate != nullptr && !process(id).paused() && candidate->replicas().is_leader(kDataGroup)) return id;
+    if (candidate != nullptr && !process(id).paused() && candidate->replicas().is_leader(kSystemGroup)) return id;
   }
   return std::nullopt;
 }
 
 NodeId SimCluster::follower() {
   for (const NodeId id : ids_) {
-    if (node(id) != nullptr && !node(id)->replicas().is_leader(kDataGroup)) return id;
+    if (node(id) != nullptr && !node(id)->replicas().is_leader(kSystemGroup)) return id;
   }
   return NodeId{};
 }

@@ -1,7 +1,6 @@
 #include "node/txn/cross_shard_snapshots.h"
 
 #include <algorithm>
-#include <numeric>
 #include <utility>
 
 #include "core/base/mutant.h"
@@ -21,16 +20,16 @@ bool ReadsWholeDataset(const std::vector<txn::ReadPattern>& reads) {
 
 }  // namespace
 
-std::vector<size_t> CrossShardSnapshots::ShardsOf(
+std::vector<ShardRef> CrossShardSnapshots::ShardsOf(
     const std::vector<txn::ReadPattern>& reads) const {
-  std::vector<size_t> shards;
+  std::vector<ShardRef> shards;
   for (const txn::ReadPattern& pattern : reads) {
     if (!pattern.subject) {
-      shards.resize(shards_.size());
-      std::iota(shards.begin(), shards.end(), size_t{0});
+      shards.clear();
+      for (const Shards::Part& part : shards_.all()) shards.push_back(part.ref());
       return shards;
     }
-    shards.push_back(shards_.map().Of(*pattern.subject));
+    shards.push_back(shards_.RefOf(*pattern.subject));
   }
   std::sort(shards.begin(), shards.end());
   shards.erase(std::unique(shards.begin(), shards.end()), shards.end());
@@ -41,7 +40,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPatt
                                                        MonotonicTime deadline) {
   auto locks = std::make_shared<txn::Footprint>();
   locks->AddReads(reads);
-  const std::vector<size_t> asked = ShardsOf(reads);
+  const std::vector<ShardRef> asked = ShardsOf(reads);
   while (true) {
     const MonotonicTime begun = env_.clock().Now();
     QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await oracle_.AllocateTimestamp(deadline));
@@ -60,19 +59,19 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPatt
 }
 
 Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeAt(
-    Timestamp at, std::vector<size_t> asked, std::shared_ptr<const txn::Footprint> locks,
+    Timestamp at, std::vector<ShardRef> asked, std::shared_ptr<const txn::Footprint> locks,
     MonotonicTime deadline) {
-  std::vector<std::shared_ptr<const store::ReadView>> views(shards_.size());
+  Views views;
   if (!asked.empty()) {
     QR_CO_ASSIGN_OR_RETURN(const std::vector<LogIndex> indexes,
-                           co_await transactions_.Promise(asked, at, deadline));
+                           co_await transactions_.CloseTimestamp(asked, at, deadline));
     for (size_t i = 0; i < asked.size(); ++i) {
-      Shard& shard = shards_[asked[i]];
-      QR_CO_RETURN_IF_ERROR(co_await WaitFor(shard, indexes[i], locks, at, deadline));
-      QR_CO_ASSIGN_OR_RETURN(views[asked[i]], shard.state().ViewAt(at));
+      QR_CO_ASSIGN_OR_RETURN(Shard* const shard, shards_.Find(asked[i]));
+      QR_CO_RETURN_IF_ERROR(co_await WaitFor(*shard, indexes[i], locks, at, deadline));
+      QR_CO_ASSIGN_OR_RETURN(views[asked[i].id], shard->state().ViewAt(at));
     }
   }
-  co_return ReadSnapshot{.at = at, .content = ContentOf(std::move(views), at)};
+  co_return ReadSnapshot{.at = at, .dataset = ContentOf(std::move(views), at)};
 }
 
 Task<Status> CrossShardSnapshots::WaitFor(Shard& shard, LogIndex index,
@@ -93,21 +92,21 @@ Task<Status> CrossShardSnapshots::WaitFor(Shard& shard, LogIndex index,
   co_return OkStatus();
 }
 
-// A null view stands for a shard that is not read, and may be of any moment.
-DatasetView CrossShardSnapshots::ContentOf(
-    std::vector<std::shared_ptr<const store::ReadView>> views, Timestamp at) const {
+// A shard that is missing from `views` is not read, so its latest state will do.
+DatasetView CrossShardSnapshots::ContentOf(Views views, Timestamp at) const {
   std::vector<store::UnionView::Part> parts;
   DatasetView content;
   Timestamp written;  // Unlike `at`, it stays the same while nothing is written.
-  for (size_t i = 0; i < shards_.size(); ++i) {
-    const store::GraphState& state = shards_[i].state();
-    const auto sum = views[i] != nullptr ? state.ContentAt(at) : std::nullopt;
+  for (const Shards::Part& part : shards_.all()) {
+    const store::GraphState& state = part.shard->state();
+    std::shared_ptr<const store::ReadView> view = std::move(views[part.id]);
+    const auto sum = view != nullptr ? state.ContentAt(at) : std::nullopt;
     if (sum) content.digest.Add(sum->digest);
     content.quads += sum ? sum->quads : state.quad_count();
     content.exact &= sum.has_value();
     written = std::max(written, std::min(state.newest(), at));
-    auto view = views[i] != nullptr ? std::move(views[i]) : state.LatestView();
-    parts.push_back({std::move(view), shards_.part(i).buckets.begin});
+    if (view == nullptr) view = state.LatestView();
+    parts.push_back({std::move(view), part.buckets.begin});
   }
   if (!content.exact) content.digest = Fingerprint(StrCat("moment ", at));
   content.view = std::make_shared<store::UnionView>(std::move(parts), written);
@@ -115,9 +114,9 @@ DatasetView CrossShardSnapshots::ContentOf(
 }
 
 StatusOr<DatasetView> CrossShardSnapshots::ContentAt(Timestamp at) const {
-  std::vector<std::shared_ptr<const store::ReadView>> views(shards_.size());
-  for (size_t i = 0; i < shards_.size(); ++i) {
-    QR_ASSIGN_OR_RETURN(views[i], shards_[i].state().ViewAt(at));
+  Views views;
+  for (const Shards::Part& part : shards_.all()) {
+    QR_ASSIGN_OR_RETURN(views[part.id], part.shard->state().ViewAt(at));
   }
   return ContentOf(std::move(views), at);
 }
@@ -143,7 +142,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeRecent(std::vector<txn::Re
       if (content.ok() && content->exact) {
         if (age > bound / 2) Renew();
         ++reused_;
-        co_return ReadSnapshot{.at = whole->at, .content = *std::move(content)};
+        co_return ReadSnapshot{.at = whole->at, .dataset = *std::move(content)};
       }
     }
   }
@@ -152,7 +151,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeRecent(std::vector<txn::Re
   co_return co_await Take(std::move(reads), deadline);
 }
 
-DatasetView CrossShardSnapshots::Local(const std::vector<txn::ReadPattern>& reads) {
+ReadSnapshot CrossShardSnapshots::Local(const std::vector<txn::ReadPattern>& reads) {
   std::optional<Timestamp> partial;
   if (ShardsOf(reads).size() > 1) {
     partial = partial_commits_.OldestAbove(whole_ ? whole_->at : Timestamp{});
@@ -161,15 +160,15 @@ DatasetView CrossShardSnapshots::Local(const std::vector<txn::ReadPattern>& read
     StatusOr<DatasetView> content = ContentAt(partial->Previous());
     // A commit that never completes here, as after `recover`, must not hold reads back for ever.
     if (!whole_ || env_.clock().Now() - whole_->asked > kLocalRenewInterval) Renew();
-    if (content.ok()) return *std::move(content);
+    if (content.ok()) return {.at = partial->Previous(), .dataset = *std::move(content)};
   }
   Timestamp newest;
-  std::vector<std::shared_ptr<const store::ReadView>> views(shards_.size());
-  for (size_t i = 0; i < shards_.size(); ++i) {
-    newest = std::max(newest, shards_[i].state().newest());
-    views[i] = shards_[i].state().LatestView();
+  Views views;
+  for (const Shards::Part& part : shards_.all()) {
+    newest = std::max(newest, part.shard->state().newest());
+    views[part.id] = part.shard->state().LatestView();
   }
-  return ContentOf(std::move(views), newest);
+  return {.at = newest, .dataset = ContentOf(std::move(views), newest)};
 }
 
 }  // namespace quadraft::node

@@ -10,6 +10,7 @@
 #define QUADRAFT_NODE_TXN_CROSS_SHARD_SNAPSHOTS_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -28,7 +29,7 @@ namespace quadraft::node {
 
 struct ReadSnapshot {
   Timestamp at;
-  DatasetView content;
+  DatasetView dataset;
 };
 
 class CrossShardSnapshots {
@@ -62,7 +63,7 @@ class CrossShardSnapshots {
   // Returns what this node has applied, without waiting, at the highest timestamp that shows no
   // transaction in part. A shard that lags lacks whole updates. If some shard no longer keeps that
   // timestamp, each shard is read as it is.
-  DatasetView Local(const std::vector<txn::ReadPattern>& reads);
+  ReadSnapshot Local(const std::vector<txn::ReadPattern>& reads);
 
   // Returns how many calls of TakeRecent were answered without asking another node.
   uint64_t reused() const { return reused_; }
@@ -74,17 +75,18 @@ class CrossShardSnapshots {
     MonotonicTime asked;  // It has everything that was committed before this time.
   };
 
+  using Views = std::map<ShardId, std::shared_ptr<const store::ReadView>>;
+
   void Renew();
   Task<void> TakeWhole();
   StatusOr<DatasetView> ContentAt(Timestamp at) const;
-  std::vector<size_t> ShardsOf(const std::vector<txn::ReadPattern>& reads) const;
-  Task<StatusOr<ReadSnapshot>> TakeAt(Timestamp at, std::vector<size_t> asked,
+  std::vector<ShardRef> ShardsOf(const std::vector<txn::ReadPattern>& reads) const;
+  Task<StatusOr<ReadSnapshot>> TakeAt(Timestamp at, std::vector<ShardRef> asked,
                                       std::shared_ptr<const txn::Footprint> locks,
                                       MonotonicTime deadline);
   Task<Status> WaitFor(Shard& shard, LogIndex index, std::shared_ptr<const txn::Footprint> locks,
                        Timestamp at, MonotonicTime deadline);
-  DatasetView ContentOf(std::vector<std::shared_ptr<const store::ReadView>> views,
-                        Timestamp at) const;
+  DatasetView ContentOf(Views views, Timestamp at) const;
 
   Env& env_;
   Shards& shards_;

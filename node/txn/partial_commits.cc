@@ -10,7 +10,7 @@ PartialCommits::PartialCommits(Shards& shards) : shards_(shards) {
 }
 
 const txn::TransactionTable& PartialCommits::TableOf(const BucketRange& participant) const {
-  return shards_[shards_.map().OfBucket(participant.begin)].state().transactions();
+  return shards_.OfBucket(participant.begin).shard->state().transactions();
 }
 
 void PartialCommits::Note(const txn::TransactionHead& head, Timestamp at) {

@@ -84,7 +84,7 @@ Task<void> PrepareReceiver::ReplyWithState(UploadKey key, RpcEndpoint::Reply rep
 }
 
 Task<StatusOr<UploadState>> PrepareReceiver::StateOf(UploadKey key) {
-  Shard& shard = shards_[shards_.map().OfBucket(key.range.begin)];
+  Shard& shard = *shards_.OfBucket(key.range.begin).shard;
   QR_CO_RETURN_IF_ERROR(co_await shard.WaitUntilReady(env_.clock().Now() + kReadyTimeout));
   // The log may have the answer already, for example from an earlier leader.
   const txn::ShardRequest question{

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/txn/stamp.h"
 
@@ -58,7 +59,7 @@ txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& 
   if (undecided) {
     const txn::Footprint& locks = *request.prepare->locks;
     // What is about to be written there changes that number, too: it is waited for, and then has changed.
-    if (lead.in_flight.FindRival(locks)) return {};
+    if (lead.in_flight.FindRival(locks) || lead.passable.FindReader(locks)) return {};
     if (!AdmitsSession(request.prepare->session) ||
         lead.starvation_guard.ConflictsWithReservation(locks, env_.clock().Now(), &request.id)) {
       lead.machine.GiveUp(request.id);  // It may have latched while it waited for a grant.
@@ -95,7 +96,7 @@ Task<StatusOr<txn::ShardAnswer>> ShardLeader::Answer(txn::ShardRequest request,
   co_return NotLeading();
 }
 
-Task<StatusOr<LogIndex>> ShardLeader::Promise(Timestamp snapshot, MonotonicTime deadline) {
+Task<StatusOr<LogIndex>> ShardLeader::CloseTimestamp(Timestamp snapshot, MonotonicTime deadline) {
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
   const LeadPtr lead = Current();
   if (lead == nullptr) co_return NotLeading();
@@ -131,7 +132,11 @@ bool ShardLeader::IsFree(const txn::Footprint& locks, bool gives_way) {
     SIM_SOMETIMES(true, "update-gave-way");
     return false;
   }
-  return lead == nullptr || !lead->machine.MustWait(shard_.state().transactions(), locks);
+  if (lead == nullptr) return true;
+  if (lead->passable.size() > 0 &&
+      (lead->passable.FindReader(locks) || lead->passable.FindRival(locks)))
+    return false;
+  return !lead->machine.MustWait(shard_.state().transactions(), locks);
 }
 
 Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const txn::Footprint> locks,
@@ -162,10 +167,14 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
   lead->open.insert(number);
   lead->machine.Proposed(ticket, LogIndex{number});
   lead->in_flight.Hold(number, locks);
+  const replica::Place place = shard_.PlaceFor(payload.size());
+  if (place == replica::Place::kWhenReady && !QR_MUTANT("reads-not-held-for-a-late-place"))
+    lead->passable.Hold(number, locks);
   auto result = co_await Callback<StatusOr<replica::ProposalResult>>(
-      [&](auto done) { shard_.Propose(txn::EncodeStamped(*at, payload), std::move(done)); });
+      [&](auto done) { shard_.Propose(txn::EncodeStamped(*at, payload), std::move(done), place); });
   if (result.ok()) lead->recent.Add(*at, *locks);
   lead->in_flight.Release(number);
+  lead->passable.Release(number);
   lead->open.erase(number);
   lead->machine.Ended(ticket);
   shard_.changed().Notify();
@@ -188,8 +197,13 @@ void ShardLeader::Propose(const LeadPtr& lead, txn::TransactionEntry entry,
   const uint64_t number = ++lead->proposed;
   lead->open.insert(number);
   lead->machine.Proposed(ticket, LogIndex{number});
-  if (auto* prepare = std::get_if<txn::Prepare>(&entry))
+  // A prepare has latched all that it reads and writes, so others may pass it. One in a session
+  // keeps its place, because the leader has judged the session as it is now.
+  replica::Place place = replica::Place::kAsProposed;
+  if (auto* prepare = std::get_if<txn::Prepare>(&entry)) {
     shard_.sessions().SetTime(&prepare->session);
+    if (prepare->session.empty()) place = shard_.PlaceFor(prepare->writes.size());
+  }
   // Of a commit: what it writes, for updates that are evaluated meanwhile, and for those who read before it.
   std::shared_ptr<const txn::Footprint> written;
   Timestamp at;
@@ -206,7 +220,8 @@ void ShardLeader::Propose(const LeadPtr& lead, txn::TransactionEntry entry,
         lead->open.erase(number);
         lead->machine.Ended(ticket);
         shard_.changed().Notify();
-      });
+      },
+      place);
 }
 
 void ShardLeader::AskForGrant(const LeadPtr& lead) {

@@ -2,7 +2,7 @@
 // and state, the oracle, and the requests of coordinators, recoveries and readers.
 //
 //   StatusOr<txn::ShardAnswer> answer = co_await leader.Answer(request, deadline);
-//   StatusOr<LogIndex> index = co_await leader.Promise(snapshot, deadline);    // Before a read at `snapshot`.
+//   StatusOr<LogIndex> index = co_await leader.CloseTimestamp(snapshot, deadline);    // Before a read at `snapshot`.
 //
 // Every node has one for each of its shards; those of shards that it does not lead answer Unavailable. What a leader remembers is lost with
 // the lead, as the machine wants it.
@@ -57,8 +57,9 @@ class ShardLeader {
 
   // Unavailable: this node does not lead, or could not answer in time; nothing follows from that.
   Task<StatusOr<txn::ShardAnswer>> Answer(txn::ShardRequest request, MonotonicTime deadline);
-  // From now on nothing is written at or below `snapshot` but what a replica has that has applied the returned index.
-  Task<StatusOr<LogIndex>> Promise(Timestamp snapshot, MonotonicTime deadline);
+  // Makes all later writes commit above `snapshot`. Returns the index that a replica must apply
+  // before it reads at `snapshot`.
+  Task<StatusOr<LogIndex>> CloseTimestamp(Timestamp snapshot, MonotonicTime deadline);
 
   // ---- Updates of this shard alone (node/update/shard_update.h)
   // Names a leadership and how far its writes are; what is evaluated at a view that is taken now holds as long as Holds says so.
@@ -94,6 +95,9 @@ class ShardLeader {
     std::set<uint64_t> open;
     txn::LockTable
         in_flight;  // Writes of this shard alone, by those numbers, until they are applied.
+    // The large ones among them, which later proposals may pass. Nothing may change what they read
+    // or write until they are applied.
+    txn::LockTable passable;
     std::map<txn::TransactionId, MonotonicTime>
         met;  // Unfinished ones; when a recovery of each is due.
     std::deque<std::pair<MonotonicTime, Timestamp>> grants;  // Some, with their age.

@@ -25,10 +25,11 @@ struct Gathering {
   }
 };
 
-std::string EncodePromise(Timestamp snapshot, const std::vector<size_t>& shards) {
+std::string EncodeClosing(Timestamp snapshot, const std::vector<ShardRef>& refs,
+                          const Shards& shards) {
   std::string bytes;
   PutVarint(&bytes, snapshot.value());
-  for (const size_t shard : shards) PutVarint(&bytes, shard);
+  for (const ShardRef ref : refs) PutVarint(&bytes, shards.WireNumberOf(ref));
   return bytes;
 }
 
@@ -69,10 +70,10 @@ Transactions::Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle
       sender_(env, rpc, tasks),
       receiver_(env, shards, rpc, tasks,
                 [this](txn::ShardRequest request) { return AnswerHere(std::move(request)); }) {
-  for (size_t i = 0; i < shards.size(); ++i) {
-    leaders_.push_back(
-        std::make_unique<ShardLeader>(env, shards[i], oracle, tasks, options,
-                                      [this](const txn::TransactionHead& head) { Recover(head); }));
+  for (const Shards::Part& part : shards.all()) {
+    leaders_[part.id] =
+        std::make_unique<ShardLeader>(env, *part.shard, oracle, tasks, options,
+                                      [this](const txn::TransactionHead& head) { Recover(head); });
   }
   rpc_.Handle(RpcMethod::kTransaction,
               [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
@@ -80,7 +81,7 @@ Transactions::Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle
               });
   rpc_.Handle(RpcMethod::kPromise,
               [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
-                OnPromise(bytes, std::move(reply));
+                OnCloseTimestamp(bytes, std::move(reply));
               });
   rpc_.Handle(RpcMethod::kKeepAlive,
               [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
@@ -144,7 +145,7 @@ Task<void> Transactions::Ask(RunPtr run, txn::ShardRequest request) {
 }
 
 Task<StatusOr<txn::ShardAnswer>> Transactions::Send(RunPtr run, const txn::ShardRequest& request) {
-  const Shard& shard = shards_[shards_.map().OfBucket(request.to.begin)];
+  const Shard& shard = *shards_.OfBucket(request.to.begin).shard;
   const std::optional<NodeId> leader = shard.leader();
   if (!leader) co_return Unavailable(kNoLeader);
   if (leader == self_) {
@@ -170,8 +171,8 @@ Task<StatusOr<txn::ShardAnswer>> Transactions::Send(RunPtr run, const txn::Shard
 }
 
 Task<StatusOr<txn::ShardAnswer>> Transactions::AnswerHere(txn::ShardRequest request) {
-  ShardLeader& leader = *leaders_[shards_.map().OfBucket(request.to.begin)];
-  return leader.Answer(std::move(request), env_.clock().Now() + kRequestTimeout);
+  ShardLeader& addressed = leader(shards_.OfBucket(request.to.begin).id);
+  return addressed.Answer(std::move(request), env_.clock().Now() + kRequestTimeout);
 }
 
 void Transactions::OnRequest(std::string_view bytes, RpcEndpoint::Reply reply) {
@@ -196,7 +197,7 @@ Task<void> Transactions::KeepAlive(RunPtr run, std::shared_ptr<const txn::Coordi
          env_.clock().Now() < deadline) {
     std::set<NodeId> leaders;
     for (const BucketRange& range : head.participants) {
-      const std::optional<NodeId> leader = shards_[shards_.map().OfBucket(range.begin)].leader();
+      const std::optional<NodeId> leader = shards_.OfBucket(range.begin).shard->leader();
       if (leader) leaders.insert(*leader);
     }
     if (env_.clock().Now() >= run->progressed + kStalledAfter) leaders.clear();
@@ -245,12 +246,13 @@ Task<void> Transactions::RunRecovery(txn::TransactionHead head) {
   recovering_.erase(id);
 }
 
-Task<StatusOr<std::vector<LogIndex>>> Transactions::Promise(std::vector<size_t> shards,
-                                                            Timestamp snapshot,
-                                                            MonotonicTime deadline) {
+Task<StatusOr<std::vector<LogIndex>>> Transactions::CloseTimestamp(std::vector<ShardRef> shards,
+                                                                   Timestamp snapshot,
+                                                                   MonotonicTime deadline) {
   std::map<NodeId, std::vector<size_t>> by_leader;  // Positions in `shards`.
   for (size_t i = 0; i < shards.size(); ++i) {
-    const std::optional<NodeId> leader = shards_[shards[i]].leader();
+    QR_CO_ASSIGN_OR_RETURN(const Shard* const shard, shards_.Find(shards[i]));
+    const std::optional<NodeId> leader = shard->leader();
     if (!leader) co_return Unavailable(kNoLeader);
     by_leader[*leader].push_back(i);
   }
@@ -261,17 +263,17 @@ Task<StatusOr<std::vector<LogIndex>>> Transactions::Promise(std::vector<size_t> 
     all->done = std::move(done);
     size_t next = 0;
     for (const auto& [leader, positions] : by_leader) {
-      std::vector<size_t> asked;
+      std::vector<ShardRef> asked;
       for (const size_t position : positions) asked.push_back(shards[position]);
       const size_t place = next++;
       if (leader == self_) {
-        tasks_.Spawn(
-            PromiseHere(std::move(asked), snapshot, deadline,
-                        [all, place](Indexes indexes) { all->Set(place, std::move(indexes)); }));
+        tasks_.Spawn(CloseHere(std::move(asked), snapshot, deadline, [all, place](Indexes indexes) {
+          all->Set(place, std::move(indexes));
+        }));
         continue;
       }
       const Duration timeout = std::min(kRequestTimeout, Duration(deadline - env_.clock().Now()));
-      rpc_.Call(leader, RpcMethod::kPromise, EncodePromise(snapshot, asked), timeout,
+      rpc_.Call(leader, RpcMethod::kPromise, EncodeClosing(snapshot, asked, shards_), timeout,
                 [all, place](const StatusOr<std::string>& answer) {
                   all->Set(place, answer.ok() ? DecodePromisedIndexes(*answer) : Indexes());
                 });
@@ -290,44 +292,44 @@ Task<StatusOr<std::vector<LogIndex>>> Transactions::Promise(std::vector<size_t> 
   co_return indexes;
 }
 
-void Transactions::OnPromise(std::string_view bytes, RpcEndpoint::Reply reply) {
+void Transactions::OnCloseTimestamp(std::string_view bytes, RpcEndpoint::Reply reply) {
   uint64_t snapshot = 0, shard = 0;
-  std::vector<size_t> shards;
+  std::vector<ShardRef> shards;
   bool good = GetVarint(&bytes, &snapshot);
   while (good && !bytes.empty()) {
-    good = GetVarint(&bytes, &shard) && shard < shards_.size();
-    shards.push_back(shard);
+    const auto ref = GetVarint(&bytes, &shard) ? shards_.FromWireNumber(shard) : std::nullopt;
+    good = ref.has_value();
+    if (good) shards.push_back(*ref);
   }
   if (!good || shards.empty())
     return reply(DataLoss("the question for a promise could not be decoded"));
-  tasks_.Spawn(PromiseHere(std::move(shards), Timestamp(snapshot),
-                           env_.clock().Now() + kRequestTimeout,
-                           [reply = std::move(reply)](const Indexes& indexes) mutable {
-                             std::string answer;
-                             for (const LogIndex index : indexes) PutVarint(&answer, index.value());
-                             reply(std::move(answer));
-                           }));
+  tasks_.Spawn(CloseHere(std::move(shards), Timestamp(snapshot),
+                         env_.clock().Now() + kRequestTimeout,
+                         [reply = std::move(reply)](const Indexes& indexes) mutable {
+                           std::string answer;
+                           for (const LogIndex index : indexes) PutVarint(&answer, index.value());
+                           reply(std::move(answer));
+                         }));
 }
 
-Task<void> Transactions::PromiseHere(std::vector<size_t> shards, Timestamp snapshot,
-                                     MonotonicTime deadline,
-                                     absl::AnyInvocable<void(Indexes)> done) {
+Task<void> Transactions::CloseHere(std::vector<ShardRef> shards, Timestamp snapshot,
+                                   MonotonicTime deadline, absl::AnyInvocable<void(Indexes)> done) {
   const auto all = std::make_shared<Gathering<LogIndex>>();
   all->results.resize(shards.size());
   all->missing = shards.size();
   Indexes indexes = co_await Callback<Indexes>([&](auto gathered) {
     all->done = std::move(gathered);
     for (size_t i = 0; i < shards.size(); ++i) {
-      tasks_.Spawn(PromiseOne(shards[i], snapshot, deadline,
-                              [all, i](LogIndex index) { all->Set(i, index); }));
+      tasks_.Spawn(CloseOne(shards[i].id, snapshot, deadline,
+                            [all, i](LogIndex index) { all->Set(i, index); }));
     }
   });
   done(std::move(indexes));
 }
 
-Task<void> Transactions::PromiseOne(size_t shard, Timestamp snapshot, MonotonicTime deadline,
-                                    absl::AnyInvocable<void(LogIndex)> done) {
-  const auto index = co_await leaders_[shard]->Promise(snapshot, deadline);
+Task<void> Transactions::CloseOne(ShardId shard, Timestamp snapshot, MonotonicTime deadline,
+                                  absl::AnyInvocable<void(LogIndex)> done) {
+  const auto index = co_await leader(shard).CloseTimestamp(snapshot, deadline);
   done(index.ok() ? *index : LogIndex{});
 }
 

@@ -3,7 +3,7 @@
 //
 //   const txn::TransactionId id = transactions.NewId(first_grant, snapshot);
 //   txn::TransactionFact outcome = co_await transactions.Commit(txn::TransactionPlan::Make(id, ...), deadline);
-//   StatusOr<std::vector<LogIndex>> from = co_await transactions.Promise({0, 3}, snapshot, deadline);
+//   StatusOr<std::vector<LogIndex>> from = co_await transactions.CloseTimestamp(shards, snapshot, deadline);
 //
 // Requests are sent to whoever leads a shard, again and again until they are answered; each may be done twice. Loop only.
 //
@@ -59,7 +59,7 @@ class Transactions {
   const TransactionOptions& options() const { return options_; }
   // How much this node holds of prepares that other nodes are uploading.
   size_t uploaded_bytes() const { return receiver_.held_bytes(); }
-  ShardLeader& leader(size_t shard) { return *leaders_[shard]; }
+  ShardLeader& leader(ShardId shard) { return *leaders_.at(shard); }
 
   txn::TransactionId NewId(Timestamp first_grant, Timestamp snapshot) {
     return {first_grant, snapshot, incarnation_, next_number_++};
@@ -71,10 +71,11 @@ class Transactions {
   // It commits one of which some shard has a prepare, and the outcome is not known.
   bool IsCommitting() const;
 
-  // Before a read at `snapshot`, on any node: the leaders of these shards write nothing at or below it any more but what a replica has
-  // that has applied the index. Unavailable: some leader did not answer; ask again.
-  Task<StatusOr<std::vector<LogIndex>>> Promise(std::vector<size_t> shards, Timestamp snapshot,
-                                                MonotonicTime deadline);
+  // Asks the leaders of `shards` to commit all later writes above `snapshot`. Returns, in the same
+  // order, the index that a replica of each must apply before it reads at `snapshot`. Unavailable
+  // means that some leader did not answer, and the caller asks again.
+  Task<StatusOr<std::vector<LogIndex>>> CloseTimestamp(std::vector<ShardRef> shards,
+                                                       Timestamp snapshot, MonotonicTime deadline);
 
  private:
   // A coordinator or a recovery, until all is cleared up.
@@ -105,11 +106,11 @@ class Transactions {
   void Recover(const txn::TransactionHead& head);
   Task<void> RunRecovery(txn::TransactionHead head);
   void OnRequest(std::string_view bytes, RpcEndpoint::Reply reply);
-  void OnPromise(std::string_view bytes, RpcEndpoint::Reply reply);
-  Task<void> PromiseHere(std::vector<size_t> shards, Timestamp snapshot, MonotonicTime deadline,
-                         absl::AnyInvocable<void(Indexes)> done);
-  Task<void> PromiseOne(size_t shard, Timestamp snapshot, MonotonicTime deadline,
-                        absl::AnyInvocable<void(LogIndex)> done);
+  void OnCloseTimestamp(std::string_view bytes, RpcEndpoint::Reply reply);
+  Task<void> CloseHere(std::vector<ShardRef> shards, Timestamp snapshot, MonotonicTime deadline,
+                       absl::AnyInvocable<void(Indexes)> done);
+  Task<void> CloseOne(ShardId shard, Timestamp snapshot, MonotonicTime deadline,
+                      absl::AnyInvocable<void(LogIndex)> done);
 
   Env& env_;
   const NodeId self_;
@@ -119,7 +120,7 @@ class Transactions {
   const TransactionOptions options_;
   const uint64_t incarnation_;
   uint64_t next_number_ = 1;
-  std::vector<std::unique_ptr<ShardLeader>> leaders_;
+  std::map<ShardId, std::unique_ptr<ShardLeader>> leaders_;
   std::set<const txn::Coordinator*> committing_;  // Whose clients wait.
   std::set<txn::TransactionId> recovering_;
   std::map<txn::TransactionId, MonotonicTime> kept_alive_until_;

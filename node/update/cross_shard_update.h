@@ -1,73 +1,53 @@
-// Updates in a cluster with several shards. One that touches a single shard is its leader's (node/update/shard_update.h). Else the node that gets it evaluates it at a moment of the whole dataset, cuts what it does into
-// the shards' parts, and commits these as one transaction (docs/life_of_an_update.md).
-//
-//   StatusOr<proto::MutationResponse> response = co_await updates.Run(request, deadline, client_gone);
-//
-// When somebody else has changed what it read, or writes, it is evaluated anew; it grows older with that, and the older one is let pass. An
-// update in a session records its outcome in the first shard, with the commit.
-//
-// Errors are those of Mutations. Loop only.
+// An update of several shards, on the node that received it. It is evaluated at a snapshot, cut into
+// the parts of the shards, and committed as one transaction (docs/life_of_an_update.md). The
+// prepares detect conflicts. An update in a session records its outcome in the system shard with
+// the same commit.
 #ifndef QUADRAFT_NODE_UPDATE_CROSS_SHARD_UPDATE_H_
 #define QUADRAFT_NODE_UPDATE_CROSS_SHARD_UPDATE_H_
 
-#include <functional>
-#include <memory>
+#include <optional>
 #include <string>
-#include <vector>
 
-#include "core/base/task.h"
-#include "core/env/env.h"
-#include "core/proto/rpc.pb.h"
 #include "core/txn/coordinator.h"
-#include "node/base/metrics.h"
-#include "node/query/query_resources.h"
-#include "node/query/remote.h"
-#include "node/txn/cross_shard_snapshots.h"
+#include "node/txn/read_snapshots.h"
 #include "node/txn/transactions.h"
-#include "node/update/shard_update.h"
-#include "node/update/update_evaluation.h"
+#include "node/update/update_attempt.h"
 #include "node/update/update_parts.h"
 
 namespace quadraft::node {
 
-class WideUpdates {
+class CrossShardUpdate : public UpdateAttempt {
  public:
-  using Request = std::shared_ptr<const proto::MutationRequest>;
-  // Shards that are only read log that, too, when they are no more than these: then one round is enough.
+  // Up to this many shards that are only read log a prepare, too, so that one round is enough.
   static constexpr size_t kLoggedReadsMax = 4;
 
-  WideUpdates(Env& env, NodeId self, Shards& shards, CrossShardSnapshots& moments,
-              Transactions& transactions, RpcEndpoint& rpc, TaskScope& tasks, Remote& remote,
-              Metrics& metrics, const QueryResources& resources);
+  struct Parts {
+    Env& env;
+    Shards& shards;
+    ReadSnapshots& snapshots;
+    Transactions& transactions;
+    // Draws the pauses between conflicts.
+    Random& random;
+  };
+  CrossShardUpdate(Parts parts, PendingUpdate& update)
+      : parts_(parts), update_(update), map_(parts.shards.map()) {}
 
-  Task<StatusOr<proto::MutationResponse>> Run(Request request, MonotonicTime deadline,
-                                              std::function<bool()> client_gone);
+  std::optional<proto::MutationResponse> KnownAnswer() override;
+  Task<StatusOr<DatasetView>> Begin() override;
+  Task<StatusOr<Verdict>> Validate(const StatusOr<Evaluated>& result) override;
+  Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) override;
 
  private:
-  Task<StatusOr<ChangePtr>> Read(Request request, MonotonicTime deadline);
-  // One try. Aborted: others were in the way. `change`: or why there is none, which a session is to know.
-  Task<StatusOr<proto::MutationResponse>> Try(const proto::MutationRequest& request,
-                                              const StatusOr<ChangePtr>& change,
-                                              std::vector<txn::ReadPattern> read_set,
-                                              Timestamp* first_grant, MonotonicTime deadline);
-  Task<StatusOr<UpdateParts>> Evaluate(ChangePtr change, DatasetView content,
-                                       MonotonicTime deadline);
-  Task<StatusOr<proto::MutationResponse>> Commit(const proto::MutationRequest& request,
-                                                 StatusOr<UpdateParts> parts, Timestamp first_grant,
-                                                 Timestamp snapshot, MonotonicTime deadline);
-  Task<txn::TransactionPlan> PlanOf(UpdateParts parts, txn::TransactionId id, std::string session);
-  bool Expired(MonotonicTime deadline) const { return env_.clock().Now() >= deadline; }
+  Task<StatusOr<UpdateParts>> Cut(Evaluated done);
+  Task<txn::TransactionPlan> PlanOf(UpdateParts cut, txn::TransactionId id, std::string session);
 
-  Env& env_;
-  Shards& shards_;
-  CrossShardSnapshots& moments_;
-  Transactions& transactions_;
-  Remote& remote_;
-  Metrics& metrics_;
-  const QueryResources& resources_;
-  UpdateEvaluation evaluation_;
-  ShardUpdates alone_;
-  Random& random_;
+  const Parts parts_;
+  PendingUpdate& update_;
+  const ShardMap& map_;
+  // Empty before the first Begin. Its view is not restricted by rights.
+  std::optional<ReadSnapshot> snapshot_;
+  // The longest pause before the next Begin. It doubles with each conflict.
+  Duration pause_{0};
 };
 
 }  // namespace quadraft::node

@@ -1,12 +1,12 @@
 #include "node/update/latched_update.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "core/base/mutant.h"
-#include "node/auth/write_rights.h"
-#include "node/base/traces.h"
-#include "node/update/clear_update.h"
+#include "core/base/sim_points.h"
+#include "node/base/wakeup.h"
 #include "node/update/update_text.h"
 
 namespace quadraft::node {
@@ -18,7 +18,7 @@ bool HasTripleTerms(const txn::WriteSet& writes) {
          std::any_of(writes.deletes.begin(), writes.deletes.end(), has);
 }
 
-// Documents that LOAD has fetched may hold some that the text does not speak of.
+// A document that LOAD has fetched may hold triple terms although the text has none.
 bool HasTripleTerms(const sparql::Update& update) {
   return std::any_of(update.operations.begin(), update.operations.end(),
                      [](const sparql::UpdateOperation& operation) {
@@ -28,176 +28,198 @@ bool HasTripleTerms(const sparql::Update& update) {
                      });
 }
 
+// Returns true for refusals such as "there is no such graph" and "it has changed since".
+bool SpeaksOfData(const Status& status) {
+  return absl::IsNotFound(status) || absl::IsAlreadyExists(status) ||
+         absl::IsFailedPrecondition(status);
+}
+
 }  // namespace
 
-bool InSession(const proto::MutationRequest& request) {
-  return request.session().kind() == proto::SessionRequest::UPDATE;
+std::optional<proto::MutationResponse> LatchedUpdate::KnownAnswer() {
+  if (!InSession(request_)) return std::nullopt;
+  Sessions& sessions = shard_.sessions();
+  const auto known = sessions.KnownAnswer(request_.session());
+  if (!known) return std::nullopt;
+  return Sessions::ResponseOf(sessions.CommandOf(request_.session()), *known);
 }
 
-UpdateProposals::UpdateProposals(Env& env, Shard& shard, Remote& remote, Metrics& metrics,
-                                 const QueryResources& resources)
-    : env_(env),
-      shard_(shard),
-      remote_(remote),
-      metrics_(metrics),
-      resources_(resources),
-      evaluation_(env, shard, metrics, resources) {}
-
-Task<StatusOr<proto::MutationResponse>> UpdateProposals::Run(Request request,
-                                                             MonotonicTime deadline) {
-  Sessions& sessions = shard_.sessions();
-  if (InSession(*request)) {
-    if (const auto known = sessions.KnownAnswer(request->session()))
-      co_return Sessions::ResponseOf(sessions.CommandOf(request->session()), *known);
-  } else if (request->has_session()) {
-    if (request->session().kind() == proto::SessionRequest::REGISTER)
-      QR_CO_RETURN_IF_ERROR(co_await sessions.CheckMembers(PayloadFormat::kSessions, deadline));
-    co_return co_await Propose(*request, UpdateEvaluation::Nothing(request), nullptr);
-  }
-  co_return co_await RunUpdate(std::move(request), deadline);
+std::optional<PayloadFormat> LatchedUpdate::FormatNeeded() const {
+  if (request_.has_session() && request_.session().kind() == proto::SessionRequest::REGISTER)
+    return PayloadFormat::kSessions;
+  if (!update_.change->ok()) return std::nullopt;
+  const sparql::Update& update = (**update_.change)->update;
+  if (update.triple_terms || HasTripleTerms(update)) return PayloadFormat::kTripleTerms;
+  return std::nullopt;
 }
 
-Task<StatusOr<proto::MutationResponse>> UpdateProposals::RunUpdate(Request request,
-                                                                   MonotonicTime deadline) {
-  Sessions& sessions = shard_.sessions();
-  const auto change = std::make_shared<Change>(Change{.request = request});
-  sparql::Update& update = change->update;
-  if (!request->update().empty()) {
-    StatusOr<sparql::Update> parsed = ParseRequest(*request);
-    if (!parsed.ok()) co_return co_await Propose(*request, std::move(parsed).status(), nullptr);
-    update = *std::move(parsed);
+Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
+  const MonotonicTime deadline = update_.deadline;
+  if (const auto format = FormatNeeded(); format && !std::exchange(members_asked_, true)) {
+    QR_CO_RETURN_IF_ERROR(co_await shard_.sessions().CheckMembers(*format, deadline));
   }
-  const trace::Context traced = TraceOf(*request);
-  if (AsksOthers(update)) {
-    // Before it takes its turn: nobody waits for another server but this update, and what it gets does not depend on the data.
-    sparql::QueryLimits limits = evaluation_.Limits(deadline);
-    const Status asked = co_await remote_.Prepare(std::shared_ptr<sparql::Update>(change, &update),
-                                                  std::move(limits), &traced);
-    if (!asked.ok()) co_return co_await Propose(*request, asked, nullptr);
+  const Change* const change = update_.change->ok() ? (*update_.change)->get() : nullptr;
+  if (change != nullptr && (!IsDataOnly(change->update) || request_.has_condition())) {
+    if (!turn_) turn_.emplace(env_.executor(), &shard_.evaluating(), &shard_.latches());
+    if (!co_await turn_->Begin()) {
+      co_return ResourceExhausted("more than ", FifoLock::kWaitingMax,
+                                  " updates wait to be evaluated; retry later");
+    }
   }
-  if (update.triple_terms || HasTripleTerms(update)) {
-    QR_CO_RETURN_IF_ERROR(co_await sessions.CheckMembers(PayloadFormat::kTripleTerms, deadline));
-  }
-  // A new leader may not have applied yet what the accounts have become.
-  if (request->has_by() && !QR_MUTANT("write-judged-by-unready-leader"))
+  // This is taken first, so that Validate sees every change of rights that begins during the waits.
+  record_changes_ = shard_.record_changes();
+  if (request_.has_by()) QR_CO_RETURN_IF_ERROR(co_await shard_.WaitForRecords(deadline));
+  // A new leader may not have applied the latest data and accounts yet.
+  if (turn_ || (request_.has_by() && !QR_MUTANT("write-judged-by-unready-leader"))) {
     QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
-  const auto rights = resources_.access->RightsFor(*request);
-  if (!rights.ok()) co_return co_await Propose(*request, rights.status(), nullptr);
-  if (shard_.AllSpeak(replica::kWireVersionPieces) && MayClear(*rights))
-    change->clear = TakeClear(&update);
-  if (change->clear) {
-    const Status checked = CheckClear(*change->clear, shard_.state());
-    if (!checked.ok()) co_return co_await Propose(*request, checked, nullptr);
   }
-  if (IsDataOnly(update) && !request->has_condition())
-    co_return co_await ProposeData(change, deadline);
-  EvaluationTurn turn(env_.executor(), &shard_.evaluating(), &shard_.latches());
-  while (true) {
-    trace::Span span(resources_.tracer, traced, "evaluate");
-    auto done = co_await evaluation_.EvaluateUntilFree(change, turn, deadline);
-    span.End(done.status());
-    const bool first = !triple_terms_known_ && done.ok() && HasTripleTerms(done->effect.writes);
-    if (!first) co_return co_await Propose(*request, std::move(done), &turn);
-    const Status known = co_await sessions.CheckMembers(PayloadFormat::kTripleTerms, deadline);
-    if (!known.ok()) {
-      turn.End();
-      co_return known;
-    }
-    triple_terms_known_ = true;  // And once more: others may have written meanwhile.
+  term_ = shard_.term();
+  const store::GraphState& state = shard_.state();
+  if (turn_) {
+    pinned_ = state.applied_index();
+    shard_.latches().Pin(*pinned_);
   }
+  if (change == nullptr || !ReadsDataset(*change)) co_return DatasetView();
+  DatasetView dataset = DatasetView::Of(state);
+  if (QR_MUTANT("update-reads-earlier-view") && state.applied_index() > LogIndex{1}) {
+    const auto earlier = state.ViewAt(Timestamp(state.applied_index().value() - 1));
+    if (earlier.ok()) dataset.view = *earlier;
+  }
+  co_return dataset;
 }
 
-Task<StatusOr<proto::MutationResponse>> UpdateProposals::ProposeData(ChangePtr change,
-                                                                     MonotonicTime deadline) {
-  const proto::MutationRequest& request = *change->request;
-  while (true) {
-    // Taken first: whatever begins while this waits is seen at the end.
-    const uint64_t records = shard_.record_changes();
-    if (request.has_by()) {
-      QR_CO_RETURN_IF_ERROR(co_await shard_.WaitForRecords(deadline));
-      if (!QR_MUTANT("write-judged-by-unready-leader"))
-        QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
-    }
-    const RaftTerm term = shard_.term();
-    auto done = co_await evaluation_.EvaluateData(change, deadline);
-    if (done.ok() && HasTripleTerms(done->effect.writes)) {
-      QR_CO_RETURN_IF_ERROR(
-          co_await shard_.sessions().CheckMembers(PayloadFormat::kTripleTerms, deadline));
-    }
-    if (done.ok()) QR_CO_RETURN_IF_ERROR(co_await evaluation_.WaitForReaders(*done, deadline));
-    const bool same_rights = shard_.record_changes() == records && shard_.term() == term;
-    const bool judged_anew = request.has_by() && !same_rights;
-    if (!judged_anew) co_return co_await Propose(request, std::move(done), nullptr);
-  }
+Task<StatusOr<UpdateAttempt::Verdict>> LatchedUpdate::Validate(const StatusOr<Evaluated>& result) {
+  return turn_ ? ValidateReads(result) : ValidateData(result);
 }
 
-Task<StatusOr<proto::MutationResponse>> UpdateProposals::Propose(
-    const proto::MutationRequest& request, StatusOr<Evaluated> done, EvaluationTurn* turn) {
-  if (done.ok() && !done->effect.writes.inserts.empty() && resources_.check_room) {
-    if (Status room = resources_.check_room(); !room.ok()) done = std::move(room);
+Task<StatusOr<UpdateAttempt::Verdict>> LatchedUpdate::ValidateData(
+    const StatusOr<Evaluated>& result) {
+  if (result.ok() && HasTripleTerms(result->effect.writes)) {
+    QR_CO_RETURN_IF_ERROR(
+        co_await shard_.sessions().CheckMembers(PayloadFormat::kTripleTerms, update_.deadline));
   }
-  if (!done.ok() && !(InSession(request) && IsOutcome(done.status()))) {
-    if (turn != nullptr) turn->End();
-    co_return std::move(done).status();
+  while (result.ok()) {
+    const auto reader = shard_.latches().FindReader(result->effect.writes, result->clear, 0,
+                                                    result->footprint.get());
+    if (!reader) break;
+    SIM_SOMETIMES(true, "update-waited-for-a-reader");
+    if (Expired())
+      co_return Aborted(
+          "nothing was done: a large update that reads what this one changes is not done yet; "
+          "retry");
+    co_await AwaitTicket(*reader);
   }
+  const bool same_rights = shard_.record_changes() == record_changes_ && shard_.term() == term_;
+  co_return !request_.has_by() || same_rights ? Verdict::kValid : Verdict::kAgain;
+}
+
+Task<StatusOr<UpdateAttempt::Verdict>> LatchedUpdate::ValidateReads(
+    const StatusOr<Evaluated>& result) {
+  Latches& latches = shard_.latches();
+  const LogIndex snapshot = pinned_.value_or(LogIndex{});
+  std::optional<uint64_t> conflict;
+  if (result.ok() && !QR_MUTANT("latches-not-asked"))
+    conflict = latches.FindConflict(result->effect.reads, snapshot);
+  if (result.ok() && !conflict) {
+    conflict = latches.FindReader(result->effect.writes, result->clear, turn_->reads_held(),
+                                  result->footprint.get());
+  }
+  Unpin();
+  // Such a refusal is not logged, so nothing else would show that this node has not applied all
+  // that is committed, or that another node leads by now.
+  if (SpeaksOfData(result.status()) && (!fresh_from_ || snapshot < *fresh_from_)) {
+    QR_CO_ASSIGN_OR_RETURN(fresh_from_, co_await shard_.FreshIndex());
+    co_return Verdict::kAgain;
+  }
+  evaluation_.Free(latches.TakeDropped());
+  if (!result.ok()) co_return Verdict::kValid;
+  const bool same_leadership = shard_.leads() && shard_.term() == term_;
+  const bool same_rights = !request_.has_by() || shard_.record_changes() == record_changes_ ||
+                           QR_MUTANT("rights-changed-while-evaluated");
+  SIM_SOMETIMES(conflict.has_value(), "update-conflict");
+  if (!same_leadership || !same_rights || conflict || SIM_MAYBE("update-evaluated-again")) {
+    QR_CO_RETURN_IF_ERROR(co_await AwaitConflict(conflict, *result));
+    co_return Verdict::kConflict;
+  }
+  if (triple_terms_known_ || !HasTripleTerms(result->effect.writes)) co_return Verdict::kValid;
+  QR_CO_RETURN_IF_ERROR(
+      co_await shard_.sessions().CheckMembers(PayloadFormat::kTripleTerms, update_.deadline));
+  triple_terms_known_ = true;
+  // Others may have written while the members were asked.
+  co_return Verdict::kAgain;
+}
+
+Task<Status> LatchedUpdate::AwaitConflict(std::optional<uint64_t> conflict, const Evaluated& done) {
+  Latches& latches = shard_.latches();
+  // The evaluation took long and would again, so writers now wait for it.
+  if (turn_->gave_way()) turn_->HoldReads(done.effect.reads);
+  while (conflict && !Expired()) {
+    if (latches.LetsPass(*conflict)) turn_->GiveWay();
+    co_await AwaitTicket(*conflict);
+    conflict = turn_->gave_way()
+                   ? latches.FindConflict(done.effect.reads, shard_.state().applied_index())
+                   : std::nullopt;
+  }
+  co_return Expired() ? TooManyConflicts() : OkStatus();
+}
+
+Task<void> LatchedUpdate::AwaitTicket(uint64_t ticket) {
+  const auto wakeup = std::make_shared<Wakeup>(env_);
+  shard_.latches().WhenSettled(ticket, [wakeup](bool) { wakeup->Wake(); });
+  co_await wakeup->Until(Past(update_.deadline));
+}
+
+Task<StatusOr<proto::MutationResponse>> LatchedUpdate::Commit(StatusOr<Evaluated> result) {
+  const Status outcome = result.status();
+  Evaluated done = result.ok() ? *std::move(result) : Evaluated();
+  std::string payload = std::move(done.encoded);
   txn::SessionCommand command;
-  std::string payload;
-  if (!request.has_session()) {
-    payload = std::move(done->encoded);
-  } else {
-    command = shard_.sessions().CommandOf(request.session());
-    command.code = static_cast<uint32_t>(done.status().code());
-    command.message = Message(done.status());
-    if (done.ok()) command.writes = std::move(done->encoded);
+  if (request_.has_session()) {
+    command = shard_.sessions().CommandOf(request_.session());
+    command.code = static_cast<uint32_t>(outcome.code());
+    command.message = Message(outcome);
+    command.writes = std::move(payload);
     payload = txn::EncodeSessionCommand(command);
     command.writes.clear();
   }
-  txn::WriteSet latched;
-  std::optional<txn::GraphClear> clear;
-  std::shared_ptr<txn::Footprint> footprint;
-  // A large one lets others pass, but for those who would change what it has read.
-  std::optional<std::vector<txn::ReadPattern>> reads;
-  if (done.ok()) {
-    if (shard_.MayBePassed(payload.size())) reads = std::move(done->effect.reads);
-    if (reads && QR_MUTANT("reads-not-held-for-a-late-place")) reads->clear();
-    footprint = std::move(done->footprint);
-    latched = std::move(done->effect.writes);
-    clear = std::move(done->clear);
-  }
+  const replica::Place place = shard_.PlaceFor(payload.size());
+  std::optional<std::vector<txn::ReadPattern>> held_reads;
+  if (place == replica::Place::kWhenReady) held_reads = std::move(done.effect.reads);
+  if (held_reads && QR_MUTANT("reads-not-held-for-a-late-place")) held_reads->clear();
   Latches& latches = shard_.latches();
-  const MonotonicTime proposed = env_.clock().Now();
   uint64_t ticket = 0;
-  trace::Span span(resources_.tracer, TraceOf(request), "commit");
-  auto result = co_await Callback<StatusOr<replica::ProposalResult>>([&](auto applied) {
-    const auto place = reads ? replica::Place::kWhenReady : replica::Place::kAsProposed;
-    ticket = latches.Proposed(std::move(latched), std::move(clear), std::move(reads),
-                              std::move(footprint));
-    shard_.Propose(std::move(payload), std::move(applied), place);
+  auto applied = co_await Callback<StatusOr<replica::ProposalResult>>([&](auto on_applied) {
+    ticket = latches.Proposed(std::move(done.effect.writes), std::move(done.clear),
+                              std::move(held_reads), std::move(done.footprint));
+    shard_.Propose(std::move(payload), std::move(on_applied), place);
     if (QR_MUTANT("latch-released-when-proposed")) latches.Forget(ticket);
-    if (turn != nullptr) turn->End();
+    End();
   });
-  if (result.ok()) span.Set("quadraft.log_index", result->index.value());
-  span.End(result.status());
-  if (!result.ok()) {
-    metrics_.ProposalsFailed(result.status().code()).Add();
+  if (applied.ok()) {
+    latches.Applied(ticket, applied->index);
+  } else {
     latches.Forget(ticket);
-    evaluation_.Free(latches.TakeDropped());
-    co_return std::move(result).status();
   }
-  metrics_.commit_seconds.Observe(env_.clock().Now() - proposed);
-  latches.Applied(ticket, result->index);
   evaluation_.Free(latches.TakeDropped());
-  if (request.has_session()) {
-    QR_CO_ASSIGN_OR_RETURN(const txn::SessionResult outcome,
-                           txn::DecodeSessionResult(result->result));
-    co_return Sessions::ResponseOf(command, outcome);
+  if (!applied.ok()) co_return std::move(applied).status();
+  if (request_.has_session()) {
+    QR_CO_ASSIGN_OR_RETURN(const txn::SessionResult kept,
+                           txn::DecodeSessionResult(applied->result));
+    co_return Sessions::ResponseOf(command, kept);
   }
-  QR_CO_ASSIGN_OR_RETURN(const store::ApplyResult counts, store::DecodeApplyResult(result->result));
-  proto::MutationResponse response;
-  response.set_log_index(result->index.value());
-  response.set_inserted(counts.inserted);
-  response.set_deleted(counts.deleted);
-  co_return response;
+  QR_CO_ASSIGN_OR_RETURN(const store::ApplyResult counts,
+                         store::DecodeApplyResult(applied->result));
+  co_return CountsResponse(applied->index.value(), counts.inserted, counts.deleted);
+}
+
+void LatchedUpdate::Unpin() {
+  if (pinned_) shard_.latches().Unpin(*pinned_);
+  pinned_.reset();
+}
+
+void LatchedUpdate::End() {
+  Unpin();
+  if (turn_) turn_->End();
 }
 
 }  // namespace quadraft::node

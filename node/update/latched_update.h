@@ -1,54 +1,63 @@
-// An update on the leader of its shard, from the request to the answer: it is read, evaluated, proposed, and answered once it is applied.
+// An update on the leader of a cluster's only shard, and the commands of sessions with any number of
+// shards. The log index is the timestamp, so no oracle is needed. The shard's latches
+// (node/shard/latches.h) detect conflicts with the proposals that the evaluation has not seen.
 //
-//   UpdateProposals proposals(env, shard, remote, metrics, resources);
-//   StatusOr<proto::MutationResponse> response = co_await proposals.Run(request, deadline);
-//
-// Errors: Unavailable: this node does not lead; nothing was done. DeadlineExceeded: the outcome is unknown. The others as of Mutations.
+// An update that reads waits for its turn (node/shard/evaluation_turn.h). Plain data does not.
 #ifndef QUADRAFT_NODE_UPDATE_LATCHED_UPDATE_H_
 #define QUADRAFT_NODE_UPDATE_LATCHED_UPDATE_H_
 
-#include <memory>
+#include <optional>
 
-#include "core/base/task.h"
-#include "core/env/env.h"
-#include "core/proto/rpc.pb.h"
-#include "node/base/metrics.h"
-#include "node/query/query_resources.h"
-#include "node/query/remote.h"
+#include "node/shard/evaluation_turn.h"
 #include "node/shard/shard.h"
-#include "node/update/update_evaluation.h"
+#include "node/update/update_attempt.h"
 
 namespace quadraft::node {
 
-// Whether it is an update whose outcome a session keeps.
-bool InSession(const proto::MutationRequest& request);
-
-class UpdateProposals {
+class LatchedUpdate : public UpdateAttempt {
  public:
-  using Request = std::shared_ptr<const proto::MutationRequest>;
+  // `triple_terms_known` is shared by all updates, and is set once every member knows such terms.
+  LatchedUpdate(Env& env, Shard& shard, UpdateEvaluation& evaluation, PendingUpdate& update,
+                bool* triple_terms_known)
+      : env_(env),
+        shard_(shard),
+        evaluation_(evaluation),
+        update_(update),
+        request_(*update.request),
+        triple_terms_known_(*triple_terms_known) {}
 
-  UpdateProposals(Env& env, Shard& shard, Remote& remote, Metrics& metrics,
-                  const QueryResources& resources);
-
-  Task<StatusOr<proto::MutationResponse>> Run(Request request, MonotonicTime deadline);
-  std::string FreshBlankPrefix() { return evaluation_.FreshBlankPrefix(); }
+  std::optional<proto::MutationResponse> KnownAnswer() override;
+  Task<StatusOr<DatasetView>> Begin() override;
+  Task<StatusOr<Verdict>> Validate(const StatusOr<Evaluated>& result) override;
+  Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) override;
+  void End() override;
 
  private:
-  Task<StatusOr<proto::MutationResponse>> RunUpdate(Request request, MonotonicTime deadline);
-  // Of an update that reads nothing.
-  Task<StatusOr<proto::MutationResponse>> ProposeData(ChangePtr change, MonotonicTime deadline);
-  // Proposes at once, then ends `turn` (may be null), then waits for the entry to apply. An error in place of `done` is
-  // the answer, and is an entry when it is an outcome of an update in a session.
-  Task<StatusOr<proto::MutationResponse>> Propose(const proto::MutationRequest& request,
-                                                  StatusOr<Evaluated> done, EvaluationTurn* turn);
+  // Returns the newest format that the request needs, if some member might not know it.
+  std::optional<PayloadFormat> FormatNeeded() const;
+  Task<StatusOr<Verdict>> ValidateData(const StatusOr<Evaluated>& result);
+  Task<StatusOr<Verdict>> ValidateReads(const StatusOr<Evaluated>& result);
+  Task<Status> AwaitConflict(std::optional<uint64_t> conflict, const Evaluated& done);
+  // Waits until that ticket of the latches is settled, or until the deadline.
+  Task<void> AwaitTicket(uint64_t ticket);
+  bool Expired() const { return env_.clock().Now() >= update_.deadline; }
+  void Unpin();
 
   Env& env_;
   Shard& shard_;
-  Remote& remote_;
-  Metrics& metrics_;
-  const QueryResources& resources_;
-  UpdateEvaluation evaluation_;
-  bool triple_terms_known_ = false;  // By every member.
+  UpdateEvaluation& evaluation_;
+  PendingUpdate& update_;
+  const proto::MutationRequest& request_;
+  bool& triple_terms_known_;
+  bool members_asked_ = false;
+  // Empty for plain data.
+  std::optional<EvaluationTurn> turn_;
+  // What Begin saw: the leader's term, its changes of rights, and the index that it has pinned.
+  RaftTerm term_;
+  uint64_t record_changes_ = 0;
+  std::optional<LogIndex> pinned_;
+  // The index from which on a refusal that speaks of the data is as true as a query's answer.
+  std::optional<LogIndex> fresh_from_;
 };
 
 }  // namespace quadraft::node

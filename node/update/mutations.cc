@@ -1,23 +1,20 @@
 #include "node/update/mutations.h"
 
-#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "core/base/mutant.h"
-#include "node/auth/request_signer.h"
+#include "node/auth/write_rights.h"
 #include "node/base/traces.h"
 #include "node/shard/session_http.h"
-#include "node/update/update_dialect.h"
+#include "node/update/cross_shard_update.h"
+#include "node/update/latched_update.h"
+#include "node/update/shard_update.h"
+#include "node/update/update_parts.h"
+#include "node/update/update_text.h"
 
 namespace quadraft::node {
 namespace {
-
-constexpr size_t kLongBytes = 256u << 10;
-// A leader that handed over, or lost the lead over a long request, lives, and knows best what became of it.
-constexpr Duration kOldLeaderPatience = seconds(2);
-constexpr Duration kShortPatience = seconds(1);  // Of short requests: a leader that has died leaves no client waiting for long.
-constexpr uint32_t kForwardMarginMs =
-    50;  // The leader gives up this much earlier than the node that waits for it.
 
 // That this try did nothing is not the whole truth when an earlier one may yet be done.
 StatusOr<proto::MutationResponse> Answer(StatusOr<proto::MutationResponse> response, bool unknown) {
@@ -33,141 +30,209 @@ StatusOr<proto::MutationResponse> Answer(StatusOr<proto::MutationResponse> respo
   return DeadlineExceeded("the outcome is unknown: an earlier try of this node may have been done; now: ", now.message());
 }
 
+// Counts one update for as long as it is set.
+class Counted {
+ public:
+  explicit Counted(size_t* count) : count_(*count) {}
+  Counted(const Counted&) = delete;
+  ~Counted() { Set(false); }
+  void Set(bool on) {
+    if (std::exchange(on_, on) != on) count_ = on ? count_ + 1 : count_ - 1;
+  }
+
+ private:
+  size_t& count_;
+  bool on_ = false;
+};
+
 }  // namespace
 
-Mutations::Mutations(Env& env, NodeId self, Shard& shard, WideUpdates* wide, RpcEndpoint& rpc, Remote& remote, Metrics& metrics,
-                     TaskScope& tasks, const QueryResources& resources, bool sessions_known)
-    : env_(env),
-      self_(self),
-      shard_(shard),
-      rpc_(rpc),
-      metrics_(metrics),
-      tasks_(tasks),
-      wide_(wide),
-      resources_(resources),
-      calls_(env, rpc, tasks),
-      proposals_(env, shard, remote, metrics, resources) {
-  Handle(RpcMethod::kMutate);
-  if (!sessions_known) return;
-  Handle(RpcMethod::kMutateInSession);
-  Handle(RpcMethod::kMutateIf);
-  Handle(RpcMethod::kMutateBy);
-  Handle(RpcMethod::kMutateInDialect);
+Mutations::Mutations(Parts parts)
+    : parts_(parts),
+      evaluation_(parts.env, parts.shards, parts.remote, parts.resources),
+      forwarding_(parts.env, parts.shards, parts.rpc, parts.tasks, parts.resources, parts.sessions_known,
+                  [this](PendingUpdate& update) { return Serve(update); }),
+      pause_random_(parts.env.random("transaction/pause")) {}
+
+Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, MonotonicTime deadline, Duration leader_timeout,
+                                         std::function<bool()> client_gone) {
+  PendingUpdate update{.request = std::make_shared<const proto::MutationRequest>(std::move(request)),
+                       .deadline = deadline,
+                       .client_gone = std::move(client_gone)};
+  Status last;
+  // An earlier attempt may still commit. Only an update in a session is retried after that.
+  bool unknown = false;
+  MonotonicTime start = Now();
+  MonotonicTime leader_deadline = start + leader_timeout;
+  for (; !update.IsGivenUp(start) && start < leader_deadline; start = Now()) {
+    Response response = co_await Dispatch(update);
+    const bool open = InSession(*update.request) && absl::IsDeadlineExceeded(response.status());
+    const bool blindly = !response.ok() && !parts_.shards.system().leads() && QR_MUTANT("forward-retried-blindly");
+    if (!open && !blindly && !absl::IsUnavailable(response.status())) co_return Answer(std::move(response), unknown);
+    unknown |= open && !QR_MUTANT("session-retry-reported-as-failed");
+    last = response.status();
+    leader_deadline += Now() - start;
+    co_await Sleep(parts_.env.executor(), Shard::kLeaderPollInterval);
+  }
+  const std::string why = last.ok() ? "no leader is known" : Message(last);
+  if (unknown) co_return DeadlineExceeded("the outcome is unknown: ", why, "; send it again with the same sequence");
+  co_return Unavailable("nothing was done: ", why, "; retry, and check that a majority of the nodes runs");
 }
 
-void Mutations::Handle(RpcMethod method) {
-  rpc_.Handle(method, [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
-    proto::MutationRequest request;
-    if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-      return reply(DataLoss("the forwarded update could not be decoded; nothing was done"));
-    }
-    tasks_.Spawn([](Mutations& self, proto::MutationRequest request,
-                    RpcEndpoint::Reply reply) -> Task<void> {
-      const MonotonicTime deadline = self.env_.clock().Now() + milliseconds(request.timeout_ms());
-      Status signed_by = self.resources_.signer->Check(request);
-      if (!signed_by.ok()) {  // The cluster's key may be among what a new leader has not applied yet.
-        const auto fresh = co_await self.shard_.FreshIndex();
-        signed_by = fresh.ok() ? self.resources_.signer->Check(request) : fresh.status();
-      }
-      if (!signed_by.ok()) {
-        reply(std::move(signed_by));
-        co_return;
-      }
-      trace::Span span(self.resources_.tracer, TraceOf(request), "forwarded update", trace::SpanKind::kServer);
-      PassOn(span.context(), &request);
-      auto response = co_await self.RunHere(std::make_shared<const proto::MutationRequest>(std::move(request)), deadline);
-      span.End(response.status());
-      if (response.ok()) {
-        reply(response->SerializeAsString());
-      } else {
-        reply(std::move(response).status());
-      }
-    }(*this, std::move(request), std::move(reply)));
-  });
+// A witness has no data, so it sends every update to the system shard's leader, which routes it. The
+// sender of an update retries it.
+Task<Mutations::Response> Mutations::Serve(PendingUpdate& update) {
+  if (update.route == UpdateRoute::kSystemShard && NeedsRouting(*update.request)) co_return co_await Dispatch(update);
+  QR_CO_ASSIGN_OR_RETURN(Shard* const shard, ShardOf(update));
+  co_return co_await RunHere(update, *shard);
 }
 
-Task<StatusOr<proto::MutationResponse>> Mutations::Run(proto::MutationRequest from, MonotonicTime deadline, Duration patience,
-                                                         std::function<bool()> client_gone) {
-  const auto request = std::make_shared<const proto::MutationRequest>(std::move(from));
-  const bool witness = shard_.is_witness();
-  if (IsWide(*request) && !witness) co_return co_await wide_->Run(request, deadline, std::move(client_gone));
-  Status last = Unavailable("no leader is known");
-  bool unknown = false;  // A try of it that may yet be done. Only of an update in a session there is a next one then.
-  MonotonicTime patient_until = env_.clock().Now() + patience;
-  while (!Expired(deadline) && !Expired(patient_until) && !(client_gone && client_gone())) {
-    if (const std::optional<NodeId> leader = shard_.leader(); leader && !(witness && leader == self_)) {
-      const MonotonicTime start = env_.clock().Now();
-      StatusOr<proto::MutationResponse> response = last;
-      if (leader == self_) {
-        response = co_await proposals_.Run(request, deadline);
-      } else {
-        metrics_.updates_forwarded_total.Add();
-        response = co_await Forward(*leader, request, deadline);
-      }
-      const bool open = InSession(*request) && absl::IsDeadlineExceeded(response.status());
-      const bool blindly = leader != self_ && !response.ok() && QR_MUTANT("forward-retried-blindly");
-      if (!open && !blindly && !absl::IsUnavailable(response.status())) co_return Answer(std::move(response), unknown);
-      unknown |= open && !QR_MUTANT("session-retry-reported-as-failed");
-      last = response.status();
-      patient_until += env_.clock().Now() - start;
-    }
-    co_await Sleep(env_.executor(), Shard::kLeaderPollInterval);
-  }
-  if (unknown) co_return DeadlineExceeded("the outcome is unknown: ", last.message(), "; send it again with the same sequence");
-  co_return Unavailable("nothing was done: ", last.message(),
-                        "; retry, and check that a majority of the nodes runs");
+// The beginning and the end of a session concern the system shard alone.
+bool Mutations::NeedsRouting(const proto::MutationRequest& request) const {
+  return parts_.shards.several() && !parts_.shards.system().is_witness() && (!request.has_session() || InSession(request));
 }
 
-// The beginning and the end of sessions are the first shard's alone.
-bool Mutations::IsWide(const proto::MutationRequest& request) const {
-  return wide_ != nullptr && (!request.has_session() || InSession(request));
+Status Mutations::KeepPrepared(StatusOr<ChangePtr> change, PendingUpdate& update) {
+  if (!change.ok() && !(InSession(*update.request) && IsOutcome(change.status()))) return change.status();
+  update.change = std::move(change);
+  return OkStatus();
 }
 
-// With several shards only a witness forwards an update: it has no data to evaluate it with.
-Task<StatusOr<proto::MutationResponse>> Mutations::RunHere(Request request, MonotonicTime deadline) {
-  if (IsWide(*request)) co_return co_await wide_->Run(request, deadline, nullptr);
-  co_return co_await proposals_.Run(request, deadline);
+Task<Status> Mutations::Route(PendingUpdate& update) {
+  auto prepared = co_await evaluation_.Prepare(update.request, update.deadline);
+  QR_CO_RETURN_IF_ERROR(KeepPrepared(std::move(prepared), update));
+  update.route = UpdateRoute::kCrossShard;
+  // An update in a session waits for every open transaction, since one of them may be its copy.
+  update.read_set = WholeDataset();
+  if (InSession(*update.request)) co_return OkStatus();
+  const ChangePtr change = **update.change;
+  const auto read_set = std::make_shared<std::vector<txn::ReadPattern>>();
+  Closure find = [read_set, change] { *read_set = ReadSetOf(*change); };
+  co_await RunOverWriteSets(parts_.env.executor(), update.request->write_set().size(), std::move(find));
+  update.read_set = std::move(*read_set);
+  const std::optional<ShardRef> only = OnlyShardOf(*change, update.read_set, parts_.shards);
+  if (!only) co_return OkStatus();
+  update.route = UpdateRoute::kOneShard;
+  update.shard = *only;
+  // What the leader would refuse need not travel there.
+  co_return CheckPartSize(update.request->write_set(), parts_.transactions->options().part_bytes_max);
 }
 
-Task<StatusOr<proto::MutationResponse>> Mutations::Forward(NodeId leader, Request request, MonotonicTime deadline) {
-  if (request->has_by() && QR_MUTANT("update-without-its-principal")) {
-    auto nobodys = std::make_shared<proto::MutationRequest>(*request);
-    nobodys->clear_by();
-    request = std::move(nobodys);
+StatusOr<Shard*> Mutations::ShardOf(const PendingUpdate& update) const {
+  if (update.route == UpdateRoute::kOneShard) return parts_.shards.Find(update.shard);
+  return &parts_.shards.system();
+}
+
+Task<Mutations::Response> Mutations::Dispatch(PendingUpdate& update) {
+  if (!update.change && NeedsRouting(*update.request)) QR_CO_RETURN_IF_ERROR(co_await Route(update));
+  QR_CO_ASSIGN_OR_RETURN(Shard* const shard, ShardOf(update));
+  const bool coordinates = update.route == UpdateRoute::kCrossShard;
+  const std::optional<NodeId> executor = coordinates ? parts_.self : shard->leader();
+  const bool here = executor == parts_.self;
+  if (!executor || (here && shard->is_witness())) {
+    if (update.route == UpdateRoute::kOneShard) co_return Unavailable("shard ", update.shard.id, " has no leader now");
+    co_return Unavailable("no leader is known");
   }
-  const Duration left = deadline - env_.clock().Now();
-  const auto left_ms = static_cast<uint32_t>(std::max<int64_t>(left.count() / 1000000, 1));
-  trace::Span span(resources_.tracer, TraceOf(*request), "forward", trace::SpanKind::kClient);
-  span.Set("quadraft.leader", leader.value());
-  proto::MutationRequest of_this_try;
-  PassOn(span.context(), &of_this_try);
-  of_this_try.set_timeout_ms(left_ms > 2 * kForwardMarginMs ? left_ms - kForwardMarginMs : left_ms);
-  if (request->has_by()) {
-    std::string signature;
-    QR_CO_RETURN_IF_ERROR(co_await resources_.signer->Sign(*request, &signature, deadline));
-    of_this_try.mutable_by()->set_signature(std::move(signature));
-  }
-  std::string bytes = request->SerializeAsString() + of_this_try.SerializeAsString();  // Reads as one message.
-  // In a session it is sent to the next leader at once.
-  const Duration short_patience = InSession(*request) ? Duration(0) : kShortPatience;
-  const Duration patience = bytes.size() > kLongBytes ? kOldLeaderPatience : short_patience;
-  const RpcMethod method = request->has_dialect()     ? RpcMethod::kMutateInDialect
-                           : request->has_by()        ? RpcMethod::kMutateBy
-                           : request->has_condition() ? RpcMethod::kMutateIf
-                           : request->has_session() ? RpcMethod::kMutateInSession
-                                                    : RpcMethod::kMutate;
-  auto answer = co_await calls_.Call(shard_, leader, method, std::move(bytes), left, patience);
-  span.End(answer.status());
-  if (absl::IsUnimplemented(answer.status()) && request->has_condition()) {
-    co_return Annotate(answer.status(), StrCat("node ", leader, ", which leads, refused an update with If-Match or If-None-Match"));
-  }
-  if (!answer.ok()) co_return ExplainDialectRefusal(*request, leader, answer.status());
-  proto::MutationResponse response;
-  if (!response.ParseFromString(*answer)) {
-    co_return DeadlineExceeded("node ", leader,
-                               " sent an answer that could not be decoded; the outcome is unknown");
-  }
+  trace::Tracer* const tracer = update.route == UpdateRoute::kSystemShard ? nullptr : parts_.resources.tracer;
+  trace::Span span(tracer, TraceOf(*update.request), coordinates ? "transaction" : "update of one shard");
+  if (!here) parts_.metrics.updates_forwarded_total.Add();
+  Task<Response> attempt = here ? RunHere(update, *shard) : forwarding_.Forward(update, *shard, *executor);
+  Response response = co_await std::move(attempt);
+  span.End(response.status());
   co_return response;
+}
+
+std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shard& shard) {
+  Transactions* const transactions = parts_.transactions;
+  if (update.route == UpdateRoute::kSystemShard) {
+    return std::make_unique<LatchedUpdate>(parts_.env, shard, evaluation_, update, &triple_terms_known_);
+  }
+  if (update.route == UpdateRoute::kOneShard) {
+    const ShardUpdate::Parts parts{.env = parts_.env,
+                                   .system = parts_.shards.system(),
+                                   .shard = shard,
+                                   .leader = transactions->leader(update.shard.id),
+                                   .evaluation = evaluation_,
+                                   .part_bytes_max = transactions->options().part_bytes_max};
+    return std::make_unique<ShardUpdate>(parts, update);
+  }
+  const CrossShardUpdate::Parts parts{
+      .env = parts_.env, .shards = parts_.shards, .snapshots = parts_.snapshots, .transactions = *transactions, .random = pause_random_};
+  return std::make_unique<CrossShardUpdate>(parts, update);
+}
+
+Task<Mutations::Response> Mutations::RunHere(PendingUpdate& update, Shard& shard) {
+  const std::unique_ptr<UpdateAttempt> attempt = NewAttempt(update, shard);
+  if (auto known = attempt->KnownAnswer()) co_return *std::move(known);
+  if (!update.change) {
+    auto prepared = co_await evaluation_.Prepare(update.request, update.deadline);
+    QR_CO_RETURN_IF_ERROR(KeepPrepared(std::move(prepared), update));
+  }
+  Response response = co_await Execute(update, *attempt);
+  attempt->End();
+  // The rights that the next attempt finds may call for another preparation (Authorize).
+  if (!response.ok() && update.change->ok() && (**update.change)->clear) update.change.reset();
+  co_return response;
+}
+
+Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttempt& attempt) {
+  const StatusOr<ChangePtr>& change = *update.change;
+  const bool takes_long = change.ok() && !IsShortData(**change);
+  trace::Tracer* const tracer = parts_.resources.tracer;
+  const trace::Context traced = TraceOf(*update.request);
+  Metrics& metrics = parts_.metrics;
+  Counted evaluating(&evaluating_);
+  while (true) {
+    evaluating.Set(takes_long);
+    trace::Span evaluation(takes_long ? tracer : nullptr, traced, "evaluate");
+    QR_CO_ASSIGN_OR_RETURN(DatasetView dataset, co_await attempt.Begin());
+    if (auto known = attempt.KnownAnswer()) co_return *std::move(known);
+    StatusOr<DatasetView> allowed = change.ok() ? Authorize(**change, std::move(dataset)) : change.status();
+    StatusOr<Evaluated> result;
+    if (allowed.ok()) {
+      result = co_await evaluation_.Evaluate(*change, *std::move(allowed), update.deadline);
+    } else {
+      result = allowed.status();
+    }
+    evaluation.End(result.status());
+    QR_CO_ASSIGN_OR_RETURN(const UpdateAttempt::Verdict verdict, co_await attempt.Validate(result));
+    if (verdict == UpdateAttempt::Verdict::kConflict) metrics.update_conflicts_total.Add();
+    if (verdict != UpdateAttempt::Verdict::kValid) continue;
+    evaluating.Set(false);
+
+    QR_CO_RETURN_IF_ERROR(Admit(update, result));
+    const MonotonicTime begun = Now();
+    trace::Span commit(tracer, traced, "commit");
+    Response response = co_await attempt.Commit(std::move(result));
+    if (response.ok()) commit.Set("quadraft.log_index", uint64_t{response->log_index()});
+    commit.End(response.status());
+    if (response.ok()) {
+      metrics.commit_seconds.Observe(Now() - begun);
+    } else if (!absl::IsAborted(response.status())) {
+      metrics.ProposalsFailed(response.status().code()).Add();
+    } else if (!update.IsGivenUp(Now())) {
+      metrics.update_conflicts_total.Add();
+      continue;
+    }
+    co_return response;
+  }
+}
+
+StatusOr<DatasetView> Mutations::Authorize(const Change& change, DatasetView dataset) const {
+  QR_ASSIGN_OR_RETURN(Access::RightsPtr rights, parts_.resources.access->RightsFor(*change.request));
+  if (rights == nullptr) return dataset;
+  if (change.clear && !MayClear(rights)) return Unavailable("the user's rights have changed since the update was prepared");
+  if (dataset.view != nullptr) return RestrictTo(std::move(dataset), std::move(rights));
+  dataset.rights = std::move(rights);
+  return dataset;
+}
+
+// An error that is an outcome of an update in a session is committed, too.
+Status Mutations::Admit(const PendingUpdate& update, const StatusOr<Evaluated>& result) const {
+  if (!result.ok()) return InSession(*update.request) && IsOutcome(result.status()) ? OkStatus() : result.status();
+  if (result->effect.writes.inserts.empty() || !parts_.resources.check_room) return OkStatus();
+  if (update.route == UpdateRoute::kOneShard && QR_MUTANT("shard-update-ignores-full-disk")) return OkStatus();
+  return parts_.resources.check_room();
 }
 
 }  // namespace quadraft::node

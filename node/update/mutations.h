@@ -1,18 +1,24 @@
-// Every change to the data, from a client's request to its answer (docs/life_of_an_update.md). In a cluster with several shards
-// node/update/cross_shard_update.h does it, but for the beginning and end of sessions, which the first shard keeps. Else it goes to the node that leads the shard,
-// which evaluates and proposes it (node/update/latched_update.h); when that node leads no more, to the next one.
+// The one path of every change to the data, with any number of shards (docs/life_of_an_update.md):
 //
-//   proto::MutationRequest request; request.set_update("INSERT DATA { <a> <b> <c> }");
-//   StatusOr<proto::MutationResponse> r = co_await mutations.Run(std::move(request), deadline);
+//   1. prepare   parse, fetch LOAD and SERVICE (update_evaluation.h)
+//   2. route     choose the node and the kind of commit (update_attempt.h)
+//   3. forward   send it to the shard's leader, which goes on at step 1 (update_forwarding.h)
+//   4. evaluate  compute the write set with the user's rights, and again after a conflict
+//   5. admit     refuse new data while the disk is nearly full
+//   6. commit    by one of the three implementations of UpdateAttempt
+//   7. respond   retry if nothing was done, or if a session makes that safe
 //
-// Errors: Unavailable: nothing was done, no leader could be reached in time. DeadlineExceeded: the outcome is unknown.
-// InvalidArgument, Unimplemented: the update's text. ResourceExhausted: too much is under way; nothing was done.
-// FailedPrecondition: the request's condition does not hold. It is judged at the update's own place in the log, as if it were a
-// WHERE part: of two clients that name the same state only one changes it.
+// With one shard the route is known beforehand, so only the leader prepares.
 //
-// In a session (node/shard/sessions.h) a try whose outcome is unknown is followed by another one until the deadline: the log does the
-// update once. Whatever answer the client gets for good is an entry: an error that the evaluation gives as well, lest an earlier copy
-// that is still under way be done after it was refused. Responses carry a txn::SessionVerdict then.
+// Errors: Unavailable means that nothing was done, since no leader could be reached in time.
+// DeadlineExceeded means that the outcome is unknown. InvalidArgument and Unimplemented are about the
+// update's text. ResourceExhausted means that too much is under way, and nothing was done.
+// FailedPrecondition means that the request's condition does not hold. The condition is judged like
+// a WHERE part, so of two clients that name the same state only one changes it.
+//
+// In a session (node/shard/sessions.h), every final answer is an entry of the log, even an error of
+// the evaluation. Otherwise an earlier copy could still be done after the update was refused.
+// Responses then carry a txn::SessionVerdict.
 #ifndef QUADRAFT_NODE_UPDATE_MUTATIONS_H_
 #define QUADRAFT_NODE_UPDATE_MUTATIONS_H_
 
@@ -27,45 +33,68 @@
 #include "node/base/rpc.h"
 #include "node/query/query_resources.h"
 #include "node/query/remote.h"
-#include "node/shard/leader_call.h"
-#include "node/shard/shard.h"
-#include "node/update/cross_shard_update.h"
-#include "node/update/latched_update.h"
+#include "node/txn/read_snapshots.h"
+#include "node/txn/transactions.h"
+#include "node/update/update_attempt.h"
+#include "node/update/update_forwarding.h"
 
 namespace quadraft::node {
 
 class Mutations {
  public:
-  // `shard`: the first one, and all there is unless `wide` is given, which then does all updates. `sessions_known`: SessionOptions::known.
-  Mutations(Env& env, NodeId self, Shard& shard, WideUpdates* wide, RpcEndpoint& rpc, Remote& remote, Metrics& metrics,
-            TaskScope& tasks, const QueryResources& resources, bool sessions_known = true);
+  struct Parts {
+    Env& env;
+    NodeId self;
+    TaskScope& tasks;
+    Shards& shards;
+    ReadSnapshots& snapshots;
+    // Null in a cluster with one shard.
+    Transactions* transactions = nullptr;
+    RpcEndpoint& rpc;
+    Remote& remote;
+    Metrics& metrics;
+    const QueryResources& resources;
+    // SessionOptions::known.
+    bool sessions_known = true;
+  };
+  explicit Mutations(Parts parts);
 
-  // `patience`: how long to look for a leader, not counting time spent at work. `client_gone`: whether nobody waits for the answer any more.
-  Task<StatusOr<proto::MutationResponse>> Run(proto::MutationRequest request, MonotonicTime deadline, Duration patience,
+  // `leader_timeout` is how long to look for a leader, not counting time spent executing.
+  // `client_gone` returns true once nobody waits for the answer.
+  Task<StatusOr<proto::MutationResponse>> Run(proto::MutationRequest request, MonotonicTime deadline, Duration leader_timeout,
                                               std::function<bool()> client_gone = nullptr);
 
   // A prefix for blank node labels that no other request of any node ever gets.
-  std::string FreshBlankPrefix() { return proposals_.FreshBlankPrefix(); }
+  std::string FreshBlankPrefix() { return evaluation_.FreshBlankPrefix(); }
+  UpdateEvaluation& evaluation() { return evaluation_; }
+  // The updates that are being evaluated on this node or wait for that. Short data is not counted.
+  size_t evaluating() const { return evaluating_; }
 
  private:
-  using Request = std::shared_ptr<const proto::MutationRequest>;
+  using Response = StatusOr<proto::MutationResponse>;
 
-  void Handle(RpcMethod method);
-  bool IsWide(const proto::MutationRequest& request) const;
-  Task<StatusOr<proto::MutationResponse>> RunHere(Request request, MonotonicTime deadline);
-  Task<StatusOr<proto::MutationResponse>> Forward(NodeId leader, Request request, MonotonicTime deadline);
-  bool Expired(MonotonicTime deadline) const { return env_.clock().Now() >= deadline; }
+  Task<Response> Serve(PendingUpdate& update);
+  bool NeedsRouting(const proto::MutationRequest& request) const;
+  Task<Status> Route(PendingUpdate& update);
+  // Keeps what Prepare gave. An error is returned, unless it is an outcome for the update's session.
+  static Status KeepPrepared(StatusOr<ChangePtr> change, PendingUpdate& update);
+  // Makes one attempt, on this node or on the leader.
+  Task<Response> Dispatch(PendingUpdate& update);
+  StatusOr<Shard*> ShardOf(const PendingUpdate& update) const;
+  std::unique_ptr<UpdateAttempt> NewAttempt(PendingUpdate& update, Shard& shard);
+  Task<Response> RunHere(PendingUpdate& update, Shard& shard);
+  Task<Response> Execute(PendingUpdate& update, UpdateAttempt& attempt);
+  // Returns `dataset` with the rights of the update's user.
+  StatusOr<DatasetView> Authorize(const Change& change, DatasetView dataset) const;
+  Status Admit(const PendingUpdate& update, const StatusOr<Evaluated>& result) const;
+  MonotonicTime Now() const { return parts_.env.clock().Now(); }
 
-  Env& env_;
-  const NodeId self_;
-  Shard& shard_;
-  RpcEndpoint& rpc_;
-  Metrics& metrics_;
-  TaskScope& tasks_;
-  WideUpdates* const wide_;
-  const QueryResources& resources_;
-  LeaderCalls calls_;
-  UpdateProposals proposals_;
+  const Parts parts_;
+  UpdateEvaluation evaluation_;
+  UpdateForwarding forwarding_;
+  Random& pause_random_;
+  bool triple_terms_known_ = false;
+  size_t evaluating_ = 0;
 };
 
 }  // namespace quadraft::node

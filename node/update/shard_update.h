@@ -1,64 +1,49 @@
-// Updates that touch one shard of several. The shard's leader evaluates them at the latest state,
-// checks with ShardLeader::Holds that the result is still valid, and logs one entry with a
-// timestamp from the oracle.
-//
-//   if (const auto shard = updates.OneShardOf(*change, ReadSetOf(*change)))   // On any node.
-//     response = co_await updates.Run(*shard, change, deadline);
-//
-// Unavailable, Aborted, ResourceExhausted: nothing was done. DeadlineExceeded: the outcome is unknown.
+// An update of one shard among several, on that shard's leader. It is evaluated at the latest state,
+// ShardLeader::Holds detects conflicts, and one entry commits it at a timestamp from the oracle.
 #ifndef QUADRAFT_NODE_UPDATE_SHARD_UPDATE_H_
 #define QUADRAFT_NODE_UPDATE_SHARD_UPDATE_H_
 
 #include <memory>
 #include <optional>
-#include <string_view>
 #include <vector>
 
-#include "core/base/task.h"
-#include "core/env/env.h"
-#include "core/proto/rpc.pb.h"
-#include "node/base/metrics.h"
-#include "node/base/rpc.h"
-#include "node/shard/leader_call.h"
-#include "node/shard/shards.h"
-#include "node/txn/transactions.h"
-#include "node/update/update_evaluation.h"
+#include "node/txn/shard_leader.h"
+#include "node/update/update_attempt.h"
 
 namespace quadraft::node {
 
-class ShardUpdates {
+// Returns the only shard that the change reads and writes. Returns nullopt if there are more, or if
+// the change needs a transaction because it has a session or a condition, or empties graphs.
+std::optional<ShardRef> OnlyShardOf(const Change& change,
+                                    const std::vector<txn::ReadPattern>& read_set,
+                                    const Shards& shards);
+
+class ShardUpdate : public UpdateAttempt {
  public:
-  using Request = std::shared_ptr<const proto::MutationRequest>;
+  struct Parts {
+    Env& env;
+    Shard& system;
+    Shard& shard;
+    ShardLeader& leader;
+    UpdateEvaluation& evaluation;
+    size_t part_bytes_max = 0;
+  };
+  ShardUpdate(Parts parts, PendingUpdate& update);
 
-  ShardUpdates(Env& env, NodeId self, Shards& shards, Transactions& transactions, RpcEndpoint& rpc,
-               TaskScope& tasks, Metrics& metrics, UpdateEvaluation& evaluation,
-               const QueryResources& resources);
-
-  // The only shard that the update reads and writes. nullopt: there are more; or it needs what only the other way has (sessions, conditions,
-  // emptied graphs).
-  std::optional<size_t> OneShardOf(const Change& change,
-                                   const std::vector<txn::ReadPattern>& read_set) const;
-  Task<StatusOr<proto::MutationResponse>> Run(size_t shard, ChangePtr change,
-                                              MonotonicTime deadline);
+  std::optional<proto::MutationResponse> KnownAnswer() override { return std::nullopt; }
+  Task<StatusOr<DatasetView>> Begin() override;
+  Task<StatusOr<Verdict>> Validate(const StatusOr<Evaluated>& result) override;
+  Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) override;
 
  private:
-  void OnRequest(std::string_view bytes, RpcEndpoint::Reply reply);
-  Task<StatusOr<proto::MutationResponse>> RunHere(size_t shard, ChangePtr change,
-                                                  MonotonicTime deadline);
-  // Checks the limits and logs `done`. Call it in the turn in which ShardLeader::Holds was true.
-  Task<StatusOr<proto::MutationResponse>> Commit(ShardLeader& leader,
-                                                 std::shared_ptr<const txn::Footprint> locks,
-                                                 Evaluated done, MonotonicTime deadline);
+  // Returns true while the update still yields to transactions that are starving.
+  bool GivesWay() const { return parts_.env.clock().Now() < gives_way_until_; }
 
-  Env& env_;
-  const NodeId self_;
-  Shards& shards_;
-  Transactions& transactions_;
-  TaskScope& tasks_;
-  Metrics& metrics_;
-  UpdateEvaluation& evaluation_;
-  const QueryResources& resources_;
-  LeaderCalls calls_;
+  const Parts parts_;
+  PendingUpdate& update_;
+  const MonotonicTime gives_way_until_;
+  ShardLeader::Since since_;
+  std::shared_ptr<const txn::Footprint> locks_;
 };
 
 }  // namespace quadraft::node

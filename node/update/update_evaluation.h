@@ -1,10 +1,8 @@
-// What an update does to a shard, worked out by the shard's leader: from the request to the quads that its entry will insert and delete.
+// The steps of an update that are the same wherever it commits: preparing the request, and
+// evaluating it to the quads that it inserts and deletes.
 //
-//   UpdateEvaluation evaluation(env, shard, metrics, resources);
-//   StatusOr<Evaluated> done = co_await evaluation.EvaluateUntilFree(change, deadline);   // Propose it before anything else runs.
-//
-// Whatever takes long runs on a worker, at a view of the state. Meanwhile others may change what the update has read; the shard's latches
-// know that, and it is evaluated again.
+//   QR_CO_ASSIGN_OR_RETURN(ChangePtr change, co_await evaluation.Prepare(request, deadline));
+//   StatusOr<Evaluated> done = co_await evaluation.Evaluate(change, dataset, deadline);
 #ifndef QUADRAFT_NODE_UPDATE_UPDATE_EVALUATION_H_
 #define QUADRAFT_NODE_UPDATE_UPDATE_EVALUATION_H_
 
@@ -19,25 +17,26 @@
 #include "core/proto/rpc.pb.h"
 #include "core/txn/clear.h"
 #include "core/txn/write_set.h"
-#include "node/base/metrics.h"
 #include "node/query/query_resources.h"
+#include "node/query/remote.h"
 #include "node/shard/content_tag.h"
-#include "node/shard/evaluation_turn.h"
-#include "node/shard/shard.h"
+#include "node/shard/shards.h"
 #include "sparql/engine.h"
 
 namespace quadraft::node {
 
-// What an update does, with the bytes of its write set: making those takes as long as anything on the loop may.
 struct Evaluated {
   sparql::UpdateEffect effect;
+  // The payload for the log. It is made with the effect, because that can take long.
   std::string encoded;
-  std::optional<txn::GraphClear> clear;       // Before those writes; in `encoded`, too.
-  std::shared_ptr<txn::Footprint> footprint;  // Of `clear` and the writes, when these are many.
+  // The graphs that are emptied before the writes. `encoded` includes this.
+  std::optional<txn::GraphClear> clear;
+  // The hashes of `clear` and the writes. It is null if the writes are few.
+  std::shared_ptr<txn::Footprint> footprint;
 };
 
-// What is to be evaluated: graphs are emptied, then comes `update`, then what the request's write set inserts. Shared with workers,
-// which may outlive the flow that waits for them.
+// A prepared update. It empties the graphs of `clear`, does `update`, and then inserts the request's
+// write set. Workers share it, since they may outlive the flow that waits for them.
 struct Change {
   std::shared_ptr<const proto::MutationRequest> request;
   std::optional<txn::GraphClear> clear;
@@ -47,53 +46,45 @@ struct Change {
 };
 using ChangePtr = std::shared_ptr<const Change>;
 
-// What the change does to `content`, whose parts others may use meanwhile. FailedPrecondition: its condition does not hold there.
-bool IsShortData(const Change& change);  // Not worth a switch between threads.
-// PermissionDenied: whoever `content` was read for may not write what the change writes.
-StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& content,
+// Returns true for plain data that is small enough to evaluate on the event loop.
+bool IsShortData(const Change& change);
+// Returns false if EvaluateChange needs no view, as for a write set that came ready.
+bool ReadsDataset(const Change& change);
+
+// Returns what the change does to `dataset`. Any thread may call it. The error is FailedPrecondition
+// if the request's condition does not hold, and PermissionDenied if the rights of `dataset` do not
+// cover the writes.
+StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& dataset,
                                    std::string_view blank_prefix,
                                    const sparql::QueryLimits& limits);
 
+// Runs `work` over write sets of `bytes` in all, on a worker if it would hold up the event loop. The
+// closure must own what it touches.
+Task<void> RunOverWriteSets(Executor& executor, size_t bytes, Closure work);
+
 class UpdateEvaluation {
  public:
-  UpdateEvaluation(Env& env, Shard& shard, Metrics& metrics, const QueryResources& resources);
+  UpdateEvaluation(Env& env, Shards& shards, Remote& remote, const QueryResources& resources);
 
-  // A prefix for blank node labels that no other request of any node ever gets.
+  // Parses the request, fetches what its LOAD and SERVICE name, and takes a leading CLEAR or DROP
+  // off it (clear_update.h). None of this depends on the data.
+  Task<StatusOr<ChangePtr>> Prepare(std::shared_ptr<const proto::MutationRequest> request,
+                                    MonotonicTime deadline);
+  // As EvaluateChange, on a worker unless the change is short data. Aborted means that the WHERE
+  // part did not finish in time.
+  Task<StatusOr<Evaluated>> Evaluate(ChangePtr change, DatasetView dataset, MonotonicTime deadline);
+
+  // Returns a prefix for blank node labels that no other request of any node ever gets.
   std::string FreshBlankPrefix();
-  // With bounds and a random seed of its own.
+  // Returns the node's limits for one evaluation, with a random seed of its own.
   sparql::QueryLimits Limits(MonotonicTime deadline);
-
-  // What `change` does when its update reads nothing; a large one is worked out off the loop.
-  Task<StatusOr<Evaluated>> EvaluateData(ChangePtr change, MonotonicTime deadline);
-  // What `change` does to `content`; on a worker, unless it is short plain data. Aborted: its WHERE part took too long.
-  Task<StatusOr<Evaluated>> EvaluateAt(ChangePtr change, DatasetView content,
-                                       MonotonicTime deadline);
-  // An effect that holds for the log as it is now: propose it before anything else runs, then end `turn`, as after an error. Aborted: others
-  // kept changing what it reads. ResourceExhausted: too many wait for a turn.
-  Task<StatusOr<Evaluated>> EvaluateUntilFree(ChangePtr change, EvaluationTurn& turn,
-                                              MonotonicTime deadline);
-  // Ends with OK once no large update relies on what `done` changes: propose it before anything else runs. Aborted: not by `deadline`.
-  Task<Status> WaitForReaders(const Evaluated& done, MonotonicTime deadline);
-  // Of a change without an update and without a write set, as the commands of sessions are.
-  static StatusOr<Evaluated> Nothing(std::shared_ptr<const proto::MutationRequest> request);
   // Destroys large write sets on a worker.
   void Free(std::vector<txn::WriteSet> large);
 
  private:
-  Task<StatusOr<Evaluated>> Aside(absl::AnyInvocable<StatusOr<Evaluated>()> work);  // By a worker.
-  // The latest state, as far as whoever sends the change may read it.
-  StatusOr<DatasetView> ContentFor(const Change& change);
-  Task<StatusOr<Evaluated>> Evaluate(ChangePtr change, MonotonicTime deadline);
-  Task<StatusOr<Evaluated>> EvaluateAside(ChangePtr change, DatasetView content,
-                                          MonotonicTime deadline);
-  Task<void> WaitFor(
-      uint64_t ticket,
-      MonotonicTime deadline);  // Of the latches: until it is settled, or `deadline`.
-  bool Expired(MonotonicTime deadline) const { return env_.clock().Now() >= deadline; }
-
   Env& env_;
-  Shard& shard_;
-  Metrics& metrics_;
+  Shards& shards_;
+  Remote& remote_;
   const QueryResources& resources_;
   Random& blank_random_;
   Random& query_random_;

@@ -72,7 +72,7 @@ Status Try(const store::GraphState& state) {
 Status BackupChecker::AtEnd() {
   for (const NodeId id : cluster_->Intact()) {
     node::Node* const node = cluster_->node(id);
-    if (node == nullptr || node->replicas().raft(node::kDataGroup).IsWitness()) continue;
+    if (node == nullptr || node->replicas().raft(node::kSystemGroup).IsWitness()) continue;
     const Status same = Try(node->state());
     return same.ok() ? same : Internal("backups: of node ", id, ": ", Message(same));
   }

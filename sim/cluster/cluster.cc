@@ -129,7 +129,7 @@ NodeId Cluster::Leader() const {
   for (const NodeId id : servers_.all()) {
     node::Node* const candidate = node(id);
     if (candidate == nullptr || process(id).lost_disk()) continue;
-    const raft::Raft& raft = candidate->replicas().raft(node::kDataGroup);
+    const raft::Raft& raft = candidate->replicas().raft(node::kSystemGroup);
     if (raft.role() != raft::Role::kLeader || raft.term() < highest) continue;
     leader = id;
     highest = raft.term();
@@ -140,7 +140,7 @@ NodeId Cluster::Leader() const {
 const raft::Raft* Cluster::RaftOf(NodeId id, GroupId group) const {
   node::Node* const server = IsServer(id) ? node(id) : nullptr;
   if (server == nullptr || server->replicas().waiting() || process(id).lost_disk()) return nullptr;
-  if (group != node::kDataGroup && server->shards().size() != shards()) return nullptr;
+  if (group != node::kSystemGroup && server->shards().size() != shards()) return nullptr;
   return &server->replicas().raft(group);
 }
 

@@ -102,11 +102,11 @@ struct DamagedRun {
     const NodeId leader = cluster.Leader();
     if (found == nullptr || leader == NodeId{}) return false;
     const auto& group = found->replicas();
-    return !group.raft(node::kDataGroup).repairing() &&
+    return !group.raft(node::kSystemGroup).repairing() &&
            world.RunUntilTrue(
                [&] {
-                 return group.applied_index(node::kDataGroup) ==
-                        cluster.node(leader)->replicas().last_index(node::kDataGroup);
+                 return group.applied_index(node::kSystemGroup) ==
+                        cluster.node(leader)->replicas().last_index(node::kSystemGroup);
                },
                seconds(2)) &&
            found->state().content_digest() == cluster.node(leader)->state().content_digest();

@@ -140,7 +140,7 @@ void ClusterScenario::AddRaftChecker(GroupId group, const node::Node* founder) {
 
 Status ClusterScenario::AddCheckers(node::Node* founder, oracle::Dataset data) {
   const auto raft_of = [this](NodeId id) { return RaftOf(id); };
-  AddRaftChecker(node::kDataGroup, founder);
+  AddRaftChecker(node::kSystemGroup, founder);
   if (several()) {
     AddShardCheckers(founder, std::move(data));
     return OkStatus();
@@ -162,7 +162,7 @@ Status ClusterScenario::AddCheckers(node::Node* founder, oracle::Dataset data) {
 
 void ClusterScenario::AddShardCheckers(node::Node* founder, oracle::Dataset data) {
   // The first group has a checker already; the second has the map, and each shard but the first one more.
-  std::vector<GroupId> groups = {node::kDataGroup};
+  std::vector<GroupId> groups = {node::kSystemGroup};
   for (uint64_t group = 2; group < 2 + cluster_.shards(); ++group) {
     if (group > 2) groups.push_back(GroupId{group});
     AddRaftChecker(GroupId{group}, founder);
@@ -188,7 +188,7 @@ void ClusterScenario::SetSessions(ClientOptions* options) const {
       settings_["session.max"] >= kSessionsPlain && settings_["session.timeout-ms"] >= kSessionTimeoutPlain;
 }
 
-const raft::Raft* ClusterScenario::RaftOf(NodeId id) const { return cluster_.RaftOf(id, node::kDataGroup); }
+const raft::Raft* ClusterScenario::RaftOf(NodeId id) const { return cluster_.RaftOf(id, node::kSystemGroup); }
 
 bool ClusterScenario::GroupsAgree() const {
   if (!several()) return true;
@@ -233,18 +233,18 @@ bool ClusterScenario::IsCommitting(NodeId id) const {
 
 bool ClusterScenario::Command(NodeId id, ServerCommand command) {
   node::Node* const node = cluster_.node(id);
-  return node != nullptr && RunCommand(node->replicas(), node::kDataGroup, command);
+  return node != nullptr && RunCommand(node->replicas(), node::kSystemGroup, command);
 }
 
 bool ClusterScenario::ChangeMembers(NodeId id, Random& random, MemberStep step) {
   node::Node* const node = cluster_.node(id);
   return node != nullptr &&
-         sim::ChangeMembers(node->replicas(), node::kDataGroup, cluster_.ids(), random, step);
+         sim::ChangeMembers(node->replicas(), node::kSystemGroup, cluster_.ids(), random, step);
 }
 
 bool ClusterScenario::Replace(NodeId leader, NodeId lost, NodeId spare) {
   node::Node* const node = cluster_.node(leader);
-  return node != nullptr && ReplaceMember(node->replicas(), node::kDataGroup, lost, spare) &&
+  return node != nullptr && ReplaceMember(node->replicas(), node::kSystemGroup, lost, spare) &&
          (!several() || node->same_members().AllAreSame());
 }
 

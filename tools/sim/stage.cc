@@ -188,7 +188,7 @@ bool Stage::SomebodyLeadsMost() {
     const NodeId id{static_cast<uint64_t>(i)};
     const node::Node* const program = cluster_->node(id);
     if (program == nullptr || cluster_->world().process(id).paused() ||
-        !program->replicas().is_leader(node::kDataGroup))
+        !program->replicas().is_leader(node::kSystemGroup))
       continue;
     int reached = 0;
     for (int j = 1; j <= beginning_.nodes; ++j) {
@@ -328,7 +328,7 @@ std::string Stage::Json() {
                                   : process.running() ? "up"
                                                       : "down"}};
     if (node::Node* const program = cluster_->node(id); program != nullptr) {
-      const replica::GroupStatus status = program->replicas().status(node::kDataGroup);
+      const replica::GroupStatus status = program->replicas().status(node::kSystemGroup);
       row.update({{"role", raft::RoleName(status.role)},
                   {"term", status.term.value()},
                   {"leader", status.leader.value()},

@@ -1,0 +1,68 @@
+#include "node/txn/read_snapshots.h"
+
+#include <algorithm>
+
+#include "core/base/mutant.h"
+
+namespace quadraft::node {
+
+Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
+  const sparql::Consistency consistency = request.freshness.consistency;
+  // A witness has nothing, however little is asked for. Its read barrier says so.
+  const bool witness = !has_data();
+  const bool local = consistency == sparql::Consistency::kLocal && !witness;
+  if (local && caught_up_) {
+    if (!caught_up_()) {
+      co_return Unavailable(
+          "this node is joining, and does not have the cluster's data yet; retry, or ask another "
+          "node");
+    }
+    caught_up_ = nullptr;
+  }
+  if (cross_shard_ == nullptr || witness) {
+    if (!local && !QR_MUTANT("read-without-barrier"))
+      QR_CO_RETURN_IF_ERROR(co_await AwaitSystemShard(request));
+    const store::GraphState& state = shards_.system().state();
+    co_return ReadSnapshot{.at = state.newest(), .dataset = DatasetView::Of(state)};
+  }
+  if (local) co_return cross_shard_->Local(request.read_set);
+  MonotonicTime until = request.deadline;
+  if (request.retry_timeout) until = std::min(until, env_.clock().Now() + *request.retry_timeout);
+  if (consistency == sparql::Consistency::kBounded) {
+    co_return co_await cross_shard_->TakeRecent(std::move(request.read_set),
+                                                request.freshness.bound, until);
+  }
+  co_return co_await cross_shard_->Take(std::move(request.read_set), until);
+}
+
+Task<Status> ReadSnapshots::AwaitAccounts(ReadRequest request) {
+  // With one shard, accounts and quads are applied together.
+  if (cross_shard_ == nullptr || request.freshness.consistency == sparql::Consistency::kLocal)
+    co_return OkStatus();
+  request.freshness = Freshness();
+  co_return co_await AwaitSystemShard(request);
+}
+
+Task<Status> ReadSnapshots::AwaitSystemShard(const ReadRequest& request) {
+  const auto wakeup = request.wakeup != nullptr ? request.wakeup : std::make_shared<Wakeup>(env_);
+  const auto barrier = std::make_shared<std::optional<Status>>();
+  const auto done = [barrier, wakeup](Status status) {
+    *barrier = std::move(status);
+    wakeup->Wake();
+  };
+  if (request.freshness.consistency == sparql::Consistency::kBounded) {
+    shards_.system().ReadStale(request.freshness.bound, done, request.deadline);
+  } else {
+    shards_.system().ReadBarrier(done, request.deadline);
+  }
+  while (!barrier->has_value()) {
+    if (request.cancelled != nullptr && request.cancelled->load())
+      co_return absl::CancelledError("the read was cancelled");
+    if (env_.clock().Now() > request.deadline)
+      co_return Unavailable("no answer of the other nodes came within the request's time");
+    co_await wakeup->Until(Past(request.deadline));
+  }
+  co_return **barrier;
+}
+
+}  // namespace quadraft::node

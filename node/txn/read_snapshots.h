@@ -1,0 +1,85 @@
+// The one source of views of the dataset, for queries, updates of several shards, and backups.
+//
+//   ReadRequest read{.read_set = WholeDataset(), .deadline = deadline};
+//   QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot snapshot, co_await snapshots.Take(std::move(read)));
+//
+// With one shard a snapshot is the latest state behind a read barrier. With several it is the state
+// of all shards at one timestamp (cross_shard_snapshots.h). Use it on the event loop only.
+#ifndef QUADRAFT_NODE_TXN_READ_SNAPSHOTS_H_
+#define QUADRAFT_NODE_TXN_READ_SNAPSHOTS_H_
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "node/base/wakeup.h"
+#include "node/shard/shards.h"
+#include "node/txn/cross_shard_snapshots.h"
+#include "sparql/protocol/protocol.h"
+
+namespace quadraft::node {
+
+// How far a snapshot may be behind what is committed.
+struct Freshness {
+  sparql::Consistency consistency = sparql::Consistency::kLinearizable;
+  // The greatest age that kBounded allows.
+  Duration bound{0};
+  static Freshness Of(const sparql::RequestOptions& options) {
+    return {options.consistency, milliseconds(options.max_staleness_ms)};
+  }
+};
+
+// Returns the read set that covers every quad.
+inline std::vector<txn::ReadPattern> WholeDataset() { return {{}}; }
+
+struct ReadRequest {
+  // Every quad that the reader looks at must match one of these. Other quads may be of any age.
+  std::vector<txn::ReadPattern> read_set;
+  Freshness freshness;
+  MonotonicTime deadline = MonotonicTime::max();
+  // How long to go on asking shards that cannot answer, if that is less than the deadline leaves.
+  std::optional<Duration> retry_timeout;
+  // A reader that can be cancelled sets this flag and then calls Wake. Both may be null.
+  const std::atomic<bool>* cancelled = nullptr;
+  std::shared_ptr<Wakeup> wakeup;
+};
+
+class ReadSnapshots {
+ public:
+  // `cross_shard` is null in a cluster with one shard.
+  ReadSnapshots(Env& env, Shards& shards, CrossShardSnapshots* cross_shard)
+      : env_(env), shards_(shards), cross_shard_(cross_shard) {}
+
+  // Returns Unavailable if no snapshot as fresh as that can be had in time, and on a witness.
+  Task<StatusOr<ReadSnapshot>> Take(ReadRequest request);
+  // Waits until this node's accounts are no older than the data of a snapshot that Take has
+  // returned for a request with the same freshness.
+  Task<Status> AwaitAccounts(ReadRequest request);
+
+  // Returns false if Take ignores the read set, so that a caller need not compute it.
+  bool uses_read_set() const { return cross_shard_ != nullptr; }
+  bool has_data() const { return !shards_.system().is_witness(); }
+  // Returns how many bounded reads of several shards asked no other node.
+  uint64_t reused() const { return cross_shard_ != nullptr ? cross_shard_->reused() : 0; }
+
+  // Refuses local reads until `caught_up` has returned true. A node that has just joined may have
+  // data and still lack the cluster's settings and rights.
+  void RefuseLocalReadsUntil(std::function<bool()> caught_up) { caught_up_ = std::move(caught_up); }
+
+ private:
+  Task<Status> AwaitSystemShard(const ReadRequest& request);
+
+  Env& env_;
+  Shards& shards_;
+  CrossShardSnapshots* const cross_shard_;
+  std::function<bool()> caught_up_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_TXN_READ_SNAPSHOTS_H_

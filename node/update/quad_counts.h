@@ -1,0 +1,27 @@
+// Counts the quads that an update changes before it is applied. A transaction needs the counts for
+// its answer, and a dry run has nothing else.
+#ifndef QUADRAFT_NODE_UPDATE_QUAD_COUNTS_H_
+#define QUADRAFT_NODE_UPDATE_QUAD_COUNTS_H_
+
+#include <cstdint>
+
+#include "node/update/update_evaluation.h"
+#include "store/read/read_view.h"
+
+namespace quadraft::node {
+
+struct QuadCounts {
+  // The quads that the view lacks and the update inserts.
+  uint64_t inserted = 0;
+  // The quads that the view has and the update deletes without inserting them.
+  uint64_t deleted = 0;
+};
+
+// Counts as the state does when it applies the update (store/state/write_set_applier.h). It stops
+// with an error when `limits` say so.
+StatusOr<QuadCounts> CountChanges(const Evaluated& evaluated, const store::ReadView& view,
+                                  const sparql::QueryLimits& limits);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_UPDATE_QUAD_COUNTS_H_

@@ -1,0 +1,111 @@
+// What differs between the ways of doing an update: conflict detection and the commit. Mutations
+// (mutations.h) drives an attempt through these steps, and does everything else itself.
+//
+//   do {
+//     dataset = co_await attempt.Begin();
+//     result = evaluate the update at dataset;
+//   } while (co_await attempt.Validate(result) != Verdict::kValid);
+//   response = co_await attempt.Commit(std::move(result));   // In the same turn as Validate.
+//   attempt.End();                                           // Also after an error.
+//
+// latched_update.h, shard_update.h and cross_shard_update.h have the three implementations.
+#ifndef QUADRAFT_NODE_UPDATE_UPDATE_ATTEMPT_H_
+#define QUADRAFT_NODE_UPDATE_UPDATE_ATTEMPT_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "core/proto/rpc.pb.h"
+#include "node/shard/shards.h"
+#include "node/update/update_evaluation.h"
+
+namespace quadraft::node {
+
+enum class UpdateRoute : uint8_t {
+  // The leader of the system shard does the update. This is the route of every update in a cluster
+  // with one shard, of the commands of sessions, and of all that a witness receives.
+  kSystemShard,
+  // The leader of one shard among several does the update.
+  kOneShard,
+  // This node coordinates a transaction.
+  kCrossShard,
+};
+
+// An update on its way, with all that outlives one attempt.
+struct PendingUpdate {
+  std::shared_ptr<const proto::MutationRequest> request;
+  MonotonicTime deadline;
+  // Returns true once nobody waits for the answer. May be null.
+  std::function<bool()> client_gone;
+
+  // Empty until the update is prepared. An error here is an outcome that its session has to keep.
+  std::optional<StatusOr<ChangePtr>> change;
+  UpdateRoute route = UpdateRoute::kSystemShard;
+  // The shard of the route kOneShard.
+  ShardRef shard;
+  // What an update of the route kCrossShard may read.
+  std::vector<txn::ReadPattern> read_set;
+  // The timestamp of its first snapshot, which is its age in a conflict of transactions.
+  Timestamp first_snapshot;
+
+  bool IsGivenUp(MonotonicTime now) const {
+    return now >= deadline || (client_gone && client_gone());
+  }
+};
+
+class UpdateAttempt {
+ public:
+  enum class Verdict : uint8_t {
+    kValid,
+    // Another update has changed what this one read, or is about to. Evaluate again.
+    kConflict,
+    // The attempt had to wait for something else. Evaluate again.
+    kAgain,
+  };
+
+  virtual ~UpdateAttempt() = default;
+
+  // Returns the answer that the update's session has for it already, as far as that can be known
+  // now. It is asked before the update is prepared, and after each Begin.
+  virtual std::optional<proto::MutationResponse> KnownAnswer() = 0;
+  // Returns the data at which to evaluate the prepared update. This node's accounts are then
+  // current. The view may be null if the change does not read (ReadsDataset).
+  virtual Task<StatusOr<DatasetView>> Begin() = 0;
+  // Decides whether `result`, which may be an error, still holds. It waits for what is in the way
+  // before it says no. Aborted means that the deadline came first.
+  virtual Task<StatusOr<Verdict>> Validate(const StatusOr<Evaluated>& result) = 0;
+  // Commits `result`. An error in its place is an outcome for the update's session. Aborted means
+  // that the commit lost a conflict and did nothing, so the attempt may begin again.
+  virtual Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) = 0;
+  // Releases what the attempt still holds. It is no destructor, because a node that crashes
+  // destroys its flows and must not wake others then.
+  virtual void End() {}
+};
+
+// Returns true for an update whose outcome a session keeps.
+inline bool InSession(const proto::MutationRequest& request) {
+  return request.session().kind() == proto::SessionRequest::UPDATE;
+}
+
+// Returns the response to an update outside a session.
+inline proto::MutationResponse CountsResponse(uint64_t log_index, uint64_t inserted,
+                                              uint64_t deleted) {
+  proto::MutationResponse response;
+  response.set_log_index(log_index);
+  response.set_inserted(inserted);
+  response.set_deleted(deleted);
+  return response;
+}
+
+inline Status TooManyConflicts() {
+  return Aborted("nothing was done: other updates kept changing what this one reads; retry");
+}
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_UPDATE_UPDATE_ATTEMPT_H_

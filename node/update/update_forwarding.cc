@@ -1,0 +1,153 @@
+#include "node/update/update_forwarding.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/base/mutant.h"
+#include "node/auth/request_signer.h"
+#include "node/base/traces.h"
+#include "node/update/update_dialect.h"
+
+namespace quadraft::node {
+namespace {
+
+// A former leader knows best what became of an update, so the sender waits a little for its answer.
+// A long request may itself have cost the leadership, and that node is then still alive.
+constexpr size_t kLongBytes = 256u << 10;
+constexpr Duration kFormerLeaderTimeoutLong = seconds(2);
+constexpr Duration kFormerLeaderTimeout = seconds(1);
+// The leader gives up this much earlier than the node that waits for it.
+constexpr uint32_t kForwardMarginMs = 50;
+
+// An older program refuses a method that it does not know, so each feature has its own.
+RpcMethod MethodFor(const proto::MutationRequest& request, UpdateRoute route) {
+  if (route == UpdateRoute::kOneShard) {
+    return request.has_dialect() ? RpcMethod::kMutateShardInDialect : RpcMethod::kMutateShard;
+  }
+  if (request.has_dialect()) return RpcMethod::kMutateInDialect;
+  if (request.has_by()) return RpcMethod::kMutateBy;
+  if (request.has_condition()) return RpcMethod::kMutateIf;
+  return request.has_session() ? RpcMethod::kMutateInSession : RpcMethod::kMutate;
+}
+
+Duration FormerLeaderTimeout(const proto::MutationRequest& request, size_t bytes) {
+  if (bytes > kLongBytes) return kFormerLeaderTimeoutLong;
+  // An update in a session can go to the next leader at once.
+  return InSession(request) ? Duration(0) : kFormerLeaderTimeout;
+}
+
+}  // namespace
+
+UpdateForwarding::UpdateForwarding(Env& env, Shards& shards, RpcEndpoint& rpc, TaskScope& tasks,
+                                   const QueryResources& resources, bool sessions_known,
+                                   Serve serve)
+    : env_(env),
+      shards_(shards),
+      tasks_(tasks),
+      resources_(resources),
+      serve_(std::move(serve)),
+      calls_(env, rpc, tasks) {
+  std::vector<RpcMethod> methods = {RpcMethod::kMutate};
+  if (sessions_known) {
+    methods.insert(methods.end(), {RpcMethod::kMutateInSession, RpcMethod::kMutateIf,
+                                   RpcMethod::kMutateBy, RpcMethod::kMutateInDialect});
+  }
+  if (shards.several())
+    methods.insert(methods.end(), {RpcMethod::kMutateShard, RpcMethod::kMutateShardInDialect});
+  for (const RpcMethod method : methods) {
+    rpc.Handle(method, [this, method](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
+      Receive(method, bytes, std::move(reply));
+    });
+  }
+}
+
+Task<StatusOr<proto::MutationResponse>> UpdateForwarding::Forward(const PendingUpdate& update,
+                                                                  const Shard& shard,
+                                                                  NodeId leader) {
+  std::shared_ptr<const proto::MutationRequest> request = update.request;
+  if (request->has_by() && QR_MUTANT("update-without-its-principal")) {
+    auto anonymous = std::make_shared<proto::MutationRequest>(*request);
+    anonymous->clear_by();
+    request = std::move(anonymous);
+  }
+  const Duration left = update.deadline - env_.clock().Now();
+  const auto left_ms = static_cast<uint32_t>(std::max<int64_t>(left / milliseconds(1), 1));
+  trace::Span span(resources_.tracer, TraceOf(*request), "forward", trace::SpanKind::kClient);
+  span.Set("quadraft.leader", leader.value());
+  // Two messages behind each other parse as one, so the request itself need not be copied.
+  proto::MutationRequest additions;
+  PassOn(span.context(), &additions);
+  additions.set_timeout_ms(left_ms > 2 * kForwardMarginMs ? left_ms - kForwardMarginMs : left_ms);
+  if (request->has_by()) {
+    std::string signature;
+    QR_CO_RETURN_IF_ERROR(co_await resources_.signer->Sign(*request, &signature, update.deadline));
+    additions.mutable_by()->set_signature(std::move(signature));
+  }
+  std::string bytes;
+  if (update.route == UpdateRoute::kOneShard) {
+    PutVarint(&bytes, shards_.WireNumberOf(update.shard));
+    PutVarint(&bytes, additions.timeout_ms());
+  }
+  request->AppendToString(&bytes);
+  additions.AppendToString(&bytes);
+  const Duration timeout = FormerLeaderTimeout(*request, bytes.size());
+  auto answer = co_await calls_.Call(shard, leader, MethodFor(*request, update.route),
+                                     std::move(bytes), left, timeout);
+  span.End(answer.status());
+  if (absl::IsUnimplemented(answer.status()) && request->has_condition()) {
+    co_return Annotate(
+        answer.status(),
+        StrCat("node ", leader, ", which leads, refused an update with If-Match or If-None-Match"));
+  }
+  if (!answer.ok()) co_return ExplainDialectRefusal(*request, leader, answer.status());
+  proto::MutationResponse response;
+  if (!response.ParseFromString(*answer)) {
+    co_return DeadlineExceeded("node ", leader,
+                               " sent an answer that could not be decoded; the outcome is unknown");
+  }
+  co_return response;
+}
+
+void UpdateForwarding::Receive(RpcMethod method, std::string_view bytes, RpcEndpoint::Reply reply) {
+  const bool names_shard =
+      method == RpcMethod::kMutateShard || method == RpcMethod::kMutateShardInDialect;
+  uint64_t number = 0, timeout_ms = 0;
+  const bool has_head =
+      !names_shard || (GetVarint(&bytes, &number) && GetVarint(&bytes, &timeout_ms));
+  const std::optional<ShardRef> shard = shards_.FromWireNumber(number);
+  proto::MutationRequest request;
+  if (!has_head || !shard ||
+      !request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+    return reply(DataLoss("the forwarded update could not be decoded; nothing was done"));
+  }
+  PendingUpdate update{.deadline = env_.clock().Now() +
+                                   milliseconds(names_shard ? timeout_ms : request.timeout_ms()),
+                       .route = names_shard ? UpdateRoute::kOneShard : UpdateRoute::kSystemShard,
+                       .shard = *shard};
+  tasks_.Spawn(Answer(std::move(request), std::move(update), std::move(reply)));
+}
+
+Task<void> UpdateForwarding::Answer(proto::MutationRequest request, PendingUpdate update,
+                                    RpcEndpoint::Reply reply) {
+  Status signed_by = resources_.signer->Check(request);
+  if (!signed_by.ok()) {
+    // The cluster's key may be among the entries that this node has not applied yet.
+    const auto fresh = co_await shards_.system().FreshIndex();
+    signed_by = fresh.ok() ? resources_.signer->Check(request) : fresh.status();
+  }
+  if (!signed_by.ok()) co_return reply(std::move(signed_by));
+  trace::Span span(resources_.tracer, TraceOf(request), "forwarded update",
+                   trace::SpanKind::kServer);
+  PassOn(span.context(), &request);
+  update.request = std::make_shared<const proto::MutationRequest>(std::move(request));
+  auto response = co_await serve_(update);
+  span.End(response.status());
+  if (!response.ok()) co_return reply(std::move(response).status());
+  reply(response->SerializeAsString());
+}
+
+}  // namespace quadraft::node
