@@ -154,8 +154,8 @@ void MetricsPageTest::Load() {
   Update(kNodes[0], "INSERT DATA { <http://e/c> <http://e/v> 0 }");
   std::vector<std::pair<NodeId, http::Request>> requests;
   for (int i = 0; i < 30; ++i) requests.emplace_back(kNodes[i % 3], SimCluster::UpdateRequest(std::string(kIncrement)));
-  for (int i = 0; i < 60; ++i)  // More than may be pending.
-    requests.emplace_back(kNodes[i % 3], SimCluster::UpdateRequest(StrCat("INSERT DATA { <http://e/n", i, "> <http://e/p> ", i, " }")));
+  for (int i = 0; i < 60; ++i)  // More than may be pending in one shard.
+    requests.emplace_back(kNodes[i % 3], SimCluster::UpdateRequest(StrCat("INSERT DATA { <http://e/n> <http://e/p> ", i, " }")));
   for (int i = 0; i < 6; ++i)
     requests.emplace_back(kNodes[i % 3], SimCluster::QueryRequest("SELECT * { ?s ?p ?o }", i % 2 ? "consistency=local" : "", "text/csv"));
   Together(requests);

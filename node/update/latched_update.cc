@@ -37,7 +37,8 @@ bool SpeaksOfData(const Status& status) {
 }  // namespace
 
 std::optional<proto::MutationResponse> LatchedUpdate::KnownAnswer() {
-  if (!InSession(request_)) return std::nullopt;
+  // After Begin, which notes the term, the state finds a copy when it applies the entry.
+  if (!InSession(request_) || term_ != RaftTerm{}) return std::nullopt;
   Sessions& sessions = shard_.sessions();
   const auto known = sessions.KnownAnswer(request_.session());
   if (!known) return std::nullopt;
