@@ -1,19 +1,24 @@
-// Commits one update that touches several shards. A pure machine; recovery.h is its second half.
+// A pure state machine that commits one update of several shards. Its second half is recovery.h.
 //
-//   T = a grant of the oracle; the update is evaluated at T in all shards that it reads, as a snapshot read (replica_read.h)
+// The caller first gets a timestamp T from the oracle and evaluates the update at T in all shards
+// that it reads, as a snapshot read (replica_read.h). Then it drives the machine:
+//
 //   Coordinator coordinator(plan);
 //   while (!coordinator.done())
-//     for (const ShardRequest& request : coordinator.Requests())  // Send each until it is answered; then:
+//     for (const ShardRequest& request : coordinator.Requests())  // Resend until answered.
 //       coordinator.Receive(answer);
-//   coordinator.outcome()  // The client is answered as soon as this is known; what is left to do is clearing up.
 //
-// 1. Every shard that is written, or whose reads are logged, prepares. c = the highest timestamp of these prepares.
-// 2. When every shard that matters has a prepare in its log, the update IS committed, at c: its client is answered after one round.
-//    Else the shards that are only read confirm that nothing changed up to c, and the anchor's log decides.
-// 3. A conflict, a refusal or GiveUp ends in recovery. Nobody aborts on his own word: others may have committed it already.
+// 1. Every shard that is written, or whose reads are logged, prepares. Let c be the highest
+//    timestamp of these prepares.
+// 2. If every shard involved has a prepare in its log, the update is committed at c, and the client
+//    is answered after one round. Otherwise the read-only shards confirm that nothing changed up to
+//    c, and the anchor's log decides.
+// 3. A conflict, a refusal or GiveUp leads to a recovery. The coordinator never aborts on its own,
+//    because another node may have committed the transaction already.
 //
-// Duties of the caller: answer the client what `outcome` says, with kForgotten as "outcome unknown". After a crash nothing is to be done:
-// whoever meets a prepare runs a recovery.
+// The caller answers the client as soon as outcome() is known, and reports kForgotten as "outcome
+// unknown". The remaining requests only clean up. Nothing has to be done after a crash, because any
+// node that finds a prepare runs a recovery.
 #ifndef QUADRAFT_CORE_TXN_COORDINATOR_H_
 #define QUADRAFT_CORE_TXN_COORDINATOR_H_
 
@@ -28,12 +33,14 @@
 namespace quadraft::txn {
 
 struct TransactionPlan {
-  // One for each participant, in the order of the ranges, with the same head and with locks set.
+  // There is one prepare for each participant, in the order of the ranges. All have the same head
+  // and have their locks set.
   std::vector<std::shared_ptr<const Prepare>> prepares;
-  // Of shards that are read and log nothing; they are not among the participants.
+  // These are for the shards that are only read and log nothing. They are not participants.
   std::vector<std::shared_ptr<const Prepare>> confirms;
 
-  // Writes the heads. With confirms the transaction commits by decision, whatever `mode` says. The anchor must be the range of a prepare.
+  // Makes a plan and fills in the heads. A transaction with confirms commits by decision, whatever
+  // `mode` says. The anchor must be the range of one of the prepares.
   static TransactionPlan Make(TransactionId id, CommitMode mode, BucketRange anchor,
                               std::vector<Prepare> prepares, std::vector<Prepare> confirms);
 };
@@ -42,13 +49,16 @@ class Coordinator {
  public:
   explicit Coordinator(TransactionPlan plan);
 
-  std::vector<ShardRequest> Requests() const;  // As those of Recovery.
+  // Returns the requests to send now, as Recovery::Requests does.
+  std::vector<ShardRequest> Requests() const;
   void Receive(const ShardAnswer& answer);
-  // The deadline has come, or the client has gone. The outcome still has to be waited for.
+  // Reports that the deadline has passed or the client has gone. The caller must still wait for the
+  // outcome.
   void GiveUp();
 
-  TransactionFact outcome() const;  // kUnknown until it is known.
-  // A shard has prepared, and nobody knows the outcome yet.
+  // Returns the outcome, which is kUnknown until it is known.
+  TransactionFact outcome() const;
+  // Returns true if a shard has prepared and the outcome is not known yet.
   bool halfway() const;
   bool done() const { return recovery_ && recovery_->done(); }
   void Fold(RunHash* hash) const;
@@ -59,7 +69,8 @@ class Coordinator {
 
   TransactionPlan plan_;
   std::vector<bool> prepared_, confirmed_;
-  Timestamp commit_;  // The highest timestamp of the prepares so far.
+  // The highest timestamp of the prepares so far.
+  Timestamp commit_;
   TransactionFact outcome_;
   std::optional<Recovery> recovery_;
 };

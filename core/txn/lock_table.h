@@ -1,18 +1,20 @@
-// Who reads and writes what: predicate locks, found by hash.
+// A table of predicate locks, indexed by hash, that records what each operation reads and writes.
 //
-//   auto footprint = std::make_shared<Footprint>();          // A worker thread may make it.
+//   auto footprint = std::make_shared<Footprint>();  // A worker thread may build it.
 //   footprint->AddWrites(writes);
 //   footprint->AddReads(patterns);
 //   locks.Hold(7, footprint);
-//   if (auto holder = locks.FindWriter(other)) ...           // Someone writes what `other` reads.
+//   if (auto holder = locks.FindWriter(other)) ...   // The holder writes what `other` reads.
 //   locks.Release(7);
 //
-// A pattern is stored under (which positions are constant, the hash of these). A written quad meets it under one of 16 such keys, so
-// looking costs 16 probes at most, whatever is held. Written quads are stored under the shapes of pattern that were asked for since the
-// table was last empty; most tables see two or three.
+// A pattern is stored under its shape (which positions are constant) and the hash of its constants.
+// A written quad can match it under one of 16 such keys, so a lookup costs at most 16 probes,
+// however many locks are held. Written quads are indexed under the shapes that were looked up since
+// the table was last empty. Most tables see two or three shapes.
 //
-// Terms are compared by 64-bit hashes. Equal terms have equal hashes, so no conflict is missed; a collision makes somebody wait in vain.
-// Who may hold what at the same time is the caller's decision: node/shard/latches.h and participant.h judge differently.
+// Terms are compared by 64-bit hashes. Equal terms have equal hashes, so no conflict is missed, and
+// a collision only makes an operation wait needlessly. The caller decides which locks may be held
+// at the same time: node/shard/latches.h and participant.h have different rules.
 #ifndef QUADRAFT_CORE_TXN_LOCK_TABLE_H_
 #define QUADRAFT_CORE_TXN_LOCK_TABLE_H_
 
@@ -36,24 +38,29 @@ namespace quadraft::txn {
 
 // What one operation reads and writes.
 struct Footprint {
-  using Terms = std::array<uint64_t, 4>;  // Hashes of subject, predicate, object and graph.
+  // The hashes of the subject, predicate, object and graph.
+  using Terms = std::array<uint64_t, 4>;
   struct Pattern {
-    uint8_t constants = 0;  // Bit i is set when position i is constant.
-    Terms terms{};          // Zero where it is not.
+    // Bit i is set when position i is constant.
+    uint8_t constants = 0;
+    // The hash is zero at each position that is not constant.
+    Terms terms{};
   };
   struct Clear {
     GraphClear::Target target;
-    uint64_t graph = 0;  // Of Target::kGraph.
+    // The hash of the graph's name, for Target::kGraph.
+    uint64_t graph = 0;
     bool Empties(uint64_t name) const;
   };
   std::vector<Terms> writes;
   std::vector<Pattern> reads;
-  std::optional<Clear> clear;  // A write lock on whole graphs.
+  // A write lock on whole graphs.
+  std::optional<Clear> clear;
 
   void AddWrites(const WriteSet& set);
   void AddReads(const std::vector<ReadPattern>& patterns);
   void SetClear(const GraphClear& emptied);
-  // EncodeWriteSet or EncodeClear. DataLoss when it is neither.
+  // Adds the output of EncodeWriteSet or EncodeClear. Returns DataLoss if `encoded` is neither.
   Status AddEncodedWrites(std::string_view encoded);
 
   bool WritesNothing() const { return writes.empty() && !clear; }
@@ -62,28 +69,32 @@ struct Footprint {
 class LockTable {
  public:
   using Holder = uint64_t;
-  using Counts = absl::FunctionRef<bool(Holder)>;  // Whether a holder is to be found.
+  // A filter that returns true for the holders that a search should consider.
+  using Counts = absl::FunctionRef<bool(Holder)>;
 
   // `holder` must not hold anything yet.
   void Hold(Holder holder, std::shared_ptr<const Footprint> footprint);
-  void Release(Holder holder);  // Nothing happens when it holds nothing.
+  // Releases the locks of `holder`. Does nothing if it holds none.
+  void Release(Holder holder);
   bool Holds(Holder holder) const { return held_.contains(holder); }
   size_t size() const { return held_.size(); }
 
-  // Each returns the lowest holder that counts, if any.
-  // It writes what `reader` reads.
+  // Each of the four searches returns the lowest matching holder that `counts` accepts, if any.
+  //
+  // Finds a holder that writes what `reader` reads.
   std::optional<Holder> FindWriter(const Footprint& reader, Counts counts = Everyone) const;
-  // It reads what `writer` writes.
+  // Finds a holder that reads what `writer` writes.
   std::optional<Holder> FindReader(const Footprint& writer, Counts counts = Everyone) const;
-  // It writes what `writer` writes.
+  // Finds a holder that writes what `writer` writes.
   std::optional<Holder> FindRival(const Footprint& writer, Counts counts = Everyone) const;
-  // Any of the three.
+  // Finds a holder that conflicts with `other` in any of these three ways.
   std::optional<Holder> FindConflict(const Footprint& other, Counts counts = Everyone) const;
 
  private:
   using Holders = absl::InlinedVector<Holder, 2>;
   using Index = absl::flat_hash_map<uint64_t, Holders>;
-  static constexpr int kShapes = 16;  // Of patterns, by their constant positions.
+  // The number of pattern shapes, which differ in their constant positions.
+  static constexpr int kShapes = 16;
 
   static bool Everyone(Holder) { return true; }
   static void Take(const Index& index, uint64_t key, Counts counts, std::optional<Holder>* lowest);
@@ -92,13 +103,15 @@ class LockTable {
   void IndexWrites(uint8_t shape) const;
 
   std::map<Holder, std::shared_ptr<const Footprint>> held_;
-  std::set<Holder> writers_,
-      clearing_;  // Of them, those that write anything and those that empty graphs.
-  mutable Index
-      writes_;  // By Key(shape, terms), for each shape in `indexed_`: those that were asked for.
+  // The holders that write anything, and the holders that empty graphs.
+  std::set<Holder> writers_, clearing_;
+  // The writers by Key(shape, terms), for each shape that was looked up and so is in `indexed_`.
+  mutable Index writes_;
   mutable std::array<bool, kShapes> indexed_{};
-  Index reads_;                             // By Key(shape, terms) of the pattern.
-  std::array<size_t, kShapes> patterns_{};  // How many of each shape are held.
+  // The readers by Key(shape, terms) of their patterns.
+  Index reads_;
+  // How many patterns of each shape are held.
+  std::array<size_t, kShapes> patterns_{};
 };
 
 }  // namespace quadraft::txn

@@ -1,25 +1,34 @@
-// The leader of a shard among transactions: what it proposes, at which timestamps, and what it promises to readers.
+// The part that a shard's leader plays in transactions. It decides what to propose, at which
+// timestamps, and which timestamps are closed for readers.
 //
-// A pure machine. It holds what a leader remembers and loses with its leadership; the replicated state (transaction_table.h) is passed in.
+// This is a pure state machine. It holds what a leader keeps in memory and loses with its
+// leadership. The caller passes in the replicated state (transaction_table.h).
 //
-//   auto step = participant.Handle(table, request, changed);        // A request of a coordinator or a recovery:
-//   if (step.answer) send it                                        //   duty 4
-//   if (step.propose) participant.Proposed(step.ticket, log.Propose(EncodeTransactionEntry(*step.propose)))
-//   else wait for a change and call Handle again                    //   duty 5
+//   auto step = participant.Handle(table, request, changed);  // From a coordinator or a recovery.
+//   if (step.answer) send it                                  // See duty 4.
+//   if (step.propose)
+//     participant.Proposed(step.ticket, log.Propose(EncodeTransactionEntry(*step.propose)));
+//   else wait for a change and call Handle again              // See duty 5.
 //
-// Duties of the caller:
-//   1. Make a Participant when the node leads and has applied an entry of its own term. Drop it with the leadership.
-//   2. Propose what a call returned in the same turn, in the order of the calls, and say its index by Proposed.
-//   3. Apply an entry to the table first, then call Ended with its ticket. Call Ended for a proposal that was dropped, too.
-//   4. Where an output says `confirm_leadership`, send it only once a quorum has confirmed this leadership in a round that began after the
-//      call. Answers without it are facts in the log and may go at once.
-//   5. After any call of Proposed, Ended or Granted, handle the requests that wait again, in the order in which they came. Who gives one
-//      up calls GiveUp.
-//   6. When wants_grant(): call Asked, then ask the oracle, then Granted; NotGranted when there is no answer.
+// The caller has these duties:
+//   1. Create a Participant when the node leads and has applied an entry of its own term. Destroy
+//      it when the node loses the leadership.
+//   2. Propose what a call returned in the same turn of the event loop, in the order of the calls,
+//      and report its index with Proposed.
+//   3. Apply an entry to the table first, and then call Ended with its ticket. Also call Ended for
+//      a proposal that was dropped.
+//   4. If an output has `confirm_leadership` set, send it only after a quorum has confirmed this
+//      leadership in a round that began after the call. Other answers are facts in the log and may
+//      be sent at once.
+//   5. After any call of Proposed, Ended or Granted, handle the waiting requests again, in the
+//      order in which they came. Call GiveUp for a request that is abandoned.
+//   6. When wants_grant() is true, call Asked, ask the oracle for a timestamp (a "grant"), and then
+//      call Granted. Call NotGranted if the oracle does not answer.
 //
-// A timestamp is max(the operation's own grant, `base`, read_floor + 1, all that were given before). So it is above every snapshot that
-// was promised to readers, above everything that a reader without a grant may have seen elsewhere, and never above the highest grant + 1.
-// docs/adr/0018-transactions.md says why each part is there.
+// An operation's timestamp is the maximum of its own grant, `base_`, read_floor + 1, and all
+// timestamps that were assigned before. It is therefore above every timestamp that was closed for
+// readers, above everything that a reader without a grant may have seen elsewhere, and never above
+// the highest grant + 1. docs/adr/0018-transactions.md explains why each term is needed.
 #ifndef QUADRAFT_CORE_TXN_PARTICIPANT_H_
 #define QUADRAFT_CORE_TXN_PARTICIPANT_H_
 
@@ -39,13 +48,14 @@
 
 namespace quadraft::txn {
 
-// Latched at the same time; more are turned away.
+// The most operations that may be latched at the same time. Further ones are rejected.
 inline constexpr size_t kOperationsMax = 1 << 16;
 
 class Participant {
  public:
-  using Ticket = uint64_t;  // Of an operation that is latched or proposed; from 1.
-  // Whether a row that one of `reads` matches was written in (after, up_to], among all that is applied.
+  // Identifies an operation that is latched or proposed. Tickets start at 1.
+  using Ticket = uint64_t;
+  // Returns true if any applied row that matches one of `reads` was written in (after, up_to].
   using RowsChanged = absl::FunctionRef<bool(const std::vector<ReadPattern>& reads, Timestamp after,
                                              std::optional<Timestamp> up_to)>;
 
@@ -54,43 +64,58 @@ class Participant {
   // ---- Transactions over several shards
   struct Step {
     std::optional<ShardAnswer> answer;
-    bool confirm_leadership = false;  // Before `answer` is sent.
-    // Handle the request again once this is applied: then the log has the answer.
+    // If this is true, the caller confirms the leadership before it sends `answer`.
+    bool confirm_leadership = false;
+    // The caller proposes this entry and handles the request again once it is applied. The log then
+    // has the answer.
     std::optional<TransactionEntry> propose;
-    Ticket ticket = 0;  // Of `propose`.
+    // The ticket of `propose`.
+    Ticket ticket = 0;
   };
-  // With neither answer nor proposal the request waits (duty 5).
+  // Handles a request. If the step has neither an answer nor a proposal, the request waits (duty
+  // 5).
   Step Handle(const TransactionTable& state, const ShardRequest& request, RowsChanged changed);
-  // What the log has said already. Any replica may give this answer.
+  // Returns the answer that the log already has, if any. Any replica may give this answer.
   static std::optional<ShardAnswer> KnownAnswer(const TransactionTable& state,
                                                 const ShardRequest& request);
-  // Nobody will ask for this prepare again: frees what it has latched, unless it is proposed.
+  // Reports that this prepare will not be requested again. Frees its latches, unless it is
+  // proposed.
   void GiveUp(const TransactionId& id);
-  // The entry that lets outcomes of snapshots below `oldest_grant` go; nullopt: there is nothing to say. Propose it.
+  // Returns the entry that discards the outcomes of snapshots below `oldest_grant`, which the
+  // caller must propose. Returns nullopt if no entry is needed.
   std::optional<Forget> TakeForget(const TransactionTable& state, Timestamp oldest_grant);
 
   // ---- Updates of this shard alone
-  // Whether one must wait: check it together with the evaluation's snapshot (node/shard/latches.h), in one turn with Latch.
+  //
+  // Returns true if an update must wait. Check this together with the evaluation's snapshot
+  // (node/shard/latches.h), in the same turn of the event loop as Latch.
   bool MustWait(const TransactionTable& state, const Footprint& locks) const;
   Ticket Latch(std::shared_ptr<const Footprint> locks);
-  // Its timestamp; propose it now. nullopt: a grant must come first (duty 6), then call again. `grant` was asked for after the update began.
+  // Returns the update's timestamp, and the caller must then propose it at once. Returns nullopt if
+  // a grant is needed first (duty 6), after which the caller calls again. `grant` must have been
+  // requested after the update began.
   std::optional<Timestamp> Stamp(const TransactionTable& state, Ticket ticket, Timestamp grant);
   bool full() const { return operations_.size() >= kOperationsMax; }
 
   // ---- Reads
-  // A read of the latest state of this shard alone needs no grant. It begins with its barrier.
+  //
+  // A read of the latest state of this shard alone needs no grant. It begins with its read barrier.
   struct LatestRead {
     std::shared_ptr<const Footprint> reads;
-    std::set<Ticket> awaited;  // Latched writes that it may have to see.
+    // The latched writes that the read may have to see.
+    std::set<Ticket> awaited;
   };
   LatestRead BeginLatest(std::shared_ptr<const Footprint> reads);
-  // Read once this is applied, or what a quorum confirms as committed if that is later (confirm the leadership now). nullopt: wait.
+  // Returns the index that a replica must apply before it reads, or nullopt if the read must wait.
+  // The caller confirms the leadership now, and uses the commit index that the quorum confirms if
+  // that is higher.
   std::optional<LogIndex> LatestIndex(const LatestRead& read) const;
-  // Nothing at or below `snapshot` will be written any more but what is in the log up to the returned index: as above, it is a lower bound
-  // and needs the leadership confirmed. What a replica does then: replica_read.h.
+  // Closes `snapshot`: every write at or below it is in the log up to the returned index. As with
+  // LatestIndex, the index is a lower bound and the caller must confirm the leadership.
+  // replica_read.h describes what a replica does next.
   LogIndex Promise(Timestamp snapshot);
 
-  // ---- What became of it
+  // ---- Progress that the caller reports
   void Proposed(Ticket ticket, LogIndex index);
   void Ended(Ticket ticket);
   bool wants_grant() const;
@@ -99,20 +124,24 @@ class Participant {
   void NotGranted();
 
   Timestamp read_floor() const { return read_floor_; }
-  // Everything that later calls depend on, the same for machines that differ in the numbers of their tickets and entries only. `applied` is
-  // the state's index.
+  // Hashes everything that later calls depend on. Machines that differ only in the numbers of their
+  // tickets and entries have the same hash. `applied` is the applied index of the state.
   void Fold(RunHash* hash, LogIndex applied) const;
-  // Among the operations that are under way; their number when it is none of them.
+  // Returns the rank of `ticket` among the operations under way, or their count if it is not one of
+  // them.
   uint64_t RankOf(Ticket ticket) const;
 
  private:
   enum class Kind : uint8_t { kWrite = 1, kPrepare = 2, kOutcome = 3 };
   struct Operation {
     Kind kind = Kind::kWrite;
-    std::optional<TransactionId> id;  // Not of kWrite.
+    // This is empty for kWrite.
+    std::optional<TransactionId> id;
     bool proposed = false;
-    Timestamp timestamp;  // Once proposed; zero for an outcome that has none.
-    LogIndex index;       // Once proposed.
+    // This is set once the operation is proposed. It is zero for an outcome without a timestamp.
+    Timestamp timestamp;
+    // This is set once the operation is proposed.
+    LogIndex index;
   };
   Step HandlePrepare(const TransactionTable& state, const ShardRequest& request,
                      RowsChanged changed);
@@ -124,29 +153,37 @@ class Participant {
   Step ProposeOutcome(const TransactionId& id, TransactionEntry entry, Timestamp timestamp);
 
   Ticket Add(Operation operation, std::shared_ptr<const Footprint> locks);
-  // Whether a latched operation excludes `locks`; with `older_than`, only transactions that are older count.
+  // Returns true if a latched operation conflicts with `locks`. If `older_than` is set, only older
+  // transactions count.
   bool IsLatched(const Footprint& locks, const TransactionId* older_than = nullptr) const;
   bool AwaitsGrant(Ticket ticket) const {
     return needing_.contains(ticket) || covered_.contains(ticket);
   }
-  // Of the latched operations that write what `reads` reads, those that count.
+  // Returns the latched operations that write what `reads` reads and that `counts` accepts.
   std::vector<Ticket> Writers(const Footprint& reads,
                               absl::FunctionRef<bool(const Operation&)> counts) const;
   Timestamp Next(const TransactionTable& state, Timestamp grant) const;
 
-  Timestamp read_floor_;  // The highest snapshot that was promised to a reader.
-  Timestamp given_;       // The highest timestamp that was proposed.
-  Timestamp base_;        // The newest grant that this leader asked for itself.
-  bool stale_;            // A read without a grant came since `base_` was asked for.
+  // The highest timestamp that was closed for a reader.
+  Timestamp read_floor_;
+  // The highest timestamp that was proposed.
+  Timestamp given_;
+  // The newest grant that this leader asked for itself.
+  Timestamp base_;
+  // True if a read without a grant has arrived since `base_` was requested.
+  bool stale_;
   bool asking_ = false, read_since_asked_ = false;
-  // Latched while `base_` was stale: they want a grant that is asked for from now on.
+  // The operations that were latched while `base_` was stale. They need a grant that is requested
+  // from now on.
   std::set<Ticket> needing_;
-  std::set<Ticket> covered_;  // The question under way was asked after these latched.
+  // The operations that were latched before the pending request for a grant was sent.
+  std::set<Ticket> covered_;
   Ticket next_ticket_ = 1;
   std::map<Ticket, Operation> operations_;
   std::map<TransactionId, Ticket> by_id_;
   LockTable latches_;
-  std::set<TransactionId> settled_;  // Since the last Forget.
+  // The transactions that were settled since the last Forget.
+  std::set<TransactionId> settled_;
 };
 
 }  // namespace quadraft::txn

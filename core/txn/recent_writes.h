@@ -1,11 +1,12 @@
-// What was written lately in a shard, by timestamp: its leader asks whether what a transaction read at its snapshot is still so.
+// The recent writes of a shard, with their timestamps. The leader uses them to check whether what a
+// transaction read at its snapshot is still current.
 //
-//   RecentWrites recent(state.last());                 // When the node begins to lead.
-//   recent.Add(at, footprint);                         // Of each write, once it is applied.
-//   if (recent.Touch(*prepare.locks, snapshot)) ...    // Somebody has changed it since.
+//   RecentWrites recent(state.last());               // When the node becomes the leader.
+//   recent.Add(at, footprint);                       // For each write, once it is applied.
+//   if (recent.Touch(*prepare.locks, snapshot)) ...  // A later write has changed the data.
 //
-// Writes may come out of the order of their timestamps. Bounded by kQuadsMax: who read before what is still known is told that it has
-// changed, and reads again.
+// Writes may arrive out of timestamp order. At most kQuadsMax quads are kept. A transaction whose
+// snapshot is older than the retained writes is told that the data has changed, and reads again.
 #ifndef QUADRAFT_CORE_TXN_RECENT_WRITES_H_
 #define QUADRAFT_CORE_TXN_RECENT_WRITES_H_
 
@@ -23,15 +24,16 @@ class RecentWrites {
  public:
   static constexpr size_t kQuadsMax = 1u << 17;
 
-  // Of what was written at or below `known_from` nothing is known.
+  // Nothing is known about the writes at or below `known_from`.
   explicit RecentWrites(Timestamp known_from) : known_from_(known_from) {}
 
   void Add(Timestamp at, const Footprint& written);
-  // Grows with each write; one that was added since then has a higher one.
+  // Returns the position of the last write. Every write that is added later has a higher one.
   uint64_t position() const { return next_ - 1; }
-  // Whether any write that was added since `position` writes what `reader` reads. True when that is not known any more.
+  // Returns true if a write that was added after `position` changes what `reader` reads, or if
+  // those writes are no longer known.
   bool TouchSince(const Footprint& reader, uint64_t position) const;
-  // Whether any write in (after, up_to] meets a read or a write of `locks`.
+  // Returns true if a write in (after, up_to] overlaps a read or a write of `locks`.
   bool Touch(const Footprint& locks, Timestamp after,
              std::optional<Timestamp> up_to = std::nullopt) const;
 
@@ -44,7 +46,8 @@ class RecentWrites {
 
   Timestamp known_from_;
   LockTable::Holder next_ = 1;
-  std::map<LockTable::Holder, Write> writes_;  // In the order in which they came.
+  // The writes, in the order in which they were added.
+  std::map<LockTable::Holder, Write> writes_;
   LockTable locks_;
   size_t quads_ = 0;
 };

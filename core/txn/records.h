@@ -1,12 +1,12 @@
-// Small named values that all nodes must agree on and that are no quads: settings of the cluster, for one.
+// The cluster metadata: small named records that are not quads and that all nodes must agree on,
+// such as the cluster's settings.
 //
-// A change is an entry of the log of the first group. The records stand in that group's state, beside the quads, and go with it into
-// the store, into snapshots and into backups.
+// A change is an entry in the log of the system shard. The records are part of that shard's state,
+// beside the quads, and so go into the store, into snapshots and into backups. The payload of an
+// entry is the byte 6 followed by the changes (store/FORMAT.md).
 //
-//   payload of an entry: first byte 6, then the changes (store/FORMAT.md)
-//
-// Invariant: `summary` is of the records that are there. Bounded: kRecordsMax, kRecordBytesMax; a change that would pass them is
-// refused as a whole, on every replica.
+// Invariant: `summary` describes exactly the records in the table. Every replica refuses as a whole
+// a change that would exceed kRecordsMax or kRecordBytesMax.
 #ifndef QUADRAFT_CORE_TXN_RECORDS_H_
 #define QUADRAFT_CORE_TXN_RECORDS_H_
 
@@ -26,25 +26,29 @@
 namespace quadraft::txn {
 
 inline constexpr size_t kRecordsMax = 100'000;
-inline constexpr size_t kRecordBytesMax = 64u << 10;  // Name and value of one.
+// The greatest size of one record's name and value together.
+inline constexpr size_t kRecordBytesMax = 64u << 10;
 
 struct RecordChange {
   std::string name;
-  std::optional<std::string> value;  // Nothing: the record goes.
-  // What must be there, else nothing is changed (Aborted): the fingerprint of the value, of "" when there is to be none. For those who
-  // read a record, change it, and write it back.
+  // Without a value, the change removes the record.
+  std::optional<std::string> value;
+  // The fingerprint that the current value must have, or that of "" if the record must not exist.
+  // If it does not match, nothing is changed and the result is Aborted. Callers that read, modify
+  // and write back a record set this.
   std::optional<Hash128> replaces = std::nullopt;
   friend bool operator==(const RecordChange&, const RecordChange&) = default;
 };
 bool IsRecordChanges(std::string_view payload);
 std::string EncodeRecordChanges(const std::vector<RecordChange>& changes);
-StatusOr<std::vector<RecordChange>> DecodeRecordChanges(
-    std::string_view payload);  // DataLoss when not an encoding.
+// Returns DataLoss if `payload` is malformed.
+StatusOr<std::vector<RecordChange>> DecodeRecordChanges(std::string_view payload);
 
-// What a table comes to. All zero: there are no records.
+// Summarizes a table. All fields are zero if there are no records.
 struct RecordSummary {
   uint64_t count = 0;
-  Hash128 digest;  // The sum of the fingerprints of all encoded records.
+  // The sum of the fingerprints of all encoded records.
+  Hash128 digest;
   friend bool operator==(const RecordSummary&, const RecordSummary&) = default;
 };
 
@@ -52,20 +56,22 @@ class RecordTable {
  public:
   using Records = std::map<std::string, std::string, std::less<>>;
 
-  // All of them or, with InvalidArgument, ResourceExhausted or Aborted, none.
+  // Applies all changes or none. The errors are InvalidArgument, ResourceExhausted and Aborted.
   Status Apply(const std::vector<RecordChange>& changes);
 
-  const std::string* Find(std::string_view name) const;  // Null: there is none.
-  // For RecordChange::replaces.
+  // Returns null if there is no such record.
+  const std::string* Find(std::string_view name) const;
+  // Returns the value for RecordChange::replaces.
   Hash128 FingerprintOf(std::string_view name) const;
   const Records& records() const { return records_; }
   const RecordSummary& summary() const { return summary_; }
 
-  // ---- For the store.
+  // ---- The interface for the store
   static std::string Encode(const Records::value_type& record);
-  Status Restore(
-      std::string_view encoded);  // DataLoss: malformed, or there already. It counts as changed.
-  // Which ones changed, came or went since this was last called.
+  // Adds an encoded record, which then counts as changed. Returns DataLoss if it is malformed or
+  // exists already.
+  Status Restore(std::string_view encoded);
+  // Returns the names of the records that were changed, added or removed since the last call.
   std::set<std::string> TakeChanged() { return std::exchange(changed_, {}); }
 
  private:

@@ -1,19 +1,24 @@
-// Ends a transaction whose outcome is open, or not known everywhere. Anybody may run one at any time, several beside each other, and
-// beside the coordinator, who uses one himself to the end of every transaction: there is no other way to an outcome.
+// Finishes a transaction whose outcome is undecided, or not yet known to every participant. Any
+// node may run a recovery at any time, even concurrently with other recoveries and with the
+// coordinator. The coordinator itself finishes every transaction with one, so there is no other way
+// to an outcome.
 //
-//   Recovery recovery(prepare.head);                           // What any participant has of the transaction.
+//   Recovery recovery(prepare.head);  // Every participant has the head.
 //   while (!recovery.done())
-//     for (const ShardRequest& request : recovery.Requests())  // Send each until it is answered; then:
+//     for (const ShardRequest& request : recovery.Requests())  // Resend until answered.
 //       recovery.Receive(answer);
 //
-//   anchor's log    what is done
-//   decided         the decision is passed on
-//   nothing         it refuses the transaction for good: aborted
-//   prepared, by decision    the anchor logs an abort; what its log says first counts
-//   prepared, parallel       each participant is asked, and refuses if it has nothing. All are prepared: commit at the highest timestamp;
-//                            one refuses: abort. The anchor logs that; what its log says first counts
+// What happens depends on the anchor's log:
+// - If it has a decision, the recovery passes that on.
+// - If it has nothing, the anchor refuses the transaction for good, which aborts it.
+// - If it has a prepare that commits by decision, the anchor logs an abort.
+// - If it has a parallel prepare, the recovery asks each participant, which refuses if it has
+//   nothing. If all are prepared, the anchor logs a commit at the highest timestamp. If one
+//   refuses, the anchor logs an abort.
+// In every case, the first decision in the anchor's log counts.
 //
-// A pure machine. Nothing in it needs to be durable: it only carries facts from log to log, and begins anew after a crash.
+// This is a pure state machine. None of its state needs to be durable, because it only carries
+// facts from log to log and starts over after a crash.
 #ifndef QUADRAFT_CORE_TXN_RECOVERY_H_
 #define QUADRAFT_CORE_TXN_RECOVERY_H_
 
@@ -28,17 +33,22 @@ namespace quadraft::txn {
 class Recovery {
  public:
   explicit Recovery(TransactionHead head);
-  // Of a coordinator who knows that it may commit, at the highest timestamp of all prepares.
+  // Starts the recovery of a coordinator that knows that it may commit. `commit` is the highest
+  // timestamp of all prepares.
   Recovery(TransactionHead head, Timestamp commit);
 
-  // What is to be sent now, or again. Of a request that is not in the next list the answer does not matter any more.
+  // Returns the requests to send or resend now. The answer to a request no longer matters once a
+  // later call omits that request.
   std::vector<ShardRequest> Requests() const;
   void Receive(const ShardAnswer& answer);
 
-  // What the anchor's log says; kUnknown until it is known. kForgotten: the transaction ended so long ago that nobody can tell any more
-  // how. Prepares that are still there were aborted (the anchor keeps a commit until all have applied it); a client is told that the outcome is unknown.
+  // Returns what the anchor's log says, or kUnknown until that is known. kForgotten means that the
+  // transaction ended too long ago to tell how. Any remaining prepares were then aborted, because
+  // the anchor keeps a commit until all participants have applied it. The client is told that the
+  // outcome is unknown.
   TransactionFact outcome() const { return outcome_; }
-  bool done() const { return phase_ == Phase::kDone; }  // Every participant has the outcome.
+  // Returns true once every participant has the outcome.
+  bool done() const { return phase_ == Phase::kDone; }
   void Fold(RunHash* hash) const;
 
  private:
@@ -50,8 +60,10 @@ class Recovery {
 
   TransactionHead head_;
   Phase phase_ = Phase::kAskAnchor;
-  std::vector<bool> answered_;  // Participants, in the present phase.
-  // kAskParticipants: the highest timestamp so far. kDecide: what the anchor is told; none: abort.
+  // Which participants have answered in the current phase.
+  std::vector<bool> answered_;
+  // In kAskParticipants, this is the highest timestamp so far. In kDecide, it is the commit
+  // timestamp to send to the anchor, or empty for an abort.
   std::optional<Timestamp> commit_;
   TransactionFact outcome_;
 };

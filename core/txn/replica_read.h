@@ -1,11 +1,14 @@
-// What any replica of a shard does for a read, once it has applied what the shard's leader named (participant.h: LatestIndex, Promise).
+// The steps that any replica of a shard takes for a read, once it has applied the index that the
+// leader named (LatestIndex and Promise in participant.h).
 //
-//   ReplicaRead read(locks, snapshot);                    // No snapshot: the latest state.
-//   while (auto id = read.WaitsFor(table)) ...            // Apply more, or ask that transaction's anchor and call Learn.
-//   take the view now: the state that WaitsFor has seen, rows at or below `snapshot`, and read.Ahead() on top of it
+//   ReplicaRead read(locks, snapshot);  // Without a snapshot, it reads the latest state.
+//   while (auto id = read.WaitsFor(table)) ...  // Apply more, or ask the anchor and call Learn.
 //
-// A prepared transaction may be committed already, at a timestamp that the reader must see. Each state is asked anew: what was not prepared
-// when the read began may be now.
+// The caller then takes its view at once. The view consists of the rows at or below `snapshot` in
+// the state that WaitsFor has seen, with read.Ahead() on top.
+//
+// A prepared transaction may be committed already, at a timestamp that the reader must see. Each
+// new state must be checked again, because a transaction may have prepared since the read began.
 #ifndef QUADRAFT_CORE_TXN_REPLICA_READ_H_
 #define QUADRAFT_CORE_TXN_REPLICA_READ_H_
 
@@ -23,12 +26,15 @@ class ReplicaRead {
  public:
   ReplicaRead(std::shared_ptr<const Footprint> reads, std::optional<Timestamp> snapshot);
 
-  // A transaction that must be decided first; nullopt: read this very state.
+  // Returns a transaction that must be decided first, or nullopt if the caller may read exactly
+  // this state.
   std::optional<TransactionId> WaitsFor(const TransactionTable& state);
-  // What the log of its anchor says. Spares a snapshot read the wait for the decision in this shard's log, never a read of the latest state:
-  // that must not see a commit before `last` covers it, or a later prepare could get a lower timestamp.
+  // Reports what the log of the transaction's anchor says. A snapshot read then need not wait for
+  // the decision in this shard's log. A read of the latest state still waits: if it saw a commit
+  // before `last` covers it, a later prepare could get a lower timestamp.
   void Learn(const TransactionId& id, const TransactionFact& fact);
-  // Of the state that WaitsFor has seen last: prepared transactions whose writes belong to the snapshot, as their anchors say.
+  // Returns the transactions that are prepared in the state that WaitsFor saw last, and whose
+  // writes belong to the snapshot according to their anchors.
   const std::vector<std::shared_ptr<const Prepare>>& Ahead() const { return ahead_; }
   void Fold(RunHash* hash) const;
 
@@ -37,7 +43,8 @@ class ReplicaRead {
   std::optional<Timestamp> snapshot_;
   std::map<TransactionId, TransactionFact> learnt_;
   std::vector<std::shared_ptr<const Prepare>> ahead_;
-  std::optional<std::set<TransactionId>> first_seen_;  // Of a planted bug.
+  // Only a planted bug uses this.
+  std::optional<std::set<TransactionId>> first_seen_;
 };
 
 }  // namespace quadraft::txn

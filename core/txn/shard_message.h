@@ -1,7 +1,9 @@
-// What coordinators and recoveries say to the shards of a transaction, and what their leaders answer.
+// The requests that coordinators and recoveries send to the shards of a transaction, and the
+// answers of the shards' leaders.
 //
-// Requests are idempotent: each may be lost, doubled or late, and is sent again until it is answered. Answers of kind kLog are facts that
-// stand in a shard's log; they stay true, and any copy of one, however late, may be used.
+// Requests are idempotent. Each may be lost, duplicated or delayed, and is resent until it is
+// answered. Answers of kind kLog are facts in a shard's log. They stay true, so any copy may be
+// used, however late it arrives.
 #ifndef QUADRAFT_CORE_TXN_SHARD_MESSAGE_H_
 #define QUADRAFT_CORE_TXN_SHARD_MESSAGE_H_
 
@@ -17,31 +19,43 @@ namespace quadraft::txn {
 
 struct ShardRequest {
   enum class Kind : uint8_t {
-    kPrepare = 1,  // Log `prepare`; its timestamp is the leader's to choose.
-    // Nothing that `prepare` reads has changed after its snapshot up to `timestamp`, and nothing will. Logs nothing.
+    // Asks the leader to log `prepare` at a timestamp that the leader chooses.
+    kPrepare = 1,
+    // Asks the leader to confirm that nothing that `prepare` reads has changed or will change
+    // between its snapshot and `timestamp`. The leader logs nothing.
     kConfirm = 2,
-    // Say what the log has of the transaction; when that is nothing, refuse it first.
+    // Asks what the log says about the transaction. If the log has nothing, the leader first
+    // refuses the transaction.
     kInquire = 3,
-    kDecide = 4,  // It is committed at `timestamp`, or aborted.
-    kSettle = 5,  // To the anchor: every participant has applied the commit.
+    // Announces that the transaction is committed at `timestamp`, or aborted.
+    kDecide = 4,
+    // Tells the anchor that every participant has applied the commit.
+    kSettle = 5,
   };
   Kind kind = Kind::kInquire;
   BucketRange to;
   TransactionId id;
-  std::shared_ptr<const Prepare> prepare;  // kPrepare, kConfirm; with its locks set.
-  bool commit = false;                     // kDecide.
-  Timestamp timestamp;                     // kConfirm, and kDecide of a commit.
-  // kInquire; false: the answer may be kUnknown, on which nothing can be built.
+  // This is set for kPrepare and kConfirm, and has its locks set.
+  std::shared_ptr<const Prepare> prepare;
+  // Whether a kDecide commits the transaction.
+  bool commit = false;
+  // This is set for kConfirm, and for a kDecide that commits.
+  Timestamp timestamp;
+  // If this is false for a kInquire, the answer may be kUnknown, from which nothing follows.
   bool may_refuse = true;
 };
 
 struct ShardAnswer {
   enum class Kind : uint8_t {
-    kLog = 1,  // `fact` is what the log says.
-    // Of kPrepare, kConfirm: not now. Binds nobody: the same request may succeed later.
+    // `fact` is what the log says.
+    kLog = 1,
+    // A kPrepare or kConfirm cannot succeed now. This is not binding: the same request may succeed
+    // later.
     kConflict = 2,
-    kConfirmed = 3,  // Of kConfirm.
-    kNoted = 4,      // Of kSettle.
+    // A kConfirm has succeeded.
+    kConfirmed = 3,
+    // A kSettle was received.
+    kNoted = 4,
   };
   Kind kind = Kind::kLog;
   BucketRange from;
@@ -50,9 +64,11 @@ struct ShardAnswer {
 };
 
 std::string EncodeShardRequest(const ShardRequest& request);
-StatusOr<ShardRequest> DecodeShardRequest(std::string_view bytes);  // DataLoss.
+// Returns DataLoss if `bytes` is malformed.
+StatusOr<ShardRequest> DecodeShardRequest(std::string_view bytes);
 std::string EncodeShardAnswer(const ShardAnswer& answer);
-StatusOr<ShardAnswer> DecodeShardAnswer(std::string_view bytes);  // DataLoss.
+// Returns DataLoss if `bytes` is malformed.
+StatusOr<ShardAnswer> DecodeShardAnswer(std::string_view bytes);
 
 }  // namespace quadraft::txn
 

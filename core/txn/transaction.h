@@ -1,12 +1,14 @@
-// Transactions over several shards: their names, and what the logs of the shards hold of them.
+// The ids of transactions over several shards, and the entries that the shards log for them.
 //
-// An update that touches several shards is evaluated at a snapshot. Each shard that it writes logs a `Prepare`, which holds its writes and
-// locks what it read; a `Decide` ends that. `Refuse` says that a shard will never prepare a transaction, `Forget` that outcomes are old
-// enough to go. transaction_table.h is the state that follows from these entries, participant.h decides what a leader proposes,
-// coordinator.h and recovery.h drive a transaction to its end. docs/adr/0018-transactions.md has the protocol in one page.
+// An update that touches several shards is evaluated at a snapshot. Each shard that it writes logs
+// a `Prepare`, which holds its writes and locks what it read, until a `Decide` ends it. `Refuse`
+// says that a shard will never prepare a transaction, and `Forget` that outcomes are old enough to
+// discard. transaction_table.h has the state that follows from these entries, and participant.h
+// decides what a leader proposes. coordinator.h and recovery.h drive a transaction to its end.
+// docs/adr/0018-transactions.md describes the protocol in one page.
 //
-//   payload of an entry: a write set (first byte 1), a SessionCommand (2), a clear (3), one of those behind a timestamp (4, stamp.h), or
-//   one of these (5)
+// The first byte of an entry's payload gives its kind: 1 for a write set, 2 for a SessionCommand, 3
+// for a clear, 4 for one of those behind a timestamp (stamp.h), and 5 for the entries of this file.
 #ifndef QUADRAFT_CORE_TXN_TRANSACTION_H_
 #define QUADRAFT_CORE_TXN_TRANSACTION_H_
 
@@ -28,84 +30,108 @@
 
 namespace quadraft::txn {
 
-inline constexpr size_t kParticipantsMax = 4096;  // Of one transaction.
+// The most participants that one transaction may have.
+inline constexpr size_t kParticipantsMax = 4096;
 
-// One attempt of one transaction. The order is that of age: of two in conflict, the lower waits and the higher gives up.
+// Identifies one attempt of one transaction. Ids are ordered by age: in a conflict, the lower one
+// waits and the higher one gives up.
 struct TransactionId {
-  Timestamp first_grant;  // Of its first attempt, so that it grows older with each.
-  Timestamp snapshot;     // Of this attempt: what it read. Called T in the comments of this folder.
-  uint64_t incarnation = 0;  // Of the node that coordinates it.
-  uint64_t number = 0;       // Of the attempt, in that incarnation.
+  // The timestamp of the first attempt, so that the transaction keeps its age when it is retried.
+  Timestamp first_grant;
+  // The timestamp at which this attempt read. The comments in this folder call it T.
+  Timestamp snapshot;
+  // The incarnation of the node that coordinates the transaction.
+  uint64_t incarnation = 0;
+  // The number of the attempt within that incarnation.
+  uint64_t number = 0;
   friend constexpr auto operator<=>(const TransactionId&, const TransactionId&) = default;
 };
-// "7.9.5f.1": first grant, snapshot, incarnation (hexadecimal), number.
+// Returns the first grant, snapshot, incarnation (in hexadecimal) and number, as in "7.9.5f.1".
 std::string FormatTransactionId(const TransactionId& id);
 
 enum class CommitMode : uint8_t {
-  kByDecision = 1,  // Committed once the anchor's log says so.
-  kParallel = 2,    // Committed once every participant's log has its prepare.
+  // The transaction is committed once the anchor's log says so.
+  kByDecision = 1,
+  // The transaction is committed once every participant's log has its prepare.
+  kParallel = 2,
 };
 
-// What everybody needs to know who is to end a transaction. Stands in each of its prepares.
+// Everything that a node needs to know to finish a transaction. Each prepare contains it.
 struct TransactionHead {
   TransactionId id;
   CommitMode mode = CommitMode::kByDecision;
-  BucketRange anchor;                     // Whose log has the decision; one of the participants.
-  std::vector<BucketRange> participants;  // All that log a prepare, ascending.
+  // The participant whose log has the decision.
+  BucketRange anchor;
+  // All shards that log a prepare, in ascending order.
+  std::vector<BucketRange> participants;
   friend bool operator==(const TransactionHead&, const TransactionHead&) = default;
 };
 
 struct Prepare {
   TransactionHead head;
-  BucketRange range;    // The participant that this prepare is for.
-  Timestamp timestamp;  // Its leader's: the transaction commits at this or later.
-  std::string writes;   // EncodeWriteSet or EncodeClear; empty when it only reads here.
+  // The participant that this prepare is for.
+  BucketRange range;
+  // The participant's leader chooses this timestamp. The transaction commits at it or later.
+  Timestamp timestamp;
+  // The output of EncodeWriteSet or EncodeClear. It is empty if the transaction only reads here.
+  std::string writes;
   std::vector<ReadPattern> reads;
-  // EncodeSessionCommand of an update in a session, without its writes: the shard that keeps the session records the outcome with the
-  // commit. Elsewhere, and of other updates, empty.
+  // For an update in a session, this is its EncodeSessionCommand without the writes. The shard that
+  // keeps the session records the outcome with the commit. It is empty for other shards and for
+  // other updates.
   std::string session;
-  uint64_t inserted = 0, deleted = 0;  // Of all shards together, for that outcome.
-  // Of writes, reads and the session's sequence; SetLocks makes it, and so does decoding.
+  // The counts of all shards together, for the session's outcome.
+  uint64_t inserted = 0, deleted = 0;
+  // The locks on the writes, the reads and the session's sequence number. SetLocks computes them,
+  // and so does decoding.
   std::shared_ptr<const Footprint> locks;
   bool OfAnchor() const { return range == head.anchor; }
-  Status SetLocks();  // DataLoss when `writes` or `session` is not an encoding.
+  // Returns DataLoss if `writes` or `session` is malformed.
+  Status SetLocks();
 };
 struct Decide {
   TransactionId id;
   bool commit = false;
-  Timestamp timestamp;  // Of a commit: the highest of all its prepares.
+  // For a commit, this is the highest timestamp of all prepares.
+  Timestamp timestamp;
 };
 struct Refuse {
   TransactionId id;
 };
-// Prepares with a snapshot below `oldest_grant` are refused from here on, so that what became of such transactions need not be kept.
+// From this entry on, the shard refuses prepares with a snapshot below `oldest_grant`, so it need
+// not keep the outcomes of such transactions.
 struct Forget {
   Timestamp oldest_grant;
-  // Committed ones of which this shard is the anchor, applied by every participant.
+  // The commits that have this shard as their anchor and that every participant has applied.
   std::vector<TransactionId> settled;
 };
 using TransactionEntry = std::variant<Prepare, Decide, Refuse, Forget>;
 
 bool IsTransactionEntry(std::string_view payload);
 std::string EncodeTransactionEntry(const TransactionEntry& entry);
-// DataLoss when not an encoding.
+// Returns DataLoss if `payload` is malformed.
 StatusOr<TransactionEntry> DecodeTransactionEntry(std::string_view payload);
-// Of an entry that is one; the others, which may be long, are not decoded.
+// Returns the decision if `payload` is a Decide. Other entries, which may be long, are not decoded.
 std::optional<Decide> DecisionOf(std::string_view payload);
 
 // What a shard's log says of a transaction.
 enum class TransactionStatus : uint8_t {
-  kUnknown = 0,   // Nothing, and its prepare may still come.
-  kPrepared = 1,  // Its locks are held.
+  // The log has nothing, and the prepare may still come.
+  kUnknown = 0,
+  // The transaction holds its locks.
+  kPrepared = 1,
   kCommitted = 2,
   kAborted = 3,
-  kRefused = 4,  // Never prepared, and never to be.
-  // Nothing, and its prepare would be refused for its age: it ended long ago, in one way or the other.
+  // The transaction was never prepared here, and never will be.
+  kRefused = 4,
+  // The log has nothing, and the prepare would be refused as too old. The transaction ended long
+  // ago, with either outcome.
   kForgotten = 5,
 };
 struct TransactionFact {
   TransactionStatus status = TransactionStatus::kUnknown;
-  Timestamp timestamp;  // Of its prepare or its commit.
+  // The timestamp of the prepare or of the commit.
+  Timestamp timestamp;
   bool decided() const { return status >= TransactionStatus::kCommitted; }
   friend bool operator==(const TransactionFact&, const TransactionFact&) = default;
 };
@@ -114,7 +140,8 @@ std::string_view NameOf(TransactionStatus status);
 void PutTransactionId(std::string* out, const TransactionId& id);
 bool GetTransactionId(std::string_view* in, TransactionId* id);
 void PutPrepare(std::string* out, const Prepare& prepare);
-// `logged`: it is for a participant; else for a shard that is only read. DataLoss.
+// Decodes a prepare, or returns DataLoss. `logged` is true if the prepare is for a participant, and
+// false if it is for a shard that is only read.
 Status GetPrepare(std::string_view* in, Prepare* prepare, bool logged = true);
 
 }  // namespace quadraft::txn

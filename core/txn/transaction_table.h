@@ -1,14 +1,21 @@
-// The transactions of one shard, as its replicated state holds them (transaction.h).
+// The transactions of one shard, as part of its replicated state (transaction.h).
 //
-//   auto applied = table.Apply(entry);                    // In the order of the log, with all other entries:
+//   auto applied = table.Apply(entry);  // In log order with all other entries.
 //   if (applied.commit) WriteRows(applied.commit->writes, applied.fact.timestamp);
-//   table.Wrote(timestamp);                               // Of an update that touches this shard only.
+//   table.Wrote(timestamp);             // For an update that touches only this shard.
 //
-// Deterministic: what it holds follows from the entries alone. Of a transaction the first word counts:
-//   unknown  -> prepared | refused        prepared -> committed | aborted        anything else changes nothing.
-// Invariants: 1. a prepared transaction stays until it is decided, however old; 2. an outcome stays until a copy of its prepare would be
-// refused for its age; 3. a commit stays at the anchor until every participant has applied it; 4. `summary` is of what is there.
-// Bounded: a leader proposes no prepare while kTransactionsMax are known (participant.h).
+// The table is deterministic: its content follows from the entries alone. An unknown transaction
+// can become prepared or refused, and a prepared one can become committed or aborted. The first
+// such entry counts, and any other changes nothing.
+//
+// Invariants:
+// 1. A prepared transaction stays until it is decided, however old it is.
+// 2. An outcome stays until a copy of its prepare would be refused as too old.
+// 3. A commit stays at the anchor until every participant has applied it.
+// 4. `summary` describes exactly what is in the table.
+//
+// The table is bounded, because a leader proposes no prepare while it knows kTransactionsMax
+// transactions (participant.h).
 #ifndef QUADRAFT_CORE_TXN_TRANSACTION_TABLE_H_
 #define QUADRAFT_CORE_TXN_TRANSACTION_TABLE_H_
 
@@ -28,12 +35,15 @@ namespace quadraft::txn {
 
 inline constexpr size_t kTransactionsMax = 1 << 20;
 
-// What a table comes to.
+// Summarizes a table.
 struct TransactionSummary {
-  Timestamp last;          // The highest timestamp of any row that was written.
-  Timestamp oldest_grant;  // Prepares of older snapshots are refused.
+  // The highest timestamp of any row that was written.
+  Timestamp last;
+  // Prepares of older snapshots are refused.
+  Timestamp oldest_grant;
   uint64_t count = 0;
-  Hash128 digest;  // The sum of the fingerprints of all encoded records.
+  // The sum of the fingerprints of all encoded records.
+  Hash128 digest;
   friend bool operator==(const TransactionSummary&, const TransactionSummary&) = default;
 };
 
@@ -41,49 +51,59 @@ class TransactionTable {
  public:
   struct Record {
     TransactionFact fact;
-    // Of a prepared one, and without its writes and reads of a commit that is not settled.
+    // This is set for a prepared transaction. A commit that is not settled keeps it without the
+    // writes and reads.
     std::shared_ptr<const Prepare> prepare;
-    // The table sets these: its part of the digest, and under what a prepared one holds its locks.
+    // The table sets these two: the record's part of the digest, and the holder of a prepared
+    // transaction's locks.
     Hash128 print;
     LockTable::Holder holder = 0;
   };
   using Records = std::map<TransactionId, std::shared_ptr<const Record>>;
 
   struct Applied {
-    // What the log says of the transaction now: its proposer is told that, whatever it proposed.
+    // What the log now says about the transaction. The proposer gets this answer, whatever it
+    // proposed.
     TransactionFact fact;
-    // Set when the entry committed it: write these rows, at the timestamp of `fact`.
+    // This is set if the entry committed the transaction. The caller writes these rows at the
+    // timestamp of `fact`.
     std::shared_ptr<const Prepare> commit;
   };
   Applied Apply(TransactionEntry entry);
   void Wrote(Timestamp timestamp);
 
   TransactionFact Find(const TransactionId& id) const;
-  // Null: it is not prepared.
+  // Returns null if the transaction is not prepared.
   std::shared_ptr<const Prepare> FindPrepared(const TransactionId& id) const;
-  // The prepared transactions that write what `reader` reads, with a timestamp of at most `up_to`.
+  // Returns the prepared transactions that write what `reader` reads and have a timestamp of at
+  // most `up_to`.
   std::vector<TransactionId> Writers(const Footprint& reader,
                                      std::optional<Timestamp> up_to = std::nullopt) const;
-  // A prepared one that `other` may not run beside; with `older_than`, only those that are older.
+  // Returns a prepared transaction that conflicts with `other`. If `older_than` is set, only older
+  // transactions count.
   std::optional<TransactionId> FindConflict(const Footprint& other,
                                             const TransactionId* older_than = nullptr) const;
   bool has_prepared() const { return !prepared_.empty(); }
   size_t prepared_count() const { return holders_.size(); }
-  // No row at or below this will come any more.
+  // Returns the timestamp at or below which no more rows will be written.
   Timestamp resolved() const;
 
-  // Transactions that somebody has to end (recovery.h): what has been prepared for long, and commits that are not known to be applied everywhere.
+  // Returns the transactions that a recovery may have to finish (recovery.h): the prepared ones,
+  // and the commits that are not known to be applied everywhere.
   std::vector<TransactionHead> Unfinished() const;
 
   const TransactionSummary& summary() const { return summary_; }
 
-  // ---- For the store. A copy of the records is a snapshot's: they never change.
+  // ---- The interface for the store
+  //
+  // Records are immutable, so a copy of this map is a snapshot.
   const Records& records() const { return records_; }
   static std::string Encode(const TransactionId& id, const Record& record);
-  // DataLoss: malformed, or there already. Records may come in any order; then SetTimes. They count as changed.
+  // Adds an encoded record, which then counts as changed. Records may come in any order, and
+  // SetTimes follows them. Returns DataLoss if the record is malformed or exists already.
   Status Restore(std::string_view encoded);
   void SetTimes(Timestamp last, Timestamp oldest_grant);
-  // Which ones changed, came or went since this was last called.
+  // Returns the transactions that were changed, added or removed since the last call.
   std::set<TransactionId> TakeChanged() { return std::exchange(changed_, {}); }
 
  private:
@@ -95,10 +115,14 @@ class TransactionTable {
   bool TooOld(const TransactionId& id) const { return id.snapshot < summary_.oldest_grant; }
 
   Records records_;
-  std::set<std::pair<Timestamp, TransactionId>> forgettable_;  // By snapshot.
-  std::set<TransactionId> unfinished_;                         // The others.
-  std::map<Timestamp, std::set<TransactionId>> prepared_;      // By timestamp.
-  LockTable locks_;                                            // Of the prepared ones.
+  // The outcomes that may be forgotten, ordered by snapshot.
+  std::set<std::pair<Timestamp, TransactionId>> forgettable_;
+  // All transactions that are not in `forgettable_`.
+  std::set<TransactionId> unfinished_;
+  // The prepared transactions, by timestamp.
+  std::map<Timestamp, std::set<TransactionId>> prepared_;
+  // The locks of the prepared transactions.
+  LockTable locks_;
   std::map<LockTable::Holder, TransactionId> holders_;
   std::set<TransactionId> changed_;
   TransactionSummary summary_;

@@ -1,10 +1,14 @@
-// Breadth first through every order of events of a scope, so that the first violation has the shortest trace.
+// Searches breadth first through every order of the events of a scope, so that the first violation
+// has the shortest trace.
 //
 //   ExploreResult result = ExploreScope("X:P:r=a:w=b R:R:r=a", {});
 //
-// What is checked in each state stands in world.h and history.h: clients' answers have a serial order that real time allows; the logs agree on
-// every outcome, and with what clients were told; the timestamps of a quad never decrease; none is above the highest grant + 1; no row comes
-// at or below what was resolved; and there is always a way on.
+// The code behind world.h and history.h checks in each state that:
+// - the answers to clients have a serial order that respects real time;
+// - the logs agree on every outcome, with each other and with what clients were told;
+// - the timestamps of a quad never decrease, and none exceeds the oracle's highest timestamp + 1;
+// - no row is written at or below the resolved timestamp;
+// - progress is always possible.
 #ifndef QUADRAFT_CORE_TXN_EXPLORER_EXPLORER_H_
 #define QUADRAFT_CORE_TXN_EXPLORER_EXPLORER_H_
 
@@ -25,11 +29,15 @@ struct ExploreLimits {
 struct ExploreResult {
   uint64_t states = 0;
   int depth = 0;
-  bool whole = false;              // Every state was seen.
-  std::string violation;           // Empty: there was none.
-  std::vector<std::string> trace;  // The events that lead to it.
+  // True if the search visited every state.
+  bool whole = false;
+  // Describes the violation, or is empty if there was none.
+  std::string violation;
+  // The events that lead to the violation.
+  std::vector<std::string> trace;
 };
-// States are told apart by 64 bits of their hash: among 20 million, one is taken for another with a chance of 1 in 100,000.
+// Explores `scope`. States are identified by 64 bits of their hash, so among 20 million states the
+// chance of a collision is 1 in 100,000.
 ExploreResult ExploreScope(const Scope& scope, const ExploreLimits& limits = {});
 
 }  // namespace quadraft::txn

@@ -1,4 +1,4 @@
-// Whether what clients were told has a serial order that real time allows.
+// Checks whether the answers to clients have a serial order that respects real time.
 #ifndef QUADRAFT_CORE_TXN_EXPLORER_HISTORY_H_
 #define QUADRAFT_CORE_TXN_EXPLORER_HISTORY_H_
 
@@ -11,20 +11,24 @@
 
 namespace quadraft::txn {
 
-// A quad is a register: its value is the operation that wrote it last, plus 1; zero: none has.
+// Each quad is a register. Its value is the number of the operation that wrote it last plus 1, or
+// zero if none has written it.
 using QuadValues = std::array<uint8_t, kScopeQuadsMax>;
 
 struct ClientView {
   enum class State : uint8_t { kNotBegun = 0, kOpen = 1, kDone = 2, kFailed = 3 };
   State state = State::kNotBegun;
-  uint8_t after = 0;    // Bits of the operations that were done before it began.
-  QuadValues values{};  // What it has read, once it is done.
+  // A bit mask of the operations that were done before this one began.
+  uint8_t after = 0;
+  // The values that the operation read. They are set once it is done.
+  QuadValues values{};
 };
 
 class SerialOrder {
  public:
   explicit SerialOrder(const Scope& scope) : scope_(scope) {}
-  // Each done operation stands once in the order, each open one may, a failed one does not. Remembers what it was asked.
+  // Returns true if there is an order that contains each done operation once, may contain each open
+  // one, and contains no failed one. Results are cached.
   bool Exists(const std::vector<ClientView>& views);
 
  private:

@@ -1,12 +1,18 @@
-// What the explorer looks at: a few operations over a few quads, and what may happen to them.
+// A scope says what the explorer examines: a few operations over a few quads, and the faults that
+// may happen to them. For example,
 //
-//   X:C:r=a:w=b  R:R:r=a  changes=1        a transaction that reads quad a and writes quad b, a read of a; a leader may change once
+//   X:C:r=a:w=b  R:R:r=a  changes=1
 //
-// An operation is NAME:KIND:r=QUADS:w=QUADS. Quads are a, b, c, one in each shard, or a0, a1, b0, b1 with quads=2. Kinds:
-//   W  an update of one shard        R  a read of one shard's latest state        S  a read of a snapshot
+// has a transaction that reads quad a and writes quad b, a read of a, and up to one leader change.
+//
+// An operation is written NAME:KIND:r=QUADS:w=QUADS. The quads are a, b and c, one in each shard,
+// or a0, a1, b0 and b1 with quads=2. The kinds are:
+//   W  an update of one shard
+//   R  a read of one shard's latest state
+//   S  a read of a snapshot
 //   C  a transaction whose read-only shards confirm, so that its anchor decides
 //   P  a transaction whose read-only shards log their reads, so that it commits in parallel
-// Settings, each 0 or 1 unless it says otherwise, are members of Scope.
+// The settings are members of Scope. Each is 0 or 1 unless its comment says otherwise.
 #ifndef QUADRAFT_CORE_TXN_EXPLORER_SCOPE_H_
 #define QUADRAFT_CORE_TXN_EXPLORER_SCOPE_H_
 
@@ -33,7 +39,8 @@ enum class OperationKind : char {
 struct ScopeOperation {
   std::string name;
   OperationKind kind = OperationKind::kUpdate;
-  uint32_t reads = 0, writes = 0;  // Bits of quads.
+  // These are bit masks of quads.
+  uint32_t reads = 0, writes = 0;
   bool IsTransaction() const {
     return kind == OperationKind::kByDecision || kind == OperationKind::kParallel;
   }
@@ -41,18 +48,27 @@ struct ScopeOperation {
 
 struct Scope {
   std::vector<ScopeOperation> operations;
-  int shards = 2;  // Follows from the quads that are named; at least 2.
-  int quads = 1;   // In each shard: 1 or 2.
-  // How many leaders may change, at any time, with any part of their proposals lost.
+  // The number of shards follows from the quads that are named, and is at least 2.
+  int shards = 2;
+  // The number of quads in each shard is 1 or 2.
+  int quads = 1;
+  // The number of leader changes. Each may happen at any time and lose any part of the old leader's
+  // proposals.
   int changes = 0;
-  // Anybody may recover a transaction as soon as one of its prepares is in a log.
+  // Any node may recover a transaction as soon as one of its prepares is in a log.
   int recovery = 1;
-  int give_up = 0;     // A coordinator may give up at any time.
-  int dead = 0;        // A coordinator may die at any time.
-  int ask_anchor = 0;  // Snapshot reads may ask the anchors of prepared transactions.
-  int deposed = 0;     // The leader before a change goes on in its belief.
-  int slow = 0;        // Leaders' grants and promises to readers come a step before their use.
-  int forget = 0;      // Outcomes may be forgotten once, at any time, up to the newest grant.
+  // A coordinator may give up at any time.
+  int give_up = 0;
+  // A coordinator may die at any time.
+  int dead = 0;
+  // Snapshot reads may ask the anchors of prepared transactions.
+  int ask_anchor = 0;
+  // A deposed leader goes on believing that it leads.
+  int deposed = 0;
+  // A leader gets its timestamps, and closes timestamps for readers, one step before they are used.
+  int slow = 0;
+  // Outcomes may be forgotten once, at any time, up to the oracle's newest timestamp.
+  int forget = 0;
 
   bool Reads(int operation, int shard) const {
     return (operations[operation].reads & BitsOf(shard)) != 0;
@@ -65,8 +81,10 @@ struct Scope {
 };
 
 StatusOr<Scope> ParseScope(std::string_view text);
-// Every choice of `operations` operations on two shards with a quad each, up to swapping the shards: 23 kinds of operation, which are updates and
-// reads of one shard, snapshot reads, and transactions with every set of reads and writes in both modes. 3 operations: 1,190 scopes.
+// Returns every choice of `operations` operations on two shards with one quad each, up to swapping
+// the shards. There are 23 kinds of operation: updates and reads of one shard, snapshot reads, and
+// transactions with every set of reads and writes in both modes. Three operations give 1,190
+// scopes.
 std::vector<std::string> AllScopes(int operations);
 std::string NameOfQuad(const Scope& scope, int quad);
 

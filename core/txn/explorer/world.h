@@ -1,9 +1,13 @@
-// The whole of a small cluster as one value, and everything that can happen next in it.
+// Models a whole small cluster as one value, and enumerates everything that can happen next in it.
 //
-// The machines of core/txn run as they are; this file moves their messages, applies their logs and watches. A request that was ever sent may be
-// delivered at any time and any number of times, so that every loss, delay and repetition is among the successors. Answers that stand in a
-// log are delivered at once: a later delivery leads to nothing that a later delivery of what follows from it would not lead to.
-// A shard is its log: one copy of the state, of which followers lag behind. Its leader proposes into a queue that is applied in order.
+// The state machines of core/txn run unchanged. The model moves their messages, applies their logs
+// and checks the invariants. A request that was ever sent may be delivered at any time and any
+// number of times, so the successors cover every loss, delay and repetition. Answers that are facts
+// in a log are delivered at once, because delaying one reaches no state that delaying the resulting
+// requests would not reach.
+//
+// A shard is modelled by its log and one copy of the state, which followers lag behind. Its leader
+// proposes into a queue that is applied in order.
 #ifndef QUADRAFT_CORE_TXN_EXPLORER_WORLD_H_
 #define QUADRAFT_CORE_TXN_EXPLORER_WORLD_H_
 
@@ -25,33 +29,46 @@
 
 namespace quadraft::txn {
 
-// Immutable parts are shared between states; each state replaces what an event has changed.
+// States share their immutable parts. Each state replaces only the parts that an event changed.
 struct ShardState {
   struct Row {
-    uint8_t writer;  // As in QuadValues.
+    // The writer is encoded as in QuadValues.
+    uint8_t writer;
     Timestamp timestamp;
   };
   struct Entry {
-    Participant::Ticket ticket = 0;  // Zero: of an earlier leader.
+    // The ticket is zero if an earlier leader proposed the entry.
+    Participant::Ticket ticket = 0;
     int operation = 0;
-    Timestamp timestamp;                            // Of an update of this shard alone.
-    std::shared_ptr<const TransactionEntry> entry;  // Null for such an update.
+    // The timestamp of a single-shard update.
+    Timestamp timestamp;
+    // This is null for a single-shard update.
+    std::shared_ptr<const TransactionEntry> entry;
   };
-  struct Barrier {  // Of a latest read.
+  // The read barrier of a read of the latest state.
+  struct Barrier {
     Participant::LatestRead read;
     std::optional<LogIndex> index;
   };
-  int number = 0;  // Equal states of two shards are not one: their logs are for different ranges.
+  // The number keeps equal states of two shards apart, because their logs are for different ranges.
+  int number = 0;
   TransactionTable table;
   Participant leader;
   LogIndex applied;
-  std::vector<Entry> queue;                    // Proposed, not applied.
-  std::vector<std::vector<Row>> rows;          // Of each quad, in the order of the log.
-  std::map<int, Participant::Ticket> latched;  // Updates that wait for a grant, by operation.
-  std::map<int, Barrier> barriers;             // By operation.
-  std::optional<Timestamp> coming;             // A grant on its way to the leader.
-  std::map<int, LogIndex> promised;            // Where snapshot reads may read, by operation.
-  Timestamp resolved;                          // The highest that the table ever said.
+  // The entries that are proposed and not yet applied.
+  std::vector<Entry> queue;
+  // The rows of each quad, in the order of the log.
+  std::vector<std::vector<Row>> rows;
+  // The updates that wait for a timestamp from the oracle, by operation.
+  std::map<int, Participant::Ticket> latched;
+  // The read barriers, by operation.
+  std::map<int, Barrier> barriers;
+  // A timestamp that is on its way from the oracle to the leader.
+  std::optional<Timestamp> coming;
+  // The index from which each snapshot read may read, by operation.
+  std::map<int, LogIndex> promised;
+  // The highest resolved timestamp that the table ever reported.
+  Timestamp resolved;
   Hash128 print;
   void SetPrint();
 };
@@ -60,21 +77,28 @@ struct OperationState {
   enum class Phase : uint8_t { kIdle, kOpen, kProposed, kCommitting, kDone, kFailed };
   int number = 0;
   Phase phase = Phase::kIdle;
-  uint8_t after = 0;      // Operations that were done when it began.
-  uint8_t read_from = 0;  // Shards.
+  // A bit mask of the operations that were done when this one began.
+  uint8_t after = 0;
+  // A bit mask of the shards that the operation has read.
+  uint8_t read_from = 0;
   Timestamp grant;
   QuadValues values{};
-  std::optional<ReplicaRead> reader;  // Of a latest read.
+  // This is set for a read of the latest state.
+  std::optional<ReplicaRead> reader;
   std::optional<Coordinator> coordinator;
-  std::optional<Recovery> recovery;  // Somebody else's.
-  std::vector<ShardRequest> sent;    // By coordinator or recovery, each once.
+  // A recovery that another node than the coordinator runs.
+  std::optional<Recovery> recovery;
+  // The requests that the coordinator or the recovery has sent, without duplicates.
+  std::vector<ShardRequest> sent;
   Hash128 print;
   void SetPrint();
 };
 
 struct WorldState {
-  Timestamp highest;            // Grant.
-  int changes = 0, forget = 0;  // Left.
+  // The highest timestamp that the oracle has allocated.
+  Timestamp highest;
+  // How many more leader changes and Forget events may happen.
+  int changes = 0, forget = 0;
   std::vector<std::shared_ptr<const ShardState>> shards, deposed;
   std::vector<std::shared_ptr<const OperationState>> operations;
 };
@@ -86,25 +110,30 @@ class World {
   struct Event {
     WorldState next;
     Hash128 print;
-    std::string violation;  // Empty when all is well.
-    std::string text;       // When asked for.
+    // This is empty if the event violates nothing.
+    std::string violation;
+    // Describes the event if the caller asked for text.
+    std::string text;
   };
   using Emit = absl::FunctionRef<void(Event&&)>;
 
   WorldState Initial() const;
   static Hash128 Print(const WorldState& state);
-  // Every state that is one event away, but for this very state.
+  // Emits every state that is one event away from `state` and differs from it.
   void Successors(const WorldState& state, bool with_text, Emit emit);
-  // Of a state without successors: what waits for ever. Empty: everything has come to its end.
+  // Describes what waits for ever in a state without successors. The result is empty if every
+  // operation has ended.
   std::string Stuck(const WorldState& state) const;
-  // Between two levels of a search: what no state of the next one uses is freed.
+  // Frees the shared parts that no state of the next level uses. Call it between two levels of a
+  // search.
   void ForgetShared();
 
  private:
   using Phase = OperationState::Phase;
-  class Step;  // One event in the making.
+  // An event that is being built.
+  class Step;
 
-  // Events of one part of the world.
+  // Each of these generates the events of one part of the world.
   void StepShard(int shard);
   void StepGrant(int shard);
   void StepOperation(int operation);
@@ -118,7 +147,7 @@ class World {
   void DeliverToDeposed(int operation, const ShardRequest& request);
   void ChangeLeader(int shard, size_t survivors);
 
-  // Parts of events.
+  // These are the building blocks of events.
   static Timestamp Grant(Step* step);
   void Propose(Step* step, int shard, ShardState::Entry entry) const;
   void ProposeUpdate(Step* step, int operation, int shard, Participant::Ticket ticket) const;
@@ -133,7 +162,8 @@ class World {
   void DeliverFacts(Step* step, int operation);
   void Finish(Step* step, int operation, Phase phase);
   void CheckOutcomes(Step* step, int operation) const;
-  void End(Step* step);  // Says so to `emit_`, unless nothing has changed.
+  // Passes the event to `emit_`, unless nothing has changed.
+  void End(Step* step);
 
   bool RowsChanged(const ShardState& shard, const std::vector<ReadPattern>& reads, Timestamp after,
                    std::optional<Timestamp> up_to) const;
@@ -147,11 +177,11 @@ class World {
 
   const Scope scope_;
   SerialOrder order_;
-  // By operation and shard: what it reads and writes there.
+  // What each operation reads and writes in each shard, indexed by operation and then by shard.
   std::vector<std::vector<Prepare>> parts_;
   absl::flat_hash_map<Hash128, std::shared_ptr<const ShardState>> shared_shards_;
   absl::flat_hash_map<Hash128, std::shared_ptr<const OperationState>> shared_operations_;
-  // Of the call of Successors.
+  // These describe the current call of Successors.
   const WorldState* now_ = nullptr;
   Hash128 now_print_;
   bool with_text_ = false;

@@ -1,7 +1,9 @@
-// Shards, coordinators and recoveries in one object, with every message in the caller's hands. For tests.
+// Holds shards, coordinators and recoveries in one object for tests, and lets the caller control
+// every message.
 //
-// Each shard is a letter, each quad a shard's letter and a number: "a1". A log applies at once what its leader proposes; grants come when they are
-// asked for. The orders of events that this leaves out are the explorer's (core/txn/explorer).
+// A shard is named by a letter, and a quad by its shard's letter and a number, such as "a1". A log
+// applies at once what its leader proposes, and the oracle answers at once. The explorer
+// (core/txn/explorer) covers the orders of events that this leaves out.
 #ifndef QUADRAFT_CORE_TXN_TESTING_CLUSTER_H_
 #define QUADRAFT_CORE_TXN_TESTING_CLUSTER_H_
 
@@ -21,42 +23,53 @@ namespace quadraft::txn {
 struct PlanText {
   std::string name;
   CommitMode mode = CommitMode::kParallel;
-  std::vector<std::string> reads, writes;  // Quads.
+  // The names of the quads that the transaction reads and writes.
+  std::vector<std::string> reads, writes;
 };
 
 class Cluster {
  public:
   struct Message {
-    std::string from, to;  // Coordinators go by the name of their transaction, recoveries by "X@A".
+    // A coordinator has the name of its transaction. A recovery has a name like "X@A".
+    std::string from, to;
     std::variant<ShardRequest, ShardAnswer> body;
     std::string Describe() const;
   };
 
   explicit Cluster(int shards);
 
-  // Each says what happens in lines of `trace`.
-  void Begin(const PlanText& plan);  // Grant, evaluation, and the first requests.
+  // Each of the following methods describes what happens in lines of the trace.
+  //
+  // Gets a timestamp, evaluates the transaction and sends its first requests.
+  void Begin(const PlanText& plan);
   void Write(const std::string& name, const std::string& quad);
   void Read(const std::string& quad);
   void Snapshot(const std::vector<std::string>& quads);
   void Recover(const std::string& transaction, char shard);
-  void Resend(const std::string& machine);  // What it waits for, once more.
+  // Resends the requests whose answers the machine waits for.
+  void Resend(const std::string& machine);
   void GiveUp(const std::string& transaction);
   void Die(const std::string& machine);
   void ChangeLeader(char shard);
   void Forget(Timestamp oldest_grant);
-  void Deliver(size_t message);  // Of `bag`; it is removed.
+  // Removes the message with that index from `bag` and delivers it.
+  void Deliver(size_t message);
 
-  // Delivers, sends again, and lets shards recover what they have prepared, until nothing is left to do or kRoundsMax rounds are over.
+  // Delivers and resends messages, and lets shards recover what they have prepared, until nothing
+  // is left to do or kRoundsMax rounds have passed.
   void Settle();
-  // What the client of a transaction was told: "committed at 3", "aborted", "outcome unknown", "not answered".
+  // Returns what the transaction's client was told: "committed at 3", "aborted", "outcome unknown"
+  // or "not answered".
   std::string Outcome(const std::string& transaction) const;
-  // Logs agree with each other and with that. Else what is wrong.
+  // Describes how the logs disagree with each other or with Outcome. The result is empty if they
+  // agree.
   std::string Disagreement(const std::string& transaction) const;
-  std::string Describe() const;  // Every shard.
+  // Describes every shard.
+  std::string Describe() const;
   std::string TakeTrace() { return std::exchange(trace_, {}); }
 
-  std::vector<Message> bag;  // In the order in which they were sent.
+  // The undelivered messages, in the order in which they were sent.
+  std::vector<Message> bag;
 
  private:
   struct Row {
@@ -94,7 +107,8 @@ class Cluster {
   std::string ValueAt(const Shard& on, const std::string& quad,
                       std::optional<Timestamp> snapshot) const;
 
-  Timestamp highest_;  // Grant.
+  // The highest timestamp that the oracle has allocated.
+  Timestamp highest_;
   std::vector<Shard> shards_;
   std::map<std::string, Machine> machines_;
   std::map<std::string, TransactionId> ids_;
