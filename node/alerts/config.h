@@ -1,4 +1,5 @@
-// What operators write down about alerts: the rules, and the receivers (docs/alerts.md).
+// The configuration of alerts that operators write: the alerting rules and the receivers
+// (docs/alerts.md).
 //
 //   Config config;
 //   QR_RETURN_IF_ERROR(config.AddRules(StandardRules(kInstalledDocs)));
@@ -29,31 +30,38 @@ struct Receiver {
 
   std::string name;
   Kind kind = kWebhook;
-  std::vector<promql::Matcher> match;  // None: every alert.
-  int64_t repeat_ms = 0;               // As IsNews takes it.
+  // A receiver without matchers gets every alert.
+  std::vector<promql::Matcher> match;
+  // The repeat interval, as IsNews takes it.
+  int64_t repeat_ms = 0;
   bool send_resolved = true;
 
   MailRoute mail;
-  // The rest is for the kinds that are reached by HTTP.
+  // The remaining fields are for the kinds that are reached over HTTP.
   http::Url url;
   http::Headers headers;
-  std::string secret;  // The key of a webhook's signature, or PagerDuty's routing key.
-  Template body;       // What an SMS gateway is sent.
+  // The key of a webhook's signature, or PagerDuty's routing key.
+  std::string secret;
+  // The template of the body that is sent to an SMS gateway.
+  Template body;
 
   std::string_view kind_name() const;
 };
 
 struct Config {
   std::vector<Rule> rules;
-  promql::Needs needs;  // Of all rules.
+  // The samples that all rules together read.
+  promql::Needs needs;
   std::vector<Receiver> receivers;
-  // Nodes compare these two. The second has no secrets, which may differ between nodes.
+  // Nodes compare these two summaries. The second omits secrets, which may differ between nodes.
   std::string rules_summary, receivers_summary;
-  Hash128 receivers_file;  // Its fingerprint, by which a reload sees a change.
+  // The fingerprint of the receivers file, by which a reload detects a change.
+  Hash128 receivers_file;
 
   Status AddRules(std::string_view text);
   Status SetReceivers(std::string_view text);
-  const Receiver* FindReceiver(std::string_view name) const;  // Null: there is none.
+  // Returns null if there is no such receiver.
+  const Receiver* FindReceiver(std::string_view name) const;
 };
 
 }  // namespace quadraft::alerts

@@ -16,7 +16,7 @@ class DigestComparison {
   // of. Where there is none, the last result stands. Nodes without an answer are forgotten.
   void Compare(NodeId self, const Answers& answers);
 
-  // Each node and shard (counted from 0) that differs.
+  // Returns each node and shard (counted from 0) that differs.
   const std::set<std::pair<NodeId, int>>& differing() const { return differing_; }
 
  private:

@@ -1,12 +1,13 @@
-// Evaluates the alerting rules for the whole cluster, on one node at a time (docs/adr/0021-alerts.md).
+// Evaluates the alerting rules for the whole cluster, on one node at a time
+// (docs/adr/0021-alerts.md).
 //
-// That node is the leader of the first shard. Every ten seconds it polls all members for their
-// samples, updates its board, wakes the couriers, and saves the board in the cluster's records,
-// where its successor finds it. Without a leader one of the nodes that reach each other stands in.
-// A node keeps what it could not save until the next evaluator has taken it over by a poll.
+// That node is the leader of the system shard. Every ten seconds it polls all members for their
+// samples, updates its board, wakes the notifiers, and saves the board in the cluster metadata,
+// where its successor finds it. Without a leader, one of the nodes that reach each other stands in.
+// A node keeps what it could not save until the next evaluator has taken it over in a poll.
 //
-// A receiver hears of each change at least once, and twice when the evaluator is lost between
-// telling and saving. Loop only.
+// A receiver is notified of each change at least once, and twice if the evaluator fails between
+// notifying and saving. Use the engine on the event loop only.
 #ifndef QUADRAFT_NODE_ALERTS_ENGINE_H_
 #define QUADRAFT_NODE_ALERTS_ENGINE_H_
 
@@ -43,19 +44,20 @@ class Engine {
  public:
   static constexpr Duration kPollTimeout = seconds(3);
   static constexpr Duration kSaveTimeout = seconds(5);
-  // A node stands in once it has known no leader in so many rounds, one after the other.
+  // A node stands in once it has known no leader for this many consecutive rounds.
   static constexpr int kLeaderlessRounds = 2;
 
   struct LastRound {
     int64_t at_ms = kNever;
     std::shared_ptr<const Config> config;
-    Evaluation evaluation;  // Of those rules.
+    // The result of evaluating the rules of `config`.
+    Evaluation evaluation;
     size_t without_room = 0;
   };
 
   Engine(NodeParts parts, std::shared_ptr<const Config> config);
 
-  // Called once in each interval of the history, after the members have taken their samples.
+  // Runs one round. Call it once per sample interval, after the members have taken their samples.
   Task<void> Round();
   void Follow(std::shared_ptr<const Config> config) { config_ = std::move(config); }
 
@@ -64,22 +66,24 @@ class Engine {
   const txn::RecordTable& records() const { return parts_.shards.system().state().records(); }
   const Silences& silences() { return silences_.In(records()); }
   const Notifiers& notifiers() const { return notifiers_; }
-  // The node that evaluates, as far as this one knows.
+  // Returns the node that evaluates the rules, as far as this node knows.
   std::optional<NodeId> evaluator() const;
 
   bool evaluates() const;
-  // The rest means something only while this node evaluates.
+  // The remaining accessors are meaningful only while this node evaluates.
   bool stands_in() const { return role_ == Role::kStandIn; }
   const Board& board() const { return board_; }
   const LastRound& last_round() const { return last_; }
-  const Status& saving() const { return saving_; }  // How the last attempt to save ended.
+  // Returns the result of the last attempt to save.
+  const Status& saving() const { return saving_; }
   const DigestComparison& digests() const { return digests_; }
 
  private:
   enum class Role : uint8_t { kNone, kLeader, kStandIn };
   struct Polled {
     Answers answers;
-    std::map<NodeId, bool> up;  // Of each member. Older programs are up without an answer.
+    // Whether each member is up. Members that run older programs are up without an answer.
+    std::map<NodeId, bool> up;
   };
 
   std::optional<NodeId> Leader() const;
@@ -99,16 +103,20 @@ class Engine {
   const NodeParts parts_;
   std::shared_ptr<const Config> config_;
   Role role_ = Role::kNone;
-  RaftTerm term_;  // In which this node took office as the leader.
+  // The term in which this node began to evaluate as the leader.
+  RaftTerm term_;
   int leaderless_rounds_ = 0;
   std::optional<NodeId> stand_in_;
-  Board board_;                       // Without a role, only what is not saved.
-  std::map<NodeId, uint64_t> taken_;  // For AlertPoll::taken.
+  // While this node has no role, the board holds only what is not saved.
+  Board board_;
+  // The values for AlertPoll::taken.
+  std::map<NodeId, uint64_t> taken_;
   node::MetricsHistory up_;
   LastRound last_;
   DigestComparison digests_;
   SavedSilences silences_;
-  bool saves_ = false;  // Save is under way.
+  // True while Save is running.
+  bool saves_ = false;
   Status saving_;
   Notifiers notifiers_;
 };

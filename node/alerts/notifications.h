@@ -1,4 +1,4 @@
-// What each kind of receiver is sent, in the form that its makers publish. Pure.
+// Pure functions that format the notification for each kind of receiver, as its vendor specifies.
 #ifndef QUADRAFT_NODE_ALERTS_NOTIFICATIONS_H_
 #define QUADRAFT_NODE_ALERTS_NOTIFICATIONS_H_
 
@@ -12,17 +12,19 @@
 namespace quadraft::alerts {
 
 struct Notification {
-  http::Headers headers;  // Of the POST, with the receiver's own.
-  std::string body;       // Of the POST, or a whole mail.
+  // The headers of the POST, including the receiver's own.
+  http::Headers headers;
+  // The body of the POST, or a whole mail.
+  std::string body;
 };
 
-// How many alerts go into one letter at most.
+// Returns the most alerts that one notification may contain.
 size_t AlertsPerLetter(const Receiver& receiver);
-// `alerts` fire or are resolved, and there is at least one.
+// `alerts` must not be empty, and each of them must be firing or resolved.
 Notification NotificationOf(const Receiver& receiver, std::span<const Alert> alerts,
                             int64_t now_ms);
 
-// One line: "[FIRING] QuadraftNodeDown (production): node-2 does not answer".
+// Returns a line like "[FIRING] QuadraftNodeDown (production): node-2 does not answer".
 std::string TitleOf(const Alert& alert);
 
 }  // namespace quadraft::alerts

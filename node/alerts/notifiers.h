@@ -1,11 +1,12 @@
-// Tells each receiver what is news to it on the board.
+// Notifies each receiver of the changes on the board that it has not been told yet.
 //
-//   Notifiers couriers(env, board, {.may_tell = ..., .on_told = ...});
-//   couriers.Wake(config);   // After each evaluation.
+//   Notifiers notifiers(env, board, {.may_tell = ..., .on_told = ...});
+//   notifiers.Wake(config);  // After each evaluation.
 //
-// There is no queue: the board says what is owed. So a dead receiver holds no memory, costs one
-// attempt in kPauseMax, and delays no other receiver. Only follow-ups and the pauses after final
-// refusals are kept here, in memory, and the next evaluator does not know them. Loop only.
+// There is no queue, because the board says which notifications are due. A dead receiver therefore
+// holds no memory, costs one attempt per kPauseMax, and delays no other receiver. Only follow-ups
+// and the pauses after final refusals are kept here. They are in memory, so the next evaluator does
+// not know them. Use this on the event loop only.
 #ifndef QUADRAFT_NODE_ALERTS_NOTIFIERS_H_
 #define QUADRAFT_NODE_ALERTS_NOTIFIERS_H_
 
@@ -26,9 +27,10 @@ namespace quadraft::alerts {
 
 inline int64_t NowMs(Env& env) { return env.clock().WallNow().unix_us / 1000; }
 
-// Makes one attempt. `receiver` outlives the task. PermissionDenied: the server refuses the login
-// or the address for good. InvalidArgument: it refuses this message for good.
-// A mail goes to `*recipients` unless that is null. After a success it holds those to try again.
+// Makes one attempt to deliver `alerts`. `receiver` must outlive the task. PermissionDenied means
+// that the server refuses the login or the address for good, and InvalidArgument that it refuses
+// this message for good. A mail goes to `*recipients` unless that is null. After a success,
+// `*recipients` holds the recipients to try again.
 Task<http::Posted> Deliver(Env& env, const Receiver& receiver, std::vector<Alert> alerts,
                            std::vector<std::string>* recipients = nullptr);
 
@@ -47,14 +49,17 @@ class Notifiers {
 
   struct Hooks {
     std::function<bool(const Alert&)> may_tell;
-    std::function<void()> on_told;  // The board has changed.
+    // Is called after a notification has changed the board.
+    std::function<void()> on_told;
     // Whether this node may renew an alert that an Alertmanager knows, even a silenced one.
     // Alertmanager would otherwise announce that it is resolved. If it is null, may_tell decides.
     std::function<bool()> may_renew;
   };
   struct Stats {
-    uint64_t delivered = 0, failed = 0;  // Messages.
-    Status last;                         // Of the last attempt.
+    // These count messages.
+    uint64_t delivered = 0, failed = 0;
+    // The result of the last attempt.
+    Status last;
   };
 
   Notifiers(Env& env, Board& board, Hooks hooks)
@@ -75,13 +80,15 @@ class Notifiers {
   struct Notifier {
     Stats stats;
     bool under_way = false;
-    // The next letter begins behind this alert, so that one which is refused holds up no other.
+    // The next notification starts after this alert, so that a refused alert delays no other.
     std::string last_id;
-    // Both are by the alert's id, and have at most kAlertsMax entries.
+    // Both maps are keyed by the alert's id, and have at most kAlertsMax entries.
     std::map<std::string, FollowUp> follow_ups;
     std::map<std::string, MonotonicTime> refused_until;
-    MonotonicTime paused_until;  // After a refusal of the login or the address.
-    MonotonicTime failed_at;     // When a failure was last counted.
+    // The end of the pause after the server refused the login or the address.
+    MonotonicTime paused_until;
+    // When a failure was last counted.
+    MonotonicTime failed_at;
   };
 
   Task<void> Run(std::string name);
@@ -100,7 +107,8 @@ class Notifiers {
   Board& board_;
   const Hooks hooks_;
   std::shared_ptr<const Config> config_;
-  std::map<std::string, Notifier> notifiers_;  // By the receiver's name.
+  // The notifiers, by the receiver's name.
+  std::map<std::string, Notifier> notifiers_;
   TaskScope tasks_;
 };
 

@@ -1,4 +1,5 @@
-// The paths under /alerts: what fires, silences, and a test of a receiver (docs/alerts.md). Loop only.
+// Serves the paths under /alerts: the firing alerts, silences, and the test of a receiver
+// (docs/alerts.md). Use it on the event loop only.
 #ifndef QUADRAFT_NODE_ALERTS_PAGE_H_
 #define QUADRAFT_NODE_ALERTS_PAGE_H_
 
@@ -18,11 +19,12 @@ class AlertsPage {
 
   explicit AlertsPage(Engine& engine);
 
-  // The JSON of the answer, for a request that node/http/paths.h has led here.
+  // Returns the JSON response to a request that node/http/paths.h has routed here.
   Task<StatusOr<std::string>> Answer(http::Request request);
 
  private:
-  // From this node's board while it evaluates, and else from its records.
+  // Lists the alerts on this node's board while it evaluates, and otherwise those in its copy of
+  // the cluster metadata.
   std::string OwnList();
   Task<std::string> List();
   Task<StatusOr<std::string>> AddSilence(const http::Request& request);
@@ -31,7 +33,8 @@ class AlertsPage {
 
   Engine& engine_;
   const NodeParts& parts_;
-  std::set<std::string> testing_;  // Receivers whose test is under way.
+  // The receivers whose test is running.
+  std::set<std::string> testing_;
 };
 
 }  // namespace quadraft::alerts

@@ -18,25 +18,27 @@
 namespace quadraft::alerts {
 
 inline constexpr int64_t kIntervalMs = node::kSampleInterval / milliseconds(1);
-// How many samples one node sends in a round: a hundred series of a whole day.
+// The most samples that one node sends in a round, which is a whole day of a hundred series.
 inline constexpr size_t kPolledSamplesMax = 1'000'000;
 
 using Answers = std::map<NodeId, proto::AlertPollAnswer>;
 
-// The value of the label `instance`: "node-2".
+// Returns the value of the label `instance`, such as "node-2".
 std::string InstanceOf(NodeId node);
 
 proto::AlertPoll PollFor(const promql::Needs& needs);
-// For the loop; the functions below are for workers.
+// Call this on the event loop. The functions below are for workers.
 std::vector<node::HistoryRange> RangesFor(const node::MetricsHistory& history,
                                           const proto::AlertPoll& poll);
 void AddSamples(const std::vector<node::HistoryRange>& ranges, proto::AlertPollAnswer* answer);
 
 struct Evaluation {
-  std::vector<Findings> findings;            // One for each rule.
-  std::vector<std::string> unknown_metrics;  // Those that rules read and no node has.
+  // There is one element for each rule.
+  std::vector<Findings> findings;
+  // The metrics that rules read and that no node has.
+  std::vector<std::string> unknown_metrics;
 };
-// `up` has the series of that name, with their instances.
+// `up` has the series named "up", with their instances.
 Evaluation EvaluateRules(const std::vector<Rule>& rules, const Answers& answers,
                          const node::HistoryRange& up, int64_t now_ms, const Labels& external);
 

@@ -1,4 +1,5 @@
-// Alerts and silences in the cluster's records: "alert/ID" and "silence/ID" (core/proto/alerts.proto).
+// Stores alerts and silences in the cluster metadata, as "alert/ID" and "silence/ID"
+// (core/proto/alerts.proto).
 #ifndef QUADRAFT_NODE_ALERTS_SAVED_H_
 #define QUADRAFT_NODE_ALERTS_SAVED_H_
 
@@ -16,14 +17,14 @@ namespace quadraft::alerts {
 
 inline constexpr std::string_view kAlertRecords = "alert/", kSilenceRecords = "silence/";
 
-// An alert that is pending for less than this is not worth an entry of the log.
+// An alert that has been pending for less than this is not worth a log entry.
 inline constexpr int64_t kPendingUnsavedMs = 30'000;
 inline constexpr size_t kSavedAtOnceBytes = 256u << 10;
 
-// Leaves out the alerts of another cluster, which a restored backup brings along.
+// Returns the saved alerts. It omits those of another cluster, which a restored backup contains.
 std::vector<Alert> SavedAlerts(const txn::RecordTable& records, std::string_view cluster);
 
-// Reads the silences anew only when they have changed.
+// Caches the silences, and decodes them again only when they have changed.
 class SavedSilences {
  public:
   const Silences& In(const txn::RecordTable& records);
@@ -33,10 +34,12 @@ class SavedSilences {
   Silences silences_;
 };
 
-// The next step towards records that say what the board says, and hold no silence that has ended.
+// The next changes that bring the cluster metadata in line with the board and remove the silences
+// that have ended.
 struct Saving {
   std::vector<txn::RecordChange> changes;
-  std::map<std::string, uint64_t> revisions;  // For Board::NoteSaved, once the changes are made.
+  // The caller passes these to Board::NoteSaved once the changes are made.
+  std::map<std::string, uint64_t> revisions;
 };
 Saving NextSaving(const Board& board, const Silences& silences, const txn::RecordTable& records,
                   int64_t now_ms);

@@ -1,8 +1,9 @@
-// Hands one mail to a server (RFC 5321), with STARTTLS (RFC 3207) and a login by PLAIN or LOGIN
-// (RFC 4954). It is written on the seam's streams because Debian's mail libraries link OpenSSL,
-// which cannot share a process with BoringSSL. Loop only.
+// Sends one mail to a server (RFC 5321), with STARTTLS (RFC 3207) and a login by PLAIN or LOGIN
+// (RFC 4954). It is built on the streams of Env because Debian's mail libraries link OpenSSL, which
+// cannot share a process with BoringSSL. Use it on the event loop only.
 //
-//   const Status sent = co_await SendMail(env, route, "Subject: hello\r\n\r\nworld\r\n", seconds(30));
+//   const Status sent =
+//       co_await SendMail(env, route, "Subject: hello\r\n\r\nworld\r\n", seconds(30));
 #ifndef QUADRAFT_NODE_ALERTS_SMTP_H_
 #define QUADRAFT_NODE_ALERTS_SMTP_H_
 
@@ -18,8 +19,10 @@ namespace quadraft::alerts {
 
 struct MailRoute {
   enum Tls : uint8_t { kStartTls, kImplicit, kNone };
-  std::string server;   // host:port
-  Tls tls = kStartTls;  // A server that does not offer it gets nothing.
+  // The server's address, as host:port.
+  std::string server;
+  // Nothing is sent to a server that does not offer this kind of TLS.
+  Tls tls = kStartTls;
   std::string user, password;
   std::string from;
   std::vector<std::string> to;
