@@ -1,12 +1,14 @@
-// The files of a node's audit log, one for each day that has records (core/audit/chain.h says how they are called and what is in them).
+// The files of a node's audit log, one for each day that has records. core/audit/chain.h describes
+// their names and content.
 //
 //   AuditFiles files(env);
-//   QR_RETURN_IF_ERROR(files.Open());                       // Again later where the disk has no space now.
+//   QR_RETURN_IF_ERROR(files.Open());  // If the disk is full, call it again later.
 //   audit::ChainEnd end = files.end();
 //   Status durable = co_await files.Append(lines, first, "2026-12-22");
 //
-// Lines are appended and synced together, one batch at a time. So a crash harms nothing but the last batch, and a disk that fails does
-// not end the log: at the next call the file is cut back to what was durable. Loop only.
+// Lines are appended and synced one batch at a time, so a crash can damage only the last batch. A
+// disk error does not end the log: the next call truncates the file to what was durable. Use this
+// on the event loop only.
 #ifndef QUADRAFT_NODE_AUDIT_AUDIT_FILES_H_
 #define QUADRAFT_NODE_AUDIT_AUDIT_FILES_H_
 
@@ -30,27 +32,31 @@ class AuditFiles {
  public:
   explicit AuditFiles(Env& env) : env_(env) {}
 
-  // Finds where the log ends. What a crash left behind the last whole record moves into a file of its own, whose name ends with .torn.
-  // Errors are the disk's; Open may then be called again.
+  // Finds the end of the log. Whatever a crash left after the last whole record is moved to a
+  // separate file whose name ends with .torn. After a disk error, Open may be called again.
   Status Open();
 
   struct Mend {
     std::string file;
-    uint64_t bytes = 0;  // How many were moved.
+    // The number of bytes that were moved.
+    uint64_t bytes = 0;
   };
-  // What Open found.
+  // These two return what Open found.
   const audit::ChainEnd& end() const { return end_; }
   const std::optional<Mend>& mend() const { return mend_; }
 
-  // Whether records may be written. ResourceExhausted: what is left on the disk is for deletions and votes (docs/adr/0016).
+  // Checks whether records may be written. ResourceExhausted means that the remaining disk space is
+  // reserved for deletions and votes (docs/adr/0016).
   Status CheckRoom(uint64_t bytes) const;
 
-  // Makes lines durable, each with its newline, the first being record `first`; a new day begins a new file. After an error none of
-  // them counts: call again with the same arguments.
+  // Makes `lines` durable. Each line ends with a newline, and the first has the record number
+  // `first`. A new day begins a new file. After an error none of the lines counts, and the caller
+  // calls again with the same arguments.
   Task<Status> Append(std::string lines, uint64_t first, std::string day);
 
-  // The files of days before `day`, the oldest first, and the number of the last record in them; `last` is that of the log. A day
-  // that the clock reached too early counts as the one after it.
+  // The result of FindBefore: the files of the days before `day`, oldest first, and the number of
+  // the last record in them. The argument `last` is the number of the log's last record. A day that
+  // the clock reached too early counts as the day that follows it in the log.
   struct Old {
     std::vector<std::string> files;
     uint64_t through = 0;
@@ -58,7 +64,8 @@ class AuditFiles {
   StatusOr<Old> FindBefore(std::string_view day, uint64_t last) const;
   Status Remove(const std::vector<std::string>& files);
 
-  // What a reader needs to follow the chain from a record on: open files, up to the sizes that Open found.
+  // An open file, with the size that Open found. A reader needs these to follow the chain from a
+  // given record.
   struct Part {
     std::string name;
     std::unique_ptr<File> file;
@@ -68,7 +75,7 @@ class AuditFiles {
 
  private:
   StatusOr<std::vector<audit::FileName>> List() const;
-  // False: there is no whole record in it.
+  // Returns false if the file has no whole record.
   StatusOr<bool> FindEndIn(const audit::FileName& name, bool newest);
   Status CutOff(const std::string& path, const File& file, uint64_t size);
   Status Prepare(uint64_t first, const std::string& day);
@@ -76,11 +83,11 @@ class AuditFiles {
   Env& env_;
   audit::ChainEnd end_;
   std::optional<Mend> mend_;
-  // The newest file when Open was called, and its size; an empty path: there was none.
+  // The newest file when Open was called, and its size. The path is empty if there was none.
   std::string newest_;
   uint64_t newest_bytes_ = 0;
 
-  // The file that is written; null before the first write and after an error.
+  // The file that is being written. It is null before the first write and after an error.
   std::unique_ptr<File> file_;
   std::string path_, day_;
   uint64_t durable_bytes_ = 0;

@@ -1,11 +1,12 @@
-// Copies of the audit log for a syslog server, or for a web server that takes them by POST.
+// Sends copies of the audit log to a syslog server, or by POST to a web server.
 //
-//   const auto sink = MakeWebhookSink(env, "https://siem.example.org/audit");   // InvalidArgument: no such URL.
+//   const auto sink = MakeWebhookSink(env, "https://siem.example.org/audit");
 //   tasks.Spawn((*sink)->Run());
 //   (*sink)->Offer(line);
 //
-// The files have every record whatever happens here. While a server is away its records wait, up to a bound; those that cannot be
-// delivered are counted. A record may arrive twice: its number tells. Loop only.
+// The files have every record, whatever happens here. While a server is unreachable, its records
+// wait up to a bound, and those that cannot be delivered are counted. A record may arrive twice,
+// which the server can detect by its number. Use this on the event loop only.
 #ifndef QUADRAFT_NODE_AUDIT_AUDIT_SINKS_H_
 #define QUADRAFT_NODE_AUDIT_AUDIT_SINKS_H_
 
@@ -23,7 +24,7 @@
 
 namespace quadraft::node {
 
-// How much may wait for one server.
+// The most bytes that may wait for one server.
 inline constexpr size_t kAuditSinkBytesMax = 16u << 20;
 // The pause after a failed attempt. It doubles with each further one, up to the maximum.
 inline constexpr Duration kAuditSinkPause = seconds(1);
@@ -33,35 +34,42 @@ class AuditSink {
  public:
   struct Stats {
     uint64_t delivered = 0;
-    uint64_t lost = 0;  // Too many records waited, or the server refused them.
+    // The records that were dropped because too many waited or because the server refused them.
+    uint64_t lost = 0;
   };
 
   virtual ~AuditSink() = default;
   AuditSink(const AuditSink&) = delete;
   AuditSink& operator=(const AuditSink&) = delete;
 
-  void Offer(std::string_view line);  // Without its newline.
-  virtual Task<void> Run() = 0;       // Delivers for ever.
+  // Queues `line`, which must not include its newline.
+  void Offer(std::string_view line);
+  // Delivers the queued lines, and never returns.
+  virtual Task<void> Run() = 0;
 
-  // The server's address alone: the rest of a URL may be a secret.
+  // Returns only the server's address, because the rest of a URL may be a secret.
   const std::string& name() const { return name_; }
   const Stats& stats() const { return stats_; }
-  uint64_t waiting() const { return waiting_; }  // Records, those on their way included.
+  // Returns the number of waiting records, including those in flight.
+  uint64_t waiting() const { return waiting_; }
 
  protected:
   AuditSink(Env& env, std::string name) : env_(env), changed_(env), name_(std::move(name)) {}
 
   Task<void> WaitForLines();
-  // There must be a line. It goes on waiting until it is noted as delivered or lost.
+  // Takes the next line, which must exist. It counts as waiting until it is noted as delivered or
+  // lost.
   std::string TakeLine();
-  void GiveBack(std::string line);  // TakeLine returns it next.
+  // Puts `line` back, so that TakeLine returns it next.
+  void GiveBack(std::string line);
   void NoteDelivered(std::string_view line);
   void NoteLost(std::string_view line);
-  // Waits after a failed attempt. The first one after a success is logged.
+  // Waits after a failed attempt. The first failure after a success is logged.
   Task<void> Pause(const Status& trouble);
 
   Env& env_;
-  Signal changed_;  // There are new lines, or the connection changed.
+  // Is notified when there are new lines or the connection changes.
+  Signal changed_;
   std::deque<std::string> lines_;
 
  private:
@@ -75,15 +83,16 @@ class AuditSink {
   bool in_trouble_ = false;
 };
 
-// `address`: "host:port", or "tls://host:port". `host`: what this machine is called in messages.
+// `address` is "host:port" or "tls://host:port", and `host` is this machine's name in messages.
 // `bytes_max` bounds a message, as in audit::SyslogFrame.
 std::unique_ptr<AuditSink> MakeSyslogSink(Env& env, std::string address, std::string host,
                                           size_t bytes_max = audit::kSyslogBytesDefault);
 
-// How often the same records are posted at most: for about an hour.
+// The most attempts to post the same records. Together they take about an hour.
 inline constexpr int kWebhookAttemptsMax = 64;
-// Posts JSON arrays of some hundred records. An answer other than 2xx is tried again, unless it says that the request itself is wrong
-// (4xx except 408, 425 and 429).
+// Returns a sink that posts JSON arrays of a few hundred records, or InvalidArgument for a bad URL.
+// The sink retries after any status other than 2xx, unless the status says that the request itself
+// is wrong (4xx except 408, 425 and 429).
 StatusOr<std::unique_ptr<AuditSink>> MakeWebhookSink(Env& env, std::string_view url);
 
 }  // namespace quadraft::node
