@@ -1,11 +1,13 @@
-// What each login may do now: the accounts in the cluster's records (core/auth/account.h) as this node has applied them.
+// Decides what each principal may do now, from the accounts in the cluster metadata
+// (core/auth/account.h) as this node has applied them.
 //
 //   const Access::RightsPtr rights = access.RightsOf(*request.by);
 //   if (!rights->May(auth::kOperate)) ...
-//   QR_ASSIGN_OR_RETURN(content, access.Restrict(std::move(content), by));      // Only the graphs that `by` may read.
+//   QR_ASSIGN_OR_RETURN(content, access.Restrict(std::move(content), by));
 //
-// Records and quads of the first shard are applied together, so a right that was taken before something was written is gone wherever
-// that can be read. Loop only.
+// The metadata and the quads of the system shard are applied together. So if a right is revoked
+// before some data is written, it is gone on every replica that can read that data. Use this on the
+// event loop only.
 #ifndef QUADRAFT_NODE_AUTH_ACCESS_H_
 #define QUADRAFT_NODE_AUTH_ACCESS_H_
 
@@ -23,9 +25,11 @@
 
 namespace quadraft::node {
 
-using PrincipalPtr = std::shared_ptr<const auth::Principal>;  // Null: nobody had to log in.
+// The pointer is null if no login was required.
+using PrincipalPtr = std::shared_ptr<const auth::Principal>;
 
-// How whoever makes the first admin has logged in (logins.h): he may run the cluster, too, and sees no data.
+// The proof of a login with the token that creates the first admin (logins.h). That principal may
+// also operate the cluster, but sees no data.
 inline constexpr std::string_view kFirstAdminProof = "admin-token";
 
 // The refusal of a setting that would require logins while no admin exists.
@@ -35,47 +39,57 @@ inline constexpr std::string_view kNoAdmin =
 class Access {
  public:
   using RightsPtr = std::shared_ptr<const auth::Rights>;
-  static constexpr size_t kKnownMax =
-      10'000;  // Accounts and logins whose rights are kept; then they are worked out anew.
+  // The most accounts and logins whose rights are cached. Beyond this, the rights are computed
+  // again.
+  static constexpr size_t kKnownMax = 10'000;
 
-  // `state`: of the first shard.
+  // `state` is the state of the system shard.
   Access(const store::GraphState& state, LiveSettings& rules) : state_(state), rules_(rules) {}
 
   bool required() { return rules_.Now().auth_required; }
-  // Null: there is none, or it cannot be read. Good until the next call.
+  // Returns null if the account does not exist or cannot be decoded. The pointer is valid until the
+  // next call.
   const auth::Account* Find(std::string_view record);
-  bool HasAdmin();  // Some user has that role.
+  // Returns true if some user has the admin role.
+  bool HasAdmin();
   RightsPtr RightsOf(const auth::Principal& by);
-  // PermissionDenied: `by` lacks the right. Null may do everything.
+  // Returns PermissionDenied if `by` lacks the right. A null principal may do everything.
   Status Check(const PrincipalPtr& by, auth::Right right);
-  Status CheckReadsAll(const PrincipalPtr& by);   // Every graph there is.
-  auth::Limits LimitsOf(const PrincipalPtr& by);  // Of his queries. Null has none.
+  // Checks that `by` may read every graph.
+  Status CheckReadsAll(const PrincipalPtr& by);
+  // Returns the limits on the queries of `by`. A null principal has none.
+  auth::Limits LimitsOf(const PrincipalPtr& by);
 
-  // For whom the leader does an update. Null: everything is allowed. PermissionDenied: somebody should have logged in.
+  // Returns the rights with which the leader does an update, or null if everything is allowed.
+  // Returns PermissionDenied if a login was required and the request has none.
   StatusOr<RightsPtr> RightsFor(const proto::MutationRequest& request);
 
-  // `content` without what `by` may not read, and with his rights. PermissionDenied: he may read nothing.
+  // Returns `content` with the rights of `by`, and without the graphs that `by` may not read.
+  // Returns PermissionDenied if `by` may read nothing.
   StatusOr<DatasetView> Restrict(DatasetView content, const PrincipalPtr& by);
 
  private:
-  void Refresh();  // After a change of the records.
+  // Brings the caches up to date after the cluster metadata has changed.
+  void Refresh();
 
   const store::GraphState& state_;
   LiveSettings& rules_;
   txn::RecordSummary seen_;
-  std::map<std::string, std::unique_ptr<auth::Account>, std::less<>> accounts_;  // By record.
-  std::map<std::string, RightsPtr, std::less<>> rights_;                         // By login.
+  // The accounts, by the name of their record.
+  std::map<std::string, std::unique_ptr<auth::Account>, std::less<>> accounts_;
+  // The rights, by login.
+  std::map<std::string, RightsPtr, std::less<>> rights_;
   std::optional<bool> has_admin_;
 };
 
-// Between nodes.
+// These two convert a principal to and from the form in which nodes send it.
 void EncodeBy(const auth::Principal& by, std::string_view client, proto::Principal* to);
 auth::Principal DecodeBy(const proto::Principal& by);
 
-// Only the graphs that they may read.
+// Returns `content` with only the graphs that `rights` allow reading.
 DatasetView RestrictTo(DatasetView content, Access::RightsPtr rights);
 
-// PermissionDenied names the right that is missing, and who lacks it.
+// Returns a PermissionDenied that names the missing right and the principal that lacks it.
 Status Refusal(const auth::Principal& by, const auth::Rights& rights, auth::Right missing);
 Status GraphRefusal(const auth::GraphRights& rights, auth::Action action, std::string_view graph);
 

@@ -1,10 +1,14 @@
-// Changes of the accounts that the cluster's records keep (core/auth/account.h).
+// Changes the accounts in the cluster metadata (core/auth/account.h).
 //
-//   AccountRecords::Edit rename = [](std::optional<auth::Account>* account) { (*account)->role = "reader"; return OkStatus(); };
-//   QR_CO_RETURN_IF_ERROR(co_await records.Change("user/alice", std::move(rename)));
+//   AccountRecords::Edit edit = [](std::optional<auth::Account>* account) {
+//     (*account)->role = "reader";
+//     return OkStatus();
+//   };
+//   QR_CO_RETURN_IF_ERROR(co_await records.Change("user/alice", std::move(edit)));
 //
-// An account is read, changed and written back only if nobody else has changed it meanwhile; so no two changes undo each other, and nobody
-// who was removed comes back. The last admin cannot be removed.
+// An account is read, changed, and written back only if no other request has changed it meanwhile.
+// So two changes never undo each other, and a removed account never comes back. The last admin
+// cannot be removed.
 #ifndef QUADRAFT_NODE_AUTH_ACCOUNT_RECORDS_H_
 #define QUADRAFT_NODE_AUTH_ACCOUNT_RECORDS_H_
 
@@ -24,22 +28,26 @@ namespace quadraft::node {
 
 class AccountRecords {
  public:
-  static constexpr Duration kTimeout = seconds(10);  // Of one change.
+  // The timeout of one change.
+  static constexpr Duration kTimeout = seconds(10);
 
-  // Changes what there is, or with nothing makes it anew; leaves nothing to remove it. Called again after another one was faster.
+  // Edits an account in place. An empty optional on entry means that the account does not exist
+  // yet, and on return that it is to be removed. The function is called again if a concurrent
+  // change won.
   using Edit = std::function<Status(std::optional<auth::Account>*)>;
 
-  // `system`: the shard that keeps them.
+  // `system` is the shard that keeps the accounts.
   AccountRecords(Env& env, Shard& system, Logins& logins, ClusterMetadata& records)
       : env_(env), system_(system), logins_(logins), records_(records) {}
 
   Task<Status> Change(std::string record, Edit edit);
-  // Waits until this node knows of every change that was answered before.
+  // Waits until this node has applied every change that was acknowledged before the call.
   Task<Status> Freshen(Duration patience) { return system_.Freshen(env_.clock().Now() + patience); }
   const txn::RecordTable& all() const { return system_.state().records(); }
 
  private:
-  // The changes that write it back: for a last admin none.
+  // Returns the changes that write the account back, or an error if they would remove the last
+  // admin.
   StatusOr<std::vector<txn::RecordChange>> WriteBack(const std::string& record,
                                                      const std::optional<auth::Account>& before,
                                                      const std::optional<auth::Account>& after);

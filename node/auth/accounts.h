@@ -1,6 +1,7 @@
-// /users, /groups, /tokens and /whoami: the accounts of core/auth/account.h, shown and changed.
+// Serves /users, /groups, /tokens and /whoami, which show and change the accounts of
+// core/auth/account.h. The client must have logged in.
 //
-//   http::Response response = co_await accounts.Answer(std::move(request), &reason);     // Any of those paths, by somebody who has logged in.
+//   http::Response response = co_await accounts.Answer(std::move(request), &reason);
 #ifndef QUADRAFT_NODE_AUTH_ACCOUNTS_H_
 #define QUADRAFT_NODE_AUTH_ACCOUNTS_H_
 
@@ -30,7 +31,7 @@ class Accounts {
         codes_(codes),
         browser_login_(browser_login) {}
 
-  // `reason`: why nothing was done.
+  // If nothing was done, `*reason` says why.
   Task<http::Response> Answer(http::Request request, std::string* reason);
 
  private:

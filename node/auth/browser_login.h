@@ -1,17 +1,25 @@
-// People log in with a browser: with a password, or through the identity provider (issuer.h) by OpenID Connect's code flow with PKCE (RFC 7636).
+// Logs users in with a browser, either by password or through the identity provider (issuer.h) by
+// OpenID Connect's code flow with PKCE (RFC 7636).
 //
-//   POST /login                     {"user": "alice", "password": "...", "code": "123456"} begins a session; 401 with "code": true asks for a one-time code
-//   GET /login?return_to=/ui        sends the browser to the provider, which sends it back to
-//   GET /login/done?code=...        which asks the provider who that is, begins a session and sends the browser to /ui
-//   POST /logout                    ends the session
-//   GET /login/provider             tells programs with whom to log in, and where: for `quadraft login`
+// - POST /login with {"user": "alice", "password": "...", "code": "123456"} begins a session. A 401
+//   with "code": true asks for a one-time code.
+// - GET /login?return_to=/ui redirects the browser to the provider, which redirects it to
+//   /login/done.
+// - GET /login/done?code=... asks the provider who the user is, begins a session and redirects the
+//   browser to /ui.
+// - POST /logout ends the session.
+// - GET /login/provider tells programs such as `quadraft login` with which provider to log in, and
+//   where.
 //
-// No node keeps anything of a login or of a session. The browser has both in cookies (cookies.h) sealed with keys of the whole cluster, so
-// each step may reach another node. A session says who it is; what he may do is looked up at each request. It ends after kSessionAge or
-// with its cookie; nobody can end it elsewhere, but a new password ends all that the old one began.
+// No node stores anything about a login or a session. The browser has both in cookies (cookies.h)
+// that are sealed with cluster-wide keys, so each step may reach a different node. A session only
+// names the user, whose rights are looked up for each request. It ends after kSessionAge or with
+// its cookie. It cannot be ended from elsewhere, except that a new password ends all sessions that
+// the old one began.
 //
-// Browsers send cookies along with what other sites' pages make them send. So a request that may change something has to show what only
-// this site's own pages can know: the `csrf` of GET /whoami, in the header kCsrfHeader.
+// Browsers also send cookies with requests that the pages of other sites cause. So a request that
+// may change something must carry, in the header kCsrfHeader, a value that only this site's own
+// pages can know: the `csrf` of GET /whoami.
 #ifndef QUADRAFT_NODE_AUTH_BROWSER_LOGIN_H_
 #define QUADRAFT_NODE_AUTH_BROWSER_LOGIN_H_
 
@@ -34,9 +42,12 @@ inline constexpr std::string_view kCsrfHeader = "quadraft-csrf";
 class BrowserLogin {
  public:
   static constexpr Duration kSessionAge = std::chrono::hours(8);
-  static constexpr Duration kLoginAge = std::chrono::minutes(10);  // From /login to /login/done.
-  static constexpr size_t kUnderWayMax = 64;  // Answers that wait for the provider or for a key.
-  static constexpr size_t kSessionBytesMax = 3800;  // Browsers drop cookies of more than 4096.
+  // The longest time from /login to /login/done.
+  static constexpr Duration kLoginAge = std::chrono::minutes(10);
+  // The most requests that may wait for the provider or for a key.
+  static constexpr size_t kUnderWayMax = 64;
+  // Browsers drop cookies of more than 4096 bytes.
+  static constexpr size_t kSessionBytesMax = 3800;
 
   BrowserLogin(Env& env, Access& access, AccountRecords& accounts, OneTimeCodes& codes,
                Logins& logins, RequestSigner& signer)
@@ -47,14 +58,19 @@ class BrowserLogin {
         logins_(logins),
         signer_(signer) {}
 
-  // Of the paths above. `user`: who has logged in or out by it, if somebody has.
+  // Answers a request for one of the paths above. If it logs a user in or out, `*user` gets the
+  // name.
   Task<http::Response> Answer(http::Request request, std::string* user);
 
-  // Null: the request shows no session that is good, or an Authorization header, which goes before. PermissionDenied: it lacks kCsrfHeader.
+  // Returns the principal of the request's session. Returns null if the request has no valid
+  // session, or has an Authorization header, which takes precedence. Returns PermissionDenied if it
+  // lacks kCsrfHeader.
   StatusOr<PrincipalPtr> Identify(const http::Request& request) const;
-  // What kCsrfHeader has to say in this request's session. Empty: there is none.
+  // Returns the value that kCsrfHeader must have in this request's session, or "" without a
+  // session.
   std::string CsrfToken(const http::Request& request) const;
-  // Answers somebody who has changed how he logs in. His session ends by that, so he gets a new one, with another CsrfToken.
+  // Answers a user who has changed their credentials. The change ends the session, so the response
+  // begins a new one with another CsrfToken.
   Task<http::Response> DoneAnew(http::Request request);
 
  private:
@@ -64,14 +80,14 @@ class BrowserLogin {
   Task<StatusOr<http::Response>> Finish(http::Request request, std::string* user);
   Task<StatusOr<http::Response>> DescribeProvider();
   StatusOr<http::Response> End(const http::Request& request, std::string* user) const;
-  // What the provider says of whoever has brought `code`.
+  // Returns the provider's claims about the user who has presented `code`.
   Task<StatusOr<auth::Claims>> Redeem(std::string code, std::string redirect, std::string state);
   StatusOr<std::string> SealSession(auth::Principal by);
-  // Of what the user logs in with: another one after each change of it.
+  // Returns a digest of the user's credentials, which changes whenever they do.
   std::string MarkOf(const std::string& user) const;
-  // Of a request with the cookie of a session that is good and with no Authorization.
+  // Returns the principal of a request that has a valid session cookie and no Authorization header.
   std::optional<auth::Principal> SessionOf(const http::Request& request) const;
-  // What belongs to `text` and can only be told from it by the cluster's nodes.
+  // Derives from `text` a value that only the cluster's nodes can compute.
   std::string Derive(std::string_view purpose, std::string_view text) const;
   WallTime In(Duration time) const;
 

@@ -1,10 +1,11 @@
-// Cookies, and texts in them that only somebody with a key can have made: a server that seals what it wants to remember and gives it to
-// the browser has nothing to keep itself, and any node with the key reads it.
+// Cookies, and sealed texts that only the holder of a key can have made. A server that seals its
+// state and gives it to the browser has nothing to store, and any node with the key can read it.
 //
-//   headers.push_back(SetCookie("login", SealText(key, "alice", now + hours(8)), hours(8), /*secure=*/true));
-//   const std::optional<std::string> name = OpenText(key, FindCookie(request, "login"), now);     // "alice"
+//   headers.push_back(
+//       SetCookie("login", SealText(key, "alice", now + hours(8)), hours(8), /*secure=*/true));
+//   const std::optional<std::string> name = OpenText(key, FindCookie(request, "login"), now);
 //
-// A sealed text can be read by whoever has it, and not be changed.
+// A sealed text is not encrypted: its holder can read it, but cannot change it.
 #ifndef QUADRAFT_NODE_AUTH_COOKIES_H_
 #define QUADRAFT_NODE_AUTH_COOKIES_H_
 
@@ -18,19 +19,21 @@
 
 namespace quadraft::node {
 
-// In characters that a cookie may have.
+// Returns the sealed text, in characters that are allowed in a cookie.
 std::string SealText(std::string_view key, std::string_view text, WallTime until);
-// Nullopt: it was sealed with another key, was changed, or `until` has come.
+// Returns nullopt if the text was sealed with another key, was changed, or has expired.
 std::optional<std::string> OpenText(std::string_view key, std::string_view sealed, WallTime now);
 
-// The value of the request's cookie; empty: there is none.
+// Returns the value of the request's cookie, or "" if there is none.
 std::string_view FindCookie(const http::Request& request, std::string_view name);
 
-// The header that gives a browser this cookie for `age`; zero takes it back. Scripts cannot read it, and other sites' pages send it only
-// when they lead here. `secure`: the browser shows it over TLS alone. Then the name has to begin with kHostPrefix.
+// Returns the header that gives a browser this cookie for `age`. An age of zero deletes the cookie.
+// Scripts cannot read it, and pages of other sites send it only when they navigate here. If
+// `secure` is true, the browser sends it only over TLS, and the name must begin with kHostPrefix.
 std::pair<std::string, std::string> SetCookie(std::string_view name, std::string_view value,
                                               Duration age, bool secure);
-// Browsers take a cookie whose name begins so from this very host alone, over TLS (RFC 6265bis, section 4.1.3.2).
+// Browsers accept a cookie whose name has this prefix only from this very host, and only over TLS
+// (RFC 6265bis, section 4.1.3.2).
 inline constexpr std::string_view kHostPrefix = "__Host-";
 
 }  // namespace quadraft::node

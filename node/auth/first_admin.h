@@ -11,7 +11,7 @@
 
 namespace quadraft::node {
 
-// Ends once the cluster has an admin. The arguments outlive the task.
+// The task ends once the cluster has an admin. The arguments must outlive it.
 Task<void> AwaitFirstAdmin(Env& env, const replica::ReplicaHost& replicas, Shard& system,
                            Access& access, Logins& logins);
 

@@ -1,11 +1,13 @@
-// Logging in with a token that another program has signed (core/auth/jwt.h): an identity provider, whose keys are fetched from it.
+// Verifies logins by tokens that an identity provider has signed (core/auth/jwt.h), with keys that
+// it fetches from the provider.
 //
 //   Issuer issuer(env, {.issuer = "https://login.example.org", .audiences = {"quadraft"}});
-//   StatusOr<By> by = co_await issuer.Identify(token);
+//   StatusOr<PrincipalPtr> by = co_await issuer.Identify(token);
 //
-// The provider's document says where its keys are (OpenID Connect Discovery 1.0, section 4), unless the operator does. They are fetched
-// when they are first needed, once an hour, and when a token names a key that is not known: at most once in kFetchPause. While the provider
-// cannot be asked, the keys that are known go on to count. Loop only.
+// The provider's discovery document says where its keys are (OpenID Connect Discovery 1.0, section
+// 4), unless the operator sets their URL. The keys are fetched when they are first needed, once an
+// hour, and when a token names an unknown key, but at most once per kFetchPause. While the provider
+// is unreachable, the known keys stay valid. Use this on the event loop only.
 #ifndef QUADRAFT_NODE_AUTH_ISSUER_H_
 #define QUADRAFT_NODE_AUTH_ISSUER_H_
 
@@ -23,12 +25,15 @@
 namespace quadraft::node {
 
 struct IssuerOptions {
-  std::string issuer;  // As `iss` of its tokens says. Empty: there is none.
+  // The `iss` claim of the provider's tokens, or empty if there is no provider.
+  std::string issuer;
   std::vector<std::string> audiences;
-  std::vector<std::string> algorithms;  // None: all that can be verified.
-  std::string keys;                     // URL of its JWKS; empty: as its document says.
+  // If this is empty, every supported algorithm is accepted.
+  std::vector<std::string> algorithms;
+  // The URL of the provider's JWKS. If it is empty, the discovery document gives the URL.
+  std::string keys;
   std::string name_claim = "sub", groups_claim = "groups";
-  // How this cluster is known to it, for people who log in through it (browser_login.h).
+  // This cluster's credentials at the provider, for users who log in through it (browser_login.h).
   std::string client, client_secret;
   // The scopes that a login asks for besides "openid". If it is empty, Issuer::Scope chooses them.
   std::vector<std::string> scopes;
@@ -42,33 +47,40 @@ class Issuer {
 
   Issuer(Env& env, IssuerOptions options);
 
-  // Unauthenticated: the token is refused, and why. Unavailable: there are no keys to verify it with,
-  // or it names an unknown key and the provider's keys cannot be fetched right now.
+  // Returns Unauthenticated, with the reason, if the token is refused. Returns Unavailable if there
+  // are no keys to verify it with, or if it names an unknown key and the provider's keys cannot be
+  // fetched right now.
   Task<StatusOr<PrincipalPtr>> Identify(std::string token);
-  // The same for a token whose audience is one of `audiences`, with all that it says.
+  // Like Identify, but accepts a token for one of `audiences` and returns all of its claims.
   Task<StatusOr<auth::Claims>> Verify(std::string token, std::vector<std::string> audiences);
   auth::Principal PrincipalOf(const auth::Claims& claims) const;
 
   const IssuerOptions& options() const { return options_; }
-  // A member of the provider's document: "authorization_endpoint". Unavailable: it cannot be had.
+  // Returns a member of the discovery document, such as "authorization_endpoint", or Unavailable if
+  // it cannot be had.
   Task<StatusOr<std::string>> Endpoint(std::string name);
-  // What a login asks the provider to tell: "openid", and "profile", "email" and "groups" where its document lists them, because
-  // providers refuse scopes that they do not know. IssuerOptions::scopes replaces those three.
+  // Returns the scopes that a login requests: "openid", and those of "profile", "email" and
+  // "groups" that the discovery document lists, because providers refuse scopes that they do not
+  // know. IssuerOptions::scopes replaces those three.
   Task<StatusOr<std::string>> Scope();
-  // Sends `request` to `url`; any answer of the provider is OK. Unavailable: there is none.
+  // Sends `request` to `url` and returns the response, whatever its HTTP status. Returns
+  // Unavailable if there is no response.
   Task<StatusOr<http::Response>> Ask(std::string url, http::Request request);
 
  private:
-  Task<Status> FetchKeys();  // One at a time; others wait for it.
+  // Only one fetch runs at a time, and other callers wait for it.
+  Task<Status> FetchKeys();
   Task<Status> FetchKeysOnce();
-  Task<Status> FetchDocument();  // Unless it is here.
-  // The body of an answer of 200. Unavailable: there is none.
+  // Fetches the discovery document unless it is cached.
+  Task<Status> FetchDocument();
+  // Returns the body of a 200 response, or Unavailable if there is none.
   Task<StatusOr<std::string>> Fetch(std::string url);
 
   Env& env_;
   const IssuerOptions options_;
   std::optional<auth::KeySet> keys_;
-  std::optional<MonotonicTime> fetched_at_;  // Or tried.
+  // The time of the last fetch, whether it succeeded or not.
+  std::optional<MonotonicTime> fetched_at_;
   Status last_fetch_;
   std::string document_;
   bool fetching_ = false;

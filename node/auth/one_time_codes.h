@@ -1,11 +1,13 @@
-// One-time codes (core/auth/totp.h) of users who want more than a password asked for. /whoami/code:
+// One-time codes (core/auth/totp.h) for users who want a second factor. /whoami/code manages them:
 //
-//   POST {}                                     a new secret for the user's app: {"secret": "...", "uri": "otpauth://..."}; nothing is kept yet
-//   POST {"secret": "...", "code": "123456"}    the app has it, as the code shows: from now on a login needs one
-//   DELETE ?code=123456                         no more
+// - POST {} returns a new secret for the user's app, as {"secret": "...", "uri": "otpauth://..."}.
+//   Nothing is stored yet.
+// - POST {"secret": "...", "code": "123456"} proves that the app has the secret. From then on, a
+//   login needs a code.
+// - DELETE ?code=123456 turns codes off.
 //
-// A code is good for one login on any node: the cluster's records keep which one was used last. Programs cannot type codes; they log in with
-// tokens.
+// A code is valid for one login on any node, because the cluster metadata records which code was
+// used last. Programs cannot type codes, so they log in with tokens.
 #ifndef QUADRAFT_NODE_AUTH_ONE_TIME_CODES_H_
 #define QUADRAFT_NODE_AUTH_ONE_TIME_CODES_H_
 
@@ -24,9 +26,10 @@ class OneTimeCodes {
   OneTimeCodes(Env& env, AccountRecords& accounts, Logins& logins)
       : env_(env), accounts_(accounts), logins_(logins) {}
 
-  // Unauthenticated: it is wrong, or was used before. ResourceExhausted: too many were wrong.
+  // Returns Unauthenticated if the code is wrong or was used before, and ResourceExhausted after
+  // too many wrong codes.
   Task<Status> Use(std::string user, std::string code);
-  // Of /whoami/code, by somebody who has logged in.
+  // Answers a request for /whoami/code from a user who has logged in.
   Task<StatusOr<http::Response>> Answer(http::Request request);
 
  private:

@@ -1,10 +1,13 @@
-// A node that passes an update on says for whom, and vouches for it: with a key that only the cluster's nodes have. So nobody who can
-// send a node messages, but is none of them, writes in another's name.
+// A node that forwards an update names its principal, and signs the request with a key that only
+// the cluster's nodes have. So an outsider that can send messages to a node cannot write in a
+// user's name.
 //
-//   QR_CO_RETURN_IF_ERROR(co_await vouching.Sign(*request, &signature, deadline));    // On the node that has proven who it is.
-//   QR_RETURN_IF_ERROR(vouching.Check(request));                                      // On the one that does it.
+//   // On the node that has authenticated the user:
+//   QR_CO_RETURN_IF_ERROR(co_await signer.Sign(*request, &signature, deadline));
+//   // On the node that does the update:
+//   QR_RETURN_IF_ERROR(signer.Check(request));
 //
-// The key stands in the cluster's records and is made when it is first needed.
+// The key is stored in the cluster metadata, and is created when it is first needed.
 #ifndef QUADRAFT_NODE_AUTH_REQUEST_SIGNER_H_
 #define QUADRAFT_NODE_AUTH_REQUEST_SIGNER_H_
 
@@ -25,19 +28,21 @@ class RequestSigner {
  public:
   static constexpr size_t kKeyBytes = 32;
 
-  // `system`: the shard that keeps the records.
+  // `system` is the shard that keeps the cluster metadata.
   RequestSigner(Shard& system, ClusterMetadata& records, Logins& logins)
       : system_(system), records_(records), logins_(logins) {}
 
-  // Nothing to do for a request without a principal.
+  // Signs `request`. Does nothing if it has no principal.
   Task<Status> Sign(const proto::MutationRequest& request, std::string* signature,
                     MonotonicTime deadline);
-  // Makes the cluster's key if there is none yet. Unavailable, or as ClusterMetadata::Change: it is not here.
+  // Creates the cluster's key if there is none yet. If this node does not have the key afterwards,
+  // the error is Unavailable or one of ClusterMetadata::Change.
   Task<Status> MakeKey(MonotonicTime deadline);
-  // A key that the cluster's nodes have for this purpose alone. Empty: MakeKey comes first. `purpose` is a short text of our own, so that
-  // it is never what Sign signs.
+  // Returns a key that the cluster's nodes use only for `purpose`, or "" if MakeKey must be called
+  // first. `purpose` must be a short text from our own code, so that it never equals what Sign
+  // signs.
   std::string KeyFor(std::string_view purpose) const;
-  // PermissionDenied: no node of this cluster has signed it.
+  // Returns PermissionDenied if no node of this cluster has signed the request.
   Status Check(const proto::MutationRequest& request) const;
 
  private:

@@ -1,5 +1,5 @@
-// What a query or an update asks for, graph by graph, and whether somebody may do it: for people who wonder why something was refused, or is
-// missing.
+// Explains which rights a query or an update needs, graph by graph, and whether a user has them. It
+// helps users find out why a request was refused or why data is missing.
 //
 //   StatusOr<std::string> json = CheckText("SELECT * { GRAPH <urn:g> { ?s ?p ?o } }", rights);
 #ifndef QUADRAFT_NODE_AUTH_RIGHTS_CHECK_H_
@@ -15,12 +15,17 @@
 
 namespace quadraft::node {
 
-// [{"right": "read", "graph": "urn:g", "allowed": "yes", "because": "allow read dataset (role reader of user alice)"}, ...]
-// A graph of "" is the default one. Without "graph" it may be any: "allowed" is then yes, no, or "in some graphs".
-// InvalidArgument: the text is neither a query nor an update.
+// Returns JSON of this form, or InvalidArgument if the text is neither a query nor an update:
+//
+//   [{"right": "read", "graph": "urn:g", "allowed": "yes",
+//     "because": "allow read dataset (role reader of user alice)"}, ...]
+//
+// A graph of "" is the default graph. An element without "graph" is about any graph, and its
+// "allowed" is "yes", "no" or "in some graphs".
 StatusOr<std::string> CheckText(std::string_view text, const auth::Rights& rights);
 
-// The graphs that a text reads or writes, "" being the default one, for records of it. Empty: it may be any.
+// Returns the graphs that a query or update reads or writes, for its audit record. The default
+// graph is "". An empty list means that it may touch any graph.
 std::vector<std::string> GraphsIn(const sparql::Query& query);
 std::vector<std::string> GraphsIn(const sparql::Update& update);
 

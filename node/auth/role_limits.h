@@ -1,8 +1,10 @@
-// /roles: what each role gives, and what the queries of those who have it may take of a node (core/auth/limits.h).
+// Serves /roles, which shows the rights of each role and limits the resources that its users'
+// queries may take on a node (core/auth/limits.h).
 //
-//   GET /roles
-//   PUT /roles/reader {"queries": 4, "seconds": 30}     limits that are not named stay as they are; 0 lifts one
-//   DELETE /roles/reader                                lifts all of them
+// - GET /roles lists the roles.
+// - PUT /roles/reader {"queries": 4, "seconds": 30} sets limits. Those that it does not name stay
+//   as they are, and 0 lifts a limit.
+// - DELETE /roles/reader lifts all limits of the role.
 #ifndef QUADRAFT_NODE_AUTH_ROLE_LIMITS_H_
 #define QUADRAFT_NODE_AUTH_ROLE_LIMITS_H_
 
@@ -18,14 +20,15 @@
 
 namespace quadraft::node {
 
-// What is set for a role; none where nothing is, or nothing that can be read.
+// Returns the limits of a role. There are none if nothing is set or the record cannot be decoded.
 auth::Limits LimitsIn(const txn::RecordTable& records, std::string_view role);
 
 class RoleLimits {
  public:
-  static constexpr Duration kTimeout = seconds(10);  // Of one change.
+  // The timeout of one change.
+  static constexpr Duration kTimeout = seconds(10);
 
-  // `system`: the shard that keeps them.
+  // `system` is the shard that keeps the limits.
   RoleLimits(Env& env, Shard& system, ClusterMetadata& records)
       : env_(env), system_(system), records_(records) {}
 

@@ -1,9 +1,11 @@
-// Logins at a witness, which keeps no accounts: it asks the node that leads what somebody may do there.
+// Authorizes requests at a witness. A witness keeps no accounts, so it asks the leader what the
+// user may do.
 //
-//   const Status allowed = co_await witness.Judge(request, auth::kSee, deadline);
+//   const Status allowed = co_await witness.Judge(request, auth::kSee);
 //
-// What was allowed is known for kKnownFor, so that a witness can be watched while there is no leader for a moment. A witness has no data, so
-// only the rights to see, to operate and to administer are asked for.
+// A positive answer is cached for kKnownFor, so that a witness can be monitored while there is
+// briefly no leader. A witness has no data, so it only asks for the rights to see, to operate and
+// to administer.
 #ifndef QUADRAFT_NODE_AUTH_WITNESS_LOGINS_H_
 #define QUADRAFT_NODE_AUTH_WITNESS_LOGINS_H_
 
@@ -27,15 +29,16 @@ class WitnessLogins {
  public:
   static constexpr Duration kKnownFor = seconds(60);
   static constexpr size_t kKnownMax = 1000;
-  static constexpr Duration kPatience = seconds(2),
-                            kOpenPatience = milliseconds(200);  // With and without logins.
+  // The timeouts for asking the leader when logins are required, and when they are not.
+  static constexpr Duration kPatience = seconds(2), kOpenPatience = milliseconds(200);
 
-  // On every node: those that lead answer.
+  // Every node has this object, because any node may have to answer as the leader.
   WitnessLogins(Env& env, Shard& system, Access& access, Logins& logins, RpcEndpoint& rpc,
                 TaskScope& tasks);
 
-  // Unauthenticated, PermissionDenied: as the leader says. Unavailable: it cannot be asked.
-  // Where it has not heard that logins are asked for, and nobody can be asked, everything goes on as without them.
+  // Returns Unauthenticated or PermissionDenied if the leader says so, and Unavailable if the
+  // leader cannot be asked. If the witness has not heard that logins are required and cannot ask a
+  // leader, it acts as if they were not.
   Task<Status> Judge(const http::Request& request, auth::Right needed);
 
  private:
@@ -47,9 +50,10 @@ class WitnessLogins {
   Logins& logins_;
   TaskScope& tasks_;
   LeaderCalls calls_;
-  bool required_ = false;  // As a leader said last.
-  std::map<std::string, MonotonicTime>
-      known_;  // Digests of questions that were answered with yes, and until when that counts.
+  // Whether logins are required, according to the last answer of a leader.
+  bool required_ = false;
+  // The digests of the requests that the leader allowed, each with its expiry.
+  std::map<std::string, MonotonicTime> known_;
 };
 
 }  // namespace quadraft::node

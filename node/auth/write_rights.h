@@ -1,4 +1,5 @@
-// Whether somebody may write what an update turned out to write, graph by graph (core/auth/grants.h).
+// Checks, graph by graph, whether a user may write what an evaluated update writes
+// (core/auth/grants.h).
 #ifndef QUADRAFT_NODE_AUTH_WRITE_RIGHTS_H_
 #define QUADRAFT_NODE_AUTH_WRITE_RIGHTS_H_
 
@@ -12,11 +13,13 @@
 
 namespace quadraft::node {
 
-// PermissionDenied names the first graph where the right is missing, and the grant that forbids it if one does.
+// Returns a PermissionDenied that names the first graph for which a right is missing, and the grant
+// that forbids the write if there is one.
 Status CheckWrites(const txn::WriteSet& writes, const std::optional<txn::GraphClear>& clear,
                    const auth::GraphRights& rights);
 
-// Whether graphs may be emptied without a look at what is in them. Somebody who does not see all of them empties what he sees.
+// Returns true if graphs may be emptied without reading their content. A user who cannot see all
+// graphs empties only the visible ones.
 bool MayClear(const Access::RightsPtr& rights);
 
 }  // namespace quadraft::node
