@@ -1,10 +1,13 @@
-// What `quadraft backup` reads from a node (store/backup/record.h): the state at one moment, and the log as it grows.
+// Serves what `quadraft backup` reads from a node (store/backup/record.h): a snapshot of the state,
+// and the log as it grows.
 //
-//   GET /backup                          everything, or with ?base=HEX&cluster=ID what has changed since what the client has
-//   GET /backup/log?from=INDEX           committed entries from there on, until the client goes
+// - GET /backup sends everything. With ?base=HEX&cluster=ID, it sends what has changed since the
+//   client's last backup.
+// - GET /backup/log?from=INDEX sends the committed entries from that index on, until the client
+//   disconnects.
 //
-// Neither has a deadline: a client may take as long as it likes, as long as it goes on reading. The state is read off the loop, and slowly
-// while others want something of this node.
+// Neither has a deadline, so a client may take any time as long as it keeps reading. A worker reads
+// the state, and slows down while the node has other work.
 #ifndef QUADRAFT_NODE_BACKUP_BACKUPS_H_
 #define QUADRAFT_NODE_BACKUP_BACKUPS_H_
 
@@ -27,7 +30,7 @@ struct BackupRequest {
   std::string base, cluster;
   LogIndex from{1};
 };
-// Of a query string. InvalidArgument says which parameter and why.
+// Decodes a query string. InvalidArgument says which parameter is wrong, and why.
 StatusOr<BackupRequest> DecodeBackupRequest(std::string_view query);
 
 class Backups {
@@ -35,11 +38,12 @@ class Backups {
   static constexpr size_t kRunningMax = 8;
   static constexpr Duration kBarrierTimeout = seconds(30);
 
-  // While others are served the state is read for a tenth of the time.
+  // While the node serves other requests, it reads the state for a tenth of the time.
   static constexpr int kPausesPerReading = 9;
   static constexpr Duration kPauseMax = seconds(1);
 
-  // `chunk_bytes`: that are read and sent together. `requests`: how many there have been.
+  // `chunk_bytes` is how much is read and sent at once. `requests` returns how many requests the
+  // node has had.
   Backups(Env& env, Shards& shards, const replica::ReplicaHost& replicas, ReadSnapshots& snapshots,
           size_t chunk_bytes, std::function<uint64_t()> requests)
       : env_(env),
@@ -49,29 +53,36 @@ class Backups {
         chunk_bytes_(chunk_bytes),
         requests_(std::move(requests)) {}
 
-  // `base`: of the client's last backup, which `cluster` was the cluster of; empty: it has none. Always answers.
+  // Sends the state, and always responds. `base` identifies the client's last backup and `cluster`
+  // the cluster that it came from. `base` is empty if the client has no backup.
   Task<void> SendState(std::string base, std::string cluster, std::string accept,
                        http::ResponseWriter writer);
   Task<void> SendLog(LogIndex from, std::string accept, http::ResponseWriter writer);
   // One backup, or archive of the log, that a client reads from this node.
   struct Sending {
-    bool log = false;  // The log; else the state.
+    // True for the log, and false for the state.
+    bool log = false;
     MonotonicTime since;
-    uint64_t bytes = 0;  // Handed to the connection so far.
-    double share = 0;    // An estimate of how much of the state was sent. Zero: not known.
+    // The bytes that were handed to the connection so far.
+    uint64_t bytes = 0;
+    // An estimate of the share of the state that was sent, or zero if it is not known.
+    double share = 0;
   };
-  const std::list<const Sending*>& sending() const { return sending_; }  // Oldest first.
+  // Returns the running transfers, oldest first.
+  const std::list<const Sending*>& sending() const { return sending_; }
   size_t running() const { return sending_.size(); }
-  // Which cluster's backups these are; empty: older programs may still have to read the log, and there is no number yet.
+  // Returns the id of the cluster that the backups belong to. It is empty while older programs may
+  // still have to read the log, because the cluster has no id until then.
   std::string ClusterId() const;
 
  private:
   using Reader = std::shared_ptr<replica::SnapshotReader>;
-  // What this node has done for others: clients, and the leader.
+  // Returns a count of the work that this node has done for clients and for the leader.
   uint64_t Work() const { return requests_() + shards_.system().state().applied_index().value(); }
   Task<StatusOr<Reader>> Open(std::string base, std::string cluster);
   Status CheckLog(LogIndex from) const;
-  // Entries from *next on, and the time; empty: there is nothing new.
+  // Returns the entries from `*next` on, with the time. The result is empty if there is nothing
+  // new.
   std::string NewEntries(LogIndex* next) const;
 
   Env& env_;

@@ -28,7 +28,8 @@ struct Placement {
   static constexpr size_t kExamplesMax = 10;
 
   uint32_t shards = 1;
-  uint64_t misplaced = 0;  // The number of quads in a wrong shard.
+  // The number of quads in a wrong shard.
+  uint64_t misplaced = 0;
   std::vector<MisplacedSubject> examples;
 };
 

@@ -1,10 +1,13 @@
-// The folder of a stopped node, by itself: whether it is sound, and a new cluster of it when the majority of the old one is lost for good.
+// Works on the folder of a stopped node. It checks whether the folder is sound, and founds a new
+// cluster from it when the majority of the old cluster is lost for good.
 //
-//   QR_ASSIGN_OR_RETURN(auto survivor, QuorumLossRecovery::Open(env, NodeId{}));       // As the folder says whose it is.
-//   for (const Survivor::Group& group : survivor->groups()) ...             // What it has, and whom it knew.
-//   QR_CO_RETURN_IF_ERROR(co_await survivor->FoundCluster("rescued"));      // Then `quadraft start --node N --data FOLDER` goes on.
+//   QR_ASSIGN_OR_RETURN(auto recovery, QuorumLossRecovery::Open(env, NodeId{}));
+//   for (const QuorumLossRecovery::Group& group : recovery->groups()) ...
+//   QR_CO_RETURN_IF_ERROR(co_await recovery->FoundCluster());
 //
-// What the lost nodes had acknowledged without this one is lost with them. Whatever this one has in its log counts from then on.
+// Afterwards, `quadraft start --node N --data FOLDER` starts the new cluster. Whatever the lost
+// nodes had acknowledged without this one is lost with them. Everything in this node's log counts
+// as committed from then on.
 #ifndef QUADRAFT_NODE_BACKUP_QUORUM_LOSS_RECOVERY_H_
 #define QUADRAFT_NODE_BACKUP_QUORUM_LOSS_RECOVERY_H_
 
@@ -26,30 +29,37 @@ class QuorumLossRecovery {
  public:
   struct Group {
     GroupId id;
-    LogIndex applied;    // In the state on disk.
-    LogIndex last;       // In the log.
-    LogIndex committed;  // By a majority, as far as this node had heard when it wrote that down.
+    // The applied index of the state on disk.
+    LogIndex applied;
+    // The last index in the log.
+    LogIndex last;
+    // The commit index that this node last wrote to its disk.
+    LogIndex committed;
     RaftTerm term;
-    raft::Configuration members;  // As the log has them; nobody: as the group was founded.
+    // The members according to the log. It is empty if the group still has its founding members.
+    raft::Configuration members;
   };
 
-  // `id`: zero for the node that the folder says. InvalidArgument: it says none, as older programs wrote it. DataLoss: it is damaged;
-  // nothing of it is moved aside.
+  // Opens the folder of node `id`. If `id` is zero, the folder says whose it is, and
+  // InvalidArgument means that an older program wrote it without an id. Returns DataLoss if the
+  // folder is damaged, and moves nothing aside.
   static StatusOr<std::unique_ptr<QuorumLossRecovery>> Open(Env& env, NodeId id);
 
   NodeId id() const { return id_; }
   bool is_witness() const { return storage_->is_witness(); }
   const std::vector<Group>& groups() const { return groups_; }
-  uint64_t quads()
-      const;  // Of the state on disk; what is in the log alone comes with the next start.
-  // Everything is read, and nothing believed. DataLoss says what contradicts what.
+  // Counts the quads of the state on disk. Entries that are only in the log are applied at the next
+  // start.
+  uint64_t quads() const;
+  // Reads and verifies everything. DataLoss says which parts contradict each other.
   Status Check() const;
 
   bool has_several_shards() const { return storage_->has_several(); }
-  // What this node holds only in part. It is empty with one shard.
+  // Returns the transactions that this node holds only in part. There are none with one shard.
   const TransactionDamage& transaction_damage() const { return transaction_damage_; }
 
-  // This node alone is every group's only member from now on. FailedPrecondition: it is a witness, and has no data.
+  // Makes this node the only member of every group. Returns FailedPrecondition for a witness, which
+  // has no data.
   Task<Status> FoundCluster();
 
  private:

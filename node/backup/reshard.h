@@ -1,6 +1,7 @@
-// A state of one shard becomes the folder of a node whose cluster has several: each quad goes where its subject belongs.
+// Turns the state of one shard into the folder of a node whose cluster has several shards. Each
+// quad goes to the shard of its subject. The folder of `env` must be empty.
 //
-//   QR_CO_RETURN_IF_ERROR(co_await Distribute(env, {.id = NodeId{1}, .shards = 7}, state));    // The folder of `env` is empty.
+//   QR_CO_RETURN_IF_ERROR(co_await Reshard(env, {.id = NodeId{1}, .shards = 7}, state));
 #ifndef QUADRAFT_NODE_BACKUP_RESHARD_H_
 #define QUADRAFT_NODE_BACKUP_RESHARD_H_
 
@@ -20,23 +21,27 @@ struct ReshardOptions {
   NodeId id{1};
   uint32_t shards = 1;
   store::KvOptions kv;
-  std::string cluster;  // The new cluster's number (node/cluster/cluster_metadata.h).
+  // The new cluster's id (node/cluster/cluster_metadata.h).
+  std::string cluster;
 };
 
-// With sessions and records. The node is the only one of its cluster. FailedPrecondition: the folder
-// is a node's already. Other errors are those of the disk.
+// Writes the folder, including the sessions and the cluster metadata. The node is the only member
+// of its cluster. Returns FailedPrecondition if the folder belongs to a node already. Other errors
+// come from the disk.
 Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& from);
 
-// FailedPrecondition when the folder holds a log or a state, which a restore must never write into.
+// Returns FailedPrecondition if the folder holds a log or a state, which a restore must never write
+// into.
 Status CheckFolderIsUnused(Disk& disk);
 // The index behind which the log of a restored cluster begins. A session's number is the index of
 // the entry that registered it, so this is at least the number of every restored session.
 LogIndex RestoredLogStart(const store::GraphState& restored);
-// Makes the group's only member that node, from the next entry on: an entry of its own.
+// Makes `node` the only member of the group, by applying one entry of its own at the next index.
 Status BelongToOne(NodeId node, replica::StateMachine* machine);
-// A state that is in no log yet, as the beginning of one; durable once the log is synced.
+// Begins a log after a state that is not in any log yet. This is durable once the log is synced.
 Status BeginLogBehind(GroupId group, replica::StateMachine* machine, replica::LogStore* log);
-// The folder is this node's, which needs nobody's leave to take part.
+// Marks the folder as belonging to `node`, which then needs no other node's permission to take
+// part.
 Status WriteOwnIdentity(Env& env, NodeId node, std::string_view path);
 
 }  // namespace quadraft::node

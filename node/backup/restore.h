@@ -1,10 +1,12 @@
-// A backup becomes the folder of a node: the first of a new cluster, with the same quads, sessions and records, and an identity of its own.
+// Turns a backup into the folder of the first node of a new cluster. That cluster has the same
+// quads, sessions and metadata, and an identity of its own. The folder of `env` must be empty.
 //
-//   QR_ASSIGN_OR_RETURN(auto restore, Restore::Begin(env, {.id = NodeId{1}}));       // The folder of `env` is empty.
+//   QR_ASSIGN_OR_RETURN(auto restore, Restore::Begin(env, {.id = NodeId{1}}));
 //   for (record of the backup, in order) QR_RETURN_IF_ERROR(restore->Add(record));
-//   QR_CO_ASSIGN_OR_RETURN(const Restored done, co_await restore->Finish());        // Then `quadraft start --data FOLDER` goes on.
+//   QR_CO_ASSIGN_OR_RETURN(const Restored done, co_await restore->Finish());
 //
-// Until Finish the folder is nothing that a node would start with as its own.
+// Afterwards, `quadraft start --data FOLDER` starts the node. Before Finish, no node would accept
+// the folder as its own.
 #ifndef QUADRAFT_NODE_BACKUP_RESTORE_H_
 #define QUADRAFT_NODE_BACKUP_RESTORE_H_
 
@@ -24,7 +26,7 @@ namespace quadraft::node {
 struct RestoreOptions {
   NodeId id{1};
   store::KvOptions kv;
-  // The last entry, and the last moment, that is taken from an archived log.
+  // The last entry, and the latest time, to take from an archived log.
   LogIndex until{std::numeric_limits<uint64_t>::max()};
   int64_t until_unix_ms = std::numeric_limits<int64_t>::max();
   // Whether to stop where entries are missing in the archived log, instead of failing there.
@@ -32,12 +34,16 @@ struct RestoreOptions {
 };
 
 struct Restored {
-  LogIndex index;  // Of the old cluster's log: the state is that of this moment.
+  // The index in the old cluster's log that the restored state corresponds to.
+  LogIndex index;
   uint64_t quads = 0;
   Hash128 digest;
-  std::string cluster;       // The new one's number.
-  bool log_ended = false;    // Before the moment that was wanted;
-  int64_t last_time_ms = 0;  // then this is the last one that it knows. Zero: no log was read.
+  // The new cluster's id.
+  std::string cluster;
+  // True if the archived log ended before the requested point.
+  bool log_ended = false;
+  // If the log ended early, this is the last time that it contains. It is zero if no log was read.
+  int64_t last_time_ms = 0;
   // The first archived entry behind the gap at which the restore stopped, or zero without a gap.
   LogIndex behind_gap;
 };
@@ -46,13 +52,15 @@ class Restore {
  public:
   static StatusOr<std::unique_ptr<Restore>> Begin(Env& env, const RestoreOptions& options);
 
-  // DataLoss: the backup is damaged, or records are missing before this one.
-  // FailedPrecondition: the archived log cannot tell what was committed at `until_unix_ms`.
+  // Returns DataLoss if the backup is damaged or records are missing before this one. Returns
+  // FailedPrecondition if the archived log cannot tell what was committed at `until_unix_ms`.
   Status Add(const store::BackupRecord& record);
-  // Entries are applied up to here, and there is no use for more.
+  // Returns true once the entries up to the requested point are applied, so that no more are
+  // needed.
   bool reached() const { return reached_; }
   Task<StatusOr<Restored>> Finish();
-  // What has come, and a number for its new cluster: for who goes on with the state instead of this folder (distribute.h).
+  // Describes what was restored, with an id for the new cluster. It is for callers that go on with
+  // the state instead of this folder (reshard.h).
   StatusOr<Restored> Result() const;
 
   const store::GraphState& state() const { return storage_->state(kGroup); }
@@ -67,22 +75,29 @@ class Restore {
   Status Apply(const raft::Entry& entry);
   // Raises the applied index without changing anything else.
   Status SkipTo(LogIndex index);
-  // The new cluster's own: its one member, and its number.
+  // Gives the state the new cluster's only member and its id.
   Status MakeOwn(const std::string& cluster);
 
   Env& env_;
   const RestoreOptions options_;
   std::unique_ptr<Storage> storage_;
-  std::unique_ptr<replica::SnapshotWriter> writer_;  // Of the stream at hand.
-  bool nothing_new_ =
-      false;  // The stream is of the index that the state has: nobody wrote between two backups.
-  bool whole_ = false;                // Some stream was.
-  std::vector<raft::Entry> waiting_;  // Until a time says that they belong to it.
-  std::string pieces_;                // Of a long proposal,
-  RaftTerm pieces_term_;              // which is of one term.
+  // The writer of the current stream.
+  std::unique_ptr<replica::SnapshotWriter> writer_;
+  // True if the stream has the same index as the state, because nothing was written between two
+  // backups.
+  bool nothing_new_ = false;
+  // True once some stream was complete.
+  bool whole_ = false;
+  // These entries wait until a time record shows that they belong to the restore.
+  std::vector<raft::Entry> waiting_;
+  // The pieces of a long proposal so far.
+  std::string pieces_;
+  // The term of those pieces. All pieces of a proposal have the same term.
+  RaftTerm pieces_term_;
   LogIndex last_entry_;
   LogIndex behind_gap_;
-  bool interrupted_ = false;  // The archive was not running before the waiting entries.
+  // True if the archive was not running before the waiting entries.
+  bool interrupted_ = false;
   bool reached_ = false;
   int64_t last_time_ms_ = 0;
 };

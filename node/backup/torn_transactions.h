@@ -2,7 +2,7 @@
 //
 // Each shard has a log of its own, so a node that was catching up may have a transaction's commit
 // in one shard and nothing of it in another. That is harmless while the other nodes exist. When the
-// node becomes a cluster by itself (survivor.h), the missing parts are lost for good.
+// node becomes a cluster by itself (quorum_loss_recovery.h), the missing parts are lost for good.
 #ifndef QUADRAFT_NODE_BACKUP_TORN_TRANSACTIONS_H_
 #define QUADRAFT_NODE_BACKUP_TORN_TRANSACTIONS_H_
 
@@ -22,23 +22,26 @@ namespace quadraft::node {
 // What a node has of one shard.
 struct ShardRemains {
   meta::ShardRow row;
-  const txn::TransactionTable* transactions = nullptr;  // As of `applied`.
+  // The shard's transactions as of `applied`.
+  const txn::TransactionTable* transactions = nullptr;
   LogIndex applied;
-  std::span<const raft::Entry> log;  // All entries that the log retains, applied or not.
+  // All entries that the log retains, applied or not.
+  std::span<const raft::Entry> log;
 };
 
 struct TornTransaction {
   static constexpr size_t kSubjectsMax = 3;
 
-  Timestamp committed_at;  // The `log_index` that its client was told.
+  // The `log_index` that its client was told.
+  Timestamp committed_at;
   std::vector<ShardId> present, missing;
   // Some subjects that it changed in the shards that have it, as N-Triples terms.
   std::vector<std::string> subjects;
 };
 
 struct TransactionDamage {
-  // In the order of their commits. A transaction is found as long as a log or a state still names
-  // its participants.
+  // The torn transactions, in the order of their commits. A transaction is found as long as a log
+  // or a state still names its participants.
   std::vector<TornTransaction> torn;
   // Every transaction that committed below this timestamp is whole.
   Timestamp whole_below;
