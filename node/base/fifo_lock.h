@@ -1,4 +1,4 @@
-// A lock for flows of one event loop. First come, first served: one holder at a time.
+// A mutex for the coroutines of one event loop. Waiters get it in the order of their arrival.
 #ifndef QUADRAFT_NODE_BASE_FIFO_LOCK_H_
 #define QUADRAFT_NODE_BASE_FIFO_LOCK_H_
 
@@ -15,9 +15,12 @@ class FifoLock {
  public:
   static constexpr size_t kWaitingMax = 4096;
   explicit FifoLock(Executor& executor) : executor_(executor) {}
-  Task<bool> Acquire();  // False: kWaitingMax others wait already.
-  void Release();        // The next holder runs later, never inside this call.
-  size_t users() const { return waiting_.size() + held_; }  // The holder, and who waits.
+  // Returns false if kWaitingMax others are waiting already.
+  Task<bool> Acquire();
+  // The next holder runs later, never inside this call.
+  void Release();
+  // Counts the holder and the waiters.
+  size_t users() const { return waiting_.size() + held_; }
 
  private:
   Executor& executor_;

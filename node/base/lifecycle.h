@@ -1,4 +1,5 @@
-// The stage of its life that a node is in. Node writes it, and the parts that report health read it.
+// The stage of its life that a node is in. Node writes it, and the parts that report health read
+// it.
 #ifndef QUADRAFT_NODE_BASE_LIFECYCLE_H_
 #define QUADRAFT_NODE_BASE_LIFECYCLE_H_
 

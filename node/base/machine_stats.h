@@ -1,5 +1,6 @@
-// What /metrics says of a node's process, its connections to other nodes and TLS. Env does not show them and the simulator has none:
-// `quadraft start` sets NodeOptions::machine to what reads them.
+// The figures that /metrics reports about a node's process, its connections to other nodes, and
+// TLS. Env does not expose them and the simulator has none, so `quadraft start` sets
+// NodeOptions::machine to a function that reads them.
 #ifndef QUADRAFT_NODE_BASE_MACHINE_STATS_H_
 #define QUADRAFT_NODE_BASE_MACHINE_STATS_H_
 
@@ -12,19 +13,24 @@
 namespace quadraft::node {
 
 struct MachineStats {
-  Duration cpu{0};  // User and system time of the process.
+  // The user and system time of the process.
+  Duration cpu{0};
   uint64_t resident_bytes = 0, virtual_bytes = 0;
-  uint64_t memory_limit_bytes = 0;  // Of the machine, or of the process's control group.
+  // The memory limit of the machine, or of the process's control group.
+  uint64_t memory_limit_bytes = 0;
   uint64_t descriptors_open = 0, descriptors_max = 0;
   WallTime process_started;
 
   struct Traffic {
-    uint64_t sent_bytes = 0, received_bytes = 0;  // On TCP connections, before TLS.
+    // These count the bytes on the TCP connections, below TLS.
+    uint64_t sent_bytes = 0, received_bytes = 0;
   };
-  std::map<NodeId, Traffic> peers;  // Since the process began.
+  // The traffic with each peer since the process started.
+  std::map<NodeId, Traffic> peers;
 
   uint64_t tls_handshakes = 0, tls_handshakes_failed = 0;
-  Duration tls_handshake_time{0};  // That the node's loop spent on them.
+  // The time that the node's event loop spent on TLS handshakes.
+  Duration tls_handshake_time{0};
 };
 
 }  // namespace quadraft::node

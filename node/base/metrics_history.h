@@ -1,18 +1,21 @@
-// What /metrics said in the last day, in memory, so that charts work without Prometheus. A restart begins it anew.
+// Keeps the last day of /metrics in memory, so that charts work without Prometheus. A restart
+// clears it.
 //
 //   MetricsHistory history;
-//   history.Begin(clock.WallNow());                       // Every kSampleInterval,
-//   history.Add("quadraft_queries_total", "counter", "", 17);  // then each value once.
-//   HistoryRange range = history.Range(seconds(3600), {});     // Cheap: it shares what is complete.
-//   std::string json = range.Json();                           // Slow with many series: for an Offload worker.
+//   history.Begin(clock.WallNow());                            // Every kSampleInterval.
+//   history.Add("quadraft_queries_total", "counter", "", 17);  // Once for each value.
+//   HistoryRange range = history.Range(seconds(3600), {});     // Cheap: shares complete blocks.
+//   std::string json = range.Json();  // Slow with many series, so run it on a worker.
 //
-// Why this shape: most values are the same as ten seconds before, so a value is stored as the bytes of its double that differ from the
-// one before it: 1 byte when it is the same, 3 or 4 for a counter that moves, 9 at most. The 300 series of a busy node with
-// two peers take some 7 MB a day. An hour's samples are a block; when all blocks take more than kHistoryBytesMax the oldest goes, so a
-// node with very many series remembers less than a day.
+// Most values are the same as ten seconds before, so a value is stored as those bytes of its double
+// that differ from the previous value. That takes 1 byte for an unchanged value, 3 or 4 for a
+// moving counter, and at most 9. The 300 series of a busy node with two peers take about 7 MB a
+// day. The samples of an hour form a block. When all blocks take more than kHistoryBytesMax, the
+// oldest is dropped, so a node with very many series keeps less than a day.
 //
-// Samples belong to fixed ten seconds of the wall clock, so those of several nodes can be added up. A clock that is set back by less
-// than kClockBackMax makes the history wait for it; one that is set back further begins it anew.
+// Samples belong to fixed ten-second slots of the wall clock, so those of several nodes can be
+// added up. If the clock is set back by less than kClockBackMax, the history waits for it to catch
+// up. If it is set back further, the history starts over.
 #ifndef QUADRAFT_NODE_BASE_METRICS_HISTORY_H_
 #define QUADRAFT_NODE_BASE_METRICS_HISTORY_H_
 
@@ -33,18 +36,20 @@ namespace quadraft::node {
 inline constexpr Duration kSampleInterval = seconds(10);
 inline constexpr Duration kHistoryKept = seconds(86'400);
 inline constexpr size_t kHistoryBytesMax = 12u << 20;
-inline constexpr size_t kHistoryValuesMax =
-    1000;  // Of one series in an answer; longer ranges are thinned.
+// The most values of one series in a response. Longer ranges are downsampled.
+inline constexpr size_t kHistoryValuesMax = 1000;
 inline constexpr Duration kClockBackMax = seconds(60);
 
 namespace history_internal {
 
-// The values of one series in one block, one for each of its samples until the last one that the series was in.
+// The values of one series in one block. It has one value for each sample, up to the last sample
+// that contained the series.
 class Column {
  public:
-  // `sample`: its number in the block; more than any before. Those between are gaps.
+  // `sample` is the sample's number in the block, and must exceed all earlier ones. Skipped numbers
+  // become gaps.
   void Add(size_t sample, double value);
-  // NaN where there is none; as many as there are, up to the last one added.
+  // Returns the values up to the last one added, with NaN for each gap.
   std::vector<double> Values() const;
   size_t bytes() const { return bytes_.capacity(); }
   void Shrink() { bytes_.shrink_to_fit(); }
@@ -52,13 +57,16 @@ class Column {
  private:
   std::string bytes_;
   size_t samples_ = 0;
-  uint64_t last_ = 0;  // The bits of the last value.
+  // The bits of the last value.
+  uint64_t last_ = 0;
 };
 
 struct Key {
-  std::string name, type, labels;  // As Gauge has them.
+  // These have the same meaning as in Gauge.
+  std::string name, type, labels;
 };
-using KeyView = std::tuple<std::string_view, std::string_view>;  // Name and labels.
+// The name and the labels of a series.
+using KeyView = std::tuple<std::string_view, std::string_view>;
 struct KeyLess {
   using is_transparent = void;
   static KeyView Of(const Key& key) { return {key.name, key.labels}; }
@@ -70,58 +78,73 @@ struct KeyLess {
 };
 
 struct Block {
-  int64_t first = 0;   // The slot of its first sample: unix time / kSampleInterval.
-  size_t samples = 0;  // Slots from `first` on.
+  // The slot of the block's first sample, which is the Unix time divided by kSampleInterval.
+  int64_t first = 0;
+  // The number of slots from `first` on.
+  size_t samples = 0;
   std::map<Key, Column, KeyLess> columns;
-  size_t bytes = 0;  // About, of all of it.
+  // The approximate size of the whole block.
+  size_t bytes = 0;
 };
 
 }  // namespace history_internal
 
-// Samples of one moment's history, to be made into text by any thread.
+// A snapshot of a range of the history, which any thread may format.
 class HistoryRange {
  public:
-  // {"step_s": 10, "end": 1798675200, "series": [{"name": ..., "type": ..., "labels": {...}, "values": [1, 2, null, 5]}]}: a value each
-  // step_s seconds, the last one at `end`. Steps longer than kSampleInterval have the newest value in each, and end at multiples of step_s.
-  // Series without a value in the range are left out.
+  // Returns JSON of this form:
+  //
+  //   {"step_s": 10, "end": 1798675200,
+  //    "series": [{"name": ..., "type": ..., "labels": {...}, "values": [1, 2, null, 5]}]}
+  //
+  // There is one value every step_s seconds, and the last one is at `end`. Steps that are longer
+  // than kSampleInterval have the newest value within them, and end at multiples of step_s. Series
+  // without a value in the range are omitted.
   std::string Json() const;
 
   struct Series {
     std::string name, type, labels;
-    std::vector<double> values;  // Up to the end of the range; NaN where there is none.
+    // The values up to the end of the range, with NaN for each gap.
+    std::vector<double> values;
   };
-  // Every sample of the range, by name and labels.
+  // Returns every sample of the range, by name and labels.
   std::vector<Series> Samples() const { return Thinned(1); }
 
  private:
   friend class MetricsHistory;
-  // The newest value in each `step` slots, up to the last multiple of `step`.
+  // Returns the newest value in every `step` slots, up to the last multiple of `step`.
   std::vector<Series> Thinned(int64_t step) const;
 
   std::vector<std::shared_ptr<const history_internal::Block>> blocks_;
-  int64_t end_ = 0;     // The last slot.
-  size_t samples_ = 0;  // Up to it.
+  // The last slot.
+  int64_t end_ = 0;
+  // The number of slots up to `end_`.
+  size_t samples_ = 0;
   std::set<std::string, std::less<>> names_;
 };
 
 class MetricsHistory {
  public:
-  // Begins the sample of `now`. False: there is one, or the clock was set back a little; Add must not be called then.
+  // Begins the sample for `now`. Returns false if that sample exists already or the clock was set
+  // back a little. The caller must not call Add then.
   bool Begin(WallTime now);
-  // Each name with its labels at most once in a sample.
+  // Each combination of name and labels may be added at most once in a sample.
   void Add(std::string_view name, std::string_view type, std::string_view labels, double value);
 
-  // The samples of the last `length`; `names`: only of these, or of all when there are none.
+  // Returns the samples of the last `length` for the metrics in `names`, or for all metrics if
+  // `names` is empty.
   HistoryRange Range(Duration length, std::set<std::string, std::less<>> names) const;
 
-  size_t bytes() const;  // About; at most kHistoryBytesMax.
+  // Returns the approximate size, which is at most kHistoryBytesMax.
+  size_t bytes() const;
 
  private:
   using Block = history_internal::Block;
   void Seal();
   void DropOldest();
 
-  std::deque<std::shared_ptr<const Block>> sealed_;  // Oldest first.
+  // The complete blocks, oldest first.
+  std::deque<std::shared_ptr<const Block>> sealed_;
   size_t sealed_bytes_ = 0;
   Block open_;
 };

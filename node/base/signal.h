@@ -1,8 +1,12 @@
-// What many flows wait for: woken all together, in the order in which they came.
+// An event that many coroutines can wait for. Notify wakes all of them, in the order of their
+// arrival.
 //
 //   Signal changed(env);
-//   for (uint64_t seen = changed.count(); !ready(); seen = changed.count()) co_await changed.After(seen, deadline);
-//   changed.Notify();                                   // From anywhere on the loop; they go on later, never inside the call.
+//   for (uint64_t seen = changed.count(); !ready(); seen = changed.count())
+//     co_await changed.After(seen, deadline);
+//
+// Notify may be called from anywhere on the event loop. The waiters resume later, never inside the
+// call.
 #ifndef QUADRAFT_NODE_BASE_SIGNAL_H_
 #define QUADRAFT_NODE_BASE_SIGNAL_H_
 
@@ -21,7 +25,7 @@ class Signal {
  public:
   explicit Signal(Env& env) : env_(env) {}
 
-  // Of the calls of Notify so far.
+  // Returns the number of calls of Notify so far.
   uint64_t count() const { return count_; }
   // Returns once Notify was called since `seen`, or at `deadline`.
   Task<void> After(uint64_t seen, MonotonicTime deadline) {
@@ -48,7 +52,8 @@ class Signal {
  private:
   using Done = absl::AnyInvocable<void(bool)>;
   struct State {
-    std::vector<std::shared_ptr<Done>> waiting;  // Null ones have gone on at their deadline.
+    // An element holds a null function if its waiter has resumed at its deadline.
+    std::vector<std::shared_ptr<Done>> waiting;
     bool posted = false;
   };
   static void Wake(Done& done) {

@@ -1,8 +1,8 @@
-// The JSON objects that clients send about people: who logs in, what an account is to be. They are short, and longer ones are refused
-// before anything reads them.
+// Reads the JSON objects that clients send for logins and accounts. These are short, so longer ones
+// are refused before they are parsed.
 //
-//   QR_ASSIGN_OR_RETURN(const nlohmann::json said, ReadSmallObject(request.body));
-//   const std::string user = TextIn(said, "user");
+//   QR_ASSIGN_OR_RETURN(const nlohmann::json object, ReadSmallObject(request.body));
+//   const std::string user = TextIn(object, "user");
 #ifndef QUADRAFT_NODE_BASE_SMALL_JSON_H_
 #define QUADRAFT_NODE_BASE_SMALL_JSON_H_
 
@@ -16,10 +16,11 @@ namespace quadraft::node {
 
 inline constexpr size_t kSmallJsonBytesMax = 64u << 10;
 
-// An empty body is an object without members. InvalidArgument: it is too long, or no object.
+// An empty body counts as an empty object. Returns InvalidArgument if the body is too long or is
+// not an object.
 StatusOr<nlohmann::json> ReadSmallObject(std::string_view body);
 
-// Of anything else than an object with a text of that name: empty.
+// Returns the string member `name`, or "" if `object` is not an object with such a member.
 std::string TextIn(const nlohmann::json& object, const char* name);
 
 }  // namespace quadraft::node

@@ -22,18 +22,21 @@
 namespace quadraft::node {
 
 struct TraceOptions {
-  std::optional<http::Url> collector;  // Without one, nothing is traced.
-  http::Headers headers;               // Sent with each request to the collector.
-  uint64_t sampled_ppm = 0;            // As trace::Tracer takes it.
+  // Without one, nothing is traced.
+  std::optional<http::Url> collector;
+  // These headers are sent with each request to the collector.
+  http::Headers headers;
+  // The sampling rate in parts per million, as trace::Tracer takes it.
+  uint64_t sampled_ppm = 0;
 };
 
-// Begins the span of a request, if its traceparent or chance wants one.
+// Begins the span of a request, if its traceparent header or random sampling selects it.
 void TraceRequest(trace::Tracer& tracer, std::string_view route, const http::Request& request,
                   http::ResponseWriter& writer);
 // Adds the text of a query or update to the request's span, without its literals.
 void TraceText(http::ResponseWriter& writer, std::string_view operation, std::string_view text);
 
-// The parent for work that is done for a request.
+// Returns the parent context for the work that is done for a request.
 trace::Context TraceOf(http::ResponseWriter& writer);
 trace::Context TraceOf(const proto::MutationRequest& request);
 void PassOn(const trace::Context& context, proto::MutationRequest* request);

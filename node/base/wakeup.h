@@ -1,4 +1,4 @@
-// Lets one flow wait until something wakes it, or until a deadline.
+// Lets one coroutine wait until something wakes it, or until a deadline.
 #ifndef QUADRAFT_NODE_BASE_WAKEUP_H_
 #define QUADRAFT_NODE_BASE_WAKEUP_H_
 
@@ -10,13 +10,14 @@
 
 namespace quadraft::node {
 
-// The first instant at which a deadline is over. It has none when it is max().
+// Returns the first instant at which `deadline` has passed. A deadline of max() never passes.
 inline MonotonicTime Past(MonotonicTime deadline) {
   return deadline == MonotonicTime::max() ? deadline : deadline + microseconds(1);
 }
 
-// What one waiting flow is woken by: its turn, its client, an operator who cancels it. Wake may be called from anywhere on the
-// loop, also when nobody waits: then the next wait is over at once.
+// Wakes one waiting coroutine, for example when its turn comes, its client acts, or an operator
+// cancels it. Wake may be called from anywhere on the event loop. If nothing is waiting then, the
+// next wait returns at once.
 class Wakeup {
  public:
   explicit Wakeup(Env& env) : env_(env), state_(std::make_shared<State>()) {}
@@ -28,12 +29,14 @@ class Wakeup {
  private:
   struct State {
     bool woken = false;
-    absl::AnyInvocable<void(bool)> resume;  // Null: nobody waits.
+    // This is null while nothing waits.
+    absl::AnyInvocable<void(bool)> resume;
   };
   static void Resume(const std::shared_ptr<State>& state);
 
   Env& env_;
-  const std::shared_ptr<State> state_;  // Closures that come late find it.
+  // The state is shared, so that closures that run late can still use it.
+  const std::shared_ptr<State> state_;
 };
 
 }  // namespace quadraft::node
