@@ -1,6 +1,7 @@
-// Changes of the cluster's records (core/txn/records.h), asked for on any node and made by the leader of the first shard.
+// Changes the cluster metadata (core/txn/records.h). Any node may request a change, and the leader
+// of the system shard makes it.
 //
-//   const Status done = co_await records.Change({{"setting/query-timeout", value}}, deadline);
+//   const Status done = co_await metadata.Change({{"setting/query-timeout", value}}, deadline);
 #ifndef QUADRAFT_NODE_CLUSTER_CLUSTER_METADATA_H_
 #define QUADRAFT_NODE_CLUSTER_CLUSTER_METADATA_H_
 
@@ -16,14 +17,15 @@
 
 namespace quadraft::node {
 
-// Says which formats the cluster may write (upgrade.h): a number.
+// This record holds the number that says which formats the cluster may write (upgrade.h).
 inline constexpr std::string_view kFormatsRecord = "formats";
 
-// Names the cluster, whatever its nodes and its name are: two that were restored from one backup have different ones.
+// This record holds the cluster's id, which depends on neither its nodes nor its name. Two clusters
+// that were restored from one backup have different ids.
 inline constexpr std::string_view kClusterRecord = "cluster";
 std::string NewClusterId(Env& env);
 
-// When the last whole backup was stored, in seconds since 1970.
+// This record holds the time at which the last complete backup was stored, in seconds since 1970.
 inline constexpr std::string_view kLastBackupRecord = "backup/last";
 
 // The names of stored prefixes (prefixes.h) begin with this.
@@ -34,10 +36,12 @@ class ClusterMetadata {
   ClusterMetadata(Env& env, NodeId self, Shard& shard, replica::ReplicaHost& replicas,
                   RpcEndpoint& rpc, TaskScope& tasks);
 
-  // All changes are made, or none. OK once they are applied here. FailedPrecondition: older programs may still have to read the log.
-  // Unavailable: nothing was done. DeadlineExceeded: the outcome is unknown.
+  // Makes all changes or none, and returns OK once this node has applied them. FailedPrecondition
+  // means that older programs may still have to read the log, Unavailable that nothing was done,
+  // and DeadlineExceeded that the outcome is unknown.
   Task<Status> Change(std::vector<txn::RecordChange> changes, MonotonicTime deadline);
-  // The same for what only the leader decides: Unavailable when this node does not lead.
+  // Like Change, for decisions that only the leader may make. Returns Unavailable if this node does
+  // not lead.
   Task<Status> ChangeAsLeader(const std::vector<txn::RecordChange>& changes,
                               MonotonicTime deadline) {
     return Propose(txn::EncodeRecordChanges(changes), deadline);

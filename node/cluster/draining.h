@@ -1,5 +1,6 @@
-// A node that an operator takes out of service for a while (`quadraft node drain`): it says that it is not ready, and hands over whatever
-// it leads, again and again. What reaches it is served all the same.
+// Takes a node out of service for a while (`quadraft node drain`). A draining node reports that it
+// is not ready, and keeps handing over every leadership that it has. It still serves the requests
+// that reach it.
 #ifndef QUADRAFT_NODE_CLUSTER_DRAINING_H_
 #define QUADRAFT_NODE_CLUSTER_DRAINING_H_
 
@@ -19,7 +20,8 @@ class Draining {
   void Begin();
   void End() { on_ = false; }
   bool on() const { return on_; }
-  // {"draining": true, "leads": 1, "waits_for": "no other node can lead now"}; the last only when it is so.
+  // Returns JSON like {"draining": true, "leads": 1, "waits_for": "no other node can lead now"}.
+  // The last member is present only when it applies.
   std::string Json() const;
 
  private:
@@ -29,7 +31,8 @@ class Draining {
   replica::ReplicaHost& replicas_;
   TaskScope& tasks_;
   bool on_ = false;
-  bool runs_ = false;  // HandOverAll.
+  // True while HandOverAll is running.
+  bool runs_ = false;
 };
 
 }  // namespace quadraft::node

@@ -1,5 +1,5 @@
-// A node that ends on purpose leads no more when it goes: the updates of its last moments would
-// else have an unknown outcome, and the others would wait until they miss it.
+// Hands over the leadership before a node stops on purpose. Otherwise its last updates would have
+// an unknown outcome, and the other nodes would wait until they notice that it is gone.
 //
 //   co_await HandOver(env, replicas, group, env.clock().Now() + seconds(2));
 #ifndef QUADRAFT_NODE_CLUSTER_HANDOVER_H_
@@ -11,9 +11,9 @@
 
 namespace quadraft::node {
 
-// Ends once this node does not lead the group, when nobody is left who could take over, or at
-// `until`. One member after the other is asked: each has raft::Options::transfer_timeout. Meanwhile
-// proposals are refused, which their callers try again.
+// Returns once this node does not lead the group, when no member is left that could take over, or
+// at `until`. It asks one member after the other, and gives each raft::Options::transfer_timeout.
+// Meanwhile proposals are refused, and their callers retry them.
 Task<void> HandOver(Env& env, replica::ReplicaHost& replicas, GroupId group, MonotonicTime until);
 
 }  // namespace quadraft::node

@@ -34,7 +34,7 @@ class Joining {
   http::Response Answer(const http::Request& request) const;
 
  private:
-  // Holds the flow that waits for the next Raft message, if one does.
+  // Holds the coroutine that waits for the next Raft message, if there is one.
   using Waiter = absl::AnyInvocable<void(NodeId)>;
 
   Env& env_;

@@ -1,7 +1,8 @@
-// The rules that hold now: the node's own, and above them what the cluster has set for all of its nodes (`quadraft config set`), which
-// stands in the records of its state. A change counts for requests that begin once it is applied here.
+// The runtime settings that are in force now. They are the node's own, overridden by those that
+// `quadraft config set` has stored in the cluster metadata for all nodes. A change affects the
+// requests that begin after this node has applied it.
 //
-//   const Rules& rules = live.Now();
+//   const RuntimeSettings& settings = live.Now();
 #ifndef QUADRAFT_NODE_CLUSTER_LIVE_SETTINGS_H_
 #define QUADRAFT_NODE_CLUSTER_LIVE_SETTINGS_H_
 
@@ -17,28 +18,31 @@
 
 namespace quadraft::node {
 
-// Records of the cluster's settings have this before the setting's name.
+// The record of a cluster setting is named by this prefix and the setting's name.
 inline constexpr std::string_view kSettingRecords = "setting/";
 std::string EncodeSettingValue(const SettingValue& value);
-StatusOr<SettingValue> DecodeSettingValue(std::string_view bytes);  // DataLoss.
-// What CheckSetting cannot know: whether allow lists can be read.
+// Returns DataLoss if `bytes` is malformed.
+StatusOr<SettingValue> DecodeSettingValue(std::string_view bytes);
+// Checks that an allow list can be parsed, which CheckSetting cannot know.
 Status CheckRule(std::string_view name, const SettingValue& value);
 
 class LiveSettings {
  public:
-  // `state`: of the first shard. `changed`: told the new rules, for those who do not ask for them each time.
+  // `state` is the state of the system shard. `changed` is called with the new settings, for the
+  // parts that do not read them each time.
   LiveSettings(Env& env, const store::GraphState& state,
                std::function<void(const RuntimeSettings&)> changed)
       : env_(env), state_(state), changed_(std::move(changed)) {}
 
-  // The node's own, at its start and when they are read anew. InvalidArgument: an allow list; nothing has changed then.
+  // Sets the node's own settings, at its start and on a reload. Returns InvalidArgument and changes
+  // nothing if an allow list is invalid.
   Status SetOwn(RuntimeSettings rules, SettingsInForce settings);
 
   const RuntimeSettings& Now();
   const sparql::AllowList& services() { return Now(), services_; }
   const sparql::AllowList& documents() { return Now(), documents_; }
   const RuntimeSettings& own() const { return own_; }
-  // Of every setting the value that counts, for people.
+  // Returns the effective value of every setting, for display.
   SettingsInForce InForce();
 
  private:
@@ -50,7 +54,8 @@ class LiveSettings {
   RuntimeSettings own_, rules_;
   SettingsInForce settings_;
   sparql::AllowList services_, documents_;
-  txn::RecordSummary seen_;  // Of the records that rules_ are made of.
+  // The summary of the cluster metadata that `rules_` was computed from.
+  txn::RecordSummary seen_;
 };
 
 }  // namespace quadraft::node

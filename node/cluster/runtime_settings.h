@@ -1,7 +1,8 @@
-// What a node goes by in answering requests, and may be told anew while it runs. Requests that begin later see the new values.
+// The settings that govern how a node answers requests and that can change while it runs. Requests
+// that begin after a change see the new values.
 //
-// Each has a setting of the same name (core/settings). The cluster's value, where `quadraft config set` gave one, counts more than the
-// node's own: see cluster_settings.h.
+// Each field has a setting of the same name (core/settings). A value that `quadraft config set`
+// gave the cluster overrides the node's own (live_settings.h).
 #ifndef QUADRAFT_NODE_CLUSTER_RUNTIME_SETTINGS_H_
 #define QUADRAFT_NODE_CLUSTER_RUNTIME_SETTINGS_H_
 
@@ -18,26 +19,37 @@ namespace quadraft::node {
 
 struct RuntimeSettings {
   Duration query_timeout = seconds(60);
-  Duration update_timeout = seconds(10);  // And a second for each megabyte of its request.
-  size_t query_memory_bytes_max = size_t{1}
-                                  << 30;  // Of one query or update, for intermediate results,
-  uint64_t query_spill_bytes_max = uint64_t{4}
-                                   << 30;  // and on disk, for what that does not hold. Zero: none.
-  bool union_default_graph =
-      false;  // Queries without a dataset of their own see the merge of all graphs.
-  bool union_in_updates = false;  // With union_default_graph, the WHERE of updates sees it, too.
-  std::vector<std::string> service_allow, load_allow;  // Entries of an AllowList.
-  bool auth_required = false;  // Whoever asks for more than the node's health has to log in.
-  std::string cors_origins;    // "*", or origins ("https://host"), comma-separated; empty: none.
-  // For how many commits every node keeps what was there before (store/state/graph_state.h).
+  // An update gets this long, plus one second for each megabyte of its request.
+  Duration update_timeout = seconds(10);
+  size_t query_memory_bytes_max = size_t{1}  // The most memory that one query or update may use for
+                                  // intermediate results.
+                                  << 30;
+  uint64_t query_spill_bytes_max =
+      uint64_t{4}  // The most disk space that one query or update may use for what
+      // does not fit in that memory. Zero disables spilling.
+      << 30;
+  // If this is true, queries without a dataset of their own see the merge of all graphs.
+  bool union_default_graph = false;
+  // If this and `union_default_graph` are true, the WHERE clause of an update sees that merge, too.
+  bool union_in_updates = false;
+  // These are the entries of the AllowLists for SERVICE and LOAD.
+  std::vector<std::string> service_allow, load_allow;
+  // If this is true, a client must log in for anything but the node's health.
+  bool auth_required = false;
+  // The origins that CORS allows: "*", a comma-separated list like "https://host", or empty for
+  // none.
+  std::string cors_origins;
+  // For how many commits every node keeps the earlier versions (store/state/graph_state.h).
   uint64_t retention = 10'000;
-  Duration slow_query =
-      seconds(1);  // Queries that take longer are kept for a while (slow_queries.h).
+  // Queries that take longer than this are remembered for a while (slow_queries.h).
+  Duration slow_query = seconds(1);
   Duration stop_delay{
-      0};  // A node that is to end says so long that it is not ready, and serves on.
+      // For this long, a node that is told to stop reports that it is not ready and keeps serving.
+      0};
 };
 
-// The rule that a setting makes; false: that setting is none of these. `value` has passed CheckSetting.
+// Sets the field of `*rules` for the setting `name`. Returns false if that is not a runtime
+// setting. `value` must have passed CheckSetting.
 bool SetRule(std::string_view name, const SettingValue& value, RuntimeSettings* rules);
 
 }  // namespace quadraft::node

@@ -1,9 +1,10 @@
-// All groups of a cluster have the same members: those of the first group, which operators change (node/cluster/members.h). Whoever leads another
-// group brings it after the first one, step by step.
+// Gives all Raft groups of a cluster the same members as the system group, whose members operators
+// change (node/cluster/members.h). The leader of each other group follows those changes step by
+// step.
 //
 //   SameMembers same(env, self, replicas, rpc, kSystemGroup);
 //   same.Start();
-//   same.AllAreSame()                    // As far as this node knows.
+//   same.AllAreSame()  // As far as this node knows.
 #ifndef QUADRAFT_NODE_CLUSTER_SAME_MEMBERS_H_
 #define QUADRAFT_NODE_CLUSTER_SAME_MEMBERS_H_
 
@@ -17,8 +18,8 @@
 
 namespace quadraft::node {
 
-// The next change of `now` on the way to the members of `model`; nullopt: there is none to make. Who comes learns first; then voters change
-// places in one step.
+// Returns the next change that brings `now` closer to the members of `model`, or nullopt if none is
+// needed. A new member first becomes a learner, and then the voters are exchanged in one step.
 std::optional<raft::ConfigurationChange> StepTowards(const raft::Configuration& model,
                                                      const raft::Configuration& now);
 
@@ -33,8 +34,8 @@ class SameMembers {
 
   void Start() { LookLater(); }
   bool AllAreSame() const;
-  // Returns whether all groups have followed the change at `index` of the first group. A node that
-  // the change has removed hears no more of the groups, so it asks the remaining voters.
+  // Returns whether all groups have followed the change at `index` of the system group. A node that
+  // the change has removed hears no more from the groups, so it asks the remaining voters.
   Task<bool> AllHaveFollowed(LogIndex index);
 
  private:

@@ -1,14 +1,14 @@
-// Settings that must be the same on all nodes: where they differ the same query has different
-// answers here and there.
+// Compares the settings that must be the same on all nodes. If they differ, the same query has
+// different answers on different nodes.
 //
-//   Settings settings(env, id, group, replicas, rpc, tasks, {{"union-default-graph", "1"},
-//   {"query-timeout", "60"}}); settings.Compare();              // With every member, now that this
-//   node starts; those that start later ask this one. settings.Json();                 // [{"node":
-//   2, "settings": ["union-default-graph"]}]
+//   SettingsComparison comparison(env, id, group, replicas, rpc, tasks,
+//                                 {{"union-default-graph", "1"}, {"query-timeout", "60"}});
+//   comparison.Compare();  // Asks every member. Members that start later ask this node.
+//   comparison.Json();     // [{"node": 2, "settings": ["union-default-graph"]}]
 //
-// Nodes tell each other the names and a fingerprint of each value (allow lists name internal
-// addresses). A difference is logged on both when it is found; nothing is refused, since a rolling
-// change of a setting makes differences for a while.
+// Nodes exchange the names and only a fingerprint of each value, because allow lists name internal
+// addresses. Both nodes log a difference when it is found. Nothing is refused, since a rolling
+// change of a setting causes differences for a while.
 #ifndef QUADRAFT_NODE_CLUSTER_SETTINGS_COMPARISON_H_
 #define QUADRAFT_NODE_CLUSTER_SETTINGS_COMPARISON_H_
 
@@ -27,16 +27,17 @@ namespace quadraft::node {
 
 class SettingsComparison {
  public:
-  using Values =
-      std::map<std::string, std::string>;  // By the names of the flags of `quadraft start`.
-  static constexpr Duration
-      kAskTimeout = seconds(2),
-      kAskPause = seconds(5);  // Of one member; until those that did not answer are asked again.
+  // The values are keyed by the names of the flags of `quadraft start`.
+  using Values = std::map<std::string, std::string>;
+  // The timeout for asking one member, and the pause before those that did not answer are asked
+  // again.
+  static constexpr Duration kAskTimeout = seconds(2), kAskPause = seconds(5);
 
   SettingsComparison(Env& env, NodeId self, GroupId group, const replica::ReplicaHost& replicas,
                      RpcEndpoint& rpc, TaskScope& tasks, const Values& own);
   void Compare() { tasks_.Spawn(AskMembers()); }
-  void SetOwn(const Values& own);  // Compare tells the others.
+  // Replaces this node's values. The other nodes learn them at the next Compare.
+  void SetOwn(const Values& own);
   std::string Json() const;
   size_t MembersThatDiffer() const;
 
@@ -54,8 +55,9 @@ class SettingsComparison {
   RpcEndpoint& rpc_;
   TaskScope& tasks_;
   Fingerprints own_;
-  std::map<NodeId, std::vector<std::string>>
-      different_;  // As each node said last; those without a difference are not in it.
+  // The settings that differ, according to each node's last message. Nodes without a difference
+  // have no entry.
+  std::map<NodeId, std::vector<std::string>> different_;
 };
 
 }  // namespace quadraft::node

@@ -1,5 +1,5 @@
 // Keeps nodes apart that disagree on the number of shards. A node with the wrong number would take
-// the first shard for the whole dataset, and as a leader write quads where no look-up finds them.
+// the system shard for the whole dataset, and as a leader write quads where no look-up finds them.
 //
 //   ShardAgreement agreement(env, self, founders, storage, replicas, rpc, tasks, stop);
 //   replica_options.admits_peer = [&](NodeId peer, uint64_t disk, uint32_t shards) {
@@ -34,7 +34,8 @@ namespace quadraft::node {
 
 struct ShardCount {
   uint32_t shards = 0;
-  bool committed = false;  // The node has applied the cluster's map, which has this many shards.
+  // The node has applied the cluster's map, which has this many shards.
+  bool committed = false;
 };
 
 // Asks a node, of any released version, how many shards it has. An error means that it did not
@@ -54,8 +55,10 @@ Task<Status> FoundShardMap(Env& env, replica::ReplicaHost& replicas, Storage& st
 class ShardAgreement {
  public:
   static constexpr Duration kAskTimeout = milliseconds(500);
-  static constexpr Duration kRetryDelay = milliseconds(100);  // After a peer did not answer.
-  static constexpr Duration kAskAgainDelay = seconds(1);      // While a peer disagrees.
+  // The pause after a peer did not answer.
+  static constexpr Duration kRetryDelay = milliseconds(100);
+  // The pause between requests to a peer that disagrees.
+  static constexpr Duration kAskAgainDelay = seconds(1);
 
   using Stop = std::function<void(const Status&)>;
   // `founders` is empty for a node that joins. The references outlive this object, and `tasks` are
@@ -77,7 +80,8 @@ class ShardAgreement {
  private:
   struct Peer {
     uint64_t disk = 0;
-    uint32_t shards = 0;  // Zero until the peer has answered.
+    // This is zero until the peer has answered.
+    uint32_t shards = 0;
     MonotonicTime ask_from;
   };
 
@@ -95,7 +99,8 @@ class ShardAgreement {
   RpcEndpoint& rpc_;
   TaskScope& tasks_;
   const Stop stop_;
-  std::map<NodeId, Peer> peers_;  // The network bounds the number of peers.
+  // The network bounds the number of peers.
+  std::map<NodeId, Peer> peers_;
 };
 
 }  // namespace quadraft::node

@@ -1,8 +1,10 @@
-// Which formats and messages the cluster may use. After an upgrade it goes on with those that the program before it knows, so that this one
-// can come back, until an operator says that it stays: `quadraft upgrade finalize` writes that into the log.
+// Decides which formats and messages the cluster may use. After an upgrade, the cluster keeps to
+// those that the previous program knows, so that it can be rolled back. That ends when an operator
+// runs `quadraft upgrade finalize`, which writes the decision to the log.
 //
-// A new cluster has no older program to go back to, so its leader finalizes it. A cluster counts as new while it has no
-// data. For its first leader it stays new, unless a member turns out to run an older program.
+// A new cluster has no older program to go back to, so its leader finalizes it. A cluster counts as
+// new while it has no data. For its first leader it stays new, unless a member turns out to run an
+// older program.
 #ifndef QUADRAFT_NODE_CLUSTER_UPGRADE_H_
 #define QUADRAFT_NODE_CLUSTER_UPGRADE_H_
 
@@ -19,18 +21,22 @@ namespace quadraft::node {
 
 class Upgrade {
  public:
-  // `before`: the formats that are used while nobody has said anything (replica::kWireVersion...).
+  // `before` gives the formats to use while the cluster metadata names none. It is one of the
+  // replica::kWireVersion constants.
   Upgrade(Env& env, NodeId self, Shard& system, replica::ReplicaHost& replicas,
           ClusterMetadata& records, uint32_t before);
 
-  // Has the groups use what the state says. Called whenever it may have changed.
+  // Makes the groups use the formats that the state names. Call it whenever they may have changed.
   void Follow();
-  // Ends once the formats are said.
+  // Finalizes a new cluster. The task ends once the cluster metadata names the formats.
   Task<void> FinalizeIfNew();
 
-  // {"program": "0.3.0", "commit": "...", "formats": 12, "newest": 14, "finalized": false, "members": [{"node": 1, "speaks": 14}]}
+  // Returns JSON of this form:
+  //
+  //   {"program": "0.3.0", "commit": "...", "formats": 12, "newest": 14, "finalized": false,
+  //    "members": [{"node": 1, "speaks": 14}]}
   std::string Json() const;
-  // FailedPrecondition: a member runs an older program.
+  // Returns FailedPrecondition if a member runs an older program.
   Task<Status> Finalize(MonotonicTime deadline);
 
  private:
