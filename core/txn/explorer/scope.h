@@ -65,7 +65,8 @@ struct Scope {
   int ask_anchor = 0;
   // A deposed leader goes on believing that it leads.
   int deposed = 0;
-  // A leader gets its timestamps, and closes timestamps for readers, one step before they are used.
+  // A leader receives its timestamps, and closes timestamps for readers, one step before they are
+  // used.
   int slow = 0;
   // Outcomes may be forgotten once, at any time, up to the oracle's newest timestamp.
   int forget = 0;
