@@ -118,7 +118,7 @@ class HistoryRange {
   std::vector<std::shared_ptr<const history_internal::Block>> blocks_;
   // The last slot.
   int64_t end_ = 0;
-  // The number of slots up to `end_`.
+  // The number of slots in the range, which ends at `end_`.
   size_t samples_ = 0;
   std::set<std::string, std::less<>> names_;
 };

@@ -1,10 +1,10 @@
-// Traces of a node's requests (docs/traces.md): where they begin, how they reach the leader and
-// other servers, and how they get to a collector.
+// Traces a node's requests (docs/traces.md). These functions begin a trace, pass it on to the
+// leader and to other servers, and export it to a collector.
 //
-//   TraceRequest(tracer, "/sparql", request, writer);             // Ends with the answer.
+//   TraceRequest(tracer, "/sparql", request, writer);  // The span ends with the response.
 //   trace::Span span(&tracer, TraceOf(writer), "read barrier");
 //
-// Loop only.
+// Use them on the event loop only.
 #ifndef QUADRAFT_NODE_BASE_TRACES_H_
 #define QUADRAFT_NODE_BASE_TRACES_H_
 
@@ -22,7 +22,7 @@
 namespace quadraft::node {
 
 struct TraceOptions {
-  // Without one, nothing is traced.
+  // Without a collector, nothing is traced.
   std::optional<http::Url> collector;
   // These headers are sent with each request to the collector.
   http::Headers headers;
