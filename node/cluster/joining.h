@@ -3,9 +3,10 @@
 // message and asks the sender.
 //
 //   Joining joining(env, self, rpc);
-//   const uint32_t shards = co_await joining.LearnShards();   // Meanwhile: joining.Answer(request).
+//   const uint32_t shards = co_await joining.LearnShards();
 //
-// It writes nothing to the disk, so a node that is restarted while it waits begins anew.
+// Meanwhile, Answer serves the HTTP requests. The node writes nothing to the disk, so it starts
+// over if it is restarted while it waits.
 #ifndef QUADRAFT_NODE_CLUSTER_JOINING_H_
 #define QUADRAFT_NODE_CLUSTER_JOINING_H_
 
