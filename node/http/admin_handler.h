@@ -1,4 +1,5 @@
-// The paths with which operators run a cluster: members, shards, settings, upgrades, drains, backups.
+// The paths with which operators run a cluster: members, shards, settings, upgrades, drains,
+// backups.
 #ifndef QUADRAFT_NODE_HTTP_ADMIN_HANDLER_H_
 #define QUADRAFT_NODE_HTTP_ADMIN_HANDLER_H_
 

@@ -1,10 +1,12 @@
-// Which requests leave a record in the audit log (node/audit/audit_log.h), and what it says of them.
+// Decides which requests leave a record in the audit log (node/audit/audit_log.h), and what the
+// record says.
 //
-//   if (auto record = trail.Begin(path, request, writer)) record->by = *request.by;       // It is written when the answer is done.
+//   if (auto record = trail.Begin(path, request, writer)) record->by = *request.by;
 //
-// Recorded are changes of data, rights, members and settings, every refusal, and if the operator wants it reads as well. Passwords are
-// left out, and so is the text of queries and updates unless AuditTrailOptions::text asks for it. The key that signs
-// the log's heads, and each node's newest head, stand in the cluster's records.
+// The record is written when the response is complete. The trail records changes of data, rights,
+// members and settings, every refusal, and reads if the operator asks for them. It omits passwords,
+// and also the text of queries and updates unless AuditTrailOptions::text is set. The cluster
+// metadata holds the key that signs the log's heads, and each node's newest head.
 #ifndef QUADRAFT_NODE_HTTP_AUDIT_TRAIL_H_
 #define QUADRAFT_NODE_HTTP_AUDIT_TRAIL_H_
 
@@ -28,32 +30,37 @@ namespace quadraft::node {
 struct AuditTrailOptions {
   enum class Of : uint8_t { kNothing, kChanges, kAll };
   Of of = Of::kNothing;
-  bool text = false;  // Of queries and updates, and not only its fingerprint.
+  // Whether to record the text of queries and updates, and not only its fingerprint.
+  bool text = false;
   AuditOptions log;
 };
 
 class AuditTrail : private HeadKeeper {
  public:
   struct Begun : audit::Record {
-    std::string
-        claimed;  // The name that was sent with a password; the record has it when it is not let in.
-    bool must_begin = false;  // Nothing may be done before a record of it is durable.
+    // The name that was sent with a password. The record includes it if the login is refused.
+    std::string claimed;
+    // If this is true, nothing may be done before a record of the request is durable.
+    bool must_begin = false;
   };
   using RecordPtr = std::shared_ptr<Begun>;
 
-  // `system`: the shard that keeps the records of the cluster.
+  // `system` is the shard that keeps the cluster metadata.
   AuditTrail(Env& env, NodeId self, AuditTrailOptions options, Shard& system,
              ClusterMetadata& records, Logins& logins);
-  Status Start();  // InvalidArgument: the webhook's URL.
+  // Returns InvalidArgument if the webhook's URL is invalid.
+  Status Start();
 
-  // Null: the request has none, whatever comes of it.
+  // Returns null if the request gets no record, whatever its outcome.
   RecordPtr Begin(const Path& path, const http::Request& request, http::ResponseWriter& writer);
-  // Where nothing may be done that has no record: ends with OK once one says that the request has begun. Reads that get none need not
-  // wait, so that a full disk does not hide the node's health. ResourceExhausted: there is no room.
+  // If nothing may be done without a record, this returns OK once a record says that the request
+  // has begun. Reads that get no record do not wait, so that a full disk does not hide the node's
+  // health. Returns ResourceExhausted if there is no space for the record.
   Task<Status> Admit(RecordPtr record, MonotonicTime deadline);
   Task<void> Flush(MonotonicTime deadline) { return log_->Flush(deadline); }
 
-  // The newest head of each node that the cluster knows of, one a line: what `quadraft audit verify --heads` reads.
+  // Returns the newest head of each node that the cluster knows, one per line. This is the input of
+  // `quadraft audit verify --heads`.
   static std::string HeadsIn(const txn::RecordTable& records);
 
   bool must() const { return options_.log.must; }
@@ -73,7 +80,8 @@ class AuditTrail : private HeadKeeper {
   ClusterMetadata& records_;
   Logins& logins_;
   std::unique_ptr<AuditLog> log_;
-  std::shared_ptr<AuditTrail*> alive_;  // For answers that end after this node does.
+  // Guards the responses that complete after this node is destroyed.
+  std::shared_ptr<AuditTrail*> alive_;
 };
 
 }  // namespace quadraft::node

@@ -1,5 +1,5 @@
-// The pages of the console (tools/console) at /console/, out of the program itself: they are there without a quorum and without any other
-// server.
+// Serves the pages of the console (tools/console) at /console/. They are compiled into the program,
+// so they need neither a quorum nor another server.
 #ifndef QUADRAFT_NODE_HTTP_CONSOLE_H_
 #define QUADRAFT_NODE_HTTP_CONSOLE_H_
 
@@ -12,17 +12,20 @@
 namespace quadraft::node {
 
 struct ConsoleFile {
-  std::string_view
-      name;  // "index.html", "console-ABCD1234.js": all but the first change their names with their content.
+  // A name like "index.html" or "console-ABCD1234.js". Every name but index.html changes with the
+  // file's content.
+  std::string_view name;
   std::string_view type;
-  std::string_view bytes;  // As gzip, but of index.html.
+  // The content is compressed with gzip, except for index.html.
+  std::string_view bytes;
 };
 
-// `nonce`: a text that no page can guess; the styles of the answer's page have to show it. An empty list: the program was built without.
+// `nonce` is a text that no page can guess, and the styles of the returned page must carry it.
+// `files` is empty if the program was built without the console.
 http::Response ConsolePage(std::span<const ConsoleFile> files, const http::Request& request,
                            std::string_view nonce);
 
-// Whether a browser asks for a page, as somebody does who types the node's address.
+// Returns true if a browser asks for a page, as it does when a user types the node's address.
 bool WantsPage(const http::Request& request);
 
 }  // namespace quadraft::node

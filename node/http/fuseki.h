@@ -1,5 +1,5 @@
-// Requests as Apache Jena's clients send them to a Fuseki server with a dataset `ds`, as requests
-// of our own.
+// Translates the requests that Apache Jena's clients send to a Fuseki server with a dataset `ds`
+// into our own.
 #ifndef QUADRAFT_NODE_HTTP_FUSEKI_H_
 #define QUADRAFT_NODE_HTTP_FUSEKI_H_
 
@@ -7,10 +7,10 @@
 
 namespace quadraft::node {
 
-// To /sparql what comes to /ds/query, /ds/sparql and /ds/update, to /store what comes to /ds/data;
-// at /ds itself the parameters and the body's type decide. A PUT without any parameter replaces the
-// dataset: that is what putDataset sends and means. `graph=default` and `graph=union` name
-// Fuseki's special graphs, and `output=` or `format=` takes the place of the Accept header.
+// Maps /ds/query, /ds/sparql and /ds/update to /sparql, and /ds/data to /store. For /ds itself, the
+// parameters and the body's type decide. A PUT without any parameter replaces the dataset, which is
+// what putDataset sends and means. `graph=default` and `graph=union` name Fuseki's special graphs,
+// and `output=` or `format=` takes the place of the Accept header.
 http::Request FromFuseki(http::Request request);
 
 }  // namespace quadraft::node

@@ -1,11 +1,12 @@
 // The prefixes that RDF4J's clients keep in a repository, at /repositories/ds/namespaces.
 //
-//   StoredPrefixes prefixes(first_shard, records, access, resources);
+//   StoredPrefixes prefixes(shards.system(), metadata, access, resources);
 //   QR_CO_RETURN_IF_ERROR(co_await prefixes.Set("ex", "http://example/", request.by, deadline));
 //
-// Each prefix is one record of the cluster (core/txn/records.h), so it is replicated and backed up
-// like an account, and is written only when the upgrade rule for records allows it. Queries do not
-// use these prefixes: clients read them and write their own PREFIX lines. Loop only.
+// Each prefix is one record of the cluster metadata (core/txn/records.h), so it is replicated and
+// backed up like an account, and is written only when the upgrade rule for metadata allows it.
+// Queries do not use these prefixes: clients read them and write their own PREFIX lines. Use this
+// on the event loop only.
 #ifndef QUADRAFT_NODE_HTTP_PREFIXES_H_
 #define QUADRAFT_NODE_HTTP_PREFIXES_H_
 
@@ -23,15 +24,16 @@
 
 namespace quadraft::node {
 
-// These limits keep writers from using up the records, which accounts need as well. Requests that
-// add prefixes at the same time are each checked against the count before them.
+// These limits keep writers from filling the cluster metadata, which accounts need as well.
+// Requests that add prefixes at the same time are each checked against the count before them.
 inline constexpr size_t kPrefixesMax = 4096;
 inline constexpr size_t kPrefixBytesMax = 128;
 inline constexpr size_t kNamespaceBytesMax = 2048;
 
 class StoredPrefixes {
  public:
-  using Table = std::map<std::string, std::string>;  // From a prefix to its namespace.
+  // Maps a prefix to its namespace.
+  using Table = std::map<std::string, std::string>;
 
   StoredPrefixes(Shard& system, ClusterMetadata& records, Access& access,
                  const QueryResources& resources)

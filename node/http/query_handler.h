@@ -1,4 +1,5 @@
-// Parses queries and starts them, whichever protocol they came by, and lists or cancels running ones.
+// Parses queries and starts them, whichever protocol they came by, and lists or cancels running
+// ones.
 #ifndef QUADRAFT_NODE_HTTP_QUERY_HANDLER_H_
 #define QUADRAFT_NODE_HTTP_QUERY_HANDLER_H_
 
@@ -33,7 +34,8 @@ class QueryHandler {
   // Answers a query that is parsed already.
   void Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only,
               http::ResponseWriter writer);
-  // Returns a request with the deadline and the freshness that `options` or the node's settings give.
+  // Returns a request with the deadline and the freshness that `options` or the node's settings
+  // give.
   QueryRequest NewQuery(sparql::ResultFormat format, const sparql::RequestOptions& options) const;
 
   void QueriesPage(http::Request request, http::ResponseWriter writer);

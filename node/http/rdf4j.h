@@ -1,9 +1,11 @@
-// Requests of the RDF4J server's REST API, which GraphDB speaks, too, as requests of our own. Pure.
+// Pure functions that translate requests of the RDF4J server's REST API, which GraphDB also
+// implements, into our own.
 //
-// There is one repository, kRepository: any other name would be the same data again, and who
-// replaces the one would lose the other. Queries and updates see all graphs as one, as they do
-// there (sparql/dialect). What has no counterpart here (transactions over several requests) is
-// Unimplemented and says so: nothing is left out that would change what is answered or written.
+// There is only one repository, kRepository. Any other name would show the same data, and a client
+// that replaced one repository would lose the other. As in RDF4J, queries and updates see all
+// graphs as one (sparql/dialect). A feature without a counterpart here, such as a transaction over
+// several requests, returns Unimplemented and says so. Nothing that would change what is answered
+// or written is silently ignored.
 #ifndef QUADRAFT_NODE_HTTP_RDF4J_H_
 #define QUADRAFT_NODE_HTTP_RDF4J_H_
 
@@ -22,36 +24,39 @@ namespace quadraft::node {
 
 inline constexpr std::string_view kRepository = "ds";
 
-// Of "/repositories/ID/...". NotFound: another repository.
+// Checks a path of the form "/repositories/ID/...". Returns NotFound for any other repository than
+// kRepository.
 Status CheckRepository(std::string_view path);
 
-// These clients still call some formats by what they were called before they were registered
-// (application/x-trig): Accept and Content-Type with the names of today.
+// Rewrites Accept and Content-Type to the registered media types. These clients still use older
+// names for some formats, such as application/x-trig.
 void UseRegisteredTypes(http::Headers* headers);
 
-// A query or an update, for /sparql. What stands both in the URL and in the body, as graphdb.js
-// sends a query, counts once. The `$name` parameters go to `bindings`; without it they are refused.
+// Translates a query or an update into a request for /sparql. A parameter that is both in the URL
+// and in the body, as graphdb.js sends a query, counts once. The `$name` parameters go to
+// `bindings`, and are refused if that is null.
 StatusOr<http::Request> SparqlFromRdf4j(http::Request request,
                                         sparql::Bindings* bindings = nullptr);
 
-// RDF that is added (POST) or replaces (PUT), for /store under the rules.
+// A request for /store that adds (POST) or replaces (PUT) RDF, with the Graph Store rules to apply.
 struct Rdf4jWrite {
   http::Request request;
   sparql::GraphStoreRules rules;
 };
 StatusOr<Rdf4jWrite> WriteFromRdf4j(http::Request request);
 
-// Statements by their parts.
+// Selects statements by their terms.
 struct StatementPattern {
   std::optional<rdf::Term> subject, predicate, object;
-  std::vector<rdf::Term> contexts;  // Any of these; empty: any at all.
+  // A statement may be in any of these graphs, or in any graph at all if the list is empty.
+  std::vector<rdf::Term> contexts;
 };
-// Of a URL's query. InvalidArgument: a parameter that /statements does not have, or a term that is
-// none.
+// Decodes a URL's query string. Returns InvalidArgument for a parameter that /statements does not
+// have, or for a malformed term.
 StatusOr<StatementPattern> DecodeStatementPattern(std::string_view query);
-// The update that deletes them; of a pattern that names nothing: everything.
+// Returns the update that deletes the matching statements. An empty pattern deletes everything.
 std::string DeleteText(const StatementPattern& pattern);
-// CONSTRUCT of them, with their graphs if `quads`.
+// Returns the CONSTRUCT query for the matching statements, with their graphs if `quads` is true.
 StatusOr<sparql::Query> StatementsQuery(const StatementPattern& pattern, bool quads);
 
 }  // namespace quadraft::node

@@ -1,4 +1,4 @@
-// What /readyz says: whether clients should be sent to this node now.
+// The response of /readyz, which says whether clients should be sent to this node now.
 #ifndef QUADRAFT_NODE_HTTP_READINESS_H_
 #define QUADRAFT_NODE_HTTP_READINESS_H_
 
@@ -9,8 +9,9 @@
 
 namespace quadraft::node {
 
-// 200 when the node can answer queries, of all shards, else 503; the body says a line for each condition. `storage`: the node's disk
-// works. `leaving`: why clients should go elsewhere, whatever it could answer; empty: there is no reason.
+// Returns 200 if the node can answer queries of all shards, and 503 otherwise. The body has a line
+// for each condition. `storage` is true if the node's disk works. `leaving`, unless it is empty,
+// says why clients should go elsewhere even if the node could answer.
 http::Response Readiness(const replica::ReplicaHost& replicas, bool storage,
                          std::string_view leaving = {});
 

@@ -1,4 +1,4 @@
-// /settings: what every setting is, and where its value comes from.
+// Serves /settings, which shows the value of every setting and where it comes from.
 #ifndef QUADRAFT_NODE_HTTP_SETTINGS_PAGE_H_
 #define QUADRAFT_NODE_HTTP_SETTINGS_PAGE_H_
 
@@ -11,11 +11,16 @@
 
 namespace quadraft::node {
 
-// [{"name": "query-timeout", "value": 60, "origin": "--query-timeout", "default": 60, "changes": "for the cluster", "says": "..."}, ...]
+// Returns JSON of this form:
+//
+//   [{"name": "query-timeout", "value": 60, "origin": "--query-timeout", "default": 60,
+//     "changes": "for the cluster", "says": "..."}, ...]
 std::string SettingsJson(const SettingsInForce& settings);
 
-// The change of the cluster's record that gives a setting a value; `lines`: one, or of a list any number. nullopt: each node's own counts
-// again. NotFound: no such setting; FailedPrecondition: it is each node's own; InvalidArgument: the value.
+// Returns the change of the cluster metadata that gives a setting a value. `lines` has one line, or
+// any number for a list. If it is nullopt, each node's own value applies again. The error is
+// NotFound for an unknown setting, FailedPrecondition for one that can only be set per node, and
+// InvalidArgument for a bad value.
 StatusOr<txn::RecordChange> SettingChange(std::string_view name,
                                           std::optional<std::string_view> lines);
 

@@ -1,4 +1,4 @@
-// The shards as operators see them: GET /shards, and where the quads of a subject are.
+// Shows the shards to operators at GET /shards, and finds the shard that holds a subject's quads.
 #ifndef QUADRAFT_NODE_HTTP_SHARDS_PAGE_H_
 #define QUADRAFT_NODE_HTTP_SHARDS_PAGE_H_
 
@@ -11,13 +11,18 @@
 
 namespace quadraft::node {
 
-// [{"shard": 1, "group": 1, "buckets": [0, 2340], "epoch": 1, "leader": 2, "members": [1, 2, 3], "quads": 17, "bytes": 9000, "lag": 0,
-// "open_transactions": 0}, ...]. `store_bytes` of all together: each has its part by its quads. "lag": entries that the slowest other member
-// lacks; at the leader only.
+// Returns JSON of this form:
+//
+//   [{"shard": 1, "group": 1, "buckets": [0, 2340], "epoch": 1, "leader": 2, "members": [1, 2, 3],
+//     "quads": 17, "bytes": 9000, "lag": 0, "open_transactions": 0}, ...]
+//
+// `store_bytes` is the size of all shards together, and is divided among them by their quads. "lag"
+// is the number of entries that the slowest other member lacks, and only the leader reports it.
 std::string ShardsJson(const Shards& shards, const replica::ReplicaHost& replicas,
                        uint64_t store_bytes);
 
-// {"subject": "<http://a>", "bucket": 77, "shard": 1, "leader": 2}. `text`: an IRI, or a blank node as _:label. InvalidArgument.
+// Returns JSON like {"subject": "<http://a>", "bucket": 77, "shard": 1, "leader": 2}. `text` is an
+// IRI, or a blank node written as _:label. Anything else is InvalidArgument.
 StatusOr<std::string> ShardOfJson(const Shards& shards, std::string_view text);
 
 }  // namespace quadraft::node
