@@ -1,12 +1,14 @@
-// What every member of the cluster says of itself, for whoever looks at one node: /cluster and /tasks.
+// Collects what every member of the cluster reports about itself, so that any one node can serve
+// /cluster and /tasks.
 //
 //   tasks.Spawn(view.Serve(std::move(request), std::move(writer)));
 //
-// All are asked at once, and nobody has to agree with anybody: so it works without a quorum, and a dead node costs kAskTimeout. However many
-// look, there is one round of questions at a time, and its answers serve everybody for kSharedFor.
+// All members are asked at once and need not agree, so this works without a quorum, and a dead node
+// costs kAskTimeout. Only one round of requests runs at a time, however many clients ask, and its
+// answers serve all of them for kSharedFor.
 //
-// Something new that a node says of itself: a field of proto::NodeReport, filled in by Report and shown by AppendReport (cluster_view.cc).
-// Loop only.
+// To report something new, add a field to proto::NodeReport, fill it in Report, and show it in
+// AppendReport (cluster_view.cc). Use this on the event loop only.
 #ifndef QUADRAFT_NODE_MONITOR_CLUSTER_VIEW_H_
 #define QUADRAFT_NODE_MONITOR_CLUSTER_VIEW_H_
 
@@ -30,19 +32,23 @@ class ClusterView {
 
   explicit ClusterView(WatchedParts parts);
 
-  // GET /cluster and GET /tasks.
+  // Serves GET /cluster and GET /tasks.
   Task<void> Serve(http::Request request, http::ResponseWriter writer);
 
  private:
   struct Answer {
     bool answers = false;
-    std::optional<proto::NodeReport> report;  // Nodes of an older program answer without one.
-    std::string error;                        // Of a node that does not answer.
+    // Nodes that run an older program answer without a report.
+    std::optional<proto::NodeReport> report;
+    // The error for a node that does not answer.
+    std::string error;
   };
   struct Round {
-    size_t open = 0;  // Questions without an answer.
+    // The number of requests that have no answer yet.
+    size_t open = 0;
     MonotonicTime begun, ended;
-    std::map<NodeId, Answer> answers;  // Of the members and this node.
+    // The answers of the members and of this node.
+    std::map<NodeId, Answer> answers;
   };
   using RoundPtr = std::shared_ptr<Round>;
 
@@ -57,11 +63,13 @@ class ClusterView {
   std::string TasksJson(const Round& round) const;
 
   const WatchedParts parts_;
-  RoundPtr last_;  // Null: none has ended yet.
+  // The last complete round, or null if none has ended yet.
+  RoundPtr last_;
   bool asking_ = false;
   Signal ended_;
-  std::map<NodeId, MonotonicTime>
-      silent_since_;  // The first question that each left open since its last answer.
+  // For each silent node, the time of the first request that it left unanswered since its last
+  // answer.
+  std::map<NodeId, MonotonicTime> silent_since_;
 };
 
 }  // namespace quadraft::node

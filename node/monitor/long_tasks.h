@@ -1,4 +1,5 @@
-// What a node is busy with for long, for /tasks: backups, snapshots from and to other nodes, a scrub, merges that are behind.
+// Lists a node's long-running work for /tasks: backups, snapshots from and to other nodes, a scrub,
+// and merges that are behind.
 #ifndef QUADRAFT_NODE_MONITOR_LONG_TASKS_H_
 #define QUADRAFT_NODE_MONITOR_LONG_TASKS_H_
 
@@ -13,9 +14,10 @@
 
 namespace quadraft::node {
 
-inline constexpr int kTasksShownMax = 100;  // Of one node.
-inline constexpr uint64_t kMergeRowsShownMin =
-    1'000'000;  // Merges that have fewer before them are over at once.
+// The most tasks that are shown for one node.
+inline constexpr int kTasksShownMax = 100;
+// Merges with fewer remaining rows are not shown, because they finish at once.
+inline constexpr uint64_t kMergeRowsShownMin = 1'000'000;
 
 struct LongTaskSources {
   Env& env;
@@ -26,8 +28,13 @@ struct LongTaskSources {
 };
 void AddLongTasks(const LongTaskSources& sources, proto::NodeReport* report);
 
-// {"kind": "backup", "node": 1, "what": "sends the state to a backup", "done": 123, "unit": "bytes", "started": 1798675200}; "done", "total"
-// and "started" only when they are known. Beside "done", "total" is an estimate; alone, it is what remains.
+// Returns JSON of this form:
+//
+//   {"kind": "backup", "node": 1, "what": "sends the state to a backup", "done": 123,
+//    "unit": "bytes", "started": 1798675200}
+//
+// "done", "total" and "started" appear only if they are known. Together with "done", "total" is an
+// estimate. Without it, "total" is what remains.
 std::string LongTaskJson(NodeId node, const proto::LongTask& task);
 
 }  // namespace quadraft::node

@@ -1,7 +1,5 @@
-// How a node watches itself: it reads its gauges, keeps samples of all metrics, has the alerting
-// rules evaluated over them, and sends off its traces.
-//
-// Loop only.
+// Lets a node monitor itself. It reads the gauges, keeps samples of all metrics, has the alerting
+// rules evaluated over them, and exports the traces. Use it on the event loop only.
 #ifndef QUADRAFT_NODE_MONITOR_MONITORING_H_
 #define QUADRAFT_NODE_MONITOR_MONITORING_H_
 
@@ -34,17 +32,17 @@ class Monitoring {
   Monitoring(WatchedParts parts, MonitoringOptions options);
   ~Monitoring();
 
-  // Once the node serves. The first sample is taken at once.
+  // Call this once the node serves requests. It takes the first sample at once.
   void Start();
   void FollowAlerts(std::shared_ptr<const alerts::Config> config);
 
   std::vector<Gauge> GaugesNow() const;
   const MetricsHistory& history() const { return history_; }
-  // As alerts::AlertsPage::Answer. NotFound: this node has no alerts.
+  // Answers as alerts::AlertsPage::Answer does. Returns NotFound if this node has no alerts.
   Task<StatusOr<std::string>> AnswerAlerts(http::Request request);
 
  private:
-  // Until `after` past the next multiple of kSampleInterval on the wall clock.
+  // Sleeps until `after` past the next multiple of kSampleInterval on the wall clock.
   Task<void> SleepUntilNext(Duration after);
   void TakeSample();
   Task<void> KeepSampling();
@@ -53,7 +51,8 @@ class Monitoring {
   const WatchedParts parts_;
   const MonitoringOptions options_;
   MetricsHistory history_;
-  std::unique_ptr<alerts::Engine> alerts_;  // Null without NodeOptions::alerts, as is the page.
+  // The engine and the page are null without NodeOptions::alerts.
+  std::unique_ptr<alerts::Engine> alerts_;
   std::unique_ptr<alerts::AlertsPage> alerts_page_;
 };
 
