@@ -1,16 +1,18 @@
-// When queries work. More at once than the processors can serve make all of them late, and more than memory has room for make
-// some of them fail; so those that will take long wait in a line, first come, first served.
+// Decides when queries run. Running more of them than the processors can serve makes all of them
+// late, and running more than fit in memory makes some fail. So expensive queries wait in a FIFO
+// queue.
 //
-//   QueryTurn turn(&turns);
-//   if (!turn.TryBegin()) {                                              // Somebody is ahead.
+//   QueryTurn turn(&queue);
+//   if (!turn.TryBegin()) {  // Other queries are ahead.
 //     if (cost < kCheapCost) turn.BeginAnyway();
-//     else QR_CO_RETURN_IF_ERROR(co_await turn.Wait(wakeup, limits));    // Unavailable: the line is full, or time was over.
+//     else QR_CO_RETURN_IF_ERROR(co_await turn.Wait(wakeup, limits));
 //   }
-//   ... turn.End(); ... turn.BeginAnyway(); ...                          // Around what needs no processor: a slow client.
+//   ... turn.End(); ... turn.BeginAnyway(); ...  // Around a wait, such as for a slow client.
 //
-// Nobody can say how long a query takes, and one that runs cannot be put off. So the line never stands still: each query
-// beyond kWorkingFreely is let in after a pause that grows with the square of how many there are, up to kPauseMax. Four that
-// run for a minute hold up the next one for 10 ms. Loop only.
+// A query's duration cannot be predicted, and a running query cannot be suspended. So the queue
+// never stands still: each query beyond kWorkingFreely is admitted after a pause that grows with
+// the square of their number, up to kPauseMax. Four queries that run for a minute delay the next
+// one by 10 ms. Use this on the event loop only.
 #ifndef QUADRAFT_NODE_QUERY_ADMISSION_QUEUE_H_
 #define QUADRAFT_NODE_QUERY_ADMISSION_QUEUE_H_
 
@@ -32,11 +34,12 @@ namespace quadraft::node {
 class AdmissionQueue {
  public:
   static constexpr size_t kWorkingFreely = 4;
-  static constexpr Duration kPause = milliseconds(10);  // Before the first one beyond that.
+  // The pause before the first query beyond kWorkingFreely.
+  static constexpr Duration kPause = milliseconds(10);
   static constexpr Duration kPauseMax = seconds(1);
   static constexpr size_t kWaitingMax = 256;
-  static constexpr Duration kMemoryPause =
-      milliseconds(50);  // Between looks whether there is room again.
+  // The poll interval while the queue waits for free memory.
+  static constexpr Duration kMemoryPause = milliseconds(50);
 
   // `memory` may be null.
   AdmissionQueue(Env& env, std::shared_ptr<sparql::MemoryPool> memory)
@@ -52,7 +55,8 @@ class AdmissionQueue {
     bool admitted = false;
   };
 
-  Duration Pause() const;  // Between the last one that was let in and the next.
+  // Returns the pause between the last admission and the next.
+  Duration Pause() const;
   bool HasRoom() const;
   bool MayBegin() const;
   void LetIn();
@@ -65,10 +69,11 @@ class AdmissionQueue {
   MonotonicTime last_let_in_;
   std::list<std::shared_ptr<Waiting>> line_;
   bool timer_set_ = false;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // For the timer.
+  // Tells the timer whether this object still exists.
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-// One query's. Ends with it.
+// One query's place in the admission queue. The destructor releases it.
 class QueryTurn {
  public:
   explicit QueryTurn(AdmissionQueue* turns) : turns_(turns) {}
@@ -77,9 +82,12 @@ class QueryTurn {
     if (working_) turns_->End();
   }
 
-  bool TryBegin();     // False: others are ahead.
-  void BeginAnyway();  // Or goes on.
-  // OK: it has begun. Unavailable: kWaitingMax others wait, or the deadline came first. Cancelled.
+  // Returns false if other queries are ahead.
+  bool TryBegin();
+  // Begins or resumes the query without waiting.
+  void BeginAnyway();
+  // Returns OK once the query may run. Returns Unavailable if kWaitingMax others are waiting or the
+  // deadline comes first, and Cancelled if the query is cancelled.
   Task<Status> Wait(std::shared_ptr<Wakeup> wakeup, const sparql::QueryLimits& limits);
   void End();
 

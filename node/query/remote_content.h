@@ -1,10 +1,11 @@
-// What other servers answered, made ready to be read: content that is packed is unpacked, as far as
-// it may have so many bytes. For node/remote, off the loop.
+// Decompresses the responses of other servers, up to a limit on their size. node/query/remote.h
+// calls these functions on workers.
 //
-//   QR_RETURN_IF_ERROR(Unpack(&answer, bytes_max));                 // Content-Encoding.
-//   QR_RETURN_IF_ERROR(UnpackDocument(url, &answer, bytes_max));    // And "dump.nt.gz".
+//   QR_RETURN_IF_ERROR(Unpack(&answer, bytes_max));               // Undoes Content-Encoding.
+//   QR_RETURN_IF_ERROR(UnpackDocument(url, &answer, bytes_max));  // Also unpacks "dump.nt.gz".
 //
-// Errors: InvalidArgument (a coding that we do not know, or broken content), ResourceExhausted.
+// The error is InvalidArgument for an unknown coding or corrupt content, and ResourceExhausted if
+// the result exceeds the limit.
 #ifndef QUADRAFT_NODE_QUERY_REMOTE_CONTENT_H_
 #define QUADRAFT_NODE_QUERY_REMOTE_CONTENT_H_
 
@@ -16,12 +17,13 @@
 
 namespace quadraft::node {
 
-// Undoes the content codings that the answer names (RFC 9110, section 8.4), and takes its name for
-// them away.
+// Undoes the content codings that the response names (RFC 9110, section 8.4), and removes the
+// header that names them.
 Status Unpack(http::Response* answer, size_t bytes_max);
 
-// The same, then unpacks a document that is a packed file itself. `name` is its IRI: where its type
-// says nothing, the ending before ".gz" or ".zst" becomes its type.
+// Does what Unpack does, and then decompresses a document that is itself a compressed file. `name`
+// is its IRI. If its media type says nothing, the extension before ".gz" or ".zst" decides the
+// type.
 Status UnpackDocument(std::string_view name, http::Response* document, size_t bytes_max);
 
 }  // namespace quadraft::node

@@ -1,9 +1,12 @@
-// The slowest queries and updates of late, for whoever wants to know why a node is busy: GET /queries/slow.
+// Keeps the slowest recent queries and updates for GET /queries/slow, so that an operator can see
+// why a node is busy.
 //
-//   if (took >= rules.slow_query && slow.Wants(took)) slow.Note({.took = took, .outcome = OutcomeOf(status), .text = text, ...});
+//   if (took >= settings.slow_query && slow.Wants(took))
+//     slow.Note({.took = took, .outcome = OutcomeOf(status), .text = text, ...});
 //
-// What is kept says what was asked and how it was answered, and nothing of the data: literals are placeholders (sparql/parser/redact.h).
-// It is in memory alone, and bounded. Loop only, but for EditPlanDetails and CutPlan.
+// An entry says what was asked and how it was answered, but contains no data: literals are replaced
+// by placeholders (sparql/parser/redact.h). The list is bounded and lives only in memory. Use it on
+// the event loop only, except for EditPlanDetails and CutPlan.
 #ifndef QUADRAFT_NODE_QUERY_SLOW_QUERIES_H_
 #define QUADRAFT_NODE_QUERY_SLOW_QUERIES_H_
 
@@ -20,37 +23,49 @@
 namespace quadraft::node {
 
 struct SlowQuery {
-  Duration took{0};  // Without the time in which it waited for its client to read.
+  // The duration, not counting the time spent waiting for the client to read.
+  Duration took{0};
   uint64_t rows = 0;
-  std::optional<uint64_t> memory_bytes,
-      spilled_bytes;         // The most at once; nothing: not known here.
-  std::string_view outcome;  // As OutcomeOf says.
-  std::string text;          // As it was asked.
-  std::string plan;          // Empty: there is none.
+  // The peak use of memory and of disk space, or empty if it is not known here.
+  std::optional<uint64_t> memory_bytes, spilled_bytes;
+  // A result of OutcomeOf.
+  std::string_view outcome;
+  // The text as the client sent it.
+  std::string text;
+  // This is empty if there is no plan.
+  std::string plan;
 };
 
 class SlowQueries {
  public:
   static constexpr size_t kKeptMax = 100;
   static constexpr Duration kKeptFor = seconds(3600);
-  static constexpr size_t kTextBytesMax = 4096;      // Of each, shown,
-  static constexpr size_t kTextReadMax = 64u << 10;  // and looked at for that.
+  // The most bytes that are shown of each text.
+  static constexpr size_t kTextBytesMax = 4096;
+  // The most bytes of each text that are read to produce what is shown.
+  static constexpr size_t kTextReadMax = 64u << 10;
   static constexpr size_t kPlanBytesMax = 16u << 10;
-  static constexpr size_t kDetailsBytesMax = 1024;  // Of one operator of a plan.
+  // The most bytes of details for one operator of a plan.
+  static constexpr size_t kDetailsBytesMax = 1024;
 
   explicit SlowQueries(Env& env) : env_(env) {}
 
-  // Whether one that took so long is among the slowest.
+  // Returns true if a query of this duration is among the slowest.
   bool Wants(Duration took);
   void Note(SlowQuery query);
-  // [{"ended": 1798675200, "ms": 5300, "rows": 10, "memory_bytes": 1000, "spilled_bytes": 0, "outcome": "ok", "query": "...", "plan": "..."}, ...],
-  // slowest first. Rows, bytes and plans tell of the data, so a user who may not read every graph
+  // Returns JSON of this form, with the slowest query first:
+  //
+  //   [{"ended": 1798675200, "ms": 5300, "rows": 10, "memory_bytes": 1000, "spilled_bytes": 0,
+  //     "outcome": "ok", "query": "...", "plan": "..."}, ...]
+  //
+  // Rows, bytes and plans reveal something about the data, so a user who may not read every graph
   // gets the list without them (`with_counts` is false).
   std::string Json(bool with_counts = true);
 
-  // "ok", "cancelled" (by an operator, or as the client has gone), "timeout", "limit" (of memory, disk or room) or "error".
+  // Returns "ok", "cancelled" (by an operator, or because the client has gone), "timeout", "limit"
+  // (of memory, disk or capacity) or "error".
   static std::string_view OutcomeOf(const Status& status);
-  // What of an operator's details may be kept, and of a whole plan.
+  // These return the part of an operator's details, and of a whole plan, that may be kept.
   static std::string EditPlanDetails(std::string_view details);
   static std::string CutPlan(std::string plan);
 
@@ -60,7 +75,8 @@ class SlowQueries {
     WallTime ended;
     SlowQuery query;
   };
-  void Forget();  // Those that ended too long ago.
+  // Drops the queries that ended too long ago.
+  void Forget();
 
   Env& env_;
   std::multimap<Duration, Kept, std::greater<>> kept_;
