@@ -1,10 +1,10 @@
 // The entity tags of graphs, and conditions on them (sparql/protocol/preconditions.h).
 //
-// A tag is made of what a graph holds: the sum of the fingerprints of its quads. So it is the same
-// on every node and after every restart, changes with the graph and with nothing else, and nobody
-// has to store it. Reading a graph for it takes as long as sending the graph, hence that is done
-// for up to kTaggedQuadsMax quads. The tag of a larger one is that of the whole dataset, which the
-// state keeps: it also changes when another graph does, so a condition may fail without need, but
+// A tag is computed from a graph's content, as the sum of the fingerprints of its quads. So it is
+// the same on every node and after every restart, changes only with the graph, and need not be
+// stored. Computing it takes as long as sending the graph, so that is done only up to
+// kTaggedQuadsMax quads. A larger graph gets the tag of the whole dataset, which the state
+// maintains. That tag also changes when another graph does, so a condition may fail needlessly, but
 // never holds in error.
 #ifndef QUADRAFT_NODE_SHARD_CONTENT_TAG_H_
 #define QUADRAFT_NODE_SHARD_CONTENT_TAG_H_
@@ -27,16 +27,20 @@
 namespace quadraft::node {
 
 inline constexpr uint64_t kTaggedQuadsMax = 10'000;
-inline constexpr uint64_t kTaggedBytesMax = 16u << 20;  // Of their terms.
+// The corresponding limit on the total size of those quads' terms.
+inline constexpr uint64_t kTaggedBytesMax = 16u << 20;
 
-// All that a tag is made of, at one index. May be handed to an Offload worker.
+// A view of the dataset at one index, with everything that a tag is computed from. It may be handed
+// to an Offload worker.
 struct DatasetView {
   std::shared_ptr<const store::ReadView> view;
-  Hash128 digest;  // Of all quads.
+  // The digest of all quads.
+  Hash128 digest;
   uint64_t quads = 0;
   // If this is false, `quads` is only an estimate for the view, and no content has this digest.
   bool exact = true;
-  // Of whoever it was read for; null: everything is allowed (node/auth/access.h).
+  // The rights of the user for whom the view was taken, or null if everything is allowed
+  // (node/auth/access.h).
   std::shared_ptr<const auth::Rights> rights = nullptr;
   static DatasetView Of(const store::GraphState& state) {
     return {state.LatestView(), state.content_digest(), state.quad_count()};
@@ -44,18 +48,25 @@ struct DatasetView {
 };
 
 struct ContentTag {
-  std::string text;          // 32 hexadecimal digits.
-  bool exists = false;       // There is a quad.
-  txn::ReadPattern depends;  // Quads that change the tag when they come or go.
+  // The tag has 32 hexadecimal digits.
+  std::string text;
+  // True if there is at least one quad.
+  bool exists = false;
+  // Matches the quads whose insertion or deletion changes the tag.
+  txn::ReadPattern depends;
 };
-// Of a graph, or with nullopt of the whole dataset. Reads up to kTaggedQuadsMax quads.
+// Returns the tag of `graph`, or of the whole dataset for nullopt. It reads up to kTaggedQuadsMax
+// quads.
 StatusOr<ContentTag> TagOf(const DatasetView& content, const std::optional<rdf::Term>& graph);
 
-// The tag of a graph that holds these quads and no others, for who has just written them.
+// Computes the tag of a graph that holds exactly the added quads, for a caller that has just
+// written them.
 class TagOfQuads {
  public:
-  void Add(const rdf::Quad& quad, const Hash128& fingerprint);  // Each once.
-  // Empty: only the state knows it. `whole_dataset`: they are all that there is.
+  // Each quad must be added only once.
+  void Add(const rdf::Quad& quad, const Hash128& fingerprint);
+  // Returns the tag, or "" if only the state knows it. `whole_dataset` is true if the dataset has
+  // no other quads.
   std::string Text(bool whole_dataset) const;
 
  private:
@@ -63,19 +74,20 @@ class TagOfQuads {
   uint64_t quads_ = 0, bytes_ = 0;
 };
 
-// The ETag of a representation, "<tag>.<format>" in quotes. After a write, of which there is none,
-// without a format: good for conditions.
+// Returns the ETag of a representation, which is "<tag>.<format>" in quotes. The response to a
+// write has no representation, so its ETag has no format. It is still valid in conditions.
 std::string EntityTag(std::string_view tag, std::string_view format);
 
-// For what a sequence of a session stands for.
+// Returns the conditions' part of the fingerprint that ties a session's sequence number to its
+// request.
 uint64_t FingerprintOf(const sparql::Preconditions& conditions);
 
-// For `graph`, or with nullopt the whole dataset.
+// Returns the condition on `graph`, or on the whole dataset for nullopt.
 proto::Condition ConditionOf(const sparql::Preconditions& conditions,
                              const std::optional<rdf::Term>& graph);
 
-// FailedPrecondition: it does not hold, which the quads that match *reads decided. No condition
-// always holds.
+// Returns FailedPrecondition if the condition does not hold. `*reads` gets the patterns of the
+// quads that decided the result. An empty condition always holds.
 Status CheckCondition(const proto::Condition& condition, const DatasetView& content,
                       std::vector<txn::ReadPattern>* reads);
 

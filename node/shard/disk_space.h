@@ -1,13 +1,15 @@
-// What a node does about the space on its disk, so that a full one does not end it (docs/adr/0016):
+// Manages a node's disk space, so that a full disk does not stop the node (docs/adr/0016):
 //
-// - It holds a reserve, takes it anew when there is space again, and says in its log when space runs out and when it is back.
-// - An update that adds data is refused while there is little left, here or on so many members that no majority has room.
-// - While there is little it lets the log go up to what the others need, tells the other members every second, and hands the lead
-//   to one that has room when that lasts.
+// - The node holds a reserve, and takes it again when space returns. It logs when space runs out
+//   and when it is back.
+// - An update that adds data is refused while space is low on this node, or on so many members that
+//   no majority has enough.
+// - While space is low, the node truncates its log up to what the other members need and tells them
+//   every second. If that lasts, it hands the leadership to a member that has space.
 //
 //   DiskGuard guard(env, self, group, replicas, rpc);
 //   guard.Start();
-//   QR_RETURN_IF_ERROR(guard.CheckRoom());   // Before something that inserts is proposed.
+//   QR_RETURN_IF_ERROR(guard.CheckRoom());  // Before proposing anything that inserts.
 #ifndef QUADRAFT_NODE_SHARD_DISK_SPACE_H_
 #define QUADRAFT_NODE_SHARD_DISK_SPACE_H_
 
@@ -24,8 +26,8 @@
 
 namespace quadraft::node {
 
-// What is written in one go, and what the log keeps for others, fits the disk. Nothing changes on a disk of
-// 4 GiB or more. Before log and store are opened.
+// Scales the size of single writes, and how much log is kept for other members, to fit the disk. It
+// changes nothing on a disk of 4 GiB or more. Call it before the log and the store are opened.
 void FitToDisk(Disk& disk, store::WriteAheadLog::Options* log, store::KvOptions* kv,
                replica::Options* replica);
 
@@ -37,23 +39,26 @@ class DiskGuard {
 
   void Start();
 
-  // OK, or ResourceExhausted that is answered with 507 (RFC 4918, section 11.5): nothing was done, and what to do.
+  // Returns OK, or a ResourceExhausted that clients get as 507 (RFC 4918, section 11.5). The
+  // message says that nothing was done, and what to do.
   Status CheckRoom() const;
 
-  // For metrics, as of the last look.
+  // These report the result of the last poll, for metrics.
   const DiskSpace& space() const { return space_; }
   bool read_only() const { return room_ != DiskRoom::kAmple; }
 
  private:
   void Look();
   void LookIn(Duration delay);
-  bool KeepReserve();  // True: a part more is held, and another one is to come.
+  // Returns true if it has taken one more part of the reserve and another part is still to come.
+  bool KeepReserve();
   void NoteChange(DiskRoom before) const;
   void TellOthers();
   void FreeLog(MonotonicTime now);
   void HandOver();
   void HandOver(GroupId group, MonotonicTime now);
-  bool IsLow(NodeId node, MonotonicTime now) const;  // Another member, as it said.
+  // Returns true if that other member has recently reported low space.
+  bool IsLow(NodeId node, MonotonicTime now) const;
 
   Env& env_;
   const NodeId self_;
@@ -62,8 +67,10 @@ class DiskGuard {
   RpcEndpoint& rpc_;
   DiskSpace space_;
   DiskRoom room_ = DiskRoom::kAmple;
-  std::map<NodeId, MonotonicTime> low_since_;  // When each member said last that it has little.
-  MonotonicTime low_from_;  // Since then, or since the lead was to be handed over.
+  // When each member last reported low space.
+  std::map<NodeId, MonotonicTime> low_since_;
+  // When this node's space became low, or when it last tried to hand over the leadership.
+  MonotonicTime low_from_;
   MonotonicTime log_freed_ = MonotonicTime::min();
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

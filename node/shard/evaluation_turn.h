@@ -1,12 +1,12 @@
-// An update's turn to be evaluated. As long as that is quick there is one at a time, first come, first served: each sees what the one before
-// it did, and need not be evaluated again. One that takes long gives way, and others are evaluated beside it: the latches find what they
-// change of what it reads.
+// An update's turn to be evaluated. While evaluations are quick, they run one at a time in FIFO
+// order. Each then sees what the previous one did, and need not be repeated. A slow evaluation
+// gives way, and others run beside it. The latches detect whether they change what it reads.
 //
 //   EvaluationTurn turn(env.executor(), &line, &latches);
-//   if (!co_await turn.Begin()) ...                      // Too many wait already.
-//   ... evaluate; in vain, and it took long: turn.HoldReads(reads), Begin again ...
+//   if (!co_await turn.Begin()) ...  // Too many updates are waiting already.
+//   ... evaluate; after a slow evaluation that conflicts, call HoldReads and Begin again ...
 //   ... propose ...
-//   turn.End();                                          // In any case.
+//   turn.End();                      // On every path.
 #ifndef QUADRAFT_NODE_SHARD_EVALUATION_TURN_H_
 #define QUADRAFT_NODE_SHARD_EVALUATION_TURN_H_
 
@@ -23,30 +23,35 @@
 
 namespace quadraft::node {
 
-// Of one shard; its turns must not outlive it.
+// The queue of one shard. Its turns must not outlive it.
 struct EvaluationLine {
   explicit EvaluationLine(Executor& executor) : lock(executor) {}
   FifoLock lock;
-  size_t aside = 0;                                      // Updates that gave way and are not done.
-  size_t users() const { return lock.users() + aside; }  // Who is evaluated, or waits for it.
+  // The number of updates that gave way and are not done.
+  size_t aside = 0;
+  // Counts the updates that are being evaluated or wait for their turn.
+  size_t users() const { return lock.users() + aside; }
 };
 
 class EvaluationTurn {
  public:
   static constexpr Duration kQuick = milliseconds(50);
-  static constexpr size_t kAsideMax = 16;  // When so many have given way, the next one does not.
+  // When this many updates have given way, the next one keeps its turn.
+  static constexpr size_t kAsideMax = 16;
 
   EvaluationTurn(Executor& executor, EvaluationLine* line, Latches* latches)
       : executor_(executor), line_(*line), latches_(*latches) {}
   EvaluationTurn(const EvaluationTurn&) = delete;
 
-  Task<bool> Begin();  // False: FifoLock::kWaitingMax others wait.
-  // The next one's turn has come, although this one is not done.
+  // Returns false if FifoLock::kWaitingMax others are waiting.
+  Task<bool> Begin();
+  // Gives the next update its turn, although this one is not done.
   void GiveWay();
   bool gave_way() const { return aside_; }
-  // Whoever would change what it reads waits until End, so that it is not evaluated in vain for ever.
+  // Makes updates that would change `reads` wait until End, so that this update does not starve.
   void HoldReads(std::vector<txn::ReadPattern> reads);
-  uint64_t reads_held() const { return reads_held_; }  // The latches' ticket; 0: none.
+  // Returns the ticket of the latches on those reads, or 0 if there is none.
+  uint64_t reads_held() const { return reads_held_; }
   void End();
 
  private:

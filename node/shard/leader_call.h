@@ -1,8 +1,10 @@
-// Requests that the leader of a shard is to do, from another node: they end when that node leads no more, and did not answer within some
-// patience either. A dead one cannot say that it is.
+// Sends requests to the leader of a shard from another node. A dead leader cannot report its death,
+// so a call also ends when its receiver no longer leads and has not answered within the further
+// timeout `patience`.
 //
 //   LeaderCalls calls(env, rpc, tasks);
-//   StatusOr<std::string> answer = co_await calls.Call(shard, leader, RpcMethod::kMutate, bytes, timeout, patience);
+//   StatusOr<std::string> answer =
+//       co_await calls.Call(shard, leader, RpcMethod::kMutate, bytes, timeout, patience);
 #ifndef QUADRAFT_NODE_SHARD_LEADER_CALL_H_
 #define QUADRAFT_NODE_SHARD_LEADER_CALL_H_
 
@@ -20,13 +22,13 @@ class LeaderCalls {
  public:
   LeaderCalls(Env& env, RpcEndpoint& rpc, TaskScope& tasks) : env_(env), rpc_(rpc), tasks_(tasks) {}
 
-  // Errors are those of RpcEndpoint::Call; DeadlineExceeded: the outcome is unknown.
+  // The errors are those of RpcEndpoint::Call. DeadlineExceeded means that the outcome is unknown.
   Task<StatusOr<std::string>> Call(const Shard& shard, NodeId leader, RpcMethod method,
                                    std::string bytes, Duration timeout, Duration patience);
 
  private:
-  using Once =
-      std::shared_ptr<absl::AnyInvocable<void(StatusOr<std::string>)>>;  // Null when answered.
+  // The callback is null once the call is answered.
+  using Once = std::shared_ptr<absl::AnyInvocable<void(StatusOr<std::string>)>>;
   Task<void> Watch(const Shard& shard, NodeId leader, Duration patience, Once once);
 
   Env& env_;

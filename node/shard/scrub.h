@@ -1,8 +1,9 @@
-// Reads everything that the node's store holds, slowly, time and again: disks lose bits that nobody looks at, and when the other copies fail
-// it is too late to notice. Checksums are compared by whoever reads.
+// Slowly and repeatedly reads everything in the node's store, which verifies its checksums. Disks
+// corrupt data that is never read, and it is too late to notice that when the other replicas fail.
 //
-// After a damage the process ends: its next start has the other nodes bring back the state (node/shard/storage.h). Where the
-// others are too few for that, the node says so and goes on.
+// If the scrub finds damage, the process ends, and its next start fetches the state from the other
+// nodes (node/shard/storage.h). If there are too few other nodes for that, the node reports the
+// damage and goes on.
 #ifndef QUADRAFT_NODE_SHARD_SCRUB_H_
 #define QUADRAFT_NODE_SHARD_SCRUB_H_
 
@@ -17,7 +18,8 @@
 namespace quadraft::node {
 
 struct ScrubOptions {
-  Duration every{0};  // From the end of one reading to the next; zero: never.
+  // The pause from the end of one round to the next. Zero disables the scrub.
+  Duration every{0};
   uint64_t bytes_per_second_max = 4u << 20;
 };
 
@@ -25,16 +27,20 @@ class Scrub {
  public:
   struct Stats {
     uint64_t bytes_read = 0;
-    uint64_t rounds = 0;  // That came to their end.
+    // The number of completed rounds.
+    uint64_t rounds = 0;
     uint64_t damages = 0;
-    WallTime last_round;   // The end of the last one; zero: none yet.
-    bool reading = false;  // A round is under way:
+    // When the last round ended, or zero if none has.
+    WallTime last_round;
+    // True while a round is running. The remaining fields describe that round.
+    bool reading = false;
     MonotonicTime reading_since;
     uint64_t round_bytes = 0;
-    double round_share = 0;  // How much of the store's tables the round has passed, from 0 to 1.
+    // How much of the store's tables the round has passed, from 0 to 1.
+    double round_share = 0;
   };
 
-  // `end`: ends the process, with the reason.
+  // `end` ends the process, and gets the reason.
   Scrub(Env& env, Storage& storage, const ScrubOptions& options,
         std::function<void(const Status&)> end)
       : env_(env), storage_(storage), options_(options), end_(std::move(end)) {}

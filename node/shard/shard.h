@@ -1,11 +1,11 @@
-// One shard of the dataset as this node holds it: the Raft group that decides on it, the state that the group's entries make, and what
-// its leader keeps in memory about updates under way. Whoever reads or changes a shard gets this object, and nothing else says which
-// group or state is meant.
+// One shard of the dataset as this node holds it: its Raft group, the state that the group's
+// entries produce, and what its leader keeps in memory about running updates. All code that reads
+// or changes a shard goes through this object, and nothing else says which group or state is meant.
 //
-//   QR_CO_RETURN_IF_ERROR(co_await shard.WaitUntilReady(deadline));   // This node leads, and has applied all that was before.
+//   QR_CO_RETURN_IF_ERROR(co_await shard.WaitUntilReady(deadline));
 //   auto view = shard.state().LatestView();
 //
-// Loop only. The node owns it, and destroys it after everything that uses it.
+// Use it on the event loop only. The node owns it, and destroys it after everything that uses it.
 #ifndef QUADRAFT_NODE_SHARD_SHARD_H_
 #define QUADRAFT_NODE_SHARD_SHARD_H_
 
@@ -25,7 +25,7 @@ namespace quadraft::node {
 
 class Shard {
  public:
-  // How often a flow looks again while no leader is known, or a new one is not ready.
+  // The poll interval while no leader is known, or while a new leader is not ready.
   static constexpr Duration kLeaderPollInterval = milliseconds(20);
 
   Shard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas,
@@ -41,21 +41,25 @@ class Shard {
   std::optional<NodeId> leader() const { return replicas_.leader(group_); }
   bool leads() const { return leader() == self_; }
   RaftTerm term() const { return replicas_.raft(group_).term(); }
-  // Whether every member's program knows that version of the messages between nodes (core/replica/options.h).
+  // Returns true if every member's program knows that version of the messages between nodes
+  // (core/replica/options.h).
   bool AllSpeak(uint32_t wire_version) const { return replicas_.AllSpeak(group_, wire_version); }
 
-  // Ends with OK once this node leads and has applied an entry of its own term; then everything before it is in the state.
-  // Unavailable: it does not lead, or was not ready in time.
+  // Returns OK once this node leads and has applied an entry of its own term, so that the state has
+  // all earlier entries. Returns Unavailable if the node does not lead, or was not ready in time.
   Task<Status> WaitUntilReady(MonotonicTime deadline);
-  // Everything that was committed when this was asked is applied here, up to at least this index. Unavailable: cannot know.
+  // Returns an index that this node has applied and that covers everything committed before the
+  // call. Returns Unavailable if the node cannot find that out.
   Task<StatusOr<LogIndex>> FreshIndex();
-  // `done` gets OK once this node's state holds everything that was committed when this was asked; with a bound, once it is at most that
-  // far behind.
+  // ReadBarrier calls `done` with OK once this node's state holds everything that was committed
+  // before the call. ReadStale does so once the state is at most `bound` behind.
   void ReadBarrier(replica::ReadCallback done, MonotonicTime deadline);
   void ReadStale(Duration bound, replica::ReadCallback done, MonotonicTime deadline);
-  Task<Status> Freshen(MonotonicTime deadline);  // As ReadBarrier, for flows.
+  // The coroutine form of ReadBarrier.
+  Task<Status> Freshen(MonotonicTime deadline);
 
-  // Proposes at once. `applied` gets the entry's result, or an error as replica::ReplicaHost::Propose describes it.
+  // Proposes at once. `applied` gets the entry's result, or an error as
+  // replica::ReplicaHost::Propose describes it.
   void Propose(std::string payload, replica::ProposalCallback applied,
                replica::Place place = replica::Place::kAsProposed);
   // Returns kWhenReady for a large proposal, which smaller ones may then pass on its way into the
@@ -67,8 +71,9 @@ class Shard {
     return replicas_.IsLong(payload_bytes) && AllSpeak(replica::kWireVersionPlaces);
   }
 
-  // Changes of the records (node/cluster/cluster_metadata.h), which say who may write. Of the leader: what was judged by them holds at its place in
-  // the log if none has begun since, and none was under way.
+  // Marks a running change of the cluster metadata (node/cluster/cluster_metadata.h), which says
+  // who may write. On the leader, a check of rights still holds at the update's place in the log if
+  // no change was running at the time of the check and none has begun since.
   class RecordChange {
    public:
     explicit RecordChange(Shard& shard) : shard_(shard) {
@@ -81,14 +86,18 @@ class Shard {
     Shard& shard_;
   };
   uint64_t record_changes() const { return record_changes_; }
-  Task<Status> WaitForRecords(MonotonicTime deadline);  // Unavailable: one is still under way then.
+  // Waits until no change of the cluster metadata is running. Returns Unavailable if one still is
+  // at the deadline.
+  Task<Status> WaitForRecords(MonotonicTime deadline);
 
-  // Of the leader: what is proposed and not in every snapshot yet, and whose turn it is to be evaluated.
+  // The leader uses these two. The latches hold the proposals that are not in every snapshot yet,
+  // and the line decides which update is evaluated next.
   Latches& latches() { return latches_; }
   EvaluationLine& evaluating() { return evaluating_; }
   const EvaluationLine& evaluating() const { return evaluating_; }
   Sessions& sessions() { return sessions_; }
-  // Of a cluster with several shards: told whenever the state or the leader's work has moved on.
+  // In a cluster with several shards, this is notified whenever the state or the leader's work has
+  // advanced.
   Signal& changed() { return changed_; }
 
  private:

@@ -38,8 +38,8 @@ struct ShardRef {
   auto operator<=>(const ShardRef&) const = default;
 };
 
-// An immutable division of the buckets into ranges, which workers may copy. A position is the number
-// of a range in the order of the buckets, and means nothing outside this map.
+// An immutable division of the buckets into ranges, which workers may copy. A position is the
+// number of a range in the order of the buckets, and means nothing outside this map.
 class ShardMap {
  public:
   using FingerprintOf = Hash128 (*)(std::string_view encoded);

@@ -1,11 +1,15 @@
-// What a node has on its disk, opened together: one log for all of its Raft groups, one LevelDB, and in LevelDB the state of each group.
+// Opens everything that a node has on its disk: one log for all of its Raft groups, and one LevelDB
+// that holds the state of each group.
 //
-//   QR_ASSIGN_OR_RETURN(auto storage, Storage::Open(env, {.id = self, .shards = 7, .voters = voters, .log = ..., ...}));
-//   for (const GroupId group : storage->groups()) replicas.AddGroup(group, voters, &storage->Machine(group));
+//   QR_ASSIGN_OR_RETURN(auto storage, Storage::Open(env, {.id = self, .shards = 7, ...}));
+//   for (const GroupId group : storage->groups())
+//     replicas.AddGroup(group, voters, &storage->Machine(group));
 //
-// Damage. The log holds what this node has promised to others, the states only what the log and the other nodes have, too. So where the
-// others can elect a leader without this node, a damaged state is moved aside and fetched from them. LevelDB is shared: damage of one
-// state is damage of all. Errors say which file, why, and what to do; DataLoss that is returned needs an operator.
+// The log holds what this node has promised to others, while the states hold only what the log and
+// the other nodes also have. So if the others can elect a leader without this node, a damaged state
+// is moved aside and fetched from them. The states share LevelDB, so damage to one counts as damage
+// to all. Errors say which file is affected, why, and what to do. A returned DataLoss needs an
+// operator.
 #ifndef QUADRAFT_NODE_SHARD_STORAGE_H_
 #define QUADRAFT_NODE_SHARD_STORAGE_H_
 
@@ -26,49 +30,57 @@ namespace quadraft::node {
 
 class Storage {
  public:
-  // Its loss is the loss of the log, so the identity is kept there (core/replica/options.h). The name says whether there are several
-  // shards, lest a folder that has lost what says their number be taken for one with one.
+  // Returns the path of the identity file (core/replica/options.h). It lies with the log, because
+  // losing it means losing the log. Its name says whether there are several shards, so that a
+  // folder that has lost its shard count is not mistaken for a folder with one shard.
   std::string_view identity_file() const {
     return has_several() ? kIdentityOfSeveral : kIdentityFile;
   }
 
   struct Options {
     NodeId id;
-    // Of the cluster, as its founders say it; 0: as the folder says, and one when it is empty.
+    // The cluster's number of shards, as its founders give it. Zero takes the number from the
+    // folder, and means one if the folder is empty.
     uint32_t shards = 0;
-    std::vector<NodeId> voters;  // Who founds the cluster; none: others add this node.
-    bool witness = false;        // Keeps the log and no state, for good. With an empty folder.
+    // The nodes that found the cluster. It is empty if other nodes add this one.
+    std::vector<NodeId> voters;
+    // A witness keeps the log and no state. This is chosen once and for good, when the folder is
+    // empty.
+    bool witness = false;
     store::WriteAheadLog::Options log;
     store::KvOptions kv;
     store::GraphState::Options state;
-    bool alone =
-        false;  // There are no other nodes to bring back what is damaged: nothing is moved aside for them.
+    // True if there are no other nodes to repair damage from. Nothing is moved aside then.
+    bool alone = false;
   };
   static StatusOr<std::unique_ptr<Storage>> Open(Env& env, Options options);
 
   // Returns whether the folder leaves the number of shards open, as an empty one does.
   static bool IsNew(Disk& disk);
 
-  // Where each shard's quads are, and which group decides on them.
+  // Returns each shard's range of buckets and its Raft group.
   const std::vector<meta::ShardRow>& shards() const { return map_.shards(); }
   bool has_several() const { return shards().size() > 1; }
-  // Of the group that keeps that map and gives timestamps; only a cluster with several shards has it.
+  // Returns the state of the meta group, which keeps that map and allocates timestamps. Only a
+  // cluster with several shards has it.
   const meta::MetaState& meta() const { return *meta_; }
 
   store::WriteAheadLog& log() { return *log_; }
   store::KvStore& kv() { return *kv_; }
   store::GraphState& state(GroupId group) {
     return *states_.at(group);
-  }  // A witness has empty ones for ever.
+    // The states of a witness always stay empty.
+  }
   const store::GraphState& state(GroupId group) const { return *states_.at(group); }
   bool is_witness() const { return !witnesses_.empty(); }
   const std::vector<GroupId>& groups() const { return groups_; }
-  // Why a state cannot go on, when that is damage of its disk.
+  // Returns the error of a state that cannot go on because of damage on the disk, or OK.
   Status DamageOfStates() const;
-  // Something in a state was found to be damaged while the node ran: the next start reads all of it, and if that is so has the others bring
-  // back the states. False: there are too few of them, and all stays as it is.
+  // Reports damage that was found in a state while the node ran. The next start reads all of the
+  // state, and fetches the states from the other nodes if it confirms the damage. Returns false,
+  // and changes nothing, if there are too few other nodes.
   StatusOr<bool> SuspectStates(const Status& damage);
-  // What the group's entries are applied to.
+  // Returns the state machine that the group's entries are applied to.
   replica::StateMachine& Machine(GroupId group);
 
  private:
@@ -93,14 +105,15 @@ class Storage {
   Env& env_;
   Options options_;
   meta::MetaData map_;
-  std::vector<GroupId> groups_;  // Of the shards, and of the map when there is one.
-  // In the order of dependence.
+  // The groups of the shards, and the meta group if there is one.
+  std::vector<GroupId> groups_;
+  // Each of the following members may depend on those before it.
   std::unique_ptr<store::WriteAheadLog> log_;
   std::unique_ptr<store::KvStore> kv_;
   std::map<GroupId, std::unique_ptr<store::GraphState>> states_;
   std::unique_ptr<meta::MetaState> meta_;
-  std::map<GroupId, std::unique_ptr<replica::WitnessState>>
-      witnesses_;  // Of a witness, in place of states.
+  // A witness has these in place of states.
+  std::map<GroupId, std::unique_ptr<replica::WitnessState>> witnesses_;
 };
 
 }  // namespace quadraft::node
