@@ -34,7 +34,8 @@ struct WebReceiver {
     world.AddProcess(kId, "receiver", start).Start();
   }
 
-  std::function<http::Response(const http::Request&)> answer;  // Null: 200.
+  // Makes the response to a request. If it is null, every response is 200.
+  std::function<http::Response(const http::Request&)> answer;
   std::vector<http::Request> taken, refused;
 };
 
