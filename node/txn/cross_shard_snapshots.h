@@ -1,11 +1,13 @@
-// The dataset of a cluster with several shards at one moment, for reads of any width: on any node, and above all that was committed when it
-// was asked for.
+// Takes snapshots of the dataset in a cluster with several shards. A snapshot may span any number
+// of shards, can be taken on any node, and includes everything that was committed before it was
+// requested.
 //
-//   StatusOr<Moment> now = co_await moments.Take(reads, deadline);
-//   now->content.view                                          // All shards as one (store/index/union_view.h).
+//   StatusOr<ReadSnapshot> now = co_await snapshots.Take(reads, deadline);
+//   now->dataset.view  // All shards as one (store/index/union_view.h).
 //
-// The moment is a timestamp that the oracle gives. The leaders of the shards promise to write nothing at or below it any more, and this
-// node's replicas apply what was written before; what is prepared there and concerns the reads is waited for.
+// A snapshot is a timestamp from the oracle. The leaders of the shards close that timestamp, so
+// that they write nothing more at or below it, and this node's replicas apply the earlier writes.
+// The snapshot then waits for the prepared transactions that affect its reads.
 #ifndef QUADRAFT_NODE_TXN_CROSS_SHARD_SNAPSHOTS_H_
 #define QUADRAFT_NODE_TXN_CROSS_SHARD_SNAPSHOTS_H_
 
@@ -36,9 +38,9 @@ class CrossShardSnapshots {
  public:
   static constexpr Duration kAttemptTimeout = seconds(1);
   static constexpr Duration kRetryDelay = milliseconds(10);
-  // A moment that is taken in the background is given up after this time.
+  // A snapshot that is taken in the background is given up after this time.
   static constexpr Duration kRenewTimeout = seconds(1);
-  // Local reads that have to leave out a transaction take such a moment at most this often.
+  // Local reads that have to leave out a transaction take such a snapshot at most this often.
   static constexpr Duration kLocalRenewInterval = seconds(1);
 
   // `tasks` are destroyed before this object.
@@ -52,11 +54,11 @@ class CrossShardSnapshots {
         clock_drift_ppm_max_(clock_drift_ppm_max),
         partial_commits_(shards) {}
 
-  // Every quad that is looked at must match one of `reads`; {{}}: all. Those of other subjects may be of any moment. Unavailable: some shard
-  // could not be read in time.
+  // Every quad that the caller reads must match one of `reads`, and {{}} matches all. The quads of
+  // other subjects may be of any age. Returns Unavailable if some shard could not be read in time.
   Task<StatusOr<ReadSnapshot>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline);
-  // Like Take, but the moment may miss what was committed within the last `bound`. It returns the
-  // last moment of the whole dataset at once if that is recent enough, and renews it in the
+  // Like Take, but the snapshot may miss what was committed within the last `bound`. It returns the
+  // last snapshot of the whole dataset at once if that is recent enough, and renews it in the
   // background after half of the bound.
   Task<StatusOr<ReadSnapshot>> TakeRecent(std::vector<txn::ReadPattern> reads, Duration bound,
                                           MonotonicTime deadline);
@@ -69,10 +71,11 @@ class CrossShardSnapshots {
   uint64_t reused() const { return reused_; }
 
  private:
-  // A moment up to which this node has applied every write of every shard.
+  // A timestamp up to which this node has applied every write of every shard.
   struct Whole {
     Timestamp at;
-    MonotonicTime asked;  // It has everything that was committed before this time.
+    // The snapshot has everything that was committed before this time.
+    MonotonicTime asked;
   };
 
   using Views = std::map<ShardId, std::shared_ptr<const store::ReadView>>;

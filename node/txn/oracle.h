@@ -1,14 +1,18 @@
-// Timestamps for clusters with several shards. A granted timestamp is above every one that anybody had been given when it was asked for:
-// transactions that get theirs this way are ordered as they happened, whatever the nodes' clocks say.
+// The timestamp oracle of a cluster with several shards. A new timestamp is above every timestamp
+// that had been allocated when it was requested. So transactions are ordered as they happened,
+// whatever the nodes' clocks say.
 //
 //   Oracle oracle(env, self, replicas, meta, rpc, tasks);
 //   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await oracle.AllocateTimestamp(deadline));
 //
-// The leader of the meta group (core/meta) gives them out, from a window whose end is in the log before any of it is used, and only while
-// it leads in the term in which the window was reserved: so no two leaders ever give out the same. It answers a question only after a
-// round that began later has confirmed that it still leads; else one that was deposed would go on below its successor.
+// The leader of the meta group (core/meta) allocates timestamps from a window whose end is in the
+// log before any of it is used. It does so only while it leads in the term in which it reserved the
+// window, so two leaders never allocate the same timestamp. It answers a request only after a round
+// that began later has confirmed its leadership. Otherwise a deposed leader could allocate
+// timestamps below those of its successor.
 //
-// A node asks for all of its callers together. Callers share an answer only when they had all begun before the question was sent. Loop only.
+// A node sends one request for all of its waiting callers. Callers share an answer only if all of
+// them began before the request was sent. Use this on the event loop only.
 #ifndef QUADRAFT_NODE_TXN_ORACLE_H_
 #define QUADRAFT_NODE_TXN_ORACLE_H_
 
@@ -28,22 +32,28 @@ namespace quadraft::node {
 
 class Oracle {
  public:
-  // Reserved at once. What is left of it when the leader changes is never given out.
+  // How many timestamps are reserved at once. Those that remain when the leader changes are never
+  // used.
   static constexpr uint64_t kWindow = 10'000;
-  static constexpr size_t kWaitingMax = 65'536;  // Callers of one node; more: ResourceExhausted.
-  // Questions under way: who comes while the first one is, need not wait for its answer.
+  // The most callers that may wait on one node. Further ones get ResourceExhausted.
+  static constexpr size_t kWaitingMax = 65'536;
+  // The most requests in flight. A caller that arrives during the first request need not wait for
+  // its answer.
   static constexpr size_t kQuestionsMax = 2;
-  // Then it is asked again, of who leads by then; earlier when a caller's time ends.
+  // After this time, or earlier if a caller's deadline passes, the request is sent again to the
+  // current leader.
   static constexpr Duration kQuestionTimeout = milliseconds(300);
   static constexpr Duration kRetryDelay = milliseconds(20);
 
-  // `meta`: what this node's replica of the meta group has. All outlive this object; `tasks` are destroyed before it.
+  // `meta` is the state of this node's replica of the meta group. The references must outlive this
+  // object, and `tasks` must be destroyed before it.
   Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta::MetaState& meta,
          RpcEndpoint& rpc, TaskScope& tasks);
   Oracle(const Oracle&) = delete;
   Oracle& operator=(const Oracle&) = delete;
 
-  // Unavailable: no leader of the meta group answered by `deadline`. ResourceExhausted: kWaitingMax.
+  // Returns Unavailable if no leader of the meta group answered by `deadline`, and
+  // ResourceExhausted if kWaitingMax callers are waiting.
   Task<StatusOr<Timestamp>> AllocateTimestamp(MonotonicTime deadline);
   // The released name of AllocateTimestamp.
   Task<StatusOr<Timestamp>> Grant(MonotonicTime deadline) { return AllocateTimestamp(deadline); }
@@ -78,10 +88,12 @@ class Oracle {
   const meta::MetaState& meta_;
   RpcEndpoint& rpc_;
   TaskScope& tasks_;
-  std::vector<Waiting> waiting_;  // For the next question.
+  // The callers that wait for the next request.
+  std::vector<Waiting> waiting_;
   size_t questions_ = 0;
   Window window_;
-  std::function<Timestamp()> written_;  // May be null.
+  // This may be null.
+  std::function<Timestamp()> written_;
 };
 
 }  // namespace quadraft::node

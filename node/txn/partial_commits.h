@@ -46,7 +46,8 @@ class PartialCommits {
   void DropComplete(Timestamp whole);
 
   Shards& shards_;
-  std::map<Key, std::vector<BucketRange>> noted_;  // With the shards that may lack the commit.
+  // The noted transactions, each with the shards that may lack its commit.
+  std::map<Key, std::vector<BucketRange>> noted_;
 };
 
 }  // namespace quadraft::node

@@ -29,7 +29,7 @@ class PrepareReceiver {
   static constexpr size_t kHeldBytesMax = 256u << 20;
   // An upload is dropped when its coordinator has been silent for one to two of these.
   static constexpr Duration kIdleMax = seconds(10);
-  // How long a question waits for a new leader to apply its log.
+  // How long a request waits for a new leader to apply its log.
   static constexpr Duration kReadyTimeout = seconds(1);
 
   // Handles a complete request as the leader of its shard, like ShardLeader::Answer.
@@ -58,7 +58,8 @@ class PrepareReceiver {
   const Answer answer_;
   std::map<UploadKey, std::shared_ptr<Upload>> uploads_;
   size_t held_bytes_ = 0;
-  bool drops_idle_ = false;  // DropIdleUploads is running.
+  // DropIdleUploads is running.
+  bool drops_idle_ = false;
 };
 
 }  // namespace quadraft::node

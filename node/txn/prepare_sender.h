@@ -3,8 +3,8 @@
 //   StatusOr<txn::ShardAnswer> answer = co_await sender.Send(shard, leader, std::move(job));
 //
 // All uploads to one node share a small window of chunks and take turns in it. Other requests to
-// that node, such as those for timestamps and promises, therefore wait behind one window at most.
-// Use it on the loop only.
+// that node, such as those that allocate or close timestamps, therefore wait behind one window at
+// most. Use it on the event loop only.
 #ifndef QUADRAFT_NODE_TXN_PREPARE_SENDER_H_
 #define QUADRAFT_NODE_TXN_PREPARE_SENDER_H_
 
@@ -34,7 +34,7 @@ class PrepareSender {
   static constexpr Duration kCallTimeout = seconds(30);
   // How long a call outlasts the news that its receiver may no longer lead.
   static constexpr Duration kLeaderPatience = milliseconds(200);
-  // How long to wait after a leader had no room for another upload.
+  // How long to wait after a leader had no capacity for another upload.
   static constexpr Duration kNoRoomPause = milliseconds(500);
 
   struct Job {
@@ -42,7 +42,7 @@ class PrepareSender {
     size_t chunk_bytes = kChunkBytes;
     // Returns false once the transaction no longer needs its prepares. The upload then stops.
     std::function<bool()> wanted;
-    // Is called whenever the leader takes a chunk or answers a question.
+    // Is called whenever the leader takes a chunk or answers a request.
     std::function<void()> progressed;
   };
 

@@ -1,14 +1,18 @@
-// The leader of a shard among transactions over several shards: core/txn/participant.h, whose rules these are, driven with the shard's log
-// and state, the oracle, and the requests of coordinators, recoveries and readers.
+// Runs the part that a shard's leader plays in transactions over several shards. It drives the
+// state machine of core/txn/participant.h, which has the rules, with the shard's log and state, the
+// oracle, and the requests of coordinators, recoveries and readers.
 //
 //   StatusOr<txn::ShardAnswer> answer = co_await leader.Answer(request, deadline);
-//   StatusOr<LogIndex> index = co_await leader.CloseTimestamp(snapshot, deadline);    // Before a read at `snapshot`.
+//   // Before a read at `snapshot`:
+//   StatusOr<LogIndex> index = co_await leader.CloseTimestamp(snapshot, deadline);
 //
-// Every node has one for each of its shards; those of shards that it does not lead answer Unavailable. What a leader remembers is lost with
-// the lead, as the machine wants it.
+// A node has one ShardLeader for each of its shards, and those of shards that it does not lead
+// answer Unavailable. What a leader keeps in memory is dropped with the leadership, as the state
+// machine requires.
 //
-// It also looks after what is left: a transaction that stays open for longer than TransactionOptions::abandoned_after is ended by a recovery,
-// whoever its coordinator was, and outcomes are forgotten once nobody can ask for them.
+// The leader also cleans up. It starts a recovery of any transaction that stays open for longer
+// than TransactionOptions::abandoned_after, whichever node coordinated it. It forgets outcomes once
+// no node can ask for them any more.
 #ifndef QUADRAFT_NODE_TXN_SHARD_LEADER_H_
 #define QUADRAFT_NODE_TXN_SHARD_LEADER_H_
 
@@ -35,7 +39,8 @@ namespace quadraft::node {
 
 struct TransactionOptions {
   Duration abandoned_after = milliseconds(500);
-  // Of outcomes. A transaction that was evaluated at a snapshot older than this is refused, and tried again.
+  // How long outcomes are kept. A transaction that was evaluated at an older snapshot is refused
+  // and retried.
   Duration outcomes_kept = seconds(120);
   // The most that one update may write to one shard, as encoded for the log.
   size_t part_bytes_max = 48u << 20;
@@ -43,47 +48,56 @@ struct TransactionOptions {
 
 class ShardLeader {
  public:
-  static constexpr Duration kLookInterval = milliseconds(100);  // While transactions are open,
-  static constexpr Duration kIdleInterval = seconds(1);         // and while only outcomes are kept.
+  // The poll interval while transactions are open.
+  static constexpr Duration kLookInterval = milliseconds(100);
+  // The poll interval while only outcomes are kept.
+  static constexpr Duration kIdleInterval = seconds(1);
   static constexpr Duration kForgetInterval = milliseconds(200);
   static constexpr Duration kGrantTimeout = seconds(2);
 
   using Recover = std::function<void(const txn::TransactionHead&)>;
-  // `recover` begins to end a transaction. All outlive this object; `tasks` are destroyed before it.
+  // `recover` starts the recovery of a transaction. The references must outlive this object, and
+  // `tasks` must be destroyed before it.
   ShardLeader(Env& env, Shard& shard, Oracle& oracle, TaskScope& tasks,
               const TransactionOptions& options, Recover recover);
   ShardLeader(const ShardLeader&) = delete;
   ShardLeader& operator=(const ShardLeader&) = delete;
 
-  // Unavailable: this node does not lead, or could not answer in time; nothing follows from that.
+  // Returns Unavailable if this node does not lead or could not answer in time. That error says
+  // nothing about the transaction.
   Task<StatusOr<txn::ShardAnswer>> Answer(txn::ShardRequest request, MonotonicTime deadline);
   // Makes all later writes commit above `snapshot`. Returns the index that a replica must apply
   // before it reads at `snapshot`.
   Task<StatusOr<LogIndex>> CloseTimestamp(Timestamp snapshot, MonotonicTime deadline);
 
   // ---- Updates of this shard alone (node/update/shard_update.h)
-  // Names a leadership and how far its writes are; what is evaluated at a view that is taken now holds as long as Holds says so.
+  //
+  // Identifies a leadership and a position in its writes. An evaluation of a view that is taken now
+  // stays valid for as long as Holds returns true.
   struct Since {
     RaftTerm term;
     uint64_t position = 0;
   };
   Task<StatusOr<Since>> Begin(MonotonicTime deadline);
-  // Nobody has changed what `locks` reads, and nobody is about to change what it reads or writes, or relies on that. `gives_way`: nor does
-  // an update of several shards have room there (node/txn/starvation_guard.h).
+  // Returns true if nothing that `locks` reads has changed since `since`, and no other operation is
+  // about to change what `locks` reads or writes, or relies on it. If `gives_way` is true, `locks`
+  // must also not conflict with a reservation (node/txn/starvation_guard.h).
   bool Holds(const Since& since, const txn::Footprint& locks, bool gives_way);
-  // Nobody is in the way, as far as this node leads.
+  // Returns true if no other operation conflicts with `locks`, or if this node does not lead.
   bool IsFree(const txn::Footprint& locks, bool gives_way);
   struct Written {
     Timestamp at;
-    std::string result;  // Of the state.
+    // The result of applying the entry to the state.
+    std::string result;
   };
-  // Writes `payload`, in the same turn as Holds; others are kept out until it is applied. Unavailable, ResourceExhausted: nothing was done.
-  // DeadlineExceeded: the outcome is unknown.
+  // Writes `payload`. Call it in the same turn of the event loop as Holds. Conflicting operations
+  // are kept out until the entry is applied. Unavailable and ResourceExhausted mean that nothing
+  // was done, and DeadlineExceeded that the outcome is unknown.
   Task<StatusOr<Written>> Write(std::shared_ptr<const txn::Footprint> locks, std::string payload,
                                 MonotonicTime deadline);
 
  private:
-  // All that is lost with the lead.
+  // Everything that is dropped with the leadership.
   struct Lead {
     Lead(RaftTerm in, Timestamp newest) : term(in), recent(newest) {}
     const RaftTerm term;
@@ -93,21 +107,23 @@ class ShardLeader {
     // Proposals are numbered: the machine knows them by these numbers in place of log indexes.
     uint64_t proposed = 0;
     std::set<uint64_t> open;
-    txn::LockTable
-        in_flight;  // Writes of this shard alone, by those numbers, until they are applied.
+    // The single-shard writes that are not applied yet, by their proposal numbers.
+    txn::LockTable in_flight;
     // The large ones among them, which later proposals may pass. Nothing may change what they read
     // or write until they are applied.
     txn::LockTable passable;
-    std::map<txn::TransactionId, MonotonicTime>
-        met;  // Unfinished ones; when a recovery of each is due.
-    std::deque<std::pair<MonotonicTime, Timestamp>> grants;  // Some, with their age.
+    // The unfinished transactions, each with the time at which its recovery is due.
+    std::map<txn::TransactionId, MonotonicTime> met;
+    // Some timestamps from the oracle, each with the time at which it was noted.
+    std::deque<std::pair<MonotonicTime, Timestamp>> grants;
     MonotonicTime forget_at;
   };
   using LeadPtr = std::shared_ptr<Lead>;
-  // Null: this node does not lead, or has not applied all that was before.
+  // Returns null if this node does not lead, or has not applied all earlier entries.
   LeadPtr Current();
   Status NotLeading() const;
-  // Whether the encoded session command of a prepare, which may be empty, can still be done.
+  // Returns true if the encoded session command of a prepare, which may be empty, can still be
+  // done.
   bool AdmitsSession(std::string_view command);
   txn::Participant::Step Handle(Lead& lead, const txn::ShardRequest& request);
   void MakeRoom(Lead& lead, const txn::ShardRequest& turned_away);

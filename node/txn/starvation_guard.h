@@ -1,11 +1,14 @@
-// Room for updates of several shards that are turned away again and again: a shard that is written all the time has always changed since
-// they were evaluated.
+// Makes reservations for cross-shard updates that are rejected again and again. Without one, a
+// shard that is written all the time has always changed since such an update was evaluated.
 //
-//   if (Duration room = precedence.TurnedAway(id, locks, now); room > Duration(0)) ...     // Others are kept out for so long.
-//   if (precedence.ConflictsWithReservation(locks, now)) wait                                              // One of this shard alone; or of another transaction.
-//   precedence.Done(id);
+//   // The update gets a reservation for the returned time, unless that is zero.
+//   const Duration reserved = guard.TurnedAway(id, locks, now);
+//   // A single-shard update or another transaction checks:
+//   if (guard.ConflictsWithReservation(locks, now)) wait
+//   guard.Done(id);
 //
-// A leader's own memory, and a courtesy: nothing rests on it but progress. Who waits longest goes first.
+// Reservations live only in the leader's memory. Only progress depends on them, and correctness
+// does not. The update that has waited longest goes first.
 #ifndef QUADRAFT_NODE_TXN_STARVATION_GUARD_H_
 #define QUADRAFT_NODE_TXN_STARVATION_GUARD_H_
 
@@ -22,22 +25,26 @@ namespace quadraft::node {
 
 class StarvationGuard {
  public:
-  static constexpr int kTriesBefore = 3;  // That fail before room is made.
-  // Twice as long as the last try took, within these.
+  // How many attempts must fail before an update gets a reservation.
+  static constexpr int kTriesBefore = 3;
+  // A reservation lasts twice as long as the last attempt took, within these bounds.
   static constexpr Duration kRoomMin = milliseconds(50), kRoomMax = seconds(2);
-  static constexpr Duration kKept = seconds(10);  // After the last time.
-  static constexpr size_t kWaitingMax = 1024;     // More get no room.
+  // How long an update is remembered after its last rejection.
+  static constexpr Duration kKept = seconds(10);
+  // The most updates that are remembered. Further ones get no reservation.
+  static constexpr size_t kWaitingMax = 1024;
 
-  // Zero: not yet.
+  // Notes a rejected attempt. Returns the duration of its reservation, or zero if it gets none yet.
   Duration TurnedAway(const txn::TransactionId& id, std::shared_ptr<const txn::Footprint> locks,
                       MonotonicTime now);
   void Done(const txn::TransactionId& id);
-  // Whether somebody has room now whom a write of `locks` would turn away once more; with `by`, somebody older than that one.
+  // Returns true if `locks` conflicts with the reservation of a starving transaction. If `by` is
+  // set, only reservations of older transactions count.
   bool ConflictsWithReservation(const txn::Footprint& locks, MonotonicTime now,
                                 const txn::TransactionId* by = nullptr) const;
 
  private:
-  // All tries of one update have it in common.
+  // All attempts of one update have the same key.
   using Key = std::pair<Timestamp, uint64_t>;
   struct Waiting {
     uint64_t holder = 0;

@@ -1,16 +1,21 @@
-// Transactions over several shards, as a node takes part in them: it commits those of its own clients, ends those that others have left
-// behind, and answers for the shards that it leads (node/txn/shard_leader.h). The rules are those of core/txn; here are messages and time.
+// A node's part in transactions over several shards. It commits the transactions of its own
+// clients, recovers those that other coordinators have abandoned, and answers for the shards that
+// it leads (node/txn/shard_leader.h). core/txn has the protocol, and this class adds messages and
+// time.
 //
 //   const txn::TransactionId id = transactions.NewId(first_grant, snapshot);
-//   txn::TransactionFact outcome = co_await transactions.Commit(txn::TransactionPlan::Make(id, ...), deadline);
-//   StatusOr<std::vector<LogIndex>> from = co_await transactions.CloseTimestamp(shards, snapshot, deadline);
+//   txn::TransactionFact outcome =
+//       co_await transactions.Commit(txn::TransactionPlan::Make(id, ...), deadline);
+//   StatusOr<std::vector<LogIndex>> from =
+//       co_await transactions.CloseTimestamp(shards, snapshot, deadline);
 //
-// Requests are sent to whoever leads a shard, again and again until they are answered; each may be done twice. Loop only.
+// Each request is resent to the shard's current leader until it is answered, so it may be handled
+// twice. Use this on the event loop only.
 //
 // The prepares of a large transaction can take many seconds to reach the logs. They are uploaded in
-// chunks (node/txn/prepare_upload.h), and meanwhile the coordinator sends keep-alives to the leaders,
-// which then do not recover the transaction. Keep-alives affect only when recovery begins; it is
-// safe at any time.
+// chunks (node/txn/prepare_upload.h), and meanwhile the coordinator sends keep-alives to the
+// leaders, which then do not recover the transaction. Keep-alives affect only when recovery begins;
+// it is safe at any time.
 #ifndef QUADRAFT_NODE_TXN_TRANSACTIONS_H_
 #define QUADRAFT_NODE_TXN_TRANSACTIONS_H_
 
@@ -37,11 +42,16 @@ namespace quadraft::node {
 
 class Transactions {
  public:
-  static constexpr Duration kRetryDelay = milliseconds(10);  // After a shard could not answer.
-  static constexpr Duration kRequestTimeout = seconds(1);    // Then it is sent again.
-  static constexpr Duration kOutcomePatience = seconds(2);   // Behind the deadline of a client.
-  static constexpr Duration kClearingUpMax = seconds(30);    // Then others find what is left.
-  static constexpr size_t kRecoveriesMax = 1024;             // Under way on one node.
+  // The pause after a shard could not answer.
+  static constexpr Duration kRetryDelay = milliseconds(10);
+  // A request is sent again after this time.
+  static constexpr Duration kRequestTimeout = seconds(1);
+  // How long Commit waits for the outcome beyond the client's deadline.
+  static constexpr Duration kOutcomePatience = seconds(2);
+  // How long a node tries to clean up after a transaction. Other nodes then recover what is left.
+  static constexpr Duration kClearingUpMax = seconds(30);
+  // The most recoveries that may run on one node at the same time.
+  static constexpr size_t kRecoveriesMax = 1024;
   // A transaction is large if it writes more than this to all of its shards together.
   static constexpr size_t kLargeBytes = 256u << 10;
   static constexpr Duration kKeepAliveInterval = milliseconds(200);
@@ -64,11 +74,13 @@ class Transactions {
   txn::TransactionId NewId(Timestamp first_grant, Timestamp snapshot) {
     return {first_grant, snapshot, incarnation_, next_number_++};
   }
-  // What the log of the transaction's anchor says, or will. kUnknown: nobody could say in time. At the deadline it is given up, which may
-  // come too late.
+  // Returns what the log of the transaction's anchor says or will say, or kUnknown if that could
+  // not be learnt in time. At the deadline the coordinator gives the transaction up, but it may
+  // have committed already.
   Task<txn::TransactionFact> Commit(txn::TransactionPlan plan, MonotonicTime deadline);
 
-  // It commits one of which some shard has a prepare, and the outcome is not known.
+  // Returns true if this node coordinates a transaction that some shard has prepared and whose
+  // outcome is not known.
   bool IsCommitting() const;
 
   // Asks the leaders of `shards` to commit all later writes above `snapshot`. Returns, in the same
@@ -78,7 +90,7 @@ class Transactions {
                                                        Timestamp snapshot, MonotonicTime deadline);
 
  private:
-  // A coordinator or a recovery, until all is cleared up.
+  // A running coordinator or recovery, which lasts until it has cleaned up.
   struct Run {
     explicit Run(Env& env) : news(env) {}
     std::function<std::vector<txn::ShardRequest>()> requests;
@@ -92,7 +104,9 @@ class Transactions {
     MonotonicTime progressed;
   };
   using RunPtr = std::shared_ptr<Run>;
-  using Indexes = std::vector<LogIndex>;  // In the order of the question; zero: not promised.
+  // The indexes are in the order of the requested shards. Zero means that the shard has not closed
+  // the timestamp.
+  using Indexes = std::vector<LogIndex>;
 
   Task<void> Drive(RunPtr run, MonotonicTime until);
   Task<void> Ask(RunPtr run, txn::ShardRequest request);
@@ -121,7 +135,8 @@ class Transactions {
   const uint64_t incarnation_;
   uint64_t next_number_ = 1;
   std::map<ShardId, std::unique_ptr<ShardLeader>> leaders_;
-  std::set<const txn::Coordinator*> committing_;  // Whose clients wait.
+  // The coordinators whose clients are waiting.
+  std::set<const txn::Coordinator*> committing_;
   std::set<txn::TransactionId> recovering_;
   std::map<txn::TransactionId, MonotonicTime> kept_alive_until_;
   PrepareSender sender_;
