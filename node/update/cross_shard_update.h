@@ -1,5 +1,5 @@
-// An update of several shards, on the node that received it. It is evaluated at a snapshot, cut into
-// the parts of the shards, and committed as one transaction (docs/life_of_an_update.md). The
+// An update of several shards, on the node that received it. It is evaluated at a snapshot, cut
+// into the parts of the shards, and committed as one transaction (docs/life_of_an_update.md). The
 // prepares detect conflicts. An update in a session records its outcome in the system shard with
 // the same commit.
 #ifndef QUADRAFT_NODE_UPDATE_CROSS_SHARD_UPDATE_H_
@@ -44,7 +44,7 @@ class CrossShardUpdate : public UpdateAttempt {
   const Parts parts_;
   PendingUpdate& update_;
   const ShardMap& map_;
-  // Empty before the first Begin. Its view is not restricted by rights.
+  // This is empty before the first Begin. Its view is not restricted by rights.
   std::optional<ReadSnapshot> snapshot_;
   // The longest pause before the next Begin. It doubles with each conflict.
   Duration pause_{0};

@@ -1,6 +1,6 @@
-// What an update would change, for `dry-run=true`. This node prepares and evaluates the update as the
-// update path does, at a linearizable snapshot, and writes nothing. Others may change the data before
-// the client sends the real update.
+// What an update would change, for `dry-run=true`. This node prepares and evaluates the update as
+// the update path does, at a linearizable snapshot, and writes nothing. Others may change the data
+// before the client sends the real update.
 #ifndef QUADRAFT_NODE_UPDATE_DRY_RUN_H_
 #define QUADRAFT_NODE_UPDATE_DRY_RUN_H_
 

@@ -1,5 +1,5 @@
-// An update on the leader of a cluster's only shard, and the commands of sessions with any number of
-// shards. The log index is the timestamp, so no oracle is needed. The shard's latches
+// An update on the leader of a cluster's only shard, and the commands of sessions with any number
+// of shards. The log index is the timestamp, so no oracle is needed. The shard's latches
 // (node/shard/latches.h) detect conflicts with the proposals that the evaluation has not seen.
 //
 // An update that reads waits for its turn (node/shard/evaluation_turn.h). Plain data does not.
@@ -50,7 +50,7 @@ class LatchedUpdate : public UpdateAttempt {
   const proto::MutationRequest& request_;
   bool& triple_terms_known_;
   bool members_asked_ = false;
-  // Empty for plain data.
+  // This is empty for plain data.
   std::optional<EvaluationTurn> turn_;
   // What Begin saw: the leader's term, its changes of rights, and the index that it has pinned.
   RaftTerm term_;

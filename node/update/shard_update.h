@@ -1,5 +1,6 @@
-// An update of one shard among several, on that shard's leader. It is evaluated at the latest state,
-// ShardLeader::Holds detects conflicts, and one entry commits it at a timestamp from the oracle.
+// An update of one shard among several, on that shard's leader. It is evaluated at the latest
+// state, ShardLeader::Holds detects conflicts, and one entry commits it at a timestamp from the
+// oracle.
 #ifndef QUADRAFT_NODE_UPDATE_SHARD_UPDATE_H_
 #define QUADRAFT_NODE_UPDATE_SHARD_UPDATE_H_
 

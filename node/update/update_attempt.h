@@ -40,10 +40,11 @@ enum class UpdateRoute : uint8_t {
 struct PendingUpdate {
   std::shared_ptr<const proto::MutationRequest> request;
   MonotonicTime deadline;
-  // Returns true once nobody waits for the answer. May be null.
+  // Returns true once the client no longer waits for the answer. It may be null.
   std::function<bool()> client_gone;
 
-  // Empty until the update is prepared. An error here is an outcome that its session has to keep.
+  // This is empty until the update is prepared. An error here is an outcome that its session has to
+  // keep.
   std::optional<StatusOr<ChangePtr>> change;
   UpdateRoute route = UpdateRoute::kSystemShard;
   // The shard of the route kOneShard.
@@ -82,8 +83,8 @@ class UpdateAttempt {
   // Commits `result`. An error in its place is an outcome for the update's session. Aborted means
   // that the commit lost a conflict and did nothing, so the attempt may begin again.
   virtual Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) = 0;
-  // Releases what the attempt still holds. It is no destructor, because a node that crashes
-  // destroys its flows and must not wake others then.
+  // Releases what the attempt still holds. This is not a destructor, because a node that crashes
+  // destroys its coroutines and must not wake others then.
   virtual void End() {}
 };
 

@@ -16,7 +16,8 @@
 
 namespace quadraft::node {
 
-// Loop only. A worker borrows `*request` until the task ends, and gives it back unchanged.
+// Call this on the event loop only. A worker borrows `*request` until the task ends, and gives it
+// back unchanged.
 Task<bool> MayLearnCounts(Executor& executor, Access& access, proto::MutationRequest* request);
 
 }  // namespace quadraft::node

@@ -35,8 +35,8 @@ struct Evaluated {
   std::shared_ptr<txn::Footprint> footprint;
 };
 
-// A prepared update. It empties the graphs of `clear`, does `update`, and then inserts the request's
-// write set. Workers share it, since they may outlive the flow that waits for them.
+// A prepared update. It empties the graphs of `clear`, does `update`, and then inserts the
+// request's write set. Workers share it, since they may outlive the coroutine that waits for them.
 struct Change {
   std::shared_ptr<const proto::MutationRequest> request;
   std::optional<txn::GraphClear> clear;
@@ -51,15 +51,15 @@ bool IsShortData(const Change& change);
 // Returns false if EvaluateChange needs no view, as for a write set that came ready.
 bool ReadsDataset(const Change& change);
 
-// Returns what the change does to `dataset`. Any thread may call it. The error is FailedPrecondition
-// if the request's condition does not hold, and PermissionDenied if the rights of `dataset` do not
-// cover the writes.
+// Returns what the change does to `dataset`. Any thread may call it. The error is
+// FailedPrecondition if the request's condition does not hold, and PermissionDenied if the rights
+// of `dataset` do not cover the writes.
 StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& dataset,
                                    std::string_view blank_prefix,
                                    const sparql::QueryLimits& limits);
 
-// Runs `work` over write sets of `bytes` in all, on a worker if it would hold up the event loop. The
-// closure must own what it touches.
+// Runs `work` over write sets of `bytes` in all, on a worker if it would hold up the event loop.
+// The closure must own what it touches.
 Task<void> RunOverWriteSets(Executor& executor, size_t bytes, Closure work);
 
 class UpdateEvaluation {

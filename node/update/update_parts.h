@@ -1,7 +1,9 @@
-// What an update does, cut into the parts of the shards.
+// Splits what an update does into one part for each shard.
 //
-//   std::vector<txn::ReadPattern> looked_at = ReadSetOf(change);                  // Before it is evaluated: which shards it needs.
-//   StatusOr<UpdateParts> parts = CutIntoParts(evaluated, shards, view);         // On a worker when there is much.
+//   // Before the evaluation, to find the shards that the update needs:
+//   std::vector<txn::ReadPattern> read_set = ReadSetOf(change);
+//   // After it, on a worker if the update is large:
+//   StatusOr<UpdateParts> parts = CutIntoParts(evaluated, shards, view);
 #ifndef QUADRAFT_NODE_UPDATE_UPDATE_PARTS_H_
 #define QUADRAFT_NODE_UPDATE_UPDATE_PARTS_H_
 
@@ -20,16 +22,19 @@ namespace quadraft::node {
 
 struct UpdateParts {
   struct Part {
-    std::string writes;  // EncodeWriteSet or EncodeClear; empty: nothing is written there.
+    // The output of EncodeWriteSet or EncodeClear. It is empty if nothing is written to the shard.
+    std::string writes;
     std::vector<txn::ReadPattern> reads;
   };
-  std::vector<Part> parts;  // One for each shard.
-  // Quads that were not there, and that were, in the view.
+  // There is one part for each shard.
+  std::vector<Part> parts;
+  // The numbers of inserted quads that the view lacked, and of deleted quads that it had.
   uint64_t inserted = 0, deleted = 0;
-  bool adds = false;  // Quads are inserted, if only ones that are there.
+  // True if the update inserts any quads, even ones that exist already.
+  bool adds = false;
 };
 
-// Every quad that evaluating the change looks at matches one of these.
+// Returns patterns that cover every quad that the evaluation of `change` reads.
 std::vector<txn::ReadPattern> ReadSetOf(const Change& change);
 
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
