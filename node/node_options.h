@@ -1,4 +1,4 @@
-// What a node is started with (node.h).
+// The options that a node is started with (node.h).
 #ifndef QUADRAFT_NODE_NODE_OPTIONS_H_
 #define QUADRAFT_NODE_NODE_OPTIONS_H_
 
@@ -34,28 +34,42 @@ namespace quadraft::node {
 
 struct NodeOptions {
   NodeId id;
-  uint32_t shards =
-      0;  // Of the dataset; 0: as the data says. Without data a founder has one, and a node that joins asks.
-  std::vector<NodeId>
-      voters;  // Who founds the cluster. None: this node waits until a leader adds it (node/cluster/members.h).
-  bool witness =
-      false;  // It keeps the log and no state, for good (core/replica/witness_state.h). With an empty folder.
-  std::vector<NodeId> others;  // All other nodes that may belong to it one day.
-  bool union_default_graph =
-      false;  // Queries without a dataset of their own see the merge of all graphs.
-  bool union_in_updates = false;  // As RuntimeSettings has it.
-  std::string http_address;       // "127.0.0.1:8001"; "tls://..." for https.
-  std::string
-      peer_address;  // Where the other nodes reach this one: the configuration says it to all. Empty: flags do.
+  // The number of shards of the dataset. Zero takes it from the node's data. Without data, a
+  // founder then has one shard, and a node that joins asks the cluster.
+  uint32_t shards = 0;
+  // The nodes that found the cluster. If this is empty, the node waits until a leader adds it
+  // (node/cluster/members.h).
+  std::vector<NodeId> voters;
+  // A witness keeps the log and no state (core/replica/witness_state.h). This is chosen once and
+  // for good, when the folder is empty.
+  bool witness = false;
+  // All other nodes that may belong to the cluster one day.
+  std::vector<NodeId> others;
+  // If this is true, queries without a dataset of their own see the merge of all graphs.
+  bool union_default_graph = false;
+  // See RuntimeSettings.
+  bool union_in_updates = false;
+  // An address like "127.0.0.1:8001", or "tls://..." for HTTPS.
+  std::string http_address;
+  // The address at which other nodes reach this one, which the Raft configuration announces to all.
+  // If it is empty, they take it from their flags.
+  std::string peer_address;
   Duration query_timeout = seconds(60);
-  Duration update_timeout = seconds(10);  // And a second for each megabyte of its request.
-  Duration stop_delay{0};                 // As RuntimeSettings has it.
-  Duration slow_query = seconds(1);       // The same.
-  Duration leader_timeout = seconds(10);  // An update looks for a leader no longer.
-  size_t query_memory_bytes_max = size_t{1}
-                                  << 30;  // Of one query or update, for intermediate results,
-  size_t queries_memory_bytes_max = size_t{4} << 30;  // and of all.
-  // On disk, for what that does not hold: of one query, and of all. Zero: none.
+  // An update gets this long, plus one second for each megabyte of its request.
+  Duration update_timeout = seconds(10);
+  // See RuntimeSettings.
+  Duration stop_delay{0};
+  // See RuntimeSettings.
+  Duration slow_query = seconds(1);
+  // How long an update looks for a leader.
+  Duration leader_timeout = seconds(10);
+  size_t query_memory_bytes_max = size_t{1}  // The most memory that one query or update may use for
+                                  // intermediate results.
+                                  << 30;
+  // The most memory that all of them together may use for intermediate results.
+  size_t queries_memory_bytes_max = size_t{4} << 30;
+  // The most disk space that one query, and all queries together, may use for what does not fit in
+  // that memory. Zero disables spilling.
   uint64_t query_spill_bytes_max = uint64_t{4} << 30;
   uint64_t spill_bytes_max = uint64_t{16} << 30;
   replica::Options replica;
@@ -67,32 +81,43 @@ struct NodeOptions {
   TransactionOptions transactions;
   RemoteOptions remote;
   ScrubOptions scrub;
-  bool auth_required = false;  // As RuntimeSettings has it.
+  // See RuntimeSettings.
+  bool auth_required = false;
   LoginOptions logins;
   AuditTrailOptions audit;
-  // Whose pages may read answers in a browser: "*", or origins ("https://host"), comma-separated; empty: none.
+  // The origins whose pages may read responses in a browser: "*", a comma-separated list like
+  // "https://host", or empty for none.
   std::string cors_origins;
-  std::span<const ConsoleFile> console;  // Empty: it has none.
-  // The formats that it writes until `quadraft upgrade finalize` says that no older program comes back (upgrade.h).
+  // The files of the console, or empty if the node has none.
+  std::span<const ConsoleFile> console;
+  // The formats that the node writes until `quadraft upgrade finalize` rules out a return to an
+  // older program (node/cluster/upgrade.h).
   uint32_t formats_before_upgrade = replica::kWireVersion;
-  // Every setting's value and where it comes from, for /settings; and how they are read anew, which answers what has changed. Null: they are not.
+  // `settings` has every setting's value and origin, for /settings. `reload` reads them again and
+  // reports what has changed. It is null if they cannot be reloaded.
   SettingsInForce settings;
   std::function<StatusOr<std::string>()> reload;
-  // For /metrics; null: nothing is said of them. Called on the loop, for each answer and each sample.
+  // Reads the machine's figures for /metrics, which omits them if this is null. It is called on the
+  // event loop for each response and each sample.
   std::function<MachineStats()> machine;
-  // Keeps samples of /metrics for /metrics/history (metrics_history.h). Not in the simulator unless a test wants it: its timer would
-  // change every run.
+  // Whether to keep samples of /metrics for /metrics/history (node/base/metrics_history.h). In the
+  // simulator this is off unless a test needs it, because its timer would change every run.
   bool remembers_metrics = false;
-  // Rules over those samples, and who is told (node/alerts). Null: this node evaluates none.
+  // The alerting rules over those samples, and their receivers (node/alerts). If this is null, the
+  // node evaluates no rules.
   std::shared_ptr<const alerts::Config> alerts;
   TraceOptions traces;
-  std::string cluster_name = "quadraft";    // Alerts and traces say it.
-  std::function<std::string()> recent_log;  // For /log. Null: no lines are kept.
-  // How much memory the process takes now. Null: nobody knows.
+  // The cluster's name in alerts and traces.
+  std::string cluster_name = "quadraft";
+  // Returns the last lines of the log for /log. It is null if no lines are kept.
+  std::function<std::string()> recent_log;
+  // Returns how much memory the process uses now. It is null if that is unknown.
   std::function<uint64_t()> process_memory_bytes;
-  std::function<std::map<std::string, int64_t>()>
-      certificate_ends;  // For /metrics: "clients" and when it ends, since 1970. Null: there are none.
-  // Called once when the node cannot go on (disk, log or state failed): the process must end, and may be started again.
+  // Returns when each certificate, such as "clients", expires, in seconds since 1970, for /metrics.
+  // It is null if there are no certificates.
+  std::function<std::map<std::string, int64_t>()> certificate_ends;
+  // Is called once when the node cannot go on because its disk, log or state has failed. The
+  // process must then end, and may be started again.
   absl::AnyInvocable<void(Status)> on_fatal;
 };
 
