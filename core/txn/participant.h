@@ -72,8 +72,7 @@ class Participant {
     // The ticket of `propose`.
     Ticket ticket = 0;
   };
-  // Handles a request. If the step has neither an answer nor a proposal, the request waits (duty
-  // 5).
+  // If the step has neither an answer nor a proposal, the request waits (duty 5).
   Step Handle(const TransactionTable& state, const ShardRequest& request, RowsChanged changed);
   // Returns the answer that the log already has, if any. Any replica may give this answer.
   static std::optional<ShardAnswer> KnownAnswer(const TransactionTable& state,

@@ -67,10 +67,8 @@ class Storage {
 
   store::WriteAheadLog& log() { return *log_; }
   store::KvStore& kv() { return *kv_; }
-  store::GraphState& state(GroupId group) {
-    return *states_.at(group);
-    // The states of a witness always stay empty.
-  }
+  // The states of a witness always stay empty.
+  store::GraphState& state(GroupId group) { return *states_.at(group); }
   const store::GraphState& state(GroupId group) const { return *states_.at(group); }
   bool is_witness() const { return !witnesses_.empty(); }
   const std::vector<GroupId>& groups() const { return groups_; }
