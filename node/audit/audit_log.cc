@@ -9,8 +9,9 @@
 namespace quadraft::node {
 namespace {
 
-constexpr Duration kIdleLook = seconds(600);  // At the clock, for files that have become too old.
-constexpr uint64_t kSliceBytes = 1u << 20;    // Read in one go by a worker.
+// How often an idle log reads the clock, to find files that have become too old.
+constexpr Duration kIdlePollInterval = seconds(600);
+constexpr uint64_t kSliceBytes = 1u << 20;  // Read in one go by a worker.
 constexpr int64_t kDayUs = int64_t{24} * 3600 * 1'000'000;
 
 std::string DayText(WallTime time) { return audit::TimeText(time).substr(0, audit::kDayDigits); }
@@ -150,7 +151,8 @@ Task<Status> AuditLog::WaitDurable(uint64_t entries, MonotonicTime deadline) {
 Task<void> AuditLog::Run() {
   co_await Open();
   while (true) {
-    if (!HasLines()) co_await queued_.After(queued_.count(), env_.clock().Now() + kIdleLook);
+    if (!HasLines())
+      co_await queued_.After(queued_.count(), env_.clock().Now() + kIdlePollInterval);
     if (HasLines()) co_await WriteBatch();
     co_await RemoveOldFiles();
   }
@@ -271,7 +273,7 @@ Task<void> AuditLog::RemoveOldFiles() {
 // ---- Heads
 
 Task<void> AuditLog::SignHeads() {
-  while (!open_) co_await durable_.After(durable_.count(), env_.clock().Now() + kIdleLook);
+  while (!open_) co_await durable_.After(durable_.count(), env_.clock().Now() + kIdlePollInterval);
   const HeadKeeper::Kept kept = co_await AskKeeper();
   if (!key_) co_return;
   if (!kept.newest.empty()) {
@@ -341,7 +343,7 @@ Task<void> AuditLog::SignHead() {
   if (end_.n > head_n_ || !queue_.empty()) {
     const uint64_t entries = Queue({});
     while (entries_durable_ < entries)
-      co_await durable_.After(durable_.count(), env_.clock().Now() + kIdleLook);
+      co_await durable_.After(durable_.count(), env_.clock().Now() + kIdlePollInterval);
   }
   if (head_.empty()) co_return;
   const Status kept = co_await keeper_->Keep(head_);

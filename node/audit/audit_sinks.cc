@@ -11,7 +11,7 @@
 namespace quadraft::node {
 namespace {
 
-constexpr Duration kIdleLook = seconds(60);
+constexpr Duration kIdlePollInterval = seconds(60);
 constexpr Duration kSettled = seconds(1);
 
 class SyslogSink : public AuditSink {
@@ -73,8 +73,8 @@ class SyslogSink : public AuditSink {
         written.push_back({.end = bytes, .at = env_.clock().Now(), .line = std::move(line)});
         stream->Write(std::move(frame));
       }
-      const Duration look = written.empty() ? kIdleLook : kSettled;
-      co_await changed_.After(seen, env_.clock().Now() + look);
+      const Duration poll_interval = written.empty() ? kIdlePollInterval : kSettled;
+      co_await changed_.After(seen, env_.clock().Now() + poll_interval);
     }
     if (written.empty()) co_return OkStatus();
     for (; !written.empty(); written.pop_back()) GiveBack(std::move(written.back().line));
@@ -151,7 +151,8 @@ void AuditSink::Offer(std::string_view line) {
 }
 
 Task<void> AuditSink::WaitForLines() {
-  while (lines_.empty()) co_await changed_.After(changed_.count(), env_.clock().Now() + kIdleLook);
+  while (lines_.empty())
+    co_await changed_.After(changed_.count(), env_.clock().Now() + kIdlePollInterval);
 }
 
 std::string AuditSink::TakeLine() {

@@ -20,8 +20,8 @@ namespace {
 using nlohmann::json;
 
 constexpr std::string_view kDonePath = "/login/done";
-constexpr Duration kKeyPatience = seconds(5);  // For the cluster's key, when it is first needed.
-constexpr Duration kAccountsPatience = seconds(2);  // For the newest accounts.
+constexpr Duration kKeyTimeout = seconds(5);  // For the cluster's key, when it is first needed.
+constexpr Duration kAccountsTimeout = seconds(2);  // For the newest accounts.
 constexpr size_t kStateBytes = 16;
 constexpr size_t kMarkDigits = 16;
 constexpr size_t kReturnBytesMax = 2048;
@@ -132,9 +132,9 @@ Task<StatusOr<http::Response>> BrowserLogin::TakePassword(http::Request request,
               code = TextIn(said, "code");
   if (name.empty())
     co_return InvalidArgument(R"(expected application/json: {"user": "...", "password": "..."})");
-  QR_CO_RETURN_IF_ERROR(co_await signer_.MakeKey(env_.clock().Now() + kKeyPatience));
+  QR_CO_RETURN_IF_ERROR(co_await signer_.MakeKey(env_.clock().Now() + kKeyTimeout));
   // Without a quorum people log in by what this node knows.
-  (co_await accounts_.Freshen(kAccountsPatience)).IgnoreError();
+  (co_await accounts_.Freshen(kAccountsTimeout)).IgnoreError();
   QR_CO_ASSIGN_OR_RETURN(const PrincipalPtr by,
                          co_await logins_.ByPassword(std::move(name), std::move(password),
                                                      Logins::HostOf(request.client)));
@@ -158,7 +158,7 @@ Task<StatusOr<http::Response>> BrowserLogin::TakePassword(http::Request request,
 Task<http::Response> BrowserLogin::DoneAnew(http::Request request) {
   http::Response response{.status = 204};
   if (FindCookie(request, SessionCookie(request.secure)).empty()) co_return response;
-  (co_await accounts_.Freshen(kAccountsPatience)).IgnoreError();
+  (co_await accounts_.Freshen(kAccountsTimeout)).IgnoreError();
   const auto session = SealSession(*request.by);
   if (session.ok())
     response.headers.push_back(
@@ -182,7 +182,7 @@ Task<StatusOr<http::Response>> BrowserLogin::Begin(http::Request request) {
   QR_CO_ASSIGN_OR_RETURN(const http::FormFields fields, http::ParseForm(request.query));
   QR_CO_ASSIGN_OR_RETURN(const std::string return_to, ReturnTo(fields));
   QR_CO_ASSIGN_OR_RETURN(const std::string redirect, RedirectOf(request));
-  QR_CO_RETURN_IF_ERROR(co_await signer_.MakeKey(env_.clock().Now() + kKeyPatience));
+  QR_CO_RETURN_IF_ERROR(co_await signer_.MakeKey(env_.clock().Now() + kKeyTimeout));
   Issuer& issuer = logins_.issuer();
   QR_CO_ASSIGN_OR_RETURN(std::string url, co_await issuer.Endpoint("authorization_endpoint"));
   QR_CO_ASSIGN_OR_RETURN(const std::string scope, co_await issuer.Scope());

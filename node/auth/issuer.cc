@@ -10,7 +10,8 @@
 namespace quadraft::node {
 namespace {
 
-constexpr Duration kFetchLook = milliseconds(20);  // For those who wait for somebody else's.
+// The poll interval of callers that wait for another caller's fetch.
+constexpr Duration kFetchPollInterval = milliseconds(20);
 
 // Besides "openid".
 constexpr std::string_view kUsefulScopes[] = {"profile", "email", "groups"};
@@ -143,7 +144,7 @@ Task<StatusOr<std::string>> Issuer::Fetch(std::string url) {
 
 Task<Status> Issuer::FetchKeys() {
   if (fetching_) {
-    while (fetching_) co_await Sleep(env_.executor(), kFetchLook);
+    while (fetching_) co_await Sleep(env_.executor(), kFetchPollInterval);
     co_return keys_ ? OkStatus() : Unavailable(options_.issuer, " gave no keys");
   }
   fetching_ = true;

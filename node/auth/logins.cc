@@ -14,7 +14,7 @@
 namespace quadraft::node {
 namespace {
 
-constexpr Duration kTurnPause = milliseconds(10), kTurnPatience = seconds(10);
+constexpr Duration kTurnPause = milliseconds(10), kTurnTimeout = seconds(10);
 constexpr std::string_view kNodeNames = "node:";  // Of certificates of nodes, which are no people.
 // For names that are nobody's: refusing those must take as long as refusing the others.
 constexpr std::string_view kNobodysPassword =
@@ -268,7 +268,7 @@ Task<Status> Logins::Aside(Closure work) {
     co_return ResourceExhausted("more than ", kHashingWaitMax,
                                 " logins with a password wait to be looked at; retry later");
   ++waiting_;
-  const MonotonicTime until = env_.clock().Now() + kTurnPatience;
+  const MonotonicTime until = env_.clock().Now() + kTurnTimeout;
   while (hashing_ >= kHashingMax && env_.clock().Now() < until)
     co_await Sleep(env_.executor(), kTurnPause);
   --waiting_;

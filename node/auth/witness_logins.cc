@@ -8,7 +8,7 @@
 namespace quadraft::node {
 namespace {
 
-constexpr Duration kOldLeaderPatience = seconds(1);
+constexpr Duration kOldLeaderTimeout = seconds(1);
 constexpr std::string_view kNotRequired = "open";  // The answer where nobody has to log in.
 
 // What Logins::Identify looks at, and the right.
@@ -83,7 +83,7 @@ Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right need
     if (const auto leader = system_.leader(); leader && !system_.leads()) {
       const Duration left = deadline - env_.clock().Now();
       const auto answer = co_await calls_.Call(system_, *leader, RpcMethod::kJudge, question, left,
-                                               kOldLeaderPatience);
+                                               kOldLeaderTimeout);
       last = answer.status();
       const bool said =
           last.ok() || absl::IsUnauthenticated(last) || absl::IsPermissionDenied(last);

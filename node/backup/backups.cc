@@ -18,9 +18,9 @@ namespace {
 
 using store::BackupRecordKind;
 
-constexpr size_t kEntriesBytes = 1u << 20;         // Of entries that are sent together.
-constexpr Duration kLogLook = milliseconds(50);    // For new entries.
-constexpr Duration kPiecesLook = milliseconds(2);  // For the end of a long proposal.
+constexpr size_t kEntriesBytes = 1u << 20;                 // Of entries that are sent together.
+constexpr Duration kLogPollInterval = milliseconds(50);    // For new entries.
+constexpr Duration kPiecesPollInterval = milliseconds(2);  // For the end of a long proposal.
 constexpr int64_t kTimeEveryMs = 1000;  // A time goes with the entries at least so often.
 constexpr std::string_view kMediaType = "application/vnd.quadraft.backup";
 
@@ -111,7 +111,7 @@ Task<StatusOr<Backups::Reader>> Backups::Open(std::string base, std::string clus
   while (system.open_pieces() != LogIndex{}) {
     if (env_.clock().Now() >= deadline)
       co_return Unavailable("a long update is being written: try again in a moment");
-    co_await Sleep(env_.executor(), kPiecesLook);
+    co_await Sleep(env_.executor(), kPiecesPollInterval);
   }
   const bool same = !cluster.empty() && cluster == ClusterId();
   QR_CO_ASSIGN_OR_RETURN(
@@ -213,7 +213,7 @@ Task<void> Backups::SendLog(LogIndex from, std::string accept, http::ResponseWri
     const bool waits = bytes.size() < kEntriesBytes;
     place.Count(bytes.size());
     if (!bytes.empty()) writer.Write(std::move(bytes)).IgnoreError();
-    if (waits) co_await Sleep(env_.executor(), kLogLook);
+    if (waits) co_await Sleep(env_.executor(), kLogPollInterval);
   }
 }
 

@@ -32,12 +32,12 @@ StatusOr<std::unique_ptr<QuorumLossRecovery>> QuorumLossRecovery::Open(Env& env,
   if (absl::IsNotFound(owner.status()) || (id == NodeId{} && !owner.ok())) return owner.status();
   if (owner.ok() && id != NodeId{} && id != *owner)
     return InvalidArgument("the folder is that of node ", *owner, ", and not of node ", id);
-  std::unique_ptr<QuorumLossRecovery> survivor(new QuorumLossRecovery(env, owner.value_or(id)));
+  std::unique_ptr<QuorumLossRecovery> recovery(new QuorumLossRecovery(env, owner.value_or(id)));
   QR_ASSIGN_OR_RETURN(
-      survivor->storage_,
-      Storage::Open(env, {.id = survivor->id_, .voters = {survivor->id_}, .alone = true}));
-  QR_RETURN_IF_ERROR(survivor->ReadGroups());
-  return survivor;
+      recovery->storage_,
+      Storage::Open(env, {.id = recovery->id_, .voters = {recovery->id_}, .alone = true}));
+  QR_RETURN_IF_ERROR(recovery->ReadGroups());
+  return recovery;
 }
 
 Status QuorumLossRecovery::ReadGroups() {

@@ -331,9 +331,9 @@ class RecoveryOfShardsTest : public testing::Test {
     env_.RunUntilIdle();
     EXPECT_TRUE(WriteOwnIdentity(env_, kRestoredNode, storage_->identity_file()).ok());
     storage_.reset();
-    const auto survivor = *QuorumLossRecovery::Open(env_, NodeId{});
-    EXPECT_TRUE(RunInScratch(env_, survivor->FoundCluster()).ok());
-    return survivor->transaction_damage();
+    const auto recovery = *QuorumLossRecovery::Open(env_, NodeId{});
+    EXPECT_TRUE(RunInScratch(env_, recovery->FoundCluster()).ok());
+    return recovery->transaction_damage();
   }
 
   sim::ScratchEnv env_{1};

@@ -10,7 +10,7 @@ namespace quadraft::node {
 namespace {
 
 constexpr Duration kLeaderTimeout = seconds(5);  // Of one request that is passed on.
-constexpr Duration kOldLeaderPatience{
+constexpr Duration kOldLeaderTimeout{
     0};  // A change is small: what an old leader did not answer at once has an unknown outcome.
 
 }  // namespace
@@ -86,7 +86,7 @@ Task<Status> ClusterMetadata::Propose(std::string payload, MonotonicTime deadlin
 Task<Status> ClusterMetadata::Forward(NodeId leader, std::string payload, MonotonicTime deadline) {
   const Duration timeout = std::min<Duration>(kLeaderTimeout, deadline - env_.clock().Now());
   const auto answer = co_await calls_.Call(shard_, leader, RpcMethod::kRecords, std::move(payload),
-                                           timeout, kOldLeaderPatience);
+                                           timeout, kOldLeaderTimeout);
   if (absl::IsUnimplemented(answer.status()))
     co_return FailedPrecondition("node ", leader,
                                  ", which leads, runs an older program: upgrade it first");

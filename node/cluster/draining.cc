@@ -8,8 +8,8 @@
 namespace quadraft::node {
 namespace {
 
-constexpr Duration kLook = milliseconds(200);      // It may be elected again.
-constexpr Duration kHandoverTimeout = seconds(2);  // Of one group.
+constexpr Duration kPollInterval = milliseconds(200);  // It may be elected again.
+constexpr Duration kHandoverTimeout = seconds(2);      // Of one group.
 
 }  // namespace
 
@@ -24,7 +24,7 @@ Task<void> Draining::HandOverAll() {
       if (!replicas_.is_leader(group) || !replicas_.Successor(group, {})) continue;
       co_await HandOver(env_, replicas_, group, env_.clock().Now() + kHandoverTimeout);
     }
-    co_await Sleep(env_.executor(), kLook);
+    co_await Sleep(env_.executor(), kPollInterval);
   }
   runs_ = false;
 }

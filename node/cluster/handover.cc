@@ -5,7 +5,7 @@
 namespace quadraft::node {
 namespace {
 
-constexpr Duration kLook = milliseconds(2);
+constexpr Duration kPollInterval = milliseconds(2);
 
 }  // namespace
 
@@ -26,7 +26,7 @@ Task<void> HandOver(Env& env, replica::ReplicaHost& replicas, GroupId group, Mon
         env.Log(LogLevel::kWarning,
                 StrCat("leadership is not handed to node ", *next, ": ", Message(begun)));
     }
-    co_await Sleep(env.executor(), kLook);
+    co_await Sleep(env.executor(), kPollInterval);
   }
 }
 

@@ -10,10 +10,10 @@
 namespace quadraft::node {
 namespace {
 
-constexpr Duration kLook = milliseconds(200);
+constexpr Duration kPollInterval = milliseconds(200);
 // A script may use a new cluster as soon as it is ready, so a node that has just started looks often.
 constexpr Duration kFoundingTime = seconds(5);
-constexpr Duration kLookWhileFounding = milliseconds(5);
+constexpr Duration kFoundingPollInterval = milliseconds(5);
 constexpr LogIndex kFoundingEntriesMax{
     64};  // Of a cluster that has just been founded: leaders' own, and changes of members.
 
@@ -46,7 +46,7 @@ Task<void> Upgrade::FinalizeIfNew() {
       if (done.ok()) co_return;
     }
     const bool founding = env_.clock().Now() < started + kFoundingTime;
-    const Duration pause = founding ? kLookWhileFounding : kLook;
+    const Duration pause = founding ? kFoundingPollInterval : kPollInterval;
     co_await Sleep(env_.executor(), pause);
   }
 }

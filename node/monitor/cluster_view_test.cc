@@ -106,9 +106,9 @@ TEST_F(ClusterViewTest, ManyWhoLookShareTheAnswers) {
   const NodeId asked = cluster_.follower(), dead{asked == NodeId{1} ? 2u : 1u};
   cluster_.process(dead).Crash();
   cluster_.world().RunFor(seconds(2));
-  constexpr int kLooks = 50;
+  constexpr int kRequests = 50;
   std::vector<std::string> answers;
-  for (int i = 0; i < kLooks; ++i) {
+  for (int i = 0; i < kRequests; ++i) {
     cluster_.Send(asked, {.method = "GET", .path = i % 2 == 0 ? "/cluster" : "/tasks"},
                   [&](StatusOr<http::Response> answer) {
                     answers.push_back(answer.ok() ? answer->body : "");
@@ -118,7 +118,7 @@ TEST_F(ClusterViewTest, ManyWhoLookShareTheAnswers) {
   const auto metrics = cluster_.Call(asked, {.method = "GET", .path = "/metrics"});
   EXPECT_NE(metrics->body.find("\nquadraft_rpc_calls_pending 1\n"), std::string::npos)
       << "the question to the dead node";
-  ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return answers.size() == kLooks; },
+  ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return answers.size() == kRequests; },
                                             ClusterView::kAskTimeout));
   const Duration begun = cluster_.world().now();
   Get(asked, "/cluster");

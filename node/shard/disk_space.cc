@@ -10,7 +10,7 @@
 namespace quadraft::node {
 namespace {
 
-constexpr Duration kLookInterval = seconds(1);
+constexpr Duration kPollInterval = seconds(1);
 constexpr Duration kReserveInterval = milliseconds(20);  // Between parts of the reserve.
 constexpr Duration kLowFor = seconds(5);                 // What a member said holds so long.
 // The others hold the same data, and may be full in a moment, too; updates that are under way do not like a new leader.
@@ -77,18 +77,18 @@ void DiskGuard::LookIn(Duration delay) {
 
 void DiskGuard::Look() {
   const StatusOr<DiskSpace> found = SpaceOn(env_.disk());
-  if (!found.ok()) return LookIn(kLookInterval);  // The next write tells what is wrong.
+  if (!found.ok()) return LookIn(kPollInterval);  // The next write tells what is wrong.
   space_ = *found;
   const DiskRoom before = std::exchange(room_, RoomOf(space_));
   if (room_ != before) NoteChange(before);
   if (before == DiskRoom::kAmple) low_from_ = env_.clock().Now();
   const bool grows = KeepReserve();
-  if (room_ == DiskRoom::kAmple) return LookIn(grows ? kReserveInterval : kLookInterval);
+  if (room_ == DiskRoom::kAmple) return LookIn(grows ? kReserveInterval : kPollInterval);
   SIM_SOMETIMES(true, "disk-low");
   TellOthers();
   FreeLog(env_.clock().Now());
   HandOver();
-  LookIn(kLookInterval);
+  LookIn(kPollInterval);
 }
 
 bool DiskGuard::KeepReserve() {
@@ -115,7 +115,7 @@ void DiskGuard::TellOthers() {
   const raft::NodeSet members = replicas_.raft(group_).configuration().Members();
   for (const NodeId node : members.nodes()) {
     if (node != self_)
-      rpc_.Call(node, RpcMethod::kDiskLow, {}, kLookInterval, [](const StatusOr<std::string>&) {});
+      rpc_.Call(node, RpcMethod::kDiskLow, {}, kPollInterval, [](const StatusOr<std::string>&) {});
   }
 }
 
@@ -145,7 +145,7 @@ void DiskGuard::HandOver(GroupId group, MonotonicTime now) {
   for (const replica::PeerStatus& peer : status.peers) {
     const bool fits = status.configuration.IsVoter(peer.node) &&
                       !status.configuration.IsWitness(peer.node) && !IsLow(peer.node, now) &&
-                      peer.silent_for < kLookInterval;
+                      peer.silent_for < kPollInterval;
     if (fits && (best == nullptr || peer.match > best->match)) best = &peer;
   }
   if (best != nullptr)
