@@ -63,9 +63,8 @@ struct NodeOptions {
   Duration slow_query = seconds(1);
   // How long an update looks for a leader.
   Duration leader_timeout = seconds(10);
-  size_t query_memory_bytes_max = size_t{1}  // The most memory that one query or update may use for
-                                  // intermediate results.
-                                  << 30;
+  // The most memory that one query or update may use for intermediate results.
+  size_t query_memory_bytes_max = size_t{1} << 30;
   // The most memory that all of them together may use for intermediate results.
   size_t queries_memory_bytes_max = size_t{4} << 30;
   // The most disk space that one query, and all queries together, may use for what does not fit in

@@ -21,13 +21,11 @@ struct RuntimeSettings {
   Duration query_timeout = seconds(60);
   // An update gets this long, plus one second for each megabyte of its request.
   Duration update_timeout = seconds(10);
-  size_t query_memory_bytes_max = size_t{1}  // The most memory that one query or update may use for
-                                  // intermediate results.
-                                  << 30;
-  uint64_t query_spill_bytes_max =
-      uint64_t{4}  // The most disk space that one query or update may use for what
-      // does not fit in that memory. Zero disables spilling.
-      << 30;
+  // The most memory that one query or update may use for intermediate results.
+  size_t query_memory_bytes_max = size_t{1} << 30;
+  // The most disk space that one query or update may use for what does not fit in that memory.
+  // Zero disables spilling.
+  uint64_t query_spill_bytes_max = uint64_t{4} << 30;
   // If this is true, queries without a dataset of their own see the merge of all graphs.
   bool union_default_graph = false;
   // If this and `union_default_graph` are true, the WHERE clause of an update sees that merge, too.
@@ -43,9 +41,8 @@ struct RuntimeSettings {
   uint64_t retention = 10'000;
   // Queries that take longer than this are remembered for a while (slow_queries.h).
   Duration slow_query = seconds(1);
-  Duration stop_delay{
-      // For this long, a node that is told to stop reports that it is not ready and keeps serving.
-      0};
+  // For this long, a node that is told to stop reports that it is not ready and keeps serving.
+  Duration stop_delay{0};
 };
 
 // Sets the field of `*rules` for the setting `name`. Returns false if that is not a runtime
