@@ -1,7 +1,9 @@
-// ResourceExhausted by a limit that the same request will meet again, whenever and wherever it is sent. What has no room just now
-// (the memory of all queries, a full disk) is plain ResourceExhausted.
+// ResourceExhausted by a limit that the same request will meet again, whenever and wherever it is
+// sent. What has no room just now (the memory of all queries, a full disk) is plain
+// ResourceExhausted.
 //
-//   return OverOwnLimit("the query would need more than ...; --query-memory-mb raises it");   // HTTP: 422 in place of 429.
+//   // HTTP: 422 in place of 429.
+//   return OverOwnLimit("the query would need more than ...; --query-memory-mb raises it");
 #ifndef QUADRAFT_SPARQL_OWN_LIMIT_H_
 #define QUADRAFT_SPARQL_OWN_LIMIT_H_
 
@@ -12,7 +14,8 @@
 
 namespace quadraft::sparql {
 
-// A payload of a Status: the HTTP status that fits better than that of its code. Nodes hand it on to each other.
+// A payload of a Status: the HTTP status that fits better than that of its code. Nodes hand it on
+// to each other.
 inline constexpr std::string_view kHttpStatusPayload = "quadraft/http-status";
 
 template <typename... Pieces>

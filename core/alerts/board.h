@@ -1,8 +1,10 @@
 // The alerts that are pending, firing or just resolved, and which receivers know of each. It is a
-// pure state machine; node/alerts drives it, delivers from it and keeps it in the cluster's records.
+// pure state machine; node/alerts drives it, delivers from it and keeps it in the cluster's
+// records.
 //
 //   board.Update(rules, findings, now_ms, [](const Alert&) { return false; });
-//   for (const auto& [id, alert] : board.alerts()) if (IsNews(alert, "mail", repeat_ms, now_ms)) ...
+//   for (const auto& [id, alert] : board.alerts())
+//     if (IsNews(alert, "mail", repeat_ms, now_ms)) ...
 //   board.NoteTold(alert_as_it_was_sent, "mail", now_ms);
 //
 // Invariants: 1. a receiver is in `told` from when it has heard that the alert fires until it has

@@ -1,5 +1,5 @@
-// Runs the files that `promtool test rules` runs in //tools/e2e:gen_test, so that nodes and Prometheus
-// are held to the same results.
+// Runs the files that `promtool test rules` runs in //tools/e2e:gen_test, so that nodes and
+// Prometheus are held to the same results.
 #include <gtest/gtest.h>
 
 #include <fstream>

@@ -1,4 +1,5 @@
-// Any bytes, as a rule file, an expression or a template, are refused or evaluated: nothing crashes.
+// Any bytes, as a rule file, an expression or a template, are refused or evaluated: nothing
+// crashes.
 #include <cstdint>
 #include <string_view>
 

@@ -11,7 +11,8 @@ struct StandardRule {
 
 constexpr std::string_view kNode = "{{ $labels.instance }}";
 
-// critical: somebody has to look now. warning: during the day. NODE stands for the node's instance label.
+// critical: somebody has to look now. warning: during the day. NODE stands for the node's instance
+// label.
 constexpr StandardRule kAlerts[] = {
     {"QuadraftNoLeader", "max by (job) (quadraft_raft_has_leader) == 0", "1m", "critical",
      "No node knows a leader: nothing is written, and linearizable queries fail",

@@ -1,7 +1,8 @@
 // The part of Go's template language that rules and receivers use: variables, pipelines of
 // functions, and if, else, end. Everything else is refused when the template is read.
 //
-//   QR_ASSIGN_OR_RETURN(const Template summary, Template::Parse("{{ $labels.instance }}: {{ $value | humanize }}"));
+//   QR_ASSIGN_OR_RETURN(const Template summary,
+//                       Template::Parse("{{ $labels.instance }}: {{ $value | humanize }}"));
 //   const std::string text = summary.Expand({.labels = labels, .value = 1500});   // node-1: 1.5k
 #ifndef QUADRAFT_CORE_ALERTS_TEMPLATE_H_
 #define QUADRAFT_CORE_ALERTS_TEMPLATE_H_

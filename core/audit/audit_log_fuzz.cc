@@ -1,5 +1,6 @@
-// What must hold for any bytes that a user sends, and for any that stand in the files of an audit log: a record of them is one line with
-// its own fields alone, nothing crashes, and the cut of the input changes nothing.
+// What must hold for any bytes that a user sends, and for any that stand in the files of an audit
+// log: a record of them is one line with its own fields alone, nothing crashes, and the cut of the
+// input changes nothing.
 #include <algorithm>
 #include <cstdint>
 #include <nlohmann/json.hpp>

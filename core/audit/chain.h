@@ -2,12 +2,14 @@
 //
 //   {"n":17,"event":"request",...,"prev":"9f2c...","hash":"04ab..."}
 //
-// `hash` is the SHA-256 of the line up to the comma before it, and `prev` the hash of the record before: of the first record of a
-// file, that of the last one of the file before. `n` counts from 1 and goes on over files and restarts.
+// `hash` is the SHA-256 of the line up to the comma before it, and `prev` the hash of the record
+// before: of the first record of a file, that of the last one of the file before. `n` counts from 1
+// and goes on over files and restarts.
 //
-// Somebody who can write the files can also compute hashes. So each minute the log gets a head: a record that is signed with a key of
-// the cluster (Ed25519, RFC 8032), and that the cluster keeps as well. What stands before a head can neither be rewritten nor cut off
-// unnoticed. A head is written once all records before it are durable.
+// Somebody who can write the files can also compute hashes. So each minute the log gets a head: a
+// record that is signed with a key of the cluster (Ed25519, RFC 8032), and that the cluster keeps
+// as well. What stands before a head can neither be rewritten nor cut off unnoticed. A head is
+// written once all records before it are durable.
 //
 //   ChainEnd end;                                        // Or where the log ended (FindTail).
 //   std::string line = NextLine(&end, Members(record).text());
@@ -92,8 +94,8 @@ struct Head {
 // They lie in this folder of the node's data, one for each day that has records.
 inline constexpr std::string_view kFolder = "audit";
 
-// "000000000017.2026-12-22.jsonl": the number of its first record, so that names are in the order of the chain whatever the clock
-// did, and the day.
+// "000000000017.2026-12-22.jsonl": the number of its first record, so that names are in the order
+// of the chain whatever the clock did, and the day.
 struct FileName {
   uint64_t first = 0;
   std::string day;
@@ -107,8 +109,8 @@ struct Tail {
   ChainEnd end;
   size_t bytes = 0;  // Up to here it is whole.
 };
-// `bytes` is the end of a file; with `whole` set it is all of the file. Damage behind the newest head counts as torn, damage before it
-// does not. Nothing: there is no whole record.
+// `bytes` is the end of a file; with `whole` set it is all of the file. Damage behind the newest
+// head counts as torn, damage before it does not. Nothing: there is no whole record.
 std::optional<Tail> FindTail(std::string_view bytes, bool whole);
 
 }  // namespace quadraft::audit

@@ -1,12 +1,18 @@
 // One record of the audit log: who asked for what, and what came of it.
 //
-//   audit::Record record{.time = env.clock().WallNow(), .node = self, .method = "POST", .path = "/sparql", .status = 200};
+//   audit::Record record{.time = env.clock().WallNow(),
+//                        .node = self,
+//                        .method = "POST",
+//                        .path = "/sparql",
+//                        .status = 200};
 //   record.SetText(request.body, /*keep_bytes=*/0);
 //   log.Write(record);                          // node/audit/audit_log.h
 //
-// A record becomes one line with one JSON object (RFC 8259); chain.h adds its number and hashes. Texts that users send cannot end a line,
-// begin a field or pass for something else in a terminal: quotes, control characters, invisible characters and those that change the
-// direction of writing are escaped, and bytes that are not UTF-8 are replaced. Every field has a bound, and so has the line.
+// A record becomes one line with one JSON object (RFC 8259); chain.h adds its number and hashes.
+// Texts that users send cannot end a line, begin a field or pass for something else in a terminal:
+// quotes, control characters, invisible characters and those that change the direction of writing
+// are escaped, and bytes that are not UTF-8 are replaced. Every field has a bound, and so has the
+// line.
 #ifndef QUADRAFT_CORE_AUDIT_RECORD_H_
 #define QUADRAFT_CORE_AUDIT_RECORD_H_
 

@@ -82,7 +82,8 @@ TEST(AuditRecordTest, TextIsKeptAsFarAsTheOperatorWants) {
   EXPECT_EQ(record.fingerprint, Sha256("ASK {}"));
 }
 
-// Each of these tries to end the line, to begin another field, or to look like something else in a terminal.
+// Each of these tries to end the line, to begin another field, or to look like something else in a
+// terminal.
 TEST(AuditRecordTest, ContentCannotForge) {
   const std::string bad[] = {
       "x\",\"status\":200,\"user\":\"root",

@@ -34,7 +34,8 @@ int SeverityOf(std::string_view event, const json& record) {
   return refused ? kWarning : kInfo;
 }
 
-// RFC 5424, section 6.3.3: these three are escaped. Harmless has taken care of the ends of lines and the like.
+// RFC 5424, section 6.3.3: these three are escaped. Harmless has taken care of the ends of lines
+// and the like.
 std::string Escaped(std::string_view text) {
   std::string out;
   for (const char c : text) {

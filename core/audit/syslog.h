@@ -1,10 +1,12 @@
-// A line of the audit log as a syslog message (RFC 5424), framed for TCP by counting its bytes (RFC 6587, section 3.4.1).
+// A line of the audit log as a syslog message (RFC 5424), framed for TCP by counting its bytes
+// (RFC 6587, section 3.4.1).
 //
 //   stream->Write(audit::SyslogFrame(line, "n1.example.org"));
-//   // 312 <110>1 2026-12-22T10:47:56.123456Z n1.example.org quadraft - request [audit@32473 n="17" user="alice" ...] {"n":17,...}
+//   // 312 <110>1 2026-12-22T10:47:56.123456Z n1.example.org quadraft - request
+//   //     [audit@32473 n="17" user="alice" ...] {"n":17,...}
 //
-// The message is the line as it stands in the file, so that the chain can be verified from what a syslog server has. Structured data
-// repeats what people filter by.
+// The message is the line as it stands in the file, so that the chain can be verified from what a
+// syslog server has. Structured data repeats what people filter by.
 #ifndef QUADRAFT_CORE_AUDIT_SYSLOG_H_
 #define QUADRAFT_CORE_AUDIT_SYSLOG_H_
 
@@ -22,7 +24,8 @@ inline constexpr size_t kSyslogBytesMin = 2048;
 // The message has at most `bytes_max` bytes, which is at least kSyslogBytesMin. In a record that
 // does not fit, the longest texts are cut and end with "...", and the member `line_cut_from_bytes`
 // is added. It is still a JSON object, with the number and the hashes of the whole record.
-// `host`: name or address of this machine; what may not stand in a host name there is left out, and an empty one is not said.
+// `host`: name or address of this machine; what may not stand in a host name there is left out, and
+// an empty one is not said.
 std::string SyslogFrame(std::string_view line, std::string_view host,
                         size_t bytes_max = kSyslogBytesDefault);
 

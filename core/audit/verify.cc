@@ -12,7 +12,8 @@ namespace {
 
 using nlohmann::json;
 
-// Whether a line could have been written by a node, whatever it says. What a crash leaves of a sector that was not written could not.
+// Whether a line could have been written by a node, whatever it says. What a crash leaves of a
+// sector that was not written could not.
 bool IsWritable(std::string_view line) {
   return std::all_of(line.begin(), line.end(),
                      [](char c) { return static_cast<uint8_t>(c) >= 0x20 && c != 0x7F; }) &&

@@ -1,13 +1,16 @@
-// Reads an audit log and finds the first record that is not as it was written (chain.h says what binds them).
+// Reads an audit log and finds the first record that is not as it was written (chain.h says what
+// binds them).
 //
 //   Verifier verifier({.keys = {public_key}, .known = heads_of_the_cluster});
-//   verifier.BeginFile("000000000001.2026-12-22.jsonl");      // All files, in the order of their names.
+//   // All files, in the order of their names.
+//   verifier.BeginFile("000000000001.2026-12-22.jsonl");
 //   verifier.Feed(bytes);                                     // In pieces of any size.
 //   const Verifier::Report report = verifier.Finish();
 //   if (report.bad) std::cerr << report.bad->Text();
 //
-// A chain shows a record that was changed, is missing or stands elsewhere. The newest head that the cluster knows shows a tail that was
-// cut off and a log that was written anew. What stands behind the newest head is not protected yet: that is about a minute's records.
+// A chain shows a record that was changed, is missing or stands elsewhere. The newest head that the
+// cluster knows shows a tail that was cut off and a log that was written anew. What stands behind
+// the newest head is not protected yet: that is about a minute's records.
 #ifndef QUADRAFT_CORE_AUDIT_VERIFY_H_
 #define QUADRAFT_CORE_AUDIT_VERIFY_H_
 
@@ -28,9 +31,11 @@ class Verifier {
     std::vector<std::string> keys;
     // Heads that the cluster or somebody else has kept. Those of other nodes do not count.
     std::vector<Head> known;
-    // How much time there may be between the first and the last record behind the newest head. Zero: any.
+    // How much time there may be between the first and the last record behind the newest head.
+    // Zero: any.
     Duration unsigned_max{0};
-    // Records before this one are not looked at. With 1 it is a finding when the first ones are missing.
+    // Records before this one are not looked at. With 1 it is a finding when the first ones are
+    // missing.
     uint64_t first = 1;
   };
   struct Finding {
@@ -41,7 +46,8 @@ class Verifier {
   };
   struct Report {
     std::optional<Finding> bad;  // The first one; nothing behind it was looked at.
-    // The newest file ends within a record: the node writes it now, or crashed then, and its next start mends that.
+    // The newest file ends within a record: the node writes it now, or crashed then, and its next
+    // start mends that.
     std::optional<Finding> torn;
     uint64_t records = 0;
     uint64_t heads = 0;

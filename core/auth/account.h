@@ -1,6 +1,8 @@
-// Users, groups and tokens as the cluster's records keep them (core/txn/records.h): one JSON object each.
+// Users, groups and tokens as the cluster's records keep them (core/txn/records.h): one JSON object
+// each.
 //
-//   user/alice   {"role":"reader","password":"$argon2id$...","groups":["staff"],"grants":["deny read graph urn:salaries"]}
+//   user/alice   {"role":"reader","password":"$argon2id$...","groups":["staff"],
+//                 "grants":["deny read graph urn:salaries"]}
 //   group/staff  {"role":"writer"}
 //   token/ci     {"role":"writer","hash":"9f86d0...","ends":1798675200}
 //
@@ -28,13 +30,13 @@ struct Account {
   std::vector<Grant> grants;
   std::vector<std::string> groups;  // Of a user.
   std::string password;             // Of a user: as Argon2 encodes it. Empty: none will do.
-  std::string
-      code_secret;  // Of a user: what makes his one-time codes (totp.h), as base32. Empty: none are asked for.
-  int64_t code_step =
-      0;              // Of the last code that he used: neither it nor an earlier one is good again.
-  std::string hash;   // Of a token: its SHA-256, hexadecimal.
-  std::string user;   // Of a token: on whose behalf it is shown; empty: its own.
-  uint64_t ends = 0;  // Of a token: seconds since 1970; zero: never.
+  // Of a user: what makes his one-time codes (totp.h), as base32. Empty: none are asked for.
+  std::string code_secret;
+  // Of the last code that he used: neither it nor an earlier one is good again.
+  int64_t code_step = 0;
+  std::string hash;    // Of a token: its SHA-256, hexadecimal.
+  std::string user;    // Of a token: on whose behalf it is shown; empty: its own.
+  uint64_t ends = 0;   // Of a token: seconds since 1970; zero: never.
   std::string others;  // A JSON object: what later programs have added.
 
   std::string Encode() const;
@@ -42,7 +44,8 @@ struct Account {
   friend bool operator==(const Account&, const Account&) = default;
 };
 
-// InvalidArgument: empty, too long, or with characters that headers, addresses and logs cannot have in a name.
+// InvalidArgument: empty, too long, or with characters that headers, addresses and logs cannot have
+// in a name.
 Status CheckName(std::string_view name);
 // The same for a group. Providers and directories choose these names ("/staff", "Data Readers",
 // "org:team"), so only control characters and spaces at either end are refused.

@@ -1,10 +1,12 @@
 // What somebody may do with the data, graph by graph.
 //
-//   QR_ASSIGN_OR_RETURN(const Grant grant, Grant::Parse("deny read prefix http://example.org/secret/"));
+//   QR_ASSIGN_OR_RETURN(const Grant grant,
+//                       Grant::Parse("deny read prefix http://example.org/secret/"));
 //   const GraphRights rights({everything, grant});
-//   rights.Judge(kRead, "http://example.org/secret/salaries").allowed     // False; .because points to the denial.
+//   rights.Judge(kRead, "http://example.org/secret/salaries").allowed     // False; see .because.
 //
-// A graph's right needs a grant that allows it and none that denies it: deny wins, however narrow the other grant is.
+// A graph's right needs a grant that allows it and none that denies it: deny wins, however narrow
+// the other grant is.
 #ifndef QUADRAFT_CORE_AUTH_GRANTS_H_
 #define QUADRAFT_CORE_AUTH_GRANTS_H_
 
@@ -31,7 +33,8 @@ struct Grant {
   std::string iri;     // Of kGraph, and the beginning of those of kPrefix.
   std::string origin;  // Whose grant it is, for people: "role reader", "user alice", "group staff".
 
-  // "allow read,insert graph IRI", "deny read prefix IRI", "allow read dataset", "allow read default". InvalidArgument says what is expected.
+  // "allow read,insert graph IRI", "deny read prefix IRI", "allow read dataset",
+  // "allow read default". InvalidArgument says what is expected.
   static StatusOr<Grant> Parse(std::string_view text);
   std::string Text() const;  // What Parse reads; without `origin`.
   friend bool operator==(const Grant&, const Grant&) = default;
@@ -51,8 +54,8 @@ class GraphRights {
   explicit GraphRights(std::vector<Grant> grants) : grants_(std::move(grants)) {}
 
   Verdict Judge(Action action, std::string_view graph) const;
-  bool Everywhere(
-      Action action) const;            // In every graph there may ever be: no need to look at each.
+  // In every graph there may ever be: no need to look at each.
+  bool Everywhere(Action action) const;
   bool Anywhere(Action action) const;  // In some graph, maybe.
   // Returns whether every graph that may be inserted into or deleted from may also be read.
   bool ReadsWhereverItWrites() const;

@@ -31,8 +31,8 @@ enum class KeyType : uint8_t { kRsa, kP256, kP384, kEd25519, kP521 };
 
 struct VerificationKey {
   std::string id;  // `kid`; empty: it has none.
-  std::string
-      algorithm;  // `alg`, the only one that the key may be used with; empty: any that fits.
+  // `alg`, the only one that the key may be used with; empty: any that fits.
+  std::string algorithm;
   KeyType type = KeyType::kRsa;
   std::shared_ptr<evp_pkey_st> key;
 };

@@ -61,8 +61,8 @@ struct Claims {
 };
 
 // Verifies signature, issuer, audience and times of `token` (JWS compact form, RFC 7515).
-//   NotFound         `keys` lacks the key that the token names. Anybody can send such a token, so the
-//                    caller bounds how often it fetches the keys for this reason.
+//   NotFound         `keys` lacks the key that the token names. Anybody can send such a token, so
+//                    the caller bounds how often it fetches the keys for this reason.
 //   InvalidArgument  the token is refused, whatever the keys. The message says why and what is
 //                    expected. It repeats nothing of the token, so it may be logged and sent.
 StatusOr<Claims> Verify(std::string_view token, const KeySet& keys, const Expected& expected,

@@ -1,6 +1,6 @@
-// What must hold for any bytes. As a token they are refused, except for the very token that the key's
-// owner makes of the same header and payload. As the claims of a good token they never crash, and
-// what is accepted has a name and a time to come.
+// What must hold for any bytes. As a token they are refused, except for the very token that the
+// key's owner makes of the same header and payload. As the claims of a good token they never crash,
+// and what is accepted has a name and a time to come.
 #include <algorithm>
 #include <cstdint>
 #include <string>

@@ -1,4 +1,5 @@
-// What the queries of one login may take of a node, by its roles. Admins set it, and the cluster's records keep it:
+// What the queries of one login may take of a node, by its roles. Admins set it, and the cluster's
+// records keep it:
 //
 //   role/reader   {"queries":4,"rows":100000,"memory_mb":256,"seconds":30}
 #ifndef QUADRAFT_CORE_AUTH_LIMITS_H_

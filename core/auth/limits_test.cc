@@ -8,8 +8,8 @@ namespace {
 TEST(LimitsTest, TwoRolesAllowWhatEitherAllows) {
   Limits reader{.queries = 4, .rows = 100, .seconds = 30};
   reader.Widen({.queries = 2, .rows = 500, .memory_mb = 64});
-  EXPECT_EQ(reader,
-            (Limits{.queries = 4, .rows = 500}));  // The others are not limited by one of the two.
+  // The others are not limited by one of the two.
+  EXPECT_EQ(reader, (Limits{.queries = 4, .rows = 500}));
 }
 
 TEST(LimitsTest, ABoundedTokenMayTakeWhatBothAllow) {

@@ -1,5 +1,5 @@
-// Who sends a request, and how that was proven. A request carries its principal from the connection to
-// the last operator, on other nodes as well (core/proto/rpc.proto).
+// Who sends a request, and how that was proven. A request carries its principal from the connection
+// to the last operator, on other nodes as well (core/proto/rpc.proto).
 //
 //   if (request.by == nullptr) ...        // Nobody has to log in here: everything is allowed.
 #ifndef QUADRAFT_CORE_AUTH_PRINCIPAL_H_
@@ -16,12 +16,12 @@ inline constexpr std::string_view kExternalCertificate = "external";
 
 struct Principal {
   std::string name;  // "alice". Empty: whoever it is has shown nothing.
-  std::vector<std::string>
-      groups;  // As the directory or the issuer of a login says, besides the user's own.
-  std::string
-      proof;  // "password", "token", "certificate", "jwt", "ldap", "kerberos"; "" with no name.
-  std::string
-      limit;  // Name of a role that bounds what this login may do (tokens have one); empty: none.
+  // As the directory or the issuer of a login says, besides the user's own.
+  std::vector<std::string> groups;
+  // "password", "token", "certificate", "jwt", "ldap", "kerberos"; "" with no name.
+  std::string proof;
+  // Name of a role that bounds what this login may do (tokens have one); empty: none.
+  std::string limit;
   std::string login;  // Which of several logins of that name: a token's id. For the audit log.
 
   friend bool operator==(const Principal&, const Principal&) = default;

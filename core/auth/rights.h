@@ -1,6 +1,8 @@
-// All that somebody may do: the rights of his role, those of his groups' roles, and what is granted to him and to them.
+// All that somebody may do: the rights of his role, those of his groups' roles, and what is granted
+// to him and to them.
 //
-//   const Rights rights = RightsOf(principal, [&](std::string_view record) -> const Account* { ... });
+//   const Rights rights =
+//       RightsOf(principal, [&](std::string_view record) -> const Account* { ... });
 //   rights.May(kOperate)
 #ifndef QUADRAFT_CORE_AUTH_RIGHTS_H_
 #define QUADRAFT_CORE_AUTH_RIGHTS_H_
@@ -33,7 +35,8 @@ struct Rights {
 bool ClaimsLocalAccount(const Principal& principal, const Account* user);
 
 // A principal that claims a local account has no rights at all.
-// `find`: the account of a record ("user/alice"), or null. `limits_of`: what admins have set for a role; null: nothing for any.
+// `find`: the account of a record ("user/alice"), or null. `limits_of`: what admins have set for a
+// role; null: nothing for any.
 Rights RightsOf(const Principal& principal,
                 const std::function<const Account*(std::string_view record)>& find,
                 const std::function<Limits(std::string_view role)>& limits_of = nullptr);

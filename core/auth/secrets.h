@@ -1,6 +1,8 @@
-// What is kept of passwords and tokens, and how one that is shown is compared with it. The secrets themselves are kept nowhere.
+// What is kept of passwords and tokens, and how one that is shown is compared with it. The secrets
+// themselves are kept nowhere.
 //
-//   const std::string kept = HashPassword("open sesame", sixteen_random_bytes);     // "$argon2id$v=19$m=19456,t=2,p=1$..."
+//   const std::string kept = HashPassword("open sesame", sixteen_random_bytes);
+//   // -> "$argon2id$v=19$m=19456,t=2,p=1$..."
 //   PasswordFits("open sesame", kept)
 #ifndef QUADRAFT_CORE_AUTH_SECRETS_H_
 #define QUADRAFT_CORE_AUTH_SECRETS_H_
@@ -20,15 +22,15 @@ bool PasswordFits(std::string_view password, const std::string& kept);
 
 std::string Sha256Hex(std::string_view bytes);
 std::string HmacSha256(std::string_view key, std::string_view bytes);  // 32 bytes.
-bool SameSecret(std::string_view a,
-                std::string_view b);  // Takes as long whether they begin alike or not.
+// Takes as long whether they begin alike or not.
+bool SameSecret(std::string_view a, std::string_view b);
 
 // "qr_NAME_SECRET". The name finds what is kept of it.
 inline constexpr std::string_view kTokenPrefix = "qr_";
 inline constexpr size_t kTokenSecretBytes = 32;
 std::string MakeToken(std::string_view name, std::string_view random_bytes);
-std::optional<std::string_view> NameOfToken(
-    std::string_view token);  // nullopt: it is none of ours.
+// nullopt: it is none of ours.
+std::optional<std::string_view> NameOfToken(std::string_view token);
 
 }  // namespace quadraft::auth
 

@@ -54,7 +54,8 @@ std::optional<int64_t> MatchTotp(std::string_view secret, std::string_view code,
   if (secret.empty() || code.size() != kTotpDigits) return std::nullopt;
   const int64_t present = TotpStepAt(now);
   std::optional<int64_t> match;
-  // All steps are looked at, and the latest counts: a code that two of them share is good only once.
+  // All steps are looked at, and the latest counts: a code that two of them share is good only
+  // once.
   for (int64_t step = present - kTotpLeewaySteps; step <= present + kTotpLeewaySteps; ++step) {
     if (CRYPTO_memcmp(TotpCode(secret, step).data(), code.data(), kTotpDigits) == 0) match = step;
   }

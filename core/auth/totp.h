@@ -1,10 +1,12 @@
 // One-time codes from an app on the user's phone, as the second thing that a login asks for:
 // TOTP (RFC 6238) with SHA-1, six digits and thirty seconds, which every such app knows.
 //
-//   const std::string uri = TotpUri("QuadRaft", "alice", secret);   // The app scans it as a QR code.
+//   // The app scans it as a QR code.
+//   const std::string uri = TotpUri("QuadRaft", "alice", secret);
 //   const auto step = MatchTotp(secret, "287082", env.clock().WallNow());
-//   if (!step || *step <= last_step) refuse;                        // A code is good for one login,
-//   last_step = *step;                                              // so the caller keeps its step.
+//   // A code is good for one login, so the caller keeps its step.
+//   if (!step || *step <= last_step) refuse;
+//   last_step = *step;
 //
 // `secret` is 20 random bytes that the caller draws and keeps. The app shows and reads it as base32
 // (encoding.h). Codes are easily guessed by trying, so the caller has to bound how often it asks.
@@ -30,8 +32,9 @@ int64_t TotpStepAt(WallTime time);
 // The code of one step: "287082".
 std::string TotpCode(std::string_view secret, int64_t step);
 
-// The step that `code` belongs to, among the present one and its neighbours; nullopt when it belongs
-// to none. An empty secret has no codes. How long it takes does not depend on the code's digits.
+// The step that `code` belongs to, among the present one and its neighbours; nullopt when it
+// belongs to none. An empty secret has no codes. How long it takes does not depend on the code's
+// digits.
 std::optional<int64_t> MatchTotp(std::string_view secret, std::string_view code, WallTime now);
 
 // "otpauth://totp/QuadRaft:alice?secret=...". The app shows both names, and `issuer` has no colon.

@@ -1,4 +1,5 @@
-// How many characters have to be changed, added or left out to make one text of the other (Levenshtein's distance): for "did you mean".
+// How many characters have to be changed, added or left out to make one text of the other
+// (Levenshtein's distance): for "did you mean".
 #ifndef QUADRAFT_CORE_BASE_EDIT_DISTANCE_H_
 #define QUADRAFT_CORE_BASE_EDIT_DISTANCE_H_
 

@@ -38,7 +38,7 @@ using ShardId = StrongId<struct ShardIdTag>;      // One contiguous range of buc
 using LogIndex = StrongId<struct LogIndexTag>;    // Position in a Raft log; the first entry is 1.
 using RaftTerm = StrongId<struct RaftTermTag>;    // Election term; not an RDF term.
 using Timestamp = StrongId<struct TimestampTag>;  // Commit timestamp; a read at T sees all commits <= T.
-using TermId = StrongId<struct TermIdTag>;        // Node-local id of an RDF term (store/dictionary/term_id.h).
+using TermId = StrongId<struct TermIdTag>;        // Node-local id of an RDF term (store/read/term_id.h).
 
 }  // namespace quadraft
 

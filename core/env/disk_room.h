@@ -1,4 +1,5 @@
-// How full a disk is, and what may then still be written to it. One rule for all parts of a node (docs/adr/0016).
+// How full a disk is, and what may then still be written to it. One rule for all parts of a node
+// (docs/adr/0016).
 //
 //   if (RoomOn(env.disk()) != DiskRoom::kAmple) return;   // Merging can wait.
 #ifndef QUADRAFT_CORE_ENV_DISK_ROOM_H_
@@ -19,15 +20,16 @@ struct DiskSpace {
   uint64_t reserve_bytes = 0;  // Held by KeepReserve.
 };
 
-// A Disk that says how much space there is: all that hold a node's data do. A call that finds no space takes it from the reserve, a
-// part at a time, and goes on. ResourceExhausted comes only once that is used up; log and store then wait (store/log/patient_disk.h).
+// A Disk that says how much space there is: all that hold a node's data do. A call that finds no
+// space takes it from the reserve, a part at a time, and goes on. ResourceExhausted comes only once
+// that is used up; log and store then wait (store/log/patient_disk.h).
 class SizedDisk : public Disk {
  public:
   // One system call; Offload workers may ask, too.
   virtual StatusOr<DiskSpace> Space() = 0;
-  // Holds space back for when the disk is full, as blocks that no other process can take; it outlives the process. One call
-  // takes a bounded part of what is missing to `bytes`, and gives back all that is held beyond. ResourceExhausted: the disk
-  // has no space for that part.
+  // Holds space back for when the disk is full, as blocks that no other process can take; it
+  // outlives the process. One call takes a bounded part of what is missing to `bytes`, and gives
+  // back all that is held beyond. ResourceExhausted: the disk has no space for that part.
   virtual Status KeepReserve(uint64_t bytes) = 0;
 };
 
@@ -40,7 +42,8 @@ inline StatusOr<DiskSpace> SpaceOn(Disk& disk) {
 
 inline constexpr uint64_t kReservePart = 16;              // The reserve is this part of the disk,
 inline constexpr uint64_t kReserveBytesMax = 256u << 20;  // and no more.
-// LevelDB's compactions write up to some 15 MB on the smallest disk, too: a reserve has room for one. But no more than this part.
+// LevelDB's compactions write up to some 15 MB on the smallest disk, too: a reserve has room for
+// one. But no more than this part.
 inline constexpr uint64_t kReserveBytesMin = 24u << 20;
 inline constexpr uint64_t kReservePartMax = 5;
 
@@ -51,10 +54,12 @@ inline uint64_t ReserveFor(uint64_t total_bytes) {
 
 enum class DiskRoom : uint8_t {
   kAmple,
-  // Less than two reserves are left, the held one counted. Nothing begins that adds data: clients' inserts are refused, merges
-  // wait. Deleting, what frees space, and what was accepted before go on.
+  // Less than two reserves are left, the held one counted. Nothing begins that adds data: clients'
+  // inserts are refused, merges wait. Deleting, what frees space, and what was accepted before go
+  // on.
   kLow,
-  // Less than half a reserve is left. That is for compactions that free space, for deletions and for votes.
+  // Less than half a reserve is left. That is for compactions that free space, for deletions and
+  // for votes.
   kNone,
 };
 
@@ -65,7 +70,8 @@ inline DiskRoom RoomOf(const DiskSpace& space) {
   return left >= reserve / 2 ? DiskRoom::kLow : DiskRoom::kNone;
 }
 
-// Something of that size may be written beside what is there, to take its place later: a reserve is left even then.
+// Something of that size may be written beside what is there, to take its place later: a reserve is
+// left even then.
 inline bool HasRoomFor(const DiskSpace& space, uint64_t bytes) {
   return space.free_bytes + space.reserve_bytes >= ReserveFor(space.total_bytes) + bytes;
 }
@@ -78,7 +84,8 @@ inline DiskRoom RoomOn(Disk& disk) {
 
 inline constexpr uint64_t kLastPart = 8;  // Of the reserve: less than that is for votes alone.
 
-// Whether a follower takes entries from its leader; as of a moment ago, since they may come by the thousands a second.
+// Whether a follower takes entries from its leader; as of a moment ago, since they may come by the
+// thousands a second.
 class RoomForEntries {
  public:
   bool On(Disk& disk, MonotonicTime now) {

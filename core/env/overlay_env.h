@@ -1,5 +1,5 @@
-// An Env whose disk may be written to without a trace: reads see what is there, writes stay in memory. To look at a node's folder with the
-// code that would start the node, and change nothing.
+// An Env whose disk may be written to without a trace: reads see what is there, writes stay in
+// memory. To look at a node's folder with the code that would start the node, and change nothing.
 //
 //   OverlayEnv looking(env);
 //   auto storage = node::Storage::Open(looking, ...);

@@ -1,12 +1,14 @@
-// What a cluster with several shards knows about itself: where each quad lives, and which timestamps may be given out. A small Raft group
-// of its own replicates it (meta_state.h); a cluster with one shard has none of this.
+// What a cluster with several shards knows about itself: where each quad lives, and which
+// timestamps may be given out. A small Raft group of its own replicates it (meta_state.h); a
+// cluster with one shard has none of this.
 //
 //   MetaData data;
 //   data.Apply(EncodeFound(7));            // Seven shards of equal width.
 //   data.ShardOf(bucket).group             // The Raft group that decides on those quads.
 //
-// A shard is a range of buckets (core/shard/bucket.h), into which subjects are hashed. Its epoch rises whenever its range or its group
-// changes, so that requests which rest on an older map are noticed.
+// A shard is a range of buckets (core/shard/bucket.h), into which subjects are hashed. Its epoch
+// rises whenever its range or its group changes, so that requests which rest on an older map are
+// noticed.
 #ifndef QUADRAFT_CORE_META_META_DATA_H_
 #define QUADRAFT_CORE_META_META_DATA_H_
 
@@ -32,14 +34,17 @@ struct ShardRow {
 };
 
 // Commands, as entries of the group's log.
-std::string EncodeFound(
-    uint32_t shards);  // Once, by whoever leads first; a second one changes nothing.
-// Timestamps that a leader may give out: the next `count` above all that were ever reserved. The result is the highest of them.
+
+// Once, by whoever leads first; a second one changes nothing.
+std::string EncodeFound(uint32_t shards);
+// Timestamps that a leader may give out: the next `count` above all that were ever reserved. The
+// result is the highest of them.
 std::string EncodeReserve(uint64_t count);
 
 class MetaData {
  public:
-  // The group of the first shard, which is the only one of a cluster without a map, and the group that keeps the map.
+  // The group of the first shard, which is the only one of a cluster without a map, and the group
+  // that keeps the map.
   static constexpr GroupId kFirstGroup{1}, kMetaGroup{2};
 
   // What the command's proposer is told. InvalidArgument: no command of this program.

@@ -1,10 +1,12 @@
-// The state machine of the group that keeps a cluster's map (meta_data.h): small enough to be written whole, to one file.
+// The state machine of the group that keeps a cluster's map (meta_data.h): small enough to be
+// written whole, to one file.
 //
 //   QR_ASSIGN_OR_RETURN(auto state, MetaState::Open(env.disk(), "log", "log/meta"));
 //   replicas.AddGroup(MetaData::kMetaGroup, voters, state.get());
 //
-// The file: CRC-32C (4 bytes) of what follows; "QRMETA"; the mark (core/replica/witness_state.h) and the data, each with its length before
-// it. It is replaced whole, durably, before the log behind it goes; what was applied after that is applied again after a restart.
+// The file: CRC-32C (4 bytes) of what follows; "QRMETA"; the mark (core/replica/witness_state.h)
+// and the data, each with its length before it. It is replaced whole, durably, before the log
+// behind it goes; what was applied after that is applied again after a restart.
 #ifndef QUADRAFT_CORE_META_META_STATE_H_
 #define QUADRAFT_CORE_META_META_STATE_H_
 
@@ -20,7 +22,8 @@ namespace quadraft::meta {
 
 class MetaState : public replica::StateMachine {
  public:
-  // Begins a file when there is none. `directory`: that `path` lies in; it exists. DataLoss: the file is damaged, by two readings of it.
+  // Begins a file when there is none. `directory`: that `path` lies in; it exists. DataLoss: the
+  // file is damaged, by two readings of it.
   static StatusOr<std::unique_ptr<MetaState>> Open(Disk& disk, std::string directory,
                                                    std::string path);
 

@@ -30,7 +30,8 @@ using Vector = std::vector<Sample>;
 // The letters stand in the signatures of functions.
 enum class Type : char { kScalar = 's', kVector = 'v', kRange = 'r', kText = 't' };
 
-// The labels that count: by (...) and on (...), or all but those of without (...) and ignoring (...).
+// The labels that count: by (...) and on (...), or all but those of without (...) and ignoring
+// (...).
 struct Grouping {
   bool all_but = false;
   std::vector<std::string> names;

@@ -12,7 +12,8 @@ namespace {
 
 using std::string_literals::operator""s;
 
-// These build documents of version 2. tools/e2e/clients_test.sh sends what RDF4J's own writer makes.
+// These build documents of version 2. tools/e2e/clients_test.sh sends what RDF4J's own writer
+// makes.
 std::string BinaryText(std::string_view text) {
   std::string bytes;
   PutLengthPrefixed(&bytes, text);

@@ -1,5 +1,5 @@
-// Prefixes that everybody means the same by (prefix.cc, Wikidata's own): for hints in messages, and
-// for texts that we write.
+// Prefixes that everybody means the same by (https://prefix.cc, Wikidata's own): for hints in
+// messages, and for texts that we write.
 #ifndef QUADRAFT_CORE_RDF_KNOWN_PREFIXES_H_
 #define QUADRAFT_CORE_RDF_KNOWN_PREFIXES_H_
 

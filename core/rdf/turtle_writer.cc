@@ -116,8 +116,8 @@ Status TurtleWriter::Write(const Quad& quad) {
   } else {
     const std::string predicate = quad.predicate.value == kRdfType ? "a" : TextOf(quad.predicate);
     const std::string subject = same_subject ? std::string() : TextOf(quad.subject);
-    const bool declares =
-        !holding_ && declarations_.size() > declared_before;  // Between statements only.
+    // Between statements only.
+    const bool declares = !holding_ && declarations_.size() > declared_before;
     if (same_subject && !declares) {
       StrAppend(&held_, " ;\n    ", predicate, " ", object);
     } else {

@@ -18,8 +18,9 @@ void ReplicaHost::WatchLog() {
   });
 }
 
-// A group with few entries never compacts on its own account, and would keep the part of the log that they are in, and all behind it, for
-// ever. All such groups store first, so that the first one to be made durable syncs for the others.
+// A group with few entries never compacts on its own account, and would keep the part of the log
+// that they are in, and all behind it, for ever. All such groups store first, so that the first one
+// to be made durable syncs for the others.
 void ReplicaHost::ReleaseLog() {
   if (stopped_ || !shared_.fault.ok()) return;
   const LogPins pins = shared_.log.Pins();

@@ -10,8 +10,8 @@ namespace quadraft {
 namespace {
 
 constexpr uint64_t kNoRealBound = 1'000'000'000;  // Nobody wants more, so people are not told.
-constexpr size_t kNearMax =
-    3;  // Letters by which a wrong name may differ from the one that is proposed.
+// Letters by which a wrong name may differ from the one that is proposed.
+constexpr size_t kNearMax = 3;
 
 std::optional<uint64_t> ParseNumber(std::string_view text) {
   uint64_t number = 0;

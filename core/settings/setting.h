@@ -1,5 +1,6 @@
-// The settings of a node, in one table. The flags of `quadraft start`, the QUADRAFT_... variables, the keys of the
-// settings file, /settings, `quadraft config` and docs/settings.md are all made from it.
+// The settings of a node, in one table. The flags of `quadraft start`, the QUADRAFT_... variables,
+// the keys of the settings file, /settings, `quadraft config` and docs/settings.md are all made
+// from it.
 //
 //   const Setting* setting = FindSetting("query-timeout");
 //   QR_RETURN_IF_ERROR(CheckSetting(*setting, {"30"}));
@@ -48,7 +49,8 @@ std::string_view NearestSetting(std::string_view name);
 Status CheckSetting(const Setting& setting, const SettingValue& value);
 SettingValue StandardValue(const Setting& setting);
 
-// "QUADRAFT_QUERY_TIMEOUT". The client commands read QUADRAFT_TLS_..., so the node's are QUADRAFT_NODE_TLS_...
+// "QUADRAFT_QUERY_TIMEOUT". The client commands read QUADRAFT_TLS_..., so the node's are
+// QUADRAFT_NODE_TLS_...
 std::string EnvironmentName(const Setting& setting);
 
 // "number of s, 1 to 86400", "one of text, json", "switch", for people.
@@ -56,7 +58,8 @@ std::string DescribeType(const Setting& setting);
 // As it stands in a settings file: 30, true, "text", ["a", "b"].
 std::string FormatSetting(const Setting& setting, const SettingValue& value);
 
-// What a node goes by, and where each value comes from: "default", "--http", "QUADRAFT_HTTP", "node.toml:3".
+// What a node goes by, and where each value comes from: "default", "--http", "QUADRAFT_HTTP",
+// "node.toml:3".
 struct SettingInForce {
   SettingValue value;
   std::string origin;

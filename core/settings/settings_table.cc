@@ -1,5 +1,6 @@
-// Every setting of a node. A new one needs a row here and a field in tools/cli/server/start_options.cc; docs/settings.md shows the table, and a
-// test prints what it should have.
+// Every setting of a node. A new one needs a row here and a field in
+// tools/cli/server/start_options.cc; docs/settings.md shows the table, and a test prints what it
+// should have.
 #include "core/settings/setting.h"
 
 namespace quadraft {

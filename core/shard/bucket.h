@@ -1,9 +1,11 @@
-// Ranges of buckets: the name of a part of the data that outlives splits, merges and moves of shards.
+// Ranges of buckets: the name of a part of the data that outlives splits, merges and moves of
+// shards.
 //
 //   BucketRange lower{0, kBucketCount / 2};
 //   lower.Contains(17);
 //
-// A group's number changes when its shard is split or merged; a range that stands in a log stays true, and routing finds who owns it now.
+// A group's number changes when its shard is split or merged; a range that stands in a log stays
+// true, and routing finds who owns it now.
 #ifndef QUADRAFT_CORE_SHARD_BUCKET_H_
 #define QUADRAFT_CORE_SHARD_BUCKET_H_
 

@@ -30,7 +30,8 @@ std::vector<std::shared_ptr<const Prepare>> WithHead(std::vector<Prepare> parts,
 TransactionPlan TransactionPlan::Make(TransactionId id, CommitMode mode, BucketRange anchor,
                                       std::vector<Prepare> prepares,
                                       std::vector<Prepare> confirms) {
-  // Recovery commits what has all its prepares. It cannot know whether somebody who logged nothing has confirmed.
+  // Recovery commits what has all its prepares. It cannot know whether somebody who logged nothing
+  // has confirmed.
   if (!confirms.empty())
     mode =
         QR_MUTANT("parallel-with-unlogged-reads") ? CommitMode::kParallel : CommitMode::kByDecision;
@@ -68,7 +69,8 @@ void Coordinator::Receive(const ShardAnswer& answer) {
   if (answer.id != head().id) return;
   if (recovery_) return recovery_->Receive(answer);
   if (answer.kind == ShardAnswer::Kind::kConflict) {
-    // It binds nobody: another copy of the prepare may succeed, and recovery commit the transaction.
+    // It binds nobody: another copy of the prepare may succeed, and recovery commit the
+    // transaction.
     if (QR_MUTANT("conflict-is-a-vote")) outcome_ = {TransactionStatus::kAborted, {}};
     return GiveUp();
   }
@@ -77,8 +79,8 @@ void Coordinator::Receive(const ShardAnswer& answer) {
       confirmed_[i] = confirmed_[i] || plan_.confirms[i]->range == answer.from;
   }
   if (answer.kind == ShardAnswer::Kind::kLog) {
-    if (answer.fact.status != TransactionStatus::kPrepared)
-      return GiveUp();  // Somebody recovers it.
+    // Somebody recovers it.
+    if (answer.fact.status != TransactionStatus::kPrepared) return GiveUp();
     for (size_t i = 0; i < prepared_.size(); ++i)
       prepared_[i] = prepared_[i] || plan_.prepares[i]->range == answer.from;
     commit_ = std::max(commit_, answer.fact.timestamp);

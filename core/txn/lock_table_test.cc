@@ -1,4 +1,5 @@
-// The table against the plain search that it replaces: every pair of a random history, by ReadPattern::Matches and GraphClear::Empties.
+// The table against the plain search that it replaces: every pair of a random history, by
+// ReadPattern::Matches and GraphClear::Empties.
 #include "core/txn/lock_table.h"
 
 #include <gtest/gtest.h>

@@ -34,8 +34,8 @@ Participant::Step Participant::Handle(const TransactionTable& state, const Shard
   }
   if (std::optional<ShardAnswer> known = KnownAnswer(state, request)) return {.answer = known};
   const auto under_way = by_id_.find(request.id);
-  if (under_way != by_id_.end() && operations_.at(under_way->second).proposed)
-    return {};  // The log is about to say more.
+  // The log is about to say more.
+  if (under_way != by_id_.end() && operations_.at(under_way->second).proposed) return {};
   switch (request.kind) {
     case ShardRequest::Kind::kPrepare:
       return HandlePrepare(state, request, changed);
@@ -79,7 +79,8 @@ Participant::Step Participant::HandlePrepare(const TransactionTable& state,
 Participant::Step Participant::ProposePrepare(const TransactionTable& state, Ticket ticket,
                                               const ShardRequest& request) {
   if (AwaitsGrant(ticket)) return {};
-  // A transaction that was tried before has an old first grant; only that of this attempt is above what others have seen meanwhile.
+  // A transaction that was tried before has an old first grant; only that of this attempt is above
+  // what others have seen meanwhile.
   const Timestamp grant =
       QR_MUTANT("prepare-at-first-grant") ? request.id.first_grant : request.id.snapshot;
   Operation& operation = operations_.at(ticket);
@@ -114,8 +115,8 @@ Participant::Step Participant::HandleConfirm(const TransactionTable& state,
   if (!prepared.empty() || !proposals.empty()) return {};
   if (changed(prepare.reads, id.snapshot, commit))
     return Answer(request, ShardAnswer::Kind::kConflict);
-  // Not `commit` itself: no grant may be that high yet, and a write above it would be missed by readers that begin later. A write at
-  // exactly `commit` comes after it in the order of this log.
+  // Not `commit` itself: no grant may be that high yet, and a write above it would be missed by
+  // readers that begin later. A write at exactly `commit` comes after it in the order of this log.
   const Timestamp floor = QR_MUTANT("confirm-promises-too-much") ? commit : commit.Previous();
   if (!QR_MUTANT("confirm-promises-nothing")) read_floor_ = std::max(read_floor_, floor);
   Step step = Answer(request, ShardAnswer::Kind::kConfirmed);
@@ -134,7 +135,8 @@ Participant::Step Participant::HandleDecide(const TransactionTable& state,
                                             const ShardRequest& request) {
   if (state.Find(request.id).status == TransactionStatus::kUnknown) {
     GiveUp(request.id);
-    // An abort has been decided by the anchor, and there is nothing to free. A commit of what was never prepared is nobody's to order.
+    // An abort has been decided by the anchor, and there is nothing to free. A commit of what was
+    // never prepared is nobody's to order.
     if (request.commit) return Answer(request, ShardAnswer::Kind::kConflict);
     return Answer(request, ShardAnswer::Kind::kLog, {TransactionStatus::kAborted, {}});
   }
@@ -171,8 +173,9 @@ bool Participant::MustWait(const TransactionTable& state, const Footprint& locks
   return IsLatched(locks) || state.FindConflict(locks).has_value();
 }
 
-// A proposed update of this shard alone has its place in the log before all that come later: nothing of theirs can change what it read or
-// wrote, so only those that read what it writes have to wait.
+// A proposed update of this shard alone has its place in the log before all that come later:
+// nothing of theirs can change what it read or wrote, so only those that read what it writes have
+// to wait.
 bool Participant::IsLatched(const Footprint& locks, const TransactionId* older_than) const {
   const auto counts = [&](Ticket ticket) {
     const std::optional<TransactionId>& id = operations_.at(ticket).id;
@@ -210,7 +213,8 @@ std::optional<Timestamp> Participant::Stamp(const TransactionTable& state, Ticke
 }
 
 Timestamp Participant::Next(const TransactionTable& state, Timestamp grant) const {
-  // Equal to the last one given, not above it: else a busy shard would run ahead of the oracle. The order of the log decides between them.
+  // Equal to the last one given, not above it: else a busy shard would run ahead of the oracle. The
+  // order of the log decides between them.
   Timestamp given = std::max(state.summary().last,
                              QR_MUTANT("timestamp-ignores-proposals") ? Timestamp{} : given_);
   if (QR_MUTANT("timestamp-above-the-last")) given = given.Next();
@@ -232,7 +236,8 @@ std::vector<Participant::Ticket> Participant::Writers(
 }
 
 Participant::LatestRead Participant::BeginLatest(std::shared_ptr<const Footprint> reads) {
-  // Its client may tell others what it saw, and they may write in other shards, at newer grants: what is written here later must be newer, too.
+  // Its client may tell others what it saw, and they may write in other shards, at newer grants:
+  // what is written here later must be newer, too.
   if (!QR_MUTANT("latest-read-keeps-base")) stale_ = read_since_asked_ = true;
   const auto awaited =
       Writers(*reads, [](const Operation& operation) { return !operation.proposed; });

@@ -1,4 +1,5 @@
-// Single rules of a leader that are hard to see in whole runs. Their interplay is the explorer's (core/txn/explorer).
+// Single rules of a leader that are hard to see in whole runs. Their interplay is the explorer's
+// (core/txn/explorer).
 #include "core/txn/participant.h"
 
 #include <gtest/gtest.h>

@@ -68,8 +68,8 @@ void Recovery::Receive(const ShardAnswer& answer) {
   const bool of_anchor = answer.from == head_.anchor;
   if (of_anchor && phase_ <= Phase::kDecide && fact.decided()) return Know(fact);
   if (of_anchor && phase_ == Phase::kAskAnchor) {
-    if (fact.status == TransactionStatus::kUnknown)
-      return Know({TransactionStatus::kAborted, {}});  // It was not to refuse.
+    // It was not to refuse.
+    if (fact.status == TransactionStatus::kUnknown) return Know({TransactionStatus::kAborted, {}});
     if (head_.mode == CommitMode::kByDecision) return Decide(std::nullopt);
     phase_ = Phase::kAskParticipants;
   }

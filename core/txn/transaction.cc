@@ -56,7 +56,8 @@ Status GetPattern(std::string_view* in, ReadPattern* pattern) {
   return OkStatus();
 }
 
-// Of two copies of one update in a session only one may be prepared at a time. No quad has this lock.
+// Of two copies of one update in a session only one may be prepared at a time. No quad has this
+// lock.
 Footprint::Terms LockOf(const SessionCommand& command) {
   return {Fingerprint64("session"), command.session.index.value(), command.session.key,
           command.sequence};

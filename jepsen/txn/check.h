@@ -5,7 +5,7 @@
 // cycle. Two kinds of histories; f is free, the value is a list of micro-operations:
 //   list-append   [[:append 3 2] [:r 3 [1 2]]]   A read shows the order of all writes before it.
 //   rw-register   [[:w :x 1] [:r :y nil]]        Values are unique per key; the order of writes is
-//                 inferred, and where it stays unknown, every order is tried (solve.h).
+//                 inferred, and where it stays unknown, every order is tried (solve_levels.h).
 // A failed transaction did not happen; of one that ended in info, or never, the writes may have.
 //
 //   TxnReport report = CheckListAppend(history, {.consistency = {"serializable"}});

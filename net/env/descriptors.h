@@ -20,8 +20,8 @@ struct DescriptorShares {
   size_t clients_max = std::numeric_limits<size_t>::max();
   // When all numbers below this are taken, a new client takes the place of an idle one.
   int crowded_from = std::numeric_limits<int>::max();
-  int streams_below =
-      std::numeric_limits<int>::max();  // No client has this number or a higher one.
+  // No client has this number or a higher one.
+  int streams_below = std::numeric_limits<int>::max();
 
   static DescriptorShares Of(int limit);
 };

@@ -1,7 +1,9 @@
-// The file that holds space back for when the disk is full. Internal to net/env; core/env/disk_room.h says what it is for.
+// The file that holds space back for when the disk is full. Internal to net/env;
+// core/env/disk_room.h says what it is for.
 //
 //   reserve.Keep(64 << 20);                                      // A part at each call.
-//   const ssize_t n = reserve.Use([&] { return write(...); });   // Called again while it finds no space and there is a reserve.
+//   // Called again while it finds no space and there is a reserve.
+//   const ssize_t n = reserve.Use([&] { return write(...); });
 #ifndef QUADRAFT_NET_ENV_DISK_RESERVE_H_
 #define QUADRAFT_NET_ENV_DISK_RESERVE_H_
 
@@ -16,14 +18,14 @@
 namespace quadraft::net {
 
 inline constexpr char kReserveName[] = "reserve";
-inline constexpr uint64_t kReservePartBytes =
-    8u << 20;  // Taken and given at once: other processes take what is given, too.
+// Taken and given at once: other processes take what is given, too.
+inline constexpr uint64_t kReservePartBytes = 8u << 20;
 
 // Thread-safe: LevelDB's background work writes, too.
 class DiskReserve {
  public:
-  explicit DiskReserve(
-      int root);  // Of the data directory; what an earlier process kept there is still held.
+  // Of the data directory; what an earlier process kept there is still held.
+  explicit DiskReserve(int root);
 
   uint64_t bytes() const;
   Status Keep(uint64_t bytes);  // As SizedDisk::KeepReserve.

@@ -1,7 +1,9 @@
-// Where the lines of a node's log go: standard error, or a file that survives its rotation; for people or as JSON.
+// Where the lines of a node's log go: standard error, or a file that survives its rotation; for
+// people or as JSON.
 //
 //   text: 2026-12-22T10:47:56.123Z info node 1 serves http://127.0.0.1:8001
-//   json: {"time":"2026-12-22T10:47:56.123Z","level":"info","node":1,"message":"node 1 serves http://127.0.0.1:8001"}
+//   json: {"time":"2026-12-22T10:47:56.123Z","level":"info","node":1,
+//          "message":"node 1 serves http://127.0.0.1:8001"}
 //
 // Loop only.
 #ifndef QUADRAFT_NET_ENV_LOG_WRITER_H_
@@ -32,7 +34,8 @@ class LogWriter {
   // InvalidArgument: the file cannot be opened; all stays as it was.
   Status Set(const LogOptions& options);
   bool Wants(LogLevel level) const { return level >= options_.level; }
-  // A file that was moved or removed is begun anew. When it cannot be written, standard error has the line.
+  // A file that was moved or removed is begun anew. When it cannot be written, standard error has
+  // the line.
   void Write(WallTime now, LogLevel level, std::string_view line);
   // The newest lines that fit into kRecentBytesMax, oldest first, always in the form for people.
   std::string Recent() const;

@@ -1,7 +1,8 @@
 // One POST to a server that takes notifications, and whether it is worth another attempt.
 //
 //   const Posted posted = co_await Post(client, url, headers, body, seconds(10));
-//   if (absl::IsUnavailable(posted.status)) co_await Sleep(executor, std::max(pause, posted.retry_after));
+//   if (absl::IsUnavailable(posted.status))
+//     co_await Sleep(executor, std::max(pause, posted.retry_after));
 #ifndef QUADRAFT_NET_HTTP_POST_H_
 #define QUADRAFT_NET_HTTP_POST_H_
 

@@ -4,7 +4,8 @@
 namespace quadraft::http {
 namespace {
 
-// Where the end of the connection is the end of the answer, only an answer that is whole may end so.
+// Where the end of the connection is the end of the answer, only an answer that is whole may end
+// so.
 TEST_P(ServerTest, ToHttp10ABrokenOffAnswerBreaks) {
   hold = true;
   StartServer();
@@ -136,7 +137,8 @@ TEST_P(ServerTest, IdleConnectionsGiveWayToNewOnes) {
 class SimulatedServerTest : public ServerTest {};
 INSTANTIATE_TEST_SUITE_P(Simulated, SimulatedServerTest, testing::Values(World::kSimulated));
 
-// Else its machine throws away what it was told when the connection is reset. By the simulator's clock alone.
+// Else its machine throws away what it was told when the connection is reset. By the simulator's
+// clock alone.
 TEST_P(SimulatedServerTest, AnUploadThatWasRefusedMayGoOnForAWhile) {
   StartServer({.body_bytes_max = 1000, .linger_timeout = seconds(2), .linger_max = seconds(30)});
   std::unique_ptr<Stream> client;

@@ -1,7 +1,7 @@
 // What MIT's GSSAPI gives out and wants back (RFC 2744), as owners. Internal to net/login.
 //
 //   GssName client;
-//   gss_accept_sec_context(&minor, ..., &client.value, ...);     // Released at the end of the scope.
+//   gss_accept_sec_context(&minor, ..., &client.value, ...);  // Released at the end of the scope.
 #ifndef QUADRAFT_NET_LOGIN_GSS_H_
 #define QUADRAFT_NET_LOGIN_GSS_H_
 

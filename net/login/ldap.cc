@@ -150,7 +150,8 @@ StatusOr<auth::Principal> LdapLogin::Ask(LdapConnection* connection, const std::
   if (absl::IsUnauthenticated(bound)) return Wrong();
   QR_RETURN_IF_ERROR(bound);
 
-  // The password is right. The rest finds the one name that this user has, however it was typed, and the groups.
+  // The password is right. The rest finds the one name that this user has, however it was typed,
+  // and the groups.
   QR_RETURN_IF_ERROR(BindService(connection));
   QR_ASSIGN_OR_RETURN(const Entries entries, connection->Search(dn, Scope::kBase, "(objectClass=*)",
                                                                 options_.user_attribute, 1));

@@ -48,8 +48,8 @@ std::chrono::milliseconds Left(Deadline deadline) {
 
 Status TooLate() { return Unavailable("no answer in time"); }
 
-// Whether the server refuses a name and its password. Servers differ in the code that they send for a missing entry, a locked account or an
-// expired password.
+// Whether the server refuses a name and its password. Servers differ in the code that they send for
+// a missing entry, a locked account or an expired password.
 bool IsRefusal(int code) {
   for (const int refusal : {LDAP_INVALID_CREDENTIALS, LDAP_NO_SUCH_OBJECT, LDAP_INVALID_DN_SYNTAX,
                             LDAP_INAPPROPRIATE_AUTH, LDAP_INSUFFICIENT_ACCESS,
@@ -66,7 +66,8 @@ void PrepareLdap() {
   std::call_once(once, [] {
     char nowhere[] = "";
     sasl_set_path(SASL_PATH_TYPE_PLUGIN, nowhere);
-    // libldap starts now, and not on several threads at once: it reads ldap.conf and looks up this machine's name.
+    // libldap starts now, and not on several threads at once: it reads ldap.conf and looks up this
+    // machine's name.
     LDAP* first = nullptr;
     if (ldap_create(&first) == LDAP_SUCCESS) ldap_unbind_ext(first, nullptr, nullptr);
   });
@@ -83,7 +84,8 @@ Status CheckLdapDn(const std::string& dn) {
 }
 
 Status CheckLdapFilter(const std::string& filter) {
-  // libldap parses a filter when it sends it. This one is sent nowhere: the root folder is no socket.
+  // libldap parses a filter when it sends it. This one is sent nowhere: the root folder is no
+  // socket.
   LDAP* ldap = nullptr;
   if (ldap_initialize(&ldap, "ldapi://%2F") != LDAP_SUCCESS) {
     return Internal("libldap does not start");

@@ -1,11 +1,13 @@
-// One connection to a directory server. libldap speaks LDAP (RFC 4511); host names, sockets, TLS and deadlines are ours.
+// One connection to a directory server. libldap speaks LDAP (RFC 4511); host names, sockets, TLS
+// and deadlines are ours.
 //
-//   QR_ASSIGN_OR_RETURN(const auto connection, LdapConnection::Open("ldaps://ldap.example.org", *tls, false, deadline));
+//   QR_ASSIGN_OR_RETURN(const auto connection,
+//                       LdapConnection::Open("ldaps://ldap.example.org", *tls, false, deadline));
 //   QR_RETURN_IF_ERROR(connection->Bind("uid=alice,ou=people,dc=example,dc=org", password));
 //
-// Why not libldap's own connections, of version 2.5: its TLS handshake with a server that stays silent never ends and
-// keeps a core busy; one lock of the process is held while any host name is looked up; and ldap.conf can turn the
-// check of certificates off.
+// Why not libldap's own connections, of version 2.5: its TLS handshake with a server that stays
+// silent never ends and keeps a core busy; one lock of the process is held while any host name is
+// looked up; and ldap.conf can turn the check of certificates off.
 #ifndef QUADRAFT_NET_LOGIN_LDAP_CONNECTION_H_
 #define QUADRAFT_NET_LOGIN_LDAP_CONNECTION_H_
 
@@ -24,8 +26,9 @@ namespace quadraft::net {
 
 using Deadline = std::chrono::steady_clock::time_point;
 
-// Must be called before anything else uses libldap. When that starts it loads every plug-in of Cyrus SASL. Three of Debian's bring OpenSSL into
-// the process, whose calls the linker would bind to BoringSSL's functions of the same names. This has it load none.
+// Must be called before anything else uses libldap. When that starts it loads every plug-in of
+// Cyrus SASL. Three of Debian's bring OpenSSL into the process, whose calls the linker would bind
+// to BoringSSL's functions of the same names. This has it load none.
 void PrepareLdap();
 
 // InvalidArgument: no "ldap://HOST[:PORT]" or "ldaps://HOST[:PORT]".
@@ -43,8 +46,8 @@ class LdapConnection {
   };
   enum class Scope { kBase, kSubtree };
 
-  // ldap:// begins with StartTLS, unless `plain`. All that is done on the connection must end before `deadline`.
-  // Unavailable says why there is no connection.
+  // ldap:// begins with StartTLS, unless `plain`. All that is done on the connection must end
+  // before `deadline`. Unavailable says why there is no connection.
   static StatusOr<std::unique_ptr<LdapConnection>> Open(const std::string& server,
                                                         const TlsContext& tls, bool plain,
                                                         Deadline deadline);
@@ -52,12 +55,13 @@ class LdapConnection {
   LdapConnection(const LdapConnection&) = delete;
   LdapConnection& operator=(const LdapConnection&) = delete;
 
-  // Logs in: later requests are made as `dn`. Unauthenticated: the server refuses the two, or one is empty, which servers would accept as an
-  // anonymous login (RFC 4513, section 5.1). Unavailable: anything else.
+  // Logs in: later requests are made as `dn`. Unauthenticated: the server refuses the two, or one
+  // is empty, which servers would accept as an anonymous login (RFC 4513, section 5.1).
+  // Unavailable: anything else.
   Status Bind(const std::string& dn, const std::string& password);
 
-  // The entries that `filter` matches. ResourceExhausted: there are more than `entries_max`, or than
-  // the server returns. Unavailable: any other failure.
+  // The entries that `filter` matches. ResourceExhausted: there are more than `entries_max`, or
+  // than the server returns. Unavailable: any other failure.
   StatusOr<std::vector<Entry>> Search(const std::string& base, Scope scope,
                                       const std::string& filter, const std::string& attribute,
                                       int entries_max);

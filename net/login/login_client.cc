@@ -1,10 +1,17 @@
 // Logs in as the tests of this folder want it.
-//   login_client cert FOLDER NAME HOST...               # Makes FOLDER/NAME.crt and NAME.key, signed by FOLDER/ca.crt.
-//   login_client ldap USER PASSWORD OPTION=VALUE...     # "alice staff,writers", or the error; options are the members of LdapOptions, and threads= for many at once
-//   login_client ticket SERVICE [bare] >TOKEN           # What a client with a ticket sends; bare: without SPNEGO.
-//   login_client kerberos OPTION=VALUE... <TOKEN        # As ldap does; options are the members of KerberosOptions
-//   login_client garbled OPTION=VALUE... <TOKEN         # Damages a token that was used in each way, which must not help.
-//   login_client mutual SERVICE OPTION=VALUE...         # Both sides; the client wants proof that the server has the service's key.
+//   # Makes FOLDER/NAME.crt and NAME.key, signed by FOLDER/ca.crt.
+//   login_client cert FOLDER NAME HOST...
+//   # Prints "alice staff,writers", or the error. The options are the members of LdapOptions, and
+//   # threads= for many at once
+//   login_client ldap USER PASSWORD OPTION=VALUE...
+//   # What a client with a ticket sends; bare: without SPNEGO.
+//   login_client ticket SERVICE [bare] >TOKEN
+//   # As ldap does; options are the members of KerberosOptions
+//   login_client kerberos OPTION=VALUE... <TOKEN
+//   # Damages a token that was used in each way, which must not help.
+//   login_client garbled OPTION=VALUE... <TOKEN
+//   # Both sides; the client wants proof that the server has the service's key.
+//   login_client mutual SERVICE OPTION=VALUE...
 #include <signal.h>
 
 #include <atomic>

@@ -1,4 +1,5 @@
-// What can be tested without a directory or a KDC; ldap_test.sh and kerberos_test.sh have real ones.
+// What can be tested without a directory or a KDC; ldap_test.sh and kerberos_test.sh have real
+// ones.
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -84,8 +85,8 @@ TEST(Kerberos, UsersOfKnownRealmsHaveShortNames) {
   EXPECT_EQ(NameOfPrincipal("WELLKNOWN/ANONYMOUS@E.ORG", realms), "");
 }
 
-const std::string kTicket =
-    Raw("\x60\x0d\x06\x09\x2a\x86\x48\x86\xf7\x12\x01\x02\x02\x01\x00");  // As far as SPNEGO looks.
+// As far as SPNEGO looks.
+const std::string kTicket = Raw("\x60\x0d\x06\x09\x2a\x86\x48\x86\xf7\x12\x01\x02\x02\x01\x00");
 
 TEST(Spnego, KerberosIsTakenOutOfIt) {
   const auto bare = ReadOffer(kTicket);

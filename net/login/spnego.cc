@@ -7,12 +7,12 @@ namespace quadraft::net {
 namespace {
 
 constexpr std::string_view kSpnego = "\x2b\x06\x01\x05\x05\x02";  // 1.3.6.1.5.5.2
-constexpr std::string_view kKerberos =
-    "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02";  // 1.2.840.113554.1.2.2
-constexpr std::string_view kKerberosOfWindows =
-    "\x2a\x86\x48\x82\xf7\x12\x01\x02\x02";  // 1.2.840.48018.1.2.2, a slip of Windows 2000 that all keep.
-constexpr unsigned kInitialToken =
-    CBS_ASN1_APPLICATION | CBS_ASN1_CONSTRUCTED | 0;  // RFC 2743, section 3.1
+// 1.2.840.113554.1.2.2
+constexpr std::string_view kKerberos = "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02";
+// 1.2.840.48018.1.2.2, a slip of Windows 2000 that all keep.
+constexpr std::string_view kKerberosOfWindows = "\x2a\x86\x48\x82\xf7\x12\x01\x02\x02";
+// RFC 2743, section 3.1
+constexpr unsigned kInitialToken = CBS_ASN1_APPLICATION | CBS_ASN1_CONSTRUCTED | 0;
 constexpr unsigned Field(unsigned number) {
   return CBS_ASN1_CONTEXT_SPECIFIC | CBS_ASN1_CONSTRUCTED | number;
 }

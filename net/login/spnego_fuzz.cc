@@ -1,4 +1,5 @@
-// What must hold for any bytes that say that they are a client's first message: what is handed on to GSSAPI lies within them and is Kerberos' own.
+// What must hold for any bytes that say that they are a client's first message: what is handed on
+// to GSSAPI lies within them and is Kerberos' own.
 #include <cstdint>
 #include <string>
 #include <string_view>

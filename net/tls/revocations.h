@@ -1,5 +1,5 @@
-// Certificates that their authority has revoked before their end (RFC 5280, section 5): the lists of
-// a file, and the open connections whose other end shows one of them.
+// Certificates that their authority has revoked before their end (RFC 5280, section 5): the lists
+// of a file, and the open connections whose other end shows one of them.
 //
 //   const auto revocations = std::make_shared<Revocations>("crl.pem", "ca.crt");
 //   QR_RETURN_IF_ERROR(revocations->Read());  // Now and then: authorities issue new lists.

@@ -1,4 +1,5 @@
-// At the end of a run a node is backed up, and what is restored of that must be what the node has: quads, sessions and records.
+// At the end of a run a node is backed up, and what is restored of that must be what the node has:
+// quads, sessions and records.
 #ifndef QUADRAFT_SIM_CHECKERS_BACKUP_CHECKER_H_
 #define QUADRAFT_SIM_CHECKERS_BACKUP_CHECKER_H_
 

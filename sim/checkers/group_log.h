@@ -1,7 +1,9 @@
-// The entries of one Raft group in the order in which they are committed, each once, as seen from inside.
+// The entries of one Raft group in the order in which they are committed, each once, as seen from
+// inside.
 //
-// An entry is taken from the first server that is seen to have committed it, as it is in its log now, or (one event may commit, apply and
-// compact) as it was after an earlier event; that all of them commit the same is RaftChecker's business.
+// An entry is taken from the first server that is seen to have committed it, as it is in its log
+// now, or (one event may commit, apply and compact) as it was after an earlier event; that all of
+// them commit the same is RaftChecker's business.
 #ifndef QUADRAFT_SIM_CHECKERS_GROUP_LOG_H_
 #define QUADRAFT_SIM_CHECKERS_GROUP_LOG_H_
 
@@ -29,7 +31,8 @@ class GroupLog : public Checker {
  protected:
   // The next one. Not OK: a violation.
   virtual Status Take(const raft::Entry& entry) = 0;
-  // That of a long proposal with its last piece. nullopt: the entry is none that a state applies, or more pieces come.
+  // That of a long proposal with its last piece. nullopt: the entry is none that a state applies,
+  // or more pieces come.
   std::optional<std::string> PayloadOf(const raft::Entry& entry);
 
  private:

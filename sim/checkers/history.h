@@ -1,10 +1,12 @@
-// What the quads of a run were, version by version, by the plain definition (sim/oracle/dataset.h): answers and effects are held against it.
+// What the quads of a run were, version by version, by the plain definition (sim/oracle/dataset.h):
+// answers and effects are held against it.
 //
 //   const oracle::Dataset before = history.DataAt(history.Before(index));
 //   history.at(index).inserted                       // What that version changed.
 //
-// A version is an entry of the log (committed_log.h), or with several shards a transaction at its timestamp (shard_history.h). Updates may
-// carry a mark: a deletion of <urn:mark:ID> <urn:mark> <urn:mark>, which changes nothing and tells which request a version is of.
+// A version is an entry of the log (committed_log.h), or with several shards a transaction at its
+// timestamp (shard_history.h). Updates may carry a mark: a deletion of <urn:mark:ID> <urn:mark>
+// <urn:mark>, which changes nothing and tells which request a version is of.
 #ifndef QUADRAFT_SIM_CHECKERS_HISTORY_H_
 #define QUADRAFT_SIM_CHECKERS_HISTORY_H_
 
@@ -40,7 +42,8 @@ class History {
   oracle::Dataset DataAt(LogIndex index) const;
   // Takes back what the version at `index` did; *data is as it was just after it.
   void Undo(LogIndex index, oracle::Dataset* data) const;
-  // What is wrong about an answer that names a place and these numbers of quads, by its row in invariants.h; empty: nothing.
+  // What is wrong about an answer that names a place and these numbers of quads, by its row in
+  // invariants.h; empty: nothing.
   virtual std::string Contradiction(uint64_t place, uint64_t inserted, uint64_t deleted) const = 0;
 
   // For each version with marks, once data() has it. Not OK: a violation.

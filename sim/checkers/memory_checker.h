@@ -1,5 +1,6 @@
-// A run holds no more memory than it may: what its nodes hold is bounded by their own limits, whatever their clients ask for
-// (node/query/query_resources.h). The nodes of a run share one process, so it is the sum that is looked at.
+// A run holds no more memory than it may: what its nodes hold is bounded by their own limits,
+// whatever their clients ask for (node/query/query_resources.h). The nodes of a run share one
+// process, so it is the sum that is looked at.
 #ifndef QUADRAFT_SIM_CHECKERS_MEMORY_CHECKER_H_
 #define QUADRAFT_SIM_CHECKERS_MEMORY_CHECKER_H_
 

@@ -1,6 +1,7 @@
-// The replicated states of a cluster with several shards: wherever replicas of one shard have applied as much, they hold the same quads,
-// sessions and transactions. At the end none is open any more, each node's permutations, dictionary and digests agree,
-// and every quad lies in the shard of its subject.
+// The replicated states of a cluster with several shards: wherever replicas of one shard have
+// applied as much, they hold the same quads, sessions and transactions. At the end none is open any
+// more, each node's permutations, dictionary and digests agree, and every quad lies in the shard of
+// its subject.
 #ifndef QUADRAFT_SIM_CHECKERS_REPLICA_CHECKER_H_
 #define QUADRAFT_SIM_CHECKERS_REPLICA_CHECKER_H_
 

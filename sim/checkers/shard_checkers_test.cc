@@ -1,4 +1,5 @@
-// What is known of a run with several shards, from logs that the test writes; and that each of its checkers can fail.
+// What is known of a run with several shards, from logs that the test writes; and that each of its
+// checkers can fail.
 #include <map>
 #include <memory>
 

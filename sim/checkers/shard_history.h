@@ -1,11 +1,13 @@
-// The truth of a run with several shards, seen from inside: every transaction at its timestamp, whichever shards it touches, as the logs of all
-// groups say.
+// The truth of a run with several shards, seen from inside: every transaction at its timestamp,
+// whichever shards it touches, as the logs of all groups say.
 //
-// A write of one shard is there with its entry. A transaction over several is there once it is committed by the rules of core/txn: all of its
-// prepares are in their logs, or its anchor has decided. That is when its client may be told, and before the shards show it.
+// A write of one shard is there with its entry. A transaction over several is there once it is
+// committed by the rules of core/txn: all of its prepares are in their logs, or its anchor has
+// decided. That is when its client may be told, and before the shards show it.
 //
-// The number of a version is its timestamp and, behind that, its place among those of the same timestamp. Later ones may come before others
-// that are there already: nobody has read what they write in between.
+// The number of a version is its timestamp and, behind that, its place among those of the same
+// timestamp. Later ones may come before others that are there already: nobody has read what they
+// write in between.
 #ifndef QUADRAFT_SIM_CHECKERS_SHARD_HISTORY_H_
 #define QUADRAFT_SIM_CHECKERS_SHARD_HISTORY_H_
 

@@ -1,5 +1,5 @@
-// A node dies between the first prepare of a transaction that it commits and the transaction's outcome: what it leaves behind others have
-// to end, and nobody may answer for it meanwhile.
+// A node dies between the first prepare of a transaction that it commits and the transaction's
+// outcome: what it leaves behind others have to end, and nobody may answer for it meanwhile.
 #include <memory>
 
 #include "sim/faults/fault.h"

@@ -1,7 +1,10 @@
-// What somebody gets who may read some graphs only (store/read/restricted_view.h) must be what he would get from a store
-// that has nothing else: random queries and updates of every form over random data, their plans included, and the W3C's queries over their
-// data with other people's data beside it. For more: bazel test //sim/oracle:restricted_test
-// --test_env=QUADRAFT_RESTRICTED_QUERIES=200000 --test_output=all
+// What somebody gets who may read some graphs only (store/read/restricted_view.h) must be what he
+// would get from a store that has nothing else: random queries and updates of every form over
+// random data, their plans included, and the W3C's queries over their data with other people's data
+// beside it. For a longer run:
+//
+//   bazel test //sim/oracle:restricted_test
+//       --test_env=QUADRAFT_RESTRICTED_QUERIES=200000 --test_output=all
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>

@@ -1,6 +1,8 @@
-// Clients that ask for far more than a node has memory for: joins of everything with everything, sorted or in one group, and texts that
-// double again and again. A node answers what it can, and refuses the rest with 422 (too much for any one query) or 429 (for now). Others
-// read single subjects meanwhile, whose answers must be right. sim/checkers/memory_checker.h looks at what the nodes hold.
+// Clients that ask for far more than a node has memory for: joins of everything with everything,
+// sorted or in one group, and texts that double again and again. A node answers what it can, and
+// refuses the rest with 422 (too much for any one query) or 429 (for now). Others read single
+// subjects meanwhile, whose answers must be right. sim/checkers/memory_checker.h looks at what the
+// nodes hold.
 #ifndef QUADRAFT_SIM_WORKLOADS_HEAVY_WORKLOAD_H_
 #define QUADRAFT_SIM_WORKLOADS_HEAVY_WORKLOAD_H_
 

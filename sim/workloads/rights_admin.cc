@@ -36,8 +36,8 @@ Task<void> RightsWorkload::Prepare(Client& client) {
   const std::string user = StrCat(R"({"role":"admin","password":")", kPassword, "\"}");
   while (true) {
     const Answer made = co_await client.Send(Put("/users/", kAdmin, user));
-    if (made.ok() || made.status == 401)
-      break;  // That token is good until there is an admin: an earlier try was done.
+    // That token is good until there is an admin: an earlier try was done.
+    if (made.ok() || made.status == 401) break;
     co_await Sleep(client.env().executor(), kRetryDelay);
   }
   client.LogIn(StrCat("Basic ", absl::Base64Escape(StrCat(kAdmin, ":", kPassword))));

@@ -1,10 +1,13 @@
-// What an account of the workload `rights` may do, over time: by the plain definition of roles and grants, and by what its admin was told.
+// What an account of the workload `rights` may do, over time: by the plain definition of roles and
+// grants, and by what its admin was told.
 //
 //   RightsOverTime rights({.role = "none"}, now);
-//   rights.Begin({.role = "reader"}, now);  ...  rights.End(/*done=*/true, now);      // Never ended: its outcome is unknown.
-//   if (!rights.Maybe(auth::kRead, "urn:g", begin, end)) ...                           // At no moment of that read.
+//   // Never ended: its outcome is unknown.
+//   rights.Begin({.role = "reader"}, now);  ...  rights.End(/*done=*/true, now);
+//   if (!rights.Maybe(auth::kRead, "urn:g", begin, end)) ...  // At no moment of that read.
 //
-// While a change is under way both what was and what will be may be in force, each at any moment of it.
+// While a change is under way both what was and what will be may be in force, each at any moment of
+// it.
 #ifndef QUADRAFT_SIM_WORKLOADS_RIGHTS_MODEL_H_
 #define QUADRAFT_SIM_WORKLOADS_RIGHTS_MODEL_H_
 
@@ -18,8 +21,8 @@
 namespace quadraft::sim {
 
 struct HeldRights {
-  std::string role =
-      "none";  // Or "reader", "writer", "admin"; "gone": the account or its token was removed.
+  // Or "reader", "writer", "admin"; "gone": the account or its token was removed.
+  std::string role = "none";
   std::vector<auth::Grant> grants;
 
   bool May(auth::Action action, std::string_view graph) const;

@@ -16,8 +16,8 @@ using jepsen::Value;
 constexpr std::string_view kElement = "urn:rights:e:", kGraph = "urn:rights:g";
 constexpr Duration kRetryDelay = milliseconds(200);
 constexpr int kTries = 12;
-constexpr size_t kInVainMax =
-    8;  // Operations of a client in a row that wrote nothing; the next one is the admin's.
+// Operations of a client in a row that wrote nothing; the next one is the admin's.
+constexpr size_t kInVainMax = 8;
 
 // The number behind the first `label`; nothing: there is none.
 std::optional<size_t> NumberAfter(std::string_view text, std::string_view label) {
@@ -39,8 +39,8 @@ RightsWorkload::RightsWorkload(WorkloadContext context, const RightsOptions& opt
     : ClientWorkload(context, "rights",
                      [&] {
                        ClientOptions clients = options.clients;
-                       clients.sessions_of_ten =
-                           0;  // A client's next request may be another user's.
+                       // A client's next request may be another user's.
+                       clients.sessions_of_ten = 0;
                        return clients;
                      }()),
       options_(options),
@@ -237,8 +237,8 @@ Task<bool> RightsWorkload::ReadStore(Client& client, size_t by) {
   client.Invoke("store", value);
   const Answer answer = co_await client.Send(std::move(request));
   const Reading reading{accounts_[by], begin, world()->now()};
-  const bool answered =
-      answer.ok() || answer.status == 404;  // That there is no such graph, or none to be seen.
+  // That there is no such graph, or none to be seen.
+  const bool answered = answer.ok() || answer.status == 404;
   client.Complete(answered ? Outcome::kOk : Outcome::kFail, value);
   if (!answered) {
     CheckRefusal(reading, answer);
@@ -381,8 +381,8 @@ Status RightsWorkload::CheckOrder() const {
   };
   for (LogIndex index = log_->start().Next(); index <= log_->commit(); index = index.Next()) {
     const History::Entry& entry = log_->at(index);
-    if (!entry.records.empty())
-      records.Apply(entry.records).IgnoreError();  // As on every replica: all or nothing.
+    // As on every replica: all or nothing.
+    if (!entry.records.empty()) records.Apply(entry.records).IgnoreError();
     for (const auto* const quads : {&entry.inserted, &entry.erased}) {
       const bool inserted = quads == &entry.inserted;
       for (const rdf::Quad& quad : *quads) {

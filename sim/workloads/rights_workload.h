@@ -1,13 +1,16 @@
-// Who may read and write what, while an admin gives rights and takes them back: users show their tokens to whatever node they ask, and write,
-// copy, delete and read numbered quads in a few graphs.
+// Who may read and write what, while an admin gives rights and takes them back: users show their
+// tokens to whatever node they ask, and write, copy, delete and read numbered quads in a few
+// graphs.
 //
-// - Somebody whose right on a graph was taken back before a read began is shown nothing of it; a read that is under way meanwhile shows
-//   nothing that was written after the right was gone.
-// - Somebody who has the right all the time is not refused, and is shown what a linearizable read must show.
+// - Somebody whose right on a graph was taken back before a read began is shown nothing of it; a
+//   read that is under way meanwhile shows nothing that was written after the right was gone.
+// - Somebody who has the right all the time is not refused, and is shown what a linearizable read
+//   must show.
 // - What was written without the right, or was refused, never shows.
 //
-// Element N of graph G is GRAPH <urn:rights:gG> { <urn:rights:e:N> <urn:in> <urn:rights> . }. Each is written once, and deleted once at most.
-// An account whose change has an unknown outcome is changed no more: its server may yet be at it.
+// Element N of graph G is GRAPH <urn:rights:gG> { <urn:rights:e:N> <urn:in> <urn:rights> . }. Each
+// is written once, and deleted once at most. An account whose change has an unknown outcome is
+// changed no more: its server may yet be at it.
 #ifndef QUADRAFT_SIM_WORKLOADS_RIGHTS_WORKLOAD_H_
 #define QUADRAFT_SIM_WORKLOADS_RIGHTS_WORKLOAD_H_
 

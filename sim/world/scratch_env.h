@@ -1,4 +1,5 @@
-// A small world of one process for what is tried beside a run: a disk of its own, time that stands still, no network.
+// A small world of one process for what is tried beside a run: a disk of its own, time that stands
+// still, no network.
 //
 //   ScratchEnv env(seed);
 //   auto restore = node::Restore::Begin(env, {});

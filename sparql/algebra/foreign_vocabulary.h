@@ -13,8 +13,8 @@
 
 namespace quadraft::sparql {
 
-// Whether the triple is a query hint of Blazegraph or Neptune, like `hint:Prior hint:runFirst true`.
-// A triple with a variable is no hint: it asks for data.
+// Whether the triple is a query hint of Blazegraph or Neptune, like
+// `hint:Prior hint:runFirst true`. A triple with a variable is no hint: it asks for data.
 bool IsQueryHint(const VarOrTerm& subject, const VarOrTerm& predicate, const VarOrTerm& object);
 
 // A predicate that another store computes instead of looking it up.

@@ -79,9 +79,10 @@ class CompatibleIndex {
   // What ended the search early: a limit, the deadline, or a cancellation.
   const Status& status() const { return status_; }
 
-  // The same for all rows of the probe, from the one at hand on, where nothing is loose: replaces what the vectors hold by at most
-  // `pairs_max` pairs of a row of the probe and one of the table. `hashes` are those of Hash. Returns the row that is now at
-  // hand; the number of the probe's rows when there are no further pairs.
+  // The same for all rows of the probe, from the one at hand on, where nothing is loose: replaces
+  // what the vectors hold by at most `pairs_max` pairs of a row of the probe and one of the table.
+  // `hashes` are those of Hash. Returns the row that is now at hand; the number of the probe's rows
+  // when there are no further pairs.
   size_t TakePairs(const std::vector<uint64_t>& hashes, size_t pairs_max,
                    std::vector<uint32_t>* probe_rows, std::vector<uint32_t>* table_rows);
 

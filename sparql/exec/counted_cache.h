@@ -1,13 +1,13 @@
-// Things of one query by term id that can be made again at any time. What they take is counted: the caches of a
-// query share a budget, which takes its bytes from the memory of all queries.
+// Things of one query by term id that can be made again at any time. What they take is counted: the
+// caches of a query share a budget, which takes its bytes from the memory of all queries.
 //
 //   CacheBudget budget(memory_bytes_max, pool);
 //   CountedCache<rdf::Term> terms(&budget, /*slots_max=*/1u << 15);
 //   if (const rdf::Term* known = terms.Find(id)) ...
 //   const rdf::Term& term = terms.Put(id, std::move(made));   // Good until the next Put or Clear.
 //
-// A cache never makes a query fail: without room it drops what it has, or keeps nothing. Direct-mapped, with few slots
-// at first and more once there were as many misses as slots.
+// A cache never makes a query fail: without room it drops what it has, or keeps nothing.
+// Direct-mapped, with few slots at first and more once there were as many misses as slots.
 #ifndef QUADRAFT_SPARQL_EXEC_COUNTED_CACHE_H_
 #define QUADRAFT_SPARQL_EXEC_COUNTED_CACHE_H_
 
@@ -26,8 +26,8 @@ namespace quadraft::sparql {
 
 inline constexpr size_t kCacheBytesMax = 8u << 20;  // Of all caches of one query,
 inline constexpr size_t kCacheShare = 8;            // and no more than this part of its memory.
-inline constexpr size_t kCachedValueBytesMax =
-    4096;  // Longer texts are not kept: they would push out thousands.
+// Longer texts are not kept: they would push out thousands.
+inline constexpr size_t kCachedValueBytesMax = 4096;
 
 class CacheBudget {
  public:
@@ -60,8 +60,8 @@ class CacheBudget {
   // The pool is asked for ever more at a time: short queries take little, long ones ask seldom.
   static constexpr size_t kStepBytesMin = 4u << 10;
   static constexpr size_t kStepBytesMax = 256u << 10;
-  static constexpr size_t kBytesWhenScarce =
-      64u << 10;  // More only while less than half of the pool is in use.
+  // More only while less than half of the pool is in use.
+  static constexpr size_t kBytesWhenScarce = 64u << 10;
 
   bool TakeFromPool(size_t bytes) {
     bytes = std::max(bytes, std::clamp(pooled_bytes_, kStepBytesMin, kStepBytesMax));

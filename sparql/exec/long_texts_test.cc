@@ -1,5 +1,5 @@
-// Queries over long texts: what they keep, and how soon they hear that they are to stop. Nothing here is timed: a clock counts how
-// often it is asked, and a view how often a text is read.
+// Queries over long texts: what they keep, and how soon they hear that they are to stop. Nothing
+// here is timed: a clock counts how often it is asked, and a view how often a text is read.
 #include <malloc.h>
 
 #include <string>
@@ -184,7 +184,8 @@ TEST(LongTextsTest, TheClockIsAskedBetweenTheCopiesOfOne) {
     EXPECT_TRUE(AnswerTo(text + "}", Texts(), limits).status.ok());
     return clock.looks;
   };
-  // From the second on each counts for more than a look: both arguments, the call, the term and its key.
+  // From the second on each counts for more than a look: both arguments, the call, the term and its
+  // key.
   EXPECT_GE(looks_with(6), looks_with(3) + 15);
 }
 

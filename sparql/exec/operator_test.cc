@@ -23,8 +23,8 @@ std::vector<Var> Columns(size_t count) {
   return vars;
 }
 
-// Hands on what its child has made, or makes one batch of as many columns as it was given. Remembers how often the clock had been
-// asked when its own work was done.
+// Hands on what its child has made, or makes one batch of as many columns as it was given.
+// Remembers how often the clock had been asked when its own work was done.
 class Relay : public Operator {
  public:
   Relay(ExecContext* context, size_t columns, const ClockThatCounts* clock,

@@ -10,8 +10,8 @@ namespace quadraft::sparql {
 
 namespace {
 
-constexpr int64_t kInlineSpan =
-    int64_t{1} << 59;  // Integers in [-kInlineSpan, kInlineSpan) stand in their id.
+// Integers in [-kInlineSpan, kInlineSpan) stand in their id.
+constexpr int64_t kInlineSpan = int64_t{1} << 59;
 
 TermId IdOfInteger(int64_t value) {
   const int64_t inside = std::clamp(value, -kInlineSpan, kInlineSpan - 1);

@@ -12,7 +12,8 @@ namespace quadraft::sparql {
 
 // Returns Unimplemented for an unknown function, and for a predicate that another store computes
 // (sparql/algebra/foreign_vocabulary.h) unless a quad of `view`, in any graph, has that predicate.
-// Returns InvalidArgument for a call with the wrong number of arguments. SERVICE is not looked into.
+// Returns InvalidArgument for a call with the wrong number of arguments. SERVICE is not looked
+// into.
 Status CheckSupported(const Pattern& pattern, const store::ReadView& view);
 
 }  // namespace quadraft::sparql

@@ -15,8 +15,8 @@
 namespace quadraft::sparql {
 namespace {
 
-// `n` orders of n / 2 customers, who live in cities and know the next one. Each order has a buyer, only some have
-// him as a customer.
+// `n` orders of n / 2 customers, who live in cities and know the next one. Each order has a buyer,
+// only some have him as a customer.
 std::shared_ptr<const MemoryView> Orders(uint64_t n) {
   std::vector<rdf::Quad> quads;
   const auto iri = [](std::string_view kind, uint64_t number) {

@@ -16,8 +16,8 @@ TEST(RemoteLoginsTest, EachServerIsShownItsOwn) {
   EXPECT_EQ(logins->HeaderFor("https://a.example/sparql2"), "");
   EXPECT_EQ(logins->HeaderFor("https://b.example/data/x.ttl"), "Bearer abc.def");
   EXPECT_EQ(logins->HeaderFor("https://b.example/data/more/x.ttl"), "Bearer other");
-  EXPECT_EQ(logins->HeaderFor("http://b.example/data/x.ttl"),
-            "");  // Another scheme is another server.
+  // Another scheme is another server.
+  EXPECT_EQ(logins->HeaderFor("http://b.example/data/x.ttl"), "");
 }
 
 TEST(RemoteLoginsTest, ErrorsNameTheLineAndNoSecret) {

@@ -1,11 +1,14 @@
-// Durations, times of day and parts of dates: what XPath 3.1 (Functions and Operators, sections 8 to 10) and the drafts of
-// SPARQL 1.2 let users compare and reckon with, beyond the operators of SPARQL 1.1, section 17.3.
+// Durations, times of day and parts of dates: what XPath 3.1 (Functions and Operators, sections 8
+// to 10) and the drafts of SPARQL 1.2 let users compare and reckon with, beyond the operators of
+// SPARQL 1.1, section 17.3.
 //
-//   CalendarArithmetic(ExpressionKind::kSubtract, now, thirty_days)     // NOW() - "P30D"^^xsd:duration: an xsd:dateTime
-//   CalendarCompare(y1999, y10000)                                      // xsd:gYear by its value, not by its text
+//   // NOW() - "P30D"^^xsd:duration: an xsd:dateTime
+//   CalendarArithmetic(ExpressionKind::kSubtract, now, thirty_days)
+//   CalendarCompare(y1999, y10000)  // xsd:gYear by its value, not by its text
 //
-// These literals stay ValueKind::kOther; their texts are read when an operator asks. Differences of two dates take a missing
-// time zone for UTC, XPath's implicit time zone here; comparisons keep XSD's partial order.
+// These literals stay ValueKind::kOther; their texts are read when an operator asks. Differences of
+// two dates take a missing time zone for UTC, XPath's implicit time zone here; comparisons keep
+// XSD's partial order.
 #ifndef QUADRAFT_SPARQL_FUNCTIONS_CALENDAR_H_
 #define QUADRAFT_SPARQL_FUNCTIONS_CALENDAR_H_
 
@@ -41,14 +44,16 @@ struct CalendarValue {
 // nullopt: `value` is none, or its text is not of its datatype.
 std::optional<CalendarValue> CalendarOf(const Value& value);
 
-// `+ - * /` where an operand is a duration, or both are dates or times; the error value where XPath has no such operator.
+// `+ - * /` where an operand is a duration, or both are dates or times; the error value where XPath
+// has no such operator.
 Value CalendarArithmetic(ExpressionKind operation, const Value& a, const Value& b);
 
 // `=` and `<` of two such literals; nullopt: a type error, or indeterminate.
 std::optional<bool> CalendarEqual(const Value& a, const Value& b);
 std::optional<std::strong_ordering> CalendarCompare(const Value& a, const Value& b);
 
-// ORDER BY of two literals of one datatype: by value, what cannot be read last; equal: look at the texts.
+// ORDER BY of two literals of one datatype: by value, what cannot be read last; equal: look at the
+// texts.
 std::strong_ordering CalendarOrder(const Value& a, const Value& b);
 
 }  // namespace quadraft::sparql

@@ -1,5 +1,5 @@
-// What the view estimates of its rows, each thing asked for once: the patterns of one query name few
-// predicates, and a part of it is planned several times.
+// What the view estimates of its rows, each thing asked for once: the patterns of one query name
+// few predicates, and a part of it is planned several times.
 //
 //   IndexCounts counts(&view);
 //   QR_ASSIGN_OR_RETURN(const uint64_t rows, counts.Rows(spec));

@@ -28,8 +28,8 @@ StatusOr<PlanPtr> Planner::PlanGroup(const Pattern& pattern, const PlanScope& sc
   return PlanPtr(plan);
 }
 
-// A subquery (or the query itself) is evaluated on its own: a substitution from outside meets its result, section 18.6 being
-// silent about what replacing a variable inside would mean.
+// A subquery (or the query itself) is evaluated on its own: a substitution from outside meets its
+// result, section 18.6 being silent about what replacing a variable inside would mean.
 StatusOr<PlanPtr> Planner::PlanProject(const Pattern& pattern, const PlanScope& scope,
                                        std::optional<uint64_t> limit) {
   PlanScope inner = scope;
@@ -73,13 +73,14 @@ StatusOr<PlanPtr> Planner::PlanOrderBy(const Pattern& pattern, const PlanScope& 
 
 StatusOr<PlanPtr> Planner::PlanSlice(const Pattern& pattern, const PlanScope& scope) {
   const Pattern& child_pattern = *pattern.children[0];
-  // LIMIT right above ORDER BY (or with only the projection between): the sort keeps that many rows.
+  // LIMIT right above ORDER BY (or with only the projection between): the sort keeps that many
+  // rows.
   std::optional<uint64_t> first_rows;
   if (pattern.limit && *pattern.limit <= UINT64_MAX - pattern.offset)
     first_rows = *pattern.limit + pattern.offset;
   PlanPtr child;
-  const PlanPtr bindings =
-      std::exchange(bindings_, nullptr);  // Which rows are the first must not depend on them.
+  // Which rows are the first must not depend on them.
+  const PlanPtr bindings = std::exchange(bindings_, nullptr);
   if (child_pattern.kind == PatternKind::kProject) {
     QR_ASSIGN_OR_RETURN(child,
                         PlanProject(child_pattern, scope,

@@ -5,7 +5,8 @@
 // passes over what clients add for themselves (cache busters and the like) and refuses only a known
 // name that is written differently, since the answer would be to another question.
 //
-//   CheckParameter(RequestKind::kGraphWrite, "context")  -> 400 "... 'context' ...: did you mean 'graph'?"
+//   CheckParameter(RequestKind::kGraphWrite, "context")
+//   // -> 400 "... 'context' ...: did you mean 'graph'?"
 #ifndef QUADRAFT_SPARQL_PROTOCOL_PARAMETERS_H_
 #define QUADRAFT_SPARQL_PROTOCOL_PARAMETERS_H_
 

@@ -1,6 +1,8 @@
-// The W3C's query and update tests over a cluster whose data is cut into shards: all that pass in the engine must pass there.
+// The W3C's query and update tests over a cluster whose data is cut into shards: all that pass in
+// the engine must pass there.
 //
-//   w3c_cluster_test [--shards N (7)] [--seed N (1)] [--endpoints HOST:PORT,...] [--suite PREFIX] [--verbose]
+//   w3c_cluster_test [--shards N (7)] [--seed N (1)] [--endpoints HOST:PORT,...] [--suite PREFIX]
+//       [--verbose]
 //
 // Without --endpoints the cluster is simulated, and its nodes crash and lose messages meanwhile.
 #include <cstdio>

@@ -1,11 +1,12 @@
-// Clusters of three nodes for the W3C's tests: in the simulator, where nodes crash and messages are lost while the tests run, or
-// processes that somebody has started.
+// Clusters of three nodes for the W3C's tests: in the simulator, where nodes crash and messages are
+// lost while the tests run, or processes that somebody has started.
 //
 //   std::unique_ptr<LiveNode> cluster = SimulatedCluster(/*seed=*/1, /*shards=*/7);
-//   QR_ASSIGN_OR_RETURN(auto cluster, ClusterAt({"127.0.0.1:8001", "127.0.0.1:8002", "127.0.0.1:8003"}));
+//   QR_ASSIGN_OR_RETURN(auto cluster,
+//                       ClusterAt({"127.0.0.1:8001", "127.0.0.1:8002", "127.0.0.1:8003"}));
 //
-// Each request goes to the next node, and again to another one when nothing was done. Updates are done in a session: once, however often
-// they are sent.
+// Each request goes to the next node, and again to another one when nothing was done. Updates are
+// done in a session: once, however often they are sent.
 #ifndef QUADRAFT_SPARQL_W3C_CLUSTERS_H_
 #define QUADRAFT_SPARQL_W3C_CLUSTERS_H_
 

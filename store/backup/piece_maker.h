@@ -1,4 +1,5 @@
-// From the bytes that a node streams to pieces of a backup, each with a note of how far everything has come, for who goes on later.
+// From the bytes that a node streams to pieces of a backup, each with a note of how far everything
+// has come, for who goes on later.
 #ifndef QUADRAFT_STORE_BACKUP_PIECE_MAKER_H_
 #define QUADRAFT_STORE_BACKUP_PIECE_MAKER_H_
 

@@ -12,8 +12,9 @@ namespace {
 
 constexpr std::string_view kMagic = "QRBK";
 constexpr char kFormat = 1, kNotEncrypted = 0, kZstd = 1;
-constexpr int kZstdLevel =
-    1;  // Records of terms shrink seven times with it; the next levels give little more and take twice as long.
+// Records of terms shrink seven times with it; the next levels give little more and take twice as
+// long.
+constexpr int kZstdLevel = 1;
 constexpr uint64_t kPieceBytesMax = uint64_t{1} << 30;  // Of the records of one.
 
 bool IsKind(char kind) { return std::string_view("SCBET").find(kind) != std::string_view::npos; }

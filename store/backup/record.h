@@ -1,10 +1,16 @@
-// What a backup is made of: the records that a node streams, in pieces that are stored (store/FORMAT.md, section 4).
+// What a backup is made of: the records that a node streams, in pieces that are stored
+// (store/FORMAT.md, section 4).
 //
-// A backup is what a replica that has nothing, or the state of an earlier backup, would be sent: snapshot chunks. When a stream broke off,
-// the next one builds upon what it brought, as with a replica. Between backups the entries of the log may be kept, too.
+// A backup is what a replica that has nothing, or the state of an earlier backup, would be sent:
+// snapshot chunks. When a stream broke off, the next one builds upon what it brought, as with a
+// replica. Between backups the entries of the log may be kept, too.
 //
 //   PutBackupRecord(&bytes, {BackupRecordKind::kChunk, chunk});
-//   while (true) { QR_ASSIGN_OR_RETURN(const bool whole, GetBackupRecord(&bytes, &record)); if (!whole) break; ... }
+//   while (true) {
+//     QR_ASSIGN_OR_RETURN(const bool whole, GetBackupRecord(&bytes, &record));
+//     if (!whole) break;
+//     ...
+//   }
 #ifndef QUADRAFT_STORE_BACKUP_RECORD_H_
 #define QUADRAFT_STORE_BACKUP_RECORD_H_
 
@@ -32,7 +38,8 @@ struct BackupRecord {
 inline constexpr uint64_t kBackupRecordBytesMax = 256u << 20;
 
 void PutBackupRecord(std::string* out, const BackupRecord& record);
-// Takes one record from the front. False: it is not all there, and *in is as it was. DataLoss: it is none.
+// Takes one record from the front. False: it is not all there, and *in is as it was. DataLoss: it
+// is none.
 StatusOr<bool> GetBackupRecord(std::string_view* in, BackupRecord* record);
 
 // The state that a stream is of.
@@ -41,8 +48,9 @@ struct BackupStream {
   RaftTerm term;
   int64_t unix_ms = 0;  // When it was begun.
   uint32_t shards = 1;  // Of its cluster.
-  std::string
-      cluster;  // A number of this cluster alone; empty: it has none yet, and later backups cannot build upon this one.
+  // A number of this cluster alone; empty: it has none yet, and later backups cannot build upon
+  // this one.
+  std::string cluster;
   std::string program;  // That sends it: "0.3.0".
   friend bool operator==(const BackupStream&, const BackupStream&) = default;
 };
@@ -56,8 +64,8 @@ struct BackupEntry {
   std::string_view payload;
 };
 std::string EncodeBackupEntry(const BackupEntry& entry);
-StatusOr<BackupEntry> DecodeBackupEntry(
-    std::string_view bytes);  // DataLoss. Its payload is a part of `bytes`.
+// DataLoss. Its payload is a part of `bytes`.
+StatusOr<BackupEntry> DecodeBackupEntry(std::string_view bytes);
 
 struct BackupTime {
   int64_t unix_ms = 0;
@@ -69,7 +77,8 @@ inline constexpr int64_t kArchiveInterrupted = 0;
 std::string EncodeBackupTime(const BackupTime& time);
 StatusOr<BackupTime> DecodeBackupTime(std::string_view bytes);  // DataLoss.
 
-// Records as they are stored: compressed, and with a fingerprint over all of it. Its head has room for the encryption of what follows.
+// Records as they are stored: compressed, and with a fingerprint over all of it. Its head has room
+// for the encryption of what follows.
 std::string EncodeBackupPiece(uint64_t number, std::string_view records);
 // DataLoss: it is damaged, or another piece. Unimplemented: of a newer program.
 StatusOr<std::string> DecodeBackupPiece(std::string_view piece, uint64_t number);

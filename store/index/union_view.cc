@@ -54,8 +54,9 @@ StatusOr<uint64_t> UnionView::EstimateRows(const ScanSpec& spec) const {
   return rows;
 }
 
-// Subjects differ from part to part. Other values may be the same ones everywhere: few among many rows are taken for that, as
-// IndexView does with its runs; where nearly every row has its own, so has every part.
+// Subjects differ from part to part. Other values may be the same ones everywhere: few among many
+// rows are taken for that, as IndexView does with its runs; where nearly every row has its own, so
+// has every part.
 StatusOr<std::optional<uint64_t>> UnionView::EstimateDistinct(const ScanSpec& spec) const {
   if (const ReadView* const owner = OwnerOf(spec)) return owner->EstimateDistinct(spec);
   const bool subjects =

@@ -1,10 +1,12 @@
 // Several shards of one node as one dataset: a read view over the views of their states.
 //
-//   std::vector<UnionView::Part> parts = {{.view = a, .first_bucket = 0}, {.view = b, .first_bucket = 8192}};
+//   std::vector<UnionView::Part> parts = {{.view = a, .first_bucket = 0},
+//                                         {.view = b, .first_bucket = 8192}};
 //   auto all = std::make_shared<UnionView>(std::move(parts), timestamp);
 //
-// The states of a node share a dictionary, so an id means the same term in all parts. A quad stands in the part that its subject's bucket
-// belongs to, and in no other: a scan that names a subject reads one part, any other merges them, in the order of the ids as ever.
+// The states of a node share a dictionary, so an id means the same term in all parts. A quad stands
+// in the part that its subject's bucket belongs to, and in no other: a scan that names a subject
+// reads one part, any other merges them, in the order of the ids as ever.
 #ifndef QUADRAFT_STORE_INDEX_UNION_VIEW_H_
 #define QUADRAFT_STORE_INDEX_UNION_VIEW_H_
 
@@ -22,14 +24,16 @@ class UnionView : public ReadView {
     std::shared_ptr<const ReadView> view;
     uint32_t first_bucket = 0;  // The part goes from here to where the next one begins.
   };
-  // `parts`: by bucket, the first one begins at 0; at least one. `timestamp`: what the views show together.
+  // `parts`: by bucket, the first one begins at 0; at least one. `timestamp`: what the views show
+  // together.
   UnionView(std::vector<Part> parts, Timestamp timestamp);
 
   Timestamp timestamp() const override { return timestamp_; }
   std::unique_ptr<QuadScan> Scan(const ScanSpec& spec) const override;
   StatusOr<uint64_t> EstimateRows(const ScanSpec& spec) const override;
   StatusOr<std::optional<uint64_t>> EstimateDistinct(const ScanSpec& spec) const override;
-  // Buckets are hashes, and only ratios are read off the sets: those of one part are a sample of all.
+  // Buckets are hashes, and only ratios are read off the sets: those of one part are a sample of
+  // all.
   StatusOr<std::shared_ptr<const CharacteristicSets>> SetsOf(TermId graph) const override;
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     return parts_[0].view->Find(term);

@@ -9,7 +9,8 @@
 namespace quadraft::store {
 namespace {
 
-// Random quads in one state, and the same ones in three more states of the same store, by their subjects' buckets.
+// Random quads in one state, and the same ones in three more states of the same store, by their
+// subjects' buckets.
 class UnionViewTest : public GraphStateTest {
  protected:
   static constexpr uint32_t kFirst[] = {0, 5000, 11'000};

@@ -1,4 +1,5 @@
-// LevelDB's cache of blocks, which does not say how useful it is, with a count of hits and misses. Internal to store/kv.
+// LevelDB's cache of blocks, which does not say how useful it is, with a count of hits and misses.
+// Internal to store/kv.
 #ifndef QUADRAFT_STORE_KV_COUNTING_CACHE_H_
 #define QUADRAFT_STORE_KV_COUNTING_CACHE_H_
 

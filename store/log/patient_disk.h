@@ -1,22 +1,26 @@
-// A disk that is never full for those who write to it: what finds no space waits in memory, everything that is written later waits
-// behind it, in the order of the calls, and goes to the real disk once there is space.
+// A disk that is never full for those who write to it: what finds no space waits in memory,
+// everything that is written later waits behind it, in the order of the calls, and goes to the real
+// disk once there is space.
 //
-// The log and LevelDB take the first failed write as final, and rightly: after an error nobody knows what a disk holds. After a
-// wait there is nothing to find out. While something waits, the disk holds what a crash at the first write without space
-// would have left there, and every start copes with that.
+// The log and LevelDB take the first failed write as final, and rightly: after an error nobody
+// knows what a disk holds. After a wait there is nothing to find out. While something waits, the
+// disk holds what a crash at the first write without space would have left there, and every start
+// copes with that.
 //
 //   PatientDisk disk(env, /*leaves_part=*/4);
-//   QR_RETURN_IF_ERROR(file->Append(record));          // OK, and Read finds it, although the disk is full.
-//   file->Sync([](Status status) { ... });             // Called once it is durable: minutes later, perhaps.
+//   QR_RETURN_IF_ERROR(file->Append(record));  // OK, and Read finds it, although the disk is full.
+//   file->Sync([](Status status) { ... });  // Called once it is durable: minutes later, perhaps.
 //
-// So SyncNow, SyncDirectory, Remove and Rename promise less than core/env/disk.h does: while something waits, OK means that they
-// happen after what was called before and ahead of what is called later. Before a caller promises durability to anybody
-// else it asks waits(), or has WhenWritten call it.
+// So SyncNow, SyncDirectory, Remove and Rename promise less than core/env/disk.h does: while
+// something waits, OK means that they happen after what was called before and ahead of what is
+// called later. Before a caller promises durability to anybody else it asks waits(), or has
+// WhenWritten call it.
 //
-// Other errors are final as ever, also those of writes that had waited: every later call returns the first one.
+// Other errors are final as ever, also those of writes that had waited: every later call returns
+// the first one.
 //
-// Any thread may write (LevelDB's background work does), a file by one at a time. What waited is written on the loop. Owned by the log or
-// the store, and outlives its files.
+// Any thread may write (LevelDB's background work does), a file by one at a time. What waited is
+// written on the loop. Owned by the log or the store, and outlives its files.
 #ifndef QUADRAFT_STORE_LOG_PATIENT_DISK_H_
 #define QUADRAFT_STORE_LOG_PATIENT_DISK_H_
 
@@ -42,12 +46,14 @@ class PatientDisk : public Disk {
  public:
   using Done = absl::AnyInvocable<void(Status)>;
 
-  // Writes wait, too, that would leave less than a `leaves_part`th of the reserve (core/env/disk_room.h) to others. Zero: none do.
+  // Writes wait, too, that would leave less than a `leaves_part`th of the reserve
+  // (core/env/disk_room.h) to others. Zero: none do.
   PatientDisk(Env& env, uint64_t leaves_part);
   ~PatientDisk() override;  // What waits is dropped, as in a crash.
 
   bool waits() const { return waits_.load(std::memory_order_acquire); }
-  // `done` runs on the loop, later: OK when everything that was called before this is on the disk. For the loop.
+  // `done` runs on the loop, later: OK when everything that was called before this is on the disk.
+  // For the loop.
   void WhenWritten(Done done);
 
   StatusOr<std::unique_ptr<File>> Open(std::string_view path, OpenMode mode) override;

@@ -9,8 +9,8 @@
 
 namespace quadraft::store {
 
-// The rows of `scan`, which is one of `spec` with a prefix of at most three ids. The first batch has
-// spec.first_rows rows and each later one kBatchRows, unless the scan ends before.
+// The rows of `scan`, which is one of `spec` with a prefix of at most three ids. The first batch
+// has spec.first_rows rows and each later one kBatchRows, unless the scan ends before.
 std::unique_ptr<QuadScan> InFullBatches(std::unique_ptr<QuadScan> scan, const ScanSpec& spec);
 
 }  // namespace quadraft::store

@@ -62,8 +62,8 @@ class Source {
   size_t row_ = 0, rows_ = 0;
 };
 
-// Keeps the scans in a heap by their next rows, so that a row costs a comparison or two however many
-// scans there are.
+// Keeps the scans in a heap by their next rows, so that a row costs a comparison or two however
+// many scans there are.
 class MergedScan : public QuadScan {
  public:
   MergedScan(std::vector<Source> sources, size_t columns)

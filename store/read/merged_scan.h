@@ -1,6 +1,7 @@
 // Several scans as one, which has the rows of all of them in order.
 //
-//   std::vector<std::unique_ptr<QuadScan>> scans;   // Of the same columns; no row is in two of them.
+//   // Of the same columns; no row is in two of them.
+//   std::vector<std::unique_ptr<QuadScan>> scans;
 //   std::unique_ptr<QuadScan> all = MergeScans(std::move(scans), 4 - prefix.size());
 #ifndef QUADRAFT_STORE_READ_MERGED_SCAN_H_
 #define QUADRAFT_STORE_READ_MERGED_SCAN_H_

@@ -36,7 +36,8 @@ StatusOr<QuadSample> QuadSample::Collect(const ReadView& view, TermId graph) {
   return sample;
 }
 
-// Reads the quads of subjects from `first` to `end`, which are all of one kind, until there are enough.
+// Reads the quads of subjects from `first` to `end`, which are all of one kind, until there are
+// enough.
 StatusOr<QuadSample::Part> QuadSample::Read(const ReadView& view, TermId graph, TermId first,
                                             TermId end) {
   Part part;
@@ -76,8 +77,10 @@ uint64_t QuadSample::Rows(const ScanSpec& spec) const {
   return static_cast<uint64_t>(rows);
 }
 
-// A subject is in the sample with all its quads, so that they are counted like rows. Of other values each that was met once stands for
-// many such, and those that were met again are taken for all of their kind (Charikar and others: "Towards estimation error guarantees for distinct values", PODS 2000).
+// A subject is in the sample with all its quads, so that they are counted like rows. Of other
+// values each that was met once stands for many such, and those that were met again are taken for
+// all of their kind (Charikar and others: "Towards estimation error guarantees for distinct
+// values", PODS 2000).
 std::optional<uint64_t> QuadSample::Distinct(const ScanSpec& spec) const {
   const Position position = PermutationColumns(spec.permutation)[spec.prefix.size()];
   double distinct = 0;

@@ -1,10 +1,11 @@
-// About how many quads of a view match a pattern, for views that cannot tell from their indexes: read off the quads of some subjects.
+// About how many quads of a view match a pattern, for views that cannot tell from their indexes:
+// read off the quads of some subjects.
 //
 //   QR_ASSIGN_OR_RETURN(const QuadSample sample, QuadSample::Collect(view));
 //   sample.Rows({.permutation = Permutation::kPosg, .prefix = {predicate}})
 //
-// An id's bucket is a hash of the term, so that subjects with the lowest ids are as good as drawn at random, and the part of all buckets
-// that they reach over says how many there are.
+// An id's bucket is a hash of the term, so that subjects with the lowest ids are as good as drawn
+// at random, and the part of all buckets that they reach over says how many there are.
 #ifndef QUADRAFT_STORE_READ_QUAD_SAMPLE_H_
 #define QUADRAFT_STORE_READ_QUAD_SAMPLE_H_
 

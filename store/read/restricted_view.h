@@ -1,11 +1,15 @@
-// A view without the graphs that somebody may not read: every answer is the one that a store without their quads would give.
+// A view without the graphs that somebody may not read: every answer is the one that a store
+// without their quads would give.
 //
-//   const auto view = Restrict(content.view, rights, [limits] { return sparql::CheckInterrupted(limits); });
+//   const auto view =
+//       Restrict(content.view, rights, [limits] { return sparql::CheckInterrupted(limits); });
 //   StartQuery(std::move(query), view, ...);
 //
-// Nothing above the view has to know of rights: paths, counts, EXISTS, DESCRIBE, the union of all graphs, entailment, exports, plans and
-// EXPLAIN see the same quads. A term is known only when a visible quad has it, so that no query can probe for hidden ones. Two things still
-// depend on hidden quads: the order of ids, which the whole store shares, and how long it takes to pass over hidden rows.
+// Nothing above the view has to know of rights: paths, counts, EXISTS, DESCRIBE, the union of all
+// graphs, entailment, exports, plans and EXPLAIN see the same quads. A term is known only when a
+// visible quad has it, so that no query can probe for hidden ones. Two things still depend on
+// hidden quads: the order of ids, which the whole store shares, and how long it takes to pass over
+// hidden rows.
 #ifndef QUADRAFT_STORE_READ_RESTRICTED_VIEW_H_
 #define QUADRAFT_STORE_READ_RESTRICTED_VIEW_H_
 
@@ -17,8 +21,10 @@
 
 namespace quadraft::store {
 
-// Returns `view` itself when `rights` allow to read every graph. Grants call a graph that a blank node names "_:label".
-// `interrupted`: asked once in each batch without a visible row, as there may be many in a row; its error ends the scan. May be null.
+// Returns `view` itself when `rights` allow to read every graph. Grants call a graph that a blank
+// node names "_:label".
+// `interrupted`: asked once in each batch without a visible row, as there may be many in a row; its
+// error ends the scan. May be null.
 std::shared_ptr<const ReadView> Restrict(std::shared_ptr<const ReadView> view,
                                          auth::GraphRights rights,
                                          std::function<Status()> interrupted = nullptr);

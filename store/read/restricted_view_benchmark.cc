@@ -1,6 +1,7 @@
-// What it costs that some graphs may not be read: the same scans and lookups in turn on the whole view and on the restricted one. `speed` is
-// how many rows or lookups a second the restricted view gives, as a part of what the whole view does; `time`, how long the same call takes
-// there, as a part of what it takes on the whole view.
+// What it costs that some graphs may not be read: the same scans and lookups in turn on the whole
+// view and on the restricted one. `speed` is how many rows or lookups a second the restricted view
+// gives, as a part of what the whole view does; `time`, how long the same call takes there, as a
+// part of what it takes on the whole view.
 //   bazel run -c opt //store/read:restricted_view_benchmark
 #include <benchmark/benchmark.h>
 

@@ -44,7 +44,8 @@ const Reader kReaders[] = {
 
 class RestrictedViewTest : public GraphStateTest {
  protected:
-  // Some thousand quads for all to see, and more of them in large and in many small graphs that few may read.
+  // Some thousand quads for all to see, and more of them in large and in many small graphs that few
+  // may read.
   void Fill(size_t quads) {
     Random random(11, "quads");
     for (uint64_t index = 1; index <= 4; ++index) {

@@ -8,7 +8,7 @@
 //   tag    value + 2^59 (60)               kInteger: xsd:integer in [-2^59, 2^59), ascending with
 //   the value tag    length (4) bytes, left first    kString: xsd:string of 0..7 bytes tag    0 or
 //   1                          kBoolean tag    top 60 bits of the IEEE bits    kDouble: xsd:double
-//   in canonical form whose low 4 mantissa bits are zero tag    scale, value (see inline.cc)
+//   in canonical form whose low 4 mantissa bits are zero tag    scale, value (see term_id.cc)
 //   kDecimal: xsd:decimal, canonical, that fits tag    0: none, 1: default graph       kSpecial
 #ifndef QUADRAFT_STORE_READ_TERM_ID_H_
 #define QUADRAFT_STORE_READ_TERM_ID_H_

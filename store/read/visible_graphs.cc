@@ -9,8 +9,8 @@ namespace {
 using Scope = auth::Grant::Scope;
 
 constexpr size_t kKnownMax = 1u << 16;  // Verdicts kept; at so many they are all forgotten.
-constexpr size_t kGrantedMax =
-    256;  // With more names than this, walking over the graphs is as good.
+// With more names than this, walking over the graphs is as good.
+constexpr size_t kGrantedMax = 256;
 constexpr std::string_view kBlankPrefix = "_:";
 
 // What grants call a graph. No IRI begins like the name of a blank node.
@@ -43,7 +43,8 @@ StatusOr<bool> VisibleGraphs::Judge(TermId graph) {
   return seen;
 }
 
-// The names of all graphs that grants allow to read; nullopt when they also allow others than they name, or name too many.
+// The names of all graphs that grants allow to read; nullopt when they also allow others than they
+// name, or name too many.
 std::optional<std::vector<std::string>> VisibleGraphs::GrantedOneByOne() const {
   std::vector<std::string> names;
   for (const auth::Grant& grant : rights_.grants()) {

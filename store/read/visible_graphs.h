@@ -1,9 +1,11 @@
-// Which graphs of a view somebody may read. A graph's name is looked up and judged once; the verdict is kept by its id.
+// Which graphs of a view somebody may read. A graph's name is looked up and judged once; the
+// verdict is kept by its id.
 //
 //   VisibleGraphs graphs(view, rights, nullptr);
 //   QR_ASSIGN_OR_RETURN(const bool seen, graphs.MayRead(graph));
 //
-// The graphs can also be listed, step by step, so that the caller decides how much time the list is worth:
+// The graphs can also be listed, step by step, so that the caller decides how much time the list is
+// worth:
 //
 //   while (!graphs.complete()) QR_RETURN_IF_ERROR(graphs.FindMore());
 //   for (const TermId graph : graphs.found()) ...
@@ -39,13 +41,15 @@ class VisibleGraphs {
     const std::optional<bool> seen = Recent(graph);
     return seen ? StatusOr<bool>(*seen) : Judge(graph);
   }
-  // The same without a search, for every row of a scan; nullopt when the graph was not asked for lately.
+  // The same without a search, for every row of a scan; nullopt when the graph was not asked for
+  // lately.
   std::optional<bool> Recent(TermId graph) const {
     const Verdict& last = recent_[graph.value() % recent_.size()];
     return last.graph == graph ? std::optional<bool>(last.seen) : std::nullopt;
   }
 
-  // Adds at most one graph to found(), but all at once when grants name each. Takes about one look into the index.
+  // Adds at most one graph to found(), but all at once when grants name each. Takes about one look
+  // into the index.
   Status FindMore();
   // Readable graphs, each once. When complete(), no other readable graph has quads.
   const std::vector<TermId>& found() const { return found_; }

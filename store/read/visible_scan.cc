@@ -28,7 +28,8 @@ void Clear(ColumnBatch* batch, size_t columns) {
 
 bool GraphComesFirst(Permutation permutation) { return permutation >= Permutation::kGspo; }
 
-// The rows of `spec` that lie in one graph: each order with the graph last has its like with the graph first.
+// The rows of `spec` that lie in one graph: each order with the graph last has its like with the
+// graph first.
 ScanSpec InGraph(const ScanSpec& spec, TermId graph, size_t first_rows) {
   const int order = static_cast<int>(spec.permutation);
   const int first = static_cast<int>(Permutation::kGspo);
@@ -39,8 +40,8 @@ ScanSpec InGraph(const ScanSpec& spec, TermId graph, size_t first_rows) {
   return own;
 }
 
-// A scan whose prefix names the graph. The graph is judged when its first row comes: an id without rows may be one that the view
-// has no name for.
+// A scan whose prefix names the graph. The graph is judged when its first row comes: an id without
+// rows may be one that the view has no name for.
 class OneGraphScan : public QuadScan {
  public:
   OneGraphScan(std::shared_ptr<VisibleGraphs> graphs, TermId graph, const ScanSpec& spec)
@@ -110,7 +111,8 @@ class WithGraphScan : public QuadScan {
   bool ended_ = false;
 };
 
-// A scan over all graphs, without the rows of those that are hidden. See visible_scan.h for how it avoids to read them.
+// A scan over all graphs, without the rows of those that are hidden. See visible_scan.h for how it
+// avoids to read them.
 class FilteredScan : public QuadScan {
  public:
   FilteredScan(std::shared_ptr<VisibleGraphs> graphs, const ScanSpec& spec)
@@ -162,8 +164,8 @@ class FilteredScan : public QuadScan {
     return kept;
   }
 
-  // After a batch from which rows were dropped: skips the hidden graph at its end, and searches for the graphs with visible rows when
-  // dropping has cost enough.
+  // After a batch from which rows were dropped: skips the hidden graph at its end, and searches for
+  // the graphs with visible rows when dropping has cost enough.
   Status SkipMore() {
     if (graph_first_) {
       QR_ASSIGN_OR_RETURN(const bool seen, graphs_->MayRead(last_[0]));

@@ -1,10 +1,12 @@
 // The rows of a scan that lie in graphs which somebody may read.
 //
-//   std::unique_ptr<QuadScan> scan = ScanVisible(graphs, {.permutation = Permutation::kPosg, .prefix = {predicate}});
+//   std::unique_ptr<QuadScan> scan =
+//       ScanVisible(graphs, {.permutation = Permutation::kPosg, .prefix = {predicate}});
 //
-// Rows of hidden graphs are dropped as they come. Where most rows are hidden, that would take as long as the data of others is large. So
-// the scan also searches for the graphs that have visible rows, and spends on the search no more time than dropped rows have cost. When
-// those graphs are few, it goes on by merging their rows, and reads nothing else.
+// Rows of hidden graphs are dropped as they come. Where most rows are hidden, that would take as
+// long as the data of others is large. So the scan also searches for the graphs that have visible
+// rows, and spends on the search no more time than dropped rows have cost. When those graphs are
+// few, it goes on by merging their rows, and reads nothing else.
 #ifndef QUADRAFT_STORE_READ_VISIBLE_SCAN_H_
 #define QUADRAFT_STORE_READ_VISIBLE_SCAN_H_
 

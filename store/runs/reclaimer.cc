@@ -11,13 +11,13 @@
 namespace quadraft::store {
 namespace {
 
-constexpr Duration kLookDelay =
-    seconds(1);  // What is swept soon after is looked at together with it.
-constexpr Duration kPause =
-    milliseconds(10);  // Between two questions; LevelDB may have begun to work.
+// What is swept soon after is looked at together with it.
+constexpr Duration kLookDelay = seconds(1);
+// Between two questions; LevelDB may have begun to work.
+constexpr Duration kPause = milliseconds(10);
 constexpr uint64_t kSmallPieceBytes = 4096;  // In the simulator.
-constexpr int kMergesPerPiece =
-    16;  // More than LevelDB has levels: others keep it busy. The next round comes here again.
+// More than LevelDB has levels: others keep it busy. The next round comes here again.
+constexpr int kMergesPerPiece = 16;
 
 // Keys of blocks as numbers: all that follows the kind.
 using Place = absl::uint128;
@@ -36,7 +36,8 @@ std::string KeyAt(Place place) {
 
 Place FirstOf(uint64_t run) { return Place{run} << kBitsBehindRun; }
 
-// Space and run, as the last eight bytes of their keys have them, of all runs that are there, come, or are being swept.
+// Space and run, as the last eight bytes of their keys have them, of all runs that are there, come,
+// or are being swept.
 StatusOr<std::vector<uint64_t>> RunsOf(const KvStore& kv) {
   std::vector<uint64_t> runs;
   const auto it = kv.NewIterator();
@@ -58,7 +59,8 @@ uint64_t BytesBetween(const KvStore& kv, Place from, Place to) {
   return kv.ApproximateBytes(KeyAt(from), KeyAt(to));
 }
 
-// The end of about `bytes` from `from` on. `step`: what it was the last time; blocks lie evenly for long stretches.
+// The end of about `bytes` from `from` on. `step`: what it was the last time; blocks lie evenly for
+// long stretches.
 Place EndOf(const KvStore& kv, Place from, Place end, uint64_t bytes, Place* step) {
   Place low = from, high = end;  // Up to `low` it is too little.
   while (high - low > 1) {

@@ -1,12 +1,13 @@
-// Gives the disk back what deleted data took. A key that is deleted is only covered in LevelDB, and what covers it is small:
-// nothing would make LevelDB merge the two for a long time. This looks how much lies between the runs that there are, and
-// when that is a good part of the disk it has LevelDB merge it away, a table or a few at a time (docs/adr/0016).
+// Gives the disk back what deleted data took. A key that is deleted is only covered in LevelDB, and
+// what covers it is small: nothing would make LevelDB merge the two for a long time. This looks how
+// much lies between the runs that there are, and when that is a good part of the disk it has
+// LevelDB merge it away, a table or a few at a time (docs/adr/0016).
 //
 //   Reclaimer reclaimer(kv);
 //   reclaimer.Look();            // Something was swept, or the store was opened.
 //
-// One round: plan (on a worker), wait until no snapshot needs what was deleted, mark the places, ask for each one until it is
-// merged. Rounds follow each other as long as they help. For the loop.
+// One round: plan (on a worker), wait until no snapshot needs what was deleted, mark the places,
+// ask for each one until it is merged. Rounds follow each other as long as they help. For the loop.
 #ifndef QUADRAFT_STORE_RUNS_RECLAIMER_H_
 #define QUADRAFT_STORE_RUNS_RECLAIMER_H_
 
@@ -20,9 +21,9 @@
 
 namespace quadraft::store {
 
-inline constexpr uint64_t kLivePerDead =
-    4;  // Less than a quarter of what lives is not worth the work,
-inline constexpr size_t kPiecesPerRound = 512;  // and a round takes so many half tables.
+// Less than a quarter of what lives is not worth the work.
+inline constexpr uint64_t kLivePerDead = 4;
+inline constexpr size_t kPiecesPerRound = 512;  // A round takes so many half tables.
 
 class Reclaimer {
  public:

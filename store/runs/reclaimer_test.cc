@@ -87,7 +87,8 @@ TEST_F(ReclaimerTest, WaitsForWhoStillReadsIt) {
   EXPECT_LT(BytesOf(4), one / 5);
 }
 
-// LevelDB has merged the deletions with what they delete while somebody still read that: no level above covers it any more.
+// LevelDB has merged the deletions with what they delete while somebody still read that: no level
+// above covers it any more.
 TEST_F(ReclaimerTest, FindsWhatAnEarlierProcessLeft) {
   WriteRun(4);
   const uint64_t one = BytesOf(4);

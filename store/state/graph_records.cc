@@ -1,4 +1,5 @@
-// The records in GraphState (core/txn/records.h): applying what the log says of them, keeping them in the store.
+// The records in GraphState (core/txn/records.h): applying what the log says of them, keeping them
+// in the store.
 //
 // They lie in the space, a key each, and go there with the fold of what was applied with them.
 #include <string>

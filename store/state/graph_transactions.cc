@@ -1,6 +1,8 @@
-// Transactions over several shards in GraphState (core/txn/transaction.h): applying what the log says of them, keeping that in the store.
+// Transactions over several shards in GraphState (core/txn/transaction.h): applying what the log
+// says of them, keeping that in the store.
 //
-// Their records lie in the space, a key each, and go there with the fold that holds what they wrote.
+// Their records lie in the space, a key each, and go there with the fold that holds what they
+// wrote.
 #include <string>
 #include <utility>
 

@@ -1,4 +1,5 @@
-// A state of a cluster with several shards: entries bring their timestamps, and transactions wait in it for their decisions.
+// A state of a cluster with several shards: entries bring their timestamps, and transactions wait
+// in it for their decisions.
 #include <gtest/gtest.h>
 
 #include <map>

@@ -1,5 +1,5 @@
-// A view read out as snapshot chunks: every quad that it has, whichever shards it spans. For backups of clusters with several shards, whose
-// states are each at a moment of their own.
+// A view read out as snapshot chunks: every quad that it has, whichever shards it spans. For
+// backups of clusters with several shards, whose states are each at a moment of their own.
 #ifndef QUADRAFT_STORE_STATE_VIEW_SNAPSHOT_H_
 #define QUADRAFT_STORE_STATE_VIEW_SNAPSHOT_H_
 

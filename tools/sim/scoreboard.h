@@ -1,4 +1,5 @@
-// The table in docs/mutants.md: for each planted bug, one run that fails with it and passes without.
+// The table in docs/mutants.md: for each planted bug, one run that fails with it and passes
+// without.
 //
 //   quadraft-sim mutants --file docs/mutants.md             # Replays each row; a stale one fails.
 //   quadraft-sim mutants --file docs/mutants.md --rewrite   # Hunts anew where a row is stale.

@@ -1,8 +1,10 @@
 // quadraft-sim serve: the console over a simulated cluster, with a page that steers it (stage.h).
 //
 //   GET /simulation                              what there is now
-//   POST /simulation {"do": "run 100"}           or {"back": 1}, or {"seed": 7, "nodes": 3, "script": ["run 500", "kill 1"]}
-//   /node/2/...                                  asks node 2; what has no such path asks the one that leads
+//   POST /simulation {"do": "run 100"}           or {"back": 1}, or {"seed": 7, "nodes": 3,
+//                                                "script": ["run 500", "kill 1"]}
+//   /node/2/...                                  asks node 2; what has no such path asks the one
+//                                                that leads
 //
 // What only reads is answered by a copy of the world, so that looking changes nothing.
 #include <csignal>

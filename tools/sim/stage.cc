@@ -182,7 +182,8 @@ Status Stage::Do(std::string_view action) {
   return OkStatus();
 }
 
-// Of the nodes that run and can reach it, itself included. An old leader that is cut off from them leads nobody.
+// Of the nodes that run and can reach it, itself included. An old leader that is cut off from them
+// leads nobody.
 bool Stage::SomebodyLeadsMost() {
   for (int i = 1; i <= beginning_.nodes; ++i) {
     const NodeId id{static_cast<uint64_t>(i)};

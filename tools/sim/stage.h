@@ -1,5 +1,6 @@
-// A small cluster in simulated time that somebody steers by hand: `quadraft-sim serve`. What was done to it is a script, and seed and script
-// give the same run again on every machine, so that it can be shared, and taken back step by step.
+// A small cluster in simulated time that somebody steers by hand: `quadraft-sim serve`. What was
+// done to it is a script, and seed and script give the same run again on every machine, so that it
+// can be shared, and taken back step by step.
 //
 //   Stage stage({.seed = 7, .nodes = 3});
 //   QR_RETURN_IF_ERROR(stage.Do("run 500"));      // Milliseconds.
@@ -41,15 +42,18 @@ class Stage {
   //   run MS          lets time pass
   //   step N          N events
   //   elect           until somebody leads a majority, for ten seconds at most
-  //   kill N          as kill -9; power N: what its disk had not synced is lost, too; start N; pause N; resume N
+  //   kill N          as kill -9; power N: what its disk had not synced is lost, too; start N;
+  //                   pause N; resume N
   //   cut A B         neither hears the other; heal A B
-  //   ask N METHOD TARGET CONTENT-TYPE ACCEPT BODY    a request of a client; each percent-encoded, - is none
+  //   ask N METHOD TARGET CONTENT-TYPE ACCEPT BODY    a request of a client; each
+  //                                                   percent-encoded, - is none
   Status Do(std::string_view action);
   // All over again. An error names the action that cannot be done; all before it are.
   Status Begin(Beginning beginning, const std::vector<std::string>& script);
   void Back(size_t actions);
 
-  // What a client would be answered now. It happens in a copy of this world, which ends with the answer: nothing of it is in the run.
+  // What a client would be answered now. It happens in a copy of this world, which ends with the
+  // answer: nothing of it is in the run.
   StatusOr<http::Response> Look(NodeId node, const http::Request& request);
   // The same in this world, as an action of the script.
   StatusOr<http::Response> Ask(NodeId node, const http::Request& request);

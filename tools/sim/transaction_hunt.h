@@ -1,5 +1,6 @@
-// Planted bugs of transactions over several shards are hunted without seeds: the explorer goes through every order of events of a small scope
-// (core/txn/explorer), and finds the shortest that fails.
+// Planted bugs of transactions over several shards are hunted without seeds: the explorer goes
+// through every order of events of a small scope (core/txn/explorer), and finds the shortest that
+// fails.
 #ifndef QUADRAFT_TOOLS_SIM_TRANSACTION_HUNT_H_
 #define QUADRAFT_TOOLS_SIM_TRANSACTION_HUNT_H_
 

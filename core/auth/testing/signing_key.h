@@ -2,7 +2,8 @@
 //
 //   const SigningKey key(KeyType::kEd25519, "k1");
 //   const KeySet keys = KeySet::Parse(KeySetOf({&key})).value();
-//   const std::string token = key.Sign("EdDSA", R"({"alg":"EdDSA","kid":"k1"})", R"({"sub":"alice"})");
+//   const std::string token =
+//       key.Sign("EdDSA", R"({"alg":"EdDSA","kid":"k1"})", R"({"sub":"alice"})");
 #ifndef QUADRAFT_CORE_AUTH_TESTING_SIGNING_KEY_H_
 #define QUADRAFT_CORE_AUTH_TESTING_SIGNING_KEY_H_
 

@@ -177,36 +177,36 @@ void World::End(Step* step) {
 }
 
 void World::DeliverFacts(Step* step, int operation) {
-  const auto ask =
-      [&](auto machine) {  // Coordinator or recovery, until no log has an answer for it.
-        for (bool more = true; more;) {
-          more = false;
-          const auto& now = step->operation(operation).*machine;
-          if (!now) return;
-          for (const ShardRequest& request : now->Requests()) {
-            std::optional<ShardAnswer> answer =
-                Participant::KnownAnswer(step->shard(ShardOf(request.to)).table, request);
-            if (request.kind == ShardRequest::Kind::kSettle) {
-              if (scope_.forget > 0)
-                step->Change(ShardOf(request.to))
-                    .leader.Handle(step->shard(ShardOf(request.to)).table, request,
-                                   [](auto&&...) { return false; });
-              answer = {ShardAnswer::Kind::kNoted, request.to, request.id, {}};
-            }
-            if (!answer) continue;
-            (step->ChangeOperation(operation).*machine)->Receive(*answer);
-            more = true;
-            break;
-          }
+  // Coordinator or recovery, until no log has an answer for it.
+  const auto ask = [&](auto machine) {
+    for (bool more = true; more;) {
+      more = false;
+      const auto& now = step->operation(operation).*machine;
+      if (!now) return;
+      for (const ShardRequest& request : now->Requests()) {
+        std::optional<ShardAnswer> answer =
+            Participant::KnownAnswer(step->shard(ShardOf(request.to)).table, request);
+        if (request.kind == ShardRequest::Kind::kSettle) {
+          if (scope_.forget > 0)
+            step->Change(ShardOf(request.to))
+                .leader.Handle(step->shard(ShardOf(request.to)).table, request,
+                               [](auto&&...) { return false; });
+          answer = {ShardAnswer::Kind::kNoted, request.to, request.id, {}};
         }
-        for (const ShardRequest& request : (step->operation(operation).*machine)->Requests()) {
-          const auto& sent = step->operation(operation).sent;
-          const bool known = std::any_of(sent.begin(), sent.end(), [&](const ShardRequest& other) {
-            return SameRequest(request, other);
-          });
-          if (!known) step->ChangeOperation(operation).sent.push_back(request);
-        }
-      };
+        if (!answer) continue;
+        (step->ChangeOperation(operation).*machine)->Receive(*answer);
+        more = true;
+        break;
+      }
+    }
+    for (const ShardRequest& request : (step->operation(operation).*machine)->Requests()) {
+      const auto& sent = step->operation(operation).sent;
+      const bool known = std::any_of(sent.begin(), sent.end(), [&](const ShardRequest& other) {
+        return SameRequest(request, other);
+      });
+      if (!known) step->ChangeOperation(operation).sent.push_back(request);
+    }
+  };
   ask(&OperationState::coordinator);
   ask(&OperationState::recovery);
   const OperationState& now = step->operation(operation);

@@ -362,8 +362,8 @@ void World::Deliver(int operation, const ShardRequest& request) {
   static constexpr std::string_view kNames[] = {"",        "prepare",  "confirmation",
                                                 "inquiry", "decision", "end"};
   const int shard = ShardOf(request.to);
-  if (Participant::KnownAnswer(now_->shards[shard]->table, request))
-    return;  // Delivered, if anybody wants it.
+  // Delivered, if anybody wants it.
+  if (Participant::KnownAnswer(now_->shards[shard]->table, request)) return;
   if (request.kind == ShardRequest::Kind::kSettle) return;
   Step step(*now_, with_text_);
   ShardState& on = step.Change(shard);
@@ -391,8 +391,8 @@ void World::Deliver(int operation, const ShardRequest& request) {
 
 // It judges by what it had, and nothing that it promises binds its successor.
 void World::DeliverToDeposed(int operation, const ShardRequest& request) {
-  if (request.kind != ShardRequest::Kind::kConfirm)
-    return;  // Nothing else is answered without the log.
+  // Nothing else is answered without the log.
+  if (request.kind != ShardRequest::Kind::kConfirm) return;
   const ShardState& then = *now_->deposed[ShardOf(request.to)];
   Participant leader = then.leader;
   const Participant::Step done = leader.Handle(

@@ -138,8 +138,8 @@ class Runner {
     return OkStatus();
   }
 
-  // One commit on a cluster of its own. At its message number `at` the mishap happens. Returns what became of it, or nothing when there are
-  // fewer messages; `message` is that one.
+  // One commit on a cluster of its own. At its message number `at` the mishap happens. Returns what
+  // became of it, or nothing when there are fewer messages; `message` is that one.
   std::string Once(const PlanText& plan, size_t at, Mishap mishap, std::string* message) {
     Cluster cluster(shards_);
     cluster.Write("before", plan.writes[0]);

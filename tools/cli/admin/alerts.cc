@@ -84,7 +84,8 @@ void PrintRules(const Json& list) {
   }
 }
 
-// Each word is the name of a rule, or LABEL=VALUE with any of the four operators and with or without quotes.
+// Each word is the name of a rule, or LABEL=VALUE with any of the four operators and with or
+// without quotes.
 StatusOr<std::string> MatchOf(const std::vector<std::string>& words, const Json& rules) {
   static const LazyRE2 kMatcher = {R"((?s)(\w+)(=~|!~|!=|=)(.*))"};
   if (words.size() == 1 && words[0].starts_with('{')) return words[0];

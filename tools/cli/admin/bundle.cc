@@ -1,4 +1,5 @@
-// quadraft debug zip: what whoever looks for a fault wants to see of a cluster, in one file that can be passed on.
+// quadraft debug zip: what whoever looks for a fault wants to see of a cluster, in one file that
+// can be passed on.
 #include <ctime>
 #include <iostream>
 #include <map>
@@ -20,7 +21,8 @@ namespace {
 
 using nlohmann::ordered_json;
 
-// Values may have logins and keys in their URLs, and in the arguments of programs; a webhook's whole path is one.
+// Values may have logins and keys in their URLs, and in the arguments of programs; a webhook's
+// whole path is one.
 std::string WithoutSecrets(const std::string& name, const std::string& value) {
   if (value.starts_with("exec:")) {
     const size_t end = value.find(' ');

@@ -1,5 +1,5 @@
-// Which backups a store has. Each is numbered, and is a folder of pieces (store/backup/record.h) with a note at its beginning and, once it
-// is whole, one at its end:
+// Which backups a store has. Each is numbered, and is a folder of pieces (store/backup/record.h)
+// with a note at its beginning and, once it is whole, one at its end:
 //
 //   000001/begin.json  000001/00000000.piece  000001/00000001.piece  000001/end.json
 //   000002/...                       may build upon 000001: what has changed since

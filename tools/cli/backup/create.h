@@ -10,21 +10,23 @@
 
 namespace quadraft::cli {
 
-constexpr Duration kNoDeadline =
-    seconds(30L * 24 * 60 * 60);  // A backup takes as long as it takes.
+// A backup takes as long as it takes.
+constexpr Duration kNoDeadline = seconds(30L * 24 * 60 * 60);
 
-// Goes on with one that was broken off. Unless `full`, or nothing is there to build upon, it is what has changed since the last one. Errors
-// leave what has come for the next try. Returns its number.
+// Goes on with one that was broken off. Unless `full`, or nothing is there to build upon, it is
+// what has changed since the last one. Errors leave what has come for the next try. Returns its
+// number.
 Task<StatusOr<uint64_t>> CreateBackup(Env& env, BackupStore& store,
                                       std::vector<std::string> endpoints, bool full,
                                       bool shows_progress);
 
 struct BackupSources {
-  std::vector<std::string>
-      endpoints;        // In the order in which to ask them: followers, then the leader.
+  // In the order in which to ask them: followers, then the leader.
+  std::vector<std::string> endpoints;
   std::string cluster;  // Its number; empty: not known.
 };
-// FailedPrecondition: the catalog has another cluster's backups, which would be mixed up with this one's, and removed for them.
+// FailedPrecondition: the catalog has another cluster's backups, which would be mixed up with this
+// one's, and removed for them.
 // Unavailable: no node answers.
 Task<StatusOr<BackupSources>> SourcesOf(Env& env, std::vector<std::string> endpoints,
                                         const Catalog& catalog);

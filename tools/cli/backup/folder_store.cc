@@ -17,8 +17,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view kUnfinished =
-    ".part";  // Behind the name of a file that is being written.
+// Behind the name of a file that is being written.
+constexpr std::string_view kUnfinished = ".part";
 
 Status Failed(const fs::path& path, int error) {
   const std::string text = StrCat(path.string(), ": ", std::generic_category().message(error));

@@ -126,8 +126,8 @@ class Restoration {
                            : *whole    ? restore_->Add(record)
                                        : DataLoss("it ends within a record");
       if (!added.ok()) co_return Annotate(added, name);
-      co_await Sleep(env_.executor(),
-                     Duration(0));  // The store has work of its own to do in between.
+      // The store has work of its own to do in between.
+      co_await Sleep(env_.executor(), Duration(0));
     }
     ++pieces_done_;
     ShowProgress();

@@ -1,4 +1,5 @@
-// A backup read back: into the folder of a new node, or into a folder that goes again, to see whether it is whole.
+// A backup read back: into the folder of a new node, or into a folder that goes again, to see
+// whether it is whole.
 #ifndef QUADRAFT_TOOLS_CLI_BACKUP_RESTORE_H_
 #define QUADRAFT_TOOLS_CLI_BACKUP_RESTORE_H_
 

@@ -12,7 +12,8 @@ namespace quadraft::cli {
 
 // With a `ca_bundle`, only its authorities are trusted. Without one, the system's are, and after
 // them those of `env` (--tls-ca), since one private authority may sign for nodes and bucket alike.
-// `env` outlives the result. InvalidArgument: the bundle cannot be read, or `env` has no real network.
+// `env` outlives the result. InvalidArgument: the bundle cannot be read, or `env` has no real
+// network.
 StatusOr<std::unique_ptr<Env>> WithS3Trust(Env& env, const std::string& ca_bundle);
 
 }  // namespace quadraft::cli

@@ -41,8 +41,8 @@ Task<Status> RemoveOld(BackupStore& store, uint64_t keep) {
   if (kept.empty()) co_return OkStatus();
   for (const auto& [number, backup] : catalog.backups) {
     if (kept.contains(number) || number > *kept.rbegin()) continue;
-    QR_CO_RETURN_IF_ERROR(
-        co_await store.Remove(EndName(number)));  // First: without it the rest counts for nothing.
+    // First: without it the rest counts for nothing.
+    QR_CO_RETURN_IF_ERROR(co_await store.Remove(EndName(number)));
     for (const uint64_t piece : backup.pieces)
       QR_CO_RETURN_IF_ERROR(co_await store.Remove(PieceName(number, piece)));
     QR_CO_RETURN_IF_ERROR(co_await store.Remove(BeginName(number)));

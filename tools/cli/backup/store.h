@@ -1,7 +1,9 @@
-// Where backups are kept: a folder, or a bucket of an S3 service. Names have '/' between their parts.
+// Where backups are kept: a folder, or a bucket of an S3 service. Names have '/' between their
+// parts.
 //
 //   QR_ASSIGN_OR_RETURN(auto store, OpenBackupStore(env, "/srv/backups"));
-//   QR_CO_RETURN_IF_ERROR(co_await store->Put("000001/00000000.piece", bytes));   // There whole, or not at all.
+//   // There whole, or not at all.
+//   QR_CO_RETURN_IF_ERROR(co_await store->Put("000001/00000000.piece", bytes));
 #ifndef QUADRAFT_TOOLS_CLI_BACKUP_STORE_H_
 #define QUADRAFT_TOOLS_CLI_BACKUP_STORE_H_
 
@@ -32,13 +34,13 @@ class BackupStore {
     co_return co_await Put(std::move(name), std::move(bytes));
   }
   virtual Task<Status> Remove(std::string name) = 0;  // OK when there is none.
-  // Nobody else takes a backup there as long as what it returns lives. FailedPrecondition: somebody does. A bucket has no locks:
-  // there PutNew stops the second command.
+  // Nobody else takes a backup there as long as what it returns lives. FailedPrecondition: somebody
+  // does. A bucket has no locks: there PutNew stops the second command.
   virtual StatusOr<std::shared_ptr<void>> Lock() { return std::shared_ptr<void>(); }
 };
 
-// `place`: a folder, or s3://BUCKET/PREFIX. `make`: the folder may be missing yet. InvalidArgument says what is wrong with it, or with what
-// is needed to log in.
+// `place`: a folder, or s3://BUCKET/PREFIX. `make`: the folder may be missing yet. InvalidArgument
+// says what is wrong with it, or with what is needed to log in.
 StatusOr<std::unique_ptr<BackupStore>> OpenBackupStore(Env& env, const std::string& place,
                                                        bool make);
 StatusOr<std::unique_ptr<BackupStore>> OpenS3Store(Env& env, const std::string& place);

@@ -46,8 +46,8 @@ InterruptNotice::InterruptNotice(const char* before, const std::atomic<uint64_t>
   g_after = after;
   g_count = count;
   for (const int signal : {SIGINT, SIGTERM}) {
-    if (std::signal(signal, OnSignal) == SIG_IGN)
-      std::signal(signal, SIG_IGN);  // In the background, or under nohup.
+    // In the background, or under nohup.
+    if (std::signal(signal, OnSignal) == SIG_IGN) std::signal(signal, SIG_IGN);
   }
 }
 

@@ -1,4 +1,5 @@
-// The token that `quadraft login` got, in a file that only its owner can read: $XDG_CONFIG_HOME/quadraft/token, or that below ~/.config.
+// The token that `quadraft login` got, in a file that only its owner can read:
+// $XDG_CONFIG_HOME/quadraft/token, or that below ~/.config.
 //
 //   QR_RETURN_IF_ERROR(KeepLogin({.endpoints = {"tls://rdf.example.org:443"}, .token = token}));
 //   KeptTokenFor("tls://rdf.example.org:443")      // The token.
@@ -19,7 +20,8 @@ struct KeptLogin {
   std::string token;
 };
 
-// In the place of what was kept before. FailedPrecondition: neither XDG_CONFIG_HOME nor HOME is set. Unavailable: it cannot be written.
+// In the place of what was kept before. FailedPrecondition: neither XDG_CONFIG_HOME nor HOME is
+// set. Unavailable: it cannot be written.
 Status KeepLogin(const KeptLogin& login);
 // Empty: nothing is kept for that endpoint.
 std::string KeptTokenFor(std::string_view endpoint);

@@ -1,5 +1,6 @@
-// How the client commands log in: QUADRAFT_TOKEN, or QUADRAFT_USER with QUADRAFT_PASSWORD_FILE, or what `quadraft login` keeps
-// (kept_login.h). Secrets are no flags, which others on the machine can read.
+// How the client commands log in: QUADRAFT_TOKEN, or QUADRAFT_USER with QUADRAFT_PASSWORD_FILE, or
+// what `quadraft login` keeps (kept_login.h). Secrets are no flags, which others on the machine can
+// read.
 #ifndef QUADRAFT_TOOLS_CLI_COMMON_LOGIN_H_
 #define QUADRAFT_TOOLS_CLI_COMMON_LOGIN_H_
 
@@ -19,10 +20,12 @@ inline constexpr size_t kSecretsBytesMax = 16u << 20;
 // A whole file of them. InvalidArgument: it cannot be read.
 StatusOr<std::string> ReadSecrets(const std::string& path);
 
-// What the environment says: one Authorization header, or none. InvalidArgument: the password's file cannot be read.
+// What the environment says: one Authorization header, or none. InvalidArgument: the password's
+// file cannot be read.
 StatusOr<http::Headers> LoginHeaders();
 
-// Of every connection to the node at `endpoint`, as ParseEndpoints has it. RunFlow has complained by then if the environment is wrong.
+// Of every connection to the node at `endpoint`, as ParseEndpoints has it. RunFlow has complained
+// by then if the environment is wrong.
 http::ClientOptions ClientOptionsWithLogin(std::string_view endpoint);
 
 }  // namespace quadraft::cli

@@ -38,8 +38,8 @@ std::string QuoteOf(std::string_view message, std::istream& text) {
   std::string_view line = whole;
   if (line_number == 1) line = rdf::WithoutByteOrderMark(line);
   if (line.ends_with('\r')) line.remove_suffix(1);
-  const size_t before =
-      std::min<size_t>(column - 1, kShownCharactersMax / 2);  // Characters shown left of the mark.
+  // Characters shown left of the mark.
+  const size_t before = std::min<size_t>(column - 1, kShownCharactersMax / 2);
   line.remove_prefix(ByteOf(line, column - 1 - before));
   line = line.substr(0, ByteOf(line, kShownCharactersMax));
   std::string mark;

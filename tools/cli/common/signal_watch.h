@@ -1,7 +1,9 @@
-// SIGTERM, SIGINT and SIGHUP for a program with an event loop. The signals stay blocked, so no handler ever runs.
+// SIGTERM, SIGINT and SIGHUP for a program with an event loop. The signals stay blocked, so no
+// handler ever runs.
 //
 //   SignalWatch signals;  // Before any thread is started: all inherit it.
-//   const auto watch = env->loop().WatchFd(signals.fd(), EPOLLIN, [&](uint32_t) { ... signals.Next() ... });
+//   const auto watch =
+//       env->loop().WatchFd(signals.fd(), EPOLLIN, [&](uint32_t) { ... signals.Next() ... });
 #ifndef QUADRAFT_TOOLS_CLI_COMMON_SIGNAL_WATCH_H_
 #define QUADRAFT_TOOLS_CLI_COMMON_SIGNAL_WATCH_H_
 

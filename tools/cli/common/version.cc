@@ -22,8 +22,8 @@ uint32_t FormatOf(std::string_view record, size_t skipped) {
 }  // namespace
 
 std::string VersionText() {
-  constexpr size_t kMagicBytes =
-      8;  // Before the version of a log segment (store/FORMAT.md, section 1).
+  // Before the version of a log segment (store/FORMAT.md, section 1).
+  constexpr size_t kMagicBytes = 8;
   store::GraphMeta newest;
   newest.records.count = 1;  // A state without records is written as the format before.
   const BuildInfo& build = ThisBuild();

@@ -221,7 +221,8 @@ constexpr const char* kColumns[] = {"n",      "time",  "node",   "event",  "user
                                     "method", "path",  "right",  "graphs", "fingerprint",
                                     "text",   "rows",  "status", "reason", "index"};
 
-// RFC 4180. Spreadsheets take a cell that begins like a formula for one, quoted or not: an apostrophe makes it text.
+// RFC 4180. Spreadsheets take a cell that begins like a formula for one, quoted or not: an
+// apostrophe makes it text.
 std::string CsvCell(std::string text) {
   if (!text.empty() && std::string_view("=+-@").find(text[0]) != std::string_view::npos)
     text.insert(0, 1, '\'');

@@ -30,10 +30,12 @@ struct AuditOptions {
   std::string output;   // show: table json; export: json csv. Empty: the first of them.
 };
 
-// Returns the exit code. 0: done; for verify, the log is whole. 1: verify names a bad record. 2: used wrongly, or not readable.
+// Returns the exit code. 0: done; for verify, the log is whole. 1: verify names a bad record. 2:
+// used wrongly, or not readable.
 int RunAudit(const AuditOptions& options);
 
-// `more` is called when `follow` has shown all records that there are. It waits a little, or returns false to end the command.
+// `more` is called when `follow` has shown all records that there are. It waits a little, or
+// returns false to end the command.
 int Audit(const AuditOptions& options, std::ostream& out, std::ostream& errors,
           const std::function<bool()>& more);
 

@@ -1,9 +1,12 @@
 // Certificates for machines that never see the authority's key.
 //
-//   quadraft cert invite certs n4 10.0.0.4 node:4 --at 10.0.0.1:7999     where the authority is: waits, and prints
-//   quadraft cert join certs qi_1f...@10.0.0.1:7999                      for the new machine, which makes its own key
+//   quadraft cert invite certs n4 10.0.0.4 node:4 --at 10.0.0.1:7999
+//       where the authority is: waits, and prints
+//   quadraft cert join certs qi_1f...@10.0.0.1:7999
+//       for the new machine, which makes its own key
 //
-// The invitation has a secret, which is good once, and the authority's certificate, by which the two know that they talk to each other.
+// The invitation has a secret, which is good once, and the authority's certificate, by which the
+// two know that they talk to each other.
 #ifndef QUADRAFT_TOOLS_CLI_SECURITY_CERT_INVITE_H_
 #define QUADRAFT_TOOLS_CLI_SECURITY_CERT_INVITE_H_
 

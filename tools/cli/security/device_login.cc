@@ -1,4 +1,5 @@
-// quadraft login, logout: through the cluster's identity provider, in whatever browser is at hand (RFC 8628).
+// quadraft login, logout: through the cluster's identity provider, in whatever browser is at hand
+// (RFC 8628).
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <iostream>
@@ -18,8 +19,8 @@ namespace {
 
 using nlohmann::json;
 
-constexpr uint64_t kIntervalS =
-    5;  // Between questions, where the provider says nothing; and what "slow_down" adds (section 3.5).
+// Between questions, where the provider says nothing; and what "slow_down" adds (section 3.5).
+constexpr uint64_t kIntervalS = 5;
 constexpr uint64_t kWaitMaxS = 3600;  // However long the code is good.
 
 std::string TextOf(const json& object, const char* name) {

@@ -1,5 +1,6 @@
-// How the first admin of a cluster gets in, where everybody has to log in and nobody is known yet: by a token in the node's folder, which
-// only its owner can read. It is good until there is an admin; then the file goes.
+// How the first admin of a cluster gets in, where everybody has to log in and nobody is known yet:
+// by a token in the node's folder, which only its owner can read. It is good until there is an
+// admin; then the file goes.
 //
 //   FirstAdmin first(data_folder);
 //   options.logins.first_admin_token = first.token();

@@ -1,4 +1,5 @@
-// Who else may say who somebody is, as the settings have it: an identity provider, a directory, Kerberos.
+// Who else may say who somebody is, as the settings have it: an identity provider, a directory,
+// Kerberos.
 #ifndef QUADRAFT_TOOLS_CLI_SERVER_LOGIN_SOURCES_H_
 #define QUADRAFT_TOOLS_CLI_SERVER_LOGIN_SOURCES_H_
 
@@ -8,7 +9,8 @@
 
 namespace quadraft::cli {
 
-// InvalidArgument: settings that do not fit together, or a file that cannot be read. No server is asked.
+// InvalidArgument: settings that do not fit together, or a file that cannot be read. No server is
+// asked.
 Status SetLoginSources(const StartOptions& options, node::LoginOptions* logins);
 
 }  // namespace quadraft::cli

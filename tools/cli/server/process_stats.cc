@@ -12,7 +12,8 @@ namespace {
 
 Duration Of(const timeval& time) { return seconds(time.tv_sec) + microseconds(time.tv_usec); }
 
-// Of the numbers below `end`. Listing /proc/self/fd takes ten times as long, and before Linux 6.2 nothing else says it.
+// Of the numbers below `end`. Listing /proc/self/fd takes ten times as long, and before Linux 6.2
+// nothing else says it.
 uint64_t OpenDescriptors(size_t end) {
   std::vector<pollfd> all(end);
   for (size_t i = 0; i < end; ++i) all[i].fd = static_cast<int>(i);

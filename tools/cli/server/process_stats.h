@@ -6,8 +6,8 @@
 
 namespace quadraft::cli {
 
-// Sets the fields of `stats` that are about the process, but for process_started. What cannot be read stays zero. It takes some
-// 30 microseconds, and 100 more with 4,000 connections.
+// Sets the fields of `stats` that are about the process, but for process_started. What cannot be
+// read stays zero. It takes some 30 microseconds, and 100 more with 4,000 connections.
 void ReadProcess(node::MachineStats* stats);
 
 }  // namespace quadraft::cli

@@ -1,5 +1,5 @@
-// Where the settings of `quadraft start` come from: flags count more than variables of the environment, these more than the settings
-// file, and that more than the standard values.
+// Where the settings of `quadraft start` come from: flags count more than variables of the
+// environment, these more than the settings file, and that more than the standard values.
 //
 //   SettingSources sources;
 //   sources.flags["http"] = {"127.0.0.1:8001"};

@@ -13,7 +13,8 @@
 
 namespace quadraft::cli {
 
-// Their origins are "FILE:LINE". InvalidArgument says the file, the line, what is wrong and what was expected.
+// Their origins are "FILE:LINE". InvalidArgument says the file, the line, what is wrong and what
+// was expected.
 StatusOr<SettingsInForce> ReadSettingsFile(const std::string& path);
 StatusOr<SettingsInForce> ParseSettings(std::string_view text, std::string_view name);
 

@@ -20,13 +20,15 @@ int RunStart(const SettingSources& sources);
 
 StatusOr<net::LogOptions> LogOptionsOf(const StartOptions& options);
 
-// What a node is made of. InvalidArgument: no node can start with the settings. Files are only read.
+// What a node is made of. InvalidArgument: no node can start with the settings. Files are only
+// read.
 struct StartPlan {
   net::EpollOptions env;
   node::NodeOptions node;
   std::vector<std::string> warnings;
-  // Values that cannot work as meant (start_checks.h). Released programs started with them, so they are an error of PlanStart only if
-  // the data folder is new. Otherwise they stand here and among the warnings.
+  // Values that cannot work as meant (start_checks.h). Released programs started with them, so they
+  // are an error of PlanStart only if the data folder is new. Otherwise they stand here and among
+  // the warnings.
   std::vector<Status> mistakes;
 };
 StatusOr<StartPlan> PlanStart(const SettingsInForce& settings);

@@ -10,7 +10,8 @@
 
 namespace quadraft::cli {
 
-// Each field has the setting of the same name, with its standard value unless somebody says another.
+// Each field has the setting of the same name, with its standard value unless somebody says
+// another.
 struct StartOptions {
   uint64_t node = 0;
   std::string peers, listen, advertise, bind, http, data, cluster_name;
