@@ -5,21 +5,22 @@ import re
 # A line of its own exempts the file; behind code it exempts that line. The reason is not optional.
 ALLOW = re.compile(r"(?://|#)\s*lint:\s*allow\s+([a-z-]+)\s*:?\s*(.*)")
 REASON_MIN = 10  # Characters.
+# A comment, a string or a character of C++.
+TOKEN = re.compile(
+    r"""//[^\n]*(?:\\\n[^\n]*)*"""  # A line comment (a backslash goes on).
+    r"""|/\*.*?\*/"""
+    r"""|R"(?P<tag>[^()\\\s]{0,16})\(.*?\)(?P=tag)\""""
+    r"""|"(?:\\.|[^"\\\n])*\""""
+    r"""|(?<![0-9a-fA-F])'(?:\\.[^'\n]*|[^'\\\n])'""",  # Not the ' in 1'000.
+    re.DOTALL,
+)
 
 
 def blank_out(text):
     """C++ `text` with the content of comments, strings and characters replaced by blanks; lines and columns stay."""
     pieces = []
-    token = re.compile(
-        r"""//[^\n]*(?:\\\n[^\n]*)*"""  # A line comment (a backslash goes on).
-        r"""|/\*.*?\*/"""
-        r"""|R"(?P<tag>[^()\\\s]{0,16})\(.*?\)(?P=tag)\""""
-        r"""|"(?:\\.|[^"\\\n])*\""""
-        r"""|(?<![0-9a-fA-F])'(?:\\.[^'\n]*|[^'\\\n])'""",  # Not the ' in 1'000.
-        re.DOTALL,
-    )
     last = 0
-    for match in token.finditer(text):
+    for match in TOKEN.finditer(text):
         pieces.append(text[last:match.start()])
         found = match.group()
         inside = re.sub(r"[^\n]", " ", found)
