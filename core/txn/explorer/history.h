@@ -24,8 +24,7 @@ struct ClientView {
 class SerialOrder {
  public:
   explicit SerialOrder(const Scope& scope) : scope_(scope) {}
-  // Each done operation stands once in the order, each open one may, a failed one does not.
-  // Remembers what it was asked.
+  // Each done operation stands once in the order, each open one may, a failed one does not. Remembers what it was asked.
   bool Exists(const std::vector<ClientView>& views);
 
  private:

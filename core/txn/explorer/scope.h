@@ -1,15 +1,9 @@
 // What the explorer looks at: a few operations over a few quads, and what may happen to them.
 //
-//   X:C:r=a:w=b  R:R:r=a  changes=1
+//   X:C:r=a:w=b  R:R:r=a  changes=1        a transaction that reads quad a and writes quad b, a read of a; a leader may change once
 //
-// This scope has a transaction that reads quad a and writes quad b, and a read of a. A leader may
-// change once.
-//
-// An operation is NAME:KIND:r=QUADS:w=QUADS. Quads are a, b, c, one in each shard, or a0, a1, b0,
-// b1 with quads=2. Kinds:
-//   W  an update of one shard
-//   R  a read of one shard's latest state
-//   S  a read of a snapshot
+// An operation is NAME:KIND:r=QUADS:w=QUADS. Quads are a, b, c, one in each shard, or a0, a1, b0, b1 with quads=2. Kinds:
+//   W  an update of one shard        R  a read of one shard's latest state        S  a read of a snapshot
 //   C  a transaction whose read-only shards confirm, so that its anchor decides
 //   P  a transaction whose read-only shards log their reads, so that it commits in parallel
 // Settings, each 0 or 1 unless it says otherwise, are members of Scope.
@@ -71,9 +65,8 @@ struct Scope {
 };
 
 StatusOr<Scope> ParseScope(std::string_view text);
-// Every choice of `operations` operations on two shards with a quad each, up to swapping the
-// shards: 23 kinds of operation, which are updates and reads of one shard, snapshot reads, and
-// transactions with every set of reads and writes in both modes. 3 operations: 1,190 scopes.
+// Every choice of `operations` operations on two shards with a quad each, up to swapping the shards: 23 kinds of operation, which are updates and
+// reads of one shard, snapshot reads, and transactions with every set of reads and writes in both modes. 3 operations: 1,190 scopes.
 std::vector<std::string> AllScopes(int operations);
 std::string NameOfQuad(const Scope& scope, int quad);
 

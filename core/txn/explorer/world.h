@@ -1,11 +1,9 @@
 // The whole of a small cluster as one value, and everything that can happen next in it.
 //
-// The machines of core/txn run as they are; this file moves their messages, applies their logs and
-// watches. A request that was ever sent may be delivered at any time and any number of times, so
-// that every loss, delay and repetition is among the successors. Answers that stand in a log are
-// delivered at once: a later delivery leads to nothing that a later delivery of what follows from
-// it would not lead to. A shard is its log: one copy of the state, of which followers lag behind.
-// Its leader proposes into a queue that is applied in order.
+// The machines of core/txn run as they are; this file moves their messages, applies their logs and watches. A request that was ever sent may be
+// delivered at any time and any number of times, so that every loss, delay and repetition is among the successors. Answers that stand in a
+// log are delivered at once: a later delivery leads to nothing that a later delivery of what follows from it would not lead to.
+// A shard is its log: one copy of the state, of which followers lag behind. Its leader proposes into a queue that is applied in order.
 #ifndef QUADRAFT_CORE_TXN_EXPLORER_WORLD_H_
 #define QUADRAFT_CORE_TXN_EXPLORER_WORLD_H_
 

@@ -1,5 +1,4 @@
-// One event of the explorer in the making: a state that shares every part with the one before but
-// those that the event touches.
+// One event of the explorer in the making: a state that shares every part with the one before but those that the event touches.
 #ifndef QUADRAFT_CORE_TXN_EXPLORER_WORLD_STEP_H_
 #define QUADRAFT_CORE_TXN_EXPLORER_WORLD_STEP_H_
 

@@ -1,9 +1,7 @@
-// Shards, coordinators and recoveries in one object, with every message in the caller's hands. For
-// tests.
+// Shards, coordinators and recoveries in one object, with every message in the caller's hands. For tests.
 //
-// Each shard is a letter, each quad a shard's letter and a number: "a1". A log applies at once what
-// its leader proposes; grants come when they are asked for. The orders of events that this leaves
-// out are the explorer's (core/txn/explorer).
+// Each shard is a letter, each quad a shard's letter and a number: "a1". A log applies at once what its leader proposes; grants come when they are
+// asked for. The orders of events that this leaves out are the explorer's (core/txn/explorer).
 #ifndef QUADRAFT_CORE_TXN_TESTING_CLUSTER_H_
 #define QUADRAFT_CORE_TXN_TESTING_CLUSTER_H_
 
@@ -49,11 +47,9 @@ class Cluster {
   void Forget(Timestamp oldest_grant);
   void Deliver(size_t message);  // Of `bag`; it is removed.
 
-  // Delivers, sends again, and lets shards recover what they have prepared, until nothing is left
-  // to do or kRoundsMax rounds are over.
+  // Delivers, sends again, and lets shards recover what they have prepared, until nothing is left to do or kRoundsMax rounds are over.
   void Settle();
-  // What the client of a transaction was told: "committed at 3", "aborted", "outcome unknown",
-  // "not answered".
+  // What the client of a transaction was told: "committed at 3", "aborted", "outcome unknown", "not answered".
   std::string Outcome(const std::string& transaction) const;
   // Logs agree with each other and with that. Else what is wrong.
   std::string Disagreement(const std::string& transaction) const;
