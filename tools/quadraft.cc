@@ -2,6 +2,7 @@
 #include <CLI/CLI.hpp>
 
 #include <iostream>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -201,8 +202,8 @@ void AddFolder(CLI::App* app, quadraft::cli::FolderOptions* fsck, quadraft::cli:
 
 void AddGenerate(CLI::App* app, quadraft::cli::GenerateOptions* options) {
   CLI::App* generate = app->add_subcommand("gen", "Print a configuration for what stands around a cluster, a completion or the man page");
-  generate->add_option("kind", options->kind, "systemd, haproxy, nginx, kubernetes; prometheus, alerts, grafana; bash, zsh, fish; man")
-      ->required()->check(CLI::IsMember({"systemd", "haproxy", "nginx", "prometheus", "alerts", "grafana", "kubernetes", "bash", "zsh", "fish", "man"}));
+  generate->add_option("kind", options->kind, "systemd, haproxy, nginx, kubernetes; prometheus, alerts, grafana; bash, zsh, fish; man, markdown (the reference of the commands)")
+      ->required()->check(CLI::IsMember({"systemd", "haproxy", "nginx", "prometheus", "alerts", "grafana", "kubernetes", "bash", "zsh", "fish", "man", "markdown"}));
   generate->add_option("--endpoint,-e", options->endpoint, "Of the nodes, comma-separated")->envname("QUADRAFT_ENDPOINT")->capture_default_str();
   generate->add_option("--nodes", options->nodes, "Of the StatefulSet")->capture_default_str()->check(CLI::Range(1, 7));
   generate->add_option("--image", options->image, "That its pods run");
@@ -230,6 +231,16 @@ void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
       ->check(CLI::Range(1, 86'400'000))->excludes("--consistency");
   query_command->add_flag("--union-default-graph", query->union_default_graph, "Patterns outside GRAPH match in all graphs, not in the default graph alone");
   query_command->add_flag("--explain", query->explain, "Run it and show its plan: rows expected and rows seen, and the time in each operator (-o json for programs, html or svg for a picture)");
+}
+
+std::string DescribeCommands(CLI::App* app, std::string_view kind) {
+  if (kind == "markdown") {
+    // `check` parses its own command line, so the reference shows its help text.
+    std::ostringstream help;
+    quadraft::jepsen::RunCheckCommand({"--help"}, help, std::cerr);
+    app->get_subcommand("check")->footer(help.str());
+  }
+  return quadraft::cli::AboutCommands(*app, kind);
 }
 
 }  // namespace
@@ -315,6 +326,6 @@ int main(int argc, char** argv) {
   if (name == "recover") return RunRecover(recover);
   if (name == "node") return RunNode(node);
   if (name == "upgrade") return RunUpgrade(upgrade);
-  if (name == "gen") return RunGenerate(generate, [&app](std::string_view kind) { return quadraft::cli::AboutCommands(app, kind); });
+  if (name == "gen") return RunGenerate(generate, [&app](std::string_view kind) { return DescribeCommands(&app, kind); });
   return RunStatus(status);
 }

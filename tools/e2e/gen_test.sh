@@ -10,10 +10,12 @@ mkdir -p "$folder"
 PATH=$PATH:/usr/sbin:/sbin:${QUADRAFT_SERVERS:-}:${QUADRAFT_SERVERS:+$QUADRAFT_SERVERS/../sbin}
 export QUADRAFT_ENDPOINT=http://127.0.0.1:8001,http://127.0.0.1:8002,http://127.0.0.1:8003
 checked=
-for kind in systemd haproxy nginx prometheus grafana kubernetes bash zsh fish man; do
+for kind in systemd haproxy nginx prometheus grafana kubernetes bash zsh fish man markdown; do
   "$quadraft" gen $kind >"$folder/$kind" || fail "gen $kind"
   [ -s "$folder/$kind" ] || fail "gen $kind prints nothing"
 done
+diff -u docs/commands.md "$folder/markdown" ||
+  fail "docs/commands.md is out of date. Regenerate it: bazel run //tools:quadraft -- gen markdown >docs/commands.md"
 have() { command -v "$1" >/dev/null || { skip_part "$1 is not installed"; return 1; }; }
 look() { # kind, program and its arguments
   have "$2" || return 0

@@ -176,7 +176,7 @@ int RunFsck(const FolderOptions& options);
 int RunRecover(const FolderOptions& options);
 
 struct GenerateOptions {
-  std::string kind;                // systemd haproxy nginx prometheus alerts grafana kubernetes bash fish zsh man
+  std::string kind;                // systemd haproxy nginx prometheus alerts grafana kubernetes bash fish zsh man markdown
   std::string endpoint = ClientCommon().endpoint;  // Of the nodes that the text is about.
   uint64_t nodes = 3;              // Of a StatefulSet.
   std::string image;               // That it runs.
@@ -185,7 +185,7 @@ struct GenerateOptions {
   std::string token_file;          // The file from which Prometheus reads its token; empty: it sends none.
   std::string program = "/usr/bin/quadraft";  // The path that the systemd unit starts.
 };
-// `about_commands`: of the program's own command line, for the last four kinds.
+// `about_commands`: of the program's own command line, for the last five kinds.
 int RunGenerate(const GenerateOptions& options, const std::function<std::string(std::string_view kind)>& about_commands);
 
 struct MemberOptions {

@@ -1,10 +1,13 @@
 #include "tools/cli/gen/command_line.h"
 
 #include <CLI/CLI.hpp>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "core/base/build_info.h"
 #include "core/base/strings.h"
 #include "core/settings/setting.h"
@@ -182,9 +185,119 @@ std::string Man(const CLI::App& app) {
                 ".SH EXIT STATUS\n0 done; 1 the cluster or the data said no; 2 used wrongly.\n");
 }
 
+constexpr std::string_view kMarkdownHead = R"(# Commands
+This page lists every command of `quadraft` with its arguments and options. `quadraft help COMMAND` prints the same for one command, and `quadraft version` prints the version. The options of `start` are the node's [settings](settings.md).
+
+A command exits with 0 on success, with 1 if the cluster or the data made it fail, and with 2 if the command line is wrong.
+
+The page is generated from the definitions of the commands. To update it, run `bazel run //tools:quadraft -- gen markdown >docs/commands.md`.
+
+| command | purpose |
+| --- | --- |
+)";
+
+// Escapes one line of text, which may stand in a table. Code spans in backticks are kept.
+std::string ForMarkdown(std::string_view text) {
+  constexpr std::string_view kMarkup = "\\*_<[~";
+  std::string out;
+  bool in_code = false;
+  for (const char c : text) {
+    if (c == '`') in_code = !in_code;
+    if (c == '|' || (!in_code && kMarkup.find(c) != std::string_view::npos)) out += '\\';
+    out += c == '\n' ? ' ' : c;
+  }
+  return out;
+}
+
+// Returns the words as code spans with commas between them.
+std::string CodeSpans(const std::vector<std::string>& words) {
+  return words.empty() ? "" : ForMarkdown(StrCat("`", absl::StrJoin(words, "`, `"), "`"));
+}
+
+bool IsRepeatable(const CLI::Option& option) { return option.get_expected_max() > 1; }
+
+std::vector<std::string> NamesOf(const CLI::Option& option) {
+  if (option.get_positional()) return {absl::AsciiStrToUpper(option.get_name(true))};
+  std::vector<std::string> names;
+  for (const std::string& name : option.get_lnames()) names.push_back(StrCat("--", name));
+  for (const std::string& letter : option.get_snames()) names.push_back(StrCat("-", letter));
+  return names;
+}
+
+// Describes the values that the option takes. CLI11 names a type and its validator as in
+// "UINT:INT in [1 - 64]" or "UINT:POSITIVE".
+std::string MarkdownValue(const CLI::Option& option) {
+  if (option.get_expected_min() == 0) return "";
+  if (const auto choices = ChoicesOf(option); !choices.empty()) return CodeSpans(choices);
+  const std::vector<std::pair<std::string, std::string>> words = {
+      {"TEXT", "text"},          {"NUMBER", "number"},
+      {"UINT", "number"},        {"INT", "number"},
+      {":UINT in [", " from "},  {":INT in [", " from "},
+      {" - ", " to "},           {"]", ""},
+      {":POSITIVE", " above 0"}, {"(", " ("}};
+  const std::string type = absl::StrReplaceAll(option.get_type_name(), words);
+  return ForMarkdown(type) + (IsRepeatable(option) ? ", one or more" : "");
+}
+
+std::string MarkdownRow(const CLI::App& command, const CLI::Option& option) {
+  std::string notes = option.get_required() ? " Required." : "";
+  if (!option.get_envname().empty())
+    StrAppend(&notes, " Environment variable: `", option.get_envname(), "`.");
+  // CLI11 orders the excluded options by address, which differs from run to run.
+  for (const CLI::Option* const other : command.get_options()) {
+    for (const CLI::Option* const excluded : option.get_excludes()) {
+      if (excluded == other) StrAppend(&notes, " Excludes `", NamesOf(*other).front(), "`.");
+    }
+  }
+  const bool has_default = option.get_expected_min() > 0 && !option.get_default_str().empty();
+  const std::string& description = option.get_description();
+  return StrCat("| ", CodeSpans(NamesOf(option)), " | ", MarkdownValue(option), " | ",
+                has_default ? CodeSpans({option.get_default_str()}) : "", " | ",
+                ForMarkdown(description), description.ends_with('.') ? "" : ".", notes, " |\n");
+}
+
+// Returns the synopsis and the tables of a command. It is empty if the command takes nothing.
+std::string MarkdownOptions(const CLI::App& command) {
+  std::string arguments, tables, group;
+  for (const CLI::Option* const option : command.get_options()) {
+    if (option == command.get_help_ptr()) continue;
+    const std::string word = NamesOf(*option).front() + (IsRepeatable(*option) ? "..." : "");
+    if (option->get_positional())
+      arguments += option->get_required() ? StrCat(" ", word) : StrCat(" [", word, "]");
+    if (tables.empty() || option->get_group() != group) {
+      group = option->get_group();
+      if (!tables.empty()) StrAppend(&tables, "\n### ", ForMarkdown(group));
+      tables += "\n| name | value | default | meaning |\n| --- | --- | --- | --- |\n";
+    }
+    tables += MarkdownRow(command, *option);
+  }
+  if (tables.empty()) return "";
+  return StrCat("\n```\nquadraft ", command.get_name(), " [OPTIONS]", arguments, "\n```\n", tables);
+}
+
+// The result must be the same on every machine and in every build, because a test compares it with
+// docs/commands.md.
+std::string Markdown(const CLI::App& app) {
+  // Most commands repeat the program's line about exit codes, which the page states once.
+  const std::string exit_codes = app.get_footer().substr(0, app.get_footer().find('\n'));
+  std::string index, sections;
+  for (const CLI::App* const command : CommandsOf(app)) {
+    const std::string& name = command->get_name();
+    const std::string purpose = ForMarkdown(command->get_description());
+    StrAppend(&index, "| [`", name, "`](#", name, ") | ", purpose, " |\n");
+    StrAppend(&sections, "\n## ", name, "\n", purpose, purpose.ends_with('.') ? "" : ".", "\n",
+              MarkdownOptions(*command));
+    const std::string footer(
+        absl::StripAsciiWhitespace(absl::StripPrefix(command->get_footer(), exit_codes)));
+    if (!footer.empty()) StrAppend(&sections, "\n```\n", footer, "\n```\n");
+  }
+  return StrCat(kMarkdownHead, index, sections);
+}
+
 }  // namespace
 
 std::string AboutCommands(const CLI::App& app, std::string_view kind) {
+  if (kind == "markdown") return Markdown(app);
   if (kind == "man") return Man(app);
   if (kind == "fish") return Fish(app);
   return kind == "zsh" ? StrCat("autoload -U +X bashcompinit && bashcompinit\n", Bash(app))

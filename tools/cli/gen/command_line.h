@@ -1,4 +1,5 @@
-// Texts about the program's command line, made from the tables that parse it: completions for shells, and the man page.
+// Generates texts about the program's command line from the definitions that parse it: shell
+// completions, the man page and docs/commands.md.
 #ifndef QUADRAFT_TOOLS_CLI_GEN_COMMAND_LINE_H_
 #define QUADRAFT_TOOLS_CLI_GEN_COMMAND_LINE_H_
 
@@ -11,7 +12,7 @@ class App;
 
 namespace quadraft::cli {
 
-// `kind`: bash, zsh, fish or man.
+// Returns the text of that `kind`, which is bash, zsh, fish, man or markdown.
 std::string AboutCommands(const CLI::App& app, std::string_view kind);
 
 }  // namespace quadraft::cli
