@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "node/http/openapi.h"
 #include "node/http/paths.h"
 #include "node/http/responses.h"
 
@@ -23,6 +24,11 @@ void ConsoleHandler::Greeting(http::Request request, http::ResponseWriter writer
 void ConsoleHandler::Console(http::Request request, http::ResponseWriter writer) {
   SendResponse(writer,
                ConsolePage(parts_.console, request, HexEncode(parts_.logins.Secret(kNonceBytes))));
+}
+
+void ConsoleHandler::OpenApi(http::Request, http::ResponseWriter writer) {
+  if (openapi_.empty()) openapi_ = openapi::DocumentJson();
+  RespondJson(writer, openapi_);
 }
 
 }  // namespace quadraft::node

@@ -1,8 +1,9 @@
-// Serves the console, and the greeting at the root.
+// Serves the console, the OpenAPI document and the greeting at the root.
 #ifndef QUADRAFT_NODE_HTTP_CONSOLE_HANDLER_H_
 #define QUADRAFT_NODE_HTTP_CONSOLE_HANDLER_H_
 
 #include <span>
+#include <string>
 
 #include "core/base/ids.h"
 #include "net/http/server.h"
@@ -23,9 +24,12 @@ class ConsoleHandler {
 
   void Greeting(http::Request request, http::ResponseWriter writer);
   void Console(http::Request request, http::ResponseWriter writer);
+  void OpenApi(http::Request request, http::ResponseWriter writer);
 
  private:
   const Parts parts_;
+  // The OpenAPI document. It is empty until a client first asks for it.
+  std::string openapi_;
 };
 
 }  // namespace quadraft::node

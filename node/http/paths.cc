@@ -73,8 +73,8 @@ std::optional<std::string> Fit(std::string_view pattern, std::string_view path) 
 std::string PathsInShort() {
   std::string names;
   for (const Path& path : Paths()) {
-    const bool below = path.pattern.find('/', 1) != std::string_view::npos;
-    if (!below && path.pattern != "/")
+    const bool nested_or_file = path.pattern.find_first_of("/.", 1) != std::string_view::npos;
+    if (!nested_or_file && path.pattern != "/")
       StrAppend(&names, names.empty() ? "try " : ", ", path.pattern);
   }
   return names;

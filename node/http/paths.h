@@ -1,7 +1,9 @@
-// Every path that a node serves, once: what it takes, who answers, and a sentence for people. 404,
-// 405, Allow, OPTIONS, CORS, who may do it and the table of docs/usage.md (paths_test) all come from here.
+// The table of all paths that a node serves. A row names the methods, the rights and the handler of
+// a path, and describes its operations. The answers 404 and 405, OPTIONS, CORS, authorization,
+// /openapi.json and docs/http.md all come from this table.
 //
-//   const FoundPath found = FindPath("/%73essions/17-1");   // found.path->pattern == "/sessions/ID", found.plain == "/sessions/17-1"
+//   const FoundPath found = FindPath("/%73essions/17-1");
+//   // found.path->pattern == "/sessions/ID", found.plain == "/sessions/17-1"
 #ifndef QUADRAFT_NODE_HTTP_PATHS_H_
 #define QUADRAFT_NODE_HTTP_PATHS_H_
 
@@ -12,6 +14,7 @@
 #include "core/auth/roles.h"
 #include "core/http/message.h"
 #include "net/http/server.h"
+#include "node/http/openapi_pieces.h"
 
 namespace quadraft::node {
 
@@ -25,14 +28,18 @@ struct Path {
   auth::Right reads,
       writes;  // What GET asks for, and what the other methods do (core/auth/roles.h).
   void (*handle)(Handlers& handlers, http::Request request, http::ResponseWriter writer);
+  // One sentence about the path. It is also the summary of an operation that has none of its own.
   std::string_view says;
   // It judges If-Match and the like itself (sparql/protocol/preconditions.h). Elsewhere a write
   // that has one is refused.
   bool has_conditions = false;
+  // The description of each of `methods`, in the same order. The other elements stay empty.
+  openapi::Operation operations[4] = {};
 };
 // The rows of path_table.cc. The first row that fits a request counts.
 std::span<const Path> Paths();
-// Returns "try /sparql, /query, ...", for a client that has asked for another path.
+// Returns "try /sparql, /query, ...", for a client that has asked for another path. The list has
+// the paths of one segment, but no files such as /openapi.json.
 std::string PathsInShort();
 
 struct FoundPath {

@@ -2,11 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <fstream>
 #include <set>
 #include <sstream>
 
 #include "node/http/cors.h"
+#include "node/http/openapi.h"
 #include "node/testing/sim_cluster.h"
 
 namespace quadraft::node {
@@ -50,22 +52,32 @@ TEST(PathsTest, Methods) {
   EXPECT_FALSE(Takes(*FindPath("/sessions").path, "HEAD"));
 }
 
-TEST(PathsTest, TheManualHasThem) {
-  std::ifstream file("docs/usage.md");
+TEST(PathsTest, EveryMethodIsDescribed) {
+  const auto is_sentence = [](std::string_view text) {
+    return text.ends_with('.') && text.front() >= 'A' && text.front() <= 'Z';
+  };
+  for (const Path& path : Paths()) {
+    EXPECT_TRUE(is_sentence(path.says)) << path.pattern;
+    std::string methods;
+    for (const openapi::Operation& operation : openapi::OperationsOf(path)) {
+      StrAppend(&methods, methods.empty() ? "" : ", ", operation.method);
+      EXPECT_TRUE(is_sentence(openapi::SummaryOf(path, operation))) << path.pattern;
+      EXPECT_FALSE(operation.responses.empty()) << path.pattern;
+    }
+    EXPECT_EQ(methods, path.methods) << path.pattern;
+  }
+}
+
+TEST(PathsTest, TheManualIsUpToDate) {
+  const std::string expected = openapi::ReferencePage();
+  if (std::getenv("QUADRAFT_REWRITE") != nullptr) std::ofstream("docs/http.md") << expected;
+  std::ifstream file("docs/http.md");
   std::ostringstream page;
   page << file.rdbuf();
-  std::string table = "| path | methods | right | what |\n| --- | --- | --- | --- |\n";
-  for (const Path& path : Paths()) {
-    const std::string_view reads = NameOf(path.reads), writes = NameOf(path.writes);
-    const bool both = reads != writes && path.methods.find(',') != std::string_view::npos;
-    const std::string_view only = path.methods.starts_with("GET") ? reads : writes;
-    StrAppend(&table, "| `", path.pattern, "` | ", path.methods, " | ",
-              both && path.methods.starts_with("GET") ? StrCat(reads, "; else ", writes)
-                                                      : std::string(only),
-              " | ", path.says, " |\n");
-  }
-  EXPECT_NE(page.str().find(table), std::string::npos) << "docs/usage.md should have this table:\n"
-                                                       << table;
+  EXPECT_TRUE(page.str() == expected)
+      << "docs/http.md differs from the table of paths. Build //node:tests_program, then run this "
+         "in the root of the source tree:\n"
+      << openapi::kRewriteCommand;
 }
 
 TEST(PathsTest, AnswersForWhatIsNotServed) {

@@ -1,0 +1,312 @@
+// The parameters, request bodies and responses that the rows of path_table.cc name.
+#include "node/http/openapi_pieces.h"
+
+namespace quadraft::node::openapi {
+namespace {
+
+constexpr Group kGroups[] = {
+    // Parameters.
+    {"@freshness", "consistency max-staleness"},
+    {"@query", "default-graph-uri named-graph-uri union-default-graph explain @freshness"},
+    {"@update", "using-graph-uri using-named-graph-uri dry-run"},
+    {"@target", "graph default all"},
+    {"@conditions", "If-Match If-None-Match"},
+    {"@session", "Quadraft-Session Quadraft-Sequence Quadraft-Acknowledged"},
+    {"@write", "@conditions @session Content-Encoding"},
+    {"@rdf4j", "timeout.rdf4j baseURI"},
+    {"@pattern", "subj pred obj context"},
+    {"@membership", "add witness promote demote remove update.member transfer"},
+    {"@callback", "code.provider state iss error"},
+    // Responses.
+    {"@login", "401 403 429 503"},
+    {"@read", "400 404 406 422 501 502 504"},
+    {"@commit", "409 412 504 507"},
+    {"@written", "400 404 410 413 415 422 501 502 @commit"},
+    // Media types.
+    {"@error", "text/plain application/problem+json=Problem"},
+    {"@tables",
+     "application/sparql-results+json=SparqlResults application/sparql-results+xml application/xml "
+     "text/csv text/tab-separated-values"},
+    {"@graphs",
+     "text/turtle application/n-triples application/n-quads application/trig application/rdf+xml "
+     "application/ld+json"},
+    {"@results", "@tables @graphs text/plain image/svg+xml text/html"},
+    {"@rdf", "@graphs application/x-binary-rdf"},
+    {"@sparql",
+     "application/sparql-query application/sparql-update "
+     "application/x-www-form-urlencoded=SparqlForm"},
+};
+
+constexpr Parameter kParameters[] = {
+    {"query", "query", "string", "The text of the SPARQL query."},
+    {"default-graph-uri", "query", "string[]",
+     "The graphs whose merge is the default graph of a query. They replace its FROM clauses."},
+    {"named-graph-uri", "query", "string[]",
+     "The named graphs of a query. They replace its FROM NAMED clauses."},
+    {"union-default-graph", "query", "boolean",
+     "Whether the default graph of a query is the merge of all graphs. It overrides the setting of "
+     "the same name."},
+    {"explain", "query", "'text'|'json'|'svg'|'html'",
+     "Runs the query and returns its plan, with measured rows and times, instead of its result."},
+    {"consistency", "query", "'linearizable'|'bounded'|'local'",
+     "How fresh a read must be. `linearizable`, the default, sees every acknowledged update. "
+     "`bounded` needs `max-staleness`. `local` reads what this node has, even without a quorum."},
+    {"max-staleness", "query", "integer",
+     "How far a read may lag behind, in milliseconds from 1 to 86400000. It implies "
+     "`consistency=bounded`."},
+    {"timeout", "query", "integer",
+     "The time limit of the request, in milliseconds up to 86400000. Without it, or with 0, the "
+     "node's defaults apply."},
+    {"using-graph-uri", "query", "string[]",
+     "The graphs whose merge is the default graph in the WHERE clause of an update, like USING."},
+    {"using-named-graph-uri", "query", "string[]",
+     "The named graphs in the WHERE clause of an update, like USING NAMED."},
+    {"dry-run", "query", "boolean",
+     "Evaluates an update and returns how many quads it would change, without changing them."},
+    {"graph", "query", "string",
+     "The IRI of the target graph. A request has at most one of `graph`, `default` and `all`; PUT "
+     "and DELETE need one, except that PUT at Fuseki's URLs defaults to `all`."},
+    {"default", "query", "'true'", "Makes the default graph the target. It needs no value."},
+    {"all", "query", "'true'", "Makes the whole dataset the target. It needs no value."},
+    {"blank-scope", "query", "string",
+     "A name of 1 to 64 letters and digits. In requests with the same scope, equal blank node "
+     "labels mean the same node, so that a client can send a file in several parts."},
+    {"output", "query", "string",
+     "The format of the result, as a media type or one of Fuseki's short names such as `json`, "
+     "`csv` or `ttl`. It overrides `Accept`. `format` is another name for it."},
+    {"timeout.rdf4j", "query", "integer",
+     "The time limit of the request, in seconds as in RDF4J. With 0 the node's defaults apply."},
+    {"baseURI", "query", "string", "The base against which relative IRIs are resolved."},
+    {"preserveNodeId", "query", "boolean", "Whether to keep the blank node labels of the body."},
+    {"subj", "query", "string", "The subject to match, in N-Triples syntax."},
+    {"pred", "query", "string", "The predicate to match, in N-Triples syntax."},
+    {"obj", "query", "string", "The object to match, in N-Triples syntax."},
+    {"context", "query", "string[]",
+     "A graph as `<IRI>`, or `null` for the default graph. PUT and POST take at most one."},
+    {"subject", "query", "string", "The IRI or the `_:label` of the subject whose shard to find."},
+    {"seconds", "query", "integer",
+     "How far back the samples go, in seconds from 1 to 86400. The default is 3600."},
+    {"names", "query", "string", "The metrics to return, separated by commas. The default is all."},
+    {"add", "query", "string[]", "Adds a learner, given as `NODE` or `NODE@HOST:PORT`."},
+    {"witness", "query", "string[]", "Adds a witness, given as `NODE` or `NODE@HOST:PORT`."},
+    {"promote", "query", "integer[]", "Makes this node a voter."},
+    {"demote", "query", "integer[]", "Makes this voter a learner."},
+    {"remove", "query", "integer[]", "Removes this node from the cluster."},
+    {"update.member", "query", "string[]",
+     "Changes the address of a member, given as `NODE@HOST:PORT`."},
+    {"transfer", "query", "integer",
+     "Transfers leadership to this node. It cannot be combined with another parameter."},
+    {"base", "query", "string",
+     "The position of an earlier backup, in hexadecimal. The stream then holds only the changes "
+     "since that backup."},
+    {"cluster", "query", "string", "The id of the cluster that the earlier backup came from."},
+    {"from", "query", "integer", "The index of the first log entry to send. The default is 1."},
+    {"text", "query", "string", "The SPARQL query or update to check.", true},
+    {"grant", "query", "string", "The grant to remove, exactly as the account lists it.", true},
+    {"code", "query", "string", "A current one-time code.", true},
+    {"return_to", "query", "string",
+     "The path on this server to which the browser goes after the login. The default is `/`."},
+    {"code.provider", "query", "string", "The authorization code from the identity provider."},
+    {"state", "query", "string", "The value that `GET /login` gave the identity provider.", true},
+    {"iss", "query", "string", "The identity provider's issuer identifier (RFC 9207)."},
+    {"error", "query", "string", "The identity provider's error code, if it refused the login."},
+    {"If-Match", "header", "string",
+     "The request proceeds only if the target has one of these ETags, or with `*` if it exists. "
+     "The target of a SPARQL update is the whole dataset."},
+    {"If-None-Match", "header", "string",
+     "The request proceeds only if the target has none of these ETags, or with `*` if it does not "
+     "exist. Otherwise a read of a graph gets 304 and a write gets 412."},
+    {"Quadraft-Session", "header", "string",
+     "The session from `POST /sessions`. The cluster applies a write in a session once, however "
+     "often the client sends it."},
+    {"Quadraft-Sequence", "header", "integer",
+     "The number of this write in its session, from 1. A retry repeats the number."},
+    {"Quadraft-Acknowledged", "header", "integer",
+     "The client has the responses to all writes up to this number, so the cluster may forget "
+     "their outcomes."},
+    {"Content-Encoding", "header", "'gzip'|'zstd'", "The compression of the request body."},
+};
+
+constexpr Placeholder kPlaceholders[] = {
+    {"store", "The rest of the graph's URL. It may contain slashes."},
+    {"sessions", "The session, as `POST /sessions` returned it."},
+    {"queries", "The id of the query, as `GET /queries` lists it."},
+    {"silences", "The id of the silence."},
+    {"test", "The name of an alert receiver."},
+    {"settings", "The name of a cluster-wide setting."},
+    {"repositories", "The id of the repository, which is always `ds`."},
+    {"namespaces", "The prefix, without its colon."},
+    {"roles", "The name of the role."},
+    {"users", "The name of the user."},
+    {"groups", "The name of the group, percent-encoded."},
+    {"tokens", "The name of the token."},
+    {"console", "The name of the file."},
+};
+
+constexpr RequestBody kRequestBodies[] = {
+    {"Sparql", "The body is a query or an update, either directly or as a field of a form.",
+     "@sparql"},
+    {"Rdf",
+     "The body is an RDF document. The Graph Store takes N-Quads and TriG only for the whole "
+     "dataset, and Turtle, N-Triples and RDF/XML only for one graph. Fuseki's URLs and RDF4J's "
+     "statements take every syntax for every target.",
+     "@rdf"},
+    {"RdfOrFiles",
+     "The body is an RDF document, or a form with several of them. If a client posts triples to "
+     "`/store` without a target, they become a new graph.",
+     "@rdf multipart/form-data"},
+    {"SparqlOrRdf", "The body is a query, an update, an RDF document or a form with documents.",
+     "@sparql @rdf multipart/form-data"},
+    {"UpdateOrRdf", "The body is an update or an RDF document.",
+     "application/sparql-update application/x-www-form-urlencoded=SparqlForm @rdf"},
+    {"Namespace", "The body is the IRI of the namespace.", "text/plain"},
+    {"SettingValue", "The body is the value. A list has one element on each line.", "text/plain"},
+    {"Grant",
+     "The body is one grant, such as `allow read,insert graph IRI`, `deny read prefix IRI`, "
+     "`allow read default` or `allow manage dataset`.",
+     "text/plain"},
+    {"NewSilence", "The body describes the silence.", "application/json=NewSilence"},
+    {"NewPassword", "The body has the new password.", "application/json=NewPassword"},
+    {"CodeSetup", "The body is `{}` to get a secret, or the secret with a code to confirm it.",
+     "application/json=CodeSetup"},
+    {"Credentials", "The body identifies the user.", "application/json=Credentials"},
+    {"Limits", "The body has the limits to change.", "application/json=Limits"},
+    {"UserChange", "The body has the properties to change.", "application/json=UserChange"},
+    {"GroupChange", "The body has the role of the group.", "application/json=GroupChange"},
+    {"NewToken", "The body describes the token.", "application/json=NewToken"},
+};
+
+constexpr Response kResponses[] = {
+    {"Done", 204, "The request succeeded."},
+    {"Text", 200, "The body is the requested text.", "text/plain"},
+    {"QueryResult", 200,
+     "The body is a table for SELECT and ASK, RDF for CONSTRUCT and DESCRIBE, or the plan if the "
+     "request has `explain`. The defaults are SPARQL JSON and Turtle. As `application/json`, RDF "
+     "is JSON-LD.",
+     "@results application/json=SparqlResults|Plan|object[]"},
+    {"QueryOrUpdateResult", 200,
+     "A query gets the same body as with GET. An update gets its counts as JSON after it has been "
+     "committed.",
+     "@results application/json=SparqlResults|Plan|object[]|UpdateResult",
+     "Quadraft-Outcome Quadraft-Inserted"},
+    {"UpdateResult", 200, "The update has been committed, unless it was a dry run.",
+     "application/json=UpdateResult", "Quadraft-Outcome Quadraft-Inserted"},
+    {"Table", 200, "The body is the list, as the result of a SELECT query.",
+     "@tables application/json=SparqlResults"},
+    {"Graph", 200,
+     "The body is the RDF data. The Graph Store sends one graph as Turtle by default, and the "
+     "whole dataset as N-Quads, TriG or JSON-LD.",
+     "@graphs text/plain application/json=object[]", "ETag"},
+    {"NotModified", 304, "The target still has an ETag that `If-None-Match` names.", "", "ETag"},
+    {"GraphCreated", 201, "The write has been committed and has created the graph.", "",
+     "Location ETag Quadraft-Outcome Quadraft-Inserted"},
+    {"GraphChanged", 204, "The write has been committed.", "",
+     "ETag Quadraft-Outcome Quadraft-Inserted"},
+    {"SessionOpened", 201, "The session is open.", "application/json=Session"},
+    {"RunningQueries", 200, "The body lists the running queries.",
+     "application/json=RunningQuery[]"},
+    {"SlowQueries", 200, "The body lists the slow queries and updates.",
+     "application/json=SlowQuery[]"},
+    {"Ready", 200, "The node is ready. The body has one line for each check.", "text/plain"},
+    {"NotReady", 503, "The node is not ready. The body says which check failed.", "text/plain"},
+    {"Shards", 200, "The body lists all shards, or names the shard of `subject`.",
+     "application/json=Shard[]|SubjectShard"},
+    {"Status", 200, "The body is the state of this node.", "application/json=Status"},
+    {"Cluster", 200, "The body is the state of all nodes.", "application/json=Cluster"},
+    {"Tasks", 200, "The body lists the long tasks.", "application/json=Tasks"},
+    {"History", 200, "The body has the samples.", "application/json=History"},
+    {"Alerts", 200, "The body is the state of alerting.", "application/json=Alerts"},
+    {"Silence", 200, "The body is the silence that began or ended.", "application/json=Silence"},
+    {"Delivery", 200, "The receiver has accepted the test alert.", "application/json=Delivery"},
+    {"Members", 200, "The body is the current membership.", "application/json=Members"},
+    {"Settings", 200, "The body lists the settings in force.", "application/json=Setting[]"},
+    {"Reloaded", 200, "The node has read its settings again.", "application/json=Reloaded"},
+    {"Upgrade", 200, "The body is the state of the upgrade.", "application/json=Upgrade"},
+    {"Drain", 200, "The body says whether the node is being drained.", "application/json=Drain"},
+    {"Backup", 200,
+     "The body is a stream of backup records. The node breaks the connection off if an error "
+     "occurs after the stream has begun.",
+     "application/vnd.quadraft.backup"},
+    {"BackupNoted", 200, "The cluster has recorded the time.", "application/json=BackupNoted"},
+    {"AuditHeads", 200, "The body has one JSON object on each line.", "application/x-ndjson"},
+    {"Identity", 200, "The body describes the caller.", "application/json=Identity"},
+    {"CodeSecret", 200, "The body has a new secret, which is not in force yet.",
+     "application/json=CodeSecret"},
+    {"LoginRefused", 401, "The credentials are wrong, or the user must also send a one-time code.",
+     "@error application/json=CodeNeeded"},
+    {"Provider", 200, "The body describes the identity provider.", "application/json=Provider"},
+    {"Roles", 200, "The body lists the roles.", "application/json=Role[]"},
+    {"Limits", 200, "The body has the role's limits after the change.", "application/json=Limits"},
+    {"Accounts", 200, "The body lists the accounts.", "application/json=Account[]"},
+    {"Account", 200, "The account has been changed.", "application/json=Account"},
+    {"AccountCreated", 201, "The account has been created.", "application/json=Account"},
+    {"Grants", 200,
+     "The body lists the account's grants after the change. A caller who is not an admin sees only "
+     "the grant that was added.",
+     "application/json=string[]"},
+    {"Needs", 200, "The body lists the rights that the text needs.", "application/json=Need[]"},
+    {"SeeOther", 303, "The browser should go to another URL.", "", "Location"},
+    {"Moved", 308, "The resource has another URL.", "", "Location"},
+    {"Page", 200, "The body is a web page.", "text/html"},
+    {"File", 200, "The body is the file, compressed if the client accepts gzip.", "*/*"},
+    {"OpenApi", 200, "The body is the OpenAPI document.", "application/json=object"},
+
+    // The name of an error is its status code.
+    {"400", 400, "A parameter, a header or the body is invalid.", "@error"},
+    {"401", 401, "The request has no valid credentials.", "@error", "WWW-Authenticate"},
+    {"403", 403, "The caller lacks a right, or the node does not allow this access.", "@error"},
+    {"404", 404, "The named resource does not exist, or the feature is turned off.", "@error"},
+    {"406", 406, "The node can send none of the media types in `Accept`.", "@error"},
+    {"409", 409, "The request conflicts with another one, or what it creates exists already.",
+     "@error", "Quadraft-Outcome"},
+    {"410", 410,
+     "The session has ended, or no longer keeps the outcome of this sequence number. An earlier "
+     "copy of the request may have been applied.",
+     "@error", "Quadraft-Outcome"},
+    {"412", 412, "A conditional header does not hold, or the cluster's state forbids the request.",
+     "@error", "Quadraft-Outcome"},
+    {"413", 413, "The request is too large. Split it into smaller ones.", "@error",
+     "Quadraft-Outcome"},
+    {"415", 415, "The node does not support the body's media type or compression.", "@error"},
+    {"422", 422,
+     "The request would fail again: it exceeds a limit by itself, or its sequence number belongs "
+     "to another update.",
+     "@error", "Quadraft-Outcome"},
+    {"429", 429, "A limit on concurrent work or on login attempts is reached. Retry later.",
+     "@error", "Retry-After Quadraft-Outcome"},
+    {"500", 500, "The node has failed in an unexpected way; its log says more.", "@error"},
+    {"501", 501, "This version does not support what the request asks for.", "@error"},
+    {"502", 502, "Another server that the request depends on has failed.", "@error"},
+    {"503", 503, "The node cannot serve the request now and did nothing. Retry, here or elsewhere.",
+     "@error", "Retry-After Quadraft-Outcome"},
+    {"504", 504,
+     "The time limit has passed. A write may or may not have been applied; in a session, the "
+     "client can safely send it again.",
+     "@error", "Quadraft-Outcome"},
+    {"507", 507, "The disk is nearly full, so the cluster refuses to store more.", "@error",
+     "Quadraft-Outcome"},
+};
+
+constexpr ResponseHeader kResponseHeaders[] = {
+    {"Quadraft-Outcome", "'done'|'repeated'|'none'|'unknown'",
+     "What became of a write. With `done` it was applied, or with a 4xx status in a session "
+     "refused for good. With `repeated` the response is that of an earlier copy in the session. "
+     "With `none` it had no effect, and with `unknown` it may have been applied or may yet be."},
+    {"Quadraft-Inserted", "integer",
+     "The number of new quads. It is absent if the caller may not read the affected graphs."},
+    {"ETag", "string", "The version of the target's content, for conditional requests."},
+    {"Location", "string", "The target of a redirect, or the IRI that the node gave a new graph."},
+    {"Retry-After", "integer", "The number of seconds to wait before a retry."},
+    {"WWW-Authenticate", "string", "An authentication scheme that the node accepts."},
+};
+
+}  // namespace
+
+std::span<const Parameter> Parameters() { return kParameters; }
+std::span<const RequestBody> RequestBodies() { return kRequestBodies; }
+std::span<const Response> Responses() { return kResponses; }
+std::span<const ResponseHeader> ResponseHeaders() { return kResponseHeaders; }
+std::span<const Group> Groups() { return kGroups; }
+std::span<const Placeholder> Placeholders() { return kPlaceholders; }
+
+}  // namespace quadraft::node::openapi

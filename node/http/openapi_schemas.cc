@@ -1,0 +1,186 @@
+// The JSON objects in requests and responses. openapi_pieces.h explains the notation.
+#include "node/http/openapi_pieces.h"
+
+namespace quadraft::node::openapi {
+namespace {
+
+constexpr Schema kSchemas[] = {
+    {"Problem", "An error (RFC 9457). `detail` says what is wrong, and `next` what to do about it.",
+     "status:integer title:string detail:string next?:string"},
+
+    // Queries and updates.
+    {"SparqlForm",
+     "A form with either a query or an update. It may also carry the other query parameters of the "
+     "operation.",
+     "query?:string update?:string"},
+    {"SparqlResults", "The result of a SELECT query (`results`) or of an ASK query (`boolean`).",
+     "head:ResultHead results?:ResultRows boolean?:boolean"},
+    {"ResultHead", "The variables of a SELECT query.", "vars?:string[]"},
+    {"ResultRows", "The solutions. Each maps its bound variables to their values.",
+     "bindings:Term{}[]"},
+    {"Term", "An RDF term. Only a triple term has an object as its `value`.",
+     "type:'uri'|'literal'|'bnode'|'triple' value:string|Triple datatype?:string xml:lang?:string "
+     "its:dir?:string"},
+    {"Triple", "The parts of a triple term.", "subject:Term predicate:Term object:Term"},
+    {"Plan",
+     "An operator of a query plan. `ms` includes the time of its children, and `own_ms` does not.",
+     "operator:string details:string expected_rows:number rows:integer ms:number own_ms:number "
+     "memory_bytes:integer spilled_bytes:integer children:Plan[]"},
+    {"UpdateResult",
+     "The effect of an update. The counts of quads are absent if the caller may not read the "
+     "affected graphs. A dry run has no `log_index` and may have a `warning`.",
+     "inserted?:integer deleted?:integer log_index?:integer warning?:string"},
+    {"Session",
+     "A new session. The cluster keeps the outcomes of at most `window` writes, and ends the "
+     "session after `timeout_ms` without use.",
+     "session:string window:integer timeout_ms:integer"},
+    {"RunningQuery",
+     "A query that has been running for `ms` milliseconds. Only a caller who may read all graphs "
+     "sees its rows and bytes.",
+     "id:integer ms:integer rows?:integer memory_bytes?:integer spilled_bytes?:integer "
+     "user?:string query:string"},
+    {"SlowQuery",
+     "A slow query or update. `ended` is in Unix seconds. Only a caller who may read all graphs "
+     "sees its rows, bytes and plan.",
+     "ended:integer ms:integer rows?:integer memory_bytes?:integer spilled_bytes?:integer "
+     "outcome:string query:string plan?:string"},
+
+    // The state of the cluster.
+    {"Shard",
+     "A shard. `buckets` has its first and its last hash bucket, and `bytes` is an estimate. Only "
+     "its leader reports `lag`, the number of entries that the slowest replica is behind.",
+     "shard:integer group:integer buckets:integer[] epoch:integer leader?:integer "
+     "members:integer[] quads:integer bytes:integer lag?:integer open_transactions:integer"},
+    {"SubjectShard", "The shard that holds the quads of a subject.",
+     "subject:string bucket:integer shard:integer leader?:integer"},
+    {"Status",
+     "The state of one node. The Raft members at the top describe the system shard. Only a caller "
+     "who may read all graphs sees `quads` and `digest`.",
+     "node:integer role:string witness?:boolean lease:'valid'|'none' leader?:integer term:integer "
+     "commit_index:integer applied_index:integer last_index:integer shards:integer quads?:integer "
+     "digest?:string groups:RaftGroup[] version:string commit?:string cluster?:string "
+     "different_settings:DifferentSettings[] sessions:SessionCounts"},
+    {"RaftGroup", "This node's replica of a Raft group. Only the leader reports `peers`.",
+     "group:integer role:string leader?:integer term:integer commit_index:integer "
+     "applied_index:integer last_index:integer log_begins_after:integer entries_in_memory:integer "
+     "proposals_pending:integer leader_changes:integer sleeping:boolean peers?:Peer[]"},
+    {"Peer", "The progress of another replica. `silent_ms` is the time since its last message.",
+     "node:integer match:integer lag:integer takes_snapshot:boolean silent_ms:integer"},
+    {"DifferentSettings", "The settings that must be equal on all nodes and differ on `node`.",
+     "node:integer settings:string[]"},
+    {"SessionCounts", "The numbers of open sessions and of the outcomes that they keep.",
+     "open:integer outcomes:integer"},
+    {"Cluster", "The state of all members, as `node` has collected it.",
+     "node:integer leader?:integer quorum:boolean nodes:ClusterNode[]"},
+    {"ClusterNode", "One member. Most fields are absent if it does not answer; `error` says why.",
+     "node:integer answers:boolean error?:string votes:boolean witness:boolean address?:string "
+     "http?:string role?:string version?:string commit?:string uptime_s?:integer term?:integer "
+     "commit_index?:integer applied_index?:integer lag?:integer quads?:integer digest?:string "
+     "disk?:Disk memory_bytes?:integer queries_running?:integer draining?:boolean "
+     "certificates?:Certificate[]"},
+    {"Disk", "The disk that holds a node's data.",
+     "free_bytes:integer total_bytes:integer read_only:boolean"},
+    {"Certificate", "A certificate of a node. It expires at `ends`, in Unix seconds.",
+     "name:string ends:integer"},
+    {"Tasks", "The long tasks of the cluster. `unknown` lists the nodes that did not report.",
+     "tasks:Task[] unknown?:integer[]"},
+    {"Task", "A long task. `done` and `total` count in `unit`, and `started` is in Unix seconds.",
+     "kind:string node:integer what:string done?:integer total?:integer unit:string "
+     "started?:integer"},
+    {"History", "Samples that are `step_s` seconds apart. The last is from `end`, in Unix seconds.",
+     "step_s:integer end:integer series:Series[]"},
+    {"Series", "The samples of one time series. A missing sample is null.",
+     "name:string type:string labels:string{} values:any[]"},
+
+    // Alerts.
+    {"Alerts", "The state of alerting. `evaluated_at` is in Unix seconds.",
+     "evaluated_by?:integer evaluated_at?:integer warnings:string[] alerts:Alert[] "
+     "silences:Silence[] receivers:Receiver[] rules:Rule[]"},
+    {"Alert",
+     "An alert. `since` is in Unix seconds, `told` lists the receivers that were notified, and "
+     "`silence` is the id of a silence that matches.",
+     "id:string name:string state:string since:integer value:string labels:string{} "
+     "annotations:string{} told:string[] silence?:string"},
+    {"Silence", "A silence. It lasts until `ends`, in Unix seconds.",
+     "id:string match:string ends:integer by:string comment:string"},
+    {"NewSilence", "`match` selects the alerts, and `for` is a duration such as `2h`.",
+     "match:string for:string comment?:string"},
+    {"Receiver", "A receiver of alerts. `error` says why the last delivery failed.",
+     "name:string kind:string delivered:integer failed:integer error?:string"},
+    {"Rule", "An alerting rule. `without_samples` lists the metrics it needs that have no samples.",
+     "name:string expr:string for_s:integer error?:string without_samples?:string[]"},
+    {"Delivery", "The node that sent a test alert, and the receiver that accepted it.",
+     "node:integer receiver:string"},
+
+    // Administration.
+    {"Members",
+     "The Raft configuration that `node` knows, from the log entry `index`. `removed` is true if "
+     "that node has been removed.",
+     "node:integer leader?:integer index:integer committed:boolean joint:boolean removed:boolean "
+     "members:Member[]"},
+    {"Member", "A member. Only the leader reports `match` and `silent_ms` of other members.",
+     "id:integer votes:boolean witness?:boolean address?:string match?:integer silent_ms?:integer"},
+    {"Setting", "A setting. `changes` says how it can be changed, and `says` describes it.",
+     "name:string value:any origin:string default:any type:string changes:string says:string"},
+    {"Reloaded", "The settings that have changed, and those whose new value needs a restart.",
+     "changed:string[] need_restart:string[]"},
+    {"Upgrade",
+     "`formats` is the format version that the cluster writes, and `newest` is the highest that "
+     "this program supports.",
+     "program:string commit:string formats:integer newest:integer finalized:boolean "
+     "members:UpgradeMember[]"},
+    {"UpgradeMember", "A member and the highest format version that it is known to support.",
+     "node:integer speaks:integer"},
+    {"Drain", "`leads` counts the Raft groups that the node still leads.",
+     "draining:boolean leads:integer waits_for?:string"},
+    {"BackupNoted", "The time of the last backup, in Unix seconds.", "last_backup:integer"},
+
+    // Logins and accounts.
+    {"Identity",
+     "The caller. `name` is empty without a login, `proof` is the method of the login, and `code` "
+     "says whether one-time codes are on. `csrf` is present in a browser's session.",
+     "name:string rights:string[] proof?:string groups?:string[] roles?:string[] grants?:string[] "
+     "code?:boolean csrf?:string"},
+    {"NewPassword", "A new password. In a browser's session, `old` must be the current one.",
+     "password:string old?:string"},
+    {"CodeSetup", "A secret from an earlier response, and a current code made from it.",
+     "secret?:string code?:string"},
+    {"CodeSecret", "A TOTP secret in Base32, and the same as a URI for authenticator apps.",
+     "secret:string uri:string"},
+    {"Credentials", "A user's name and password, and a one-time code if the user has them on.",
+     "user:string password:string code?:string"},
+    {"CodeNeeded", "The password is right, but the login also needs a one-time code.",
+     "error:string code:boolean"},
+    {"Provider", "The OpenID Connect provider of the cluster.",
+     "issuer:string client:string scope:string token_endpoint:string "
+     "device_authorization_endpoint?:string"},
+    {"Role", "A role. `says` describes what it allows.", "name:string says:string limits:Limits"},
+    {"Limits",
+     "The limits of a role: concurrent queries on each node, and the rows, memory and time of one "
+     "query. A limit that is 0 or absent does not apply.",
+     "queries?:integer rows?:integer memory_mb?:integer seconds?:integer"},
+    {"Account",
+     "A user, a group or a token. `password` and `code` say whether a user has a password and "
+     "one-time codes. A token may act for a `user` and expire at `ends`, in Unix seconds; its "
+     "secret `token` appears only when it is created. An unreadable account has only `name` and "
+     "`error`.",
+     "name:string role?:string grants?:string[] groups?:string[] password?:boolean code?:boolean "
+     "user?:string ends?:integer token?:string error?:string"},
+    {"UserChange",
+     "Changes to a user; absent members keep their values. `code` can only be false, which turns "
+     "one-time codes off.",
+     "role?:string password?:string groups?:string[] code?:boolean"},
+    {"GroupChange", "The role that the members of a group get.", "role?:string"},
+    {"NewToken", "A token with a role. It may act for a `user` and expire after `days`.",
+     "role?:string user?:string days?:integer"},
+    {"Need",
+     "A right that a query or an update needs. `graph` is absent if it may touch any graph, and "
+     "`because` names the grant that decides.",
+     "right:string graph?:string allowed:string because?:string"},
+};
+
+}  // namespace
+
+std::span<const Schema> Schemas() { return kSchemas; }
+
+}  // namespace quadraft::node::openapi

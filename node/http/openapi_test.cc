@@ -1,0 +1,482 @@
+// Sends requests to every operation, and checks them and their responses against the document that
+// the node serves. A new operation needs a request in one of the functions of OpenApiTest.
+#include "node/http/openapi.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "core/auth/encoding.h"
+#include "core/auth/totp.h"
+#include "net/http/percent.h"
+#include "node/alerts/config.h"
+#include "node/testing/sim_cluster.h"
+#include "node/testing/web_receiver.h"
+#include "sparql/protocol/negotiate.h"
+
+namespace quadraft::node {
+namespace {
+
+using nlohmann::json;
+
+// Follows a $ref. It throws, and so fails the test, if the reference leads nowhere.
+const json& Resolved(const json& document, const json& node) {
+  if (!node.contains("$ref")) return node;
+  return document.at(json::json_pointer(node.at("$ref").get<std::string>().substr(1)));
+}
+
+bool HasJsonType(const json& value, const std::string& type) {
+  if (type == "integer") return value.is_number_integer();
+  return type == value.type_name();
+}
+
+// Returns where `value` first violates the schema, or an empty string. This is stricter than JSON
+// Schema: an object may have only the members that its schema lists, so that none is undocumented.
+std::string Violation(const json& document, const json& reference, const json& value) {
+  const json& schema = Resolved(document, reference);
+  if (schema.contains("anyOf")) {
+    std::string all;
+    for (const json& choice : schema.at("anyOf")) {
+      const std::string wrong = Violation(document, choice, value);
+      if (wrong.empty()) return "";
+      StrAppend(&all, "(", wrong, ")");
+    }
+    return all;
+  }
+  if (schema.contains("type") && !HasJsonType(value, schema.at("type")))
+    return StrCat("is no ", schema.at("type").dump());
+  if (schema.contains("enum") &&
+      std::count(schema.at("enum").begin(), schema.at("enum").end(), value) == 0)
+    return "is not in the enum";
+  for (const json& name : schema.value("required", json::array())) {
+    if (!value.contains(name.get<std::string>())) return StrCat("lacks ", name.dump());
+  }
+  if (!value.is_structured()) return "";
+  for (const auto& item : value.items()) {
+    const json* inner = nullptr;
+    if (schema.contains("items")) inner = &schema.at("items");
+    if (schema.contains("additionalProperties")) inner = &schema.at("additionalProperties");
+    if (schema.contains("properties")) {
+      if (!schema.at("properties").contains(item.key())) return item.key() + " is not documented";
+      inner = &schema.at("properties").at(item.key());
+    }
+    const std::string wrong = inner == nullptr ? "" : Violation(document, *inner, item.value());
+    if (!wrong.empty()) return StrCat(item.key(), ": ", wrong);
+  }
+  return "";
+}
+
+// Checks a body against the `content` of a request body or a response.
+std::string BodyViolation(const json& document, const json& described, const http::Headers& headers,
+                          const std::string& body) {
+  if (!described.contains("content")) return body.empty() ? "" : "has an undocumented body";
+  const json& content = described.at("content");
+  const std::string type = sparql::MediaTypeOf(http::Find(headers, "content-type"));
+  if (content.contains("*/*")) return "";
+  if (!content.contains(type)) return StrCat("has the undocumented media type '", type, "'");
+  if (!type.ends_with("json") || !content.at(type).contains("schema")) return "";
+  const json value = json::parse(body, nullptr, /*allow_exceptions=*/false);
+  if (value.is_discarded()) return "is not JSON";
+  return Violation(document, content.at(type).at("schema"), value);
+}
+
+void CollectReferences(const json& document, const json& node, std::set<std::string>* found) {
+  if (node.contains("$ref") && found->insert(node.at("$ref").get<std::string>()).second)
+    CollectReferences(document, Resolved(document, node), found);
+  if (!node.is_structured()) return;
+  for (const json& child : node) CollectReferences(document, child, found);
+}
+
+TEST(OpenApiDocumentTest, ReferencesResolveAndEveryComponentIsUsed) {
+  const json document = json::parse(openapi::DocumentJson());
+  std::set<std::string> used;
+  CollectReferences(document, document.at("paths"), &used);
+  for (const auto& section : document.at("components").items()) {
+    if (section.key() == "securitySchemes") continue;
+    for (const auto& piece : section.value().items()) {
+      EXPECT_TRUE(used.contains(StrCat("#/components/", section.key(), "/", piece.key())))
+          << piece.key() << " is not used";
+    }
+  }
+}
+
+TEST(OpenApiDocumentTest, NamesAreUniqueWhereOpenApiRequiresIt) {
+  const json document = json::parse(openapi::DocumentJson());
+  std::set<std::string> ids;
+  for (const Path& path : Paths()) {
+    const json& item = document.at("paths").at(openapi::TemplateOf(path));
+    for (const openapi::Operation& operation : openapi::OperationsOf(path)) {
+      const json& described = item.at(absl::AsciiStrToLower(std::string(operation.method)));
+      const std::string id = described.at("operationId");
+      EXPECT_TRUE(ids.insert(id).second) << id;
+      EXPECT_EQ(described.at("responses").size(), openapi::ResponsesOf(path, operation).size() + 1)
+          << id << " has two responses with one status";
+      std::set<std::string> names;
+      for (const json& parameter : described.value("parameters", json::array()))
+        EXPECT_TRUE(names.insert(Resolved(document, parameter).at("name").dump()).second) << id;
+    }
+  }
+}
+
+TEST(OpenApiDocumentTest, TheCheckRejectsWrongValues) {
+  const json document = json::parse(openapi::DocumentJson());
+  const auto check = [&](const char* schema, const char* text) {
+    return Violation(document, document.at("components").at("schemas").at(schema),
+                     json::parse(text));
+  };
+  EXPECT_EQ(check("Drain", R"({"draining": true, "leads": 0})"), "");
+  EXPECT_NE(check("Drain", R"({"draining": true})"), "");
+  EXPECT_NE(check("Drain", R"({"draining": true, "leads": 0.5})"), "");
+  EXPECT_NE(check("Drain", R"({"draining": true, "leads": 0, "more": 1})"), "");
+  EXPECT_NE(check("ResultRows", R"({"bindings": [{"x": {"type": "iri", "value": ""}}]})"), "");
+  EXPECT_NE(check("Term", R"({"type": "uri", "value": 1})"), "");
+}
+
+constexpr char kRootPassword[] = "correct horse", kJsonType[] = "application/json",
+               kTurtleType[] = "text/turtle", kPlainType[] = "text/plain",
+               kQueryType[] = "application/sparql-query",
+               kUpdateType[] = "application/sparql-update", kTriple[] = "<urn:s> <urn:p> 1 .",
+               kInsertion[] = "INSERT DATA { <urn:s> <urn:p> 'a'@en, [], 2 }",
+               kSelection[] = "SELECT * { ?s ?p ?o }",
+               kConstruction[] = "CONSTRUCT WHERE {?s ?p ?o}";
+constexpr ConsoleFile kConsoleFiles[] = {{"index.html", "text/html", "<p>"},
+                                         {"a.js", "text/javascript", "compressed"}};
+
+class OpenApiTest : public testing::Test {
+ protected:
+  OpenApiTest() : cluster_(1, 3, {}, 0, Configure), receiver_(cluster_.world()) {
+    // The receiver of alerts is also the identity provider.
+    receiver_.answer = [](const http::Request&) {
+      return http::Response{.body = R"({"issuer": "http://receiver",
+          "authorization_endpoint": "http://receiver/a", "token_endpoint": "http://receiver/t"})"};
+    };
+    EXPECT_TRUE(cluster_.WaitForLeader());
+    cluster_.world().RunFor(seconds(2));  // The nodes agree on their formats.
+    authorization_ = "Bearer qr_first-admin_0123";
+    document_ = json::parse(Exchange(NewRequest("GET", "/openapi.json")).body);
+    Send("PUT", "/users/root", 201, kJsonType,
+         json{{"role", "admin"}, {"password", kRootPassword}}.dump());
+    LogInAs("root");
+  }
+
+  static void Configure(NodeId, NodeOptions* options) {
+    auto config = std::make_shared<alerts::Config>();
+    EXPECT_TRUE(config->AddRules("groups: [{name: a, rules: [{alert: A, expr: up >= 0}]}]").ok());
+    EXPECT_TRUE(config
+                    ->SetReceivers("receivers:\n"
+                                   "- {name: hook, kind: webhook, url: 'http://receiver/hook'}\n")
+                    .ok());
+    options->alerts = config;
+    options->auth_required = true;
+    options->logins.first_admin_token = "qr_first-admin_0123";
+    options->logins.issuer.issuer = "http://receiver";
+    options->logins.issuer.client = "client";
+    options->remote.service_allow = {"http://receiver/sparql"};
+    options->slow_query = Duration(0);
+    options->remembers_metrics = true;
+    options->console = kConsoleFiles;
+    options->recent_log = [] { return std::string("a line\n"); };
+    options->reload = [] { return std::string(R"({"changed": [], "need_restart": []})"); };
+  }
+
+  void LogInAs(std::string_view user) {
+    authorization_ = StrCat("Basic ", absl::Base64Escape(StrCat(user, ":", kRootPassword)));
+  }
+  http::Request NewRequest(std::string method, std::string_view target) const {
+    const size_t mark = std::min(target.find('?'), target.size());
+    http::Request request{.method = std::move(method),
+                          .path = std::string(target.substr(0, mark)),
+                          .query = std::string(target.substr(std::min(mark + 1, target.size())))};
+    if (!authorization_.empty()) request.headers.emplace_back("authorization", authorization_);
+    return request;
+  }
+  http::Response Exchange(const http::Request& request) {
+    return cluster_.Call(node_, request).value_or(http::Response{.status = -1});
+  }
+
+  // Sends a request, expects `status`, and checks the exchange against the document.
+  http::Response Send(std::string method, std::string_view target, int status,
+                      std::string_view type = {}, std::string body = {}, http::Headers more = {}) {
+    SCOPED_TRACE(StrCat(method, " ", target));
+    http::Request request = NewRequest(std::move(method), target);
+    request.body = std::move(body);
+    if (!type.empty()) request.headers.emplace_back("content-type", type);
+    request.headers.insert(request.headers.end(), more.begin(), more.end());
+    const http::Response response = Exchange(request);
+    EXPECT_EQ(response.status, status) << response.body;
+    const json& operation = document_.at("paths")
+                                .at(openapi::TemplateOf(*FindPath(request.path).path))
+                                .at(absl::AsciiStrToLower(request.method));
+    CheckResponse(operation, response);
+    if (response.status < 400) CheckAcceptedRequest(operation, request);
+    return response;
+  }
+  http::Response Get(std::string_view target, int status = 200, http::Headers headers = {}) {
+    return Send("GET", target, status, {}, {}, std::move(headers));
+  }
+  static std::string Member(const http::Response& response, const char* name) {
+    return json::parse(response.body).at(name);
+  }
+
+  void CheckResponse(const json& operation, const http::Response& response) {
+    const json& responses = operation.at("responses");
+    ASSERT_TRUE(responses.contains(StrCat(response.status))) << response.status << " is not listed";
+    const json& described = Resolved(document_, responses.at(StrCat(response.status)));
+    EXPECT_EQ(BodyViolation(document_, described, response.headers, response.body), "")
+        << response.body;
+    for (const auto& header : document_.at("components").at("headers").items()) {
+      if (http::Find(response.headers, absl::AsciiStrToLower(header.key())).empty()) continue;
+      EXPECT_TRUE(described.value("headers", json::object()).contains(header.key()))
+          << header.key() << " is not listed for " << response.status;
+    }
+  }
+
+  // The document must list whatever the test has used in a request that the node accepted.
+  void CheckAcceptedRequest(const json& operation, const http::Request& request) {
+    succeeded_.insert(operation.at("operationId").get<std::string>());
+    std::set<std::string> known = {"accept", "accept-encoding", "authorization", "content-type"};
+    for (const json& parameter : operation.value("parameters", json::array())) {
+      const json& described = Resolved(document_, parameter);
+      const std::string name = described.at("name");
+      known.insert(described.at("in") == "header" ? absl::AsciiStrToLower(name) : name);
+    }
+    const http::FormFields fields = http::ParseForm(request.query).value();
+    for (const auto& field : fields) EXPECT_TRUE(known.contains(field.first)) << field.first;
+    for (const auto& field : request.headers)
+      EXPECT_TRUE(known.contains(field.first)) << field.first;
+    const json body = operation.value("requestBody", json::object());
+    EXPECT_EQ(BodyViolation(document_, Resolved(document_, body), request.headers, request.body),
+              "");
+  }
+
+  void UseSparql(const std::string& path) {
+    Send("POST", path, 200, kUpdateType, kInsertion);
+    Send("POST", path + "?dry-run=true&timeout=5000", 200, kUpdateType, kInsertion);
+    Send("POST", path, 412, kUpdateType, kInsertion, {{"if-match", "\"old\""}});
+    Send("POST", path, 400, kUpdateType, "INSERT", {{"accept", kJsonType}});
+    Send("POST", path, 415, "image/png", "x");
+    if (path == "/ds/update") return;
+    Send("POST", path, 200, "application/x-www-form-urlencoded", "query=ASK%7B%7D");
+    const std::string select = StrCat(path, "?query=", http::PercentEncode(kSelection));
+    for (const char* more : {"", "&consistency=local", "&max-staleness=5000", "&explain=text",
+                             "&explain=json", "&explain=svg", "&explain=html"})
+      Get(select + more);
+    for (const char* type : {kJsonType, "application/sparql-results+xml", "text/csv",
+                             "application/xml", "text/tab-separated-values"})
+      Get(select, 200, {{"accept", type}});
+    for (const char* type : {kJsonType, "*/*", "application/ld+json", "application/rdf+xml"})
+      Send("POST", path, 200, kQueryType, kConstruction, {{"accept", type}});
+    Get(select, 406, {{"accept", "image/png"}});
+    Get(select + "&consistency=bounded", 400);
+  }
+
+  void UseGraph(const std::string& target) {
+    Get(target, 404);
+    Send("PUT", target, 201, kTurtleType, kTriple);
+    Send("POST", target, 204, kTurtleType, "<urn:s> <urn:p> 2 .");
+    const std::string etag(http::Find(Get(target).headers, "etag"));
+    Get(target, 304, {{"if-none-match", etag}});
+    Get(target, 412, {{"if-match", "\"old\""}});
+    Get(target, 200, {{"accept", kJsonType}});
+    Send("PUT", target, 412, kTurtleType, kTriple, {{"if-none-match", "*"}});
+    Send("PUT", target, 204, kTurtleType, kTriple, {{"if-match", etag}});
+    Send("PUT", target, 415, "image/png", "x");
+    Send("POST", target, 400, kTurtleType, "<urn:s>");
+    Send("DELETE", target, 204);
+    Send("DELETE", target, 404);
+  }
+
+  void UseSessions() {
+    const std::string id = Member(Send("POST", "/sessions", 201), "session");
+    const http::Headers first = {{"quadraft-session", id}, {"quadraft-sequence", "1"}};
+    Send("POST", "/update", 200, kUpdateType, kInsertion, first);
+    Send("POST", "/update", 422, kUpdateType, "INSERT DATA { <urn:s> <urn:p> 3 }", first);
+    Send("DELETE", "/sessions/" + id, 204);
+    Send("DELETE", "/sessions/x", 400);
+    Send("POST", "/update", 410, kUpdateType, kInsertion, first);
+  }
+
+  void UseRdf4j() {
+    const std::string ds = "/repositories/ds", statements = ds + "/statements";
+    for (const char* rest : {"/size", "/contexts", "/statements"}) {
+      Get(ds + rest);
+      Get(StrCat("/repositories/other", rest), 404);
+    }
+    Send("PUT", statements + "?context=%3Curn:g%3E", 201, kTurtleType, kTriple);
+    Send("POST", statements, 204, kTurtleType, kTriple);
+    Send("POST", statements, 200, kUpdateType, kInsertion);
+    Send("DELETE", statements + "?obj=%221%22", 200);
+    for (const std::string& prefix : {ds + "/namespaces/", ds + "/namespaces/ex"}) {
+      Send("PUT", prefix, 204, kPlainType, "http://example.org/");
+      Get(prefix);
+      Get(ds + "/namespaces");
+      Send("DELETE", prefix, 204);
+      Get(prefix, 404);
+    }
+    Send("DELETE", ds + "/namespaces", 204);
+    Send("POST", ds + "/transactions", 501);
+  }
+
+  void UseAccounts() {
+    for (const std::string kind : {"/users", "/groups", "/tokens"}) {
+      const std::string account = kind + "/a", grant = "allow read default";
+      Send("PUT", account, 201, kJsonType, R"({"role": "reader"})");
+      Send("PUT", account, kind == "/tokens" ? 409 : 200, kJsonType, R"({"role": "none"})");
+      Send("PUT", account, 400, kJsonType, R"({"role": "king"})");
+      Send("POST", account + "/grants", 200, kPlainType, grant);
+      Get(kind);
+      Send("DELETE", account + "/grants?grant=" + http::PercentEncode(grant), 200);
+      Send("DELETE", account, 204);
+      Send("DELETE", account, 404);
+    }
+    Send("PUT", "/tokens/b", 201, kJsonType, R"({"user": "root", "days": 1})");
+    Send("DELETE", "/users/root", 412);
+    Get("/users/root/check?text=" + http::PercentEncode(kInsertion));
+    Get("/users/root/check", 400);
+    Send("PUT", "/roles/reader", 200, kJsonType, R"({"rows": 10, "seconds": 5})");
+    Get("/roles");
+    Send("DELETE", "/roles/reader", 200);
+    Send("DELETE", "/roles/king", 404);
+  }
+
+  void UseLogins() {
+    const std::string login = json{{"user", "root"}, {"password", kRootPassword}}.dump();
+    Send("POST", "/login", 204, kJsonType, login);
+    Send("POST", "/login", 401, kJsonType, R"({"user": "nobody", "password": "wrong"})");
+    Send("POST", "/logout", 204);
+    Get("/login?return_to=/console/", 303);
+    Get("/login/provider");
+    Get("/login/done?state=x", 400);
+    Send("PUT", "/whoami", 204, kJsonType, json{{"password", kRootPassword}}.dump());
+    Send("DELETE", "/whoami/code", 400);
+    // A user with one-time codes can log in only as a browser does, so root does not get them.
+    Send("PUT", "/users/b", 201, kJsonType, json{{"password", kRootPassword}}.dump());
+    LogInAs("b");
+    const std::string secret = Member(Send("POST", "/whoami/code", 200, kJsonType, "{}"), "secret");
+    const int64_t step = auth::TotpStepAt(cluster_.process(node_).env()->clock().WallNow());
+    const std::string code = auth::TotpCode(auth::DecodeBase32(secret).value(), step);
+    Send("POST", "/whoami/code", 204, kJsonType, json{{"secret", secret}, {"code", code}}.dump());
+    Send("POST", "/login", 401, kJsonType, json{{"user", "b"}, {"password", kRootPassword}}.dump());
+    LogInAs("root");
+  }
+
+  void UseMonitoring() {
+    cluster_.world().RunFor(seconds(30));  // The nodes sample their metrics and evaluate the rule.
+    const std::string id = Member(Send("POST", "/alerts/silences", 200, kJsonType,
+                                       R"({"match": "{alertname=\"A\"}", "for": "1h"})"),
+                                  "id");
+    for (const char* target :
+         {"/", "/livez", "/readyz", "/status", "/cluster", "/tasks", "/metrics", "/log", "/alerts",
+          "/metrics/history?seconds=60", "/queries/slow", "/shards", "/shards?subject=urn:s",
+          "/audit/heads", "/whoami", "/protocol", "/repositories", "/console/", "/openapi.json"})
+      Get(target);
+    Send("DELETE", "/alerts/silences/" + id, 200);
+    Send("DELETE", "/alerts/silences/" + id, 404);
+    Send("POST", "/alerts/test/hook", 200);
+    Send("POST", "/alerts/test/other", 404);
+    Get("/metrics/history?seconds=0", 400);
+    Get("/shards?subject=x", 400);
+    Get("/", 303, {{"accept", "text/html"}});
+    Get("/console", 308);
+    Get("/console/a.js", 200, {{"accept-encoding", "gzip"}});
+    Get("/console/b.js", 404);
+  }
+
+  // The query keeps running because its SERVICE cannot be reached.
+  void CancelQuery() {
+    cluster_.world().network().Cut(node_, WebReceiver::kId);
+    const std::string text = "SELECT * { SERVICE <http://receiver/sparql> { ?s ?p ?o } }";
+    cluster_.Send(node_, NewRequest("GET", "/sparql?query=" + http::PercentEncode(text)),
+                  [](StatusOr<http::Response>) {});
+    cluster_.world().RunFor(milliseconds(500));
+    const json running = json::parse(Get("/queries").body);
+    ASSERT_EQ(running.size(), 1u);
+    Send("DELETE", "/queries/" + running[0].at("id").dump(), 204);
+    Send("DELETE", "/queries/0", 404);
+  }
+
+  void Administer() {
+    for (const char* target : {"/settings", "/upgrade", "/drain", "/members", "/backup"})
+      Get(target);
+    Get("/backup/log?from=0", 400);
+    for (const char* target : {"/settings/reload", "/upgrade", "/backup/done"})
+      Send("POST", target, 200);
+    Send("PUT", "/settings/union-default-graph", 200, kPlainType, "true");
+    Send("PUT", "/settings/union-default-graph", 400, kPlainType, "perhaps");
+    Send("DELETE", "/settings/union-default-graph", 200);
+    Send("DELETE", "/settings/http", 412);
+    Send("POST", "/drain", 200);
+    Get("/readyz", 503);
+    Send("DELETE", "/drain", 200);
+    cluster_.world().RunFor(seconds(5));
+    node_ = cluster_.leader().value();
+    Get("/status");
+    Send("POST", "/members", 400);
+    Send("POST", StrCat("/members?transfer=", cluster_.follower()), 200);
+  }
+
+  SimCluster cluster_;
+  WebReceiver receiver_;
+  NodeId node_{1};
+  std::string authorization_;
+  json document_;
+  // The ids of the operations that have answered with a status below 400.
+  std::set<std::string> succeeded_;
+};
+
+TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
+  for (const char* path : {"/sparql", "/query", "/update", "/ds", "/ds/sparql", "/ds/query",
+                           "/ds/update", "/repositories/ds"})
+    UseSparql(path);
+  Get("/sparql");
+  for (const char* path : {"/store", "/ds", "/ds/data", "/repositories/ds/rdf-graphs/service"})
+    UseGraph(StrCat(path, "?graph=urn:g"));
+  UseGraph("/store/a/b");
+  Send("POST", "/store", 201, kTurtleType, kTriple);
+  Get("/store?all");
+  UseSessions();
+  UseRdf4j();
+  UseAccounts();
+  UseLogins();
+  UseMonitoring();
+  CancelQuery();
+  Administer();
+
+  // These operations got only requests that fail. The first never succeeds, the second never ends,
+  // and the others need a browser's login, which browser_login_test and password_login_test have.
+  const std::set<std::string> failing = {"postRepositoriesIdTransactions", "getBackupLog",
+                                         "getLoginDone", "deleteWhoamiCode"};
+  for (const json& item : document_.at("paths")) {
+    for (const json& operation : item) {
+      if (!operation.contains("operationId")) continue;
+      const std::string id = operation.at("operationId");
+      EXPECT_NE(succeeded_.contains(id), failing.contains(id)) << id << " needs a request here";
+    }
+  }
+}
+
+TEST_F(OpenApiTest, OperationsThatNeedARightRefuseAsDescribed) {
+  Send("PUT", "/users/guest", 201, kJsonType, json{{"password", kRootPassword}}.dump());
+  for (const Path& path : Paths()) {
+    const json& item = document_.at("paths").at(openapi::TemplateOf(path));
+    for (const openapi::Operation& operation : openapi::OperationsOf(path)) {
+      const std::string method(operation.method);
+      const json& described = item.at(absl::AsciiStrToLower(method));
+      EXPECT_EQ(described.at("x-right") == "open", described.contains("security"));
+      if (described.at("x-right") == "open") continue;
+      authorization_.clear();
+      Send(method, path.pattern, 401, {}, {}, {{"accept", kJsonType}});
+      LogInAs("guest");
+      if (described.at("x-right") != "see") Send(method, path.pattern, 403);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace quadraft::node
