@@ -46,7 +46,7 @@ void ExpandInto(std::string_view list, std::vector<std::string_view>* names) {
 std::vector<TypedName> TypedNames(std::string_view list, char separator) {
   std::vector<TypedName> names;
   for (const std::string_view item : Expand(list)) {
-    const size_t end = std::min(item.find(separator), item.size());
+    const size_t end = std::min(item.rfind(separator), item.size());
     TypedName typed{item.substr(0, end), item.substr(std::min(end + 1, item.size()))};
     typed.optional = typed.name.ends_with('?');
     if (typed.optional) typed.name.remove_suffix(1);

@@ -139,7 +139,7 @@ constexpr Schema kSchemas[] = {
     {"Identity",
      "The caller. `name` is empty without a login, `proof` is the method of the login, and `code` "
      "says whether one-time codes are on. `csrf` is present in a browser's session.",
-     "name:string rights:string[] proof?:string groups?:string[] roles?:string[] grants?:string[] "
+     "name:string rights:string[] proof?:string groups?:string[] roles?:string grants?:string[] "
      "code?:boolean csrf?:string"},
     {"NewPassword", "A new password. In a browser's session, `old` must be the current one.",
      "password:string old?:string"},

@@ -283,7 +283,7 @@ class OpenApiTest : public testing::Test {
     const std::string etag(http::Find(Get(target).headers, "etag"));
     Get(target, 304, {{"if-none-match", etag}});
     Get(target, 412, {{"if-match", "\"old\""}});
-    Get(target, 200, {{"accept", kJsonType}});
+    Get(target, 200, {{"accept", "application/ld+json"}});
     Send("PUT", target, 412, kTurtleType, kTriple, {{"if-none-match", "*"}});
     Send("PUT", target, 204, kTurtleType, kTriple, {{"if-match", etag}});
     Send("PUT", target, 415, "image/png", "x");
