@@ -182,8 +182,8 @@ constexpr Response kResponses[] = {
     {"QueryResult", 200,
      "The body is a table for SELECT and ASK, RDF for CONSTRUCT and DESCRIBE, or the plan if the "
      "request has `explain`. The defaults are SPARQL JSON and Turtle. As `application/json`, RDF "
-     "is JSON-LD.",
-     "@results application/json=SparqlResults|Plan|object[]"},
+     "is JSON-LD. Only a graph that is read at `/ds` has an ETag.",
+     "@results application/json=SparqlResults|Plan|object[]", "ETag"},
     {"QueryOrUpdateResult", 200,
      "A query gets the same body as with GET. An update gets its counts as JSON after it has been "
      "committed.",
