@@ -43,8 +43,8 @@ struct Watched {
       : cluster(seed, 3, {}, 0,
                 [this, config, more](NodeId id, node::NodeOptions* options) {
                   options->alerts = config;
-                  options->replica.placement_interval =
-                      Duration(0);  // Only the tests move leaders.
+                  // Only the tests move leaders.
+                  options->replica.placement_interval = Duration(0);
                   options->machine = [this, id] {
                     return node::MachineStats{.descriptors_open = hot.count(id)};
                   };

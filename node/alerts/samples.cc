@@ -37,8 +37,8 @@ proto::AlertPoll PollFor(const promql::Needs& needs) {
   for (const auto& [back_ms, metric] : by_length) {
     proto::AlertPoll::Wanted* const wanted = poll.add_wanted();
     wanted->set_metric(metric);
-    wanted->set_seconds((back_ms + 2 * kIntervalMs) /
-                        1000);  // With a sample at or beyond each end.
+    // With a sample at or beyond each end.
+    wanted->set_seconds((back_ms + 2 * kIntervalMs) / 1000);
   }
   return poll;
 }

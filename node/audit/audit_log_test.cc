@@ -59,7 +59,8 @@ struct AuditLogTest : testing::Test {
     ASSERT_NE(program(), nullptr);
   }
 
-  // Records by user names that count up: all are asked for, and `acknowledged` has those that were called done.
+  // Records by user names that count up: all are asked for, and `acknowledged` has those that were
+  // called done.
   void Write() {
     const std::string user = StrCat("u", asked++);
     program()->tasks.Spawn([](AuditLogTest& test, std::string user) -> Task<void> {

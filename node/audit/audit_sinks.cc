@@ -41,7 +41,8 @@ class SyslogSink : public AuditSink {
     std::string line;
   };
 
-  // Syslog has no answers. A record counts as delivered when the system has taken it, and the connection did not break soon after.
+  // Syslog has no answers. A record counts as delivered when the system has taken it, and the
+  // connection did not break soon after.
   void NoteTaken(std::deque<Written>* written, uint64_t taken) {
     const MonotonicTime settled = env_.clock().Now() - kSettled;
     for (; !written->empty() && written->front().end <= taken && written->front().at <= settled;

@@ -55,8 +55,8 @@ bool Access::HasAdmin() {
   const auto& records = state_.records().records();
   for (auto record = records.lower_bound(auth::kUserRecords);
        record != records.end() && record->first.starts_with(auth::kUserRecords); ++record) {
-    if (record->second.find("admin") == std::string::npos)
-      continue;  // Much cheaper than to decode it.
+    // Much cheaper than to decode it.
+    if (record->second.find("admin") == std::string::npos) continue;
     const auto account = auth::Account::Decode(record->second);
     if (!account.ok() || account->role != "admin") continue;
     has_admin_ = true;
@@ -126,7 +126,8 @@ DatasetView RestrictTo(DatasetView content, Access::RightsPtr rights) {
   if (!rights->graphs.Everywhere(auth::kRead)) {
     content.view = store::Restrict(std::move(content.view), rights->graphs);
     content.exact = false;
-    // A tag of the whole dataset must not let anybody check a guess at what is hidden: it changes with every commit instead.
+    // A tag of the whole dataset must not let anybody check a guess at what is hidden: it changes
+    // with every commit instead.
     content.digest = {.high = 1, .low = content.view->timestamp().value()};
   }
   content.rights = std::move(rights);

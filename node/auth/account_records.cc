@@ -40,7 +40,8 @@ StatusOr<std::vector<txn::RecordChange>> AccountRecords::WriteBack(
     return record.starts_with(auth::kUserRecords) && account && account->role == "admin";
   };
   if (!is_admin(before) || is_admin(after)) return changes;
-  // Another one has to stay, and must not be removed at the same time. One without a password may never get in, unless others judge that.
+  // Another one has to stay, and must not be removed at the same time. One without a password may
+  // never get in, unless others judge that.
   const bool needs_password = !before->password.empty() && !logins_.AsksOthers();
   const auto end = all.records().end();
   for (auto other = all.records().lower_bound(auth::kUserRecords);

@@ -255,8 +255,8 @@ Task<StatusOr<http::Response>> Accounts::ChangeGrants(http::Request request, std
   std::string whose = record;  // "user alice"
   std::replace(whose.begin(), whose.begin() + static_cast<ptrdiff_t>(whose.find('/') + 1), '/',
                ' ');
-  const bool all =
-      rights == nullptr || rights->May(auth::kAdmin);  // Others are not shown what else there is.
+  // Others are not shown what else there is.
+  const bool all = rights == nullptr || rights->May(auth::kAdmin);
   const auto shown = std::make_shared<json>();
   AccountRecords::Edit change = [=](std::optional<auth::Account>* account) {
     if (!account->has_value())

@@ -53,7 +53,8 @@ std::string FormOf(const http::FormFields& fields) {
   return text;
 }
 
-// Where the browser goes in the end. Only to this server: "//host" and "/\host" are others', and browsers overlook tabs and line ends.
+// Where the browser goes in the end. Only to this server: "//host" and "/\host" are others', and
+// browsers overlook tabs and line ends.
 StatusOr<std::string> ReturnTo(const http::FormFields& fields) {
   std::string path = FieldOf(fields, "return_to");
   if (path.empty()) return std::string("/");
@@ -77,7 +78,8 @@ http::Response SendTo(std::string url) {
   return {.status = 303, .headers = {{"location", std::move(url)}}};
 }
 
-// The provider's error codes are short words (RFC 6749, section 5.2); nothing else of them is repeated.
+// The provider's error codes are short words (RFC 6749, section 5.2); nothing else of them is
+// repeated.
 std::string WordOf(std::string text) {
   std::erase_if(text, [](char c) { return c != '_' && (c < 'a' || c > 'z'); });
   return text.substr(0, 64);
@@ -290,7 +292,8 @@ StatusOr<std::string> BrowserLogin::SealSession(auth::Principal by) {
   };
   std::string sealed = seal("");
   if (sealed.size() <= kSessionBytesMax) return sealed;
-  // Some directories have hundreds of groups for each of their people. Those without rights here can go.
+  // Some directories have hundreds of groups for each of their people. Those without rights here
+  // can go.
   std::erase_if(by.groups, [this](const std::string& group) {
     return access_.Find(StrCat(auth::kGroupRecords, group)) == nullptr;
   });

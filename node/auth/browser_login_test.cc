@@ -1,4 +1,5 @@
-// Logging in with a browser: the cluster is real, the identity provider is a small one of the test's own.
+// Logging in with a browser: the cluster is real, the identity provider is a small one of the
+// test's own.
 #include "node/auth/browser_login.h"
 
 #include <gtest/gtest.h>

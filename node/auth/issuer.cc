@@ -86,7 +86,8 @@ Task<Status> Issuer::FetchDocument() {
   while (url.ends_with('/')) url.pop_back();
   QR_CO_ASSIGN_OR_RETURN(std::string text,
                          co_await Fetch(url + "/.well-known/openid-configuration"));
-  // OpenID Connect Discovery 1.0, section 4.3. The usual slip is a slash at the end, and then no token would be accepted.
+  // OpenID Connect Discovery 1.0, section 4.3. The usual slip is a slash at the end, and then no
+  // token would be accepted.
   const json document = Parse(text);
   const json issuer = document.is_object() ? document.value("issuer", json()) : json();
   if (issuer != options_.issuer)

@@ -247,7 +247,8 @@ Task<StatusOr<PrincipalPtr>> Logins::Compare(std::string user, std::string passw
   co_return std::make_shared<const auth::Principal>(std::move(**by));
 }
 
-// What others have said of a login. Why they could not be asked is the operator's business: it names servers and entries.
+// What others have said of a login. Why they could not be asked is the operator's business: it
+// names servers and entries.
 Status Logins::Said(const Status& status) {
   if (absl::IsUnauthenticated(status)) return status;
   env_.Log(LogLevel::kError, StrCat("a login could not be judged: ", ForLoginLog(status)));

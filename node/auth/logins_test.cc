@@ -297,7 +297,8 @@ TEST(LoginsLaterTest, NobodyIsLockedOut) {
   EXPECT_EQ(cluster.Update(NodeId{2}, "CLEAR ALL")->status, 401);
 }
 
-// What a node has not heard of yet is neither good for somebody who lost it, nor bad for somebody who was given it.
+// What a node has not heard of yet is neither good for somebody who lost it, nor bad for somebody
+// who was given it.
 TEST_F(LoginsTest, ANodeThatIsBehindAsksBeforeItJudges) {
   AddUser("root", "admin");
   AddUser("ann", "writer");

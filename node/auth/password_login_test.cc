@@ -1,4 +1,5 @@
-// What people who log in with a password meet in a browser: sessions, one-time codes, and how much their role lets them take.
+// What people who log in with a password meet in a browser: sessions, one-time codes, and how much
+// their role lets them take.
 #include <gtest/gtest.h>
 
 #include <map>

@@ -10,7 +10,8 @@
 namespace quadraft::node {
 namespace {
 
-// Who it is, and what he wants: a signature that somebody has seen is good for the same request only.
+// Who it is, and what he wants: a signature that somebody has seen is good for the same request
+// only.
 std::string SignedText(const proto::MutationRequest& request) {
   std::string text;
   const proto::Principal& by = request.by();

@@ -14,8 +14,8 @@
 namespace quadraft::node {
 namespace {
 
-constexpr std::string_view kBase =
-    "http://localhost/";  // Relative names are not worth a refusal here.
+// Relative names are not worth a refusal here.
+constexpr std::string_view kBase = "http://localhost/";
 
 // Of each right the graphs that it is needed in; nullopt: any.
 class Needs {

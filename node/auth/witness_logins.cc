@@ -16,8 +16,8 @@ std::string EncodeQuestion(const http::Request& request, auth::Right needed) {
   std::string question;
   PutVarint(&question, needed);
   PutLengthPrefixed(&question, http::Find(request.headers, "authorization"));
-  PutLengthPrefixed(&question,
-                    request.client.substr(0, request.client.rfind(':')));  // Not its port.
+  // Not its port.
+  PutLengthPrefixed(&question, request.client.substr(0, request.client.rfind(':')));
   for (const std::string& name : request.certificate_names) PutLengthPrefixed(&question, name);
   return question;
 }
@@ -74,8 +74,8 @@ Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right need
   const bool of_data = needed != auth::kSee && needed != auth::kOperate && needed != auth::kAdmin;
   if (of_data && required_)
     co_return Unavailable("this node is a witness, which has no data: ask another node");
-  if (of_data)
-    co_return OkStatus();  // Whoever leads refuses updates of nobody where logins are asked for.
+  // Whoever leads refuses updates of nobody where logins are asked for.
+  if (of_data) co_return OkStatus();
   std::string question = EncodeQuestion(request, needed);
   const std::string digest = auth::Sha256Hex(question);
   Status last = Unavailable("no leader is known");
@@ -88,8 +88,8 @@ Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right need
       const bool said =
           last.ok() || absl::IsUnauthenticated(last) || absl::IsPermissionDenied(last);
       if (said) required_ = !answer.ok() || *answer != kNotRequired;
-      if (absl::IsUnimplemented(last))
-        co_return OkStatus();  // An older program, which knows no logins.
+      // An older program, which knows no logins.
+      if (absl::IsUnimplemented(last)) co_return OkStatus();
       if (last.ok()) {
         if (known_.size() >= kKnownMax) known_.clear();
         known_[digest] = env_.clock().Now() + kKnownFor;

@@ -107,7 +107,8 @@ Task<StatusOr<Backups::Reader>> Backups::Open(std::string base, std::string clus
     co_return Reader(
         store::ReadViewAsSnapshot(snapshot.dataset.view, snapshot.at, sessions, system.records()));
   }
-  // Between two proposals: the rest of a long one would lack its beginning where the log is applied behind the backup.
+  // Between two proposals: the rest of a long one would lack its beginning where the log is applied
+  // behind the backup.
   while (system.open_pieces() != LogIndex{}) {
     if (env_.clock().Now() >= deadline)
       co_return Unavailable("a long update is being written: try again in a moment");

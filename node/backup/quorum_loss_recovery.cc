@@ -109,7 +109,8 @@ std::vector<std::string> QuorumLossRecovery::FirstProposals(GroupId group) {
   return proposals;
 }
 
-// The last configuration in a log counts, committed or not; so this node can elect itself, and then commits all that is before it.
+// The last configuration in a log counts, committed or not; so this node can elect itself, and then
+// commits all that is before it.
 Status QuorumLossRecovery::Append(const Group& group) {
   store::WriteAheadLog& log = storage_->log();
   const RaftTerm term = group.term.Next();
@@ -137,7 +138,8 @@ Task<Status> QuorumLossRecovery::FoundCluster() {
         "node ", id_,
         " is a witness: it has the log and no data, and cannot be a cluster by itself");
   for (const Group& group : groups_) {
-    // What a state has and its log has not is no use before an entry: the log begins behind it then.
+    // What a state has and its log has not is no use before an entry: the log begins behind it
+    // then.
     if (group.last == group.applied) {
       QR_CO_RETURN_IF_ERROR(storage_->Machine(group.id).MakeDurable(group.applied));
       QR_CO_RETURN_IF_ERROR(storage_->log().SaveSnapshotMark(

@@ -18,8 +18,8 @@ namespace quadraft::node {
 namespace {
 
 constexpr size_t kChunkQuads = 4096;
-constexpr uint64_t kFirstTimestamps =
-    1 << 20;  // Reserved at once: those of the quads are below all that are given out later.
+// Reserved at once: those of the quads are below all that are given out later.
+constexpr uint64_t kFirstTimestamps = 1 << 20;
 constexpr RaftTerm kTerm{1};
 
 // Takes in the quads of one shard.

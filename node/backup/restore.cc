@@ -117,9 +117,8 @@ Status Restore::Apply(const raft::Entry& entry) {
     return DataLoss("backup: entries ", state().applied_index().Next(), " to ",
                     entry.index.Previous(), " of the log are missing");
   }
-  return storage_->state(kGroup)
-      .Apply({&entry, 1})
-      .status();  // An entry that failed then fails again, alike.
+  // An entry that failed then fails again, alike.
+  return storage_->state(kGroup).Apply({&entry, 1}).status();
 }
 
 // The state takes in a snapshot that builds upon itself and has no changes.
@@ -146,8 +145,8 @@ Status Restore::SkipTo(LogIndex index) {
 Status Restore::MakeOwn(const std::string& cluster) {
   QR_RETURN_IF_ERROR(SkipTo(RestoredLogStart(state())));
   QR_RETURN_IF_ERROR(BelongToOne(options_.id, &storage_->state(kGroup)));
-  if (state().records().Find(kClusterRecord) == nullptr)
-    return OkStatus();  // Older programs may have to read it.
+  // Older programs may have to read it.
+  if (state().records().Find(kClusterRecord) == nullptr) return OkStatus();
   const auto payload = std::make_shared<const std::string>(
       txn::EncodeRecordChanges({{std::string(kClusterRecord), cluster}}));
   return Apply({.term = state().applied_term(),

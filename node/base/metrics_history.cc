@@ -20,12 +20,12 @@ constexpr int64_t kSlotMicros = kSampleInterval / microseconds(1);
 constexpr int64_t kSlotSeconds = kSampleInterval / seconds(1);
 constexpr int64_t kSlotsKept = kHistoryKept / kSampleInterval;
 constexpr int64_t kSlotsPerBlock = seconds(3600) / kSampleInterval;
-constexpr size_t kOpenBytesMax =
-    kHistoryBytesMax / 8;  // A block that is larger ends early: the oldest one goes as a whole.
+// A block that is larger ends early: the oldest one goes as a whole.
+constexpr size_t kOpenBytesMax = kHistoryBytesMax / 8;
 constexpr size_t kSeriesBytes = 160;  // Of a column in its map, beside its texts and values, about.
 
-// The first byte of a value: it is the one before it, there is none, or how many zero bytes lead the difference (upper half) and how many
-// bytes of it follow (lower half).
+// The first byte of a value: it is the one before it, there is none, or how many zero bytes lead
+// the difference (upper half) and how many bytes of it follow (lower half).
 constexpr unsigned char kSame = 0, kGap = 0xff;
 constexpr int kBytes = sizeof(uint64_t);
 
@@ -154,8 +154,8 @@ HistoryRange MetricsHistory::Range(Duration length,
   HistoryRange range;
   range.names_ = std::move(names);
   range.end_ = open_.first + static_cast<int64_t>(open_.samples) - 1;
-  const int64_t begin = range.end_ - std::clamp<int64_t>(length / kSampleInterval, 1,
-                                                         kSlotsKept);  // Before the first slot.
+  // Before the first slot.
+  const int64_t begin = range.end_ - std::clamp<int64_t>(length / kSampleInterval, 1, kSlotsKept);
   for (const auto& block : sealed_) {
     if (block->first + static_cast<int64_t>(block->samples) > begin + 1)
       range.blocks_.push_back(block);

@@ -33,8 +33,8 @@ TEST(HistoryColumnTest, GivesBackJustWhatItGot) {
                                       0.0,
                                       3};
   history_internal::Column column;
-  for (size_t i = 0; i < values.size(); ++i)
-    column.Add(2 * i, values[i]);  // With a gap before each but the first.
+  // With a gap before each but the first.
+  for (size_t i = 0; i < values.size(); ++i) column.Add(2 * i, values[i]);
   const std::vector<double> read = column.Values();
   ASSERT_EQ(read.size(), 2 * values.size() - 1);
   for (size_t i = 0; i < read.size(); ++i) {

@@ -32,7 +32,7 @@
 namespace quadraft::node {
 
 // kMutateInSession: as kMutate, with a session. kMutateIf: as both, with a condition. kDescribe: an empty request is answered with a proto::Description. A node of an older
-// program answers Unimplemented to what it does not know. kAskAfter: of the endpoint itself, about an earlier call. kSettings: settings.h. kGrant: oracle.h. kTransaction, kPromise: transactions.h. kMutateShard: shard_updates.h. kRecords: cluster_records.h. kMutateBy: as the three before, for somebody who had to log in. kJudge: logins.h. kReport: cluster_view.h. kAlertPoll, kAlertList: alerts/engine.h.
+// program answers Unimplemented to what it does not know. kAskAfter: of the endpoint itself, about an earlier call. kSettings: settings_comparison.h. kGrant: oracle.h. kTransaction, kPromise: transactions.h. kMutateShard: shard_update.h. kRecords: cluster_metadata.h. kMutateBy: as the three before, for somebody who had to log in. kJudge: logins.h. kReport: cluster_view.h. kAlertPoll, kAlertList: alerts/engine.h.
 // kMutateInDialect and kMutateShardInDialect are kMutateBy and kMutateShard for a request with a dialect (update_dialect.h).
 // kPrepareChunk, kUploadedPrepare: prepare_upload.h. kKeepAlive: transactions.h.
 // kShardCount: shard_agreement.h. kSameMembers: same_members.h.

@@ -10,8 +10,8 @@ namespace quadraft::node {
 namespace {
 
 constexpr Duration kLeaderTimeout = seconds(5);  // Of one request that is passed on.
-constexpr Duration kOldLeaderTimeout{
-    0};  // A change is small: what an old leader did not answer at once has an unknown outcome.
+// A change is small: what an old leader did not answer at once has an unknown outcome.
+constexpr Duration kOldLeaderTimeout{0};
 
 }  // namespace
 
@@ -49,8 +49,9 @@ Status ClusterMetadata::MayWrite(const std::vector<txn::RecordChange>& changes) 
   const bool says_formats = std::any_of(changes.begin(), changes.end(), [](const auto& change) {
     return change.name == kFormatsRecord;
   });
-  // Once there are records the log holds what no older program reads. That a member is down, and has said nothing to a new leader, is no
-  // reason then: somebody's rights may have to be taken back.
+  // Once there are records the log holds what no older program reads. That a member is down, and
+  // has said nothing to a new leader, is no reason then: somebody's rights may have to be taken
+  // back.
   if (shard_.state().records().summary().count > 0 && !says_formats) return OkStatus();
   // No released program without records knows several shards, either.
   if (replicas_.groups().size() > 1 && !says_formats) return OkStatus();

@@ -15,8 +15,8 @@ void ForEachSetting(const txn::RecordTable& table, Do what) {
        it != records.end() && it->first.starts_with(kSettingRecords); ++it) {
     const Setting* const setting =
         FindSetting(std::string_view(it->first).substr(kSettingRecords.size()));
-    if (setting != nullptr)
-      what(*setting, DecodeSettingValue(it->second));  // A newer program may know others.
+    // A newer program may know others.
+    if (setting != nullptr) what(*setting, DecodeSettingValue(it->second));
   }
 }
 

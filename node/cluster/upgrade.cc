@@ -11,11 +11,12 @@ namespace quadraft::node {
 namespace {
 
 constexpr Duration kPollInterval = milliseconds(200);
-// A script may use a new cluster as soon as it is ready, so a node that has just started looks often.
+// A script may use a new cluster as soon as it is ready, so a node that has just started looks
+// often.
 constexpr Duration kFoundingTime = seconds(5);
 constexpr Duration kFoundingPollInterval = milliseconds(5);
-constexpr LogIndex kFoundingEntriesMax{
-    64};  // Of a cluster that has just been founded: leaders' own, and changes of members.
+// Of a cluster that has just been founded: leaders' own, and changes of members.
+constexpr LogIndex kFoundingEntriesMax{64};
 
 }  // namespace
 
@@ -84,9 +85,8 @@ std::string Upgrade::Json() const {
   for (const NodeId node : members) {
     JsonObject row;
     row.Add("node", node.value());
-    row.Add("speaks",
-            uint64_t{node == self_ ? replica::kWireVersion
-                                   : replicas_.Speaks(node)});  // 0: nothing was heard yet.
+    // 0: nothing was heard yet.
+    row.Add("speaks", uint64_t{node == self_ ? replica::kWireVersion : replicas_.Speaks(node)});
     StrAppend(&rows, rows.empty() ? "" : ", ", row.Text());
   }
   out.AddRaw("members", StrCat("[", rows, "]"));

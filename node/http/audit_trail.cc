@@ -36,17 +36,15 @@ std::string WithoutSecrets(std::string_view body) {
   if (body.empty() || body.size() > kSmallJsonBytesMax) return {};  // Longer ones are refused.
   const json object = json::parse(body, nullptr, /*allow_exceptions=*/false);
   json shown = json::object();
-  const auto add =
-      [&shown](
-          const char* name,
-          const json& value) {  // No more than texts: a copy of deep lists takes deep recursion.
-        if (value.is_string()) shown[name] = value.get<std::string>();
-        if (!value.is_array()) return;
-        shown[name] = json::array();
-        for (const json& one : value) {
-          if (one.is_string()) shown[name].push_back(one.get<std::string>());
-        }
-      };
+  // No more than texts: a copy of deep lists takes deep recursion.
+  const auto add = [&shown](const char* name, const json& value) {
+    if (value.is_string()) shown[name] = value.get<std::string>();
+    if (!value.is_array()) return;
+    shown[name] = json::array();
+    for (const json& one : value) {
+      if (one.is_string()) shown[name].push_back(one.get<std::string>());
+    }
+  };
   for (const char* const name : {"role", "groups"}) {
     if (object.is_object() && object.contains(name)) add(name, object[name]);
   }
@@ -61,8 +59,8 @@ std::optional<std::string> QueryIn(const http::FormFields& fields) {
   return std::nullopt;
 }
 
-// What was asked for, the same whether a query comes in the URL, in a form or as the body. `storage` holds it where it is no part of
-// the request.
+// What was asked for, the same whether a query comes in the URL, in a form or as the body.
+// `storage` holds it where it is no part of the request.
 std::string_view TextOf(const http::Request& request, const http::FormFields& fields,
                         std::string* storage) {
   std::optional<std::string> found;

@@ -10,8 +10,8 @@
 namespace quadraft::node {
 namespace {
 
-// How long a request waits for the newest accounts. After that, operators are judged by the accounts
-// that this node has, so that they can repair a cluster without a leader.
+// How long a request waits for the newest accounts. After that, operators are judged by the
+// accounts that this node has, so that they can repair a cluster without a leader.
 constexpr Duration kAccountsTimeout = seconds(2);
 
 }  // namespace

@@ -9,8 +9,8 @@ namespace quadraft::node {
 namespace {
 
 constexpr std::string_view kFolder = "/console/", kStart = "index.html", kNonce = "NONCE";
-// Nothing comes from elsewhere, nothing is shown inside other pages, and no text of the data can become a script. As tools/console/build.mjs
-// has it.
+// Nothing comes from elsewhere, nothing is shown inside other pages, and no text of the data can
+// become a script. As tools/console/build.mjs has it.
 constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-NONCE'; img-src 'self' blob: "
     "data:; font-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'self'; "

@@ -1,4 +1,5 @@
-// The rules of RDF4J's and Fuseki's paths where they meet forwarding, sessions, rights and upgrades.
+// The rules of RDF4J's and Fuseki's paths where they meet forwarding, sessions, rights and
+// upgrades.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -152,8 +152,8 @@ Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http:
   }
   DatasetView content = *std::move(read);
   run.view = content.view;
-  if (!request.options.timeout_ms)
-    run.deadline = MonotonicTime::max();  // An export takes as long as its reader does.
+  // An export takes as long as its reader does.
+  if (!request.options.timeout_ms) run.deadline = MonotonicTime::max();
   std::optional<rdf::Term> subject = Subject(request);
   const auto tag = co_await TagAside(parts_.env.executor(), std::move(content), std::move(subject));
   if (!tag.ok()) {
@@ -211,8 +211,8 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
       RespondError(writer, work->parsed.status(), request.accept);
       co_return;
     }
-    if (request.new_graph && work->parsed->empty)
-      success = {.status = 204};  // No graph came to be (Graph Store Protocol, section 5.5).
+    // No graph came to be (Graph Store Protocol, section 5.5).
+    if (request.new_graph && work->parsed->empty) success = {.status = 204};
     if (request.method == Method::kPut) success.put_quads = work->parsed->quads;
     if (!work->parsed->tag.empty()) success.etag = EntityTag(work->parsed->tag, "");
     mutation.set_write_set(std::move(work->parsed->write_set));

@@ -126,7 +126,8 @@ void MonitoringHandler::MetricsHistoryPage(http::Request request, http::Response
 }
 
 Task<void> MonitoringHandler::SendHistory(HistoryRange range, http::ResponseWriter writer) {
-  // A day of all series takes tens of milliseconds to write down. The worker has its own share of everything: the flow may end before it.
+  // A day of all series takes tens of milliseconds to write down. The worker has its own share of
+  // everything: the flow may end before it.
   const auto text = std::make_shared<std::string>();
   Closure work = [text, range = std::move(range)] { *text = range.Json(); };
   co_await RunOffloaded(parts_.env.executor(), std::move(work));

@@ -25,8 +25,8 @@ struct Path {
   // least a character.
   std::string_view pattern;
   std::string_view methods;  // Between commas. HEAD goes where GET does, OPTIONS everywhere.
-  auth::Right reads,
-      writes;  // What GET asks for, and what the other methods do (core/auth/roles.h).
+  // What GET asks for, and what the other methods do (core/auth/roles.h).
+  auth::Right reads, writes;
   void (*handle)(Handlers& handlers, http::Request request, http::ResponseWriter writer);
   // One sentence about the path. It is also the summary of an operation that has none of its own.
   std::string_view says;

@@ -104,8 +104,8 @@ TEST_F(PreconditionsTest, OfClientsWithTheSameTagOneWins) {
   }
 }
 
-// The same while the leader dies: a try whose outcome nobody knows may be the one that was done, and
-// then it is the only one.
+// The same while the leader dies: a try whose outcome nobody knows may be the one that was done,
+// and then it is the only one.
 TEST_F(PreconditionsTest, NoSecondOneWinsWhenTheLeaderDies) {
   int won = 0, unknown = 0;
   for (uint64_t seed = 1; seed <= 20; ++seed) {

@@ -13,8 +13,8 @@ std::string Line(bool good, std::string_view name, std::string_view why = "") {
                 "\n");
 }
 
-// Empty: what is here can be served. What is committed elsewhere is not known by a node that has just come, however little it lacks
-// of what it knows.
+// Empty: what is here can be served. What is committed elsewhere is not known by a node that has
+// just come, however little it lacks of what it knows.
 std::string WhatIsMissing(const replica::GroupStatus& status) {
   if (status.snapshot_receiving)
     return StrCat("the data comes from another node, ", status.snapshot_received_bytes >> 20,

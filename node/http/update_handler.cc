@@ -144,8 +144,8 @@ Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time
   metrics.updates_total.Add();
   const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &request);
   if (!counted) success.put_quads.reset();  // 201 would say that none of the quads was there.
-  std::string text =
-      request.update().substr(0, SlowQueries::kTextReadMax);  // Empty: it reads nothing.
+  // Empty: it reads nothing.
+  std::string text = request.update().substr(0, SlowQueries::kTextReadMax);
   const std::function<bool()> gone = [&writer] { return writer.client_gone(); };
   const auto response =
       co_await parts_.mutations.Run(std::move(request), time.deadline, time.leader_timeout, gone);

@@ -13,7 +13,8 @@ namespace {
 
 std::string_view Bool(bool value) { return value ? "true" : "false"; }
 
-// Where clients reach a node that listens at `bound`. When that is every address of its machine, the other nodes' one is taken.
+// Where clients reach a node that listens at `bound`. When that is every address of its machine,
+// the other nodes' one is taken.
 std::string ClientUrl(std::string_view bound, std::string_view peer_address) {
   std::string url = http::UrlOf(bound);
   for (const std::string_view all : {"://0.0.0.0:", "://[::]:"}) {
@@ -158,9 +159,8 @@ std::string ClusterView::Silence(NodeId node, const RoundPtr& round) {
   const MonotonicTime now = parts_.env.clock().Now();
   Duration silence = now - silent_since_.try_emplace(node, round->begun).first->second;
   for (const replica::PeerStatus& peer : parts_.replicas.status(kSystemGroup).peers) {
-    if (peer.node == node)
-      silence = std::max(silence,
-                         peer.silent_for);  // As its leader, this node has listened all the time.
+    // As its leader, this node has listened all the time.
+    if (peer.node == node) silence = std::max(silence, peer.silent_for);
   }
   return StrCat("has not answered for ", silence / seconds(1), " s");
 }
@@ -186,7 +186,8 @@ std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
   };
   const bool quorum =
       !configuration.voters().empty() && configuration.Tally(ballot) == raft::VoteResult::kWon;
-  // Who leads says so itself. An old leader that was cut off may still think that it does, in an earlier term.
+  // Who leads says so itself. An old leader that was cut off may still think that it does, in an
+  // earlier term.
   NodeId leader = status.leader;
   uint64_t leads_in = 0, committed = status.commit.value();
   if (leader != NodeId{} && !answers(leader)) leader = NodeId{};

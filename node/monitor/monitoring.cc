@@ -19,7 +19,8 @@ constexpr Duration kSampleAfter = milliseconds(20);
 // By then, members whose clocks are a little behind have their samples, too.
 constexpr Duration kEvaluateAfter = milliseconds(500);
 
-// Groups and shards have rows of their own in /metrics, by the hundred, and the sums say what charts show.
+// Groups and shards have rows of their own in /metrics, by the hundred, and the sums say what
+// charts show.
 bool IsOfOneGroup(std::string_view labels) {
   return labels.starts_with("{group=") || labels.starts_with("{shard=");
 }

@@ -13,12 +13,14 @@ namespace {
 constexpr Duration kPollInterval = seconds(1);
 constexpr Duration kReserveInterval = milliseconds(20);  // Between parts of the reserve.
 constexpr Duration kLowFor = seconds(5);                 // What a member said holds so long.
-// The others hold the same data, and may be full in a moment, too; updates that are under way do not like a new leader.
+// The others hold the same data, and may be full in a moment, too; updates that are under way do
+// not like a new leader.
 constexpr Duration kHandOverAfter = seconds(10);
 // It writes what is in memory to the store, deletions too: only there can they give space back.
 constexpr Duration kFreeLogInterval = seconds(10);
 
-// Of the disk: a memtable. Two of them make a segment of the log, eight are what it keeps for others.
+// Of the disk: a memtable. Two of them make a segment of the log, eight are what it keeps for
+// others.
 constexpr uint64_t kPartOfDisk = 128;
 constexpr uint64_t kWriteBufferBytesMin = 256u << 10;
 constexpr uint64_t kTableBytesMin = 1u << 20;  // LevelDB takes no less.
@@ -36,8 +38,8 @@ Status NoSpace(std::string_view why) {
                         "; queries and deletions go on. Delete quads (DROP gives their space back "
                         "within seconds; long "
                         "texts stay) or make room on the disk: inserts then go on by themselves");
-  status.SetPayload("quadraft/http-status",
-                    absl::Cord("507"));  // As sparql/protocol/errors.h reads it.
+  // As sparql/protocol/errors.h reads it.
+  status.SetPayload("quadraft/http-status", absl::Cord("507"));
   return status;
 }
 
@@ -60,7 +62,8 @@ DiskGuard::DiskGuard(Env& env, NodeId self, GroupId group, replica::ReplicaHost&
     : env_(env), self_(self), group_(group), replicas_(replicas), rpc_(rpc) {}
 
 void DiskGuard::Start() {
-  // An empty request: "the disk of the sender is nearly full". Older programs do not know it, and answer so.
+  // An empty request: "the disk of the sender is nearly full". Older programs do not know it, and
+  // answer so.
   rpc_.Handle(RpcMethod::kDiskLow, [this, alive = std::weak_ptr<bool>(alive_)](
                                        NodeId from, std::string_view, RpcEndpoint::Reply reply) {
     if (!alive.expired()) low_since_[from] = env_.clock().Now();
@@ -148,8 +151,8 @@ void DiskGuard::HandOver(GroupId group, MonotonicTime now) {
                       peer.silent_for < kPollInterval;
     if (fits && (best == nullptr || peer.match > best->match)) best = &peer;
   }
-  if (best != nullptr)
-    replicas_.TransferLeadership(group, best->node).IgnoreError();  // It is tried again.
+  // It is tried again.
+  if (best != nullptr) replicas_.TransferLeadership(group, best->node).IgnoreError();
 }
 
 bool DiskGuard::IsLow(NodeId node, MonotonicTime now) const {

@@ -1,4 +1,5 @@
-// Whole nodes on disks without a free byte: none ends, reads go on, and what was asked for happens once there is space.
+// Whole nodes on disks without a free byte: none ends, reads go on, and what was asked for happens
+// once there is space.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -54,7 +55,8 @@ TEST_F(FullDiskTest, NoNodeEndsAndAllGoesOnWithoutARestart) {
     const int first = next;
     for (int i = 0; i < 6; ++i)
       ASSERT_EQ(Status(cluster.Update(NodeId{1}, Batch(next++))), 200) << next;
-    // Every member gets it all: one that lacks the last entries cannot say that it reads the latest.
+    // Every member gets it all: one that lacks the last entries cannot say that it reads the
+    // latest.
     cluster.world().RunFor(milliseconds(50));
     LeaveOnly(static_cast<uint64_t>(round) * 1000);  // Merges and compactions are under way.
     EXPECT_EQ(Status(cluster.Update(NodeId{2}, Batch(1000))), 507);

@@ -80,7 +80,8 @@ TEST_F(ScrubTest, DamageIsFoundAndBroughtBackByTheOthers) {
   EXPECT_EQ(cluster_.fatal_errors(), 1) << "it is given up once";
 }
 
-// `quadraft-sim run --scenario register --seed 75`: with two other nodes gone for good, the vote of one that had read wrongly once was missed.
+// `quadraft-sim run --scenario register --seed 75`: with two other nodes gone for good, the vote of
+// one that had read wrongly once was missed.
 TEST_F(ScrubTest, WhatIsSoundWhenReadAgainIsKept) {
   Fill();
   const NodeId node = cluster_.follower();

@@ -17,7 +17,8 @@ constexpr std::string_view kLogFolder = "log", kStateFolder = "state",
                            kDamagedFolder = "state-damaged", kShardsFile = "log/shards",
                            kMetaFile = "log/meta", kSuspectedFile = "log/state-suspected";
 
-// That it is there makes the folder a witness's. The first group's has the name that a node with one group gives it.
+// That it is there makes the folder a witness's. The first group's has the name that a node with
+// one group gives it.
 std::string WitnessFile(GroupId group) {
   return group == GroupId{1} ? "log/witness" : StrCat("log/witness-", group);
 }
@@ -112,7 +113,8 @@ Status Storage::OpenOrReplace() {
   return suspected ? EndSuspicion() : OkStatus();
 }
 
-// A state in which something was wrong while the node ran is read as a whole, and nothing in it believed.
+// A state in which something was wrong while the node ran is read as a whole, and nothing in it
+// believed.
 Status Storage::OpenSound(bool suspected) {
   QR_RETURN_IF_ERROR(OpenAll());
   for (const auto& [group, state] : states_) {
@@ -183,7 +185,8 @@ Status Storage::FindOpenPieces() const {
   return OkStatus();
 }
 
-// DataLoss: a state cannot be read, or is behind what the log still has of it (LevelDB has lost the end of its own log, or everything).
+// DataLoss: a state cannot be read, or is behind what the log still has of it (LevelDB has lost the
+// end of its own log, or everything).
 Status Storage::OpenStates() {
   log_.reset();
   CloseStates();
@@ -220,8 +223,8 @@ Status Storage::OpenWitnesses() {
   return OkStatus();
 }
 
-// The log first: as long as the damaged state is there, the next start comes here again. What is damaged is moved out of the way, not
-// destroyed.
+// The log first: as long as the damaged state is there, the next start comes here again. What is
+// damaged is moved out of the way, not destroyed.
 Status Storage::ReplaceStates(const Status& damage) {
   log_.reset();
   CloseStates();
@@ -254,7 +257,8 @@ Status Storage::ReplaceStates(const Status& damage) {
   return opened;
 }
 
-// Whether the others can elect a leader without this node, as far as a state knows: then they can bring back what its disk has damaged.
+// Whether the others can elect a leader without this node, as far as a state knows: then they can
+// bring back what its disk has damaged.
 bool Storage::OthersSuffice(const raft::AppliedConfiguration& applied) const {
   if (options_.alone) return false;
   raft::Configuration configuration;

@@ -123,7 +123,8 @@ Task<StatusOr<Timestamp>> Oracle::GrantHere() {
   co_return Timestamp(window_.next++);
 }
 
-// Others may do so at the same time: the largest window counts, and what lies between is never given out.
+// Others may do so at the same time: the largest window counts, and what lies between is never
+// given out.
 Task<Status> Oracle::Reserve(RaftTerm term) {
   if (QR_MUTANT("window-used-before-reserved")) {
     window_ = {term, meta_.data().reserved().value() + 1,

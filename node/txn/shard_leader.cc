@@ -58,7 +58,8 @@ txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& 
                          !txn::Participant::KnownAnswer(shard_.state().transactions(), request);
   if (undecided) {
     const txn::Footprint& locks = *request.prepare->locks;
-    // What is about to be written there changes that number, too: it is waited for, and then has changed.
+    // What is about to be written there changes that number, too: it is waited for, and then has
+    // changed.
     if (lead.in_flight.FindRival(locks) || lead.passable.FindReader(locks)) return {};
     if (!AdmitsSession(request.prepare->session) ||
         lead.starvation_guard.ConflictsWithReservation(locks, env_.clock().Now(), &request.id)) {
@@ -204,7 +205,8 @@ void ShardLeader::Propose(const LeadPtr& lead, txn::TransactionEntry entry,
     shard_.sessions().SetTime(&prepare->session);
     if (prepare->session.empty()) place = shard_.PlaceFor(prepare->writes.size());
   }
-  // Of a commit: what it writes, for updates that are evaluated meanwhile, and for those who read before it.
+  // Of a commit: what it writes, for updates that are evaluated meanwhile, and for those who read
+  // before it.
   std::shared_ptr<const txn::Footprint> written;
   Timestamp at;
   if (const auto* decide = std::get_if<txn::Decide>(&entry); decide != nullptr && decide->commit) {

@@ -31,8 +31,8 @@ std::shared_ptr<txn::Footprint> FootprintOf(const txn::WriteSet& writes,
   return footprint;
 }
 
-// With what `change` does besides the update, whose effect this is. The labels of blank nodes in the request's write set are unique
-// already and stay as they are.
+// With what `change` does besides the update, whose effect this is. The labels of blank nodes in
+// the request's write set are unique already and stay as they are.
 StatusOr<Evaluated> Together(StatusOr<sparql::UpdateEffect> effect, const Change& change) {
   QR_RETURN_IF_ERROR(effect.status());
   Evaluated done{.effect = *std::move(effect), .clear = change.clear};
