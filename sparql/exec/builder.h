@@ -29,7 +29,7 @@ class QueryRun {
 
   // `ordered`: the caller relies on plan.order.
   StatusOr<OperatorPtr> Build(const Plan& plan, bool ordered = false);
-  // The same, and measures every operator into *measures, which outlives them; null: measures nothing.
+  // The same, and measures every operator into *measures, which outlives this run; null: measures nothing.
   StatusOr<OperatorPtr> BuildMeasured(const Plan& plan, PlanMeasures* measures);
   // Plans and builds.
   StatusOr<OperatorPtr> Open(const Pattern& pattern, const PlanScope& scope);

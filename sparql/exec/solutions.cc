@@ -81,12 +81,13 @@ class PatternSolutions : public Solutions {
  private:
   const std::vector<std::string> variables_;
   const std::vector<Var> columns_;
+  // The members below count their memory here until they are destroyed.
+  PlanMeasures measures_;
   ExecContext context_;
   std::optional<Planner> planner_;
   std::optional<QueryRun> run_;
   PlanPtr plan_;
   bool measured_ = false;
-  PlanMeasures measures_;
   OperatorPtr root_;
   std::vector<int> sources_;
   Batch batch_;

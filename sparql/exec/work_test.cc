@@ -74,13 +74,13 @@ Result Execute(const std::string& text, const std::shared_ptr<const MemoryView>&
   const auto query = ParseQuery(text, {});
   QR_CHECK(query.ok()) << text << ToString(query.status());
   const auto view = std::make_shared<CountingView>(data);
+  PlanMeasures measures;
   ExecContext context(view, {});
   Planner planner(&context, query->variables.size(),
                   *ResolvedDataset::Resolve(query->dataset, &context));
   QueryRun run(&context, &planner, &query->variables);
   const auto plan = planner.Plan(*query->pattern, PlanScope{});
   QR_CHECK(plan.ok()) << ToString(plan.status());
-  PlanMeasures measures;
   const auto root = run.BuildMeasured(**plan, &measures);
   QR_CHECK(root.ok()) << ToString(root.status());
   Result result;
