@@ -137,11 +137,12 @@ class LongTasksTest : public ClusterViewTest {
   }
 
   void ExpectArchivingIsShown(NodeId leader, NodeId other) {
-    uint64_t read = 0;
+    // The stream goes on after this function has returned.
+    const auto read = std::make_shared<uint64_t>(0);
     cluster_.Stream(
         leader, {.method = "GET", .path = "/backup/log"},
-        [&](std::string_view bytes) { read += bytes.size(); }, [](StatusOr<http::Response>) {});
-    ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return read > 10'000; }, seconds(5)));
+        [read](std::string_view bytes) { *read += bytes.size(); }, [](StatusOr<http::Response>) {});
+    ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return *read > 10'000; }, seconds(5)));
     cluster_.world().RunFor(seconds(2));
     const json task = Find(Get(other, "/tasks"), "backup");
     EXPECT_EQ(task["node"], leader.value()) << task;

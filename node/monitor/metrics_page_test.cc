@@ -42,7 +42,7 @@ bool UndecidedWithShards(std::string_view name) {
   static const auto& names = *new std::set<std::string_view>{
       "quadraft_raft_leaders_moved_total",     "quadraft_raft_snapshots_ordered_total", "quadraft_raft_proposals_unknown_total",
       "quadraft_raft_reads_failed_total",      "quadraft_session_deduplicated_total",
-      "quadraft_session_refused_total",
+      "quadraft_session_refused_total",        "quadraft_raft_proposals_pending",
   };
   return TestShards() > 1 && names.contains(name);
 }

@@ -59,8 +59,9 @@ struct DiskGuardTest : testing::Test {
     world.process(NodeId{id}).disk().set_capacity_bytes(sim::SimDiskOptions().capacity_bytes);
   }
 
-  sim::World world{1};
+  // The members use their images until the world is destroyed.
   std::map<uint64_t, replica::MemoryImage> images;
+  sim::World world{1};
   std::map<uint64_t, Member*> members;
 };
 
