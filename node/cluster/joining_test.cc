@@ -24,6 +24,7 @@ class JoiningTest : public testing::Test {
                                             [this](NodeId id, NodeOptions* options) {
                                               options->shards = flags_[id.value()];
                                               options->witness = witness_ && id == kJoiner;
+                                              options->audit.of = audit_;
                                             });
   }
   void StartWithData(uint32_t shards) {
@@ -75,6 +76,7 @@ class JoiningTest : public testing::Test {
 
   std::map<uint64_t, uint32_t> flags_;
   bool witness_ = false;
+  AuditTrailOptions::Of audit_ = AuditTrailOptions::Of::kNothing;
   std::unique_ptr<SimCluster> cluster_;
 };
 
@@ -117,6 +119,36 @@ TEST_F(JoiningTest, WitnessLearnsTheNumberOfShards) {
   cluster_->world().RunFor(seconds(5));
   EXPECT_EQ(StatusOf(cluster_->Update(kFirst, "DELETE WHERE { ?s ?p ?o }")), 200);
   EXPECT_EQ(cluster_->Select(kFirst, kCount), "0\n");
+}
+
+TEST_F(JoiningTest, WitnessRefusesChangesThatItCannotAudit) {
+  witness_ = true;
+  audit_ = AuditTrailOptions::Of::kChanges;
+  ASSERT_NO_FATAL_FAILURE(StartWithData(1));
+  ASSERT_EQ(ChangeMembers("witness=4@h4:7000"), 200);
+  cluster_->world().RunFor(seconds(2));
+  const auto set =
+      cluster_->Call(kJoiner, {.method = "PUT", .path = "/settings/slow-query", .body = "2345"});
+  ASSERT_EQ(StatusOf(set), 503);
+  EXPECT_NE(set->body.find("keeps no audit log"), std::string::npos) << set->body;
+  EXPECT_EQ(StatusOf(cluster_->Update(kJoiner, "DELETE WHERE { ?s ?p ?o }")), 503);
+  EXPECT_EQ(cluster_->Select(kFirst, kCount), "40\n");
+  EXPECT_EQ(StatusOf(cluster_->Call(kJoiner, {.method = "POST", .path = "/drain"})), 200);
+}
+
+TEST_F(JoiningTest, RemovedFollowerHandsOverTheShardsThatItLeads) {
+  ASSERT_NO_FATAL_FAILURE(StartWithData(7));
+  const NodeId leader = *cluster_->leader(), removed = cluster_->follower();
+  const GroupId group = cluster_->node(leader)->shards()[3].group();
+  const NodeId leads = *cluster_->node(leader)->replicas().leader(group);
+  if (leads != removed) {
+    ASSERT_TRUE(cluster_->node(leads)->replicas().TransferLeadership(group, removed).ok());
+  }
+  ASSERT_TRUE(cluster_->world().RunUntilTrue(
+      [&] { return cluster_->node(removed)->replicas().is_leader(group); }, seconds(5)));
+  EXPECT_EQ(ChangeMembers(StrCat("remove=", removed)), 200);
+  EXPECT_FALSE(cluster_->node(leader)->replicas().raft(group).configuration().IsMember(removed));
+  EXPECT_EQ(cluster_->Select(leader, kCount), "40\n");
 }
 
 TEST_F(JoiningTest, JoinerWithAnotherNumberStops) {

@@ -13,6 +13,36 @@ using raft::ChangeKind;
 
 constexpr std::string_view kGroupsFollowed = "followed";  // An answer to RpcMethod::kSameMembers.
 
+// Follows the index in a request of that method whose receiver the change has removed.
+constexpr std::string_view kYouAreRemoved = "removed";
+
+void HandOverAll(replica::ReplicaHost& replicas) {
+  for (const GroupId group : replicas.groups()) {
+    if (!replicas.is_leader(group)) continue;
+    if (const auto next = replicas.Successor(group, {}))
+      replicas.TransferLeadership(group, *next).IgnoreError();
+  }
+}
+
+// A removed follower gets no more entries, not even the one that removes it. If it leads other
+// groups, it would never have them follow, so the leader of `model` tells it to hand them over.
+void TellRemovedLeaders(const replica::ReplicaHost& replicas, RpcEndpoint& rpc, GroupId model) {
+  const raft::Raft& raft = replicas.raft(model);
+  raft::NodeSet removed;
+  for (const GroupId group : replicas.groups()) {
+    const std::optional<NodeId> leader = replicas.leader(group);
+    if (leader && !raft.configuration().IsMember(*leader) && !replicas.is_leader(group))
+      removed.Insert(*leader);
+  }
+  for (const NodeId node : removed) {
+    std::string request;
+    PutVarint(&request, raft.configuration_index().value());
+    request += kYouAreRemoved;
+    rpc.Call(node, RpcMethod::kSameMembers, std::move(request), SameMembers::kInterval,
+             [](const StatusOr<std::string>&) {});
+  }
+}
+
 bool IsCommitted(const raft::Raft& raft) {
   return raft.configuration_index() <= raft.commit() && !raft.configuration().joint();
 }
@@ -57,10 +87,10 @@ SameMembers::SameMembers(Env& env, NodeId self, replica::ReplicaHost& replicas, 
   rpc_.Handle(
       RpcMethod::kSameMembers, [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
         uint64_t index = 0;
-        const bool followed = GetVarint(&request, &index) &&
-                              replicas_.raft(model_).configuration_index() >= LogIndex(index) &&
-                              AllAreSame();
-        reply(std::string(followed ? kGroupsFollowed : ""));
+        const bool knows_change = GetVarint(&request, &index) &&
+                                  replicas_.raft(model_).configuration_index() >= LogIndex(index);
+        if (request == kYouAreRemoved) HandOverAll(replicas_);
+        reply(std::string(knows_change && AllAreSame() ? kGroupsFollowed : ""));
       });
 }
 
@@ -102,6 +132,7 @@ void SameMembers::LookLater() {
 void SameMembers::Look() {
   const raft::Raft& first = replicas_.raft(model_);
   if (first.configuration().voters().empty() || !IsCommitted(first) || replicas_.waiting()) return;
+  if (replicas_.is_leader(model_)) TellRemovedLeaders(replicas_, rpc_, model_);
   for (const GroupId group : replicas_.groups()) {
     if (group != model_ && replicas_.is_leader(group) && IsCommitted(replicas_.raft(group)))
       Follow(group, first.configuration());
