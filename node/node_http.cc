@@ -60,14 +60,16 @@ void Node::MakeRoutes() {
   handlers_ = std::make_unique<Handlers>();
   AddDataHandlers();
   AddOperatorHandlers();
-  routes_ = std::make_unique<Routes>(Routes::Parts{.env = env_,
-                                                   .tasks = tasks_,
-                                                   .settings = *live_settings_,
-                                                   .metrics = metrics_,
-                                                   .authorizer = *authorizer_,
-                                                   .handlers = *handlers_,
-                                                   .tracer = tracer_.get(),
-                                                   .audit = audit_.get()});
+  routes_ = std::make_unique<Routes>(Routes::Parts{
+      .env = env_,
+      .tasks = tasks_,
+      .settings = *live_settings_,
+      .metrics = metrics_,
+      .authorizer = *authorizer_,
+      .handlers = *handlers_,
+      .tracer = tracer_.get(),
+      .audit = audit_.get(),
+      .lacks_audit = audit_ == nullptr && options_.audit.of != AuditTrailOptions::Of::kNothing});
 }
 
 void Node::AddDataHandlers() {

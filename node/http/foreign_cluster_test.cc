@@ -187,6 +187,10 @@ TEST_F(ForeignClusterTest, PrefixesAreReplicatedAndChecked) {
     EXPECT_EQ(Prefixes(),
               "prefix,namespace\r\n,e:empty\r\nex,http://example/\r\n\u00e9_1.x,e:accent\r\n");
   }
+  const auto dry_run = cluster_->Call(
+      node_, {.method = "DELETE", .path = "/repositories/ds/namespaces", .query = "dry-run=true"});
+  ASSERT_TRUE(dry_run.ok());
+  EXPECT_EQ(dry_run->status, 400);
   EXPECT_EQ(Call("GET", "/repositories/ds/namespaces/ex").body, "http://example/");
   EXPECT_EQ(Call("DELETE", "/repositories/ds/namespaces/").status, 204);
   EXPECT_EQ(Call("GET", "/repositories/ds/namespaces/").status, 404);

@@ -100,6 +100,14 @@ void OtherStoresHandler::Rdf4jList(http::Request request, http::ResponseWriter w
 void OtherStoresHandler::Rdf4jNamespaces(http::Request request, http::ResponseWriter writer) {
   if (const Status known = CheckRepository(request.path); !known.ok())
     return RespondError(writer, known, AcceptOf(request));
+  const bool writes = request.method == "PUT" || request.method == "DELETE";
+  const bool in_session = !http::Find(request.headers, "quadraft-session").empty();
+  if (writes && (in_session || request.query.find("dry-run") != std::string::npos)) {
+    const Status refused = InvalidArgument(
+        "nothing was done: a change of prefixes has no dry run and takes no session; leave out ",
+        in_session ? "Quadraft-Session" : "dry-run");
+    return RespondError(writer, refused, AcceptOf(request));
+  }
   std::optional<std::string> prefix;
   if (FindPath(request.path).path->pattern != "/repositories/ID/namespaces") {
     auto decoded = http::PercentDecode(request.path.substr(request.path.rfind('/') + 1));

@@ -14,6 +14,11 @@ namespace {
 // How long a request waits for its audit record to be durable, where that must come first.
 constexpr Duration kRecordTimeout = seconds(10);
 
+// Draining and reloading concern only the node that is asked, so no other node could do them.
+bool MayChangeCluster(const Path& path, std::string_view method) {
+  return method != "GET" && method != "HEAD" && path.pattern != "/drain" && path.pattern != "/settings/reload";
+}
+
 }  // namespace
 
 void Routes::Handle(http::Request request, http::ResponseWriter writer) {
@@ -33,6 +38,9 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   }
   request.path = std::move(found.plain);
   const auth::Right right = RightFor(*found.path, request.method);
+  if (parts_.lacks_audit && MayChangeCluster(*found.path, request.method)) {
+    return RespondError(writer, Unavailable("nothing was done: this node is a witness, which keeps no audit log; ask another node"), accept);
+  }
   if (parts_.tracer != nullptr && IsOnData(right)) TraceRequest(*parts_.tracer, found.path->pattern, request, writer);
   AuditTrail::RecordPtr record;
   if (parts_.audit != nullptr) record = parts_.audit->Begin(*found.path, request, writer);

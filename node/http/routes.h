@@ -30,6 +30,8 @@ class Routes {
     // Both are null when they are switched off.
     trace::Tracer* tracer = nullptr;
     AuditTrail* audit = nullptr;
+    // The operator wants an audit log, and this node is a witness, which cannot keep one.
+    bool lacks_audit = false;
   };
   explicit Routes(Parts parts) : parts_(parts) {}
 
