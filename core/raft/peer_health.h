@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "core/base/ids.h"
+#include "core/env/time.h"
 
 namespace quadraft::raft {
 
@@ -25,6 +26,8 @@ class PeerHealth {
   virtual Health Of(NodeId node) const = 0;
   // Options::priority of that node, as it said.
   virtual uint32_t PriorityOf(NodeId) const { return kPriorityDefault; }
+  // Returns how long that node has said that it may be silent although it runs, or zero.
+  virtual Duration ExpectedSilenceOf(NodeId) const { return Duration(0); }
 };
 
 }  // namespace quadraft::raft

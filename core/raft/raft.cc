@@ -90,6 +90,9 @@ Duration Raft::election_timeout() const {
     needed =
         std::max(announced_timeout_, announced_timeout_ / kHeartbeatsPerTimeout + late_.Needed());
   }
+  if (const auto* follower = std::get_if<Follower>(&state_); follower != nullptr && health_ != nullptr) {
+    needed = std::max(needed, health_->ExpectedSilenceOf(follower->leader));
+  }
   return std::clamp(needed, floor, ceiling);
 }
 

@@ -36,6 +36,9 @@ BatchHead NodeMonitor::Head(NodeId to) {
   peer.tell = false;
   head.incarnation = incarnation_;
   head.beat = Beats(peer) ? options_.heartbeat_interval_min : Duration(0);
+  if (now_ < long_turns_until_) {
+    head.beat = std::max(head.beat, options_.election_timeout_max / raft::kHeartbeatsPerTimeout);
+  }
   head.relies = peer.sleepers > 0;
   head.priority = options_.priority;
   head.leads = leads_;
@@ -118,6 +121,11 @@ raft::Health NodeMonitor::Of(NodeId node) const {
 uint32_t NodeMonitor::PriorityOf(NodeId node) const {
   const auto found = peers_.find(node);
   return found == peers_.end() ? raft::kPriorityDefault : found->second.priority;
+}
+
+Duration NodeMonitor::ExpectedSilenceOf(NodeId node) const {
+  const auto found = peers_.find(node);
+  return found == peers_.end() ? Duration(0) : raft::kHeartbeatsPerTimeout * found->second.beat;
 }
 
 uint32_t NodeMonitor::LeadsOf(NodeId node) const {

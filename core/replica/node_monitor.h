@@ -49,10 +49,15 @@ class NodeMonitor : public raft::PeerHealth {
   void Tick(MonotonicTime now, std::vector<NodeId>* silent, std::vector<NodeId>* beats);
   MonotonicTime next_deadline() const;  // Of Tick; max: nobody to watch.
 
+  // Until `until`, this node promises its peers fewer beats than it sends. They then wait for the
+  // longest election timeout before they replace it as the leader of any group.
+  void ExpectLongTurns(MonotonicTime until) { long_turns_until_ = until; }
+
   void SetNow(MonotonicTime now) { now_ = now; }  // For Of.
   void SetLeads(uint32_t groups) { leads_ = groups; }
   raft::Health Of(NodeId node) const override;
   uint32_t PriorityOf(NodeId node) const override;
+  Duration ExpectedSilenceOf(NodeId node) const override;
   uint32_t LeadsOf(NodeId node) const;  // So many groups, as it said last.
   // For so long it has been there without a silence or a restart; zero: it is not.
   Duration UpFor(NodeId node) const;
@@ -87,6 +92,7 @@ class NodeMonitor : public raft::PeerHealth {
   MonotonicTime now_{Duration(0)};
   MonotonicTime next_tick_ = MonotonicTime::max();
   MonotonicTime excused_until_{Duration(0)};
+  MonotonicTime long_turns_until_{Duration(0)};
   uint32_t leads_ = 0;
   std::map<NodeId, Peer> peers_;
 };

@@ -161,12 +161,20 @@ Replica& ReplicaHost::At(GroupId group) const {
   return *replica;
 }
 
+// A sleeping group gets no ticks, and proposals and transfers bring no time along. Without this, a
+// leader that they wake would count its whole sleep as its followers' silence, and step down.
+static void CatchUpClock(Replica& replica, const Clock& clock) {
+  if (replica.raft().quiesced()) replica.Tick(clock.Now());
+}
+
 LogIndex ReplicaHost::Propose(GroupId group, std::string payload, ProposalCallback done, Place place) {
   Replica* replica = Find(group);
   Status refused;
   if (stopped_ || !shared_.fault.ok()) refused = Unavailable("node stops");
   if (replica == nullptr) refused.Update(NotFound("no group ", group));
   if (refused.ok()) {
+    CatchUpClock(*replica, shared_.env.clock());
+    if (payload.size() > 2 * options_.piece_bytes) ExpectLongTurns();
     const LogIndex index = replica->Propose(std::move(payload), std::move(done), place);
     Touch(*replica);
     PostTurn();
@@ -203,6 +211,7 @@ StatusOr<Replica*> ReplicaHost::Running(GroupId group) const {
   if (stopped_ || !started_ || !shared_.fault.ok()) return Unavailable("node stops");
   Replica* const replica = Find(group);
   if (replica == nullptr) return NotFound("no group ", group);
+  CatchUpClock(*replica, shared_.env.clock());
   return replica;
 }
 
@@ -398,6 +407,8 @@ bool ReplicaHost::Receive(GroupId group, raft::Message message, MonotonicTime no
   if (is_chunk && RoomOn(shared_.env.disk()) == DiskRoom::kNone) return false;
   auto* const append = std::get_if<raft::Append>(&message.body);
   if (append != nullptr && !append->entries.empty() && !room_.On(shared_.env.disk(), now)) append->entries.clear();
+  const auto is_piece = [](const raft::Entry& entry) { return entry.kind == raft::EntryKind::kPiece; };
+  if (append != nullptr && std::any_of(append->entries.begin(), append->entries.end(), is_piece)) ExpectLongTurns();
   replica->Step(now, std::move(message));
   Mark(*replica);
   return false;

@@ -85,6 +85,12 @@ class ReplicaHost {
   // the question is asked again in the background, so that who reads on never waits.
   void ReadStale(GroupId group, Duration bound, ReadCallback done, MonotonicTime deadline = MonotonicTime::max());
 
+  // Tells the peers that this node is about to handle megabytes at once, which can keep its event
+  // loop from sending heartbeats. For kLongTurnsTime they then replace it as a leader only after the
+  // longest election timeout. The host does this itself for proposals that travel in pieces.
+  void ExpectLongTurns();
+  static constexpr Duration kLongTurnsTime = seconds(5);
+
   // ---- What an operator asks for. NotFound: no such group.
   // Hands leadership to `to`: OK means begun; status() shows how it goes, and no proposal is taken
   // meanwhile. Unavailable: this node does not lead, or does so already for another transfer.

@@ -17,6 +17,10 @@ void ReplicaHost::OnHead(NodeId from, const BatchHead& head, MonotonicTime now) 
   }
 }
 
+void ReplicaHost::ExpectLongTurns() {
+  shared_.monitor.ExpectLongTurns(shared_.env.clock().Now() + kLongTurnsTime);
+}
+
 void ReplicaHost::TickMonitor(MonotonicTime now) {
   shared_.monitor.Tick(now, &silent_, &beats_);
   for (const NodeId node : beats_) shared_.outbox.Beat(node);

@@ -106,6 +106,57 @@ TEST_F(Sleep, AReadAtAFollowerIsAnswered) {
   EXPECT_TRUE(read.ok()) << ToString(read);
 }
 
+TEST_F(Sleep, AWokenLeaderDoesNotCountItsSleepAsSilence) {
+  Make(3, 1, 4);
+  ASSERT_TRUE(WaitForSleep());
+  cluster_->world.RunFor(seconds(30));
+  const int leader = LeaderOf(1);
+  const uint64_t step_downs = Sum(&raft::Counters::step_downs);
+  sim::SimNetwork& network = cluster_->world.network();
+  for (int i = 1; i <= 3; ++i) {  // The first answers are late, as on a congested link.
+    if (i == leader) continue;
+    network.Cut(NodeId(i), NodeId(leader));
+    cluster_->world.After(milliseconds(500), [&, i] { network.Heal(NodeId(i), NodeId(leader)); });
+  }
+  EXPECT_TRUE(cluster_->Write(leader, "w").ok());
+  EXPECT_EQ(Sum(&raft::Counters::step_downs), step_downs);
+}
+
+TEST_F(Sleep, ALeaderThatExpectsLongTurnsOutlastsAStall) {
+  for (const bool asleep : {false, true}) {
+    for (const bool announced : {false, true}) {
+      SCOPED_TRACE(StrCat("asleep ", asleep, ", announced ", announced));
+      Make(3, 1, 5);
+      ASSERT_TRUE(WaitForSleep());
+      cluster_->world.RunFor(seconds(30));  // The timeouts have adapted to the quick network.
+      const int leader = LeaderOf(1);
+      const RaftTerm term = raft(leader, 1).term();
+      if (!asleep) {
+        ASSERT_TRUE(Writes(1));
+      }
+      if (announced) cluster_->host(leader).ExpectLongTurns();
+      cluster_->world.RunFor(milliseconds(30));
+      ASSERT_EQ(AllSleep(), asleep);
+      cluster_->process(leader).Pause();
+      cluster_->world.RunFor(milliseconds(400));
+      cluster_->process(leader).Resume();
+      cluster_->world.RunFor(seconds(1));
+      EXPECT_EQ(raft(leader, 1).term() == term, announced);
+    }
+  }
+}
+
+TEST_F(Sleep, FailoverIsQuickAgainAfterLongTurns) {
+  Make(3, 1, 6);
+  ASSERT_TRUE(WaitForSleep());
+  cluster_->world.RunFor(seconds(30));
+  const int leader = LeaderOf(1);
+  cluster_->host(leader).ExpectLongTurns();
+  cluster_->world.RunFor(ReplicaHost::kLongTurnsTime + milliseconds(100));
+  cluster_->process(leader).Crash(sim::CrashKind::kKill);
+  EXPECT_TRUE(cluster_->world.RunUntilTrue([&] { return AllLed(leader); }, milliseconds(300)));
+}
+
 TEST_F(Sleep, ADeadNodesGroupsElectOneAfterTheOther) {
   constexpr int kGroups = 1000;
   Make(3, kGroups, 4);
