@@ -20,6 +20,10 @@ namespace {
 constexpr char kLockName[] = "quadraft.lock";
 constexpr size_t kTrustedReadBytes = 256u << 10;  // Up to here a buffer costs less than asking for the size.
 constexpr size_t kReadBytesMax = 1u << 30;  // Of one Read: a wild length must not become a wild allocation.
+// Every insert asks for the free space. While this much is free, one reading serves for a short
+// time. The reserve covers what is accepted in that time if another process takes all the space.
+constexpr uint64_t kPlentifulBytes = uint64_t{4} << 30;
+constexpr Duration kPlentifulSpaceAge = milliseconds(20);
 
 Status CheckPath(std::string_view path) {
   const Status bad = InvalidArgument("bad path '", path, "'");
@@ -259,11 +263,16 @@ bool FileDisk::Exists(std::string_view path) {
 }
 
 StatusOr<DiskSpace> FileDisk::Space() {
-  struct statvfs info;
-  if (fstatvfs(root_.get(), &info) != 0) return ErrnoStatus(errno, "space of the data directory");
-  return DiskSpace{.total_bytes = info.f_blocks * info.f_frsize,
-                   .free_bytes = info.f_bavail * info.f_frsize,
-                   .reserve_bytes = reserve_->bytes()};
+  const std::lock_guard lock(space_mutex_);
+  const auto now = std::chrono::steady_clock::now();
+  if (space_.free_bytes < kPlentifulBytes || now - space_read_at_ > kPlentifulSpaceAge) {
+    struct statvfs info;
+    if (fstatvfs(root_.get(), &info) != 0) return ErrnoStatus(errno, "space of the data directory");
+    space_ = {.total_bytes = info.f_blocks * info.f_frsize, .free_bytes = info.f_bavail * info.f_frsize};
+    space_read_at_ = now;
+  }
+  space_.reserve_bytes = reserve_->bytes();
+  return space_;
 }
 
 Status FileDisk::KeepReserve(uint64_t bytes) { return reserve_->Keep(bytes); }

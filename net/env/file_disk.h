@@ -8,7 +8,9 @@
 #ifndef QUADRAFT_NET_ENV_FILE_DISK_H_
 #define QUADRAFT_NET_ENV_FILE_DISK_H_
 
+#include <chrono>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,6 +49,9 @@ class FileDisk : public SizedDisk {
   Fd lock_;
   std::shared_ptr<DiskReserve> reserve_;  // Open files share it.
   std::shared_ptr<SyncThread> sync_thread_;
+  std::mutex space_mutex_;  // Guards the last reading of Space, which workers call too.
+  DiskSpace space_;
+  std::chrono::steady_clock::time_point space_read_at_;
 };
 
 // A Disk for programs without a data directory: every call fails with FailedPrecondition.

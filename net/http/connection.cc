@@ -164,12 +164,7 @@ void Connection::SendHead(Exchange& exchange, int status, const Headers& headers
   QR_CHECK(&exchange == exchange_.get());
   keep_alive_ = exchange.keep_alive && !host_.stopping() && framing.kind != Framing::kUntilClose && !NothingMoreComes();
   if (framing.kind == Framing::kUntilClose) stream_->BreakUnlessClosed();
-  Headers all;
-  if (!exchange.more_headers.empty()) {
-    all = headers;
-    all.insert(all.end(), exchange.more_headers.begin(), exchange.more_headers.end());
-  }
-  std::string head = EncodeResponseHead(status, all.empty() ? headers : all, framing, keep_alive_, host_.env().clock().WallNow());
+  std::string head = EncodeResponseHead(status, headers, exchange.more_headers, framing, keep_alive_, host_.env().clock().WallNow());
   if (std::exchange(head_begun_, false)) head.erase(0, kHeadBegin.size());
   if (body.size() <= kCopyBytesMax) {
     head += body;

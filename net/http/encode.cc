@@ -1,15 +1,22 @@
 #include "net/http/encode.h"
 
 #include <chrono>
+#include <span>
 
 #include "core/base/strings.h"
 
 namespace quadraft::http {
 namespace {
 
+constexpr size_t kHeadRoomBytes = 512;  // Enough for a usual head and a short body behind it.
+
 // A line end inside a name or value would let data forge headers: it becomes a space.
 void AppendClean(std::string* out, std::string_view text) {
-  for (const char c : text) out->push_back(c == '\r' || c == '\n' || c == '\0' ? ' ' : c);
+  const size_t begin = out->size();
+  out->append(text);
+  for (char& c : std::span(*out).subspan(begin)) {
+    if (static_cast<unsigned char>(c) <= '\r' && (c == '\r' || c == '\n' || c == '\0')) c = ' ';
+  }
 }
 
 // What may not stand in a target (RFC 3986, appendix A) is percent-encoded: an IRI becomes a URI (RFC 3987, section 3.1).
@@ -82,24 +89,46 @@ std::string_view ReasonPhrase(int status) {
   }
 }
 
-std::string HttpDate(WallTime time) {
+static void AppendDate(std::string* out, WallTime time) {
   static constexpr std::string_view kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
   static constexpr std::string_view kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
   const std::chrono::sys_time<microseconds> instant{microseconds(time.unix_us)};
   const auto midnight = std::chrono::floor<std::chrono::days>(instant);
   const std::chrono::year_month_day date(midnight);
   const std::chrono::hh_mm_ss clock(std::chrono::floor<seconds>(instant - midnight));
-  const auto two = [](auto number) { return StrCat(number < 10 ? "0" : "", number); };
-  return StrCat(kDays[std::chrono::weekday(midnight).c_encoding()], ", ", two(static_cast<unsigned>(date.day())), " ",
-                kMonths[static_cast<unsigned>(date.month()) - 1], " ", static_cast<int>(date.year()), " ", two(clock.hours().count()), ":",
-                two(clock.minutes().count()), ":", two(clock.seconds().count()), " GMT");
+  const auto two_digits = [out](char before, auto number) {
+    StrAppend(out, before, static_cast<char>('0' + number / 10), static_cast<char>('0' + number % 10));
+  };
+  StrAppend(out, kDays[std::chrono::weekday(midnight).c_encoding()], ',');
+  two_digits(' ', static_cast<unsigned>(date.day()));
+  StrAppend(out, ' ', kMonths[static_cast<unsigned>(date.month()) - 1], ' ', static_cast<int>(date.year()));
+  two_digits(' ', clock.hours().count());
+  two_digits(':', clock.minutes().count());
+  two_digits(':', clock.seconds().count());
+  out->append(" GMT");
+}
+
+std::string HttpDate(WallTime time) {
+  std::string out;
+  AppendDate(&out, time);
+  return out;
 }
 
 std::string EncodeResponseHead(int status, const Headers& headers, Framing framing,
                                bool keep_alive, WallTime now) {
-  std::string out = StrCat(kHeadBegin, status, " ", ReasonPhrase(status), "\r\n");
+  return EncodeResponseHead(status, headers, {}, framing, keep_alive, now);
+}
+
+std::string EncodeResponseHead(int status, const Headers& headers, const Headers& more_headers, Framing framing,
+                               bool keep_alive, WallTime now) {
+  std::string out;
+  out.reserve(kHeadRoomBytes);
+  StrAppend(&out, kHeadBegin, status, ' ', ReasonPhrase(status), "\r\n");
   AppendHeaders(&out, headers);
-  StrAppend(&out, "date: ", HttpDate(now), "\r\n");
+  AppendHeaders(&out, more_headers);
+  out.append("date: ");
+  AppendDate(&out, now);
+  out.append("\r\n");
   if (framing.kind == Framing::kLength) {
     StrAppend(&out, "content-length: ", framing.length, "\r\n");
   } else if (framing.kind == Framing::kChunked) {

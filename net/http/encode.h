@@ -23,6 +23,8 @@ struct Framing {
 };
 inline constexpr std::string_view kHeadBegin = "HTTP/1.1 ";  // Of every response.
 std::string EncodeResponseHead(int status, const Headers& headers, Framing framing, bool keep_alive, WallTime now);
+std::string EncodeResponseHead(int status, const Headers& headers, const Headers& more_headers, Framing framing,
+                               bool keep_alive, WallTime now);
 
 // "Sun, 06 Nov 1994 08:49:37 GMT" (RFC 9110, section 5.6.7).
 std::string HttpDate(WallTime time);

@@ -13,6 +13,8 @@ constexpr int kGoOn = 0;
 constexpr int kStop = -1;
 constexpr char kHexDigits[] = "0123456789ABCDEF";
 
+constexpr size_t kUsualHeaderCount = 8;
+
 char Lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 // RFC 9110 section 5.6.2. llhttp's loose mode lets spaces into names, which smuggles requests past proxies.
@@ -77,10 +79,13 @@ struct MessageParser::Hooks {
       if (self->header_lines_++ == self->limits_.header_count_max) {
         return self->Fail(431, StrCat("more than ", self->limits_.header_count_max, " headers"));
       }
+      if (headers.empty()) headers.reserve(kUsualHeaderCount);
       headers.emplace_back();
       self->in_value_ = false;
     }
-    for (size_t i = 0; i < length; ++i) headers.back().first.push_back(Lower(at[i]));
+    std::string& name = headers.back().first;
+    name.append(at, length);
+    std::transform(at, at + length, name.data() + name.size() - length, Lower);
     return kGoOn;
   }
   static int OnValue(llhttp_t* parser, const char* at, size_t length) {
@@ -262,7 +267,7 @@ int MessageParser::CheckHead() {
   if (parser_.http_major != 1 || parser_.http_minor > 1) return Fail(505, "only HTTP/1.0 and 1.1");
   http_1_0_ = parser_.http_minor == 0;
   for (const auto& [name, value] : message_.headers) {
-    if (name.empty() || !std::all_of(name.begin(), name.end(), IsTokenChar)) {
+    if (name.empty() || !std::all_of(name.begin(), name.end(), [](char c) { return (c >= 'a' && c <= 'z') || c == '-' || IsTokenChar(c); })) {
       return Fail(400, "malformed HTTP: bad header name");
     }
   }
