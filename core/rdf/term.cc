@@ -177,9 +177,15 @@ void RenameBlanks(Term* term, absl::FunctionRef<std::string(std::string_view lab
 Hash128 TermFingerprint(const Term& term) { return Fingerprint(EncodeTerm(term)); }
 
 Hash128 QuadFingerprint(const Quad& quad) {
-  std::string bytes;
+  constexpr size_t kUsualFramingBytes = 64;
+  std::string bytes, encoded;
+  bytes.reserve(quad.subject.value.size() + quad.predicate.value.size() + quad.object.value.size() + quad.object.datatype.size() +
+                quad.graph.value.size() + kUsualFramingBytes);
+  encoded.reserve(bytes.capacity());
   for (const Term* term : {&quad.subject, &quad.predicate, &quad.object, &quad.graph}) {
-    PutLengthPrefixed(&bytes, EncodeTerm(*term));
+    encoded.clear();
+    AppendTerm(&encoded, *term);
+    PutLengthPrefixed(&bytes, encoded);
   }
   return Fingerprint(bytes);
 }

@@ -70,9 +70,9 @@ void Dictionary::SetRuns(const StoredRuns& runs) {
 }
 
 StatusOr<std::string> Dictionary::Bytes(TermId id) const {
-  std::string bytes;
-  if (cache_.Lookup(id, &bytes)) return bytes;
   const uint64_t sequence = SequenceOf(id);
+  // Newer terms are cached by their blocks.
+  if (std::string bytes; sequence < blocks_from_ && cache_.Lookup(id, &bytes)) return bytes;
   if (sequence < blocks_from_ || sequence >= recent_.stored_end()) return StoredBytes(id);
   QR_ASSIGN_OR_RETURN(const auto block, BlockWith(sequence));
   return std::string(block->terms[sequence % kTermsPerBlock]);
@@ -121,7 +121,7 @@ StatusOr<std::shared_ptr<const TermBlock>> Dictionary::BlockWith(uint64_t sequen
 StatusOr<bool> Dictionary::Is(TermId id, const Hash128& fingerprint, std::string_view bytes) const {
   QR_ASSIGN_OR_RETURN(const std::string candidate, Bytes(id));
   if (candidate != bytes && !QR_MUTANT("terms-equal-by-fingerprint")) return false;
-  cache_.Insert(fingerprint, bytes, id);
+  cache_.InsertByTerm(fingerprint, bytes, id);
   return true;
 }
 

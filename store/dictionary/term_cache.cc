@@ -75,4 +75,10 @@ void TermCache::Insert(const Hash128& fingerprint, std::string_view bytes, TermI
   by_id_.Insert(HashOf(id), bytes, id);
 }
 
+void TermCache::InsertByTerm(const Hash128& fingerprint, std::string_view bytes, TermId id) {
+  if (bytes.size() > kCachedTermBytesMax) return;
+  std::lock_guard lock(mutex_);
+  by_term_.Insert(fingerprint.high, bytes, id);
+}
+
 }  // namespace quadraft::store

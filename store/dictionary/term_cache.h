@@ -26,6 +26,8 @@ class TermCache {
   std::optional<TermId> Find(const Hash128& fingerprint, std::string_view bytes);
   bool Lookup(TermId id, std::string* bytes);
   void Insert(const Hash128& fingerprint, std::string_view bytes, TermId id);
+  // Keeps the term for Find alone.
+  void InsertByTerm(const Hash128& fingerprint, std::string_view bytes, TermId id);
 
  private:
   static constexpr size_t kWays = 4;

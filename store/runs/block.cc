@@ -1,7 +1,9 @@
 #include "store/runs/block.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
+#include <cstring>
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
@@ -16,43 +18,56 @@ size_t BytesFor(uint64_t number) { return (static_cast<size_t>(std::bit_width(nu
 
 uint64_t Get(const Row& row, size_t column) { return column < 4 ? row.ids[column] : row.at; }
 
-void PutNumber(std::string* out, uint64_t number, size_t width) {
-  out->append(reinterpret_cast<const char*>(&number), width);
+// Returns the distinct values of the column in ascending order, or nothing if there are more than
+// `count_max`. Most columns have too many for a dictionary, and those are not sorted.
+std::vector<uint64_t> FewValuesOf(std::span<const Row> rows, size_t column, size_t count_max) {
+  constexpr size_t kSlots = 2 * kBlockRowsMax;
+  std::array<uint16_t, kSlots> slots{};  // Each is zero, or an index into `values` plus one.
+  std::vector<uint64_t> values;
+  values.reserve(std::min(count_max, rows.size()));
+  for (const Row& row : rows) {
+    const uint64_t value = Get(row, column);
+    size_t slot = ((value * 0x9e3779b97f4a7c15u) >> 48) % kSlots;
+    while (slots[slot] != 0 && values[slots[slot] - 1] != value) slot = (slot + 1) % kSlots;
+    if (slots[slot] != 0) continue;
+    if (values.size() == count_max) return {};
+    values.push_back(value);
+    slots[slot] = static_cast<uint16_t>(values.size());
+  }
+  std::sort(values.begin(), values.end());
+  return values;
 }
 
 void EncodeColumn(std::span<const Row> rows, size_t column, std::string* out) {
   uint64_t low = Get(rows[0], column), high = low;
-  std::vector<uint64_t> values;
-  values.reserve(rows.size());
   for (const Row& row : rows) {
-    const uint64_t value = Get(row, column);
-    low = std::min(low, value);
-    high = std::max(high, value);
-    if (values.empty() || values.back() != value) values.push_back(value);
+    low = std::min(low, Get(row, column));
+    high = std::max(high, Get(row, column));
   }
   const size_t width = BytesFor(high - low);
-  if (width > 1) {
-    std::sort(values.begin(), values.end());
-    values.erase(std::unique(values.begin(), values.end()), values.end());
-  }
-  const size_t number_width = BytesFor(values.size() - 1);
+  std::vector<uint64_t> values;
+  if (width > 1) values = FewValuesOf(rows, column, rows.size() * (width - 1) / sizeof(uint64_t));
+  const size_t number_width = values.empty() ? 0 : BytesFor(values.size() - 1);
   const bool dictionary =
-      width > 1 && values.size() * sizeof(uint64_t) + rows.size() * number_width < rows.size() * width;
+      !values.empty() && values.size() * sizeof(uint64_t) + rows.size() * number_width < rows.size() * width;
   out->push_back(static_cast<char>(dictionary ? number_width : width));
   PutFixed<uint16_t>(out, static_cast<uint16_t>(dictionary ? values.size() : 0));
   PutFixed<uint64_t>(out, dictionary ? 0 : low);
   if (dictionary) {
     for (const uint64_t value : values) PutFixed<uint64_t>(out, value);
   }
+  // Each number is stored as eight bytes, of which the next number overwrites those beyond its width.
+  const size_t step = dictionary ? number_width : width, begin = out->size();
+  out->resize(begin + rows.size() * step + sizeof(uint64_t));
+  char* at = out->data() + begin;
   for (const Row& row : rows) {
     const uint64_t value = Get(row, column);
-    if (!dictionary) {
-      PutNumber(out, value - low, width);
-    } else {
-      const auto it = std::lower_bound(values.begin(), values.end(), value);
-      PutNumber(out, static_cast<uint64_t>(it - values.begin()), number_width);
-    }
+    const uint64_t number =
+        dictionary ? static_cast<uint64_t>(std::lower_bound(values.begin(), values.end(), value) - values.begin()) : value - low;
+    std::memcpy(at, &number, sizeof(number));
+    at += step;
   }
+  out->resize(begin + rows.size() * step);
 }
 
 }  // namespace
@@ -104,6 +119,9 @@ size_t Block::Bound(std::span<const uint64_t> prefix, int above) const {
   size_t first = 0, end = rows_;
   while (first < end) {
     const size_t middle = (first + end) / 2;
+    // The block of a look-up is seldom in the processor's cache, so both next probes are fetched.
+    __builtin_prefetch(columns_[0].numbers + (first + middle) / 2 * columns_[0].width);
+    __builtin_prefetch(columns_[0].numbers + (middle + end) / 2 * columns_[0].width);
     int compared = 0;
     for (size_t i = 0; i < prefix.size() && compared == 0; ++i) {
       const uint64_t id = columns_[i].At(middle);

@@ -11,6 +11,24 @@ namespace quadraft::store {
 namespace {
 
 constexpr size_t kDistinctBlocksMax = 4;  // Blocks read to estimate how many values a column has.
+constexpr std::ptrdiff_t kFewRows = 4;
+
+// Returns the first of [first, last) that is not below `target`. Both candidates for the next probe
+// are prefetched, because the rows of a look-up are seldom in the processor's cache.
+const Row* LowerBound(const Row* first, const Row* last, std::span<const uint64_t> target) {
+  for (std::ptrdiff_t count = last - first; count > 0;) {
+    const std::ptrdiff_t half = count / 2;
+    __builtin_prefetch(first + half / 2);
+    __builtin_prefetch(first + half + half / 2);
+    if (CompareToPrefix(first[half].ids, target) < 0) {
+      first += half + 1;
+      count -= half + 1;
+    } else {
+      count = half;
+    }
+  }
+  return first;
+}
 
 // The first of [first, last) that is not below `target`, when it is likely to be near.
 const Row* Gallop(const Row* first, const Row* last, std::span<const uint64_t> target) {
@@ -39,12 +57,14 @@ size_t FirstBlock(const std::vector<KeyIds>& fences, std::span<const uint64_t> t
 
 RunCursor::RunCursor(const RecentRun& run, Permutation permutation, KeyPrefix prefix)
     : prefix_(std::move(prefix)), recent_(&run.rows[static_cast<size_t>(permutation)]) {
-  const auto below = [&](const Row& row) { return CompareToPrefix(row.ids, prefix_) < 0; };
   const auto not_above = [&](const Row& row) { return CompareToPrefix(row.ids, prefix_) <= 0; };
   const Row* const begin = recent_->data();
   const Row* const end = begin + recent_->size();
-  first_ = std::partition_point(begin, end, below);
-  last_ = std::partition_point(first_, end, not_above);
+  first_ = LowerBound(begin, end, prefix_);
+  // Most prefixes have few rows, and then no distant row is read to find their end.
+  const Row* const near = first_ + std::min<std::ptrdiff_t>(kFewRows, end - first_);
+  last_ = std::find_if_not(first_, near, not_above);
+  if (last_ == near) last_ = std::partition_point(near, end, not_above);
 }
 
 RunCursor::RunCursor(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
