@@ -41,13 +41,14 @@ StatusOr<std::string> Parser::ResolveIriToken(const Token& token) {
 
 StatusOr<rdf::Term> Parser::ParseIri() {
   if (!AtIri()) return Unexpected("an IRI");
-  QR_ASSIGN_OR_RETURN(const std::string iri, ResolveIriToken(token_));
+  rdf::Term iri = rdf::Term::Iri({});
+  QR_ASSIGN_OR_RETURN(iri.value, ResolveIriToken(token_));
   Advance();
-  return rdf::Term::Iri(iri);
+  return iri;
 }
 
 StatusOr<rdf::Term> Parser::ParseLiteral() {
-  const Token token = token_;
+  Token token = std::move(token_);  // Advance reads only its kind.
   Advance();
   switch (token.kind) {
     case TokenKind::kInteger:
@@ -66,7 +67,7 @@ StatusOr<rdf::Term> Parser::ParseLiteral() {
     Advance();
     return rdf::Term::Literal(token.text, {}, language);
   }
-  if (!AcceptPunctuation("^^")) return rdf::Term::Literal(token.text);
+  if (!AcceptPunctuation("^^")) return rdf::Term{rdf::TermKind::kLiteral, std::move(token.text), {}, {}};
   const Token name = token_;
   QR_ASSIGN_OR_RETURN(const rdf::Term datatype, ParseIri());
   if (stored_ && rdf::IsLanguageDatatype(datatype.value)) {

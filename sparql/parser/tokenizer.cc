@@ -33,6 +33,10 @@ bool IsVariableChar(char32_t c) { return c != '-' && rdf::IsPnChars(c); }
 
 int Tokenizer::CharAt(size_t at, char32_t* c) const {
   if (at >= text_.size()) return 0;
+  if (const auto byte = static_cast<unsigned char>(text_[at]); byte < 0x80) {
+    *c = byte;
+    return 1;
+  }
   const int length = rdf::DecodeUtf8(text_.data() + at, text_.data() + text_.size(), c);
   return length > 0 ? length : 0;
 }
@@ -273,8 +277,8 @@ bool Tokenizer::ScanLanguage(Token* token) {
 }
 
 bool Tokenizer::ScanPunctuation(Token* token) {
-  const auto scan = [&](std::string_view mark) {
-    if (!StartsWith(mark)) return false;
+  const auto scan = [&, first = Peek()](std::string_view mark) {
+    if (mark[0] != first || !StartsWith(mark)) return false;
     token->kind = TokenKind::kPunctuation;
     token->text = mark;
     at_ += mark.size();

@@ -116,8 +116,10 @@ Status Parser::ParseObjectList(const VarOrTerm& subject, TriplePattern* verb, Tr
     NodeParts parts;
     // The triples of a nested node come after the one that mentions it, as they are written.
     const size_t at = out->size();
-    out->push_back(MakeTriple(subject, verb->predicate, Var{}));
-    if (verb->path != nullptr) out->back().path = ClonePath(*verb->path);
+    TriplePattern& triple = out->emplace_back();
+    triple.subject = subject;
+    triple.predicate = verb->predicate;
+    if (verb->path != nullptr) triple.path = ClonePath(*verb->path);
     QR_ASSIGN_OR_RETURN(VarOrTerm object, ParseGraphNode(context, out, &parts));
     (*out)[at].object = std::move(object);
     (*out)[at].terms = std::move(parts.terms);

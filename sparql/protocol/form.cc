@@ -8,13 +8,13 @@ namespace quadraft::sparql {
 namespace {
 
 StatusOr<std::string> DecodePart(std::string_view encoded) {
-  std::string out;
-  out.reserve(encoded.size());
+  std::string out(encoded.size(), '\0');
+  char* end = out.data();
   for (size_t i = 0; i < encoded.size(); ++i) {
     if (encoded[i] == '+') {
-      out.push_back(' ');
+      *end++ = ' ';
     } else if (encoded[i] != '%') {
-      out.push_back(encoded[i]);
+      *end++ = encoded[i];
     } else {
       if (i + 2 >= encoded.size() || !rdf::IsHexDigit(encoded[i + 1]) ||
           !rdf::IsHexDigit(encoded[i + 2])) {
@@ -22,10 +22,11 @@ StatusOr<std::string> DecodePart(std::string_view encoded) {
                                " of a parameter is not followed by two hexadecimal digits");
       }
       const auto digit = [](char c) { return (c & 0x0f) + (c > '9' ? 9 : 0); };
-      out.push_back(static_cast<char>(digit(encoded[i + 1]) << 4 | digit(encoded[i + 2])));
+      *end++ = static_cast<char>(digit(encoded[i + 1]) << 4 | digit(encoded[i + 2]));
       i += 2;
     }
   }
+  out.resize(end - out.data());
   if (rdf::FindInvalidUtf8(out) != std::string_view::npos) {
     return InvalidArgument("a parameter is not UTF-8 once it is percent-decoded");
   }

@@ -61,6 +61,7 @@ std::string Lower(std::string_view text) {
 
 // Where `separator` is first, but for those in quoted strings (RFC 9110, section 5.6.4).
 size_t FindOutsideQuotes(std::string_view text, char separator) {
+  if (text.find('"') == std::string_view::npos) return std::min(text.find(separator), text.size());
   bool quoted = false;
   for (size_t i = 0; i < text.size(); ++i) {
     if (quoted && text[i] == '\\') {
@@ -145,20 +146,23 @@ int WeightOf(std::string_view type, const std::vector<MediaRange>& ranges) {
 }
 
 StatusOr<Agreed> Negotiate(std::span<const Offer> offers, std::string_view accept) {
+  for (const Offer& offer : offers) {  // Programs mostly name exactly one type.
+    if (offer.media_type == accept) return Agreed{offer.format, offer.media_type};
+  }
   const std::vector<MediaRange> ranges = ParseAccept(accept);
   if (ranges.empty()) return Agreed{offers.front().format, offers.front().media_type};
   const Offer* best = nullptr;
   int best_weight = 0;
-  std::string names;
   for (const Offer& offer : offers) {
-    StrAppend(&names, names.empty() ? "" : ", ", offer.media_type);
     const int weight = WeightOf(offer.media_type, ranges);
     if (weight <= best_weight) continue;
     best = &offer;
     best_weight = weight;
   }
-  if (best == nullptr) return NotAcceptable(accept, names);
-  return Agreed{best->format, best->media_type};
+  if (best != nullptr) return Agreed{best->format, best->media_type};
+  std::string names;
+  for (const Offer& offer : offers) StrAppend(&names, names.empty() ? "" : ", ", offer.media_type);
+  return NotAcceptable(accept, names);
 }
 
 }  // namespace

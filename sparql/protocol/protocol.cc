@@ -302,6 +302,7 @@ std::string RequestUrl(const http::Request& request) {
 
 bool AsksForDescription(const http::Request& request) {
   if (request.method != "GET" && request.method != "HEAD") return false;
+  if (request.query.starts_with("query=")) return false;  // The usual query is then decoded only once.
   const auto fields = DecodeForm(request.query);
   if (!fields.ok()) return false;
   for (const auto& [name, value] : *fields) {

@@ -54,11 +54,11 @@ Key Padded(const std::vector<TermId>& prefix, TermId rest) {
   return row;
 }
 
-struct Range {
+struct RowRange {
   Rows::const_iterator next, end;
 };
 
-Range WithPrefix(const Rows& rows, const std::vector<TermId>& prefix) {
+RowRange WithPrefix(const Rows& rows, const std::vector<TermId>& prefix) {
   return {rows.lower_bound(Padded(prefix, store::kNoTerm)),
           rows.upper_bound(Padded(prefix, TermId(UINT64_MAX)))};
 }
@@ -152,7 +152,7 @@ class MergedScan : public store::QuadScan {
   bool base_done_ = false;
   const Rows& all_added_;
   const Rows& all_removed_;
-  Range added_, removed_;
+  RowRange added_, removed_;
   const Key first_;  // The smallest row that has the prefix.
   const size_t prefix_;
   size_t next_rows_;  // The most rows that the next batch may have.
@@ -229,7 +229,7 @@ std::unique_ptr<store::QuadScan> OverlayView::Scan(const store::ScanSpec& spec) 
 // takes constant time for each change.
 uint64_t OverlayView::Count(bool added, const store::ScanSpec& spec) const {
   const auto p = static_cast<size_t>(spec.permutation);
-  Range range = WithPrefix(added ? added_[p] : removed_[p], spec.prefix);
+  RowRange range = WithPrefix(added ? added_[p] : removed_[p], spec.prefix);
   uint64_t rows = 0;
   for (; range.next != range.end && rows <= store::kExactCountRows; ++range.next) ++rows;
   if (range.next == range.end) return rows;

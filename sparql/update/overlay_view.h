@@ -43,6 +43,11 @@ class OverlayView : public store::ReadView {
  public:
   using Key = std::array<TermId, 4>;
   using Rows = absl::btree_set<Key>;
+  // Released code may name this type. The view itself does not use it.
+  struct Range {
+    const Key* next;
+    const Key* end;
+  };
 
   // A view without changes. `terms` must outlive it.
   explicit OverlayView(const OverlayTerms* terms) : terms_(terms) {}
