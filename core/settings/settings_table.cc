@@ -155,6 +155,14 @@ constexpr Setting kResources[] = {
      .while_running = true,
      .says = "Time for a query, unless the request says otherwise, and for finding out what an "
              "update is to do."},
+    {.name = "max-queries",
+     .type = kNumber,
+     .standard = "512",
+     .min = 1,
+     .max = 100'000,
+     .while_running = true,
+     .says = "The most queries that run or wait on this node; further ones get 429. Up to 512 "
+             "more short look-ups are admitted."},
     {.name = "slow-query",
      .type = kNumber,
      .standard = "1000",

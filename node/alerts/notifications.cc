@@ -209,7 +209,7 @@ std::string TitleOf(const Alert& alert) {
   return title.size() <= kTitleBytesMax ? title : StrCat(Front(title, kTitleBytesMax), " ...");
 }
 
-size_t AlertsPerLetter(const Receiver& receiver) {
+size_t AlertsPerNotification(const Receiver& receiver) {
   if (receiver.kind == Receiver::kAlertmanager) return kAlertmanagerAlertsMax;
   return receiver.kind == Receiver::kSlack ? kSlackAlertsMax : 1;
 }

@@ -19,7 +19,7 @@ struct Notification {
 };
 
 // Returns the most alerts that one notification may contain.
-size_t AlertsPerLetter(const Receiver& receiver);
+size_t AlertsPerNotification(const Receiver& receiver);
 // `alerts` must not be empty, and each of them must be firing or resolved.
 Notification NotificationOf(const Receiver& receiver, std::span<const Alert> alerts,
                             int64_t now_ms);

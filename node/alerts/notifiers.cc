@@ -74,7 +74,7 @@ std::vector<Alert> Notifiers::NewsFor(const Receiver& receiver, Notifier* notifi
   const int64_t now_ms = NowMs(env_);
   std::vector<Alert> news;
   auto next = all.upper_bound(notifier->last_id);
-  for (size_t i = 0; i < all.size() && news.size() < AlertsPerLetter(receiver); ++i, ++next) {
+  for (size_t i = 0; i < all.size() && news.size() < AlertsPerNotification(receiver); ++i, ++next) {
     if (next == all.end()) next = all.begin();
     const auto& [id, alert] = *next;
     if (!IsNews(alert, receiver.name, receiver.repeat_ms, now_ms)) continue;
@@ -151,7 +151,7 @@ Task<bool> Notifiers::SendFollowUps(const Receiver& receiver, Notifier* notifier
   std::vector<Alert> alerts;
   std::vector<std::string> recipients;
   for (auto& [id, follow_up] : notifier->follow_ups) {
-    if (alerts.size() == AlertsPerLetter(receiver)) break;
+    if (alerts.size() == AlertsPerNotification(receiver)) break;
     if (now < follow_up.due || !hooks_.may_tell(follow_up.alert)) continue;
     if (mail) follow_up.pause = std::min(2 * follow_up.pause, kDeferredPauseMax);
     follow_up.due = now + follow_up.pause;

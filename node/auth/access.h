@@ -44,9 +44,9 @@ class Access {
   static constexpr size_t kKnownMax = 10'000;
 
   // `state` is the state of the system shard.
-  Access(const store::GraphState& state, LiveSettings& rules) : state_(state), rules_(rules) {}
+  Access(const store::GraphState& state, LiveSettings& rules) : state_(state), settings_(rules) {}
 
-  bool required() { return rules_.Now().auth_required; }
+  bool required() { return settings_.Now().auth_required; }
   // Returns null if the account does not exist or cannot be decoded. The pointer is valid until the
   // next call.
   const auth::Account* Find(std::string_view record);
@@ -73,7 +73,7 @@ class Access {
   void Refresh();
 
   const store::GraphState& state_;
-  LiveSettings& rules_;
+  LiveSettings& settings_;
   txn::RecordSummary seen_;
   // The accounts, by the name of their record.
   std::map<std::string, std::unique_ptr<auth::Account>, std::less<>> accounts_;

@@ -42,7 +42,7 @@ class AccountRecords {
 
   Task<Status> Change(std::string record, Edit edit);
   // Waits until this node has applied every change that was acknowledged before the call.
-  Task<Status> Freshen(Duration patience) { return system_.Freshen(env_.clock().Now() + patience); }
+  Task<Status> Freshen(Duration timeout) { return system_.Freshen(env_.clock().Now() + timeout); }
   const txn::RecordTable& all() const { return system_.state().records(); }
 
  private:

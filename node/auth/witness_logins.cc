@@ -70,7 +70,7 @@ Task<StatusOr<std::string>> WitnessLogins::Answer(std::string question) {
 
 Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right needed) {
   required_ |= access_.required();  // By its own setting.
-  const MonotonicTime deadline = env_.clock().Now() + (required_ ? kPatience : kOpenPatience);
+  const MonotonicTime deadline = env_.clock().Now() + (required_ ? kTimeout : kOpenTimeout);
   const bool of_data = needed != auth::kSee && needed != auth::kOperate && needed != auth::kAdmin;
   if (of_data && required_)
     co_return Unavailable("this node is a witness, which has no data: ask another node");

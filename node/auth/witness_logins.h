@@ -30,7 +30,7 @@ class WitnessLogins {
   static constexpr Duration kKnownFor = seconds(60);
   static constexpr size_t kKnownMax = 1000;
   // The timeouts for asking the leader when logins are required, and when they are not.
-  static constexpr Duration kPatience = seconds(2), kOpenPatience = milliseconds(200);
+  static constexpr Duration kTimeout = seconds(2), kOpenTimeout = milliseconds(200);
 
   // Every node has this object, because any node may have to answer as the leader.
   WitnessLogins(Env& env, Shard& system, Access& access, Logins& logins, RpcEndpoint& rpc,

@@ -12,34 +12,12 @@ struct CounterRow {
   Counter Metrics::*counter;
   std::string_view labels = {};
 };
-constexpr std::string_view kOutcomes = "quadraft_update_outcomes_total",
-                           kOutcomesHelp = "Updates by what their answer says that was done (docs/sessions.md).";
-constexpr std::string_view kReads = "quadraft_reads_total", kReadsHelp = "Queries by the consistency that they asked for.";
-constexpr std::string_view kFailed = "quadraft_raft_proposals_failed_total",
-                           kFailedHelp = "Proposals of updates that were not applied, by why.";
 constexpr CounterRow kCounters[] = {
-    {"quadraft_logins_refused_total", "Requests whose password, token or ticket was refused.", &Metrics::logins_refused_total},
-    {"quadraft_queries_total", "Queries answered or refused.", &Metrics::queries_total},
-    {"quadraft_query_errors_total", "Queries that ended in an error.", &Metrics::query_errors_total},
-    {"quadraft_updates_total", "Updates and Graph Store writes received from clients.", &Metrics::updates_total},
-    {"quadraft_update_errors_total", "Updates that ended in an error or an unknown outcome.", &Metrics::update_errors_total},
-    {"quadraft_update_conflicts_total", "Evaluations of updates done again because of a conflicting write.",
-     &Metrics::update_conflicts_total},
-    {"quadraft_updates_forwarded_total", "Updates sent on to the leader.", &Metrics::updates_forwarded_total},
-    {"quadraft_quads_inserted_total", "Quads that updates of this node's clients added.", &Metrics::quads_inserted_total},
-    {"quadraft_quads_deleted_total", "Quads that updates of this node's clients removed.", &Metrics::quads_deleted_total},
-    {kOutcomes, kOutcomesHelp, &Metrics::outcomes_done, "{outcome=\"done\"}"},
-    {kOutcomes, kOutcomesHelp, &Metrics::outcomes_repeated, "{outcome=\"repeated\"}"},
-    {kOutcomes, kOutcomesHelp, &Metrics::outcomes_none, "{outcome=\"none\"}"},
-    {kOutcomes, kOutcomesHelp, &Metrics::outcomes_unknown, "{outcome=\"unknown\"}"},
-    {kReads, kReadsHelp, &Metrics::reads_linearizable, "{kind=\"linearizable\"}"},
-    {kReads, kReadsHelp, &Metrics::reads_bounded, "{kind=\"bounded\"}"},
-    {kReads, kReadsHelp, &Metrics::reads_local, "{kind=\"local\"}"},
-    {kFailed, kFailedHelp, &Metrics::failed_not_leader, "{reason=\"not_leader\"}"},
-    {kFailed, kFailedHelp, &Metrics::failed_overload, "{reason=\"overload\"}"},
-    {kFailed, kFailedHelp, &Metrics::failed_too_large, "{reason=\"too_large\"}"},
-    {kFailed, kFailedHelp, &Metrics::failed_unknown, "{reason=\"unknown\"}"},
-    {kFailed, kFailedHelp, &Metrics::failed_other, "{reason=\"other\"}"},
+#define QR_COUNTER(field, name, labels, help) {name, help, &Metrics::field, labels},
+#define QR_HISTOGRAM(field, name, help)
+#include "node/base/metric_table.inc"
+#undef QR_COUNTER
+#undef QR_HISTOGRAM
 };
 
 struct HistogramRow {
@@ -47,14 +25,11 @@ struct HistogramRow {
   Histogram Metrics::*histogram;
 };
 constexpr HistogramRow kHistograms[] = {
-    {"quadraft_query_duration_seconds", "From the request to the last byte handed to the connection.", &Metrics::query_seconds},
-    {"quadraft_query_wait_duration_seconds", "How long queries waited for their turn, of those that had to.", &Metrics::query_wait_seconds},
-    {"quadraft_update_duration_seconds", "From the request to the answer.", &Metrics::update_seconds},
-    {"quadraft_raft_commit_duration_seconds", "From an update's proposal by this leader to its being committed and applied here.",
-     &Metrics::commit_seconds},
-    {"quadraft_log_sync_duration_seconds", "Of each sync of the log.", &Metrics::sync_seconds},
-    {"quadraft_loop_delay_seconds", "How late Raft's timers came: so long the node's loop was busy, or the processor elsewhere.",
-     &Metrics::loop_delay_seconds},
+#define QR_COUNTER(field, name, labels, help)
+#define QR_HISTOGRAM(field, name, help) {name, help, &Metrics::field},
+#include "node/base/metric_table.inc"
+#undef QR_COUNTER
+#undef QR_HISTOGRAM
 };
 
 void AppendHeader(std::string* out, std::string_view name, std::string_view help, std::string_view type) {

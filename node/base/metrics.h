@@ -1,4 +1,4 @@
-// What a node counts, and its Prometheus text form (exposition format 0.0.4). One row in the table of metrics.cc per metric;
+// What a node counts, and its Prometheus text form (exposition format 0.0.4). One row in metric_table.inc per metric;
 // the names, types and help texts there also make the documentation.
 //
 //   metrics.updates_total.Add();
@@ -44,18 +44,11 @@ class Histogram {
 };
 
 struct Metrics {
-  Counter queries_total, query_errors_total;
-  Counter updates_total, update_errors_total, update_conflicts_total, updates_forwarded_total;
-  Counter quads_inserted_total, quads_deleted_total;
-  Counter outcomes_done, outcomes_repeated, outcomes_none, outcomes_unknown;  // Of updates, as their answers say.
-  Counter reads_linearizable, reads_bounded, reads_local;
-  Counter logins_refused_total;
-  Counter failed_not_leader, failed_overload, failed_too_large, failed_unknown, failed_other;  // Proposals.
-  Histogram query_seconds, update_seconds;
-  Histogram query_wait_seconds;  // Of those that had to wait for their turn.
-  Histogram commit_seconds;  // From a proposal to its being applied here.
-  Histogram sync_seconds;    // Of the log.
-  Histogram loop_delay_seconds;
+#define QR_COUNTER(field, name, labels, help) Counter field;
+#define QR_HISTOGRAM(field, name, help) Histogram field;
+#include "node/base/metric_table.inc"
+#undef QR_COUNTER
+#undef QR_HISTOGRAM
 
   // By the word of Quadraft-Outcome.
   Counter& OutcomesOf(std::string_view outcome);

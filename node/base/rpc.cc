@@ -174,7 +174,10 @@ void RpcEndpoint::OnHello(NodeId from, uint64_t incarnation) {
 }
 
 bool RpcEndpoint::SeenCalls::FirstTime(uint64_t call) {
-  if (call <= forgotten_up_to || !calls.insert(call).second) return false;
+  if (call <= forgotten_up_to) return false;
+  const size_t known = calls.size();
+  calls.insert(calls.end(), call);  // Calls mostly come in order.
+  if (calls.size() == known) return false;
   Forget(kCallsSeenMax);
   return true;
 }
@@ -189,7 +192,9 @@ void RpcEndpoint::SeenCalls::Forget(size_t calls_max) {
 void RpcEndpoint::SeenCalls::Keep(uint64_t call, std::string answer) {
   open.erase(call);
   const size_t bytes = answer.size();
-  if (!answers.emplace(call, std::move(answer)).second) return;
+  const size_t known = answers.size();
+  answers.emplace_hint(answers.end(), call, std::move(answer));
+  if (answers.size() == known) return;
   answered.push_back(call);
   answer_bytes += bytes;
   while (answer_bytes > kAnswersKeptBytesMax) {

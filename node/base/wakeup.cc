@@ -23,7 +23,7 @@ Task<void> Wakeup::Until(MonotonicTime time) {
       timer =
           env_.executor().RunAfter(time - env_.clock().Now(), [state = state_] { Resume(state); });
     });
-    env_.executor().Cancel(timer);
+    if (timer != TimerId()) env_.executor().Cancel(timer);
   }
   state_->woken = false;
 }

@@ -1,8 +1,10 @@
 #include "node/cluster/live_settings.h"
 
+#include <charconv>
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/check.h"
 
 namespace quadraft::node {
 namespace {
@@ -54,12 +56,32 @@ Status LiveSettings::SetOwn(RuntimeSettings rules, SettingsInForce settings) {
 
 const RuntimeSettings& LiveSettings::Now() {
   if (state_.records().summary() != seen_) Refresh();
-  return rules_;
+  return effective_;
+}
+
+const SettingValue& LiveSettings::Value(std::string_view name) {
+  Now();
+  const auto found = values_.find(name);
+  QR_CHECK(found != values_.end()) << name << " is no setting";
+  return found->second;
+}
+
+uint64_t LiveSettings::Number(std::string_view name) {
+  const std::string& text = Value(name).front();
+  uint64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
 }
 
 void LiveSettings::Refresh() {
   seen_ = state_.records().summary();
-  rules_ = own_;
+  effective_ = own_;
+  for (const SettingGroup& group : SettingsTable()) {
+    for (const Setting& setting : group.settings) {
+      const auto own = settings_.find(setting.name);
+      values_[setting.name] = own == settings_.end() ? StandardValue(setting) : own->second.value;
+    }
+  }
   ForEachSetting(
       state_.records(), [this](const Setting& setting, const StatusOr<SettingValue>& value) {
         const bool good = value.ok() && CheckSetting(setting, *value).ok() &&
@@ -67,11 +89,12 @@ void LiveSettings::Refresh() {
         if (!good)
           return env_.Log(LogLevel::kError, StrCat("the cluster's value of ", setting.name,
                                                    " cannot be read: this node's own counts"));
-        SetRule(setting.name, *value, &rules_);
+        SetRule(setting.name, *value, &effective_);
+        values_[setting.name] = *value;
       });
-  services_ = sparql::AllowList::Parse(rules_.service_allow).value_or(sparql::AllowList());
-  documents_ = sparql::AllowList::Parse(rules_.load_allow).value_or(sparql::AllowList());
-  changed_(rules_);
+  services_ = sparql::AllowList::Parse(effective_.service_allow).value_or(sparql::AllowList());
+  documents_ = sparql::AllowList::Parse(effective_.load_allow).value_or(sparql::AllowList());
+  changed_(effective_);
 }
 
 SettingsInForce LiveSettings::InForce() {

@@ -3,6 +3,7 @@
 // requests that begin after this node has applied it.
 //
 //   const RuntimeSettings& settings = live.Now();
+//   const uint64_t most = live.Number("max-queries");
 #ifndef QUADRAFT_NODE_CLUSTER_LIVE_SETTINGS_H_
 #define QUADRAFT_NODE_CLUSTER_LIVE_SETTINGS_H_
 
@@ -11,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "core/env/env.h"
 #include "node/cluster/runtime_settings.h"
 #include "sparql/federation/allow_list.h"
@@ -39,6 +41,14 @@ class LiveSettings {
   Status SetOwn(RuntimeSettings rules, SettingsInForce settings);
 
   const RuntimeSettings& Now();
+  // These return the effective value of any setting by its name, which must be in the table of
+  // core/settings with that type. A setting that is read this way needs no field anywhere.
+  uint64_t Number(std::string_view name);
+  bool Switch(std::string_view name) { return Value(name).front() == "true"; }
+  // A list has any number of texts, and every other setting has one. The result is valid until the
+  // next call of this class.
+  const SettingValue& Value(std::string_view name);
+
   const sparql::AllowList& services() { return Now(), services_; }
   const sparql::AllowList& documents() { return Now(), documents_; }
   const RuntimeSettings& own() const { return own_; }
@@ -51,10 +61,12 @@ class LiveSettings {
   Env& env_;
   const store::GraphState& state_;
   const std::function<void(const RuntimeSettings&)> changed_;
-  RuntimeSettings own_, rules_;
+  RuntimeSettings own_, effective_;
   SettingsInForce settings_;
+  // The effective value of every setting, by its name in the table.
+  absl::flat_hash_map<std::string_view, SettingValue> values_;
   sparql::AllowList services_, documents_;
-  // The summary of the cluster metadata that `rules_` was computed from.
+  // The summary of the cluster metadata that `effective_` was computed from.
   txn::RecordSummary seen_;
 };
 

@@ -16,11 +16,14 @@ constexpr std::string_view kGroupsFollowed = "followed";  // An answer to RpcMet
 // Follows the index in a request of that method whose receiver the change has removed.
 constexpr std::string_view kYouAreRemoved = "removed";
 
+void HandOver(replica::ReplicaHost& replicas, GroupId group) {
+  if (const auto next = replicas.Successor(group, {}))
+    replicas.TransferLeadership(group, *next).IgnoreError();
+}
+
 void HandOverAll(replica::ReplicaHost& replicas) {
   for (const GroupId group : replicas.groups()) {
-    if (!replicas.is_leader(group)) continue;
-    if (const auto next = replicas.Successor(group, {}))
-      replicas.TransferLeadership(group, *next).IgnoreError();
+    if (replicas.is_leader(group)) HandOver(replicas, group);
   }
 }
 
@@ -121,15 +124,15 @@ bool SameMembers::AllAreSame() const {
   return true;
 }
 
-void SameMembers::LookLater() {
+void SameMembers::PollLater() {
   env_.executor().RunAfter(kInterval, [this, alive = std::weak_ptr<bool>(alive_)] {
     if (alive.expired()) return;
-    Look();
-    LookLater();
+    Poll();
+    PollLater();
   });
 }
 
-void SameMembers::Look() {
+void SameMembers::Poll() {
   const raft::Raft& first = replicas_.raft(model_);
   if (first.configuration().voters().empty() || !IsCommitted(first) || replicas_.waiting()) return;
   if (replicas_.is_leader(model_)) TellRemovedLeaders(replicas_, rpc_, model_);
@@ -143,11 +146,7 @@ void SameMembers::Follow(GroupId group, const raft::Configuration& model) {
   auto change = StepTowards(model, replicas_.raft(group).configuration());
   if (!change) return;
   SIM_SOMETIMES(true, "group-follows-members");
-  if (!model.IsVoter(self_)) {  // Somebody who stays is to lead.
-    if (const auto next = replicas_.Successor(group, {}))
-      replicas_.TransferLeadership(group, *next).IgnoreError();
-    return;
-  }
+  if (!model.IsVoter(self_)) return HandOver(replicas_, group);
   // What is refused now (a learner that lacks too much) is asked for again.
   replicas_.ChangeMembership(group, *std::move(change),
                              [](const StatusOr<replica::ProposalResult>&) {});

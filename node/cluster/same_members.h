@@ -32,15 +32,15 @@ class SameMembers {
   SameMembers(const SameMembers&) = delete;
   SameMembers& operator=(const SameMembers&) = delete;
 
-  void Start() { LookLater(); }
+  void Start() { PollLater(); }
   bool AllAreSame() const;
   // Returns whether all groups have followed the change at `index` of the system group. A node that
   // the change has removed hears no more from the groups, so it asks the remaining voters.
   Task<bool> AllHaveFollowed(LogIndex index);
 
  private:
-  void LookLater();
-  void Look();
+  void PollLater();
+  void Poll();
   void Follow(GroupId group, const raft::Configuration& model);
 
   Env& env_;

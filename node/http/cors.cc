@@ -51,6 +51,7 @@ http::Headers CorsHeaders(const http::Request& request, std::string_view allowed
 http::Headers CommonHeaders(const http::Request& request, std::string_view allowed) {
   http::Headers headers = CorsHeaders(request, allowed);
   if (request.method != "OPTIONS" && request.path.starts_with("/console/")) return headers;  // These say it themselves.
+  headers.reserve(headers.size() + 2);
   headers.emplace_back("cache-control", "no-cache");
   const bool said = std::any_of(headers.begin(), headers.end(), [](const auto& header) { return header.first == "vary"; });
   headers.emplace_back("vary", allowed.empty() || said ? "accept" : "accept, origin");

@@ -64,6 +64,10 @@ void MonitoringHandler::Live(http::Request, http::ResponseWriter writer) {
   SendResponse(writer, TextResponse(200, "ok\n"));
 }
 
+void MonitoringHandler::Version(http::Request, http::ResponseWriter writer) {
+  SendResponse(writer, TextResponse(200, StrCat(ThisBuild().version, "\n")));
+}
+
 void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
   std::string_view leaving;
   if (parts_.draining.on())

@@ -39,6 +39,7 @@ class MonitoringHandler {
   explicit MonitoringHandler(Parts parts) : parts_(std::move(parts)) {}
 
   void Live(http::Request request, http::ResponseWriter writer);
+  void Version(http::Request request, http::ResponseWriter writer);
   void Ready(http::Request request, http::ResponseWriter writer);
   void StatusJson(http::Request request, http::ResponseWriter writer);
   void ClusterPage(http::Request request, http::ResponseWriter writer);

@@ -371,10 +371,26 @@ class OpenApiTest : public testing::Test {
     const std::string id = Member(Send("POST", "/alerts/silences", 200, kJsonType,
                                        R"({"match": "{alertname=\"A\"}", "for": "1h"})"),
                                   "id");
-    for (const char* target :
-         {"/", "/livez", "/readyz", "/status", "/cluster", "/tasks", "/metrics", "/log", "/alerts",
-          "/metrics/history?seconds=60", "/queries/slow", "/shards", "/shards?subject=urn:s",
-          "/audit/heads", "/whoami", "/protocol", "/repositories", "/console/", "/openapi.json"})
+    for (const char* target : {"/",
+                               "/livez",
+                               "/readyz",
+                               "/status",
+                               "/cluster",
+                               "/tasks",
+                               "/metrics",
+                               "/log",
+                               "/alerts",
+                               "/metrics/history?seconds=60",
+                               "/queries/slow",
+                               "/shards",
+                               "/shards?subject=urn:s",
+                               "/audit/heads",
+                               "/version",
+                               "/whoami",
+                               "/protocol",
+                               "/repositories",
+                               "/console/",
+                               "/openapi.json"})
       Get(target);
     Send("DELETE", "/alerts/silences/" + id, 200);
     Send("DELETE", "/alerts/silences/" + id, 404);

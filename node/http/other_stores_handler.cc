@@ -101,11 +101,9 @@ void OtherStoresHandler::Rdf4jNamespaces(http::Request request, http::ResponseWr
   if (const Status known = CheckRepository(request.path); !known.ok())
     return RespondError(writer, known, AcceptOf(request));
   const bool writes = request.method == "PUT" || request.method == "DELETE";
-  const bool in_session = !http::Find(request.headers, "quadraft-session").empty();
-  if (writes && (in_session || request.query.find("dry-run") != std::string::npos)) {
+  if (writes && !http::Find(request.headers, "quadraft-session").empty()) {
     const Status refused = InvalidArgument(
-        "nothing was done: a change of prefixes has no dry run and takes no session; leave out ",
-        in_session ? "Quadraft-Session" : "dry-run");
+        "nothing was done: a change of prefixes takes no session; leave out Quadraft-Session");
     return RespondError(writer, refused, AcceptOf(request));
   }
   std::optional<std::string> prefix;

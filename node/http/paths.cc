@@ -82,6 +82,7 @@ std::string PathsInShort() {
 
 FoundPath FindPath(std::string_view path) {
   for (const Path& row : Paths()) {
+    if (row.pattern == path) return {&row, std::string(path)};
     if (auto plain = Fit(row.pattern, path)) return {&row, *std::move(plain)};
   }
   return {};

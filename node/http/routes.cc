@@ -1,7 +1,9 @@
 #include "node/http/routes.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "net/http/percent.h"
 #include "node/base/errors.h"
 #include "node/base/traces.h"
 #include "node/http/cors.h"
@@ -19,11 +21,19 @@ bool MayChangeCluster(const Path& path, std::string_view method) {
   return method != "GET" && method != "HEAD" && path.pattern != "/drain" && path.pattern != "/settings/reload";
 }
 
+// Only the paths of updates and graphs know `dry-run`. Any other would make the change for real.
+bool AsksForDryRun(const http::Request& request) {
+  if (request.method == "GET" || request.method == "HEAD") return false;
+  const auto fields = http::ParseForm(request.query);
+  const auto asks = [](const auto& field) { return field.first == "dry-run" && field.second != "false"; };
+  return fields.ok() && std::any_of(fields->begin(), fields->end(), asks);
+}
+
 }  // namespace
 
 void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   writer.AlsoSend(CommonHeaders(request, parts_.settings.Now().cors_origins));
-  const std::string accept = AcceptOf(request);
+  const std::string_view accept = http::Find(request.headers, "accept");
   if (!IsKnownMethod(request.method)) {
     return RespondError(writer, Unimplemented("no path takes the method ", request.method), accept);
   }
@@ -35,6 +45,9 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   }
   if (const std::string_view header = sparql::FirstPrecondition(request); !header.empty() && !found.path->has_conditions) {
     return RespondError(writer, FailedPrecondition("nothing was done: ", header, " means nothing at ", request.path, "; leave it out"), accept);
+  }
+  if (!found.path->has_conditions && AsksForDryRun(request)) {
+    return RespondError(writer, InvalidArgument("nothing was done: ", request.path, " has no dry run; leave out dry-run"), accept);
   }
   request.path = std::move(found.plain);
   const auth::Right right = RightFor(*found.path, request.method);

@@ -16,10 +16,9 @@ void SparqlHandler::Sparql(http::Request request, http::ResponseWriter writer) {
 
 void SparqlHandler::SparqlAs(http::Request request, sparql::Dialect dialect,
                              http::ResponseWriter writer) {
-  const std::string accept = AcceptOf(request);
   if (sparql::AsksForDescription(request)) return Describe(request, std::move(writer));
   auto decoded = sparql::DecodeRequest(request);
-  if (!decoded.ok()) return RespondError(writer, decoded.status(), accept);
+  if (!decoded.ok()) return RespondError(writer, decoded.status(), AcceptOf(request));
   decoded->dialect = std::move(dialect);
   if (decoded->kind == sparql::ProtocolRequest::Kind::kQuery) {
     return parts_.queries.Query(*std::move(decoded), sparql::RequestUrl(request),

@@ -39,6 +39,44 @@ uint64_t RequestFingerprint(const sparql::ProtocolRequest& request, std::string_
   return Fingerprint64(bytes);
 }
 
+// Moves the write set into `mutation`, or the text if the leader has to evaluate it.
+void MoveInto(UpdateText& text, proto::MutationRequest* mutation) {
+  if (!text.base.empty()) mutation->set_base(text.base);
+  const sparql::Dataset& dataset = text.request.dataset;
+  mutation->set_has_using(dataset.set);
+  for (const rdf::Term& graph : dataset.default_graphs) mutation->add_using_graphs(graph.value);
+  for (const rdf::Term& graph : dataset.named_graphs) mutation->add_using_named_graphs(graph.value);
+  if (const auto& conditions = text.request.conditions; !conditions.empty())
+    *mutation->mutable_condition() = ConditionOf(conditions, std::nullopt);
+  if (!text.write_set.empty()) return mutation->set_write_set(std::move(text.write_set));
+  if (text.needs_dialect) *mutation->mutable_dialect() = EncodeDialect(text.request.dialect);
+  mutation->set_update(std::move(text.request.text));
+}
+
+http::Response SuccessResponse(const proto::MutationResponse& response, const Success& success,
+                               bool counted, std::string_view outcome, std::string_view accept) {
+  const int status = success.StatusFor(response);
+  http::Response done{.status = status};
+  done.headers.reserve(3);
+  if (status == 200) {
+    JsonObject body;
+    if (counted) {
+      body.Add("inserted", uint64_t{response.inserted()});
+      body.Add("deleted", uint64_t{response.deleted()});
+    }
+    body.Add("log_index", uint64_t{response.log_index()});
+    done.body = body.Text() + "\n";
+    done.headers.emplace_back("content-type", "application/json");
+  }
+  if (status == 404) done = ErrorResponse(NotFound("the graph does not exist"), accept);
+  // A copy of a request has other blank nodes than the one that was done.
+  const bool known = status < 300 && outcome == "done";
+  if (!success.etag.empty() && known) done.headers.emplace_back("etag", success.etag);
+  if (!success.location.empty()) done.headers.emplace_back("location", success.location);
+  if (counted) done.headers.emplace_back("quadraft-inserted", StrCat(response.inserted()));
+  return done;
+}
+
 }  // namespace
 
 UpdateTime UpdateHandler::TimeOf(const sparql::RequestOptions& options, size_t bytes,
@@ -52,10 +90,9 @@ UpdateTime UpdateHandler::TimeOf(const sparql::RequestOptions& options, size_t b
 
 Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request request,
                                  http::ResponseWriter writer) {
-  const std::string accept = AcceptOf(request);
   if (const Status allowed = co_await parts_.authorizer.MayDo(auth::kWriteData, request.by);
       !allowed.ok()) {
-    RespondError(writer, allowed, accept);
+    RespondError(writer, allowed, AcceptOf(request));
     co_return;
   }
   TraceText(writer, "update", decoded.text);
@@ -68,55 +105,46 @@ Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request 
   text->view = parts_.system.state().LatestView();
   text->now = parts_.env.clock().WallNow();
   text->wants_graphs = parts_.audited;
-  const size_t bytes = text->request.text.size();
-  if (bytes <= UpdateText::kLongBytes) {
+  if (text->request.text.size() <= UpdateText::kLongBytes) {
     text->Read();
   } else {
     Closure read = [text] { text->Read(); };
     co_await RunOffloaded(parts_.env.executor(), std::move(read));
   }
-  if (!text->status.ok()) {
-    RespondError(writer, text->status, accept);
-    co_return;
-  }
-  writer.notes().graphs = std::move(text->graphs);
+  Submit(*text, request, std::move(writer));
+}
+
+// The update goes on as a task of its own. The request, its text and the view are then freed at
+// once, while they are still in the processor's cache, and not after the commit.
+void UpdateHandler::Submit(UpdateText& text, const http::Request& request,
+                           http::ResponseWriter writer) {
+  std::string accept = AcceptOf(request);
+  if (!text.status.ok()) return RespondError(writer, text.status, accept);
+  writer.notes().graphs = std::move(text.graphs);
   auto session = DecodeSessionHeaders(request.headers);
-  if (!session.ok()) {
-    RespondError(writer, session.status(), accept);
-    co_return;
-  }
-  if (*session) (*session)->set_fingerprint(RequestFingerprint(text->request, text->base));
-  const sparql::Dataset& dataset = text->request.dataset;
+  if (!session.ok()) return RespondError(writer, session.status(), accept);
+  const UpdateTime time =
+      TimeOf(text.request.options, text.request.text.size(), text.write_set.empty());
   proto::MutationRequest mutation;
-  if (*session) *mutation.mutable_session() = **std::move(session);
-  if (!text->base.empty()) mutation.set_base(text->base);
+  if (*session) {
+    (*session)->set_fingerprint(RequestFingerprint(text.request, text.base));
+    *mutation.mutable_session() = **std::move(session);
+  }
   if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
-  mutation.set_write_set(std::move(text->write_set));
-  mutation.set_has_using(dataset.set);
-  for (const rdf::Term& graph : dataset.default_graphs) mutation.add_using_graphs(graph.value);
-  for (const rdf::Term& graph : dataset.named_graphs) mutation.add_using_named_graphs(graph.value);
-  if (const auto& conditions = text->request.conditions; !conditions.empty()) {
-    *mutation.mutable_condition() = ConditionOf(conditions, std::nullopt);
+  MoveInto(text, &mutation);
+  if (!text.request.options.dry_run) {
+    return parts_.tasks.Spawn(
+        Mutate(std::move(mutation), time, std::move(accept), Success(), std::move(writer)));
   }
-  const UpdateTime time = TimeOf(text->request.options, bytes, mutation.write_set().empty());
-  if (mutation.write_set().empty() && text->needs_dialect)
-    *mutation.mutable_dialect() = EncodeDialect(text->request.dialect);
-  if (mutation.write_set().empty()) mutation.set_update(std::move(text->request.text));
-  if (text->request.options.dry_run) {
-    const std::string_view warning =
-        parts_.settings.Now().union_default_graph && text->matches_only_default_graph
-            ? kUnionWarning
-            : std::string_view();
-    co_await Preview(std::move(mutation), request.by, time.deadline, accept, warning,
-                     std::move(writer));
-    co_return;
-  }
-  co_await Mutate(std::move(mutation), time, accept, Success(), std::move(writer));
+  const bool warns = parts_.settings.Now().union_default_graph && text.matches_only_default_graph;
+  parts_.tasks.Spawn(Preview(std::move(mutation), request.by, time.deadline, std::move(accept),
+                             warns ? kUnionWarning : std::string_view(), std::move(writer)));
 }
 
 Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr by,
                                   MonotonicTime deadline, std::string accept,
                                   std::string_view warning, http::ResponseWriter writer) {
+  parts_.metrics.dry_runs_total.Add();
   const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &request);
   const auto tried = co_await DryRun(parts_.env.executor(), parts_.mutations.evaluation(),
                                      parts_.queries, std::move(request), std::move(by), deadline);
@@ -137,60 +165,52 @@ Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr b
 
 Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time,
                                  std::string accept, Success success, http::ResponseWriter writer) {
-  Metrics& metrics = parts_.metrics;
   writer.notes().changes = true;
   PassOn(TraceOf(writer), &request);
   const MonotonicTime start = parts_.env.clock().Now();
-  metrics.updates_total.Add();
+  parts_.metrics.updates_total.Add();
   const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &request);
   if (!counted) success.put_quads.reset();  // 201 would say that none of the quads was there.
-  // Empty: it reads nothing.
+  // The text is empty for plain data, which is not listed among the slow queries.
   std::string text = request.update().substr(0, SlowQueries::kTextReadMax);
   const std::function<bool()> gone = [&writer] { return writer.client_gone(); };
   const auto response =
       co_await parts_.mutations.Run(std::move(request), time.deadline, time.leader_timeout, gone);
-  const Duration took = parts_.env.clock().Now() - start;
-  metrics.update_seconds.Observe(took);
+  NoteDuration(parts_.env.clock().Now() - start, response, text);
+  Respond(response, success, counted, accept, writer);
+}
+
+void UpdateHandler::NoteDuration(Duration took, const StatusOr<proto::MutationResponse>& response,
+                                 const std::string& text) {
+  parts_.metrics.update_seconds.Observe(took);
+  if (text.empty() || took < parts_.settings.Now().slow_query) return;
   const Status failed = response.ok() ? SessionError(*response) : response.status();
-  if (!text.empty() && took >= parts_.settings.Now().slow_query) {
-    const uint64_t rows = response.ok() ? response->inserted() + response->deleted() : 0;
-    parts_.queries.slow().Note({.took = took,
-                                .rows = rows,
-                                .outcome = SlowQueries::OutcomeOf(failed),
-                                .text = std::move(text)});
-  }
-  const std::pair<std::string, std::string> outcome = {"quadraft-outcome",
-                                                       std::string(OutcomeOf(response))};
-  metrics.OutcomesOf(outcome.second).Add();
-  if (!failed.ok()) {
+  const uint64_t rows = response.ok() ? response->inserted() + response->deleted() : 0;
+  parts_.queries.slow().Note(
+      {.took = took, .rows = rows, .outcome = SlowQueries::OutcomeOf(failed), .text = text});
+}
+
+void UpdateHandler::Respond(const StatusOr<proto::MutationResponse>& response,
+                            const Success& success, bool counted, std::string_view accept,
+                            http::ResponseWriter& writer) {
+  Metrics& metrics = parts_.metrics;
+  const std::string_view outcome = OutcomeOf(response);
+  metrics.OutcomesOf(outcome).Add();
+  http::Response answer;
+  if (const Status failed = response.ok() ? SessionError(*response) : response.status();
+      !failed.ok()) {
     metrics.update_errors_total.Add();
     writer.notes().reason = Message(failed);
-    http::Response error = ErrorResponse(failed, accept);
-    error.headers.push_back(outcome);
-    SendResponse(writer, std::move(error));
-    co_return;
+    answer = ErrorResponse(failed, accept);
+  } else {
+    metrics.quads_inserted_total.Add(response->inserted());
+    metrics.quads_deleted_total.Add(response->deleted());
+    writer.notes().rows = response->inserted() + response->deleted();
+    writer.notes().log_index = response->log_index();
+    answer = SuccessResponse(*response, success, counted, outcome, accept);
   }
-  metrics.quads_inserted_total.Add(response->inserted());
-  metrics.quads_deleted_total.Add(response->deleted());
-  writer.notes().rows = response->inserted() + response->deleted();
-  writer.notes().log_index = response->log_index();
-  JsonObject body;
-  if (counted) {
-    body.Add("inserted", uint64_t{response->inserted()});
-    body.Add("deleted", uint64_t{response->deleted()});
-  }
-  body.Add("log_index", uint64_t{response->log_index()});
-  const int status = success.StatusFor(*response);
-  http::Response done{.status = status};
-  if (status == 200) done = TextResponse(status, body.Text() + "\n", "application/json");
-  if (status == 404) done = ErrorResponse(NotFound("the graph does not exist"), accept);
-  // A copy of a request has other blank nodes than the one that was done.
-  const bool known = status < 300 && outcome.second == "done";
-  if (!success.etag.empty() && known) done.headers.emplace_back("etag", success.etag);
-  if (!success.location.empty()) done.headers.emplace_back("location", success.location);
-  if (counted) done.headers.emplace_back("quadraft-inserted", StrCat(response->inserted()));
-  done.headers.push_back(outcome);
-  SendResponse(writer, std::move(done));
+  answer.headers.emplace_back("quadraft-outcome", outcome);
+  SendResponse(writer, std::move(answer));
 }
 
 void UpdateHandler::SessionsPage(http::Request request, http::ResponseWriter writer) {

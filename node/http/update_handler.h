@@ -14,6 +14,7 @@
 #include "node/http/graph_store.h"
 #include "node/query/queries.h"
 #include "node/update/mutations.h"
+#include "node/update/update_text.h"
 #include "sparql/protocol/protocol.h"
 
 namespace quadraft::node {
@@ -56,6 +57,13 @@ class UpdateHandler {
   void SessionsPage(http::Request request, http::ResponseWriter writer);
 
  private:
+  // Runs the update whose text has been read, or responds with the error in it.
+  void Submit(UpdateText& text, const http::Request& request, http::ResponseWriter writer);
+  void NoteDuration(Duration took, const StatusOr<proto::MutationResponse>& response,
+                    const std::string& text);
+  // `counted` says whether the client may learn how many quads have changed.
+  void Respond(const StatusOr<proto::MutationResponse>& response, const Success& success,
+               bool counted, std::string_view accept, http::ResponseWriter& writer);
   Task<void> Preview(proto::MutationRequest request, PrincipalPtr by, MonotonicTime deadline,
                      std::string accept, std::string_view warning, http::ResponseWriter writer);
   Task<void> ChangeSession(proto::SessionRequest session, http::Request from,

@@ -111,7 +111,7 @@ proto::NodeReport ClusterView::Report() const {
   return report;
 }
 
-Task<ClusterView::RoundPtr> ClusterView::Look() {
+Task<ClusterView::RoundPtr> ClusterView::Poll() {
   const MonotonicTime now = parts_.env.clock().Now();
   if (last_ != nullptr && !asking_ && now < last_->ended + kSharedFor) co_return last_;
   const uint64_t seen = ended_.count();
@@ -240,7 +240,7 @@ std::string ClusterView::TasksJson(const Round& round) const {
 }
 
 Task<void> ClusterView::Serve(http::Request request, http::ResponseWriter writer) {
-  const RoundPtr round = co_await Look();
+  const RoundPtr round = co_await Poll();
   std::string body = request.path == "/tasks"
                          ? TasksJson(*round)
                          : ClusterJson(*round, parts_.access.CheckReadsAll(request.by).ok());

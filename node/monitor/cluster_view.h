@@ -53,7 +53,7 @@ class ClusterView {
   using RoundPtr = std::shared_ptr<Round>;
 
   proto::NodeReport Report() const;
-  Task<RoundPtr> Look();
+  Task<RoundPtr> Poll();
   void Ask();
   void OnAnswer(const RoundPtr& round, NodeId from, StatusOr<std::string> answer);
   void End(const RoundPtr& round);

@@ -161,6 +161,9 @@ void MetricsPageTest::Load() {
   Together(requests);
   for (int i = 0; i < 2; ++i)
     cluster.Call(kNodes[1], SimCluster::QueryRequest("ASK {}", "max-staleness=60000", "text/csv")).IgnoreError();
+  http::Request dry_run = SimCluster::UpdateRequest(std::string(kIncrement));
+  dry_run.query = "dry-run=true";
+  cluster.Call(kNodes[0], std::move(dry_run)).IgnoreError();
   Update(kNodes[0], "COPY GRAPH <http://none> TO DEFAULT");
   cluster.Call(kNodes[0], SimCluster::QueryRequest("SELECT (", "", "text/csv")).IgnoreError();
   cluster.Call(kNodes[0], SimCluster::QueryRequest("SELECT * { ?s ?p ?o }", "timeout=1", "text/csv")).IgnoreError();

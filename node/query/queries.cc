@@ -12,6 +12,7 @@
 #include "sparql/algebra/lookup.h"
 #include "sparql/exec/context.h"
 #include "sparql/exec/memory_pool.h"
+#include "sparql/federation/federation.h"
 
 namespace quadraft::node {
 namespace {
@@ -73,7 +74,7 @@ struct Queries::Step {
   MonotonicTime slow_from;  // Of a query that ends then or later the plan is kept.
   std::string plan;
 
-  void Open(sparql::Query query, std::shared_ptr<const store::ReadView> view, const QueryRequest& request,
+  void Open(sparql::Query&& query, std::shared_ptr<const store::ReadView> view, const QueryRequest& request,
             const sparql::QueryLimits& limits) {
     auto opened = request.explain ? sparql::StartExplain(std::move(query), std::move(view), *request.explain, limits)
                                   : sparql::StartQuery(std::move(query), std::move(view), request.format, limits);
@@ -123,9 +124,8 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
   Status status;
   bool begun = false;
   const bool lookup = !request.explain && sparql::IsLookup(query);
-  if (running_.size() >= kRunningMax + (lookup ? kLookupsMax : 0)) {
-    status = ResourceExhausted("more than ", kRunningMax,
-                               " queries are running on this node; retry later or elsewhere");
+  if (const uint64_t limit = resources_.rules->Number("max-queries"); running_.size() >= limit + (lookup ? kLookupsMax : 0)) {
+    status = ResourceExhausted("more than ", limit, " queries are running on this node (max-queries); retry later or elsewhere");
   } else if (const uint64_t most = resources_.access->LimitsOf(request.by).queries; most != 0 && RunningOf(request.by->name) >= most) {
     status = sparql::WithAdvice(ResourceExhausted("the roles of ", request.by->name, " allow ", most, " queries at once on a node"),
                                 "Nothing was changed. Send it again when one of them has ended.");
@@ -141,7 +141,7 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
     step->clock = &env_.clock();
     step->slow_from = start + slow;
     Answering answering{request, running, writer, step, QueryTurn(&turns_)};
-    status = co_await Answer(std::move(query), lookup, answering);
+    status = co_await Answer(query, lookup, answering);
     if (running.by_operator && absl::IsCancelled(status)) status = Cancelled("the query was cancelled by an operator");
     begun = answering.begun;
     const Duration took = env_.clock().Now() - start - answering.waited;
@@ -273,9 +273,9 @@ sparql::QueryLimits Queries::Limits(const QueryRequest& request, const Running& 
   return limits;
 }
 
-Task<Status> Queries::Answer(sparql::Query query, bool lookup, Answering& a) {
-  const Remote::Flag cancelled = a.running.cancelled;
-  a.writer.OnClientGone([cancelled, wakeup = a.running.wakeup] {
+Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
+  const bool has_service = !lookup && query.pattern != nullptr && sparql::HasService(*query.pattern);
+  a.writer.OnClientGone([cancelled = a.running.cancelled, wakeup = a.running.wakeup] {
     cancelled->store(true);
     wakeup->Wake();
   });
@@ -295,12 +295,18 @@ Task<Status> Queries::Answer(sparql::Query query, bool lookup, Answering& a) {
   a.limits.now = env_.clock().WallNow();
 
   a.step->progress = a.running.progress;
-  a.step->cancelled = cancelled;
-  const auto first = std::make_shared<sparql::Query>(std::move(query));
-  QR_CO_RETURN_IF_ERROR(co_await remote_.AnswerServices(first, view, a.limits, cancelled, &traced));
+  a.step->cancelled = a.running.cancelled;
+  if (has_service) QR_CO_RETURN_IF_ERROR(co_await AnswerServices(query, view, a));
   const size_t piece_bytes = SIM_MAYBE("short-result-piece") ? kShortPieceBytes : kPieceBytes;
   trace::Span evaluating(resources_.tracer, traced, "evaluate");
-  co_await Begin(std::move(*first), std::move(view), lookup && !SIM_MAYBE("lookup-off-loop"), piece_bytes, a);
+  if (lookup && !SIM_MAYBE("lookup-off-loop")) {
+    // A lookup begins on the loop, because it costs less than two switches between threads.
+    a.step->Open(std::move(query), std::move(view), a.request, a.limits);
+    a.step->Append(std::min(piece_bytes, kLookupBytes));
+    if (a.step->piece.ok() && !a.step->done) co_await AppendOffLoop(piece_bytes, a);
+  } else {
+    co_await Begin(query, std::move(view), piece_bytes, a);
+  }
   evaluating.Set("quadraft.memory_bytes", a.running.progress->memory_bytes_peak.load());
   evaluating.End(a.step->piece.status());
   a.writer.notes().rows = a.running.progress->rows.load();
@@ -308,12 +314,13 @@ Task<Status> Queries::Answer(sparql::Query query, bool lookup, Answering& a) {
   QR_CO_RETURN_IF_ERROR(CheckRows(a));
 
   const bool named = !a.request.content_type.empty() && !a.request.explain;
-  const http::Headers headers = {{"content-type", named ? a.request.content_type : a.step->content_type}};
+  http::Headers headers;
+  headers.emplace_back("content-type", named ? a.request.content_type : a.step->content_type);
   if (a.request.not_found_when_empty && a.step->done && a.running.progress->rows == 0) {
     co_return NotFound("the graph does not exist");
   }
   if (a.step->done) {
-    a.writer.Respond({.status = 200, .headers = headers, .body = *std::move(a.step->piece)}).IgnoreError();
+    a.writer.Respond({.status = 200, .headers = std::move(headers), .body = *std::move(a.step->piece)}).IgnoreError();
     co_return OkStatus();
   }
   a.begun = true;
@@ -324,17 +331,22 @@ Task<Status> Queries::Answer(sparql::Query query, bool lookup, Answering& a) {
   co_return OkStatus();
 }
 
-// Makes the first piece. `lookup`: its beginning on the loop, as two switches between threads cost more than a lookup does.
-Task<void> Queries::Begin(sparql::Query query, std::shared_ptr<const store::ReadView> view, bool lookup, size_t piece_bytes,
-                          Answering& a) {
+Task<Status> Queries::AnswerServices(sparql::Query& query, std::shared_ptr<const store::ReadView> view, Answering& a) {
+  const auto shared = std::make_shared<sparql::Query>(std::move(query));
+  const trace::Context traced = TraceOf(a.writer);
+  QR_CO_RETURN_IF_ERROR(co_await remote_.AnswerServices(shared, std::move(view), a.limits, a.running.cancelled, &traced));
+  query = std::move(*shared);
+  co_return OkStatus();
+}
+
+Task<void> Queries::AppendOffLoop(size_t bytes, Answering& a) {
+  Closure append = [step = a.step, bytes] { step->Append(bytes); };
+  co_await RunOffloaded(env_.executor(), std::move(append));
+}
+
+// Makes the first piece on a worker.
+Task<void> Queries::Begin(sparql::Query& query, std::shared_ptr<const store::ReadView> view, size_t piece_bytes, Answering& a) {
   Step& step = *a.step;
-  Closure append = [step = a.step, piece_bytes] { step->Append(piece_bytes); };
-  if (lookup) {
-    step.Open(std::move(query), std::move(view), a.request, a.limits);
-    step.Append(std::min(piece_bytes, kLookupBytes));
-    if (step.piece.ok() && !step.done) co_await RunOffloaded(env_.executor(), std::move(append));
-    co_return;
-  }
   const bool at_once = a.turn.TryBegin();
   Closure open = [step = a.step, query = std::move(query), view = std::move(view), request = a.request, limits = a.limits, at_once,
                   piece_bytes]() mutable {
@@ -356,7 +368,7 @@ Task<void> Queries::Begin(sparql::Query query, std::shared_ptr<const store::Read
       co_return;
     }
   }
-  co_await RunOffloaded(env_.executor(), std::move(append));
+  co_await AppendOffLoop(piece_bytes, a);
 }
 
 // The first piece is there.

@@ -44,7 +44,7 @@ struct QueryRequest {
 
 class Queries {
  public:
-  static constexpr size_t kRunningMax = 512;  // Those that wait for their turn included. More: 429, nothing was done.
+  static constexpr size_t kRunningMax = 512;  // The default of the setting max-queries.
   static constexpr size_t kLookupsMax = 512;  // Beyond that, of those that are over at once.
   static constexpr size_t kShownTextBytesMax = 4096;
 
@@ -87,9 +87,11 @@ class Queries {
   // Takes a snapshot within `limits`, and restricts it to what `by` may read.
   Task<StatusOr<DatasetView>> ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
                                       std::vector<txn::ReadPattern> read_set);
-  Task<Status> Answer(sparql::Query query, bool lookup, Answering& answering);
-  Task<void> Begin(sparql::Query query, std::shared_ptr<const store::ReadView> view, bool lookup, size_t piece_bytes,
-                   Answering& answering);
+  // These consume `query`, except AnswerServices, which replaces its SERVICE patterns by their results.
+  Task<Status> Answer(sparql::Query& query, bool lookup, Answering& answering);
+  Task<Status> AnswerServices(sparql::Query& query, std::shared_ptr<const store::ReadView> view, Answering& answering);
+  Task<void> Begin(sparql::Query& query, std::shared_ptr<const store::ReadView> view, size_t piece_bytes, Answering& answering);
+  Task<void> AppendOffLoop(size_t bytes, Answering& answering);
   Task<Status> Stream(size_t piece_bytes, Answering& answering);
   Task<Status> WaitForClient(Answering& answering);
 

@@ -211,7 +211,7 @@ Task<Remote::Answers> Remote::SendWhereItWent(std::vector<Call> calls, Monotonic
     for (size_t i = 0; i < calls.size(); ++i) {
       const std::string_view location = MovedTo(answers[i]);
       if (location.empty()) continue;
-      const auto url = rules_.services().UrlFor(rdf::ResolveIri(calls[i].url, location), "--service-allow");
+      const auto url = settings_.services().UrlFor(rdf::ResolveIri(calls[i].url, location), "--service-allow");
       calls[i].refused = url.status();
       if (url.ok()) calls[i].url = *url;
       moved.push_back(i);
@@ -234,7 +234,7 @@ Task<Status> Remote::Answer(std::shared_ptr<Asking> asking, const trace::Context
     span.Set("quadraft.requests", asking->calls->size());
     std::vector<Call> calls;
     for (const sparql::ServiceCall& call : *asking->calls) {
-      const auto url = rules_.services().UrlFor(call.endpoint, "--service-allow");
+      const auto url = settings_.services().UrlFor(call.endpoint, "--service-allow");
       calls.push_back({url.status(), url.ok() ? *url : std::string(),
                        http::Request{.method = "POST",
                                      .headers = {{"content-type", "application/sparql-query"},
@@ -296,7 +296,7 @@ Task<StatusOr<http::Response>> Remote::Fetch(std::string* iri, MonotonicTime dea
     co_return http::Response{.body = *std::move(*text)};
   }
   for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
-    QR_CO_ASSIGN_OR_RETURN(std::string url, rules_.documents().UrlFor(*iri, "--load-allow"));
+    QR_CO_ASSIGN_OR_RETURN(std::string url, settings_.documents().UrlFor(*iri, "--load-allow"));
     std::vector<Call> calls;
     calls.push_back({OkStatus(), std::move(url),
                      http::Request{.method = "GET",

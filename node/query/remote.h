@@ -45,10 +45,10 @@ class Remote {
 
   // `rules`: whom it may ask. `tracer` may be null.
   Remote(Env& env, RemoteOptions options, LiveSettings& rules, trace::Tracer* tracer = nullptr)
-      : env_(env), options_(std::move(options)), rules_(rules), tracer_(tracer) {}
+      : env_(env), options_(std::move(options)), settings_(rules), tracer_(tracer) {}
 
-  bool federates() const { return !rules_.services().empty(); }
-  bool loads() const { return !rules_.documents().empty() || options_.read_file != nullptr; }
+  bool federates() const { return !settings_.services().empty(); }
+  bool loads() const { return !settings_.documents().empty() || options_.read_file != nullptr; }
 
   // Puts answers in the place of every SERVICE of the query. `cancelled` is what limits.cancelled points to. `parent`: the trace that its
   // requests belong to, if any; it outlives the task.
@@ -76,7 +76,7 @@ class Remote {
 
   Env& env_;
   const RemoteOptions options_;
-  LiveSettings& rules_;
+  LiveSettings& settings_;
   trace::Tracer* const tracer_;
   size_t under_way_ = 0;
 };

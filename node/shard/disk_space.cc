@@ -69,29 +69,29 @@ void DiskGuard::Start() {
     if (!alive.expired()) low_since_[from] = env_.clock().Now();
     reply(std::string());
   });
-  Look();
+  Poll();
 }
 
-void DiskGuard::LookIn(Duration delay) {
+void DiskGuard::PollIn(Duration delay) {
   env_.executor().RunAfter(delay, [this, alive = std::weak_ptr<bool>(alive_)] {
-    if (!alive.expired()) Look();
+    if (!alive.expired()) Poll();
   });
 }
 
-void DiskGuard::Look() {
+void DiskGuard::Poll() {
   const StatusOr<DiskSpace> found = SpaceOn(env_.disk());
-  if (!found.ok()) return LookIn(kPollInterval);  // The next write tells what is wrong.
+  if (!found.ok()) return PollIn(kPollInterval);  // The next write tells what is wrong.
   space_ = *found;
   const DiskRoom before = std::exchange(room_, RoomOf(space_));
   if (room_ != before) NoteChange(before);
   if (before == DiskRoom::kAmple) low_from_ = env_.clock().Now();
   const bool grows = KeepReserve();
-  if (room_ == DiskRoom::kAmple) return LookIn(grows ? kReserveInterval : kPollInterval);
+  if (room_ == DiskRoom::kAmple) return PollIn(grows ? kReserveInterval : kPollInterval);
   SIM_SOMETIMES(true, "disk-low");
   TellOthers();
   FreeLog(env_.clock().Now());
   HandOver();
-  LookIn(kPollInterval);
+  PollIn(kPollInterval);
 }
 
 bool DiskGuard::KeepReserve() {

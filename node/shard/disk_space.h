@@ -48,8 +48,8 @@ class DiskGuard {
   bool read_only() const { return room_ != DiskRoom::kAmple; }
 
  private:
-  void Look();
-  void LookIn(Duration delay);
+  void Poll();
+  void PollIn(Duration delay);
   // Returns true if it has taken one more part of the reserve and another part is still to come.
   bool KeepReserve();
   void NoteChange(DiskRoom before) const;

@@ -8,34 +8,42 @@
 namespace quadraft::node {
 
 Task<StatusOr<std::string>> LeaderCalls::Call(const Shard& shard, NodeId leader, RpcMethod method,
-                                              std::string bytes, Duration timeout,
-                                              Duration patience) {
+                                              std::string bytes, Duration timeout, Duration grace) {
   co_return co_await Callback<StatusOr<std::string>>([&](auto done) {
-    // Whoever is first answers: the leader, or the news that it leads no more.
+    // The leader's answer or the loss of its leadership ends the call, whichever comes first.
     auto once = std::make_shared<Callback<StatusOr<std::string>>::Done>(std::move(done));
     const auto finish = [once](StatusOr<std::string> result) {
       if (*once) std::exchange(*once, nullptr)(std::move(result));
     };
     rpc_.Call(leader, method, std::move(bytes), timeout, finish);
-    tasks_.Spawn(Watch(shard, leader, patience, once));
+    watched_.push_back({&shard, leader, grace, std::move(once)});
+    if (!std::exchange(watching_, true)) tasks_.Spawn(Watch());
   });
 }
 
-Task<void> LeaderCalls::Watch(const Shard& shard, NodeId leader, Duration patience, Once once) {
-  while (*once) {
+Task<void> LeaderCalls::Watch() {
+  while (!watched_.empty()) {
     co_await Sleep(env_.executor(), Shard::kLeaderPollInterval);
-    if (!*once || shard.leader() == leader) continue;
-    if (patience > Duration(0)) {
-      patience -= Shard::kLeaderPollInterval;
-      continue;
+    // A caller whose call ends here may begin the next one at once.
+    for (WatchedCall& call : std::exchange(watched_, {})) {
+      Poll(call);
+      if (*call.once) watched_.push_back(std::move(call));
     }
-    SIM_SOMETIMES(true, "forward-ended-by-election");
-    if (QR_MUTANT("unknown-reported-as-failed")) {
-      co_return std::exchange(*once, nullptr)(Aborted("nothing was done"));
-    }
-    std::exchange(*once, nullptr)(DeadlineExceeded(
-        "node ", leader, " had the update when it stopped leading; the outcome is unknown"));
   }
+  watching_ = false;
+}
+
+void LeaderCalls::Poll(WatchedCall& call) {
+  if (!*call.once || call.shard->leader() == call.leader) return;
+  if (call.grace > Duration(0)) {
+    call.grace -= Shard::kLeaderPollInterval;
+    return;
+  }
+  SIM_SOMETIMES(true, "forward-ended-by-election");
+  auto done = std::exchange(*call.once, nullptr);
+  if (QR_MUTANT("unknown-reported-as-failed")) return done(Aborted("nothing was done"));
+  done(DeadlineExceeded("node ", call.leader,
+                        " had the update when it stopped leading; the outcome is unknown"));
 }
 
 }  // namespace quadraft::node

@@ -1,15 +1,16 @@
 // Sends requests to the leader of a shard from another node. A dead leader cannot report its death,
 // so a call also ends when its receiver no longer leads and has not answered within the further
-// timeout `patience`.
+// timeout `grace`.
 //
 //   LeaderCalls calls(env, rpc, tasks);
 //   StatusOr<std::string> answer =
-//       co_await calls.Call(shard, leader, RpcMethod::kMutate, bytes, timeout, patience);
+//       co_await calls.Call(shard, leader, RpcMethod::kMutate, bytes, timeout, grace);
 #ifndef QUADRAFT_NODE_SHARD_LEADER_CALL_H_
 #define QUADRAFT_NODE_SHARD_LEADER_CALL_H_
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/base/task.h"
 #include "core/env/env.h"
@@ -24,16 +25,27 @@ class LeaderCalls {
 
   // The errors are those of RpcEndpoint::Call. DeadlineExceeded means that the outcome is unknown.
   Task<StatusOr<std::string>> Call(const Shard& shard, NodeId leader, RpcMethod method,
-                                   std::string bytes, Duration timeout, Duration patience);
+                                   std::string bytes, Duration timeout, Duration grace);
 
  private:
   // The callback is null once the call is answered.
   using Once = std::shared_ptr<absl::AnyInvocable<void(StatusOr<std::string>)>>;
-  Task<void> Watch(const Shard& shard, NodeId leader, Duration patience, Once once);
+  struct WatchedCall {
+    const Shard* shard;
+    NodeId leader;
+    Duration grace;
+    Once once;
+  };
+  // Polls the leaders of all open calls with one timer, for as long as there are any.
+  Task<void> Watch();
+  // Ends the call if its receiver has lost the lead for too long.
+  static void Poll(WatchedCall& call);
 
   Env& env_;
   RpcEndpoint& rpc_;
   TaskScope& tasks_;
+  std::vector<WatchedCall> watched_;
+  bool watching_ = false;
 };
 
 }  // namespace quadraft::node

@@ -9,6 +9,8 @@ namespace quadraft::node {
 namespace {
 
 constexpr Duration kRecordsPause = milliseconds(1);  // A change takes a sync of the log.
+// Copying this much into fresh memory can take a good part of the shortest election timeout.
+constexpr size_t kLongTurnBytes = 1u << 20;
 
 }  // namespace
 
@@ -52,6 +54,10 @@ void Shard::ReadStale(Duration bound, replica::ReadCallback done, MonotonicTime 
 
 Task<Status> Shard::Freshen(MonotonicTime deadline) {
   co_return co_await Callback<Status>([&](auto done) { ReadBarrier(std::move(done), deadline); });
+}
+
+void Shard::ExpectUpdateOf(size_t bytes) {
+  if (bytes > kLongTurnBytes) replicas_.ExpectLongTurns();
 }
 
 Task<Status> Shard::WaitForRecords(MonotonicTime deadline) {

@@ -57,6 +57,9 @@ class Shard {
   void ReadStale(Duration bound, replica::ReadCallback done, MonotonicTime deadline);
   // The coroutine form of ReadBarrier.
   Task<Status> Freshen(MonotonicTime deadline);
+  // Call this before the node handles an update of `bytes`. If that may hold up the event loop, the
+  // other nodes learn that they should not take this node's silence for its death.
+  void ExpectUpdateOf(size_t bytes);
 
   // Proposes at once. `applied` gets the entry's result, or an error as
   // replica::ReplicaHost::Propose describes it.

@@ -59,6 +59,7 @@ PrepareReceiver::PrepareReceiver(Env& env, Shards& shards, RpcEndpoint& rpc, Tas
 
 Status PrepareReceiver::AddChunk(std::string_view message) {
   QR_ASSIGN_OR_RETURN(const UploadChunk chunk, DecodeUploadChunk(message));
+  shards_.system().ExpectUpdateOf(chunk.total_bytes);
   if (!uploads_.contains(chunk.key)) {
     if (held_bytes_ + chunk.total_bytes > kHeldBytesMax) {
       return ResourceExhausted("this node holds ", held_bytes_,

@@ -38,7 +38,7 @@ Task<StatusOr<txn::ShardAnswer>> PrepareSender::Send(const Shard& shard, NodeId 
 Task<StatusOr<UploadState>> PrepareSender::AskLeader(Upload& upload) {
   std::string question = EncodeUploadKey(upload.key());
   const auto reply = co_await calls_.Call(upload.shard, upload.leader, RpcMethod::kUploadedPrepare,
-                                          std::move(question), kCallTimeout, kLeaderPatience);
+                                          std::move(question), kCallTimeout, kFormerLeaderTimeout);
   // Unavailable is the answer of a leader that is still replicating the prepare.
   if (absl::IsUnavailable(reply.status())) upload.job.progressed();
   QR_CO_RETURN_IF_ERROR(reply.status());
@@ -50,7 +50,7 @@ Task<StatusOr<UploadState>> PrepareSender::AskLeader(Upload& upload) {
 Task<StatusOr<txn::ShardAnswer>> PrepareSender::SendWhole(Upload& upload) {
   std::string bytes = co_await Encode(upload.job.request);
   const auto reply = co_await calls_.Call(upload.shard, upload.leader, RpcMethod::kTransaction,
-                                          std::move(bytes), kCallTimeout, kLeaderPatience);
+                                          std::move(bytes), kCallTimeout, kFormerLeaderTimeout);
   QR_CO_RETURN_IF_ERROR(reply.status());
   upload.job.progressed();
   co_return txn::DecodeShardAnswer(*reply);
@@ -77,7 +77,7 @@ Task<Status> PrepareSender::SendChunksFrom(std::shared_ptr<Upload> upload, uint6
 
 Task<void> PrepareSender::SendChunk(std::shared_ptr<Upload> upload, std::string message) {
   const auto reply = co_await calls_.Call(upload->shard, upload->leader, RpcMethod::kPrepareChunk,
-                                          std::move(message), kCallTimeout, kLeaderPatience);
+                                          std::move(message), kCallTimeout, kFormerLeaderTimeout);
   if (reply.ok()) upload->job.progressed();
   upload->status.Update(reply.status());
   --upload->open_chunks;

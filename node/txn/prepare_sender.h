@@ -33,7 +33,7 @@ class PrepareSender {
   // limits the wait for a leader that is alive and extremely slow.
   static constexpr Duration kCallTimeout = seconds(30);
   // How long a call outlasts the news that its receiver may no longer lead.
-  static constexpr Duration kLeaderPatience = milliseconds(200);
+  static constexpr Duration kFormerLeaderTimeout = milliseconds(200);
   // How long to wait after a leader had no capacity for another upload.
   static constexpr Duration kNoRoomPause = milliseconds(500);
 

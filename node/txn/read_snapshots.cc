@@ -58,9 +58,8 @@ Task<Status> ReadSnapshots::AwaitSystemShard(const ReadRequest& request) {
   while (!barrier->has_value()) {
     if (request.cancelled != nullptr && request.cancelled->load())
       co_return absl::CancelledError("the read was cancelled");
-    if (env_.clock().Now() > request.deadline)
-      co_return Unavailable("no answer of the other nodes came within the request's time");
-    co_await wakeup->Until(Past(request.deadline));
+    // The barrier ends by the deadline, so this wait needs no timer of its own.
+    co_await wakeup->Until(MonotonicTime::max());
   }
   co_return **barrier;
 }

@@ -19,7 +19,7 @@ ShardLeader::ShardLeader(Env& env, Shard& shard, Oracle& oracle, TaskScope& task
       recover_(std::move(recover)) {
   shard_.state().OnChange([this] {
     shard_.changed().Notify();
-    if (!shard_.state().transactions().records().empty()) LookIn(kLookInterval);
+    if (!shard_.state().transactions().records().empty()) PollIn(kPollInterval);
   });
 }
 
@@ -81,7 +81,7 @@ Task<StatusOr<txn::ShardAnswer>> ShardLeader::Answer(txn::ShardRequest request,
     txn::Participant::Step step = Handle(*lead, request);
     if (step.propose) Propose(lead, *std::move(step.propose), step.ticket);
     if (step.answer) {
-      if (step.answer->kind == txn::ShardAnswer::Kind::kConflict) MakeRoom(*lead, request);
+      if (step.answer->kind == txn::ShardAnswer::Kind::kConflict) Reserve(*lead, request);
       if (step.confirm_leadership) QR_CO_RETURN_IF_ERROR((co_await shard_.FreshIndex()).status());
       co_return *step.answer;
     }
@@ -183,7 +183,7 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
   co_return Written{*at, std::move(result->result)};
 }
 
-void ShardLeader::MakeRoom(Lead& lead, const txn::ShardRequest& turned_away) {
+void ShardLeader::Reserve(Lead& lead, const txn::ShardRequest& turned_away) {
   if (turned_away.kind != txn::ShardRequest::Kind::kPrepare) return;
   const Duration room = lead.starvation_guard.TurnedAway(turned_away.id, turned_away.prepare->locks,
                                                          env_.clock().Now());
@@ -242,22 +242,22 @@ Task<void> ShardLeader::Ask(LeadPtr lead) {
   shard_.changed().Notify();
 }
 
-void ShardLeader::LookIn(Duration delay) {
-  if (std::exchange(look_armed_, true)) return;
+void ShardLeader::PollIn(Duration delay) {
+  if (std::exchange(poll_armed_, true)) return;
   env_.executor().RunAfter(delay, [this, alive = std::weak_ptr<bool>(alive_)] {
     if (alive.expired()) return;
-    look_armed_ = false;
-    Look();
+    poll_armed_ = false;
+    Poll();
   });
 }
 
 // Without the lead there is nothing to do; an entry comes with the next one.
-void ShardLeader::Look() {
+void ShardLeader::Poll() {
   const LeadPtr lead = Current();
   if (lead == nullptr || shard_.state().transactions().records().empty()) return;
   RecoverAbandoned(*lead);
   Forget(lead);
-  LookIn(lead->met.empty() ? kIdleInterval : kLookInterval);
+  PollIn(lead->met.empty() ? kIdleInterval : kPollInterval);
 }
 
 void ShardLeader::RecoverAbandoned(Lead& lead) {

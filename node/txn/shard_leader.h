@@ -49,7 +49,7 @@ struct TransactionOptions {
 class ShardLeader {
  public:
   // The poll interval while transactions are open.
-  static constexpr Duration kLookInterval = milliseconds(100);
+  static constexpr Duration kPollInterval = milliseconds(100);
   // The poll interval while only outcomes are kept.
   static constexpr Duration kIdleInterval = seconds(1);
   static constexpr Duration kForgetInterval = milliseconds(200);
@@ -126,12 +126,12 @@ class ShardLeader {
   // done.
   bool AdmitsSession(std::string_view command);
   txn::Participant::Step Handle(Lead& lead, const txn::ShardRequest& request);
-  void MakeRoom(Lead& lead, const txn::ShardRequest& turned_away);
+  void Reserve(Lead& lead, const txn::ShardRequest& turned_away);
   void Propose(const LeadPtr& lead, txn::TransactionEntry entry, txn::Participant::Ticket ticket);
   void AskForGrant(const LeadPtr& lead);
   Task<void> Ask(LeadPtr lead);
-  void LookIn(Duration delay);
-  void Look();
+  void PollIn(Duration delay);
+  void Poll();
   void RecoverAbandoned(Lead& lead);
   void Forget(const LeadPtr& lead);
   Task<void> NoteGrant(LeadPtr lead);
@@ -143,7 +143,7 @@ class ShardLeader {
   const TransactionOptions options_;
   const Recover recover_;
   LeadPtr lead_;
-  bool look_armed_ = false;
+  bool poll_armed_ = false;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

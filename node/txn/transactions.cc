@@ -111,7 +111,7 @@ Task<txn::TransactionFact> Transactions::Commit(txn::TransactionPlan plan, Monot
     machine->GiveUp();
     run->news.Notify();
   }
-  const MonotonicTime last = deadline + kOutcomePatience;
+  const MonotonicTime last = deadline + kOutcomeTimeout;
   while (unknown() && env_.clock().Now() < last) co_await run->news.After(run->news.count(), last);
   committing_.erase(machine.get());
   co_return machine->outcome();

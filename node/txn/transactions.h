@@ -47,7 +47,7 @@ class Transactions {
   // A request is sent again after this time.
   static constexpr Duration kRequestTimeout = seconds(1);
   // How long Commit waits for the outcome beyond the client's deadline.
-  static constexpr Duration kOutcomePatience = seconds(2);
+  static constexpr Duration kOutcomeTimeout = seconds(2);
   // How long a node tries to clean up after a transaction. Other nodes then recover what is left.
   static constexpr Duration kClearingUpMax = seconds(30);
   // The most recoveries that may run on one node at the same time.

@@ -37,8 +37,8 @@ bool SpeaksOfData(const Status& status) {
 }  // namespace
 
 std::optional<proto::MutationResponse> LatchedUpdate::KnownAnswer() {
-  // After Begin, which notes the term, the state finds a copy when it applies the entry.
-  if (!InSession(request_) || term_ != RaftTerm{}) return std::nullopt;
+  // Once the attempt has begun, the state finds a copy when it applies the entry.
+  if (!InSession(request_) || begun_) return std::nullopt;
   Sessions& sessions = shard_.sessions();
   const auto known = sessions.KnownAnswer(request_.session());
   if (!known) return std::nullopt;
@@ -74,6 +74,7 @@ Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
   if (turn_ || (request_.has_by() && !QR_MUTANT("write-judged-by-unready-leader"))) {
     QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
   }
+  begun_ = true;
   term_ = shard_.term();
   const store::GraphState& state = shard_.state();
   if (turn_) {
@@ -170,28 +171,37 @@ Task<void> LatchedUpdate::AwaitTicket(uint64_t ticket) {
   co_await wakeup->Until(Past(update_.deadline));
 }
 
+// This is no coroutine, so that what remains of `result` is freed before the wait for the commit.
 Task<StatusOr<proto::MutationResponse>> LatchedUpdate::Commit(StatusOr<Evaluated> result) {
   const Status outcome = result.status();
-  Evaluated done = result.ok() ? *std::move(result) : Evaluated();
+  if (!result.ok()) result = Evaluated();
+  Evaluated& done = *result;
   std::string payload = std::move(done.encoded);
-  txn::SessionCommand command;
+  std::unique_ptr<txn::SessionCommand> command;
   if (request_.has_session()) {
-    command = shard_.sessions().CommandOf(request_.session());
-    command.code = static_cast<uint32_t>(outcome.code());
-    command.message = Message(outcome);
-    command.writes = std::move(payload);
-    payload = txn::EncodeSessionCommand(command);
-    command.writes.clear();
+    command =
+        std::make_unique<txn::SessionCommand>(shard_.sessions().CommandOf(request_.session()));
+    command->code = static_cast<uint32_t>(outcome.code());
+    command->message = Message(outcome);
+    command->writes = std::move(payload);
+    payload = txn::EncodeSessionCommand(*command);
+    command->writes.clear();
   }
   const replica::Place place = shard_.PlaceFor(payload.size());
   std::optional<std::vector<txn::ReadPattern>> held_reads;
   if (place == replica::Place::kWhenReady) held_reads = std::move(done.effect.reads);
   if (held_reads && QR_MUTANT("reads-not-held-for-a-late-place")) held_reads->clear();
+  const uint64_t ticket =
+      shard_.latches().Proposed(std::move(done.effect.writes), std::move(done.clear),
+                                std::move(held_reads), std::move(done.footprint));
+  return Propose(std::move(payload), place, ticket, std::move(command));
+}
+
+Task<StatusOr<proto::MutationResponse>> LatchedUpdate::Propose(
+    std::string payload, replica::Place place, uint64_t ticket,
+    std::unique_ptr<txn::SessionCommand> command) {
   Latches& latches = shard_.latches();
-  uint64_t ticket = 0;
   auto applied = co_await Callback<StatusOr<replica::ProposalResult>>([&](auto on_applied) {
-    ticket = latches.Proposed(std::move(done.effect.writes), std::move(done.clear),
-                              std::move(held_reads), std::move(done.footprint));
     shard_.Propose(std::move(payload), std::move(on_applied), place);
     if (QR_MUTANT("latch-released-when-proposed")) latches.Forget(ticket);
     End();
@@ -203,10 +213,10 @@ Task<StatusOr<proto::MutationResponse>> LatchedUpdate::Commit(StatusOr<Evaluated
   }
   evaluation_.Free(latches.TakeDropped());
   if (!applied.ok()) co_return std::move(applied).status();
-  if (request_.has_session()) {
+  if (command != nullptr) {
     QR_CO_ASSIGN_OR_RETURN(const txn::SessionResult kept,
                            txn::DecodeSessionResult(applied->result));
-    co_return Sessions::ResponseOf(command, kept);
+    co_return Sessions::ResponseOf(*command, kept);
   }
   QR_CO_ASSIGN_OR_RETURN(const store::ApplyResult counts,
                          store::DecodeApplyResult(applied->result));

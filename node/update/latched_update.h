@@ -38,6 +38,10 @@ class LatchedUpdate : public UpdateAttempt {
   Task<StatusOr<Verdict>> ValidateData(const StatusOr<Evaluated>& result);
   Task<StatusOr<Verdict>> ValidateReads(const StatusOr<Evaluated>& result);
   Task<Status> AwaitConflict(std::optional<uint64_t> conflict, const Evaluated& done);
+  // Proposes the payload whose latches `ticket` holds. `command` is null outside a session.
+  Task<StatusOr<proto::MutationResponse>> Propose(std::string payload, replica::Place place,
+                                                  uint64_t ticket,
+                                                  std::unique_ptr<txn::SessionCommand> command);
   // Waits until that ticket of the latches is settled, or until the deadline.
   Task<void> AwaitTicket(uint64_t ticket);
   bool Expired() const { return env_.clock().Now() >= update_.deadline; }
@@ -50,6 +54,7 @@ class LatchedUpdate : public UpdateAttempt {
   const proto::MutationRequest& request_;
   bool& triple_terms_known_;
   bool members_asked_ = false;
+  bool begun_ = false;
   // This is empty for plain data.
   std::optional<EvaluationTurn> turn_;
   // What Begin saw: the leader's term, its changes of rights, and the index that it has pinned.

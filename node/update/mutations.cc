@@ -30,6 +30,8 @@ StatusOr<proto::MutationResponse> Answer(StatusOr<proto::MutationResponse> respo
   return DeadlineExceeded("the outcome is unknown: an earlier try of this node may have been done; now: ", now.message());
 }
 
+Task<StatusOr<proto::MutationResponse>> Refuse(Status status) { co_return status; }
+
 // Counts one update for as long as it is set.
 class Counted {
  public:
@@ -82,9 +84,9 @@ Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, Monoton
 // A witness has no data, so it sends every update to the system shard's leader, which routes it. The
 // sender of an update retries it.
 Task<Mutations::Response> Mutations::Serve(PendingUpdate& update) {
-  if (update.route == UpdateRoute::kSystemShard && NeedsRouting(*update.request)) co_return co_await Dispatch(update);
-  QR_CO_ASSIGN_OR_RETURN(Shard* const shard, ShardOf(update));
-  co_return co_await RunHere(update, *shard);
+  if (update.route == UpdateRoute::kSystemShard && NeedsRouting(*update.request)) return Dispatch(update);
+  const StatusOr<Shard*> shard = ShardOf(update);
+  return shard.ok() ? RunHere(update, **shard) : Refuse(shard.status());
 }
 
 // The beginning and the end of a session concern the system shard alone.
@@ -124,6 +126,7 @@ StatusOr<Shard*> Mutations::ShardOf(const PendingUpdate& update) const {
 }
 
 Task<Mutations::Response> Mutations::Dispatch(PendingUpdate& update) {
+  parts_.shards.system().ExpectUpdateOf(update.request->write_set().size() + update.request->update().size());
   if (!update.change && NeedsRouting(*update.request)) QR_CO_RETURN_IF_ERROR(co_await Route(update));
   QR_CO_ASSIGN_OR_RETURN(Shard* const shard, ShardOf(update));
   const bool coordinates = update.route == UpdateRoute::kCrossShard;
@@ -201,6 +204,7 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     evaluating.Set(false);
 
     QR_CO_RETURN_IF_ERROR(Admit(update, result));
+    if (result.ok()) parts_.shards.system().ExpectUpdateOf(result->encoded.size());
     const MonotonicTime begun = Now();
     trace::Span commit(tracer, traced, "commit");
     Response response = co_await attempt.Commit(std::move(result));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,6 +23,8 @@ constexpr Duration kFormerLeaderTimeoutLong = seconds(2);
 constexpr Duration kFormerLeaderTimeout = seconds(1);
 // The leader gives up this much earlier than the node that waits for it.
 constexpr uint32_t kForwardMarginMs = 50;
+// An update of one shard begins with two varints.
+constexpr size_t kShardHeadBytesMax = 20;
 
 // An older program refuses a method that it does not know, so each feature has its own.
 RpcMethod MethodFor(const proto::MutationRequest& request, UpdateRoute route) {
@@ -38,6 +41,27 @@ Duration FormerLeaderTimeout(const proto::MutationRequest& request, size_t bytes
   if (bytes > kLongBytes) return kFormerLeaderTimeoutLong;
   // An update in a session can go to the next leader at once.
   return InSession(request) ? Duration(0) : kFormerLeaderTimeout;
+}
+
+// `left` is the time until the sender's deadline.
+std::string EncodeForwarded(const proto::MutationRequest& request, std::optional<uint64_t> shard,
+                            Duration left, const trace::Context& traced,
+                            const std::string& signature) {
+  const auto left_ms = static_cast<uint32_t>(std::max<int64_t>(left / milliseconds(1), 1));
+  // Two messages behind each other parse as one, so the request itself need not be copied.
+  proto::MutationRequest additions;
+  PassOn(traced, &additions);
+  additions.set_timeout_ms(left_ms > 2 * kForwardMarginMs ? left_ms - kForwardMarginMs : left_ms);
+  if (request.has_by()) additions.mutable_by()->set_signature(signature);
+  std::string bytes;
+  bytes.reserve(request.ByteSizeLong() + additions.ByteSizeLong() + kShardHeadBytesMax);
+  if (shard) {
+    PutVarint(&bytes, *shard);
+    PutVarint(&bytes, additions.timeout_ms());
+  }
+  request.AppendToString(&bytes);
+  additions.AppendToString(&bytes);
+  return bytes;
 }
 
 }  // namespace
@@ -75,25 +99,14 @@ Task<StatusOr<proto::MutationResponse>> UpdateForwarding::Forward(const PendingU
     request = std::move(anonymous);
   }
   const Duration left = update.deadline - env_.clock().Now();
-  const auto left_ms = static_cast<uint32_t>(std::max<int64_t>(left / milliseconds(1), 1));
   trace::Span span(resources_.tracer, TraceOf(*request), "forward", trace::SpanKind::kClient);
   span.Set("quadraft.leader", leader.value());
-  // Two messages behind each other parse as one, so the request itself need not be copied.
-  proto::MutationRequest additions;
-  PassOn(span.context(), &additions);
-  additions.set_timeout_ms(left_ms > 2 * kForwardMarginMs ? left_ms - kForwardMarginMs : left_ms);
-  if (request->has_by()) {
-    std::string signature;
+  std::string signature;
+  if (request->has_by())
     QR_CO_RETURN_IF_ERROR(co_await resources_.signer->Sign(*request, &signature, update.deadline));
-    additions.mutable_by()->set_signature(std::move(signature));
-  }
-  std::string bytes;
-  if (update.route == UpdateRoute::kOneShard) {
-    PutVarint(&bytes, shards_.WireNumberOf(update.shard));
-    PutVarint(&bytes, additions.timeout_ms());
-  }
-  request->AppendToString(&bytes);
-  additions.AppendToString(&bytes);
+  std::optional<uint64_t> shard_number;
+  if (update.route == UpdateRoute::kOneShard) shard_number = shards_.WireNumberOf(update.shard);
+  std::string bytes = EncodeForwarded(*request, shard_number, left, span.context(), signature);
   const Duration timeout = FormerLeaderTimeout(*request, bytes.size());
   auto answer = co_await calls_.Call(shard, leader, MethodFor(*request, update.route),
                                      std::move(bytes), left, timeout);

@@ -131,7 +131,6 @@ StartOptions OptionsOf(const SettingsInForce& settings) {
     QR_CHECK(found != settings.end()) << row.name << " is no setting";
     std::visit(Setter{found->second.value, options}, row.field);
   }
-  QR_CHECK(settings.size() == std::size(kFields)) << "a setting has no field";
   return options;
 }
 

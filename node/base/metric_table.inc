@@ -1,0 +1,56 @@
+// The table of all counters and histograms. Each row becomes a field of Metrics (metrics.h) and a
+// series of /metrics (metrics.cc). Values that a part of the node already has are in
+// node/monitor/gauges.cc instead.
+//
+//   QR_COUNTER(field, name, labels, help)
+//   QR_HISTOGRAM(field, name, help)
+//
+// Counters of one name stand together, and only the first of them has a help text.
+QR_COUNTER(logins_refused_total, "quadraft_logins_refused_total", "",
+           "Requests whose password, token or ticket was refused.")
+QR_COUNTER(queries_total, "quadraft_queries_total", "", "Queries answered or refused.")
+QR_COUNTER(query_errors_total, "quadraft_query_errors_total", "", "Queries that ended in an error.")
+QR_COUNTER(updates_total, "quadraft_updates_total", "",
+           "Updates and Graph Store writes received from clients.")
+QR_COUNTER(update_errors_total, "quadraft_update_errors_total", "",
+           "Updates that ended in an error or an unknown outcome.")
+QR_COUNTER(update_conflicts_total, "quadraft_update_conflicts_total", "",
+           "Evaluations of updates done again because of a conflicting write.")
+QR_COUNTER(updates_forwarded_total, "quadraft_updates_forwarded_total", "",
+           "Updates sent on to the leader.")
+QR_COUNTER(dry_runs_total, "quadraft_update_dry_runs_total", "",
+           "Updates that clients asked to have evaluated without a commit.")
+QR_COUNTER(quads_inserted_total, "quadraft_quads_inserted_total", "",
+           "Quads that updates of this node's clients added.")
+QR_COUNTER(quads_deleted_total, "quadraft_quads_deleted_total", "",
+           "Quads that updates of this node's clients removed.")
+
+QR_COUNTER(outcomes_done, "quadraft_update_outcomes_total", R"({outcome="done"})",
+           "Updates by what their answer says that was done (docs/sessions.md).")
+QR_COUNTER(outcomes_repeated, "quadraft_update_outcomes_total", R"({outcome="repeated"})", "")
+QR_COUNTER(outcomes_none, "quadraft_update_outcomes_total", R"({outcome="none"})", "")
+QR_COUNTER(outcomes_unknown, "quadraft_update_outcomes_total", R"({outcome="unknown"})", "")
+
+QR_COUNTER(reads_linearizable, "quadraft_reads_total", R"({kind="linearizable"})",
+           "Queries by the consistency that they asked for.")
+QR_COUNTER(reads_bounded, "quadraft_reads_total", R"({kind="bounded"})", "")
+QR_COUNTER(reads_local, "quadraft_reads_total", R"({kind="local"})", "")
+
+QR_COUNTER(failed_not_leader, "quadraft_raft_proposals_failed_total", R"({reason="not_leader"})",
+           "Proposals of updates that were not applied, by why.")
+QR_COUNTER(failed_overload, "quadraft_raft_proposals_failed_total", R"({reason="overload"})", "")
+QR_COUNTER(failed_too_large, "quadraft_raft_proposals_failed_total", R"({reason="too_large"})", "")
+QR_COUNTER(failed_unknown, "quadraft_raft_proposals_failed_total", R"({reason="unknown"})", "")
+QR_COUNTER(failed_other, "quadraft_raft_proposals_failed_total", R"({reason="other"})", "")
+
+QR_HISTOGRAM(query_seconds, "quadraft_query_duration_seconds",
+             "From the request to the last byte handed to the connection.")
+QR_HISTOGRAM(query_wait_seconds, "quadraft_query_wait_duration_seconds",
+             "How long queries waited for their turn, of those that had to.")
+QR_HISTOGRAM(update_seconds, "quadraft_update_duration_seconds", "From the request to the answer.")
+QR_HISTOGRAM(commit_seconds, "quadraft_raft_commit_duration_seconds",
+             "From an update's proposal by this leader to its being committed and applied here.")
+QR_HISTOGRAM(sync_seconds, "quadraft_log_sync_duration_seconds", "Of each sync of the log.")
+QR_HISTOGRAM(loop_delay_seconds, "quadraft_loop_delay_seconds",
+             "How late Raft's timers came: so long the node's loop was busy, or the processor "
+             "elsewhere.")

@@ -1,0 +1,67 @@
+// The rules that hold for all paths, and the settings that handlers read by name.
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/build_info.h"
+#include "gtest/gtest.h"
+#include "node/testing/sim_cluster.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr NodeId kNode{1};
+
+TEST(RoutesTest, PathWithoutDryRunRefusesItAndChangesNothing) {
+  SimCluster cluster(/*seed=*/1, /*nodes=*/1);
+  ASSERT_TRUE(cluster.WaitForLeader());
+  const auto drain = [&](std::string method, std::string query) {
+    return *cluster.Call(
+        kNode, {.method = std::move(method), .path = "/drain", .query = std::move(query)});
+  };
+  for (const char* query : {"dry-run", "dry-run=true", "x=1&dry%2Drun=yes"}) {
+    const http::Response refused = drain("POST", query);
+    EXPECT_EQ(refused.status, 400) << query;
+    EXPECT_NE(refused.body.find("/drain has no dry run"), std::string::npos) << refused.body;
+  }
+  EXPECT_NE(drain("GET", "dry-run").body.find("\"draining\": false"), std::string::npos);
+  EXPECT_NE(drain("POST", "dry-run=false").body.find("\"draining\": true"), std::string::npos);
+}
+
+TEST(RoutesTest, VersionNamesTheRelease) {
+  SimCluster cluster(/*seed=*/1, /*nodes=*/1);
+  ASSERT_TRUE(cluster.WaitForLeader());
+  EXPECT_EQ(cluster.Call(kNode, {.method = "GET", .path = "/version"})->body,
+            StrCat(ThisBuild().version, "\n"));
+}
+
+// Sends three queries to a node that has lost its quorum, and returns those that it refuses at once.
+std::vector<http::Response> RefusalsOfThreeQueries(const SettingsInForce& settings) {
+  std::vector<http::Response> refusals;
+  SimCluster cluster(/*seed=*/1, /*nodes=*/3, {}, 0,
+                     [&](NodeId, NodeOptions* options) { options->settings = settings; });
+  EXPECT_TRUE(cluster.WaitForLeader());
+  cluster.world().RunFor(seconds(1));
+  cluster.process(NodeId{2}).Pause();
+  cluster.process(NodeId{3}).Pause();
+  for (int i = 0; i < 3; ++i) {
+    cluster.Send(kNode, SimCluster::QueryRequest("SELECT * { ?s ?p ?o }", "", "text/csv"),
+                 [&](StatusOr<http::Response> answer) {
+                   if (answer.ok()) refusals.push_back(*std::move(answer));
+                 });
+  }
+  cluster.world().RunFor(milliseconds(20));
+  return refusals;
+}
+
+TEST(RoutesTest, MaxQueriesLimitsTheQueriesThatWait) {
+  EXPECT_TRUE(RefusalsOfThreeQueries({}).empty());
+  const auto refusals = RefusalsOfThreeQueries({{"max-queries", {{"2"}, "--max-queries"}}});
+  ASSERT_EQ(refusals.size(), size_t{1});
+  EXPECT_EQ(refusals[0].status, 429);
+  EXPECT_NE(refusals[0].body.find("more than 2 queries"), std::string::npos) << refusals[0].body;
+}
+
+}  // namespace
+}  // namespace quadraft::node
