@@ -1,0 +1,94 @@
+#!/usr/bin/python3
+"""Counts the instructions of one write, one point read and ten queries with Callgrind.
+
+    bazel test //tools/bench:instructions_test                 compares with instructions.txt
+    bazel run //tools/bench:instructions_test -- --rewrite     records the present figures
+    bazel run //tools/bench:instructions_test -- --keep DIR    keeps the profiles
+
+The exit code is 1 if a count is more than 5 % above its recorded figure. Read a kept profile with
+`callgrind_annotate --inclusive=yes DIR/write`.
+"""
+
+import argparse
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+PROGRAM = "tools/bench/measured-operations"
+QUERIES = "tools/bench/peers/sp2bench.txt"
+RECORDED = "tools/bench/instructions.txt"
+RISE_MAX = 0.05
+HEADING = """\
+# Instructions for each operation, as tools/bench/instructions.py counts them (docs/bench.md).
+# bazel run //tools/bench:instructions_test -- --rewrite
+"""
+
+
+def count(keep: pathlib.Path | None) -> dict[str, int]:
+    """Returns the instructions for one operation of each kind, in the order in which they ran."""
+    counts: dict[str, int] = {}
+    with tempfile.TemporaryDirectory() as folder:
+        command = ["valgrind", "--quiet", "--tool=callgrind", "--instr-atstart=no"]
+        command += [f"--callgrind-out-file={folder}/dump", PROGRAM, QUERIES]
+        subprocess.run(command, check=True)
+        dumps = sorted(pathlib.Path(folder).glob("dump.*"), key=lambda path: int(path.suffix[1:]))
+        for dump in dumps:
+            text = dump.read_text(errors="replace")
+            title = re.search(r"^desc: Trigger: Client Request: (\S+) (\d+)$", text, re.MULTILINE)
+            total = re.search(r"^totals: (\d+)$", text, re.MULTILINE)
+            if title is None or total is None:
+                sys.exit(f"Callgrind's dump {dump.name} has no title or no total.")
+            counts[title[1]] = int(total[1]) // int(title[2])
+            if keep is not None:
+                keep.mkdir(parents=True, exist_ok=True)
+                shutil.copy(dump, keep / title[1])
+    return counts
+
+
+def read_recorded() -> dict[str, int]:
+    lines = pathlib.Path(RECORDED).read_text().splitlines()
+    rows = (line.split() for line in lines if not line.startswith("#"))
+    return {name: int(figure) for name, figure in rows}
+
+
+def compare(counts: dict[str, int], recorded: dict[str, int]) -> list[str]:
+    """Prints both figures of each operation, and returns what is wrong."""
+    problems = [f"{name} was not measured" for name in recorded if name not in counts]
+    print(f"{'operation':10}{'recorded':>14}{'now':>14}{'change':>9}")
+    for name, now in counts.items():
+        if name not in recorded:
+            problems.append(f"{name} has no recorded figure")
+            continue
+        rise = now / recorded[name] - 1
+        print(f"{name:10}{recorded[name]:14,}{now:14,}{rise:+9.1%}")
+        if rise > RISE_MAX:
+            problems.append(f"{name} takes {rise:.1%} more instructions than are recorded")
+    return problems
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("--rewrite", action="store_true", help="record the present figures")
+    parser.add_argument("--keep", type=pathlib.Path, help="an absolute path for the profiles")
+    options = parser.parse_args()
+    counts = count(options.keep)
+    if options.rewrite:
+        root = pathlib.Path(os.environ.get("BUILD_WORKSPACE_DIRECTORY", "."))
+        rows = "".join(f"{name} {figure}\n" for name, figure in counts.items())
+        (root / RECORDED).write_text(HEADING + rows)
+    problems = compare(counts, counts if options.rewrite else read_recorded())
+    for problem in problems:
+        print(f"FAILED: {problem}.")
+    if problems:
+        print("Find the cause with --keep. If the cost is intended, record it with --rewrite.")
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,124 @@
+// Runs fixed operations on three simulated nodes, and has Callgrind dump its counts after each kind.
+// instructions.py starts this program and reads the dumps. The simulator makes the counts repeatable,
+// because timers and batches then do not depend on the machine's speed.
+//
+//   valgrind --tool=callgrind --instr-atstart=no measured-operations tools/bench/peers/sp2bench.txt
+#include <valgrind/callgrind.h>
+
+#include <algorithm>
+#include <fstream>
+#include <memory>
+#include <sstream>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/base/check.h"
+#include "node/testing/sim_cluster.h"
+#include "tools/bench/data/benchmarks.h"
+#include "tools/bench/load.h"
+
+namespace quadraft::bench {
+namespace {
+
+constexpr uint64_t kSeed = 1;
+constexpr int kClients = 24;
+constexpr Duration kWriteTime = milliseconds(300);
+constexpr Duration kReadTime = milliseconds(60);
+constexpr uint64_t kTriples = 20'000;
+// These queries of SP2Bench cover look-ups, stars, OPTIONAL, FILTER, UNION, negation and sorting.
+constexpr std::string_view kQueries[] = {"Q1", "Q2", "Q3a", "Q4", "Q5a",
+                                         "Q6", "Q7", "Q8",  "Q9", "Q11"};
+
+void BeginCounting() {
+  CALLGRIND_START_INSTRUMENTATION;
+  CALLGRIND_ZERO_STATS;
+}
+
+// The dump's title has the name and the number of operations that were counted.
+void EndCounting(std::string_view name, uint64_t operations) {
+  const std::string title = StrCat(name, " ", operations);
+  CALLGRIND_DUMP_STATS_AT(title.c_str());
+}
+
+// Sends the requests of `tools/bench/run` to all nodes, and returns how many were answered.
+uint64_t RunLoad(node::SimCluster& cluster, Env& client, Operation operation, Written* written) {
+  Load load(client,
+            {.endpoints = {"node1:8000", "node2:8000", "node3:8000"},
+             .operation = operation,
+             .clients = kClients,
+             .warm_up = Duration(0),
+             .duration = operation == Operation::kWrite ? kWriteTime : kReadTime},
+            written);
+  bool done = false;
+  client.executor().Post([&] { load.Start([&done] { done = true; }); });
+  QR_CHECK(cluster.world().RunUntilTrue([&done] { return done; }, seconds(10)));
+  QR_CHECK(load.report().errors == 0) << load.report().error_examples.begin()->second;
+  return load.report().latency.count();
+}
+
+void UseProductionStore(NodeId, node::NodeOptions* options) { options->kv = store::KvOptions(); }
+
+void CountWritesAndReads() {
+  node::SimCluster cluster(kSeed, 3, {}, 0, UseProductionStore);
+  Env* client = nullptr;
+  const auto keep_env = [&client](Env& env) {
+    client = &env;
+    return std::make_unique<sim::Program>();
+  };
+  cluster.world().AddProcess(NodeId{2000}, "load", keep_env).Start();
+  QR_CHECK(cluster.WaitForLeader());
+  cluster.world().RunFor(seconds(1));
+  Written written{.run = "1"};
+  for (const Operation operation : {Operation::kWrite, Operation::kRead}) {
+    BeginCounting();
+    const uint64_t answered = RunLoad(cluster, *client, operation, &written);
+    EndCounting(operation == Operation::kWrite ? "write" : "read", answered);
+  }
+  CALLGRIND_STOP_INSTRUMENTATION;
+}
+
+void CountQueries(const QueryFile& file) {
+  node::SimCluster cluster(kSeed, 1, {}, 0, UseProductionStore);
+  QR_CHECK(cluster.WaitForLeader());
+  http::Request load{.method = "POST",
+                     .path = "/store",
+                     .query = "default",
+                     .headers = {{"content-type", "application/n-triples"}}};
+  TripleWriter triples([&load](std::string_view text) { load.body += text; });
+  FindBenchmark("sp2bench")->generate(kTriples, kSeed, &triples);
+  triples.Flush();
+  const auto loaded = cluster.Call(NodeId{1}, std::move(load));
+  QR_CHECK(loaded.ok() && loaded->status == 204) << "the data was not loaded";
+  cluster.world().RunFor(seconds(5));
+
+  const auto ask = [&](const NamedQuery& query) {
+    const auto answer = cluster.Call(
+        NodeId{1}, node::SimCluster::QueryRequest(file.prefixes + query.text, "", "text/csv"));
+    QR_CHECK(answer.ok() && answer->status == 200) << query.name << " failed";
+  };
+  // The first pass fills the caches.
+  for (const bool counted : {false, true}) {
+    for (const NamedQuery& query : file.queries) {
+      if (std::ranges::find(kQueries, query.name) == std::end(kQueries)) continue;
+      if (counted) BeginCounting();
+      ask(query);
+      if (counted) EndCounting(query.name, 1);
+    }
+  }
+  CALLGRIND_STOP_INSTRUMENTATION;
+}
+
+}  // namespace
+}  // namespace quadraft::bench
+
+int main(int argc, char** argv) {
+  QR_CHECK(argc == 2) << "usage: measured-operations QUERY_FILE";
+  const std::ifstream file(argv[1]);
+  QR_CHECK(file.good()) << "cannot read " << argv[1];
+  std::stringstream text;
+  text << file.rdbuf();
+  quadraft::bench::CountWritesAndReads();
+  quadraft::bench::CountQueries(quadraft::bench::ReadQueryFile(text.str()));
+  return 0;
+}
