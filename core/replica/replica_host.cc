@@ -85,6 +85,7 @@ void ReplicaHost::Start() {
   TouchSpaced();
   AskAdmission();
   ArmPlacement();
+  WatchLog();  // The log may be too long already, and a quiet node syncs nothing.
 }
 
 // One after the other, so that a node with many groups does not drown in its elections.

@@ -36,7 +36,7 @@ TEST(RoutesTest, VersionNamesTheRelease) {
             StrCat(ThisBuild().version, "\n"));
 }
 
-// Sends three queries to a node that has lost its quorum, and returns those that it refuses at once.
+// Sends three queries to a node without a quorum, and returns the answers that come at once.
 std::vector<http::Response> RefusalsOfThreeQueries(const SettingsInForce& settings) {
   std::vector<http::Response> refusals;
   SimCluster cluster(/*seed=*/1, /*nodes=*/3, {}, 0,

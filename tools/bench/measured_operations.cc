@@ -1,6 +1,6 @@
-// Runs fixed operations on three simulated nodes, and has Callgrind dump its counts after each kind.
-// instructions.py starts this program and reads the dumps. The simulator makes the counts repeatable,
-// because timers and batches then do not depend on the machine's speed.
+// Runs fixed operations on simulated nodes, and has Callgrind dump its counts after each kind.
+// instructions.py starts this program and reads the dumps. The simulator makes the counts
+// repeatable, because timers and batches then do not depend on the machine's speed.
 //
 //   valgrind --tool=callgrind --instr-atstart=no measured-operations tools/bench/peers/sp2bench.txt
 #include <valgrind/callgrind.h>
