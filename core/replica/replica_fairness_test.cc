@@ -43,6 +43,23 @@ struct Fairness : testing::Test {
   int count = 0;
 };
 
+TEST_F(Fairness, ARestartedNodeShortensALongLogWithoutFurtherWrites) {
+  Make(2, 1, Options());
+  uint64_t written = 0;
+  Propose(1, "a line", &written);
+  cluster->world.RunFor(seconds(3));
+  ASSERT_EQ(written, 1u);
+  int idle = 1;
+  while (idle == LeaderOf(1) || idle == LeaderOf(2)) ++idle;
+  cluster->process(idle).Crash(sim::CrashKind::kKill);
+  cluster->images[idle - 1].pins = {.bytes = 3 * Options().log_bytes_max,
+                                    .groups = {{GroupId(1), LogIndex(1)}}};
+  cluster->Restart(idle);
+  cluster->world.RunFor(seconds(3));
+  const raft::Log& log = cluster->host(idle).raft(GroupId(1)).log();
+  EXPECT_EQ(log.snapshot_index(), log.last_index());
+}
+
 TEST_F(Fairness, AHugeBacklogOfOneGroupLeavesAThousandOthersQuick) {
   Options options;
   options.placement_interval = Duration(0);

@@ -35,6 +35,7 @@ struct MemoryImage {
   std::map<GroupId, MemoryState> states;
   std::map<GroupId, std::vector<std::string>> staged;  // Of a snapshot that is being received.
   uint64_t staged_bytes = 0;                           // Of all snapshots ever.
+  LogPins pins;                                        // What the log reports, as the test sets it.
 };
 
 class MemoryLog : public LogStore {
@@ -47,6 +48,7 @@ class MemoryLog : public LogStore {
   Status SaveHardState(GroupId group, const raft::HardState& state) override;
   Status SaveSnapshotMark(GroupId group, LogIndex index, RaftTerm term) override;
   void Sync(absl::AnyInvocable<void(Status)> done) override;
+  LogPins Pins() const override { return image_->pins; }
 
   void FailFromNowOn(Status status) { failure_ = std::move(status); }
   uint64_t appends() const { return appends_; }
