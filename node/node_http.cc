@@ -101,6 +101,8 @@ void Node::AddDataHandlers() {
   auto& store = handlers_->Add<GraphStoreHandler>({.env = env_,
                                                    .tasks = tasks_,
                                                    .settings = *live_settings_,
+                                                   .system = shards_->system(),
+                                                   .access = *access_,
                                                    .queries = *queries_,
                                                    .mutations = *mutations_,
                                                    .query_handler = queries,

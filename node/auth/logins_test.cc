@@ -448,7 +448,7 @@ TEST_F(HiddenCountsTest, AnswersAreEqualWhetherOrNotTheHiddenQuadExists) {
       {update("CLEAR SILENT GRAPH <urn:pay>"), "200 {}"},
       {dry_run, "200 {}"},
       {Store("POST", "", triple + " <urn:pay> ."), "204 "},
-      {Store("PUT", "graph=urn:pay", triple + " ."), "204 "},
+      {Store("PUT", "graph=urn:pay", triple + " ."), "403 "},
       {Store("DELETE", "graph=urn:pay", ""), "404 "}};
   for (const auto& [request, expected] : cases) {
     for (const std::string before : {"INSERT", "DELETE"}) {

@@ -175,6 +175,23 @@ Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http:
   co_await parts_.queries.Serve(*std::move(query), std::move(run), std::move(writer));
 }
 
+// An update deletes only what its user may read, so a PUT to a hidden graph would add to it.
+Task<Status> GraphStoreHandler::CheckMayReplace(rdf::Term graph, PrincipalPtr by,
+                                                MonotonicTime deadline) {
+  const auto check = [&] {
+    const Access::RightsPtr rights = parts_.access.RightsOf(*by);
+    return rights->graphs.Judge(auth::kRead, graph.value).allowed
+               ? OkStatus()
+               : GraphRefusal(rights->graphs, auth::kRead, graph.value);
+  };
+  if (check().ok()) co_return OkStatus();
+  // This node may not have applied the latest grants. A witness has none, and cannot judge.
+  const Status fresh = co_await parts_.system.Freshen(deadline);
+  if (!fresh.ok())
+    co_return parts_.system.is_witness() ? OkStatus() : Annotate(fresh, "nothing was done");
+  co_return check();
+}
+
 // PUT replaces, POST adds, DELETE empties; each is one transaction.
 Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std::string blank_scope,
                                          std::string body,
@@ -224,6 +241,14 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
     const MonotonicTime until = std::min(time.deadline, parts_.env.clock().Now() + kGraphLookMax);
     const auto before = co_await parts_.queries.Read(Freshness(), until, request.by);
     success.graph_was_missing = before.ok() && IsMissingGraph(*before, request.graph);
+  }
+  if (request.method == Method::kPut && !request.whole_dataset && request.by != nullptr) {
+    const Status replaces = co_await CheckMayReplace(request.graph, request.by, time.deadline);
+    if (!replaces.ok()) {
+      writer.notes().reason = Message(replaces);
+      RespondError(writer, replaces, request.accept);
+      co_return;
+    }
   }
   co_await parts_.update_handler.Mutate(std::move(mutation), time, request.accept,
                                         std::move(success), std::move(writer));

@@ -19,6 +19,8 @@ class GraphStoreHandler {
     Env& env;
     TaskScope& tasks;
     LiveSettings& settings;
+    Shard& system;
+    Access& access;
     Queries& queries;
     Mutations& mutations;
     QueryHandler& query_handler;
@@ -35,6 +37,7 @@ class GraphStoreHandler {
   // `common` has the headers of every response, to which this adds the ETag.
   Task<void> StoreRead(sparql::GraphStoreRequest request, http::Headers common,
                        http::ResponseWriter writer);
+  Task<Status> CheckMayReplace(rdf::Term graph, PrincipalPtr by, MonotonicTime deadline);
   Task<void> StoreWrite(sparql::GraphStoreRequest request, std::string blank_scope,
                         std::string body, std::optional<proto::SessionRequest> session,
                         http::ResponseWriter writer);

@@ -14,7 +14,7 @@ constexpr Group kGroups[] = {
     {"@session", "Quadraft-Session Quadraft-Sequence Quadraft-Acknowledged"},
     {"@write", "@conditions @session Content-Encoding"},
     {"@rdf4j", "timeout.rdf4j baseURI"},
-    {"@pattern", "subj pred obj context"},
+    {"@pattern", "subj pred obj context timeout.rdf4j"},
     {"@membership", "add witness promote demote remove update.member transfer"},
     {"@callback", "code.provider state iss error"},
     // Responses.

@@ -186,7 +186,7 @@ void OtherStoresHandler::Rdf4jStatements(http::Request request, http::ResponseWr
   if (request.method == "DELETE") {
     request.method = "POST";
     request.path = "/sparql";
-    request.query.clear();
+    request.query = StrCat("timeout=", pattern->timeout_ms.value_or(0));
     std::erase_if(request.headers,
                   [](const auto& header) { return header.first == "content-type"; });
     request.headers.emplace_back("content-type", "application/sparql-update");
@@ -202,6 +202,7 @@ void OtherStoresHandler::Rdf4jStatements(http::Request request, http::ResponseWr
   sparql::ProtocolRequest read;
   read.accept = accept;
   read.by = request.by;
+  read.options.timeout_ms = pattern->timeout_ms;
   read.text = StrCat("GET ", request.path, "?", request.query);
   parts_.query_handler.Answer(*std::move(query), std::move(read), request.method == "HEAD",
                               std::move(writer));
@@ -221,13 +222,14 @@ void OtherStoresHandler::Rdf4jSize(http::Request request, http::ResponseWriter w
   auto pattern = DecodeStatementPattern(request.query);
   if (!known.ok() || !pattern.ok())
     return RespondError(writer, known.ok() ? pattern.status() : known, AcceptOf(request));
+  const MonotonicTime deadline = DeadlineOf(parts_.env.clock(), {.timeout_ms = pattern->timeout_ms},
+                                            parts_.settings.Now().query_timeout);
   parts_.tasks.Spawn(
-      CountQuads(std::move(pattern->contexts), std::move(request), std::move(writer)));
+      CountQuads(std::move(pattern->contexts), deadline, std::move(request), std::move(writer)));
 }
 
-Task<void> OtherStoresHandler::CountQuads(std::vector<rdf::Term> graphs, http::Request request,
-                                          http::ResponseWriter writer) {
-  const MonotonicTime deadline = parts_.env.clock().Now() + parts_.settings.Now().query_timeout;
+Task<void> OtherStoresHandler::CountQuads(std::vector<rdf::Term> graphs, MonotonicTime deadline,
+                                          http::Request request, http::ResponseWriter writer) {
   const Freshness freshness;
   const auto content = co_await parts_.queries.Read(freshness, deadline, request.by);
   if (!content.ok()) {

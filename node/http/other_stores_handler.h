@@ -46,8 +46,8 @@ class OtherStoresHandler {
  private:
   Task<void> ServeNamespaces(std::optional<std::string> prefix, http::Request request,
                              http::ResponseWriter writer);
-  Task<void> CountQuads(std::vector<rdf::Term> graphs, http::Request request,
-                        http::ResponseWriter writer);
+  Task<void> CountQuads(std::vector<rdf::Term> graphs, MonotonicTime deadline,
+                        http::Request request, http::ResponseWriter writer);
 
   const Parts parts_;
 };

@@ -72,12 +72,17 @@ std::string Unbracketed(std::string_view iri) {
   return std::string(bracketed ? iri.substr(1, iri.size() - 2) : iri);
 }
 
-// Whole seconds there, milliseconds here; none or nothing positive: no limit of the client's.
-std::string Milliseconds(std::string_view seconds) {
+// RDF4J's timeout is in whole seconds. Anything but a positive number sets no limit.
+std::optional<int64_t> TimeoutMsOf(std::string_view seconds) {
   int64_t value = 0;
   std::from_chars(seconds.data(), seconds.data() + seconds.size(), value);
   constexpr int64_t kSecondsMax = sparql::kTimeoutMsMax / 1000;
-  return value > 0 ? StrCat(std::min(value, kSecondsMax) * 1000) : std::string("0");
+  if (value <= 0) return std::nullopt;
+  return std::min(value, kSecondsMax) * 1000;
+}
+
+std::string Milliseconds(std::string_view seconds) {
+  return StrCat(TimeoutMsOf(seconds).value_or(0));
 }
 
 bool IsSaid(std::string_view value) { return !value.empty() && value != "0" && value != "false"; }
@@ -259,7 +264,9 @@ StatusOr<StatementPattern> DecodeStatementPattern(std::string_view query) {
       QR_ASSIGN_OR_RETURN(*part, ParseTerm(name, value));
     } else if (name == "context") {
       QR_ASSIGN_OR_RETURN(pattern.contexts.emplace_back(), ParseContext(value));
-    } else if (name != "infer" && name != "timeout") {
+    } else if (name == "timeout") {
+      pattern.timeout_ms = TimeoutMsOf(value);
+    } else if (name != "infer") {
       return InvalidArgument(
           "nothing was done: statements are named by subj, pred, obj and context, not by '", name,
           "'");

@@ -50,6 +50,8 @@ struct StatementPattern {
   std::optional<rdf::Term> subject, predicate, object;
   // A statement may be in any of these graphs, or in any graph at all if the list is empty.
   std::vector<rdf::Term> contexts;
+  // The request's `timeout`, which RDF4J gives in seconds.
+  std::optional<int64_t> timeout_ms;
 };
 // Decodes a URL's query string. Returns InvalidArgument for a parameter that /statements does not
 // have, or for a malformed term.

@@ -24,9 +24,13 @@ bool MayChangeCluster(const Path& path, std::string_view method) {
 // Only the paths of updates and graphs know `dry-run`. Any other would make the change for real.
 bool AsksForDryRun(const http::Request& request) {
   if (request.method == "GET" || request.method == "HEAD") return false;
-  const auto fields = http::ParseForm(request.query);
-  const auto asks = [](const auto& field) { return field.first == "dry-run" && field.second != "false"; };
-  return fields.ok() && std::any_of(fields->begin(), fields->end(), asks);
+  const auto asks = [](std::string_view form) {
+    const http::FormFields fields = http::ParseForm(form).value_or(http::FormFields());
+    return std::any_of(fields.begin(), fields.end(), [](const auto& field) { return field.first == "dry-run" && field.second != "false"; });
+  };
+  // curl gives this type to any body, also to JSON, which may hold any text.
+  const bool has_form = http::Find(request.headers, "content-type").starts_with("application/x-www-form-urlencoded") && !request.body.starts_with('{');
+  return asks(request.query) || (has_form && asks(request.body));
 }
 
 }  // namespace

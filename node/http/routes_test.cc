@@ -1,5 +1,6 @@
 // The rules that hold for all paths, and the settings that handlers read by name.
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,8 +26,41 @@ TEST(RoutesTest, PathWithoutDryRunRefusesItAndChangesNothing) {
     EXPECT_EQ(refused.status, 400) << query;
     EXPECT_NE(refused.body.find("/drain has no dry run"), std::string::npos) << refused.body;
   }
+  const http::Request form{.method = "POST",
+                           .path = "/drain",
+                           .headers = {{"content-type", "application/x-www-form-urlencoded"}},
+                           .body = "dry-run=true"};
+  EXPECT_EQ(cluster.Call(kNode, form)->status, 400);
   EXPECT_NE(drain("GET", "dry-run").body.find("\"draining\": false"), std::string::npos);
   EXPECT_NE(drain("POST", "dry-run=false").body.find("\"draining\": true"), std::string::npos);
+}
+
+TEST(RoutesTest, RequestsEndAtTheirTimeoutWithoutAQuorum) {
+  http::Request insert = SimCluster::UpdateRequest("INSERT DATA { <urn:s> <urn:p> 1 }");
+  insert.query = "timeout=1000";
+  const std::vector<http::Request> requests = {
+      insert,
+      {.method = "DELETE",
+       .path = "/store",
+       .query = "graph=urn:g&timeout=1000",
+       .headers = {{"if-match", "*"}}},
+      {.method = "DELETE", .path = "/repositories/ds/statements", .query = "timeout=1"},
+      {.method = "GET", .path = "/repositories/ds/statements", .query = "timeout=1"},
+      {.method = "GET", .path = "/repositories/ds/size", .query = "timeout=1"}};
+  for (const http::Request& request : requests) {
+    SCOPED_TRACE(StrCat(request.method, " ", request.path));
+    SimCluster cluster(/*seed=*/1);
+    ASSERT_TRUE(cluster.WaitForLeader());
+    cluster.world().RunFor(seconds(2));
+    const NodeId leader = cluster.leader().value_or(kNode);
+    for (const uint64_t id : {1, 2, 3}) {
+      if (NodeId(id) != leader) cluster.process(NodeId(id)).Crash();
+    }
+    const auto answer = cluster.Call(leader, request, milliseconds(1200));
+    ASSERT_TRUE(answer.ok()) << ToString(answer.status());
+    EXPECT_TRUE(answer->status == 503 || answer->status == 504) << answer->body;
+    EXPECT_EQ(answer->body.find("nothing was done: nothing"), std::string::npos) << answer->body;
+  }
 }
 
 TEST(RoutesTest, VersionNamesTheRelease) {
@@ -60,7 +94,7 @@ TEST(RoutesTest, MaxQueriesLimitsTheQueriesThatWait) {
   const auto refusals = RefusalsOfThreeQueries({{"max-queries", {{"2"}, "--max-queries"}}});
   ASSERT_EQ(refusals.size(), size_t{1});
   EXPECT_EQ(refusals[0].status, 429);
-  EXPECT_NE(refusals[0].body.find("more than 2 queries"), std::string::npos) << refusals[0].body;
+  EXPECT_NE(refusals[0].body.find("max-queries allows (2)"), std::string::npos) << refusals[0].body;
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
 #include "node/base/traces.h"
@@ -23,6 +24,8 @@ constexpr std::string_view kUnionWarning =
     "matches all graphs "
     "(union-default-graph). Name the graphs with GRAPH or USING, or turn on the setting "
     "union-in-updates.";
+// An update that knows at its deadline that it did nothing gets this long to say so.
+constexpr Duration kOpenCommitGrace = milliseconds(100);
 constexpr std::string_view kSessionPrefix = "/sessions/";
 
 // A session refuses a sequence number that comes again with another fingerprint.
@@ -85,7 +88,8 @@ UpdateTime UpdateHandler::TimeOf(const sparql::RequestOptions& options, size_t b
   const Duration work =
       evaluated ? std::max(parts_.settings.Now().update_timeout, timeout) : timeout;
   return {DeadlineOf(parts_.env.clock(), options, work + microseconds(bytes)),
-          options.timeout_ms ? Duration(milliseconds(*options.timeout_ms)) : timeout};
+          options.timeout_ms ? Duration(milliseconds(*options.timeout_ms)) : timeout,
+          options.timeout_ms.has_value()};
 }
 
 Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request request,
@@ -174,10 +178,24 @@ Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time
   // The text is empty for plain data, which is not listed among the slow queries.
   std::string text = request.update().substr(0, SlowQueries::kTextReadMax);
   const std::function<bool()> gone = [&writer] { return writer.client_gone(); };
+  bool answered = false;
+  TimerId timer;
+  const absl::Cleanup cancel = [this, &timer] {
+    if (timer != TimerId()) parts_.env.executor().Cancel(timer);
+  };
+  if (time.set_by_client) {
+    timer = parts_.env.executor().RunAfter(time.deadline + kOpenCommitGrace - start, [&] {
+      answered = true;
+      const Status open = DeadlineExceeded(
+          "the outcome is unknown: the update was not committed within `timeout`, and may still "
+          "be; check that a majority of the nodes runs");
+      Respond(open, success, counted, accept, writer);
+    });
+  }
   const auto response =
       co_await parts_.mutations.Run(std::move(request), time.deadline, time.leader_timeout, gone);
   NoteDuration(parts_.env.clock().Now() - start, response, text);
-  Respond(response, success, counted, accept, writer);
+  if (!answered) Respond(response, success, counted, accept, writer);
 }
 
 void UpdateHandler::NoteDuration(Duration took, const StatusOr<proto::MutationResponse>& response,

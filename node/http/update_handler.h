@@ -23,6 +23,8 @@ struct UpdateTime {
   MonotonicTime deadline;
   // How long to look for a leader, not counting time spent executing.
   Duration leader_timeout;
+  // If the client has set the deadline, it gets an answer then even while a commit is open.
+  bool set_by_client = false;
 };
 
 class UpdateHandler {

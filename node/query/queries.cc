@@ -125,7 +125,7 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
   bool begun = false;
   const bool lookup = !request.explain && sparql::IsLookup(query);
   if (const uint64_t limit = resources_.rules->Number("max-queries"); running_.size() >= limit + (lookup ? kLookupsMax : 0)) {
-    status = ResourceExhausted("more than ", limit, " queries are running on this node (max-queries); retry later or elsewhere");
+    status = ResourceExhausted("this node runs as many queries as max-queries allows (", limit, "); retry later or elsewhere");
   } else if (const uint64_t most = resources_.access->LimitsOf(request.by).queries; most != 0 && RunningOf(request.by->name) >= most) {
     status = sparql::WithAdvice(ResourceExhausted("the roles of ", request.by->name, " allow ", most, " queries at once on a node"),
                                 "Nothing was changed. Send it again when one of them has ended.");

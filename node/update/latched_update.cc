@@ -130,7 +130,9 @@ Task<StatusOr<UpdateAttempt::Verdict>> LatchedUpdate::ValidateReads(
   // Such a refusal is not logged, so nothing else would show that this node has not applied all
   // that is committed, or that another node leads by now.
   if (SpeaksOfData(result.status()) && (!fresh_from_ || snapshot < *fresh_from_)) {
-    QR_CO_ASSIGN_OR_RETURN(fresh_from_, co_await shard_.FreshIndex());
+    const Status fresh = co_await shard_.Freshen(update_.deadline);
+    if (!fresh.ok()) co_return Unavailable(fresh.message());
+    fresh_from_ = shard_.state().applied_index();
     co_return Verdict::kAgain;
   }
   evaluation_.Free(latches.TakeDropped());

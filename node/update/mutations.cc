@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/strip.h"
 #include "core/base/mutant.h"
 #include "node/auth/write_rights.h"
 #include "node/base/traces.h"
@@ -31,6 +32,16 @@ StatusOr<proto::MutationResponse> Answer(StatusOr<proto::MutationResponse> respo
 }
 
 Task<StatusOr<proto::MutationResponse>> Refuse(Status status) { co_return status; }
+
+// Returns the message of a failed attempt without its own verdict and advice, because the error of
+// the whole update has those.
+std::string CauseOf(const Status& attempt) {
+  absl::string_view cause = attempt.message();
+  absl::ConsumePrefix(&cause, "nothing was done: ");
+  absl::ConsumeSuffix(&cause, "; retry");
+  absl::ConsumeSuffix(&cause, "; the outcome is unknown");
+  return std::string(cause);
+}
 
 // Counts one update for as long as it is set.
 class Counted {
@@ -76,7 +87,7 @@ Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, Monoton
     leader_deadline += Now() - start;
     co_await Sleep(parts_.env.executor(), Shard::kLeaderPollInterval);
   }
-  const std::string why = last.ok() ? "no leader is known" : Message(last);
+  const std::string why = last.ok() ? "no leader is known" : CauseOf(last);
   if (unknown) co_return DeadlineExceeded("the outcome is unknown: ", why, "; send it again with the same sequence");
   co_return Unavailable("nothing was done: ", why, "; retry, and check that a majority of the nodes runs");
 }

@@ -104,7 +104,9 @@ inline proto::MutationResponse CountsResponse(uint64_t log_index, uint64_t inser
 }
 
 inline Status TooManyConflicts() {
-  return Aborted("nothing was done: other updates kept changing what this one reads; retry");
+  return Aborted(
+      "nothing was done: other updates kept changing what this one reads, or could not commit; "
+      "retry");
 }
 
 }  // namespace quadraft::node
