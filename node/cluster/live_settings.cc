@@ -1,6 +1,5 @@
 #include "node/cluster/live_settings.h"
 
-#include <charconv>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -66,12 +65,7 @@ const SettingValue& LiveSettings::Value(std::string_view name) {
   return found->second;
 }
 
-uint64_t LiveSettings::Number(std::string_view name) {
-  const std::string& text = Value(name).front();
-  uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
+uint64_t LiveSettings::Number(std::string_view name) { return NumberOf(Value(name)); }
 
 void LiveSettings::Refresh() {
   seen_ = state_.records().summary();

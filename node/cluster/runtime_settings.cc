@@ -3,15 +3,12 @@
 #include <charconv>
 
 namespace quadraft::node {
-namespace {
 
 uint64_t NumberOf(const SettingValue& value) {
   uint64_t number = 0;
   std::from_chars(value.front().data(), value.front().data() + value.front().size(), number);
   return number;
 }
-
-}  // namespace
 
 bool SetRule(std::string_view name, const SettingValue& value, RuntimeSettings* rules) {
   if (name == "query-timeout") {

@@ -45,6 +45,9 @@ struct RuntimeSettings {
   Duration stop_delay{0};
 };
 
+// Returns the value of a setting of type kNumber. `value` must have passed CheckSetting.
+uint64_t NumberOf(const SettingValue& value);
+
 // Sets the field of `*rules` for the setting `name`. Returns false if that is not a runtime
 // setting. `value` must have passed CheckSetting.
 bool SetRule(std::string_view name, const SettingValue& value, RuntimeSettings* rules);
