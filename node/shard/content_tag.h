@@ -20,6 +20,7 @@
 #include "core/proto/rpc.pb.h"
 #include "core/rdf/term.h"
 #include "core/txn/write_set.h"
+#include "sparql/gather/shard_source.h"
 #include "sparql/protocol/preconditions.h"
 #include "store/read/read_view.h"
 #include "store/state/graph_state.h"
@@ -42,6 +43,9 @@ struct DatasetView {
   // The rights of the user for whom the view was taken, or null if everything is allowed
   // (node/auth/access.h).
   std::shared_ptr<const auth::Rights> rights = nullptr;
+  // This is set in place of `view` if the reader may need a shard that lies on other nodes. The
+  // reader then gathers (sparql/gather), and applies `rights` to each gathered view.
+  std::shared_ptr<sparql::ShardSource> shards = nullptr;
   static DatasetView Of(const store::GraphState& state) {
     return {state.LatestView(), state.content_digest(), state.quad_count()};
   }

@@ -47,6 +47,10 @@ struct ReadRequest {
   // A reader that can be cancelled sets this flag and then calls Wake. Both may be null.
   const std::atomic<bool>* cancelled = nullptr;
   std::shared_ptr<Wakeup> wakeup;
+  // A remote shard is opened when it is first read, unless this is set. Then Take opens all shards
+  // of the read set, which keep their versions for as long as the snapshot lives. Only then are the
+  // digest and the count of a dataset with remote shards known.
+  bool opens_all = false;
 };
 
 class ReadSnapshots {

@@ -32,13 +32,14 @@ NODE_ROOMS = {
     "audit": ["base"],
     "cluster": ["base", "shard"],
     "txn": ["base", "shard"],
+    "placement": ["base", "shard", "cluster", "txn"],
     "auth": ["base", "shard", "cluster"],
     "alerts": ["base", "shard", "cluster"],
     "backup": ["base", "shard", "cluster", "txn"],
     "query": ["base", "shard", "cluster", "txn", "auth"],
     "update": ["base", "shard", "cluster", "txn", "auth", "query"],
-    "monitor": ["base", "shard", "audit", "cluster", "txn", "auth", "alerts", "backup", "query", "update"],
-    "http": ["base", "shard", "audit", "cluster", "txn", "auth", "alerts", "backup", "query", "update", "monitor"],
+    "monitor": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update"],
+    "http": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update", "monitor"],
 }
 for room, below in NODE_ROOMS.items():
     LAYERS[f"node/{room}"] = ["core", "store", "sparql", "net/http"] + [f"node/{one}" for one in [room, *below]]

@@ -1,0 +1,165 @@
+#include "core/placement/directory.h"
+
+#include "core/base/bytes.h"
+
+namespace quadraft::placement {
+namespace {
+
+constexpr std::string_view kShardRecords = "placement/shard/", kNodeRecords = "placement/node/",
+                           kBalancerRecord = "placement/balancer";
+constexpr uint64_t kFormat = 1;
+constexpr auto kLastReason = static_cast<uint64_t>(Reason::kLoad);
+
+// Reads the fields of one record, and remembers whether any of them was missing or out of range.
+class Fields {
+ public:
+  explicit Fields(std::string_view bytes) : rest_(bytes) { good_ &= Number() == kFormat; }
+
+  uint64_t Number(uint64_t most = UINT64_MAX) {
+    uint64_t number = 0;
+    good_ = good_ && GetVarint(&rest_, &number) && number <= most;
+    return good_ ? number : 0;
+  }
+  std::string Text() {
+    std::string_view text;
+    good_ = good_ && GetLengthPrefixed(&rest_, &text);
+    return good_ ? std::string(text) : std::string();
+  }
+  std::vector<NodeId> Nodes() {
+    std::vector<NodeId> nodes(Number(rest_.size()));
+    for (NodeId& node : nodes) node = NodeId(Number());
+    return nodes;
+  }
+  bool complete() const { return good_ && rest_.empty(); }
+
+ private:
+  std::string_view rest_;
+  bool good_ = true;
+};
+
+void PutNumbers(std::string* out, std::initializer_list<uint64_t> numbers) {
+  for (const uint64_t number : numbers) PutVarint(out, number);
+}
+
+std::string EncodeShard(const ShardRow& row) {
+  std::string out;
+  PutNumbers(&out, {kFormat, row.id.value(), row.group.value(), row.buckets.begin, row.buckets.end,
+                    row.epoch, row.configuration_index.value()});
+  for (const std::vector<NodeId>* nodes : {&row.voters, &row.learners}) {
+    PutVarint(&out, nodes->size());
+    for (const NodeId node : *nodes) PutVarint(&out, node.value());
+  }
+  const Move move = row.move.value_or(Move());
+  PutNumbers(&out, {move.id, move.from.value(), move.to.value(), static_cast<uint64_t>(move.reason),
+                    move.cancelled, static_cast<uint64_t>(move.begun_unix_s)});
+  return out;
+}
+
+ShardRow DecodeShard(Fields& in) {
+  ShardRow row;
+  row.id = ShardId(in.Number());
+  row.group = GroupId(in.Number());
+  row.buckets.begin = static_cast<uint32_t>(in.Number(kShardBucketCount));
+  row.buckets.end = static_cast<uint32_t>(in.Number(kShardBucketCount));
+  row.epoch = in.Number();
+  row.configuration_index = LogIndex(in.Number());
+  row.voters = in.Nodes();
+  row.learners = in.Nodes();
+  const Move move{.id = in.Number(),
+                  .from = NodeId(in.Number()),
+                  .to = NodeId(in.Number()),
+                  .reason = static_cast<Reason>(in.Number(kLastReason)),
+                  .cancelled = in.Number(1) != 0,
+                  .begun_unix_s = static_cast<int64_t>(in.Number())};
+  if (move.id != 0) row.move = move;
+  return row;
+}
+
+std::string EncodeNode(NodeId node, const NodeRow& row) {
+  std::string out;
+  PutNumbers(&out, {kFormat, node.value(), row.locality.weight, row.decommissioning});
+  PutLengthPrefixed(&out, row.locality.zone);
+  PutLengthPrefixed(&out, row.locality.rack);
+  return out;
+}
+
+void DecodeNode(Fields& in, Directory* directory) {
+  NodeRow& row = directory->nodes[NodeId(in.Number())];
+  row.locality.weight = static_cast<uint32_t>(in.Number(UINT32_MAX));
+  row.decommissioning = in.Number(1) != 0;
+  row.locality.zone = in.Text();
+  row.locality.rack = in.Text();
+}
+
+std::string EncodeBalancer(const Directory& directory) {
+  std::string out;
+  PutNumbers(&out, {kFormat, directory.next_move, directory.paused.size()});
+  for (const Reason reason : directory.paused) PutVarint(&out, static_cast<uint64_t>(reason));
+  return out;
+}
+
+void DecodeBalancer(Fields& in, Directory* directory) {
+  directory->next_move = in.Number();
+  for (uint64_t left = in.Number(kLastReason + 1); left > 0; --left)
+    directory->paused.insert(static_cast<Reason>(in.Number(kLastReason)));
+}
+
+Status CheckRanges(const std::vector<ShardRow>& shards) {
+  uint32_t next = 0;
+  for (const ShardRow& row : shards) {
+    if (row.buckets.begin != next || row.buckets.end <= next) break;
+    next = row.buckets.end;
+    if (next == kShardBucketCount && &row == &shards.back()) return OkStatus();
+  }
+  if (shards.empty()) return OkStatus();
+  return DataLoss("the directory has no single shard for bucket ", next);
+}
+
+}  // namespace
+
+StatusOr<Directory> ReadDirectory(const txn::RecordTable& records) {
+  Directory directory;
+  const txn::RecordTable::Records& all = records.records();
+  for (auto it = all.lower_bound(kRecordPrefix);
+       it != all.end() && it->first.starts_with(kRecordPrefix); ++it) {
+    Fields in(it->second);
+    if (it->first.starts_with(kShardRecords)) {
+      directory.shards.push_back(DecodeShard(in));
+    } else if (it->first.starts_with(kNodeRecords)) {
+      DecodeNode(in, &directory);
+    } else if (it->first == kBalancerRecord) {
+      DecodeBalancer(in, &directory);
+    } else {
+      continue;
+    }
+    if (!in.complete()) return DataLoss("the directory's record ", it->first, " is malformed");
+  }
+  std::sort(directory.shards.begin(), directory.shards.end(),
+            [](const ShardRow& a, const ShardRow& b) { return a.buckets < b.buckets; });
+  QR_RETURN_IF_ERROR(CheckRanges(directory.shards));
+  return directory;
+}
+
+std::vector<txn::RecordChange> ChangesTo(const Directory& wanted, const txn::RecordTable& records) {
+  std::map<std::string, std::optional<std::string>> values;
+  const txn::RecordTable::Records& all = records.records();
+  for (const std::string_view prefix : {kShardRecords, kNodeRecords}) {
+    for (auto it = all.lower_bound(prefix); it != all.end() && it->first.starts_with(prefix); ++it)
+      values[it->first] = std::nullopt;
+  }
+  for (const ShardRow& row : wanted.shards)
+    values[StrCat(kShardRecords, row.id)] = EncodeShard(row);
+  for (const auto& [node, row] : wanted.nodes)
+    values[StrCat(kNodeRecords, node)] = EncodeNode(node, row);
+  values[std::string(kBalancerRecord)] = EncodeBalancer(wanted);
+
+  std::vector<txn::RecordChange> changes;
+  for (auto& [name, value] : values) {
+    const std::string* const now = records.Find(name);
+    if (now != nullptr && value == *now) continue;
+    changes.push_back({name, std::move(value), records.FingerprintOf(name)});
+  }
+  return changes;
+}
+
+}  // namespace quadraft::placement

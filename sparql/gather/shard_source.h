@@ -1,0 +1,47 @@
+// The shards of a dataset at one timestamp, for a reader on a node that holds only some of them.
+// The node implements this interface (node/txn/remote_shards.h), and the gatherer consumes it.
+#ifndef QUADRAFT_SPARQL_GATHER_SHARD_SOURCE_H_
+#define QUADRAFT_SPARQL_GATHER_SHARD_SOURCE_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "core/base/ids.h"
+#include "core/base/status.h"
+#include "core/rdf/term.h"
+#include "store/read/read_view.h"
+
+namespace quadraft::sparql {
+
+// Shards are numbered from zero. The const methods may be called from any thread, and their results
+// never change.
+class ShardSource {
+ public:
+  using Done = absl::AnyInvocable<void(StatusOr<std::string>)>;
+
+  virtual ~ShardSource() = default;
+
+  // Returns what ReadView::timestamp reports for the whole dataset.
+  virtual Timestamp timestamp() const = 0;
+  virtual size_t shard_count() const = 0;
+  virtual uint32_t BucketOf(const rdf::Term& subject) const = 0;
+  virtual size_t ShardOfBucket(uint32_t bucket) const = 0;
+
+  // Returns the view of a shard that this node reads itself, or null for any other shard. All these
+  // views share one dictionary, which may learn terms at any time.
+  virtual std::shared_ptr<const store::ReadView> LocalView(size_t shard) const = 0;
+
+  // Has a ShardReader (shard_reader.h) of `shard` answer `question`. Call it on the event loop, for
+  // a shard without a local view, and with at most one open question for each shard. `done` runs
+  // later on the event loop, or never if the node stops.
+  //
+  // The source retries. So a reader may get a question twice, and a question may go to a new reader
+  // of the same timestamp on another replica, whose ids and order of rows differ. An error means
+  // that no replica could answer in time, and ends the read.
+  virtual void Ask(size_t shard, std::string question, Done done) = 0;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_GATHER_SHARD_SOURCE_H_
