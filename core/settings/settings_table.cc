@@ -217,6 +217,52 @@ constexpr Setting kLeading[] = {
      .says = "Which of the founders is a witness, as with witness; the same on all (0: none)."},
 };
 
+constexpr Setting kPlacement[] = {
+    {.name = "replicas",
+     .type = kNumber,
+     .standard = "0",
+     .max = 7,
+     .of_cluster = true,
+     .while_running = true,
+     .says = "How many nodes hold each shard; 0: every node holds everything. As a flag it "
+             "founds an elastic cluster, and `quadraft config set` changes it in one."},
+    {.name = "zone",
+     .says = "The node's failure domain, such as a data center. The copies of a shard go to "
+             "different zones."},
+    {.name = "rack", .says = "The node's rack. Copies that share a zone go to different racks."},
+    {.name = "weight",
+     .type = kNumber,
+     .standard = "100",
+     .max = 10000,
+     .says = "The node's share of the data, relative to the other nodes; 0: it holds no shard."},
+    {.name = "dead-after",
+     .type = kNumber,
+     .standard = "300",
+     .unit = "s",
+     .min = 1,
+     .max = 1'000'000'000,
+     .of_cluster = true,
+     .while_running = true,
+     .says = "How long a node may be silent before its replicas are rebuilt on other nodes."},
+    {.name = "move-mb",
+     .type = kNumber,
+     .standard = "0",
+     .unit = "MB a second",
+     .max = kMegabytesMax,
+     .of_cluster = true,
+     .while_running = true,
+     .says = "How fast one node may send moves, snapshots and backups together; 0: no limit."},
+    {.name = "history",
+     .type = kNumber,
+     .standard = "300",
+     .unit = "s",
+     .max = 86400,
+     .of_cluster = true,
+     .while_running = true,
+     .says = "How long the replicas of an elastic cluster keep old versions for queries and "
+             "backups."},
+};
+
 constexpr Setting kOtherServers[] = {
     {.name = "service-allow",
      .type = kList,
@@ -435,6 +481,7 @@ constexpr SettingGroup kTable[] = {
     {"Alerts and traces", kWatching},
     {"Resources", kResources},
     {"Founding and leading", kLeading},
+    {"Placement in an elastic cluster", kPlacement},
     {"Other servers, and how queries see the data", kOtherServers},
     {"Log and stopping", kLog},
 };

@@ -128,6 +128,7 @@ Task<Status> Members::Run(MembersRequest request, MonotonicTime deadline) {
     co_return FailedPrecondition("node ", node, " is a member already: nothing would change; update changes its address, demote "
                                  "makes a learner of a voter");
   }
+  if (delegate_.applies && delegate_.applies()) co_return co_await delegate_.run(std::move(request), deadline);
   co_return co_await Change(std::move(request.change), deadline);
 }
 

@@ -15,8 +15,10 @@
 #ifndef QUADRAFT_NODE_CLUSTER_MEMBERS_H_
 #define QUADRAFT_NODE_CLUSTER_MEMBERS_H_
 
+#include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/task.h"
@@ -47,6 +49,14 @@ class Members {
   // Does it and waits until it is done, until `deadline` at most: DeadlineExceeded then, and it may yet happen.
   Task<Status> Run(MembersRequest request, MonotonicTime deadline);
 
+  // While `applies` returns true, the leader leaves every change but a transfer to `run`. An
+  // elastic cluster gives the requests its own meaning in this way.
+  struct Delegate {
+    std::function<bool()> applies;
+    std::function<Task<Status>(MembersRequest, MonotonicTime)> run;
+  };
+  void SetDelegate(Delegate delegate) { delegate_ = std::move(delegate); }
+
  private:
   Task<Status> Change(raft::ConfigurationChange change, MonotonicTime deadline);
   Task<Status> Transfer(NodeId to, MonotonicTime deadline);
@@ -57,6 +67,7 @@ class Members {
   const GroupId group_;
   replica::ReplicaHost& replicas_;
   SameMembers* const same_;
+  Delegate delegate_;
 };
 
 }  // namespace quadraft::node

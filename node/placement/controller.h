@@ -1,0 +1,97 @@
+// Decides where the shards of an elastic cluster lie, and moves them (README.md). Every node has a
+// controller. It reports to the leader of the system group, whose controller makes the decisions.
+//
+//   PlacementController placement(parts);
+//   placement.TakeOver(members);
+//   placement.Start();
+//
+// In a classic cluster it sends nothing and runs no timer. Use it on the event loop only. The task
+// scope must be destroyed before it.
+#ifndef QUADRAFT_NODE_PLACEMENT_CONTROLLER_H_
+#define QUADRAFT_NODE_PLACEMENT_CONTROLLER_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "core/replica/replica_host.h"
+#include "node/base/rpc.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/cluster/draining.h"
+#include "node/cluster/live_settings.h"
+#include "node/cluster/members.h"
+#include "node/placement/options.h"
+#include "node/shard/disk_space.h"
+#include "node/shard/shards.h"
+#include "node/txn/oracle.h"
+
+namespace quadraft::proto {
+class PlacementCommand;
+}  // namespace quadraft::proto
+
+namespace quadraft::node {
+
+// The state of the whole cluster, for metrics and alerts. All is zero in a classic cluster.
+struct PlacementSummary {
+  uint64_t nodes_wanted = 0;
+  uint64_t moves_running = 0;
+  uint64_t moves_waiting = 0;
+  uint64_t under_replicated_shards = 0;
+  uint64_t shards_without_majority = 0;
+  uint64_t dead_nodes = 0;
+  // This is absent while the data does not grow.
+  std::optional<uint64_t> seconds_until_full;
+};
+
+class PlacementController {
+ public:
+  struct Parts {
+    Env& env;
+    NodeId self;
+    TaskScope& tasks;
+    replica::ReplicaHost& replicas;
+    RpcEndpoint& rpc;
+    Shards& shards;
+    ClusterMetadata& metadata;
+    LiveSettings& settings;
+    DiskGuard& disk_guard;
+    Draining& draining;
+    Oracle& oracle;
+    PlacementOptions options;
+    // If this is not zero, the folder was founded with --replicas and so many shards.
+    uint32_t founding_shards;
+    uint32_t priority;
+  };
+  explicit PlacementController(Parts parts);
+  PlacementController(const PlacementController&) = delete;
+  PlacementController& operator=(const PlacementController&) = delete;
+  ~PlacementController();
+
+  // Makes `members` leave its changes to this controller once the cluster is elastic.
+  void TakeOver(Members& members);
+  void Start();
+  // Call this whenever the records of the system group have changed. It is cheap, and it is how a
+  // node of a classic cluster learns that the cluster grows.
+  void OnRecordsChanged();
+
+  // Returns what the leader answered to this node's last report.
+  const PlacementSummary& summary() const;
+
+  // Runs an operator's command at the leader of the system group, and returns its answer as JSON.
+  // Returns FailedPrecondition in a classic cluster, unless the command is to grow it.
+  Task<StatusOr<std::string>> Run(proto::PlacementCommand command, MonotonicTime deadline);
+  // Returns the JSON of GET /shards in an elastic cluster. If no leader answers, it has only what
+  // this node knows.
+  Task<std::string> ShardsJson();
+
+ private:
+  struct Components;
+  const std::unique_ptr<Components> components_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_PLACEMENT_CONTROLLER_H_
