@@ -19,7 +19,7 @@ Status CheckSizes(const ConfigurationState& state) {
   if (state.voters.incoming.size() > kVotersMax || state.voters.outgoing.size() > kVotersMax) {
     return InvalidArgument("more than ", kVotersMax, " voters");
   }
-  if (state.learners.size() > kLearnersMax) {
+  if (state.learners.size() + state.learners_next.size() > kLearnersMax) {
     return InvalidArgument("more than ", kLearnersMax, " learners");
   }
   return OkStatus();

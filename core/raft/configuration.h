@@ -31,7 +31,9 @@
 
 namespace quadraft::raft {
 
-inline constexpr size_t kLearnersMax = 31;
+inline constexpr size_t kLearnersMax = 1024;
+// Programs before wire version 15 refuse a configuration with more learners than this.
+inline constexpr size_t kLearnersMaxBeforeElastic = 31;
 inline constexpr size_t kAddressBytesMax = 255;
 
 // Where a member is reached, and what it is. Of groups of before contacts, and of who was never

@@ -23,6 +23,13 @@ void Invariants::Restarted(NodeId node) {
   watched.durable.in_doubt = true;
 }
 
+void Invariants::Removed(NodeId node) {
+  Restarted(node);
+  Durable& durable = watched_[node].durable;
+  durable.last = LogIndex{};
+  durable.last_term = durable.logged_term = RaftTerm{};
+}
+
 Status Invariants::Observe(const Raft& replica) {
   QR_RETURN_IF_ERROR(replica.fault());
   auto& [seen, durable] = watched_[replica.self()];
@@ -57,6 +64,13 @@ Status Invariants::CheckVote(const Raft& replica, const Seen& seen) {
   if (replica.term() == seen.term && seen.vote != NodeId{} && replica.vote() != seen.vote) {
     return Internal("one vote per term: node ", replica.self(), " voted for ", seen.vote,
                     " in term ", seen.term, ", now for ", replica.vote());
+  }
+  const bool new_vote = seen.term != RaftTerm{} && replica.vote() != NodeId{} &&
+                        (replica.term() != seen.term || replica.vote() != seen.vote);
+  if (new_vote && replica.rejoining()) {
+    return Internal("durability: node ", replica.self(), " votes for ", replica.vote(), " in term ",
+                    replica.term(), " with commit index ", replica.commit(),
+                    ", and it deleted its replica at ", replica.rejoin_floor());
   }
   if (replica.repairing() && replica.vote() != NodeId{}) {
     return Internal("durability: node ", replica.self(), " votes for ", replica.vote(),

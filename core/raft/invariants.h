@@ -43,6 +43,8 @@ class Invariants {
   // is broken.
   Status Observe(const Raft& replica);
   void Restarted(NodeId node);
+  // The node has deleted its replica. A later one may lack its entries, but not its term and vote.
+  void Removed(NodeId node);
 
   // The highest entry that any replica was seen to have committed.
   LogIndex highest_commit() const {

@@ -52,6 +52,10 @@ struct ConfigurationChange {
   Transition transition = Transition::kAuto;
   std::vector<NodeChange> changes;
   std::map<NodeId, Contact> contacts;  // What becomes known; an empty part says nothing.
+  // A learner that this change adds starts from a snapshot at or above the change's entry (see
+  // Progress::snapshot_floor). The flag is not logged: only the proposing leader needs it, because
+  // messages of earlier terms are dropped anyway.
+  bool from_snapshot = false;
 
   bool leaves_joint() const {
     return transition == Transition::kAuto && changes.empty() && contacts.empty();

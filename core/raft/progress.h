@@ -71,6 +71,12 @@ struct Progress {
   Estimate round_trip;
   uint64_t timed_round = 0;  // Zero: none.
   MonotonicTime timed_since;
+  // If not zero, the peer is a new learner that gets no entries until it has installed a snapshot
+  // at or above this index, the entry that added it. An acknowledgement below it may be a late
+  // message from a replica that the same node has deleted since, and is ignored.
+  LogIndex snapshot_floor;
+
+  bool awaits_first_snapshot() const { return snapshot_floor != LogIndex{}; }
 
   void BecomeProbe() {
     state = ProgressState::kProbe;

@@ -57,6 +57,7 @@ Raft::Raft(NodeId self, Configuration configuration, const Options& options, Ini
       log_(initial.snapshot_index, initial.snapshot_term, std::move(initial.entries)),
       configurations_({{initial.configuration_index, std::move(configuration)}}),
       repair_floor_(initial.repair_floor),
+      rejoin_floor_(initial.removed_at),
       now_(now),
       led_term_(initial.hard_state.term),
       saved_term_(initial.hard_state.term) {
@@ -65,6 +66,7 @@ Raft::Raft(NodeId self, Configuration configuration, const Options& options, Ini
   // term yet.
   if (log_.last_term() > term_) AdoptTerm(log_.last_term());
   commit_ = std::clamp(initial.hard_state.commit, log_.snapshot_index(), log_.last_index());
+  rejoin_unsaved_ = rejoining();
   if (initial.restarted) forgotten_until_ = now_ + kLeaseMax;
   Follower follower{.election_deadline = NewElectionDeadline()};
   if (IsOnlyVoter() && !repairing())
@@ -102,6 +104,11 @@ MonotonicTime Raft::NewElectionDeadline() {
   constexpr uint64_t kDoublingsMax = 5;
   Duration timeout = election_timeout();
   if (SIM_MAYBE("early-election-timeout")) return now_ + timeout * 3 / 8;
+  if (now_ < hurry_until_ && last_leader_ == NodeId{}) {
+    // A pre-vote is cheap to repeat. A real vote needs time for two syncs.
+    constexpr int kVoteFactor = 4;
+    timeout = std::min(timeout, options_.election_timeout_min * (vote_ == NodeId{} ? 1 : kVoteFactor));
+  }
   const uint64_t terms = term_.value() - std::min(led_term_, term_).value();
   if (terms > 1) {
     const Duration longer = timeout * (int64_t{1} << std::min(terms - 1, kDoublingsMax));
@@ -173,6 +180,7 @@ void Raft::BecomeFollower(RaftTerm term, NodeId leader) {
   }
   if (term > term_) AdoptTerm(term);
   if (QR_MUTANT("step-down-forgets-vote")) vote_ = NodeId{};
+  if (leader != NodeId{}) hurry_until_ = {};
   state_ =
       Follower{.leader = leader, .last_contact = now_, .election_deadline = NewElectionDeadline()};
   if (leader != NodeId{}) led_term_ = term_;
@@ -368,11 +376,17 @@ void Raft::TakeOutput(Output* out) {
     if (IsWitness()) HandToFullMember(*leader);
     if (!IsVoter() && configuration_index() <= commit_) HandOver(*leader);
   }
+  // Without a durable commit index a restart would take this node's vote away again.
+  const bool rejoined = rejoin_unsaved_ && apply_limit() >= rejoin_floor_;
+  if (rejoined) {
+    rejoin_unsaved_ = false;
+    hard_dirty_ = true;
+  }
   if (hard_dirty_ || log_.has_unsaved()) {
     out->sync_id = next_sync_++;
     if (hard_dirty_) {
       const NodeId vote = QR_MUTANT("term-and-vote-in-two-writes") ? NodeId{} : vote_;
-      out->hard_state = HardState{.term = term_, .vote = vote, .commit = commit_};
+      out->hard_state = HardState{.term = term_, .vote = vote, .commit = rejoined ? apply_limit() : commit_};
       hard_sync_ = out->sync_id;
       hard_dirty_ = false;
       if (saved_term_ != term_) term_sync_ = out->sync_id;

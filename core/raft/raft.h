@@ -146,6 +146,9 @@ std::string_view RoleName(Role role);
 // Messages that wait for a sync; a disk that stalls must not fill the memory.
 inline constexpr size_t kHeldMessagesMax = 4096;
 
+// How long a new group uses short election timeouts (Raft::HurryFirstElection).
+inline constexpr Duration kHurryTime = seconds(5);
+
 // A configuration and the entry that brought it; index zero: the founding one.
 struct ConfigurationAt {
   LogIndex index;
@@ -184,6 +187,9 @@ class Raft {
     // Not zero: entries that were durable here are lost, and whatever this node acknowledged or
     // voted before was of this term at most; hard_state's is above it. See repairing().
     RaftTerm repair_floor;
+    // If not zero, this node deleted an earlier replica of the group, because the committed
+    // configuration at this index lacked it. See rejoining().
+    LogIndex removed_at;
   };
   // `configuration` is the last one that the state holds; later ones are among the entries. Nobody:
   // a node that waits to be told. `random` (for election timeouts only) and `health` must outlive
@@ -235,6 +241,10 @@ class Raft {
   // A follower that has heard no leader yet waits so much longer: of a node with many groups not
   // all campaign at once.
   void Postpone(Duration delay);
+  // Shortens the election timeout of a group that has just been created on running nodes, until it
+  // has a leader or kHurryTime has passed. The voters campaign in turn, beginning with the one at
+  // position `first` (modulo their number). Call it before any other input.
+  void HurryFirstElection(uint64_t first);
 
   // ---- Output
   void TakeOutput(Output* out);  // Clears *out first.
@@ -275,6 +285,11 @@ class Raft {
     return repair_floor_ != RaftTerm{} && log_.last_term() <= repair_floor_;
   }
   RaftTerm repair_floor() const { return repair_floor_; }
+  // This node deleted an earlier replica, and its commit index has not yet reached the
+  // configuration that removed that replica. Entries that were committed with its help may be
+  // missing here, so it neither votes nor campaigns, whatever an older configuration says.
+  bool rejoining() const { return commit_ < rejoin_floor_; }
+  LogIndex rejoin_floor() const { return rejoin_floor_; }
   // A voter of any configuration that may still be the one in force: who is to go must yet lead
   // when nobody else has its log (thesis section 4.2.2).
   bool MayCampaign() const;
@@ -335,7 +350,8 @@ class Raft {
   void OnSnapshotReply(NodeId from, const SnapshotReply& reply);
   void OnAccepted(Progress& peer, bool advanced);
   void MaybeCommit();
-  void BroadcastHeartbeat(Leader& leader);
+  enum class Audience : uint8_t { kMembers, kVoters };
+  void BroadcastHeartbeat(Leader& leader, Audience audience);
   void FlushAppends(Leader& leader);
   bool SendAppend(Leader& leader, Progress& peer);
   void WantSnapshot(Progress& peer);
@@ -404,6 +420,9 @@ class Raft {
   std::vector<ConfigurationAt> configurations_;  // Never empty.
   LogIndex removed_at_;
   const RaftTerm repair_floor_;
+  const LogIndex rejoin_floor_;
+  bool rejoin_unsaved_ = false;  // No hard state says yet that the commit index has reached it.
+  MonotonicTime hurry_until_;
   State state_;
   MonotonicTime now_;
   NodeId last_leader_;  // For the count of changes.

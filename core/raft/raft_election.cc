@@ -124,7 +124,22 @@ void Raft::StandInSoon() {
   if (auto* candidate = std::get_if<Candidate>(&state_)) hurry(*candidate);
 }
 
-bool Raft::MayVote() const { return !repairing() || QR_MUTANT("damaged-log-votes"); }
+bool Raft::MayVote() const {
+  if (rejoining() && !QR_MUTANT("emptied-replica-votes")) return false;
+  return !repairing() || QR_MUTANT("damaged-log-votes");
+}
+
+void Raft::HurryFirstElection(uint64_t first) {
+  auto* const follower = std::get_if<Follower>(&state_);
+  const std::vector<NodeId>& voters = configuration().voters();
+  if (follower == nullptr || !IsVoter() || IsOnlyVoter()) return;
+  hurry_until_ = now_ + kHurryTime;
+  led_term_ = term_;  // A term that came with the state is no failed election.
+  const auto position = static_cast<uint64_t>(std::find(voters.begin(), voters.end(), self_) - voters.begin());
+  const auto turn = static_cast<int64_t>((position + voters.size() - first % voters.size()) % voters.size());
+  follower->election_deadline = now_ + ExtraWait(election_timeout()) + turn * options_.election_timeout_min / 2;
+  follower->excused = true;  // There is no leader whose messages a late tick could have missed.
+}
 
 void Raft::OnVoteRequest(NodeId from, RaftTerm term, const VoteRequest& request) {
   const bool up_to_date =

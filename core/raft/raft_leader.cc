@@ -96,7 +96,7 @@ void Raft::LeaderTick() {
   if (leader.transferee != NodeId{} && leader.transfer_deadline <= now_) {
     leader.transferee = NodeId{};  // It did not take over: we go on.
   }
-  BroadcastHeartbeat(leader);
+  BroadcastHeartbeat(leader, Audience::kMembers);
   FallAsleepIfAll(leader);  // Where nobody is to be asked.
   MaybeSendTimeoutNow();
 }
@@ -155,10 +155,11 @@ uint32_t Raft::RankOf(const Leader& leader, const Progress& peer) const {
   if (health_ == nullptr) return 0;
   const uint32_t priority = PriorityOf(peer.node);
   uint32_t rank = 0;
-  for (const Progress& other : leader.peers) {
-    const bool there = other.last_heard + options_.check_quorum_timeout_min >= now_ &&
-                       other.match >= peer.match && configuration().IsVoter(other.node);
-    if (there && PriorityOf(other.node) > priority) ++rank;
+  for (const NodeId voter : configuration().voters()) {
+    const Progress* const other = leader.peers.Find(voter);
+    const bool there = other != nullptr && other->match >= peer.match &&
+                       other->last_heard + options_.check_quorum_timeout_min >= now_;
+    if (there && PriorityOf(voter) > priority) ++rank;
   }
   return rank;
 }
@@ -174,9 +175,12 @@ LogIndex Raft::HeldByFull(const Leader& leader) const {
   return held;
 }
 
-void Raft::BroadcastHeartbeat(Leader& leader) {
+// A round that leaves learners out does not postpone the next regular one. Otherwise a steady flow
+// of reads would keep all heartbeats from them.
+void Raft::BroadcastHeartbeat(Leader& leader, Audience audience) {
   ++leader.round;
-  leader.next_heartbeat = NextHeartbeat(leader);
+  const bool skips_learners = audience == Audience::kVoters && !configuration().state().learners.empty();
+  if (!skips_learners) leader.next_heartbeat = NextHeartbeat(leader);
   const Duration lease = LeaseToOffer(leader);
   if (lease > Duration(0)) {
     leader.lease.Offer(leader.round, now_,
@@ -185,6 +189,7 @@ void Raft::BroadcastHeartbeat(Leader& leader) {
                            : UsableLease(lease, options_.clock_drift_ppm_max));
   }
   for (Progress& peer : leader.peers) {
+    if (skips_learners && !configuration().IsVoter(peer.node)) continue;
     const LogIndex commit =
         QR_MUTANT("heartbeat-commits-beyond-match") ? commit_ : std::min(commit_, peer.match);
     peer.sent_commit = std::max(peer.sent_commit, commit);
@@ -229,6 +234,10 @@ void Raft::OnAppendReply(NodeId from, const AppendReply& reply) {
   auto& leader = std::get<Leader>(state_);
   Progress& peer = *known;
   peer.last_heard = now_;
+  if (peer.awaits_first_snapshot()) {
+    const bool too_old = reply.index < peer.snapshot_floor && !QR_MUTANT("ack-of-earlier-life");
+    if (reply.rejected || too_old) return;
+  }
   if (!reply.rejected) {
     if (reply.index > log_.last_index()) {
       ++counters_.invalid_messages;
@@ -245,6 +254,7 @@ void Raft::OnAppendReply(NodeId from, const AppendReply& reply) {
     peer.probe_sent = false;
     if (advanced) {
       peer.match = reply.index;
+      peer.snapshot_floor = LogIndex{};
       MaybeCommit();
       if (leader.transferee == from) MaybeSendTimeoutNow();
     }
@@ -316,6 +326,10 @@ void Raft::FlushAppends(Leader& leader) {
 bool Raft::SendAppend(Leader& leader, Progress& peer) {
   if (peer.state == ProgressState::kSnapshot) return false;
   if (peer.state == ProgressState::kProbe && peer.probe_sent) return false;
+  if (peer.awaits_first_snapshot()) {
+    if (commit_ >= peer.snapshot_floor) WantSnapshot(peer);
+    return false;
+  }
   const bool window_full = peer.inflight.full(options_) ||
                            (!peer.inflight.empty() && SIM_MAYBE("small-inflight-window"));
   const bool has_entries = peer.next <= log_.last_index() && !window_full;
@@ -384,7 +398,9 @@ void Raft::OnSnapshotReply(NodeId from, const SnapshotReply& reply) {
   if (reply.about != NodeId{}) return;  // What that one has it says itself.
   Progress& peer = *known;
   if (!reply.installed || reply.index > commit_ || reply.index <= peer.match) return;
+  if (reply.index < peer.snapshot_floor && !QR_MUTANT("ack-of-earlier-life")) return;
   peer.match = reply.index;
+  peer.snapshot_floor = LogIndex{};
   MaybeCommit();
   if (peer.state == ProgressState::kSnapshot) {
     peer.BecomeProbe();

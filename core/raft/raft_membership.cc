@@ -47,7 +47,18 @@ StatusOr<LogIndex> Raft::ProposeChange(const ConfigurationChange& change) {
   }
   ++counters_.changes;
   GetUp(/*busy=*/true);
-  return AppendConfiguration(std::move(next));
+  std::vector<NodeId> from_snapshot;
+  for (const auto& [kind, node] : change.changes) {
+    const bool added = next.IsLearner(node) && !next.IsWitness(node) && !configuration().IsMember(node);
+    if (change.from_snapshot && added && node != self_) from_snapshot.push_back(node);
+  }
+  const LogIndex index = AppendConfiguration(std::move(next));
+  for (const NodeId node : from_snapshot) {
+    Progress& peer = *leader->peers.Find(node);
+    peer.snapshot_floor = index;
+    peer.probe_sent = true;  // No stream is opened before the replica has answered a heartbeat.
+  }
+  return index;
 }
 
 LogIndex Raft::AppendConfiguration(Configuration next) {
@@ -108,6 +119,7 @@ void Raft::ScanConfigurations() {
 
 bool Raft::MayCampaign() const {
   if (removed() || repairing()) return false;
+  if (rejoining() && !QR_MUTANT("emptied-replica-votes")) return false;
   for (auto at = configurations_.rbegin(); at != configurations_.rend(); ++at) {
     if (at->configuration.IsVoter(self_)) return true;
     if (at->index <= commit_) break;

@@ -58,10 +58,11 @@ void Raft::MaybeQuiesce(Leader& leader) {
 }
 
 void Raft::FallAsleepIfAll(Leader& leader) {
-  if (leader.quiesce_round == 0 || !IsIdle(leader)) return;
+  if (leader.quiesce_round == 0) return;
   for (const Progress& peer : leader.peers) {
     if (!peer.quiesced && health_->Of(peer.node) == Health::kAlive) return;
   }
+  if (!IsIdle(leader)) return;  // Checked last, because it looks up every member's health.
   leader.quiesced = true;
   ++counters_.quiesced;
   SIM_SOMETIMES(true, "leader-fell-asleep");

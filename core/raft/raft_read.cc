@@ -68,11 +68,11 @@ bool Raft::IsConfirmed(const Leader& leader, const Leader::PendingRead& read) {
 }
 
 // New reads start a round at once unless one is under way; then its end, or the next heartbeat,
-// starts theirs.
+// starts theirs. Learners confirm nothing, and appends tell them the commit index.
 void Raft::StartReads(Leader& leader) {
   if (leader.reads.empty() || leader.reads.back().round <= leader.round) return;
   if (leader.reads.front().round <= leader.round) return;
-  BroadcastHeartbeat(leader);
+  BroadcastHeartbeat(leader, Audience::kVoters);
 }
 
 void Raft::ConfirmReads(Leader& leader) {

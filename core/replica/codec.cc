@@ -180,8 +180,16 @@ Heartbeat DecodeHeartbeat(const proto::RaftHeartbeat& from, uint32_t version) {
   return heartbeat;
 }
 
-SnapshotChunk DecodeChunk(proto::RaftSnapshotChunk* from, uint32_t version) {
-  return {.index = LogIndex(from->index()),
+// Returns nothing if compressed data is malformed or too large.
+std::optional<SnapshotChunk> DecodeChunk(proto::RaftSnapshotChunk* from, uint32_t version, size_t* room) {
+  if (version >= kWireVersionElastic && from->compressed()) {
+    auto plain = Decompress(from->data(), *room);
+    if (!plain.ok()) return std::nullopt;
+    *room -= plain->size();
+    from->set_data(*std::move(plain));
+  }
+  return SnapshotChunk{
+          .index = LogIndex(from->index()),
           .index_term = RaftTerm(from->index_term()),
           .stream = from->stream(),
           .offset = from->offset(),
@@ -238,7 +246,7 @@ std::optional<decltype(raft::Message::body)> DecodeBody(proto::RaftMessage* from
           .quiesced = version >= kWireVersionQuiesce && from->heartbeat_reply().quiesced(),
           .promised = version >= kWireVersionLease && from->heartbeat_reply().promised()};
     case proto::RaftMessage::kSnapshotChunk:
-      return DecodeChunk(from->mutable_snapshot_chunk(), version);
+      return DecodeChunk(from->mutable_snapshot_chunk(), version, room);
     case proto::RaftMessage::kSnapshotReply: {
       const auto& b = from->snapshot_reply();
       return SnapshotReply{.index = LogIndex(b.index()),
@@ -298,6 +306,23 @@ void Outbox::EncodeAppend(const Append& append, bool compress, proto::RaftMessag
   }
 }
 
+void Outbox::EncodeChunk(NodeId to, SnapshotChunk chunk, proto::RaftMessage* out) const {
+  const bool allowed = version_of_ && std::min({version_, formats_, version_of_(to)}) >= kWireVersionElastic;
+  if (allowed && chunk.data && chunk.data->size() >= kCompressFromBytes) {
+    if (auto small = Compress(*chunk.data)) {
+      chunk.data = std::make_shared<const std::string>(*std::move(small));
+      out->mutable_snapshot_chunk()->set_compressed(true);
+    }
+  }
+  Encode(chunk, out);
+}
+
+Outbox::Batch& Outbox::Open(NodeId to, Channel channel) {
+  const auto found = batches_.try_emplace({to, channel}).first;
+  if (found->second.bytes == 0 && !found->second.beat) open_.push_back(found);
+  return found->second;
+}
+
 // Version 1 said nothing of versions.
 void Outbox::Close(NodeId to, Batch& batch) {
   if (version_ > kWireVersionMin) batch.proto.set_version(version_);
@@ -318,7 +343,7 @@ void Outbox::Close(NodeId to, Batch& batch) {
 
 void Outbox::Add(GroupId group, raft::Message message, Channel channel) {
   const bool bulk = std::holds_alternative<SnapshotChunk>(message.body);
-  Batch& batch = batches_[{message.to, bulk ? Channel::kSnapshot : channel}];
+  Batch& batch = Open(message.to, bulk ? Channel::kSnapshot : channel);
   const size_t bytes = ApproximateBytes(message);
   if (batch.bytes > 0 && batch.bytes + bytes > kBatchBytesMax) {
     Close(message.to, batch);
@@ -334,6 +359,8 @@ void Outbox::Add(GroupId group, raft::Message message, Channel channel) {
         if constexpr (std::is_same_v<std::decay_t<decltype(body)>, Append>) {
           const bool known = version_of_ && version_of_(message.to) >= kWireVersionCompression;
           EncodeAppend(body, known && version_ >= kWireVersionCompression, out);
+        } else if constexpr (std::is_same_v<std::decay_t<decltype(body)>, SnapshotChunk>) {
+          EncodeChunk(message.to, body, out);
         } else if constexpr (requires { Encode(body, out, version_); }) {
           Encode(body, out, version_);
         } else {
@@ -345,8 +372,9 @@ void Outbox::Add(GroupId group, raft::Message message, Channel channel) {
 
 void Outbox::Flush(Network& network) {
   compressed_.clear();
-  for (auto& [key, batch] : batches_) {
-    if (batch.bytes == 0 && !batch.beat) continue;
+  std::sort(open_.begin(), open_.end(), [](auto a, auto b) { return a->first < b->first; });
+  for (const auto open : open_) {
+    auto& [key, batch] = *open;
     batch.beat = false;
     Close(key.first, batch);
     const bool big = batch.bytes > kBatchBytesMax / 16;
@@ -363,6 +391,7 @@ void Outbox::Flush(Network& network) {
     }
     batch.closed.clear();
   }
+  open_.clear();
 }
 
 Status DecodeBatch(NodeId from, NodeId self, std::string_view bytes, uint32_t version,

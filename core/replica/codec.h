@@ -48,7 +48,8 @@ inline constexpr int kBatchMessagesMax = 1 << 20;
 //   11 witnesses (configurations that have one, marks in the place of snapshots, `held` in heartbeats),
 //   12 long proposals in several entries (raft::EntryKind::kPiece), and payloads that empty graphs (core/txn/clear.h),
 //   13 long proposals whose place in the log comes after others that were proposed later (Place::kWhenReady),
-//   14 records that are no quads in the log (core/txn/records.h).
+//   14 records that are no quads in the log (core/txn/records.h),
+//   15 elastic clusters: groups that come and go, more than 31 learners, compressed snapshot chunks.
 // An entry whose payload is compressed has a kind that an older node does not know, and drops with
 // the message: a node that was set back to an older program is not harmed before it has said so.
 // A node may be held back to an older one until all are upgraded (Options::wire_version): it then
@@ -67,7 +68,8 @@ inline constexpr uint32_t kWireVersionWitness = 11;
 inline constexpr uint32_t kWireVersionPieces = 12;
 inline constexpr uint32_t kWireVersionPlaces = 13;
 inline constexpr uint32_t kWireVersionRecords = 14;
-inline constexpr uint32_t kWireVersion = 14;
+inline constexpr uint32_t kWireVersionElastic = 15;
+inline constexpr uint32_t kWireVersion = 15;
 // Of the last program that was released: what one of it wrote, and can read.
 inline constexpr uint32_t kWireVersionReleased = 12;
 // Added to the kind of an entry whose payload is compressed.
@@ -98,8 +100,9 @@ class Outbox {
   void Add(GroupId group, raft::Message message, Channel channel = Channel::kRaft);
   void set_disk(uint64_t disk) { disk_ = disk; }  // Of this node; 0: not said.
   void set_shards(uint32_t shards) { shards_ = shards; }  // As Options::shards.
+  void set_formats(uint32_t version) { formats_ = version; }  // As ReplicaHost::AllowFormats.
   // A batch goes to `to` with the next Flush, if only an empty one.
-  void Beat(NodeId to) { batches_[{to, Channel::kRaft}].beat = true; }
+  void Beat(NodeId to) { Open(to, Channel::kRaft).beat = true; }
   void Flush(Network& network);
   uint64_t batches_sent() const { return batches_sent_; }
   uint64_t bytes_sent() const { return bytes_sent_; }
@@ -111,18 +114,24 @@ class Outbox {
     bool beat = false;
     std::vector<std::string> closed;
   };
+  // Returns the batch for that peer and channel, which the caller must fill or mark as a beat.
+  Batch& Open(NodeId to, Channel channel);
   void Close(NodeId to, Batch& batch);
+  void EncodeChunk(NodeId to, raft::SnapshotChunk chunk, proto::RaftMessage* out) const;
   void EncodeAppend(const raft::Append& append, bool compress, proto::RaftMessage* out);
   const std::optional<std::string>& Compressed(const raft::Entry& entry);
 
   const uint32_t version_;
   uint64_t disk_ = 0;
   uint32_t shards_ = 0;
+  uint32_t formats_ = kWireVersion;
   const HeadOf head_of_;
   const VersionOf version_of_;
   // Until the next Flush: most entries go to several peers in one turn. The payloads are held.
   std::map<std::shared_ptr<const std::string>, std::optional<std::string>> compressed_;
-  std::map<std::pair<NodeId, Channel>, Batch> batches_;
+  using Batches = std::map<std::pair<NodeId, Channel>, Batch>;
+  Batches batches_;
+  std::vector<Batches::iterator> open_;  // Those that the next Flush sends.
   uint64_t batches_sent_ = 0;
   uint64_t bytes_sent_ = 0;
 };

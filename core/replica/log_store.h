@@ -27,6 +27,21 @@ struct RecoveredGroup {
   // Not zero: entries that were durable have been lost (the medium damaged them), of this term at
   // most and acknowledged in it at most: raft::Raft::Initial::repair_floor.
   RaftTerm repair_floor;
+  // The Tombstone::removed_at of the group's last removal from this node, or zero.
+  LogIndex removed_at;
+};
+
+// What a node remembers of a replica that it has deleted.
+struct Tombstone {
+  RaftTerm term;
+  NodeId vote;
+  LogIndex removed_at;    // The index of a committed configuration that lacks this node.
+  RaftTerm repair_floor;  // Zero, unless the replica was still repairing a damaged log.
+
+  // Returns what recovery finds for a group that has nothing but this tombstone.
+  RecoveredGroup Recovered() const {
+    return {.hard_state = {.term = term, .vote = vote}, .repair_floor = repair_floor, .removed_at = removed_at};
+  }
 };
 
 // What keeps the log long: a segment of it goes as a whole, once no group needs an entry in it.
@@ -52,6 +67,12 @@ class LogStore {
   // The group's state machine holds everything up to `index` durably: the log up to there may be dropped. When the log does
   // not reach (index, term) (a snapshot was installed), all of it is dropped.
   virtual Status SaveSnapshotMark(GroupId group, LogIndex index, RaftTerm term) = 0;
+
+  // Drops the group's entries and snapshot mark, and keeps the tombstone for ever. This is a write
+  // like the others. Later writes of the group begin a new log, and leave `removed_at` in place.
+  virtual Status RemoveGroup(GroupId group, const Tombstone& tombstone) {
+    return FailedPrecondition("this log store cannot remove group ", group);
+  }
 
   virtual LogPins Pins() const { return {}; }
 

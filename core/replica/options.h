@@ -50,6 +50,9 @@ struct Options {
   // or a snapshot stream needs the old entries, to twice this at most.
   size_t retained_entries_max = 50000;
   size_t retained_bytes_max = 64u << 20;
+  // The same bound for the logs of all groups together, checked every log_release_interval. When
+  // they exceed it, the largest are compacted. It counts as retained_bytes_max if it is less.
+  size_t retained_bytes_per_node_max = 256u << 20;
 
   // Of a node with several groups: when its log is longer on disk than this, groups that need the oldest part of it compact, however
   // few entries they have; past twice as much, without regard to followers that lag. So much is looked after in one go, and so often.
@@ -91,7 +94,7 @@ struct Options {
   Duration placement_settle = seconds(10);
 
   // What it speaks with its peers: kWireVersion of codec.h, or an older one.
-  uint32_t wire_version = 14;
+  uint32_t wire_version = 15;
 
   // The file that says which disk this node lives on (identity.h), in a folder that exists when the
   // first group is added; empty: it has none, and its promises are believed (tests).

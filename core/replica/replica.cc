@@ -29,6 +29,7 @@ Status CheckContiguous(GroupId group, const RecoveredGroup& recovered) {
 
 // The others must be able to elect a leader without it.
 Status CheckRepairable(const raft::Raft& raft, GroupId group) {
+  if (raft.rejoining()) return OkStatus();  // Its configuration is known to be out of date.
   if (!raft.repairing() || raft.configuration().HasQuorumWithout(raft.self())) return OkStatus();
   return DataLoss("group ", group, ": entries after ", raft.log().last_index(),
                   " were damaged on this node's disk, and the other voters are too few to bring them back (",
@@ -53,7 +54,7 @@ RaftTerm TermAt(const RecoveredGroup& recovered, LogIndex index) {
 StatusOr<std::unique_ptr<Replica>> Replica::Recover(ReplicaShared* shared, GroupId group,
                                                     raft::Configuration founding,
                                                     StateMachine* state_machine,
-                                                    RecoveredGroup recovered) {
+                                                    RecoveredGroup recovered, bool is_new) {
   QR_RETURN_IF_ERROR(CheckContiguous(group, recovered));
   const LogIndex last{recovered.snapshot_index.value() + recovered.entries.size()};
   const LogIndex applied = state_machine->applied_index();
@@ -74,7 +75,7 @@ StatusOr<std::unique_ptr<Replica>> Replica::Recover(ReplicaShared* shared, Group
     recovered.entries.clear();
   }
   // Nobody promises anything before its term is durable.
-  const bool restarted = recovered.hard_state.term > RaftTerm{} || applied > LogIndex{};
+  const bool restarted = !is_new && (recovered.hard_state.term > RaftTerm{} || applied > LogIndex{});
   recovered.hard_state.commit = std::max(recovered.hard_state.commit, applied);
   const RaftTerm repair_floor = recovered.repair_floor;
   const raft::AppliedConfiguration in_state = state_machine->configuration();
@@ -90,7 +91,9 @@ StatusOr<std::unique_ptr<Replica>> Replica::Recover(ReplicaShared* shared, Group
                                                     .entries = std::move(recovered.entries),
                                                     .configuration_index = in_state.index,
                                                     .restarted = restarted,
-                                                    .repair_floor = repair_floor});
+                                                    .repair_floor = repair_floor,
+                                                    .removed_at = recovered.removed_at});
+  if (is_new) replica->raft_.HurryFirstElection(group.value());
   QR_RETURN_IF_ERROR(replica->raft().fault());
   QR_RETURN_IF_ERROR(CheckRepairable(replica->raft(), group));
   replica->TeachAddresses();
@@ -167,6 +170,9 @@ Status Replica::CheckPromotions(const raft::ConfigurationChange& change, Monoton
     const raft::Progress* const peer = leader->peers.Find(node);
     if (peer == nullptr) {
       return FailedPrecondition("node ", node, " is no learner: add it as one first");
+    }
+    if (peer->awaits_first_snapshot()) {
+      return FailedPrecondition("node ", node, " has not installed its snapshot yet: ask again later");
     }
     const uint64_t lag = raft_.log().last_index().value() - peer->match.value();
     if (lag > shared_.options.promotion_lag_max) {

@@ -29,6 +29,7 @@
 #include "core/replica/options.h"
 #include "core/replica/snapshot_stream.h"
 #include "core/replica/state_machine.h"
+#include "core/replica/throttle.h"
 #include "core/replica/witness_state.h"
 
 namespace quadraft::replica {
@@ -143,6 +144,10 @@ struct ReplicaShared {
   uint32_t formats = kWireVersion;  // Newer ones are not used yet, whoever knows them (ReplicaHost::AllowFormats).
   std::vector<Closure> completions;  // Callbacks to run at the end of the turn.
   size_t snapshot_streams = 0;       // Being sent.
+  Throttle throttle;                 // Shared by those streams, and by the node's backups.
+  // What one group's log may retain: Options::retained_bytes_max, or less while the node's logs
+  // together exceed their budget.
+  size_t retained_bytes_max = options.retained_bytes_max;
   size_t apply_bytes_left = 0;       // In this turn, for all groups.
   HostCounters counters;
   Status fault;  // Once not OK, the host stops.
@@ -152,10 +157,12 @@ struct ReplicaShared {
 class Replica {
  public:
   // DataLoss when what was recovered and the state machine contradict each other.
+  // `is_new`: the group has just been created on a running node, so it has promised no lease and
+  // elects its first leader quickly.
   static StatusOr<std::unique_ptr<Replica>> Recover(ReplicaShared* shared, GroupId group,
                                                     raft::Configuration founding,
                                                     StateMachine* state_machine,
-                                                    RecoveredGroup recovered);
+                                                    RecoveredGroup recovered, bool is_new = false);
   Replica(ReplicaShared* shared, GroupId group, raft::Configuration configuration,
           StateMachine* state_machine, raft::Raft::Initial initial);
 
@@ -212,6 +219,8 @@ class Replica {
   MonotonicTime scheduled_at = MonotonicTime::max();  // Its nearest place among the deadlines.
   std::vector<NodeId> relies_on;                      // Asleep: the nodes that are watched for it.
   bool leads = false;
+  bool removed = false;       // The host has dropped it, and only keeps it for pending callbacks.
+  size_t counted_bytes = 0;   // The size of its log in the host's sum.
   MonotonicTime settled_since;  // It leads since then, or was to be moved then.
 
  private:
@@ -329,6 +338,7 @@ class Replica {
   NodeId HelperFor(NodeId peer, MonotonicTime now) const;
   bool OrderSnapshot(NodeId peer, MonotonicTime now);
   void SendOrder(NodeId peer);
+  LogIndex OldestUsefulSnapshot(NodeId peer) const;
   void PumpOrders(MonotonicTime now);
   MonotonicTime NextOrderDeadline() const;
   void EndOrder(NodeId peer);

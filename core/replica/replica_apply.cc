@@ -13,8 +13,8 @@ namespace {
 constexpr size_t kEntryCostBytes = 64;  // What an entry without a payload counts for.
 
 // Then nothing is waited for.
-bool FarOver(const raft::Log& log, const Options& options) {
-  return log.size() > 2 * options.retained_entries_max || log.bytes() > 2 * options.retained_bytes_max;
+bool FarOver(const raft::Log& log, const ReplicaShared& shared) {
+  return log.size() > 2 * shared.options.retained_entries_max || log.bytes() > 2 * shared.retained_bytes_max;
 }
 
 // `point`, or the last index before the pieces that it lies among, the last one of which may be applied. What a crash leaves of the state may be
@@ -113,17 +113,16 @@ void Replica::AnswerProposals(std::span<const raft::Entry> entries,
 
 // Where the log may begin: half of the bounds stays for followers that lag a little.
 LogIndex Replica::CompactionPoint(MonotonicTime now, size_t entries_max) const {
-  const Options& options = shared_.options;
   const raft::Log& log = raft_.log();
   LogIndex point = log.snapshot_index();
   size_t entries = log.size(), bytes = log.bytes();
   while (point < applied_ &&
-         (entries > entries_max / 2 || bytes > options.retained_bytes_max / 2)) {
+         (entries > entries_max / 2 || bytes > shared_.retained_bytes_max / 2)) {
     point = point.Next();
     --entries;
     bytes -= log.at(point).payload_bytes();
   }
-  if (FarOver(log, options)) {
+  if (FarOver(log, shared_)) {
     SIM_SOMETIMES(true, "compacted-past-a-follower");
     return std::max(OutsidePieces(log, point, applied_), log.snapshot_index());
   }
@@ -142,7 +141,7 @@ LogIndex Replica::NeededByOthers(LogIndex point, MonotonicTime now) const {
   if (const raft::Leader* leader = raft_.leader_state()) {
     for (const raft::Progress& peer : leader->peers) {
       const bool alive = peer.last_heard + options.raft.check_quorum_timeout_min >= now;
-      if (alive && peer.state != raft::ProgressState::kSnapshot)
+      if (alive && peer.state != raft::ProgressState::kSnapshot && !peer.awaits_first_snapshot())
         point = std::min(point, peer.match);
     }
   }
@@ -179,13 +178,13 @@ void Replica::MaybeCompact(MonotonicTime now) {
   const bool early = !state_machine_->witness() && log.size() > options.retained_entries_max / 8 && SIM_MAYBE("early-compaction");
   const size_t entries_max =
       early ? options.retained_entries_max / 8 : options.retained_entries_max;
-  if (log.size() <= entries_max && log.bytes() <= options.retained_bytes_max) return;
+  if (log.size() <= entries_max && log.bytes() <= shared_.retained_bytes_max) return;
   const LogIndex point = CompactionPoint(now, entries_max);
   // Not for a few entries: making the state durable costs a sync of its own.
   const uint64_t worthwhile = std::max<uint64_t>(entries_max / 8, 1);
-  const bool bytes_over = log.bytes() > options.retained_bytes_max && point > log.snapshot_index();
+  const bool bytes_over = log.bytes() > shared_.retained_bytes_max && point > log.snapshot_index();
   if (point.value() < log.snapshot_index().value() + worthwhile && !bytes_over) return;
-  if (!FarOver(log, options) && state_machine_->StoresMuch(point)) return;
+  if (!FarOver(log, shared_) && state_machine_->StoresMuch(point)) return;
   CompactTo(point).IgnoreError();  // Without space it is tried again in the next turn.
 }
 

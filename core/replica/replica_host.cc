@@ -32,47 +32,6 @@ ReplicaHost::ReplicaHost(Env& env, NodeId self, LogStore& log, Options options)
 
 ReplicaHost::~ReplicaHost() { Stop(); }
 
-Status ReplicaHost::AddGroup(GroupId group, std::vector<NodeId> voters,
-                             StateMachine* state_machine) {
-  if (replicas_.contains(group)) return AlreadyExists("group ", group);
-  std::sort(voters.begin(), voters.end());
-  voters.erase(std::unique(voters.begin(), voters.end()), voters.end());
-  if (voters.size() > raft::kVotersMax) {
-    return InvalidArgument("group ", group, " has ", voters.size(), " voters; at most ",
-                           raft::kVotersMax, " can be");
-  }
-  if (voters.size() == 1 && voters.front() == options_.founding_witness) {
-    return InvalidArgument("group ", group, " would be founded by a witness alone: nobody would hold the data");
-  }
-  if (!recovered_) {
-    recovered_ = shared_.log.TakeRecovered();
-    QR_RETURN_IF_ERROR(admission_.Open(!recovered_->empty() ||
-                                       state_machine->applied_index() != LogIndex{}));
-    shared_.disk = admission_.disk();
-    shared_.outbox.set_disk(admission_.disk());
-  }
-  RecoveredGroup recovered;
-  if (const auto found = recovered_->find(group); found != recovered_->end()) {
-    recovered = std::move(found->second);
-    recovered_->erase(found);
-  }
-  raft::Configuration founding;
-  if (!voters.empty()) {
-    QR_RETURN_IF_ERROR(admission_.Found(voters));
-    if (waiting()) {
-      founding_[group] = std::move(voters);
-    } else {
-      founding = Founding(voters);
-    }
-  }
-  QR_ASSIGN_OR_RETURN(auto replica, Replica::Recover(&shared_, group, std::move(founding),
-                                                     state_machine, std::move(recovered)));
-  QR_RETURN_IF_ERROR(admission_.CheckOwner(replica->raft().configuration()));
-  Replica& added = *replicas_.emplace(group, std::move(replica)).first->second;
-  if (started_) Touch(added);
-  return OkStatus();
-}
-
 void ReplicaHost::Start() {
   QR_CHECK(!started_) << "started twice";
   started_ = true;
@@ -86,6 +45,7 @@ void ReplicaHost::Start() {
   AskAdmission();
   ArmPlacement();
   WatchLog();  // The log may be too long already, and a quiet node syncs nothing.
+  if (!removals_.empty()) PostTurn();
 }
 
 // One after the other, so that a node with many groups does not drown in its elections.
@@ -143,6 +103,7 @@ void ReplicaHost::Stop() {
 
 void ReplicaHost::FailAll() {
   for (auto& [group, replica] : replicas_) replica->FailPending("node stops");
+  FailRemovals();
   RunCompletions();
 }
 
@@ -260,7 +221,8 @@ void ReplicaHost::ChangeMembership(GroupId group, raft::ConfigurationChange chan
   const uint32_t version = witness                   ? kWireVersionWitness
                            : change.contacts.empty() ? kWireVersionMembership
                                                      : kWireVersionContacts;
-  const Status status = replica.ok() ? CheckVersions(**replica, change, version) : replica.status();
+  Status status = replica.ok() ? CheckVersions(**replica, change, version) : replica.status();
+  if (status.ok()) status = CheckLearners(**replica, change);
   if (!status.ok()) {
     return shared_.env.executor().Post(
         [done = std::move(done), status]() mutable { done(status); });
@@ -309,6 +271,7 @@ void ReplicaHost::Turn() {
   std::stable_partition(work.begin(), work.end(), [](const Replica* replica) { return replica->passed_over; });
   shared_.apply_bytes_left = options_.turn_apply_bytes_max;
   for (Replica* replica : work) {
+    if (replica->removed) continue;  // By the state machine of a group before it.
     replica->touched = false;
     const uint64_t sync_id = replica->Advance(now);
     if (sync_id != 0) unsynced_.emplace_back(replica, sync_id);
@@ -316,6 +279,7 @@ void ReplicaHost::Turn() {
     if (replica->more_to_do()) Touch(*replica);
     NoteSleep(*replica, now);
     NoteLeading(*replica, now);
+    CountRetainedBytes(*replica);
     Schedule(*replica);
   }
   work.clear();
@@ -355,6 +319,7 @@ void ReplicaHost::OnSynced(Status status) {
     Mark(*replica);
   }
   syncing_.clear();
+  if (!removals_.empty()) FinishRemovals();
   WatchLog();
   Turn();
 }
@@ -426,8 +391,9 @@ void ReplicaHost::OnTimer() {
     const auto [at, group] = deadlines_.front();
     std::pop_heap(deadlines_.begin(), deadlines_.end(), std::greater<>());
     deadlines_.pop_back();
-    Replica& replica = At(group);
-    if (replica.scheduled_at != at) continue;  // It has a nearer place.
+    Replica* const found = Find(group);
+    if (found == nullptr || found->scheduled_at != at) continue;  // Removed, or it has a nearer place.
+    Replica& replica = *found;
     replica.scheduled_at = MonotonicTime::max();
     if (replica.next_deadline() <= now) {
       replica.Tick(now);

@@ -18,6 +18,7 @@
 #define QUADRAFT_CORE_REPLICA_REPLICA_HOST_H_
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -36,6 +37,7 @@
 #include "core/replica/options.h"
 #include "core/replica/replica.h"
 #include "core/replica/state_machine.h"
+#include "core/replica/throttle.h"
 
 namespace quadraft::replica {
 
@@ -51,6 +53,25 @@ class ReplicaHost {
   // waits to be added. With a new folder a founder waits until the others know it (admission.h).
   // DataLoss: the two contradict each other. FailedPrecondition: they are another node's. AlreadyExists; InvalidArgument (too many voters).
   Status AddGroup(GroupId group, std::vector<NodeId> voters, StateMachine* state_machine);
+  // Like AddGroup, for a group that is founded on nodes that belong to the cluster already, so that
+  // no founder waits for the others. All founders pass the same configuration, which counts until
+  // the log or the state has one. InvalidArgument: it has no voters.
+  //
+  // A group that either call creates after Start holds its first election at once. Both return
+  // Unavailable while a removal of the group is not yet durable.
+  Status FoundGroup(GroupId group, raft::Configuration founding, StateMachine* machine);
+  // Deletes this node's replica. `removed_at` is the index of a committed configuration that lacks
+  // this node, and the caller must know that no later one has added the node again.
+  //
+  // On return the group is gone and its state machine is no longer used. Pending proposals and
+  // reads are answered later, as by Stop. The log drops the group's entries and keeps a tombstone.
+  // `done` runs once that is durable (not before Start); only then may the caller empty the state
+  // machine. Unavailable: the host stopped, and the removal may or may not be durable.
+  //
+  // If the group is added again, it continues with its term and vote, and neither votes nor
+  // campaigns until its commit index has reached `removed_at`. A group that was never added can be
+  // removed too. The group's own state machine must not make this call.
+  void RemoveGroup(GroupId group, LogIndex removed_at, absl::AnyInvocable<void(Status)> done);
   void Start();
   // Answers everything that is pending (proposals: DeadlineExceeded, they may yet happen; reads:
   // Unavailable) before it returns; nothing runs afterwards.
@@ -111,6 +132,12 @@ class ReplicaHost {
   // FailedPrecondition: a witness keeps its log for the others, within the bounds of Options.
   Status CompactNow(GroupId group, bool keep_for_followers);
 
+  // The bandwidth limit that all snapshot streams and backups of this node share.
+  Throttle& throttle() { return shared_.throttle; }
+  // If off, leadership moves by itself only to a node with a higher priority, and not to one that
+  // merely leads fewer groups. It is on by default.
+  void BalanceLeadersByCount(bool on) { balance_by_count_ = on; }
+
   // ---- Views; the group must exist (QR_CHECK), but for leader().
   GroupStatus status(GroupId group) const;
   std::optional<NodeId> leader(GroupId group) const;
@@ -125,7 +152,10 @@ class ReplicaHost {
   // and what came with it may be written into the log.
   bool AllSpeak(GroupId group, uint32_t version) const { return At(group).AllSpeak(version); }
   // The newest wire version whose formats may be written. An older program can take the place of this one until they are.
-  void AllowFormats(uint32_t version) { shared_.formats = version; }
+  void AllowFormats(uint32_t version) {
+    shared_.formats = version;
+    shared_.outbox.set_formats(version);
+  }
   uint32_t formats() const { return std::min(shared_.formats, options_.wire_version); }
   uint32_t Speaks(NodeId node) const { return VersionOf(node); }  // 0: nothing was heard of it yet.
   // A founder with a new folder, whom the others do not know yet: it takes no part.
@@ -136,6 +166,14 @@ class ReplicaHost {
   const Status& fault() const { return shared_.fault; }
 
  private:
+  // A removal whose tombstone is not yet durable.
+  struct Removal {
+    GroupId group;
+    uint64_t sync = 0;  // The sync that covers it, as HostCounters::syncs counts.
+    std::unique_ptr<Replica> replica;  // May be null. Callbacks that are due still point to it.
+    absl::AnyInvocable<void(Status)> done;
+  };
+
   Replica& At(GroupId group) const;
   Replica* Find(GroupId group) const;
   void Touch(Replica& replica);  // It has work for the next turn.
@@ -160,19 +198,36 @@ class ReplicaHost {
   void OnTimer();
   void ArmTimer();
   void Schedule(Replica& replica);
+  // replica_host_groups.cc
+  Status OpenFolder(bool has_state);
+  Status PrepareToAdd(GroupId group, const StateMachine& machine);
+  Status AddReplica(GroupId group, raft::Configuration founding, StateMachine* machine);
+  Status CheckLearners(const raft::Configuration& configuration) const;
+  Status CheckLearners(const Replica& replica, const raft::ConfigurationChange& change) const;
+  std::unique_ptr<Replica> Detach(GroupId group);
+  void FinishRemovals();
+  void FailRemovals();
+  // replica_host_log.cc
+  void CountRetainedBytes(Replica& replica) {
+    retained_bytes_ -= replica.counted_bytes;
+    replica.counted_bytes = replica.raft().log().bytes();
+    retained_bytes_ += replica.counted_bytes;
+  }
+  void ShareRetainedBytes();
   // replica_host_sleep.cc
   void OnHead(NodeId from, const BatchHead& head, MonotonicTime now);
   void TickMonitor(MonotonicTime now);
   void NoteSleep(Replica& replica, MonotonicTime now);
   enum class NodeNews { kSilent, kBack, kRestarted };
   void WakeGroups(NodeId node, NodeNews news, MonotonicTime now);
-  std::vector<Replica*> FromOwnStart() const;
+  const std::vector<Replica*>& FromOwnStart();
   void TouchSpaced();
   // replica_host_placement.cc
   void NoteLeading(Replica& replica, MonotonicTime now);
   void ArmPlacement();
   void PlaceLeaders();
   Duration PlacementSettle() const;
+  bool AnyBetterPlace(MonotonicTime now) const;
   NodeId BetterPlace(const Replica& replica, const std::map<NodeId, int64_t>& leads) const;
   void ReportFault();
   void FailAll();
@@ -181,8 +236,13 @@ class ReplicaHost {
   const Options options_;
   ReplicaShared shared_;
   std::map<GroupId, std::unique_ptr<Replica>> replicas_;
-  std::optional<std::map<GroupId, RecoveredGroup>> recovered_;
+  bool folder_open_ = false;
+  std::map<GroupId, RecoveredGroup> recovered_;  // The groups in the log that have no replica now.
   std::vector<Replica*> touched_;
+  std::vector<Replica*> from_own_start_;  // FromOwnStart's result, or empty after a change.
+  std::deque<Removal> removals_;          // In the order of their syncs.
+  size_t retained_bytes_ = 0;             // The sum of all groups' counted_bytes.
+  bool balance_by_count_ = true;
   std::vector<std::pair<Replica*, uint64_t>> unsynced_;  // What the next sync will cover.
   std::vector<std::pair<Replica*, uint64_t>> syncing_;   // What the one under way covers.
   bool sync_under_way_ = false;

@@ -1,5 +1,7 @@
 // ReplicaHost: keeps the log short that all groups of a node share.
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
@@ -14,8 +16,34 @@ void ReplicaHost::WatchLog() {
   shared_.env.executor().RunAfter(options_.log_release_interval, [this, alive = alive_] {
     if (!*alive) return;
     log_watched_ = false;
+    ShareRetainedBytes();
     ReleaseLog();
   });
+}
+
+// While the logs in memory exceed the node's budget, each group's bound is lowered to the size at
+// which all would just fit. Small logs are left alone, and the large ones share the rest equally.
+void ReplicaHost::ShareRetainedBytes() {
+  shared_.retained_bytes_max = options_.retained_bytes_max;
+  size_t left = std::max(options_.retained_bytes_per_node_max, options_.retained_bytes_max);
+  if (retained_bytes_ <= left || replicas_.size() == 1 || !shared_.fault.ok()) return;
+  std::vector<size_t> sizes;
+  sizes.reserve(replicas_.size());
+  for (const auto& [group, replica] : replicas_) {
+    CountRetainedBytes(*replica);
+    sizes.push_back(replica->counted_bytes);
+  }
+  std::sort(sizes.begin(), sizes.end());
+  size_t small = 0;
+  while (small < sizes.size() && sizes[small] <= left / (sizes.size() - small))
+    left -= sizes[small++];
+  if (small == sizes.size()) return;
+  shared_.retained_bytes_max = std::min(options_.retained_bytes_max, left / (sizes.size() - small));
+  for (const auto& [group, replica] : replicas_) {
+    if (replica->counted_bytes > shared_.retained_bytes_max) Mark(*replica);
+  }
+  PostTurn();
+  WatchLog();  // The bound is raised again once the logs fit.
 }
 
 // A group with few entries never compacts on its own account, and would keep the part of the log

@@ -76,6 +76,7 @@ NodeId ReplicaHost::BetterPlace(const Replica& replica,
     const uint32_t its = shared_.monitor.PriorityOf(peer.node);
     const int64_t its_load = leads.at(peer.node);
     if (its == 0 || its < priority || (its == priority && its_load >= load)) continue;
+    if (its == options_.raft.priority && !balance_by_count_) continue;
     best = peer.node;
     priority = its;
     load = its_load;
@@ -83,10 +84,22 @@ NodeId ReplicaHost::BetterPlace(const Replica& replica,
   return best == self_ ? NodeId{} : best;
 }
 
+// Whether BetterPlace could choose any node. This spares a balanced node the look at every group.
+bool ReplicaHost::AnyBetterPlace(MonotonicTime now) const {
+  return std::any_of(peer_versions_.begin(), peer_versions_.end(), [&](const auto& row) {
+    const NodeId node = row.first;
+    if (shared_.monitor.SilentFor(node, now) > 2 * options_.raft.heartbeat_interval_max) return false;
+    const uint32_t priority = shared_.monitor.PriorityOf(node);
+    if (priority != options_.raft.priority) return priority > options_.raft.priority;
+    return balance_by_count_ && size_t{shared_.monitor.LeadsOf(node)} + 1 < leading_;
+  });
+}
+
 void ReplicaHost::PlaceLeaders() {
   if (leading_ == 0) return;
   const MonotonicTime now = shared_.env.clock().Now();
   shared_.monitor.SetNow(now);
+  if (!AnyBetterPlace(now)) return;
   std::map<NodeId, int64_t> leads;  // As it will be.
   leads[self_] = static_cast<int64_t>(leading_);
   size_t moved = 0;

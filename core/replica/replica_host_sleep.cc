@@ -56,9 +56,10 @@ void ReplicaHost::NoteSleep(Replica& replica, MonotonicTime now) {
 
 // All groups. Each node begins elsewhere, so that of those that have lost a leader, or have none
 // yet, each campaigns first where the others come last.
-std::vector<Replica*> ReplicaHost::FromOwnStart() const {
+const std::vector<Replica*>& ReplicaHost::FromOwnStart() {
   constexpr uint64_t kStarts = 8;
-  std::vector<Replica*> all;
+  std::vector<Replica*>& all = from_own_start_;
+  if (!all.empty()) return all;
   for (const auto& [group, replica] : replicas_) all.push_back(replica.get());
   const uint64_t first = self_.value() % kStarts * all.size() / kStarts;
   std::rotate(all.begin(), all.begin() + static_cast<ptrdiff_t>(first), all.end());

@@ -45,16 +45,24 @@ bool Replica::OrderSnapshot(NodeId peer, MonotonicTime now) {
   shared_.env.Log(LogLevel::kInfo,
                   StrCat("group ", group_, ": node ", by, " is to send node ", peer, " a snapshot"));
   ++shared_.counters.snapshots_ordered;
-  const LogIndex at = raft_.log().snapshot_index();  // What is older does not reach our log.
+  const LogIndex at = OldestUsefulSnapshot(peer);
   orders_[peer] = {.by = by, .number = next_stream_++, .index = at, .heard = now, .said = now};
   SendOrder(peer);
   return true;
 }
 
+// An older snapshot does not reach this leader's log, or lies below the floor of a new learner.
+LogIndex Replica::OldestUsefulSnapshot(NodeId peer) const {
+  const raft::Leader* const leader = raft_.leader_state();
+  const raft::Progress* const progress = leader == nullptr ? nullptr : leader->peers.Find(peer);
+  return std::max(raft_.log().snapshot_index(), progress == nullptr ? LogIndex{} : progress->snapshot_floor);
+}
+
 void Replica::SendOrder(NodeId peer) {
   const Order& order = orders_.at(peer);
-  raft_.OrderSnapshot(order.by, {.index = raft_.log().snapshot_index(),
-                                 .index_term = *raft_.log().term_at(raft_.log().snapshot_index()),
+  const LogIndex at = OldestUsefulSnapshot(peer);
+  raft_.OrderSnapshot(order.by, {.index = at,
+                                 .index_term = *raft_.log().term_at(at),
                                  .stream = order.number,
                                  .send_to = peer,
                                  .data = std::make_shared<const std::string>()});
@@ -135,7 +143,7 @@ void Replica::OnSnapshotOrder(const raft::ReceivedChunk& received, MonotonicTime
   }
   ++shared_.snapshot_streams;
   senders_.try_emplace(peer, applied_, state_machine_->applied_term(), next_stream_++, shared_.options, now,
-                       SnapshotOrder{received.from, received.term, order.stream});
+                       SnapshotOrder{received.from, received.term, order.stream}, &shared_.throttle);
   PumpSenders(now);
 }
 

@@ -28,13 +28,14 @@ void Replica::StartSender(NodeId peer, MonotonicTime now) {
     return raft_.SnapshotAbandoned(peer);
   }
   if (!to_witness && open_) return raft_.SnapshotAbandoned(peer);  // It would lack the pieces. Asked for again at the next heartbeat reply.
+  if (applied_ < OldestUsefulSnapshot(peer)) return raft_.SnapshotAbandoned(peer);  // The same.
   if (!to_witness && OrderSnapshot(peer, now)) return;
   if (shared_.snapshot_streams >= shared_.options.snapshot_streams_max) {
     return raft_.SnapshotAbandoned(peer);  // The machine asks again at the next heartbeat reply.
   }
   ++shared_.snapshot_streams;
   SnapshotSender& sender = senders_.try_emplace(peer, applied_, state_machine_->applied_term(), next_stream_++,
-                                                shared_.options, now).first->second;
+                                                shared_.options, now, SnapshotOrder{}, &shared_.throttle).first->second;
   const uint32_t version = std::min(shared_.options.wire_version, shared_.version_of(peer));
   if ((to_witness || version < kWireVersionSnapshotBase) && !OpenReader(peer, sender, "", now)) return;
   PumpSenders(now);

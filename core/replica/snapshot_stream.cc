@@ -14,11 +14,15 @@ namespace {
 // echoes of it.
 constexpr Duration kResendEcho = milliseconds(20);
 constexpr int kRepliesBehindMax = 16;
+// After so many chunks without progress, waiting for the throttle no longer excuses a stall.
+constexpr int kUnansweredChunksMax = 4;
+// A throttled stream shows that it lives this often within the receiver's idle timeout.
+constexpr int kKeepAlivesPerTimeout = 4;
 
 }  // namespace
 
 SnapshotSender::SnapshotSender(LogIndex at, RaftTerm term, uint64_t stream, const Options& options,
-                               MonotonicTime now, const SnapshotOrder& order)
+                               MonotonicTime now, const SnapshotOrder& order, Throttle* throttle)
     : at_(at),
       term_(term),
       order_(order),
@@ -28,7 +32,8 @@ SnapshotSender::SnapshotSender(LogIndex at, RaftTerm term, uint64_t stream, cons
       options_(options),
       last_progress_(now),
       last_resend_(now),
-      next_send_(now) {}
+      next_send_(now),
+      pacer_(throttle) {}
 
 void SnapshotSender::Start(std::unique_ptr<SnapshotReader> reader, MonotonicTime now) {
   reader_ = std::move(reader);
@@ -57,7 +62,7 @@ raft::SnapshotChunk SnapshotSender::Question() {
 
 StatusOr<raft::SnapshotChunk> SnapshotSender::ReadChunk() {
   const size_t bytes_target =
-      SIM_MAYBE("tiny-snapshot-chunk") ? 1 : options_.snapshot_chunk_bytes;
+      SIM_MAYBE("tiny-snapshot-chunk") ? 1 : pacer_.Portion(options_.snapshot_chunk_bytes);
   QR_ASSIGN_OR_RETURN(std::string data, reader_->NextChunk(bytes_target));
   raft::AppliedConfiguration configuration =
       next_offset_ == 0 ? reader_->configuration() : raft::AppliedConfiguration();
@@ -75,7 +80,33 @@ StatusOr<raft::SnapshotChunk> SnapshotSender::ReadChunk() {
       .configuration = std::make_shared<const std::string>(std::move(configuration.payload))};
 }
 
+// Time spent waiting for the throttle counts neither towards a stall nor towards a resend.
+bool SnapshotSender::Throttled(MonotonicTime now) {
+  if (!pacer_.waiting()) return false;
+  if (unanswered_ < kUnansweredChunksMax) excused_at_ = now;
+  if (window_.empty()) last_resend_ = now;
+  return !pacer_.MaySend(now);
+}
+
+// An empty chunk stages nothing. It is sent only when all others are acknowledged, so that the
+// receiver cannot keep it as an early chunk in the place of a real one.
+std::optional<raft::SnapshotChunk> SnapshotSender::KeepAlive(MonotonicTime now) {
+  if (!window_.empty() || now < last_sent_ + options_.snapshot_idle_timeout / kKeepAlivesPerTimeout) {
+    return std::nullopt;
+  }
+  last_sent_ = now;
+  return raft::SnapshotChunk{.index = reader_->index(),
+                             .index_term = reader_->term(),
+                             .stream = stream_,
+                             .offset = next_offset_,
+                             .mark = reader_->mark(),
+                             .leader = order_.leader,
+                             .crc32c = Crc32c(std::string_view()),
+                             .data = std::make_shared<const std::string>()};
+}
+
 StatusOr<std::optional<raft::SnapshotChunk>> SnapshotSender::Next(MonotonicTime now) {
+  if (Throttled(now)) return KeepAlive(now);
   if (now < next_send_) return std::nullopt;
   if (reader_ == nullptr) {
     next_send_ = now + options_.snapshot_resend_delay;
@@ -98,6 +129,9 @@ StatusOr<std::optional<raft::SnapshotChunk>> SnapshotSender::Next(MonotonicTime 
   const raft::SnapshotChunk& chunk = window_[resend_from_++];
   const uint64_t rate = std::max<uint64_t>(options_.snapshot_bytes_per_second_max, 1);
   next_send_ = now + Duration(chunk.data->size() * 1'000'000'000u / rate);
+  pacer_.Sent(chunk.data->size(), now);
+  last_sent_ = now;
+  ++unanswered_;
   return chunk;
 }
 
@@ -120,7 +154,7 @@ bool SnapshotSender::OnReply(const raft::SnapshotReply& reply, MonotonicTime now
   }
   if (progress) {
     last_progress_ = now;
-    replies_behind_ = 0;
+    replies_behind_ = unanswered_ = 0;
   } else if (now >= last_resend_ + kResendEcho) {
     resend_from_ = 0;
     last_resend_ = now;
@@ -129,7 +163,8 @@ bool SnapshotSender::OnReply(const raft::SnapshotReply& reply, MonotonicTime now
 }
 
 MonotonicTime SnapshotSender::next_deadline() const {
-  const MonotonicTime given_up = std::min(next_news_, last_progress_ + stall_timeout());
+  const MonotonicTime given_up = std::min(next_news_, stalls_at());
+  if (pacer_.waiting()) return std::min(pacer_.next_check(), given_up);
   if (reader_ == nullptr) return std::min(next_send_, given_up);
   const bool may_read = !end_read_ && window_.size() < options_.snapshot_window_chunks;
   if (resend_from_ < window_.size() || may_read) return std::min(next_send_, next_news_);

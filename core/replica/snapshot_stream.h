@@ -9,6 +9,7 @@
 #ifndef QUADRAFT_CORE_REPLICA_SNAPSHOT_STREAM_H_
 #define QUADRAFT_CORE_REPLICA_SNAPSHOT_STREAM_H_
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <memory>
@@ -20,6 +21,7 @@
 #include "core/raft/raft.h"
 #include "core/replica/options.h"
 #include "core/replica/state_machine.h"
+#include "core/replica/throttle.h"
 
 namespace quadraft::replica {
 
@@ -34,8 +36,9 @@ inline constexpr Duration kOrderNewsInterval = milliseconds(500);  // So often t
 class SnapshotSender {
  public:
   // `at`, `term`: how far the state is; the reader's will be at least there.
+  // `throttle`, if any, must outlive the sender.
   SnapshotSender(LogIndex at, RaftTerm term, uint64_t stream, const Options& options, MonotonicTime now,
-                 const SnapshotOrder& order = {});
+                 const SnapshotOrder& order = {}, Throttle* throttle = nullptr);
   void Start(std::unique_ptr<SnapshotReader> reader, MonotonicTime now);
   bool started() const { return reader_ != nullptr; }
 
@@ -43,7 +46,7 @@ class SnapshotSender {
   StatusOr<std::optional<raft::SnapshotChunk>> Next(MonotonicTime now);
   // False: the receiver gave up; begin anew.
   bool OnReply(const raft::SnapshotReply& reply, MonotonicTime now);
-  bool stalled(MonotonicTime now) const { return now >= last_progress_ + stall_timeout(); }
+  bool stalled(MonotonicTime now) const { return now >= stalls_at(); }
   const SnapshotOrder& order() const { return order_; }
   bool ordered() const { return order_.leader != NodeId{}; }
   // The leader is to hear now how far it is; true once each interval.
@@ -62,6 +65,9 @@ class SnapshotSender {
   Duration stall_timeout() const {
     return ordered() ? options_.snapshot_order_timeout : options_.snapshot_stall_timeout;
   }
+  MonotonicTime stalls_at() const { return std::max(last_progress_, excused_at_) + stall_timeout(); }
+  bool Throttled(MonotonicTime now);
+  std::optional<raft::SnapshotChunk> KeepAlive(MonotonicTime now);
   raft::SnapshotChunk Question();
   StatusOr<raft::SnapshotChunk> ReadChunk();
 
@@ -81,6 +87,10 @@ class SnapshotSender {
   MonotonicTime last_progress_;
   MonotonicTime last_resend_;
   MonotonicTime next_send_;  // The rate's.
+  Pacer pacer_;
+  MonotonicTime excused_at_;  // The last time at which only the throttle prevented progress.
+  MonotonicTime last_sent_;
+  int unanswered_ = 0;  // Chunks that were sent since the last progress.
 };
 
 // Chunks that came before their turn; more are dropped, and sent again.

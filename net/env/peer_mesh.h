@@ -27,8 +27,9 @@ namespace quadraft::net {
 inline constexpr Duration kReconnectPauseMin = milliseconds(20);
 inline constexpr Duration kReconnectPauseMax = seconds(1);
 inline constexpr Duration kHelloTimeout = seconds(5);
-inline constexpr size_t kInboundConnectionsMax = 256;
 inline constexpr size_t kPeersMax = 1024;  // Strangers beyond are refused.
+// Each peer has one connection. The rest is for those that have not sent their hello yet.
+inline constexpr size_t kInboundConnectionsMax = kPeersMax + 256;
 
 struct MeshOptions {
   NodeId self;

@@ -238,4 +238,39 @@ StatusOr<RaftTerm> DecodeRepair(std::string_view body) {
   return RaftTerm(floor);
 }
 
+std::string EncodeTombstone(const TombstoneRecord& record) {
+  std::string out;
+  PutVarint(&out, record.count);
+  PutVarint(&out, record.tombstone.removed_at.value());
+  PutVarint(&out, record.tombstone.term.value());
+  PutVarint(&out, record.tombstone.vote.value());
+  PutVarint(&out, record.tombstone.repair_floor.value());
+  return out;
+}
+
+StatusOr<TombstoneRecord> DecodeTombstone(std::string_view body) {
+  uint64_t count = 0, removed_at = 0, term = 0, vote = 0, floor = 0;
+  if (!GetVarint(&body, &count) || count == 0 || !GetVarint(&body, &removed_at) ||
+      !GetVarint(&body, &term) || !GetVarint(&body, &vote) || !GetVarint(&body, &floor) ||
+      !body.empty()) {
+    return Malformed("tombstone");
+  }
+  return TombstoneRecord{count, {RaftTerm(term), NodeId(vote), LogIndex(removed_at), RaftTerm(floor)}};
+}
+
+std::string EncodeRemovedBefore(const GroupRemoval& removal) {
+  std::string out;
+  PutVarint(&out, removal.count);
+  PutVarint(&out, removal.removed_at.value());
+  return out;
+}
+
+StatusOr<GroupRemoval> DecodeRemovedBefore(std::string_view body) {
+  uint64_t count = 0, removed_at = 0;
+  if (!GetVarint(&body, &count) || count == 0 || !GetVarint(&body, &removed_at) || !body.empty()) {
+    return Malformed("earlier removal");
+  }
+  return GroupRemoval{count, LogIndex(removed_at)};
+}
+
 }  // namespace quadraft::store

@@ -18,6 +18,8 @@
 #include "core/base/ids.h"
 #include "core/base/status.h"
 #include "core/raft/types.h"
+#include "core/replica/log_store.h"
+#include "store/log/promises.h"
 
 namespace quadraft::store {
 
@@ -48,6 +50,8 @@ enum class RecordType : uint8_t {
   kSyncMark = 4,  // No body: only tells what was durable, when nothing else does.
   kTrim = 5,      // Segments below a number are no longer needed.
   kRepair = 6,    // The group's log was damaged and cut: RecoveredGroup::repair_floor.
+  kTombstone = 7,  // The group's replica was deleted: its earlier entries and marks are void.
+  kRemovedBefore = 8,  // Carries a tombstone's count and index on, and voids nothing.
 };
 
 struct Record {
@@ -69,7 +73,7 @@ struct ParsedRecord {
 // record of a type that this program does not know is given back: the caller refuses it.
 std::optional<ParsedRecord> ParseRecord(std::string_view bytes, std::string* problem = nullptr);
 inline bool IsKnown(RecordType type) {
-  return type >= RecordType::kEntries && type <= RecordType::kRepair;
+  return type >= RecordType::kEntries && type <= RecordType::kRemovedBefore;
 }
 
 // The kind of an entry whose payload is compressed has this bit (core/base/compress.h): a program of
@@ -90,6 +94,14 @@ std::string EncodeTrim(uint64_t oldest_needed);
 StatusOr<uint64_t> DecodeTrim(std::string_view body);
 std::string EncodeRepair(RaftTerm floor);
 StatusOr<RaftTerm> DecodeRepair(std::string_view body);
+struct TombstoneRecord {
+  uint64_t count = 0;  // As GroupRemoval::count.
+  replica::Tombstone tombstone;
+};
+std::string EncodeTombstone(const TombstoneRecord& record);
+StatusOr<TombstoneRecord> DecodeTombstone(std::string_view body);
+std::string EncodeRemovedBefore(const GroupRemoval& removal);
+StatusOr<GroupRemoval> DecodeRemovedBefore(std::string_view body);
 
 }  // namespace quadraft::store
 

@@ -29,6 +29,24 @@ void GroupTable::NoteRepair(uint64_t segment, GroupId group, RaftTerm floor) {
   groups_[group].repair_segment = segment;
 }
 
+void GroupTable::NoteTombstone(uint64_t segment, GroupId group, const TombstoneRecord& record) {
+  for (auto& [number, highest] : segments_) highest.erase(group);
+  groups_[group] = Group();
+  NoteHardState(segment, group, record.tombstone.Recovered().hard_state);
+  NoteRepair(segment, group, record.tombstone.repair_floor);
+  NoteRemovedBefore(segment, group, {record.count, record.tombstone.removed_at});
+}
+
+void GroupTable::NoteRemovedBefore(uint64_t segment, GroupId group, const GroupRemoval& removal) {
+  groups_[group].removal = removal;
+  groups_[group].removal_segment = segment;
+}
+
+GroupRemoval GroupTable::RemovalOf(GroupId group) const {
+  const auto found = groups_.find(group);
+  return found == groups_.end() ? GroupRemoval() : found->second.removal;
+}
+
 // The entry at the mark is needed as long as others follow it: when it is another one than the
 // mark's, they were dropped, and nothing else in the log says so.
 std::optional<LogIndex> GroupTable::Missing(GroupId group, LogIndex last) const {

@@ -29,6 +29,8 @@ class GroupTable {
     // Of the entries in all segments. One that lies beyond the mark keeps its segment, so none such
     // has gone.
     LogIndex highest;
+    GroupRemoval removal;  // Its count is zero if the group was never removed.
+    uint64_t removal_segment = 0;
   };
 
   void AddSegment(uint64_t number) { segments_[number]; }
@@ -37,6 +39,10 @@ class GroupTable {
   void NoteHardState(uint64_t segment, GroupId group, const raft::HardState& state);
   void NoteMark(uint64_t segment, GroupId group, const SnapshotMark& mark);
   void NoteRepair(uint64_t segment, GroupId group, RaftTerm floor);
+  // Forgets the group's entries and mark, so that it needs no segment.
+  void NoteTombstone(uint64_t segment, GroupId group, const TombstoneRecord& record);
+  void NoteRemovedBefore(uint64_t segment, GroupId group, const GroupRemoval& removal);
+  GroupRemoval RemovalOf(GroupId group) const;
 
   // The first segment whose entries somebody needs, at most `current`.
   uint64_t OldestNeeded(uint64_t current) const;

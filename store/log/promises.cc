@@ -14,24 +14,13 @@ namespace quadraft::store {
 namespace {
 
 constexpr std::string_view kMagic = "QRPR";
+constexpr std::string_view kRemovalMagic = "QRRM";
 
-std::optional<std::pair<GroupId, Promise>> ParseOne(std::string_view record) {
-  if (record.size() < kPromiseRecordBytes || record.substr(4, 4) != kMagic) return std::nullopt;
-  if (Crc32c(record.substr(4, kPromiseRecordBytes - 4)) != LoadFixed<uint32_t>(record.data())) {
-    return std::nullopt;
-  }
-  return std::pair(GroupId(LoadFixed<uint64_t>(record.data() + 8)),
-                   Promise{.term = RaftTerm(LoadFixed<uint64_t>(record.data() + 16)),
-                           .vote = NodeId(LoadFixed<uint64_t>(record.data() + 24))});
-}
-
-}  // namespace
-
-std::string EncodePromise(GroupId group, const Promise& promise) {
-  std::string body(kMagic);
+std::string EncodeRow(std::string_view magic, GroupId group, uint64_t first, uint64_t second) {
+  std::string body(magic);
   PutFixed<uint64_t>(&body, group.value());
-  PutFixed<uint64_t>(&body, promise.term.value());
-  PutFixed<uint64_t>(&body, promise.vote.value());
+  PutFixed<uint64_t>(&body, first);
+  PutFixed<uint64_t>(&body, second);
   std::string out;
   PutFixed<uint32_t>(&out, Crc32c(body));
   out += body;
@@ -39,16 +28,44 @@ std::string EncodePromise(GroupId group, const Promise& promise) {
   return out;
 }
 
+std::string EncodeRemovalRow(GroupId group, const GroupRemoval& removal) {
+  return EncodeRow(kRemovalMagic, group, removal.count, removal.removed_at.value());
+}
+
+// Returns false if the record is damaged.
+bool AddRow(std::string_view record, ReadPromisesResult* result) {
+  if (record.size() < kPromiseRecordBytes ||
+      Crc32c(record.substr(4, kPromiseRecordBytes - 4)) != LoadFixed<uint32_t>(record.data())) {
+    return false;
+  }
+  const std::string_view magic = record.substr(4, 4);
+  const GroupId group(LoadFixed<uint64_t>(record.data() + 8));
+  const auto first = LoadFixed<uint64_t>(record.data() + 16);
+  const auto second = LoadFixed<uint64_t>(record.data() + 24);
+  if (magic == kRemovalMagic) {
+    GroupRemoval& known = result->removals[group];
+    if (first > known.count) known = {.count = first, .removed_at = LogIndex(second)};
+    return true;
+  }
+  if (magic != kMagic) return false;
+  const Promise promise{.term = RaftTerm(first), .vote = NodeId(second)};
+  Promise& known = result->promises[group];
+  if (IsLater(promise, known)) known = promise;
+  return true;
+}
+
+}  // namespace
+
+std::string EncodePromise(GroupId group, const Promise& promise) {
+  return EncodeRow(kMagic, group, promise.term.value(), promise.vote.value());
+}
+
 ReadPromisesResult ParsePromises(std::string_view file) {
   ReadPromisesResult result{.promises = {}, .found = true, .damage = {}};
   for (size_t at = 0; at < file.size(); at += kPromiseRecordBytes) {
-    const auto parsed = ParseOne(file.substr(at, kPromiseRecordBytes));
-    if (!parsed) {
-      if (result.damage.empty()) result.damage = StrCat("damaged at offset ", at);
-      continue;
+    if (!AddRow(file.substr(at, kPromiseRecordBytes), &result) && result.damage.empty()) {
+      result.damage = StrCat("damaged at offset ", at);
     }
-    Promise& known = result.promises[parsed->first];
-    if (IsLater(parsed->second, known)) known = parsed->second;
   }
   return result;
 }
@@ -60,11 +77,13 @@ StatusOr<ReadPromisesResult> ReadPromises(Disk& disk, const std::string& directo
   return ParsePromises(bytes);
 }
 
-Status PromisesFile::WriteAnew(Promises promises) {
+Status PromisesFile::WriteAnew(Promises promises, GroupRemovals removals) {
   promises_ = std::move(promises);
+  removals_ = std::move(removals);
   news_.clear();
   std::string bytes;
   for (const auto& [group, promise] : promises_) bytes += EncodePromise(group, promise);
+  for (const auto& [group, removal] : removals_) bytes += EncodeRemovalRow(group, removal);
   const std::string path = StrCat(directory_, "/", kPromisesName);
   QR_ASSIGN_OR_RETURN(file_, ReplaceFile(disk_, directory_, path, bytes));
   return OkStatus();
@@ -78,11 +97,16 @@ void PromisesFile::Note(GroupId group, const raft::HardState& state) {
   news_ += EncodePromise(group, promise);
 }
 
+void PromisesFile::NoteRemoval(GroupId group, const GroupRemoval& removal) {
+  removals_[group] = removal;
+  news_ += EncodeRemovalRow(group, removal);
+}
+
 void PromisesFile::Sync(absl::AnyInvocable<void(Status)> done) {
-  const size_t groups_bytes = promises_.size() * kPromiseRecordBytes;
+  const size_t groups_bytes = (promises_.size() + removals_.size()) * kPromiseRecordBytes;
   Status status;
   if (file_ == nullptr || file_->size() >= std::max(kPromisesBytesMax, 2 * groups_bytes)) {
-    status = WriteAnew(std::move(promises_));
+    status = WriteAnew(std::move(promises_), std::move(removals_));
   } else {
     status = file_->Append(std::exchange(news_, {}));
     if (status.ok()) return file_->Sync(std::move(done));

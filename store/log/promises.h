@@ -2,7 +2,7 @@
 // what no peer can bring back: an entry that the log lost is somewhere else too, a vote is not
 // (Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage", FAST'18, section 3.4.3,
 // keeps two copies for this reason). With it a log that is damaged anywhere can be rebuilt without
-// voting twice in one term (recovery.h).
+// voting twice in one term (recovery.h). The removals of groups are kept here for the same reason.
 //
 //   PromisesFile promises(&disk, "log");
 //   promises.Note(group, state);                       // Term or vote changed.
@@ -42,10 +42,19 @@ inline bool IsLater(const Promise& a, const Promise& b) {
   return a.term > b.term || (a.term == b.term && a.vote != NodeId{} && b.vote == NodeId{});
 }
 
+// How often a node has deleted its replica of a group, and Tombstone::removed_at of the last time.
+// The count tells whether the log has seen the last removal, since two may name the same index.
+struct GroupRemoval {
+  uint64_t count = 0;
+  LogIndex removed_at;
+};
+using GroupRemovals = std::map<GroupId, GroupRemoval>;
+
 std::string EncodePromise(GroupId group, const Promise& promise);
 
 struct ReadPromisesResult {
   Promises promises;
+  GroupRemovals removals;
   bool found = false;  // There is such a file.
   // Not empty: what is wrong with the file. The rest was read; what is missing is not known.
   std::string damage;
@@ -60,9 +69,10 @@ class PromisesFile {
       : disk_(*disk), directory_(std::move(directory)) {}
 
   // The whole file, durably. Stalls the loop for two syncs: at start-up, and when it is large.
-  Status WriteAnew(Promises promises);
+  Status WriteAnew(Promises promises, GroupRemovals removals = {});
   // Remembered, and written with the next Sync. Nothing when it is no news.
   void Note(GroupId group, const raft::HardState& state);
+  void NoteRemoval(GroupId group, const GroupRemoval& removal);
   bool has_news() const { return !news_.empty(); }
   // Makes everything noted durable; `done` runs later, on the loop. One at a time.
   void Sync(absl::AnyInvocable<void(Status)> done);
@@ -72,6 +82,7 @@ class PromisesFile {
   const std::string directory_;
   std::unique_ptr<File> file_;
   Promises promises_;
+  GroupRemovals removals_;
   std::string news_;  // Records that are not written yet.
 };
 

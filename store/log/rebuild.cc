@@ -16,8 +16,8 @@ constexpr size_t kEntriesPerRecord = 1024;
 constexpr size_t kBytesPerRecord = 4u << 20;
 
 // What a node has promised, or nothing that can be relied on.
-StatusOr<Promises> Promised(Env& env, const std::string& directory, const std::string& damage,
-                            const RecoveredLog& before) {
+StatusOr<ReadPromisesResult> Promised(Env& env, const std::string& directory,
+                                      const std::string& damage, const RecoveredLog& before) {
   QR_ASSIGN_OR_RETURN(ReadPromisesResult read, ReadPromises(env.disk(), directory));
   const std::string path = StrCat(directory, "/", kPromisesName);
   if (!read.found) {
@@ -33,7 +33,7 @@ StatusOr<Promises> Promised(Env& env, const std::string& directory, const std::s
     return DataLoss(damage, "; and ", path, " is older than the log: term ",
                     read.promises[group].term, " of group ", group, ", the log has ", in_log.term);
   }
-  return std::move(read.promises);
+  return read;
 }
 
 class Segment {
@@ -77,14 +77,14 @@ RaftTerm FloorOf(const replica::RecoveredGroup& group, const Promise& promise) {
 
 Status RebuildLog(Env& env, const std::string& directory, const std::string& damage,
                   uint64_t newest_segment, const RecoveredLog& before) {
-  QR_ASSIGN_OR_RETURN(const Promises promises, Promised(env, directory, damage, before));
+  QR_ASSIGN_OR_RETURN(ReadPromisesResult promised, Promised(env, directory, damage, before));
   QR_ASSIGN_OR_RETURN(const HighWater mark, ReadHighWater(env.disk(), directory));
   const uint64_t number = std::max(newest_segment, mark.segment) + 1;
   Segment segment({.number = number,
                    .first_sequence = std::max(before.last_sequence, mark.sequence) + 1,
                    .oldest_needed = number});
   std::string kept;
-  for (const auto& [group, promise] : promises) {
+  for (const auto& [group, promise] : promised.promises) {
     const auto found = before.groups.find(group);
     replica::RecoveredGroup state =
         found == before.groups.end() ? replica::RecoveredGroup() : found->second;
@@ -92,6 +92,13 @@ Status RebuildLog(Env& env, const std::string& directory, const std::string& dam
         state.entries.empty() || state.entries.front().index == state.snapshot_index.Next();
     if (!contiguous) state.entries.clear();  // What leads to them is among what was lost.
     const RaftTerm floor = FloorOf(state, promise);
+    GroupRemoval removal = before.table.RemovalOf(group);
+    if (promised.removals[group].count > removal.count) {
+      // The tombstone is among what was lost, and what stands before it is of a deleted replica.
+      removal = promised.removals[group];
+      state = replica::RecoveredGroup();
+    }
+    if (removal.count != 0) segment.Add(RecordType::kRemovedBefore, group, EncodeRemovedBefore(removal));
     // A term of its own: whoever leads the present one has to give way to one that is elected
     // without this node.
     const raft::HardState hard{.term = floor.Next(), .vote = {}, .commit = state.hard_state.commit};

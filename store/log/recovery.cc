@@ -64,11 +64,23 @@ class Replay {
         known = std::max(known, floor);
         return OkStatus();
       }
+      case RecordType::kTombstone: {
+        QR_ASSIGN_OR_RETURN(const auto removed, DecodeTombstone(record.body));
+        out->table.NoteTombstone(segment, record.group, removed);
+        out->groups[record.group] = removed.tombstone.Recovered();
+        return OkStatus();
+      }
+      case RecordType::kRemovedBefore: {
+        QR_ASSIGN_OR_RETURN(const auto removal, DecodeRemovedBefore(record.body));
+        out->table.NoteRemovedBefore(segment, record.group, removal);
+        out->groups[record.group].removed_at = removal.removed_at;
+        return OkStatus();
+      }
       case RecordType::kSyncMark:
         return OkStatus();
     }
     return FailedPrecondition("log record: type ", static_cast<int>(record.type),
-                              "; this program knows ", static_cast<int>(RecordType::kRepair),
+                              "; this program knows ", static_cast<int>(RecordType::kRemovedBefore),
                               " types: a newer one wrote it");
   }
 
@@ -356,6 +368,18 @@ Status AddPromises(Disk& disk, const std::string& directory, RecoveredLog* log) 
     state.term = promise.term;
     state.vote = promise.vote;
     log->newer_promises.push_back(group);
+  }
+  for (const auto& [group, removal] : read.removals) {
+    if (removal.count <= log->table.RemovalOf(group).count) continue;
+    replica::RecoveredGroup& state = log->groups[group];
+    const RaftTerm last_term = state.entries.empty() ? state.snapshot_term : state.entries.back().term;
+    const replica::Tombstone tombstone{
+        .term = state.hard_state.term,
+        .vote = state.hard_state.vote,
+        .removed_at = removal.removed_at,
+        .repair_floor = last_term <= state.repair_floor ? state.repair_floor : RaftTerm{}};
+    state = tombstone.Recovered();
+    log->newer_tombstones[group] = {removal.count, tombstone};
   }
   return OkStatus();
 }

@@ -35,6 +35,8 @@ struct RecoveredLog {
   // Whose promise the log does not have, only the file `promises`: it was on its way into both, or
   // the log has lost its end and does not know. It is in `groups`.
   std::vector<GroupId> newer_promises;
+  // The removals that only the file `promises` has, for the same reasons. `groups` reflects them.
+  std::map<GroupId, TombstoneRecord> newer_tombstones;
   GroupTable table;
   uint64_t last_segment = 0;  // 0: the log is new.
   uint64_t last_segment_bytes = 0;

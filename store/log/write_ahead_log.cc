@@ -13,9 +13,10 @@ StatusOr<std::unique_ptr<WriteAheadLog>> WriteAheadLog::Open(Env& env, std::stri
   QR_RETURN_IF_ERROR(CreateDirectoryDurably(env.disk(), directory));
   QR_ASSIGN_OR_RETURN(auto recovered, RecoverLog(env, directory, options.rebuild_damaged, options.state_lost));
   const std::vector<GroupId> newer_promises = std::move(recovered.newer_promises);
+  const auto newer_tombstones = std::move(recovered.newer_tombstones);
   std::unique_ptr<WriteAheadLog> log(
       new WriteAheadLog(env, std::move(directory), options, std::move(recovered)));
-  QR_RETURN_IF_ERROR(log->OpenCurrent(newer_promises));
+  QR_RETURN_IF_ERROR(log->OpenCurrent(newer_promises, newer_tombstones));
   return log;
 }
 
@@ -37,7 +38,8 @@ WriteAheadLog::WriteAheadLog(Env& env, std::string directory, const Options& opt
       last_crc_(recovered.last_crc),
       oldest_needed_(recovered.oldest_needed) {}
 
-Status WriteAheadLog::OpenCurrent(const std::vector<GroupId>& newer_promises) {
+Status WriteAheadLog::OpenCurrent(const std::vector<GroupId>& newer_promises,
+                                  const std::map<GroupId, TombstoneRecord>& newer_tombstones) {
   if (current_ == 0) {
     QR_RETURN_IF_ERROR(BeginSegment());
   } else {
@@ -46,11 +48,14 @@ Status WriteAheadLog::OpenCurrent(const std::vector<GroupId>& newer_promises) {
   for (const GroupId group : newer_promises) {
     QR_RETURN_IF_ERROR(SaveHardState(group, recovered_[group].hard_state));
   }
+  for (const auto& [group, record] : newer_tombstones) QR_RETURN_IF_ERROR(WriteTombstone(group, record));
   Promises promises;
+  GroupRemovals removals;
   for (const auto& [group, row] : table_.groups()) {
     if (row.hard_state) promises[group] = {row.hard_state->term, row.hard_state->vote};
+    if (row.removal.count != 0) removals[group] = row.removal;
   }
-  QR_RETURN_IF_ERROR(promises_.WriteAnew(std::move(promises)));
+  QR_RETURN_IF_ERROR(promises_.WriteAnew(std::move(promises), std::move(removals)));
   RemoveTrimmed();  // A crash may have come between the trim record and the removal.
   return failed_;
 }
@@ -137,6 +142,28 @@ Status WriteAheadLog::SaveSnapshotMark(GroupId group, LogIndex index, RaftTerm t
   return ProposeTrim();
 }
 
+Status WriteAheadLog::RemoveGroup(GroupId group, const replica::Tombstone& tombstone) {
+  QR_RETURN_IF_ERROR(WriteTombstone(group, {table_.RemovalOf(group).count + 1, tombstone}));
+  trim_again_ = trim_to_ != 0;
+  return ProposeTrim();
+}
+
+Status WriteAheadLog::WriteTombstone(GroupId group, const TombstoneRecord& record) {
+  QR_RETURN_IF_ERROR(WriteUnlessFailed(RecordType::kTombstone, group, EncodeTombstone(record)));
+  table_.NoteTombstone(current_, group, record);
+  promises_.Note(group, record.tombstone.Recovered().hard_state);
+  promises_.NoteRemoval(group, table_.RemovalOf(group));
+  return OkStatus();
+}
+
+std::vector<GroupId> WriteAheadLog::live_groups() const {
+  std::vector<GroupId> live;
+  for (const auto& [group, row] : table_.groups()) {
+    if (row.removal.count == 0 || row.mark || row.highest != LogIndex{}) live.push_back(group);
+  }
+  return live;
+}
+
 // Writes anew what must outlive the old segments, then the record that gives them up; they go once
 // that is durable.
 Status WriteAheadLog::ProposeTrim() {
@@ -154,6 +181,11 @@ Status WriteAheadLog::ProposeTrim() {
       QR_RETURN_IF_ERROR(
           WriteUnlessFailed(RecordType::kRepair, group, EncodeRepair(row.repair_floor)));
       table_.NoteRepair(current_, group, row.repair_floor);
+    }
+    if (row.removal.count != 0 && row.removal_segment < oldest) {
+      QR_RETURN_IF_ERROR(
+          WriteUnlessFailed(RecordType::kRemovedBefore, group, EncodeRemovedBefore(row.removal)));
+      table_.NoteRemovedBefore(current_, group, row.removal);
     }
     if (row.mark && row.mark_segment < oldest) {
       QR_RETURN_IF_ERROR(
@@ -243,6 +275,7 @@ void WriteAheadLog::FinishWritten(const Status& status, const HighWater& end) {
       durable_ = end;
     }
     RemoveTrimmed();
+    if (trim_to_ == 0 && std::exchange(trim_again_, false)) Fail(ProposeTrim());
     NoteHighWaterSoon();
   }
   const std::weak_ptr<bool> alive = alive_;

@@ -71,9 +71,12 @@ class WriteAheadLog : public replica::LogStore {
     const auto found = recovered_.find(group);
     return found == recovered_.end() ? LogIndex{} : found->second.snapshot_index;
   }
+  // Returns the groups of which the log holds more than a tombstone, in ascending order.
+  std::vector<GroupId> live_groups() const;
   Status Append(GroupId group, std::span<const raft::Entry> entries) override;
   Status SaveHardState(GroupId group, const raft::HardState& state) override;
   Status SaveSnapshotMark(GroupId group, LogIndex index, RaftTerm term) override;
+  Status RemoveGroup(GroupId group, const replica::Tombstone& tombstone) override;
   replica::LogPins Pins() const override;
   void Sync(absl::AnyInvocable<void(Status)> done) override;
 
@@ -89,7 +92,9 @@ class WriteAheadLog : public replica::LogStore {
 
   WriteAheadLog(Env& env, std::string directory, const Options& options, RecoveredLog recovered);
 
-  Status OpenCurrent(const std::vector<GroupId>& newer_promises);
+  Status OpenCurrent(const std::vector<GroupId>& newer_promises,
+                     const std::map<GroupId, TombstoneRecord>& newer_tombstones);
+  Status WriteTombstone(GroupId group, const TombstoneRecord& record);
   Status BeginSegment();  // Makes `current_` + 1 the current segment.
   Status Write(RecordType type, GroupId group, std::string_view body);
   Status WriteUnlessFailed(RecordType type, GroupId group, std::string_view body);
@@ -136,6 +141,7 @@ class WriteAheadLog : public replica::LogStore {
   uint64_t oldest_needed_ = 1;  // As the last durable trim record says.
   uint64_t trim_to_ = 0;        // As an undurable one says; 0: none.
   uint64_t trim_sequence_ = 0;
+  bool trim_again_ = false;  // A group was removed while that trim record was not yet durable.
 
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

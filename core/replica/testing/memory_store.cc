@@ -64,6 +64,10 @@ Status MemoryLog::SaveSnapshotMark(GroupId group, LogIndex index, RaftTerm term)
   });
 }
 
+Status MemoryLog::RemoveGroup(GroupId group, const Tombstone& tombstone) {
+  return Add(group, [tombstone](RecoveredGroup& to) { to = tombstone.Recovered(); });
+}
+
 void MemoryLog::Sync(absl::AnyInvocable<void(Status)> done) {
   env_.executor().RunAfter(sync_latency_,
                            [this, upto = written_, done = std::move(done)]() mutable {

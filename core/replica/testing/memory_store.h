@@ -47,6 +47,7 @@ class MemoryLog : public LogStore {
   Status Append(GroupId group, std::span<const raft::Entry> entries) override;
   Status SaveHardState(GroupId group, const raft::HardState& state) override;
   Status SaveSnapshotMark(GroupId group, LogIndex index, RaftTerm term) override;
+  Status RemoveGroup(GroupId group, const Tombstone& tombstone) override;
   void Sync(absl::AnyInvocable<void(Status)> done) override;
   LogPins Pins() const override { return image_->pins; }
 
