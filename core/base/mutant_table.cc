@@ -44,6 +44,10 @@ constexpr Planted kPlanted[] = {
     {"backup-of-shards-without-sessions",
      "a backup of several shards leaves the sessions out: no update is known as done after a restore",
      "restore"},
+    {"base-is-last-not-resolved",
+     "the base of a timestamped snapshot is the last timestamp, not the resolved one: rows that "
+     "are committed at or below it later are never sent",
+     "elastic", "move-back crash-in-move"},
     {"batch-end-drops-row",
      "a scan that fills its batch skips the row behind it (a classic of iterators that "
      "advance twice)",
@@ -248,6 +252,9 @@ constexpr Planted kPlanted[] = {
      "a merge join moves past a run of equal keys after its first left row", "sparql"},
     {"merge-replaces-all-runs",
      "a finished merge also drops the run that was written while it ran", "register"},
+    {"move-drops-locks",
+     "a snapshot leaves out prepared transactions: the new replica ignores their commits",
+     "elastic", "move"},
     {"new-leader-does-not-wait",
      "a new leader commits while an earlier one's lease may still run (LeaseGuard, section 3)",
      "log"},
@@ -273,6 +280,9 @@ constexpr Planted kPlanted[] = {
     {"optional-part-not-latched",
      "what an OPTIONAL part reads is not among an update's read patterns", "register"},
     {"order-limit-off-by-one", "ORDER BY with LIMIT keeps one row too few", "sparql"},
+    {"overlapping-replicas",
+     "the system group goes on applying writes after it has handed its quads to its heir",
+     "elastic"},
     {"overwritten-entries-stay-stable",
      "what takes the place of overwritten entries counts as durable because they were (etcd: "
      "async_storage_writes_append_aba_race)",

@@ -8,6 +8,7 @@ namespace quadraft::txn {
 namespace {
 
 constexpr char kFormat = 2;  // Of a payload; a write set's is 1.
+constexpr char kImportFormat = 7;
 constexpr size_t kKeyDigits = 16;
 constexpr uint64_t kCodeMax = 16;  // absl::StatusCode's last.
 
@@ -123,6 +124,27 @@ StatusOr<SessionCommand> DecodeSessionCommand(std::string_view payload, std::str
   if (!GetVarint(&payload, &command.time_ms) || !GetBody(&payload, &command, writes) || !payload.empty())
     return DataLoss("session command: malformed");
   return command;
+}
+
+bool IsSessionImport(std::string_view payload) { return payload.starts_with(kImportFormat); }
+
+std::string EncodeSessionImport(const std::vector<std::string>& encoded, uint64_t source_clock_ms) {
+  std::string out(1, kImportFormat);
+  PutVarint(&out, source_clock_ms);
+  for (const std::string& session : encoded) PutLengthPrefixed(&out, session);
+  return out;
+}
+
+StatusOr<SessionImport> DecodeSessionImport(std::string_view payload) {
+  if (!IsSessionImport(payload)) return DataLoss("session import: unknown format");
+  payload.remove_prefix(1);
+  SessionImport sessions;
+  if (!GetVarint(&payload, &sessions.source_clock_ms)) return DataLoss("session import: malformed");
+  while (!payload.empty()) {
+    if (!GetLengthPrefixed(&payload, &sessions.encoded.emplace_back()))
+      return DataLoss("session import: session ", sessions.encoded.size(), " is cut short");
+  }
+  return sessions;
 }
 
 void PutOutcome(std::string* out, const SessionOutcome& outcome) {

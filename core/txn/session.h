@@ -7,6 +7,9 @@
 // registers, so all replicas do the same whatever their own settings and clocks say.
 //
 //   payload of an entry: a write set (write_set.h; first byte 1), or a SessionCommand (first byte 2)
+//
+// A registration behind a timestamp (stamp.h) gives the session that timestamp as its number. Such
+// a number, and that of an imported session, says nothing about a place in the log.
 #ifndef QUADRAFT_CORE_TXN_SESSION_H_
 #define QUADRAFT_CORE_TXN_SESSION_H_
 
@@ -15,6 +18,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/hash.h"
 #include "core/base/ids.h"
@@ -66,6 +70,19 @@ std::string EncodeSessionCommand(const SessionCommand& command);
 StatusOr<SessionCommand> DecodeSessionCommand(std::string_view payload);  // DataLoss when not an encoding.
 // The same, but what it writes, which may be long, stays where it is: `writes` is a view of the payload.
 StatusOr<SessionCommand> DecodeSessionCommand(std::string_view payload, std::string_view* writes);
+
+// A restore brings sessions into a running shard with an entry of this kind (first byte 7). The
+// entry adds them with their outcomes and their remaining time, and skips numbers that are taken.
+struct SessionImport {
+  // Each is the output of SessionTable::Encode, and a view of the payload.
+  std::vector<std::string_view> encoded;
+  // The clock of the table that they come from, to which their deadlines refer.
+  uint64_t source_clock_ms = 0;
+};
+bool IsSessionImport(std::string_view payload);
+std::string EncodeSessionImport(const std::vector<std::string>& encoded, uint64_t source_clock_ms);
+// Returns DataLoss if `payload` is malformed. The sessions themselves are not decoded.
+StatusOr<SessionImport> DecodeSessionImport(std::string_view payload);
 
 // What the proposer of a command is told.
 enum class SessionVerdict : uint8_t {

@@ -35,6 +35,42 @@ SessionResult SessionTable::Begin(const SessionCommand& command, LogIndex index)
   return result;
 }
 
+SessionResult SessionTable::RegisterAs(const SessionCommand& registration, LogIndex number) {
+  Advance(registration.time_ms);
+  if (!sessions_.contains(number)) Register(registration, number);
+  const Session* const session = Find({number, registration.session.key});
+  if (session == nullptr) return {SessionVerdict::kOtherRequest, 0, {}};
+  return {SessionVerdict::kDone, session->kept_from, {.index = number}};
+}
+
+Status SessionTable::Merge(const SessionTable& other) {
+  const uint64_t their_clock_ms = other.summary_.clock_ms;
+  std::vector<std::shared_ptr<Session>> added;
+  for (const auto& [number, theirs] : other.sessions_) {
+    if (sessions_.contains(number) || theirs->deadline_ms < their_clock_ms) continue;
+    const uint64_t left_ms = theirs->deadline_ms - their_clock_ms;
+    if (left_ms > UINT64_MAX - summary_.clock_ms)
+      return DataLoss("session ", number, ": its remaining time of ", left_ms, " ms is too long");
+    added.push_back(std::make_shared<Session>(*theirs));
+    added.back()->deadline_ms = summary_.clock_ms + left_ms;
+  }
+  for (std::shared_ptr<Session>& session : added) {
+    changed_.insert(session->id.index);
+    Add(std::move(session));
+  }
+  return OkStatus();
+}
+
+Status SessionTable::Import(const SessionImport& sessions) {
+  SessionTable source;
+  for (const std::string_view encoded : sessions.encoded) {
+    QR_ASSIGN_OR_RETURN(const LogIndex number, NumberOf(encoded));
+    if (!source.sessions_.contains(number)) QR_RETURN_IF_ERROR(source.Restore(encoded));
+  }
+  source.SetClock(sessions.source_clock_ms);
+  return Merge(source);
+}
+
 SessionResult SessionTable::Judge(const Session& session, const SessionCommand& update) {
   const uint64_t kept_from = std::max(session.kept_from, update.kept_from);
   if (update.sequence < kept_from && !QR_MUTANT("session-old-sequence-applied"))
@@ -49,8 +85,9 @@ SessionResult SessionTable::Judge(const Session& session, const SessionCommand& 
 }
 
 std::optional<SessionResult> SessionTable::KnownAnswer(const SessionCommand& update, LogIndex applied) const {
-  if (update.session.index > applied) return std::nullopt;  // It may be registered and not here yet.
   const Session* const session = Find(update.session);
+  // It may be registered and not here yet.
+  if (session == nullptr && update.session.index > applied) return std::nullopt;
   if (session == nullptr) return SessionResult{SessionVerdict::kUnknownSession, 0, {}};
   SessionResult result = Judge(*session, update);
   if (result.verdict == SessionVerdict::kDone) return std::nullopt;

@@ -38,8 +38,22 @@ class SessionTable {
   // After Begin of the same update said kDone.
   void Record(const SessionCommand& command, const SessionOutcome& outcome);
 
+  // Replaces Begin for a registration that brings its own number. If another session has that
+  // number, the verdict is kOtherRequest and the proposer needs a new one. A second copy of the
+  // same registration is kDone as well. Neither evicts a session.
+  SessionResult RegisterAs(const SessionCommand& registration, LogIndex number);
+
+  // Adds the sessions of `other` with their outcomes. This table keeps its clock, and each session
+  // keeps the time that it had left. A number that is taken here stays with its session. Returns
+  // DataLoss, and changes nothing, if a deadline does not fit this table's clock.
+  Status Merge(const SessionTable& other);
+  // Merges the sessions of an import. Returns DataLoss, and changes nothing, if one is malformed.
+  Status Import(const SessionImport& sessions);
+
   // What no later entry can change, asked before an update is evaluated; `applied` is the state's index. kRepeated,
   // kUnknownSession, kSequenceTooOld, kOtherRequest; kWindowFull as things are now. nullopt: ask the log.
+  // A missing session counts as unknown only if its number is at most `applied`. Where numbers are
+  // not log indexes, pass zero unless the table is known to include the registration.
   std::optional<SessionResult> KnownAnswer(const SessionCommand& update, LogIndex applied) const;
 
   // Whether the session is open, and a command with the time `time_ms` would expire it.

@@ -28,8 +28,14 @@ std::shared_ptr<const CharacteristicSets> SetCache::Find(TermId graph, const std
 void SetCache::Put(TermId graph, std::vector<RunRows> now, std::shared_ptr<const CharacteristicSets> sets) {
   std::lock_guard lock(mutex_);
   std::erase_if(known_, [&](const Known& one) { return one.graph == graph; });
-  if (known_.size() == kCachedSetGraphs) known_.erase(known_.begin());
+  if (known_.size() == graphs_max_) known_.erase(known_.begin());
   known_.push_back({graph, std::move(now), std::move(sets)});
+}
+
+void SetCache::SetLimit(size_t graphs_max) {
+  std::lock_guard lock(mutex_);
+  graphs_max_ = std::max<size_t>(graphs_max, 1);
+  while (known_.size() > graphs_max_) known_.erase(known_.begin());
 }
 
 }  // namespace quadraft::store

@@ -33,6 +33,8 @@ class SetCache {
  public:
   std::shared_ptr<const CharacteristicSets> Find(TermId graph, const std::vector<RunRows>& now) const;
   void Put(TermId graph, std::vector<RunRows> now, std::shared_ptr<const CharacteristicSets> sets);
+  // Keeps the sets of at most so many graphs from now on, at least one.
+  void SetLimit(size_t graphs_max);
 
  private:
   struct Known {
@@ -42,6 +44,7 @@ class SetCache {
   };
   mutable std::mutex mutex_;  // Guards what follows.
   std::vector<Known> known_;  // The oldest first.
+  size_t graphs_max_ = kCachedSetGraphs;
 };
 
 }  // namespace quadraft::store

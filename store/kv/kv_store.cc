@@ -4,6 +4,7 @@
 #include <map>
 #include <mutex>  // lint: allow determinism: an Offload worker holds it; only who closes the store waits on it
 #include <utility>
+#include <vector>
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
@@ -140,7 +141,7 @@ struct Core {
   std::unique_ptr<const leveldb::FilterPolicy> filter;
   std::unique_ptr<leveldb::DB> db;
   Status failed;
-  std::weak_ptr<void> shared;
+  std::vector<std::pair<std::type_index, std::weak_ptr<void>>> shared;
   const std::shared_ptr<Background> background = std::make_shared<Background>(this);
   size_t write_buffer_bytes = 0;
   bool unsynced = true;  // Something was written since the last sync, or perhaps before the store was opened.
@@ -364,6 +365,12 @@ void KvStore::WhenOldSnapshotsEnd(Closure done) {
 
 Env& KvStore::env() const { return core_->env; }
 const KvOptions& KvStore::options() const { return core_->options; }
-std::weak_ptr<void>& KvStore::shared() const { return core_->shared; }
+
+std::weak_ptr<void>& KvStore::shared(std::type_index type) const {
+  for (auto& [known, object] : core_->shared) {
+    if (known == type) return object;
+  }
+  return core_->shared.emplace_back(type, std::weak_ptr<void>()).second;
+}
 
 }  // namespace quadraft::store

@@ -22,6 +22,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <typeindex>
 
 #include "core/env/env.h"
 #include "leveldb/write_batch.h"
@@ -167,19 +168,19 @@ class KvStore {
   // Another handle of the same store, for those who may outlive the first one.
   std::unique_ptr<KvStore> Share() const { return std::unique_ptr<KvStore>(new KvStore(core_)); }
 
-  // One object per store that all its users share (the dictionary), made by the first who asks,
+  // One object of each type per store that all its users share (the dictionary), made by the first who asks,
   // gone with the last.
   template <typename T, typename Make>
   StatusOr<std::shared_ptr<T>> Shared(Make make) {
-    if (auto held = shared().lock()) return std::static_pointer_cast<T>(held);
+    if (auto held = shared(typeid(T)).lock()) return std::static_pointer_cast<T>(held);
     StatusOr<std::shared_ptr<T>> made = make();
-    if (made.ok()) shared() = *made;
+    if (made.ok()) shared(typeid(T)) = *made;
     return made;
   }
 
  private:
   explicit KvStore(std::shared_ptr<kv_internal::Core> core) : core_(std::move(core)) {}
-  std::weak_ptr<void>& shared() const;
+  std::weak_ptr<void>& shared(std::type_index type) const;
   std::shared_ptr<kv_internal::Core> core_;
 };
 

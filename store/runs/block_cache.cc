@@ -17,8 +17,9 @@ StatusOr<std::shared_ptr<const LoadedBlock>> LoadBlock(const StoredRun& run, con
 
 StatusOr<std::shared_ptr<const LoadedBlock>> BlockCache::Read(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
                                                               size_t number) {
-  // Neighbours lie side by side; runs and permutations begin far from each other.
-  const size_t place = number + static_cast<size_t>(permutation) * 683 + static_cast<size_t>(run.id) * 1609;
+  // Neighbours lie side by side; spaces, runs and permutations begin far from each other.
+  const size_t place = number + static_cast<size_t>(permutation) * 683 + static_cast<size_t>(run.id) * 1609 +
+                       static_cast<size_t>(run.space) * 2531;
   const Key key{&run, permutation, number};
   if (auto known = blocks_.Find(place, key)) return known;
   QR_ASSIGN_OR_RETURN(auto loaded, LoadBlock(run, snapshot, permutation, number));

@@ -1,4 +1,4 @@
-// Blocks of stored runs that were read lately, parsed, one cache for all views of a state: look-ups, those of an index join one after
+// Blocks of stored runs that were read lately, parsed, one cache for all views of a store: look-ups, those of an index join one after
 // the other and those of many queries, mostly fall into few blocks.
 //
 //   QR_ASSIGN_OR_RETURN(std::shared_ptr<const LoadedBlock> read, cache->Read(run, snapshot, permutation, number));

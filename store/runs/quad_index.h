@@ -94,6 +94,7 @@ class QuadIndex {
   void AllowDropBefore(Timestamp horizon, uint64_t live_quads) {
     stored_->AllowDropBefore(horizon, live_quads);
   }
+  bool ReviewDeadRows(Timestamp horizon) { return stored_->ReviewDeadRows(horizon); }
   // Of what happens in the background. Final.
   const Status& failed() const { return failed_.ok() ? stored_->failed() : failed_; }
 

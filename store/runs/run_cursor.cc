@@ -247,4 +247,18 @@ StatusOr<bool> IsThere(const RunSet& set, const KvSnapshot& snapshot, const IdQu
   return toggles % 2 == 1;
 }
 
+StatusOr<std::vector<uint64_t>> TogglesOf(const RunSet& set, const KvSnapshot& snapshot,
+                                          const IdQuad& quad) {
+  const KeyIds key = KeyOf(quad, Permutation::kSpog);
+  const KeyPrefix prefix(key.begin(), key.end());
+  RunMerge merge;
+  for (const auto& run : set.recent) merge.Add(RunCursor(*run, Permutation::kSpog, prefix));
+  for (const auto& run : set.stored) {
+    if (run->filter.MayHave(key)) merge.Add(RunCursor(*run, snapshot, Permutation::kSpog, prefix));
+  }
+  QR_RETURN_IF_ERROR(merge.SeekTo(key));
+  QR_RETURN_IF_ERROR(merge.Next().status());
+  return std::move(*merge.mutable_toggles());
+}
+
 }  // namespace quadraft::store

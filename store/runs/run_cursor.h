@@ -98,6 +98,9 @@ class RunMerge {
 // Whether the quad is there at `at`. `snapshot` is asked only for runs whose filter says maybe.
 StatusOr<bool> IsThere(const RunSet& set, const KvSnapshot& snapshot, const IdQuad& quad,
                        Timestamp at);
+// Returns the timestamps of all rows of the quad, in ascending order.
+StatusOr<std::vector<uint64_t>> TogglesOf(const RunSet& set, const KvSnapshot& snapshot,
+                                          const IdQuad& quad);
 
 }  // namespace quadraft::store
 

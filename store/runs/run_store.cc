@@ -136,6 +136,12 @@ void RunStore::AllowDropBefore(Timestamp horizon, uint64_t live_rows) {
   StartMerge(stored_, 0, /*all=*/true);
 }
 
+bool RunStore::ReviewDeadRows(Timestamp horizon) {
+  if (std::ranges::any_of(merges_, [](const auto& merge) { return merge->all; })) return false;
+  if (horizon > all_merged_at_) rows_after_all_ = 0;
+  return true;
+}
+
 // There is more to drop than to keep: again twice as much as after the last time, or all that could
 // not be dropped then.
 bool RunStore::WorthMergingAll(uint64_t live_rows) const {

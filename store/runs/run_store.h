@@ -66,6 +66,10 @@ class RunStore {
   Timestamp droppable() const { return droppable_; }
   // When far more rows are stored than `live_rows`, all runs are merged; on a disk that is nearly full, when some more are.
   void AllowDropBefore(Timestamp horizon, uint64_t live_rows);
+  // A merge of all runs that could drop little is not repeated until the rows have doubled. This
+  // lifts that rule once, if `horizon` lies above that merge's. Returns false, and does nothing,
+  // while such a merge is under way.
+  bool ReviewDeadRows(Timestamp horizon);
 
   // Of level 0; its Begin is for the caller. At most `rows_max` rows in each permutation.
   RunWriter NewRun(uint64_t rows_max) { return NewRun(0, rows_max, Timestamp()); }

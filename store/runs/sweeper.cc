@@ -48,6 +48,28 @@ void Sweeper::AddRun(SpaceId space, RunId run) {
   Schedule();
 }
 
+Status Sweeper::HandOver(SpaceId space, GroupId heir, KvBatch* batch) {
+  const std::string prefix = OldRunPrefix(group_), first = OldRunKey(group_, space, 0);
+  const auto it = kv_.NewIterator();
+  for (it->Seek(first); it->Valid() && it->key().starts_with(prefix); it->Next()) {
+    const auto run = OldRunOf(it->key(), prefix);
+    if (!run) return DataLoss("old run: malformed key");
+    if (run->first != space) break;
+    batch->Delete(it->key());
+    batch->Put(OldRunKey(heir, space, run->second), it->value());
+  }
+  QR_RETURN_IF_ERROR(it->status());
+  if (!jobs_.empty() && jobs_.front().space == space) ForgetProgress();
+  std::erase_if(jobs_, [space](const Job& job) { return job.space == space; });
+  return OkStatus();
+}
+
+void Sweeper::ForgetProgress() {
+  deleted_ = 0;
+  prefix_ = 0;
+  from_.clear();
+}
+
 void Sweeper::Schedule() {
   if (scheduled_ || jobs_.empty()) return;
   scheduled_ = true;
@@ -76,9 +98,7 @@ Status Sweeper::SweepSome() {
     SIM_SOMETIMES(job.run != 0, "run-swept");
     batch.Delete(job.marker);
     jobs_.pop_front();
-    deleted_ = 0;
-    prefix_ = 0;
-    from_.clear();
+    ForgetProgress();
   }
   return kv_.Write(&batch, false);
 }

@@ -33,6 +33,10 @@ class Sweeper {
   Status Resume(const Kept& kept);  // At start: all else that is marked.
   void Add(SpaceId space);  // Its marker is written.
   void AddRun(SpaceId space, RunId run);
+  // Adds to `batch` what makes `heir` the owner of this group's markers in `space`, and drops the
+  // jobs for them. The heir's sweeper finds them in Resume.
+  Status HandOver(SpaceId space, GroupId heir, KvBatch* batch);
+  bool idle() const { return jobs_.empty(); }
 
  private:
   struct Job {
@@ -41,6 +45,7 @@ class Sweeper {
     SpaceId space = 0;
     RunId run = 0;  // 0: the whole space.
   };
+  void ForgetProgress();  // Of the first job.
   void Schedule();
   void RunSlice();
   Status SweepSome();

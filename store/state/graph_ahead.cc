@@ -123,8 +123,12 @@ Status GraphState::MoveInto(Ahead* ahead) {
   meta.sessions = sessions_.summary();
   meta.transactions = transactions_.summary();
   meta.records = records_.summary();
+  std::vector<RetiredSpace> retired = std::exchange(retired_, {});
+  RetireSpace(ahead->writing.at, &retired);
   KvBatch batch;
-  return InstallSpace(meta, std::move(ahead->fresh), {sessions_, transactions_, records_}, &batch, /*in_log=*/true);
+  QR_RETURN_IF_ERROR(InstallSpace(meta, std::move(ahead->fresh), {sessions_, transactions_, records_}, &batch, /*in_log=*/true));
+  retired_ = std::move(retired);
+  return OkStatus();
 }
 
 void GraphState::ForgetEarly() {
@@ -135,13 +139,13 @@ void GraphState::ForgetEarly() {
 
 StatusOr<bool> GraphState::WorkEarly(const raft::Entry& entry) {
   if (entry.payload != early_payload_) ForgetEarly();
-  if (entry.payload_bytes() == 0) return true;
+  if (entry.payload_bytes() == 0 || RefusesWrites()) return true;
   early_payload_ = entry.payload;
   if (ahead_ != nullptr) return false;  // The next entry first.
   if (early_ == nullptr) {
     std::string_view writes = *entry.payload;
     const Timestamp at = TakeTimestamp(entry, &writes);
-    if (txn::IsTransactionEntry(writes) || txn::IsRecordChanges(writes)) return true;
+    if (txn::IsTransactionEntry(writes) || txn::IsRecordChanges(writes) || txn::IsSessionImport(writes)) return true;
     if (txn::IsSessionCommand(writes) && !txn::DecodeSessionCommand(writes, &writes).ok()) return true;
     if (writes.empty() || txn::IsClear(writes) || early_begun_ == kEarlyBegunMax) return true;  // Worked out in its turn.
     ++early_begun_;
@@ -172,7 +176,7 @@ Status GraphState::WriteInOrder(QuadWriter* writer) {
 
 // Nothing: the entry changes no quads, or is one whose answer is known.
 std::optional<GraphState::Writing> GraphState::WritingOf(const raft::Entry& entry) const {
-  if (!entry.is_proposal() || entry.payload_bytes() == 0) return std::nullopt;
+  if (!entry.is_proposal() || entry.payload_bytes() == 0 || RefusesWrites()) return std::nullopt;
   if (txn::IsTransactionEntry(*entry.payload)) {
     const auto decision = txn::DecisionOf(*entry.payload);
     const auto prepare = decision && decision->commit ? transactions_.FindPrepared(decision->id) : nullptr;
@@ -181,7 +185,7 @@ std::optional<GraphState::Writing> GraphState::WritingOf(const raft::Entry& entr
   }
   Writing writing{.at = {}, .encoded = *entry.payload, .owner = nullptr};
   writing.at = TakeTimestamp(entry, &writing.encoded);
-  if (txn::IsRecordChanges(writing.encoded)) return std::nullopt;
+  if (txn::IsRecordChanges(writing.encoded) || txn::IsSessionImport(writing.encoded)) return std::nullopt;
   if (!txn::IsSessionCommand(writing.encoded)) return writing;
   const auto command = txn::DecodeSessionCommand(writing.encoded, &writing.encoded);
   if (!command.ok() || writing.encoded.empty() || sessions_.KnownAnswer(*command, meta_.applied_index)) return std::nullopt;
@@ -262,6 +266,7 @@ StatusOr<ApplyResult> GraphState::ApplyWrites(const raft::Entry& entry, const Wr
   QR_RETURN_IF_ERROR(*fatal);
   if (!applier.malformed().ok()) return Annotate(applier.malformed(), StrCat("entry ", entry.index));
   if (options_.stamped) {
+    if (writing.at <= newest_before_entry_) NoteLateWrite(writing.at);
     transactions_.Wrote(writing.at);
     history_.Add(writing.at, before, {meta_.digest, meta_.quad_count});
   }

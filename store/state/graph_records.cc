@@ -9,9 +9,13 @@
 
 namespace quadraft::store {
 
-StatusOr<std::string> GraphState::ApplyRecords(const raft::Entry& entry, std::string_view changes) {
-  const auto decoded = txn::DecodeRecordChanges(changes);
+StatusOr<std::string> GraphState::ApplyRecords(const raft::Entry& entry, std::string_view changes,
+                                               Status* fatal) {
+  auto decoded = txn::DecodeRecordChanges(changes);
   if (!decoded.ok()) return Annotate(decoded.status(), StrCat("entry ", entry.index));
+  for (const txn::RecordChange& change : *decoded) {
+    if (change.name == kGrownRecord) return ApplyGrow(entry, *std::move(decoded), fatal);
+  }
   QR_RETURN_IF_ERROR(records_.Apply(*decoded));
   return EncodeApplyResult({});
 }

@@ -23,13 +23,17 @@ StatusOr<std::string> GraphState::ApplySession(const raft::Entry& entry, const W
   auto command = txn::DecodeSessionCommand(whole.encoded, &writing.encoded);
   if (!command.ok()) return Annotate(command.status(), StrCat("entry ", entry.index));
   if (QR_MUTANT("session-expires-by-own-clock")) command->time_ms = OwnTimeMs(kv_.env());
+  // The command is a part of the payload only if a timestamp stands before it.
+  const bool has_stamp = whole.encoded.size() < entry.payload_bytes();
+  if (has_stamp && command->kind == txn::SessionCommand::Kind::kRegister)
+    return txn::EncodeSessionResult(sessions_.RegisterAs(*command, LogIndex(whole.at.value())));
   txn::SessionResult result = sessions_.Begin(*command, entry.index);
   const bool together = result.verdict == txn::SessionVerdict::kRepeated && result.outcome.index >= first;
   SIM_SOMETIMES(together, "session-retry-applied-together");
   if (together && QR_MUTANT("retry-in-flight-applied-twice")) result.verdict = txn::SessionVerdict::kDone;
   if (command->kind != txn::SessionCommand::Kind::kUpdate || result.verdict != txn::SessionVerdict::kDone)
     return txn::EncodeSessionResult(result);
-  result.outcome = {.index = entry.index,
+  result.outcome = {.index = LogIndex(whole.at.value()),
                     .fingerprint = command->fingerprint,
                     .code = command->code,
                     .message = command->message};
@@ -40,6 +44,13 @@ StatusOr<std::string> GraphState::ApplySession(const raft::Entry& entry, const W
   }
   sessions_.Record(*command, result.outcome);
   return txn::EncodeSessionResult(result);
+}
+
+StatusOr<std::string> GraphState::ImportSessions(const raft::Entry& entry, std::string_view payload) {
+  const auto sessions = txn::DecodeSessionImport(payload);
+  const Status status = sessions.ok() ? sessions_.Import(*sessions) : sessions.status();
+  if (!status.ok()) return Annotate(status, StrCat("entry ", entry.index));
+  return EncodeApplyResult({});
 }
 
 Status GraphState::LoadSessions() {

@@ -1,4 +1,4 @@
-// Snapshots of GraphState: taking one in. (snapshot_reader.cc reads one out.)
+// Snapshots of GraphState: taking one in. (graph_snapshot_source.cc sends one.)
 //
 // What comes is staged beside the state, which goes on meanwhile; Commit is one synced write that makes it the state, so a
 // crash leaves either whole. When a stream breaks off, what it brought stays for the next one (snapshot_staging.h). What is
@@ -15,7 +15,6 @@
 #include "store/state/graph_state.h"
 #include "store/state/quad_writer.h"
 #include "store/state/snapshot_chunk.h"
-#include "store/state/snapshot_reader.h"
 
 namespace quadraft::store {
 
@@ -50,7 +49,10 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
       return failed_;
     }
     GraphMeta meta = MetaNow();
-    meta.horizon = state_.TimestampOf(index_, meta.transactions);  // A snapshot carries no older versions.
+    meta.horizon = state_.TimestampOf(index_, meta.transactions);  // A snapshot carries no older versions,
+    if (sender_) {                                                 // unless it is timestamped.
+      meta.horizon = std::max(staging_->meta.horizon, staging_->on_state ? state_.horizon() : Timestamp());
+    }
     meta.configuration = configuration_;
     failed_ = state_.Install(meta, std::move(tables_));
     committed_ = failed_.ok();
@@ -67,8 +69,7 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     ++next_number_;
     if (const auto* start = std::get_if<SnapshotStart>(&chunk.content)) {
       if (chunk.number != 0) return DataLoss("snapshot: chunk ", chunk.number, " begins anew");
-      QR_ASSIGN_OR_RETURN(staging_, state_.StageUpon(start->base, index_));
-      return OkStatus();
+      return Start(*start);
     }
     if (staging_ == nullptr) {  // Of a sender that does not say how far it is.
       QR_ASSIGN_OR_RETURN(staging_, state_.StageWhole({}));
@@ -84,8 +85,40 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     if (const auto* transactions = std::get_if<SnapshotTransactions>(&chunk.content))
       return Restore(transactions->encoded, &tables_.transactions);
     if (const auto* records = std::get_if<SnapshotRecords>(&chunk.content)) return Restore(records->encoded, &tables_.records);
+    const auto* const versions = std::get_if<SnapshotVersions>(&chunk.content);
+    if (versions != nullptr && sender_) return AddVersions(*versions, sender_->times);
+    if (versions != nullptr || sender_) return DataLoss("snapshot: the kind of chunk ", chunk.number, " does not fit the first one");
     if (const auto* changes = std::get_if<SnapshotChanges>(&chunk.content)) return AddChanges(*changes);
     return AddQuads(std::get<std::vector<rdf::Quad>>(chunk.content), chunk.number);
+  }
+
+  Status Start(const SnapshotStart& start) {
+    sender_ = start.timestamped;
+    if (sender_ && !state_.UsesTimestampedSnapshots()) return Aborted("snapshot: it is timestamped, which is not allowed here");
+    QR_ASSIGN_OR_RETURN(staging_, state_.StageUpon(start, index_));
+    const bool some_whole = std::ranges::any_of(start.base, [](const BasePart& part) { return part.version == LogIndex(); });
+    if (sender_ && some_whole) staging_->meta.horizon = std::max(staging_->meta.horizon, sender_->horizon);
+    return OkStatus();
+  }
+
+  Status AddVersions(const SnapshotVersions& versions, const BaseTimes& times) {
+    const SnapshotChanges& changes = versions.changes;
+    if (changes.through < through_) return DataLoss("snapshot: place ", changes.through, " after ", through_);
+    through_ = changes.through;
+    // A state that was restored has its rows at timestamp 1 before anything is written.
+    const uint64_t last = std::max<uint64_t>(times.last.value(), 1);
+    QuadWriter writer = Writer();
+    for (const bool there : {false, true}) {
+      const std::vector<rdf::Quad>& quads = there ? changes.writes.inserts : changes.writes.deletes;
+      for (size_t i = 0; i < quads.size(); ++i) {
+        const Toggles& toggles = there ? versions.of_inserts[i] : versions.of_deletes[i];
+        if (!toggles.empty() && toggles.back() > last) return DataLoss("snapshot: a row at ", toggles.back(), ", above the last timestamp ", last);
+        QR_RETURN_IF_ERROR(writer.SetVersions(quads[i], there, versions.since, toggles));
+      }
+    }
+    writer.Write();
+    AdvanceBase(&staging_->base, through_, index_, times);
+    return state_.MaybeFoldStaged();
   }
 
   // Of a stamped state the rows are older than all that may yet come; who reads before the whole is turned away (horizon).
@@ -146,7 +179,9 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     if (!end_) return DataLoss("snapshot: the last chunk is missing");
     const GraphMeta meta = MetaNow();
     const SnapshotEnd found{meta.applied_index, meta.applied_term, meta.quad_count, meta.digest, meta.sessions, meta.transactions, meta.records};
-    if (found != *end_ && !QR_MUTANT("snapshot-forgets-removals")) {
+    // The whole snapshot that follows a failed check would hide these planted bugs.
+    const bool unchecked = QR_MUTANT("snapshot-forgets-removals") || QR_MUTANT("base-is-last-not-resolved");
+    if (found != *end_ && !unchecked) {
       return DataLoss("snapshot: ", found.quad_count, " quads with digest ", found.digest.ToHex(),
                       " at ", found.index, "/", found.term, ", expected ", end_->quad_count,
                       " with ", end_->digest.ToHex(), " at ", end_->index, "/", end_->term, "; ", found.sessions.count,
@@ -162,6 +197,7 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
   const raft::AppliedConfiguration configuration_;
   std::shared_ptr<SnapshotStaging> staging_;  // The state's, as long as it is of use.
   GraphState::SideTables tables_;
+  std::optional<SnapshotStart::Sender> sender_;  // It is set if the snapshot is timestamped.
   Place through_ = 0;
   uint64_t next_number_ = 0;
   std::optional<SnapshotEnd> end_;
@@ -171,57 +207,19 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
 
 StatusOr<std::string> GraphState::SnapshotBase() {
   QR_RETURN_IF_ERROR(failed_);
-  if (options_.stamped) {  // Versions are indexes, which say nothing about its rows: everything is sent.
+  const bool timestamped = UsesTimestampedSnapshots();
+  if (options_.stamped && !timestamped) {  // Versions are indexes, which say nothing about its rows: everything is sent.
     QR_RETURN_IF_ERROR(failed_ = DropStaging());
     return EncodeSnapshotBase(NoBase());
   }
   if (staging_ != nullptr) {
     const bool other_state = staging_->on_state && *staging_->on_state != meta_.applied_index;
-    if (other_state || staging_->base.empty() || staging_->base.size() > kBasePartsMax)
+    if (other_state || staging_->timestamped != timestamped || staging_->base.empty() || staging_->base.size() > kBasePartsMax)
       QR_RETURN_IF_ERROR(failed_ = DropStaging());
   }
-  if (begin_anew_) return EncodeSnapshotBase(NoBase());
-  if (staging_ != nullptr) return EncodeSnapshotBase(staging_->base);
-  return EncodeSnapshotBase({{.from = 0, .version = meta_.applied_index}});
-}
-
-StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::OpenSnapshot(std::string_view base) { return ReadOut(base, stats_); }
-
-StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::OpenBackup(std::string_view base) const {
-  return ReadOut(base, std::make_shared<StateStats>());
-}
-
-StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::ReadOut(std::string_view base, std::shared_ptr<StateStats> stats) const {
-  QR_RETURN_IF_ERROR(failed_);
-  std::optional<BaseParts> parts;
-  if (!base.empty()) {
-    const auto decoded = DecodeSnapshotBase(base);
-    parts = decoded.ok() ? *decoded : NoBase();  // What a newer program says counts for nothing.
-    for (const BasePart& part : *parts) {
-      const LogIndex since = std::max(part.version, part.begun);
-      if (since > meta_.applied_index)
-        return Unavailable("the receiver is at ", since, ", the state here at ", meta_.applied_index);
-      if (since == LogIndex() || Timestamp(since.value()) >= horizon()) continue;
-      SIM_SOMETIMES(true, "snapshot-base-too-old");
-      parts = NoBase();
-      break;
-    }
-  }
-  if (options_.stamped) parts = NoBase();
-  SnapshotSource source{.meta = meta_,
-                        .sessions = sessions_,
-                        .transactions = transactions_.records(),
-                        .records = records_,
-                        .runs = index_->runs(),
-                        .snapshot = kv_.Snapshot(),
-                        .dictionary = terms_->dictionary(),
-                        .stats = std::move(stats)};
-  source.meta.transactions = transactions_.summary();
-  if (parts && parts->size() == 1 && *parts != NoBase()) {
-    QR_ASSIGN_OR_RETURN(const bool most, MostHasChanged(source, parts->front().version));
-    if (most) parts = NoBase();
-  }
-  return ReadSnapshot(std::move(source), std::move(parts));
+  const auto encode = timestamped ? EncodeTimestampedBase : EncodeSnapshotBase;
+  if (begin_anew_) return encode(NoBase());
+  return encode(staging_ != nullptr ? staging_->base : OwnBase(timestamped));
 }
 
 StatusOr<std::unique_ptr<replica::SnapshotWriter>> GraphState::BeginSnapshot(
@@ -232,12 +230,13 @@ StatusOr<std::unique_ptr<replica::SnapshotWriter>> GraphState::BeginSnapshot(
 }
 
 // All there is, into a space of its own.
-StatusOr<std::shared_ptr<SnapshotStaging>> GraphState::StageWhole(BaseParts base) {
+StatusOr<std::shared_ptr<SnapshotStaging>> GraphState::StageWhole(BaseParts base, bool timestamped) {
   QR_RETURN_IF_ERROR(DropStaging());
   auto staging = std::make_shared<SnapshotStaging>();
   QR_ASSIGN_OR_RETURN(staging->index, OpenNewSpace());
   staging->meta.space = staging->index->space();
   staging->base = std::move(base);
+  staging->timestamped = timestamped;
   return staging_ = std::move(staging);
 }
 
@@ -250,17 +249,19 @@ StatusOr<std::unique_ptr<QuadIndex>> GraphState::OpenNewSpace() {
 }
 
 // The sender builds upon `base`, which must be what is here: of an earlier stream, or the state itself.
-StatusOr<std::shared_ptr<SnapshotStaging>> GraphState::StageUpon(const BaseParts& base, LogIndex index) {
+StatusOr<std::shared_ptr<SnapshotStaging>> GraphState::StageUpon(const SnapshotStart& start, LogIndex index) {
+  const BaseParts& base = start.base;
+  const bool timestamped = start.timestamped.has_value();
   for (const BasePart& part : base) {
     if (std::max(part.version, part.begun) > index)
       return DataLoss("snapshot: at ", index, " it builds upon ", std::max(part.version, part.begun));
   }
-  if (base == NoBase()) return StageWhole(base);
-  if (staging_ != nullptr && staging_->base == base) {
+  if (base == NoBase()) return StageWhole(base, timestamped);
+  if (staging_ != nullptr && staging_->base == base && staging_->timestamped == timestamped) {
     SIM_SOMETIMES(true, "snapshot-resumed");
     return staging_;
   }
-  if (staging_ != nullptr || base != BaseParts{{.from = 0, .version = meta_.applied_index}} ||
+  if (staging_ != nullptr || base != OwnBase(timestamped) ||
       index <= meta_.applied_index) {
     return Aborted("snapshot: it builds upon what is not here any more");
   }
@@ -274,6 +275,7 @@ StatusOr<std::shared_ptr<SnapshotStaging>> GraphState::StageUpon(const BaseParts
   staging->meta.open_pieces = LogIndex{};  // No snapshot ends between pieces.
   staging->on_state = meta_.applied_index;
   staging->base = base;
+  staging->timestamped = timestamped;
   QR_ASSIGN_OR_RETURN(staging->index, OpenStagedIndex());
   return staging_ = std::move(staging);
 }
@@ -344,6 +346,7 @@ Status GraphState::Install(const GraphMeta& meta, SideTables tables) {
   for (const auto& [name, value] : records_.records()) {
     if (tables.records.Find(name) == nullptr) batch.Delete(RecordKey(meta.space, name));
   }
+  DeleteTransactionsNotIn(tables.transactions, &batch);
   PutAll(tables, meta.space, &batch);
   PutGraphMeta(group_, meta, &batch);
   failed_ = index_->Adopt(staging->index.get(), &batch);
@@ -353,8 +356,15 @@ Status GraphState::Install(const GraphMeta& meta, SideTables tables) {
 Status GraphState::InstallSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex> index, SideTables tables, KvBatch* batch,
                                 bool in_log) {
   const SpaceId old = meta_.space;
-  batch->Delete(OldSpaceKey(group_, meta.space));
   batch->Put(OldSpaceKey(group_, old), {});
+  QR_RETURN_IF_ERROR(SwitchSpace(meta, std::move(index), std::move(tables), batch, in_log));
+  sweeper_.Add(QR_MUTANT("sweeps-the-new-space") ? meta.space : old);
+  return OkStatus();
+}
+
+Status GraphState::SwitchSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex> index, SideTables tables, KvBatch* batch,
+                               bool in_log) {
+  batch->Delete(OldSpaceKey(group_, meta.space));
   PutGraphMeta(group_, meta, batch);
   PutAll(tables, meta.space, batch);
   failed_ = FoldWith(*index, batch);
@@ -362,9 +372,7 @@ Status GraphState::InstallSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex
   fold_.reset();  // What it wrote is swept with its space.
   early_ = nullptr;  // As is what it worked upon: it begins anew.
   index_ = std::move(index);
-  QR_RETURN_IF_ERROR(Installed(meta, std::move(tables), in_log));
-  sweeper_.Add(QR_MUTANT("sweeps-the-new-space") ? meta.space : old);
-  return OkStatus();
+  return Installed(meta, std::move(tables), in_log);
 }
 
 Status GraphState::Installed(const GraphMeta& meta, SideTables tables, bool in_log) {
@@ -383,7 +391,10 @@ Status GraphState::Installed(const GraphMeta& meta, SideTables tables, bool in_l
   records_.TakeChanged();
   digest_marks_.Clear();
   history_.Reset(newest());
-  if (on_change_) on_change_();
+  no_late_write_after_ = meta.applied_index;
+  retired_.clear();
+  ReadGrowth();
+  NotifyChange();
   return OkStatus();
 }
 

@@ -77,6 +77,9 @@ StatusOr<std::unique_ptr<GraphState>> GraphState::Open(KvStore& kv, GroupId grou
   QR_RETURN_IF_ERROR(state->LoadRecords());
   if (!state->meta_.has_runs) QR_RETURN_IF_ERROR(state->TakeOver());
   state->history_.Reset(state->newest());
+  state->no_late_write_after_ = state->meta_.applied_index;
+  state->ReadGrowth();
+  QR_RETURN_IF_ERROR(state->JoinBudget());
   state->reclaimer_.Look();
   return state;
 }
@@ -138,11 +141,17 @@ StatusOr<std::string> GraphState::ApplyOne(const raft::Entry& entry, LogIndex fi
   }
   if (!entry.is_proposal() || entry.payload_bytes() == 0)
     return EncodeApplyResult({});
-  if (txn::IsTransactionEntry(*entry.payload)) return ApplyTransaction(entry, writer, fatal);
   Writing writing{.at = Timestamp(entry.index.value()), .encoded = *entry.payload, .owner = nullptr};
   const auto stamp = txn::TakeStamp(&writing.encoded);
   if (stamp) writing.at = *stamp;
-  if (txn::IsRecordChanges(writing.encoded)) return ApplyRecords(entry, writing.encoded);
+  if (txn::IsRecordChanges(writing.encoded)) return ApplyRecords(entry, writing.encoded, fatal);
+  if (RefusesWrites()) {
+    return Unavailable("nothing was done: the cluster has grown, and group ", group_,
+                       " keeps only its records now; send the request again");
+  }
+  newest_before_entry_ = transactions_.summary().last;
+  if (txn::IsTransactionEntry(*entry.payload)) return ApplyTransaction(entry, writer, fatal);
+  if (txn::IsSessionImport(writing.encoded)) return ImportSessions(entry, writing.encoded);
   if (txn::IsSessionCommand(writing.encoded)) return ApplySession(entry, writing, first, writer, fatal);
   QR_ASSIGN_OR_RETURN(const ApplyResult result, ApplyWrites(entry, writing, writer, fatal));
   return EncodeApplyResult(result);
@@ -153,18 +162,29 @@ StatusOr<std::vector<StatusOr<std::string>>> GraphState::Apply(
   QR_RETURN_IF_ERROR(failed_);
   std::vector<StatusOr<std::string>> results;
   results.reserve(entries.size());
-  QuadWriter writer(kv_, *terms_, *index_, &meta_);
+  std::optional<QuadWriter> writer(std::in_place, kv_, *terms_, *index_, &meta_);
   GraphMeta written = meta_;
   size_t recent = index_->recent_rows();
   // Of a long proposal: what the store says is applied never ends between its pieces.
   const bool together = entries.front().kind == raft::EntryKind::kPiece;
   for (size_t i = 0; i < entries.size(); ++i) {
     Status fatal = index_->failed();
-    if (fatal.ok()) results.push_back(ApplyOne(entries[i], entries.front().index, &writer, &fatal));
+    const bool may_grow = MayGrow(entries[i]);
+    if (fatal.ok() && may_grow) {  // Grow hands over what is in the store.
+      fatal = WriteInOrder(&*writer);
+      if (fatal.ok()) written = meta_;
+      if (fatal.ok()) fatal = FoldNow();
+    }
+    if (fatal.ok()) results.push_back(ApplyOne(entries[i], entries.front().index, &*writer, &fatal));
+    if (fatal.ok() && may_grow) {  // The index may be another one now.
+      writer.emplace(kv_, *terms_, *index_, &meta_);
+      written = meta_;
+      recent = 0;
+    }
     const bool last = i + 1 == entries.size();
     if (fatal.ok() &&
-        (last || (!together && (writer.changes() >= options_.batch_changes || SIM_MAYBE("small-apply-batch"))))) {
-      fatal = WriteInOrder(&writer);
+        (last || (!together && (writer->changes() >= options_.batch_changes || SIM_MAYBE("small-apply-batch"))))) {
+      fatal = WriteInOrder(&*writer);
       if (fatal.ok()) written = meta_;
       QR_CHECK(last || !IsMoving()) << "what takes many turns comes alone";
       if (fatal.ok() && !IsMoving()) fatal = MaybeFold(index_->recent_rows() - recent);
@@ -184,8 +204,14 @@ StatusOr<std::vector<StatusOr<std::string>>> GraphState::Apply(
   QR_RETURN_IF_ERROR(failed_);
   if (moving) QR_RETURN_IF_ERROR(failed_ = MoveInto(done.get()));
   digest_marks_.Add(meta_.applied_index, meta_.digest);
-  if (on_change_) on_change_();
+  FoldForBudget();
+  NotifyChange();
   return results;
+}
+
+void GraphState::NotifyChange() {
+  WatchVersions();
+  if (on_change_ && !hand_over_waits_) on_change_();
 }
 
 Timestamp GraphState::Droppable() const {
@@ -195,7 +221,8 @@ Timestamp GraphState::Droppable() const {
   const uint64_t live = meta_.quad_count;
   const bool few = index_->stored_rows() <= live + live / kFewGonePart;
   const uint64_t kept = few ? std::max(retention_, options_.retention_of_few) : retention_;
-  return Timestamp(applied - std::min(applied, kept));
+  const Timestamp by_count(applied - std::min(applied, kept));
+  return versions_.enabled() ? std::min(by_count, versions_.oldest_needed()) : by_count;
 }
 
 Status GraphState::MaybeFold(size_t new_rows) {
@@ -294,7 +321,7 @@ StateStats GraphState::stats() const {
   stats.rows_merged = index_->rows_merged();
   stats.rows_owed = index_->rows_owed();
   stats.dead_bytes = reclaimer_.dead_bytes();
-  stats.quad_blocks = blocks_->counts();
+  if (ReportsSharedCache()) stats.quad_blocks = blocks_->counts();
   stats.term_blocks = terms_->dictionary()->cache_counts();
   return stats;
 }
@@ -328,6 +355,7 @@ StatusOr<std::shared_ptr<const ReadView>> GraphState::ViewAt(Timestamp timestamp
     return Unavailable("timestamp ", timestamp, " is not applied yet, only ", meta_.applied_index);
   }
   if (const Timestamp from = horizon(); timestamp < from) {
+    if (auto retired = RetiredViewAt(timestamp)) return retired;
     return FailedPrecondition("timestamp ", timestamp, " is older than what is kept, from ", from,
                               " on");
   }

@@ -19,14 +19,16 @@
 // permutations hold the same quads and versions; 4. a view once taken never changes; 5. every error
 // of the store is final: Apply then returns it for ever; 6. an update of a session changes quads once, and its outcome is in the
 // state, in folds and in snapshots exactly where its quads are; 7. so is what the log says of transactions over several shards, and
-// 8. so are the records.
+// 8. so are the records; 9. a state that has grown (graph_growth.cc) holds nothing but records.
 #ifndef QUADRAFT_STORE_STATE_GRAPH_STATE_H_
 #define QUADRAFT_STORE_STATE_GRAPH_STATE_H_
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -46,10 +48,24 @@
 #include "store/state/graph_meta.h"
 #include "store/runs/sweeper.h"
 #include "store/state/snapshot_staging.h"
+#include "store/state/version_history.h"
 
 namespace quadraft::store {
 
 class QuadWriter;
+struct SnapshotSource;
+struct SnapshotStart;
+
+// The entry that creates this record is called Grow. It hands the state's quads, sessions and
+// transactions to another group, the heir, and leaves only the records. The proposer's value is the
+// heir's number in decimal, or "0" for no heir. The state stores "<heir> <index of the entry>".
+inline constexpr std::string_view kGrownRecord = "placement/grown";
+
+struct Growth {
+  LogIndex index;  // The index of Grow, at which the heir's state begins.
+  GroupId heir;    // Zero if there is none.
+  friend bool operator==(const Growth&, const Growth&) = default;
+};
 
 inline constexpr size_t kTakenOverAtOnce = 4096;  // Changes of an older format that are added together.
 
@@ -69,6 +85,8 @@ struct StateStats {
   uint64_t rows_merged = 0, rows_owed = 0;  // By merges of runs (run_store.h).
   uint64_t snapshot_bytes_read = 0, snapshot_bytes_staged = 0;
   uint64_t dead_bytes = 0;  // On disk, of quads that no run has any more (reclaimer.h).
+  // All states of a store share the cache of quad blocks. Only the one that has been open longest
+  // reports it, so that the sum over the states is right.
   CacheCounts quad_blocks, term_blocks;  // The second: of the dictionary, which all states of a store share.
 };
 
@@ -91,6 +109,25 @@ class GraphState : public replica::StateMachine {
   // `kv` outlives the state. Several groups may share one store; each has one GraphState.
   static StatusOr<std::unique_ptr<GraphState>> Open(KvStore& kv, GroupId group,
                                                     const Options& options);
+  ~GraphState() override;
+  // Returns the groups that have a state in `kv`, in ascending order. Cleared states are included.
+  static StatusOr<std::vector<GroupId>> GroupsIn(const KvStore& kv);
+
+  using Growth = store::Growth;
+  // Is set once Grow was applied, or skipped by a snapshot. From then on an entry that would change
+  // quads, sessions or transactions has the result Unavailable. The heir has a state in the store
+  // only if this replica applied Grow itself. It is opened as a stamped state, and not before Grow.
+  std::optional<Growth> growth() const { return growth_; }
+  // Is true while the write of Grow waits for space on a full disk. OnChange is silent until the
+  // write is durable, and the heir must not be opened before.
+  bool hand_over_waits() const { return hand_over_waits_; }
+
+  // Durably makes this an empty state at index zero, which can take a snapshot or a log. Views stay
+  // valid. The old space is swept in the background while the state is open, or after the next
+  // Open. ResourceExhausted: the state is empty, but the disk is full; call again to make it durable.
+  Status Clear();
+  // Whether spaces or runs of this group still wait to be swept.
+  bool sweeps() const { return !sweeper_.idle(); }
 
   LogIndex applied_index() const override { return meta_.applied_index; }
   RaftTerm applied_term() const override { return meta_.applied_term; }
@@ -110,6 +147,10 @@ class GraphState : public replica::StateMachine {
   // The writer must not outlive the state. Entries may be applied while it is filled.
   StatusOr<std::unique_ptr<replica::SnapshotWriter>> BeginSnapshot(
       LogIndex index, RaftTerm term, raft::AppliedConfiguration configuration) override;
+
+  // Lets the snapshots of a stamped state resume, send only changes and carry versions, if the other
+  // side allows it too. Otherwise they are whole and have no versions.
+  void AllowTimestampedSnapshots(bool allowed) { timestamped_snapshots_ = allowed; }
 
   // The highest timestamp of what is applied.
   Timestamp newest() const {
@@ -137,6 +178,12 @@ class GraphState : public replica::StateMachine {
   void OnCommit(CommitObserver committed) { on_commit_ = std::move(committed); }
   // Options::retention from now on. What is dropped already does not come back.
   void SetRetention(uint64_t retention) { retention_ = retention; }
+  // Also keeps the versions for every timestamp that was newest() within the last `history`, unless
+  // the disk is nearly full. Nothing is dropped during the first `history`. Zero turns this off.
+  void KeepVersionsFor(Duration history);
+  // Returns the bytes that the quads take on disk, with recent rows at the size that they will have
+  // there, plus a share of the dictionary in proportion to the quads of the store's open states.
+  uint64_t stored_bytes() const;
   // Why nothing can be applied any more: the node stops.
   const Status& failed() const { return failed_; }
   StateStats stats() const;
@@ -148,6 +195,7 @@ class GraphState : public replica::StateMachine {
  private:
   friend class GraphSnapshotWriter;
   struct Ahead;  // graph_ahead.cc
+  struct Budget;  // graph_budget.cc
   // What is kept beside the quads, with them in the store and in snapshots.
   struct SideTables {
     txn::SessionTable sessions;
@@ -167,6 +215,18 @@ class GraphState : public replica::StateMachine {
     uint64_t terms_end;  // Terms before this sequence are used by its rows.
     bool terms_stored = false;
   };
+  // A space that MoveInto replaced. It still serves views in [from, until].
+  struct RetiredSpace {
+    std::shared_ptr<const RunSet> runs;
+    std::shared_ptr<const KvSnapshot> snapshot;
+    uint64_t rows = 0;
+    Timestamp from, until;
+    MonotonicTime expires;
+  };
+  struct MeasuredBytes {
+    uint64_t bytes = 0;
+    std::optional<MonotonicTime> at;
+  };
   GraphState(KvStore& kv, GroupId group, const Options& options,
              std::shared_ptr<DictionaryWriter> terms);
 
@@ -176,6 +236,29 @@ class GraphState : public replica::StateMachine {
   Status TakeOver();
   // `first`: of the entries that are applied together.
   StatusOr<std::string> ApplyOne(const raft::Entry& entry, LogIndex first, QuadWriter* writer, Status* fatal);
+  void NotifyChange();
+  // graph_growth.cc
+  bool MayGrow(const raft::Entry& entry) const;
+  bool RefusesWrites() const;
+  StatusOr<std::string> ApplyGrow(const raft::Entry& entry, std::vector<txn::RecordChange> changes, Status* fatal);
+  Status HandOver(GroupId heir, txn::RecordTable records);
+  StatusOr<bool> MakeWayFor(GroupId heir, KvBatch* batch) const;
+  Status PutHeir(GroupId heir, KvBatch* batch);
+  void AwaitHandOver();
+  void ReadGrowth();
+  StatusOr<std::unique_ptr<QuadIndex>> AbandonWork();
+  // graph_versions.cc
+  void WatchVersions();
+  void ReviewVersions();
+  void RetireSpace(Timestamp cleared_at, std::vector<RetiredSpace>* retired) const;
+  void NoteLateWrite(Timestamp at);
+  std::shared_ptr<const ReadView> RetiredViewAt(Timestamp timestamp) const;
+  // graph_budget.cc
+  Status JoinBudget();
+  bool IsOpen(GroupId group) const;
+  bool ReportsSharedCache() const;
+  void FoldForBudget();
+  uint64_t DictionaryShare() const;
   // graph_ahead.cc
   StatusOr<bool> MovesTheRest(const txn::GraphClear& clear) const;
   bool IsMoving() const;  // What is worked at ahead.
@@ -190,14 +273,16 @@ class GraphState : public replica::StateMachine {
   StatusOr<ApplyResult> ApplyWrites(const raft::Entry& entry, const Writing& writing, QuadWriter* writer, Status* fatal);
   // graph_sessions.cc
   StatusOr<std::string> ApplySession(const raft::Entry& entry, const Writing& command, LogIndex first, QuadWriter* writer, Status* fatal);
+  StatusOr<std::string> ImportSessions(const raft::Entry& entry, std::string_view payload);
   Status LoadSessions();
   void PutSessions(KvBatch* batch);
   // graph_transactions.cc
   StatusOr<std::string> ApplyTransaction(const raft::Entry& entry, QuadWriter* writer, Status* fatal);
   Status LoadTransactions();
   void PutTransactions(KvBatch* batch);
+  void DeleteTransactionsNotIn(const txn::TransactionTable& kept, KvBatch* batch) const;
   // graph_records.cc
-  StatusOr<std::string> ApplyRecords(const raft::Entry& entry, std::string_view changes);
+  StatusOr<std::string> ApplyRecords(const raft::Entry& entry, std::string_view changes, Status* fatal);
   Status LoadRecords();
   void PutRecords(KvBatch* batch);
   KvBatch Record();  // What a fold says of the state as it is.
@@ -211,11 +296,17 @@ class GraphState : public replica::StateMachine {
   Status FoldNow();  // What was applied until now, at once.
   Status FoldWith(QuadIndex& index, KvBatch* more);
   Timestamp Droppable() const;
-  // graph_snapshot.cc
+  // graph_snapshot_source.cc
+  bool UsesTimestampedSnapshots() const { return options_.stamped && timestamped_snapshots_ && !growth_; }
+  BaseParts OwnBase(bool timestamped) const;
+  Timestamp ChangesSince(const BasePart& part) const;
+  StatusOr<BaseParts> UsableBase(BaseParts base, const SnapshotSource& source) const;
+  SnapshotSource SourceNow(std::shared_ptr<StateStats> stats) const;
   StatusOr<std::unique_ptr<replica::SnapshotReader>> ReadOut(std::string_view base, std::shared_ptr<StateStats> stats) const;
+  // graph_snapshot.cc
   StatusOr<std::unique_ptr<QuadIndex>> OpenNewSpace();  // It goes at the next start unless it is installed.
-  StatusOr<std::shared_ptr<SnapshotStaging>> StageWhole(BaseParts base);
-  StatusOr<std::shared_ptr<SnapshotStaging>> StageUpon(const BaseParts& base, LogIndex index);
+  StatusOr<std::shared_ptr<SnapshotStaging>> StageWhole(BaseParts base, bool timestamped = false);
+  StatusOr<std::shared_ptr<SnapshotStaging>> StageUpon(const SnapshotStart& start, LogIndex index);
   StatusOr<std::unique_ptr<QuadIndex>> OpenStagedIndex();
   Status ResumeStaging(SnapshotStaging staging);
   Status MaybeFoldStaged();
@@ -225,6 +316,8 @@ class GraphState : public replica::StateMachine {
   Status Install(const GraphMeta& meta, SideTables tables);
   // `in_log`: the log has all that leads to it, so it may wait for space on the disk. What a snapshot brought is nowhere else.
   Status InstallSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex> index, SideTables tables, KvBatch* batch, bool in_log = false);
+  // As InstallSpace, but the old space is neither marked nor swept.
+  Status SwitchSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex> index, SideTables tables, KvBatch* batch, bool in_log);
   Status Installed(const GraphMeta& meta, SideTables tables, bool in_log = false);
   static void PutAll(const SideTables& tables, SpaceId space, KvBatch* batch);
   Timestamp TimestampOf(LogIndex index, const txn::TransactionSummary& transactions) const {
@@ -254,7 +347,8 @@ class GraphState : public replica::StateMachine {
   Reclaimer reclaimer_;
   Sweeper sweeper_;
   std::unique_ptr<QuadIndex> index_;  // Of meta_.space.
-  const std::shared_ptr<BlockCache> blocks_ = std::make_shared<BlockCache>();  // Of its runs, for views.
+  std::shared_ptr<Budget> budget_;      // All states of the store share this,
+  std::shared_ptr<BlockCache> blocks_;  // and its cache of blocks.
   const std::shared_ptr<SetCache> sets_ = std::make_shared<SetCache>();
   std::shared_ptr<Ahead> ahead_;              // The next entry, when it is a large one.
   std::shared_ptr<Ahead> early_;              // One without a place in the log.
@@ -262,6 +356,17 @@ class GraphState : public replica::StateMachine {
   int early_begun_ = 0;
   std::shared_ptr<SnapshotStaging> staging_;  // May build upon the index.
   bool begin_anew_ = false;                   // What was built upon before was wrong: next time upon nothing.
+  bool timestamped_snapshots_ = false;
+  // A late write has a timestamp of at most newest(). No entry behind this index has made one.
+  LogIndex no_late_write_after_;
+  Timestamp newest_before_entry_;  // It is valid while an entry is applied to a stamped state.
+  std::optional<Growth> growth_;
+  bool hand_over_waits_ = false;
+  VersionHistory versions_;
+  std::vector<RetiredSpace> retired_;  // The oldest is first.
+  bool versions_watched_ = false;      // A call of ReviewVersions is scheduled.
+  std::optional<MonotonicTime> dead_rows_reviewed_;
+  mutable std::map<std::pair<SpaceId, RunId>, MeasuredBytes> run_bytes_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -78,6 +78,12 @@ void GraphState::PutTransactions(KvBatch* batch) {
   meta_.transactions = transactions_.summary();
 }
 
+void GraphState::DeleteTransactionsNotIn(const txn::TransactionTable& kept, KvBatch* batch) const {
+  for (const auto& [id, record] : transactions_.records()) {
+    if (!kept.records().contains(id)) batch->Delete(KeyOf(meta_.space, id));
+  }
+}
+
 void GraphState::PutAll(const SideTables& tables, SpaceId space, KvBatch* batch) {
   for (const LogIndex number : tables.sessions.Numbers())
     batch->Put(SessionKey(space, number), tables.sessions.Encode(number));

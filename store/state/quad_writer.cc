@@ -1,5 +1,6 @@
 #include "store/state/quad_writer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/mutant.h"
@@ -95,6 +96,41 @@ StatusOr<bool> QuadWriter::Delete(const rdf::Quad& quad, Timestamp at) {
     ids[i] = *id;
   }
   return Delete(ids, at, [&quad] { return rdf::QuadFingerprint(quad); });
+}
+
+StatusOr<std::vector<uint64_t>> QuadWriter::StoredToggles(const IdQuad& ids) {
+  for (const TermId id : ids) {
+    if (Dictionary::GivenSince(id, fresh_from_)) return std::vector<uint64_t>();
+  }
+  if (snapshot_ == nullptr) snapshot_ = kv_.Snapshot();
+  return TogglesOf(*index_.runs(), *snapshot_, ids);
+}
+
+Status QuadWriter::SetVersions(const rdf::Quad& quad, bool there, Timestamp since, std::span<const uint64_t> toggles) {
+  QR_ASSIGN_OR_RETURN(const IdQuad ids, IdsOf(quad));
+  if (!decisions_.try_emplace(ids, Decision{.there = there, .changes = true}).second)
+    return DataLoss("snapshot: a chunk holds a quad twice");
+  QR_ASSIGN_OR_RETURN(const std::vector<uint64_t> own, StoredToggles(ids));
+  const auto above = std::upper_bound(own.begin(), own.end(), since.value());
+  std::vector<uint64_t> added, surplus;
+  std::set_difference(toggles.begin(), toggles.end(), above, own.end(), std::back_inserter(added));
+  std::set_difference(above, own.end(), toggles.begin(), toggles.end(), std::back_inserter(surplus));
+  // Rows are never taken back. A surplus row is cancelled by another one with its timestamp.
+  for (size_t i = 0; i < surplus.size(); ++i) {
+    if (i + 1 < surplus.size() && surplus[i] == surplus[i + 1]) {
+      ++i;
+    } else {
+      added.push_back(surplus[i]);
+    }
+  }
+  if (((own.size() + added.size()) % 2 == 1) != there) {
+    if (since == Timestamp()) return DataLoss("snapshot: the versions of a quad contradict its presence");
+    added.push_back(1);
+    meta_.horizon = std::max(meta_.horizon, since);
+  }
+  for (const uint64_t at : added) changes_.push_back({ids, Timestamp(at)});
+  if (added.size() % 2 == 1) Count(there, rdf::QuadFingerprint(quad));
+  return OkStatus();
 }
 
 void QuadWriter::Write() {

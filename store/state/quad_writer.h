@@ -23,6 +23,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -53,6 +54,10 @@ class QuadWriter {
   // Of a quad that is there, or of one that is not, when nothing else speaks of it until the next Write.
   void Remove(const IdQuad& ids, Timestamp at, const Hash128& fingerprint);
   void Add(const IdQuad& ids, Timestamp at, const Hash128& fingerprint);
+  // Adds the rows that make the quad's history above `since` read as `toggles` (ascending) does, and
+  // that leave it `there` in the end. If that takes a row at or below `since`, the horizon in `meta`
+  // rises to `since`. DataLoss: the quad came before in this batch, or the history is impossible.
+  Status SetVersions(const rdf::Quad& quad, bool there, Timestamp since, std::span<const uint64_t> toggles);
   DictionaryWriter& terms() { return terms_; }
 
   size_t changes() const { return changes_.size(); }  // Since the last Write or Pause.
@@ -83,6 +88,7 @@ class QuadWriter {
   // Ids of the terms of one quad, remembering the last: neighbours share most of their terms.
   StatusOr<IdQuad> IdsOf(const rdf::Quad& quad);
   StatusOr<bool> IsThere(const IdQuad& ids);
+  StatusOr<std::vector<uint64_t>> StoredToggles(const IdQuad& ids);
 
   KvStore& kv_;
   DictionaryWriter& terms_;

@@ -8,6 +8,9 @@
 //   {{.from = 0, .version = 90}}                           A follower whose state is at 90.
 //   {{.from = 0, .version = 120}, {.from = 17000, .version = 90}}       The same, after half of a snapshot at 120.
 //   {{.from = 0}}                                          Nothing; or nothing that can be trusted.
+//
+// The rows of a stamped state do not say which entry wrote them. Its base is *timestamped*: each
+// part also says which timestamps had been written at its index, and the sender goes by those.
 #ifndef QUADRAFT_STORE_STATE_SNAPSHOT_BASE_H_
 #define QUADRAFT_STORE_STATE_SNAPSHOT_BASE_H_
 
@@ -25,11 +28,19 @@ inline constexpr int kPlaceShift = 46;  // Of a subject's id: what is left are t
 inline constexpr Place kPlaceEnd = 1u << (64 - kPlaceShift);
 constexpr Place PlaceOf(uint64_t subject) { return static_cast<Place>(subject >> kPlaceShift); }
 
+// How far the timestamps of a stamped state had come at some index.
+struct BaseTimes {
+  Timestamp resolved;  // Later entries write only above this (TransactionTable::resolved).
+  Timestamp last;      // No row was above this.
+  friend bool operator==(const BaseTimes&, const BaseTimes&) = default;
+};
+
 // The places from `from` up to the next part.
 struct BasePart {
   Place from = 0;
   LogIndex version;  // The quads there are those of this index. Zero: there are none,
   LogIndex begun;    // but, when this is not zero, for some of the first place's: of this index or a later one.
+  BaseTimes times = {};  // In a timestamped base, these belong to `version` or `begun`.
   friend bool operator==(const BasePart&, const BasePart&) = default;
 };
 using BaseParts = std::vector<BasePart>;  // The first from 0, ascending; never empty.
@@ -39,9 +50,13 @@ inline BaseParts NoBase() { return {BasePart{}}; }
 
 // All before `through` is at `index` now, and of `through` itself some may be.
 void AdvanceBase(BaseParts* base, Place through, LogIndex index);
+void AdvanceBase(BaseParts* base, Place through, LogIndex index, const BaseTimes& times);
 
 std::string EncodeSnapshotBase(const BaseParts& base);
 StatusOr<BaseParts> DecodeSnapshotBase(std::string_view bytes);  // InvalidArgument: not one.
+// A timestamped base has a format of its own, which DecodeSnapshotBase refuses, and vice versa.
+std::string EncodeTimestampedBase(const BaseParts& base);
+StatusOr<BaseParts> DecodeTimestampedBase(std::string_view bytes);
 
 }  // namespace quadraft::store
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "core/base/bytes.h"
 #include "core/base/crc32c.h"
@@ -21,6 +22,8 @@ constexpr char kTransactions = 7;
 constexpr char kEndWithTransactions = 8;  // As kEndWithSessions, and more.
 constexpr char kRecords = 9;
 constexpr char kEndWithRecords = 10;  // As kEndWithTransactions, and more.
+constexpr char kTimestampedStart = 11;
+constexpr char kVersions = 12;
 
 // Each has what those before it have.
 constexpr char kEnds[] = {kEnd, kEndWithSessions, kEndWithTransactions, kEndWithRecords};
@@ -107,6 +110,70 @@ void PutEnd(std::string* out, uint64_t number, const SnapshotEnd& end) {
   PutFixed<uint64_t>(out, end.records.digest.low);
 }
 
+void PutStart(std::string* out, uint64_t number, const SnapshotStart& start) {
+  out->push_back(start.timestamped ? kTimestampedStart : kStart);
+  PutVarint(out, number);
+  if (!start.timestamped) {
+    *out += EncodeSnapshotBase(start.base);
+    return;
+  }
+  const SnapshotStart::Sender& sender = *start.timestamped;
+  for (const Timestamp at : {sender.times.resolved, sender.times.last, sender.horizon}) PutVarint(out, at.value());
+  *out += EncodeTimestampedBase(start.base);
+}
+
+StatusOr<SnapshotStart> DecodeTimestampedStart(std::string_view body) {
+  uint64_t resolved = 0, last = 0, horizon = 0;
+  if (!GetVarint(&body, &resolved) || !GetVarint(&body, &last) || !GetVarint(&body, &horizon) || resolved > last)
+    return DataLoss("snapshot chunk: malformed start");
+  auto base = DecodeTimestampedBase(body);
+  if (!base.ok()) return DataLoss(base.status().message());
+  return SnapshotStart{*std::move(base), SnapshotStart::Sender{{Timestamp(resolved), Timestamp(last)}, Timestamp(horizon)}};
+}
+
+void PutVersions(std::string* out, uint64_t number, const SnapshotVersions& versions) {
+  out->push_back(kVersions);
+  for (const uint64_t value : {number, uint64_t{versions.changes.through}, versions.since.value()}) PutVarint(out, value);
+  PutLengthPrefixed(out, txn::EncodeWriteSet(versions.changes.writes));
+  for (const std::vector<Toggles>* const list : {&versions.of_deletes, &versions.of_inserts}) {
+    for (const Toggles& toggles : *list) {
+      PutVarint(out, toggles.size());
+      uint64_t before = versions.since.value();
+      for (const uint64_t at : toggles) PutVarint(out, at - std::exchange(before, at));
+    }
+  }
+}
+
+bool GetToggles(std::string_view* body, uint64_t since, size_t quads, std::vector<Toggles>* list) {
+  list->resize(quads);
+  for (Toggles& toggles : *list) {
+    uint64_t count = 0, at = since;
+    if (!GetVarint(body, &count)) return false;
+    for (; count > 0; --count) {
+      uint64_t step = 0;
+      if (!GetVarint(body, &step) || step > UINT64_MAX - at || at + step == since) return false;
+      at += step;
+      toggles.push_back(at);
+    }
+  }
+  return true;
+}
+
+StatusOr<SnapshotVersions> DecodeVersionsChunk(std::string_view body) {
+  uint64_t through = 0, since = 0;
+  std::string_view quads;
+  if (!GetVarint(&body, &through) || through > kPlaceEnd || !GetVarint(&body, &since) || !GetLengthPrefixed(&body, &quads))
+    return DataLoss("snapshot chunk: malformed versions");
+  SnapshotVersions versions{.changes = {.through = static_cast<Place>(through)}, .since = Timestamp(since)};
+  QR_ASSIGN_OR_RETURN(versions.changes.writes, txn::DecodeWriteSet(quads));
+  const txn::WriteSet& writes = versions.changes.writes;
+  if (!GetToggles(&body, since, writes.deletes.size(), &versions.of_deletes) ||
+      !GetToggles(&body, since, writes.inserts.size(), &versions.of_inserts) || !body.empty()) {
+    return DataLoss("snapshot chunk: malformed timestamps");
+  }
+  return versions;
+}
+
 }  // namespace
 
 std::string EncodeSnapshotChunk(const SnapshotChunk& chunk) {
@@ -116,9 +183,9 @@ std::string EncodeSnapshotChunk(const SnapshotChunk& chunk) {
     PutVarint(&rest, chunk.number);
     rest += txn::EncodeWriteSet({.inserts = *quads});
   } else if (const auto* start = std::get_if<SnapshotStart>(&chunk.content)) {
-    rest.push_back(kStart);
-    PutVarint(&rest, chunk.number);
-    rest += EncodeSnapshotBase(start->base);
+    PutStart(&rest, chunk.number, *start);
+  } else if (const auto* versions = std::get_if<SnapshotVersions>(&chunk.content)) {
+    PutVersions(&rest, chunk.number, *versions);
   } else if (const auto* changes = std::get_if<SnapshotChanges>(&chunk.content)) {
     rest.push_back(kChanges);
     PutVarint(&rest, chunk.number);
@@ -177,6 +244,14 @@ StatusOr<SnapshotChunk> DecodeSnapshotChunk(std::string_view bytes) {
     if (!GetVarint(&bytes, &through) || through > kPlaceEnd) return DataLoss("snapshot chunk: malformed place");
     QR_ASSIGN_OR_RETURN(auto writes, txn::DecodeWriteSet(bytes));
     chunk.content = SnapshotChanges{static_cast<Place>(through), std::move(writes)};
+    return chunk;
+  }
+  if (kind == kTimestampedStart) {
+    QR_ASSIGN_OR_RETURN(chunk.content, DecodeTimestampedStart(bytes));
+    return chunk;
+  }
+  if (kind == kVersions) {
+    QR_ASSIGN_OR_RETURN(chunk.content, DecodeVersionsChunk(bytes));
     return chunk;
   }
   if (kind != kQuads) return DataLoss("snapshot chunk: kind ", static_cast<int>(kind));

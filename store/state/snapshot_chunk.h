@@ -23,13 +23,33 @@ namespace quadraft::store {
 
 // The first chunk for who said what it has: what the others build upon.
 struct SnapshotStart {
+  // What the sender of a timestamped snapshot says about itself.
+  struct Sender {
+    BaseTimes times;
+    Timestamp horizon;  // Parts that are sent whole have no versions below this.
+  };
   BaseParts base;
+  // If this is set, the base is timestamped and the quads come as SnapshotVersions.
+  std::optional<Sender> timestamped = std::nullopt;
 };
 
 // What has changed since, in the order of places. All before `through` has been told with it.
 struct SnapshotChanges {
   Place through = 0;
   txn::WriteSet writes;
+};
+
+// The timestamps of all rows of one quad above some timestamp, in ascending order. Equal ones cancel
+// out for readers, but they are kept: a replica that has only the first must be told of the quad.
+using Toggles = std::vector<uint64_t>;
+
+// Takes the place of SnapshotChanges in a timestamped snapshot.
+struct SnapshotVersions {
+  // Its inserts are the quads that are there in the end, and its deletes those that are not.
+  SnapshotChanges changes;
+  Timestamp since;
+  // The rows above `since`, for each of the deletes and each of the inserts.
+  std::vector<Toggles> of_deletes, of_inserts;
 };
 
 // Some of the clients' sessions; only when there are any, behind all quads.
@@ -63,7 +83,7 @@ struct SnapshotChunk {
   uint64_t number = 0;  // From 0, without gaps.
   // Quads alone: for who said nothing.
   std::variant<std::vector<rdf::Quad>, SnapshotStart, SnapshotChanges, SnapshotSessions, SnapshotTransactions, SnapshotRecords,
-               SnapshotEnd> content;
+               SnapshotEnd, SnapshotVersions> content;
 };
 
 std::string EncodeSnapshotChunk(const SnapshotChunk& chunk);

@@ -1,5 +1,6 @@
 #include "store/state/snapshot_reader.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
@@ -14,6 +15,7 @@ namespace {
 
 // A chunk is sent after so many rows, if only to say how far it is: the loop has other work.
 constexpr size_t kRowsPerChunk = 64u << 10;
+constexpr size_t kToggleBytes = 3;  // The usual size of an encoded timestamp.
 
 class Reader : public replica::SnapshotReader {
  public:
@@ -44,9 +46,11 @@ class Reader : public replica::SnapshotReader {
  private:
   StatusOr<std::string> Next(size_t bytes_target) {
     if (ended_) return std::string();
-    if (!for_older_ && next_number_ == 0) return Encode(SnapshotStart{parts_});
+    if (!for_older_ && next_number_ == 0) return Encode(SnapshotStart{parts_, source_.timestamped});
     while (part_ < parts_.size()) {
-      QR_ASSIGN_OR_RETURN(SnapshotChanges some, NextChanges(bytes_target));
+      QR_ASSIGN_OR_RETURN(SnapshotVersions versions, NextChanges(bytes_target));
+      if (source_.timestamped) return Encode(std::move(versions));
+      SnapshotChanges& some = versions.changes;
       if (!for_older_) return Encode(std::move(some));
       if (!some.writes.inserts.empty()) return Encode(std::move(some.writes.inserts));
     }
@@ -62,8 +66,10 @@ class Reader : public replica::SnapshotReader {
     return EncodeSnapshotChunk({next_number_++, std::move(content)});
   }
 
-  StatusOr<SnapshotChanges> NextChanges(size_t bytes_target) {
-    SnapshotChanges some;
+  // Only a timestamped snapshot gets more than the changes.
+  StatusOr<SnapshotVersions> NextChanges(size_t bytes_target) {
+    SnapshotVersions versions{.since = Timestamp(Since())};
+    SnapshotChanges& some = versions.changes;
     terms_.clear();
     size_t bytes = 0;
     for (size_t rows = 0; part_ < parts_.size() && bytes < bytes_target && rows < kRowsPerChunk;) {
@@ -73,6 +79,7 @@ class Reader : public replica::SnapshotReader {
         merge_.reset();
         place_ = EndOfPart();
         ++part_;
+        if (source_.timestamped) break;  // A chunk has one `since`.
         continue;
       }
       place_ = PlaceOf(merge_->ids()[0]);
@@ -83,10 +90,18 @@ class Reader : public replica::SnapshotReader {
       if (news == News::kNone) continue;
       QR_ASSIGN_OR_RETURN(rdf::Quad quad, Quad(ids, &bytes));
       (news == News::kThere ? some.writes.inserts : some.writes.deletes).push_back(std::move(quad));
+      if (!source_.timestamped) continue;
+      const Toggles& all = merge_->toggles();
+      auto& list = news == News::kThere ? versions.of_inserts : versions.of_deletes;
+      list.emplace_back(std::upper_bound(all.begin(), all.end(), Since()), all.end());
+      bytes += 1 + kToggleBytes * list.back().size();
     }
     some.through = place_;
-    return some;
+    return versions;
   }
+
+  // The receiver has the rows of the present part up to this timestamp, or needs only their sum.
+  uint64_t Since() const { return source_.timestamped ? source_.since[part_].value() : parts_[part_].version.value(); }
 
   Place EndOfPart() const { return part_ + 1 < parts_.size() ? parts_[part_ + 1].from : kPlaceEnd; }
 
@@ -100,7 +115,7 @@ class Reader : public replica::SnapshotReader {
       part_rows_ += run->size();
     }
     for (const auto& run : source_.runs->stored) {
-      if (run->newest.value() <= part.version.value()) continue;
+      if (part.version != LogIndex() && run->newest.value() <= Since()) continue;
       merge_->Add(RunCursor(*run, *source_.snapshot, Permutation::kSpog, {}));
       part_rows_ += run->rows;
     }
@@ -113,13 +128,13 @@ class Reader : public replica::SnapshotReader {
     const BasePart& part = parts_[part_];
     const std::vector<uint64_t>& toggles = merge_->toggles();
     if (part.version != LogIndex()) {
-      if (toggles.back() <= part.version.value()) return News::kNone;
-      QR_ASSIGN_OR_RETURN(const bool there, IsThere(*source_.runs, *source_.snapshot, ids,
-                                                    Timestamp(source_.meta.applied_index.value())));
+      if (toggles.back() <= Since()) return News::kNone;
+      QR_ASSIGN_OR_RETURN(const bool there, IsThere(*source_.runs, *source_.snapshot, ids, Timestamp(UINT64_MAX)));
       if (there) return News::kThere;
       return QR_MUTANT("snapshot-forgets-removals") ? News::kNone : News::kGone;
     }
     if (toggles.size() % 2 == 1 || QR_MUTANT("snapshot-keeps-deleted")) return News::kThere;
+    if (source_.timestamped) return toggles.back() > Since() ? News::kGone : News::kNone;
     const bool may_have = part.begun != LogIndex() && place_ == part.from;
     return may_have && toggles.back() > part.begun.value() ? News::kGone : News::kNone;
   }
@@ -185,6 +200,16 @@ class Reader : public replica::SnapshotReader {
   bool ended_ = false;
 };
 
+// A planted bug. The summary is corrected too, so the receiver's check of the end passes.
+void LeaveOutPrepared(SnapshotSource* source) {
+  std::erase_if(source->transactions, [source](const auto& known) {
+    if (known.second->fact.status != txn::TransactionStatus::kPrepared) return false;
+    source->meta.transactions.digest.Subtract(known.second->print);
+    --source->meta.transactions.count;
+    return true;
+  });
+}
+
 }  // namespace
 
 // Places come of a hash: the first ones are as good as any.
@@ -206,6 +231,7 @@ StatusOr<bool> MostHasChanged(const SnapshotSource& source, LogIndex since) {
 
 std::unique_ptr<replica::SnapshotReader> ReadSnapshot(SnapshotSource source, std::optional<BaseParts> base) {
   if (QR_MUTANT("session-outcome-not-in-snapshot")) source.sessions = txn::SessionTable();
+  if (QR_MUTANT("move-drops-locks")) LeaveOutPrepared(&source);
   return std::make_unique<Reader>(std::move(source), std::move(base));
 }
 

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "core/replica/state_machine.h"
 #include "core/txn/session_table.h"
@@ -13,6 +14,7 @@
 #include "store/runs/run.h"
 #include "store/state/graph_meta.h"
 #include "store/state/snapshot_base.h"
+#include "store/state/snapshot_chunk.h"
 
 namespace quadraft::store {
 
@@ -28,6 +30,10 @@ struct SnapshotSource {
   std::shared_ptr<const KvSnapshot> snapshot;
   std::shared_ptr<const Dictionary> dictionary;
   std::shared_ptr<StateStats> stats;
+  // These two are set for a timestamped snapshot. For each part of the base, `since` has the
+  // timestamp above which rows are sent.
+  std::optional<SnapshotStart::Sender> timestamped = std::nullopt;
+  std::vector<Timestamp> since = {};
 };
 // Whether so much has changed since then that all there is comes cheaper. By a sample.
 StatusOr<bool> MostHasChanged(const SnapshotSource& source, LogIndex since);

@@ -8,12 +8,14 @@ namespace quadraft::store {
 namespace {
 
 constexpr char kFormat = 1;
+constexpr char kTimestampedFormat = 2;
 
 StatusOr<SnapshotStaging> Decode(std::string_view bytes) {
   SnapshotStaging staging;
   uint64_t space = 0, on_state = 0;
   GraphMeta& meta = staging.meta;
-  if (!bytes.starts_with(kFormat)) return DataLoss("snapshot: malformed record");
+  staging.timestamped = bytes.starts_with(kTimestampedFormat);
+  if (!bytes.starts_with(kFormat) && !staging.timestamped) return DataLoss("snapshot: malformed record");
   bytes.remove_prefix(1);
   if (!GetVarint(&bytes, &space) || !GetVarint(&bytes, &on_state) || !GetVarint(&bytes, &meta.quad_count) ||
       !GetFixed(&bytes, &meta.digest.high) || !GetFixed(&bytes, &meta.digest.low)) {
@@ -21,7 +23,10 @@ StatusOr<SnapshotStaging> Decode(std::string_view bytes) {
   }
   meta.space = static_cast<SpaceId>(space);
   if (on_state != 0) staging.on_state = LogIndex(on_state);
-  QR_ASSIGN_OR_RETURN(staging.base, DecodeSnapshotBase(bytes));
+  uint64_t horizon = 0;
+  if (staging.timestamped && !GetVarint(&bytes, &horizon)) return DataLoss("snapshot: malformed record");
+  meta.horizon = Timestamp(horizon);
+  QR_ASSIGN_OR_RETURN(staging.base, staging.timestamped ? DecodeTimestampedBase(bytes) : DecodeSnapshotBase(bytes));
   return staging;
 }
 
@@ -44,13 +49,15 @@ StatusOr<bool> IsWhole(const KvStore& kv, GroupId group, const SnapshotStaging& 
 }  // namespace
 
 std::string EncodeStaging(const SnapshotStaging& staging) {
-  std::string out(1, kFormat);
+  std::string out(1, staging.timestamped ? kTimestampedFormat : kFormat);
   PutVarint(&out, staging.meta.space);
   PutVarint(&out, staging.on_state ? staging.on_state->value() : 0);
   PutVarint(&out, staging.meta.quad_count);
   PutFixed<uint64_t>(&out, staging.meta.digest.high);
   PutFixed<uint64_t>(&out, staging.meta.digest.low);
-  return out + EncodeSnapshotBase(staging.base);
+  if (!staging.timestamped) return out + EncodeSnapshotBase(staging.base);
+  PutVarint(&out, staging.meta.horizon.value());
+  return out + EncodeTimestampedBase(staging.base);
 }
 
 StatusOr<std::optional<SnapshotStaging>> ReadStaging(KvStore& kv, GroupId group, const GraphMeta& meta,

@@ -23,6 +23,7 @@ struct SnapshotStaging {
   std::optional<LogIndex> on_state;  // Changes of the state at this index; nullopt: all there is.
   BaseParts base;                 // What it has. Empty: its sender does not say how far it is.
   std::unique_ptr<QuadIndex> index;
+  bool timestamped = false;  // The base is timestamped, and `meta` has the horizon of the rows.
 
   // Once the state has come so far by itself, nothing here is worth anything.
   bool PassedBy(LogIndex applied) const {

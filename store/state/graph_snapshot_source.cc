@@ -1,0 +1,101 @@
+// Decides what a snapshot of GraphState has to carry for a receiver. snapshot_reader.cc reads that
+// out, and graph_snapshot.cc takes it in.
+//
+// A timestamped snapshot names every quad that has a row above some timestamp, with all of those
+// rows. This is enough because of an invariant that the receiver then keeps as well: above its
+// horizon a replica has every row that its entries wrote, including rows that cancel out. A sender
+// that has applied at least as much as the receiver therefore knows every quad in which they differ.
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/sim_points.h"
+#include "store/state/graph_state.h"
+#include "store/state/snapshot_reader.h"
+
+namespace quadraft::store {
+
+BaseParts GraphState::OwnBase(bool timestamped) const {
+  BasePart all{.from = 0, .version = meta_.applied_index};
+  if (timestamped) {
+    const bool takes_last = QR_MUTANT("base-is-last-not-resolved");
+    all.times = {.resolved = takes_last ? newest() : transactions_.resolved(), .last = newest()};
+  }
+  return {all};
+}
+
+// Returns a timestamp above which all rows lie that were written after the part's index.
+Timestamp GraphState::ChangesSince(const BasePart& part) const {
+  const LogIndex index = std::max(part.version, part.begun);
+  if (!options_.stamped) return Timestamp(index.value());
+  // Without the first case, a load that was one write would be sent again after each interruption.
+  return index >= no_late_write_after_ ? part.times.last : part.times.resolved;
+}
+
+// Returns `base` if a snapshot can build upon it and that is worth it, and NoBase() otherwise.
+StatusOr<BaseParts> GraphState::UsableBase(BaseParts base, const SnapshotSource& source) const {
+  // A grown state has no quads, and no rows that would tell the receiver to drop its own.
+  const bool can_tell = !growth_ && options_.stamped == source.timestamped.has_value();
+  for (const BasePart& part : base) {
+    const LogIndex index = std::max(part.version, part.begun);
+    if (index > meta_.applied_index) {
+      return Unavailable("the receiver is at ", index, ", the state here at ", meta_.applied_index);
+    }
+    if (index == LogIndex()) continue;
+    if (!can_tell) return NoBase();
+    if (ChangesSince(part) >= horizon()) continue;
+    SIM_SOMETIMES(true, "snapshot-base-too-old");
+    return NoBase();
+  }
+  if (base.size() > 1 || base == NoBase()) return base;
+  const BasePart& all = base.front();
+  const LogIndex since(all.version == LogIndex() ? 0 : ChangesSince(all).value());
+  QR_ASSIGN_OR_RETURN(const bool most, MostHasChanged(source, since));
+  if (most) return NoBase();
+  return base;
+}
+
+SnapshotSource GraphState::SourceNow(std::shared_ptr<StateStats> stats) const {
+  SnapshotSource source{.meta = meta_,
+                        .sessions = sessions_,
+                        .transactions = transactions_.records(),
+                        .records = records_,
+                        .runs = index_->runs(),
+                        .snapshot = kv_.Snapshot(),
+                        .dictionary = terms_->dictionary(),
+                        .stats = std::move(stats)};
+  source.meta.transactions = transactions_.summary();
+  return source;
+}
+
+StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::OpenSnapshot(std::string_view base) {
+  QR_RETURN_IF_ERROR(failed_);
+  auto told = DecodeTimestampedBase(base);
+  if (!told.ok() || !UsesTimestampedSnapshots()) return ReadOut(base, stats_);
+  SnapshotSource source = SourceNow(stats_);
+  source.timestamped = {.times = OwnBase(/*timestamped=*/true).front().times, .horizon = horizon()};
+  QR_ASSIGN_OR_RETURN(BaseParts parts, UsableBase(*std::move(told), source));
+  for (const BasePart& part : parts)
+    source.since.push_back(part.version == LogIndex() ? horizon() : ChangesSince(part));
+  return ReadSnapshot(std::move(source), std::move(parts));
+}
+
+StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::OpenBackup(
+    std::string_view base) const {
+  return ReadOut(base, std::make_shared<StateStats>());
+}
+
+// Reads a snapshot without timestamps, which is the only kind that older programs and backups know.
+StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::ReadOut(
+    std::string_view base, std::shared_ptr<StateStats> stats) const {
+  QR_RETURN_IF_ERROR(failed_);
+  SnapshotSource source = SourceNow(std::move(stats));
+  if (base.empty() && !options_.stamped) return ReadSnapshot(std::move(source), std::nullopt);
+  // A base that this program does not understand counts for nothing.
+  QR_ASSIGN_OR_RETURN(BaseParts parts,
+                      UsableBase(DecodeSnapshotBase(base).value_or(NoBase()), source));
+  return ReadSnapshot(std::move(source), std::move(parts));
+}
+
+}  // namespace quadraft::store
