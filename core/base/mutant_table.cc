@@ -148,6 +148,9 @@ constexpr Planted kPlanted[] = {
      "an update whose outcome is unknown is sent again (Jepsen on TiDB 2.1.7: automatic "
      "retries)",
      "register"},
+    {"graph-absent-by-estimate",
+     "a graph that the local shards lack counts as absent from the other shards too",
+     "elastic"},
     {"hash-join-by-hash-alone",
      "a hash join takes all of a bucket for matches, keys unseen (the classic of hash joins)",
      "sparql"},
@@ -327,6 +330,9 @@ constexpr Planted kPlanted[] = {
      "thesis, section 6.4, step 3)",
      "log"},
     {"query-memory-not-bounded", "a query takes as much memory as it wants, until the kernel ends the node", "heavy"},
+    {"range-read-twice",
+     "what a dead replica has sent or counted is taken again from the next replica",
+     "elastic"},
     {"read-before-applied",
      "a read is answered at its index although that is not applied yet (Raft thesis, section "
      "6.4, step 4)",
@@ -390,6 +396,9 @@ constexpr Planted kPlanted[] = {
      "a repeated update is looked for only among what was applied in earlier batches (Raft thesis, "
      "section 6.3)",
      "append"},
+    {"run-with-miss-counts",
+     "the second run of a query counts although it has missed quads of other nodes",
+     "elastic"},
     {"segment-removed-before-trim",
      "old segments go before the record that gives them up is durable", "log", "crash-at-write"},
     {"segment-removed-with-live-entries",
@@ -487,6 +496,9 @@ constexpr Planted kPlanted[] = {
      "with several shards, an update in a session that the cluster does not know is committed "
      "each time it is sent",
      "restore"},
+    {"unknown-term-matches-nothing",
+     "a term that this node's dictionary lacks matches no quad of another node",
+     "elastic"},
     {"unsorted-quorum",
      "the quorum's index is taken from progress that is not sorted (openraft#1802)", "log"},
     {"update-on-unready-leader", "a new leader evaluates updates before it has applied its log",

@@ -262,7 +262,7 @@ class Maker {
       return graphs;
     }
     graphs.push_back(store::kDefaultGraphId);
-    const auto scan = base_->Scan({store::Permutation::kGspo, {}});
+    const auto scan = base_->Scan({.permutation = store::Permutation::kGspo, .need = store::ScanNeed::kEachGraph});
     store::ColumnBatch batch;
     while (true) {
       QR_RETURN_IF_ERROR(context_.CheckInterrupted());

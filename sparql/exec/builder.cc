@@ -46,6 +46,19 @@ bool ReliesOnOrder(const Plan& plan, size_t child, bool ordered) {
   }
 }
 
+// Returns true if a plan's child may not be read to its end. `early` says the same of the plan.
+bool StopsEarly(const Plan& plan, size_t child, bool early) {
+  switch (plan.kind) {
+    case PlanKind::kGroup:
+    case PlanKind::kLeapfrogJoin:
+    case PlanKind::kOrderBy: return false;
+    case PlanKind::kHashJoin:
+    case PlanKind::kMinus: return child == 0 && early;
+    case PlanKind::kSlice: return early || plan.limit.has_value();
+    default: return early;
+  }
+}
+
 }  // namespace
 
 bool QueryRun::IsVisible(Var var) const {
@@ -76,15 +89,21 @@ StatusOr<std::unique_ptr<Conditions>> QueryRun::BindConditions(const std::vector
 
 StatusOr<OperatorPtr> QueryRun::Open(const Pattern& pattern, const PlanScope& scope) {
   QR_ASSIGN_OR_RETURN(const PlanPtr plan, planner_->Plan(pattern, scope));
-  return Build(*plan);
+  const bool early = std::exchange(stops_early_, true);
+  StatusOr<OperatorPtr> root = Build(*plan);
+  stops_early_ = early;
+  return root;
 }
 
 StatusOr<OperatorPtr> QueryRun::Build(const Plan& plan, bool ordered) {
   std::vector<OperatorPtr> children;
   for (const PlanPtr& child : plan.children) {
     if (plan.kind == PlanKind::kBindJoin && !children.empty()) break;  // It builds its right side itself, when it knows the left one.
-    QR_ASSIGN_OR_RETURN(OperatorPtr built, Build(*child, ReliesOnOrder(plan, children.size(), ordered)));
-    children.push_back(std::move(built));
+    const bool early = std::exchange(stops_early_, StopsEarly(plan, children.size(), stops_early_));
+    StatusOr<OperatorPtr> built = Build(*child, ReliesOnOrder(plan, children.size(), ordered));
+    stops_early_ = early;
+    QR_RETURN_IF_ERROR(built.status());
+    children.push_back(*std::move(built));
   }
   if (measures_ == nullptr) return BuildWithChildren(plan, std::move(children), ordered);
   QR_ASSIGN_OR_RETURN(OperatorPtr built, BuildWithChildren(plan, std::move(children), ordered));
@@ -177,7 +196,10 @@ StatusOr<OperatorPtr> QueryRun::BuildWithChildren(const Plan& plan, std::vector<
       return OperatorPtr(new ValuesOperator(context_, {}, {{}}));
     case PlanKind::kEmpty: return OperatorPtr(new ValuesOperator(context_, plan.vars, {}));
     case PlanKind::kValues: return OperatorPtr(new ValuesOperator(context_, plan.vars, plan.value_rows));
-    case PlanKind::kScan: return OperatorPtr(new ScanOperator(context_, plan));
+    case PlanKind::kScan: {
+      const auto need = stops_early_ && !ordered ? store::ScanNeed::kAnyRows : store::ScanNeed::kAllRows;
+      return OperatorPtr(new ScanOperator(context_, plan, need));
+    }
     case PlanKind::kIndexJoin: return OperatorPtr(new IndexJoinOperator(context_, plan, child(0)));
     case PlanKind::kMergeJoin: return OperatorPtr(new MergeJoinOperator(context_, plan, child(0), child(1)));
     case PlanKind::kHashJoin: return MakeHashJoin(plan, child(0), child(1), ordered);

@@ -31,7 +31,9 @@ class QueryRun {
   StatusOr<OperatorPtr> Build(const Plan& plan, bool ordered = false);
   // The same, and measures every operator into *measures, which outlives this run; null: measures nothing.
   StatusOr<OperatorPtr> BuildMeasured(const Plan& plan, PlanMeasures* measures);
-  // Plans and builds.
+  // Says whether the consumer of the plans that are built from now on may stop before their end.
+  void set_stops_early(bool stops_early) { stops_early_ = stops_early; }
+  // Plans and builds, for a consumer that may stop before the end.
   StatusOr<OperatorPtr> Open(const Pattern& pattern, const PlanScope& scope);
   // The join that a plan of kind kHashJoin or kBindJoin describes.
   StatusOr<OperatorPtr> MakeHashJoin(const Plan& plan, OperatorPtr left, OperatorPtr right, bool ordered = true);
@@ -61,6 +63,7 @@ class QueryRun {
   const std::vector<std::string>* const variables_;
   EvaluationEnvironment env_;
   NamedGraphs named_graphs_;
+  bool stops_early_ = false;          // True for the plan that is being built.
   PlanMeasures* measures_ = nullptr;  // While a measured plan is built.
   absl::flat_hash_map<const Plan*, const RowTable*> bindings_;  // Never iterated.
 };

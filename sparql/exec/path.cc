@@ -69,7 +69,7 @@ StatusOr<bool> PathEvaluator::IsNode(TermId term) {
     QuadPattern quad = graph_;
     quad.slots[position].id = term;
     quad.slots[2 - position].var = kOtherVar;
-    QuadSource source(context_, quad, BestPermutation(quad));
+    QuadSource source(context_, quad, BestPermutation(quad), store::ScanNeed::kAnyRows);
     Batch batch;
     QR_ASSIGN_OR_RETURN(const size_t rows, source.Next(&batch));
     if (rows > 0) return true;

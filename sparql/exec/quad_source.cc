@@ -8,9 +8,11 @@ namespace quadraft::sparql {
 
 store::Permutation BestPermutation(const QuadPattern& quad) { return UsablePermutations(quad)[0]; }
 
-QuadSource::QuadSource(ExecContext* context, const QuadPattern& quad, store::Permutation permutation)
+QuadSource::QuadSource(ExecContext* context, const QuadPattern& quad, store::Permutation permutation,
+                       store::ScanNeed need)
     : context_(context), graphs_(quad.graphs), excluded_(quad.excluded_predicates), merge_(quad.merge_graphs) {
-  const store::ScanSpec spec = SpecFor(quad, permutation);
+  store::ScanSpec spec = SpecFor(quad, permutation);
+  spec.need = need;
   const auto positions = store::PermutationColumns(permutation);
   std::vector<Var> vars;
   for (size_t i = spec.prefix.size(); i < positions.size(); ++i) {

@@ -18,7 +18,8 @@ namespace quadraft::sparql {
 
 class QuadSource {
  public:
-  QuadSource(ExecContext* context, const QuadPattern& quad, store::Permutation permutation);
+  QuadSource(ExecContext* context, const QuadPattern& quad, store::Permutation permutation,
+             store::ScanNeed need = store::ScanNeed::kAllRows);
 
   // Replaces the batch's rows; 0 only at the end. Checks for interruption while it finds nothing.
   StatusOr<size_t> Next(Batch* out);

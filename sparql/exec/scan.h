@@ -10,8 +10,9 @@ namespace quadraft::sparql {
 
 class ScanOperator : public Operator {
  public:
-  ScanOperator(ExecContext* context, const Plan& plan)
-      : Operator(context, plan.vars), source_(context, plan.quad, plan.permutation) {}
+  ScanOperator(ExecContext* context, const Plan& plan,
+               store::ScanNeed need = store::ScanNeed::kAllRows)
+      : Operator(context, plan.vars), source_(context, plan.quad, plan.permutation, need) {}
 
   Status SkipTo(TermId value) override { return source_.SkipTo(value); }
 

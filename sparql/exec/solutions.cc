@@ -44,7 +44,9 @@ class PatternSolutions : public Solutions {
     run_.emplace(&context_, &*planner_, &variables_);
     QR_ASSIGN_OR_RETURN(plan_, planner_->Plan(pattern, PlanScope{}));
     measured_ = context_.limits().measure || HasManyRows(*plan_);
+    run_->set_stops_early(columns_.empty());  // ASK wants no column, and only one row.
     QR_ASSIGN_OR_RETURN(root_, measured_ ? run_->BuildMeasured(*plan_, &measures_) : run_->Build(*plan_));
+    run_->set_stops_early(false);
     for (const Var var : columns_) sources_.push_back(ColumnOf(root_->vars(), var));
     return OkStatus();
   }

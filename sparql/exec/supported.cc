@@ -12,8 +12,10 @@ namespace {
 StatusOr<bool> IsUsedInData(const ComputedPredicate& predicate, const store::ReadView& view) {
   QR_ASSIGN_OR_RETURN(const std::optional<TermId> id, view.Find(*predicate.iri));
   if (!id) return false;
-  const auto scan =
-      view.Scan({.permutation = store::Permutation::kPosg, .prefix = {*id}, .first_rows = 1});
+  const auto scan = view.Scan({.permutation = store::Permutation::kPosg,
+                               .prefix = {*id},
+                               .first_rows = 1,
+                               .need = store::ScanNeed::kAnyRows});
   // The ids of literals come after those of IRIs and blank nodes.
   if (predicate.with_literal) {
     QR_RETURN_IF_ERROR(scan->SeekTo({store::MakeTermId(store::IdTag::kLiteral, 0)}));

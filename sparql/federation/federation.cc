@@ -116,6 +116,7 @@ StatusOr<bool> Federation::Settle(Pattern* pattern) const {
       }
     }
   }
+  if (missed_()) return Aborted("the solutions before a SERVICE lack quads of other nodes");
   *pattern = std::move(table);
   return true;
 }
@@ -268,9 +269,17 @@ StatusOr<std::vector<ServiceCall>> Federation::Next() {
     } else {
       QR_RETURN_IF_ERROR(AskNamed(*place, std::get<rdf::Term>(service_->graph), &calls));
     }
+    if (missed_()) break;
     if (calls.empty()) Replace();  // What it is joined with has no solution.
   }
   return calls;
+}
+
+StatusOr<std::vector<ServiceCall>> Federation::Next(std::shared_ptr<const store::ReadView> view,
+                                                    std::function<bool()> missed) {
+  view_ = std::move(view);
+  missed_ = std::move(missed);
+  return Next();
 }
 
 Status Federation::AddRows(const Results& results, const rdf::Term* endpoint) {

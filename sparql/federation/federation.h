@@ -18,6 +18,7 @@
 #ifndef QUADRAFT_SPARQL_FEDERATION_FEDERATION_H_
 #define QUADRAFT_SPARQL_FEDERATION_FEDERATION_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -49,6 +50,10 @@ class Federation {
 
   // What to ask next; none: every SERVICE has its answer. InvalidArgument: nothing binds the variable that names an endpoint.
   StatusOr<std::vector<ServiceCall>> Next();
+  // The same over the view of one run of a gatherer (sparql/gather/gatherer.h). Once `missed`
+  // returns true, the pattern is left alone and the result is void. The call is then repeated.
+  StatusOr<std::vector<ServiceCall>> Next(std::shared_ptr<const store::ReadView> view,
+                                          std::function<bool()> missed);
   // One answer for each call, in their order. An error, which names the endpoint, is the query's, unless the pattern is SILENT.
   Status Take(std::vector<StatusOr<Results>> answers);
 
@@ -77,7 +82,8 @@ class Federation {
   Pattern* const root_;
   const std::vector<std::string>& variables_;
   const Dataset& dataset_;
-  const std::shared_ptr<const store::ReadView> view_;
+  std::shared_ptr<const store::ReadView> view_;
+  std::function<bool()> missed_ = [] { return false; };
   const QueryLimits limits_;
 
   // The pattern that is being asked for.

@@ -177,6 +177,7 @@ class JoinSearch {
     QuadCounts counts;
     counts.rows = static_cast<double>(store::kExactCountRows);
     if (!count_rows_) return counts;
+    counts.gathered = context_->view().is_gathered();
     const std::vector<store::Permutation> permutations = UsablePermutations(quad);
     QR_ASSIGN_OR_RETURN(const uint64_t rows, counts_->Rows(SpecFor(quad, permutations[0])));
     counts.rows = static_cast<double>(rows);
@@ -189,6 +190,7 @@ class JoinSearch {
       if (!var || !Contains(shared_, *var)) continue;
       QR_ASSIGN_OR_RETURN(counts.distinct[position], counts_->Distinct(spec));
     }
+    if (counts.gathered) return counts;  // A sample of the subjects would fetch the whole scan.
     const QuadSlot &subject = quad.slots[0], &predicate = quad.slots[1];
     if (predicate.id != kNoTerm && subject.var && quad.slots[2].id == kNoTerm && !counts.distinct[0] && Contains(shared_, *subject.var)) {
       QR_ASSIGN_OR_RETURN(counts.distinct[0], counts_->Subjects(quad, permutations[0], rows));

@@ -15,7 +15,10 @@ StatusOr<std::optional<TermId>> NamedGraphs::At(size_t number) {
 // Skips the rest of the last graph, and takes every graph that the next batch has.
 Status NamedGraphs::ReadMore() {
   QR_RETURN_IF_ERROR(context_->CheckInterrupted());
-  if (scan_ == nullptr) scan_ = context_->view().Scan({store::Permutation::kGspo, {}});
+  if (scan_ == nullptr) {
+    scan_ = context_->view().Scan(
+        {.permutation = store::Permutation::kGspo, .need = store::ScanNeed::kEachGraph});
+  }
   // The default graph has the smallest graph id of all.
   const TermId last = found_.empty() ? store::kDefaultGraphId : found_.back();
   QR_RETURN_IF_ERROR(scan_->SeekTo({last.Next()}));
@@ -37,8 +40,10 @@ StatusOr<bool> NamedGraphs::Has(TermId id) const {
   }
   const store::IdTag tag = store::TagOf(id);
   if (tag != store::IdTag::kIri && tag != store::IdTag::kBlank) return false;
-  const auto scan = context_->view().Scan(
-      {.permutation = store::Permutation::kGspo, .prefix = {id}, .first_rows = 1});
+  const auto scan = context_->view().Scan({.permutation = store::Permutation::kGspo,
+                                           .prefix = {id},
+                                           .first_rows = 1,
+                                           .need = store::ScanNeed::kAnyRows});
   store::ColumnBatch batch;
   QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
   return rows > 0;

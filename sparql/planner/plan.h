@@ -119,6 +119,7 @@ struct Plan {
 
   QuadPattern quad;
   store::Permutation permutation = store::Permutation::kSpog;  // kScan
+  bool gathered = false;           // kScan: its rows may come from other nodes, all at once.
   bool optional = false;
   bool anti = false;               // kHashJoin, with `optional`: only the rows without a partner.
   std::vector<EqualSides> equal;    // kHashJoin: what its conditions, or a filter above it, ask for; found by hashing too.

@@ -129,7 +129,8 @@ double MergeJoinCost(const Vars& left_vars, const Plan& right, double rows, cons
   const Plan& left = left_vars.plan();
   // The one that is ahead gallops: the other's rows in between cost nothing.
   const double touched = std::min(left.cost, right.rows * kSeekCost + kSeekCost) + std::min(right.cost, left.rows * kSeekCost + kSeekCost);
-  const double below = left.children.empty() && right.children.empty() ? touched : left.cost + right.cost;
+  const bool gallops = left.children.empty() && right.children.empty() && !left.gathered && !right.gathered;
+  const double below = gallops ? touched : left.cost + right.cost;
   // Rows that agree on the first variable are compared pair by pair.
   const double pairs = left.rows * right.rows / JoinValues(left_vars, right, left.order[0], known);
   return below + 0.5 * std::min(left.rows, right.rows) + std::max(rows, pairs);
@@ -274,7 +275,8 @@ PlanPtr MakeScan(const QuadPattern& quad, Permutation permutation, const QuadCou
   plan->certain = plan->vars;
   plan->order = plan->vars;
   plan->rows = counts.rows;
-  plan->cost = counts.rows + kSeekCost;
+  plan->gathered = counts.gathered;
+  plan->cost = counts.rows * (counts.gathered ? kGatheredRowCost : 1) + kSeekCost;
   size_t free_slots = 0;
   for (const QuadSlot& slot : quad.slots) free_slots += slot.id == kNoTerm && slot.var.has_value();
   if (free_slots > plan->vars.size())

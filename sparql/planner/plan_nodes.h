@@ -17,6 +17,8 @@
 namespace quadraft::sparql {
 
 inline constexpr double kSeekCost = 25;
+// The cost of one row of a scan that is fetched from other nodes, with its terms.
+inline constexpr double kGatheredRowCost = 50;
 
 // What is known of two sides together: that they join on `var` as if so many different values of it were to be met, each by as many rows as any
 // other. Without it the side with more values is taken to have all of the other's.
@@ -55,6 +57,7 @@ std::vector<Var> ScanVars(const QuadPattern& quad, store::Permutation permutatio
 struct QuadCounts {
   double rows = 0;
   std::array<std::optional<uint64_t>, 4> distinct;  // Different values, by position; nullopt: guessed.
+  bool gathered = false;                            // See ReadView::is_gathered.
 };
 PlanPtr MakeScan(const QuadPattern& quad, store::Permutation permutation, const QuadCounts& counts);
 // `matches`: estimated rows of the scan of `quad` alone.

@@ -300,10 +300,8 @@ StatusOr<PlanPtr> Planner::PlanNamedGraph(const Pattern& child, TermId graph, co
   bool exists = BindsGraph(child);  // Then it has no solutions where there is no such graph: nothing to ask for.
   if (dataset_.named_graphs != nullptr) {
     exists = std::binary_search(dataset_.named_graphs->begin(), dataset_.named_graphs->end(), graph);
-  } else if (!exists && (store::TagOf(graph) == store::IdTag::kIri || store::TagOf(graph) == store::IdTag::kBlank)) {
-    QR_ASSIGN_OR_RETURN(const uint64_t rows,
-                        context_->view().EstimateRows({store::Permutation::kGspo, {graph}}));
-    exists = rows > 0;
+  } else if (!exists) {
+    QR_ASSIGN_OR_RETURN(exists, NamedGraphs(context_, nullptr).Has(graph));
   }
   if (!exists) return EmptyPlan(Free(InScope(child), scope));
   return PlanPushing(child, inner, filters);

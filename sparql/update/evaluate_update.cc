@@ -16,6 +16,7 @@
 #include "sparql/update/overlay_view.h"
 #include "sparql/update/read_patterns.h"
 #include "sparql/update/templates.h"
+#include "store/read/gathered_ids.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::sparql {
@@ -37,7 +38,7 @@ class BatchSolution : public Solution {
   StatusOr<bool> IsNewBlank(const rdf::Term& blank) const override {
     if (!solutions_->context().IsOwnBlankLabel(blank.value)) return false;
     QR_ASSIGN_OR_RETURN(const auto id, solutions_->context().FindId(blank));
-    return !id.has_value() || store::TagOf(*id) == store::IdTag::kLocal;
+    return !id.has_value() || store::IsUnconfirmedId(*id);
   }
 
  private:
@@ -243,6 +244,7 @@ class Evaluation {
     spec.permutation = store::Permutation::kGspo;
     spec.prefix = {*id};
     spec.first_rows = 1;
+    spec.need = store::ScanNeed::kAnyRows;
     store::ColumnBatch batch;
     QR_ASSIGN_OR_RETURN(const size_t rows, view->Scan(spec)->Next(&batch));
     return rows > 0;

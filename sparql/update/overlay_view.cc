@@ -222,6 +222,10 @@ Status OverlayView::Apply(const NetWrites::Entry& change, OverlayTerms* terms) {
 
 std::unique_ptr<store::QuadScan> OverlayView::Scan(const store::ScanSpec& spec) const {
   const auto p = static_cast<size_t>(spec.permutation);
+  if (spec.need == store::ScanNeed::kEachGraph && !removed_[p].empty()) {
+    // The one row that the base has for a graph may be a removed one.
+    return Scan({spec.permutation, spec.prefix, spec.first_rows});
+  }
   return std::make_unique<MergedScan>(terms_->base()->Scan(spec), added_[p], removed_[p], spec);
 }
 
@@ -246,6 +250,7 @@ StatusOr<uint64_t> OverlayView::EstimateRows(const store::ScanSpec& spec) const 
   QR_ASSIGN_OR_RETURN(const uint64_t base, terms_->base()->EstimateRows(spec));
   const uint64_t rows = base + Count(true, spec), gone = Count(false, spec);
   if (gone == 0) return rows;
+  if (is_gathered()) return rows - std::min(gone, rows);
   const auto scan = Scan(spec);
   store::ColumnBatch batch;
   uint64_t counted = 0;

@@ -70,6 +70,7 @@ class OverlayView : public store::ReadView {
     return terms_->base()->EstimateDistinct(spec);
   }
   StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId graph) const override { return terms_->base()->SetsOf(graph); }
+  bool is_gathered() const override { return terms_->base()->is_gathered(); }
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     return terms_->Find(term);
   }

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "core/rdf/checked_term.h"
+#include "store/read/gathered_ids.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -38,7 +39,7 @@ StatusOr<bool> Templates::Fill(const QuadTemplate& quad, const VarOrTerm& positi
     const TermId id = solution.IdOf(*variable);
     if (id == store::kNoTerm) return false;
     QR_ASSIGN_OR_RETURN(*term, solution.Lookup(id));
-    if (store::TagOf(id) != store::IdTag::kLocal) return true;
+    if (!store::IsUnconfirmedId(id)) return true;
     // No dictionary knows the term, so nobody has checked it as one that may be stored.
     if (!rdf::IsCheckedTerm(*term)) return false;
     // The label of a blank node that this query made is unique there only. Other blank nodes are

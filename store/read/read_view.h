@@ -53,11 +53,23 @@ struct ColumnBatch {
 };
 inline constexpr size_t kBatchRows = 1024;
 
+// How much of a scan its caller needs. A view that fetches rows from other nodes uses this to fetch
+// fewer (sparql/gather), and any other view ignores it.
+enum class ScanNeed : uint8_t {
+  kAllRows,
+  // The caller expects to stop before the end, and any rows will do. Rows still ascend, but the
+  // scan may pass over some. Only a caller that reaches the end is sure to have seen all.
+  kAnyRows,
+  // The caller scans kGspo without a prefix to list the graphs, so one row of each is enough.
+  kEachGraph,
+};
+
 struct ScanSpec {
   Permutation permutation = Permutation::kSpog;
   std::vector<TermId> prefix;  // Values of the first key columns; at most 4.
   // How many rows the first batch has at most, as far as the view heeds it: few for a caller that may need no more.
   size_t first_rows = kBatchRows;
+  ScanNeed need = ScanNeed::kAllRows;
 };
 
 // Rows in ascending order of the permutation's key columns, compared as unsigned ids.
@@ -94,6 +106,10 @@ class ReadView {
   virtual StatusOr<std::shared_ptr<const CharacteristicSets>> SetsOf(TermId graph) const {
     return std::shared_ptr<const CharacteristicSets>();
   }
+
+  // Returns true if scans may fetch their rows from other nodes (sparql/gather). Such a scan costs
+  // as much as all of its rows, no estimate is exact, and Find has an id for every term.
+  virtual bool is_gathered() const { return false; }
 
   // The id of a term, when any quad of the node ever used it (or it is inline); nullopt otherwise.
   virtual StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const = 0;
