@@ -54,6 +54,20 @@ TEST(RaftMutant, TheVoteOfADamagedLogElectsWhoLacksWhatWasCommitted) {
   ExpectBroken("damaged-log-votes", "damaged_log.txt", {"3 leader term=3"});
 }
 
+TEST(RaftMutant, TheVoteOfAnEmptiedReplicaElectsALeaderWithoutCommittedEntries) {
+  ExpectBroken("emptied-replica-votes", "emptied_replica.txt", {"3 is leader term=2"});
+}
+
+// No invariant breaks: the leader takes the learner's rejections for stale, and it stays empty.
+TEST(RaftMutant, ALateAcknowledgementOfADeletedReplicaStallsTheNewOne) {
+  const std::string caught_up = "\n2 follower term=1 leader=1 commit=5";
+  EXPECT_NE(RunFile("late_acknowledgement.txt").text.find(caught_up), std::string::npos);
+  SetActiveMutants({"ack-of-earlier-life"});
+  const ScenarioResult result = RunFile("late_acknowledgement.txt");
+  SetActiveMutants({});
+  EXPECT_NE(result.text.find("\n2 follower term=1 leader=1 commit=0"), std::string::npos) << result.text;
+}
+
 TEST(RaftMutant, MembershipBugsBreakTheirScenarios) {
   ExpectBroken("change-before-first-commit", "single_server_bug.txt",
                {"2 applies 3/2", "1 applies 3/3"});

@@ -29,7 +29,7 @@ Status CheckContiguous(GroupId group, const RecoveredGroup& recovered) {
 
 // The others must be able to elect a leader without it.
 Status CheckRepairable(const raft::Raft& raft, GroupId group) {
-  if (raft.rejoining()) return OkStatus();  // Its configuration is known to be out of date.
+  if (raft.configuration_index() < raft.rejoin_floor()) return OkStatus();  // It is out of date.
   if (!raft.repairing() || raft.configuration().HasQuorumWithout(raft.self())) return OkStatus();
   return DataLoss("group ", group, ": entries after ", raft.log().last_index(),
                   " were damaged on this node's disk, and the other voters are too few to bring them back (",

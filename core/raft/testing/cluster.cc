@@ -52,7 +52,8 @@ void Cluster::Restart(int node) {
                                            // Else nobody promises anything, and time may stand still.
                                            .restarted = options_.lease_reads && !forgets_promises_ &&
                                                         n.hard_state.term > RaftTerm{},
-                                           .repair_floor = n.repair_floor},
+                                           .repair_floor = n.repair_floor,
+                                           .removed_at = n.removed_at},
                              n.now, n.random.get(), watched_ ? n.watch.get() : nullptr);
   n.applied = n.snapshot.index;
   n.states = {{n.snapshot.index, n.snapshot}};
@@ -84,6 +85,17 @@ void Cluster::RestartDamaged(int node, LogIndex first) {
   n.repair_floor = n.hard_state.term;
   n.hard_state = {.term = n.hard_state.term.Next()};
   while (!n.log.empty() && n.log.back().index >= first) n.log.pop_back();
+  Restart(node);
+}
+
+void Cluster::RestartEmptied(int node, LogIndex removed_at) {
+  Node& n = at(node);
+  if (n.raft != nullptr) return;
+  n.removed_at = removed_at;
+  n.hard_state.commit = LogIndex{};
+  n.snapshot = State();
+  n.log.clear();
+  invariants_.Removed(NodeId(node));
   Restart(node);
 }
 

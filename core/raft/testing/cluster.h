@@ -53,6 +53,8 @@ class Cluster {
   void RestartWithLog(int node, const std::vector<RaftTerm>& terms);
   // A node that is down, of whose disk the entries from `first` on are damaged (Raft::repairing).
   void RestartDamaged(int node, LogIndex first);
+  // A node that is down restarts with nothing but its term and vote (Raft::rejoining).
+  void RestartEmptied(int node, LogIndex removed_at);
   void Compact(int node, LogIndex index);
   void Cut(int from, int to, bool cut);  // One way; what is sent over a cut link is lost.
   // `node` takes the node of `peer` for dead, or no longer: who sleeps for it is woken.
@@ -109,6 +111,7 @@ class Cluster {
     // On disk.
     HardState hard_state;
     RaftTerm repair_floor;
+    LogIndex removed_at;
     State snapshot;
     std::deque<Entry> log;
     // In memory.

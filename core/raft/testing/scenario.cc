@@ -123,6 +123,8 @@ class Runner {
         kind = ChangeKind::kAddWitness;
       } else if (words[i] == "remove") {
         kind = ChangeKind::kRemove;
+      } else if (words[i] == "snapshot") {
+        change.from_snapshot = true;
       } else if (words[i] == "joint") {
         change.transition = Transition::kJointImplicit;
       } else if (words[i] == "explicit") {
@@ -222,6 +224,8 @@ class Runner {
       cluster_->Crash(node, number);
     } else if (verb == "restart") {
       cluster_->Restart(node);
+    } else if (verb == "empty") {
+      cluster_->RestartEmptied(node, LogIndex(number));
     } else if (verb == "damage") {
       cluster_->RestartDamaged(node, LogIndex(number));
     } else if (verb == "isolate" || verb == "join") {

@@ -8,7 +8,7 @@
 //   log N TERM TERM ...                  N, which is down, restarts with entries of these terms
 //   timeout N | advance N MS             N's clock to its next deadline, or on by MS
 //   propose N TEXT | read N ID | compact N INDEX | transfer N M
-//   change N add|learner|witness|remove M ... [joint|explicit] | leave N
+//   change N add|learner|witness|remove M ... [joint|explicit] [snapshot] | leave N
 //                                        of the members; more than one change: joint anyway
 //   sync N [WRITES] | sync all           what was written (the first WRITES of it) becomes durable
 //   deliver A->B|all | drop A->B|all | double A->B
@@ -21,6 +21,7 @@
 //   silent N M | back N M                N takes M's node for dead, or no longer (needs sleep=1)
 //   settle                               sync and deliver until nothing moves (prints no messages)
 //   damage N INDEX                       N, which is down, restarts without its entries from INDEX on
+//   empty N INDEX                        N, which is down, restarts empty, as removed at INDEX
 //   crash N [WRITES] | restart N         so many of the unsynced writes survive
 //   cut A->B | heal A->B | isolate N | join N
 //   status | members | bag               every node; its configuration; every message on its way

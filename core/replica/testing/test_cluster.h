@@ -89,7 +89,7 @@ class TestCluster {
   int leader() {
     int best = 0;
     for (int i = 1; i <= size(); ++i) {
-      if (!up(i) || host(i).raft(kGroup).role() != raft::Role::kLeader) continue;
+      if (!up(i) || !host(i).HasGroup(kGroup) || host(i).raft(kGroup).role() != raft::Role::kLeader) continue;
       if (best == 0 || host(i).raft(kGroup).term() > host(best).raft(kGroup).term()) best = i;
     }
     return best;
@@ -142,7 +142,7 @@ class TestCluster {
   }
   void Observe() {
     for (int i = 1; i <= size(); ++i) {
-      if (!up(i) || !node(i).added.ok()) continue;
+      if (!up(i) || !node(i).added.ok() || !host(i).HasGroup(kGroup)) continue;
       const Status status = invariants.Observe(host(i).raft(kGroup));
       if (!status.ok() && violation.ok() && host(i).fault().ok()) {
         violation = status;
