@@ -400,9 +400,9 @@ void Raft::OnSnapshotReply(NodeId from, const SnapshotReply& reply) {
   if (!reply.installed || reply.index > commit_ || reply.index <= peer.match) return;
   if (reply.index < peer.snapshot_floor && !QR_MUTANT("ack-of-earlier-life")) return;
   peer.match = reply.index;
-  peer.snapshot_floor = LogIndex{};
+  const bool first = std::exchange(peer.snapshot_floor, LogIndex{}) != LogIndex{};
   MaybeCommit();
-  if (peer.state == ProgressState::kSnapshot) {
+  if (peer.state == ProgressState::kSnapshot || first) {
     peer.BecomeProbe();
     peer.append_wanted = true;
   }
