@@ -1,0 +1,173 @@
+#include "sparql/gather/coverage.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/base/mutant.h"
+#include "sparql/gather/id_patterns.h"
+
+namespace quadraft::sparql {
+namespace {
+
+constexpr uint32_t kShapes = 16;
+// The memory that an entry of one of the tables takes, roughly.
+constexpr size_t kBytesPerEntry = 96;
+// The misses of a run may take this part of the memory, and a whole predicate the other.
+constexpr size_t kMissesShare = 8, kPredicateShare = 4;
+// What a fetched quad takes with its terms and permutations, roughly.
+constexpr size_t kBytesPerFetchedQuad = 256;
+// The first part of a pattern has this many rows of all shards, and at least the other of each.
+constexpr uint64_t kFirstPartRows = 2 * store::kBatchRows, kFirstPartRowsMin = 16;
+
+uint32_t ShapeOf(const IdQuad& pattern) {
+  uint32_t shape = 0;
+  for (size_t i = 0; i < pattern.size(); ++i) shape |= pattern[i] != store::kNoTerm ? 1u << i : 0;
+  return shape;
+}
+
+// Returns the pattern with only those of its terms that the shape has.
+IdQuad InShape(IdQuad pattern, uint32_t shape) {
+  for (size_t i = 0; i < pattern.size(); ++i) {
+    if ((shape & (1u << i)) == 0) pattern[i] = store::kNoTerm;
+  }
+  return pattern;
+}
+
+}  // namespace
+
+Coverage::Coverage(ExecContext* context, size_t remote_shards)
+    : remote_shards_(remote_shards),
+      memory_bytes_max_(context->limits().memory_bytes_max),
+      charge_(context),
+      round_charge_(context),
+      misses_max_(kFirstMissesMax) {}
+
+bool Coverage::Has(const IdQuad& pattern) const {
+  const uint32_t bound = ShapeOf(pattern);
+  for (uint32_t shape = 0; shape < kShapes; ++shape) {
+    const bool possible = (shapes_ & (1u << shape)) != 0 && (shape & ~bound) == 0;
+    if (possible && complete_.contains(InShape(pattern, shape))) return true;
+  }
+  return remote_shards_ == 0;
+}
+
+void Coverage::BeginRun() {
+  misses_.clear();
+  rows_since_miss_ = 0;
+  lacks_estimates_ = false;
+  round_charge_.Set(0).IgnoreError();
+}
+
+void Coverage::Note(ShardOperation operation, const IdQuad& pattern, uint64_t rows) {
+  if (misses_.size() >= misses_max_) return;
+  uint64_t& wanted = misses_[{operation, pattern}];
+  wanted = std::max(wanted, rows);
+  lacks_estimates_ = lacks_estimates_ || operation == ShardOperation::kEstimate;
+}
+
+bool Coverage::missed() const {
+  return !misses_.empty() && !(rounds_ > 0 && QR_MUTANT("run-with-miss-counts"));
+}
+
+Status Coverage::CountRows(size_t rows) {
+  if (!missed()) return OkStatus();
+  rows_since_miss_ += rows;
+  // A plan that was made without its estimates might ask for far too much.
+  if (lacks_estimates_ || misses_.size() >= misses_max_ ||
+      rows_since_miss_ > kRowsPerMiss * misses_max_) {
+    return Aborted("the run needs quads of other nodes before it can go on");
+  }
+  return OkStatus();
+}
+
+uint64_t Coverage::NextPartRows(const IdQuad& pattern, uint64_t rows) const {
+  if (rows == kAllRows) return kAllRows;
+  if (const auto part = parts_.find(pattern); part != parts_.end()) {
+    const uint64_t last = part->second.rows_max;
+    return last > kAllRows / kPartGrowth ? kAllRows : last * kPartGrowth;
+  }
+  if (rows < store::kBatchRows) return std::max<uint64_t>(rows, 1);
+  const size_t shards = pattern[kSubjectAt] != store::kNoTerm ? 1 : remote_shards_;
+  return std::max(kFirstPartRowsMin, kFirstPartRows / shards);
+}
+
+// A path would otherwise take one round for each of its steps. The predicate is fetched in growing
+// parts, so that a wrong estimate costs no more than the memory that is set aside for it.
+Status Coverage::Widen(const std::function<uint64_t(const IdQuad&)>& estimate) {
+  std::set<IdQuad> predicates;
+  for (const auto& [key, rows] : misses_) {
+    const IdQuad wide = InShape(key.second, 1u << kPredicateAt | 1u << kGraphAt);
+    if (key.first == ShardOperation::kQuads && wide != key.second) predicates.insert(wide);
+  }
+  const uint64_t fitting = memory_bytes_max_ / kPredicateShare / kBytesPerFetchedQuad;
+  for (const IdQuad& wide : predicates) {
+    int& rounds = lookup_rounds_[wide];
+    if (rounds++ == 0) QR_RETURN_IF_ERROR(charge_.Add(kBytesPerEntry));
+    if (rounds < kRoundsPerPredicate || estimate(wide) > fitting) continue;
+    if (NextPartRows(wide, store::kBatchRows) > fitting / remote_shards_) continue;
+    misses_.try_emplace({ShardOperation::kQuads, wide}, store::kBatchRows);
+  }
+  return OkStatus();
+}
+
+bool Coverage::IsPartOfAnotherMiss(const IdQuad& pattern) const {
+  const uint32_t bound = ShapeOf(pattern);
+  for (uint32_t shape = 0; shape < bound; ++shape) {
+    if ((shape & ~bound) != 0) continue;
+    const auto wider = misses_.find({ShardOperation::kQuads, InShape(pattern, shape)});
+    if (wider != misses_.end() && wider->second == kAllRows) return true;
+  }
+  return false;
+}
+
+StatusOr<std::vector<Miss>> Coverage::TakeMisses(
+    const std::function<uint64_t(const IdQuad&)>& estimate) {
+  QR_RETURN_IF_ERROR(Widen(estimate));
+  QR_RETURN_IF_ERROR(round_charge_.Set(misses_.size() * kBytesPerEntry));
+  std::vector<Miss> misses;
+  for (const auto& [key, rows] : misses_) {
+    const auto& [operation, pattern] = key;
+    if (operation != ShardOperation::kQuads) {
+      misses.push_back({operation, pattern, kAllRows});
+    } else if (!IsPartOfAnotherMiss(pattern)) {
+      misses.push_back({operation, pattern, NextPartRows(pattern, rows)});
+    }
+  }
+  misses_.clear();
+  ++rounds_;
+  const size_t most =
+      std::clamp(memory_bytes_max_ / kMissesShare / kBytesPerEntry, kFirstMissesMax, kMissesMax);
+  misses_max_ = std::min(misses_max_ * kMissesGrowth, most);
+  return misses;
+}
+
+const Coverage::Rests* Coverage::RestsOf(const IdQuad& pattern) const {
+  const auto part = parts_.find(pattern);
+  return part == parts_.end() ? nullptr : &part->second.rests;
+}
+
+Status Coverage::SetRest(const Miss& miss, size_t shard, const std::optional<ShardCursor>& rest) {
+  if (rest) {
+    const bool added = parts_[miss.pattern].rests.insert_or_assign(shard, *rest).second;
+    return added ? charge_.Add(2 * kBytesPerEntry) : OkStatus();
+  }
+  if (const auto part = parts_.find(miss.pattern); part != parts_.end()) {
+    part->second.rests.erase(shard);
+  }
+  return OkStatus();
+}
+
+Status Coverage::Settle(const Miss& miss) {
+  has_graphs_ = has_graphs_ || miss.operation == ShardOperation::kGraphs;
+  if (miss.operation != ShardOperation::kQuads) return OkStatus();
+  if (const auto part = parts_.find(miss.pattern); part != parts_.end()) {
+    part->second.rows_max = miss.rows_max;
+    if (!part->second.rests.empty()) return OkStatus();
+    parts_.erase(part);
+  }
+  complete_.insert(miss.pattern);
+  shapes_ |= 1u << ShapeOf(miss.pattern);
+  return charge_.Add(kBytesPerEntry);
+}
+
+}  // namespace quadraft::sparql

@@ -1,0 +1,104 @@
+// Which patterns a read has fetched completely, which in part, and which its current run has missed.
+//
+// It also decides how long a run with misses may go on collecting more, and how much of each missed
+// pattern the next round fetches. It holds no quads.
+#ifndef QUADRAFT_SPARQL_GATHER_COVERAGE_H_
+#define QUADRAFT_SPARQL_GATHER_COVERAGE_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "sparql/exec/context.h"
+#include "sparql/gather/messages.h"
+
+namespace quadraft::sparql {
+
+// Something that a round fetches.
+struct Miss {
+  ShardOperation operation = ShardOperation::kQuads;
+  IdQuad pattern;
+  // The most rows to fetch from each shard in this round.
+  uint64_t rows_max = kAllRows;
+};
+
+class Coverage {
+ public:
+  // The first run may collect this many misses, and each later one kMissesGrowth times more.
+  static constexpr size_t kFirstMissesMax = 1024;
+  static constexpr size_t kMissesGrowth = 8;
+  static constexpr size_t kMissesMax = size_t{1} << 20;
+  // A run with misses may read this many rows for each miss that it is allowed.
+  static constexpr uint64_t kRowsPerMiss = 256;
+  // A pattern that is fetched in parts grows by this factor each time a run reaches its end.
+  static constexpr uint64_t kPartGrowth = 16;
+  // After this many rounds with lookups of one predicate, all of it is fetched if it fits.
+  static constexpr int kRoundsPerPredicate = 8;
+
+  // The shards that have more rows of a pattern, and where each goes on.
+  using Rests = std::map<size_t, ShardCursor>;
+
+  Coverage(ExecContext* context, size_t remote_shards);
+
+  // Returns true if all remote quads that match the pattern have been fetched.
+  bool Has(const IdQuad& pattern) const;
+  // Returns true if a quad of each remote graph has been fetched.
+  bool has_graphs() const { return has_graphs_ || Has({}); }
+
+  // These concern the current run. `rows` is how many rows its caller wants first, or kAllRows.
+  void BeginRun();
+  void Note(ShardOperation operation, const IdQuad& pattern, uint64_t rows);
+  size_t misses() const { return misses_.size(); }
+  bool missed() const;
+  // Counts rows that a scan has read. Returns Aborted once the run should end and fetch its misses.
+  Status CountRows(size_t rows);
+
+  // Ends the run, and returns what to fetch. `estimate` gives the rows of a pattern, or 0.
+  StatusOr<std::vector<Miss>> TakeMisses(const std::function<uint64_t(const IdQuad&)>& estimate);
+  // Returns null unless the pattern has been fetched in part.
+  const Rests* RestsOf(const IdQuad& pattern) const;
+  // Records how far one shard has sent a miss.
+  Status SetRest(const Miss& miss, size_t shard, const std::optional<ShardCursor>& rest);
+  // Records that all shards have answered a miss.
+  Status Settle(const Miss& miss);
+
+  uint64_t rounds() const { return rounds_; }
+
+ private:
+  struct Part {
+    // What the last round has asked of each shard.
+    uint64_t rows_max = 0;
+    Rests rests;
+  };
+
+  uint64_t NextPartRows(const IdQuad& pattern, uint64_t rows) const;
+  Status Widen(const std::function<uint64_t(const IdQuad&)>& estimate);
+  bool IsPartOfAnotherMiss(const IdQuad& pattern) const;
+
+  const size_t remote_shards_;
+  const size_t memory_bytes_max_;
+  MemoryCharge charge_, round_charge_;
+  absl::flat_hash_set<IdQuad> complete_;  // Never iterated.
+  // Bit i is set if a complete pattern binds exactly the positions that are the bits of i.
+  uint32_t shapes_ = 0;
+  bool has_graphs_ = false;
+  std::map<IdQuad, Part> parts_;
+  // How many rounds have looked up a predicate, by its pattern without subject and object.
+  std::map<IdQuad, int> lookup_rounds_;
+  uint64_t rounds_ = 0;
+  size_t misses_max_;
+
+  // The rows that the current run wants of each miss.
+  absl::btree_map<std::pair<ShardOperation, IdQuad>, uint64_t> misses_;
+  uint64_t rows_since_miss_ = 0;
+  bool lacks_estimates_ = false;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_GATHER_COVERAGE_H_

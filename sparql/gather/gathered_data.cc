@@ -1,0 +1,86 @@
+#include "sparql/gather/gathered_data.h"
+
+#include <utility>
+
+#include "absl/strings/cord.h"
+#include "store/read/restricted_view.h"
+
+namespace quadraft::sparql {
+namespace {
+
+std::map<size_t, std::shared_ptr<const store::ReadView>> LocalViews(const GatherOptions& options) {
+  std::map<size_t, std::shared_ptr<const store::ReadView>> views;
+  for (size_t shard = 0; shard < options.shards->shard_count(); ++shard) {
+    auto view = options.shards->LocalView(shard);
+    if (view == nullptr) continue;
+    if (options.grants) view = store::Restrict(std::move(view), auth::GraphRights(*options.grants));
+    views.emplace(shard, std::move(view));
+  }
+  return views;
+}
+
+std::vector<size_t> RemoteShards(const ShardSource& shards) {
+  std::vector<size_t> remote;
+  for (size_t shard = 0; shard < shards.shard_count(); ++shard) {
+    if (shards.LocalView(shard) == nullptr) remote.push_back(shard);
+  }
+  return remote;
+}
+
+// The runs of the query write its progress.
+QueryLimits WithoutProgress(QueryLimits limits) {
+  limits.progress = nullptr;
+  return limits;
+}
+
+}  // namespace
+
+GatheredData::GatheredData(const GatherOptions& options)
+    : shards(options.shards),
+      owner(options.owner),
+      local(LocalViews(options)),
+      remote(RemoteShards(*shards)),
+      dictionary(local.empty() ? nullptr : shards->LocalView(local.begin()->first)),
+      budget(nullptr, WithoutProgress(options.limits)),
+      pages(&budget, budget.limits().memory_bytes_max / 2),
+      terms(dictionary.get(), &budget, &pages),
+      quads(&budget, &pages),
+      coverage(&budget, remote.size()) {}
+
+StatusOr<QuadSelection> GatheredData::SelectionOf(const IdQuad& pattern) const {
+  QuadSelection selection;
+  for (size_t i = 0; i < pattern.size(); ++i) {
+    if (pattern[i] == kNoTerm) continue;
+    QR_ASSIGN_OR_RETURN(selection.terms[i], terms.Lookup(pattern[i]));
+  }
+  return selection;
+}
+
+StatusOr<size_t> GatheredData::ShardOf(TermId subject) const {
+  QR_ASSIGN_OR_RETURN(const rdf::Term term, terms.Lookup(subject));
+  return shards->ShardOfBucket(shards->BucketOf(term));
+}
+
+StatusOr<uint64_t> GatheredData::EstimateFromLocal(const store::ScanSpec& spec) const {
+  uint64_t rows = 0, sampled = 0;
+  for (const auto& [shard, view] : local) {
+    QR_ASSIGN_OR_RETURN(const uint64_t more, view->EstimateRows(spec));
+    rows += more;
+    if (++sampled == kSampledShards) break;
+  }
+  return sampled == 0 ? 0 : rows * shards->shard_count() / sampled;
+}
+
+Status GatheredData::NamePattern(Status status, const IdQuad& pattern) const {
+  if (!absl::IsResourceExhausted(status)) return status;
+  const StatusOr<QuadSelection> selection = SelectionOf(pattern);
+  if (!selection.ok()) return status;
+  Status named =
+      ResourceExhausted("the quads of other nodes that match ", PatternText(*selection),
+                        " do not fit: ", status.message(), "; make that pattern more selective");
+  status.ForEachPayload(
+      [&named](absl::string_view url, const absl::Cord& value) { named.SetPayload(url, value); });
+  return named;
+}
+
+}  // namespace quadraft::sparql

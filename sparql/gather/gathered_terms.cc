@@ -1,0 +1,71 @@
+#include "sparql/gather/gathered_terms.h"
+
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "store/read/gathered_ids.h"
+
+namespace quadraft::sparql {
+namespace {
+
+constexpr size_t kTermPageBytes = 8u << 10;
+// The entries of ids_ and places_, with the room that both keep free.
+constexpr size_t kIndexBytesPerTerm = 50;
+
+store::IdTag TagOfKind(const rdf::Term& term) {
+  if (term.is_iri()) return store::IdTag::kIri;
+  if (term.is_blank()) return store::IdTag::kBlank;
+  return term.is_triple() ? store::IdTag::kTriple : store::IdTag::kLiteral;
+}
+
+}  // namespace
+
+StatusOr<std::optional<TermId>> GatheredTerms::Find(const rdf::Term& term) const {
+  if (const std::optional<TermId> id = store::InlineId(term)) return id;
+  // The read's own ids come first, because the dictionary may have learnt the term since.
+  const auto own = ids_.find(rdf::TermFingerprint(term));
+  if (own != ids_.end()) return std::optional<TermId>(own->second);
+  if (dictionary_ == nullptr) return std::optional<TermId>();
+  return dictionary_->Find(term);
+}
+
+StatusOr<TermId> GatheredTerms::Intern(const rdf::Term& term, bool assumed) {
+  QR_ASSIGN_OR_RETURN(const std::optional<TermId> known, Find(term));
+  if (known) return *known;
+  QR_RETURN_IF_ERROR(charge_.Add(kIndexBytesPerTerm));
+  const std::string encoded = rdf::EncodeTerm(term);
+  if (!open_page_.empty() && open_page_.size() + encoded.size() > kTermPageBytes) {
+    // The page is copied, so that its terms stay readable after an error.
+    QR_ASSIGN_OR_RETURN(const uint32_t number, pages_->Add(open_page_));
+    page_numbers_.push_back(number);
+    open_page_ = std::string();
+  }
+  const TermId id = store::MakeGatheredId(TagOfKind(term), assumed, places_.size());
+  places_.push_back(
+      {static_cast<uint32_t>(page_numbers_.size()), static_cast<uint32_t>(open_page_.size())});
+  PutLengthPrefixed(&open_page_, encoded);
+  ids_.emplace(Fingerprint(encoded), id);
+  return id;
+}
+
+StatusOr<rdf::Term> GatheredTerms::Lookup(TermId id) const {
+  if (!store::IsGatheredId(id)) {
+    if (std::optional<rdf::Term> term = store::InlineTerm(id)) return *std::move(term);
+    if (dictionary_ == nullptr) return DataLoss("no term has the id ", id);
+    return dictionary_->Lookup(id);
+  }
+  const uint64_t number = store::NumberOfGatheredId(id);
+  if (number >= places_.size()) return DataLoss("no term has the id ", id);
+  const Place place = places_[number];
+  PageStore::Bytes page;
+  if (place.page < page_numbers_.size()) {
+    QR_ASSIGN_OR_RETURN(page, pages_->Get(page_numbers_[place.page]));
+  }
+  std::string_view rest = page != nullptr ? *page : open_page_;
+  rest.remove_prefix(place.offset);
+  std::string_view encoded;
+  if (!GetLengthPrefixed(&rest, &encoded)) return DataLoss("the term with the id ", id, " is cut");
+  return rdf::DecodeTerm(encoded);
+}
+
+}  // namespace quadraft::sparql

@@ -1,0 +1,53 @@
+// The dictionary of one gathering read, which has an id for every term.
+//
+// A term keeps the id of the node's dictionary if it has one there when the read first meets it.
+// Any other term is in no local quad, and gets an id of store/read/gathered_ids.h. The texts may be
+// spilled, and about 50 bytes for each term stay in memory.
+#ifndef QUADRAFT_SPARQL_GATHER_GATHERED_TERMS_H_
+#define QUADRAFT_SPARQL_GATHER_GATHERED_TERMS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "core/base/hash.h"
+#include "sparql/exec/context.h"
+#include "sparql/gather/page_store.h"
+#include "store/read/read_view.h"
+
+namespace quadraft::sparql {
+
+class GatheredTerms {
+ public:
+  // `dictionary` is any local view, or null if there is none. All arguments outlive the object.
+  GatheredTerms(const store::ReadView* dictionary, ExecContext* context, PageStore* pages)
+      : dictionary_(dictionary), pages_(pages), charge_(context) {}
+
+  // Returns the id that the term has already, if any.
+  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const;
+  // `assumed` is true if the term comes from the query, and false if it comes from a stored quad.
+  StatusOr<TermId> Intern(const rdf::Term& term, bool assumed);
+  StatusOr<rdf::Term> Lookup(TermId id) const;
+
+ private:
+  struct Place {
+    // An index into page_numbers_, or its size for the open page.
+    uint32_t page = 0;
+    uint32_t offset = 0;
+  };
+
+  const store::ReadView* const dictionary_;
+  PageStore* const pages_;
+  MemoryCharge charge_;
+  absl::flat_hash_map<Hash128, TermId> ids_;  // By fingerprint. Never iterated.
+  // The places of the encoded terms, by the number in their ids.
+  std::vector<Place> places_;
+  std::vector<uint32_t> page_numbers_;
+  std::string open_page_;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_GATHER_GATHERED_TERMS_H_

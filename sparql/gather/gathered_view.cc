@@ -1,0 +1,209 @@
+#include "sparql/gather/gathered_view.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "sparql/gather/id_patterns.h"
+#include "store/read/gathered_ids.h"
+#include "store/read/merged_scan.h"
+#include "store/read/visible_scan.h"
+
+namespace quadraft::sparql {
+namespace {
+
+// Estimates are fetched in this many rounds at most, since a query may plan anew for each row.
+constexpr int kEstimateRoundsMax = 6;
+constexpr size_t kEstimatesMax = 4096;
+
+// Returns false if no stored quad can have such ids, as with a literal for a subject.
+bool MayMatch(const store::ScanSpec& spec) {
+  for (size_t column = 0; column < spec.prefix.size(); ++column) {
+    const TermId id = spec.prefix[column];
+    const store::IdTag tag = store::TagOf(id);
+    const size_t position = PositionOfColumn(spec.permutation, column);
+    const bool fits = position == kObjectAt
+                          ? tag != store::IdTag::kSpecial && tag != store::IdTag::kLocal
+                          : tag == store::IdTag::kIri ||
+                                (tag == store::IdTag::kBlank && position != kPredicateAt) ||
+                                (id == store::kDefaultGraphId && position == kGraphAt);
+    if (!fits) return false;
+  }
+  return true;
+}
+
+// Returns the rows that a pattern is taken to have when no shard is asked.
+uint64_t GuessRows(const IdQuad& pattern) {
+  const bool predicate = pattern[kPredicateAt] != kNoTerm, object = pattern[kObjectAt] != kNoTerm;
+  if (pattern[kSubjectAt] != kNoTerm) return object ? 1 : predicate ? 4 : 16;
+  if (object) return 100;
+  return predicate ? 100'000 : 1'000'000;
+}
+
+// A scan that needs remote quads. It notes the miss when it turns out that they are not there.
+class WatchedScan : public store::QuadScan {
+ public:
+  WatchedScan(StatusOr<std::unique_ptr<store::QuadScan>> rows, const store::ScanSpec& spec,
+              Coverage* coverage)
+      : rows_(std::move(rows)),
+        coverage_(coverage),
+        pattern_(PatternOfScan(spec)),
+        need_(spec.need),
+        first_rows_(spec.first_rows) {}
+
+  StatusOr<size_t> Next(store::ColumnBatch* batch) override {
+    QR_RETURN_IF_ERROR(rows_.status());
+    if (!std::exchange(begun_, true)) {
+      QR_RETURN_IF_ERROR(coverage_->CountRows(1));
+      Begin();
+    }
+    QR_ASSIGN_OR_RETURN(const size_t rows, (*rows_)->Next(batch));
+    // If the rows have led to other misses, they may be enough once those are fetched.
+    if (rows == 0 && partial_ && coverage_->misses() == misses_before_) {
+      coverage_->Note(ShardOperation::kQuads, pattern_, first_rows_);
+    }
+    QR_RETURN_IF_ERROR(coverage_->CountRows(rows));
+    return rows;
+  }
+
+  Status SeekTo(const std::vector<TermId>& key) override {
+    return rows_.ok() ? (*rows_)->SeekTo(key) : rows_.status();
+  }
+
+ private:
+  void Begin() {
+    if (coverage_->Has(pattern_)) return;
+    if (need_ == store::ScanNeed::kAnyRows) {
+      partial_ = true;
+      misses_before_ = coverage_->misses();
+    } else if (need_ == store::ScanNeed::kAllRows) {
+      coverage_->Note(ShardOperation::kQuads, pattern_, kAllRows);
+    } else if (!coverage_->has_graphs()) {
+      coverage_->Note(ShardOperation::kGraphs, {}, kAllRows);
+    }
+  }
+
+  const StatusOr<std::unique_ptr<store::QuadScan>> rows_;
+  Coverage* const coverage_;
+  const IdQuad pattern_;
+  const store::ScanNeed need_;
+  const size_t first_rows_;
+  bool begun_ = false;
+  // True if reaching the end is a miss.
+  bool partial_ = false;
+  size_t misses_before_ = 0;
+};
+
+class GatheredView : public store::ReadView {
+ public:
+  // `visible` is null if no graph is hidden.
+  GatheredView(std::shared_ptr<GatheredData> data, std::shared_ptr<store::VisibleGraphs> visible)
+      : data_(std::move(data)), visible_(std::move(visible)) {}
+
+  Timestamp timestamp() const override { return data_->shards->timestamp(); }
+  bool is_gathered() const override { return true; }
+  StatusOr<rdf::Term> Lookup(TermId id) const override { return data_->terms.Lookup(id); }
+
+  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
+    if (QR_MUTANT("unknown-term-matches-nothing")) return data_->terms.Find(term);
+    QR_ASSIGN_OR_RETURN(const TermId id, data_->terms.Intern(term, /*assumed=*/true));
+    return std::optional<TermId>(id);
+  }
+
+  std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
+    if (visible_ != nullptr) return store::ScanVisible(visible_, spec);
+    if (!MayMatch(spec) || IsTakenForAbsent(spec)) {
+      return store::MergeScans({}, 4 - spec.prefix.size());
+    }
+    const StatusOr<const store::ReadView*> owner = LocalOwner(spec);
+    if (!owner.ok()) return std::make_unique<WatchedScan>(owner.status(), spec, &data_->coverage);
+    if (*owner != nullptr) return (*owner)->Scan(spec);
+    return std::make_unique<WatchedScan>(RowsAtHand(spec), spec, &data_->coverage);
+  }
+
+  StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
+    if (!MayMatch(spec)) return uint64_t{0};
+    QR_ASSIGN_OR_RETURN(const store::ReadView* const owner, LocalOwner(spec));
+    if (owner != nullptr) return owner->EstimateRows(spec);
+    const IdQuad pattern = PatternOfScan(spec);
+    // To ask would take as long as to fetch the rows.
+    if (pattern[kSubjectAt] != kNoTerm) return GuessRows(pattern);
+    if (!data_->local.empty()) {
+      QR_ASSIGN_OR_RETURN(const uint64_t rows, data_->EstimateFromLocal(spec));
+      return std::max<uint64_t>(rows, 1);
+    }
+    const auto known = data_->estimates.find(pattern);
+    if (known != data_->estimates.end()) return std::max<uint64_t>(known->second, 1);
+    if (data_->estimate_rounds < kEstimateRoundsMax && data_->estimates.size() < kEstimatesMax) {
+      data_->coverage.Note(ShardOperation::kEstimate, pattern, kAllRows);
+    }
+    return GuessRows(pattern);
+  }
+
+  // Subjects differ from shard to shard. Other values are taken to differ as far as they differ
+  // from row to row.
+  StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override {
+    if (data_->local.empty() || PatternOfScan(spec)[kSubjectAt] != kNoTerm) {
+      return std::optional<uint64_t>();
+    }
+    const store::ReadView& sample = *data_->local.begin()->second;
+    QR_ASSIGN_OR_RETURN(const std::optional<uint64_t> values, sample.EstimateDistinct(spec));
+    QR_ASSIGN_OR_RETURN(const uint64_t rows, sample.EstimateRows(spec));
+    if (!values || rows == 0) return std::optional<uint64_t>();
+    const bool subjects = PositionOfColumn(spec.permutation, spec.prefix.size()) == kSubjectAt;
+    const uint64_t own = subjects ? *values : *values * std::min(*values, rows) / rows;
+    return std::optional<uint64_t>(std::max(*values, own * data_->shards->shard_count()));
+  }
+
+  // Only ratios are read off the sets, so those of one shard are a sample of all.
+  StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId graph) const override {
+    if (data_->local.empty() || store::IsGatheredId(graph)) return ReadView::SetsOf(graph);
+    return data_->local.begin()->second->SetsOf(graph);
+  }
+
+ private:
+  // Returns the local shard that holds the subject of the prefix, or null.
+  StatusOr<const store::ReadView*> LocalOwner(const store::ScanSpec& spec) const {
+    const TermId subject = PatternOfScan(spec)[kSubjectAt];
+    if (subject == kNoTerm || data_->local.empty()) return nullptr;
+    QR_ASSIGN_OR_RETURN(const size_t shard, data_->ShardOf(subject));
+    const auto local = data_->local.find(shard);
+    return local == data_->local.end() ? nullptr : local->second.get();
+  }
+
+  StatusOr<std::unique_ptr<store::QuadScan>> RowsAtHand(const store::ScanSpec& spec) const {
+    const IdQuad pattern = PatternOfScan(spec);
+    StatusOr<std::unique_ptr<store::QuadScan>> fetched = data_->quads.Scan(spec);
+    if (!fetched.ok()) return data_->NamePattern(fetched.status(), pattern);
+    if (pattern[kSubjectAt] != kNoTerm ||
+        std::any_of(pattern.begin(), pattern.end(), &store::IsGatheredId)) {
+      return fetched;
+    }
+    std::vector<std::unique_ptr<store::QuadScan>> scans;
+    scans.push_back(*std::move(fetched));
+    for (const auto& [shard, view] : data_->local) scans.push_back(view->Scan(spec));
+    return store::MergeScans(std::move(scans), 4 - spec.prefix.size());
+  }
+
+  bool IsTakenForAbsent(const store::ScanSpec& spec) const {
+    return QR_MUTANT("graph-absent-by-estimate") && spec.prefix.size() == 1 &&
+           spec.permutation == store::Permutation::kGspo && spec.first_rows == 1 &&
+           data_->EstimateFromLocal(spec).value_or(0) == 0;
+  }
+
+  const std::shared_ptr<GatheredData> data_;
+  const std::shared_ptr<store::VisibleGraphs> visible_;
+};
+
+}  // namespace
+
+std::shared_ptr<const store::ReadView> NewGatheredView(
+    std::shared_ptr<GatheredData> data, const std::optional<std::vector<auth::Grant>>& grants) {
+  auto all = std::make_shared<GatheredView>(data, nullptr);
+  if (!grants) return all;
+  auto visible =
+      std::make_shared<store::VisibleGraphs>(std::move(all), auth::GraphRights(*grants), nullptr);
+  return std::make_shared<GatheredView>(std::move(data), std::move(visible));
+}
+
+}  // namespace quadraft::sparql

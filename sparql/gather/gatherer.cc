@@ -1,0 +1,172 @@
+#include "sparql/gather/gatherer.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "sparql/gather/gathered_data.h"
+#include "sparql/gather/gathered_view.h"
+#include "sparql/gather/id_patterns.h"
+#include "sparql/gather/request_batch.h"
+#include "sparql/own_limit.h"
+
+namespace quadraft::sparql {
+namespace {
+
+// Fetches the misses of one run.
+class MissBatch : public RequestBatch {
+ public:
+  explicit MissBatch(std::shared_ptr<GatheredData> data) : data_(std::move(data)) {}
+
+ private:
+  size_t sampled() const { return std::min(GatheredData::kSampledShards, data_->remote.size()); }
+
+  StatusOr<std::vector<size_t>> ShardsOf(const Miss& miss) const {
+    const std::vector<size_t>& remote = data_->remote;
+    std::vector<size_t> shards;
+    if (miss.operation == ShardOperation::kEstimate) {
+      // The timestamp spreads these questions over the shards.
+      const uint64_t first = data_->shards->timestamp().value();
+      for (size_t i = 0; i < sampled(); ++i) shards.push_back(remote[(first + i) % remote.size()]);
+    } else if (const Coverage::Rests* const rests = RestsOf(miss)) {
+      for (const auto& [shard, cursor] : *rests) shards.push_back(shard);
+    } else if (miss.pattern[kSubjectAt] != kNoTerm) {
+      QR_ASSIGN_OR_RETURN(shards.emplace_back(), data_->ShardOf(miss.pattern[kSubjectAt]));
+    } else {
+      shards = remote;
+    }
+    return shards;
+  }
+
+  const Coverage::Rests* RestsOf(const Miss& miss) const {
+    if (miss.operation != ShardOperation::kQuads) return nullptr;
+    return data_->coverage.RestsOf(miss.pattern);
+  }
+
+  Status Plan() override {
+    const auto estimate = [this](const IdQuad& pattern) {
+      return data_->EstimateFromLocal(ScanOfPattern(pattern)).value_or(0);
+    };
+    QR_ASSIGN_OR_RETURN(misses_, data_->coverage.TakeMisses(estimate));
+    for (uint32_t number = 0; number < misses_.size(); ++number) {
+      const Miss& miss = misses_[number];
+      QR_ASSIGN_OR_RETURN(const std::vector<size_t> shards, ShardsOf(miss));
+      QR_RETURN_IF_ERROR(
+          data_->NamePattern(charge_.Add(shards.size() * sizeof(number)), miss.pattern));
+      for (const size_t shard : shards) Add(shard, number);
+    }
+    return OkStatus();
+  }
+
+  StatusOr<ShardRequest> RequestOf(size_t shard, uint32_t number) override {
+    const Miss& miss = misses_[number];
+    ShardRequest request{.operation = miss.operation, .rows_max = miss.rows_max};
+    QR_ASSIGN_OR_RETURN(request.selection, data_->SelectionOf(miss.pattern));
+    if (const Coverage::Rests* const rests = RestsOf(miss)) {
+      if (const auto rest = rests->find(shard); rest != rests->end()) request.cursor = rest->second;
+    }
+    return request;
+  }
+
+  Status TakeQuads(size_t, const ShardPage& page, uint32_t largest) override {
+    return data_->NamePattern(AddQuads(page), misses_[largest].pattern);
+  }
+
+  Status AddQuads(const ShardPage& page) {
+    std::vector<TermId> ids(page.terms.size());
+    for (size_t i = 0; i < ids.size(); ++i) {
+      QR_ASSIGN_OR_RETURN(ids[i], data_->terms.Intern(page.terms[i], /*assumed=*/false));
+    }
+    for (const auto& [subject, predicate, object, graph] : page.quads) {
+      QR_RETURN_IF_ERROR(data_->quads.Add({ids[subject], ids[predicate], ids[object], ids[graph]}));
+    }
+    return OkStatus();
+  }
+
+  Status Finish(size_t shard, uint32_t number, uint64_t rows,
+                const std::optional<ShardCursor>& rest) override {
+    const Miss& miss = misses_[number];
+    if (miss.operation == ShardOperation::kEstimate) {
+      data_->estimates[miss.pattern] += rows * data_->remote.size() / sampled();
+      estimated_ = true;
+    }
+    if (miss.operation != ShardOperation::kQuads) return OkStatus();
+    return data_->NamePattern(data_->coverage.SetRest(miss, shard, rest), miss.pattern);
+  }
+
+  Status End() override {
+    if (estimated_) ++data_->estimate_rounds;
+    for (const Miss& miss : misses_) {
+      QR_RETURN_IF_ERROR(data_->NamePattern(data_->coverage.Settle(miss), miss.pattern));
+    }
+    // The last reference to the batch may go while a worker is at the next run.
+    return charge_.Set(0);
+  }
+
+  const std::shared_ptr<GatheredData> data_;
+  MemoryCharge charge_{&data_->budget};
+  std::vector<Miss> misses_;
+  bool estimated_ = false;
+};
+
+}  // namespace
+
+Gatherer::Gatherer(GatherOptions options)
+    : link_(std::move(options)), data_(std::make_shared<GatheredData>(link_.options())) {}
+
+std::shared_ptr<ExecContext> Gatherer::budget() const { return {data_, &data_->budget}; }
+
+GatherRun Gatherer::BeginRun() {
+  data_->coverage.BeginRun();
+  GatherRun run{.view = NewGatheredView(data_, options().grants),
+                .limits = options().limits,
+                .missed = [data = data_] { return data->coverage.missed(); }};
+  run.limits.memory_bytes_max =
+      data_->budget.limits().memory_bytes_max - data_->budget.used_bytes();
+  run.limits.spill_bytes_max -= data_->pages.spilled_bytes();
+  if (run.limits.progress != nullptr) run.limits.progress->rows = 0;
+  return run;
+}
+
+void Gatherer::ShowProgress() const {
+  QueryProgress* const progress = options().limits.progress;
+  if (progress == nullptr) return;
+  const uint64_t memory = data_->budget.used_bytes(), spilled = data_->pages.spilled_bytes();
+  progress->memory_bytes = memory;
+  progress->spilled_bytes = spilled;
+  progress->memory_bytes_peak = std::max(progress->memory_bytes_peak.load(), memory);
+  progress->spilled_bytes_peak = std::max(progress->spilled_bytes_peak.load(), spilled);
+}
+
+Task<StatusOr<bool>> Gatherer::EndRun() {
+  if (!data_->coverage.missed()) co_return true;
+  // The rows of a run that does not count are no progress.
+  if (options().limits.progress != nullptr) options().limits.progress->rows = 0;
+  if (data_->coverage.rounds() >= kRoundsMax) {
+    co_return OverOwnLimit("the query has fetched quads from other nodes in ", kRoundsMax,
+                           " rounds and needs more; shorten its paths, or raise --query-memory-mb "
+                           "so that their predicates fit into memory");
+  }
+  link_.Report({.rounds = 1});
+  const auto batch = std::make_shared<MissBatch>(data_);
+  const Status fetched = co_await RequestBatch::Run(batch, link_);
+  ShowProgress();
+  QR_CO_RETURN_IF_ERROR(fetched);
+  co_return false;
+}
+
+Task<Status> Gatherer::Evaluate(Work work) {
+  struct Job {
+    Work work;
+    Status status;
+  };
+  const auto job = std::make_shared<Job>();
+  job->work = std::move(work);
+  while (true) {
+    Closure step = [job, run = BeginRun()] { job->status = job->work(run); };
+    co_await RunOffloaded(*options().executor, std::move(step));
+    QR_CO_ASSIGN_OR_RETURN(const bool counts, co_await EndRun());
+    if (counts) co_return job->status;
+  }
+}
+
+}  // namespace quadraft::sparql

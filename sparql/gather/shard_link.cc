@@ -1,0 +1,97 @@
+#include "sparql/gather/shard_link.h"
+
+#include <numeric>
+#include <utility>
+
+#include "absl/strings/cord.h"
+#include "sparql/exec/context.h"
+#include "sparql/gather/id_patterns.h"
+
+namespace quadraft::sparql {
+namespace {
+
+constexpr std::string_view kShardFailurePayload = "quadraft/shard-failure";
+
+}  // namespace
+
+Status ShardFailure(size_t shard, std::string_view why) {
+  Status status = Unavailable("shard ", shard + 1, " could not be read: ", why, "; retry");
+  status.SetPayload(Absl(kShardFailurePayload), absl::Cord());
+  return status;
+}
+
+bool IsShardFailure(const Status& status) {
+  return status.GetPayload(Absl(kShardFailurePayload)).has_value();
+}
+
+std::vector<size_t> ShardsOfSelection(const ShardSource& shards, const QuadSelection& selection) {
+  if (const std::optional<rdf::Term>& subject = selection.terms[kSubjectAt]) {
+    if (!subject->is_iri() && !subject->is_blank()) return {};
+    return {shards.ShardOfBucket(shards.BucketOf(*subject))};
+  }
+  std::vector<size_t> all(shards.shard_count());
+  std::iota(all.begin(), all.end(), size_t{0});
+  return all;
+}
+
+// The questions of one call of Ask. Their callbacks share it, because they may come after an error.
+struct ShardLink::Wave {
+  std::vector<ShardMessage> pages;
+  size_t open = 0;
+  uint64_t remote_bytes = 0;
+  Status status;
+  // This is null unless Ask waits.
+  Callback<bool>::Done resume;
+
+  void Resume() {
+    if (resume) std::exchange(resume, nullptr)(true);
+  }
+};
+
+void ShardLink::Send(ShardMessage question, const std::shared_ptr<Wave>& wave) {
+  const size_t shard = question.shard;
+  auto view = options_.shards->LocalView(shard);
+  Executor& executor = *options_.executor;
+  auto arrive = [wave, &executor, number = wave->pages.size()](StatusOr<std::string> page) {
+    wave->status.Update(page.status());
+    if (page.ok()) wave->pages[number].bytes = *std::move(page);
+    // The waiting coroutine may destroy the source, so it must not resume inside a call of it.
+    if (--wave->open == 0 || !wave->status.ok()) executor.Post([wave] { wave->Resume(); });
+  };
+  wave->pages.push_back({shard, {}});
+  ++wave->open;
+  if (view == nullptr) {
+    options_.shards->Ask(shard, std::move(question.bytes),
+                         [arrive, wave, shard](StatusOr<std::string> page) {
+                           if (!page.ok()) page = ShardFailure(shard, Message(page.status()));
+                           if (page.ok()) wave->remote_bytes += page->size();
+                           arrive(std::move(page));
+                         });
+    return;
+  }
+  std::shared_ptr<ShardReader>& reader = readers_[shard];
+  if (reader == nullptr) reader = std::make_shared<ShardReader>(std::move(view), /*id=*/0);
+  const auto page = std::make_shared<StatusOr<std::string>>();
+  executor.Offload(
+      [page, reader, bytes = std::move(question.bytes)] { *page = reader->Answer(bytes); },
+      [page, arrive] { arrive(std::move(*page)); });
+}
+
+Task<StatusOr<std::vector<ShardMessage>>> ShardLink::Ask(std::vector<ShardMessage> questions) {
+  QR_CO_RETURN_IF_ERROR(CheckInterrupted(options_.limits));
+  const auto wave = std::make_shared<Wave>();
+  for (ShardMessage& question : questions) Send(std::move(question), wave);
+  while (wave->open > 0 && wave->status.ok()) {
+    const TimerId poll = options_.executor->RunAfter(kInterruptPoll, [wave] { wave->Resume(); });
+    const auto wait = [&wave](Callback<bool>::Done done) { wave->resume = std::move(done); };
+    Callback<bool> woken(wait);
+    co_await woken;
+    options_.executor->Cancel(poll);
+    QR_CO_RETURN_IF_ERROR(CheckInterrupted(options_.limits));
+  }
+  QR_CO_RETURN_IF_ERROR(wave->status);
+  Report({.bytes = wave->remote_bytes});
+  co_return std::move(wave->pages);
+}
+
+}  // namespace quadraft::sparql

@@ -1,0 +1,89 @@
+// Sends questions to shards and waits for their pages, within the limits of one read.
+//
+// A shard that this node holds is answered by a ShardReader on a worker, so counts and streams
+// treat all shards alike. Use a link on the event loop, for one call of Ask at a time.
+#ifndef QUADRAFT_SPARQL_GATHER_SHARD_LINK_H_
+#define QUADRAFT_SPARQL_GATHER_SHARD_LINK_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/auth/grants.h"
+#include "core/base/task.h"
+#include "core/env/executor.h"
+#include "sparql/engine.h"
+#include "sparql/gather/messages.h"
+#include "sparql/gather/shard_reader.h"
+#include "sparql/gather/shard_source.h"
+
+namespace quadraft::sparql {
+
+// What a read has taken from other nodes since its last report.
+struct GatherCounts {
+  uint64_t quads = 0, bytes = 0, rounds = 0;
+};
+
+// Everything that a read of a dataset with remote shards needs.
+struct GatherOptions {
+  Executor* executor = nullptr;
+  std::shared_ptr<ShardSource> shards;
+  // The read sees only the graphs that these grants allow reading. Nullopt hides nothing.
+  std::optional<std::vector<auth::Grant>> grants;
+  QueryLimits limits;
+  // Keeps alive what `limits` point to, since a worker may outlive the coroutine that waits for it.
+  std::shared_ptr<const void> owner;
+  // This is called on the event loop. It may be null.
+  std::function<void(const GatherCounts&)> report;
+};
+
+// A question to a shard, or its page.
+struct ShardMessage {
+  size_t shard = 0;
+  std::string bytes;
+};
+
+// A read gives up when the requests to one shard have begun anew this often.
+inline constexpr int kRestartsMax = 32;
+
+// Returns the Unavailable error for a shard that cannot be read at the timestamp of the source.
+Status ShardFailure(size_t shard, std::string_view why);
+// Returns true for such an error. The read may succeed if it begins anew with a new snapshot.
+bool IsShardFailure(const Status& status);
+
+// Returns the shards that may hold quads of the selection, in ascending order.
+std::vector<size_t> ShardsOfSelection(const ShardSource& shards, const QuadSelection& selection);
+
+class ShardLink {
+ public:
+  // A wait notices a cancellation or the deadline within this time.
+  static constexpr Duration kInterruptPoll = milliseconds(20);
+
+  explicit ShardLink(GatherOptions options) : options_(std::move(options)) {}
+
+  const GatherOptions& options() const { return options_; }
+  void Report(const GatherCounts& counts) const {
+    if (options_.report) options_.report(counts);
+  }
+
+  // Asks different shards in parallel, and returns their pages in the order of the questions. After
+  // an error, questions may still be open, so the source must not be asked again.
+  Task<StatusOr<std::vector<ShardMessage>>> Ask(std::vector<ShardMessage> questions);
+
+ private:
+  struct Wave;
+
+  void Send(ShardMessage question, const std::shared_ptr<Wave>& wave);
+
+  const GatherOptions options_;
+  // The readers of local shards, by shard.
+  std::map<size_t, std::shared_ptr<ShardReader>> readers_;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_GATHER_SHARD_LINK_H_
