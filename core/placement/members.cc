@@ -1,0 +1,130 @@
+// The functions of placer.h that judge the members of the cluster.
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "core/placement/layout.h"
+#include "core/placement/placer.h"
+
+namespace quadraft::placement {
+namespace {
+
+constexpr size_t kFewSystemVoters = 3, kManySystemVoters = 5;
+// So many shards are named one by one among the blockers of a decommission.
+constexpr size_t kBlockersMax = 20;
+
+struct Candidate {
+  NodeId node;
+  const Locality* locality;
+  bool votes;
+  NodeState state;
+};
+
+// Returns up to `count` candidates, each from the zone and the rack that has the fewest so far.
+std::vector<Candidate> PickSpread(std::vector<Candidate> rest, size_t count) {
+  std::vector<Candidate> picked;
+  const auto rank = [&picked](const Candidate& candidate) {
+    size_t zone = 0, rack = 0;
+    for (const Candidate& other : picked) {
+      if (other.locality->zone != candidate.locality->zone) continue;
+      ++zone;
+      if (other.locality->rack == candidate.locality->rack) ++rack;
+    }
+    return std::tuple(zone, rack, !candidate.votes, candidate.state.liveness,
+                      candidate.state.draining, UINT32_MAX - candidate.state.priority);
+  };
+  while (picked.size() < count && !rest.empty()) {
+    const auto best = std::min_element(
+        rest.begin(), rest.end(), [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
+    picked.push_back(*best);
+    rest.erase(best);
+  }
+  return picked;
+}
+
+bool SurvivesAnyZone(const std::vector<Candidate>& voters) {
+  std::map<std::string_view, size_t> zones;
+  return std::all_of(voters.begin(), voters.end(), [&](const Candidate& voter) {
+    return 2 * ++zones[voter.locality->zone] < voters.size();
+  });
+}
+
+}  // namespace
+
+bool TooManySilent(const Directory& directory, const Observations& observations) {
+  size_t all = 0, silent = 0;
+  for (const auto& [node, row] : directory.nodes) {
+    if (row.decommissioning) continue;
+    ++all;
+    if (!observations.IsLive(node)) ++silent;
+  }
+  return 3 * silent > all;
+}
+
+std::vector<NodeId> WantedSystemVoters(const Directory& directory, const Observations& observations,
+                                       const std::vector<NodeId>& current) {
+  const bool replaces_dead = !TooManySilent(directory, observations);
+  std::vector<Candidate> candidates;
+  for (const auto& [node, row] : directory.nodes) {
+    const NodeState state = observations.Of(node);
+    const bool votes = std::find(current.begin(), current.end(), node) != current.end();
+    const bool stays = votes && (state.liveness != Liveness::kDead || !replaces_dead);
+    if (!row.decommissioning && (stays || state.liveness == Liveness::kLive))
+      candidates.push_back({node, &row.locality, votes, state});
+  }
+  if (candidates.empty()) return current;
+  std::vector<Candidate> picked = PickSpread(candidates, kFewSystemVoters);
+  if (candidates.size() >= kManySystemVoters) {
+    std::vector<Candidate> more = PickSpread(candidates, kManySystemVoters);
+    if (SurvivesAnyZone(more) || !SurvivesAnyZone(picked)) picked = std::move(more);
+  }
+  std::vector<NodeId> voters;
+  voters.reserve(picked.size());
+  for (const Candidate& voter : picked) voters.push_back(voter.node);
+  std::sort(voters.begin(), voters.end());
+  return voters;
+}
+
+size_t CountHolders(const Directory& directory) {
+  return static_cast<size_t>(
+      std::count_if(directory.nodes.begin(), directory.nodes.end(), [](const auto& entry) {
+        return !entry.second.decommissioning && entry.second.locality.weight > 0;
+      }));
+}
+
+std::vector<std::string> DecommissionBlockers(Directory directory, const Observations& observations,
+                                              const Policy& policy, NodeId node) {
+  directory.nodes[node].decommissioning = true;
+  if (const size_t left = CountHolders(directory); left < policy.replicas) {
+    return {StrCat("only ", left, " nodes would remain for the ", policy.replicas,
+                   " copies of each shard: add a node, or lower the setting `replicas`")};
+  }
+  std::vector<std::string> blockers;
+  if (directory.paused.contains(Reason::kDecommission))
+    blockers.emplace_back("decommissions are paused: `quadraft balance resume` ends that");
+  if (TooManySilent(directory, observations))
+    blockers.emplace_back("over a third of the nodes are silent, so nothing moves");
+
+  Layout layout(directory, observations, policy);
+  const size_t from = layout.PositionOf(node);
+  const std::vector<size_t> held = layout.nodes()[from].shards;
+  size_t blocked = 0;
+  for (const size_t position : held) {
+    const Layout::Shard& shard = layout.shards()[position];
+    std::string_view why = "has no majority of live voters";
+    if (shard.has_majority) {
+      if (shard.voters.size() > policy.replicas) continue;
+      if (const size_t to = layout.BestTarget(position, from); to != Layout::kNone) {
+        layout.Begin(position, from, to);
+        continue;
+      }
+      why = "fits on no other live node";
+    }
+    if (++blocked <= kBlockersMax) blockers.push_back(StrCat("shard ", shard.row->id, " ", why));
+  }
+  if (blocked > kBlockersMax)
+    blockers.push_back(StrCat(blocked - kBlockersMax, " more shards cannot move"));
+  return blockers;
+}
+
+}  // namespace quadraft::placement

@@ -1,0 +1,75 @@
+// The inputs of the placer besides the directory: what the nodes have reported, and the policy.
+#ifndef QUADRAFT_CORE_PLACEMENT_OBSERVATIONS_H_
+#define QUADRAFT_CORE_PLACEMENT_OBSERVATIONS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+#include "core/base/ids.h"
+
+namespace quadraft::placement {
+
+enum class Liveness : uint8_t {
+  kLive,
+  // The node has missed some reports. It gets nothing new, and keeps what it has.
+  kSilent,
+  // The node has been silent for so long that its replicas are rebuilt elsewhere.
+  kDead,
+};
+
+struct NodeState {
+  Liveness liveness = Liveness::kSilent;
+  bool draining = false;
+  // Leaders go to the voters with the highest priority.
+  uint32_t priority = 0;
+  // A total of zero means that the size of the disk is not known.
+  uint64_t disk_total_bytes = 0;
+  // How much may still be written before the node refuses updates.
+  uint64_t disk_free_bytes = 0;
+};
+
+struct ShardState {
+  // The size of one replica.
+  uint64_t bytes = 0;
+  // Reads and writes per second.
+  double load = 0;
+  // Zero means that no leader is known.
+  NodeId leader;
+};
+
+// A node without an entry is silent, and a shard without one is empty and idle.
+struct Observations {
+  std::map<NodeId, NodeState> nodes;
+  std::map<ShardId, ShardState> shards;
+
+  NodeState Of(NodeId node) const {
+    const auto found = nodes.find(node);
+    return found == nodes.end() ? NodeState() : found->second;
+  }
+  ShardState Of(ShardId shard) const {
+    const auto found = shards.find(shard);
+    return found == shards.end() ? ShardState() : found->second;
+  }
+  bool IsLive(NodeId node) const { return Of(node).liveness == Liveness::kLive; }
+};
+
+struct Policy {
+  // The number of copies of each shard, from 1.
+  uint32_t replicas = 3;
+  // The most snapshots that one node sends and receives at a time.
+  size_t streams_max = 2;
+  // The most moves, and the most leader transfers, that one plan begins.
+  size_t operations_max = 64;
+  // A node should share its shards with about so many others. That bounds its idle heartbeats, and
+  // the number of pairs of failures that stop a shard.
+  size_t partners = 12;
+  // Smaller shards count as this large, so they are balanced by their number.
+  uint64_t tiny_bytes = uint64_t{1} << 20;
+  // Differences in load below so many requests per second do not matter.
+  double quiet_load = 100;
+};
+
+}  // namespace quadraft::placement
+
+#endif  // QUADRAFT_CORE_PLACEMENT_OBSERVATIONS_H_

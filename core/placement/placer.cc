@@ -1,0 +1,402 @@
+#include "core/placement/placer.h"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "core/placement/layout.h"
+#include "core/placement/leaders.h"
+
+namespace quadraft::placement {
+namespace {
+
+constexpr size_t kNone = Layout::kNone;
+constexpr std::array<std::string_view, 7> kReasonNames = {
+    "operator", "copies", "decommission", "zone", "disk", "size", "load"};
+constexpr double kWantedDiskFill = 0.7;
+// A replica moves for load only from a node with so many times the load of the target.
+constexpr double kLoadRatio = 2;
+// So many of the least loaded nodes are tried as targets of such a move.
+constexpr size_t kLoadTargetsMax = 16;
+
+constexpr std::string_view kNoTarget =
+    "no other live node has room for a copy: add a node, or free disk space";
+
+class Planner {
+ public:
+  Planner(const Directory& directory, const Observations& observations, const Policy& policy)
+      : directory_(directory),
+        observations_(observations),
+        policy_(policy),
+        layout_(directory, observations, policy),
+        nodes_(layout_.nodes()),
+        shards_(layout_.shards()),
+        waiting_(shards_.size()) {}
+
+  Plan Run() && {
+    Measure();
+    if (TooManySilent(directory_, observations_)) {
+      plan_.waits.push_back({ShardId(), Reason::kCopies,
+                             "over a third of the nodes are silent, so nothing moves: bring them "
+                             "back, or decommission those that are lost"});
+    } else {
+      CancelHopelessMoves();
+      for (const auto rule :
+           {&Planner::RestoreCopies, &Planner::DropSurplus, &Planner::Evacuate, &Planner::Spread}) {
+        for (size_t shard = 0; shard < shards_.size(); ++shard) {
+          if (IsFree(shard)) (this->*rule)(shard);
+        }
+      }
+      for (size_t node = 0; node < nodes_.size(); ++node) RelieveDisk(node);
+      BalanceSizes();
+      BalanceLoad();
+    }
+    plan_.transfers = PlanLeaders(layout_, policy_, !directory_.paused.contains(Reason::kLoad));
+    return std::move(plan_);
+  }
+
+ private:
+  bool IsFree(size_t shard) const {
+    return !shards_[shard].moving && !waiting_[shard] && shards_[shard].has_majority;
+  }
+  // A move that is not urgent waits until all voters are back.
+  bool IsHealthy(size_t shard) const { return IsFree(shard) && shards_[shard].all_live; }
+  NodeId IdOf(size_t node) const { return node == kNone ? NodeId() : nodes_[node].id; }
+
+  void Measure() {
+    double needed_bytes = 0, capacity_bytes = 0, disks = 0;
+    std::vector<double> held_bytes(nodes_.size());
+    for (size_t i = 0; i < shards_.size(); ++i) {
+      const Layout::Shard& shard = shards_[i];
+      needed_bytes += static_cast<double>(shard.state.bytes) * policy_.replicas;
+      size_t live = 0;
+      for (const NodeId voter : shard.row->voters) {
+        held_bytes[layout_.PositionOf(voter)] += static_cast<double>(shard.state.bytes);
+        if (observations_.IsLive(voter)) ++live;
+      }
+      if (live < policy_.replicas) ++plan_.under_replicated_shards;
+      if (shard.has_majority) continue;
+      ++plan_.shards_without_majority;
+      Postpone(i, Reason::kCopies, "a majority of its voters is silent: bring one of them back");
+    }
+    for (size_t i = 0; i < nodes_.size(); ++i) {
+      const Layout::Node& node = nodes_[i];
+      if (node.state.liveness == Liveness::kDead) ++plan_.dead_nodes;
+      if (!node.live() || node.leaving || node.state.disk_total_bytes == 0) continue;
+      capacity_bytes += held_bytes[i] + static_cast<double>(node.state.disk_free_bytes);
+      disks += 1;
+    }
+    plan_.nodes_wanted = policy_.replicas;
+    if (capacity_bytes <= 0) return;
+    const double wanted = std::ceil(needed_bytes * disks / (kWantedDiskFill * capacity_bytes));
+    plan_.nodes_wanted = std::max(plan_.nodes_wanted, static_cast<uint64_t>(wanted));
+  }
+
+  void Postpone(size_t shard, Reason reason, std::string_view why) {
+    waiting_[shard] = true;
+    plan_.waits.push_back({shards_[shard].row->id, reason, std::string(why)});
+  }
+
+  // Returns why the move cannot begin now, or an empty string.
+  std::string Obstacle(size_t shard, size_t to, Reason reason) const {
+    if (directory_.paused.contains(reason))
+      return "moves of this kind are paused: `quadraft balance resume` ends that";
+    if (plan_.moves.size() >= policy_.operations_max) return "other moves begin first";
+    if (to == kNone) return {};
+    for (const size_t node : {to, shards_[shard].sender}) {
+      if (layout_.IsBusy(node)) return StrCat("node ", IdOf(node), " is busy with other moves");
+    }
+    return {};
+  }
+
+  // Plans the move, or notes why it waits.
+  bool Try(size_t shard, size_t from, size_t to, Reason reason) {
+    if (const std::string why = Obstacle(shard, to, reason); !why.empty()) {
+      Postpone(shard, reason, why);
+      return false;
+    }
+    plan_.moves.push_back({shards_[shard].row->id, IdOf(from), IdOf(to), reason});
+    layout_.Begin(shard, from, to);
+    return true;
+  }
+
+  // Returns false, and does nothing, if no node can take the copy.
+  bool Replace(size_t shard, size_t from, Reason reason) {
+    const size_t to = layout_.BestTarget(shard, from);
+    if (to != kNone) Try(shard, from, to, reason);
+    return to != kNone;
+  }
+
+  void CancelHopelessMoves() {
+    for (const ShardRow& row : directory_.shards) {
+      if (!row.move || row.move->cancelled || row.move->to == NodeId()) continue;
+      const size_t to = layout_.PositionOf(row.move->to);
+      // A target that fills up while it receives the copy would never finish it.
+      if (to == kNone || nodes_[to].leaving || nodes_[to].state.liveness == Liveness::kDead ||
+          layout_.IsFull(to)) {
+        plan_.cancellations.push_back(row.id);
+      }
+    }
+  }
+
+  void RestoreCopies(size_t shard) {
+    const std::vector<size_t>& voters = shards_[shard].voters;
+    if (voters.size() > policy_.replicas) return;
+    const auto dead = std::find_if(voters.begin(), voters.end(), [this](size_t node) {
+      return nodes_[node].state.liveness == Liveness::kDead;
+    });
+    if (dead == voters.end() && voters.size() == policy_.replicas) return;
+    // A learner must go before its node can take a copy.
+    if (!shards_[shard].row->learners.empty()) return;
+    if (!Replace(shard, dead == voters.end() ? kNone : *dead, Reason::kCopies))
+      Postpone(shard, Reason::kCopies, kNoTarget);
+  }
+
+  void DropSurplus(size_t shard) {
+    const Layout::Shard& it = shards_[shard];
+    if (!it.row->learners.empty()) {
+      if (Try(shard, kNone, kNone, Reason::kCopies))
+        plan_.moves.back().from = it.row->learners.front();
+      return;
+    }
+    if (it.voters.size() <= policy_.replicas) return;
+    const auto rank = [&](size_t node) {
+      const Layout::Node& voter = nodes_[node];
+      return std::tuple(voter.state.liveness, voter.leaving, layout_.CrowdingAt(node, shard, kNone),
+                        layout_.IsFull(node), voter.fill());
+    };
+    const size_t worst = *std::max_element(it.voters.begin(), it.voters.end(),
+                                           [&](size_t a, size_t b) { return rank(a) < rank(b); });
+    Try(shard, worst, kNone, Reason::kCopies);
+  }
+
+  void Evacuate(size_t shard) {
+    size_t from = kNone;
+    for (const size_t node : shards_[shard].voters) {
+      if (nodes_[node].leaving && (from == kNone || !nodes_[node].live())) from = node;
+    }
+    if (from != kNone && !Replace(shard, from, Reason::kDecommission))
+      Postpone(shard, Reason::kDecommission, kNoTarget);
+  }
+
+  void Spread(size_t shard) {
+    if (!IsHealthy(shard)) return;
+    std::vector<size_t> voters = shards_[shard].voters;
+    const auto rank = [&](size_t node) {
+      return std::pair(layout_.CrowdingAt(node, shard, kNone), nodes_[node].fill());
+    };
+    std::stable_sort(voters.begin(), voters.end(),
+                     [&](size_t a, size_t b) { return rank(a) > rank(b); });
+    for (const size_t from : voters) {
+      const Layout::Crowding now = layout_.CrowdingAt(from, shard, kNone);
+      if (now == Layout::Crowding()) return;
+      const bool improvable = std::any_of(racks_.begin(), racks_.end(), [&](size_t node) {
+        // CrowdingAt leaves out the node itself, which a newcomer to its rack would meet.
+        const size_t own = node != from && layout_.Holds(node, shard) ? 1 : 0;
+        const auto [zone, rack] = layout_.CrowdingAt(node, shard, from);
+        return Layout::Crowding(zone + own, rack + own) < now;
+      });
+      if (!improvable) continue;
+      const size_t to = layout_.BestTarget(shard, from);
+      if (to == kNone || layout_.CrowdingAt(to, shard, from) >= now) continue;
+      Try(shard, from, to, Reason::kZone);
+      return;
+    }
+  }
+
+  // Returns true if `to` can take the copy on `from` without bringing copies closer together.
+  bool Fits(size_t shard, size_t from, size_t to) const {
+    return IsHealthy(shard) && !layout_.Holds(to, shard) && layout_.HasRoom(to, shard) &&
+           layout_.CrowdingAt(to, shard, from) <= layout_.CrowdingAt(from, shard, kNone);
+  }
+
+  void RelieveDisk(size_t node) {
+    if (!nodes_[node].live() || !layout_.IsFull(node)) return;
+    std::vector<size_t> held = nodes_[node].shards;
+    std::stable_sort(held.begin(), held.end(),
+                     [this](size_t a, size_t b) { return shards_[a].size > shards_[b].size; });
+    for (const size_t shard : held) {
+      if (!IsHealthy(shard) || shards_[shard].state.bytes == 0) continue;
+      const size_t to = layout_.BestTarget(shard, node);
+      if (to == kNone || !Fits(shard, node, to)) continue;
+      if (!Try(shard, node, to, Reason::kDisk) || !layout_.IsFull(node)) return;
+    }
+    plan_.waits.push_back({ShardId(), Reason::kDisk,
+                           StrCat("the disk of node ", IdOf(node),
+                                  " is nearly full, and no node can take its shards: add a node")});
+  }
+
+  // With equal weights, this says that the gap between the nodes exceeds twice `size`.
+  bool GapExceeds(size_t from, size_t to, double size) const {
+    const Layout::Node &source = nodes_[from], &target = nodes_[to];
+    return (source.size - size) / source.weight > (target.size + size) / target.weight;
+  }
+
+  // Returns the nodes that accept replicas, ascending by `key`.
+  template <typename Key>
+  std::vector<size_t> Accepting(Key key) const {
+    std::vector<size_t> order;
+    for (size_t node = 0; node < nodes_.size(); ++node) {
+      if (nodes_[node].accepts()) order.push_back(node);
+    }
+    std::stable_sort(order.begin(), order.end(),
+                     [&](size_t a, size_t b) { return key(nodes_[a]) < key(nodes_[b]); });
+    return order;
+  }
+
+  // Returns one node of each rack that accepts replicas.
+  std::vector<size_t> OneOfEachRack() const {
+    std::vector<size_t> order = Accepting([](const Layout::Node& node) { return node.rack; });
+    const auto same = [this](size_t a, size_t b) { return nodes_[a].rack == nodes_[b].rack; };
+    order.erase(std::unique(order.begin(), order.end(), same), order.end());
+    return order;
+  }
+
+  // Returns the shard whose move would best narrow the gap between two nodes, or kNone.
+  size_t ShardForGap(size_t from, size_t to) const {
+    size_t best = kNone;
+    std::tuple<bool, bool, double> best_rank;
+    for (const size_t shard : nodes_[from].shards) {
+      if (!GapExceeds(from, to, shards_[shard].size) || !Fits(shard, from, to)) continue;
+      const std::tuple rank(!layout_.IsBusy(shards_[shard].sender),
+                            !layout_.AddsPartners(to, shard, from), shards_[shard].size);
+      if (best != kNone && rank <= best_rank) continue;
+      best = shard;
+      best_rank = rank;
+    }
+    return best;
+  }
+
+  // Moves one shard from `from` to the emptiest of `order` that can take one. Returns whether it
+  // did.
+  bool Shed(size_t from, const std::vector<size_t>& order, double mean_fill) {
+    std::pair<size_t, size_t> blocked(kNone, kNone);
+    for (const size_t to : order) {
+      // A node that is full enough must not take what an emptier one will take soon.
+      if (blocked.first != kNone && nodes_[to].fill() >= mean_fill) break;
+      if (nodes_[to].fill() >= nodes_[from].fill()) continue;
+      if (blocked.first != kNone && layout_.IsBusy(to)) continue;
+      const size_t shard = ShardForGap(from, to);
+      if (shard == kNone) continue;
+      if (!layout_.IsBusy(to)) return Try(shard, from, to, Reason::kSize);
+      blocked = {shard, to};
+    }
+    return blocked.first != kNone && Try(blocked.first, from, blocked.second, Reason::kSize);
+  }
+
+  void BalanceSizes() {
+    const auto fill = [](const Layout::Node& node) { return node.fill(); };
+    std::vector<size_t> order = Accepting(fill);
+    if (order.empty()) return;
+    double size = 0, weight = 0;
+    for (const size_t node : order) {
+      size += nodes_[node].size;
+      weight += nodes_[node].weight;
+    }
+    const double mean_fill = size / weight;
+    const size_t waits_before = plan_.waits.size();
+    // Each round takes one shard from the fullest node that can still give one.
+    std::vector<bool> exhausted(nodes_.size());
+    for (size_t left = order.size(); left > 0;) {
+      const size_t from = order[--left];
+      if (exhausted[from]) continue;
+      if (plan_.waits.size() > waits_before && nodes_[from].fill() <= mean_fill) return;
+      if (Shed(from, order, mean_fill)) {
+        order = Accepting(fill);
+        left = order.size();
+      } else {
+        exhausted[from] = true;
+      }
+    }
+  }
+
+  // Returns true if the sizes of the two nodes would call for another move after this one.
+  bool UpsetsSizes(size_t shard, size_t from, size_t to, const std::vector<size_t>& others) {
+    const auto would_give = [this](size_t source, size_t target) {
+      const std::vector<size_t>& held = nodes_[source].shards;
+      return std::any_of(held.begin(), held.end(),
+                         [&](size_t one) { return GapExceeds(source, target, shards_[one].size); });
+    };
+    layout_.Shift(shard, from, to);
+    const bool upset = std::any_of(others.begin(), others.end(), [&](size_t other) {
+      return would_give(to, other) || would_give(other, from);
+    });
+    layout_.Shift(shard, to, from);
+    return upset;
+  }
+
+  // Load is measured anew after each move, so this plans one, and only when all else is at rest.
+  void BalanceLoad() {
+    if (std::any_of(shards_.begin(), shards_.end(), [](const auto& it) { return it.moving; }))
+      return;
+    const auto load = [](const Layout::Node& node) { return node.load / node.weight; };
+    const std::vector<size_t> order = Accepting(load);
+    if (order.empty()) return;
+    const size_t from = order.back();
+    std::vector<size_t> held = nodes_[from].shards;
+    std::stable_sort(held.begin(), held.end(), [this](size_t a, size_t b) {
+      return shards_[a].state.load > shards_[b].state.load;
+    });
+    for (size_t i = 0; i < std::min(order.size() - 1, kLoadTargetsMax); ++i) {
+      const size_t to = order[i];
+      const Layout::Node &source = nodes_[from], &target = nodes_[to];
+      if (load(source) < kLoadRatio * load(target)) return;
+      for (const size_t shard : held) {
+        const double moved = shards_[shard].state.load;
+        if (moved < policy_.quiet_load) break;
+        const bool helps =
+            (source.load - moved) / source.weight > (target.load + moved) / target.weight;
+        if (!helps || !Fits(shard, from, to) || UpsetsSizes(shard, from, to, order)) continue;
+        Try(shard, from, to, Reason::kLoad);
+        return;
+      }
+    }
+  }
+
+  const Directory& directory_;
+  const Observations& observations_;
+  const Policy& policy_;
+  Layout layout_;
+  const std::vector<Layout::Node>& nodes_;
+  const std::vector<Layout::Shard>& shards_;
+  const std::vector<size_t> racks_ = OneOfEachRack();
+  // A shard that waits for one move gets no less urgent one.
+  std::vector<bool> waiting_;
+  Plan plan_;
+};
+
+}  // namespace
+
+std::string_view NameOf(Reason reason) { return kReasonNames.at(static_cast<size_t>(reason)); }
+
+std::optional<Reason> ReasonNamed(std::string_view name) {
+  const auto* const found = std::find(kReasonNames.begin(), kReasonNames.end(), name);
+  if (found == kReasonNames.end()) return std::nullopt;
+  return static_cast<Reason>(found - kReasonNames.begin());
+}
+
+Plan MakePlan(const Directory& directory, const Observations& observations, const Policy& policy) {
+  return Planner(directory, observations, policy).Run();
+}
+
+void PlaceInitially(const Policy& policy, Directory* directory) {
+  Observations observations;
+  for (const auto& [node, row] : directory->nodes)
+    observations.nodes[node].liveness = Liveness::kLive;
+  Layout layout(*directory, observations, policy);
+  for (size_t shard = 0; shard < directory->shards.size(); ++shard) {
+    std::vector<NodeId>& voters = directory->shards[shard].voters;
+    while (voters.size() < policy.replicas) {
+      const size_t node = layout.BestTarget(shard, kNone);
+      if (node == kNone) break;
+      layout.Shift(shard, kNone, node);
+      voters.push_back(layout.nodes()[node].id);
+    }
+    std::sort(voters.begin(), voters.end());
+  }
+}
+
+}  // namespace quadraft::placement
