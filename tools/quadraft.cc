@@ -9,6 +9,7 @@
 
 #include "jepsen/check_command.h"
 #include "tools/cli/admin/alerts.h"
+#include "tools/cli/admin/balance.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/usage.h"
@@ -22,6 +23,8 @@ namespace {
 
 using quadraft::cli::ClientCommon;
 
+constexpr uint32_t kElasticShards = 12;  // The default of `start --replicas`.
+
 void AddCommon(CLI::App* command, ClientCommon* common) {
   command->add_option("--endpoint,-e", common->endpoint, "http://HOST:PORT (or https) of one node, or of several, comma-separated")
       ->envname("QUADRAFT_ENDPOINT")
@@ -31,6 +34,12 @@ void AddCommon(CLI::App* command, ClientCommon* common) {
       ->envname("QUADRAFT_TLS_CA");
   command->add_option("--tls-cert", common->tls_cert, "PEM file: the certificate to show where nodes ask for one")->envname("QUADRAFT_TLS_CERT");
   command->add_option("--tls-key", common->tls_key, "PEM file: its key")->envname("QUADRAFT_TLS_KEY");
+}
+
+void AddWait(CLI::App* command, const std::string& verbs, quadraft::cli::WaitOptions* wait) {
+  CLI::Option* limit = command->add_option("--wait", wait->wait_s, verbs + ": seconds to wait until the data has moved; the cluster goes on after that")
+      ->capture_default_str()->check(CLI::PositiveNumber);
+  command->add_flag("--no-wait", wait->no_wait, verbs + ": return as soon as the cluster has taken the request")->excludes(limit);
 }
 
 void AddInputs(CLI::App* command, quadraft::cli::InputOptions* input) {
@@ -76,6 +85,7 @@ void AddMember(CLI::App* app, quadraft::cli::MemberOptions* options) {
       ->required()->check(CLI::IsMember({"list", "add", "update", "promote", "demote", "remove", "replace", "transfer"}));
   member->add_option("nodes", options->words, "Numbers of nodes, and addresses behind them; several nodes are changed as one");
   member->add_flag("--witness", options->witness, "With add: it keeps the log and no data, and votes at once when it has the log");
+  AddWait(member, "remove, replace in an elastic cluster", &options->wait);
   member->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
   member->footer("A new node is started first: quadraft start --node 4 --join --listen HOST:PORT ..., with an empty folder.");
@@ -117,10 +127,13 @@ void AddDebug(CLI::App* app, quadraft::cli::BundleOptions* options) {
 }
 
 void AddShard(CLI::App* app, quadraft::cli::ShardOptions* options) {
-  CLI::App* shard = app->add_subcommand("shard", "Show the shards of the dataset, or which one has the quads of a subject");
+  CLI::App* shard = app->add_subcommand("shard", "Show the shards of the dataset or which one has the quads of a subject, or move a replica");
   AddCommon(shard, &options->common);
-  shard->add_option("verb", options->verb, "list; explain IRI")->check(CLI::IsMember({"list", "explain"}));
-  shard->add_option("subject", options->subject, "Which subject");
+  shard->add_option("verb", options->verb, "list; explain IRI; move SHARD --from NODE --to NODE (in an elastic cluster)")->check(CLI::IsMember({"list", "explain", "move"}));
+  shard->add_option("subject", options->subject, "Which subject, or which shard");
+  shard->add_option("--from", options->from, "move: the node that gives its replica away")->check(CLI::PositiveNumber);
+  shard->add_option("--to", options->to, "move: the node that gets it")->check(CLI::PositiveNumber);
+  AddWait(shard, "move", &options->wait);
   shard->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }
@@ -137,10 +150,16 @@ void AddConfig(CLI::App* app, quadraft::cli::ConfigOptions* options) {
 }
 
 void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli::UpkeepOptions* upgrade) {
-  CLI::App* command = app->add_subcommand("node", "Take a node out of service before it is stopped, or back");
+  CLI::App* command = app->add_subcommand("node", "Take a node out of service before it is stopped, or back; list and decommission the nodes of an elastic cluster");
   AddCommon(command, &node->common);
-  command->add_option("verb", node->verb, "drain (it says that it is not ready, and hands over what it leads); undrain")
-      ->required()->check(CLI::IsMember({"drain", "undrain"}));
+  command->add_option("verb", node->verb, "drain (it says that it is not ready, and hands over what it leads); undrain; list; "
+                      "decommission NODE... (their replicas move away, and they leave the cluster); recommission NODE... (they stay after all)")
+      ->required()->check(CLI::IsMember({"drain", "undrain", "list", "decommission", "recommission"}));
+  command->add_option("nodes", node->nodes, "Numbers of nodes")->check(CLI::PositiveNumber);
+  command->add_flag("--dry-run", node->dry_run, "decommission: only say what would move and what would block it (exit code 1 if anything does)");
+  AddWait(command, "decommission", &node->wait);
+  command->add_option("--output,-o", node->output, "list, decommission, recommission: table or json")
+      ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
   command = app->add_subcommand("upgrade", "Show which formats the cluster writes, or allow the newest");
   AddCommon(command, &upgrade->common);
   command->add_option("verb", upgrade->verb, "status; finalize (the program of before cannot come back then)")
@@ -207,7 +226,13 @@ void AddGenerate(CLI::App* app, quadraft::cli::GenerateOptions* options) {
   generate->add_option("--endpoint,-e", options->endpoint, "Of the nodes, comma-separated")->envname("QUADRAFT_ENDPOINT")->capture_default_str();
   generate->add_option("--nodes", options->nodes, "Of the StatefulSet")->capture_default_str()->check(CLI::Range(1, 7));
   generate->add_option("--image", options->image, "That its pods run");
-  generate->add_option("--shards", options->shards, "kubernetes: the number of shards of the new cluster")->capture_default_str()->check(CLI::Range(1, 1024));
+  const CLI::Option* shards = generate->add_option("--shards", options->shards, "kubernetes: the number of shards of the new cluster (with --replicas the default is 12)")
+      ->capture_default_str()->check(CLI::Range(1, 1024));
+  generate->add_option("--replicas", options->replicas, "kubernetes: how many nodes hold each shard. Scaling the StatefulSet then adds and decommissions nodes")->check(CLI::Range(1, 7));
+  generate->add_flag("--zones", options->zones, "kubernetes: spread the pods, and the replicas of each shard, over the zones of the machines");
+  generate->final_callback([options, shards] {
+    if (options->replicas > 0 && shards->count() == 0) options->shards = kElasticShards;
+  });
   generate->add_option("--token-file", options->token_file, "prometheus: the file from which Prometheus reads its token, for nodes that ask for a login");
   generate->add_option("--program", options->program, "systemd: the absolute path of the program that the unit starts")->envname("QUADRAFT_PROGRAM")->capture_default_str();
   generate->add_option("--docs", options->docs, "URL of the manual's folder, for links of alerts")->capture_default_str();
@@ -285,6 +310,10 @@ int main(int argc, char** argv) {
   AddDeviceLogin(&app, AddCommon, &login);
   quadraft::cli::ShardOptions shard;
   AddShard(&app, &shard);
+  quadraft::cli::GrowOptions grow;
+  AddCluster(&app, AddCommon, &grow);
+  quadraft::cli::BalanceOptions balance;
+  AddBalance(&app, AddCommon, &balance);
   AddCert(&app, &cert);
   quadraft::cli::ConfigOptions config;
   AddConfig(&app, &config);
@@ -314,6 +343,8 @@ int main(int argc, char** argv) {
   if (name == "debug") return RunBundle(bundle);
   if (name == "cert") return RunCert(cert);
   if (name == "shard") return RunShard(shard);
+  if (name == "cluster") return RunCluster(grow);
+  if (name == "balance") return RunBalance(balance);
   if (!accounts.command.empty()) return RunAccounts(accounts);
   if (name == "role") return RunRoles(roles);
   if (name == "alerts") return RunAlerts(alerts);

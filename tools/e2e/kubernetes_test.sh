@@ -1,7 +1,8 @@
 #!/bin/bash
 # A real Kubernetes API server validates what `quadraft gen kubernetes` prints, and answers the discovery script of real nodes.
 # There is no kubelet: the test runs the stored pod's command itself, each pod in a network namespace of its own, and follows
-# docs/kubernetes.md to add a node and to replace a disk. Nothing leaves the test's own network namespace.
+# docs/kubernetes.md to add a node and to replace a disk. With several shards it also scales an elastic cluster up and down.
+# Nothing leaves the test's own network namespace.
 #   kubernetes_test.sh QUADRAFT
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -26,14 +27,14 @@ ip link add pods type bridge
 ip address add 10.77.0.1/24 dev pods
 ip link set pods up
 
-# ---- The API server, on loopback
-quadraft cert "$folder/certs" api 127.0.0.1 >/dev/null
+# ---- The API server, on loopback and on the pods' bridge
+quadraft cert "$folder/certs" api 127.0.0.1 10.77.0.1 >/dev/null
 openssl ecparam -name prime256v1 -genkey -noout -out "$folder/accounts.key"
 echo 'admin-token,admin,1,system:masters' >"$folder/tokens.csv"
 etcd --data-dir "$folder/etcd" --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 --listen-peer-urls http://127.0.0.1:2380 \
   --initial-advertise-peer-urls http://127.0.0.1:2380 --initial-cluster default=http://127.0.0.1:2380 >"$folder/etcd.log" 2>&1 &
 servers+=($!)
-kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.0.0.1 --secure-port 6443 --advertise-address 10.77.0.1 --endpoint-reconciler-type none \
+kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 0.0.0.0 --secure-port 6443 --advertise-address 10.77.0.1 --endpoint-reconciler-type none \
   --tls-cert-file "$folder/certs/api.crt" --tls-private-key-file "$folder/certs/api.key" --token-auth-file "$folder/tokens.csv" --authorization-mode RBAC \
   --service-account-issuer https://127.0.0.1:6443 --service-account-key-file "$folder/accounts.key" --service-account-signing-key-file "$folder/accounts.key" \
   --service-cluster-ip-range 10.78.0.0/24 >"$folder/apiserver.log" 2>&1 &
@@ -110,6 +111,84 @@ for pod in 1 2; do kill_pod $pod && start_pod $pod; done
 serves_as 1 101
 serves_as 2 3
 for pod in 0 1 2 3; do kill_pod $pod; done
+
+# ---- An elastic cluster. The pods use the API server with their own service account.
+elastic_pod() { # ordinal, verb
+  local numbers
+  # shellcheck disable=SC2016
+  read -ra numbers <<<"$(kube get configmap quadraft-numbers -o 'go-template={{range $key, $value := .data}}{{$key}}={{$value}} {{end}}')"
+  mkdir -p "$folder/volume$1/lost+found"
+  # Only the first machine's zone has reached its pod as a label.
+  exec ip netns exec "pod$1" env HOSTNAME="quadraft-$1" QUADRAFT_DATA="$folder/volume$1" "${numbers[@]}" POD_MACHINE="machine$1" POD_ZONE="$([ "$1" != 0 ] || echo zone0)" \
+    KUBERNETES_SERVICE_HOST=10.77.0.1 KUBERNETES_SERVICE_PORT=6443 KUBERNETES_ACCOUNT="$folder/account" /bin/sh "$folder/pod" "$2" 2>>"$folder/pod$1.log"
+}
+start_elastic() { # ordinal
+  elastic_pod "$1" start &
+  nodes[$1]=$!
+}
+stop_elastic() { (elastic_pod "$1" stop) || fail "the preStop hook of quadraft-$1"; kill_pod "$1"; }
+scale() { kube scale statefulset quadraft --replicas "$1" >/dev/null; }
+lists() { # the nodes, each as NUMBER:STATE:ZONE
+  for _ in $(seq 300); do
+    listed=$(quadraft node list -e "$(url 0)" | awk 'NR > 1 {print $1 ":" $2 ":" $3}' | xargs) && [ "$listed" = "$*" ] && return
+    sleep 0.1
+  done
+  fail "the nodes are $listed, and not $*"
+}
+if [ "$shards" -gt 1 ]; then
+  kube delete statefulset quadraft >/dev/null
+  rm -rf "$folder"/volume?
+  quadraft gen kubernetes --shards 4 --replicas 3 --zones | kube apply --validate=strict --warnings-as-errors -f - >/dev/null
+  sed -n '/^apiVersion: autoscaling/,/^```/p' "$here/../../docs/kubernetes.md" | sed '$d' | kube apply --validate=strict --warnings-as-errors -f - >/dev/null
+  kube get configmap quadraft-scripts -o 'jsonpath={.data.pod}' >"$folder/pod"
+  cp "$folder/certs/ca.crt" "$folder/account/"
+  printf rdf >"$folder/account/namespace"
+  kube create token quadraft >"$folder/account/token"
+  for pod in 1 2 3; do
+    echo "{apiVersion: v1, kind: Node, metadata: {name: machine$pod, labels: {topology.kubernetes.io/zone: zone$((pod % 3))}}}" | sed '1i ---' | kube apply -f - >/dev/null
+  done
+  kube create clusterrole quadraft-zones --verb get --resource nodes >/dev/null
+  kube create clusterrolebinding quadraft-zones --clusterrole quadraft-zones --serviceaccount rdf:quadraft >/dev/null
+  founders=(1:live:zone0 2:live:zone1 3:live:zone2)
+  for pod in 0 1 2; do start_elastic $pod; done
+  for pod in 0 1 2; do ready "$(url $pod)"; done
+  quadraft update -e "$(url 0)" "INSERT DATA { $(seq 20 | sed 's/.*/<urn:s&> <urn:p> & ./') }" >/dev/null
+
+  # A new pod joins by itself. Neither its restart nor the stop of the whole cluster decommissions it.
+  scale 4
+  start_elastic 3
+  serves_as 3 2004
+  stop_elastic 3
+  start_elastic 3
+  serves_as 3 2004
+  scale 0
+  (elastic_pod 3 stop)
+  lists "${founders[@]}" 2004:live:zone0
+
+  # It is scaled away with a replica, and comes back on its old volume as a new node.
+  quadraft shard move 1 --from 1 --to 2004 -e "$(url 0)" >>"$folder/member.log" 2>&1 || true # The balancer may have been first.
+  scale 3
+  stop_elastic 3
+  lists "${founders[@]}"
+  scale 4
+  start_elastic 3
+  serves_as 3 5004
+
+  # Its grace period ends before the decommission does, and it is scaled up again in time.
+  quadraft shard move 2 --from 1 --to 5004 -e "$(url 0)" >>"$folder/member.log" 2>&1 || true
+  quadraft balance pause -e "$(url 0)" >/dev/null
+  scale 3
+  elastic_pod 3 stop &
+  servers+=($!)
+  lists "${founders[@]}" 5004:decommissioning:zone0
+  kill "${servers[-1]}"
+  kill_pod 3
+  scale 4
+  start_elastic 3
+  lists "${founders[@]}" 5004:live:zone0
+  serves_as 3 5004
+  for pod in 0 1 2 3; do kill_pod $pod; done
+fi
 
 # ---- Discovery by EndpointSlices, with the token of a service account
 slice() { # name, service, type, endpoints

@@ -9,6 +9,7 @@
 #include "net/http/percent.h"
 #include "re2/re2.h"
 #include "sparql/parser/redact.h"
+#include "tools/cli/admin/placement_client.h"
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
@@ -69,6 +70,7 @@ struct Page {
   std::string_view path;
   const char* file;
   std::string (*without_secrets)(const std::string& body) = nullptr;  // Null: it has none.
+  bool only_elastic = false;
 };
 constexpr Page kPages[] = {
     {"/status", "status.json"},
@@ -77,6 +79,8 @@ constexpr Page kPages[] = {
     {"/metrics/history", "history.json"},
     {"/members", "members.json"},
     {"/shards", "shards.json"},
+    {"/nodes", "nodes.json", nullptr, true},
+    {"/balance", "balance.json", nullptr, true},
     {"/settings", "settings.json", SettingsWithoutSecrets},
     {"/tasks", "tasks.json"},
     {"/queries/slow", "slow.json"},
@@ -99,21 +103,19 @@ std::string FolderOf(std::string endpoint) {
 // What the nodes that were asked say of their cluster.
 struct Members {
   std::set<uint64_t> asked;
+  bool elastic = false;
   // Where clients reach each member. Empty when it has not said, or when that would send a login
   // without the TLS that the user has chosen.
   std::map<uint64_t, std::string> addresses;
 
   void Learn(const std::string& endpoint, const std::string& cluster_page) {
-    ordered_json view = ordered_json::parse(cluster_page, nullptr, /*allow_exceptions=*/false);
-    if (!view.is_object() || !view["node"].is_number_unsigned()) return;
-    asked.insert(view["node"].get<uint64_t>());
-    for (ordered_json& row : view["nodes"]) {
-      if (!row.is_object() || !row["node"].is_number_unsigned()) continue;
-      std::string& address = addresses[row["node"].get<uint64_t>()];
-      if (!row["http"].is_string()) continue;
-      const StatusOr<http::Url> url = http::ParseUrl(row["http"].get<std::string>());
-      if (url.ok() && (url->address.starts_with(kTlsScheme) || !endpoint.starts_with(kTlsScheme)))
-        address = url->address;
+    const auto view = nlohmann::json::parse(cluster_page, nullptr, /*allow_exceptions=*/false);
+    if (NumberAt(view, "node") == 0) return;
+    asked.insert(NumberAt(view, "node"));
+    elastic = TextAt(view, "elastic") == "true";
+    for (auto& [node, address] : MemberAddresses(endpoint, view)) {
+      std::string& known = addresses[node];
+      if (!address.empty()) known = std::move(address);
     }
   }
 };
@@ -134,6 +136,7 @@ Task<Status> GatherFrom(Env& env, std::string endpoint, Duration timeout, Bundle
   if (!bundle->tried.insert(endpoint).second) co_return OkStatus();
   ClusterClient client(env, {endpoint});
   for (const Page& page : kPages) {
+    if (page.only_elastic && !bundle->members.elastic) continue;
     http::Request request;
     request.method = "GET";
     request.path = page.path;

@@ -2,7 +2,9 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/numbers.h"
 #include "core/env/executor.h"
+#include "tools/cli/admin/nodes.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/table.h"
@@ -131,14 +133,33 @@ bool AddedBefore(const MemberOptions& options, const StatusOr<http::Response>& r
   return (options.verb == "replace" || options.witness) && response.ok() && response->body.find("is a member already") != std::string::npos;
 }
 
+// Returns the nodes that the command removes.
+std::vector<uint64_t> Leaving(const MemberOptions& options) {
+  std::vector<uint64_t> nodes;
+  for (const std::string& word : options.words) {
+    const bool leaves = options.verb == "remove" || (options.verb == "replace" && nodes.empty());
+    if (uint64_t node = 0; leaves && absl::SimpleAtoi(word, &node)) nodes.push_back(node);
+  }
+  return nodes;
+}
+
 Task<int> Member(Env& env, std::vector<std::string> endpoints, std::vector<std::string> requests, const MemberOptions& options) {
+  // An elastic cluster chooses its voters itself, so any of its nodes may lead.
+  const std::vector<uint64_t> leaving = Leaving(options);
+  const bool elastic = co_await AddElasticMembers(env, options.common, leaving, &endpoints);
   StatusOr<http::Response> response = Unavailable("not asked");
   if (requests.empty()) response = co_await List(env, options, endpoints);
-  ClusterClient client(env, std::move(endpoints));
+  ClusterClient client(env, endpoints);
   for (size_t i = 0; i < requests.size(); ++i) {
     response = co_await Ask(env, options, requests[i], client);
     const bool done = response.ok() && response->status / 100 == 2;
     if (!done && !(i + 1 < requests.size() && AddedBefore(options, response))) break;
+  }
+  if (elastic && !leaving.empty() && !options.wait.no_wait && response.ok() && response->status / 100 == 2) {
+    PlacementClient placement(env, endpoints, options.common);
+    const Status left = co_await AwaitDecommission(placement, leaving, options.wait);
+    if (!left.ok()) co_return Complain(left);
+    response = co_await List(env, options, endpoints);
   }
   if (!response.ok()) co_return Complain(response.status());
   if (response->status / 100 != 2) co_return Complain(ErrorOf(*response));
@@ -148,6 +169,7 @@ Task<int> Member(Env& env, std::vector<std::string> endpoints, std::vector<std::
     std::cout << view.dump(2) << "\n";
   } else {
     Print(view);
+    if (elastic) std::cout << "These are the roles in the system group, whose voters the cluster chooses. Learners hold shards too: see `quadraft node list`.\n";
   }
   co_return 0;
 }

@@ -1,10 +1,12 @@
-// quadraft shard: the shards of the dataset, and which one has a subject's quads.
+// quadraft shard: the shards of the dataset, which one has a subject's quads, and moves.
 #include <algorithm>
 #include <iostream>
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/numbers.h"
 #include "net/http/percent.h"
+#include "tools/cli/admin/placement_client.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/table.h"
@@ -37,6 +39,34 @@ std::string Cell(const json& row, const char* key) {
   return found == row.end() ? "-" : found->dump();
 }
 
+// A shard of an elastic cluster has no numbers while none of its replicas reports.
+bool IsReported(const json& row) { return TextAt(row, "reported") != "false"; }
+
+void PrintShards(const std::map<uint64_t, json>& shards) {
+  const bool elastic = shards.begin()->second.contains("voters");
+  std::vector<std::vector<std::string>> rows = {
+      {"SHARD", "BUCKETS", "EPOCH", "LEADER", "MEMBERS", "QUADS", "BYTES", "LAG", "OPEN", "GROUP"}};
+  if (elastic) rows[0].insert(rows[0].end(), {"READS/S", "WRITES/S", "MOVE"});
+  for (const auto& entry : shards) {
+    const json& row = entry.second;
+    const auto measured = [&row](const char* key) {
+      return IsReported(row) ? Cell(row, key) : "-";
+    };
+    std::string members;
+    for (const json& node : row["members"])
+      StrAppend(&members, members.empty() ? "" : ",", node.dump());
+    rows.push_back(
+        {StrCat(entry.first), StrCat(row["buckets"][0].dump(), "-", row["buckets"][1].dump()),
+         Cell(row, "epoch"), Cell(row, "leader"), members, measured("quads"), measured("bytes"),
+         Cell(row, "lag"), measured("open_transactions"), Cell(row, "group")});
+    if (!elastic) continue;
+    rows.back().insert(rows.back().end(),
+                       {measured("reads_per_second"), measured("writes_per_second"),
+                        row.contains("move") ? RouteText(row["move"]) : "-"});
+  }
+  PrintTable(std::cout, rows);
+}
+
 // Of several views of a shard its leader's: only that one knows what the others lack.
 Task<int> List(Env& env, std::vector<std::string> endpoints, const ShardOptions& options) {
   std::map<uint64_t, json> shards;
@@ -50,7 +80,7 @@ Task<int> List(Env& env, std::vector<std::string> endpoints, const ShardOptions&
     }
     for (const json& row : *answer) {
       json& known = shards[row["shard"].get<uint64_t>()];
-      if (known.is_null() || row.contains("lag")) known = row;
+      if (known.is_null() || row.contains("lag") || !IsReported(known)) known = row;
     }
   }
   if (shards.empty()) co_return Complain(failed);
@@ -61,18 +91,7 @@ Task<int> List(Env& env, std::vector<std::string> endpoints, const ShardOptions&
     std::cout << all.dump(2) << "\n";
     co_return failed.ok() ? 0 : 1;
   }
-  std::vector<std::vector<std::string>> rows = {
-      {"SHARD", "BUCKETS", "EPOCH", "LEADER", "MEMBERS", "QUADS", "BYTES", "LAG", "OPEN", "GROUP"}};
-  for (const auto& [id, row] : shards) {
-    std::string members;
-    for (const json& node : row["members"])
-      StrAppend(&members, members.empty() ? "" : ",", node.dump());
-    rows.push_back({StrCat(id), StrCat(row["buckets"][0].dump(), "-", row["buckets"][1].dump()),
-                    Cell(row, "epoch"), Cell(row, "leader"), members, Cell(row, "quads"),
-                    Cell(row, "bytes"), Cell(row, "lag"), Cell(row, "open_transactions"),
-                    Cell(row, "group")});
-  }
-  PrintTable(std::cout, rows);
+  PrintShards(shards);
   co_return failed.ok() ? 0 : 1;
 }
 
@@ -90,11 +109,69 @@ Task<int> Explain(Env& env, std::vector<std::string> endpoints, const ShardOptio
   co_return 0;
 }
 
+Task<StatusOr<PlacementClient::Progress>> LookAtMove(PlacementClient& client, uint64_t id,
+                                                     uint64_t shard, const ShardOptions& options) {
+  using Progress = PlacementClient::Progress;
+  QR_CO_ASSIGN_OR_RETURN(const json balance, co_await client.Get("/balance"));
+  for (const json& move : ArrayAt(balance, "moves")) {
+    if (NumberAt(move, "id") == id)
+      co_return Progress{false, StrCat("move ", id, ": ", StageText(move), "\n")};
+  }
+  const Status cancelled = Aborted("move ", id, " was cancelled, by an operator or because node ",
+                                   options.to, " died, filled up or is being decommissioned");
+  for (const json& move : ArrayAt(balance, "ended")) {
+    if (NumberAt(move, "id") != id) continue;
+    if (TextAt(move, "outcome") != "done") co_return cancelled;
+    co_return Progress{.done = true};
+  }
+  // A new leader does not know the moves that its predecessor has ended.
+  QR_CO_ASSIGN_OR_RETURN(const json shards, co_await client.Get("/shards"));
+  for (const json& row : shards) {
+    if (NumberAt(row, "shard") != shard) continue;
+    if (row.contains("move") && NumberAt(row["move"], "id") == id) co_return Progress();
+    const json& voters = ArrayAt(row, "voters");
+    if (std::count(voters.begin(), voters.end(), options.to) > 0) co_return Progress{.done = true};
+  }
+  co_return cancelled;
+}
+
+Task<int> MoveShard(Env& env, std::vector<std::string> endpoints, uint64_t shard,
+                    const ShardOptions& options) {
+  PlacementClient client(env, std::move(endpoints), options.common);
+  const std::string path = StrCat("/shards/", shard, "/move");
+  const std::string query = StrCat("from=", options.from, "&to=", options.to);
+  const StatusOr<json> move = co_await client.Send("POST", path, query);
+  if (!move.ok()) co_return Complain(move.status());
+  const uint64_t id = NumberAt(*move, "id");
+  const bool waits = !options.wait.no_wait;
+  if (waits) {
+    PlacementClient::Look look = [&] { return LookAtMove(client, id, shard, options); };
+    const Status moved = co_await client.Await(std::move(look), seconds(options.wait.wait_s));
+    if (!moved.ok()) co_return Complain(moved);
+  }
+  if (options.output == "json") {
+    std::cout << move->dump(2) << "\n";
+  } else {
+    std::cout << "Shard " << shard << (waits ? " has moved" : " is moving") << " from node "
+              << options.from << " to node " << options.to << " (move " << id << ").\n";
+  }
+  co_return 0;
+}
+
 }  // namespace
 
 int RunShard(const ShardOptions& options) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  if (options.verb == "move") {
+    uint64_t shard = 0;
+    if (!absl::SimpleAtoi(options.subject, &shard) || options.from == 0 || options.to == 0)
+      return Complain(InvalidArgument("expected shard move SHARD --from NODE --to NODE")), 2;
+    return RunFlow(options.common,
+                   [&](Env& env) { return MoveShard(env, *endpoints, shard, options); });
+  }
+  if (options.from != 0 || options.to != 0)
+    return Complain(InvalidArgument("--from and --to go with shard move only")), 2;
   if (options.verb == "list" && !options.subject.empty())
     return Complain(InvalidArgument("shard list takes no subject; shard explain does")), 2;
   if (options.verb == "list")

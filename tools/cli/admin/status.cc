@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
@@ -28,6 +29,19 @@ Task<StatusOr<json>> AskForStatusPage(ClusterClient& client, std::string path, D
   json page = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
   if (!page.is_object()) co_return Internal("the answer is not JSON");
   co_return page;
+}
+
+// In an elastic cluster QUADS and DIGEST describe the whole dataset, and two more columns describe
+// the node's own part.
+void AddHoldings(const json& nodes, std::vector<std::vector<std::string>>* rows) {
+  if (std::none_of(nodes.begin(), nodes.end(), [](const json& node) { return node.contains("local"); })) return;
+  auto row = rows->begin();
+  row->insert(row->end(), {"REPLICAS", "HELD QUADS"});
+  for (const json& node : nodes) {
+    const json local = node.value("local", json::object());
+    ++row;
+    row->insert(row->end(), {Cell(local, "replicas"), Cell(local, "held_quads")});
+  }
 }
 
 Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusOptions& options) {
@@ -64,6 +78,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
       rows.push_back({Cell(node, "node"), Cell(node, "endpoint"), role, Cell(node, "leader"), Cell(node, "term"),
                       Cell(node, "commit_index"), Cell(node, "applied_index"), Cell(node, "quads"), Cell(node, "digest").substr(0, 12)});
     }
+    AddHoldings(nodes, &rows);
     PrintTable(std::cout, rows);
     for (const json& node : nodes) {
       if (node.contains("error")) std::cerr << "quadraft: " << Cell(node, "endpoint") << ": " << Cell(node, "error") << "\n";

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "tools/cli/admin/nodes.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/table.h"
@@ -85,6 +86,13 @@ Task<int> Upgrade(Env& env, std::vector<std::string> endpoints, const UpkeepOpti
 int RunNode(const UpkeepOptions& options) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  const bool takes_nodes = options.verb == "decommission" || options.verb == "recommission";
+  if (!takes_nodes && !options.nodes.empty())
+    return Complain(InvalidArgument("node ", options.verb, " takes no number of a node")), 2;
+  if (options.dry_run && options.verb != "decommission")
+    return Complain(InvalidArgument("--dry-run goes with node decommission only")), 2;
+  if (takes_nodes || options.verb == "list")
+    return RunNodePlacement(*std::move(endpoints), options);
   if (endpoints->size() != 1)
     return Complain(InvalidArgument("name the one node in --endpoint")), 2;
   return RunFlow(options.common, [&](Env& env) { return Drain(env, *endpoints, options); });

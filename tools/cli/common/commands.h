@@ -25,6 +25,12 @@ struct ClientCommon {
   std::string tls_cert, tls_key;  // What to show where the nodes want a certificate.
 };
 
+// How a command waits for work that an elastic cluster does in the background.
+struct WaitOptions {
+  bool no_wait = false;
+  uint32_t wait_s = 86'400;
+};
+
 struct LoadOptions {
   ClientCommon common;
   InputOptions input;
@@ -123,9 +129,11 @@ int RunLogout();
 
 struct ShardOptions {
   ClientCommon common;
-  std::string verb = "list";      // list explain
-  std::string subject;            // Of explain: an IRI.
+  std::string verb = "list";      // list explain move
+  std::string subject;            // An IRI for explain, and the shard's number for move.
   std::string output = "table";   // table json
+  uint64_t from = 0, to = 0;      // The nodes of a move.
+  WaitOptions wait;
 };
 int RunShard(const ShardOptions& options);
 
@@ -139,8 +147,11 @@ int RunConfig(const ConfigOptions& options);
 
 struct UpkeepOptions {
   ClientCommon common;
-  std::string verb;                // Of `node`: drain undrain. Of `upgrade`: status finalize.
+  std::string verb;                // Of `node`: drain undrain list decommission recommission. Of `upgrade`: status finalize.
   std::string output = "table";    // table json
+  std::vector<uint64_t> nodes;     // The nodes to decommission or recommission.
+  bool dry_run = false;
+  WaitOptions wait;
 };
 int RunNode(const UpkeepOptions& options);
 int RunUpgrade(const UpkeepOptions& options);
@@ -184,6 +195,8 @@ struct GenerateOptions {
   uint32_t shards = 1;             // The number of shards with which a StatefulSet founds its cluster.
   std::string token_file;          // The file from which Prometheus reads its token; empty: it sends none.
   std::string program = "/usr/bin/quadraft";  // The path that the systemd unit starts.
+  uint32_t replicas = 0;           // If this is not zero, a StatefulSet founds an elastic cluster.
+  bool zones = false;              // Its pods take the zones of their machines.
 };
 // `about_commands`: of the program's own command line, for the last five kinds.
 int RunGenerate(const GenerateOptions& options, const std::function<std::string(std::string_view kind)>& about_commands);
@@ -194,6 +207,7 @@ struct MemberOptions {
   std::vector<std::string> words;  // Numbers of nodes, and after one of them its address.
   bool witness = false;           // Who is added keeps the log and no data.
   std::string output = "table";   // table json
+  WaitOptions wait;               // For the decommission that remove and replace begin in an elastic cluster.
 };
 int RunMember(const MemberOptions& options);
 

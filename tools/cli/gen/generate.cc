@@ -166,7 +166,11 @@ int RunGenerate(const GenerateOptions& options,
                 const std::function<std::string(std::string_view kind)>& about_commands) {
   const std::string& kind = options.kind;
   if (kind == "systemd") return std::cout << SystemdUnit(options.program), 0;
-  if (kind == "kubernetes") return std::cout << KubernetesManifests(options), 0;
+  if (kind == "kubernetes") {
+    if (const Status wrong = CheckKubernetesOptions(options); !wrong.ok())
+      return Complain(wrong), 2;
+    return std::cout << KubernetesManifests(options), 0;
+  }
   if (kind == "grafana") return std::cout << GrafanaDashboard(), 0;
   if (kind == "alerts") return std::cout << alerts::StandardRules(options.docs), 0;
   if (kind != "haproxy" && kind != "nginx" && kind != "prometheus")

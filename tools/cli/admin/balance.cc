@@ -1,0 +1,181 @@
+#include "tools/cli/admin/balance.h"
+
+#include <iostream>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "core/placement/placer.h"
+#include "tools/cli/admin/placement_client.h"
+#include "tools/cli/common/quantity.h"
+#include "tools/cli/common/table.h"
+#include "tools/cli/common/world.h"
+
+namespace quadraft::cli {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::string_view kMoveKinds = "copies, decommission, zone, disk, size or load";
+
+void AddOutputOption(CLI::App* command, std::string* output) {
+  command->add_option("--output,-o", *output, "table or json")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"table", "json"}));
+}
+
+void ExplainGrowth(uint32_t replicas) {
+  std::cout << "This makes the cluster elastic, while it keeps serving. Each shard will lie on "
+            << Quantity(replicas, "node")
+            << ", and the cluster moves shards by itself when nodes come and go.\n"
+               "It cannot be undone, except by restoring a backup into a new cluster. Afterwards:\n"
+               "  - the cluster keeps its number of shards, so it can hold more data than one node "
+               "only if it has several;\n"
+               "  - other nodes delete their copies of a shard, and queries fetch what their node "
+               "lacks;\n"
+               "  - backups are full, and there is no restore to a point in time;\n"
+               "  - the cluster takes no witnesses and no older programs.\n"
+               "Nothing was changed. Add --yes to do it.\n";
+}
+
+Task<int> Grow(Env& env, std::vector<std::string> endpoints, const GrowOptions& options) {
+  PlacementClient client(env, std::move(endpoints), options.common);
+  std::string query = StrCat("replicas=", options.replicas);
+  const StatusOr<json> grown = co_await client.Send("POST", "/cluster/grow", std::move(query));
+  if (!grown.ok()) co_return Complain(grown.status());
+  if (options.output == "json") {
+    std::cout << grown->dump(2) << "\n";
+  } else {
+    std::cout << "The cluster is elastic now, which cannot be undone. It has "
+              << Quantity(NumberAt(*grown, "shards"), "shard") << " on "
+              << Quantity(NumberAt(*grown, "nodes"), "node") << ", and keeps "
+              << Quantity(NumberAt(*grown, "replicas"), "replica")
+              << " of each.\n`quadraft balance status` shows what moves.\n";
+  }
+  co_return 0;
+}
+
+void PrintBalanceSummary(const json& balance) {
+  std::cout << (TextAt(balance, "balanced") == "true" ? "The cluster is balanced. "
+                                                      : "The cluster is not balanced yet. ")
+            << "It has " << Quantity(NumberAt(balance, "nodes"), "node") << ", and needs "
+            << NumberAt(balance, "nodes_wanted") << " for "
+            << Quantity(NumberAt(balance, "replicas"), "replica") << " of each shard.\n";
+  for (const auto& [key, what] :
+       {std::pair("dead_nodes", "Dead nodes"),
+        std::pair("under_replicated_shards", "Shards with too few live replicas"),
+        std::pair("shards_without_majority", "Shards without a live majority")}) {
+    if (NumberAt(balance, key) > 0) std::cout << what << ": " << NumberAt(balance, key) << "\n";
+  }
+  std::string paused;
+  for (const json& kind : ArrayAt(balance, "paused")) {
+    if (kind.is_string()) StrAppend(&paused, paused.empty() ? "" : ", ", kind.get<std::string>());
+  }
+  if (!paused.empty()) std::cout << "Paused: " << paused << "\n";
+}
+
+void PrintBalance(const json& balance) {
+  PrintBalanceSummary(balance);
+  std::vector<std::vector<std::string>> moves = {
+      {"MOVE", "SHARD", "FROM", "TO", "KIND", "PROGRESS"}};
+  for (const json& move : ArrayAt(balance, "moves")) {
+    moves.push_back({TextAt(move, "id"), TextAt(move, "shard"), TextAt(move, "from"),
+                     TextAt(move, "to"), TextAt(move, "kind"), StageText(move)});
+  }
+  std::vector<std::vector<std::string>> waits = {{"SHARD", "KIND", "WAITS BECAUSE"}};
+  for (const json& wait : ArrayAt(balance, "waiting"))
+    waits.push_back({TextAt(wait, "shard"), TextAt(wait, "kind"), TextAt(wait, "why")});
+  for (const auto* rows : {&moves, &waits}) {
+    if (rows->size() == 1) continue;
+    std::cout << "\n";
+    PrintTable(std::cout, *rows);
+  }
+}
+
+struct BalanceRequest {
+  std::string method, path, query;
+};
+
+StatusOr<BalanceRequest> BalanceRequestOf(const BalanceOptions& options) {
+  if (options.verb == "status") {
+    if (!options.words.empty()) return InvalidArgument("balance status takes no argument");
+    return BalanceRequest{"GET", "/balance", ""};
+  }
+  if (options.verb == "cancel") {
+    uint64_t id = 0;
+    if (options.words.size() != 1 || !absl::SimpleAtoi(options.words[0], &id)) {
+      return InvalidArgument(
+          "balance cancel takes the number of one move; `quadraft balance status` shows them");
+    }
+    return BalanceRequest{"DELETE", StrCat("/balance/moves/", id), ""};
+  }
+  std::string query;
+  for (const std::string& kind : options.words) {
+    if (placement::ReasonNamed(kind).value_or(placement::Reason::kOperator) ==
+        placement::Reason::kOperator) {
+      return InvalidArgument("balance ", options.verb, " ", kind, ": expected ", kMoveKinds);
+    }
+    StrAppend(&query, query.empty() ? "" : "&", "kind=", kind);
+  }
+  return BalanceRequest{"POST", "/balance/" + options.verb, query};
+}
+
+Task<int> Balance(Env& env, std::vector<std::string> endpoints, BalanceRequest request,
+                  const BalanceOptions& options) {
+  PlacementClient client(env, std::move(endpoints), options.common);
+  const StatusOr<json> balance = co_await client.Send(request.method, request.path, request.query);
+  if (!balance.ok()) co_return Complain(balance.status());
+  if (options.output == "json") {
+    std::cout << balance->dump(2) << "\n";
+  } else {
+    PrintBalance(*balance);
+  }
+  co_return 0;
+}
+
+}  // namespace
+
+void AddCluster(CLI::App* app, const AddCommonOptions& common, GrowOptions* options) {
+  CLI::App* const command = app->add_subcommand(
+      "cluster", "Make a cluster elastic, so that more nodes hold more data (docs/scaling-out.md)");
+  common(command, &options->common);
+  command->add_option("verb", options->verb, "grow (it cannot be undone)")
+      ->required()
+      ->check(CLI::IsMember({"grow"}));
+  command->add_option("--replicas", options->replicas, "How many nodes hold each shard")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 7));
+  command->add_flag("--yes", options->yes, "Do it; without this it only says what would change");
+  AddOutputOption(command, &options->output);
+}
+
+int RunCluster(const GrowOptions& options) {
+  auto endpoints = ParseEndpoints(options.common.endpoint);
+  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  if (!options.yes) return ExplainGrowth(options.replicas), 0;
+  return RunFlow(options.common, [&](Env& env) { return Grow(env, *endpoints, options); });
+}
+
+void AddBalance(CLI::App* app, const AddCommonOptions& common, BalanceOptions* options) {
+  CLI::App* const command = app->add_subcommand(
+      "balance", "Show what moves in an elastic cluster and what waits, or hold moves back");
+  common(command, &options->common);
+  command
+      ->add_option("verb", options->verb,
+                   "status; pause [KIND]... (no such move begins; the default is all); resume "
+                   "[KIND]...; cancel ID (of a move)")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"status", "pause", "resume", "cancel"}));
+  command->add_option("words", options->words, StrCat("A KIND is ", kMoveKinds));
+  AddOutputOption(command, &options->output);
+}
+
+int RunBalance(const BalanceOptions& options) {
+  auto endpoints = ParseEndpoints(options.common.endpoint);
+  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  auto request = BalanceRequestOf(options);
+  if (!request.ok()) return Complain(request.status()), 2;
+  return RunFlow(options.common,
+                 [&](Env& env) { return Balance(env, *endpoints, *request, options); });
+}
+
+}  // namespace quadraft::cli

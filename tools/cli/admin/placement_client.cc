@@ -1,0 +1,152 @@
+#include "tools/cli/admin/placement_client.h"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <iostream>
+#include <utility>
+
+#include "core/env/executor.h"
+#include "core/env/network.h"
+#include "net/http/percent.h"
+
+namespace quadraft::cli {
+namespace {
+
+using nlohmann::json;
+
+constexpr Duration kLookInterval = milliseconds(250);
+// Progress is printed at most this often.
+constexpr Duration kProgressInterval = seconds(2);
+// A node describes its cluster within a second, even if the others are silent.
+constexpr uint64_t kClusterPageTimeoutS = 3;
+
+}  // namespace
+
+Task<StatusOr<json>> PlacementClient::Send(std::string method, std::string path,
+                                           std::string query) {
+  http::Request request;
+  request.method = std::move(method);
+  request.path = std::move(path);
+  request.query = std::move(query);
+  QR_CO_ASSIGN_OR_RETURN(const http::Response response,
+                         co_await client_.Send(std::move(request), timeout_));
+  QR_CO_RETURN_IF_ERROR(ErrorOf(response));
+  json answer = json::parse(response.body, nullptr, /*allow_exceptions=*/false);
+  if (!answer.is_structured()) co_return DataLoss("the answer is not JSON");
+  co_return answer;
+}
+
+Task<Status> PlacementClient::Await(Look look, Duration wait) {
+  const MonotonicTime begun = env_.clock().Now();
+  MonotonicTime answered = begun, next_print = begun;
+  std::string printed;
+  while (true) {
+    const StatusOr<Progress> progress = co_await look();
+    const MonotonicTime now = env_.clock().Now();
+    if (progress.ok()) {
+      if (progress->done) co_return OkStatus();
+      answered = now;
+      if (progress->text != printed && now >= next_print) {
+        printed = progress->text;
+        next_print = now + kProgressInterval;
+        std::cerr << printed;
+      }
+    } else if (!absl::IsUnavailable(progress.status()) &&
+               !absl::IsDeadlineExceeded(progress.status())) {
+      co_return progress.status();
+    } else if (now >= answered + timeout_) {
+      co_return Unavailable("the cluster took the request, and no longer answers: ",
+                            Message(progress.status()));
+    }
+    if (now >= begun + wait) {
+      co_return Aborted("not done after ", wait / seconds(1),
+                        " s; the cluster goes on with it, and `quadraft balance status` shows how");
+    }
+    co_await Sleep(env_.executor(), kLookInterval);
+  }
+}
+
+std::map<uint64_t, std::string> MemberAddresses(const std::string& endpoint, const json& cluster) {
+  std::map<uint64_t, std::string> addresses;
+  for (const json& row : ArrayAt(cluster, "nodes")) {
+    if (NumberAt(row, "node") == 0) continue;
+    std::string& address = addresses[NumberAt(row, "node")];
+    if (!row.contains("http")) continue;
+    const StatusOr<http::Url> url = http::ParseUrl(TextAt(row, "http"));
+    if (url.ok() && (url->address.starts_with(kTlsScheme) || !endpoint.starts_with(kTlsScheme)))
+      address = url->address;
+  }
+  return addresses;
+}
+
+Task<bool> AddElasticMembers(Env& env, const ClientCommon& common, std::vector<uint64_t> leaving,
+                             std::vector<std::string>* endpoints) {
+  ClientCommon briefly = common;
+  briefly.timeout_s = std::min(common.timeout_s, kClusterPageTimeoutS);
+  PlacementClient client(env, *endpoints, briefly);
+  const StatusOr<json> cluster = co_await client.Get("/cluster");
+  if (!cluster.ok() || TextAt(*cluster, "elastic") != "true") co_return false;
+  const auto leaves = [&leaving](uint64_t node) { return std::ranges::count(leaving, node) > 0; };
+  // If any endpoint has TLS, all that are added must have it.
+  const auto secure = std::ranges::find_if(
+      *endpoints, [](const std::string& endpoint) { return endpoint.starts_with(kTlsScheme); });
+  std::vector<std::string> staying, others;
+  for (auto& [node, address] :
+       MemberAddresses(secure != endpoints->end() ? *secure : endpoints->front(), *cluster)) {
+    if (!address.empty()) (leaves(node) ? others : staying).push_back(std::move(address));
+  }
+  if (leaves(NumberAt(*cluster, "node"))) std::swap(staying, *endpoints);
+  staying.insert(staying.end(), others.begin(), others.end());
+  for (std::string& address : staying) {
+    if (std::ranges::count(*endpoints, address) == 0) endpoints->push_back(std::move(address));
+  }
+  co_return true;
+}
+
+uint64_t NumberAt(const json& object, const char* key) {
+  const auto found = object.find(key);
+  return found != object.end() && found->is_number_unsigned() ? found->get<uint64_t>() : 0;
+}
+
+std::string TextAt(const json& object, const char* key) {
+  const auto found = object.find(key);
+  if (found == object.end() || found->is_null()) return "-";
+  const std::string text = found->is_string() ? found->get<std::string>() : found->dump();
+  return text.empty() ? "-" : text;
+}
+
+const json& ArrayAt(const json& object, const char* key) {
+  static const json& none = *new json(json::value_t::array);
+  const auto found = object.find(key);
+  return found != object.end() && found->is_array() ? *found : none;
+}
+
+std::string SizeText(uint64_t bytes) {
+  constexpr std::array<std::string_view, 6> kUnits = {"kB", "MB", "GB", "TB", "PB", "EB"};
+  if (bytes < 1000) return StrCat(bytes, " B");
+  uint64_t tenths = bytes / 100;
+  size_t unit = 0;
+  for (; tenths >= 10'000; tenths /= 1000) ++unit;
+  return StrCat(tenths / 10, ".", tenths % 10, " ", kUnits.at(unit));
+}
+
+std::string RouteText(const json& move) {
+  const uint64_t from = NumberAt(move, "from"), to = NumberAt(move, "to");
+  if (from == 0) return StrCat("to node ", to);
+  if (to == 0) return StrCat("off node ", from);
+  return StrCat("from node ", from, " to node ", to);
+}
+
+std::string StageText(const json& move) {
+  std::string text = TextAt(move, "stage");
+  const auto share = move.find("share");
+  if (text == "copying" && share != move.end() && share->is_number()) {
+    StrAppend(&text, ", ", std::lround(share->get<double>() * 100), " % of ",
+              SizeText(NumberAt(move, "bytes")));
+  }
+  if (move.contains("waits_for")) StrAppend(&text, "; it waits: ", TextAt(move, "waits_for"));
+  return text;
+}
+
+}  // namespace quadraft::cli

@@ -1,0 +1,88 @@
+#!/bin/bash
+# The commands of docs/scaling-out.md on real processes: a cluster grows, takes two nodes, moves a shard, and shrinks again.
+#   scaling_test.sh QUADRAFT
+set -euo pipefail
+source "$(dirname "$0")/lib/real_nodes.sh"
+quadraft=$1
+folder=${TEST_TMPDIR:?}/scaling
+mkdir -p "$folder"
+pids=()
+trap 'end_processes "${pids[@]}"' EXIT
+read -ra ports < <(free_ports 10)
+peer() { echo "127.0.0.1:${ports[$1 - 1]}"; }
+url() { echo "http://127.0.0.1:${ports[$1 + 4]}"; }
+start() { # node, flags
+  "$quadraft" start --node "$1" --http "127.0.0.1:${ports[$1 + 4]}" --data "$folder/data$1" "${@:2}" 2>"$folder/$1.log" &
+  pids[$1]=$!
+}
+says() { # exit code, pattern of the output, command
+  local code=0
+  "$quadraft" "${@:3}" >"$folder/said.log" 2>&1 || code=$?
+  [ "$code" = "$1" ] || fail "${*:3} ends with $code"
+  grep -qE -- "$2" "$folder/said.log" || fail "${*:3} does not say: $2"
+}
+soon() { # pattern of the output, command
+  for _ in $(seq 300); do
+    "$quadraft" "${@:2}" >"$folder/said.log" 2>&1 && grep -qE -- "$1" "$folder/said.log" && return
+    sleep 0.2
+  done
+  fail "${*:2} never says: $1"
+}
+pick() { "$quadraft" "${@:2}" -o json | python3 -c "import json, sys; page = json.load(sys.stdin); print($1)"; } # expression, command
+export QUADRAFT_ENDPOINT
+QUADRAFT_ENDPOINT=$(url 1)
+
+for node in 1 2 3; do start $node --peers "1=$(peer 1),2=$(peer 2),3=$(peer 3)" --shards 6; done
+for node in 1 2 3; do ready "$(url $node)"; done
+"$quadraft" update "INSERT DATA { $(seq 60 | sed 's/.*/<urn:s&> <urn:p> & ./') }" >/dev/null
+curl -fsS -X POST "$(url 1)/sessions" >/dev/null
+soon ' 60 ' status
+digest=$(pick 'page[0]["digest"]' status)
+
+# Wrong use, and a cluster that is not elastic yet.
+says 2 'number is missing' node decommission
+says 2 'takes no number' node drain 2
+says 2 'SHARD --from NODE --to NODE' shard move 1 --from 2
+says 2 'expected copies, decommission' balance pause everything
+says 2 'one move' balance cancel
+says 1 'not elastic' node list
+says 0 'cannot be undone' cluster grow --replicas 3
+says 1 'not elastic' balance status
+says 0 'has 6 shards on 3 nodes' cluster grow --replicas 3 --yes
+says 1 'Blocked: only 2 nodes would remain' node decommission 3 --dry-run
+
+# Two nodes join, and get nothing while the balancer is paused.
+says 0 'Paused: size, load' balance pause size load
+for node in 4 5; do
+  start $node --join --listen "$(peer $node)"
+  says 0 "^$node +learner" member add $node "$(peer $node)"
+  ready "$(url $node)"
+  soon "^$node +live .* 0 +0 +0 B" node list
+done
+soon 'size +.*paused' balance status
+whole=$(pick 'page[0]["quads"], page[0]["digest"], page[0]["sessions"]["open"], page[0]["local"]["replicas"]' status -e "$(url 5)")
+[ "$whole" = "60 $digest 1 0" ] || fail "a node without shards describes the dataset as: $whole"
+[ "$(pick 'len(page), sum(shard["quads"] for shard in page)' shard list -e "$(url 5)")" = '6 60' ] || fail "shard list on a node without shards"
+
+says 0 'Shard 2 has moved from node 1 to node 4' shard move 2 --from 1 --to 4
+says 0 '^2 .* 2,3,4 ' shard list
+says 1 'no copy of shard 2' shard move 2 --from 1 --to 5
+says 1 'move 99 is not running' balance cancel 99
+says 0 'has [0-9]+ pages' debug zip "$folder/bundle.zip"
+[ "$(python3 -m zipfile -l "$folder/bundle.zip" | grep -c balance.json)" = 5 ] || fail "the bundle lacks the balance of some node"
+
+# A decommission says what blocks it and why it waits, and can be taken back.
+says 1 'Blocked together: only 2 nodes' node decommission 1 2 3
+says 0 'Paused: decommission' balance pause decommission
+says 1 'waiting.*paused' node decommission 4 --wait 1
+says 0 '^4 +decommissioning' node list
+says 0 'Node 4 stays' node recommission 4
+says 0 'balanced' balance resume
+
+# The node that is asked leaves, and the command follows the others.
+says 0 'Node 1 has left the cluster' node decommission 1
+QUADRAFT_ENDPOINT=$(url 5)
+says 0 'system group' member remove 2
+[ "$(pick '[(node["node"], node["replicas"]) for node in page["nodes"]]' node list)" = '[(3, 6), (4, 6), (5, 6)]' ] || fail "the nodes that remain"
+soon "${digest:0:12} +6 +60" status
+echo "scaling: ok"
