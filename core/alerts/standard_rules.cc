@@ -81,9 +81,10 @@ constexpr StandardRule kAlerts[] = {
      "Once it has ended, clients and other nodes refuse this one. Write a new one in its place "
      "now: it is taken within half a minute, without a restart.",
      "operations.md#tls"},
+    // The changes of groups that have left the node since then count too.
     {"QuadraftManyLeaderChanges",
-     "increase(quadraft_raft_leader_changes_total[15m]) / quadraft_groups > 3", "5m", "warning",
-     "NODE saw {{ $value | humanize }} changes of the leader in 15 minutes",
+     "increase(quadraft_raft_leader_changes_total[15m]) / max_over_time(quadraft_groups[15m]) > 3",
+     "5m", "warning", "NODE saw {{ $value | humanize }} changes of the leader in 15 minutes",
      "Writes wait at each one. The leader's loop or disk is late, or the network loses messages: "
      "see quadraft_loop_delay_seconds and quadraft_raft_peer_round_trip_seconds.",
      "metrics.md#no-leader"},
@@ -128,6 +129,30 @@ constexpr StandardRule kAlerts[] = {
      "Answers and alerts may depend on which node is asked or leads. different_settings in /status "
      "names the nodes and the settings.",
      "alerts.md#settings-differ"},
+    {"QuadraftShardWithoutMajority", "max by (job) (quadraft_cluster_shards_without_majority) > 0",
+     "1m", "critical", "{{ $value }} of the shards have lost the majority of their replicas",
+     "Updates and queries that need them fail, and they cannot be rebuilt elsewhere. quadraft node "
+     "list shows which nodes are silent; start them again.",
+     "scaling-out.md#dead-nodes"},
+    {"QuadraftShardsUnderReplicated", "max by (job) (quadraft_cluster_shards_under_replicated) > 0",
+     "15m", "warning", "{{ $value }} of the shards have too few live replicas",
+     "Another failure may stop them. quadraft balance status shows how far their rebuilding is, or "
+     "why it waits. Start the silent nodes again, or add nodes.",
+     "scaling-out.md#dead-nodes"},
+    // Moves also wait for each other, which is no fault while they make progress.
+    {"QuadraftMovesWait",
+     "max by (job) (quadraft_cluster_moves_waiting) > 0 and "
+     "max by (job) (quadraft_cluster_moves_running) == 0",
+     "30m", "warning", "{{ $value }} moves of replicas cannot begin",
+     "quadraft balance status says why each one waits. Mostly no node has room, a node is silent, "
+     "or the balancer was paused.",
+     "scaling-out.md#the-balancer"},
+    {"QuadraftTooFewNodes",
+     "max by (job) (quadraft_cluster_nodes_wanted) > max by (job) (quadraft_cluster_nodes)", "30m",
+     "warning", "The cluster needs {{ $value }} nodes, and has fewer",
+     "Its nodes cannot hold all replicas with room to spare. Add nodes, give them larger disks, or "
+     "delete data.",
+     "scaling-out.md#autoscaling"},
     {"QuadraftLoginsRefused", "increase(quadraft_logins_refused_total[10m]) > 30", "1m", "warning",
      "NODE refused {{ $value | printf \"%.0f\" }} logins in 10 minutes",
      "A program has an old password or token, or somebody is guessing. The audit log says who, and "

@@ -317,6 +317,9 @@ TEST(AlertsTest, TheStandardRulesAreQuietUntilSomethingIsWrong) {
     for (const json& metric : rule.value("without_samples", json::array()))
       without_samples.insert(metric.get<std::string>());
   }
+  // Only an elastic cluster has these.
+  std::erase_if(without_samples,
+                [](const std::string& name) { return name.starts_with("quadraft_cluster_"); });
   EXPECT_EQ(without_samples, std::set<std::string>{"quadraft_certificate_ends_timestamp_seconds"});
   w.cluster.node(w.cluster.follower())->FollowAlerts(ConfigOf(StandardRules("elsewhere")));
   EXPECT_EQ(w.Hear(minutes(31)), Lines{"firing QuadraftSettingsDiffer all"});

@@ -161,3 +161,39 @@ tests:
       - {series: 'quadraft_alert_messages_total{job="quadraft",instance="a",receiver="mail",outcome="failed"}', values: '0+1x30'}
     promql_expr_test:
       - {expr: 'count by (receiver) (ALERTS{alertstate="firing"})', eval_time: 20m, exp_samples: [{labels: '{receiver="mail"}', value: 1}]}
+
+  - name: an elastic cluster whose node gives its shards away, while moves wait for each other
+    interval: 1m
+    input_series:
+      - {series: 'quadraft_raft_leader_changes_total{job="quadraft",instance="a"}', values: '13x20 25x40'}
+      - {series: 'quadraft_groups{job="quadraft",instance="a"}', values: '13x20 1x40'}
+      - {series: 'quadraft_cluster_moves_waiting{job="quadraft",instance="a"}', values: '5x60'}
+      - {series: 'quadraft_cluster_moves_running{job="quadraft",instance="a"}', values: '2x60'}
+      - {series: 'quadraft_cluster_shards_under_replicated{job="quadraft",instance="a"}', values: '0x20 4x8 0x30'}
+      - {series: 'quadraft_cluster_nodes_wanted{job="quadraft",instance="a"}', values: '3x60'}
+      - {series: 'quadraft_cluster_nodes{job="quadraft",instance="a"}', values: '4x20 3x40'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 29m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 55m, exp_samples: []}
+
+  - name: an elastic cluster that has lost nodes
+    interval: 1m
+    input_series:
+      - {series: 'quadraft_cluster_shards_without_majority{job="quadraft",instance="a"}', values: '1x60'}
+      - {series: 'quadraft_cluster_shards_under_replicated{job="quadraft",instance="a"}', values: '7x60'}
+      - {series: 'quadraft_cluster_moves_waiting{job="quadraft",instance="a"}', values: '7x60'}
+      - {series: 'quadraft_cluster_moves_running{job="quadraft",instance="a"}', values: '0x60'}
+      - {series: 'quadraft_cluster_nodes_wanted{job="quadraft",instance="a"}', values: '5x60'}
+      - {series: 'quadraft_cluster_nodes{job="quadraft",instance="a"}', values: '4x60'}
+    promql_expr_test:
+      - expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})'
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="QuadraftShardWithoutMajority",severity="critical"}', value: 1}
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="QuadraftShardWithoutMajority"}', value: 1}
+          - {labels: '{alertname="QuadraftShardsUnderReplicated"}', value: 1}
+          - {labels: '{alertname="QuadraftMovesWait"}', value: 1}
+          - {labels: '{alertname="QuadraftTooFewNodes"}', value: 1}
