@@ -57,3 +57,28 @@ test("a task that knows only what remains says that", async () => {
   await shot(page, "cluster-shards-phone");
   await accessible(page);
 });
+
+test("an elastic cluster shows where its shards lie, and why a move waits", async () => {
+  const zone = "<b>north</b>";
+  const elastic = await startNodes(4, ["--shards", "6", "--replicas", "3", "--zone", zone]);
+  const ask = async (method, path) => assert.ok((await fetch(elastic.http(1) + path, { method })).ok, path);
+  const page = await open("#/cluster", { at: await elastic.console(1), height: 1100 });
+  const map = page.getByRole("table", { name: "Placement" });
+  await map.getByRole("columnheader", { name: `Zone ${zone}` }).waitFor();
+  assert.equal(await map.locator("b").count(), 0);
+  await map.getByText("leader", { exact: true }).nth(5).waitFor();
+  assert.equal(await map.getByText("replica", { exact: true }).count(), 12);
+
+  await ask("POST", "/balance/pause?kind=decommission");
+  await ask("POST", "/nodes/4/decommission");
+  await page.getByRole("table", { name: "Moves that wait" }).getByText(/paused/).waitFor();
+  await map.getByRole("columnheader", { name: /Node 4.*decommissioning/ }).waitFor();
+  await shot(page, "cluster-placement");
+  await accessible(page);
+  await page.setViewportSize({ width: 360, height: 740 });
+  assert.equal(await page.evaluate(() => document.getElementById("main").scrollWidth), 360);
+
+  await ask("POST", "/balance/resume");
+  await map.getByRole("columnheader", { name: /Node 4/ }).waitFor({ state: "detached", timeout: 30_000 });
+  await page.getByText("Nothing moves or waits.").waitFor();
+});

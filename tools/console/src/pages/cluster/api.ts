@@ -19,6 +19,7 @@ export interface ClusterNode {
   lag?: number;
   quads?: number;
   digest?: string;
+  held_quads?: number; // In an elastic cluster this takes the place of the two above.
   disk?: { free_bytes?: number; total_bytes?: number; read_only?: boolean };
   memory_bytes?: number;
   queries_running?: number;
@@ -30,6 +31,7 @@ export interface Cluster {
   node: number; // The one that answered.
   leader?: number;
   quorum: boolean;
+  elastic?: boolean;
   nodes: ClusterNode[];
 }
 
@@ -42,6 +44,50 @@ export interface Shard {
   quads: number;
   bytes: number;
   lag?: number; // Known to its leader alone.
+  // The rest is known in an elastic cluster only.
+  voters?: number[];
+  reported?: boolean; // If this is false, the numbers are unknown.
+  reads_per_second?: number;
+  writes_per_second?: number;
+  move?: Move;
+}
+
+export interface Move {
+  id: number;
+  shard: number;
+  from?: number;
+  to?: number;
+  kind: string;
+  stage?: string;
+  bytes?: number;
+  share?: number;
+  waits_for?: string;
+}
+
+export interface PlacedNode {
+  node: number;
+  state: string;
+  zone: string;
+  replicas: number;
+  bytes: number;
+}
+
+export interface Balance {
+  balanced: boolean;
+  replicas: number;
+  nodes: number;
+  nodes_wanted: number;
+  under_replicated_shards: number;
+  shards_without_majority: number;
+  paused: string[];
+  moves: Move[];
+  waiting: { shard?: number; kind: string; why: string }[];
+}
+
+// What the leader of an elastic cluster knows.
+export interface Placement {
+  nodes: PlacedNode[];
+  balance: Balance;
 }
 
 export interface RunningQuery {

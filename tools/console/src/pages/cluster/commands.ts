@@ -22,10 +22,11 @@ function endpoints(cluster: Cluster): string {
 export function forCluster(cluster: Cluster): Command[] {
   const e = endpoints(cluster);
   const next = Math.max(...cluster.nodes.map(({ node }) => node)) + 1;
+  const note = cluster.elastic ? "It gets its share of the shards." : "It gets all data, and has no vote until it is promoted.";
   return [
-    { what: "List the members", text: `quadraft member list -e ${e}` },
+    { what: "List the members", text: `quadraft ${cluster.elastic ? "node" : "member"} list -e ${e}` },
     { what: `Start a new node ${next}, on its own machine`, text: `quadraft start --node ${next} --join --listen HOST:PORT --http HOST:PORT --data FOLDER` },
-    { what: `Then take it in`, text: `quadraft member add ${next} HOST:PORT -e ${e}`, note: "It gets all data, and has no vote until it is promoted." },
+    { what: `Then take it in`, text: `quadraft member add ${next} HOST:PORT -e ${e}`, note },
   ];
 }
 
@@ -33,7 +34,7 @@ export function forNode(one: ClusterNode, cluster: Cluster): Command[] {
   const { node } = one;
   const e = endpoints(cluster);
   const all: (Command | false)[] = [
-    one.votes === false && { what: "Give it a vote", text: `quadraft member promote ${node} -e ${e}`, note: "Once it is not behind any more." },
+    !cluster.elastic && one.votes === false && { what: "Give it a vote", text: `quadraft member promote ${node} -e ${e}`, note: "Once it is not behind any more." },
     one.answers && !!one.votes && !one.witness && node !== cluster.leader && { what: "Let it lead", text: `quadraft member transfer ${node} -e ${e}` },
     one.answers && !one.draining && {
       what: "Take it out of service, before it is stopped",
@@ -47,7 +48,12 @@ export function forNode(one: ClusterNode, cluster: Cluster): Command[] {
       text: `quadraft member replace ${node} NUMBER HOST:PORT -e ${e}`,
       note: "The other one is new, and was started with --join.",
     },
-    cluster.nodes.length > 1 && { what: "Remove it for good", text: `quadraft member remove ${node} -e ${e}` },
+    !cluster.elastic && cluster.nodes.length > 1 && { what: "Remove it for good", text: `quadraft member remove ${node} -e ${e}` },
+    !!cluster.elastic && {
+      what: "Move its replicas away, and remove it for good",
+      text: `quadraft node decommission ${node} -e ${e}`,
+      note: "With --dry-run it only says what would block that.",
+    },
   ];
   return all.filter((command) => command !== false);
 }

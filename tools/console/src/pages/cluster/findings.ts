@@ -2,7 +2,7 @@
 // to do next. Texts hold no numbers that change by themselves: screen readers read them out whenever they change.
 import { bytes, count } from "../../ui/format";
 import type { Alert } from "./alerts_api";
-import type { Cluster, ClusterNode } from "./api";
+import type { Balance, Cluster, ClusterNode } from "./api";
 import { capital, day, nodes } from "./text";
 
 export interface Finding {
@@ -17,9 +17,10 @@ export const daySeconds = 86_400;
 export const renewDays = 21; // From then on the node's own log warns, too.
 const urgentDays = 3;
 
-export function findings(cluster: Cluster, now: number, shards: number | undefined, alerts: Alert[]): Finding[] {
+export function findings(cluster: Cluster, now: number, shards: number | undefined, alerts: Alert[], balance?: Balance): Finding[] {
   const all = [
     ...quorum(cluster),
+    ...(balance ? placement(balance) : []),
     ...silent(cluster),
     ...different(cluster.nodes, shards),
     ...cluster.nodes.flatMap((node) => [...disk(node), ...state(node)]),
@@ -33,6 +34,8 @@ export function findings(cluster: Cluster, now: number, shards: number | undefin
 
 export function allIsWell(cluster: Cluster, shards = 1): string {
   if (cluster.nodes.length === 1) return "All is well. This node is the only one, so nobody else has its data.";
+  // The voters of the system group do not say how many nodes may fail there.
+  if (cluster.elastic) return `All is well: all ${cluster.nodes.length} nodes answer.`;
   const { spare } = votes(cluster);
   const may = spare === 0 ? "but none may fail" : `and ${spare === 1 ? "one" : spare} may fail`;
   const leader = shards > 1 ? "" : `node ${cluster.leader} leads, `; // Each of several shards has its own.
@@ -45,6 +48,17 @@ function firing(alerts: Alert[]): Finding[] {
   if (names.length === 0) return [];
   const level = loud.some(({ labels }) => labels["severity"] === "critical") ? "bad" : "warn";
   return [{ level, what: names.length === 1 ? `The alert ${names[0]} fires.` : `These alerts fire: ${names.join(", ")}.` }];
+}
+
+function placement(balance: Balance): Finding[] {
+  const found: Finding[] = [];
+  if (balance.shards_without_majority > 0)
+    found.push({ level: "bad", what: "Some shards have lost the majority of their replicas.", next: "What needs them fails until their nodes run again." });
+  else if (balance.under_replicated_shards > 0)
+    found.push({ level: "warn", what: "Some shards have too few live replicas.", next: "They are rebuilt on other nodes once a node counts as dead." });
+  if (balance.nodes_wanted > balance.nodes)
+    found.push({ level: "warn", what: "The cluster needs more nodes.", next: "Add nodes, or give them larger disks." });
+  return found;
 }
 
 function votes(cluster: Cluster) {
@@ -77,6 +91,7 @@ function silent(cluster: Cluster): Finding[] {
   if (gone.length === 0 || !cluster.quorum) return []; // Without a quorum the sentence about that names them.
   const { spare } = votes(cluster);
   const what = `${capital(nodes(gone))} ${gone.length === 1 ? "does" : "do"} not answer.`;
+  if (cluster.elastic && spare > 0) return [{ level: "warn", what, next: `Start ${nodes(gone)} again, and stop no other node until the shards have all their replicas.` }];
   return [spare > 0
     ? { level: "warn", what, next: `The cluster works on, and another node may fail. Start ${nodes(gone)} again.` }
     : { level: "bad", what, next: `The cluster works on, but no other voting node may fail now. Start ${nodes(gone)} again.` }];

@@ -84,7 +84,8 @@ function stateOf(one: ClusterNode, cluster: Cluster, shards: Shard[]) {
   if (!one.answers) return <strong class="attention">does not answer</strong>;
   const led = shards.filter(({ leader }) => leader === one.node).length;
   const said =
-    shards.length > 1 && led > 0 ? <strong>leads {led} of {shards.length} shards</strong>
+    (shards.length > 1 || cluster.elastic) && led > 0 ? <strong>leads {led} of {shards.length} shards</strong>
+    : cluster.elastic && cluster.leader !== undefined ? "leads no shard"
     : one.node === cluster.leader ? <strong>leads</strong>
     : one.witness ? "witness"
     : one.votes === false ? "learns, without a vote"
@@ -105,6 +106,7 @@ function Details({ one }: { one: ClusterNode }) {
     ["Committed up to", one.commit_index === undefined ? undefined : count(one.commit_index)],
     ["Applied up to", one.applied_index === undefined ? undefined : count(one.applied_index)],
     ["Quads", one.quads === undefined ? undefined : count(one.quads)],
+    ["Quads in its replicas", one.held_quads === undefined ? undefined : count(one.held_quads)],
     ["Digest of its data", one.digest && <code>{one.digest}</code>],
     ["Disk", disk?.total_bytes === undefined ? undefined : `${bytes(disk.free_bytes ?? 0)} of ${bytes(disk.total_bytes)} free`],
     ...(one.certificates ?? []).map(({ name, ends }): [string, unknown] => [`Certificate for ${name} ends`, day(ends)]),

@@ -5,11 +5,12 @@ import { linkTo, place } from "../../router";
 import { usePoll } from "../../ui/poll";
 import { Alerts } from "./alerts";
 import type { AlertList } from "./alerts_api";
-import { ask, type Cluster, type Shard } from "./api";
+import { ask, type Balance, type Cluster, type PlacedNode, type Placement, type Shard } from "./api";
 import { Charts } from "./charts";
 import "./cluster.css";
 import { Members } from "./members";
 import { Nodes } from "./nodes";
+import { Moves, ShardMap } from "./placement";
 import { Queries } from "./queries";
 import { Shards } from "./shards";
 import { Slow } from "./slow";
@@ -29,6 +30,7 @@ const everyMs = 1000;
 const shardsEveryMs = 700;
 const alertsEveryMs = 5000;
 const alertsTimeoutMs = 5000; // Without a leader the node first waits for the newest accounts.
+const placementTimeoutMs = 4000; // A node of an elastic cluster asks the leader before it answers by itself.
 const firstGroup = 1; // Its leader is the cluster's.
 
 async function look(ended: AbortSignal): Promise<Seen> {
@@ -36,10 +38,21 @@ async function look(ended: AbortSignal): Promise<Seen> {
   return { cluster, at: Date.now() / 1000 };
 }
 
+async function lookAtPlacement(ended: AbortSignal): Promise<Placement> {
+  const [{ nodes }, balance] = await Promise.all([
+    ask<{ nodes: PlacedNode[] }>("/nodes", ended, placementTimeoutMs),
+    ask<Balance>("/balance", ended, placementTimeoutMs),
+  ]);
+  return { nodes, balance };
+}
+
 export default function ClusterPage() {
   const { params } = place.value;
   const polled = usePoll(look, everyMs);
-  const { value: shards, error: noShards } = usePoll((ended) => ask<Shard[]>("/shards", ended), shardsEveryMs);
+  const elastic = !!polled.value?.cluster.elastic;
+  const { value: shards, error: noShards } = usePoll((ended) => ask<Shard[]>("/shards", ended, elastic ? placementTimeoutMs : undefined), shardsEveryMs, [elastic]);
+  const placed = usePoll(async (ended) => (elastic ? lookAtPlacement(ended) : undefined), everyMs, [elastic]);
+  const placement = placed.error ? undefined : placed.value;
   const [changes, setChanges] = useState(0);
   // Each refusal is a record of the audit log, so users without the right ask only on the page of the alerts.
   const asks = !who.value?.name || who.value.rights?.includes("operate") || params["part"] === "alerts";
@@ -58,11 +71,13 @@ export default function ClusterPage() {
           ))}
         </nav>
       </header>
-      <Verdict seen={seen} shards={shards?.length} alerts={(!alerts.error && alerts.value?.alerts) || []} />
+      <Verdict seen={seen} shards={shards?.length} alerts={(!alerts.error && alerts.value?.alerts) || []} balance={placement?.balance} />
       {now.part === "nodes" && (
         <>
           {cluster && <Nodes cluster={cluster} shards={(!noShards && shards) || []} />}
-          {shards && shards.length > 1 && <Shards shards={shards} />}
+          {!elastic && shards && shards.length > 1 && <Shards shards={shards} />}
+          {elastic && cluster && shards && <ShardMap cluster={cluster} shards={shards} placed={placement?.nodes} />}
+          {placement && <Moves balance={placement.balance} />}
           <Tasks />
         </>
       )}

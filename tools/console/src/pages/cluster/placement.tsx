@@ -1,0 +1,141 @@
+// Where the shards of an elastic cluster lie, and what moves or waits.
+import { bytes, count } from "../../ui/format";
+import type { Balance, Cluster, Move, PlacedNode, Shard } from "./api";
+import { Cell, Row, Table } from "./table";
+
+interface Column {
+  node: number;
+  zone: string;
+  placed?: PlacedNode;
+}
+
+// Without a leader the zones are unknown, and the members still make the columns.
+function columnsOf(cluster: Cluster, placed: PlacedNode[] | undefined): Column[] {
+  const all: Column[] = placed?.map((one) => ({ node: one.node, zone: one.zone, placed: one })) ?? cluster.nodes.map(({ node }) => ({ node, zone: "" }));
+  return all.sort((a, b) => (a.zone === b.zone ? a.node - b.node : a.zone < b.zone ? -1 : 1));
+}
+
+function roleOf({ leader, members, voters = members, move }: Shard, node: number): string | undefined {
+  if (move?.from === node) return "leaving";
+  if (leader === node) return "leader";
+  if (move?.to === node) return "arriving";
+  return voters.includes(node) ? "replica" : undefined;
+}
+
+export function ShardMap({ cluster, shards, placed }: { cluster: Cluster; shards: Shard[]; placed: PlacedNode[] | undefined }) {
+  const columns = columnsOf(cluster, placed);
+  const zones = [...new Set(columns.map(({ zone }) => zone))];
+  const rate = (perSecond: number | undefined) => count(Math.round(perSecond ?? 0));
+  return (
+    <section aria-labelledby="placement">
+      <h2 id="placement">Where the shards lie</h2>
+      <div class="map" role="region" aria-label="Shards by nodes" tabIndex={0}>
+        <table aria-label="Placement">
+          <thead>
+            {zones.some((zone) => zone !== "") && (
+              <tr>
+                <td colSpan={5} />
+                {zones.map((zone) => (
+                  <th key={zone} scope="col" class="zone" colSpan={columns.filter((one) => one.zone === zone).length}>
+                    {zone === "" ? "No zone" : <>Zone <bdi>{zone}</bdi></>}
+                  </th>
+                ))}
+              </tr>
+            )}
+            <tr>
+              <th scope="col">Shard</th>
+              {["Quads", "Size", "Reads/s", "Writes/s"].map((title) => <th key={title} scope="col" class="number">{title}</th>)}
+              {columns.map(({ node, placed: one }) => (
+                <th key={node} scope="col" class="node">
+                  Node {node}
+                  {one && <small>{one.replicas} with {bytes(one.bytes)}</small>}
+                  {one && one.state !== "live" && <small class={one.state === "silent" || one.state === "dead" ? "attention" : undefined}>{one.state}</small>}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {shards.map((shard) => {
+              const known = shard.reported !== false;
+              const numbers = [count(shard.quads), bytes(shard.bytes), rate(shard.reads_per_second), rate(shard.writes_per_second)];
+              return (
+                <tr key={shard.shard}>
+                  <th scope="row">{shard.shard}{shard.leader === undefined && placed && <small class="attention">no leader</small>}</th>
+                  {numbers.map((text, i) => <td key={i} class="number">{known ? text : "–"}</td>)}
+                  {columns.map(({ node }) => {
+                    const role = roleOf(shard, node);
+                    return <td key={node} class="node">{role && <span class={`holds ${role}`}>{role}</span>}</td>;
+                  })}
+                </tr>
+              );
+            })}
+          </tbody>
+        </table>
+      </div>
+      <p class="soft">Sizes are those of one replica, without the log.{!placed && " The leader does not answer, so this is only what this node knows."}</p>
+    </section>
+  );
+}
+
+const moveColumns = [{ title: "Move" }, { title: "Shard" }, { title: "From" }, { title: "To" }, { title: "Kind" }, { title: "Progress" }];
+const waitColumns = [{ title: "Shards" }, { title: "Kind" }, { title: "Waits because" }];
+const shardsNamedMax = 12;
+
+// Many shards wait for the same reason, which is said once.
+function waitsOf(balance: Balance) {
+  const alike = new Map<string, { kind: string; why: string; shards: number[] }>();
+  for (const { shard, kind, why } of balance.waiting) {
+    const key = `${kind} ${why}`;
+    const one = alike.get(key) ?? { kind, why, shards: [] };
+    if (shard !== undefined) one.shards.push(shard);
+    alike.set(key, one);
+  }
+  return [...alike];
+}
+
+function Progress({ move }: { move: Move }) {
+  return (
+    <span class="text">
+      {move.stage}
+      {move.stage === "copying" && <> {bytes(move.bytes ?? 0)} <progress aria-label={`Move ${move.id}`} value={move.share ?? 0} /></>}
+      {move.waits_for && <span class="soft"> It waits: {move.waits_for}</span>}
+    </span>
+  );
+}
+
+export function Moves({ balance }: { balance: Balance }) {
+  const node = (number: number | undefined) => (number === undefined ? "–" : `node ${number}`);
+  const waits = waitsOf(balance);
+  return (
+    <section aria-labelledby="moves" class="moves">
+      <h2 id="moves">Moves</h2>
+      {balance.moves.length + waits.length === 0 && <p class="soft">Nothing moves or waits.</p>}
+      {balance.paused.length > 0 && <p>These kinds of moves are paused: {balance.paused.join(", ")}.</p>}
+      {balance.moves.length > 0 && (
+        <Table label="Moves under way" columns={moveColumns}>
+          {balance.moves.map((move) => (
+            <Row key={move.id}>
+              <Cell title="Move">{move.id}</Cell>
+              <Cell title="Shard">{move.shard}</Cell>
+              <Cell title="From">{node(move.from)}</Cell>
+              <Cell title="To">{node(move.to)}</Cell>
+              <Cell title="Kind">{move.kind}</Cell>
+              <Cell title="Progress" wide><Progress move={move} /></Cell>
+            </Row>
+          ))}
+        </Table>
+      )}
+      {waits.length > 0 && (
+        <Table label="Moves that wait" columns={waitColumns}>
+          {waits.map(([key, { kind, why, shards }]) => (
+            <Row key={key}>
+              <Cell title="Shards">{shards.length > shardsNamedMax ? `${shards.length} shards` : shards.join(", ") || "all"}</Cell>
+              <Cell title="Kind">{kind}</Cell>
+              <Cell title="Waits because" wide><span class="text">{why}</span></Cell>
+            </Row>
+          ))}
+        </Table>
+      )}
+    </section>
+  );
+}
