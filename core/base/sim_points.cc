@@ -34,6 +34,7 @@ constexpr std::string_view kMaybeNames[] = {
     "short-merge-slice",       // Runs are merged a few rows at a time.
     "short-result-piece",      // Answers stream in pieces of some bytes.
     "short-scan-batch",        // An index scan gives one row at a time.
+    "short-shard-page",        // A shard answers another node with a few rows at a time.
     "short-sweep",             // The keys of a given-up space go one by one.
     "short-term-flush",        // New terms are written one by one.
     "slow-apply-turn",         // One entry is applied per turn of the loop, or a part of it.

@@ -1,4 +1,4 @@
-// Which patterns a read has fetched completely, which in part, and which its current run has missed.
+// Which patterns a read has fetched completely, which in part, and which its run has missed.
 //
 // It also decides how long a run with misses may go on collecting more, and how much of each missed
 // pattern the next round fetches. It holds no quads.

@@ -1,4 +1,4 @@
-// Everything that one gathering read knows: the local shards, and what it has fetched of the others.
+// Everything that one gathering read knows: the local shards, and what it has of the others.
 //
 // The views of its runs (gathered_view.h) read it and note their misses in it, and the rounds
 // between the runs (gatherer.cc) add to it. It is used from one place at a time.

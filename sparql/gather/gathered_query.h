@@ -31,8 +31,8 @@ class GatheredQuery : public RunningQuery {
 // Returns true if the answer streams, so that its shards may be read long after its start.
 bool IsStreamed(const Query& query);
 
-// With `explain`, the answer is the plan of the run that counts, as with StartExplain. The errors of
-// StartQuery come from here or from Fill.
+// With `explain`, the answer is the plan of the run that counts, as with StartExplain. The errors
+// of StartQuery come from here or from Fill.
 StatusOr<std::shared_ptr<GatheredQuery>> StartGathered(
     Query query, std::shared_ptr<Gatherer> gatherer, ResultFormat format,
     std::optional<ExplainForm> explain = std::nullopt);

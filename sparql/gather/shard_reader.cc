@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "absl/container/flat_hash_map.h"
+#include "core/base/sim_points.h"
 #include "sparql/gather/id_patterns.h"
 #include "sparql/gather/messages.h"
 #include "store/read/restricted_view.h"
@@ -11,24 +12,24 @@
 namespace quadraft::sparql {
 namespace {
 
-// Opening a scan, or estimating one, counts as looking at this many rows.
-constexpr uint64_t kRowsPerRequest = 64;
+// The simulator's datasets are small, and take several pages only if those are this short.
+constexpr uint64_t kShortAnswerRows = ShardReader::kRowsPerRequest + 4;
 constexpr size_t kBytesPerPageQuad = 8;
 
 // Makes one page.
 class PageMaker {
  public:
-  PageMaker(const store::ReadView& view, uint64_t reader) : view_(view), reader_(reader) {}
+  PageMaker(const store::ReadView& view, uint64_t reader, uint64_t rows_max)
+      : view_(view), reader_(reader), rows_max_(rows_max) {}
 
   bool full() const {
     return bytes_ >= ShardReader::kPageBytes ||
-           unfolded_bytes_ >= ShardReader::kUnfoldedPageBytes ||
-           rows_seen_ >= ShardReader::kRowsPerAnswer;
+           unfolded_bytes_ >= ShardReader::kUnfoldedPageBytes || rows_seen_ >= rows_max_;
   }
   const ShardPage& page() const { return page_; }
 
   Status Add(const ShardRequest& request) {
-    rows_seen_ += kRowsPerRequest;
+    rows_seen_ += ShardReader::kRowsPerRequest;
     ShardResult& result = page_.results.emplace_back();
     result.restarted = request.cursor && request.cursor->reader != reader_;
     IdQuad pattern;
@@ -92,8 +93,7 @@ class PageMaker {
     while (true) {
       QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch_));
       if (rows == 0) return OkStatus();
-      rows_seen_ += rows;
-      for (size_t row = 0; row < rows; ++row) {
+      for (size_t row = 0; row < rows; ++row, ++rows_seen_) {
         for (size_t column = prefix; column < columns.size(); ++column) {
           quad[static_cast<size_t>(columns[column])] = batch_.columns[column - prefix][row];
         }
@@ -141,7 +141,7 @@ class PageMaker {
   }
 
   const store::ReadView& view_;
-  const uint64_t reader_;
+  const uint64_t reader_, rows_max_;
   ShardPage page_;
   absl::flat_hash_map<TermId, uint32_t> indexes_;  // Into page_.terms. Never iterated.
   store::ColumnBatch batch_;
@@ -157,7 +157,8 @@ StatusOr<std::string> ShardReader::Answer(std::string_view question) {
     grants_ = *decoded.grants;
     restricted_ = store::Restrict(view_, auth::GraphRights(grants_));
   }
-  PageMaker maker(decoded.grants ? *restricted_ : *view_, id_);
+  PageMaker maker(decoded.grants ? *restricted_ : *view_, id_,
+                  SIM_MAYBE("short-shard-page") ? kShortAnswerRows : rows_per_answer_);
   for (const ShardRequest& request : decoded.requests) {
     QR_RETURN_IF_ERROR(maker.Add(request));
     if (maker.full()) break;

@@ -31,9 +31,13 @@ class ShardReader {
   // One answer looks at about this many rows at most.
   static constexpr uint64_t kRowsPerAnswer = 1u << 19;
 
+  // Opening a scan, or estimating one, counts as looking at this many rows.
+  static constexpr uint64_t kRowsPerRequest = 64;
+
   // `id` is random, and names this reader in cursors.
-  ShardReader(std::shared_ptr<const store::ReadView> view, uint64_t id)
-      : view_(std::move(view)), id_(id) {}
+  ShardReader(std::shared_ptr<const store::ReadView> view, uint64_t id,
+              uint64_t rows_per_answer = kRowsPerAnswer)
+      : view_(std::move(view)), id_(id), rows_per_answer_(rows_per_answer) {}
 
   // Call it from one worker at a time. Returns DataLoss for a malformed question.
   StatusOr<std::string> Answer(std::string_view question);
@@ -44,6 +48,7 @@ class ShardReader {
  private:
   const std::shared_ptr<const store::ReadView> view_;
   const uint64_t id_;
+  const uint64_t rows_per_answer_;
   // The view under the grants of the last restricted question. It keeps its verdicts and samples.
   std::shared_ptr<const store::ReadView> restricted_;
   std::vector<auth::Grant> grants_;

@@ -1,5 +1,5 @@
-// Writes the answer of a SELECT or CONSTRUCT query straight from streams of quads, so that it may be
-// larger than memory and spill space.
+// Writes the answer of a SELECT or CONSTRUCT query straight from streams of quads, so that it may
+// be larger than memory and spill space.
 #ifndef QUADRAFT_SPARQL_GATHER_STREAMED_QUERY_H_
 #define QUADRAFT_SPARQL_GATHER_STREAMED_QUERY_H_
 

@@ -1,0 +1,167 @@
+// Queries and updates over shards on other nodes (sparql/gather), against the oracle. What the
+// oracle does not know is compared with the engine over one view. The cases vary the local shards,
+// the size of pages, failovers, spilling and hidden graphs.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_split.h"
+#include "core/env/random.h"
+#include "gtest/gtest.h"
+#include "sim/oracle/generator.h"
+#include "sim/oracle/oracle.h"
+#include "sparql/gather/clone_query.h"
+#include "sparql/parser/parser.h"
+#include "sparql/results/json_reader.h"
+#include "sparql/testing/memory_shards.h"
+#include "sparql/testing/memory_view.h"
+#include "sparql/testing/spill_disk.h"
+
+namespace quadraft::sim::oracle {
+namespace {
+
+constexpr uint64_t kCases = 400;
+constexpr size_t kStepsMax = 300'000;
+constexpr std::string_view kHidden = "urn:q:g1";
+
+// The generator seldom or never makes these. Some have a way of their own through sparql/gather.
+constexpr std::string_view kFixedQueries[] = {
+    "SELECT * { ?s ?p ?o }",
+    "SELECT ?g ?o ?x { GRAPH ?g { ?s <urn:q:p1> ?o } }",
+    "SELECT * { VALUES ?g { <urn:q:g0> <urn:q:g1> <urn:q:g0> } GRAPH ?g { ?s ?p ?o } }",
+    "SELECT * FROM <urn:q:g1> { <urn:q:s1> ?p ?o }",
+    "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }",
+    "SELECT (COUNT(*) AS ?n) { ?s ?p ?s }",
+    "SELECT (COUNT(*) AS ?n) { GRAPH <urn:q:g1> { ?s ?p ?o } }",
+    "SELECT (COUNT(?g) AS ?n) { { ?s ?p ?o } UNION { GRAPH ?g { ?s ?p ?o } } }",
+    "SELECT (COUNT(*) AS ?n) (COUNT(?s) + 1 AS ?m) { GRAPH ?g { ?s ?p ?o } } HAVING (COUNT(*) > 9)",
+    "SELECT ?g { GRAPH ?g {} }",
+    "ASK { GRAPH <urn:q:g1> {} }",
+    "CONSTRUCT { ?s ?p ?o . ?c ?b ?a } { { ?s ?p ?o } UNION { GRAPH ?g { ?a ?b ?c } } }",
+    "DESCRIBE <urn:q:s1> ?o { <urn:q:s2> ?p ?o }",
+};
+
+class GatherCase {
+ public:
+  explicit GatherCase(uint64_t seed) : random_(seed, "gather"), generator_({}, &random_) {
+    const std::string text =
+        StrCat(generator_.InsertData(10 + static_cast<int>(random_.Below(40))),
+               " ; INSERT DATA { <urn:q:s1> <urn:q:p0> [ <urn:q:p1> [ <urn:q:p2> 1 ] ] . "
+               "<urn:q:p0> <http://www.w3.org/2000/01/rdf-schema#subPropertyOf> <urn:q:p1> }");
+    std::vector<rdf::Quad> quads = Apply(*sparql::ParseUpdate(text, {}), {}, "x")->Quads();
+    const sparql::ShardLayout layout{
+        .shards = 4,
+        .local = random_.Below(4),
+        .rows_per_answer = random_.OneIn(2) ? uint64_t{70} : sparql::ShardReader::kRowsPerAnswer,
+        .fails_one_in = random_.OneIn(2) ? uint64_t{15} : 0,
+        .seed = seed};
+    shards_ = std::make_shared<sparql::MemoryShards>(quads, layout);
+    options_ = shards_->Options(random_.OneIn(3) ? disk_.SpillAtOnce() : sparql::QueryLimits());
+    if (random_.OneIn(3)) {
+      options_.grants = {*auth::Grant::Parse("allow read dataset"),
+                         *auth::Grant::Parse(StrCat("deny read graph ", kHidden))};
+      std::erase_if(quads, [](const rdf::Quad& quad) { return quad.graph.value == kHidden; });
+    }
+    visible_ = sparql::MemoryView::Of(quads);
+    data_ = Dataset(quads);
+  }
+
+  Generator& generator() { return generator_; }
+  const sparql::MemoryShards& shards() const { return *shards_; }
+
+  // Returns the number of rows.
+  size_t JudgeQuery(const std::string& text) {
+    const sparql::Query query = Parse(text);
+    const auto json = shards_->Answer(sparql::CloneQuery(query), options_);
+    const auto results = json.ok() ? sparql::ReadJsonResults(*json) : json.status();
+    EXPECT_TRUE(results.ok()) << ToString(results.status()) << "\n" << text;
+    if (!results.ok()) return 0;
+    const Answer answer{results->boolean, results->variables, results->rows, {}};
+    const Judgement judged = JudgeAnswer(query, data_, answer, kStepsMax);
+    EXPECT_NE(judged.verdict, Judgement::kWrong) << judged.why << "\n" << text;
+    return answer.rows.size();
+  }
+
+  void CompareQuery(std::string_view text, sparql::Entailment entailment) {
+    sparql::Query query = Parse(text);
+    query.entailment = entailment;
+    // The engine refuses entailment over the merge of all graphs.
+    if (entailment != sparql::Entailment::kSimple) query.dataset.union_default_graph = false;
+    const bool table =
+        query.form == sparql::QueryForm::kSelect || query.form == sparql::QueryForm::kAsk;
+    const auto format = table ? sparql::ResultFormat::kTsv : sparql::ResultFormat::kNQuads;
+    const auto gathered = shards_->Answer(sparql::CloneQuery(query), options_, format);
+    ASSERT_TRUE(gathered.ok()) << ToString(gathered.status()) << "\n" << text;
+    const auto local = sparql::StartQuery(std::move(query), visible_, format, {});
+    ASSERT_TRUE(local.ok());
+    std::string expected;
+    while (!(*local)->done()) expected += (*local)->NextPiece(1 << 16).value_or("error");
+    EXPECT_EQ(SortedLines(*gathered), SortedLines(expected)) << text;
+  }
+
+  void JudgeUpdate(const std::string& text) {
+    const auto update = sparql::ParseUpdate(text, {});
+    ASSERT_TRUE(update.ok()) << text;
+    const auto expected = Apply(*update, data_, "o", kStepsMax);
+    if (absl::IsUnimplemented(expected.status())) return;
+    sparql::UpdateEffect effect;
+    const auto work = [&](const sparql::GatherRun& run) -> Status {
+      QR_ASSIGN_OR_RETURN(effect, sparql::EvaluateUpdate(*update, run.view, "e", run.limits));
+      return OkStatus();
+    };
+    sparql::Gatherer gatherer(options_);
+    const Status status = shards_->Await(gatherer.Evaluate(work));
+    ASSERT_EQ(status.code(), expected.status().code()) << ToString(status) << "\n" << text;
+    if (!status.ok()) return;
+    EXPECT_TRUE(SameData(Dataset(visible_->With(effect.writes)->Quads()), *expected)) << text;
+  }
+
+ private:
+  static std::vector<std::string> SortedLines(const std::string& text) {
+    std::vector<std::string> lines = absl::StrSplit(text, '\n');
+    std::sort(lines.begin(), lines.end());
+    return lines;
+  }
+  sparql::Query Parse(std::string_view text) {
+    sparql::Query query = *sparql::ParseQuery(text, {});
+    query.dataset.union_default_graph = random_.OneIn(3);
+    return query;
+  }
+
+  Random random_;
+  Generator generator_;
+  sparql::SpillDisk disk_;
+  std::shared_ptr<sparql::MemoryShards> shards_;
+  sparql::GatherOptions options_;
+  std::shared_ptr<const sparql::MemoryView> visible_;
+  Dataset data_;
+};
+
+TEST(GatherDifferentialTest, QueriesAndUpdates) {
+  uint64_t rows = 0, rounds = 0, failovers = 0;
+  for (uint64_t seed = 1; seed <= kCases && !HasFailure(); ++seed) {
+    SCOPED_TRACE(StrCat("seed ", seed));
+    GatherCase one(seed);
+    for (int i = 0; i < 6; ++i) {
+      rows += one.JudgeQuery(one.generator().Query());
+      one.JudgeUpdate(one.generator().Update());
+    }
+    for (const std::string_view text : kFixedQueries) {
+      one.CompareQuery(text, sparql::Entailment::kSimple);
+    }
+    one.CompareQuery("SELECT * { { ?s <urn:q:p1> ?o } UNION { GRAPH ?g { ?s a ?o } } }",
+                     sparql::Entailment::kRdfs);
+    one.JudgeUpdate(
+        "DELETE WHERE { GRAPH ?g { ?s <urn:q:p0> ?o } } ; "
+        "INSERT { ?g <urn:q:left> 1 } WHERE { GRAPH ?g {} }");
+    rounds += one.shards().counts().rounds;
+    failovers += one.shards().failovers();
+  }
+  EXPECT_GT(rows, 3 * kCases) << "the answers are too empty to show anything";
+  EXPECT_GT(rounds, 10 * kCases);
+  EXPECT_GT(failovers, kCases);
+}
+
+}  // namespace
+}  // namespace quadraft::sim::oracle

@@ -1,0 +1,94 @@
+// A ShardSource over quads in memory, with an executor of its own, for tests of sparql/gather.
+//
+//   auto shards = std::make_shared<MemoryShards>(quads, ShardLayout{.shards = 4, .local = 1});
+//   StatusOr<std::string> json = shards->Answer(std::move(query), shards->Options());
+//
+// The local shards share a dictionary. Each remote shard has two replicas, whose ids and order of
+// rows differ from each other and from those of all other shards.
+#ifndef QUADRAFT_SPARQL_TESTING_MEMORY_SHARDS_H_
+#define QUADRAFT_SPARQL_TESTING_MEMORY_SHARDS_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/env/random.h"
+#include "sim/world/manual_executor.h"
+#include "sparql/gather/gathered_query.h"
+#include "sparql/gather/shard_link.h"
+
+namespace quadraft::sparql {
+
+struct ShardLayout {
+  size_t shards = 4;
+  // The first so many shards are local.
+  size_t local = 1;
+  uint64_t rows_per_answer = ShardReader::kRowsPerAnswer;
+  // One in so many questions goes to a new reader, and as many are asked twice. Zero means none.
+  uint64_t fails_one_in = 0;
+  uint64_t seed = 1;
+};
+
+class MemoryShards : public ShardSource, public std::enable_shared_from_this<MemoryShards> {
+ public:
+  MemoryShards(const std::vector<rdf::Quad>& quads, ShardLayout layout);
+
+  Timestamp timestamp() const override { return Timestamp(1); }
+  size_t shard_count() const override { return shards_.size(); }
+  uint32_t BucketOf(const rdf::Term& subject) const override;
+  size_t ShardOfBucket(uint32_t bucket) const override { return bucket % shards_.size(); }
+  std::shared_ptr<const store::ReadView> LocalView(size_t shard) const override {
+    return shards_[shard].local;
+  }
+  void Ask(size_t shard, std::string question, Done done) override;
+
+  // Returns options whose reports add to counts().
+  GatherOptions Options(QueryLimits limits = {});
+  // Runs the executor until the task has ended.
+  template <typename T>
+  T Await(Task<T> task) {
+    std::optional<T> result;
+    Spawn(Store(std::move(task), &result));
+    while (!result.has_value()) QR_CHECK(executor_.RunOne()) << "the task waits for nothing";
+    return *std::move(result);
+  }
+  // Returns the whole answer of a query.
+  StatusOr<std::string> Answer(Query query, GatherOptions options,
+                               ResultFormat format = ResultFormat::kJson);
+
+  // From now on each question gets this error, or no answer at all if it is OK.
+  void Break(Status error) { broken_ = std::move(error); }
+  sim::ManualExecutor& executor() { return executor_; }
+  const GatherCounts& counts() const { return counts_; }
+  uint64_t failovers() const { return failovers_; }
+
+ private:
+  struct Shard {
+    std::shared_ptr<const store::ReadView> local;
+    // The first replica is the one that `reader` reads.
+    std::vector<std::shared_ptr<const store::ReadView>> replicas;
+    std::unique_ptr<ShardReader> reader;
+    bool asked = false;
+  };
+
+  template <typename T>
+  static Task<void> Store(Task<T> task, std::optional<T>* result) {
+    result->emplace(co_await std::move(task));
+  }
+  bool Fails() { return layout_.fails_one_in != 0 && random_.OneIn(layout_.fails_one_in); }
+
+  const ShardLayout layout_;
+  Random random_;
+  sim::ManualExecutor executor_;
+  std::vector<Shard> shards_;
+  std::optional<Status> broken_;
+  GatherCounts counts_;
+  uint64_t failovers_ = 0;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_TESTING_MEMORY_SHARDS_H_
