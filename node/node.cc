@@ -159,7 +159,8 @@ Status Node::StartParts() {
                 .rules = live_settings_.get(),
                 .access = access_.get(),
                 .tracer = tracer_.get(),
-                .check_room = [this] { return disk_guard_->CheckRoom(); }};
+                .check_room = [this] { return disk_guard_->CheckRoom(); },
+                .metrics = &metrics_};
   MakeShards();
   snapshots_ = std::make_unique<ReadSnapshots>(env_, *shards_, cross_shard_snapshots_.get());
   metadata_ = std::make_unique<ClusterMetadata>(env_, options_.id, shards_->system(), *replicas_, *rpc_, tasks_);

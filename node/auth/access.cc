@@ -124,11 +124,15 @@ StatusOr<DatasetView> Access::Restrict(DatasetView content, const PrincipalPtr& 
 
 DatasetView RestrictTo(DatasetView content, Access::RightsPtr rights) {
   if (!rights->graphs.Everywhere(auth::kRead)) {
-    content.view = store::Restrict(std::move(content.view), rights->graphs);
+    // A reader that gathers applies the rights to each of its views.
+    if (content.view != nullptr)
+      content.view = store::Restrict(std::move(content.view), rights->graphs);
+    const Timestamp at =
+        content.view != nullptr ? content.view->timestamp() : content.shards->timestamp();
     content.exact = false;
     // A tag of the whole dataset must not let anybody check a guess at what is hidden: it changes
     // with every commit instead.
-    content.digest = {.high = 1, .low = content.view->timestamp().value()};
+    content.digest = {.high = 1, .low = at.value()};
   }
   content.rights = std::move(rights);
   return content;

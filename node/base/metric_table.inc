@@ -10,6 +10,12 @@ QR_COUNTER(logins_refused_total, "quadraft_logins_refused_total", "",
            "Requests whose password, token or ticket was refused.")
 QR_COUNTER(queries_total, "quadraft_queries_total", "", "Queries answered or refused.")
 QR_COUNTER(query_errors_total, "quadraft_query_errors_total", "", "Queries that ended in an error.")
+QR_COUNTER(gather_rounds_total, "quadraft_gather_rounds_total", "",
+           "Times that a query or update stopped to fetch quads from other nodes.")
+QR_COUNTER(gathered_bytes_total, "quadraft_gathered_bytes_total", "",
+           "Bytes of quads and counts that this node has fetched from other nodes.")
+QR_COUNTER(gathered_quads_total, "quadraft_gathered_quads_total", "",
+           "Quads that this node has fetched from other nodes.")
 QR_COUNTER(updates_total, "quadraft_updates_total", "",
            "Updates and Graph Store writes received from clients.")
 QR_COUNTER(update_errors_total, "quadraft_update_errors_total", "",

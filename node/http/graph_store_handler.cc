@@ -54,21 +54,24 @@ std::string FormatOf(sparql::ResultFormat format) {
   return type.substr(type.find('/') + 1);
 }
 
-Task<StatusOr<ContentTag>> TagAside(Executor& executor, DatasetView content,
-                                    std::optional<rdf::Term> graph) {
-  if (!graph) co_return TagOf(content, graph);  // The state knows it.
-  // Shared, not on this frame: a worker may still be at it when the frame is destroyed.
-  struct Work {
-    DatasetView content;
-    std::optional<rdf::Term> graph;
-    StatusOr<ContentTag> tag = ContentTag();
-  };
-  auto work = std::make_shared<Work>();
-  work->content = std::move(content);
-  work->graph = std::move(graph);
-  Closure read = [work] { work->tag = TagOf(work->content, work->graph); };
-  co_await RunOffloaded(executor, std::move(read));
-  co_return std::move(work->tag);
+struct TaggedContent {
+  DatasetView content;
+  ContentTag tag;
+};
+
+Task<StatusOr<TaggedContent>> WithTag(Queries& queries, DatasetView content,
+                                      std::optional<rdf::Term> graph, MonotonicTime deadline) {
+  StatusOr<ContentTag> tag;
+  if (graph) {
+    DatasetWork<ContentTag> work = [graph](const DatasetView& read, const sparql::QueryLimits&) {
+      return TagOf(read, graph);
+    };
+    tag = co_await queries.RunOver<ContentTag>(content, deadline, std::move(work));
+  } else {
+    tag = TagOf(content, graph);  // The state knows it.
+  }
+  QR_CO_RETURN_IF_ERROR(tag.status());
+  co_return TaggedContent{std::move(content), *std::move(tag)};
 }
 
 // Returns false when that cannot be told, or when the user may not read the graph.
@@ -78,8 +81,22 @@ bool IsMissingGraph(const DatasetView& content, const rdf::Term& graph) {
   const auto id = content.view->Find(graph);
   if (!id.ok() || !id->has_value()) return id.ok();
   store::ColumnBatch batch;
-  const auto rows = content.view->Scan({store::Permutation::kGspo, {**id}, 1})->Next(&batch);
+  const store::ScanSpec first{store::Permutation::kGspo, {**id}, 1, store::ScanNeed::kAnyRows};
+  const auto rows = content.view->Scan(first)->Next(&batch);
   return rows.ok() && *rows == 0;
+}
+
+Task<bool> LookForMissingGraph(Queries& queries, rdf::Term graph, PrincipalPtr by,
+                               MonotonicTime deadline) {
+  const auto content = co_await queries.Read(Freshness(), deadline, std::move(by));
+  if (!content.ok()) co_return false;
+  if (content->shards == nullptr) co_return IsMissingGraph(*content, graph);
+  DatasetWork<bool> look = [graph](const DatasetView& read, const sparql::QueryLimits&) {
+    return IsMissingGraph(read, graph);
+  };
+  const StatusOr<bool> missing =
+      co_await queries.RunOver<bool>(*content, deadline, std::move(look));
+  co_return missing.value_or(false);
 }
 
 // The answer of a read whose conditions do not let it go on: 304, 412, or the graph is not there.
@@ -145,23 +162,21 @@ Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http:
   QueryRequest run = parts_.query_handler.NewQuery(format->format, request.options);
   // The tag and the answer are of one moment.
   run.by = std::move(request.by);
-  auto read = co_await parts_.queries.Read(run.freshness, run.deadline, run.by);
+  Queries::DatasetUse<TaggedContent> with_tag = [&](DatasetView content) {
+    return WithTag(parts_.queries, std::move(content), Subject(request), run.deadline);
+  };
+  auto read = co_await parts_.queries.ReadAndUse<TaggedContent>(
+      run.freshness, run.deadline, run.by, /*opens_all=*/true, std::move(with_tag));
   if (!read.ok()) {
     RespondError(writer, read.status(), request.accept);
     co_return;
   }
-  DatasetView content = *std::move(read);
-  run.view = content.view;
+  run.view = std::move(read->content.view);
+  if (run.view == nullptr) run.gathered = std::move(read->content);
   // An export takes as long as its reader does.
   if (!request.options.timeout_ms) run.deadline = MonotonicTime::max();
-  std::optional<rdf::Term> subject = Subject(request);
-  const auto tag = co_await TagAside(parts_.env.executor(), std::move(content), std::move(subject));
-  if (!tag.ok()) {
-    RespondError(writer, tag.status(), request.accept);
-    co_return;
-  }
-  const std::string etag = EntityTag(tag->text, FormatOf(format->format));
-  if (auto answer = AnswerByTag(request, *tag, etag)) {
+  const std::string etag = EntityTag(read->tag.text, FormatOf(format->format));
+  if (auto answer = AnswerByTag(request, read->tag, etag)) {
     writer.Respond(*std::move(answer)).IgnoreError();
     co_return;
   }
@@ -239,8 +254,8 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
   if (request.method == Method::kPost && request.graph.is_iri() && !request.new_graph &&
       request.rules.vendor != sparql::Vendor::kRdf4j) {
     const MonotonicTime until = std::min(time.deadline, parts_.env.clock().Now() + kGraphLookMax);
-    const auto before = co_await parts_.queries.Read(Freshness(), until, request.by);
-    success.graph_was_missing = before.ok() && IsMissingGraph(*before, request.graph);
+    success.graph_was_missing =
+        co_await LookForMissingGraph(parts_.queries, request.graph, request.by, until);
   }
   if (request.method == Method::kPut && !request.whole_dataset && request.by != nullptr) {
     const Status replaces = co_await CheckMayReplace(request.graph, request.by, time.deadline);

@@ -1,5 +1,6 @@
 #include "node/http/other_stores_handler.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -11,6 +12,8 @@
 #include "node/http/rdf4j.h"
 #include "node/http/responses.h"
 #include "node/shard/content_tag.h"
+#include "sparql/gather/id_patterns.h"
+#include "sparql/gather/shard_counts.h"
 #include "sparql/protocol/errors.h"
 #include "store/read/term_id.h"
 
@@ -54,6 +57,31 @@ StatusOr<uint64_t> CountOf(const store::ReadView& view, const std::optional<rdf:
     if (clock.Now() >= deadline)
       return DeadlineExceeded("there are more than ", count, " quads, which take longer to count");
   }
+}
+
+// Returns the number of quads in `graphs`, or in all graphs if it is empty.
+Task<StatusOr<uint64_t>> SizeOf(Queries& queries, DatasetView content,
+                                std::vector<rdf::Term> graphs, MonotonicTime deadline) {
+  if (graphs.empty() && content.exact) co_return content.quads;
+  if (content.shards != nullptr) {
+    std::vector<sparql::QuadSelection> selections(std::max<size_t>(graphs.size(), 1));
+    for (size_t i = 0; i < graphs.size(); ++i) selections[i].terms[sparql::kGraphAt] = graphs[i];
+    sparql::GatherOptions options = queries.GatherOptionsFor(content, deadline);
+    co_return co_await sparql::CountSelected(std::move(options), std::move(selections));
+  }
+  DatasetWork<uint64_t> count = [graphs = std::move(graphs)](
+                                    const DatasetView& read,
+                                    const sparql::QueryLimits& limits) -> StatusOr<uint64_t> {
+    if (graphs.empty()) return CountOf(*read.view, std::nullopt, *limits.clock, limits.deadline);
+    uint64_t sum = 0;
+    for (const rdf::Term& graph : graphs) {
+      QR_ASSIGN_OR_RETURN(const uint64_t more,
+                          CountOf(*read.view, graph, *limits.clock, limits.deadline));
+      sum += more;
+    }
+    return sum;
+  };
+  co_return co_await queries.RunOver<uint64_t>(content, deadline, std::move(count));
 }
 
 }  // namespace
@@ -230,42 +258,15 @@ void OtherStoresHandler::Rdf4jSize(http::Request request, http::ResponseWriter w
 
 Task<void> OtherStoresHandler::CountQuads(std::vector<rdf::Term> graphs, MonotonicTime deadline,
                                           http::Request request, http::ResponseWriter writer) {
-  const Freshness freshness;
-  const auto content = co_await parts_.queries.Read(freshness, deadline, request.by);
-  if (!content.ok()) {
-    RespondError(writer, content.status(), AcceptOf(request));
-    co_return;
-  }
-  // Shared, not on this frame: a worker may still be at it when the frame is destroyed.
-  struct Work {
-    std::shared_ptr<const store::ReadView> view;
-    std::vector<rdf::Term> graphs;
-    StatusOr<uint64_t> count = uint64_t{0};
+  Queries::DatasetUse<uint64_t> size = [&](DatasetView content) {
+    return SizeOf(parts_.queries, std::move(content), graphs, deadline);
   };
-  auto work = std::make_shared<Work>();
-  work->view = content->view;
-  work->graphs = std::move(graphs);
-  const bool all = work->graphs.empty();
-  if (all && content->exact) {
-    work->count = content->quads;
+  const StatusOr<uint64_t> count = co_await parts_.queries.ReadAndUse<uint64_t>(
+      Freshness(), deadline, request.by, /*opens_all=*/graphs.empty(), std::move(size));
+  if (count.ok()) {
+    SendResponse(writer, TextResponse(200, StrCat(*count)));
   } else {
-    Closure count = [work, all, deadline, &clock = parts_.env.clock()] {
-      if (all) {
-        work->count = CountOf(*work->view, std::nullopt, clock, deadline);
-        return;
-      }
-      for (const rdf::Term& graph : work->graphs) {
-        const auto more = CountOf(*work->view, graph, clock, deadline);
-        work->count = more.ok() ? StatusOr<uint64_t>(*work->count + *more) : more.status();
-        if (!more.ok()) return;
-      }
-    };
-    co_await RunOffloaded(parts_.env.executor(), std::move(count));
-  }
-  if (work->count.ok()) {
-    SendResponse(writer, TextResponse(200, StrCat(*work->count)));
-  } else {
-    RespondError(writer, work->count.status(), AcceptOf(request));
+    RespondError(writer, count.status(), AcceptOf(request));
   }
 }
 

@@ -13,6 +13,8 @@
 #include "sparql/exec/context.h"
 #include "sparql/exec/memory_pool.h"
 #include "sparql/federation/federation.h"
+#include "sparql/gather/clone_query.h"
+#include "sparql/gather/gathered_query.h"
 
 namespace quadraft::node {
 namespace {
@@ -65,7 +67,8 @@ class HeldBytes {
 struct Queries::Step {
   std::shared_ptr<sparql::QueryProgress> progress;  // The query uses these two to its end.
   Remote::Flag cancelled;
-  std::unique_ptr<sparql::RunningQuery> run;        // Null once it is done: a large one is destroyed by the worker, too.
+  std::shared_ptr<sparql::RunningQuery> run;        // Null once it is done: a large one is destroyed by the worker, too.
+  sparql::GatheredQuery* gathered = nullptr;        // The same as `run`, if it reads remote shards.
   std::string content_type;
   StatusOr<std::string> piece = std::string();
   bool done = false;
@@ -90,8 +93,12 @@ struct Queries::Step {
     auto more = run->NextPiece(bytes);
     done = !more.ok() || run->done();
     if (done && clock->Now() >= slow_from) KeepPlan();
-    if (done) run = nullptr;
+    if (done) Close();
     piece = more.ok() && !piece->empty() ? StrCat(*piece, *more) : std::move(more);
+  }
+  void Close() {
+    gathered = nullptr;
+    run = nullptr;
   }
   void KeepPlan() { plan = SlowQueries::CutPlan(run->PlanText(SlowQueries::EditPlanDetails)); }
 };
@@ -151,7 +158,7 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
       co_await NoteSlow(took, running, outcome, step);
     }
     if (step->run != nullptr && running.progress->memory_bytes > kFreedOnLoopBytes) {
-      env_.executor().Offload([step] { step->run = nullptr; }, [] {});
+      env_.executor().Offload([step] { step->Close(); }, [] {});
     }
     running_.erase(id);
   }
@@ -192,22 +199,35 @@ Task<void> Queries::NoteSlow(Duration took, const Running& running, std::string_
               .plan = std::move(step->plan)});
 }
 
-Task<StatusOr<DatasetView>> Queries::Read(Freshness freshness, MonotonicTime deadline, PrincipalPtr by) {
+Task<StatusOr<DatasetView>> Queries::Read(Freshness freshness, MonotonicTime deadline, PrincipalPtr by, bool opens_all) {
   sparql::QueryLimits limits;
   limits.clock = &env_.clock();
   limits.deadline = deadline;
-  co_return co_await ReadFor(std::move(by), freshness, limits, nullptr, WholeDataset());
+  co_return co_await ReadFor(std::move(by), freshness, limits, nullptr, WholeDataset(), opens_all);
+}
+
+bool Queries::BeginsAnew(const Status& status, int snapshots, MonotonicTime deadline) const {
+  return sparql::IsShardFailure(status) && snapshots < kSnapshotsMax && env_.clock().Now() < deadline;
+}
+
+sparql::QueryLimits Queries::LimitsOver(const DatasetView& dataset, MonotonicTime deadline) {
+  // Only gathering takes memory here.
+  if (dataset.shards == nullptr) return {.clock = &env_.clock(), .deadline = deadline};
+  sparql::QueryLimits limits = resources_.Limits(env_, deadline);
+  if (dataset.rights != nullptr) Narrow(dataset.rights->limits, env_.clock(), &limits);
+  return limits;
 }
 
 Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits,
-                                             std::shared_ptr<Wakeup> wakeup, std::vector<txn::ReadPattern> read_set) {
+                                             std::shared_ptr<Wakeup> wakeup, std::vector<txn::ReadPattern> read_set, bool opens_all) {
   const auto request = [&](std::vector<txn::ReadPattern> patterns) {
     return ReadRequest{.read_set = std::move(patterns),
                        .freshness = freshness,
                        .deadline = limits.deadline,
                        .retry_timeout = kShardsTimeout,
                        .cancelled = limits.cancelled,
-                       .wakeup = wakeup};
+                       .wakeup = wakeup,
+                       .opens_all = opens_all};
   };
   const bool local = freshness.consistency == sparql::Consistency::kLocal;
   auto snapshot = co_await snapshots_.Take(request(std::move(read_set)));
@@ -273,42 +293,63 @@ sparql::QueryLimits Queries::Limits(const QueryRequest& request, const Running& 
   return limits;
 }
 
-Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
+Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_bytes, Answering& a) {
   const bool has_service = !lookup && query.pattern != nullptr && sparql::HasService(*query.pattern);
+  const trace::Context traced = TraceOf(a.writer);
+  DatasetView content = a.request.gathered.value_or(DatasetView{.view = a.request.view});
+  if (content.view == nullptr && content.shards == nullptr) {
+    const trace::Span span(resources_.tracer, traced, "read barrier");
+    std::vector<txn::ReadPattern> read_set;
+    if (snapshots_.uses_read_set()) read_set = ReadSetOf(query);
+    // A stream reaches its last shard only when its client has read all others.
+    const bool opens_all = snapshots_.uses_read_set() && !lookup && sparql::IsStreamed(query);
+    QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all));
+    // To pass over what is hidden may take long.
+    lookup = lookup && (content.rights == nullptr || content.rights->graphs.Everywhere(auth::kRead));
+  }
+  a.limits.now = env_.clock().WallNow();
+
+  if (has_service && content.shards == nullptr) QR_CO_RETURN_IF_ERROR(co_await AnswerServices(query, content.view, a));
+  *piece_bytes = SIM_MAYBE("short-result-piece") ? kShortPieceBytes : kPieceBytes;
+  trace::Span evaluating(resources_.tracer, traced, "evaluate");
+  if (content.shards != nullptr) {
+    // The query is kept for the next snapshot.
+    sparql::Query copy = sparql::CloneQuery(query);
+    Status begun = co_await BeginGathered(std::move(copy), content, *piece_bytes, a);
+    if (!begun.ok()) a.step->piece = std::move(begun);
+  } else if (lookup && !SIM_MAYBE("lookup-off-loop")) {
+    // A lookup begins on the loop, because it costs less than two switches between threads.
+    a.step->Open(std::move(query), std::move(content.view), a.request, a.limits);
+    a.step->Append(std::min(*piece_bytes, kLookupBytes));
+    if (a.step->piece.ok() && !a.step->done) co_await AppendOffLoop(*piece_bytes, a);
+  } else {
+    co_await Begin(query, std::move(content.view), *piece_bytes, a);
+  }
+  evaluating.Set("quadraft.memory_bytes", a.running.progress->memory_bytes_peak.load());
+  evaluating.End(a.step->piece.status());
+  co_return OkStatus();
+}
+
+Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   a.writer.OnClientGone([cancelled = a.running.cancelled, wakeup = a.running.wakeup] {
     cancelled->store(true);
     wakeup->Wake();
   });
   CountRead(a.request.freshness.consistency);
   a.limits = Limits(a.request, a.running);
-  const trace::Context traced = TraceOf(a.writer);
-  auto view = a.request.view;
-  if (view == nullptr) {
-    const trace::Span span(resources_.tracer, traced, "read barrier");
-    std::vector<txn::ReadPattern> read_set;
-    if (snapshots_.uses_read_set()) read_set = ReadSetOf(query);
-    QR_CO_ASSIGN_OR_RETURN(DatasetView content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set)));
-    view = std::move(content.view);
-    // To pass over what is hidden may take long.
-    lookup = lookup && (content.rights == nullptr || content.rights->graphs.Everywhere(auth::kRead));
-  }
-  a.limits.now = env_.clock().WallNow();
-
   a.step->progress = a.running.progress;
   a.step->cancelled = a.running.cancelled;
-  if (has_service) QR_CO_RETURN_IF_ERROR(co_await AnswerServices(query, view, a));
-  const size_t piece_bytes = SIM_MAYBE("short-result-piece") ? kShortPieceBytes : kPieceBytes;
-  trace::Span evaluating(resources_.tracer, traced, "evaluate");
-  if (lookup && !SIM_MAYBE("lookup-off-loop")) {
-    // A lookup begins on the loop, because it costs less than two switches between threads.
-    a.step->Open(std::move(query), std::move(view), a.request, a.limits);
-    a.step->Append(std::min(piece_bytes, kLookupBytes));
-    if (a.step->piece.ok() && !a.step->done) co_await AppendOffLoop(piece_bytes, a);
-  } else {
-    co_await Begin(query, std::move(view), piece_bytes, a);
+  size_t piece_bytes = kPieceBytes;
+  for (int snapshots = 1;; ++snapshots) {
+    QR_CO_RETURN_IF_ERROR(co_await Evaluate(query, lookup, &piece_bytes, a));
+    // The answer must belong to the caller's dataset, if it gave one.
+    if (a.step->piece.ok() || a.request.gathered || !BeginsAnew(a.step->piece.status(), snapshots, a.limits.deadline)) break;
+    a.turn.End();
+    Closure close = [step = a.step] { step->Close(); };
+    co_await RunOffloaded(env_.executor(), std::move(close));
+    a.step->piece = std::string();
+    a.running.progress->rows = 0;
   }
-  evaluating.Set("quadraft.memory_bytes", a.running.progress->memory_bytes_peak.load());
-  evaluating.End(a.step->piece.status());
   a.writer.notes().rows = a.running.progress->rows.load();
   if (!a.step->piece.ok()) co_return a.step->piece.status();
   QR_CO_RETURN_IF_ERROR(CheckRows(a));
@@ -340,6 +381,14 @@ Task<Status> Queries::AnswerServices(sparql::Query& query, std::shared_ptr<const
 }
 
 Task<void> Queries::AppendOffLoop(size_t bytes, Answering& a) {
+  if (sparql::GatheredQuery* const gathered = a.step->gathered) {
+    Status filled = co_await gathered->Fill();
+    if (!filled.ok()) {
+      a.step->piece = std::move(filled);
+      co_return;
+    }
+    a.step->content_type = gathered->content_type();
+  }
   Closure append = [step = a.step, bytes] { step->Append(bytes); };
   co_await RunOffloaded(env_.executor(), std::move(append));
 }
@@ -356,19 +405,41 @@ Task<void> Queries::Begin(sparql::Query& query, std::shared_ptr<const store::Rea
   };
   co_await RunOffloaded(env_.executor(), std::move(open));
   if (at_once || !step.piece.ok()) co_return;
-  if (step.cost <= kCheapCost) {
-    a.turn.BeginAnyway();
-  } else {
-    const MonotonicTime start = env_.clock().Now();
-    const trace::Span span(resources_.tracer, TraceOf(a.writer), "wait for a turn");
-    Status turn = co_await a.turn.Wait(a.running.wakeup, a.limits);
-    metrics_.query_wait_seconds.Observe(env_.clock().Now() - start);
-    if (!turn.ok()) {
-      step.piece = std::move(turn);
-      co_return;
-    }
+  co_await AwaitTurn(a);
+  if (step.piece.ok()) co_await AppendOffLoop(piece_bytes, a);
+}
+
+// Makes the first piece of a query over remote shards.
+Task<Status> Queries::BeginGathered(sparql::Query query, const DatasetView& dataset, size_t piece_bytes, Answering& a) {
+  sparql::GatherOptions options = GatherOptionsOf(env_, &metrics_, dataset, a.limits);
+  options.owner = std::make_shared<std::pair<std::shared_ptr<sparql::QueryProgress>, Remote::Flag>>(a.running.progress, a.running.cancelled);
+  auto gatherer = std::make_shared<sparql::Gatherer>(std::move(options));
+  const auto shared = std::make_shared<sparql::Query>(std::move(query));
+  const trace::Context traced = TraceOf(a.writer);
+  QR_CO_RETURN_IF_ERROR(co_await remote_.AnswerServices(shared, gatherer, a.running.cancelled, &traced));
+  QR_CO_ASSIGN_OR_RETURN(auto run, sparql::StartGathered(std::move(*shared), std::move(gatherer), a.request.format, a.request.explain));
+  a.step->gathered = run.get();
+  a.step->run = std::move(run);
+  if (!a.turn.TryBegin()) {
+    Closure estimate = [step = a.step] { step->cost = step->run->cost(); };
+    co_await RunOffloaded(env_.executor(), std::move(estimate));
+    co_await AwaitTurn(a);
   }
-  co_await AppendOffLoop(piece_bytes, a);
+  if (a.step->piece.ok()) co_await AppendOffLoop(piece_bytes, a);
+  co_return OkStatus();
+}
+
+// Waits for the queries ahead, unless the step's cost is low. A refusal becomes the step's piece.
+Task<void> Queries::AwaitTurn(Answering& a) {
+  if (a.step->cost <= kCheapCost) {
+    a.turn.BeginAnyway();
+    co_return;
+  }
+  const MonotonicTime start = env_.clock().Now();
+  const trace::Span span(resources_.tracer, TraceOf(a.writer), "wait for a turn");
+  Status turn = co_await a.turn.Wait(a.running.wakeup, a.limits);
+  metrics_.query_wait_seconds.Observe(env_.clock().Now() - start);
+  if (!turn.ok()) a.step->piece = std::move(turn);
 }
 
 // The first piece is there.
@@ -395,11 +466,8 @@ Task<Status> Queries::Stream(size_t piece_bytes, Answering& a) {
     }
     if (a.writer.client_gone()) co_return OkStatus();  // Nobody to tell.
     a.turn.BeginAnyway();
-    Closure next = [step = a.step, next_bytes] {
-      step->piece = std::string();
-      step->Append(next_bytes);
-    };
-    co_await RunOffloaded(env_.executor(), std::move(next));
+    a.step->piece = std::string();
+    co_await AppendOffLoop(next_bytes, a);
     if (!a.step->piece.ok()) co_return a.step->piece.status();
     QR_CO_RETURN_IF_ERROR(CheckRows(a));
   }

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/base/task.h"
 #include "core/env/env.h"
@@ -18,6 +19,7 @@
 #include "node/auth/access.h"
 #include "node/base/metrics.h"
 #include "node/query/admission_queue.h"
+#include "node/query/dataset_work.h"
 #include "node/query/query_resources.h"
 #include "node/query/remote.h"
 #include "node/query/slow_queries.h"
@@ -40,6 +42,8 @@ struct QueryRequest {
   std::optional<sparql::ExplainForm> explain;
   std::shared_ptr<const store::ReadView> view;  // Taken by the caller with Read; null: one as fresh as said.
   std::string content_type;                     // The name that the client has for the format; empty: our own.
+  // The caller sets this in place of `view` if the dataset that it has read has remote shards.
+  std::optional<DatasetView> gathered;
 };
 
 class Queries {
@@ -47,6 +51,8 @@ class Queries {
   static constexpr size_t kRunningMax = 512;  // The default of the setting max-queries.
   static constexpr size_t kLookupsMax = 512;  // Beyond that, of those that are over at once.
   static constexpr size_t kShownTextBytesMax = 4096;
+  // A read takes at most this many snapshots when remote shards fail before its first byte is sent.
+  static constexpr int kSnapshotsMax = 3;
 
   Queries(Env& env, ReadSnapshots& snapshots, Remote& remote, Metrics& metrics, QueryResources resources);
 
@@ -54,7 +60,29 @@ class Queries {
   Task<void> Serve(sparql::Query query, QueryRequest request, http::ResponseWriter writer);
 
   // The dataset as fresh as that, as far as `by` may read it; or why it is not to be had in time.
-  Task<StatusOr<DatasetView>> Read(Freshness freshness, MonotonicTime deadline, PrincipalPtr by);
+  // For `opens_all`, see ReadRequest.
+  Task<StatusOr<DatasetView>> Read(Freshness freshness, MonotonicTime deadline, PrincipalPtr by, bool opens_all = false);
+
+  template <typename T>
+  using DatasetUse = std::function<Task<StatusOr<T>>(DatasetView)>;
+  // Returns what `use` makes of the result of Read. It begins anew if a remote shard fails.
+  template <typename T>
+  Task<StatusOr<T>> ReadAndUse(Freshness freshness, MonotonicTime deadline, PrincipalPtr by, bool opens_all, DatasetUse<T> use) {
+    for (int snapshots = 1;; ++snapshots) {
+      QR_CO_ASSIGN_OR_RETURN(DatasetView dataset, co_await Read(freshness, deadline, by, opens_all));
+      StatusOr<T> result = co_await use(std::move(dataset));
+      if (!BeginsAnew(result.status(), snapshots, deadline)) co_return result;
+    }
+  }
+  // As RunOverDataset, within the limits of a query by the user of `dataset`.
+  template <typename T>
+  Task<StatusOr<T>> RunOver(const DatasetView& dataset, MonotonicTime deadline, DatasetWork<T> work) {
+    return RunOverDataset<T>(env_, &metrics_, dataset, LimitsOver(dataset, deadline), std::move(work));
+  }
+  // Returns the options for counting or streaming the remote shards of `dataset`.
+  sparql::GatherOptions GatherOptionsFor(const DatasetView& dataset, MonotonicTime deadline) {
+    return GatherOptionsOf(env_, &metrics_, dataset, LimitsOver(dataset, deadline));
+  }
 
   size_t running() const { return running_.size(); }
   // What is running, oldest first: [{"id": 7, "ms": 1250, "rows": ..., "memory_bytes": ..., "spilled_bytes": ..., "user": "alice", "query": "..."}, ...]
@@ -84,11 +112,18 @@ class Queries {
   // InvalidArgument: more than whoever asks may have. What is cut off is never taken for a whole answer.
   Status CheckRows(const Answering& answering) const;
   sparql::QueryLimits Limits(const QueryRequest& request, const Running& running);
+  sparql::QueryLimits LimitsOver(const DatasetView& dataset, MonotonicTime deadline);
+  // Returns true if a read that has taken so many snapshots and ended with `status` takes another.
+  bool BeginsAnew(const Status& status, int snapshots, MonotonicTime deadline) const;
   // Takes a snapshot within `limits`, and restricts it to what `by` may read.
   Task<StatusOr<DatasetView>> ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
-                                      std::vector<txn::ReadPattern> read_set);
+                                      std::vector<txn::ReadPattern> read_set, bool opens_all);
   // These consume `query`, except AnswerServices, which replaces its SERVICE patterns by their results.
   Task<Status> Answer(sparql::Query& query, bool lookup, Answering& answering);
+  // Takes a snapshot and makes the first piece, whose error is in the step.
+  Task<Status> Evaluate(sparql::Query& query, bool lookup, size_t* piece_bytes, Answering& answering);
+  Task<Status> BeginGathered(sparql::Query query, const DatasetView& dataset, size_t piece_bytes, Answering& answering);
+  Task<void> AwaitTurn(Answering& answering);
   Task<Status> AnswerServices(sparql::Query& query, std::shared_ptr<const store::ReadView> view, Answering& answering);
   Task<void> Begin(sparql::Query& query, std::shared_ptr<const store::ReadView> view, size_t piece_bytes, Answering& answering);
   Task<void> AppendOffLoop(size_t bytes, Answering& answering);

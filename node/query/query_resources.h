@@ -10,6 +10,7 @@
 #include "core/env/env.h"
 #include "core/trace/tracer.h"
 #include "node/auth/access.h"
+#include "node/base/metrics.h"
 #include "node/cluster/live_settings.h"
 #include "sparql/engine.h"
 
@@ -23,6 +24,7 @@ struct QueryResources {
   class RequestSigner* signer = nullptr;          // and who says so to other nodes.
   trace::Tracer* tracer = nullptr;             // Null: nothing is traced.
   std::function<Status()> check_room;          // Asked before data are added (node/shard/disk_space.h); null: there is room.
+  Metrics* metrics = nullptr;                  // Counts what updates gather; may be null.
 
   // For one that begins now.
   sparql::QueryLimits Limits(Env& env, MonotonicTime deadline) const;

@@ -150,6 +150,7 @@ struct Remote::Asking {
   const sparql::QueryLimits limits;
   const Flag cancelled;
   sparql::Federation federation;
+  std::shared_ptr<sparql::Gatherer> gatherer;  // Null unless the dataset has remote shards.
   StatusOr<std::vector<sparql::ServiceCall>> calls = std::vector<sparql::ServiceCall>();
   Answers answers;
   Status taken;
@@ -224,11 +225,22 @@ Task<Remote::Answers> Remote::SendWhereItWent(std::vector<Call> calls, Monotonic
   co_return answers;
 }
 
-Task<Status> Remote::Answer(std::shared_ptr<Asking> asking, const trace::Context* parent) {
-  while (true) {
+Task<Status> Remote::FindCalls(std::shared_ptr<Asking> asking) {
+  if (asking->gatherer == nullptr) {
     Closure next = [asking] { asking->calls = asking->federation.Next(); };
     co_await RunOffloaded(env_.executor(), std::move(next));
-    QR_CO_RETURN_IF_ERROR(asking->calls.status());
+    co_return asking->calls.status();
+  }
+  sparql::Gatherer::Work next = [asking](const sparql::GatherRun& run) {
+    asking->calls = asking->federation.Next(run.view, run.missed);
+    return asking->calls.status();
+  };
+  co_return co_await asking->gatherer->Evaluate(std::move(next));
+}
+
+Task<Status> Remote::Answer(std::shared_ptr<Asking> asking, const trace::Context* parent) {
+  while (true) {
+    QR_CO_RETURN_IF_ERROR(co_await FindCalls(asking));
     if (asking->calls->empty()) co_return OkStatus();
     trace::Span span(tracer_, parent != nullptr ? *parent : trace::Context(), "SERVICE", trace::SpanKind::kClient);
     span.Set("quadraft.requests", asking->calls->size());
@@ -258,6 +270,15 @@ Task<Status> Remote::AnswerServices(std::shared_ptr<sparql::Query> query, std::s
   if (query->pattern == nullptr || !sparql::HasService(*query->pattern)) co_return OkStatus();
   auto asking = std::make_shared<Asking>(query, query->pattern.get(), query->variables, query->dataset, std::move(view), limits,
                                          std::move(cancelled), options_.answer_bytes_max);
+  co_return co_await Answer(std::move(asking), parent);
+}
+
+Task<Status> Remote::AnswerServices(std::shared_ptr<sparql::Query> query, std::shared_ptr<sparql::Gatherer> gatherer, Flag cancelled,
+                                    const trace::Context* parent) {
+  if (query->pattern == nullptr || !sparql::HasService(*query->pattern)) co_return OkStatus();
+  auto asking = std::make_shared<Asking>(query, query->pattern.get(), query->variables, query->dataset, nullptr,
+                                         gatherer->options().limits, std::move(cancelled), options_.answer_bytes_max);
+  asking->gatherer = std::move(gatherer);
   co_return co_await Answer(std::move(asking), parent);
 }
 

@@ -23,6 +23,7 @@
 #include "sparql/engine.h"
 #include "sparql/federation/federation.h"
 #include "sparql/federation/remote_logins.h"
+#include "sparql/gather/gatherer.h"
 
 namespace quadraft::node {
 
@@ -54,6 +55,9 @@ class Remote {
   // requests belong to, if any; it outlives the task.
   Task<Status> AnswerServices(std::shared_ptr<sparql::Query> query, std::shared_ptr<const store::ReadView> view,
                               sparql::QueryLimits limits, Flag cancelled, const trace::Context* parent = nullptr);
+  // The same over remote shards, within the limits of `gatherer`.
+  Task<Status> AnswerServices(std::shared_ptr<sparql::Query> query, std::shared_ptr<sparql::Gatherer> gatherer, Flag cancelled,
+                              const trace::Context* parent);
   // The same for every WHERE of the update, without a look at the data; and documents in the place of every LOAD.
   Task<Status> Prepare(std::shared_ptr<sparql::Update> update, sparql::QueryLimits limits, const trace::Context* parent = nullptr);
 
@@ -68,6 +72,7 @@ class Remote {
   using Answers = std::vector<StatusOr<http::Response>>;
 
   Task<Status> Answer(std::shared_ptr<Asking> asking, const trace::Context* parent);
+  Task<Status> FindCalls(std::shared_ptr<Asking> asking);
   Task<Answers> SendWhereItWent(std::vector<Call> calls, MonotonicTime deadline, Flag cancelled);
   Task<Status> Load(std::shared_ptr<sparql::Update> update, size_t number, MonotonicTime deadline, size_t* bytes_left,
                     const trace::Context* parent);

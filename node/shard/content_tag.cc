@@ -22,7 +22,10 @@ StatusOr<std::optional<Hash128>> DigestOf(const store::ReadView& view, const rdf
   }
   Hash128 digest;
   if (!id) return std::optional(digest);
-  const auto scan = view.Scan({store::Permutation::kGspo, {*id}});
+  // The loop stops early in a large graph, and the sum does not depend on the order of the rows.
+  const auto scan = view.Scan({.permutation = store::Permutation::kGspo,
+                               .prefix = {*id},
+                               .need = store::ScanNeed::kAnyRows});
   store::ColumnBatch batch;
   uint64_t quads = 0, bytes = 0;
   while (true) {

@@ -68,7 +68,10 @@ std::optional<txn::GraphClear> TakeClear(sparql::Update* update) {
 
 Status CheckClear(const txn::GraphClear& clear, const store::GraphState& state) {
   QR_ASSIGN_OR_RETURN(const uint64_t quads, state.QuadsIn(clear));
-  const uint64_t others = state.quad_count() - quads;
+  return CheckClear(quads, state.quad_count() - quads);
+}
+
+Status CheckClear(uint64_t quads, uint64_t others) {
   if (std::min(quads, others) <= kClearedQuadsMax) return OkStatus();
   return InvalidArgument("nothing was done: about ", quads, " quads, with ", others, " beside them, are more than the ", kClearedQuadsMax,
                          " that one transaction deletes; do it in parts: DELETE { GRAPH ?g { ?s ?p ?o } } WHERE { SELECT * { GRAPH ?g { ?s ?p ?o } } LIMIT 500000 }");

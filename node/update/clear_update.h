@@ -20,6 +20,8 @@ inline constexpr uint64_t kClearedQuadsMax = 4'000'000;
 std::optional<txn::GraphClear> TakeClear(sparql::Update* update);
 // InvalidArgument: both are more than kClearedQuadsMax.
 Status CheckClear(const txn::GraphClear& clear, const store::GraphState& state);
+// The same for a shard in which an update empties `quads` and leaves `others`.
+Status CheckClear(uint64_t quads, uint64_t others);
 
 }  // namespace quadraft::node
 

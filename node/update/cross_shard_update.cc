@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/sim_points.h"
+#include "node/query/dataset_work.h"
 
 namespace quadraft::node {
 namespace {
@@ -69,6 +70,12 @@ Task<StatusOr<UpdateAttempt::Verdict>> CrossShardUpdate::Validate(const StatusOr
 }
 
 Task<StatusOr<UpdateParts>> CrossShardUpdate::Cut(Evaluated done) {
+  if (snapshot_->dataset.shards != nullptr) {
+    const sparql::QueryLimits limits{.clock = &parts_.env.clock(), .deadline = update_.deadline};
+    sparql::GatherOptions options =
+        GatherOptionsOf(parts_.env, nullptr, snapshot_->dataset, limits);
+    co_return co_await CutOverShards(std::move(done), map_, std::move(options));
+  }
   if (IsShortData(***update_.change)) co_return CutIntoParts(done, map_, *snapshot_->dataset.view);
   const auto cut = std::make_shared<StatusOr<UpdateParts>>();
   Closure work = [cut, done = std::move(done), map = map_,

@@ -237,7 +237,7 @@ StatusOr<DatasetView> Mutations::Authorize(const Change& change, DatasetView dat
   QR_ASSIGN_OR_RETURN(Access::RightsPtr rights, parts_.resources.access->RightsFor(*change.request));
   if (rights == nullptr) return dataset;
   if (change.clear && !MayClear(rights)) return Unavailable("the user's rights have changed since the update was prepared");
-  if (dataset.view != nullptr) return RestrictTo(std::move(dataset), std::move(rights));
+  if (dataset.view != nullptr || dataset.shards != nullptr) return RestrictTo(std::move(dataset), std::move(rights));
   dataset.rights = std::move(rights);
   return dataset;
 }

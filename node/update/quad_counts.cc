@@ -1,11 +1,17 @@
 #include "node/update/quad_counts.h"
 
+#include <algorithm>
+#include <numeric>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "absl/functional/function_ref.h"
+#include "node/update/clear_update.h"
 #include "sparql/exec/context.h"
+#include "sparql/gather/id_patterns.h"
+#include "sparql/gather/shard_counts.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::node {
@@ -81,31 +87,92 @@ StatusOr<uint64_t> CountCleared(const store::ReadView& view, const txn::GraphCle
   return all - others;
 }
 
+// Numbers the quads of a write set, inserts first.
+const rdf::Quad& WrittenQuad(const txn::WriteSet& writes, size_t number) {
+  const size_t inserts = writes.inserts.size();
+  return number < inserts ? writes.inserts[number] : writes.deletes[number - inserts];
+}
+
+// `cleared` is the number of quads in the emptied graphs. `is_there` tells whether the dataset has
+// the WrittenQuad with that number.
+StatusOr<QuadCounts> Tally(const Evaluated& evaluated, uint64_t cleared,
+                           absl::FunctionRef<StatusOr<bool>(size_t)> is_there) {
+  QuadCounts counts{.deleted = cleared};
+  const auto& clear = evaluated.clear;
+  const txn::WriteSet& writes = evaluated.effect.writes;
+  absl::flat_hash_set<Hash128> inserted, deleted;
+  for (size_t i = 0; i < writes.inserts.size(); ++i) {
+    const rdf::Quad& quad = writes.inserts[i];
+    if (!inserted.insert(rdf::QuadFingerprint(quad)).second) continue;
+    QR_ASSIGN_OR_RETURN(const bool there, is_there(i));
+    counts.inserted += !there;
+    if (there && clear && clear->Empties(quad.graph)) --counts.deleted;
+  }
+  for (size_t i = 0; i < writes.deletes.size(); ++i) {
+    const rdf::Quad& quad = writes.deletes[i];
+    if (clear && clear->Empties(quad.graph)) continue;
+    const Hash128 fingerprint = rdf::QuadFingerprint(quad);
+    if (inserted.contains(fingerprint) || !deleted.insert(fingerprint).second) continue;
+    QR_ASSIGN_OR_RETURN(const bool there, is_there(writes.inserts.size() + i));
+    counts.deleted += there;
+  }
+  return counts;
+}
+
+Task<StatusOr<uint64_t>> CountClearedOnShards(txn::GraphClear clear,
+                                              sparql::GatherOptions options) {
+  using Target = txn::GraphClear::Target;
+  sparql::QuadSelection emptied;
+  if (clear.target == Target::kGraph) emptied.terms[sparql::kGraphAt] = clear.graph;
+  if (clear.target == Target::kNamed) emptied.graphs = sparql::GraphScope::kNamed;
+  QR_CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> quads,
+                         co_await sparql::CountByShard(options, emptied));
+  const bool many = *std::max_element(quads.begin(), quads.end()) > kClearedQuadsMax;
+  if (many && clear.target != Target::kAll) {
+    const sparql::QuadSelection everything;
+    QR_CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> all,
+                           co_await sparql::CountByShard(options, everything));
+    for (size_t shard = 0; shard < all.size(); ++shard) {
+      QR_CO_RETURN_IF_ERROR(CheckClear(quads[shard], all[shard] - quads[shard]));
+    }
+  }
+  co_return std::accumulate(quads.begin(), quads.end(), uint64_t{0});
+}
+
 }  // namespace
 
 StatusOr<QuadCounts> CountChanges(const Evaluated& evaluated, const store::ReadView& view,
                                   const sparql::QueryLimits& limits) {
-  QuadCounts counts;
+  uint64_t cleared = 0;
+  if (evaluated.clear) {
+    QR_ASSIGN_OR_RETURN(cleared, CountCleared(view, *evaluated.clear, limits));
+  }
   Lookup lookup(view, limits);
-  const auto& clear = evaluated.clear;
-  absl::flat_hash_set<Hash128> inserted, deleted;
-  if (clear) {
-    QR_ASSIGN_OR_RETURN(counts.deleted, CountCleared(view, *clear, limits));
+  return Tally(evaluated, cleared, [&](size_t number) {
+    return lookup.IsThere(WrittenQuad(evaluated.effect.writes, number));
+  });
+}
+
+Task<StatusOr<QuadCounts>> CountChangesOnShards(std::shared_ptr<const Evaluated> evaluated,
+                                                sparql::GatherOptions options) {
+  uint64_t cleared = 0;
+  if (const std::optional<txn::GraphClear>& clear = evaluated->clear) {
+    QR_CO_ASSIGN_OR_RETURN(cleared, co_await CountClearedOnShards(*clear, options));
   }
-  for (const rdf::Quad& quad : evaluated.effect.writes.inserts) {
-    if (!inserted.insert(rdf::QuadFingerprint(quad)).second) continue;
-    QR_ASSIGN_OR_RETURN(const bool there, lookup.IsThere(quad));
-    counts.inserted += !there;
-    if (there && clear && clear->Empties(quad.graph)) --counts.deleted;
-  }
-  for (const rdf::Quad& quad : evaluated.effect.writes.deletes) {
-    if (clear && clear->Empties(quad.graph)) continue;
-    const Hash128 fingerprint = rdf::QuadFingerprint(quad);
-    if (inserted.contains(fingerprint) || !deleted.insert(fingerprint).second) continue;
-    QR_ASSIGN_OR_RETURN(const bool there, lookup.IsThere(quad));
-    counts.deleted += there;
-  }
-  return counts;
+  const txn::WriteSet& writes = evaluated->effect.writes;
+  const size_t written = writes.inserts.size() + writes.deletes.size();
+  std::function<const rdf::Quad&(size_t)> quad_at = [evaluated](size_t number) -> const rdf::Quad& {
+    return WrittenQuad(evaluated->effect.writes, number);
+  };
+  QR_CO_ASSIGN_OR_RETURN(std::vector<bool> present,
+                         co_await sparql::FindPresent(options, written, std::move(quad_at)));
+  const auto counts = std::make_shared<StatusOr<QuadCounts>>();
+  Closure tally = [counts, evaluated, cleared, present = std::move(present)] {
+    *counts = Tally(*evaluated, cleared,
+                    [&](size_t number) -> StatusOr<bool> { return present[number]; });
+  };
+  co_await RunOverWriteSets(*options.executor, evaluated->encoded.size(), std::move(tally));
+  co_return *counts;
 }
 
 }  // namespace quadraft::node

@@ -4,8 +4,10 @@
 #define QUADRAFT_NODE_UPDATE_QUAD_COUNTS_H_
 
 #include <cstdint>
+#include <memory>
 
 #include "node/update/update_evaluation.h"
+#include "sparql/gather/shard_link.h"
 #include "store/read/read_view.h"
 
 namespace quadraft::node {
@@ -21,6 +23,11 @@ struct QuadCounts {
 // with an error when `limits` say so.
 StatusOr<QuadCounts> CountChanges(const Evaluated& evaluated, const store::ReadView& view,
                                   const sparql::QueryLimits& limits);
+
+// The same for a dataset with remote shards, each of which counts its own quads. It also returns
+// the error of CheckClear if the update empties too much of any shard.
+Task<StatusOr<QuadCounts>> CountChangesOnShards(std::shared_ptr<const Evaluated> evaluated,
+                                                sparql::GatherOptions options);
 
 }  // namespace quadraft::node
 

@@ -7,6 +7,7 @@
 #include "core/base/sim_points.h"
 #include "node/auth/write_rights.h"
 #include "node/base/traces.h"
+#include "node/query/dataset_work.h"
 #include "node/update/clear_update.h"
 #include "node/update/update_text.h"
 
@@ -140,27 +141,28 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
 Task<StatusOr<Evaluated>> UpdateEvaluation::Evaluate(ChangePtr change, DatasetView dataset,
                                                      MonotonicTime deadline) {
   const std::string prefix = change->update.operations.empty() ? std::string() : FreshBlankPrefix();
-  if (IsShortData(*change)) {
+  if (!ReadsDataset(*change)) dataset.shards = nullptr;
+  if (IsShortData(*change) && dataset.shards == nullptr) {
     sparql::QueryLimits limits;
     if (!change->update.operations.empty()) limits.now = env_.clock().WallNow();
     co_return EvaluateChange(*change, dataset, prefix, limits);
   }
   sparql::QueryLimits limits = Limits(deadline);
   if (dataset.rights != nullptr) Narrow(dataset.rights->limits, env_.clock(), &limits);
-  // The worker shares the result, because it may still run when this frame is destroyed.
-  const auto done = std::make_shared<StatusOr<Evaluated>>();
-  Closure evaluate = [done, change = std::move(change), dataset = std::move(dataset), prefix,
-                      limits = std::move(limits)] {
-    *done = EvaluateChange(*change, dataset, prefix, limits);
+  DatasetWork<Evaluated> evaluate = [change = std::move(change), prefix](
+                                        const DatasetView& content,
+                                        const sparql::QueryLimits& allowed) {
+    return EvaluateChange(*change, content, prefix, allowed);
   };
-  co_await RunOffloaded(env_.executor(), std::move(evaluate));
+  StatusOr<Evaluated> done = co_await RunOverDataset<Evaluated>(
+      env_, resources_.metrics, std::move(dataset), std::move(limits), std::move(evaluate));
   // DeadlineExceeded would say that the outcome is unknown, and nothing was proposed.
-  if (absl::IsDeadlineExceeded(done->status())) {
+  if (absl::IsDeadlineExceeded(done.status())) {
     co_return Aborted(
         "nothing was done: the update's WHERE part did not finish in time; raise `timeout` or "
         "narrow it");
   }
-  co_return std::move(*done);
+  co_return done;
 }
 
 std::string UpdateEvaluation::FreshBlankPrefix() {

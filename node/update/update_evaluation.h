@@ -71,7 +71,7 @@ class UpdateEvaluation {
   Task<StatusOr<ChangePtr>> Prepare(std::shared_ptr<const proto::MutationRequest> request,
                                     MonotonicTime deadline);
   // As EvaluateChange, on a worker unless the change is short data. Aborted means that the WHERE
-  // part did not finish in time.
+  // part did not finish in time, and Unavailable that a remote shard could not be read.
   Task<StatusOr<Evaluated>> Evaluate(ChangePtr change, DatasetView dataset, MonotonicTime deadline);
 
   // Returns a prefix for blank node labels that no other request of any node ever gets.

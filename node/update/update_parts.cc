@@ -1,11 +1,11 @@
 #include "node/update/update_parts.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/cord.h"
 #include "node/txn/read_snapshots.h"
-#include "node/update/quad_counts.h"
 #include "node/update/update_text.h"
 #include "sparql/own_limit.h"
 #include "sparql/update/read_patterns.h"
@@ -61,26 +61,10 @@ bool AddLooks(const sparql::UpdateOperation& operation, std::vector<txn::ReadPat
   return AddSubjects(operation.deletes, reads) && AddSubjects(operation.inserts, reads);
 }
 
-}  // namespace
-
-std::vector<txn::ReadPattern> ReadSetOf(const Change& change) {
-  std::vector<txn::ReadPattern> reads;
-  if (change.clear || change.request->has_condition()) return WholeDataset();
-  for (const sparql::UpdateOperation& operation : change.update.operations) {
-    if (!AddLooks(operation, &reads)) return WholeDataset();
-  }
-  const std::string& added = change.request->write_set();
-  if (!added.empty() && !AddEncodedSubjects(added, &reads)) return WholeDataset();
-  return reads.size() > kReadSetSubjectsMax ? WholeDataset() : reads;
-}
-
-StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
-                                   const store::ReadView& view) {
+UpdateParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards, QuadCounts counts) {
   UpdateParts out;
   out.parts.resize(shards.size());
   out.adds = !evaluated.effect.writes.inserts.empty();
-  QR_ASSIGN_OR_RETURN(const QuadCounts counts,
-                      CountChanges(evaluated, view, sparql::QueryLimits()));
   out.inserted = counts.inserted;
   out.deleted = counts.deleted;
   std::vector<txn::WriteSet> writes(shards.size());
@@ -106,6 +90,45 @@ StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& s
     }
   }
   return out;
+}
+
+}  // namespace
+
+std::vector<txn::ReadPattern> ReadSetOf(const Change& change) {
+  std::vector<txn::ReadPattern> reads;
+  if (change.clear || change.request->has_condition()) return WholeDataset();
+  for (const sparql::UpdateOperation& operation : change.update.operations) {
+    if (!AddLooks(operation, &reads)) return WholeDataset();
+  }
+  const std::string& added = change.request->write_set();
+  if (!added.empty() && !AddEncodedSubjects(added, &reads)) return WholeDataset();
+  return reads.size() > kReadSetSubjectsMax ? WholeDataset() : reads;
+}
+
+StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
+                                   const store::ReadView& view) {
+  QR_ASSIGN_OR_RETURN(const QuadCounts counts,
+                      CountChanges(evaluated, view, sparql::QueryLimits()));
+  return PartsWithCounts(evaluated, shards, counts);
+}
+
+Task<StatusOr<UpdateParts>> CutOverShards(Evaluated evaluated, ShardMap shards,
+                                          sparql::GatherOptions options) {
+  auto shared = std::make_shared<const Evaluated>(std::move(evaluated));
+  const StatusOr<QuadCounts> counts = co_await CountChangesOnShards(shared, options);
+  // DeadlineExceeded would say that the outcome is unknown, and nothing was proposed.
+  if (absl::IsDeadlineExceeded(counts.status())) {
+    co_return Unavailable("nothing was done: the shards of the update did not answer in time");
+  }
+  QR_CO_RETURN_IF_ERROR(counts.status());
+  const size_t bytes = shared->encoded.size();
+  const auto parts = std::make_shared<UpdateParts>();
+  Closure cut = [parts, shared = std::move(shared), shards = std::move(shards),
+                 counts = *counts]() mutable {
+    *parts = PartsWithCounts(*std::exchange(shared, nullptr), shards, counts);
+  };
+  co_await RunOverWriteSets(*options.executor, bytes, std::move(cut));
+  co_return std::move(*parts);
 }
 
 Status CheckPartSize(std::string_view writes, size_t bytes_max) {

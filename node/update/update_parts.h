@@ -15,6 +15,7 @@
 #include "core/txn/write_set.h"
 #include "node/query/read_set.h"
 #include "node/shard/shards.h"
+#include "node/update/quad_counts.h"
 #include "node/update/update_evaluation.h"
 #include "store/read/read_view.h"
 
@@ -39,6 +40,10 @@ std::vector<txn::ReadPattern> ReadSetOf(const Change& change);
 
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
                                    const store::ReadView& view);
+// The same for a dataset with remote shards. Call it on the event loop. It returns Unavailable if a
+// shard does not answer in time.
+Task<StatusOr<UpdateParts>> CutOverShards(Evaluated evaluated, ShardMap shards,
+                                          sparql::GatherOptions options);
 
 // Returns an error that clients get as 413 if the encoded `writes` for one shard are too long.
 Status CheckPartSize(std::string_view writes, size_t bytes_max);

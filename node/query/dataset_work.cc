@@ -1,0 +1,21 @@
+#include "node/query/dataset_work.h"
+
+namespace quadraft::node {
+
+sparql::GatherOptions GatherOptionsOf(Env& env, Metrics* metrics, const DatasetView& dataset,
+                                      sparql::QueryLimits limits) {
+  sparql::GatherOptions options{
+      .executor = &env.executor(), .shards = dataset.shards, .limits = std::move(limits)};
+  if (dataset.rights != nullptr && !dataset.rights->graphs.Everywhere(auth::kRead)) {
+    options.grants = dataset.rights->graphs.grants();
+  }
+  if (metrics == nullptr) return options;
+  options.report = [metrics](const sparql::GatherCounts& counts) {
+    metrics->gathered_quads_total.Add(counts.quads);
+    metrics->gathered_bytes_total.Add(counts.bytes);
+    metrics->gather_rounds_total.Add(counts.rounds);
+  };
+  return options;
+}
+
+}  // namespace quadraft::node
