@@ -4,7 +4,8 @@
 // A timestamped snapshot names every quad that has a row above some timestamp, with all of those
 // rows. This is enough because of an invariant that the receiver then keeps as well: above its
 // horizon a replica has every row that its entries wrote, including rows that cancel out. A sender
-// that has applied at least as much as the receiver therefore knows every quad in which they differ.
+// that has applied at least as much as the receiver therefore knows each quad in which the
+// two differ.
 #include <algorithm>
 #include <optional>
 #include <utility>
