@@ -36,7 +36,11 @@ namespace {
 
 constexpr std::string_view kSpillFolder = "spill";  // Temporary files of queries.
 
-bool HasCaughtUp(const replica::ReplicaHost& replicas) {
+Task<StatusOr<std::string>> NoSignature() { co_return std::string(); }
+
+// A node of an elastic cluster reads only those of its replicas that have caught up before.
+bool HasCaughtUp(const replica::ReplicaHost& replicas, bool elastic) {
+  if (elastic) return replicas.status(kSystemGroup).caught_up;
   const std::vector<GroupId> groups = replicas.groups();
   return std::all_of(groups.begin(), groups.end(), [&](GroupId group) { return replicas.status(group).caught_up; });
 }
@@ -48,7 +52,7 @@ Status Node::Start() {
   options_.log.on_synced = [this](Duration took) { metrics_.sync_seconds.Observe(took); };
   if (options_.traces.collector) tracer_ = std::make_shared<trace::Tracer>(env_.clock(), env_.random("trace"), options_.traces.sampled_ppm);
   http_ = std::make_unique<http::HttpServer>(env_, options_.http);
-  const bool asks = options_.voters.empty() && options_.shards == 0 && Storage::IsNew(env_.disk());
+  const bool asks = options_.voters.empty() && (options_.shards == 0 || options_.placement.replicas > 0) && Storage::IsNew(env_.disk());
   return asks && !QR_MUTANT("joiner-assumes-one-shard") ? AwaitCluster() : StartMember();
 }
 
@@ -63,7 +67,9 @@ Status Node::AwaitCluster() {
 }
 
 Task<void> Node::Join() {
-  options_.shards = co_await joining_->LearnShards();
+  const ShardCount count = co_await joining_->LearnShards();
+  options_.shards = count.shards;
+  joins_elastic_ = count.elastic;
   if (lifecycle_.leaving) co_return;
   if (const Status started = StartMember(); !started.ok()) {
     Fatal(absl::IsResourceExhausted(started) ? Unavailable(started.message()) : started);  // A later start may find space.
@@ -113,26 +119,39 @@ Status Node::OpenStorage() {
   if (options_.replica.wire_version < replica::kWireVersionCompression) {
     options_.log.compress_from_bytes = SIZE_MAX;
   }
+  const bool founds_elastic = options_.placement.replicas > 0 && joining_ == nullptr;
+  if (options_.witness && (founds_elastic || joins_elastic_)) {
+    return FailedPrecondition("a cluster with --replicas has no witnesses: start node ", options_.id, " with --weight 0 if it is to hold no data");
+  }
+  uint32_t shards = options_.shards;
+  if (founds_elastic) shards = (shards == 0 ? kDefaultElasticShards : shards) | kFoundedElastic;
   QR_ASSIGN_OR_RETURN(storage_, Storage::Open(env_, {.id = options_.id,
-                                                     .shards = options_.shards,
+                                                     .shards = shards,
                                                      .voters = options_.voters,
                                                      .witness = options_.witness,
                                                      .log = options_.log,
                                                      .kv = options_.kv,
-                                                     .state = options_.state}));
+                                                     .state = options_.state,
+                                                     .elastic = founds_elastic || joins_elastic_}));
+  if (options_.placement.replicas > 0 && !storage_->elastic()) {
+    env_.Log(LogLevel::kWarning, "--replicas has no effect on a cluster that was founded without it: run `quadraft cluster grow`");
+  }
   return OkStatus();
 }
 
 Status Node::OpenReplicas() {
   options_.replica.identity_path = storage_->identity_file();
-  options_.replica.shards = static_cast<uint32_t>(storage_->shards().size());
+  options_.replica.shards = storage_->founding_number();
   options_.replica.admits_peer = [this](NodeId from, uint64_t disk, uint32_t shards) { return shard_agreement_->Admits(from, disk, shards); };
   options_.replica.address = options_.peer_address;
   options_.replica.on_fatal = [this](const Status& status) { Fatal(status); };
   options_.replica.on_timer = [this](Duration late) { metrics_.loop_delay_seconds.Observe(late); };
   replicas_ = std::make_unique<replica::ReplicaHost>(env_, options_.id, storage_->log(), options_.replica);
-  for (const GroupId group : storage_->groups())
+  for (const GroupId group : storage_->groups()) {
+    // LocalReplicas adds the shards of an elastic cluster.
+    if (storage_->elastic() && group != kSystemGroup && group != meta::MetaData::kMetaGroup) continue;
     QR_RETURN_IF_ERROR(replicas_->AddGroup(group, options_.voters, &storage_->Machine(group)));
+  }
   if (rpc_ == nullptr) ConnectPeers(replicas_->raft(kSystemGroup).configuration().Members());
   shard_agreement_ = std::make_unique<ShardAgreement>(env_, options_.id, options_.voters, *storage_, *replicas_, *rpc_, tasks_,
                                                       [this](const Status& wrong) { Fatal(wrong); });
@@ -145,9 +164,7 @@ Status Node::StartParts() {
   comparison_ = std::make_unique<SettingsComparison>(env_, options_.id, kSystemGroup, *replicas_, *rpc_, tasks_,
                                          SharedSettings(InitialSettings(options_), options_));
   disk_guard_ = std::make_unique<DiskGuard>(env_, options_.id, kSystemGroup, *replicas_, *rpc_);
-  live_settings_ = std::make_unique<LiveSettings>(env_, storage_->state(kSystemGroup), [this](const RuntimeSettings& rules) {
-    for (const meta::ShardRow& shard : storage_->shards()) storage_->state(shard.group).SetRetention(rules.retention);
-  });
+  live_settings_ = std::make_unique<LiveSettings>(env_, storage_->state(kSystemGroup), [this](const RuntimeSettings&) { ConfigureStates(); });
   QR_RETURN_IF_ERROR(live_settings_->SetOwn(InitialSettings(options_), options_.settings));
   access_ = std::make_unique<Access>(storage_->state(kSystemGroup), *live_settings_);
   logins_ = std::make_unique<Logins>(env_, *access_, std::move(options_.logins));
@@ -162,13 +179,16 @@ Status Node::StartParts() {
                 .check_room = [this] { return disk_guard_->CheckRoom(); },
                 .metrics = &metrics_};
   MakeShards();
+  MakeTransactions();
   snapshots_ = std::make_unique<ReadSnapshots>(env_, *shards_, cross_shard_snapshots_.get());
   metadata_ = std::make_unique<ClusterMetadata>(env_, options_.id, shards_->system(), *replicas_, *rpc_, tasks_);
   QR_RETURN_IF_ERROR(MakeAccounts());
-  // No older program knows several shards.
-  upgrade_ = std::make_unique<Upgrade>(env_, options_.id, shards_->system(), *replicas_, *metadata_,
-                                       shards_->several() ? replica::kWireVersion : options_.formats_before_upgrade);
+  // No program before the one with records knows several shards, and none before this one an elastic cluster.
+  const uint32_t least = storage_->elastic() ? replica::kWireVersionElastic : shards_->several() ? replica::kWireVersionRecords : 0;
+  upgrade_ = std::make_unique<Upgrade>(env_, options_.id, *shards_, *replicas_, *metadata_, std::max(least, options_.formats_before_upgrade));
   draining_ = std::make_unique<Draining>(env_, *replicas_, tasks_);
+  QR_RETURN_IF_ERROR(MakePlacement());
+  FollowFormats();
   backups_ = std::make_unique<Backups>(env_, *shards_, *replicas_, *snapshots_, options_.replica.snapshot_chunk_bytes,
                                        [this] { return http_->stats().requests; });
   scrub_ = std::make_unique<Scrub>(env_, *storage_, options_.scrub, [this](const Status& damage) { Fatal(damage); });
@@ -178,30 +198,35 @@ Status Node::StartParts() {
                                                             .tasks = tasks_,
                                                             .shards = *shards_,
                                                             .snapshots = *snapshots_,
-                                                            .transactions = transactions_.get(),
+                                                            .transactions = *transactions_,
+                                                            .oracle = *oracle_,
+                                                            .remote_shards = *remote_shards_,
+                                                            .disk_guard = *disk_guard_,
                                                             .rpc = *rpc_,
                                                             .remote = *remote_,
                                                             .metrics = metrics_,
                                                             .resources = resources_,
                                                             .sessions_known = options_.sessions.known});
   members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get());
+  placement_->TakeOver(*members_);
   MakeWatchers();
   MakeRoutes();
 
   if (joining_ == nullptr) QR_RETURN_IF_ERROR(Listen());
   started_ = true;
   if (options_.voters.empty() && replicas_->last_index(kSystemGroup) == LogIndex{}) {
-    snapshots_->RefuseLocalReadsUntil([this] { return HasCaughtUp(*replicas_); });
+    snapshots_->RefuseLocalReadsUntil([this] { return HasCaughtUp(*replicas_, shards_->elastic()); });
   }
-  FollowFormats();
+  if (options_.formats_before_upgrade < replica::kWireVersion && !storage_->is_witness()) tasks_.Spawn(upgrade_->FinalizeIfNew());
   replicas_->Start();
+  placement_->Start();
   comparison_->Compare();
   disk_guard_->Start();
   tasks_.Spawn(scrub_->Run());
   monitoring_->Start();
   if (logins_->admits_first_admin() && !storage_->is_witness())
     tasks_.Spawn(AwaitFirstAdmin(env_, *replicas_, shards_->system(), *access_, *logins_));
-  if (shards_->several()) {
+  if (same_members_ != nullptr) {
     tasks_.Spawn(AgreeOnShards());
     same_members_->Start();
   }
@@ -213,6 +238,13 @@ Status Node::StartParts() {
 Status Node::MakeAccounts() {
   signer_ = std::make_unique<RequestSigner>(shards_->system(), *metadata_, *logins_);
   resources_.signer = signer_.get();
+  remote_shards_->SetSignatures({.sign =
+                                     [this](std::string text, MonotonicTime deadline) {
+                                       return access_->required() ? signer_->SignRead(std::move(text), deadline) : NoSignature();
+                                     },
+                                 .check = [this](std::string_view text, std::string_view signature) {
+                                   return !access_->required() || signer_->IsSignedRead(text, signature);
+                                 }});
   if (options_.audit.of != AuditTrailOptions::Of::kNothing && !storage_->is_witness()) {
     audit_ = std::make_unique<AuditTrail>(env_, options_.id, options_.audit, shards_->system(), *metadata_, *logins_);
     QR_RETURN_IF_ERROR(audit_->Start());
@@ -247,32 +279,6 @@ void Node::FollowAlerts(std::shared_ptr<const alerts::Config> config) {
 void Node::ShareSettings() {
   comparison_->SetOwn(SharedSettings(live_settings_->own(), options_));
   comparison_->Compare();
-}
-
-void Node::FollowFormats() {
-  if (shards_->several() || storage_->is_witness()) return;
-  upgrade_->Follow();
-  shards_->system().state().OnChange([this] { upgrade_->Follow(); });
-  if (options_.formats_before_upgrade < replica::kWireVersion) tasks_.Spawn(upgrade_->FinalizeIfNew());
-}
-
-void Node::MakeShards() {
-  std::vector<Shards::Part> parts;
-  for (const meta::ShardRow& row : storage_->shards()) {
-    parts.push_back({.id = row.id,
-                     .buckets = row.buckets,
-                     .epoch = row.epoch,
-                     .shard = std::make_unique<Shard>(env_, options_.id, row.group, *replicas_, storage_->state(row.group), *rpc_,
-                                                      options_.sessions)});
-  }
-  shards_ = std::make_unique<Shards>(std::move(parts), options_.state.dictionary.fingerprint);
-  if (!shards_->several()) return;
-  oracle_ = std::make_unique<Oracle>(env_, options_.id, *replicas_, storage_->meta(), *rpc_, tasks_);
-  oracle_->StayAbove([this] { return shards_->system().state().newest(); });
-  transactions_ = std::make_unique<Transactions>(env_, options_.id, *shards_, *oracle_, *rpc_, tasks_, options_.transactions);
-  cross_shard_snapshots_ =
-      std::make_unique<CrossShardSnapshots>(env_, *shards_, *oracle_, *transactions_, tasks_, options_.replica.raft.clock_drift_ppm_max);
-  same_members_ = std::make_unique<SameMembers>(env_, options_.id, *replicas_, *rpc_, kSystemGroup);
 }
 
 Task<void> Node::AgreeOnShards() {

@@ -84,7 +84,8 @@ class Node {
   replica::ReplicaHost& replicas() { return *replicas_; }
   store::GraphState& state() { return shards_->system().state(); }
   Shards& shards() { return *shards_; }
-  const Transactions* transactions() const { return transactions_.get(); }  // Null with one shard.
+  const Transactions* transactions() const { return shards_->stamped() ? transactions_.get() : nullptr; }  // Null with one shard.
+  PlacementController& placement() { return *placement_; }
   const SameMembers& same_members() const { return *same_members_; }  // With several shards only.
   bool started() const { return started_; }
   const class SettingsComparison& settings() const { return *comparison_; }
@@ -100,6 +101,10 @@ class Node {
   void OpenSpillSpace();
   Status OpenStorage();
   void MakeShards();
+  void MakeTransactions();
+  Status MakePlacement();
+  void FollowDirectory();
+  void ConfigureStates();
   Status MakeAccounts();
   void ShareSettings();
   void FollowFormats();
@@ -113,6 +118,7 @@ class Node {
   Env& env_;
   NodeOptions options_;
   bool started_ = false;
+  bool joins_elastic_ = false;  // The cluster that has added this node says so.
   Lifecycle lifecycle_;
   Metrics metrics_;
   // In the order of dependence; tasks_ last, so that waiting flows go first.
@@ -133,12 +139,13 @@ class Node {
   std::shared_ptr<sparql::SpillSpace> spill_;
   QueryResources resources_;
   std::unique_ptr<Shards> shards_;
-  // Only in a cluster with several shards.
+  // These four are idle in a classic cluster with one shard.
   std::unique_ptr<Oracle> oracle_;
   std::unique_ptr<Transactions> transactions_;
+  std::unique_ptr<RemoteShards> remote_shards_;
   std::unique_ptr<CrossShardSnapshots> cross_shard_snapshots_;
-  std::unique_ptr<SameMembers> same_members_;
-  // In every cluster again.
+  std::unique_ptr<SameMembers> same_members_;  // Only in a classic cluster with several shards.
+  std::unique_ptr<class LocalReplicas> local_replicas_;
   std::unique_ptr<ReadSnapshots> snapshots_;
   std::unique_ptr<ClusterMetadata> metadata_;
   std::unique_ptr<RequestSigner> signer_;
@@ -150,6 +157,7 @@ class Node {
   std::unique_ptr<AuditTrail> audit_;  // Null: there is none.
   std::unique_ptr<Upgrade> upgrade_;
   std::unique_ptr<Draining> draining_;
+  std::unique_ptr<PlacementController> placement_;
   std::unique_ptr<Backups> backups_;
   std::unique_ptr<Scrub> scrub_;
   std::unique_ptr<Queries> queries_;

@@ -20,6 +20,7 @@
 #include "node/cluster/settings_comparison.h"
 #include "node/http/audit_trail.h"
 #include "node/http/console.h"
+#include "node/placement/controller.h"
 #include "node/query/remote.h"
 #include "node/shard/scrub.h"
 #include "node/shard/sessions.h"
@@ -78,6 +79,7 @@ struct NodeOptions {
   http::ServerOptions http = {.body_advice = "; `quadraft load` sends files of any size, in parts"};
   SessionOptions sessions;
   TransactionOptions transactions;
+  PlacementOptions placement;
   RemoteOptions remote;
   ScrubOptions scrub;
   // See RuntimeSettings.

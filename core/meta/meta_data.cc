@@ -9,8 +9,9 @@
 namespace quadraft::meta {
 namespace {
 
-enum class Command : uint64_t { kFound = 1, kReserve = 2 };
-constexpr uint64_t kFormat = 1;
+enum class Command : uint64_t { kFound = 1, kReserve = 2, kSeal = 3 };
+// The second format has the same fields, and says that the timestamps are sealed.
+constexpr uint64_t kFormat = 1, kSealedFormat = 2;
 
 std::string Encode(Command command, uint64_t number) {
   std::string out;
@@ -41,6 +42,8 @@ Status CheckRows(const std::vector<ShardRow>& rows) {
 std::string EncodeFound(uint32_t shards) { return Encode(Command::kFound, shards); }
 std::string EncodeReserve(uint64_t count) { return Encode(Command::kReserve, count); }
 
+std::string EncodeSeal() { return Encode(Command::kSeal, 0); }
+
 StatusOr<Timestamp> DecodeReserved(std::string_view result) {
   uint64_t value = 0;
   if (!GetVarint(&result, &value) || !result.empty())
@@ -60,7 +63,12 @@ StatusOr<std::string> MetaData::Apply(std::string_view command) {
         return InvalidArgument(number, " shards: 1 to ", kShardsMax, " can be");
       if (shards_.empty()) Found(static_cast<uint32_t>(number));
       return result;
+    case Command::kSeal:
+      sealed_ = true;
+      PutVarint(&result, reserved_.value());
+      return result;
     case Command::kReserve:
+      if (sealed_) return FailedPrecondition("the system group allocates the timestamps now");
       if (number > UINT64_MAX - reserved_.value())
         return InvalidArgument("no timestamps are left above ", reserved_);
       reserved_ = Timestamp(reserved_.value() + number);
@@ -92,8 +100,8 @@ const ShardRow& MetaData::ShardOf(uint32_t bucket) const {
 
 std::string MetaData::Encode() const {
   std::string out;
-  for (const uint64_t number :
-       {kFormat, reserved_.value(), next_shard_, next_group_, uint64_t{shards_.size()}})
+  for (const uint64_t number : {sealed_ ? kSealedFormat : kFormat, reserved_.value(), next_shard_,
+                                next_group_, uint64_t{shards_.size()}})
     PutVarint(&out, number);
   for (const ShardRow& row : shards_) {
     for (const uint64_t number : {row.id.value(), row.group.value(), row.epoch})
@@ -106,15 +114,16 @@ std::string MetaData::Encode() const {
 StatusOr<MetaData> MetaData::Decode(std::string_view bytes) {
   uint64_t format = 0, reserved = 0, count = 0;
   if (!GetVarint(&bytes, &format)) return Damaged("it is empty");
-  if (format != kFormat)
-    return DataLoss("the map of the shards has format ", format, ", this program knows ", kFormat,
-                    ": start a newer one");
+  if (format != kFormat && format != kSealedFormat)
+    return DataLoss("the map of the shards has format ", format, ", this program knows ",
+                    kSealedFormat, ": start a newer one");
   MetaData data;
   if (!GetVarint(&bytes, &reserved) || !GetVarint(&bytes, &data.next_shard_) ||
       !GetVarint(&bytes, &data.next_group_) || !GetVarint(&bytes, &count) || count > kShardsMax) {
     return Damaged("it ends early");
   }
   data.reserved_ = Timestamp(reserved);
+  data.sealed_ = format == kSealedFormat;
   for (uint64_t i = 0; i < count; ++i) {
     uint64_t id = 0, group = 0, epoch = 0;
     BucketRange buckets;

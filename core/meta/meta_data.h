@@ -40,6 +40,9 @@ std::string EncodeFound(uint32_t shards);
 // Timestamps that a leader may give out: the next `count` above all that were ever reserved. The
 // result is the highest of them.
 std::string EncodeReserve(uint64_t count);
+// Ends the allocation of timestamps for good, when the cluster becomes elastic. The result is that
+// of a Reserve of none.
+std::string EncodeSeal();
 
 class MetaData {
  public:
@@ -56,6 +59,8 @@ class MetaData {
   const ShardRow& ShardOf(uint32_t bucket) const;   // Once founded.
   Timestamp reserved() const { return reserved_; }  // The highest that was.
 
+  bool sealed() const { return sealed_; }
+
   std::string Encode() const;
   static StatusOr<MetaData> Decode(std::string_view bytes);  // DataLoss.
   friend bool operator==(const MetaData&, const MetaData&) = default;
@@ -67,6 +72,7 @@ class MetaData {
   uint64_t next_shard_ = 1;
   uint64_t next_group_ = 3;  // Behind the two above. A number never comes back.
   Timestamp reserved_;
+  bool sealed_ = false;
 };
 
 // The answer to a Reserve.

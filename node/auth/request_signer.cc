@@ -10,6 +10,8 @@
 namespace quadraft::node {
 namespace {
 
+constexpr std::string_view kReadPurpose = "read of a shard";
+
 // Who it is, and what he wants: a signature that somebody has seen is good for the same request
 // only.
 std::string SignedText(const proto::MutationRequest& request) {
@@ -58,6 +60,16 @@ Task<Status> RequestSigner::Sign(const proto::MutationRequest& request, std::str
   const std::string* const key = system_.state().records().Find(kVouchingRecord);
   *signature = auth::HmacSha256(*key, SignedText(request));
   co_return OkStatus();
+}
+
+Task<StatusOr<std::string>> RequestSigner::SignRead(std::string text, MonotonicTime deadline) {
+  QR_CO_RETURN_IF_ERROR(co_await MakeKey(deadline));
+  co_return auth::HmacSha256(KeyFor(kReadPurpose), text);
+}
+
+bool RequestSigner::IsSignedRead(std::string_view text, std::string_view signature) const {
+  const std::string key = KeyFor(kReadPurpose);
+  return !key.empty() && auth::SameSecret(signature, auth::HmacSha256(key, text));
 }
 
 Status RequestSigner::Check(const proto::MutationRequest& request) const {

@@ -45,6 +45,10 @@ class RequestSigner {
   // Returns PermissionDenied if no node of this cluster has signed the request.
   Status Check(const proto::MutationRequest& request) const;
 
+  // These two do the same for the read of a remote shard (node/txn/shard_read_service.h).
+  Task<StatusOr<std::string>> SignRead(std::string text, MonotonicTime deadline);
+  bool IsSignedRead(std::string_view text, std::string_view signature) const;
+
  private:
   Shard& system_;
   ClusterMetadata& records_;

@@ -55,7 +55,7 @@ Status ClusterMetadata::MayWrite(const std::vector<txn::RecordChange>& changes) 
   if (shard_.state().records().summary().count > 0 && !says_formats) return OkStatus();
   // No released program without records knows several shards, either.
   if (replicas_.groups().size() > 1 && !says_formats) return OkStatus();
-  if (!replicas_.MembersSpeak(shard_.group(), kNeeded)) {
+  if (!replicas_.MembersSpeak(shard_.group(), says_formats ? replica::kWireVersion : kNeeded)) {
     return FailedPrecondition(
         "a member runs an older program, or has not answered yet: `quadraft upgrade status` shows "
         "which");
@@ -71,10 +71,11 @@ Task<Status> ClusterMetadata::Propose(std::string payload, MonotonicTime deadlin
   if (!changes.ok()) co_return changes.status();
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
   QR_CO_RETURN_IF_ERROR(MayWrite(*changes));
-  // Heads of audit logs, alerts and prefixes change nobody's rights.
+  // Heads of audit logs, alerts, prefixes and the directory change nobody's rights.
   const bool of_rights = std::any_of(changes->begin(), changes->end(), [](const auto& change) {
     return !change.name.starts_with("audit/") && !change.name.starts_with("alert/") &&
-           !change.name.starts_with(kPrefixRecords);
+           !change.name.starts_with(kPrefixRecords) &&
+           !change.name.starts_with(placement::kRecordPrefix);
   });
   std::optional<Shard::RecordChange> under_way;
   if (of_rights) under_way.emplace(shard_);

@@ -20,7 +20,7 @@ Joining::Joining(Env& env, NodeId self, RpcEndpoint& rpc) : env_(env), self_(sel
   });
 }
 
-Task<uint32_t> Joining::LearnShards() {
+Task<ShardCount> Joining::LearnShards() {
   while (true) {
     const NodeId contact =
         co_await Callback<NodeId>([&](auto done) { *waiter_ = std::move(done); });
@@ -29,10 +29,12 @@ Task<uint32_t> Joining::LearnShards() {
       co_await Sleep(env_.executor(), ShardAgreement::kRetryDelay);
       continue;
     }
+    const std::string kind =
+        count->elastic ? std::string("is elastic")
+                       : StrCat("has ", count->shards, count->shards == 1 ? " shard" : " shards");
     env_.Log(LogLevel::kInfo,
-             StrCat("node ", self_, " joins the cluster of node ", contact, ", which has ",
-                    count->shards, count->shards == 1 ? " shard" : " shards"));
-    co_return count->shards;
+             StrCat("node ", self_, " joins the cluster of node ", contact, ", which ", kind));
+    co_return *count;
   }
 }
 

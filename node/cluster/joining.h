@@ -3,7 +3,7 @@
 // message and asks the sender.
 //
 //   Joining joining(env, self, rpc);
-//   const uint32_t shards = co_await joining.LearnShards();
+//   const ShardCount count = co_await joining.LearnShards();
 //
 // Meanwhile, Answer serves the HTTP requests. The node writes nothing to the disk, so it starts
 // over if it is restarted while it waits.
@@ -17,6 +17,7 @@
 #include "core/env/env.h"
 #include "core/http/message.h"
 #include "node/base/rpc.h"
+#include "node/cluster/shard_agreement.h"
 
 namespace quadraft::node {
 
@@ -29,7 +30,7 @@ class Joining {
 
   // Returns the number of shards of the cluster that contacts this node. It waits without a
   // deadline, since an operator decides when the node is added. Call it once.
-  Task<uint32_t> LearnShards();
+  Task<ShardCount> LearnShards();
 
   // Answers /livez with 200, and every other request with 503 and the reason.
   http::Response Answer(const http::Request& request) const;

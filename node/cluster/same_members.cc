@@ -116,6 +116,7 @@ Task<bool> SameMembers::AllHaveFollowed(LogIndex index) {
 }
 
 bool SameMembers::AllAreSame() const {
+  if (stopped_) return true;
   const raft::Configuration& model = replicas_.raft(model_).configuration();
   for (const GroupId group : replicas_.groups()) {
     const raft::Raft& raft = replicas_.raft(group);
@@ -126,7 +127,7 @@ bool SameMembers::AllAreSame() const {
 
 void SameMembers::PollLater() {
   env_.executor().RunAfter(kInterval, [this, alive = std::weak_ptr<bool>(alive_)] {
-    if (alive.expired()) return;
+    if (alive.expired() || stopped_) return;
     Poll();
     PollLater();
   });

@@ -33,6 +33,8 @@ class SameMembers {
   SameMembers& operator=(const SameMembers&) = delete;
 
   void Start() { PollLater(); }
+  // Ends the following for good, because the shards of an elastic cluster have members of their own.
+  void Stop() { stopped_ = true; }
   bool AllAreSame() const;
   // Returns whether all groups have followed the change at `index` of the system group. A node that
   // the change has removed hears no more from the groups, so it asks the remaining voters.
@@ -48,6 +50,7 @@ class SameMembers {
   replica::ReplicaHost& replicas_;
   RpcEndpoint& rpc_;
   const GroupId model_;
+  bool stopped_ = false;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -53,7 +53,9 @@ Task<StatusOr<ShardCount>> ProbeShardCount(RpcEndpoint& rpc, NodeId peer) {
 }
 
 std::string ShardsText(uint32_t shards) {
-  return StrCat(shards, shards == 1 ? " shard" : " shards");
+  const uint32_t count = shards % kFoundedElastic;
+  return StrCat(count, count == 1 ? " shard" : " shards",
+                count == shards ? "" : " with --replicas");
 }
 
 std::string ReplaceNodeAdvice(NodeId node) {
@@ -70,12 +72,16 @@ Task<StatusOr<ShardCount>> AskShardCount(RpcEndpoint& rpc, NodeId peer) {
   if (absl::IsUnimplemented(answer.status())) co_return co_await ProbeShardCount(rpc, peer);
   if (!answer.ok()) co_return answer.status();
   std::string_view in = *answer;
-  uint64_t shards = 0, committed = 0;
-  if (!GetVarint(&in, &shards) || !GetVarint(&in, &committed) || shards == 0 ||
-      shards > meta::kShardsMax) {
+  uint64_t shards = 0, committed = 0, elastic = 0;
+  if (!GetVarint(&in, &shards) || !GetVarint(&in, &committed) || shards % kFoundedElastic == 0 ||
+      shards % kFoundedElastic > meta::kShardsMax || shards >= 2 * uint64_t{kFoundedElastic}) {
     co_return DataLoss("node ", peer, " sent a number of shards that could not be decoded");
   }
-  co_return ShardCount{.shards = static_cast<uint32_t>(shards), .committed = committed != 0};
+  // Older programs end their answer here.
+  GetVarint(&in, &elastic);
+  co_return ShardCount{.shards = static_cast<uint32_t>(shards),
+                       .committed = committed != 0,
+                       .elastic = elastic != 0};
 }
 
 bool IsOfSeveralShards(const raft::Entry& entry) {
@@ -95,6 +101,7 @@ Task<Status> FoundShardMap(Env& env, replica::ReplicaHost& replicas, Storage& st
   const meta::MetaData& map = storage.meta().data();
   const auto count = static_cast<uint32_t>(storage.shards().size());
   while (map.shards().empty()) {
+    if (storage.elastic()) co_return OkStatus();
     if (replicas.is_leader(kGroup)) {
       co_await Callback<StatusOr<replica::ProposalResult>>(
           [&](auto done) { replicas.Propose(kGroup, meta::EncodeFound(count), std::move(done)); });
@@ -130,18 +137,26 @@ ShardAgreement::ShardAgreement(Env& env, NodeId self, std::vector<NodeId> founde
     std::string answer;
     PutVarint(&answer, own.shards);
     PutVarint(&answer, own.committed ? 1 : 0);
+    if (own.elastic) PutVarint(&answer, 1);
     reply(std::move(answer));
   });
 }
 
+bool ShardAgreement::HasDirectory() const {
+  return storage_.elastic() && storage_.state(meta::MetaData::kFirstGroup).growth().has_value();
+}
+
 ShardCount ShardAgreement::Own() const {
-  return {
-      .shards = static_cast<uint32_t>(storage_.shards().size()),
-      .committed = storage_.has_several() && storage_.meta().data().shards() == storage_.shards()};
+  const bool has_map =
+      storage_.has_several() && storage_.meta().data().shards() == storage_.shards();
+  return {.shards = storage_.founding_number(),
+          .committed = has_map || HasDirectory(),
+          .elastic = storage_.elastic()};
 }
 
 Status ShardAgreement::CheckFolder(const store::GraphState& first) const {
-  if (storage_.has_several() || QR_MUTANT("joiner-assumes-one-shard")) return OkStatus();
+  if (storage_.has_several() || storage_.elastic() || QR_MUTANT("joiner-assumes-one-shard"))
+    return OkStatus();
   bool several = IsOfSeveralShards(first);
   const auto& log = replicas_.raft(meta::MetaData::kFirstGroup).log();
   for (LogIndex index = log.last_index(); !several && index > log.snapshot_index();
@@ -152,8 +167,8 @@ Status ShardAgreement::CheckFolder(const store::GraphState& first) const {
 }
 
 bool ShardAgreement::Admits(NodeId peer, uint64_t disk, uint32_t shards) {
-  const size_t own = storage_.shards().size();
-  if (shards == own || QR_MUTANT("joiner-assumes-one-shard")) {
+  const uint32_t own = storage_.founding_number();
+  if (shards == own || (shards != 0 && HasDirectory()) || QR_MUTANT("joiner-assumes-one-shard")) {
     peers_.erase(peer);
     return true;
   }
@@ -179,14 +194,16 @@ Task<void> ShardAgreement::Ask(NodeId peer, uint64_t disk) {
     stop_(Refusal(peer, other->shards));
   } else if (news) {
     env_.Log(LogLevel::kError,
-             StrCat("node ", peer, " has ", ShardsText(other->shards), " and this node has ", own,
+             StrCat("node ", peer, " has ", ShardsText(other->shards), " and this node has ",
+                    own % kFoundedElastic, own < kFoundedElastic ? "" : " with --replicas",
                     ", so its messages are ignored. All founders need the same --shards; a member "
                     "with the wrong number has to be removed (docs/shards.md)"));
   }
 }
 
 bool ShardAgreement::HoldsNothing() const {
-  return std::all_of(storage_.groups().begin(), storage_.groups().end(),
+  const std::vector<GroupId> groups = replicas_.groups();
+  return std::all_of(groups.begin(), groups.end(),
                      [this](GroupId group) { return replicas_.last_index(group) == LogIndex{}; });
 }
 
@@ -205,11 +222,14 @@ bool ShardAgreement::IsWrong(const ShardCount& other) const {
 Status ShardAgreement::Refusal(NodeId peer, uint32_t shards) const {
   std::string next = ReplaceNodeAdvice(self_);
   if (HoldsNothing()) {
-    next = founders_.empty() ? std::string("start it with an empty folder and without --shards")
-                             : StrCat("start it with an empty folder and --shards=", shards);
+    next = founders_.empty()
+               ? std::string("start it with an empty folder and without --shards")
+               : StrCat("start it with an empty folder and --shards=", shards % kFoundedElastic,
+                        shards < kFoundedElastic ? "" : " and --replicas");
   }
   return FailedPrecondition("the cluster has ", ShardsText(shards), ", as node ", peer,
-                            " says, and this node has ", Own().shards, ": ", next);
+                            " says, and this node has ", Own().shards % kFoundedElastic,
+                            Own().shards < kFoundedElastic ? "" : " with --replicas", ": ", next);
 }
 
 }  // namespace quadraft::node

@@ -16,6 +16,9 @@
 //   3. A node with an empty log stops when the cluster that adds it has another number, or a
 //      majority of the founders has.
 // In all other cases both nodes log the disagreement and go on without each other.
+//
+// In an elastic cluster the number is the founding number (node/shard/folder_layout.h). It matters
+// only until a node has the directory, which names the shards.
 #ifndef QUADRAFT_NODE_CLUSTER_SHARD_AGREEMENT_H_
 #define QUADRAFT_NODE_CLUSTER_SHARD_AGREEMENT_H_
 
@@ -36,6 +39,8 @@ struct ShardCount {
   uint32_t shards = 0;
   // The node has applied the cluster's map, which has this many shards.
   bool committed = false;
+  // The cluster is elastic, or is being founded as such.
+  bool elastic = false;
 };
 
 // Asks a node, of any released version, how many shards it has. An error means that it did not
@@ -85,6 +90,7 @@ class ShardAgreement {
     MonotonicTime ask_from;
   };
 
+  bool HasDirectory() const;
   ShardCount Own() const;
   Task<void> Ask(NodeId peer, uint64_t disk);
   bool IsWrong(const ShardCount& other) const;

@@ -20,11 +20,12 @@ constexpr LogIndex kFoundingEntriesMax{64};
 
 }  // namespace
 
-Upgrade::Upgrade(Env& env, NodeId self, Shard& system, replica::ReplicaHost& replicas,
+Upgrade::Upgrade(Env& env, NodeId self, Shards& shards, replica::ReplicaHost& replicas,
                  ClusterMetadata& records, uint32_t before)
     : env_(env),
       self_(self),
-      shard_(system),
+      shards_(shards),
+      shard_(shards.system()),
       replicas_(replicas),
       records_(records),
       before_(before) {}
@@ -54,7 +55,7 @@ Task<void> Upgrade::FinalizeIfNew() {
 
 bool Upgrade::IsEmpty() const {
   const store::GraphState& state = shard_.state();
-  return state.quad_count() == 0 && state.sessions().summary() == txn::SessionSummary{} &&
+  return shards_.quad_count() == 0 && state.sessions().summary() == txn::SessionSummary{} &&
          state.applied_index() <= kFoundingEntriesMax;
 }
 

@@ -15,7 +15,7 @@
 #include "core/env/env.h"
 #include "core/replica/replica_host.h"
 #include "node/cluster/cluster_metadata.h"
-#include "node/shard/shard.h"
+#include "node/shard/shards.h"
 
 namespace quadraft::node {
 
@@ -23,7 +23,7 @@ class Upgrade {
  public:
   // `before` gives the formats to use while the cluster metadata names none. It is one of the
   // replica::kWireVersion constants.
-  Upgrade(Env& env, NodeId self, Shard& system, replica::ReplicaHost& replicas,
+  Upgrade(Env& env, NodeId self, Shards& shards, replica::ReplicaHost& replicas,
           ClusterMetadata& records, uint32_t before);
 
   // Makes the groups use the formats that the state names. Call it whenever they may have changed.
@@ -47,6 +47,7 @@ class Upgrade {
 
   Env& env_;
   const NodeId self_;
+  const Shards& shards_;
   Shard& shard_;
   replica::ReplicaHost& replicas_;
   ClusterMetadata& records_;

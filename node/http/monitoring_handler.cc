@@ -73,7 +73,8 @@ void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
   if (parts_.draining.on())
     leaving = "an operator drains this node: `quadraft node undrain` ends that";
   if (parts_.lifecycle.leaving) leaving = "this node is ending";
-  SendResponse(writer, Readiness(parts_.replicas, !parts_.lifecycle.failed, leaving));
+  SendResponse(writer,
+               Readiness(parts_.replicas, !parts_.lifecycle.failed, leaving, &parts_.shards));
 }
 
 void MonitoringHandler::StatusJson(http::Request request, http::ResponseWriter writer) {

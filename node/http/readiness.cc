@@ -27,10 +27,14 @@ std::string WhatIsMissing(const replica::GroupStatus& status) {
 }  // namespace
 
 http::Response Readiness(const replica::ReplicaHost& replicas, bool storage,
-                         std::string_view leaving) {
+                         std::string_view leaving, const Shards* shards) {
   bool has_leader = true, witness = false;
   std::string missing;
+  if (shards != nullptr && shards->awaits_directory())
+    missing = "this node does not know yet where the shards lie";
   for (const GroupId group : replicas.groups()) {
+    // A node of an elastic cluster is ready once it can route, since other nodes serve what it lacks.
+    if (shards != nullptr && shards->elastic() && group != kSystemGroup) continue;
     const auto status = replicas.status(group);
     has_leader &= replicas.leader(group).has_value();
     witness |= status.witness;

@@ -6,6 +6,7 @@
 
 #include "core/http/message.h"
 #include "core/replica/replica_host.h"
+#include "node/shard/shards.h"
 
 namespace quadraft::node {
 
@@ -13,7 +14,7 @@ namespace quadraft::node {
 // for each condition. `storage` is true if the node's disk works. `leaving`, unless it is empty,
 // says why clients should go elsewhere even if the node could answer.
 http::Response Readiness(const replica::ReplicaHost& replicas, bool storage,
-                         std::string_view leaving = {});
+                         std::string_view leaving = {}, const Shards* shards = nullptr);
 
 }  // namespace quadraft::node
 

@@ -216,10 +216,13 @@ void AddStore(const GaugeSources& s, const store::StateStats& state, List* out) 
 }
 
 void AddShards(const Shards& shards, List* out) {
-  const size_t shown = std::min(shards.size(), kGroupsShownMax);
+  
   const auto each = [&](std::string_view name, std::string_view help, auto value) {
-    for (size_t i = 0; i < shown; ++i)
+    for (size_t i = 0, shown = 0; i < shards.size() && shown < kGroupsShownMax; ++i) {
+      if (!shards[i].is_local()) continue;
+      ++shown;
       out->Gauge(name, help, static_cast<double>(value(shards[i].state())), Label("shard", shards.part(i).id.value()));
+    }
   };
   using State = store::GraphState;
   each("quadraft_shard_quads", "Quads in the shard.", [](const State& s) { return s.quad_count(); });
@@ -313,6 +316,7 @@ std::vector<replica::GroupStatus> Statuses(const replica::ReplicaHost& host) {
 store::StateStats StatsOf(const Shards& shards) {
   store::StateStats sum;
   for (size_t i = 0; i < shards.size(); ++i) {
+    if (!shards[i].is_local()) continue;
     const store::StateStats one = shards[i].state().stats();
     sum.recent_rows += one.recent_rows;
     sum.stored_runs += one.stored_runs;

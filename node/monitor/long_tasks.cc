@@ -56,8 +56,9 @@ void AddLongTasks(const LongTaskSources& sources, proto::NodeReport* report) {
         started(scrub.reading_since));
   }
   uint64_t owed = 0;
-  for (size_t i = 0; i < sources.shards.size(); ++i)
-    owed += sources.shards[i].state().stats().rows_owed;
+  for (const Shards::Part& part : sources.shards.all()) {
+    if (part.shard->is_local()) owed += part.shard->state().stats().rows_owed;
+  }
   if (owed >= kMergeRowsShownMin)
     Add("merge", "merges what was written faster than it could be sorted in", "rows", report,
         std::nullopt, owed, 0);

@@ -160,6 +160,28 @@ bool DiskGuard::IsLow(NodeId node, MonotonicTime now) const {
   return said != low_since_.end() && now - said->second < kLowFor;
 }
 
+bool DiskGuard::AllHaveRoom() const {
+  const MonotonicTime now = env_.clock().Now();
+  return RoomOn(env_.disk()) == DiskRoom::kAmple &&
+         std::none_of(low_since_.begin(), low_since_.end(),
+                      [&](const auto& said) { return IsLow(said.first, now); });
+}
+
+Status DiskGuard::CheckRoomOf(ShardId shard, const std::vector<NodeId>& voters,
+                              std::optional<NodeId> leader) const {
+  const MonotonicTime now = env_.clock().Now();
+  std::string full;
+  size_t low = 0;
+  bool leader_is_low = false;
+  for (const NodeId node : voters) {
+    if (node == self_ ? RoomOn(env_.disk()) == DiskRoom::kAmple : !IsLow(node, now)) continue;
+    StrAppend(&full, low++ == 0 ? "" : ", ", node);
+    leader_is_low |= node == leader;
+  }
+  if (!leader_is_low && 2 * low < voters.size()) return OkStatus();
+  return NoSpace(StrCat("shard ", shard, " lies on nodes whose disks are nearly full: ", full));
+}
+
 Status DiskGuard::CheckRoom() const {
   // Not as of the last look: a disk is filled within a second.
   if (RoomOn(env_.disk()) != DiskRoom::kAmple)

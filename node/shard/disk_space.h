@@ -15,6 +15,8 @@
 
 #include <map>
 #include <memory>
+#include <optional>
+#include <vector>
 
 #include "core/env/disk_room.h"
 #include "core/env/env.h"
@@ -42,6 +44,12 @@ class DiskGuard {
   // Returns OK, or a ResourceExhausted that clients get as 507 (RFC 4918, section 11.5). The
   // message says that nothing was done, and what to do.
   Status CheckRoom() const;
+
+  // In an elastic cluster only the nodes of a shard decide whether it takes more data: its leader
+  // and a majority of its voters need room. That holds for every shard while AllHaveRoom.
+  bool AllHaveRoom() const;
+  Status CheckRoomOf(ShardId shard, const std::vector<NodeId>& voters,
+                     std::optional<NodeId> leader) const;
 
   // These report the result of the last poll, for metrics.
   const DiskSpace& space() const { return space_; }

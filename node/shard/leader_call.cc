@@ -34,7 +34,10 @@ Task<void> LeaderCalls::Watch() {
 }
 
 void LeaderCalls::Poll(WatchedCall& call) {
-  if (!*call.once || call.shard->leader() == call.leader) return;
+  if (!*call.once) return;
+  // Only a lookup shows that the leader of a remote shard was replaced.
+  if (++call.polls % kPollsPerLookup == 0) call.shard->DoubtLeader();
+  if (call.shard->leader() == call.leader) return;
   if (call.grace > Duration(0)) {
     call.grace -= Shard::kLeaderPollInterval;
     return;

@@ -35,7 +35,9 @@ class LeaderCalls {
     NodeId leader;
     Duration grace;
     Once once;
+    int polls = 0;
   };
+  static constexpr int kPollsPerLookup = 5;
   // Polls the leaders of all open calls with one timer, for as long as there are any.
   Task<void> Watch();
   // Ends the call if its receiver has lost the lead for too long.

@@ -14,20 +14,61 @@ constexpr size_t kLongTurnBytes = 1u << 20;
 
 }  // namespace
 
-Shard::Shard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas,
-             store::GraphState& state, RpcEndpoint& rpc, const SessionOptions& sessions)
+Shard::Shard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas, RpcEndpoint& rpc,
+             const SessionOptions& sessions)
     : env_(env),
       self_(self),
       group_(group),
       replicas_(replicas),
-      state_(state),
+      rpc_(rpc),
+      session_options_(sessions),
+      hint_(env, self, group, rpc),
       evaluating_(env.executor()),
-      sessions_(env, self, group, replicas, state, rpc, sessions),
       changed_(env) {}
+
+Shard::Shard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas,
+             store::GraphState& state, RpcEndpoint& rpc, const SessionOptions& sessions)
+    : Shard(env, self, group, replicas, rpc, sessions) {
+  Attach(state);
+}
+
+void Shard::Attach(store::GraphState& state) {
+  state_ = &state;
+  sessions_ =
+      std::make_unique<Sessions>(env_, self_, group_, replicas_, state, rpc_, session_options_);
+  state.OnChange([this] {
+    for (const std::function<void()>& observer : observers_) observer();
+  });
+  state.OnCommit([this](const txn::TransactionHead& head, Timestamp at) {
+    if (on_commit_) on_commit_(head, at);
+  });
+}
+
+void Shard::Detach() {
+  state_->OnChange(nullptr);
+  state_->OnCommit(nullptr);
+  state_ = nullptr;
+  sessions_ = nullptr;
+  changed_.Notify();
+}
+
+void Shard::SetPlacement(const placement::ShardRow& row) {
+  settled_ = row.HasVoter(self_) && !(row.move && row.move->from == self_);
+  std::vector<NodeId> holders = row.voters;
+  if (row.move && row.move->to != NodeId{}) holders.push_back(row.move->to);
+  hint_.SetHolders(std::move(holders));
+}
+
+std::vector<NodeId> Shard::Holders() const {
+  if (!hint_.holders().empty() || !is_local()) return hint_.holders();
+  std::vector<NodeId> voters = replicas_.raft(group_).configuration().voters();
+  std::erase(voters, self_);
+  return voters;
+}
 
 Task<Status> Shard::WaitUntilReady(MonotonicTime deadline) {
   while (leads()) {
-    const bool ready = state_.applied_term() == term();
+    const bool ready = state_->applied_term() == term();
     if (ready || QR_MUTANT("update-on-unready-leader")) co_return OkStatus();
     SIM_SOMETIMES(true, "leader-not-ready");
     if (env_.clock().Now() >= deadline)
@@ -41,7 +82,8 @@ Task<StatusOr<LogIndex>> Shard::FreshIndex() {
   const Status barrier =
       co_await Callback<Status>([&](auto done) { replicas_.ReadBarrier(group_, std::move(done)); });
   if (!barrier.ok()) co_return Unavailable("nothing was done: ", barrier.message(), "; retry");
-  co_return state_.applied_index();
+  if (!is_local()) co_return Unavailable("nothing was done: the shard has left this node; retry");
+  co_return state_->applied_index();
 }
 
 void Shard::ReadBarrier(replica::ReadCallback done, MonotonicTime deadline) {
@@ -70,6 +112,7 @@ Task<Status> Shard::WaitForRecords(MonotonicTime deadline) {
 }
 
 void Shard::Propose(std::string payload, replica::ProposalCallback applied, replica::Place place) {
+  ++writes_;
   replicas_.Propose(group_, std::move(payload), std::move(applied), place);
 }
 

@@ -1,6 +1,9 @@
-// One shard of the dataset as this node holds it: its Raft group, the state that the group's
-// entries produce, and what its leader keeps in memory about running updates. All code that reads
-// or changes a shard goes through this object, and nothing else says which group or state is meant.
+// One shard of the dataset as this node sees it: its Raft group, the state that the group's entries
+// produce, and what its leader keeps in memory about running updates. All code that reads or
+// changes a shard goes through this object, and nothing else says which group or state is meant.
+//
+// In an elastic cluster the node's replica comes and goes while this object stays. So a coroutine
+// checks is_local(), or leads(), again after each wait before it uses the state.
 //
 //   QR_CO_RETURN_IF_ERROR(co_await shard.WaitUntilReady(deadline));
 //   auto view = shard.state().LatestView();
@@ -9,15 +12,20 @@
 #ifndef QUADRAFT_NODE_SHARD_SHARD_H_
 #define QUADRAFT_NODE_SHARD_SHARD_H_
 
+#include <functional>
+#include <memory>
 #include <optional>
+#include <vector>
 
 #include "core/base/task.h"
 #include "core/env/env.h"
+#include "core/placement/directory.h"
 #include "core/replica/replica_host.h"
 #include "node/base/rpc.h"
 #include "node/base/signal.h"
 #include "node/shard/evaluation_turn.h"
 #include "node/shard/latches.h"
+#include "node/shard/leader_hint.h"
 #include "node/shard/sessions.h"
 #include "store/state/graph_state.h"
 
@@ -28,19 +36,69 @@ class Shard {
   // The poll interval while no leader is known, or while a new leader is not ready.
   static constexpr Duration kLeaderPollInterval = milliseconds(20);
 
+  // The shard has no local replica until Attach.
+  Shard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas, RpcEndpoint& rpc,
+        const SessionOptions& sessions);
   Shard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas,
         store::GraphState& state, RpcEndpoint& rpc, const SessionOptions& sessions);
   Shard(const Shard&) = delete;
   Shard& operator=(const Shard&) = delete;
 
   GroupId group() const { return group_; }
-  store::GraphState& state() { return state_; }
-  const store::GraphState& state() const { return state_; }
-  bool is_witness() const { return replicas_.raft(group_).IsWitness(); }
 
-  std::optional<NodeId> leader() const { return replicas_.leader(group_); }
-  bool leads() const { return leader() == self_; }
-  RaftTerm term() const { return replicas_.raft(group_).term(); }
+  // The replica host must have the group from Attach to Detach.
+  void Attach(store::GraphState& state);
+  void Detach();
+  bool is_local() const { return state_ != nullptr; }
+  // Returns false for a remote shard, and for the system shard of an elastic cluster.
+  bool holds_data() const { return is_local() && !state_->growth(); }
+  // Returns true if the local replica is a full member that is not about to leave, so that it will
+  // get every entry soon.
+  bool is_current() const { return holds_data() && (settled_ || leads()); }
+  // Returns true if this node's own readers use the local replica.
+  bool serves_own_reads() const { return is_current() && (!gathers_unless_leading_ || leads()); }
+  // For tests: the shard counts as remote for this node's readers while another node leads it.
+  void GatherUnlessLeading() { gathers_unless_leading_ = true; }
+
+  // Takes the shard's row of the directory.
+  void SetPlacement(const placement::ShardRow& row);
+  // Returns the other nodes that may have a replica.
+  std::vector<NodeId> Holders() const;
+
+  // The shard must be local.
+  store::GraphState& state() {
+    QR_CHECK(is_local()) << "group " << group_ << " is not on this node";
+    return *state_;
+  }
+  const store::GraphState& state() const { return const_cast<Shard*>(this)->state(); }
+
+  // `observer` is called whenever the local replica has applied entries or installed a snapshot. It
+  // may only take note.
+  void OnChange(std::function<void()> observer) { observers_.push_back(std::move(observer)); }
+  // As GraphState::OnCommit, for this and every later local replica.
+  using CommitObserver = std::function<void(const txn::TransactionHead&, Timestamp)>;
+  void OnCommit(CommitObserver observer) { on_commit_ = std::move(observer); }
+
+  bool is_witness() const { return is_local() && replicas_.raft(group_).IsWitness(); }
+  // Without a current replica this is a hint. Call DoubtLeader if there is none, or if a request
+  // to that node has failed.
+  std::optional<NodeId> leader() const {
+    return settled_ && is_local() ? replicas_.leader(group_) : leads() ? self_ : hint_.leader();
+  }
+  bool leads() const { return is_local() && replicas_.leader(group_) == self_; }
+  RaftTerm term() const { return is_local() ? replicas_.raft(group_).term() : RaftTerm{}; }
+  void DoubtLeader() const {
+    if (leader_is_hint()) hint_.Doubt();
+  }
+  bool leader_is_hint() const { return !(settled_ && is_local()) && !leads(); }
+  // As LeaderHint::Confirm.
+  Task<bool> ConfirmLeader() { return hint_.Confirm(); }
+
+  // These count the views that this node has taken of the shard, and the entries it has proposed.
+  void CountRead() { ++reads_; }
+  uint64_t reads() const { return reads_; }
+  uint64_t writes() const { return writes_; }
+
   // Returns true if every member's program knows that version of the messages between nodes
   // (core/replica/options.h).
   bool AllSpeak(uint32_t wire_version) const { return replicas_.AllSpeak(group_, wire_version); }
@@ -98,7 +156,8 @@ class Shard {
   Latches& latches() { return latches_; }
   EvaluationLine& evaluating() { return evaluating_; }
   const EvaluationLine& evaluating() const { return evaluating_; }
-  Sessions& sessions() { return sessions_; }
+  // The shard must be local.
+  Sessions& sessions() { return *sessions_; }
   // In a cluster with several shards, this is notified whenever the state or the leader's work has
   // advanced.
   Signal& changed() { return changed_; }
@@ -108,10 +167,20 @@ class Shard {
   const NodeId self_;
   const GroupId group_;
   replica::ReplicaHost& replicas_;
-  store::GraphState& state_;
+  RpcEndpoint& rpc_;
+  const SessionOptions session_options_;
+  // These two are null without a local replica.
+  store::GraphState* state_ = nullptr;
+  std::unique_ptr<Sessions> sessions_;
+  // The directory has this node as a voter that no move takes away, or the cluster has none.
+  bool settled_ = true;
+  bool gathers_unless_leading_ = false;
+  mutable LeaderHint hint_;
+  std::vector<std::function<void()>> observers_;
+  CommitObserver on_commit_;
+  uint64_t reads_ = 0, writes_ = 0;
   Latches latches_;
   EvaluationLine evaluating_;
-  Sessions sessions_;
   Signal changed_;
   uint64_t record_changes_ = 0;
   size_t record_changes_open_ = 0;

@@ -42,8 +42,48 @@ BucketRange ShardMap::RangeAt(size_t position) const {
 }
 
 Shards::Shards(std::vector<Part> parts, ShardMap::FingerprintOf fingerprint)
-    : parts_(std::move(parts)), map_(BeginsOf(parts_), fingerprint) {
+    : parts_(std::move(parts)),
+      fingerprint_(fingerprint),
+      map_(BeginsOf(parts_), fingerprint),
+      system_(parts_.front().shard.get()) {
+  Index();
+}
+
+void Shards::Index() {
+  positions_.clear();
   for (size_t i = 0; i < parts_.size(); ++i) positions_.emplace(parts_[i].id, i);
+}
+
+void Shards::Follow(placement::Directory directory, const MakeShard& make_shard) {
+  if (!elastic()) {
+    system_without_quads_ = std::move(parts_.front().shard);
+    parts_.resize(std::max(parts_.size(), directory.shards.size()));
+  }
+  QR_CHECK(parts_.size() == directory.shards.size()) << "shards neither split nor merge";
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    const placement::ShardRow& row = directory.shards[i];
+    Part& part = parts_[i];
+    if (part.shard == nullptr) part = {row.id, row.buckets, row.epoch, make_shard(row.group)};
+    QR_CHECK(part.shard->group() == row.group && part.buckets == row.buckets) << "shard " << row.id;
+    part.shard->SetPlacement(row);
+    if (elastic() && row != directory_.shards[i]) part.shard->DoubtLeader();
+  }
+  if (!elastic()) {
+    map_ = ShardMap(BeginsOf(parts_), fingerprint_);
+    Index();
+  }
+  directory_ = std::move(directory);
+}
+
+const Shards::Part& Shards::HomeOf(const txn::SessionId& session) const {
+  const std::optional<store::GraphState::Growth> growth = system_->state().growth();
+  if (!growth || session.index <= growth->index) return parts_.front();
+  return OfBucket(static_cast<uint32_t>(session.key % kShardBucketCount));
+}
+
+uint64_t KeyWithHomeIn(BucketRange buckets, uint64_t key) {
+  const uint64_t drawn = key % kShardBucketCount;
+  return key - drawn + buckets.begin + drawn % (buckets.end - buckets.begin);
 }
 
 StatusOr<Shard*> Shards::Find(ShardRef ref) const {
@@ -61,13 +101,17 @@ std::optional<ShardRef> Shards::FromWireNumber(uint64_t number) const {
 
 uint64_t Shards::quad_count() const {
   uint64_t quads = 0;
-  for (const Part& part : parts_) quads += part.shard->state().quad_count();
+  for (const Part& part : parts_) {
+    if (part.shard->is_local()) quads += part.shard->state().quad_count();
+  }
   return quads;
 }
 
 Hash128 Shards::content_digest() const {
   Hash128 digest;
-  for (const Part& part : parts_) digest.Add(part.shard->state().content_digest());
+  for (const Part& part : parts_) {
+    if (part.shard->is_local()) digest.Add(part.shard->state().content_digest());
+  }
   return digest;
 }
 

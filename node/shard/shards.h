@@ -10,6 +10,7 @@
 #define QUADRAFT_NODE_SHARD_SHARDS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -68,20 +69,44 @@ class Shards {
     std::unique_ptr<Shard> shard;
     ShardRef ref() const { return {id, epoch}; }
   };
-  // `parts` are in the order of their buckets, without gaps.
+  // `parts` are in the order of their buckets, without gaps, and the first is the system shard.
   Shards(std::vector<Part> parts, ShardMap::FingerprintOf fingerprint);
+
+  // Takes the directory of an elastic cluster. With the first one, the system shard stops being one
+  // of the parts. A Shard object lives on even if it is no longer a part.
+  using MakeShard = std::function<std::unique_ptr<Shard>(GroupId)>;
+  void Follow(placement::Directory directory, const MakeShard& make_shard);
+  bool elastic() const { return !directory_.shards.empty(); }
+  // Its rows are in the order of the parts. It is empty in a classic cluster.
+  const placement::Directory& directory() const { return directory_; }
+
+  // Says that the cluster is elastic, or will be once it is founded. Until this node has the
+  // directory, it knows nothing of the quads and must serve none.
+  void AwaitDirectory() { awaits_directory_ = true; }
+  bool awaits_directory() const { return awaits_directory_ && !elastic(); }
+
+  // Returns true if timestamps come from the oracle, and false if they are log indexes.
+  bool stamped() const { return several() || elastic(); }
 
   size_t size() const { return parts_.size(); }
   bool several() const { return parts_.size() > 1; }
   const std::vector<Part>& all() const { return parts_; }
   const ShardMap& map() const { return map_; }
 
-  // The shard that holds the cluster's metadata and sessions beside its quads.
-  Shard& system() const { return *parts_.front().shard; }
+  // The shard that holds the cluster's metadata. It is local on every node. In a classic cluster
+  // it is the first part, and in an elastic one it has no quads.
+  Shard& system() const { return *system_; }
+
+  // Returns the shard that keeps a session. Sessions from before the cluster became elastic stay in
+  // the first one.
+  const Part& HomeOf(const txn::SessionId& session) const;
   ShardRef RefOf(const rdf::Term& subject) const { return parts_[map_.Of(subject)].ref(); }
   const Part& OfBucket(uint32_t bucket) const { return parts_[map_.OfBucket(bucket)]; }
   // Returns Unavailable if no shard has that id and epoch now. The caller routes again.
   StatusOr<Shard*> Find(ShardRef ref) const;
+
+  // `ref` must be current.
+  BucketRange BucketsOf(ShardRef ref) const { return parts_[positions_.at(ref.id)].buckets; }
 
   // The released RPC methods name a shard by its position, which is fixed when the cluster is
   // founded. Only their encoders and decoders may use these two. `ref` must be current.
@@ -94,15 +119,26 @@ class Shards {
   // The released name of system().
   Shard& first() const { return system(); }
 
-  // Sums over all shards, which may have applied their logs up to different timestamps.
+  // Sums over the local replicas, which may have applied their logs up to different timestamps.
   uint64_t quad_count() const;
   Hash128 content_digest() const;
 
  private:
-  const std::vector<Part> parts_;
-  const ShardMap map_;
+  void Index();
+
+  std::vector<Part> parts_;
+  const ShardMap::FingerprintOf fingerprint_;
+  ShardMap map_;
+  Shard* const system_;
   std::map<ShardId, size_t> positions_;
+  placement::Directory directory_;
+  // This owns the system shard of an elastic cluster.
+  std::unique_ptr<Shard> system_without_quads_;
+  bool awaits_directory_ = false;
 };
+
+// Returns a session's random `key`, changed so that the session's home is in `buckets`.
+uint64_t KeyWithHomeIn(BucketRange buckets, uint64_t key);
 
 }  // namespace quadraft::node
 

@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/bytes.h"
-#include "core/base/crc32c.h"
-#include "core/env/read_file.h"
 #include "core/env/replace_file.h"
 #include "core/raft/configuration.h"
 #include "store/log/durable_directory.h"
@@ -14,8 +11,8 @@ namespace quadraft::node {
 namespace {
 
 constexpr std::string_view kLogFolder = "log", kStateFolder = "state",
-                           kDamagedFolder = "state-damaged", kShardsFile = "log/shards",
-                           kMetaFile = "log/meta", kSuspectedFile = "log/state-suspected";
+                           kDamagedFolder = "state-damaged", kMetaFile = "log/meta",
+                           kSuspectedFile = "log/state-suspected";
 
 // That it is there makes the folder a witness's. The first group's has the name that a node with
 // one group gives it.
@@ -34,7 +31,7 @@ StatusOr<std::unique_ptr<Storage>> Storage::Open(Env& env, Options options) {
 
 bool Storage::IsNew(Disk& disk) {
   return !disk.Exists(kShardsFile) && !disk.Exists(kMetaFile) && !disk.Exists(kIdentityOfSeveral) &&
-         !disk.Exists(kIdentityFile);
+         !disk.Exists(kIdentityFile) && !disk.Exists(kElasticFile);
 }
 
 replica::StateMachine& Storage::Machine(GroupId group) {
@@ -44,26 +41,32 @@ replica::StateMachine& Storage::Machine(GroupId group) {
   return *states_.at(group);
 }
 
-// The file is there when the cluster has several shards.
-StatusOr<uint32_t> Storage::ReadShards() const {
-  Status damage;
-  for (int attempt = 0; attempt < 2; ++attempt) {  // A reading may be at fault, and not the file.
-    QR_ASSIGN_OR_RETURN(const std::string bytes, ReadFile(env_.disk(), std::string(kShardsFile)));
-    std::string_view in = bytes;
-    uint32_t crc = 0, shards = 0;
-    if (GetFixed(&in, &crc) && Crc32c(in) == crc && GetFixed(&in, &shards) && in.empty())
-      return shards;
-    damage = DataLoss(kShardsFile, ", ", bytes.size(),
-                      " bytes: damaged; start the node with --shards and their number");
-  }
-  return damage;
+Status Storage::FindShards() {
+  if (options_.elastic && IsNew(env_.disk()))
+    QR_RETURN_IF_ERROR(WriteNumberFile(env_.disk(), kElasticFile, options_.shards));
+  if (!env_.disk().Exists(kElasticFile)) return FindClassicShards();
+  const StatusOr<uint32_t> number = ReadNumberFile(env_.disk(), kElasticFile);
+  if (!number.ok()) return number.status();
+  founding_number_ = *number;
+  return UseElasticLayout();
 }
 
-Status Storage::FindShards() {
+Status Storage::UseElasticLayout() {
+  elastic_ = true;
+  options_.state.stamped = founded_with_several();
+  map_ = meta::MetaData();
+  return map_.Apply(meta::EncodeFound(1)).status();
+}
+
+Status Storage::FindClassicShards() {
+  // A classic folder takes no notice of the flags that found an elastic cluster.
+  if (options_.elastic) options_.shards = 0;
   StatusOr<uint32_t> found = uint32_t{0};
   const bool known = env_.disk().Exists(kShardsFile);
   if (known) {
-    found = ReadShards();
+    found = ReadNumberFile(env_.disk(), kShardsFile);
+    if (absl::IsDataLoss(found.status()))
+      found = DataLoss(found.status().message(), "; start the node with --shards and their number");
   } else if (env_.disk().Exists(kMetaFile) || env_.disk().Exists(kIdentityOfSeveral)) {
     found = DataLoss(kShardsFile, " is missing; start the node with --shards and their number");
   } else if (env_.disk().Exists(kIdentityFile)) {
@@ -82,26 +85,82 @@ Status Storage::FindShards() {
     if (*found != 0) shards = *found;
   }
   QR_RETURN_IF_ERROR(map_.Apply(meta::EncodeFound(shards)).status());
-  for (const meta::ShardRow& row : map_.shards()) groups_.push_back(row.group);
+  founding_number_ = shards;
   if (shards == 1) return OkStatus();
-  groups_.push_back(meta::MetaData::kMetaGroup);
   options_.state.stamped = true;
-  if (known && !rewrites) return OkStatus();
-  std::string body, bytes;
-  PutFixed<uint32_t>(&body, shards);
-  PutFixed<uint32_t>(&bytes, Crc32c(body));
-  QR_RETURN_IF_ERROR(store::CreateDirectoryDurably(env_.disk(), kLogFolder));
-  return ReplaceFile(env_.disk(), std::string(kLogFolder), std::string(kShardsFile), bytes + body)
-      .status();
+  return known && !rewrites ? OkStatus() : WriteNumberFile(env_.disk(), kShardsFile, shards);
+}
+
+Status Storage::BecomeElastic() {
+  if (grown_) return OkStatus();
+  if (!env_.disk().Exists(kElasticFile))
+    QR_RETURN_IF_ERROR(WriteNumberFile(env_.disk(), kElasticFile, founding_number_));
+  elastic_ = grown_ = true;
+  return OpenStoredReplicas();
+}
+
+bool Storage::Holds(GroupId group) const {
+  return std::find(groups_.begin(), groups_.end(), group) != groups_.end();
+}
+
+StatusOr<store::GraphState*> Storage::OpenReplica(GroupId group) {
+  QR_RETURN_IF_ERROR(OpenState(group));
+  if (!Holds(group)) groups_.push_back(group);
+  return states_.at(group).get();
+}
+
+Status Storage::DeleteReplica(GroupId group) {
+  std::erase(groups_, group);
+  return group == meta::MetaData::kMetaGroup ? OkStatus() : states_.at(group)->Clear();
+}
+
+void Storage::ConfigureStates(std::function<void(store::GraphState&)> configure) {
+  configure_ = std::move(configure);
+  for (const auto& [group, state] : states_) configure_(*state);
+}
+
+Status Storage::OpenState(GroupId group) {
+  if (states_.contains(group)) return OkStatus();
+  store::GraphState::Options options = options_.state;
+  options.stamped |= group != meta::MetaData::kFirstGroup;
+  QR_ASSIGN_OR_RETURN(auto state, store::GraphState::Open(*kv_, group, options));
+  if (configure_) configure_(*state);
+  states_.emplace(group, std::move(state));
+  return OkStatus();
+}
+
+// The empty state of a deleted replica is opened too, so that it goes on freeing its space.
+Status Storage::OpenStoredReplicas() {
+  QR_ASSIGN_OR_RETURN(const std::vector<GroupId> stored, store::GraphState::GroupsIn(*kv_));
+  for (const GroupId group : stored) {
+    QR_RETURN_IF_ERROR(OpenState(group));
+    if (state(group).applied_index() != LogIndex{}) QR_RETURN_IF_ERROR(OpenReplica(group).status());
+  }
+  return OkStatus();
+}
+
+// A young replica may have entries in the log and nothing in the store.
+Status Storage::OpenLoggedReplicas() {
+  for (const GroupId group : log_->live_groups()) {
+    if (Holds(group)) continue;
+    QR_RETURN_IF_ERROR(group == meta::MetaData::kMetaGroup ? OpenMeta()
+                                                           : OpenReplica(group).status());
+  }
+  return OkStatus();
+}
+
+Status Storage::OpenMeta() {
+  QR_ASSIGN_OR_RETURN(
+      meta_, meta::MetaState::Open(env_.disk(), std::string(kLogFolder), std::string(kMetaFile)));
+  groups_.push_back(meta::MetaData::kMetaGroup);
+  return OkStatus();
 }
 
 Status Storage::OpenOrReplace() {
   const bool suspected = env_.disk().Exists(kSuspectedFile) && !options_.alone;
   Status opened = OpenSound(suspected);
   if (opened.ok()) return suspected ? EndSuspicion() : OkStatus();
-  const bool states_opened =
-      states_.size() == map_.shards().size() && (meta_ != nullptr || !has_several());
-  const bool of_log = states_opened && log_ == nullptr;
+  const bool of_log = states_opened_ && log_ == nullptr;
   if (!absl::IsDataLoss(opened) || of_log || !(suspected || OthersSuffice({}))) return opened;
   // A bit that flipped on its way from the disk is not on it.
   const Status again = OpenSound(suspected);
@@ -162,6 +221,7 @@ Status Storage::OpenAll() {
   });
   QR_RETURN_IF_ERROR(OpenLog());
   if (options_.witness && !was_witness) QR_RETURN_IF_ERROR(OpenWitnesses());
+  if (elastic_) QR_RETURN_IF_ERROR(OpenLoggedReplicas());
   for (const GroupId group : groups_) {
     const LogIndex begins_after = log_->recovered_snapshot(group);
     if (Machine(group).applied_index() >= begins_after) continue;
@@ -176,6 +236,7 @@ Status Storage::FindOpenPieces() const {
   for (const auto& [group, state] : states_) {
     const LogIndex first = state->open_pieces();
     if (witnesses_.contains(group) || first == LogIndex{}) continue;
+
     const bool all_there = log_->recovered_snapshot(group) < first &&
                            log_->recovered_last(group) >= state->applied_index();
     if (all_there) continue;
@@ -191,17 +252,21 @@ Status Storage::OpenStates() {
   log_.reset();
   CloseStates();
   QR_ASSIGN_OR_RETURN(kv_, store::KvStore::Open(env_, std::string(kStateFolder), options_.kv));
-  for (const meta::ShardRow& row : map_.shards()) {
-    QR_ASSIGN_OR_RETURN(states_[row.group],
-                        store::GraphState::Open(*kv_, row.group, options_.state));
-  }
-  if (!has_several()) return OkStatus();
-  QR_ASSIGN_OR_RETURN(
-      meta_, meta::MetaState::Open(env_.disk(), std::string(kLogFolder), std::string(kMetaFile)));
+  QR_RETURN_IF_ERROR(OpenReplica(meta::MetaData::kFirstGroup).status());
+  // The node may have stopped before it could mark its folder.
+  if (!elastic_ && state(meta::MetaData::kFirstGroup).growth())
+    QR_RETURN_IF_ERROR(UseElasticLayout());
+  for (const meta::ShardRow& row : map_.shards())
+    QR_RETURN_IF_ERROR(OpenReplica(row.group).status());
+  if (elastic_) QR_RETURN_IF_ERROR(OpenStoredReplicas());
+  if (has_several()) QR_RETURN_IF_ERROR(OpenMeta());
+  states_opened_ = true;
   return OkStatus();
 }
 
 void Storage::CloseStates() {
+  states_opened_ = false;
+  groups_.clear();
   meta_.reset();
   states_.clear();
   kv_.reset();
@@ -254,7 +319,7 @@ Status Storage::ReplaceStates(const Status& damage) {
   auto log = std::move(log_);
   Status opened = OpenStates();
   log_ = std::move(log);
-  return opened;
+  return opened.ok() && elastic_ ? OpenLoggedReplicas() : opened;
 }
 
 // Whether the others can elect a leader without this node, as far as a state knows: then they can

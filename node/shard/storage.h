@@ -13,6 +13,7 @@
 #ifndef QUADRAFT_NODE_SHARD_STORAGE_H_
 #define QUADRAFT_NODE_SHARD_STORAGE_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string_view>
@@ -22,6 +23,7 @@
 #include "core/env/env.h"
 #include "core/meta/meta_state.h"
 #include "core/replica/witness_state.h"
+#include "node/shard/folder_layout.h"
 #include "store/kv/kv_store.h"
 #include "store/log/write_ahead_log.h"
 #include "store/state/graph_state.h"
@@ -34,7 +36,7 @@ class Storage {
   // losing it means losing the log. Its name says whether there are several shards, so that a
   // folder that has lost its shard count is not mistaken for a folder with one shard.
   std::string_view identity_file() const {
-    return has_several() ? kIdentityOfSeveral : kIdentityFile;
+    return founded_with_several() ? kIdentityOfSeveral : kIdentityFile;
   }
 
   struct Options {
@@ -52,11 +54,34 @@ class Storage {
     store::GraphState::Options state;
     // True if there are no other nodes to repair damage from. Nothing is moved aside then.
     bool alone = false;
+    // If the folder is empty, it becomes that of an elastic cluster, and `shards` is that cluster's
+    // founding number (folder_layout.h).
+    bool elastic = false;
   };
   static StatusOr<std::unique_ptr<Storage>> Open(Env& env, Options options);
 
   // Returns whether the folder leaves the number of shards open, as an empty one does.
   static bool IsNew(Disk& disk);
+
+  // Returns the cluster's founding number (folder_layout.h).
+  uint32_t founding_number() const { return founding_number_; }
+
+  // ---- The folder of an elastic cluster. The directory names its shards, so shards() has only the
+  // system group, unless the cluster has become elastic since the folder was opened.
+  bool elastic() const { return elastic_; }
+  // Marks the folder durably, and finds the state that the system group has handed over. Does
+  // nothing if it was called before.
+  Status BecomeElastic();
+  // Returns true if the folder has a state or a log of `group`.
+  bool Holds(GroupId group) const;
+  // Returns the state of `group`, which is empty if the folder did not hold it. It stays valid for
+  // as long as this object.
+  StatusOr<store::GraphState*> OpenReplica(GroupId group);
+  // Empties the state of a group that the log no longer has.
+  Status DeleteReplica(GroupId group);
+
+  // Applies `configure` to every state, now and whenever another is opened.
+  void ConfigureStates(std::function<void(store::GraphState&)> configure);
 
   // Returns each shard's range of buckets and its Raft group.
   const std::vector<meta::ShardRow>& shards() const { return map_.shards(); }
@@ -64,6 +89,7 @@ class Storage {
   // Returns the state of the meta group, which keeps that map and allocates timestamps. Only a
   // cluster with several shards has it.
   const meta::MetaState& meta() const { return *meta_; }
+  bool has_meta() const { return meta_ != nullptr; }
 
   store::WriteAheadLog& log() { return *log_; }
   store::KvStore& kv() { return *kv_; }
@@ -86,8 +112,16 @@ class Storage {
 
   static constexpr std::string_view kIdentityFile = "log/identity",
                                     kIdentityOfSeveral = "log/identity-shards";
+  bool founded_with_several() const {
+    return founding_number_ > 1 && founding_number_ < kFoundedElastic;
+  }
   Status FindShards();
-  StatusOr<uint32_t> ReadShards() const;
+  Status FindClassicShards();
+  Status UseElasticLayout();
+  Status OpenState(GroupId group);
+  Status OpenStoredReplicas();
+  Status OpenLoggedReplicas();
+  Status OpenMeta();
   Status OpenOrReplace();
   Status OpenSound(bool suspected);
   Status OpenAll();
@@ -102,8 +136,16 @@ class Storage {
 
   Env& env_;
   Options options_;
+  uint32_t founding_number_ = 0;
+  bool elastic_ = false;
+  // BecomeElastic has run.
+  bool grown_ = false;
+  // The last call of OpenStates has succeeded.
+  bool states_opened_ = false;
+  // This may be null.
+  std::function<void(store::GraphState&)> configure_;
   meta::MetaData map_;
-  // The groups of the shards, and the meta group if there is one.
+  // The groups that the folder holds: those of shards, and the meta group if there is one.
   std::vector<GroupId> groups_;
   // Each of the following members may depend on those before it.
   std::unique_ptr<store::WriteAheadLog> log_;

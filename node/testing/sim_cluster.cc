@@ -1,5 +1,6 @@
 #include "node/testing/sim_cluster.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace quadraft::node {
@@ -28,6 +29,8 @@ SimCluster::SimCluster(uint64_t seed, int nodes, sim::WorldOptions options, int 
         (founds ? options.voters : options.others).push_back(node);
       }
       if (!options.voters.empty() && TestShards() > 1) options.shards = TestShards();
+      options.transactions.gather_unless_leading = !TestPlacement().empty();
+      if (TestPlacement() == "elastic") options.placement.replicas = static_cast<uint32_t>(std::min(nodes, 3));
       options.http_address = HttpAddress(id);
       options.kv = store::KvOptions::Small();
       options.on_fatal = [this, id](const Status&) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <cstdlib>
+#include <string_view>
 
 namespace quadraft::node {
 
@@ -12,6 +13,16 @@ inline uint32_t TestShards() {
   // lint: allow determinism: the variable selects the test's variant
   const char* shards = std::getenv("QUADRAFT_TEST_SHARDS");
   return shards == nullptr ? 1 : static_cast<uint32_t>(std::atoi(shards));
+}
+
+// Returns QUADRAFT_TEST_PLACEMENT, which runs the tests of several shards over remote ones:
+//
+//   gather   A node treats each shard that another node leads as remote.
+//   elastic  The same, in a cluster that is founded with --replicas.
+inline std::string_view TestPlacement() {
+  // lint: allow determinism: the variable selects the test's variant
+  const char* placement = std::getenv("QUADRAFT_TEST_PLACEMENT");
+  return placement == nullptr ? "" : placement;
 }
 
 }  // namespace quadraft::node

@@ -1,12 +1,12 @@
 #include "node/txn/cross_shard_snapshots.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/raft/lease.h"
-#include "core/txn/replica_read.h"
 #include "store/index/union_view.h"
 
 namespace quadraft::node {
@@ -18,110 +18,138 @@ bool ReadsWholeDataset(const std::vector<txn::ReadPattern>& reads) {
   });
 }
 
+DatasetView Described(const ShardSummary& sum, Timestamp at) {
+  return {.digest = sum.exact ? sum.digest : Fingerprint(StrCat("moment ", at)),
+          .quads = sum.quads,
+          .exact = sum.exact};
+}
+
 }  // namespace
 
-std::vector<ShardRef> CrossShardSnapshots::ShardsOf(
-    const std::vector<txn::ReadPattern>& reads) const {
-  std::vector<ShardRef> shards;
+void CrossShardSnapshots::FollowShards() {
+  partial_commits_.FollowShards();
+  // A replica that has just come may lack writes below that timestamp.
+  whole_.reset();
+}
+
+CrossShardSnapshots::Asked CrossShardSnapshots::ShardsOf(const std::vector<txn::ReadPattern>& reads,
+                                                         bool distrusts_followers) const {
+  std::vector<size_t> positions;
   for (const txn::ReadPattern& pattern : reads) {
     if (!pattern.subject) {
-      shards.clear();
-      for (const Shards::Part& part : shards_.all()) shards.push_back(part.ref());
-      return shards;
+      positions.resize(shards_.size());
+      std::iota(positions.begin(), positions.end(), 0);
+      break;
     }
-    shards.push_back(shards_.RefOf(*pattern.subject));
+    positions.push_back(shards_.map().Of(*pattern.subject));
   }
-  std::sort(shards.begin(), shards.end());
-  shards.erase(std::unique(shards.begin(), shards.end()), shards.end());
-  return shards;
+  std::sort(positions.begin(), positions.end());
+  positions.erase(std::unique(positions.begin(), positions.end()), positions.end());
+  Asked asked;
+  for (const size_t position : positions) {
+    const Shard& shard = shards_[position];
+    const bool local = shard.serves_own_reads() && (!distrusts_followers || shard.leads());
+    (local ? asked.local : asked.remote).push_back(shards_.part(position).ref());
+  }
+  return asked;
 }
 
 Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPattern> reads,
-                                                       MonotonicTime deadline) {
+                                                       MonotonicTime deadline, bool opens_all) {
   auto locks = std::make_shared<txn::Footprint>();
   locks->AddReads(reads);
-  const std::vector<ShardRef> asked = ShardsOf(reads);
+  // A local replica may be far behind. In an elastic cluster the others can be read instead.
+  const MonotonicTime distrusts_from =
+      shards_.elastic() ? env_.clock().Now() + kAttemptTimeout : MonotonicTime::max();
   while (true) {
     const MonotonicTime begun = env_.clock().Now();
     QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await oracle_.AllocateTimestamp(deadline));
     const MonotonicTime until = std::min(deadline, env_.clock().Now() + kAttemptTimeout);
-    auto taken = co_await TakeAt(at, asked, locks, until);
-    if (taken.ok() && ReadsWholeDataset(reads) && (!whole_ || whole_->asked < begun)) {
-      whole_ = Whole{.at = at, .asked = begun};
+    const Asked asked = ShardsOf(reads, begun >= distrusts_from);
+    StatusOr<ShardViews> views =
+        co_await TakeShardViews(env_, shards_, transactions_, asked.local, at, locks, until);
+    if (views.ok() && asked.remote.empty()) {
+      if (ReadsWholeDataset(reads) && (!whole_ || whole_->asked < begun))
+        whole_ = Whole{.at = at, .asked = begun};
+      co_return ReadSnapshot{.at = at, .dataset = ContentOf(*std::move(views), at)};
     }
-    // A moment that is not kept any more: another one is.
-    const bool again =
-        absl::IsUnavailable(taken.status()) || absl::IsFailedPrecondition(taken.status());
-    if (!again) co_return taken;
-    if (env_.clock().Now() >= deadline) co_return Unavailable(taken.status().message());
+    Status failed = views.status();
+    if (views.ok()) {
+      auto taken = co_await WithRemote(*std::move(views), asked.remote, at, reads, opens_all);
+      if (taken.ok()) co_return taken;
+      failed = taken.status();
+    }
+    // A timestamp that is no longer kept is replaced by a newer one.
+    if (!absl::IsUnavailable(failed) && !absl::IsFailedPrecondition(failed)) co_return failed;
+    if (env_.clock().Now() >= deadline) co_return Unavailable(failed.message());
     co_await Sleep(env_.executor(), kRetryDelay);
   }
 }
 
-Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeAt(
-    Timestamp at, std::vector<ShardRef> asked, std::shared_ptr<const txn::Footprint> locks,
-    MonotonicTime deadline) {
-  Views views;
-  if (!asked.empty()) {
-    QR_CO_ASSIGN_OR_RETURN(const std::vector<LogIndex> indexes,
-                           co_await transactions_.CloseTimestamp(asked, at, deadline));
-    for (size_t i = 0; i < asked.size(); ++i) {
-      QR_CO_ASSIGN_OR_RETURN(Shard* const shard, shards_.Find(asked[i]));
-      QR_CO_RETURN_IF_ERROR(co_await WaitFor(*shard, indexes[i], locks, at, deadline));
-      QR_CO_ASSIGN_OR_RETURN(views[asked[i].id], shard->state().ViewAt(at));
-    }
-  }
-  co_return ReadSnapshot{.at = at, .dataset = ContentOf(std::move(views), at)};
-}
-
-Task<Status> CrossShardSnapshots::WaitFor(Shard& shard, LogIndex index,
-                                          std::shared_ptr<const txn::Footprint> locks, Timestamp at,
-                                          MonotonicTime deadline) {
-  const store::GraphState& state = shard.state();
-  if (state.applied_index() < index) {
-    QR_CO_RETURN_IF_ERROR(co_await Callback<Status>(
-        [&](auto done) { shard.ReadBarrier(std::move(done), deadline); }));
-  }
-  txn::ReplicaRead read(std::move(locks), at);
-  while (state.applied_index() < index || read.WaitsFor(state.transactions())) {
-    SIM_SOMETIMES(true, "read-waits-for-transaction");
-    if (env_.clock().Now() >= deadline)
-      co_return Unavailable("a transaction over several shards is not decided in time");
-    co_await shard.changed().After(shard.changed().count(), deadline);
-  }
-  co_return OkStatus();
-}
-
-// A shard that is missing from `views` is not read, so its latest state will do.
-DatasetView CrossShardSnapshots::ContentOf(Views views, Timestamp at) const {
-  std::vector<store::UnionView::Part> parts;
-  DatasetView content;
-  Timestamp written;  // Unlike `at`, it stays the same while nothing is written.
+Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
+    ShardViews views, std::vector<ShardRef> remote, Timestamp at,
+    const std::vector<txn::ReadPattern>& reads, bool opens_all) {
+  SIM_SOMETIMES(true, "read-of-remote-shards");
+  ShardSummary sum{.exact = opens_all, .written = opens_all ? Timestamp{} : at};
+  std::vector<std::shared_ptr<const store::ReadView>> local;
+  auto next_remote = remote.begin();
   for (const Shards::Part& part : shards_.all()) {
-    const store::GraphState& state = part.shard->state();
-    std::shared_ptr<const store::ReadView> view = std::move(views[part.id]);
-    const auto sum = view != nullptr ? state.ContentAt(at) : std::nullopt;
-    if (sum) content.digest.Add(sum->digest);
-    content.quads += sum ? sum->quads : state.quad_count();
-    content.exact &= sum.has_value();
-    written = std::max(written, std::min(state.newest(), at));
-    if (view == nullptr) view = state.LatestView();
-    parts.push_back({std::move(view), part.buckets.begin});
+    if (next_remote != remote.end() && next_remote->id == part.id) {
+      ++next_remote;
+      local.emplace_back();
+      continue;
+    }
+    const auto found = views.find(part.id);
+    ShardView one = found != views.end() ? std::move(found->second) : Unread(*part.shard, at);
+    sum.Add(one.summary);
+    local.push_back(std::move(one.view));
   }
-  if (!content.exact) content.digest = Fingerprint(StrCat("moment ", at));
-  content.view = std::make_shared<store::UnionView>(std::move(parts), written);
+  const RemoteShards::ReadingPtr reading = remote_.Begin(at, reads);
+  if (opens_all) {
+    QR_CO_ASSIGN_OR_RETURN(const ShardSummary more, co_await remote_.OpenAll(reading, remote));
+    sum.Add(more);
+  }
+  const Timestamp newest = at == Timestamp{} ? sum.written : at;
+  DatasetView content = Described(sum, newest);
+  content.shards = remote_.SourceOf(reading, std::move(local), sum.written);
+  co_return ReadSnapshot{.at = newest, .dataset = std::move(content)};
+}
+
+// The reader does not look at this shard, so any content will do. The system shard of an elastic
+// cluster has none.
+ShardView CrossShardSnapshots::Unread(const Shard& shard, Timestamp at) const {
+  const store::GraphState& state = (shard.is_local() ? shard : shards_.system()).state();
+  return {state.LatestView(),
+          {.quads = state.quad_count(), .exact = false, .written = std::min(state.newest(), at)}};
+}
+
+DatasetView CrossShardSnapshots::ContentOf(ShardViews views, Timestamp at) const {
+  std::vector<store::UnionView::Part> parts;
+  ShardSummary sum;
+  for (const Shards::Part& part : shards_.all()) {
+    const auto found = views.find(part.id);
+    ShardView one = found != views.end() ? std::move(found->second) : Unread(*part.shard, at);
+    sum.Add(one.summary);
+    parts.push_back({std::move(one.view), part.buckets.begin});
+  }
+  DatasetView content = Described(sum, at);
+  // Unlike `at`, this timestamp stays the same while nothing is written.
+  content.view = std::make_shared<store::UnionView>(std::move(parts), sum.written);
   return content;
 }
 
 StatusOr<DatasetView> CrossShardSnapshots::ContentAt(Timestamp at) const {
-  Views views;
+  ShardViews views;
   for (const Shards::Part& part : shards_.all()) {
-    QR_ASSIGN_OR_RETURN(views[part.id], part.shard->state().ViewAt(at));
+    if (!part.shard->is_current()) continue;
+    QR_ASSIGN_OR_RETURN(views[part.id], ShardView::At(part.shard->state(), at));
   }
   return ContentOf(std::move(views), at);
 }
 
 void CrossShardSnapshots::Renew() {
+  const auto is_local = [](const Shards::Part& part) { return part.shard->serves_own_reads(); };
+  if (!std::all_of(shards_.all().begin(), shards_.all().end(), is_local)) return;
   if (!std::exchange(renewing_, true)) tasks_.Spawn(TakeWhole());
 }
 
@@ -133,8 +161,8 @@ Task<void> CrossShardSnapshots::TakeWhole() {
 }
 
 Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeRecent(std::vector<txn::ReadPattern> reads,
-                                                             Duration bound,
-                                                             MonotonicTime deadline) {
+                                                             Duration bound, MonotonicTime deadline,
+                                                             bool opens_all) {
   if (const std::optional<Whole> whole = whole_) {
     const Duration age = env_.clock().Now() - whole->asked;
     if (age <= raft::LocalBound(bound, clock_drift_ppm_max_)) {
@@ -148,12 +176,24 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeRecent(std::vector<txn::Re
   }
   // A narrow read does not wait for the shards and transactions that it does not look at.
   if (!ReadsWholeDataset(reads)) Renew();
-  co_return co_await Take(std::move(reads), deadline);
+  co_return co_await Take(std::move(reads), deadline, opens_all);
+}
+
+Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeLatest(std::vector<txn::ReadPattern> reads,
+                                                             bool opens_all) {
+  const Asked asked = ShardsOf(reads);
+  if (asked.remote.empty()) co_return Local(reads);
+  ShardViews views;
+  for (const ShardRef ref : asked.local) {
+    QR_CO_ASSIGN_OR_RETURN(const Shard* const shard, shards_.Find(ref));
+    views[ref.id] = ShardView::Latest(shard->state());
+  }
+  co_return co_await WithRemote(std::move(views), asked.remote, Timestamp{}, reads, opens_all);
 }
 
 ReadSnapshot CrossShardSnapshots::Local(const std::vector<txn::ReadPattern>& reads) {
   std::optional<Timestamp> partial;
-  if (ShardsOf(reads).size() > 1) {
+  if (ShardsOf(reads).local.size() > 1) {
     partial = partial_commits_.OldestAbove(whole_ ? whole_->at : Timestamp{});
   }
   if (partial) {
@@ -163,10 +203,11 @@ ReadSnapshot CrossShardSnapshots::Local(const std::vector<txn::ReadPattern>& rea
     if (content.ok()) return {.at = partial->Previous(), .dataset = *std::move(content)};
   }
   Timestamp newest;
-  Views views;
+  ShardViews views;
   for (const Shards::Part& part : shards_.all()) {
+    if (!part.shard->is_current()) continue;
     newest = std::max(newest, part.shard->state().newest());
-    views[part.id] = part.shard->state().LatestView();
+    views[part.id] = ShardView::Latest(part.shard->state());
   }
   return {.at = newest, .dataset = ContentOf(std::move(views), newest)};
 }

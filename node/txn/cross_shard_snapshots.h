@@ -7,7 +7,8 @@
 //
 // A snapshot is a timestamp from the oracle. The leaders of the shards close that timestamp, so
 // that they write nothing more at or below it, and this node's replicas apply the earlier writes.
-// The snapshot then waits for the prepared transactions that affect its reads.
+// The snapshot then waits for the prepared transactions that affect its reads. A shard that this
+// node does not hold is read in the same way by one of its replicas (remote_shards.h).
 #ifndef QUADRAFT_NODE_TXN_CROSS_SHARD_SNAPSHOTS_H_
 #define QUADRAFT_NODE_TXN_CROSS_SHARD_SNAPSHOTS_H_
 
@@ -25,6 +26,7 @@
 #include "node/shard/shards.h"
 #include "node/txn/oracle.h"
 #include "node/txn/partial_commits.h"
+#include "node/txn/remote_shards.h"
 #include "node/txn/transactions.h"
 
 namespace quadraft::node {
@@ -45,27 +47,38 @@ class CrossShardSnapshots {
 
   // `tasks` are destroyed before this object.
   CrossShardSnapshots(Env& env, Shards& shards, Oracle& oracle, Transactions& transactions,
-                      TaskScope& tasks, int64_t clock_drift_ppm_max)
+                      RemoteShards& remote, TaskScope& tasks, int64_t clock_drift_ppm_max)
       : env_(env),
         shards_(shards),
         oracle_(oracle),
         transactions_(transactions),
+        remote_(remote),
         tasks_(tasks),
         clock_drift_ppm_max_(clock_drift_ppm_max),
         partial_commits_(shards) {}
 
   // Every quad that the caller reads must match one of `reads`, and {{}} matches all. The quads of
   // other subjects may be of any age. Returns Unavailable if some shard could not be read in time.
-  Task<StatusOr<ReadSnapshot>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline);
+  // `opens_all` is that of ReadRequest.
+  Task<StatusOr<ReadSnapshot>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline,
+                                    bool opens_all = false);
   // Like Take, but the snapshot may miss what was committed within the last `bound`. It returns the
   // last snapshot of the whole dataset at once if that is recent enough, and renews it in the
-  // background after half of the bound.
+  // background after half of the bound. A node that lacks a shard always takes a new snapshot.
   Task<StatusOr<ReadSnapshot>> TakeRecent(std::vector<txn::ReadPattern> reads, Duration bound,
-                                          MonotonicTime deadline);
+                                          MonotonicTime deadline, bool opens_all = false);
   // Returns what this node has applied, without waiting, at the highest timestamp that shows no
   // transaction in part. A shard that lags lacks whole updates. If some shard no longer keeps that
   // timestamp, each shard is read as it is.
+  // Every shard that `reads` names must be local.
   ReadSnapshot Local(const std::vector<txn::ReadPattern>& reads);
+
+  // Like Local, for any shards. Each replica that is asked serves what it has applied, so a
+  // transaction may show in part.
+  Task<StatusOr<ReadSnapshot>> TakeLatest(std::vector<txn::ReadPattern> reads, bool opens_all);
+
+  // Call this whenever the directory has changed.
+  void FollowShards();
 
   // Returns how many calls of TakeRecent were answered without asking another node.
   uint64_t reused() const { return reused_; }
@@ -78,23 +91,28 @@ class CrossShardSnapshots {
     MonotonicTime asked;
   };
 
-  using Views = std::map<ShardId, std::shared_ptr<const store::ReadView>>;
+  // The shards that a reader looks at.
+  struct Asked {
+    std::vector<ShardRef> local, remote;
+  };
 
   void Renew();
   Task<void> TakeWhole();
   StatusOr<DatasetView> ContentAt(Timestamp at) const;
-  std::vector<ShardRef> ShardsOf(const std::vector<txn::ReadPattern>& reads) const;
-  Task<StatusOr<ReadSnapshot>> TakeAt(Timestamp at, std::vector<ShardRef> asked,
-                                      std::shared_ptr<const txn::Footprint> locks,
-                                      MonotonicTime deadline);
-  Task<Status> WaitFor(Shard& shard, LogIndex index, std::shared_ptr<const txn::Footprint> locks,
-                       Timestamp at, MonotonicTime deadline);
-  DatasetView ContentOf(Views views, Timestamp at) const;
+  // With `distrusts_followers`, a local replica counts as remote unless it leads.
+  Asked ShardsOf(const std::vector<txn::ReadPattern>& reads,
+                 bool distrusts_followers = false) const;
+  Task<StatusOr<ReadSnapshot>> WithRemote(ShardViews views, std::vector<ShardRef> remote,
+                                          Timestamp at, const std::vector<txn::ReadPattern>& reads,
+                                          bool opens_all);
+  ShardView Unread(const Shard& shard, Timestamp at) const;
+  DatasetView ContentOf(ShardViews views, Timestamp at) const;
 
   Env& env_;
   Shards& shards_;
   Oracle& oracle_;
   Transactions& transactions_;
+  RemoteShards& remote_;
   TaskScope& tasks_;
   const int64_t clock_drift_ppm_max_;
   PartialCommits partial_commits_;

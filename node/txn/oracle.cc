@@ -1,6 +1,7 @@
 #include "node/txn/oracle.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -10,21 +11,72 @@
 namespace quadraft::node {
 namespace {
 
-constexpr GroupId kGroup = meta::MetaData::kMetaGroup;
+constexpr GroupId kMetaGroup = meta::MetaData::kMetaGroup;
 
 }  // namespace
 
 Oracle::Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta::MetaState& meta,
                RpcEndpoint& rpc, TaskScope& tasks)
+    : Oracle(env, self, replicas, &meta, rpc, tasks) {}
+
+Oracle::Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta::MetaState* meta,
+               RpcEndpoint& rpc, TaskScope& tasks)
     : env_(env), self_(self), replicas_(replicas), meta_(meta), rpc_(rpc), tasks_(tasks) {
   rpc_.Handle(RpcMethod::kGrant, [this](NodeId, std::string_view, RpcEndpoint::Reply reply) {
-    tasks_.Spawn(AnswerHere([reply = std::move(reply)](StatusOr<Timestamp> granted) mutable {
-      if (!granted.ok()) return reply(std::move(granted).status());
-      std::string bytes;
-      PutVarint(&bytes, granted->value());
-      reply(std::move(bytes));
-    }));
+    tasks_.Spawn(ReplyWith(GrantHere(), std::move(reply)));
   });
+  rpc_.Handle(RpcMethod::kSealTimestamps,
+              [this](NodeId, std::string_view, RpcEndpoint::Reply reply) {
+                tasks_.Spawn(ReplyWith(SealHere(), std::move(reply)));
+              });
+}
+
+Task<void> Oracle::ReplyWith(Task<StatusOr<Timestamp>> work, RpcEndpoint::Reply reply) {
+  const StatusOr<Timestamp> timestamp = co_await std::move(work);
+  if (!timestamp.ok()) co_return reply(timestamp.status());
+  std::string bytes;
+  PutVarint(&bytes, timestamp->value());
+  reply(std::move(bytes));
+}
+
+void Oracle::MoveTo(GroupId system, const txn::RecordTable& records, Timestamp floor) {
+  group_ = system;
+  records_ = &records;
+  floor_ = floor;
+}
+
+Task<StatusOr<Timestamp>> Oracle::AllocateUnique(MonotonicTime deadline) {
+  while (true) {
+    const StatusOr<Timestamp> granted = co_await AskLeader(kQuestionTimeout);
+    if (granted.ok()) co_return granted;
+    if (env_.clock().Now() >= deadline)
+      co_return Unavailable("no timestamp could be had in time: ", granted.status().message());
+    co_await Sleep(env_.executor(), kRetryDelay);
+  }
+}
+
+Task<StatusOr<Timestamp>> Oracle::Seal(MonotonicTime deadline) {
+  StatusOr<Timestamp> sealed = Unavailable("the meta group has no leader");
+  while (true) {
+    const std::optional<NodeId> leader = replicas_.leader(kMetaGroup);
+    if (leader == self_) {
+      sealed = co_await SealHere();
+    } else if (leader) {
+      sealed = co_await AskNode(*leader, RpcMethod::kSealTimestamps, kQuestionTimeout);
+    }
+    if (sealed.ok() || env_.clock().Now() >= deadline) co_return sealed;
+    co_await Sleep(env_.executor(), kRetryDelay);
+  }
+}
+
+Task<StatusOr<Timestamp>> Oracle::SealHere() {
+  auto propose = [&](auto done) {
+    replicas_.Propose(kMetaGroup, meta::EncodeSeal(), std::move(done));
+  };
+  const auto result = co_await Callback<StatusOr<replica::ProposalResult>>(std::move(propose));
+  if (!result.ok())
+    co_return Unavailable("the meta group is not sealed: ", result.status().message());
+  co_return meta::DecodeReserved(result->result);
 }
 
 Task<StatusOr<Timestamp>> Oracle::AllocateTimestamp(MonotonicTime deadline) {
@@ -77,7 +129,7 @@ Task<void> Oracle::Ask(std::vector<Waiting> callers) {
 Task<void> Oracle::AnswerHere(Done done) { done(co_await GrantHere()); }
 
 Task<StatusOr<Timestamp>> Oracle::AskLeader(Duration timeout) {
-  const std::optional<NodeId> leader = replicas_.leader(kGroup);
+  const std::optional<NodeId> leader = replicas_.leader(group_);
   if (!leader) co_return Unavailable("the group that gives timestamps has no leader");
   if (leader == self_) {
     co_return co_await Callback<StatusOr<Timestamp>>([&](Done done) {
@@ -92,56 +144,89 @@ Task<StatusOr<Timestamp>> Oracle::AskLeader(Duration timeout) {
       }));
     });
   }
-  const auto answer = co_await Callback<StatusOr<std::string>>([&](auto done) {
-    rpc_.Call(*leader, RpcMethod::kGrant, std::string(), timeout, std::move(done));
-  });
-  if (!answer.ok()) co_return Unavailable("node ", *leader, ": ", answer.status().message());
+  co_return co_await AskNode(*leader, RpcMethod::kGrant, timeout);
+}
+
+Task<StatusOr<Timestamp>> Oracle::AskNode(NodeId node, RpcMethod method, Duration timeout) {
+  const auto answer = co_await Callback<StatusOr<std::string>>(
+      [&](auto done) { rpc_.Call(node, method, std::string(), timeout, std::move(done)); });
+  if (!answer.ok()) co_return Unavailable("node ", node, ": ", answer.status().message());
   std::string_view bytes = *answer;
   uint64_t value = 0;
   if (!GetVarint(&bytes, &value) || !bytes.empty())
-    co_return Unavailable("node ", *leader, " sent a timestamp that could not be decoded");
+    co_return Unavailable("node ", node, " sent a timestamp that could not be decoded");
   co_return Timestamp(value);
 }
 
-bool Oracle::LeadsIn(RaftTerm term) const {
-  return replicas_.leader(kGroup) == self_ && replicas_.raft(kGroup).term() == term;
+bool Oracle::LeadsIn(GroupId group, RaftTerm term) const {
+  return group == group_ && replicas_.is_leader(group) && replicas_.raft(group).term() == term &&
+         (records_ != nullptr || !meta_->data().sealed());
+}
+
+bool Oracle::HasWindowIn(RaftTerm term) const {
+  return window_.group == group_ && window_.term == term && window_.next <= window_.last &&
+         (records_ == nullptr || ReservedInRecord().value() == window_.last);
 }
 
 Task<StatusOr<Timestamp>> Oracle::GrantHere() {
-  const RaftTerm term = replicas_.raft(kGroup).term();
-  const Status lost = Unavailable("node ", self_, " does not lead the group that gives timestamps");
-  if (!LeadsIn(term)) co_return lost;
+  const GroupId group = group_;
+  const auto lost = [this] {
+    return Unavailable("node ", self_, " does not lead the group that gives timestamps");
+  };
+  if (!replicas_.is_leader(group)) co_return lost();
+  const RaftTerm term = replicas_.raft(group).term();
   if (!QR_MUTANT("grant-without-confirmation")) {
     const Status confirmed = co_await Callback<Status>(
-        [&](auto done) { replicas_.ReadBarrier(kGroup, std::move(done)); });
+        [&](auto done) { replicas_.ReadBarrier(group, std::move(done)); });
     if (!confirmed.ok()) co_return Unavailable(confirmed.message());
   }
-  while (LeadsIn(term) && (window_.term != term || window_.next > window_.last)) {
-    QR_CO_RETURN_IF_ERROR(co_await Reserve(term));
+  while (LeadsIn(group, term) && !HasWindowIn(term)) {
+    Task<Status> reserve = records_ == nullptr ? Reserve(term) : ReserveInRecord(term);
+    QR_CO_RETURN_IF_ERROR(co_await std::move(reserve));
   }
-  if (!LeadsIn(term)) co_return lost;
+  if (!LeadsIn(group, term)) co_return lost();
   co_return Timestamp(window_.next++);
+}
+
+Timestamp Oracle::ReservedInRecord() const {
+  uint64_t reserved = 0;
+  if (const std::string* const text = records_->Find(kTimestampsRecord))
+    std::from_chars(text->data(), text->data() + text->size(), reserved);
+  return std::max(floor_, Timestamp(reserved));
+}
+
+// Of several reservations at the same time one succeeds, and its window serves the others, too.
+Task<Status> Oracle::ReserveInRecord(RaftTerm term) {
+  const uint64_t last = ReservedInRecord().value() + kWindow;
+  std::string payload = txn::EncodeRecordChanges(
+      {{std::string(kTimestampsRecord), StrCat(last), records_->FingerprintOf(kTimestampsRecord)}});
+  auto propose = [&](auto done) { replicas_.Propose(group_, std::move(payload), std::move(done)); };
+  const auto result = co_await Callback<StatusOr<replica::ProposalResult>>(std::move(propose));
+  if (result.ok()) window_ = {group_, term, last - kWindow + 1, last};
+  if (result.ok() || absl::IsAborted(result.status())) co_return OkStatus();
+  co_return Unavailable("no timestamps could be reserved: ", result.status().message());
 }
 
 // Others may do so at the same time: the largest window counts, and what lies between is never
 // given out.
 Task<Status> Oracle::Reserve(RaftTerm term) {
   if (QR_MUTANT("window-used-before-reserved")) {
-    window_ = {term, meta_.data().reserved().value() + 1,
-               meta_.data().reserved().value() + kWindow};
+    window_ = {kMetaGroup, term, meta_->data().reserved().value() + 1,
+               meta_->data().reserved().value() + kWindow};
     co_return OkStatus();
   }
-  const uint64_t reserved = meta_.data().reserved().value();
+  const uint64_t reserved = meta_->data().reserved().value();
   const uint64_t written = written_ ? written_().value() : 0;
   const uint64_t count = kWindow + (written > reserved + 1 ? written - reserved : 0);
-  const auto result = co_await Callback<StatusOr<replica::ProposalResult>>(
-      [&](auto done) { replicas_.Propose(kGroup, meta::EncodeReserve(count), std::move(done)); });
+  const auto result = co_await Callback<StatusOr<replica::ProposalResult>>([&](auto done) {
+    replicas_.Propose(kMetaGroup, meta::EncodeReserve(count), std::move(done));
+  });
   if (!result.ok())
     co_return Unavailable("no timestamps could be reserved: ", result.status().message());
   QR_CO_ASSIGN_OR_RETURN(const Timestamp last, meta::DecodeReserved(result->result));
   if (window_.term == term && window_.last >= last.value()) co_return OkStatus();
   SIM_SOMETIMES(window_.last != 0, "another-window-reserved");
-  window_ = {term, last.value() - kWindow + 1, last.value()};
+  window_ = {kMetaGroup, term, last.value() - kWindow + 1, last.value()};
   co_return OkStatus();
 }
 

@@ -1,4 +1,4 @@
-// The timestamp oracle of a cluster with several shards. A new timestamp is above every timestamp
+// The timestamp oracle of a cluster with several shards, and of an elastic one. A new timestamp is above every timestamp
 // that had been allocated when it was requested. So transactions are ordered as they happened,
 // whatever the nodes' clocks say.
 //
@@ -11,12 +11,16 @@
 // that began later has confirmed its leadership. Otherwise a deposed leader could allocate
 // timestamps below those of its successor.
 //
+// In an elastic cluster the leader of the system group does the same, and a record holds the end of
+// its window. The meta group is sealed before that begins, so the two never overlap.
+//
 // A node sends one request for all of its waiting callers. Callers share an answer only if all of
 // them began before the request was sent. Use this on the event loop only.
 #ifndef QUADRAFT_NODE_TXN_ORACLE_H_
 #define QUADRAFT_NODE_TXN_ORACLE_H_
 
 #include <functional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -26,9 +30,13 @@
 #include "core/env/env.h"
 #include "core/meta/meta_state.h"
 #include "core/replica/replica_host.h"
+#include "core/txn/records.h"
 #include "node/base/rpc.h"
 
 namespace quadraft::node {
+
+// This record of an elastic cluster holds the highest reserved timestamp, in decimal.
+inline constexpr std::string_view kTimestampsRecord = "placement/timestamps";
 
 class Oracle {
  public:
@@ -49,6 +57,9 @@ class Oracle {
   // object, and `tasks` must be destroyed before it.
   Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta::MetaState& meta,
          RpcEndpoint& rpc, TaskScope& tasks);
+  // `meta` is null if the node has no meta group. Then no timestamp is allocated until MoveTo.
+  Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta::MetaState* meta,
+         RpcEndpoint& rpc, TaskScope& tasks);
   Oracle(const Oracle&) = delete;
   Oracle& operator=(const Oracle&) = delete;
 
@@ -62,6 +73,18 @@ class Oracle {
   // itself, unless an older program without --shards has led and used log indexes as timestamps.
   void StayAbove(std::function<Timestamp()> written) { written_ = std::move(written); }
 
+  // Like AllocateTimestamp, but no other caller gets the same timestamp.
+  Task<StatusOr<Timestamp>> AllocateUnique(MonotonicTime deadline);
+
+  // Stops the meta group's allocation for good, and returns the highest timestamp that it has
+  // reserved. It may be repeated. Returns Unavailable if no leader answered by `deadline`.
+  Task<StatusOr<Timestamp>> Seal(MonotonicTime deadline);
+
+  // From now on the leader of `system` allocates the timestamps, above `floor` and above what
+  // kTimestampsRecord says. `records` are that group's, and must outlive this object. Raising the
+  // record makes all later timestamps higher.
+  void MoveTo(GroupId system, const txn::RecordTable& records, Timestamp floor);
+
  private:
   using Done = absl::AnyInvocable<void(StatusOr<Timestamp>)>;
   struct Waiting {
@@ -70,6 +93,7 @@ class Oracle {
   };
   // Timestamps that this node may give out while it leads in `term`.
   struct Window {
+    GroupId group;
     RaftTerm term;
     uint64_t next = 1, last = 0;
   };
@@ -80,12 +104,23 @@ class Oracle {
   Task<void> AnswerHere(Done done);
   Task<StatusOr<Timestamp>> GrantHere();
   Task<Status> Reserve(RaftTerm term);
-  bool LeadsIn(RaftTerm term) const;
+  Task<Status> ReserveInRecord(RaftTerm term);
+  Timestamp ReservedInRecord() const;
+  bool HasWindowIn(RaftTerm term) const;
+  bool LeadsIn(GroupId group, RaftTerm term) const;
+  Task<StatusOr<Timestamp>> AskNode(NodeId node, RpcMethod method, Duration timeout);
+  Task<StatusOr<Timestamp>> SealHere();
+  Task<void> ReplyWith(Task<StatusOr<Timestamp>> work, RpcEndpoint::Reply reply);
 
   Env& env_;
   const NodeId self_;
   replica::ReplicaHost& replicas_;
-  const meta::MetaState& meta_;
+  // The group whose leader allocates the timestamps.
+  GroupId group_ = meta::MetaData::kMetaGroup;
+  const meta::MetaState* const meta_;
+  // This is null until MoveTo.
+  const txn::RecordTable* records_ = nullptr;
+  Timestamp floor_;
   RpcEndpoint& rpc_;
   TaskScope& tasks_;
   // The callers that wait for the next request.

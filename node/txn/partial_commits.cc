@@ -2,15 +2,18 @@
 
 namespace quadraft::node {
 
-PartialCommits::PartialCommits(Shards& shards) : shards_(shards) {
-  for (size_t i = 0; i < shards_.size(); ++i) {
-    shards_[i].state().OnCommit(
-        [this](const txn::TransactionHead& head, Timestamp at) { Note(head, at); });
-  }
+PartialCommits::PartialCommits(Shards& shards) : shards_(shards) { FollowShards(); }
+
+void PartialCommits::FollowShards() {
+  for (size_t i = 0; i < shards_.size(); ++i)
+    shards_[i].OnCommit([this](const txn::TransactionHead& head, Timestamp at) { Note(head, at); });
 }
 
-const txn::TransactionTable& PartialCommits::TableOf(const BucketRange& participant) const {
-  return shards_.OfBucket(participant.begin).shard->state().transactions();
+std::optional<txn::TransactionFact> PartialCommits::FactOf(const BucketRange& participant,
+                                                           const txn::TransactionId& id) const {
+  const Shard& shard = *shards_.OfBucket(participant.begin).shard;
+  if (!shard.is_current()) return std::nullopt;
+  return shard.state().transactions().Find(id);
 }
 
 void PartialCommits::Note(const txn::TransactionHead& head, Timestamp at) {
@@ -24,11 +27,12 @@ void PartialCommits::Note(const txn::TransactionHead& head, Timestamp at) {
 // hold the prepare know the participants.
 void PartialCommits::NoteStored() {
   for (size_t i = 0; i < shards_.size(); ++i) {
+    if (!shards_[i].is_current()) continue;
     for (const txn::TransactionHead& head : shards_[i].state().transactions().Unfinished()) {
       for (const BucketRange& participant : head.participants) {
-        const txn::TransactionFact fact = TableOf(participant).Find(head.id);
-        if (fact.status != txn::TransactionStatus::kCommitted) continue;
-        Note(head, fact.timestamp);
+        const std::optional<txn::TransactionFact> fact = FactOf(participant, head.id);
+        if (!fact || fact->status != txn::TransactionStatus::kCommitted) continue;
+        Note(head, fact->timestamp);
         break;
       }
     }
@@ -36,7 +40,9 @@ void PartialCommits::NoteStored() {
 }
 
 bool PartialCommits::IsComplete(const Key& key, std::vector<BucketRange>* waiting) const {
-  while (!waiting->empty() && TableOf(waiting->back()).Find(key.second).decided()) {
+  while (!waiting->empty()) {
+    const std::optional<txn::TransactionFact> fact = FactOf(waiting->back(), key.second);
+    if (fact && !fact->decided()) break;
     waiting->pop_back();
   }
   return waiting->empty();

@@ -32,6 +32,9 @@ class PartialCommits {
   PartialCommits(const PartialCommits&) = delete;
   PartialCommits& operator=(const PartialCommits&) = delete;
 
+  // Call this whenever the shards may have got other groups.
+  void FollowShards();
+
   // Returns the lowest commit timestamp of such a transaction. The caller knows that all writes up
   // to `whole` are applied.
   std::optional<Timestamp> OldestAbove(Timestamp whole);
@@ -39,7 +42,9 @@ class PartialCommits {
  private:
   using Key = std::pair<Timestamp, txn::TransactionId>;
 
-  const txn::TransactionTable& TableOf(const BucketRange& participant) const;
+  // Returns nullopt if this node has no current replica of the participant.
+  std::optional<txn::TransactionFact> FactOf(const BucketRange& participant,
+                                             const txn::TransactionId& id) const;
   void Note(const txn::TransactionHead& head, Timestamp at);
   void NoteStored();
   bool IsComplete(const Key& key, std::vector<BucketRange>* waiting) const;

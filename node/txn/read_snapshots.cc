@@ -19,26 +19,37 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
     }
     caught_up_ = nullptr;
   }
-  if (cross_shard_ == nullptr || witness) {
+  if (!shards_.stamped() || witness) {
     if (!local && !QR_MUTANT("read-without-barrier"))
       QR_CO_RETURN_IF_ERROR(co_await AwaitSystemShard(request));
-    const store::GraphState& state = shards_.system().state();
-    co_return ReadSnapshot{.at = state.newest(), .dataset = DatasetView::Of(state)};
+    if (shards_.awaits_directory())
+      co_return Unavailable("this node does not know yet where the shards lie");
+    if (!shards_.elastic()) {
+      Shard& system = shards_.system();
+      system.CountRead();
+      co_return ReadSnapshot{.at = system.state().newest(),
+                             .dataset = DatasetView::Of(system.state())};
+    }
+    // The cluster has become elastic during the wait, and the caller may have left the read set out.
+    request.read_set = WholeDataset();
   }
-  if (local) co_return cross_shard_->Local(request.read_set);
+  std::vector<txn::ReadPattern>& reads = request.read_set;
+  if (local) co_return co_await cross_shard_->TakeLatest(std::move(reads), request.opens_all);
   MonotonicTime until = request.deadline;
   if (request.retry_timeout) until = std::min(until, env_.clock().Now() + *request.retry_timeout);
   if (consistency == sparql::Consistency::kBounded) {
-    co_return co_await cross_shard_->TakeRecent(std::move(request.read_set),
-                                                request.freshness.bound, until);
+    co_return co_await cross_shard_->TakeRecent(std::move(reads), request.freshness.bound, until,
+                                                request.opens_all);
   }
-  co_return co_await cross_shard_->Take(std::move(request.read_set), until);
+  co_return co_await cross_shard_->Take(std::move(reads), until, request.opens_all);
 }
 
 Task<Status> ReadSnapshots::AwaitAccounts(ReadRequest request) {
   // With one shard, accounts and quads are applied together.
-  if (cross_shard_ == nullptr || request.freshness.consistency == sparql::Consistency::kLocal)
+  if (!shards_.stamped() || request.freshness.consistency == sparql::Consistency::kLocal ||
+      QR_MUTANT("rights-older-than-grant")) {
     co_return OkStatus();
+  }
   request.freshness = Freshness();
   co_return co_await AwaitSystemShard(request);
 }

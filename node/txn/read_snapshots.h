@@ -55,7 +55,7 @@ struct ReadRequest {
 
 class ReadSnapshots {
  public:
-  // `cross_shard` is null in a cluster with one shard.
+  // `cross_shard` is used only while the cluster is stamped (Shards::stamped).
   ReadSnapshots(Env& env, Shards& shards, CrossShardSnapshots* cross_shard)
       : env_(env), shards_(shards), cross_shard_(cross_shard) {}
 
@@ -65,11 +65,11 @@ class ReadSnapshots {
   // returned for a request with the same freshness.
   Task<Status> AwaitAccounts(ReadRequest request);
 
-  // Returns false if Take ignores the read set, so that a caller need not compute it.
-  bool uses_read_set() const { return cross_shard_ != nullptr; }
+  // Returns false if a caller need not compute the read set, and may pass an empty one.
+  bool uses_read_set() const { return shards_.stamped() || shards_.awaits_directory(); }
   bool has_data() const { return !shards_.system().is_witness(); }
   // Returns how many bounded reads of several shards asked no other node.
-  uint64_t reused() const { return cross_shard_ != nullptr ? cross_shard_->reused() : 0; }
+  uint64_t reused() const { return cross_shard_->reused(); }
 
   // Refuses local reads until `caught_up` has returned true. A node that has just joined may have
   // data and still lack the cluster's settings and rights.

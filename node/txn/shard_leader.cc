@@ -17,14 +17,15 @@ ShardLeader::ShardLeader(Env& env, Shard& shard, Oracle& oracle, TaskScope& task
       tasks_(tasks),
       options_(options),
       recover_(std::move(recover)) {
-  shard_.state().OnChange([this] {
+  shard_.OnChange([this] {
     shard_.changed().Notify();
     if (!shard_.state().transactions().records().empty()) PollIn(kPollInterval);
   });
 }
 
 ShardLeader::LeadPtr ShardLeader::Current() {
-  const bool leads = shard_.leads() && shard_.state().applied_term() == shard_.term();
+  const bool leads =
+      shard_.leads() && shard_.holds_data() && shard_.state().applied_term() == shard_.term();
   if (lead_ != nullptr && (!leads || lead_->term != shard_.term())) lead_ = nullptr;
   if (leads && lead_ == nullptr)
     lead_ = std::make_shared<Lead>(shard_.term(), shard_.state().newest());
@@ -83,6 +84,8 @@ Task<StatusOr<txn::ShardAnswer>> ShardLeader::Answer(txn::ShardRequest request,
     if (step.answer) {
       if (step.answer->kind == txn::ShardAnswer::Kind::kConflict) Reserve(*lead, request);
       if (step.confirm_leadership) QR_CO_RETURN_IF_ERROR((co_await shard_.FreshIndex()).status());
+      // The barrier may have shown that another group has taken the shard over.
+      if (!shard_.holds_data()) break;
       co_return *step.answer;
     }
     if (env_.clock().Now() >= deadline) {

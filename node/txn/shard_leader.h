@@ -44,6 +44,8 @@ struct TransactionOptions {
   Duration outcomes_kept = seconds(120);
   // The most that one update may write to one shard, as encoded for the log.
   size_t part_bytes_max = 48u << 20;
+  // For tests: readers treat a shard that another node leads as if this node had no replica of it.
+  bool gather_unless_leading = false;
 };
 
 class ShardLeader {

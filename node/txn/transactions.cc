@@ -46,6 +46,10 @@ std::vector<LogIndex> DecodePromisedIndexes(std::string_view answer) {
   return indexes;
 }
 
+Task<StatusOr<txn::ShardAnswer>> NotStamped() {
+  co_return Unavailable("this node has not heard yet that the cluster is elastic");
+}
+
 // Returns zero if the prepares are small enough to go as single requests.
 size_t ChunkBytesFor(const txn::TransactionPlan& plan) {
   if (QR_MUTANT("large-prepare-resent-whole")) return 0;
@@ -63,6 +67,7 @@ Transactions::Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle
     : env_(env),
       self_(self),
       shards_(shards),
+      oracle_(oracle),
       rpc_(rpc),
       tasks_(tasks),
       options_(options),
@@ -70,11 +75,7 @@ Transactions::Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle
       sender_(env, rpc, tasks),
       receiver_(env, shards, rpc, tasks,
                 [this](txn::ShardRequest request) { return AnswerHere(std::move(request)); }) {
-  for (const Shards::Part& part : shards.all()) {
-    leaders_[part.id] =
-        std::make_unique<ShardLeader>(env, *part.shard, oracle, tasks, options,
-                                      [this](const txn::TransactionHead& head) { Recover(head); });
-  }
+  FollowShards();
   rpc_.Handle(RpcMethod::kTransaction,
               [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
                 OnRequest(bytes, std::move(reply));
@@ -87,6 +88,19 @@ Transactions::Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle
               [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
                 OnKeepAlive(bytes, std::move(reply));
               });
+}
+
+void Transactions::FollowShards() {
+  if (!shards_.stamped()) return;
+  for (const Shards::Part& part : shards_.all()) {
+    std::unique_ptr<ShardLeader>& leader = leaders_by_group_[part.shard->group()];
+    if (leader != nullptr) continue;
+    leader =
+        std::make_unique<ShardLeader>(env_, *part.shard, oracle_, tasks_, options_,
+                                      [this](const txn::TransactionHead& head) { Recover(head); });
+    leaders_[part.id] = leader.get();
+    if (options_.gather_unless_leading) part.shard->GatherUnlessLeading();
+  }
 }
 
 Task<txn::TransactionFact> Transactions::Commit(txn::TransactionPlan plan, MonotonicTime deadline) {
@@ -138,6 +152,7 @@ Task<void> Transactions::Ask(RunPtr run, txn::ShardRequest request) {
   if (answer.ok()) {
     run->receive(*answer);
   } else {
+    shards_.OfBucket(request.to.begin).shard->DoubtLeader();
     co_await Sleep(env_.executor(), kRetryDelay);
   }
   run->asked.erase({request.kind, request.to});
@@ -171,6 +186,7 @@ Task<StatusOr<txn::ShardAnswer>> Transactions::Send(RunPtr run, const txn::Shard
 }
 
 Task<StatusOr<txn::ShardAnswer>> Transactions::AnswerHere(txn::ShardRequest request) {
+  if (!shards_.stamped()) return NotStamped();
   ShardLeader& addressed = leader(shards_.OfBucket(request.to.begin).id);
   return addressed.Answer(std::move(request), env_.clock().Now() + kRequestTimeout);
 }
@@ -253,7 +269,10 @@ Task<StatusOr<std::vector<LogIndex>>> Transactions::CloseTimestamp(std::vector<S
   for (size_t i = 0; i < shards.size(); ++i) {
     QR_CO_ASSIGN_OR_RETURN(const Shard* const shard, shards_.Find(shards[i]));
     const std::optional<NodeId> leader = shard->leader();
-    if (!leader) co_return Unavailable(kNoLeader);
+    if (!leader) {
+      shard->DoubtLeader();
+      co_return Unavailable(kNoLeader);
+    }
     by_leader[*leader].push_back(i);
   }
   const auto all = std::make_shared<Gathering<Indexes>>();
@@ -280,22 +299,26 @@ Task<StatusOr<std::vector<LogIndex>>> Transactions::CloseTimestamp(std::vector<S
     }
   });
   Indexes indexes(shards.size());
+  Status status;
   size_t next = 0;
   for (const auto& [leader, positions] : by_leader) {
     const Indexes& answer = answers[next++];
     for (size_t i = 0; i < positions.size(); ++i) {
-      if (i >= answer.size() || answer[i] == LogIndex{})
-        co_return Unavailable("node ", leader, " could not answer for a shard that it led");
-      indexes[positions[i]] = answer[i];
+      if (i < answer.size()) indexes[positions[i]] = answer[i];
+      if (indexes[positions[i]] != LogIndex{}) continue;
+      status.Update(Unavailable("node ", leader, " could not answer for a shard that it led"));
+      if (const auto shard = shards_.Find(shards[positions[i]]); shard.ok())
+        (*shard)->DoubtLeader();
     }
   }
+  if (!status.ok()) co_return status;
   co_return indexes;
 }
 
 void Transactions::OnCloseTimestamp(std::string_view bytes, RpcEndpoint::Reply reply) {
   uint64_t snapshot = 0, shard = 0;
   std::vector<ShardRef> shards;
-  bool good = GetVarint(&bytes, &snapshot);
+  bool good = shards_.stamped() && GetVarint(&bytes, &snapshot);
   while (good && !bytes.empty()) {
     const auto ref = GetVarint(&bytes, &shard) ? shards_.FromWireNumber(shard) : std::nullopt;
     good = ref.has_value();

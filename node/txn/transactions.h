@@ -69,6 +69,9 @@ class Transactions {
   const TransactionOptions& options() const { return options_; }
   // How much this node holds of prepares that other nodes are uploading.
   size_t uploaded_bytes() const { return receiver_.held_bytes(); }
+  // Call this whenever the shards may have got other groups.
+  void FollowShards();
+  // The cluster must be stamped (Shards::stamped).
   ShardLeader& leader(ShardId shard) { return *leaders_.at(shard); }
 
   txn::TransactionId NewId(Timestamp first_grant, Timestamp snapshot) {
@@ -129,12 +132,15 @@ class Transactions {
   Env& env_;
   const NodeId self_;
   Shards& shards_;
+  Oracle& oracle_;
   RpcEndpoint& rpc_;
   TaskScope& tasks_;
   const TransactionOptions options_;
   const uint64_t incarnation_;
   uint64_t next_number_ = 1;
-  std::map<ShardId, std::unique_ptr<ShardLeader>> leaders_;
+  // The leader of a group that no longer has a shard stays, because coroutines may still use it.
+  std::map<GroupId, std::unique_ptr<ShardLeader>> leaders_by_group_;
+  std::map<ShardId, ShardLeader*> leaders_;
   // The coordinators whose clients are waiting.
   std::set<const txn::Coordinator*> committing_;
   std::set<txn::TransactionId> recovering_;

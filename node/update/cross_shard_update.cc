@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kFirstPause = milliseconds(2);
 constexpr Duration kPauseMax = milliseconds(100);
 
-// Returns the command with which the system shard's prepare records the outcome in the session.
+// Returns the command with which the home shard's prepare records the outcome in the session.
 std::string OutcomeOf(const proto::MutationRequest& request, const Status& status) {
   if (!InSession(request)) return {};
   txn::SessionCommand command = Sessions::Decoded(request.session());
@@ -42,23 +42,26 @@ proto::MutationResponse ResponseTo(const proto::MutationRequest& request, const 
 }  // namespace
 
 std::optional<proto::MutationResponse> CrossShardUpdate::KnownAnswer() {
-  // The snapshot has brought this node's replica of the system shard up to date.
-  if (!snapshot_ || !InSession(*update_.request)) return std::nullopt;
-  const txn::SessionCommand command = Sessions::Decoded(update_.request->session());
-  const auto known = parts_.shards.system().sessions().FreshAnswer(command);
-  if (!known) return std::nullopt;
-  return Sessions::ResponseOf(command, *known);
+  if (!known_) return std::nullopt;
+  return Sessions::ResponseOf(Sessions::Decoded(update_.request->session()), *known_);
 }
 
 Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
   if (pause_ > Duration(0))
     co_await Sleep(parts_.env.executor(), Duration(parts_.random.Between(0, pause_.count())));
   pause_ = std::clamp(2 * pause_, kFirstPause, kPauseMax);
-  ReadRequest read{.read_set = update_.read_set, .deadline = update_.deadline};
+  ReadRequest read{.read_set = update_.read_set,
+                   .deadline = update_.deadline,
+                   .opens_all = update_.request->has_condition()};
   auto taken = co_await parts_.snapshots.Take(std::move(read));
   if (!taken.ok()) co_return Unavailable(taken.status().message());
   snapshot_ = *std::move(taken);
   if (update_.first_snapshot == Timestamp{}) update_.first_snapshot = snapshot_->at;
+  if (InSession(*update_.request)) {
+    txn::SessionCommand command = Sessions::Decoded(update_.request->session());
+    QR_CO_ASSIGN_OR_RETURN(
+        known_, co_await parts_.remote_shards.KnownAnswer(std::move(command), snapshot_->at));
+  }
   // The accounts may have changed after the data of the snapshot were written.
   if (update_.request->has_by())
     QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(update_.deadline));
@@ -89,12 +92,13 @@ Task<StatusOr<UpdateParts>> CrossShardUpdate::Cut(Evaluated done) {
 Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(UpdateParts cut, txn::TransactionId id,
                                                     std::string session) {
   const auto all = std::make_shared<std::vector<txn::Prepare>>();
+  const BucketRange home =
+      parts_.shards.HomeOf(Sessions::Decoded(update_.request->session()).session).buckets;
   size_t bytes = 0;
   for (size_t i = 0; i < cut.parts.size(); ++i) {
     UpdateParts::Part& part = cut.parts[i];
     const BucketRange range = map_.RangeAt(i);
-    const bool records = !session.empty() &&
-                         parts_.shards.OfBucket(range.begin).shard.get() == &parts_.shards.system();
+    const bool records = !session.empty() && range == home;
     if (part.writes.empty() && part.reads.empty() && !records) continue;
     bytes += part.writes.size();
     txn::Prepare& prepare = all->emplace_back();

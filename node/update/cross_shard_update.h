@@ -1,7 +1,7 @@
 // An update of several shards, on the node that received it. It is evaluated at a snapshot, cut
 // into the parts of the shards, and committed as one transaction (docs/life_of_an_update.md). The
-// prepares detect conflicts. An update in a session records its outcome in the system shard with
-// the same commit.
+// prepares detect conflicts. An update in a session records its outcome in the session's home
+// shard with the same commit.
 #ifndef QUADRAFT_NODE_UPDATE_CROSS_SHARD_UPDATE_H_
 #define QUADRAFT_NODE_UPDATE_CROSS_SHARD_UPDATE_H_
 
@@ -26,6 +26,7 @@ class CrossShardUpdate : public UpdateAttempt {
     Shards& shards;
     ReadSnapshots& snapshots;
     Transactions& transactions;
+    RemoteShards& remote_shards;
     // Draws the pauses between conflicts.
     Random& random;
   };
@@ -46,6 +47,8 @@ class CrossShardUpdate : public UpdateAttempt {
   const ShardMap& map_;
   // This is empty before the first Begin. Its view is not restricted by rights.
   std::optional<ReadSnapshot> snapshot_;
+  // What the session's home shard knew of the update at that snapshot.
+  std::optional<txn::SessionResult> known_;
   // The longest pause before the next Begin. It doubles with each conflict.
   Duration pause_{0};
 };

@@ -38,7 +38,7 @@ bool SpeaksOfData(const Status& status) {
 
 std::optional<proto::MutationResponse> LatchedUpdate::KnownAnswer() {
   // Once the attempt has begun, the state finds a copy when it applies the entry.
-  if (!InSession(request_) || begun_) return std::nullopt;
+  if (!InSession(request_) || begun_ || !shard_.holds_data()) return std::nullopt;
   Sessions& sessions = shard_.sessions();
   const auto known = sessions.KnownAnswer(request_.session());
   if (!known) return std::nullopt;
@@ -74,6 +74,7 @@ Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
   if (turn_ || (request_.has_by() && !QR_MUTANT("write-judged-by-unready-leader"))) {
     QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
   }
+  if (!shard_.holds_data()) co_return Unavailable("the cluster has become elastic");
   begun_ = true;
   term_ = shard_.term();
   const store::GraphState& state = shard_.state();

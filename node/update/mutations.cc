@@ -1,5 +1,6 @@
 #include "node/update/mutations.h"
 
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -10,12 +11,17 @@
 #include "node/shard/session_http.h"
 #include "node/update/cross_shard_update.h"
 #include "node/update/latched_update.h"
+#include "node/update/session_change.h"
 #include "node/update/shard_update.h"
 #include "node/update/update_parts.h"
 #include "node/update/update_text.h"
 
 namespace quadraft::node {
 namespace {
+
+constexpr std::string_view kNoDirectory = "this node does not know yet where the shards lie";
+
+bool ChangesSession(const proto::MutationRequest& request) { return request.has_session() && !InSession(request); }
 
 // That this try did nothing is not the whole truth when an earlier one may yet be done.
 StatusOr<proto::MutationResponse> Answer(StatusOr<proto::MutationResponse> response, bool unknown) {
@@ -95,14 +101,15 @@ Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, Monoton
 // A witness has no data, so it sends every update to the system shard's leader, which routes it. The
 // sender of an update retries it.
 Task<Mutations::Response> Mutations::Serve(PendingUpdate& update) {
+  if (parts_.shards.awaits_directory()) return Refuse(Unavailable(kNoDirectory));
   if (update.route == UpdateRoute::kSystemShard && NeedsRouting(*update.request)) return Dispatch(update);
   const StatusOr<Shard*> shard = ShardOf(update);
   return shard.ok() ? RunHere(update, **shard) : Refuse(shard.status());
 }
 
-// The beginning and the end of a session concern the system shard alone.
+// In a classic cluster, the beginning and the end of a session concern the system shard alone.
 bool Mutations::NeedsRouting(const proto::MutationRequest& request) const {
-  return parts_.shards.several() && !parts_.shards.system().is_witness() && (!request.has_session() || InSession(request));
+  return parts_.shards.elastic() || (parts_.shards.several() && !parts_.shards.system().is_witness() && !ChangesSession(request));
 }
 
 Status Mutations::KeepPrepared(StatusOr<ChangePtr> change, PendingUpdate& update) {
@@ -114,10 +121,12 @@ Status Mutations::KeepPrepared(StatusOr<ChangePtr> change, PendingUpdate& update
 Task<Status> Mutations::Route(PendingUpdate& update) {
   auto prepared = co_await evaluation_.Prepare(update.request, update.deadline);
   QR_CO_RETURN_IF_ERROR(KeepPrepared(std::move(prepared), update));
+  if (ChangesSession(*update.request)) {
+    RouteSessionChange(update);
+    co_return OkStatus();
+  }
   update.route = UpdateRoute::kCrossShard;
-  // An update in a session waits for every open transaction, since one of them may be its copy.
-  update.read_set = WholeDataset();
-  if (InSession(*update.request)) co_return OkStatus();
+  if (!update.change->ok()) co_return OkStatus();
   const ChangePtr change = **update.change;
   const auto read_set = std::make_shared<std::vector<txn::ReadPattern>>();
   Closure find = [read_set, change] { *read_set = ReadSetOf(*change); };
@@ -128,7 +137,17 @@ Task<Status> Mutations::Route(PendingUpdate& update) {
   update.route = UpdateRoute::kOneShard;
   update.shard = *only;
   // What the leader would refuse need not travel there.
-  co_return CheckPartSize(update.request->write_set(), parts_.transactions->options().part_bytes_max);
+  co_return CheckPartSize(update.request->write_set(), parts_.transactions.options().part_bytes_max);
+}
+
+// New sessions spread over all shards.
+void Mutations::RouteSessionChange(PendingUpdate& update) {
+  const proto::SessionRequest& session = update.request->session();
+  const Shards& shards = parts_.shards;
+  const bool registers = session.kind() == proto::SessionRequest::REGISTER;
+  update.route = UpdateRoute::kOneShard;
+  update.shard = registers ? shards.part(pause_random_.Below(shards.size())).ref()
+                           : shards.HomeOf({LogIndex(session.number()), session.key()}).ref();
 }
 
 StatusOr<Shard*> Mutations::ShardOf(const PendingUpdate& update) const {
@@ -138,8 +157,16 @@ StatusOr<Shard*> Mutations::ShardOf(const PendingUpdate& update) const {
 
 Task<Mutations::Response> Mutations::Dispatch(PendingUpdate& update) {
   parts_.shards.system().ExpectUpdateOf(update.request->write_set().size() + update.request->update().size());
-  if (!update.change && NeedsRouting(*update.request)) QR_CO_RETURN_IF_ERROR(co_await Route(update));
+  if (parts_.shards.awaits_directory()) co_return Unavailable(kNoDirectory);
+  // An update that went to the system shard is routed once the cluster has become elastic. A new
+  // session is routed again, so that it does not depend on the shard that it drew first.
+  const bool routed = update.change && update.route != UpdateRoute::kSystemShard && !ChangesSession(*update.request);
+  if (!routed && NeedsRouting(*update.request)) QR_CO_RETURN_IF_ERROR(co_await Route(update));
   QR_CO_ASSIGN_OR_RETURN(Shard* const shard, ShardOf(update));
+  if (update.route == UpdateRoute::kOneShard && shard->leader_is_hint()) {
+    const bool confirmed = co_await shard->ConfirmLeader();
+    if (!confirmed && !shard->leads()) co_return Unavailable("shard ", update.shard.id, " has no leader now");
+  }
   const bool coordinates = update.route == UpdateRoute::kCrossShard;
   const std::optional<NodeId> executor = coordinates ? parts_.self : shard->leader();
   const bool here = executor == parts_.self;
@@ -153,25 +180,35 @@ Task<Mutations::Response> Mutations::Dispatch(PendingUpdate& update) {
   Task<Response> attempt = here ? RunHere(update, *shard) : forwarding_.Forward(update, *shard, *executor);
   Response response = co_await std::move(attempt);
   span.End(response.status());
+  if (!response.ok()) shard->DoubtLeader();
   co_return response;
 }
 
 std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shard& shard) {
-  Transactions* const transactions = parts_.transactions;
+  Transactions& transactions = parts_.transactions;
   if (update.route == UpdateRoute::kSystemShard) {
     return std::make_unique<LatchedUpdate>(parts_.env, shard, evaluation_, update, &triple_terms_known_);
+  }
+  if (update.route == UpdateRoute::kOneShard && ChangesSession(*update.request)) {
+    const SessionChange::Parts parts{
+        .system = parts_.shards.system(), .home = shard, .buckets = parts_.shards.BucketsOf(update.shard), .oracle = parts_.oracle};
+    return std::make_unique<SessionChange>(parts, update);
   }
   if (update.route == UpdateRoute::kOneShard) {
     const ShardUpdate::Parts parts{.env = parts_.env,
                                    .system = parts_.shards.system(),
                                    .shard = shard,
-                                   .leader = transactions->leader(update.shard.id),
+                                   .leader = transactions.leader(update.shard.id),
                                    .evaluation = evaluation_,
-                                   .part_bytes_max = transactions->options().part_bytes_max};
+                                   .part_bytes_max = transactions.options().part_bytes_max};
     return std::make_unique<ShardUpdate>(parts, update);
   }
-  const CrossShardUpdate::Parts parts{
-      .env = parts_.env, .shards = parts_.shards, .snapshots = parts_.snapshots, .transactions = *transactions, .random = pause_random_};
+  const CrossShardUpdate::Parts parts{.env = parts_.env,
+                                      .shards = parts_.shards,
+                                      .snapshots = parts_.snapshots,
+                                      .transactions = transactions,
+                                      .remote_shards = parts_.remote_shards,
+                                      .random = pause_random_};
   return std::make_unique<CrossShardUpdate>(parts, update);
 }
 
@@ -247,7 +284,23 @@ Status Mutations::Admit(const PendingUpdate& update, const StatusOr<Evaluated>& 
   if (!result.ok()) return InSession(*update.request) && IsOutcome(result.status()) ? OkStatus() : result.status();
   if (result->effect.writes.inserts.empty() || !parts_.resources.check_room) return OkStatus();
   if (update.route == UpdateRoute::kOneShard && QR_MUTANT("shard-update-ignores-full-disk")) return OkStatus();
-  return parts_.resources.check_room();
+  return parts_.shards.elastic() ? CheckRoomOfShards(result->effect.writes.inserts) : parts_.resources.check_room();
+}
+
+Status Mutations::CheckRoomOfShards(const std::vector<rdf::Quad>& inserts) const {
+  if (parts_.disk_guard.AllHaveRoom()) return OkStatus();
+  const Shards& shards = parts_.shards;
+  std::map<size_t, Status> full;
+  for (size_t i = 0; i < shards.size(); ++i) {
+    const placement::ShardRow& row = shards.directory().shards[i];
+    Status room = parts_.disk_guard.CheckRoomOf(row.id, row.voters, shards[i].leader());
+    if (!room.ok()) full.emplace(i, std::move(room));
+  }
+  for (size_t i = 0; i < inserts.size() && !full.empty(); ++i) {
+    if (i > 0 && inserts[i].subject == inserts[i - 1].subject) continue;
+    if (const auto found = full.find(shards.map().Of(inserts[i].subject)); found != full.end()) return found->second;
+  }
+  return OkStatus();
 }
 
 }  // namespace quadraft::node

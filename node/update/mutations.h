@@ -5,7 +5,7 @@
 //   3. forward   send it to the shard's leader, which goes on at step 1 (update_forwarding.h)
 //   4. evaluate  compute the write set with the user's rights, and again after a conflict
 //   5. admit     refuse new data while the disk is nearly full
-//   6. commit    by one of the three implementations of UpdateAttempt
+//   6. commit    by one of the implementations of UpdateAttempt
 //   7. respond   retry if nothing was done, or if a session makes that safe
 //
 // With one shard the route is known beforehand, so only the leader prepares.
@@ -33,6 +33,7 @@
 #include "node/base/rpc.h"
 #include "node/query/query_resources.h"
 #include "node/query/remote.h"
+#include "node/shard/disk_space.h"
 #include "node/txn/read_snapshots.h"
 #include "node/txn/transactions.h"
 #include "node/update/update_attempt.h"
@@ -48,8 +49,11 @@ class Mutations {
     TaskScope& tasks;
     Shards& shards;
     ReadSnapshots& snapshots;
-    // Null in a cluster with one shard.
-    Transactions* transactions = nullptr;
+    // These three are used only while the cluster is stamped (Shards::stamped).
+    Transactions& transactions;
+    Oracle& oracle;
+    RemoteShards& remote_shards;
+    const DiskGuard& disk_guard;
     RpcEndpoint& rpc;
     Remote& remote;
     Metrics& metrics;
@@ -76,6 +80,7 @@ class Mutations {
   Task<Response> Serve(PendingUpdate& update);
   bool NeedsRouting(const proto::MutationRequest& request) const;
   Task<Status> Route(PendingUpdate& update);
+  void RouteSessionChange(PendingUpdate& update);
   // Keeps what Prepare gave. An error is returned, unless it is an outcome for the update's session.
   static Status KeepPrepared(StatusOr<ChangePtr> change, PendingUpdate& update);
   // Makes one attempt, on this node or on the leader.
@@ -87,6 +92,7 @@ class Mutations {
   // Returns `dataset` with the rights of the update's user.
   StatusOr<DatasetView> Authorize(const Change& change, DatasetView dataset) const;
   Status Admit(const PendingUpdate& update, const StatusOr<Evaluated>& result) const;
+  Status CheckRoomOfShards(const std::vector<rdf::Quad>& inserts) const;
   MonotonicTime Now() const { return parts_.env.clock().Now(); }
 
   const Parts parts_;

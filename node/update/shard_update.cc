@@ -49,6 +49,7 @@ Task<StatusOr<DatasetView>> ShardUpdate::Begin() {
   if (update_.request->has_by())
     QR_CO_RETURN_IF_ERROR(co_await parts_.system.Freshen(update_.deadline));
   if (!ReadsDataset(***update_.change)) co_return DatasetView();
+  if (!parts_.shard.holds_data()) co_return Unavailable("the shard has left this node");
   co_return DatasetView::Of(parts_.shard.state());
 }
 

@@ -8,7 +8,7 @@
 //   response = co_await attempt.Commit(std::move(result));   // In the same turn as Validate.
 //   attempt.End();                                           // Also after an error.
 //
-// latched_update.h, shard_update.h and cross_shard_update.h have the three implementations.
+// latched_update.h, shard_update.h, cross_shard_update.h and session_change.h implement it.
 #ifndef QUADRAFT_NODE_UPDATE_UPDATE_ATTEMPT_H_
 #define QUADRAFT_NODE_UPDATE_UPDATE_ATTEMPT_H_
 
@@ -28,7 +28,8 @@ namespace quadraft::node {
 
 enum class UpdateRoute : uint8_t {
   // The leader of the system shard does the update. This is the route of every update in a cluster
-  // with one shard, of the commands of sessions, and of all that a witness receives.
+  // with one shard, of the commands of sessions, and of all that a witness receives. An elastic
+  // cluster does not use it.
   kSystemShard,
   // The leader of one shard among several does the update.
   kOneShard,

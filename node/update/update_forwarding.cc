@@ -80,8 +80,7 @@ UpdateForwarding::UpdateForwarding(Env& env, Shards& shards, RpcEndpoint& rpc, T
     methods.insert(methods.end(), {RpcMethod::kMutateInSession, RpcMethod::kMutateIf,
                                    RpcMethod::kMutateBy, RpcMethod::kMutateInDialect});
   }
-  if (shards.several())
-    methods.insert(methods.end(), {RpcMethod::kMutateShard, RpcMethod::kMutateShardInDialect});
+  methods.insert(methods.end(), {RpcMethod::kMutateShard, RpcMethod::kMutateShardInDialect});
   for (const RpcMethod method : methods) {
     rpc.Handle(method, [this, method](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
       Receive(method, bytes, std::move(reply));
@@ -128,6 +127,8 @@ Task<StatusOr<proto::MutationResponse>> UpdateForwarding::Forward(const PendingU
 void UpdateForwarding::Receive(RpcMethod method, std::string_view bytes, RpcEndpoint::Reply reply) {
   const bool names_shard =
       method == RpcMethod::kMutateShard || method == RpcMethod::kMutateShardInDialect;
+  if (names_shard && !shards_.stamped())
+    return reply(Unavailable("this node has not heard yet that the cluster is elastic"));
   uint64_t number = 0, timeout_ms = 0;
   const bool has_head =
       !names_shard || (GetVarint(&bytes, &number) && GetVarint(&bytes, &timeout_ms));

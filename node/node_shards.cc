@@ -1,0 +1,107 @@
+// The part of Node that wires its shards, its transactions and its placement.
+#include "node/node.h"
+#include "node/placement/local_replicas.h"
+
+namespace quadraft::node {
+
+void Node::MakeShards() {
+  std::vector<Shards::Part> parts;
+  for (const meta::ShardRow& row : storage_->shards()) {
+    auto shard = std::make_unique<Shard>(env_, options_.id, row.group, *replicas_,
+                                         storage_->state(row.group), *rpc_, options_.sessions);
+    parts.push_back({row.id, row.buckets, row.epoch, std::move(shard)});
+  }
+  shards_ = std::make_unique<Shards>(std::move(parts), options_.state.dictionary.fingerprint);
+  if (storage_->elastic()) shards_->AwaitDirectory();
+  AnswerLeaderLookups(*rpc_, *replicas_);
+  if (shards_->several())
+    same_members_ =
+        std::make_unique<SameMembers>(env_, options_.id, *replicas_, *rpc_, kSystemGroup);
+}
+
+void Node::MakeTransactions() {
+  const meta::MetaState* const meta = storage_->has_meta() ? &storage_->meta() : nullptr;
+  oracle_ = std::make_unique<Oracle>(env_, options_.id, *replicas_, meta, *rpc_, tasks_);
+  oracle_->StayAbove([this] { return shards_->system().state().newest(); });
+  transactions_ = std::make_unique<Transactions>(env_, options_.id, *shards_, *oracle_, *rpc_,
+                                                 tasks_, options_.transactions);
+  remote_shards_ =
+      std::make_unique<RemoteShards>(env_, options_.id, *shards_, *transactions_, *rpc_, tasks_);
+  cross_shard_snapshots_ = std::make_unique<CrossShardSnapshots>(
+      env_, *shards_, *oracle_, *transactions_, *remote_shards_, tasks_,
+      options_.replica.raft.clock_drift_ppm_max);
+}
+
+Status Node::MakePlacement() {
+  const auto make_shard = [this](GroupId group) {
+    return std::make_unique<Shard>(env_, options_.id, group, *replicas_, *rpc_, options_.sessions);
+  };
+  local_replicas_ = std::make_unique<LocalReplicas>(
+      LocalReplicas::Parts{.env = env_,
+                           .self = options_.id,
+                           .tasks = tasks_,
+                           .storage = *storage_,
+                           .replicas = *replicas_,
+                           .shards = *shards_,
+                           .make_shard = make_shard,
+                           .followed = [this] { FollowDirectory(); },
+                           .fatal = [this](const Status& status) { Fatal(status); }});
+  const uint32_t founding = storage_->founding_number();
+  placement_ = std::make_unique<PlacementController>(PlacementController::Parts{
+      .env = env_,
+      .self = options_.id,
+      .tasks = tasks_,
+      .replicas = *replicas_,
+      .rpc = *rpc_,
+      .shards = *shards_,
+      .metadata = *metadata_,
+      .settings = *live_settings_,
+      .disk_guard = *disk_guard_,
+      .draining = *draining_,
+      .oracle = *oracle_,
+      .options = options_.placement,
+      .founding_shards = founding < kFoundedElastic ? 0 : founding - kFoundedElastic,
+      .priority = options_.replica.raft.priority});
+  return local_replicas_->Start();
+}
+
+void Node::FollowDirectory() {
+  const store::GraphState& system = shards_->system().state();
+  // Log indexes were the timestamps of a cluster with one shard, and the numbers of all sessions.
+  const LogIndex grown_at = system.growth().value_or(store::GraphState::Growth()).index;
+  oracle_->MoveTo(kSystemGroup, system.records(), Timestamp(grown_at.value()));
+  transactions_->FollowShards();
+  cross_shard_snapshots_->FollowShards();
+  if (same_members_ != nullptr) same_members_->Stop();
+  replicas_->BalanceLeadersByCount(false);
+  ConfigureStates();
+}
+
+void Node::FollowFormats() {
+  if (storage_->is_witness()) return;
+  upgrade_->Follow();
+  ConfigureStates();
+  // New formats and new settings both come as records.
+  const store::GraphState& system = shards_->system().state();
+  shards_->system().OnChange([this, &system, seen = system.records().summary()]() mutable {
+    if (std::exchange(seen, system.records().summary()) == system.records().summary()) return;
+    upgrade_->Follow();
+    ConfigureStates();
+    placement_->OnRecordsChanged();
+  });
+}
+
+void Node::ConfigureStates() {
+  const bool elastic = shards_ != nullptr && shards_->elastic();
+  const uint64_t retention = live_settings_->Now().retention;
+  const Duration history = elastic ? seconds(live_settings_->Number("history")) : Duration(0);
+  const bool timestamped = replicas_->formats() >= replica::kWireVersionElastic;
+  storage_->ConfigureStates([=](store::GraphState& state) {
+    state.SetRetention(retention);
+    state.KeepVersionsFor(history);
+    state.AllowTimestampedSnapshots(timestamped);
+  });
+  replicas_->throttle().SetRate(live_settings_->Number("move-mb") << 20);
+}
+
+}  // namespace quadraft::node

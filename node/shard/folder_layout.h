@@ -1,0 +1,34 @@
+// The two small files that say which Raft groups a node's folder has (store/FORMAT.md).
+//
+// - `log/shards` has the number of shards of a cluster that was founded with several.
+// - `log/elastic` marks the folder of an elastic cluster, whose replicas come and go. It has the
+//   number that the cluster was founded with.
+#ifndef QUADRAFT_NODE_SHARD_FOLDER_LAYOUT_H_
+#define QUADRAFT_NODE_SHARD_FOLDER_LAYOUT_H_
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/base/status.h"
+#include "core/env/disk.h"
+
+namespace quadraft::node {
+
+inline constexpr std::string_view kShardsFile = "log/shards", kElasticFile = "log/elastic";
+
+// The founding number of a cluster is its first number of shards, plus this flag if it was founded
+// with --replicas. It never changes, and all nodes must agree on it (node/cluster/shard_agreement.h).
+inline constexpr uint32_t kFoundedElastic = 1u << 16;
+
+// The number of shards with which --replicas founds a cluster, unless --shards gives one.
+inline constexpr uint32_t kDefaultElasticShards = 12;
+
+// Returns the number in one of the two files, or DataLoss.
+StatusOr<uint32_t> ReadNumberFile(Disk& disk, std::string_view path);
+
+// The file is durable once this returns OK.
+Status WriteNumberFile(Disk& disk, std::string_view path, uint32_t number);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_SHARD_FOLDER_LAYOUT_H_

@@ -1,0 +1,76 @@
+#include "node/shard/leader_hint.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/bytes.h"
+
+namespace quadraft::node {
+
+// A request is the number of a group. The answer is a term and its leader, or empty.
+void AnswerLeaderLookups(RpcEndpoint& rpc, const replica::ReplicaHost& replicas) {
+  rpc.Handle(RpcMethod::kFindLeader,
+             [&replicas](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+               uint64_t group = 0;
+               std::string answer;
+               const std::optional<NodeId> leader =
+                   GetVarint(&request, &group) ? replicas.leader(GroupId(group)) : std::nullopt;
+               if (leader) {
+                 PutVarint(&answer, replicas.raft(GroupId(group)).term().value());
+                 PutVarint(&answer, leader->value());
+               }
+               reply(std::move(answer));
+             });
+}
+
+void LeaderHint::SetHolders(std::vector<NodeId> holders) {
+  std::erase(holders, self_);
+  holders_ = std::move(holders);
+  if (std::find(holders_.begin(), holders_.end(), leader_) != holders_.end()) return;
+  leader_ = NodeId{};
+  confirmed_until_ = {};
+}
+
+std::optional<NodeId> LeaderHint::leader() const {
+  if (leader_ != NodeId{}) return leader_;
+  return holders_.empty() ? std::nullopt : std::optional(holders_.front());
+}
+
+void LeaderHint::Doubt() {
+  const MonotonicTime now = env_.clock().Now();
+  if (now < next_lookup_) return;
+  next_lookup_ = now + kLookupInterval;
+  std::string request;
+  PutVarint(&request, group_.value());
+  for (const NodeId node : holders_) {
+    rpc_.Call(node, RpcMethod::kFindLeader, request, kLookupTimeout,
+              [this, node, alive = std::weak_ptr<bool>(alive_)](const StatusOr<std::string>& said) {
+                if (!alive.expired() && said.ok()) OnAnswer(node, *said);
+              });
+  }
+}
+
+void LeaderHint::OnAnswer(NodeId from, std::string_view answer) {
+  uint64_t term = 0, named = 0;
+  if (!GetVarint(&answer, &term) || !GetVarint(&answer, &named) || RaftTerm(term) < term_) return;
+  const NodeId leader(named);
+  if (leader == self_) return;  // The local replica knows that better.
+  term_ = RaftTerm(term);
+  if (std::exchange(leader_, leader) != leader) confirmed_until_ = {};
+  if (from == leader) confirmed_until_ = env_.clock().Now() + kConfirmedFor;
+  answered_.Notify();
+}
+
+Task<bool> LeaderHint::Confirm() {
+  const Clock& clock = env_.clock();
+  // A shard that is in use is confirmed again before anything has to wait for that.
+  if (clock.Now() + kConfirmedFor / 2 >= confirmed_until_) Doubt();
+  const MonotonicTime until = clock.Now() + kLookupTimeout;
+  while (clock.Now() >= confirmed_until_ && clock.Now() < until) {
+    co_await answered_.After(answered_.count(), std::min(until, clock.Now() + 4 * kLookupInterval));
+    if (clock.Now() >= confirmed_until_) Doubt();
+  }
+  co_return clock.Now() < confirmed_until_;
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,70 @@
+// Finds the leader of a shard for a node that has no replica of it, by asking the nodes that do.
+//
+//   LeaderHint hint(env, self, group, rpc);
+//   hint.SetHolders(voters);
+//   const std::optional<NodeId> leader = hint.leader();   // A guess, which costs nothing.
+//   hint.Doubt();                                         // After a call to it has failed.
+//
+// A wrong hint only costs a retry, because a node that does not lead refuses the request.
+#ifndef QUADRAFT_NODE_SHARD_LEADER_HINT_H_
+#define QUADRAFT_NODE_SHARD_LEADER_HINT_H_
+
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "core/base/task.h"
+#include "core/env/env.h"
+#include "core/replica/replica_host.h"
+#include "node/base/rpc.h"
+#include "node/base/signal.h"
+
+namespace quadraft::node {
+
+// Makes this node answer the lookups of other nodes. `replicas` must outlive `rpc`'s use.
+void AnswerLeaderLookups(RpcEndpoint& rpc, const replica::ReplicaHost& replicas);
+
+class LeaderHint {
+ public:
+  // The shortest time between two lookups, and how long a node has to answer one.
+  static constexpr Duration kLookupInterval = milliseconds(15), kLookupTimeout = milliseconds(400);
+  // For this long, a node that has said that it leads counts as alive.
+  static constexpr Duration kConfirmedFor = milliseconds(500);
+
+  LeaderHint(Env& env, NodeId self, GroupId group, RpcEndpoint& rpc)
+      : env_(env), self_(self), group_(group), rpc_(rpc), answered_(env) {}
+
+  // Names the nodes that may have a replica.
+  void SetHolders(std::vector<NodeId> holders);
+  const std::vector<NodeId>& holders() const { return holders_; }
+
+  // Returns another node, or nullopt if no other node holds the shard.
+  std::optional<NodeId> leader() const;
+
+  // Asks the holders in the background.
+  void Doubt();
+
+  // Returns true once leader() is a node that has lately said that it leads. Call it before a
+  // request that cannot be repeated, whose outcome a dead receiver would leave unknown.
+  Task<bool> Confirm();
+
+ private:
+  void OnAnswer(NodeId from, std::string_view answer);
+
+  Env& env_;
+  const NodeId self_;
+  const GroupId group_;
+  RpcEndpoint& rpc_;
+  std::vector<NodeId> holders_;
+  // The leader of the highest term that any holder has named, or zero.
+  NodeId leader_;
+  RaftTerm term_;
+  MonotonicTime confirmed_until_, next_lookup_;
+  Signal answered_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_SHARD_LEADER_HINT_H_

@@ -1,0 +1,284 @@
+#include "node/txn/remote_shards.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/sim_points.h"
+
+namespace quadraft::node {
+namespace {
+
+proto::ShardRead ReadOfKind(proto::ShardRead::Kind kind) {
+  proto::ShardRead read;
+  read.set_kind(kind);
+  return read;
+}
+
+ShardSummary SummaryIn(const proto::ShardReadAnswer& answer) {
+  return {.digest = {answer.digest_high(), answer.digest_low()},
+          .quads = answer.quads(),
+          .exact = answer.exact(),
+          .written = Timestamp(answer.written())};
+}
+
+}  // namespace
+
+struct RemoteShards::Reading {
+  // The replicas keep nothing for a reading whose number is zero.
+  uint64_t number = 0;
+  Timestamp at;
+  // The encoded subjects that the reader looks at, by shard. A shard without any is read whole.
+  std::map<ShardId, std::vector<std::string>> subjects;
+  // The node that has answered last for each shard.
+  std::map<ShardId, NodeId> served_by;
+};
+
+class RemoteShards::Source : public sparql::ShardSource {
+ public:
+  Source(RemoteShards& remote, ReadingPtr reading,
+         std::vector<std::shared_ptr<const store::ReadView>> local, Timestamp written)
+      : remote_(remote),
+        reading_(std::move(reading)),
+        map_(remote.shards_.map()),
+        local_(std::move(local)),
+        written_(written) {}
+
+  Timestamp timestamp() const override { return written_; }
+  size_t shard_count() const override { return map_.size(); }
+  uint32_t BucketOf(const rdf::Term& subject) const override { return map_.BucketOf(subject); }
+  size_t ShardOfBucket(uint32_t bucket) const override { return map_.OfBucket(bucket); }
+  std::shared_ptr<const store::ReadView> LocalView(size_t shard) const override {
+    return local_[shard];
+  }
+
+  void Ask(size_t shard, std::string question, Done done) override {
+    proto::ShardRead read = ReadOfKind(proto::ShardRead::QUESTION);
+    read.set_body(std::move(question));
+    const ShardRef ref = remote_.shards_.OfBucket(map_.RangeAt(shard).begin).ref();
+    auto unwrap = [done = std::move(done)](Answer answer) mutable {
+      if (!answer.ok()) return done(std::move(answer).status());
+      done(std::move(*answer->mutable_body()));
+    };
+    remote_.tasks_.Spawn(remote_.Deliver(reading_, ref, std::move(read), std::move(unwrap)));
+  }
+
+ private:
+  RemoteShards& remote_;
+  const ReadingPtr reading_;
+  const ShardMap map_;
+  const std::vector<std::shared_ptr<const store::ReadView>> local_;
+  const Timestamp written_;
+};
+
+RemoteShards::RemoteShards(Env& env, NodeId self, Shards& shards, Transactions& transactions,
+                           RpcEndpoint& rpc, TaskScope& tasks)
+    : env_(env),
+      self_(self),
+      shards_(shards),
+      rpc_(rpc),
+      tasks_(tasks),
+      random_(env.random("read/reading")),
+      service_(env, self, shards, transactions, rpc, tasks, signatures_) {}
+
+RemoteShards::ReadingPtr RemoteShards::Begin(Timestamp at,
+                                             const std::vector<txn::ReadPattern>& read_set) {
+  auto reading = std::make_shared<Reading>(Reading{.number = random_.Next() | 1, .at = at});
+  for (const txn::ReadPattern& pattern : read_set) {
+    if (!pattern.subject) {
+      reading->subjects.clear();
+      break;
+    }
+    reading->subjects[shards_.RefOf(*pattern.subject).id].push_back(
+        rdf::EncodeTerm(*pattern.subject));
+  }
+  return reading;
+}
+
+std::shared_ptr<sparql::ShardSource> RemoteShards::SourceOf(
+    ReadingPtr reading, std::vector<std::shared_ptr<const store::ReadView>> local,
+    Timestamp written) {
+  return std::make_shared<Source>(*this, std::move(reading), std::move(local), written);
+}
+
+Task<StatusOr<ShardSummary>> RemoteShards::OpenAll(ReadingPtr reading,
+                                                   std::vector<ShardRef> shards) {
+  struct Opening {
+    ShardSummary sum;
+    Status status;
+    size_t missing = 0;
+    Callback<bool>::Done done;
+  };
+  const auto opening = std::make_shared<Opening>();
+  opening->missing = shards.size();
+  const auto add = [opening](const Answer& answer) {
+    if (answer.ok()) opening->sum.Add(SummaryIn(*answer));
+    opening->status.Update(answer.status());
+    if (--opening->missing == 0) opening->done(true);
+  };
+  auto start = [&](Callback<bool>::Done done) {
+    opening->done = std::move(done);
+    for (const ShardRef shard : shards)
+      tasks_.Spawn(Deliver(reading, shard, ReadOfKind(proto::ShardRead::OPEN), add));
+  };
+  if (!shards.empty()) co_await Callback<bool>(std::move(start));
+  QR_CO_RETURN_IF_ERROR(opening->status);
+  co_return opening->sum;
+}
+
+Task<StatusOr<std::optional<txn::SessionResult>>> RemoteShards::KnownAnswer(
+    txn::SessionCommand update, Timestamp at) {
+  proto::ShardRead read = ReadOfKind(proto::ShardRead::SESSION_ANSWER);
+  read.set_body(txn::EncodeSessionCommand(update));
+  const auto once = std::make_shared<Reading>(Reading{.at = at});
+  const ShardRef home = shards_.HomeOf(update.session).ref();
+  QR_CO_ASSIGN_OR_RETURN(const auto answer, co_await Ask(once, home, std::move(read)));
+  std::optional<txn::SessionResult> known;
+  if (answer.body().empty()) co_return known;
+  QR_CO_ASSIGN_OR_RETURN(known, txn::DecodeSessionResult(answer.body()));
+  co_return known;
+}
+
+Task<StatusOr<txn::SessionTable>> RemoteShards::Sessions(Timestamp at) {
+  const auto once = std::make_shared<Reading>(Reading{.at = at});
+  txn::SessionTable all;
+  for (size_t position = 0; position < shards_.size(); ++position) {
+    const ShardRef shard = shards_.part(position).ref();
+    proto::ShardRead read = ReadOfKind(proto::ShardRead::SESSIONS);
+    do {
+      QR_CO_ASSIGN_OR_RETURN(const auto answer, co_await Ask(once, shard, read));
+      txn::SessionTable page;
+      for (const std::string& encoded : answer.sessions())
+        QR_CO_RETURN_IF_ERROR(page.Restore(encoded));
+      page.SetClock(answer.session_clock_ms());
+      QR_CO_RETURN_IF_ERROR(all.Merge(page));
+      read.set_next_session(answer.next_session());
+    } while (read.next_session() != 0);
+  }
+  co_return all;
+}
+
+// Ask may end without a wait, and `done` must not run inside the call that asked.
+Task<void> RemoteShards::Deliver(ReadingPtr reading, ShardRef shard, proto::ShardRead read,
+                                 absl::AnyInvocable<void(Answer)> done) {
+  Answer answer = co_await Ask(std::move(reading), shard, std::move(read));
+  co_await Sleep(env_.executor(), Duration(0));
+  done(std::move(answer));
+}
+
+// The node that has the view open comes first, then this one, and then the leader, which need not
+// ask another node before it opens a view.
+std::vector<NodeId> RemoteShards::ReplicasToAsk(const Reading& reading, ShardRef ref,
+                                                const Shard& shard) const {
+  std::vector<NodeId> nodes;
+  const auto add = [&nodes](NodeId node) {
+    if (std::find(nodes.begin(), nodes.end(), node) == nodes.end()) nodes.push_back(node);
+  };
+  if (const auto open = reading.served_by.find(ref.id); open != reading.served_by.end())
+    add(open->second);
+  if (shard.serves_own_reads()) add(self_);
+  if (const std::optional<NodeId> leader = shard.leader()) add(*leader);
+  for (const NodeId node : shard.Holders()) add(node);
+  const MonotonicTime now = env_.clock().Now();
+  std::stable_partition(nodes.begin(), nodes.end(), [&](NodeId node) {
+    const auto avoided = avoided_until_.find(node);
+    return avoided == avoided_until_.end() || avoided->second <= now;
+  });
+  return nodes;
+}
+
+Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, ShardRef ref,
+                                             proto::ShardRead read) {
+  const MonotonicTime until = env_.clock().Now() + kRetryTimeout;
+  read.set_reading(reading->number);
+  read.set_shard(ref.id.value());
+  read.set_epoch(ref.epoch);
+  read.set_timestamp(reading->at.value());
+  if (const auto named = reading->subjects.find(ref.id); named != reading->subjects.end())
+    read.mutable_subjects()->Add(named->second.begin(), named->second.end());
+  Status last = Unavailable("no node holds it");
+  Duration timeout = kFirstAttemptTimeout;
+  do {
+    QR_CO_ASSIGN_OR_RETURN(const Shard* const shard, shards_.Find(ref));
+    const std::vector<NodeId> nodes = ReplicasToAsk(*reading, ref, *shard);
+    size_t too_old = 0;
+    for (const NodeId node : nodes) {
+      NoteUse(reading, node);
+      Answer answer = co_await AskNode(node, read, timeout);
+      if (answer.ok()) {
+        reading->served_by[ref.id] = node;
+        co_return answer;
+      }
+      SIM_SOMETIMES(true, "remote-read-retried");
+      if (QR_MUTANT("retry-at-new-timestamp")) read.set_timestamp(0);
+      last = std::move(answer).status();
+      too_old += absl::IsFailedPrecondition(last) ? 1 : 0;
+      shard->DoubtLeader();
+      if (!absl::IsDeadlineExceeded(last)) continue;
+      avoided_until_[node] = env_.clock().Now() + kAvoidedFor;
+      timeout *= 2;
+      if (env_.clock().Now() >= until) break;
+    }
+    if (too_old == nodes.size()) break;
+    co_await Sleep(env_.executor(), kRetryDelay);
+  } while (env_.clock().Now() < until);
+  co_return Unavailable("no replica of shard ", ref.id, " could be read (", last.message(), ")");
+}
+
+Task<RemoteShards::Answer> RemoteShards::AskNode(NodeId node, proto::ShardRead read,
+                                                 Duration timeout) {
+  if (node == self_) co_return co_await service_.Answer(self_, std::move(read));
+  std::string text = SignedTextOf(read);
+  QR_CO_ASSIGN_OR_RETURN(*read.mutable_signature(),
+                         co_await signatures_.sign(std::move(text), env_.clock().Now() + timeout));
+  auto call = [&](auto done) {
+    rpc_.Call(node, RpcMethod::kReadShard, read.SerializeAsString(), timeout, std::move(done));
+  };
+  QR_CO_ASSIGN_OR_RETURN(const std::string bytes,
+                         co_await Callback<StatusOr<std::string>>(std::move(call)));
+  proto::ShardReadAnswer answer;
+  if (!answer.ParseFromString(bytes))
+    co_return DataLoss("the answer of node ", node, " could not be decoded");
+  co_return answer;
+}
+
+void RemoteShards::NoteUse(const ReadingPtr& reading, NodeId node) {
+  if (reading->number == 0) return;
+  const auto [lease, fresh] = leases_.try_emplace(reading->number);
+  if (fresh) lease->second = {.reading = reading, .renewed = env_.clock().Now()};
+  lease->second.nodes.insert(node);
+  if (!std::exchange(keeps_leases_, true)) tasks_.Spawn(KeepLeases());
+}
+
+Task<void> RemoteShards::KeepLeases() {
+  do {
+    co_await Sleep(env_.executor(), kReleaseInterval);
+    const MonotonicTime now = env_.clock().Now();
+    std::map<NodeId, proto::ShardRead> messages;
+    for (auto it = leases_.begin(); it != leases_.end();) {
+      auto& [number, lease] = *it;
+      if (lease.reading.expired()) {
+        for (const NodeId node : lease.nodes) messages[node].add_released(number);
+        it = leases_.erase(it);
+        continue;
+      }
+      if (now >= lease.renewed + kRenewInterval) {
+        lease.renewed = now;
+        for (const NodeId node : lease.nodes) messages[node].add_renewed(number);
+      }
+      ++it;
+    }
+    for (auto& [node, message] : messages) {
+      message.set_kind(proto::ShardRead::RENEW);
+      if (node == self_) {
+        service_.Renew(self_, message);
+        continue;
+      }
+      rpc_.Call(node, RpcMethod::kReadShard, message.SerializeAsString(), kRenewInterval,
+                [](const StatusOr<std::string>&) {});
+    }
+  } while (!leases_.empty());
+  keeps_leases_ = false;
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,103 @@
+// Reads the shards that lie on other nodes, each from any of its replicas (shard_read_service.h).
+//
+//   const auto reading = remote.Begin(at, read_set);
+//   dataset.shards = remote.SourceOf(reading, std::move(local_views), at);
+//
+// All requests of a reading carry one timestamp, so a replica that dies or loses the shard is
+// replaced by another that serves the same quads. Use this on the event loop only.
+#ifndef QUADRAFT_NODE_TXN_REMOTE_SHARDS_H_
+#define QUADRAFT_NODE_TXN_REMOTE_SHARDS_H_
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "node/txn/shard_read_service.h"
+#include "sparql/gather/shard_source.h"
+
+namespace quadraft::node {
+
+class RemoteShards {
+ public:
+  // The time that a replica gets for the first attempt of a request. It doubles with each timeout,
+  // because a busy node is slow, too.
+  static constexpr Duration kFirstAttemptTimeout = seconds(1);
+  // No further attempt begins after this time.
+  static constexpr Duration kRetryTimeout = seconds(5);
+  // The pause after every replica has been tried.
+  static constexpr Duration kRetryDelay = milliseconds(20);
+  // A node that has not answered is asked last for this long.
+  static constexpr Duration kAvoidedFor = seconds(3);
+  // How often ended readings are released, and how often the others are renewed.
+  static constexpr Duration kReleaseInterval = milliseconds(100), kRenewInterval = seconds(3);
+
+  // One reader's snapshot. The replicas keep its views while any pointer to it exists, and the last
+  // pointer may be dropped on any thread.
+  struct Reading;
+  using ReadingPtr = std::shared_ptr<Reading>;
+
+  // The references must outlive this object, and `tasks` must be destroyed before it.
+  RemoteShards(Env& env, NodeId self, Shards& shards, Transactions& transactions, RpcEndpoint& rpc,
+               TaskScope& tasks);
+
+  void SetSignatures(ReadSignatures signatures) { signatures_ = std::move(signatures); }
+
+  // Begins a reading of what `read_set` matches. At timestamp zero, each replica serves what it has.
+  ReadingPtr Begin(Timestamp at, const std::vector<txn::ReadPattern>& read_set);
+
+  // Opens the shards at once, and returns the sum of their summaries.
+  Task<StatusOr<ShardSummary>> OpenAll(ReadingPtr reading, std::vector<ShardRef> shards);
+
+  // `local` has one element for each shard, which is null if the shard is read through `reading`.
+  std::shared_ptr<sparql::ShardSource> SourceOf(
+      ReadingPtr reading, std::vector<std::shared_ptr<const store::ReadView>> local,
+      Timestamp written);
+
+  // Returns the answer that the session of `update` has for it, once every transaction that may
+  // have committed at or below `at` is decided in the session's home shard. That may be local.
+  Task<StatusOr<std::optional<txn::SessionResult>>> KnownAnswer(txn::SessionCommand update,
+                                                                Timestamp at);
+
+  // Returns the sessions of all shards, with at least the outcomes up to `at`.
+  Task<StatusOr<txn::SessionTable>> Sessions(Timestamp at);
+
+  size_t served_readings() const { return service_.readings(); }
+
+ private:
+  class Source;
+  // What this node has to release and to renew for one reading.
+  struct Lease {
+    std::weak_ptr<Reading> reading;
+    std::set<NodeId> nodes;
+    MonotonicTime renewed;
+  };
+  using Answer = StatusOr<proto::ShardReadAnswer>;
+
+  // Returns Unavailable if no replica answered.
+  Task<Answer> Ask(ReadingPtr reading, ShardRef shard, proto::ShardRead read);
+  Task<Answer> AskNode(NodeId node, proto::ShardRead read, Duration timeout);
+  std::vector<NodeId> ReplicasToAsk(const Reading& reading, ShardRef ref, const Shard& shard) const;
+  void NoteUse(const ReadingPtr& reading, NodeId node);
+  Task<void> Deliver(ReadingPtr reading, ShardRef shard, proto::ShardRead read,
+                     absl::AnyInvocable<void(Answer)> done);
+  Task<void> KeepLeases();
+
+  Env& env_;
+  const NodeId self_;
+  Shards& shards_;
+  RpcEndpoint& rpc_;
+  TaskScope& tasks_;
+  Random& random_;
+  ReadSignatures signatures_;
+  ShardReadService service_;
+  std::map<uint64_t, Lease> leases_;
+  std::map<NodeId, MonotonicTime> avoided_until_;
+  // KeepLeases is running.
+  bool keeps_leases_ = false;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_TXN_REMOTE_SHARDS_H_

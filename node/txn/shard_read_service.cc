@@ -1,0 +1,198 @@
+#include "node/txn/shard_read_service.h"
+
+#include "core/base/mutant.h"
+#include "sparql/gather/shard_reader.h"
+
+namespace quadraft::node {
+namespace {
+
+StatusOr<std::shared_ptr<const txn::Footprint>> LocksOf(const proto::ShardRead& read) {
+  std::vector<txn::ReadPattern> patterns(read.subjects().empty() ? 1 : 0);
+  for (const std::string& encoded : read.subjects()) {
+    QR_ASSIGN_OR_RETURN(rdf::Term subject, rdf::DecodeTerm(encoded));
+    patterns.push_back({.subject = std::move(subject)});
+  }
+  auto locks = std::make_shared<txn::Footprint>();
+  locks->AddReads(patterns);
+  return locks;
+}
+
+void SetSummary(const ShardSummary& summary, proto::ShardReadAnswer* answer) {
+  answer->set_digest_high(summary.digest.high);
+  answer->set_digest_low(summary.digest.low);
+  answer->set_quads(summary.quads);
+  answer->set_exact(summary.exact);
+  answer->set_written(summary.written.value());
+}
+
+}  // namespace
+
+// A worker shares this, because it may still answer when the reading is dropped.
+struct ShardReadService::OpenShard {
+  OpenShard(ShardView view, uint64_t id)
+      : summary(view.summary), reader(std::move(view.view), id) {}
+
+  const ShardSummary summary;
+  sparql::ShardReader reader;
+  // A worker is using the reader.
+  bool busy = false;
+};
+
+std::string SignedTextOf(const proto::ShardRead& read) {
+  std::string text = StrCat(static_cast<int>(read.kind()), " ", read.reading(), " ", read.shard(),
+                            " ", read.timestamp(), " ", read.next_session(), " ");
+  return text += Fingerprint(read.body()).ToHex();
+}
+
+ShardReadService::ShardReadService(Env& env, NodeId self, Shards& shards,
+                                   Transactions& transactions, RpcEndpoint& rpc, TaskScope& tasks,
+                                   const ReadSignatures& signatures)
+    : env_(env),
+      self_(self),
+      shards_(shards),
+      transactions_(transactions),
+      tasks_(tasks),
+      signatures_(signatures),
+      random_(env.random("read/reader")) {
+  rpc.Handle(RpcMethod::kReadShard,
+             [this](NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
+               proto::ShardRead read;
+               if (!read.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+                 return reply(DataLoss("the read of a shard could not be decoded"));
+               tasks_.Spawn(Reply(from, std::move(read), std::move(reply)));
+             });
+}
+
+Task<void> ShardReadService::Reply(NodeId from, proto::ShardRead read, RpcEndpoint::Reply reply) {
+  // The reader retries, since one of the two nodes may only be behind with the settings or the key.
+  if (read.kind() != proto::ShardRead::RENEW &&
+      !signatures_.check(SignedTextOf(read), read.signature())) {
+    co_return reply(Unavailable("node ", self_, " serves only reads that a node has signed"));
+  }
+  const StatusOr<proto::ShardReadAnswer> answer = co_await Answer(from, std::move(read));
+  if (!answer.ok()) co_return reply(answer.status());
+  reply(answer->SerializeAsString());
+}
+
+Task<StatusOr<proto::ShardReadAnswer>> ShardReadService::Answer(NodeId from,
+                                                                proto::ShardRead read) {
+  proto::ShardReadAnswer answer;
+  if (read.kind() == proto::ShardRead::RENEW) {
+    Renew(from, read);
+    co_return answer;
+  }
+  QR_CO_ASSIGN_OR_RETURN(const OpenShardPtr open, co_await Open(from, read));
+  if (read.kind() == proto::ShardRead::OPEN) {
+    SetSummary(open->summary, &answer);
+  } else if (read.kind() == proto::ShardRead::QUESTION) {
+    std::string question = std::move(*read.mutable_body());
+    QR_CO_ASSIGN_OR_RETURN(*answer.mutable_body(), co_await AskReader(open, std::move(question)));
+  } else {
+    QR_CO_RETURN_IF_ERROR(AddSessions(read, &answer));
+  }
+  co_return answer;
+}
+
+void ShardReadService::Renew(NodeId from, const proto::ShardRead& read) {
+  for (const uint64_t reading : read.released()) readings_.erase({from, reading});
+  for (const uint64_t reading : read.renewed()) {
+    const auto found = readings_.find({from, reading});
+    if (found != readings_.end()) found->second.used = env_.clock().Now();
+  }
+}
+
+Task<StatusOr<ShardReadService::OpenShardPtr>> ShardReadService::Open(
+    NodeId from, const proto::ShardRead& read) {
+  const Key key(from, read.reading());
+  const ShardId shard(read.shard());
+  if (const auto found = readings_.find(key); found != readings_.end()) {
+    found->second.used = env_.clock().Now();
+    const auto open = found->second.shards.find(shard);
+    if (open != found->second.shards.end()) co_return open->second;
+  } else if (readings_.size() >= kReadingsMax) {
+    co_return Unavailable("node ", self_, " serves ", kReadingsMax, " reads of other nodes");
+  }
+  QR_CO_ASSIGN_OR_RETURN(ShardView view, co_await ViewFor(read));
+  const auto open = std::make_shared<OpenShard>(std::move(view), random_.Next());
+  // A reading without a number has only this request.
+  if (read.reading() == 0) co_return open;
+  Reading& reading = readings_[key];
+  reading.used = env_.clock().Now();
+  const OpenShardPtr first = reading.shards.try_emplace(shard, open).first->second;
+  if (!std::exchange(drops_idle_, true)) tasks_.Spawn(DropIdleReadings());
+  co_return first;
+}
+
+Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read) {
+  const ShardRef ref{ShardId(read.shard()), read.epoch()};
+  QR_CO_ASSIGN_OR_RETURN(Shard* const shard, shards_.Find(ref));
+  if (!shards_.stamped() || !shard->is_current()) {
+    if (shards_.elastic() && QR_MUTANT("gap-after-split"))
+      co_return ShardView::Latest(shards_.system().state());
+    co_return Unavailable("node ", self_, " has no current replica of shard ", ref.id);
+  }
+  if (read.timestamp() == 0) {
+    shard->CountRead();
+    co_return ShardView::Latest(shard->state());
+  }
+  QR_CO_ASSIGN_OR_RETURN(const auto locks, LocksOf(read));
+  std::vector<ShardRef> asked(1, ref);
+  QR_CO_ASSIGN_OR_RETURN(ShardViews views,
+                         co_await TakeShardViews(env_, shards_, transactions_, std::move(asked),
+                                                 Timestamp(read.timestamp()), locks,
+                                                 env_.clock().Now() + kOpenTimeout));
+  co_return std::move(views.begin()->second);
+}
+
+Task<StatusOr<std::string>> ShardReadService::AskReader(OpenShardPtr open, std::string question) {
+  if (std::exchange(open->busy, true))
+    co_return Unavailable("node ", self_, " is still answering the same question");
+  const auto answer = std::make_shared<StatusOr<std::string>>();
+  Closure work = [open, answer, question = std::move(question)] {
+    *answer = open->reader.Answer(question);
+  };
+  co_await RunOffloaded(env_.executor(), std::move(work));
+  open->busy = false;
+  co_return std::move(*answer);
+}
+
+// The open view shows that this replica has applied every outcome up to the timestamp.
+Status ShardReadService::AddSessions(const proto::ShardRead& read,
+                                     proto::ShardReadAnswer* answer) const {
+  QR_ASSIGN_OR_RETURN(Shard* const shard, shards_.Find({ShardId(read.shard()), read.epoch()}));
+  if (!shard->is_current()) return Unavailable("shard ", read.shard(), " has left node ", self_);
+  if (read.kind() == proto::ShardRead::SESSION_ANSWER) {
+    QR_ASSIGN_OR_RETURN(const txn::SessionCommand update, txn::DecodeSessionCommand(read.body()));
+    const std::optional<txn::SessionResult> known = shard->sessions().FreshAnswer(update);
+    if (known) answer->set_body(txn::EncodeSessionResult(*known));
+    return OkStatus();
+  }
+  if (read.kind() != proto::ShardRead::SESSIONS)
+    return Unimplemented("node ", self_, " knows no read of kind ", static_cast<int>(read.kind()),
+                         "; upgrade it");
+  const txn::SessionTable& table = shard->state().sessions();
+  answer->set_session_clock_ms(table.summary().clock_ms);
+  size_t bytes = 0;
+  for (const LogIndex number : table.Numbers()) {
+    if (number.value() < read.next_session()) continue;
+    if (bytes >= kSessionPageBytes) {
+      answer->set_next_session(number.value());
+      break;
+    }
+    std::string encoded = table.Encode(number);
+    bytes += encoded.size();
+    answer->add_sessions(std::move(encoded));
+  }
+  return OkStatus();
+}
+
+Task<void> ShardReadService::DropIdleReadings() {
+  while (!readings_.empty()) {
+    co_await Sleep(env_.executor(), kIdleMax);
+    const MonotonicTime now = env_.clock().Now();
+    std::erase_if(readings_, [now](const auto& row) { return row.second.used + kIdleMax <= now; });
+  }
+  drops_idle_ = false;
+}
+
+}  // namespace quadraft::node

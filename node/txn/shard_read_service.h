@@ -1,0 +1,88 @@
+// Serves the reads of nodes that lack a shard (remote_shards.h) from this node's replicas.
+//
+// A reading is one reader's snapshot. Its first request for a shard opens a view at the reading's
+// timestamp, and the node keeps that view until the reader releases it or falls silent. Any replica
+// can open the same view, so a reader that loses one goes on with another.
+#ifndef QUADRAFT_NODE_TXN_SHARD_READ_SERVICE_H_
+#define QUADRAFT_NODE_TXN_SHARD_READ_SERVICE_H_
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "core/proto/rpc.pb.h"
+#include "node/base/rpc.h"
+#include "node/txn/shard_views.h"
+
+namespace quadraft::node {
+
+// Where clients must log in, nodes sign their reads with the cluster's key, so that an outsider who
+// can send messages to a node cannot read its quads.
+struct ReadSignatures {
+  // Returns the signature of `text`, or "" if the cluster needs none.
+  std::function<Task<StatusOr<std::string>>(std::string text, MonotonicTime deadline)> sign;
+  std::function<bool(std::string_view text, std::string_view signature)> check;
+};
+
+// Returns the text that the signature of `read` covers.
+std::string SignedTextOf(const proto::ShardRead& read);
+
+class ShardReadService {
+ public:
+  // How long opening a view may take.
+  static constexpr Duration kOpenTimeout = milliseconds(900);
+  // A reading is dropped after one to two of these without a request.
+  static constexpr Duration kIdleMax = seconds(15);
+  // The most readings that a node keeps. Further ones are sent to another replica.
+  static constexpr size_t kReadingsMax = 65'536;
+  // One answer holds about this much of a shard's sessions.
+  static constexpr size_t kSessionPageBytes = 256u << 10;
+
+  // The references must outlive this object, and `tasks` must be destroyed before it.
+  ShardReadService(Env& env, NodeId self, Shards& shards, Transactions& transactions,
+                   RpcEndpoint& rpc, TaskScope& tasks, const ReadSignatures& signatures);
+
+  // Answers a request of node `from`, which may be this one. Unavailable means that another replica,
+  // or this one later, may succeed. FailedPrecondition means that this replica no longer keeps the
+  // timestamp.
+  Task<StatusOr<proto::ShardReadAnswer>> Answer(NodeId from, proto::ShardRead read);
+
+  // Handles a request of the kind RENEW.
+  void Renew(NodeId from, const proto::ShardRead& read);
+
+  size_t readings() const { return readings_.size(); }
+
+ private:
+  struct OpenShard;
+  using OpenShardPtr = std::shared_ptr<OpenShard>;
+  struct Reading {
+    std::map<ShardId, OpenShardPtr> shards;
+    MonotonicTime used;
+  };
+  using Key = std::pair<NodeId, uint64_t>;
+
+  Task<void> Reply(NodeId from, proto::ShardRead read, RpcEndpoint::Reply reply);
+
+  Task<StatusOr<OpenShardPtr>> Open(NodeId from, const proto::ShardRead& read);
+  Task<StatusOr<ShardView>> ViewFor(const proto::ShardRead& read);
+  Task<StatusOr<std::string>> AskReader(OpenShardPtr open, std::string question);
+  Status AddSessions(const proto::ShardRead& read, proto::ShardReadAnswer* answer) const;
+  Task<void> DropIdleReadings();
+
+  Env& env_;
+  const NodeId self_;
+  Shards& shards_;
+  Transactions& transactions_;
+  TaskScope& tasks_;
+  const ReadSignatures& signatures_;
+  Random& random_;
+  std::map<Key, Reading> readings_;
+  // DropIdleReadings is running.
+  bool drops_idle_ = false;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_TXN_SHARD_READ_SERVICE_H_

@@ -1,0 +1,75 @@
+#include "node/txn/shard_views.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/sim_points.h"
+#include "core/txn/replica_read.h"
+
+namespace quadraft::node {
+namespace {
+
+// The replica may be deleted, or hand its quads to another group, during any wait.
+Task<StatusOr<ShardView>> ViewOnceApplied(Env& env, Shard& shard, LogIndex index,
+                                          std::shared_ptr<const txn::Footprint> locks, Timestamp at,
+                                          MonotonicTime deadline) {
+  if (shard.holds_data() && shard.state().applied_index() < index)
+    QR_CO_RETURN_IF_ERROR(co_await shard.Freshen(deadline));
+  txn::ReplicaRead read(std::move(locks), at);
+  while (shard.holds_data()) {
+    const store::GraphState& state = shard.state();
+    if (state.applied_index() >= index && !read.WaitsFor(state.transactions())) {
+      shard.CountRead();
+      co_return ShardView::At(state, at);
+    }
+    SIM_SOMETIMES(true, "read-waits-for-transaction");
+    if (env.clock().Now() >= deadline)
+      co_return Unavailable("a transaction over several shards is not decided in time");
+    co_await shard.changed().After(shard.changed().count(), deadline);
+  }
+  co_return Unavailable("the shard of group ", shard.group(), " has left this node");
+}
+
+}  // namespace
+
+ShardSummary ShardSummary::Of(const store::GraphState& state, Timestamp at) {
+  const std::optional<store::ContentSum> sum = state.ContentAt(at);
+  return {.digest = sum ? sum->digest : Hash128(),
+          .quads = sum ? sum->quads : state.quad_count(),
+          .exact = sum.has_value(),
+          .written = std::min(state.newest(), at)};
+}
+
+void ShardSummary::Add(const ShardSummary& other) {
+  digest.Add(other.digest);
+  quads += other.quads;
+  exact &= other.exact;
+  written = std::max(written, other.written);
+}
+
+StatusOr<ShardView> ShardView::At(const store::GraphState& state, Timestamp at) {
+  QR_ASSIGN_OR_RETURN(auto view, state.ViewAt(at));
+  return ShardView{std::move(view), ShardSummary::Of(state, at)};
+}
+
+ShardView ShardView::Latest(const store::GraphState& state) {
+  return {state.LatestView(), ShardSummary::Of(state, state.newest())};
+}
+
+Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions& transactions,
+                                          std::vector<ShardRef> asked, Timestamp at,
+                                          std::shared_ptr<const txn::Footprint> locks,
+                                          MonotonicTime deadline) {
+  ShardViews views;
+  if (asked.empty()) co_return views;
+  QR_CO_ASSIGN_OR_RETURN(const std::vector<LogIndex> indexes,
+                         co_await transactions.CloseTimestamp(asked, at, deadline));
+  for (size_t i = 0; i < asked.size(); ++i) {
+    QR_CO_ASSIGN_OR_RETURN(Shard* const shard, shards.Find(asked[i]));
+    QR_CO_ASSIGN_OR_RETURN(views[asked[i].id],
+                           co_await ViewOnceApplied(env, *shard, indexes[i], locks, at, deadline));
+  }
+  co_return views;
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,52 @@
+// Takes the views of this node's replicas at one timestamp, for its own readers and for those of
+// other nodes.
+#ifndef QUADRAFT_NODE_TXN_SHARD_VIEWS_H_
+#define QUADRAFT_NODE_TXN_SHARD_VIEWS_H_
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "core/base/task.h"
+#include "core/txn/lock_table.h"
+#include "node/shard/shards.h"
+#include "node/txn/transactions.h"
+#include "store/read/read_view.h"
+
+namespace quadraft::node {
+
+// What a shard adds to the description of a dataset at a timestamp.
+struct ShardSummary {
+  Hash128 digest;
+  uint64_t quads = 0;
+  // If this is false, the digest is not known and `quads` is the latest count.
+  bool exact = true;
+  // The shard's newest write, or the timestamp if that is lower.
+  Timestamp written;
+
+  static ShardSummary Of(const store::GraphState& state, Timestamp at);
+  void Add(const ShardSummary& other);
+};
+
+struct ShardView {
+  std::shared_ptr<const store::ReadView> view;
+  ShardSummary summary;
+
+  // Returns FailedPrecondition if `state` no longer keeps the versions of `at`.
+  static StatusOr<ShardView> At(const store::GraphState& state, Timestamp at);
+  static ShardView Latest(const store::GraphState& state);
+};
+
+using ShardViews = std::map<ShardId, ShardView>;
+
+// Has the leaders of `asked` close the timestamp, and waits until the local replicas have applied
+// the earlier writes and the decisions of the prepared transactions that `locks` reads. Returns
+// Unavailable if that takes too long, or if this node has no replica of one of the shards.
+Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions& transactions,
+                                          std::vector<ShardRef> asked, Timestamp at,
+                                          std::shared_ptr<const txn::Footprint> locks,
+                                          MonotonicTime deadline);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_TXN_SHARD_VIEWS_H_
