@@ -1,7 +1,9 @@
 #include "node/http/admin_handler.h"
 
+#include <charconv>
 #include <utility>
 
+#include "core/placement/placer.h"
 #include "node/base/errors.h"
 #include "node/http/responses.h"
 #include "node/http/settings_page.h"
@@ -12,6 +14,25 @@ namespace quadraft::node {
 namespace {
 
 constexpr std::string_view kSettingPrefix = "/settings/";
+
+// `change` has passed the checks of the settings table.
+Status CheckReplicasChange(const Shards& shards, const txn::RecordChange& change) {
+  if (!shards.elastic()) {
+    if (!change.value) return OkStatus();
+    return FailedPrecondition(
+        "this cluster is not elastic, so every node holds everything: `quadraft cluster grow "
+        "--replicas N` changes that, and sets the number of copies");
+  }
+  uint64_t wanted = 0;
+  if (change.value) {
+    QR_ASSIGN_OR_RETURN(const SettingValue value, DecodeSettingValue(*change.value));
+    std::from_chars(value.front().data(), value.front().data() + value.front().size(), wanted);
+  }
+  const size_t holders = placement::CountHolders(shards.directory());
+  if (wanted >= 1 && wanted <= holders) return OkStatus();
+  return FailedPrecondition("an elastic cluster needs a number of copies from 1 to the ", holders,
+                            " nodes that may hold shards: add nodes first to have more");
+}
 
 }  // namespace
 
@@ -42,7 +63,10 @@ void AdminHandler::ShardsPage(http::Request request, http::ResponseWriter writer
   if (!fields.ok()) return RespondError(writer, fields.status(), accept);
   StatusOr<std::string> body = std::string();
   if (fields->empty()) {
-    body = ShardsJson(parts_.shards, parts_.replicas, parts_.storage.kv().stats().size_bytes);
+    if (parts_.placement != nullptr &&
+        (parts_.shards.elastic() || parts_.shards.awaits_directory()))
+      return parts_.tasks.Spawn(ListPlacedShards(std::move(writer)));
+    body = ShardsJson(parts_.shards, parts_.replicas);
   } else if (fields->size() == 1 && fields->front().first == "subject") {
     body = ShardOfJson(parts_.shards, fields->front().second);
   } else {
@@ -50,6 +74,11 @@ void AdminHandler::ShardsPage(http::Request request, http::ResponseWriter writer
   }
   if (!body.ok()) return RespondError(writer, body.status(), accept);
   RespondJson(writer, *body);
+}
+
+Task<void> AdminHandler::ListPlacedShards(http::ResponseWriter writer) {
+  std::string json = co_await parts_.placement->ShardsJson();
+  RespondJson(writer, std::move(json));
 }
 
 void AdminHandler::SettingsPage(http::Request request, http::ResponseWriter writer) {
@@ -64,6 +93,10 @@ void AdminHandler::SettingsPage(http::Request request, http::ResponseWriter writ
   auto change = SettingChange(
       name, request.method == "PUT" ? std::optional<std::string_view>(request.body) : std::nullopt);
   if (!change.ok()) return RespondError(writer, change.status(), accept);
+  if (name == "replicas") {
+    if (const Status allowed = CheckReplicasChange(parts_.shards, *change); !allowed.ok())
+      return RespondError(writer, allowed, accept);
+  }
   parts_.tasks.Spawn(ChangeSetting(*std::move(change), accept, std::move(writer)));
 }
 

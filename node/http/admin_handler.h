@@ -17,6 +17,7 @@
 #include "node/cluster/live_settings.h"
 #include "node/cluster/members.h"
 #include "node/cluster/upgrade.h"
+#include "node/placement/controller.h"
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"
 
@@ -41,6 +42,8 @@ class AdminHandler {
     Duration leader_timeout;
     // Reads the settings file anew and reports what has changed. May be null.
     std::function<StatusOr<std::string>()> reload;
+    // Describes the shards of an elastic cluster. Without it, only the local ones are listed.
+    PlacementController* placement = nullptr;
   };
   explicit AdminHandler(Parts parts) : parts_(std::move(parts)) {}
 
@@ -57,6 +60,7 @@ class AdminHandler {
   Task<void> ChangeMembers(MembersRequest request, std::string accept, http::ResponseWriter writer);
   Task<void> ChangeSetting(txn::RecordChange change, std::string accept,
                            http::ResponseWriter writer);
+  Task<void> ListPlacedShards(http::ResponseWriter writer);
   Task<void> FinalizeUpgrade(std::string accept, http::ResponseWriter writer);
   Task<void> NoteBackup(std::string accept, http::ResponseWriter writer);
 

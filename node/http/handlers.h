@@ -12,6 +12,7 @@
 #include "node/http/graph_store_handler.h"
 #include "node/http/monitoring_handler.h"
 #include "node/http/other_stores_handler.h"
+#include "node/http/placement_handler.h"
 #include "node/http/query_handler.h"
 #include "node/http/sparql_handler.h"
 #include "node/http/update_handler.h"
@@ -35,7 +36,7 @@ class Handlers {
              std::optional<SparqlHandler>, std::optional<GraphStoreHandler>,
              std::optional<OtherStoresHandler>, std::optional<AccountsHandler>,
              std::optional<AdminHandler>, std::optional<MonitoringHandler>,
-             std::optional<ConsoleHandler>>
+             std::optional<ConsoleHandler>, std::optional<PlacementHandler>>
       handlers_;
 };
 

@@ -47,10 +47,15 @@ constexpr Schema kSchemas[] = {
 
     // The state of the cluster.
     {"Shard",
-     "A shard. `buckets` has its first and its last hash bucket, and `bytes` is an estimate. Only "
-     "its leader reports `lag`, the number of entries that the slowest replica is behind.",
+     "A shard. `buckets` has its first and its last hash bucket, and `bytes` is the size of one "
+     "replica. Only its leader reports `lag`, the number of entries that the slowest replica is "
+     "behind. `reads` and `writes` count since the nodes started; in a classic cluster they are "
+     "this node's. The members after them appear in an elastic cluster, where the numbers are 0 if "
+     "no replica has `reported`.",
      "shard:integer group:integer buckets:integer[] epoch:integer leader?:integer "
-     "members:integer[] quads:integer bytes:integer lag?:integer open_transactions:integer"},
+     "members:integer[] quads:integer bytes:integer lag?:integer open_transactions:integer "
+     "reads:integer writes:integer voters?:integer[] reported?:boolean reads_per_second?:number "
+     "writes_per_second?:number move?:Move"},
     {"SubjectShard", "The shard that holds the quads of a subject.",
      "subject:string bucket:integer shard:integer leader?:integer"},
     {"Status",
@@ -91,6 +96,45 @@ constexpr Schema kSchemas[] = {
      "step_s:integer end:integer series:Series[]"},
     {"Series", "The samples of one time series. A missing sample is null.",
      "name:string type:string labels:string{} values:any[]"},
+
+    // Placement in an elastic cluster.
+    {"Grown", "The elastic cluster, with `replicas` copies of each shard.",
+     "replicas:integer shards:integer nodes:integer"},
+    {"Nodes", "The nodes as `leader` sees them. Each shard should have `replicas` copies.",
+     "leader:integer replicas:integer nodes:PlacedNode[]"},
+    {"PlacedNode",
+     "A node. It votes in `replicas` shards of `bytes` in all, and leads `leaders` of them. "
+     "`silent_ms` is the age of its last report; without one, disk and load are absent. "
+     "`disk_free_bytes` is what may be written before it refuses updates.",
+     "node:integer state:'live'|'draining'|'decommissioning'|'silent'|'dead' "
+     "decommissioning:boolean zone:string rack:string weight:integer address?:string "
+     "system_voter:boolean replicas:integer leaders:integer bytes:integer silent_ms:integer "
+     "disk_total_bytes?:integer disk_free_bytes?:integer reads_per_second?:number "
+     "writes_per_second?:number"},
+    {"Decommission",
+     "A node that holds `replicas` shards of `bytes` in all. `blockers` says what keeps it from "
+     "being emptied. Once it has left the cluster, `GET /nodes` no longer lists it.",
+     "node:integer decommissioning:boolean replicas:integer bytes:integer blockers:string[]"},
+    {"MoveBegun", "The id under which `GET /balance` lists the move.", "id:integer"},
+    {"Balance",
+     "The state of the placement. It is `balanced` if nothing moves or waits, and no node is "
+     "leaving or newly silent. `nodes_wanted` would hold all copies with their disks 70 % full. "
+     "`ended` has the last 100 moves that the present leader has ended, oldest first.",
+     "balanced:boolean replicas:integer nodes:integer nodes_wanted:integer dead_nodes:integer "
+     "under_replicated_shards:integer shards_without_majority:integer paused:string[] "
+     "moves:Move[] waiting:Wait[] ended:Move[]"},
+    {"Move",
+     "A move of a replica. Without `from` it adds a copy, and without `to` it drops one. Times are "
+     "in Unix seconds. A running move has a `stage`, the shard's `bytes`, the `share` that is "
+     "copied from 0 to 1, and in `waits_for` why its last step failed. An ended one has an "
+     "`outcome`.",
+     "id:integer shard:integer from?:integer to?:integer "
+     "kind:'operator'|'copies'|'decommission'|'zone'|'disk'|'size'|'load' started:integer "
+     "stage?:'starting'|'copying'|'switching'|'finishing'|'cancelling' bytes?:integer "
+     "received_bytes?:integer share?:number waits_for?:string outcome?:'done'|'cancelled' "
+     "ended?:integer"},
+    {"Wait", "A move that cannot begin now. Without `shard` it concerns the whole cluster.",
+     "shard?:integer kind:string why:string"},
 
     // Alerts.
     {"Alerts", "The state of alerting. `evaluated_at` is in Unix seconds.",

@@ -437,6 +437,30 @@ class OpenApiTest : public testing::Test {
     Send("POST", StrCat("/members?transfer=", cluster_.follower()), 200);
   }
 
+  void UsePlacement() {
+    Get("/nodes", 412);
+    Send("PUT", "/settings/replicas", 412, kPlainType, "2");
+    Send("POST", "/cluster/grow", 400);
+    Send("POST", "/cluster/grow?replicas=4", 412);
+    Send("POST", "/cluster/grow?replicas=2", 200);
+    cluster_.world().RunFor(seconds(20));  // Each shard drops its third copy.
+    Send("POST", "/balance/pause?kind=colour", 400);
+    Send("POST", "/balance/pause", 200);
+    const json voters = json::parse(Get("/shards").body).at(0).at("voters");
+    ASSERT_EQ(voters.size(), 2u);
+    const int from = voters[0], to = 1 + 2 + 3 - from - voters[1].get<int>();
+    Send("POST", StrCat("/shards/1/move?from=", to, "&to=", from), 412);
+    const json move =
+        json::parse(Send("POST", StrCat("/shards/1/move?from=", from, "&to=", to), 200).body);
+    Send("DELETE", "/balance/moves/" + move.at("id").dump(), 200);
+    Send("POST", "/nodes/9/decommission?dry-run=true", 404);
+    Send("POST", "/nodes/3/decommission", 200);
+    Send("POST", "/nodes/2/decommission", 412);
+    Send("DELETE", "/nodes/3/decommission", 200);
+    Send("POST", "/balance/resume", 200);
+    for (const char* target : {"/nodes", "/balance"}) Get(target);
+  }
+
   SimCluster cluster_;
   WebReceiver receiver_;
   NodeId node_{1};
@@ -463,6 +487,7 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   UseMonitoring();
   CancelQuery();
   Administer();
+  UsePlacement();
 
   // These operations got only requests that fail. The first never succeeds, the second never ends,
   // and the others need a browser's login, which browser_login_test and password_login_test have.

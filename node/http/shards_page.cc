@@ -1,29 +1,18 @@
 #include "node/http/shards_page.h"
 
-#include <algorithm>
-
 #include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
 #include "node/base/json.h"
+#include "node/placement/reporter.h"
 
 namespace quadraft::node {
-namespace {
-
-uint64_t SlowestLag(const replica::GroupStatus& status) {
-  uint64_t lag = 0;
-  for (const replica::PeerStatus& peer : status.peers)
-    lag = std::max(lag, status.last.value() - std::min(status.last, peer.match).value());
-  return lag;
-}
-
-}  // namespace
 
 std::string ShardsJson(const Shards& shards, const replica::ReplicaHost& replicas,
-                       uint64_t store_bytes) {
-  const double quads = static_cast<double>(std::max<uint64_t>(shards.quad_count(), 1));
+                       uint64_t /*store_bytes*/) {
   std::string rows;
   for (size_t i = 0; i < shards.size(); ++i) {
     const Shards::Part& part = shards.part(i);
+    if (!part.shard->is_local()) continue;
     const store::GraphState& state = part.shard->state();
     const replica::GroupStatus status = replicas.status(part.shard->group());
     JsonObject row;
@@ -37,10 +26,11 @@ std::string ShardsJson(const Shards& shards, const replica::ReplicaHost& replica
       StrAppend(&members, members.empty() ? "" : ", ", node);
     row.AddRaw("members", StrCat("[", members, "]"));
     row.Add("quads", state.quad_count());
-    row.Add("bytes", static_cast<uint64_t>(static_cast<double>(store_bytes) *
-                                           static_cast<double>(state.quad_count()) / quads));
-    if (status.role == raft::Role::kLeader) row.Add("lag", SlowestLag(status));
+    row.Add("bytes", state.stored_bytes());
+    if (status.role == raft::Role::kLeader) row.Add("lag", SlowestMemberLag(status));
     row.Add("open_transactions", uint64_t{state.transactions().prepared_count()});
+    row.Add("reads", part.shard->reads());
+    row.Add("writes", part.shard->writes());
     StrAppend(&rows, rows.empty() ? "" : ",\n ", row.Text());
   }
   return StrCat("[", rows, "]");

@@ -73,8 +73,8 @@ class PlacementController {
   // Makes `members` leave its changes to this controller once the cluster is elastic.
   void TakeOver(Members& members);
   void Start();
-  // Call this whenever the records of the system group have changed. It is cheap, and it is how a
-  // node of a classic cluster learns that the cluster grows.
+  // Call this whenever the records of the system group or the local replicas have changed. It is
+  // cheap, and it is how a node of a classic cluster learns that the cluster grows.
   void OnRecordsChanged();
 
   // Returns what the leader answered to this node's last report.

@@ -24,6 +24,8 @@ struct StartOptions {
   uint64_t query_timeout = 0, slow_query = 0, scrub_days = 0, scrub_mb = 0, retention = 0;
   std::string founders;
   uint64_t shards = 0, priority = 0, clock_drift_ppm = 0, founding_witness = 0;
+  uint64_t replicas = 0, weight = 0;
+  std::string zone, rack;
   bool lease_reads = false, join = false, witness = false;
   std::string auth;
   bool insecure = false;

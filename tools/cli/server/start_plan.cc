@@ -1,6 +1,7 @@
 // From settings to the parts of a node.
 #include <unistd.h>
 
+#include <algorithm>
 #include <charconv>
 #include <climits>
 #include <map>
@@ -53,6 +54,30 @@ StatusOr<std::map<NodeId, std::string>> ParsePeers(std::string_view text) {
     }
   }
   return peers;
+}
+
+// `founders` is empty if the node joins, or if it has yet to discover them.
+StatusOr<node::PlacementOptions> PlacementOf(const StartOptions& options,
+                                             const std::set<NodeId>& founders) {
+  constexpr size_t kLocalityBytesMax = 255;
+  if (std::max(options.zone.size(), options.rack.size()) > kLocalityBytesMax)
+    return InvalidArgument("--zone and --rack may have at most ", kLocalityBytesMax, " bytes");
+  if (options.replicas != 0 && (options.witness || options.founding_witness != 0)) {
+    return InvalidArgument(
+        "--replicas with a witness: an elastic cluster has none; a node with --weight 0 holds no "
+        "shard");
+  }
+  // The weights of the other founders are not known yet.
+  const bool holds_nothing = options.weight == 0 && founders.contains(NodeId{options.node});
+  const size_t holders = founders.size() - (holds_nothing ? 1 : 0);
+  if (!founders.empty() && options.discover.empty() && options.replicas > holders) {
+    return InvalidArgument("--replicas ", options.replicas, ": only ", holders,
+                           " founders can hold shards; name more in --peers, or begin with fewer "
+                           "copies and run `quadraft config set replicas` later");
+  }
+  return node::PlacementOptions{
+      .replicas = static_cast<uint32_t>(options.replicas),
+      .locality = {options.zone, options.rack, static_cast<uint32_t>(options.weight)}};
 }
 
 // None: the node waits to be added.
@@ -308,6 +333,7 @@ StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
   plan.node.replica.raft.lease_reads = options.lease_reads;
   plan.node.replica.raft.clock_drift_ppm_max = static_cast<int64_t>(options.clock_drift_ppm);
   plan.node.shards = static_cast<uint32_t>(options.shards);
+  QR_ASSIGN_OR_RETURN(plan.node.placement, PlacementOf(options, founders));
   plan.node.formats_before_upgrade = replica::kWireVersionReleased;
   SetResources(options, &plan);
   SetRules(settings, &plan.node);

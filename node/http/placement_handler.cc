@@ -1,0 +1,111 @@
+#include "node/http/placement_handler.h"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+#include <utility>
+
+#include "core/proto/placement.pb.h"
+#include "node/base/errors.h"
+#include "node/http/responses.h"
+#include "sparql/protocol/form.h"
+
+namespace quadraft::node {
+namespace {
+
+using proto::PlacementCommand;
+
+StatusOr<uint64_t> ParsePositive(std::string_view name, std::string_view text) {
+  uint64_t number = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size() || number == 0)
+    return InvalidArgument(name, " \"", text, "\": expected a number, from 1");
+  return number;
+}
+
+// Sets the kind and the id. The path table has matched the path and the method.
+Status DecodePlacementPath(const http::Request& request, PlacementCommand* command) {
+  const std::string_view path = request.path;
+  const auto read_id = [&](std::string_view prefix, std::string_view name) -> Status {
+    const std::string_view rest = path.substr(prefix.size());
+    QR_ASSIGN_OR_RETURN(const uint64_t id, ParsePositive(name, rest.substr(0, rest.find('/'))));
+    command->set_id(id);
+    return OkStatus();
+  };
+  if (path.starts_with("/nodes/")) {
+    command->set_kind(request.method == "POST" ? PlacementCommand::DECOMMISSION
+                                               : PlacementCommand::RECOMMISSION);
+    return read_id("/nodes/", "node");
+  }
+  if (path.starts_with("/shards/")) {
+    command->set_kind(PlacementCommand::MOVE);
+    return read_id("/shards/", "shard");
+  }
+  if (path.starts_with("/balance/moves/")) {
+    command->set_kind(PlacementCommand::CANCEL);
+    return read_id("/balance/moves/", "move");
+  }
+  if (path == "/cluster/grow") command->set_kind(PlacementCommand::GROW);
+  if (path == "/nodes") command->set_kind(PlacementCommand::NODES);
+  if (path == "/balance") command->set_kind(PlacementCommand::BALANCE);
+  if (path == "/balance/pause") command->set_kind(PlacementCommand::PAUSE);
+  if (path == "/balance/resume") command->set_kind(PlacementCommand::RESUME);
+  return OkStatus();
+}
+
+Status DecodePlacementField(const std::string& name, const std::string& value,
+                            PlacementCommand* command) {
+  const PlacementCommand::Kind kind = command->kind();
+  if (name == "kind" && (kind == PlacementCommand::PAUSE || kind == PlacementCommand::RESUME)) {
+    command->add_reasons(value);
+  } else if (name == "dry-run" && kind == PlacementCommand::DECOMMISSION) {
+    if (value != "true" && value != "false")
+      return InvalidArgument("dry-run=", value, ": expected true or false");
+    command->set_dry_run(value == "true");
+  } else if (name == "replicas" && kind == PlacementCommand::GROW) {
+    QR_ASSIGN_OR_RETURN(const uint64_t replicas, ParsePositive(name, value));
+    command->set_replicas(replicas);
+  } else if ((name == "from" || name == "to") && kind == PlacementCommand::MOVE) {
+    QR_ASSIGN_OR_RETURN(const uint64_t node, ParsePositive(name, value));
+    name == "from" ? command->set_from(node) : command->set_to(node);
+  } else {
+    return InvalidArgument("this path takes no parameter '", name, "': see /openapi.json");
+  }
+  return OkStatus();
+}
+
+StatusOr<PlacementCommand> DecodePlacementCommand(const http::Request& request) {
+  PlacementCommand command;
+  QR_RETURN_IF_ERROR(DecodePlacementPath(request, &command));
+  QR_ASSIGN_OR_RETURN(const sparql::FormFields fields, sparql::DecodeForm(request.query));
+  std::set<std::string_view> named;
+  for (const auto& [name, value] : fields) {
+    QR_RETURN_IF_ERROR(DecodePlacementField(name, value, &command));
+    if (name != "kind" && !named.insert(name).second)
+      return InvalidArgument("the parameter '", name, "' is given twice");
+  }
+  if (command.kind() == PlacementCommand::GROW && command.replicas() == 0)
+    return InvalidArgument("replicas=N is missing: say how many nodes are to hold each shard");
+  if (command.kind() == PlacementCommand::MOVE && (command.from() == 0 || command.to() == 0))
+    return InvalidArgument("a move needs from=NODE and to=NODE");
+  return command;
+}
+
+}  // namespace
+
+void PlacementHandler::Command(http::Request request, http::ResponseWriter writer) {
+  std::string accept = AcceptOf(request);
+  auto command = DecodePlacementCommand(request);
+  if (!command.ok()) return RespondError(writer, command.status(), accept);
+  parts_.tasks.Spawn(Run(*std::move(command), std::move(accept), std::move(writer)));
+}
+
+Task<void> PlacementHandler::Run(PlacementCommand command, std::string accept,
+                                 http::ResponseWriter writer) {
+  const MonotonicTime deadline = parts_.env.clock().Now() + parts_.leader_timeout;
+  StatusOr<std::string> answer = co_await parts_.placement.Run(std::move(command), deadline);
+  if (!answer.ok()) co_return RespondError(writer, answer.status(), accept);
+  RespondJson(writer, *std::move(answer));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,253 @@
+#include "node/placement/commands.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "core/env/executor.h"
+#include "core/placement/placer.h"
+#include "node/base/json.h"
+
+namespace quadraft::node {
+namespace {
+
+Status UnknownNodeError(NodeId node) {
+  return NotFound("node ", node, " is no member of the cluster: `quadraft node list` shows them");
+}
+
+// Marks the node, unless too few would remain for the copies of a shard.
+Status MarkDecommissioning(placement::Directory& directory, NodeId node, uint32_t replicas) {
+  const auto found = directory.nodes.find(node);
+  if (found == directory.nodes.end()) return UnknownNodeError(node);
+  const size_t before = placement::CountHolders(directory);
+  found->second.decommissioning = true;
+  const size_t left = placement::CountHolders(directory);
+  if (left >= replicas || left == before) return OkStatus();
+  return FailedPrecondition("without node ", node, ", only ", left, " nodes would remain for the ",
+                            replicas,
+                            " copies of each shard: add a node first, or lower the "
+                            "setting `replicas`");
+}
+
+}  // namespace
+
+Status NotElasticError() {
+  return FailedPrecondition(
+      "this cluster is not elastic, so every node holds everything: `quadraft cluster grow "
+      "--replicas 3` changes that");
+}
+
+Task<StatusOr<std::string>> PlacementCommands::Run(proto::PlacementCommand command) {
+  using Command = proto::PlacementCommand;
+  const MonotonicTime deadline = context_.Now() + PlacementContext::kCallTimeout;
+  QR_CO_RETURN_IF_ERROR(co_await context_.shards.system().WaitUntilReady(deadline));
+  reports_.FollowTerm();
+  if (context_.founding()) co_return Unavailable("the cluster is still being founded");
+  const Command::Kind kind = command.kind();
+  if (kind == Command::GROW) co_return co_await Grow(command.replicas());
+  if (!context_.shards.elastic()) co_return NotElasticError();
+  if (kind == Command::NODES) co_return pages_.Nodes();
+  if (kind == Command::SHARDS) co_return pages_.Shards();
+  if (kind == Command::DECOMMISSION || kind == Command::RECOMMISSION) {
+    const bool on = kind == Command::DECOMMISSION;
+    co_return co_await Decommission(NodeId(command.id()), on, command.dry_run());
+  }
+  if (kind == Command::MOVE)
+    co_return co_await Move(ShardId(command.id()), NodeId(command.from()), NodeId(command.to()));
+  if (kind == Command::CANCEL) {
+    QR_CO_RETURN_IF_ERROR(co_await Cancel(command.id()));
+  } else if (kind == Command::PAUSE || kind == Command::RESUME) {
+    QR_CO_RETURN_IF_ERROR(co_await Pause(command));
+  } else if (kind != Command::BALANCE) {
+    co_return Unimplemented("the leader's program does not know this command: upgrade it");
+  }
+  co_return pages_.Balance();
+}
+
+Task<StatusOr<std::string>> PlacementCommands::Grow(uint64_t replicas) {
+  if (!context_.shards.elastic()) QR_CO_RETURN_IF_ERROR(co_await grower_.Begin(replicas));
+  context_.wake_leader.Notify();
+  const MonotonicTime deadline = context_.Now() + kGrowTimeout;
+  while (!context_.shards.elastic()) {
+    if (context_.Now() >= deadline) {
+      co_return DeadlineExceeded(
+          "the cluster has decided to grow, and will once it can: the leader's log says what it "
+          "waits for");
+    }
+    co_await Sleep(context_.env.executor(), PlacementContext::kRetryDelay);
+  }
+  // A repeated request succeeds, since the answer to the first may have been lost.
+  if (const uint32_t has = reports_.policy().replicas; has != replicas) {
+    co_return FailedPrecondition(
+        "the cluster is elastic already, with ", has,
+        " copies of each shard: `quadraft config set replicas` changes that");
+  }
+  JsonObject out;
+  out.Add("replicas", replicas);
+  out.Add("shards", uint64_t{context_.shards.size()});
+  out.Add("nodes", uint64_t{context_.shards.directory().nodes.size()});
+  co_return out.Text();
+}
+
+Task<StatusOr<std::string>> PlacementCommands::Decommission(NodeId node, bool on, bool dry_run) {
+  if (!context_.shards.directory().nodes.contains(node)) co_return UnknownNodeError(node);
+  const placement::Policy policy = reports_.policy();
+  const placement::Observations seen = reports_.Observe();
+  std::vector<std::string> blockers;
+  if (on) blockers = DecommissionBlockers(context_.shards.directory(), seen, policy, node);
+  bool marked = context_.shards.directory().nodes.at(node).decommissioning;
+  uint64_t replicas = 0, bytes = 0;
+  for (const placement::ShardRow& row : context_.shards.directory().shards) {
+    if (!row.HasVoter(node)) continue;
+    ++replicas;
+    bytes += seen.Of(row.id).bytes;
+  }
+  auto mark = [&](placement::Directory& directory) -> Status {
+    if (on) return MarkDecommissioning(directory, node, policy.replicas);
+    if (!context_.system().configuration().IsMember(node)) return UnknownNodeError(node);
+    directory.nodes[node].decommissioning = false;
+    return OkStatus();
+  };
+  if (!dry_run) {
+    QR_CO_RETURN_IF_ERROR(co_await context_.Edit(mark));
+    marked = on;
+  }
+  JsonObject out;
+  out.Add("node", node.value());
+  out.AddRaw("decommissioning", StrCat(marked));
+  out.Add("replicas", replicas);
+  out.Add("bytes", bytes);
+  out.AddRaw("blockers", JsonStrings(blockers));
+  co_return out.Text();
+}
+
+Status PlacementCommands::CheckMove(const placement::Directory& directory,
+                                    const placement::ShardRow& row, NodeId from, NodeId to) const {
+  if (row.move) {
+    return FailedPrecondition("shard ", row.id, " has move ", row.move->id,
+                              " under way: wait for it, or cancel it");
+  }
+  if (!row.HasVoter(from)) {
+    return FailedPrecondition("node ", from, " has no copy of shard ", row.id,
+                              ": `quadraft shard list` shows which nodes have one");
+  }
+  if (row.NeedsReplicaOn(to))
+    return FailedPrecondition("node ", to, " has a copy of shard ", row.id, " already");
+  const auto target = directory.nodes.find(to);
+  if (target == directory.nodes.end()) return UnknownNodeError(to);
+  if (target->second.decommissioning || target->second.locality.weight == 0) {
+    return FailedPrecondition("node ", to,
+                              " takes no shards: it is being decommissioned, or has the weight 0");
+  }
+  const placement::Observations seen = reports_.Observe();
+  if (!seen.IsLive(to) && !reports_.Complete())
+    return Unavailable("node ", to, " has not reported to the new leader yet");
+  if (!seen.IsLive(to)) return FailedPrecondition("node ", to, " is silent: start it first");
+  const placement::NodeState state = seen.Of(to);
+  if (state.disk_total_bytes != 0 && state.disk_free_bytes < seen.Of(row.id).bytes) {
+    return FailedPrecondition("shard ", row.id, " has ", seen.Of(row.id).bytes, " bytes, and node ",
+                              to, " has room for ", state.disk_free_bytes);
+  }
+  return OkStatus();
+}
+
+Task<StatusOr<std::string>> PlacementCommands::Move(ShardId shard, NodeId from, NodeId to) {
+  uint64_t id = 0;
+  auto begin = [&](placement::Directory& directory) -> Status {
+    placement::ShardRow* const row = FindRow(directory, shard);
+    if (row == nullptr)
+      return NotFound("there is no shard ", shard, ": `quadraft shard list` shows them");
+    QR_RETURN_IF_ERROR(CheckMove(directory, *row, from, to));
+    id = directory.next_move++;
+    row->move = {.id = id, .from = from, .to = to, .begun_unix_s = context_.UnixSeconds()};
+    return OkStatus();
+  };
+  QR_CO_RETURN_IF_ERROR(co_await context_.Edit(begin));
+  context_.Log(StrCat("move ", id, " of shard ", shard, " from node ", from, " to node ", to,
+                      " begins (operator)"));
+  JsonObject out;
+  out.Add("id", id);
+  co_return out.Text();
+}
+
+Task<Status> PlacementCommands::Cancel(uint64_t move) {
+  return context_.Edit([move](placement::Directory& directory) -> Status {
+    for (placement::ShardRow& row : directory.shards) {
+      if (!row.move || row.move->id != move) continue;
+      row.move->cancelled = true;
+      return OkStatus();
+    }
+    return NotFound("move ", move,
+                    " is not running: `quadraft balance status` shows those that are");
+  });
+}
+
+Task<Status> PlacementCommands::Pause(proto::PlacementCommand command) {
+  using enum placement::Reason;
+  std::set<placement::Reason> reasons;
+  for (const std::string& name : command.reasons()) {
+    const std::optional<placement::Reason> reason = placement::ReasonNamed(name);
+    if (!reason || *reason == kOperator) {
+      co_return InvalidArgument("kind=", name,
+                                ": expected copies, decommission, zone, disk, size or load");
+    }
+    reasons.insert(*reason);
+  }
+  if (reasons.empty()) reasons = {kCopies, kDecommission, kZone, kDisk, kSize, kLoad};
+  auto edit = [&](placement::Directory& directory) {
+    for (const placement::Reason reason : reasons) directory.paused.erase(reason);
+    if (command.kind() == proto::PlacementCommand::PAUSE) directory.paused.merge(reasons);
+    return OkStatus();
+  };
+  co_return co_await context_.Edit(edit);
+}
+
+Task<Status> PlacementCommands::ChangeMembers(MembersRequest request, MonotonicTime deadline) {
+  if (!context_.shards.elastic()) co_return Unavailable("the cluster is becoming elastic: retry");
+  raft::ConfigurationChange change;
+  change.contacts = request.change.contacts;
+  std::vector<NodeId> leaving;
+  for (const auto& [kind, node] : request.change.changes) {
+    if (kind == raft::ChangeKind::kAddWitness) {
+      co_return FailedPrecondition(
+          "an elastic cluster has no witnesses: add a node with --weight 0, which holds no shard");
+    }
+    if (std::find(request.added.begin(), request.added.end(), node) != request.added.end()) {
+      change.changes.push_back({kind, node});
+      change.from_snapshot = true;
+    } else if (kind == raft::ChangeKind::kAddLearner) {
+      co_return FailedPrecondition(
+          "an elastic cluster chooses its voters itself: `quadraft node drain` takes the "
+          "leaders from a node, and `quadraft node decommission` its data");
+    } else if (!context_.system().configuration().IsMember(node)) {
+      co_return UnknownNodeError(node);
+    } else if (kind == raft::ChangeKind::kRemove) {
+      leaving.push_back(node);
+    }
+  }
+  // The balancer changes the system group too, and only one change may be under way.
+  while (!change.leaves_joint()) {
+    if (!context_.leads())
+      co_return Unavailable("node ", context_.self, " no longer leads: ask again");
+    if (HasSettledMembers(context_.system())) {
+      QR_CO_RETURN_IF_ERROR(co_await context_.ChangeMembership(kSystemGroup, change));
+      break;
+    }
+    if (context_.Now() >= deadline) co_return Unavailable("the members are changing: retry");
+    co_await Sleep(context_.env.executor(), PlacementContext::kRetryDelay);
+  }
+  const uint32_t replicas = reports_.policy().replicas;
+  auto edit = [&](placement::Directory& directory) -> Status {
+    for (const NodeId node : request.added) directory.nodes[node] = {};
+    for (const NodeId node : leaving)
+      QR_RETURN_IF_ERROR(MarkDecommissioning(directory, node, replicas));
+    return OkStatus();
+  };
+  const Status edited = co_await context_.Edit(edit);
+  context_.wake_leader.Notify();
+  // The balancer writes the row of a new node if this edit could not.
+  co_return leaving.empty() ? OkStatus() : edited;
+}
+
+}  // namespace quadraft::node

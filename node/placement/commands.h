@@ -1,0 +1,50 @@
+// Runs the commands of operators on the leader of the system group. Most of them only edit the
+// directory, and the balancer does the work.
+#ifndef QUADRAFT_NODE_PLACEMENT_COMMANDS_H_
+#define QUADRAFT_NODE_PLACEMENT_COMMANDS_H_
+
+#include <string>
+
+#include "node/cluster/members.h"
+#include "node/placement/context.h"
+#include "node/placement/grower.h"
+#include "node/placement/pages.h"
+#include "node/placement/reports.h"
+
+namespace quadraft::node {
+
+class PlacementCommands {
+ public:
+  // How long `cluster grow` waits for the cluster to grow before it answers that it still will.
+  static constexpr Duration kGrowTimeout = seconds(20);
+
+  PlacementCommands(PlacementContext& context, PlacementReports& reports, Grower& grower,
+                    const PlacementPages& pages)
+      : context_(context), reports_(reports), grower_(grower), pages_(pages) {}
+
+  // Returns JSON, or Unavailable if this node does not lead and nothing was done.
+  Task<StatusOr<std::string>> Run(proto::PlacementCommand command);
+  // Runs a request to /members with the meaning that it has in an elastic cluster.
+  Task<Status> ChangeMembers(MembersRequest request, MonotonicTime deadline);
+
+ private:
+  Task<StatusOr<std::string>> Grow(uint64_t replicas);
+  Task<StatusOr<std::string>> Decommission(NodeId node, bool on, bool dry_run);
+  Task<StatusOr<std::string>> Move(ShardId shard, NodeId from, NodeId to);
+  Status CheckMove(const placement::Directory& directory, const placement::ShardRow& row,
+                   NodeId from, NodeId to) const;
+  Task<Status> Cancel(uint64_t move);
+  Task<Status> Pause(proto::PlacementCommand command);
+
+  PlacementContext& context_;
+  PlacementReports& reports_;
+  Grower& grower_;
+  const PlacementPages& pages_;
+};
+
+// The FailedPrecondition with which a classic cluster refuses what only an elastic one can do.
+Status NotElasticError();
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_PLACEMENT_COMMANDS_H_

@@ -1,0 +1,96 @@
+#include "node/placement/context.h"
+
+#include <algorithm>
+
+namespace quadraft::node {
+
+Task<StatusOr<std::string>> PlacementContext::Call(NodeId to, RpcMethod method, std::string request,
+                                                   Duration timeout) {
+  auto start = [&](auto done) {
+    rpc.Call(to, method, std::move(request), timeout, std::move(done));
+  };
+  co_return co_await Callback<StatusOr<std::string>>(std::move(start));
+}
+
+Task<Status> PlacementContext::ChangeMembership(GroupId group, raft::ConfigurationChange change) {
+  auto start = [&](auto done) {
+    replicas.ChangeMembership(group, std::move(change), std::move(done));
+  };
+  const auto changed = co_await Callback<StatusOr<replica::ProposalResult>>(std::move(start));
+  co_return changed.status();
+}
+
+void PlacementContext::Answer(Task<StatusOr<std::string>> work, RpcEndpoint::Reply reply) {
+  tasks.Spawn([](Task<StatusOr<std::string>> work, RpcEndpoint::Reply reply) -> Task<void> {
+    StatusOr<std::string> answer = co_await std::move(work);
+    reply(std::move(answer));
+  }(std::move(work), std::move(reply)));
+}
+
+Task<Status> PlacementContext::Edit(DirectoryEdit edit) {
+  const MonotonicTime deadline = Now() + kCallTimeout;
+  while (editing_) {
+    if (Now() >= deadline)
+      co_return Unavailable("other changes of the directory come first: retry");
+    co_await edited_.After(edited_.count(), deadline);
+  }
+  editing_ = true;
+  const Status done = co_await EditAlone(std::move(edit), Now() + kCallTimeout);
+  editing_ = false;
+  edited_.Notify();
+  co_return done;
+}
+
+Task<Status> PlacementContext::EditAlone(DirectoryEdit edit, MonotonicTime deadline) {
+  QR_CO_RETURN_IF_ERROR(co_await shards.system().WaitUntilReady(deadline));
+  QR_CO_ASSIGN_OR_RETURN(placement::Directory directory, placement::ReadDirectory(records()));
+  QR_CO_RETURN_IF_ERROR(edit(directory));
+  const std::vector<txn::RecordChange> changes = placement::ChangesTo(directory, records());
+  if (changes.empty()) co_return OkStatus();
+  co_return co_await metadata.ChangeAsLeader(changes, deadline);
+}
+
+bool HasSettledMembers(const raft::Raft& raft) {
+  return raft.configuration_index() <= raft.commit() && !raft.configuration().joint();
+}
+
+proto::GroupMembers CommittedMembers(const raft::Raft& raft) {
+  proto::GroupMembers members;
+  const std::vector<raft::ConfigurationAt>& all = raft.configurations();
+  const auto found = std::find_if(all.rbegin(), all.rend(), [&](const raft::ConfigurationAt& at) {
+    return at.index <= raft.commit() && !at.configuration.joint();
+  });
+  if (found == all.rend()) return members;
+  const raft::ConfigurationState& state = found->configuration.state();
+  members.set_index(found->index.value());
+  for (const NodeId node : found->configuration.voters()) members.add_voters(node.value());
+  for (const NodeId node : state.learners) members.add_learners(node.value());
+  if (raft.role() != raft::Role::kLeader) return members;
+  for (const auto& [node, contact] : state.contacts) {
+    if (contact.address.empty()) continue;
+    proto::GroupMembers::Address* const address = members.add_addresses();
+    address->set_node(node.value());
+    address->set_address(contact.address);
+  }
+  return members;
+}
+
+std::vector<NodeId> NodesOf(const google::protobuf::RepeatedField<uint64_t>& ids) {
+  std::vector<NodeId> nodes;
+  nodes.reserve(static_cast<size_t>(ids.size()));
+  for (const uint64_t id : ids) nodes.emplace_back(id);
+  return nodes;
+}
+
+void AdoptMembers(const proto::GroupMembers& members, placement::ShardRow* row) {
+  if (members.voters().empty() || LogIndex(members.index()) <= row->configuration_index) return;
+  row->configuration_index = LogIndex(members.index());
+  row->voters = NodesOf(members.voters());
+  row->learners = NodesOf(members.learners());
+}
+
+placement::Locality LocalityOf(const proto::PlacementReport& report) {
+  return {.zone = report.zone(), .rack = report.rack(), .weight = report.weight()};
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,127 @@
+#include "node/placement/controller.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/env/executor.h"
+#include "node/placement/balancer.h"
+#include "node/placement/commands.h"
+#include "node/placement/context.h"
+#include "node/placement/grower.h"
+#include "node/placement/mover.h"
+#include "node/placement/pages.h"
+#include "node/placement/replica_steps.h"
+#include "node/placement/reporter.h"
+#include "node/placement/reports.h"
+
+namespace quadraft::node {
+
+struct PlacementController::Components {
+  explicit Components(Parts parts) : context(std::move(parts)) {}
+
+  PlacementContext context;
+  proto::PlacementTotals totals;
+  PlacementReports reports{context};
+  PlacementReporter reporter{context, reports, totals};
+  ReplicaSteps steps{context};
+  Mover mover{context, reports, steps};
+  Grower grower{context, reports};
+  Balancer balancer{context, reports, steps, mover, grower, totals};
+  PlacementPages pages{context, reports, mover};
+  PlacementCommands commands{context, reports, grower, pages};
+  bool started = false, running = false;
+};
+
+PlacementController::PlacementController(Parts parts)
+    : components_(std::make_unique<Components>(std::move(parts))) {
+  Components& all = *components_;
+  auto serve = [&all](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+    auto command = ParsePlacementMessage<proto::PlacementCommand>(request);
+    if (!command.ok()) return reply(command.status());
+    if (command->kind() == proto::PlacementCommand::REPORT)
+      return reply(all.reporter.Describe().SerializeAsString());
+    all.context.Answer(all.commands.Run(*std::move(command)), std::move(reply));
+  };
+  all.context.rpc.Handle(RpcMethod::kPlacementCommand, serve);
+}
+
+PlacementController::~PlacementController() = default;
+
+void PlacementController::TakeOver(Members& members) {
+  Components& all = *components_;
+  members.SetDelegate({
+      .applies =
+          [&all] {
+            return all.context.shards.elastic() || all.context.founding() || all.grower.intended();
+          },
+      .run =
+          [&all](MembersRequest request, MonotonicTime deadline) {
+            return all.commands.ChangeMembers(std::move(request), deadline);
+          },
+  });
+}
+
+void PlacementController::Start() {
+  components_->started = true;
+  OnRecordsChanged();
+}
+
+void PlacementController::OnRecordsChanged() {
+  Components& all = *components_;
+  all.reporter.Wake();
+  all.context.wake_leader.Notify();
+  if (!all.started || all.running) return;
+  const bool grown = all.context.records().Find(store::kGrownRecord) != nullptr;
+  if (!grown && !all.context.founding() && !all.grower.intended()) return;
+  all.running = true;
+  all.context.tasks.Spawn(all.reporter.Run());
+  all.context.tasks.Spawn(all.balancer.Run());
+}
+
+const PlacementSummary& PlacementController::summary() const {
+  return components_->reporter.summary();
+}
+
+Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand command,
+                                                     MonotonicTime deadline) {
+  using Command = proto::PlacementCommand;
+  PlacementContext& context = components_->context;
+  const Command::Kind kind = command.kind();
+  const bool only_reads = kind == Command::NODES || kind == Command::SHARDS ||
+                          kind == Command::BALANCE || command.dry_run();
+  const Duration timeout = (only_reads ? 1 : 3) * PlacementContext::kCallTimeout +
+                           (kind == Command::GROW ? PlacementCommands::kGrowTimeout : Duration(0));
+  // With these formats the cluster may have grown a moment ago, which only its leader knows.
+  const bool may_be_elastic = context.replicas.formats() >= replica::kWireVersionElastic ||
+                              context.founding() || context.shards.awaits_directory();
+  if (!may_be_elastic && kind != Command::GROW) co_return NotElasticError();
+  StatusOr<std::string> answer = Unavailable("the system group has no leader");
+  while (context.Now() < deadline) {
+    const std::optional<NodeId> leader = context.replicas.leader(kSystemGroup);
+    if (leader == context.self) {
+      answer = co_await components_->commands.Run(command);
+    } else if (leader) {
+      answer = co_await context.Call(*leader, RpcMethod::kPlacementCommand,
+                                     command.SerializeAsString(), timeout);
+    }
+    if (absl::IsUnimplemented(answer.status()))
+      co_return FailedPrecondition("the leader runs an older program: upgrade all nodes first");
+    const bool repeatable = absl::IsUnavailable(answer.status()) ||
+                            (only_reads && absl::IsDeadlineExceeded(answer.status()));
+    if (!repeatable) co_return answer;
+    co_await Sleep(context.env.executor(), PlacementContext::kRetryDelay);
+  }
+  co_return Unavailable("nothing was done: ", Message(answer.status()),
+                        "; retry, and check that a majority of the nodes runs");
+}
+
+Task<std::string> PlacementController::ShardsJson() {
+  proto::PlacementCommand command;
+  command.set_kind(proto::PlacementCommand::SHARDS);
+  const MonotonicTime deadline = components_->context.Now() + PlacementContext::kCallTimeout;
+  StatusOr<std::string> answer = co_await Run(std::move(command), deadline);
+  if (answer.ok()) co_return *std::move(answer);
+  co_return components_->pages.ShardsWithoutLeader(components_->reporter.Describe());
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,234 @@
+#include "node/placement/pages.h"
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <vector>
+
+#include "core/placement/placer.h"
+#include "node/base/json.h"
+
+namespace quadraft::node {
+namespace {
+
+std::string JsonRows(const std::vector<std::string>& rows, std::string_view between = ",\n ") {
+  std::string text;
+  for (const std::string& row : rows) StrAppend(&text, text.empty() ? "" : between, row);
+  return StrCat("[", text, "]");
+}
+
+std::string JsonNodeIds(const std::vector<NodeId>& nodes) {
+  std::string text;
+  for (const NodeId node : nodes) StrAppend(&text, text.empty() ? "" : ", ", node);
+  return StrCat("[", text, "]");
+}
+
+std::string JsonHundredths(double number) {
+  return StrCat(std::isfinite(number) ? std::round(number * 100) / 100 : 0.0);
+}
+
+JsonObject MoveFields(ShardId shard, const placement::Move& move) {
+  JsonObject out;
+  out.Add("id", move.id);
+  out.Add("shard", shard.value());
+  if (move.from != NodeId()) out.Add("from", move.from.value());
+  if (move.to != NodeId()) out.Add("to", move.to.value());
+  out.Add("kind", placement::NameOf(move.reason));
+  out.Add("started", static_cast<uint64_t>(move.begun_unix_s));
+  return out;
+}
+
+std::string_view NodeStateName(const placement::NodeRow& row, const placement::NodeState& state) {
+  if (state.liveness == placement::Liveness::kDead) return "dead";
+  if (state.liveness == placement::Liveness::kSilent) return "silent";
+  if (row.decommissioning) return "decommissioning";
+  return state.draining ? "draining" : "live";
+}
+
+}  // namespace
+
+std::string JsonStrings(const std::vector<std::string>& texts) {
+  std::vector<std::string> quoted(texts.size());
+  for (size_t i = 0; i < texts.size(); ++i) sparql::AppendJsonString(&quoted[i], texts[i]);
+  return JsonRows(quoted, ", ");
+}
+
+std::string PlacementPages::Nodes() const {
+  struct Held {
+    uint64_t replicas = 0, leaders = 0, bytes = 0;
+  };
+  const placement::Directory& directory = context_.shards.directory();
+  const placement::Observations seen = reports_.Observe();
+  std::map<NodeId, Held> held;
+  for (const placement::ShardRow& row : directory.shards) {
+    const placement::ShardState shard = seen.Of(row.id);
+    ++held[shard.leader].leaders;
+    for (const NodeId node : row.voters) {
+      ++held[node].replicas;
+      held[node].bytes += shard.bytes;
+    }
+  }
+  const raft::Configuration& members = context_.system().configuration();
+  std::vector<std::string> rows;
+  for (const auto& [node, row] : directory.nodes) {
+    JsonObject out;
+    out.Add("node", node.value());
+    out.Add("state", NodeStateName(row, seen.Of(node)));
+    out.AddRaw("decommissioning", StrCat(row.decommissioning));
+    out.Add("zone", row.locality.zone);
+    out.Add("rack", row.locality.rack);
+    out.Add("weight", uint64_t{row.locality.weight});
+    if (const std::string& address = members.ContactOf(node).address; !address.empty())
+      out.Add("address", address);
+    out.AddRaw("system_voter", StrCat(members.IsVoter(node)));
+    out.Add("replicas", held[node].replicas);
+    out.Add("leaders", held[node].leaders);
+    out.Add("bytes", held[node].bytes);
+    out.Add("silent_ms", static_cast<uint64_t>(reports_.SilenceOf(node) / milliseconds(1)));
+    if (const proto::PlacementReport* const report = reports_.Of(node)) {
+      double reads = 0, writes = 0;
+      for (const proto::ReplicaReport& replica : report->replicas()) {
+        reads += replica.reads_per_second();
+        writes += replica.writes_per_second();
+      }
+      out.Add("disk_total_bytes", report->disk_total_bytes());
+      out.Add("disk_free_bytes", report->disk_free_bytes());
+      out.AddRaw("reads_per_second", JsonHundredths(reads));
+      out.AddRaw("writes_per_second", JsonHundredths(writes));
+    }
+    rows.push_back(out.Text());
+  }
+  JsonObject out;
+  out.Add("leader", context_.self.value());
+  out.Add("replicas", uint64_t{reports_.policy().replicas});
+  out.AddRaw("nodes", JsonRows(rows));
+  return out.Text();
+}
+
+std::string PlacementPages::RunningMoveJson(const placement::ShardRow& row,
+                                            const placement::Move& move, uint64_t bytes) const {
+  const Mover::Progress progress = mover_.ProgressOf(move.id);
+  const proto::ReplicaReport* const target = reports_.Of(move.to, row.group);
+  double share = progress.stage == "starting" ? 0 : 1;
+  if (progress.stage == "copying" && (target == nullptr || target->quads() == 0))
+    share = target == nullptr ? 0 : target->snapshot_share();
+  JsonObject out = MoveFields(row.id, move);
+  out.Add("stage", move.cancelled ? "cancelling" : progress.stage);
+  out.Add("bytes", bytes);
+  if (target != nullptr) out.Add("received_bytes", target->snapshot_bytes());
+  out.AddRaw("share", JsonHundredths(share));
+  if (!progress.error.empty()) out.Add("waits_for", progress.error);
+  return out.Text();
+}
+
+std::string PlacementPages::ShardJson(const placement::ShardRow& row,
+                                      const PlacementReports::ShardFacts& facts,
+                                      bool with_progress) const {
+  const proto::ReplicaReport& best =
+      facts.best != nullptr ? *facts.best : proto::ReplicaReport::default_instance();
+  std::vector<NodeId> members = row.voters;
+  members.insert(members.end(), row.learners.begin(), row.learners.end());
+  std::sort(members.begin(), members.end());
+  JsonObject out;
+  out.Add("shard", row.id.value());
+  out.Add("group", row.group.value());
+  out.AddRaw("buckets", StrCat("[", row.buckets.begin, ", ", row.buckets.end - 1, "]"));
+  out.Add("epoch", row.epoch);
+  if (facts.leader != NodeId()) out.Add("leader", facts.leader.value());
+  out.AddRaw("members", JsonNodeIds(members));
+  out.AddRaw("voters", JsonNodeIds(row.voters));
+  out.AddRaw("reported", StrCat(facts.best != nullptr));
+  out.Add("quads", best.quads());
+  out.Add("bytes", facts.bytes);
+  if (best.leads()) out.Add("lag", best.lag());
+  out.Add("open_transactions", best.open_transactions());
+  out.Add("reads", facts.reads);
+  out.Add("writes", facts.writes);
+  out.AddRaw("reads_per_second", JsonHundredths(facts.reads_per_second));
+  out.AddRaw("writes_per_second", JsonHundredths(facts.writes_per_second));
+  if (row.move) {
+    out.AddRaw("move", with_progress ? RunningMoveJson(row, *row.move, facts.bytes)
+                                     : MoveFields(row.id, *row.move).Text());
+  }
+  return out.Text();
+}
+
+std::string PlacementPages::Shards() const {
+  const auto facts = reports_.Facts();
+  std::vector<std::string> rows;
+  for (const placement::ShardRow& row : context_.shards.directory().shards)
+    rows.push_back(ShardJson(row, facts.at(row.group), true));
+  return JsonRows(rows);
+}
+
+std::string PlacementPages::ShardsWithoutLeader(const proto::PlacementReport& own) const {
+  std::map<GroupId, PlacementReports::ShardFacts> facts;
+  for (const proto::ReplicaReport& replica : own.replicas()) {
+    const GroupId group(replica.group());
+    facts[group] = {.best = &replica,
+                    .leader = context_.replicas.leader(group).value_or(NodeId()),
+                    .bytes = replica.bytes(),
+                    .reads = replica.reads(),
+                    .writes = replica.writes(),
+                    .reads_per_second = replica.reads_per_second(),
+                    .writes_per_second = replica.writes_per_second()};
+  }
+  std::vector<std::string> rows;
+  for (const placement::ShardRow& row : context_.shards.directory().shards)
+    rows.push_back(ShardJson(row, facts[row.group], false));
+  return JsonRows(rows);
+}
+
+std::string PlacementPages::Balance() const {
+  const placement::Directory& directory = context_.shards.directory();
+  const placement::Observations seen = reports_.Observe();
+  placement::Plan plan = placement::MakePlan(directory, seen, reports_.policy());
+  if (!reports_.Complete()) {
+    plan = {.nodes_wanted = plan.nodes_wanted};
+    plan.waits.push_back({.why = "the leader is waiting for the first report of every node"});
+  }
+  for (const placement::PlannedMove& move : plan.moves)
+    plan.waits.push_back({move.shard, move.reason, "the move is about to begin"});
+
+  std::vector<std::string> moves, waits, paused, ended;
+  for (const placement::ShardRow& row : directory.shards) {
+    if (row.move) moves.push_back(RunningMoveJson(row, *row.move, seen.Of(row.id).bytes));
+  }
+  for (const placement::Wait& wait : plan.waits) {
+    JsonObject out;
+    if (wait.shard != ShardId()) out.Add("shard", wait.shard.value());
+    out.Add("kind", placement::NameOf(wait.reason));
+    out.Add("why", wait.why);
+    waits.push_back(out.Text());
+  }
+  for (const placement::Reason reason : directory.paused)
+    paused.emplace_back(placement::NameOf(reason));
+  for (const Mover::Ended& one : mover_.ended()) {
+    JsonObject out = MoveFields(one.shard, one.move);
+    out.Add("outcome", one.done ? "done" : "cancelled");
+    out.Add("ended", static_cast<uint64_t>(one.ended_unix_s));
+    ended.push_back(out.Text());
+  }
+  const bool leaving = std::any_of(directory.nodes.begin(), directory.nodes.end(),
+                                   [](const auto& entry) { return entry.second.decommissioning; });
+  // A node that was just admitted will get its share once it reports.
+  const bool unheard =
+      std::any_of(directory.nodes.begin(), directory.nodes.end(), [&](const auto& entry) {
+        return seen.Of(entry.first).liveness == placement::Liveness::kSilent;
+      });
+  JsonObject out;
+  out.AddRaw("balanced", StrCat(moves.empty() && waits.empty() && !leaving && !unheard));
+  out.Add("replicas", uint64_t{reports_.policy().replicas});
+  out.Add("nodes", uint64_t{directory.nodes.size()});
+  out.Add("nodes_wanted", plan.nodes_wanted);
+  out.Add("dead_nodes", plan.dead_nodes);
+  out.Add("under_replicated_shards", plan.under_replicated_shards);
+  out.Add("shards_without_majority", plan.shards_without_majority);
+  out.AddRaw("paused", JsonStrings(paused));
+  out.AddRaw("moves", JsonRows(moves));
+  out.AddRaw("waiting", JsonRows(waits));
+  out.AddRaw("ended", JsonRows(ended));
+  return out.Text();
+}
+
+}  // namespace quadraft::node

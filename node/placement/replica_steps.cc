@@ -1,0 +1,127 @@
+#include "node/placement/replica_steps.h"
+
+#include <deque>
+#include <utility>
+
+namespace quadraft::node {
+
+bool HasCaughtUp(const raft::Raft& leader, NodeId node) {
+  const raft::Leader* const state = leader.leader_state();
+  const raft::Progress* const peer = state == nullptr ? nullptr : state->peers.Find(node);
+  return peer != nullptr && peer->state == raft::ProgressState::kReplicate &&
+         peer->match >= leader.configuration_index() &&
+         peer->match.value() + ReplicaSteps::kLagMax >= leader.commit().value();
+}
+
+ReplicaSteps::ReplicaSteps(PlacementContext& context) : context_(context) {
+  context.rpc.Handle(RpcMethod::kReplicaStep,
+                     [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+                       context_.Answer(Serve(std::string(request)), std::move(reply));
+                     });
+}
+
+Task<StatusOr<proto::ReplicaStepReply>> ReplicaSteps::Send(ShardId shard, proto::ReplicaStep step) {
+  const placement::ShardRow* const row = FindRow(context_.shards.directory(), shard);
+  if (row == nullptr) co_return NotFound("there is no shard ", shard);
+  const GroupId group = row->group;
+  step.set_group(group.value());
+  const std::string request = step.SerializeAsString();
+  std::deque<NodeId> candidates(row->voters.begin(), row->voters.end());
+  if (row->move && row->move->to != NodeId()) candidates.push_back(row->move->to);
+  if (const auto known = leaders_.extract(group)) candidates.push_front(known.mapped());
+
+  std::map<NodeId, int> asked;
+  while (!candidates.empty()) {
+    const NodeId node = candidates.front();
+    candidates.pop_front();
+    if (++asked[node] > 2) continue;
+    StatusOr<std::string> answer;
+    if (node == context_.self) {
+      answer = co_await Serve(request);
+    } else {
+      answer = co_await context_.Call(node, RpcMethod::kReplicaStep, request);
+    }
+    if (absl::IsDeadlineExceeded(answer.status())) {
+      // Only an inspection may go on to another node after so long: the reasons for a change may
+      // have passed.
+      if (step.kind() != proto::ReplicaStep::INSPECT) co_return answer.status();
+      asked[node] = 2;
+      continue;
+    }
+    leaders_[group] = node;
+    QR_CO_RETURN_IF_ERROR(answer.status());
+    QR_CO_ASSIGN_OR_RETURN(auto reply, ParsePlacementMessage<proto::ReplicaStepReply>(*answer));
+    if (reply.leader() == node.value()) co_return reply;
+    if (reply.leader() != 0) candidates.emplace_front(reply.leader());
+  }
+  co_return Unavailable("no leader of shard ", shard, " answers");
+}
+
+Task<StatusOr<std::string>> ReplicaSteps::Serve(std::string request) {
+  QR_CO_ASSIGN_OR_RETURN(const auto step, ParsePlacementMessage<proto::ReplicaStep>(request));
+  const GroupId group(step.group());
+  if (group == kSystemGroup) co_return InvalidArgument("the system group is no shard");
+  proto::ReplicaStepReply reply;
+  reply.set_leader(context_.replicas.leader(group).value_or(NodeId()).value());
+  if (!context_.replicas.is_leader(group)) co_return reply.SerializeAsString();
+  Status done;
+  if (step.kind() == proto::ReplicaStep::INSPECT) {
+    done = co_await Inspect(group, &reply);
+  } else if (step.kind() == proto::ReplicaStep::HAND_OVER) {
+    done = HandOver(group, NodeId(step.node()));
+  } else {
+    done = co_await Change(step);
+  }
+  QR_CO_RETURN_IF_ERROR(done);
+  co_return reply.SerializeAsString();
+}
+
+Task<Status> ReplicaSteps::Inspect(GroupId group, proto::ReplicaStepReply* reply) {
+  // A deposed leader must not describe a configuration that has been replaced.
+  const MonotonicTime deadline = context_.Now() + PlacementContext::kCallTimeout;
+  auto barrier = [&](auto done) {
+    context_.replicas.ReadBarrier(group, std::move(done), deadline);
+  };
+  QR_CO_RETURN_IF_ERROR(co_await Callback<Status>(std::move(barrier)));
+  if (!context_.replicas.is_leader(group)) co_return Unavailable("the shard's leader has changed");
+  const raft::Raft& raft = context_.replicas.raft(group);
+  if (!HasSettledMembers(raft)) co_return Unavailable("the shard's members are changing");
+  *reply->mutable_members() = CommittedMembers(raft);
+  for (const NodeId node : raft.configuration().state().learners) {
+    if (HasCaughtUp(raft, node)) reply->add_caught_up(node.value());
+  }
+  co_return OkStatus();
+}
+
+Task<Status> ReplicaSteps::Change(proto::ReplicaStep step) {
+  const GroupId group(step.group());
+  const raft::Raft& raft = context_.replicas.raft(group);
+  if (!HasSettledMembers(raft) || raft.configuration_index().value() != step.expected_index())
+    co_return Aborted("the shard's members have changed");
+  const NodeId node(step.node()), remove(step.remove());
+  if (remove == context_.self) co_return Aborted("the node that is to leave leads the shard");
+  raft::ConfigurationChange change;
+  if (!step.address().empty()) change.contacts[node].address = step.address();
+  if (step.kind() == proto::ReplicaStep::ADD_LEARNER) {
+    change.changes.push_back({raft::ChangeKind::kAddLearner, node});
+    change.from_snapshot = true;
+  } else if (step.kind() == proto::ReplicaStep::EXCHANGE) {
+    if (node != NodeId()) change.changes.push_back({raft::ChangeKind::kAddVoter, node});
+    if (remove != NodeId()) change.changes.push_back({raft::ChangeKind::kRemove, remove});
+  } else if (step.kind() != proto::ReplicaStep::SET_ADDRESS) {
+    co_return Unimplemented("this program does not know step ", static_cast<int>(step.kind()));
+  }
+  if (change.leaves_joint()) co_return InvalidArgument("the step changes nothing");
+  co_return co_await context_.ChangeMembership(group, std::move(change));
+}
+
+Status ReplicaSteps::HandOver(GroupId group, NodeId to) {
+  if (to == context_.self) return OkStatus();
+  if (to == NodeId()) to = context_.replicas.Successor(group, {}).value_or(NodeId());
+  // A leader takes no updates while its successor catches up.
+  if (!HasCaughtUp(context_.replicas.raft(group), to))
+    return Unavailable("no other voter is ready to lead the shard");
+  return context_.replicas.TransferLeadership(group, to);
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,168 @@
+#include "node/placement/reporter.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/env/executor.h"
+
+namespace quadraft::node {
+namespace {
+
+// Rates are averaged over about so many seconds.
+constexpr double kRateWindowSeconds = 10;
+// A failed report is repeated after a delay that doubles up to this.
+constexpr Duration kReportRetryDelayMax = milliseconds(160);
+
+}  // namespace
+
+uint64_t SlowestMemberLag(const replica::GroupStatus& status) {
+  uint64_t lag = 0;
+  for (const replica::PeerStatus& peer : status.peers)
+    lag = std::max(lag, status.last.value() - std::min(status.last, peer.match).value());
+  return lag;
+}
+
+PlacementReporter::PlacementReporter(PlacementContext& context, PlacementReports& reports,
+                                     const proto::PlacementTotals& totals)
+    : context_(context), reports_(reports), totals_(totals), wake_(context.env) {
+  context.rpc.Handle(RpcMethod::kPlacementReport,
+                     [this](NodeId from, std::string_view request, RpcEndpoint::Reply reply) {
+                       reply(Receive(from, request));
+                     });
+}
+
+void PlacementReporter::Rate::Update(uint64_t now, double elapsed_s) {
+  const auto added = static_cast<double>(now - std::min(now, count));
+  per_second = (per_second * kRateWindowSeconds + added) / (kRateWindowSeconds + elapsed_s);
+  count = now;
+}
+
+void PlacementReporter::DescribeReplica(const Shard& shard, proto::ReplicaReport* out) {
+  const GroupId group = shard.group();
+  const replica::GroupStatus status = context_.replicas.status(group);
+  out->set_group(group.value());
+  out->set_term(status.term.value());
+  out->set_leads(status.role == raft::Role::kLeader);
+  *out->mutable_members() = CommittedMembers(context_.replicas.raft(group));
+  out->set_quads(shard.state().quad_count());
+  out->set_bytes(shard.state().stored_bytes());
+  out->set_lag(SlowestMemberLag(status));
+  out->set_open_transactions(shard.state().transactions().prepared_count());
+  for (const replica::SnapshotStatus& snapshot : status.snapshots) {
+    if (!snapshot.receiving) continue;
+    out->set_snapshot_bytes(snapshot.bytes);
+    out->set_snapshot_share(snapshot.share);
+  }
+  const MonotonicTime now = context_.Now();
+  const Rates first{now, {.count = shard.reads()}, {.count = shard.writes()}};
+  Rates& rates = rates_.try_emplace(group, first).first->second;
+  const double elapsed_s =
+      std::chrono::duration<double>(now - std::exchange(rates.at, now)).count();
+  rates.reads.Update(shard.reads(), elapsed_s);
+  rates.writes.Update(shard.writes(), elapsed_s);
+  out->set_reads(shard.reads());
+  out->set_writes(shard.writes());
+  out->set_reads_per_second(rates.reads.per_second);
+  out->set_writes_per_second(rates.writes.per_second);
+}
+
+proto::PlacementReport PlacementReporter::Describe() {
+  proto::PlacementReport report;
+  const placement::Locality& locality = context_.options.locality;
+  report.set_zone(locality.zone);
+  report.set_rack(locality.rack);
+  report.set_weight(locality.weight);
+  report.set_priority(context_.priority);
+  report.set_draining(context_.draining.on());
+  const DiskSpace& space = context_.disk_guard.space();
+  // Updates are refused once less than two reserves are left (core/env/disk_room.h).
+  const uint64_t left = space.free_bytes + space.reserve_bytes;
+  report.set_disk_total_bytes(space.total_bytes);
+  report.set_disk_free_bytes(left - std::min(left, 2 * ReserveFor(space.total_bytes)));
+  const std::vector<placement::ShardRow>& rows = context_.shards.directory().shards;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const Shard& shard = context_.shards[i];
+    if (!shard.is_local()) continue;
+    proto::ReplicaReport* const replica = report.add_replicas();
+    DescribeReplica(shard, replica);
+    const std::optional<placement::Move>& move = rows[i].move;
+    if (move && move->to == context_.self) replica->set_move(move->id);
+  }
+  return report;
+}
+
+std::set<uint64_t> PlacementReporter::IncomingMoves(bool created) const {
+  std::set<uint64_t> moves;
+  const std::vector<placement::ShardRow>& rows = context_.shards.directory().shards;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const std::optional<placement::Move>& move = rows[i].move;
+    if (move && move->to == context_.self && context_.shards[i].is_local() == created)
+      moves.insert(move->id);
+  }
+  return moves;
+}
+
+Task<void> PlacementReporter::Run() {
+  // The caller may be applying an entry.
+  co_await Sleep(context_.env.executor(), Duration(0));
+  const Duration interval = context_.options.report_interval;
+  MonotonicTime due = context_.Now();
+  Duration retry_delay = PlacementContext::kRetryDelay;
+  std::set<uint64_t> announced;
+  bool was_elastic = false;
+  while (true) {
+    const uint64_t seen = wake_.count();
+    const bool elastic = context_.shards.elastic();
+    std::set<uint64_t> created = IncomingMoves(true);
+    if (context_.Now() >= due || created != announced || elastic != was_elastic) {
+      announced = std::move(created);
+      was_elastic = elastic;
+      const Status sent = co_await Send();
+      due = context_.Now() + (sent.ok() ? interval : std::min(interval, retry_delay));
+      retry_delay = sent.ok() ? PlacementContext::kRetryDelay
+                              : std::min(2 * retry_delay, kReportRetryDelayMax);
+      continue;
+    }
+    MonotonicTime until = due;
+    if (!elastic || !IncomingMoves(false).empty())
+      until = std::min(until, context_.Now() + PlacementContext::kRetryDelay);
+    co_await wake_.After(seen, until);
+  }
+}
+
+Task<Status> PlacementReporter::Send() {
+  const std::optional<NodeId> leader = context_.replicas.leader(kSystemGroup);
+  if (!leader) co_return Unavailable("no leader is known");
+  std::string request = Describe().SerializeAsString();
+  StatusOr<std::string> answer;
+  if (*leader == context_.self) {
+    answer = Receive(context_.self, request);
+  } else {
+    // A dead leader must not hold up the report to its successor for long.
+    const Duration timeout = 2 * context_.options.report_interval;
+    answer =
+        co_await context_.Call(*leader, RpcMethod::kPlacementReport, std::move(request), timeout);
+  }
+  QR_CO_RETURN_IF_ERROR(answer.status());
+  QR_CO_ASSIGN_OR_RETURN(const auto totals, ParsePlacementMessage<proto::PlacementTotals>(*answer));
+  // A new leader has not planned yet, so the last summary is the better one.
+  if (totals.nodes_wanted() == 0) co_return OkStatus();
+  summary_ = {.nodes_wanted = totals.nodes_wanted(),
+              .moves_running = totals.moves_running(),
+              .moves_waiting = totals.moves_waiting(),
+              .under_replicated_shards = totals.under_replicated_shards(),
+              .shards_without_majority = totals.shards_without_majority(),
+              .dead_nodes = totals.dead_nodes()};
+  if (totals.grows()) summary_.seconds_until_full = totals.seconds_until_full();
+  co_return OkStatus();
+}
+
+StatusOr<std::string> PlacementReporter::Receive(NodeId from, std::string_view request) {
+  if (!context_.leads()) return Unavailable("node ", context_.self, " does not lead");
+  QR_ASSIGN_OR_RETURN(auto report, ParsePlacementMessage<proto::PlacementReport>(request));
+  reports_.Put(from, std::move(report));
+  return totals_.SerializeAsString();
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,58 @@
+// Sends this node's report to the leader of the system group at every interval, and at once when
+// the node has created a replica for a move.
+#ifndef QUADRAFT_NODE_PLACEMENT_REPORTER_H_
+#define QUADRAFT_NODE_PLACEMENT_REPORTER_H_
+
+#include <map>
+#include <set>
+
+#include "node/placement/context.h"
+#include "node/placement/reports.h"
+
+namespace quadraft::node {
+
+class PlacementReporter {
+ public:
+  // `totals` is what this node answers to reports while it leads.
+  PlacementReporter(PlacementContext& context, PlacementReports& reports,
+                    const proto::PlacementTotals& totals);
+
+  // Start this once the cluster is elastic or about to be. It never ends.
+  Task<void> Run();
+  // Makes Run look at the directory again.
+  void Wake() { wake_.Notify(); }
+  proto::PlacementReport Describe();
+  const PlacementSummary& summary() const { return summary_; }
+
+ private:
+  // An exponential moving average of a counter's rate.
+  struct Rate {
+    uint64_t count = 0;
+    double per_second = 0;
+    void Update(uint64_t now, double elapsed_s);
+  };
+  struct Rates {
+    MonotonicTime at;
+    Rate reads, writes;
+  };
+
+  void DescribeReplica(const Shard& shard, proto::ReplicaReport* out);
+  // Returns the moves to this node whose replica exists, or with `created` false is still missing.
+  std::set<uint64_t> IncomingMoves(bool created) const;
+  Task<Status> Send();
+  StatusOr<std::string> Receive(NodeId from, std::string_view request);
+
+  PlacementContext& context_;
+  PlacementReports& reports_;
+  const proto::PlacementTotals& totals_;
+  Signal wake_;
+  std::map<GroupId, Rates> rates_;
+  PlacementSummary summary_;
+};
+
+// Returns how many entries the slowest other member lacks. Only a leader knows that.
+uint64_t SlowestMemberLag(const replica::GroupStatus& status);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_PLACEMENT_REPORTER_H_

@@ -1,0 +1,125 @@
+#include "node/placement/reports.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quadraft::node {
+
+void PlacementReports::FollowTerm() {
+  if (term_ == context_.system().term()) return;
+  term_ = context_.system().term();
+  leading_since_ = context_.Now();
+  received_.clear();
+}
+
+void PlacementReports::Put(NodeId node, proto::PlacementReport report) {
+  FollowTerm();
+  const raft::Configuration& members = context_.system().configuration();
+  if (!members.IsMember(node)) return;
+  if (!received_.contains(node)) {
+    std::erase_if(received_, [&](const auto& entry) { return !members.IsMember(entry.first); });
+    context_.wake_leader.Notify();
+  }
+  received_[node] = {context_.Now(), std::move(report)};
+}
+
+const proto::PlacementReport* PlacementReports::Of(NodeId node) const {
+  const auto found = received_.find(node);
+  return found == received_.end() ? nullptr : &found->second.report;
+}
+
+const proto::ReplicaReport* PlacementReports::Of(NodeId node, GroupId group) const {
+  const proto::PlacementReport* const report = Of(node);
+  if (report == nullptr) return nullptr;
+  for (const proto::ReplicaReport& replica : report->replicas()) {
+    if (replica.group() == group.value()) return &replica;
+  }
+  return nullptr;
+}
+
+std::map<GroupId, PlacementReports::ShardFacts> PlacementReports::Facts() const {
+  std::map<GroupId, ShardFacts> all;
+  std::map<GroupId, const placement::ShardRow*> rows;
+  for (const placement::ShardRow& row : context_.shards.directory().shards) {
+    all.try_emplace(row.group);
+    rows[row.group] = &row;
+  }
+  for (const auto& [node, received] : received_) {
+    const bool live = LivenessOf(node) == placement::Liveness::kLive;
+    for (const proto::ReplicaReport& replica : received.report.replicas()) {
+      const auto row = rows.find(GroupId(replica.group()));
+      if (row == rows.end()) continue;
+      ShardFacts& facts = all[row->first];
+      if (facts.members == nullptr || replica.members().index() > facts.members->index())
+        facts.members = &replica.members();
+      if (!row->second->HasVoter(node)) continue;
+      facts.bytes = std::max(facts.bytes, replica.bytes());
+      if (facts.best == nullptr) facts.best = &replica;
+      if (!live) continue;
+      facts.reads += replica.reads();
+      facts.writes += replica.writes();
+      facts.reads_per_second += replica.reads_per_second();
+      facts.writes_per_second += replica.writes_per_second();
+      if (replica.leads() && (facts.leader == NodeId() || replica.term() > facts.best->term())) {
+        facts.leader = node;
+        facts.best = &replica;
+      }
+    }
+  }
+  return all;
+}
+
+bool PlacementReports::AllReported() const {
+  const raft::NodeSet members = context_.system().configuration().Members();
+  return std::all_of(members.begin(), members.end(),
+                     [this](NodeId node) { return received_.contains(node); });
+}
+
+bool PlacementReports::Complete() const {
+  return context_.Now() > leading_since_ + Patience() || AllReported();
+}
+
+Duration PlacementReports::SilenceOf(NodeId node) const {
+  const auto found = received_.find(node);
+  return context_.Now() - (found == received_.end() ? leading_since_ : found->second.at);
+}
+
+placement::Liveness PlacementReports::LivenessOf(NodeId node) const {
+  using placement::Liveness;
+  const Duration silence = SilenceOf(node);
+  if (silence <= Patience()) return received_.contains(node) ? Liveness::kLive : Liveness::kSilent;
+  const Duration dead_after = seconds(static_cast<int64_t>(context_.settings.Number("dead-after")));
+  return silence > dead_after ? Liveness::kDead : Liveness::kSilent;
+}
+
+placement::Observations PlacementReports::Observe() const {
+  placement::Observations seen;
+  const placement::Directory& directory = context_.shards.directory();
+  for (const auto& [node, row] : directory.nodes) {
+    placement::NodeState& state = seen.nodes[node];
+    state.liveness = LivenessOf(node);
+    const proto::PlacementReport* const report = Of(node);
+    if (report == nullptr) continue;
+    state.draining = report->draining();
+    state.priority = report->priority();
+    state.disk_total_bytes = report->disk_total_bytes();
+    state.disk_free_bytes = report->disk_free_bytes();
+  }
+  const std::map<GroupId, ShardFacts> all = Facts();
+  for (const placement::ShardRow& row : directory.shards) {
+    const ShardFacts& facts = all.at(row.group);
+    seen.shards[row.id] = {.bytes = facts.bytes,
+                           .load = facts.reads_per_second + facts.writes_per_second,
+                           .leader = facts.leader};
+  }
+  return seen;
+}
+
+placement::Policy PlacementReports::policy() const {
+  placement::Policy policy;
+  if (const uint64_t replicas = context_.settings.Number("replicas"); replicas != 0)
+    policy.replicas = static_cast<uint32_t>(replicas);
+  return policy;
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,68 @@
+// The last report of each node, in the memory of the system group's leader. Nothing of it is
+// durable: a new leader begins with none, and counts silence from that moment.
+#ifndef QUADRAFT_NODE_PLACEMENT_REPORTS_H_
+#define QUADRAFT_NODE_PLACEMENT_REPORTS_H_
+
+#include <map>
+
+#include "core/placement/observations.h"
+#include "node/placement/context.h"
+
+namespace quadraft::node {
+
+class PlacementReports {
+ public:
+  // A node is silent once it has missed so many reports.
+  static constexpr int kMissedReportsMax = 5;
+
+  // What all reports say about one shard.
+  struct ShardFacts {
+    // The report of the live leader with the highest term, or else of any voter. It may be null.
+    const proto::ReplicaReport* best = nullptr;
+    // The newest committed configuration that any replica knows. It may be null.
+    const proto::GroupMembers* members = nullptr;
+    NodeId leader;
+    // The largest voter's size, which does not change with the leader.
+    uint64_t bytes = 0;
+    // These are sums over all replicas.
+    uint64_t reads = 0, writes = 0;
+    double reads_per_second = 0, writes_per_second = 0;
+  };
+
+  explicit PlacementReports(PlacementContext& context) : context_(context) {}
+
+  // Forgets all reports if the leadership is new. Call it on the leader before the others.
+  void FollowTerm();
+  // Reports of nodes that are no members are dropped.
+  void Put(NodeId node, proto::PlacementReport report);
+
+  // Pointers into the reports are valid until the caller's next wait. These two may return null.
+  const proto::PlacementReport* Of(NodeId node) const;
+  const proto::ReplicaReport* Of(NodeId node, GroupId group) const;
+  // The result has an entry for each shard of the directory.
+  std::map<GroupId, ShardFacts> Facts() const;
+
+  bool AllReported() const;
+  // Returns true once every member has reported, or has had the time to.
+  bool Complete() const;
+  Duration SilenceOf(NodeId node) const;
+  placement::Liveness LivenessOf(NodeId node) const;
+  placement::Observations Observe() const;
+  placement::Policy policy() const;
+
+ private:
+  struct Received {
+    MonotonicTime at;
+    proto::PlacementReport report;
+  };
+  Duration Patience() const { return kMissedReportsMax * context_.options.report_interval; }
+
+  PlacementContext& context_;
+  RaftTerm term_;
+  MonotonicTime leading_since_;
+  std::map<NodeId, Received> received_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_PLACEMENT_REPORTS_H_
