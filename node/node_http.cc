@@ -140,7 +140,12 @@ void Node::AddOperatorHandlers() {
                                 .draining = *draining_,
                                 .backups = *backups_,
                                 .leader_timeout = options_.leader_timeout,
-                                .reload = options_.reload});
+                                .reload = options_.reload,
+                                .placement = placement_.get()});
+  handlers_->Add<PlacementHandler>({.env = env_,
+                                    .tasks = tasks_,
+                                    .placement = *placement_,
+                                    .leader_timeout = options_.leader_timeout});
   handlers_->Add<MonitoringHandler>({.env = env_,
                                      .tasks = tasks_,
                                      .id = options_.id,

@@ -75,6 +75,7 @@ void Node::FollowDirectory() {
   if (same_members_ != nullptr) same_members_->Stop();
   replicas_->BalanceLeadersByCount(false);
   ConfigureStates();
+  placement_->OnRecordsChanged();
 }
 
 void Node::FollowFormats() {
