@@ -326,6 +326,9 @@ uint64_t Replica::TakeOutput() {
     return 0;
   }
   if (output_.hard_state) {
+    // A crash may keep this record and lose the entries behind it. Those that they were to replace must not count as committed then.
+    LogIndex& commit = output_.hard_state->commit;
+    if (!output_.entries.empty()) commit = std::min(commit, output_.entries.front().index.Previous());
     if (Status status = shared_.log.SaveHardState(group_, *output_.hard_state); !status.ok()) {
       shared_.Fail(Annotate(status, "log"));
     }
