@@ -33,8 +33,8 @@ class Upgrade {
 
   // Returns JSON of this form:
   //
-  //   {"program": "0.3.0", "commit": "...", "formats": 12, "newest": 14, "finalized": false,
-  //    "members": [{"node": 1, "speaks": 14}]}
+  //   {"program": "0.3.0", "commit": "...", "formats": 12, "newest": 15, "finalized": false,
+  //    "members": [{"node": 1, "speaks": 15}]}
   std::string Json() const;
   // Returns FailedPrecondition if a member runs an older program.
   Task<Status> Finalize(MonotonicTime deadline);
