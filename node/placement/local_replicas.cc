@@ -8,6 +8,8 @@ namespace quadraft::node {
 namespace {
 
 constexpr GroupId kMetaGroup = meta::MetaData::kMetaGroup;
+// Deleting a state takes one write, which a full disk may refuse for a while.
+constexpr Duration kFullDiskPause = seconds(1);
 
 // The founders know each other by the addresses and disks that the system group has for them.
 StatusOr<raft::Configuration> FoundingOf(const placement::ShardRow& row,
@@ -36,7 +38,8 @@ Status LocalReplicas::Start() {
 
 Status LocalReplicas::Follow() {
   const store::GraphState& system = parts_.shards.system().state();
-  if (!system.growth() || system.records().summary() == seen_) return OkStatus();
+  if (!system.growth() || system.hand_over_waits() || system.records().summary() == seen_)
+    return OkStatus();
   seen_ = system.records().summary();
   QR_ASSIGN_OR_RETURN(placement::Directory directory, placement::ReadDirectory(system.records()));
   if (directory.shards.empty()) return DataLoss("the cluster is elastic and has no directory");
@@ -109,6 +112,10 @@ Task<void> LocalReplicas::Delete(GroupId group, LogIndex removed_at) {
   // A replica host that has stopped reports its own fault.
   if (!deleted.ok()) co_return;
   deleted = parts_.storage.DeleteReplica(group);
+  while (absl::IsResourceExhausted(deleted)) {
+    co_await Sleep(parts_.env.executor(), kFullDiskPause);
+    deleted = parts_.storage.DeleteReplica(group);
+  }
   if (!deleted.ok()) co_return parts_.fatal(deleted);
   deleting_.erase(group);
   ReconcileSoon();

@@ -83,7 +83,9 @@ class Shards {
   // Says that the cluster is elastic, or will be once it is founded. Until this node has the
   // directory, it knows nothing of the quads and must serve none.
   void AwaitDirectory() { awaits_directory_ = true; }
-  bool awaits_directory() const { return awaits_directory_ && !elastic(); }
+  bool awaits_directory() const {
+    return !elastic() && (awaits_directory_ || system_->state().growth());
+  }
 
   // Returns true if timestamps come from the oracle, and false if they are log indexes.
   bool stamped() const { return several() || elastic(); }

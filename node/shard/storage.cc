@@ -100,11 +100,13 @@ Status Storage::BecomeElastic() {
 }
 
 bool Storage::Holds(GroupId group) const {
-  return std::find(groups_.begin(), groups_.end(), group) != groups_.end();
+  return only_logged_.contains(group) ||
+         std::find(groups_.begin(), groups_.end(), group) != groups_.end();
 }
 
 StatusOr<store::GraphState*> Storage::OpenReplica(GroupId group) {
   QR_RETURN_IF_ERROR(OpenState(group));
+  only_logged_.erase(group);
   if (!Holds(group)) groups_.push_back(group);
   return states_.at(group).get();
 }
@@ -139,12 +141,19 @@ Status Storage::OpenStoredReplicas() {
   return OkStatus();
 }
 
-// A young replica may have entries in the log and nothing in the store.
-Status Storage::OpenLoggedReplicas() {
+// A young replica may have entries in the log and nothing in the store. Its state is opened only
+// once the directory names it, because the system group may still have to hand that state over.
+Status Storage::FindLoggedReplicas() {
   for (const GroupId group : log_->live_groups()) {
     if (Holds(group)) continue;
-    QR_RETURN_IF_ERROR(group == meta::MetaData::kMetaGroup ? OpenMeta()
-                                                           : OpenReplica(group).status());
+    if (group == meta::MetaData::kMetaGroup) {
+      QR_RETURN_IF_ERROR(OpenMeta());
+    } else if (const LogIndex begins_after = log_->recovered_snapshot(group);
+               begins_after != LogIndex{}) {
+      return DataLoss("group ", group, " has no state, and its log begins after ", begins_after);
+    } else {
+      only_logged_.insert(group);
+    }
   }
   return OkStatus();
 }
@@ -221,7 +230,7 @@ Status Storage::OpenAll() {
   });
   QR_RETURN_IF_ERROR(OpenLog());
   if (options_.witness && !was_witness) QR_RETURN_IF_ERROR(OpenWitnesses());
-  if (elastic_) QR_RETURN_IF_ERROR(OpenLoggedReplicas());
+  if (elastic_) QR_RETURN_IF_ERROR(FindLoggedReplicas());
   for (const GroupId group : groups_) {
     const LogIndex begins_after = log_->recovered_snapshot(group);
     if (Machine(group).applied_index() >= begins_after) continue;
@@ -267,6 +276,7 @@ Status Storage::OpenStates() {
 void Storage::CloseStates() {
   states_opened_ = false;
   groups_.clear();
+  only_logged_.clear();
   meta_.reset();
   states_.clear();
   kv_.reset();
@@ -319,7 +329,7 @@ Status Storage::ReplaceStates(const Status& damage) {
   auto log = std::move(log_);
   Status opened = OpenStates();
   log_ = std::move(log);
-  return opened.ok() && elastic_ ? OpenLoggedReplicas() : opened;
+  return opened.ok() && elastic_ ? FindLoggedReplicas() : opened;
 }
 
 // Whether the others can elect a leader without this node, as far as a state knows: then they can

@@ -16,6 +16,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -120,7 +121,7 @@ class Storage {
   Status UseElasticLayout();
   Status OpenState(GroupId group);
   Status OpenStoredReplicas();
-  Status OpenLoggedReplicas();
+  Status FindLoggedReplicas();
   Status OpenMeta();
   Status OpenOrReplace();
   Status OpenSound(bool suspected);
@@ -147,6 +148,8 @@ class Storage {
   meta::MetaData map_;
   // The groups that the folder holds: those of shards, and the meta group if there is one.
   std::vector<GroupId> groups_;
+  // The groups that only the log has, and whose states are not open yet.
+  std::set<GroupId> only_logged_;
   // Each of the following members may depend on those before it.
   std::unique_ptr<store::WriteAheadLog> log_;
   std::unique_ptr<store::KvStore> kv_;
