@@ -130,11 +130,14 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
   }
   QR_CO_RETURN_IF_ERROR(rights.status());
   // Every program that knows several shards can empty graphs in the state.
-  const bool known = shards_.several() || shards_.system().AllSpeak(replica::kWireVersionPieces);
+  const bool known = shards_.stamped() || shards_.system().AllSpeak(replica::kWireVersionPieces);
   if (known && MayClear(*rights)) change->clear = TakeClear(&change->update);
   if (!change->clear) co_return change;
-  for (const Shards::Part& part : shards_.all())
-    QR_CO_RETURN_IF_ERROR(CheckClear(*change->clear, part.shard->state()));
+  // The size of a remote shard is checked when the update is cut into parts.
+  for (const Shards::Part& part : shards_.all()) {
+    if (part.shard->is_local())
+      QR_CO_RETURN_IF_ERROR(CheckClear(*change->clear, part.shard->state()));
+  }
   co_return change;
 }
 
