@@ -16,6 +16,7 @@
 #include "node/http/routes.h"
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
+#include "node/placement/local_replicas.h"
 #include "node/shutdown.h"
 #include "sparql/exec/memory_pool.h"
 #include "sparql/exec/spill_space.h"
