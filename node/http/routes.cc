@@ -21,8 +21,10 @@ bool MayChangeCluster(const Path& path, std::string_view method) {
   return method != "GET" && method != "HEAD" && path.pattern != "/drain" && path.pattern != "/settings/reload";
 }
 
-// Only the paths of updates and graphs know `dry-run`. Any other would make the change for real.
-bool AsksForDryRun(const http::Request& request) {
+// The paths of updates and graphs know `dry-run`, and a decommission knows it in the query string.
+// Any other request would make the change for real.
+bool AsksForUnknownDryRun(const Path& path, const http::Request& request) {
+  if (path.has_conditions) return false;
   if (request.method == "GET" || request.method == "HEAD") return false;
   const auto asks = [](std::string_view form) {
     const http::FormFields fields = http::ParseForm(form).value_or(http::FormFields());
@@ -30,7 +32,8 @@ bool AsksForDryRun(const http::Request& request) {
   };
   // curl gives this type to any body, also to JSON, which may hold any text.
   const bool has_form = http::Find(request.headers, "content-type").starts_with("application/x-www-form-urlencoded") && !request.body.starts_with('{');
-  return asks(request.query) || (has_form && asks(request.body));
+  const bool known = request.method == "POST" && path.pattern == "/nodes/ID/decommission";
+  return (!known && asks(request.query)) || (has_form && asks(request.body));
 }
 
 }  // namespace
@@ -50,7 +53,7 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   if (const std::string_view header = sparql::FirstPrecondition(request); !header.empty() && !found.path->has_conditions) {
     return RespondError(writer, FailedPrecondition("nothing was done: ", header, " means nothing at ", request.path, "; leave it out"), accept);
   }
-  if (!found.path->has_conditions && AsksForDryRun(request)) {
+  if (AsksForUnknownDryRun(*found.path, request)) {
     return RespondError(writer, InvalidArgument("nothing was done: ", request.path, " has no dry run; leave out dry-run"), accept);
   }
   request.path = std::move(found.plain);
