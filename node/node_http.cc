@@ -32,6 +32,7 @@ void Node::MakeWatchers() {
                            .resources = resources_,
                            .snapshots = *snapshots_,
                            .mutations = *mutations_,
+                           .placement = *placement_,
                            .peer_address = options_.peer_address,
                            .log_segment_bytes = options_.log.segment_bytes,
                            .machine = options_.machine,
@@ -159,6 +160,7 @@ void Node::AddOperatorHandlers() {
                                      .backups = *backups_,
                                      .monitoring = *monitoring_,
                                      .cluster_view = *cluster_view_,
+                                     .snapshots = *snapshots_,
                                      .remembers_metrics = options_.remembers_metrics,
                                      .recent_log = options_.recent_log});
   handlers_->Add<ConsoleHandler>(

@@ -18,19 +18,32 @@ std::optional<bool> Differ(const Marks& a, const Marks& b) {
   return std::nullopt;
 }
 
+// A node sends no marks for a shard that it does not hold.
+bool Holds(const proto::AlertPollAnswer& answer, int shard) {
+  return answer.shards(shard).indexes_size() > 0;
+}
+
 }  // namespace
 
 void DigestComparison::Compare(NodeId self, const Answers& answers) {
-  const proto::AlertPollAnswer& own = answers.at(self);
+  std::map<int, NodeId> references;
+  for (const auto& [node, answer] : answers) {
+    for (int shard = 0; shard < answer.shards_size(); ++shard) {
+      if (Holds(answer, shard) && (node == self || !references.contains(shard)))
+        references[shard] = node;
+    }
+  }
   std::set<std::pair<NodeId, int>> differing;
   for (const auto& [node, answer] : answers) {
-    for (int shard = 0; shard < std::min(own.shards_size(), answer.shards_size()); ++shard) {
-      if (Differ(own.shards(shard), answer.shards(shard))
-              .value_or(differing_.contains({node, shard})))
+    for (int shard = 0; shard < answer.shards_size(); ++shard) {
+      if (!Holds(answer, shard)) continue;
+      const Marks& reference = answers.at(references.at(shard)).shards(shard);
+      if (Differ(reference, answer.shards(shard)).value_or(differing_.contains({node, shard})))
         differing.emplace(node, shard);
     }
   }
   differing_ = std::move(differing);
+  references_ = std::move(references);
 }
 
 }  // namespace quadraft::alerts

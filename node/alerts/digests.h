@@ -1,8 +1,9 @@
-// Finds replicas that hold other quads than this node at the same index of the log.
+// Finds replicas that hold other quads than another at the same index of the log.
 #ifndef QUADRAFT_NODE_ALERTS_DIGESTS_H_
 #define QUADRAFT_NODE_ALERTS_DIGESTS_H_
 
 #include <cstddef>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -12,15 +13,19 @@ namespace quadraft::alerts {
 
 class DigestComparison {
  public:
-  // Compares each shard of each other node with `self`, at the newest index that both have a mark
-  // of. Where there is none, the last result stands. Nodes without an answer are forgotten.
+  // Compares the replicas of each shard with a reference, at the newest index that both have a mark
+  // of. The reference is `self` if it holds the shard, and else the holder with the lowest number.
+  // Where there is no such index, the last result stands. Nodes without an answer are forgotten.
   void Compare(NodeId self, const Answers& answers);
 
   // Returns each node and shard (counted from 0) that differs.
   const std::set<std::pair<NodeId, int>>& differing() const { return differing_; }
+  // `shard` must be in differing().
+  NodeId ReferenceOf(int shard) const { return references_.at(shard); }
 
  private:
   std::set<std::pair<NodeId, int>> differing_;
+  std::map<int, NodeId> references_;
 };
 
 }  // namespace quadraft::alerts

@@ -370,6 +370,26 @@ TEST(AlertsTest, DigestsAreComparedAtTheNewestCommonIndex) {
   EXPECT_FALSE(differ({{30, 3}}, {{30, 3}}));
 }
 
+TEST(AlertsTest, DigestsAreComparedAmongTheHoldersOfAShard) {
+  DigestComparison comparison;
+  // Each node has one digest of the only shard, and zero means that it has no replica.
+  const auto differing = [&](const std::vector<uint64_t>& digests) {
+    Answers answers;
+    for (size_t i = 0; i < digests.size(); ++i) {
+      auto* const marks = answers[NodeId{i + 1}].add_shards();
+      if (digests[i] == 0) continue;
+      marks->add_indexes(5);
+      marks->add_digests(digests[i]);
+    }
+    comparison.Compare(NodeId{1}, answers);
+    return comparison.differing();
+  };
+  EXPECT_TRUE(differing({0, 7, 7, 7}).empty());
+  EXPECT_EQ(differing({0, 7, 7, 8}), (std::set<std::pair<NodeId, int>>{{NodeId{4}, 0}}));
+  EXPECT_EQ(comparison.ReferenceOf(0), NodeId{2});
+  EXPECT_TRUE(differing({7, 7, 7, 0}).empty()) << "the odd replica has left";
+}
+
 // One fault of up to a minute.
 void Strike(Watched& w, Random& random) {
   const NodeId a =

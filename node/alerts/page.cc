@@ -97,9 +97,14 @@ std::vector<std::string> WarningsOf(const Engine& engine) {
   if (const size_t lost = engine.last_round().without_room; lost > 0)
     warnings.push_back(StrCat(lost, " further alerts are left out, because there may be ",
                               kAlertsMax, "; aggregate them in their rules."));
-  for (const auto& [node, shard] : engine.digests().differing())
-    warnings.push_back(StrCat("Node ", node, " holds other quads than node ", engine.parts().self,
-                              " in shard ", engine.parts().shards.part(shard).id, "."));
+  const node::Shards& shards = engine.parts().shards;
+  for (const auto& [node, shard] : engine.digests().differing()) {
+    // This node may not have the directory yet that the others have answered by.
+    if (static_cast<size_t>(shard) >= shards.size()) continue;
+    warnings.push_back(StrCat("Node ", node, " holds other quads than node ",
+                              engine.digests().ReferenceOf(shard), " in shard ",
+                              shards.part(shard).id, "."));
+  }
   return warnings;
 }
 

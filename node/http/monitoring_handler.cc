@@ -58,6 +58,23 @@ Task<void> SendJson(Task<StatusOr<std::string>> work, std::string accept,
   RespondJson(writer, *std::move(json));
 }
 
+std::string SessionsJson(uint64_t open, uint64_t outcomes) {
+  JsonObject sessions;
+  sessions.Add("open", open);
+  sessions.Add("outcomes", outcomes);
+  return sessions.Text();
+}
+
+// The names differ from those of the dataset's totals, for scripts that search the text.
+std::string LocalJson(const Shards& shards, bool reads_all) {
+  const LocalHoldings holdings = HoldingsOf(shards);
+  JsonObject local;
+  local.Add("replicas", holdings.replicas);
+  if (reads_all) local.Add("held_quads", shards.quad_count());
+  local.Add("held_sessions", holdings.sessions);
+  return local.Text();
+}
+
 }  // namespace
 
 void MonitoringHandler::Live(http::Request, http::ResponseWriter writer) {
@@ -78,6 +95,27 @@ void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
 }
 
 void MonitoringHandler::StatusJson(http::Request request, http::ResponseWriter writer) {
+  // The count and the digest tell of every quad.
+  const bool reads_all = parts_.access.CheckReadsAll(request.by).ok();
+  const Shards& shards = parts_.shards;
+  if (shards.elastic() || shards.awaits_directory())
+    return parts_.tasks.Spawn(SendElasticStatus(reads_all, std::move(writer)));
+  const LocalHoldings local = HoldingsOf(shards);
+  const DatasetTotals totals{shards.quad_count(), shards.content_digest(), local.sessions,
+                             local.outcomes};
+  RespondJson(writer, StatusText(totals, reads_all));
+}
+
+Task<void> MonitoringHandler::SendElasticStatus(bool reads_all, http::ResponseWriter writer) {
+  std::optional<DatasetTotals> totals;
+  // Without a leader there is no timestamp, and the operator should not wait for the rest.
+  if (parts_.shards.elastic() && parts_.replicas.leader(kSystemGroup))
+    totals = co_await TotalsOfDataset(parts_.env, parts_.snapshots, parts_.tasks);
+  RespondJson(writer, StatusText(totals, reads_all));
+}
+
+std::string MonitoringHandler::StatusText(const std::optional<DatasetTotals>& totals,
+                                          bool reads_all) const {
   const auto status = parts_.replicas.status(kSystemGroup);
   const auto leader = parts_.replicas.leader(kSystemGroup);
   JsonObject body;
@@ -91,21 +129,18 @@ void MonitoringHandler::StatusJson(http::Request request, http::ResponseWriter w
   body.Add("applied_index", status.applied.value());
   body.Add("last_index", status.last.value());
   body.Add("shards", uint64_t{parts_.shards.size()});
-  if (parts_.access.CheckReadsAll(request.by).ok()) {  // They tell of every quad.
-    body.Add("quads", parts_.shards.quad_count());
-    body.Add("digest", parts_.shards.content_digest().ToHex());
+  if (totals && reads_all) {
+    body.Add("quads", totals->quads);
+    body.Add("digest", totals->digest.ToHex());
   }
+  if (parts_.shards.elastic()) body.AddRaw("local", LocalJson(parts_.shards, reads_all));
   body.AddRaw("groups", GroupsJson(parts_.replicas));
   body.Add("version", ThisBuild().version);
   if (!ThisBuild().commit.empty()) body.Add("commit", ThisBuild().commit);
   if (const std::string id = parts_.backups.ClusterId(); !id.empty()) body.Add("cluster", id);
   body.AddRaw("different_settings", parts_.comparison.Json());  // Of other nodes.
-  JsonObject sessions;
-  const txn::SessionTable& kept = parts_.shards.system().state().sessions();
-  sessions.Add("open", kept.summary().count);
-  sessions.Add("outcomes", uint64_t{kept.outcomes()});
-  body.AddRaw("sessions", sessions.Text());
-  RespondJson(writer, body.Text());
+  if (totals) body.AddRaw("sessions", SessionsJson(totals->sessions, totals->outcomes));
+  return body.Text();
 }
 
 void MonitoringHandler::ClusterPage(http::Request request, http::ResponseWriter writer) {

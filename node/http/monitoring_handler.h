@@ -3,6 +3,7 @@
 #define QUADRAFT_NODE_HTTP_MONITORING_HANDLER_H_
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "node/base/lifecycle.h"
 #include "node/cluster/settings_comparison.h"
 #include "node/monitor/cluster_view.h"
+#include "node/monitor/holdings.h"
 #include "node/monitor/monitoring.h"
 
 namespace quadraft::node {
@@ -32,6 +34,7 @@ class MonitoringHandler {
     Backups& backups;
     Monitoring& monitoring;
     ClusterView& cluster_view;
+    ReadSnapshots& snapshots;
     bool remembers_metrics = false;
     // Returns the last lines of the log. May be null.
     std::function<std::string()> recent_log;
@@ -49,6 +52,9 @@ class MonitoringHandler {
   void AlertsPage(http::Request request, http::ResponseWriter writer);
 
  private:
+  // `totals` is absent if they are not known.
+  std::string StatusText(const std::optional<DatasetTotals>& totals, bool reads_all) const;
+  Task<void> SendElasticStatus(bool reads_all, http::ResponseWriter writer);
   Task<void> SendHistory(HistoryRange range, http::ResponseWriter writer);
 
   const Parts parts_;

@@ -60,11 +60,14 @@ constexpr Schema kSchemas[] = {
      "subject:string bucket:integer shard:integer leader?:integer"},
     {"Status",
      "The state of one node. The Raft members at the top describe the system shard. Only a caller "
-     "who may read all graphs sees `quads` and `digest`.",
+     "who may read all graphs sees `quads` and `digest`. They and `sessions` describe the whole "
+     "dataset; in an elastic cluster they are absent if some shard does not answer in two seconds.",
      "node:integer role:string witness?:boolean lease:'valid'|'none' leader?:integer term:integer "
      "commit_index:integer applied_index:integer last_index:integer shards:integer quads?:integer "
      "digest?:string groups:RaftGroup[] version:string commit?:string cluster?:string "
-     "different_settings:DifferentSettings[] sessions:SessionCounts"},
+     "different_settings:DifferentSettings[] sessions?:SessionCounts local?:Holdings"},
+    {"Holdings", "What a node of an elastic cluster holds itself.",
+     "replicas:integer held_quads?:integer held_sessions:integer"},
     {"RaftGroup", "This node's replica of a Raft group. Only the leader reports `peers`.",
      "group:integer role:string leader?:integer term:integer commit_index:integer "
      "applied_index:integer last_index:integer log_begins_after:integer entries_in_memory:integer "
@@ -76,13 +79,15 @@ constexpr Schema kSchemas[] = {
     {"SessionCounts", "The numbers of open sessions and of the outcomes that they keep.",
      "open:integer outcomes:integer"},
     {"Cluster", "The state of all members, as `node` has collected it.",
-     "node:integer leader?:integer quorum:boolean nodes:ClusterNode[]"},
-    {"ClusterNode", "One member. Most fields are absent if it does not answer; `error` says why.",
+     "node:integer leader?:integer quorum:boolean elastic?:boolean nodes:ClusterNode[]"},
+    {"ClusterNode",
+     "One member. Most fields are absent if it does not answer; `error` says why. In an elastic "
+     "cluster it has `held_quads`, those of its own replicas, in place of `quads` and `digest`.",
      "node:integer answers:boolean error?:string votes:boolean witness:boolean address?:string "
      "http?:string role?:string version?:string commit?:string uptime_s?:integer term?:integer "
      "commit_index?:integer applied_index?:integer lag?:integer quads?:integer digest?:string "
      "disk?:Disk memory_bytes?:integer queries_running?:integer draining?:boolean "
-     "certificates?:Certificate[]"},
+     "certificates?:Certificate[] held_quads?:integer"},
     {"Disk", "The disk that holds a node's data.",
      "free_bytes:integer total_bytes:integer read_only:boolean"},
     {"Certificate", "A certificate of a node. It expires at `ends`, in Unix seconds.",

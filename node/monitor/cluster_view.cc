@@ -38,8 +38,10 @@ void AppendReport(const proto::NodeReport& report, uint64_t committed, bool read
   row->Add("applied_index", uint64_t{report.applied_index()});
   row->Add("lag", committed - std::min<uint64_t>(committed, report.applied_index()));
   if (reads_all && report.has_quads()) {  // They tell of every quad.
-    row->Add("quads", uint64_t{report.quads()});
-    row->Add("digest", report.digest());
+    // A node that holds only a part of the dataset sends no digest.
+    const bool whole = !report.digest().empty();
+    row->Add(whole ? "quads" : "held_quads", uint64_t{report.quads()});
+    if (whole) row->Add("digest", report.digest());
   }
   if (report.has_disk_free_bytes()) {
     JsonObject disk;
@@ -85,7 +87,8 @@ proto::NodeReport ClusterView::Report() const {
   report.set_applied_index(status.applied.value());
   if (!status.witness) {
     report.set_quads(parts_.shards.quad_count());
-    report.set_digest(parts_.shards.content_digest().ToHex());
+    if (!parts_.shards.elastic() && !parts_.shards.awaits_directory())
+      report.set_digest(parts_.shards.content_digest().ToHex());
   }
   if (const DiskSpace& disk = parts_.disk_guard.space(); disk.total_bytes > 0) {
     report.set_disk_free_bytes(disk.free_bytes);
@@ -221,6 +224,7 @@ std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
   out.Add("node", parts_.id.value());
   if (leader != NodeId{}) out.Add("leader", leader.value());
   out.AddRaw("quorum", Bool(quorum));
+  if (parts_.shards.elastic()) out.AddRaw("elastic", "true");
   out.AddRaw("nodes", StrCat("[", rows, "]"));
   return out.Text();
 }

@@ -1,10 +1,12 @@
 #include "node/monitor/gauges.h"
 
 #include <algorithm>
+#include <set>
 
 #include "core/base/build_info.h"
 #include "core/base/strings.h"
 #include "node/base/json.h"
+#include "node/monitor/holdings.h"
 
 namespace quadraft::node {
 namespace {
@@ -232,10 +234,11 @@ void AddShards(const Shards& shards, List* out) {
        [](const State& s) { return s.transactions().summary().count; });
 }
 
-void AddSessions(const txn::SessionTable& sessions, List* out) {
-  const txn::SessionCounters& c = sessions.counters();
-  out->Gauge("quadraft_sessions_open", "Exactly-once sessions of clients.", sessions.summary().count);
-  out->Gauge("quadraft_session_outcomes", "Outcomes of updates that are kept for them.", sessions.outcomes());
+void AddSessions(const Shards& shards, List* out) {
+  const LocalHoldings local = HoldingsOf(shards);
+  const txn::SessionCounters& c = local.session_counters;
+  out->Gauge("quadraft_sessions_open", "Exactly-once sessions of clients.", local.sessions);
+  out->Gauge("quadraft_session_outcomes", "Outcomes of updates that are kept for them.", local.outcomes);
   out->Counter("quadraft_sessions_registered_total", "Sessions registered, as applied by this node.", c.registered);
   constexpr std::string_view kEnded = "quadraft_sessions_ended_total", kHelp = "Sessions that ended, as applied by this node.";
   out->Counter(kEnded, kHelp, c.closed, Label("reason", "closed"));
@@ -313,6 +316,22 @@ std::vector<replica::GroupStatus> Statuses(const replica::ReplicaHost& host) {
   return groups;
 }
 
+// In an elastic cluster, a replica that comes or goes may know no leader or be removed, and the
+// target of a move is far behind. Neither is a fault, so the sums over all groups leave that out.
+void LeaveOutMoves(const Shards& shards, const std::vector<GroupId>& ids, std::vector<replica::GroupStatus>* groups) {
+  std::set<GroupId> current;
+  for (const Shards::Part& part : shards.all()) {
+    if (part.shard->is_current()) current.insert(part.shard->group());
+  }
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (ids[i] == kSystemGroup) continue;
+    replica::GroupStatus& group = (*groups)[i];
+    group.removed = false;
+    if (!current.contains(ids[i])) group.leader = groups->front().leader;
+    std::erase_if(group.peers, [&](const replica::PeerStatus& peer) { return !group.configuration.IsVoter(peer.node); });
+  }
+}
+
 store::StateStats StatsOf(const Shards& shards) {
   store::StateStats sum;
   for (size_t i = 0; i < shards.size(); ++i) {
@@ -367,7 +386,9 @@ replica::GroupStatus Sum(const std::vector<replica::GroupStatus>& groups) {
 }
 
 std::vector<Gauge> Gauges(const GaugeSources& s) {
-  const std::vector<replica::GroupStatus> groups = Statuses(s.replicas);
+  const std::vector<replica::GroupStatus> each_group = Statuses(s.replicas);
+  std::vector<replica::GroupStatus> groups = each_group;
+  if (s.shards.elastic()) LeaveOutMoves(s.shards, s.replicas.groups(), &groups);
   replica::GroupStatus sum = Sum(groups);
   sum.counters.stale_reads += s.snapshots_reused;
   const store::StateStats state = StatsOf(s.shards);
@@ -384,12 +405,12 @@ std::vector<Gauge> Gauges(const GaugeSources& s) {
   AddPeers(groups, &out);
   AddRoundTrips(groups, &out);
   AddHost(s.replicas, &out);
-  AddGroups(s.replicas.groups(), groups, &out);
+  AddGroups(s.replicas.groups(), each_group, &out);
   AddSnapshots(sum, s.replicas.counters(), state, &out);
   AddLog(s, &out);
   AddStore(s, state, &out);
   AddShards(s.shards, &out);
-  AddSessions(s.shards.system().state().sessions(), &out);
+  AddSessions(s.shards, &out);
   AddHttp(s, &out);
   if (s.machine) AddMachine(*s.machine, &out);
   return out.Take();

@@ -52,7 +52,7 @@ void AddAlerts(const alerts::Engine& engine, std::vector<Gauge>* out) {
       std::count_if(findings.begin(), findings.end(),
                     [](const auto& found) { return !found.ok(); }));
   Add(out, "quadraft_digests_differ",
-      "Replicas with other quads than this node at the same index; on the node that evaluates the "
+      "Replicas with other quads than another at the same index; on the node that evaluates the "
       "rules.",
       engine.digests().differing().size());
 }
@@ -129,6 +129,10 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
           parts_.certificate_ends ? parts_.certificate_ends() : std::map<std::string, int64_t>(),
       .snapshots_reused = parts_.snapshots.reused()};
   std::vector<Gauge> out = Gauges(sources);
+  if (parts_.shards.elastic()) {
+    counters_.Adjust(&out);
+    AddPlacementGauges(parts_.shards, parts_.placement.summary(), &out);
+  }
   Add(&out, "quadraft_settings_differ",
       "Members whose settings differ from this node's where they must be equal.",
       parts_.comparison.MembersThatDiffer());

@@ -9,6 +9,7 @@
 
 #include "node/base/metrics_history.h"
 #include "node/base/traces.h"
+#include "node/monitor/placement_gauges.h"
 #include "node/monitor/watched_parts.h"
 
 namespace quadraft::alerts {
@@ -51,6 +52,7 @@ class Monitoring {
   const WatchedParts parts_;
   const MonitoringOptions options_;
   MetricsHistory history_;
+  mutable MonotonicCounters counters_;
   // The engine and the page are null without NodeOptions::alerts.
   std::unique_ptr<alerts::Engine> alerts_;
   std::unique_ptr<alerts::AlertsPage> alerts_page_;

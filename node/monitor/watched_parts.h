@@ -21,6 +21,7 @@
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/draining.h"
 #include "node/cluster/settings_comparison.h"
+#include "node/placement/controller.h"
 #include "node/query/queries.h"
 #include "node/shard/disk_space.h"
 #include "node/shard/scrub.h"
@@ -52,6 +53,7 @@ struct WatchedParts {
   const QueryResources& resources;
   const ReadSnapshots& snapshots;
   const Mutations& mutations;
+  const PlacementController& placement;
 
   // The fields below are those of NodeOptions, and each function may be null.
   std::string peer_address;

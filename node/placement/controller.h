@@ -77,7 +77,7 @@ class PlacementController {
   // cheap, and it is how a node of a classic cluster learns that the cluster grows.
   void OnRecordsChanged();
 
-  // Returns what the leader answered to this node's last report.
+  // Returns what the leader answered to this node's last report, or zeros if that was long ago.
   const PlacementSummary& summary() const;
 
   // Runs an operator's command at the leader of the system group, and returns its answer as JSON.

@@ -13,6 +13,8 @@ namespace {
 constexpr double kRateWindowSeconds = 10;
 // A failed report is repeated after a delay that doubles up to this.
 constexpr Duration kReportRetryDelayMax = milliseconds(160);
+// A node forgets the summary when no leader has answered for so many report intervals.
+constexpr int kSummaryKeptIntervals = 10;
 
 }  // namespace
 
@@ -107,7 +109,7 @@ Task<void> PlacementReporter::Run() {
   // The caller may be applying an entry.
   co_await Sleep(context_.env.executor(), Duration(0));
   const Duration interval = context_.options.report_interval;
-  MonotonicTime due = context_.Now();
+  MonotonicTime due = context_.Now(), answered = due;
   Duration retry_delay = PlacementContext::kRetryDelay;
   std::set<uint64_t> announced;
   bool was_elastic = false;
@@ -119,6 +121,8 @@ Task<void> PlacementReporter::Run() {
       announced = std::move(created);
       was_elastic = elastic;
       const Status sent = co_await Send();
+      if (sent.ok()) answered = context_.Now();
+      if (context_.Now() > answered + kSummaryKeptIntervals * interval) summary_ = {};
       due = context_.Now() + (sent.ok() ? interval : std::min(interval, retry_delay));
       retry_delay = sent.ok() ? PlacementContext::kRetryDelay
                               : std::min(2 * retry_delay, kReportRetryDelayMax);

@@ -46,6 +46,8 @@ struct DatasetView {
   // This is set in place of `view` if the reader may need a shard that lies on other nodes. The
   // reader then gathers (sparql/gather), and applies `rights` to each gathered view.
   std::shared_ptr<sparql::ShardSource> shards = nullptr;
+  // The counts of sessions and of their outcomes, in an exact view of a stamped cluster.
+  uint64_t sessions = 0, outcomes = 0;
   static DatasetView Of(const store::GraphState& state) {
     return {state.LatestView(), state.content_digest(), state.quad_count()};
   }

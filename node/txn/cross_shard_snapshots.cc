@@ -21,7 +21,9 @@ bool ReadsWholeDataset(const std::vector<txn::ReadPattern>& reads) {
 DatasetView Described(const ShardSummary& sum, Timestamp at) {
   return {.digest = sum.exact ? sum.digest : Fingerprint(StrCat("moment ", at)),
           .quads = sum.quads,
-          .exact = sum.exact};
+          .exact = sum.exact,
+          .sessions = sum.sessions,
+          .outcomes = sum.outcomes};
 }
 
 }  // namespace

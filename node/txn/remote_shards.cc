@@ -19,7 +19,9 @@ ShardSummary SummaryIn(const proto::ShardReadAnswer& answer) {
   return {.digest = {answer.digest_high(), answer.digest_low()},
           .quads = answer.quads(),
           .exact = answer.exact(),
-          .written = Timestamp(answer.written())};
+          .written = Timestamp(answer.written()),
+          .sessions = answer.session_count(),
+          .outcomes = answer.outcome_count()};
 }
 
 }  // namespace

@@ -23,6 +23,8 @@ void SetSummary(const ShardSummary& summary, proto::ShardReadAnswer* answer) {
   answer->set_quads(summary.quads);
   answer->set_exact(summary.exact);
   answer->set_written(summary.written.value());
+  answer->set_session_count(summary.sessions);
+  answer->set_outcome_count(summary.outcomes);
 }
 
 }  // namespace

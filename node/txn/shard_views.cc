@@ -37,7 +37,9 @@ ShardSummary ShardSummary::Of(const store::GraphState& state, Timestamp at) {
   return {.digest = sum ? sum->digest : Hash128(),
           .quads = sum ? sum->quads : state.quad_count(),
           .exact = sum.has_value(),
-          .written = std::min(state.newest(), at)};
+          .written = std::min(state.newest(), at),
+          .sessions = state.sessions().summary().count,
+          .outcomes = state.sessions().outcomes()};
 }
 
 void ShardSummary::Add(const ShardSummary& other) {
@@ -45,6 +47,8 @@ void ShardSummary::Add(const ShardSummary& other) {
   quads += other.quads;
   exact &= other.exact;
   written = std::max(written, other.written);
+  sessions += other.sessions;
+  outcomes += other.outcomes;
 }
 
 StatusOr<ShardView> ShardView::At(const store::GraphState& state, Timestamp at) {

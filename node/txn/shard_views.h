@@ -23,6 +23,8 @@ struct ShardSummary {
   bool exact = true;
   // The shard's newest write, or the timestamp if that is lower.
   Timestamp written;
+  // The latest counts of the shard's sessions and of their outcomes, which have no versions.
+  uint64_t sessions = 0, outcomes = 0;
 
   static ShardSummary Of(const store::GraphState& state, Timestamp at);
   void Add(const ShardSummary& other);

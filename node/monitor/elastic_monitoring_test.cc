@@ -1,0 +1,195 @@
+// What the nodes of an elastic cluster report in /status, /cluster and /metrics, and to alerts.
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <sstream>
+
+#include "core/alerts/standard_rules.h"
+#include "node/alerts/config.h"
+#include "node/monitor/holdings.h"
+#include "node/testing/elastic_cluster.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr NodeId kNodeWithoutShards{5};
+
+class ElasticMonitoringTest : public testing::Test {
+ protected:
+  void Found(uint32_t replicas, const SimCluster::Configure& configure = {}) {
+    const ElasticCluster::Shape shape{
+        .nodes = 5, .shards = 6, .replicas = replicas, .empty_node = kNodeWithoutShards};
+    cluster_ = std::make_unique<ElasticCluster>(1, shape, configure);
+    ASSERT_TRUE(cluster_->WaitUntilSettled());
+    Insert(40);
+  }
+  void Insert(int count) {
+    std::string quads;
+    for (int i = 0; i < count; ++i) StrAppend(&quads, "<urn:s", ++inserted_, "> <urn:p> 1 . ");
+    const auto answer = cluster_->Update(kNodeWithoutShards, StrCat("INSERT DATA { ", quads, "}"));
+    ASSERT_TRUE(answer.ok() && answer->status == 200);
+  }
+  nlohmann::json Page(NodeId node, const char* path) {
+    const http::Response response = cluster_->Ask(node, "GET", path);
+    EXPECT_EQ(response.status, 200) << response.body;
+    return nlohmann::json::parse(response.body);
+  }
+  void Post(const char* path, const char* query = "") {
+    const http::Response response = cluster_->Ask(kNodeWithoutShards, "POST", path, query);
+    ASSERT_EQ(response.status / 100, 2) << response.body;
+  }
+
+  // Reads the metrics of all nodes once a second, and checks that no counter falls.
+  void Watch(int for_seconds) {
+    for (int i = 0; i < for_seconds; ++i) {
+      for (const NodeId node : cluster_->Running()) ReadMetrics(node);
+      cluster_->world().RunFor(seconds(1));
+    }
+  }
+  void ReadMetrics(NodeId node) {
+    std::istringstream lines(cluster_->Ask(node, "GET", "/metrics").body);
+    std::string name;
+    for (std::string line; std::getline(lines, line);) {
+      if (line.starts_with("# HELP ")) {
+        name = line.substr(7, line.find(' ', 7) - 7);
+        metrics_[name].help = line.substr(8 + name.size());
+        continue;
+      }
+      Metric& metric = metrics_[name];
+      const std::string last_word = line.substr(line.rfind(' ') + 1);
+      if (line.starts_with("# TYPE ")) {
+        metric.type = last_word;
+        continue;
+      }
+      const double value = std::stod(last_word);
+      metric.values.insert(value);
+      metric.of_shard = line.find("{shard=") != std::string::npos;
+      double& last = last_[{node, line.substr(0, line.rfind(' '))}];
+      EXPECT_TRUE(metric.type != "counter" || value >= last) << line << " after " << last;
+      last = value;
+    }
+  }
+
+  struct Metric {
+    std::string type, help;
+    bool of_shard = false;
+    std::set<double> values;
+  };
+  std::unique_ptr<ElasticCluster> cluster_;
+  int inserted_ = 0;
+  std::map<std::string, Metric> metrics_;
+  std::map<std::pair<NodeId, std::string>, double> last_;
+};
+
+TEST_F(ElasticMonitoringTest, StatusDescribesTheWholeDatasetOrLeavesItOut) {
+  Found(/*replicas=*/1);
+  for (int i = 0; i < 8; ++i) Post("/sessions");
+  cluster_->world().RunFor(seconds(1));
+  Hash128 digest;
+  for (const NodeId node : cluster_->Running())
+    digest.Add(cluster_->node(node)->shards().content_digest());
+  uint64_t held_quads = 0, held_sessions = 0;
+  for (const NodeId node : cluster_->Running()) {
+    const nlohmann::json status = Page(node, "/status");
+    EXPECT_EQ(status["quads"], 40);
+    EXPECT_EQ(status["digest"], digest.ToHex());
+    EXPECT_EQ(status["sessions"]["open"], 8);
+    held_quads += status["local"]["held_quads"].get<uint64_t>();
+    held_sessions += status["local"]["held_sessions"].get<uint64_t>();
+  }
+  EXPECT_EQ(held_quads, 40u);
+  EXPECT_EQ(held_sessions, 8u);
+  const nlohmann::json all = Page(NodeId{1}, "/cluster");
+  EXPECT_EQ(all["elastic"], true);
+  for (const nlohmann::json& row : all["nodes"])
+    EXPECT_TRUE(row.contains("held_quads") && !row.contains("quads") && !row.contains("digest"));
+
+  cluster_->process(cluster_->directory().shards.front().voters.front()).Crash();
+  cluster_->world().RunFor(seconds(3));
+  const Duration begun = cluster_->world().now();
+  const nlohmann::json status = Page(kNodeWithoutShards, "/status");
+  EXPECT_LT(cluster_->world().now() - begun, kTotalsTimeout + milliseconds(100));
+  for (const char* total : {"quads", "digest", "sessions"}) EXPECT_FALSE(status.contains(total));
+  EXPECT_EQ(status["local"]["replicas"], 0);
+}
+
+TEST_F(ElasticMonitoringTest, DocumentedRowsAreThereAndMove) {
+  Found(/*replicas=*/3);
+  const auto set = [&](const char* name, const char* value) {
+    const auto answer = cluster_->Call(
+        kNodeWithoutShards, {.method = "PUT", .path = StrCat("/settings/", name), .body = value});
+    ASSERT_TRUE(answer.ok() && answer->status / 100 == 2) << name;
+  };
+  for (int i = 0; i < 5; ++i) {
+    Insert(2000);
+    cluster_->Select(kNodeWithoutShards, "SELECT * { ?s ?p ?o } LIMIT 1");
+    Watch(3);
+  }
+  Post("/balance/pause");
+  Post("/nodes/4/decommission");
+  Watch(3);
+  Post("/balance/resume");
+  Watch(10);
+  set("replicas", "2");
+  set("dead-after", "8");
+  Watch(10);
+  cluster_->process(cluster_->directory().shards.front().voters.front()).Crash();
+  Watch(15);
+
+  std::ifstream file("docs/metrics.md");
+  std::stringstream read;
+  read << file.rdbuf();
+  const std::string docs = read.str();
+  const std::string classic = docs.substr(0, docs.find("## In an elastic cluster"));
+  std::string table;
+  for (const auto& [name, metric] : metrics_) {
+    if (classic.find(StrCat("| `", name, "` |")) != std::string::npos) continue;
+    StrAppend(&table, "| `", name, "` | ", metric.type, " | ", metric.of_shard ? "shard" : "",
+              " | ", metric.help, " |\n");
+    EXPECT_GT(metric.values.size(), 1u) << name << " never moved";
+  }
+  EXPECT_NE(docs.find(StrCat("| --- |\n", table, "\n"), classic.size()), std::string::npos)
+      << "docs/metrics.md should have just this table for elastic clusters:\n"
+      << table;
+}
+
+TEST_F(ElasticMonitoringTest, NodeThatIsCutOffStopsDescribingTheCluster) {
+  Found(/*replicas=*/3);
+  const auto describes = [&] {
+    const std::string page = cluster_->Ask(kNodeWithoutShards, "GET", "/metrics").body;
+    return page.find("quadraft_cluster_nodes_wanted") != std::string::npos;
+  };
+  cluster_->world().RunFor(seconds(3));
+  EXPECT_TRUE(describes());
+  for (const uint64_t node : {1, 2, 3, 4}) cluster_->process(NodeId{node}).Crash();
+  cluster_->world().RunFor(seconds(15));
+  EXPECT_FALSE(describes());
+}
+
+TEST_F(ElasticMonitoringTest, NoStandardAlertIsEvenPendingWhileANodeIsEmptied) {
+  const auto config = std::make_shared<alerts::Config>();
+  ASSERT_EQ(config->AddRules(alerts::StandardRules("")), OkStatus());
+  Found(/*replicas=*/3, [config](NodeId, NodeOptions* options) { options->alerts = config; });
+  const auto active = [&] {
+    const nlohmann::json page = Page(kNodeWithoutShards, "/alerts");
+    std::set<std::string> names;
+    for (const nlohmann::json& alert : page["alerts"]) names.insert(alert.value("name", ""));
+    return names;
+  };
+  cluster_->world().RunFor(seconds(30));
+  Post("/nodes/4/decommission");
+  for (int round = 0; round < 6; ++round) {
+    cluster_->world().RunFor(seconds(10));
+    EXPECT_EQ(active(), std::set<std::string>());
+  }
+  ASSERT_EQ(cluster_->directory().nodes.size(), 4u);
+  cluster_->process(NodeId{3}).Crash();
+  cluster_->world().RunFor(seconds(40));
+  EXPECT_TRUE(active().contains("QuadraftShardsUnderReplicated"));
+}
+
+}  // namespace
+}  // namespace quadraft::node
