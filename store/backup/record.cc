@@ -107,13 +107,18 @@ StatusOr<BackupTime> DecodeBackupTime(std::string_view bytes) {
   return BackupTime{static_cast<int64_t>(unix_ms), LogIndex(index)};
 }
 
+std::string CompressBackupRecords(std::string_view records) {
+  std::string out(ZSTD_compressBound(records.size()), '\0');
+  out.resize(ZSTD_compress(out.data(), out.size(), records.data(), records.size(), kZstdLevel));
+  return out;
+}
+
 std::string EncodeBackupPiece(uint64_t number, std::string_view records) {
   std::string head(kMagic);
   head += {kFormat, kNotEncrypted, kZstd, 0};
   PutFixed<uint64_t>(&head, number);
   PutFixed<uint64_t>(&head, records.size());
-  std::string body(ZSTD_compressBound(records.size()), '\0');
-  body.resize(ZSTD_compress(body.data(), body.size(), records.data(), records.size(), kZstdLevel));
+  const std::string body = CompressBackupRecords(records);
   const Hash128 sum = FingerprintOf(head, body);
   PutFixed<uint64_t>(&head, sum.high);
   PutFixed<uint64_t>(&head, sum.low);

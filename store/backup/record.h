@@ -83,6 +83,10 @@ std::string EncodeBackupPiece(uint64_t number, std::string_view records);
 // DataLoss: it is damaged, or another piece. Unimplemented: of a newer program.
 StatusOr<std::string> DecodeBackupPiece(std::string_view piece, uint64_t number);
 
+// Returns `records` as one Zstandard frame. A sequence of such frames is a valid HTTP body with the
+// content coding zstd.
+std::string CompressBackupRecords(std::string_view records);
+
 }  // namespace quadraft::store
 
 #endif  // QUADRAFT_STORE_BACKUP_RECORD_H_

@@ -30,70 +30,51 @@ void AppendTableChunks(std::vector<std::string> rows, uint64_t* next_number,
 
 class ViewReader : public replica::SnapshotReader {
  public:
-  ViewReader(std::shared_ptr<const ReadView> view, Timestamp at, txn::SessionTable sessions,
-             txn::RecordTable records)
+  ViewReader(std::shared_ptr<const ReadView> view, SnapshotEncoder encoder)
       : view_(std::move(view)),
-        at_(at),
-        sessions_(std::move(sessions)),
-        records_(std::move(records)),
+        encoder_(std::move(encoder)),
         scan_(view_->Scan({.permutation = Permutation::kSpog})) {}
 
-  LogIndex index() const override { return LogIndex(at_.value()); }
+  LogIndex index() const override { return LogIndex(encoder_.at().value()); }
   RaftTerm term() const override { return RaftTerm{1}; }
   raft::AppliedConfiguration configuration() const override { return {}; }
 
   StatusOr<std::string> NextChunk(size_t bytes_target) override {
-    if (next_number_ == 0) {
+    if (scan_ == nullptr) return encoder_.NextTailChunk();
+    if (!previous_) {
       QR_ASSIGN_OR_RETURN(quads_expected_,
                           view_->EstimateRows({.permutation = Permutation::kSpog}));
     }
-    if (scan_ != nullptr) {
-      QR_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads, NextQuads(bytes_target));
-      if (!quads.empty()) return EncodeSnapshotChunk({next_number_++, std::move(quads)});
-      scan_ = nullptr;
-      QR_RETURN_IF_ERROR(EncodeTail());
-    }
-    if (tail_sent_ == tail_.size()) return std::string();
-    return std::move(tail_[tail_sent_++]);
+    QR_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads, NextQuads(bytes_target));
+    if (!quads.empty()) return encoder_.EncodeQuads(std::move(quads));
+    scan_ = nullptr;
+    return encoder_.NextTailChunk();
   }
 
   double share_read() const override {
-    return static_cast<double>(quads_) /
-           static_cast<double>(std::max({quads_expected_, quads_, uint64_t{1}}));
+    return static_cast<double>(encoder_.quads()) /
+           static_cast<double>(std::max({quads_expected_, encoder_.quads(), uint64_t{1}}));
   }
 
  private:
-  Status EncodeTail() {
-    QR_ASSIGN_OR_RETURN(const txn::SessionTable sessions, txn::SessionsAsOf(sessions_, at_));
-    tail_ = EncodeTableChunks(sessions, records_, &next_number_);
-    tail_.push_back(
-        EncodeSnapshotChunk({next_number_++, SnapshotEnd{.index = index(),
-                                                         .term = term(),
-                                                         .quad_count = quads_,
-                                                         .digest = digest_,
-                                                         .sessions = sessions.summary(),
-                                                         .records = records_.summary()}}));
-    return OkStatus();
-  }
-
   StatusOr<std::vector<rdf::Quad>> NextQuads(size_t bytes_target) {
     std::vector<rdf::Quad> quads;
     terms_.clear();
-    for (size_t bytes = 0; bytes < bytes_target;) {
+    for (size_t bytes = 0; bytes < bytes_target || quads.empty();) {
       QR_ASSIGN_OR_RETURN(const size_t rows, scan_->Next(&batch_));
       if (rows == 0) break;
       for (size_t row = 0; row < rows; ++row) {
         const std::array<TermId, 4> ids = {batch_.columns[0][row], batch_.columns[1][row],
                                            batch_.columns[2][row], batch_.columns[3][row]};
-        // The scan is sorted, so the copies of a quad follow each other.
-        if (std::exchange(previous_, ids) == ids) continue;
         rdf::Quad& quad = quads.emplace_back();
         rdf::Term* const terms[] = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
         for (size_t column = 0; column < 4; ++column) {
           QR_ASSIGN_OR_RETURN(*terms[column], Lookup(ids[column], &bytes));
         }
-        digest_.Add(rdf::QuadFingerprint(quad));
-        ++quads_;
+        // The scan is sorted, so the copies of a quad follow each other.
+        if (std::exchange(previous_, ids) != ids) continue;
+        encoder_.SkipCopy(quad);
+        quads.pop_back();
       }
     }
     return quads;
@@ -111,20 +92,58 @@ class ViewReader : public replica::SnapshotReader {
   }
 
   const std::shared_ptr<const ReadView> view_;
-  const Timestamp at_;
-  const txn::SessionTable sessions_;
-  const txn::RecordTable records_;
+  SnapshotEncoder encoder_;
   std::unique_ptr<QuadScan> scan_;  // Null: all quads were read.
   ColumnBatch batch_;
   absl::flat_hash_map<TermId, rdf::Term> terms_;  // Of the chunk at hand.
-  uint64_t next_number_ = 0, quads_ = 0, quads_expected_ = 0;
-  Hash128 digest_;
+  uint64_t quads_expected_ = 0;
   std::optional<std::array<TermId, 4>> previous_;  // The last row that was read.
-  std::vector<std::string> tail_;                  // The chunks that follow the quads.
-  size_t tail_sent_ = 0;
 };
 
 }  // namespace
+
+SnapshotEncoder::SnapshotEncoder(Timestamp at, txn::SessionTable sessions, txn::RecordTable records,
+                                 std::optional<ContentSum> expected)
+    : at_(at), sessions_(std::move(sessions)), records_(std::move(records)), expected_(expected) {}
+
+std::string SnapshotEncoder::EncodeQuads(std::vector<rdf::Quad> quads) {
+  for (const rdf::Quad& quad : quads) encoded_.digest.Add(rdf::QuadFingerprint(quad));
+  encoded_.quads += quads.size();
+  return EncodeSnapshotChunk({next_number_++, std::move(quads)});
+}
+
+void SnapshotEncoder::SkipCopy(const rdf::Quad& quad) {
+  if (expected_) expected_->Subtract({.digest = rdf::QuadFingerprint(quad), .quads = 1});
+}
+
+StatusOr<std::string> SnapshotEncoder::NextTailChunk() {
+  if (tail_.empty()) QR_RETURN_IF_ERROR(EncodeTail());
+  if (tail_sent_ == tail_.size()) return std::string();
+  return std::move(tail_[tail_sent_++]);
+}
+
+Status SnapshotEncoder::EncodeTail() {
+  if (expected_ && (expected_->quads != encoded_.quads || expected_->digest != encoded_.digest)) {
+    return DataLoss(encoded_.quads, " quads with digest ", encoded_.digest.ToHex(),
+                    " were read at timestamp ", at_, ", and the shards have ", expected_->quads,
+                    " with ", expected_->digest.ToHex(), "; check the nodes with `quadraft fsck`");
+  }
+  QR_ASSIGN_OR_RETURN(const txn::SessionTable sessions, txn::SessionsAsOf(sessions_, at_));
+  tail_ = EncodeTableChunks(sessions, records_, &next_number_);
+  const SnapshotEnd end{.index = LogIndex(at_.value()),
+                        .term = RaftTerm{1},
+                        .quad_count = encoded_.quads,
+                        .digest = encoded_.digest,
+                        .sessions = sessions.summary(),
+                        .records = records_.summary()};
+  tail_.push_back(EncodeSnapshotChunk({next_number_++, end}));
+  return OkStatus();
+}
+
+std::unique_ptr<replica::SnapshotReader> ReadViewAsSnapshot(std::shared_ptr<const ReadView> view,
+                                                            SnapshotEncoder encoder) {
+  return std::make_unique<ViewReader>(std::move(view), std::move(encoder));
+}
 
 std::unique_ptr<replica::SnapshotReader> ReadViewAsSnapshot(std::shared_ptr<const ReadView> view,
                                                             const txn::RecordTable& records) {
@@ -135,7 +154,7 @@ std::unique_ptr<replica::SnapshotReader> ReadViewAsSnapshot(std::shared_ptr<cons
                                                             Timestamp at,
                                                             const txn::SessionTable& sessions,
                                                             const txn::RecordTable& records) {
-  return std::make_unique<ViewReader>(std::move(view), at, sessions, records);
+  return ReadViewAsSnapshot(std::move(view), SnapshotEncoder(at, sessions, records));
 }
 
 std::vector<std::string> EncodeTableChunks(const txn::SessionTable& sessions,

@@ -4,13 +4,16 @@
 #define QUADRAFT_STORE_STATE_VIEW_SNAPSHOT_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "core/rdf/term.h"
 #include "core/replica/state_machine.h"
 #include "core/txn/records.h"
 #include "core/txn/session_table.h"
 #include "store/read/read_view.h"
+#include "store/state/content_history.h"
 
 namespace quadraft::store {
 
@@ -25,6 +28,43 @@ std::unique_ptr<replica::SnapshotReader> ReadViewAsSnapshot(std::shared_ptr<cons
                                                             Timestamp at,
                                                             const txn::SessionTable& sessions,
                                                             const txn::RecordTable& records);
+
+// Encodes the quads of a dataset at one timestamp, in any order, as the chunks of a whole snapshot.
+class SnapshotEncoder {
+ public:
+  // `sessions` are treated as by ReadViewAsSnapshot. `expected` is what the shards say that their
+  // quads come to, if they know.
+  SnapshotEncoder(Timestamp at, txn::SessionTable sessions, txn::RecordTable records,
+                  std::optional<ContentSum> expected = std::nullopt);
+
+  Timestamp at() const { return at_; }
+  uint64_t quads() const { return encoded_.quads; }
+
+  // No quad may come twice.
+  std::string EncodeQuads(std::vector<rdf::Quad> quads);
+  // Notes the second copy of a quad, which is part of `expected` and not of the snapshot.
+  void SkipCopy(const rdf::Quad& quad);
+  // Call this after the last quad, until it returns an empty string. Returns DataLoss if the quads
+  // were not the expected ones.
+  StatusOr<std::string> NextTailChunk();
+
+ private:
+  Status EncodeTail();
+
+  Timestamp at_;
+  txn::SessionTable sessions_;
+  txn::RecordTable records_;
+  std::optional<ContentSum> expected_;
+  ContentSum encoded_;
+  uint64_t next_number_ = 0;
+  // The chunks that follow the quads. It is empty until the first of them is asked for.
+  std::vector<std::string> tail_;
+  size_t tail_sent_ = 0;
+};
+
+// Like the function above, with the timestamp and the tables of `encoder`.
+std::unique_ptr<replica::SnapshotReader> ReadViewAsSnapshot(std::shared_ptr<const ReadView> view,
+                                                            SnapshotEncoder encoder);
 
 // Encodes the tables as snapshot chunks of bounded size. The chunks are numbered from
 // `*next_number`, which is advanced past them.
