@@ -192,6 +192,7 @@ Status Node::StartParts() {
   FollowFormats();
   backups_ = std::make_unique<Backups>(env_, *shards_, *replicas_, *snapshots_, options_.replica.snapshot_chunk_bytes,
                                        [this] { return http_->stats().requests; });
+  backups_->Use(*remote_shards_, replicas_->throttle());
   scrub_ = std::make_unique<Scrub>(env_, *storage_, options_.scrub, [this](const Status& damage) { Fatal(damage); });
   queries_ = std::make_unique<Queries>(env_, *snapshots_, *remote_, metrics_, resources_);
   mutations_ = std::make_unique<Mutations>(Mutations::Parts{.env = env_,

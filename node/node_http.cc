@@ -147,6 +147,15 @@ void Node::AddOperatorHandlers() {
                                     .tasks = tasks_,
                                     .placement = *placement_,
                                     .leader_timeout = options_.leader_timeout});
+  handlers_->Add<RestoreHandler>({.cluster = {.env = env_,
+                                              .tasks = tasks_,
+                                              .rpc = *rpc_,
+                                              .shards = *shards_,
+                                              .snapshots = *snapshots_,
+                                              .metadata = *metadata_,
+                                              .settings = *live_settings_},
+                                  .mutations = *mutations_,
+                                  .leader_timeout = options_.leader_timeout});
   handlers_->Add<MonitoringHandler>({.env = env_,
                                      .tasks = tasks_,
                                      .id = options_.id,

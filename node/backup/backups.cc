@@ -4,14 +4,19 @@
 #include <charconv>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_split.h"
 #include "core/base/build_info.h"
 #include "core/base/mutant.h"
+#include "core/http/content_coding.h"
 #include "core/rdf/chars.h"
+#include "node/backup/backup_source.h"
+#include "node/backup/portable_records.h"
 #include "node/base/errors.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/txn/remote_shards.h"
 #include "sparql/protocol/form.h"
 #include "store/backup/record.h"
-#include "store/state/view_snapshot.h"
 
 namespace quadraft::node {
 namespace {
@@ -58,6 +63,31 @@ std::string Record(BackupRecordKind kind, std::string_view bytes) {
   return out;
 }
 
+// `codings` is an Accept-Encoding header, in which a weight of zero refuses a coding.
+bool AcceptsZstd(std::string_view codings) {
+  for (const absl::string_view item : absl::StrSplit(Absl(codings), ',')) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(item, absl::MaxSplits(';', 1));
+    const std::string name(absl::StripAsciiWhitespace(parts.first));
+    if (http::ContentCodingByName(name) == http::ContentCoding::kZstd)
+      return parts.second.empty() || parts.second.find_first_of("123456789") != std::string::npos;
+  }
+  return false;
+}
+
+Task<std::string> Compressed(Executor& executor, std::string records) {
+  const auto bytes = std::make_shared<std::string>(std::move(records));
+  Closure compress = [bytes] { *bytes = store::CompressBackupRecords(*bytes); };
+  co_await RunOffloaded(executor, std::move(compress));
+  co_return std::move(*bytes);
+}
+
+// Returns false if the client has gone.
+Task<bool> WaitForTurn(Env& env, replica::Pacer& pacer, http::ResponseWriter& writer) {
+  while (!writer.client_gone() && !pacer.MaySend(env.clock().Now()))
+    co_await Sleep(env.executor(), pacer.next_check() - env.clock().Now());
+  co_return co_await WaitForClient(writer);
+}
+
 }  // namespace
 
 StatusOr<BackupRequest> DecodeBackupRequest(std::string_view query) {
@@ -90,23 +120,27 @@ std::string Backups::ClusterId() const {
   return id == nullptr ? std::string() : *id;
 }
 
+uint64_t Backups::Work() const {
+  uint64_t work = requests_() + shards_.system().state().applied_index().value();
+  if (!shards_.elastic()) return work;
+  for (const Shards::Part& part : shards_.all()) {
+    if (part.shard->is_local()) work += part.shard->state().applied_index().value();
+  }
+  return work;
+}
+
 // Everything that was acknowledged before it began is in a backup.
-Task<StatusOr<Backups::Reader>> Backups::Open(std::string base, std::string cluster) {
+Task<StatusOr<Backups::Source>> Backups::Open(std::string base, std::string cluster) {
   const MonotonicTime deadline = env_.clock().Now() + kBarrierTimeout;
   store::GraphState& system = shards_.system().state();
   if (shards_.system().is_witness())
     co_return FailedPrecondition("this node is a witness, without data: back up another one");
-  ReadRequest read{.read_set = WholeDataset(), .deadline = deadline};
-  QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot snapshot, co_await snapshots_.Take(std::move(read)));
-  // A backup of several shards is the content of a view. A backup of one is a copy of its state,
+  const bool stamped = shards_.stamped();
+  ReadRequest read{.read_set = WholeDataset(), .deadline = deadline, .opens_all = true};
+  QR_CO_ASSIGN_OR_RETURN(ReadSnapshot snapshot, co_await snapshots_.Take(std::move(read)));
+  // A backup of a stamped cluster is the content of a view. Any other is a copy of the one state,
   // which can be incremental.
-  if (shards_.several()) {
-    // The system shard keeps the sessions, and has now applied every commit up to the snapshot.
-    txn::SessionTable sessions;
-    if (!QR_MUTANT("backup-of-shards-without-sessions")) sessions = system.sessions();
-    co_return Reader(
-        store::ReadViewAsSnapshot(snapshot.dataset.view, snapshot.at, sessions, system.records()));
-  }
+  if (stamped) co_return co_await OpenShards(std::move(snapshot), deadline);
   // Between two proposals: the rest of a long one would lack its beginning where the log is applied
   // behind the backup.
   while (system.open_pieces() != LogIndex{}) {
@@ -114,15 +148,33 @@ Task<StatusOr<Backups::Reader>> Backups::Open(std::string base, std::string clus
       co_return Unavailable("a long update is being written: try again in a moment");
     co_await Sleep(env_.executor(), kPiecesPollInterval);
   }
+  if (system.growth()) co_return Unavailable("the cluster has just become elastic: try again");
   const bool same = !cluster.empty() && cluster == ClusterId();
   QR_CO_ASSIGN_OR_RETURN(
       auto reader,
       system.OpenBackup(same && !base.empty() ? base : replica::StateMachine::kUnknownBase));
-  co_return Reader(std::move(reader));
+  co_return Source(BackupSource::Of(env_.executor(), std::move(reader)));
+}
+
+Task<StatusOr<Backups::Source>> Backups::OpenShards(ReadSnapshot snapshot, MonotonicTime deadline) {
+  Shard& system = shards_.system();
+  // The snapshot has not waited for the system group of an elastic cluster, which is no shard.
+  if (shards_.elastic()) QR_CO_RETURN_IF_ERROR(co_await system.Freshen(deadline));
+  txn::RecordTable records = system.state().records();
+  if (const auto removals = RemovalsOfUnportable(records); !removals.empty())
+    QR_CO_RETURN_IF_ERROR(records.Apply(removals));
+  txn::SessionTable sessions;
+  if (remote_shards_ == nullptr) {
+    sessions = system.state().sessions();
+  } else if (!QR_MUTANT("backup-of-shards-without-sessions")) {
+    QR_CO_ASSIGN_OR_RETURN(sessions, co_await remote_shards_->Sessions(snapshot.at));
+  }
+  co_return Source(
+      BackupSource::Of(env_.executor(), snapshot, std::move(sessions), std::move(records)));
 }
 
 Task<void> Backups::SendState(std::string base, std::string cluster, std::string accept,
-                              http::ResponseWriter writer) {
+                              http::ResponseWriter writer, std::string codings) {
   if (running() == kRunningMax) {
     RespondError(writer,
                  ResourceExhausted(running(), " backups run on this node, and at most ",
@@ -131,49 +183,61 @@ Task<void> Backups::SendState(std::string base, std::string cluster, std::string
     co_return;
   }
   Place place(&sending_, {.log = false, .since = env_.clock().Now()});
-  const store::BackupStream head{.unix_ms = UnixMs(env_),
-                                 .shards = static_cast<uint32_t>(shards_.size()),
-                                 .cluster = ClusterId(),
-                                 .program = std::string(ThisBuild().version)};
+  store::BackupStream stream{
+      .unix_ms = UnixMs(env_), .cluster = ClusterId(), .program = std::string(ThisBuild().version)};
   auto opened = co_await Open(std::move(base), std::move(cluster));
   if (!opened.ok()) {
     RespondError(writer, opened.status(), accept);
     co_return;
   }
-  const Reader reader = *std::move(opened);
-  store::BackupStream stream = head;
-  stream.index = reader->index();
-  stream.term = reader->term();
-  writer.StartStream(200, {{"content-type", std::string(kMediaType)}}).IgnoreError();
-  writer.Write(Record(BackupRecordKind::kStream, store::EncodeBackupStream(stream))).IgnoreError();
+  const Source source = *std::move(opened);
+  stream.index = source->index();
+  stream.term = source->term();
+  stream.shards = static_cast<uint32_t>(shards_.size());
+  const bool compresses = AcceptsZstd(codings);
+  http::Headers headers = {{"content-type", std::string(kMediaType)}};
+  if (compresses) headers.emplace_back("content-encoding", "zstd");
+  writer.StartStream(200, std::move(headers)).IgnoreError();
+  const std::string head = Record(BackupRecordKind::kStream, store::EncodeBackupStream(stream));
+  writer.Write(compresses ? store::CompressBackupRecords(head) : head).IgnoreError();
+  replica::Pacer pacer(throttle_);
   uint64_t work = Work();
-  while (co_await WaitForClient(writer)) {
+  while (co_await WaitForTurn(env_, pacer, writer)) {
     const MonotonicTime begun = env_.clock().Now();
-    const auto chunk = std::make_shared<StatusOr<std::string>>(std::string());
-    Closure read = [reader, chunk, bytes = chunk_bytes_] { *chunk = reader->NextChunk(bytes); };
-    co_await RunOffloaded(env_.executor(), std::move(read));
-    if (!chunk->ok()) {
-      env_.Log(LogLevel::kError, StrCat("a backup was broken off: ", Message(chunk->status())));
-      writer.Abort(chunk->status().ToString());
+    const StatusOr<std::string> chunk = co_await source->NextChunk(pacer.Portion(chunk_bytes_));
+    if (!chunk.ok()) {
+      env_.Log(LogLevel::kError, StrCat("a backup was broken off: ", Message(chunk.status())));
+      writer.Abort(chunk.status().ToString());
       co_return;
     }
-    if ((*chunk)->empty()) {
+    if (chunk->empty()) {
       writer.Finish().IgnoreError();
       co_return;
     }
-    place.Count((*chunk)->size(), reader->share_read());
-    writer.Write(Record(BackupRecordKind::kChunk, **chunk)).IgnoreError();
+    place.Count(chunk->size(), source->share_read());
+    pacer.Sent(chunk->size(), env_.clock().Now());
+    std::string bytes = Record(BackupRecordKind::kChunk, *chunk);
+    if (compresses) bytes = co_await Compressed(env_.executor(), std::move(bytes));
+    writer.Write(std::move(bytes)).IgnoreError();
     const Duration pause = kPausesPerReading * (env_.clock().Now() - begun);
     if (std::exchange(work, Work()) != work)
       co_await Sleep(env_.executor(), std::min(pause, kPauseMax));
   }
 }
 
+// An archive of a cluster that has grown from one shard still gets the entries before that.
 Status Backups::CheckLog(LogIndex from) const {
+  const std::optional<store::Growth> growth = shards_.system().state().growth();
+  const raft::Log& log = replicas_.raft(shards_.system().group()).log();
+  const bool before_growth =
+      growth && !shards_.several() && from > log.snapshot_index() && from < growth->index;
+  if ((growth && !before_growth) || shards_.awaits_directory()) {
+    return Unimplemented(
+        "the cluster is elastic, so its log is not archived and every backup of it is full");
+  }
   if (shards_.several())
     return Unimplemented(
         "the log of a cluster with several shards is not archived: only whole backups are there");
-  const raft::Log& log = replicas_.raft(shards_.system().group()).log();
   if (from > log.snapshot_index()) return OkStatus();
   return FailedPrecondition("the log of this node begins at ", log.snapshot_index().Next(),
                             ", and ", from, " was asked for: begin with a new backup");
@@ -181,9 +245,16 @@ Status Backups::CheckLog(LogIndex from) const {
 
 std::string Backups::NewEntries(LogIndex* next) const {
   const raft::Raft& raft = replicas_.raft(shards_.system().group());
+  const store::GraphState& state = shards_.system().state();
+  const std::optional<store::Growth> growth = state.growth();
   std::string bytes;
   for (; *next <= raft.commit() && bytes.size() < kEntriesBytes; *next = next->Next()) {
     const raft::Entry& entry = raft.log().at(*next);
+    // The entry that makes the cluster elastic would take the quads out of a restored state. It is
+    // a change of records, and only applying one shows whether it is that entry.
+    const bool undecided = entry.index > state.applied_index() && entry.payload != nullptr &&
+                           txn::IsRecordChanges(*entry.payload);
+    if (undecided || (growth && entry.index >= growth->index)) break;
     store::BackupEntry out{
         .index = entry.index, .term = entry.term, .kind = static_cast<uint8_t>(entry.kind)};
     if (entry.payload != nullptr) out.payload = *entry.payload;
@@ -201,10 +272,10 @@ Task<void> Backups::SendLog(LogIndex from, std::string accept, http::ResponseWri
   writer.StartStream(200, {{"content-type", std::string(kMediaType)}}).IgnoreError();
   int64_t told_ms = 0;
   while (co_await WaitForClient(writer)) {
-    if (const Status there = CheckLog(from); !there.ok()) {
-      writer.Abort(there.ToString());
-      co_return;
-    }
+    const Status there = CheckLog(from);
+    // The log of a cluster that has grown ends here, and the client's next request learns why.
+    if (absl::IsUnimplemented(there)) co_return writer.Finish().IgnoreError();
+    if (!there.ok()) co_return writer.Abort(there.ToString());
     std::string bytes = NewEntries(&from);
     const int64_t now_ms = UnixMs(env_);
     if (!bytes.empty() || now_ms - told_ms >= kTimeEveryMs) {

@@ -7,7 +7,8 @@
 //   disconnects.
 //
 // Neither has a deadline, so a client may take any time as long as it keeps reading. A worker reads
-// the state, and slows down while the node has other work.
+// the state, and slows down while the node has other work. The state shares the node's bandwidth
+// limit with snapshots. A node of an elastic cluster gathers the shards that it does not hold.
 #ifndef QUADRAFT_NODE_BACKUP_BACKUPS_H_
 #define QUADRAFT_NODE_BACKUP_BACKUPS_H_
 
@@ -25,6 +26,9 @@
 #include "node/txn/read_snapshots.h"
 
 namespace quadraft::node {
+
+class BackupSource;
+class RemoteShards;
 
 struct BackupRequest {
   std::string base, cluster;
@@ -53,10 +57,18 @@ class Backups {
         chunk_bytes_(chunk_bytes),
         requests_(std::move(requests)) {}
 
+  // Both must outlive this object. Without this call there is no bandwidth limit, and only the
+  // sessions of the system shard are backed up.
+  void Use(RemoteShards& remote_shards, replica::Throttle& throttle) {
+    remote_shards_ = &remote_shards;
+    throttle_ = &throttle;
+  }
+
   // Sends the state, and always responds. `base` identifies the client's last backup and `cluster`
-  // the cluster that it came from. `base` is empty if the client has no backup.
+  // the cluster that it came from. `base` is empty if the client has no backup. `codings` is the
+  // client's Accept-Encoding; the response is compressed if that has zstd.
   Task<void> SendState(std::string base, std::string cluster, std::string accept,
-                       http::ResponseWriter writer);
+                       http::ResponseWriter writer, std::string codings = {});
   Task<void> SendLog(LogIndex from, std::string accept, http::ResponseWriter writer);
   // One backup, or archive of the log, that a client reads from this node.
   struct Sending {
@@ -76,10 +88,11 @@ class Backups {
   std::string ClusterId() const;
 
  private:
-  using Reader = std::shared_ptr<replica::SnapshotReader>;
+  using Source = std::shared_ptr<BackupSource>;
   // Returns a count of the work that this node has done for clients and for the leader.
-  uint64_t Work() const { return requests_() + shards_.system().state().applied_index().value(); }
-  Task<StatusOr<Reader>> Open(std::string base, std::string cluster);
+  uint64_t Work() const;
+  Task<StatusOr<Source>> Open(std::string base, std::string cluster);
+  Task<StatusOr<Source>> OpenShards(ReadSnapshot snapshot, MonotonicTime deadline);
   Status CheckLog(LogIndex from) const;
   // Returns the entries from `*next` on, with the time. The result is empty if there is nothing
   // new.
@@ -91,6 +104,8 @@ class Backups {
   ReadSnapshots& snapshots_;
   const size_t chunk_bytes_;
   const std::function<uint64_t()> requests_;
+  RemoteShards* remote_shards_ = nullptr;
+  replica::Throttle* throttle_ = nullptr;
   std::list<const Sending*> sending_;
 };
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/env/overlay_env.h"
+#include "node/backup/elastic_folder.h"
 #include "node/backup/piece_joiner.h"
 #include "node/cluster/shard_agreement.h"
 #include "node/shard/shards.h"
@@ -25,9 +26,9 @@ Status ApplyLogTail(const std::vector<raft::Entry>& entries, store::GraphState* 
   return OkStatus();
 }
 
-Status FindMisplacedIn(const Storage& storage, const ShardMap& map, size_t shard,
-                       Placement* placement) {
-  const std::vector<meta::ShardRow>& rows = storage.shards();
+// `rows` are all shards of the cluster, as `map` has them.
+Status FindMisplacedIn(const Storage& storage, const std::vector<meta::ShardRow>& rows,
+                       const ShardMap& map, size_t shard, Placement* placement) {
   const auto view = storage.state(rows[shard].group).LatestView();
   const auto scan = view->Scan({.permutation = store::Permutation::kSpog});
   store::ColumnBatch batch;
@@ -60,8 +61,15 @@ StatusOr<Placement> CheckPlacement(Env& env, NodeId id) {
   options.state.moved_from = kNever;
   QR_ASSIGN_OR_RETURN(const auto storage, Storage::Open(overlay, std::move(options)));
   auto recovered = storage->log().TakeRecovered();
-  Placement placement{.shards = static_cast<uint32_t>(storage->shards().size())};
-  if (!storage->has_several()) {
+  std::vector<meta::ShardRow> rows = storage->shards();
+  if (storage->elastic()) {
+    QR_ASSIGN_OR_RETURN(const FolderShards shards, ReadFolderShards(*storage, recovered));
+    rows.clear();
+    for (const placement::ShardRow& row : shards.directory.shards)
+      rows.push_back({row.id, row.group, row.buckets, row.epoch});
+  }
+  Placement placement{.shards = static_cast<uint32_t>(rows.size())};
+  if (!storage->elastic() && !storage->has_several()) {
     constexpr GroupId kGroup = meta::MetaData::kFirstGroup;
     const std::vector<raft::Entry>& entries = recovered[kGroup].entries;
     const bool several = IsOfSeveralShards(storage->state(kGroup)) ||
@@ -71,14 +79,16 @@ StatusOr<Placement> CheckPlacement(Env& env, NodeId id) {
     if (several) return FolderLacksShards(id);
     return placement;
   }
-  if (storage->is_witness()) return placement;
+  if (storage->is_witness() || rows.size() < 2) return placement;
   std::vector<uint32_t> begins;
-  for (const meta::ShardRow& row : storage->shards()) begins.push_back(row.buckets.begin);
+  begins.reserve(rows.size());
+  for (const meta::ShardRow& row : rows) begins.push_back(row.buckets.begin);
   const ShardMap map(std::move(begins), store::GraphState::Options().dictionary.fingerprint);
   for (size_t shard = 0; shard < map.size(); ++shard) {
-    const GroupId group = storage->shards()[shard].group;
+    const GroupId group = rows[shard].group;
+    if (!storage->Holds(group)) continue;
     QR_RETURN_IF_ERROR(ApplyLogTail(recovered[group].entries, &storage->state(group)));
-    QR_RETURN_IF_ERROR(FindMisplacedIn(*storage, map, shard, &placement));
+    QR_RETURN_IF_ERROR(FindMisplacedIn(*storage, rows, map, shard, &placement));
   }
   return placement;
 }

@@ -6,11 +6,16 @@
 
 #include "core/replica/identity.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/txn/oracle.h"
 
 namespace quadraft::node {
 namespace {
 
 constexpr std::string_view kIdentityFiles[] = {"log/identity", "log/identity-shards"};
+
+// The system group's log may be behind those of the shards. A recovered elastic cluster skips this
+// many timestamps, so that it repeats none that the old one gave to a write or to a session.
+constexpr uint64_t kTimestampsSkipped = uint64_t{1} << 32;
 
 StatusOr<NodeId> OwnerOf(Disk& disk) {
   for (const std::string_view path : kIdentityFiles) {
@@ -64,6 +69,7 @@ Status QuorumLossRecovery::ReadGroups() {
     }
     groups_.push_back(std::move(group));
   }
+  QR_ASSIGN_OR_RETURN(shards_, ReadFolderShards(*storage_, recovered));
   if (has_several_shards() && !is_witness()) FindTransactionDamage(recovered);
   return OkStatus();
 }
@@ -71,7 +77,7 @@ Status QuorumLossRecovery::ReadGroups() {
 void QuorumLossRecovery::FindTransactionDamage(
     const std::map<GroupId, replica::RecoveredGroup>& logs) {
   std::vector<ShardRemains> shards;
-  for (const meta::ShardRow& row : storage_->shards()) {
+  for (const meta::ShardRow& row : shards_.held) {
     const store::GraphState& state = storage_->state(row.group);
     shards.push_back(
         {.row = row, .transactions = &state.transactions(), .applied = state.applied_index()});
@@ -83,26 +89,79 @@ void QuorumLossRecovery::FindTransactionDamage(
 
 uint64_t QuorumLossRecovery::quads() const {
   uint64_t quads = 0;
-  for (const meta::ShardRow& shard : storage_->shards())
-    quads += storage_->state(shard.group).quad_count();
+  for (const Group& group : groups_) {
+    if (group.id != meta::MetaData::kMetaGroup) quads += storage_->state(group.id).quad_count();
+  }
   return quads;
 }
 
 Status QuorumLossRecovery::Check() const {
-  for (const meta::ShardRow& shard : storage_->shards())
+  for (const Group& group : groups_) {
+    if (group.id == meta::MetaData::kMetaGroup) continue;
     QR_RETURN_IF_ERROR(
-        Annotate(storage_->state(shard.group).CheckConsistency(), StrCat("group ", shard.group)));
+        Annotate(storage_->state(group.id).CheckConsistency(), StrCat("group ", group.id)));
+  }
   return OkStatus();
+}
+
+// A replica that was still coming, or had left, may lack any amount of its shard.
+bool QuorumLossRecovery::HasWholeReplica(const placement::ShardRow& row) const {
+  const auto group = std::find_if(groups_.begin(), groups_.end(),
+                                  [&row](const Group& one) { return one.id == row.group; });
+  if (group == groups_.end() || !row.HasVoter(id_)) return false;
+  if (group->members.voters().empty()) return group->last != LogIndex{};
+  return group->members.IsVoter(id_);
+}
+
+Status QuorumLossRecovery::CheckRecoverable() const {
+  if (is_witness()) {
+    return FailedPrecondition(
+        "node ", id_,
+        " is a witness: it has the log and no data, and cannot be a cluster by itself");
+  }
+  if (!is_elastic()) return OkStatus();
+  const std::vector<placement::ShardRow>& rows = shards_.directory.shards;
+  const auto whole = std::count_if(rows.begin(), rows.end(),
+                                   [this](const auto& row) { return HasWholeReplica(row); });
+  if (!rows.empty() && static_cast<size_t>(whole) == rows.size()) return OkStatus();
+  return FailedPrecondition(
+      "node ", id_, " belongs to an elastic cluster and holds ", whole, " of its ", rows.size(),
+      " shards, so it cannot be a cluster by itself; nothing was changed. Bring enough of the "
+      "other "
+      "nodes back, or start a new cluster and run `quadraft backup restore --into`");
+}
+
+std::vector<txn::RecordChange> QuorumLossRecovery::DirectoryOfOneNode() const {
+  placement::Directory directory = shards_.directory;
+  placement::NodeRow own = directory.nodes[id_];
+  own.decommissioning = false;
+  directory.nodes = {{id_, own}};
+  for (placement::ShardRow& row : directory.shards) {
+    row.voters = {id_};
+    row.learners.clear();
+    row.move.reset();
+    for (const Group& group : groups_) {
+      if (group.id == row.group) row.configuration_index = group.last.Next();
+    }
+  }
+  std::vector<txn::RecordChange> changes = placement::ChangesTo(directory, shards_.records);
+  const Timestamp newest =
+      std::max(ReservedTimestampIn(shards_.records), transaction_damage_.newest);
+  changes.push_back({std::string(kTimestampsRecord), StrCat(newest.value() + kTimestampsSkipped)});
+  return changes;
 }
 
 // What the new cluster must apply in a group before it serves a client.
 std::vector<std::string> QuorumLossRecovery::FirstProposals(GroupId group) {
-  // The oracle's log may be behind those of the shards, and no timestamp may be given out twice.
-  if (group == meta::MetaData::kMetaGroup)
+  if (group == meta::MetaData::kMetaGroup) {
+    if (is_elastic()) return {};
+    // The oracle's log may be behind those of the shards, and no timestamp may be given out twice.
     return {meta::EncodeReserve(transaction_damage_.newest.Next().value())};
+  }
   std::vector<std::string> proposals = transaction_damage_.endings[group];
-  if (group == meta::MetaData::kFirstGroup &&
-      storage_->state(group).records().Find(kClusterRecord) != nullptr) {
+  if (group != meta::MetaData::kFirstGroup) return proposals;
+  if (is_elastic()) proposals.push_back(txn::EncodeRecordChanges(DirectoryOfOneNode()));
+  if (shards_.records.Find(kClusterRecord) != nullptr) {
     proposals.push_back(
         txn::EncodeRecordChanges({{std::string(kClusterRecord), NewClusterId(env_)}}));
   }
@@ -133,10 +192,7 @@ Status QuorumLossRecovery::Append(const Group& group) {
 }
 
 Task<Status> QuorumLossRecovery::FoundCluster() {
-  if (is_witness())
-    co_return FailedPrecondition(
-        "node ", id_,
-        " is a witness: it has the log and no data, and cannot be a cluster by itself");
+  QR_CO_RETURN_IF_ERROR(CheckRecoverable());
   for (const Group& group : groups_) {
     // What a state has and its log has not is no use before an entry: the log begins behind it
     // then.

@@ -20,6 +20,7 @@
 #include "core/base/task.h"
 #include "core/env/env.h"
 #include "core/raft/configuration.h"
+#include "node/backup/elastic_folder.h"
 #include "node/backup/torn_transactions.h"
 #include "node/shard/storage.h"
 
@@ -54,18 +55,25 @@ class QuorumLossRecovery {
   // Reads and verifies everything. DataLoss says which parts contradict each other.
   Status Check() const;
 
-  bool has_several_shards() const { return storage_->has_several(); }
+  // Returns true if the cluster is elastic, or becomes so by an entry in this node's log.
+  bool is_elastic() const { return storage_->elastic() || !shards_.directory.shards.empty(); }
+  const FolderShards& shards() const { return shards_; }
+  bool has_several_shards() const { return shards_.held.size() > 1; }
   // Returns the transactions that this node holds only in part. There are none with one shard.
   const TransactionDamage& transaction_damage() const { return transaction_damage_; }
 
-  // Makes this node the only member of every group. Returns FailedPrecondition for a witness, which
-  // has no data.
+  // Returns FailedPrecondition for a witness, which has no data, and for a node of an elastic
+  // cluster that is not a voter of every shard.
+  Status CheckRecoverable() const;
+  // Makes this node the only member of every group, unless CheckRecoverable fails.
   Task<Status> FoundCluster();
 
  private:
   QuorumLossRecovery(Env& env, NodeId id) : env_(env), id_(id) {}
   Status ReadGroups();
   void FindTransactionDamage(const std::map<GroupId, replica::RecoveredGroup>& logs);
+  bool HasWholeReplica(const placement::ShardRow& row) const;
+  std::vector<txn::RecordChange> DirectoryOfOneNode() const;
   std::vector<std::string> FirstProposals(GroupId group);
   Status Append(const Group& group);
 
@@ -73,6 +81,7 @@ class QuorumLossRecovery {
   NodeId id_;
   std::unique_ptr<Storage> storage_;
   std::vector<Group> groups_;
+  FolderShards shards_;
   TransactionDamage transaction_damage_;
 };
 

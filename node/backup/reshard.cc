@@ -8,6 +8,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "core/base/mutant.h"
 #include "core/replica/identity.h"
+#include "node/backup/portable_records.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"
@@ -178,7 +179,9 @@ Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& 
     co_await Sleep(env.executor(), Duration(0));  // The store has work of its own to do in between.
   }
   txn::RecordTable records = from.records();
-  QR_CO_RETURN_IF_ERROR(records.Apply({{std::string(kClusterRecord), options.cluster}}));
+  std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records);
+  changes.push_back({std::string(kClusterRecord), options.cluster});
+  QR_CO_RETURN_IF_ERROR(records.Apply(changes));
   QR_CO_RETURN_IF_ERROR(parts.front().Finish(from.sessions(), records));
   for (size_t i = 1; i < parts.size(); ++i)
     QR_CO_RETURN_IF_ERROR(parts[i].Finish(txn::SessionTable(), txn::RecordTable()));

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "node/backup/portable_records.h"
 #include "node/backup/reshard.h"
 #include "node/cluster/cluster_metadata.h"
 #include "store/state/snapshot_chunk.h"
@@ -147,8 +148,10 @@ Status Restore::MakeOwn(const std::string& cluster) {
   QR_RETURN_IF_ERROR(BelongToOne(options_.id, &storage_->state(kGroup)));
   // Older programs may have to read it.
   if (state().records().Find(kClusterRecord) == nullptr) return OkStatus();
-  const auto payload = std::make_shared<const std::string>(
-      txn::EncodeRecordChanges({{std::string(kClusterRecord), cluster}}));
+  // The old cluster may have been about to grow, which the new one must not do by itself.
+  std::vector<txn::RecordChange> changes = RemovalsOfUnportable(state().records());
+  changes.push_back({std::string(kClusterRecord), cluster});
+  const auto payload = std::make_shared<const std::string>(txn::EncodeRecordChanges(changes));
   return Apply({.term = state().applied_term(),
                 .index = state().applied_index().Next(),
                 .kind = raft::EntryKind::kNormal,

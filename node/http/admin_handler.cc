@@ -145,8 +145,9 @@ void AdminHandler::BackupPage(http::Request request, http::ResponseWriter writer
     return RespondError(writer, allowed, accept);
   if (request.path == "/backup/log")
     return parts_.tasks.Spawn(parts_.backups.SendLog(asked->from, accept, std::move(writer)));
+  std::string codings(http::Find(request.headers, "accept-encoding"));
   parts_.tasks.Spawn(parts_.backups.SendState(std::move(asked->base), std::move(asked->cluster),
-                                              accept, std::move(writer)));
+                                              accept, std::move(writer), std::move(codings)));
 }
 
 void AdminHandler::DrainPage(http::Request request, http::ResponseWriter writer) {

@@ -64,7 +64,8 @@ std::optional<std::string> QueryIn(const http::FormFields& fields) {
 std::string_view TextOf(const http::Request& request, const http::FormFields& fields,
                         std::string* storage) {
   std::optional<std::string> found;
-  const bool in_url = request.body.empty() || IsRead(request.method);
+  // The bodies of a restore hold data, password hashes and keys, and its URLs say what it does.
+  const bool in_url = request.body.empty() || IsRead(request.method) || request.path == "/restore";
   if (HasSecrets(request.path)) {
     found = WithoutSecrets(request.body);  // The URL may have a one-time code.
   } else if (in_url) {

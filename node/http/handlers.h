@@ -14,6 +14,7 @@
 #include "node/http/other_stores_handler.h"
 #include "node/http/placement_handler.h"
 #include "node/http/query_handler.h"
+#include "node/http/restore_handler.h"
 #include "node/http/sparql_handler.h"
 #include "node/http/update_handler.h"
 
@@ -32,11 +33,11 @@ class Handlers {
   }
 
  private:
-  std::tuple<std::optional<QueryHandler>, std::optional<UpdateHandler>,
-             std::optional<SparqlHandler>, std::optional<GraphStoreHandler>,
-             std::optional<OtherStoresHandler>, std::optional<AccountsHandler>,
-             std::optional<AdminHandler>, std::optional<MonitoringHandler>,
-             std::optional<ConsoleHandler>, std::optional<PlacementHandler>>
+  std::tuple<
+      std::optional<QueryHandler>, std::optional<UpdateHandler>, std::optional<SparqlHandler>,
+      std::optional<GraphStoreHandler>, std::optional<OtherStoresHandler>,
+      std::optional<AccountsHandler>, std::optional<AdminHandler>, std::optional<MonitoringHandler>,
+      std::optional<ConsoleHandler>, std::optional<RestoreHandler>, std::optional<PlacementHandler>>
       handlers_;
 };
 

@@ -108,6 +108,11 @@ constexpr Parameter kParameters[] = {
      "since that backup."},
     {"cluster", "query", "string", "The id of the cluster that the earlier backup came from."},
     {"from", "query", "integer", "The index of the first log entry to send. The default is 1."},
+    {"step", "query", "'begin'|'quads'|'verify'|'sessions'|'finish'", "The step of the restore.",
+     true},
+    {"index", "query", "integer", "The log index or timestamp of the backup that is restored."},
+    {"quads", "query", "integer", "The number of quads in that backup."},
+    {"digest", "query", "string", "The digest of those quads, in hexadecimal.", true},
     {"text", "query", "string", "The SPARQL query or update to check.", true},
     {"grant", "query", "string", "The grant to remove, exactly as the account lists it.", true},
     {"code", "query", "string", "A current one-time code.", true},
@@ -175,6 +180,11 @@ constexpr RequestBody kRequestBodies[] = {
      "The body is one grant, such as `allow read,insert graph IRI`, `deny read prefix IRI`, "
      "`allow read default` or `allow manage dataset`.",
      "text/plain"},
+    {"RestoreData",
+     "The body is a write set of one shard for the step `quads`, an import of sessions for "
+     "`sessions`, and changes of records for `finish`, each as a log entry encodes it. It is empty "
+     "for the other steps.",
+     "application/octet-stream"},
     {"NewSilence", "The body describes the silence.", "application/json=NewSilence"},
     {"NewPassword", "The body has the new password.", "application/json=NewPassword"},
     {"CodeSetup", "The body is `{}` to get a secret, or the secret with a code to confirm it.",
@@ -241,9 +251,11 @@ constexpr Response kResponses[] = {
     {"Drain", 200, "The body says whether the node is being drained.", "application/json=Drain"},
     {"Backup", 200,
      "The body is a stream of backup records. The node breaks the connection off if an error "
-     "occurs after the stream has begun.",
+     "occurs after the stream has begun. A backup of the state is compressed if the client accepts "
+     "zstd.",
      "application/vnd.quadraft.backup"},
     {"BackupNoted", 200, "The cluster has recorded the time.", "application/json=BackupNoted"},
+    {"RestoreBegun", 200, "The restore has begun.", "application/json=RestoreBegun"},
     {"AuditHeads", 200, "The body has one JSON object on each line.", "application/x-ndjson"},
     {"Identity", 200, "The body describes the caller.", "application/json=Identity"},
     {"CodeSecret", 200, "The body has a new secret, which is not in force yet.",

@@ -183,6 +183,10 @@ constexpr Schema kSchemas[] = {
     {"Drain", "`leads` counts the Raft groups that the node still leads.",
      "draining:boolean leads:integer waits_for?:string"},
     {"BackupNoted", "The time of the last backup, in Unix seconds.", "last_backup:integer"},
+    {"RestoreBegun",
+     "`first_buckets` has the first bucket of each shard. With `verified`, an earlier attempt has "
+     "written all quads.",
+     "first_buckets:integer[] verified:boolean"},
 
     // Logins and accounts.
     {"Identity",

@@ -421,6 +421,8 @@ class OpenApiTest : public testing::Test {
     for (const char* target : {"/settings", "/upgrade", "/drain", "/members", "/backup"})
       Get(target);
     Get("/backup/log?from=0", 400);
+    Send("POST", StrCat("/restore?step=begin&digest=", Hash128().ToHex()), 412);
+    Send("DELETE", "/restore", 404);
     for (const char* target : {"/settings/reload", "/upgrade", "/backup/done"})
       Send("POST", target, 200);
     Send("PUT", "/settings/union-default-graph", 200, kPlainType, "true");
@@ -491,8 +493,12 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
 
   // These operations got only requests that fail. The first never succeeds, the second never ends,
   // and the others need a browser's login, which browser_login_test and password_login_test have.
-  const std::set<std::string> failing = {"postRepositoriesIdTransactions", "getBackupLog",
-                                         "getLoginDone", "deleteWhoamiCode"};
+  const std::set<std::string> failing = {"postRepositoriesIdTransactions",
+                                         "getBackupLog",
+                                         "postRestore",
+                                         "deleteRestore",
+                                         "getLoginDone",
+                                         "deleteWhoamiCode"};
   for (const json& item : document_.at("paths")) {
     for (const json& operation : item) {
       if (!operation.contains("operationId")) continue;

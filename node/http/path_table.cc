@@ -162,6 +162,13 @@ constexpr Path kPaths[] = {
     {"/backup/done", "POST", kAdmin, kAdmin, Call<&AdminHandler::BackupDone>,
      "Records that a backup has just been stored.", kPlain,
      {OnPost().Returns("BackupNoted @commit")}},
+    {"/restore", "POST, DELETE", kAdmin, kAdmin, Call<&RestoreHandler::RestorePage>,
+     "Fills an empty elastic cluster from a backup, as `quadraft backup restore --into` does.", kPlain,
+     {OnPost("Takes one step of a restore; the cluster serves no data from the first to the last.")
+          .With("step index quads digest").Takes("RestoreData")
+          .Returns("RestoreBegun Done 400 413 @commit").See("backups.md"),
+      OnDelete("Cancels an unfinished restore and leaves its quads in place.")
+          .Returns("Done 404 @commit")}},
     {"/audit/heads", "GET", kOperate, kOperate, Call<&AccountsHandler::AuditHeads>,
      "Returns the newest signed head of each node's audit log.", kPlain,
      {OnGet().Returns("AuditHeads").See("audit.md")}},

@@ -7,6 +7,7 @@
 #include "node/base/errors.h"
 #include "node/base/traces.h"
 #include "node/http/cors.h"
+#include "node/http/handlers.h"
 #include "node/http/responses.h"
 #include "sparql/protocol/preconditions.h"
 
@@ -106,6 +107,8 @@ Task<void> Routes::Admit(const Path& path, http::Request request, AuditTrail::Re
 }
 
 void Routes::Dispatch(const Path& path, http::Request request, http::ResponseWriter writer) {
+  const Status open = parts_.handlers.Get<RestoreHandler>().CheckServesData();
+  if (!open.ok() && IsOnData(RightFor(path, request.method))) return RespondError(writer, open, AcceptOf(request));
   if (!RequestDecoder::IsCoded(request)) return path.handle(parts_.handlers, std::move(request), std::move(writer));
   const auto handle = [this, &path](http::Request plain, http::ResponseWriter to) { path.handle(parts_.handlers, std::move(plain), std::move(to)); };
   parts_.tasks.Spawn(decoder_.Decode(parts_.env.executor(), std::move(request), std::move(writer), handle));

@@ -188,11 +188,15 @@ Task<StatusOr<Timestamp>> Oracle::GrantHere() {
   co_return Timestamp(window_.next++);
 }
 
-Timestamp Oracle::ReservedInRecord() const {
+Timestamp ReservedTimestampIn(const txn::RecordTable& records) {
   uint64_t reserved = 0;
-  if (const std::string* const text = records_->Find(kTimestampsRecord))
+  if (const std::string* const text = records.Find(kTimestampsRecord))
     std::from_chars(text->data(), text->data() + text->size(), reserved);
-  return std::max(floor_, Timestamp(reserved));
+  return Timestamp(reserved);
+}
+
+Timestamp Oracle::ReservedInRecord() const {
+  return std::max(floor_, ReservedTimestampIn(*records_));
 }
 
 // Of several reservations at the same time one succeeds, and its window serves the others, too.

@@ -38,6 +38,9 @@ namespace quadraft::node {
 // This record of an elastic cluster holds the highest reserved timestamp, in decimal.
 inline constexpr std::string_view kTimestampsRecord = "placement/timestamps";
 
+// Returns the value of that record, or zero without it.
+Timestamp ReservedTimestampIn(const txn::RecordTable& records);
+
 class Oracle {
  public:
   // How many timestamps are reserved at once. Those that remain when the leader changes are never

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/mutant.h"
+#include "node/shard/restore_mark.h"
 
 namespace quadraft::node {
 
@@ -33,8 +34,24 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
     // The cluster has become elastic during the wait, and the caller may have left the read set out.
     request.read_set = WholeDataset();
   }
+  QR_CO_ASSIGN_OR_RETURN(ReadSnapshot snapshot, co_await TakeStamped(request));
+  if (!shards_.elastic() || request.restores) co_return snapshot;
+  // A restore closes the cluster and raises the reserved timestamps in one entry, before it writes.
+  // So a node that has applied this timestamp's reservation knows of any restore that it shows.
+  const txn::RecordTable& records = shards_.system().state().records();
+  if (!local && snapshot.at > ReservedTimestampIn(records)) {
+    request.freshness = Freshness();
+    QR_CO_RETURN_IF_ERROR(co_await AwaitSystemShard(request));
+  }
+  QR_CO_RETURN_IF_ERROR(CheckNotRestoring(records));
+  co_return snapshot;
+}
+
+Task<StatusOr<ReadSnapshot>> ReadSnapshots::TakeStamped(ReadRequest& request) {
+  const sparql::Consistency consistency = request.freshness.consistency;
   std::vector<txn::ReadPattern>& reads = request.read_set;
-  if (local) co_return co_await cross_shard_->TakeLatest(std::move(reads), request.opens_all);
+  if (consistency == sparql::Consistency::kLocal)
+    co_return co_await cross_shard_->TakeLatest(std::move(reads), request.opens_all);
   MonotonicTime until = request.deadline;
   if (request.retry_timeout) until = std::min(until, env_.clock().Now() + *request.retry_timeout);
   if (consistency == sparql::Consistency::kBounded) {

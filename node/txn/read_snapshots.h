@@ -51,6 +51,8 @@ struct ReadRequest {
   // of the read set, which keep their versions for as long as the snapshot lives. Only then are the
   // digest and the count of a dataset with remote shards known.
   bool opens_all = false;
+  // Only a restore itself may read a cluster that it has closed (node/shard/restore_mark.h).
+  bool restores = false;
 };
 
 class ReadSnapshots {
@@ -77,6 +79,7 @@ class ReadSnapshots {
 
  private:
   Task<Status> AwaitSystemShard(const ReadRequest& request);
+  Task<StatusOr<ReadSnapshot>> TakeStamped(ReadRequest& request);
 
   Env& env_;
   Shards& shards_;

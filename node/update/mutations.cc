@@ -9,6 +9,7 @@
 #include "node/auth/write_rights.h"
 #include "node/base/traces.h"
 #include "node/shard/session_http.h"
+#include "node/shard/write_set_shard.h"
 #include "node/update/cross_shard_update.h"
 #include "node/update/latched_update.h"
 #include "node/update/session_change.h"
@@ -22,6 +23,10 @@ namespace {
 constexpr std::string_view kNoDirectory = "this node does not know yet where the shards lie";
 
 bool ChangesSession(const proto::MutationRequest& request) { return request.has_session() && !InSession(request); }
+
+bool IsPlainWriteSet(const proto::MutationRequest& request) {
+  return request.update().empty() && !request.has_session() && !request.has_condition();
+}
 
 // That this try did nothing is not the whole truth when an earlier one may yet be done.
 StatusOr<proto::MutationResponse> Answer(StatusOr<proto::MutationResponse> response, bool unknown) {
@@ -129,10 +134,18 @@ Task<Status> Mutations::Route(PendingUpdate& update) {
   if (!update.change->ok()) co_return OkStatus();
   const ChangePtr change = **update.change;
   const auto read_set = std::make_shared<std::vector<txn::ReadPattern>>();
-  Closure find = [read_set, change] { *read_set = ReadSetOf(*change); };
+  // A read set names only a few subjects. Plain data with more may still lie in one shard.
+  const auto position = std::make_shared<std::optional<size_t>>();
+  std::optional<ShardMap> map;
+  if (parts_.shards.elastic() && IsPlainWriteSet(*update.request)) map = parts_.shards.map();
+  Closure find = [read_set, position, change, map = std::move(map)] {
+    *read_set = ReadSetOf(*change);
+    if (map && !read_set->empty() && !read_set->front().subject) *position = OnlyPositionOf(change->request->write_set(), *map);
+  };
   co_await RunOverWriteSets(parts_.env.executor(), update.request->write_set().size(), std::move(find));
   update.read_set = std::move(*read_set);
-  const std::optional<ShardRef> only = OnlyShardOf(*change, update.read_set, parts_.shards);
+  std::optional<ShardRef> only = OnlyShardOf(*change, update.read_set, parts_.shards);
+  if (const std::optional<size_t> found = *position) only = parts_.shards.part(*found).ref();
   if (!only) co_return OkStatus();
   update.route = UpdateRoute::kOneShard;
   update.shard = *only;

@@ -1,0 +1,264 @@
+#include "node/backup/cluster_restore.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/txn/session_table.h"
+#include "node/backup/portable_records.h"
+#include "node/shard/restore_mark.h"
+#include "node/txn/oracle.h"
+
+namespace quadraft::node {
+namespace {
+
+// This record names the last finished restore, so that a repeated Finish succeeds.
+constexpr std::string_view kRestoredRecord = "placement/restored";
+constexpr std::string_view kVerifiedSuffix = ", verified";
+constexpr std::string_view kHowToCancel =
+    "DELETE /restore cancels it, and DROP ALL then removes its quads (docs/backups.md)";
+
+std::string MarkOf(const RestoredContent& content) {
+  return StrCat(content.quads, " quads with digest ", content.digest, " at index ", content.index);
+}
+
+Status Malformed(const Status& cause) { return InvalidArgument("the body: ", cause.message()); }
+
+// Returns the id of a session in the form of SessionTable::Encode, which begins with it.
+StatusOr<txn::SessionId> IdOfEncoded(std::string_view encoded) {
+  txn::SessionTable table;
+  QR_RETURN_IF_ERROR(table.Restore(encoded));
+  uint64_t number = 0, key = 0;
+  if (!GetVarint(&encoded, &number) || !GetFixed(&encoded, &key) ||
+      number > ClusterRestore::kIndexMax)
+    return DataLoss("session ", number, ": the number is too high");
+  return txn::SessionId{LogIndex(number), key};
+}
+
+}  // namespace
+
+ClusterRestore::ClusterRestore(Parts parts)
+    : parts_(parts), calls_(parts.env, parts.rpc, parts.tasks) {
+  parts_.rpc.Handle(RpcMethod::kImportSessions,
+                    [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+                      parts_.tasks.Spawn(AnswerImport(std::string(request), std::move(reply)));
+                    });
+}
+
+Task<StatusOr<ClusterRestore::Phase>> ClusterRestore::PhaseOf(RestoredContent content) {
+  Shards& shards = parts_.shards;
+  if (!shards.system().is_witness())
+    QR_CO_RETURN_IF_ERROR(co_await shards.system().Freshen(Deadline()));
+  if (shards.awaits_directory())
+    co_return Unavailable("this node does not know yet where the shards lie");
+  if (!shards.elastic()) {
+    co_return FailedPrecondition(
+        "only an elastic cluster can be filled while it runs: start the new cluster with "
+        "--replicas, or restore into a folder with --data");
+  }
+  const std::string own = MarkOf(content);
+  const std::string* const mark = records().Find(kRestoringRecord);
+  if (mark == nullptr) {
+    const std::string* const last = records().Find(kRestoredRecord);
+    co_return last != nullptr&&* last == own ? Phase::kFinished : Phase::kNone;
+  }
+  if (*mark == own) co_return Phase::kLoading;
+  if (*mark == StrCat(own, kVerifiedSuffix)) co_return Phase::kVerified;
+  co_return FailedPrecondition("the restore of another backup (", *mark,
+                               ") is unfinished in this cluster: run that one again, or ",
+                               kHowToCancel);
+}
+
+Task<Status> ClusterRestore::Expect(RestoredContent content, Phase expected) {
+  QR_CO_ASSIGN_OR_RETURN(const Phase phase, co_await PhaseOf(std::move(content)));
+  if (phase == expected) co_return OkStatus();
+  constexpr std::string_view kStates[] = {"has not begun, or was cancelled",
+                                          "has not verified its quads yet",
+                                          "has verified its quads already", "is finished"};
+  co_return FailedPrecondition("the restore of this backup ", kStates[static_cast<size_t>(phase)]);
+}
+
+Task<StatusOr<DatasetView>> ClusterRestore::ReadDataset() {
+  ReadRequest read{
+      .read_set = WholeDataset(), .deadline = Deadline(), .opens_all = true, .restores = true};
+  QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot snapshot,
+                         co_await parts_.snapshots.Take(std::move(read)));
+  co_return snapshot.dataset;
+}
+
+Task<Status> ClusterRestore::CheckEmpty() {
+  QR_CO_ASSIGN_OR_RETURN(const DatasetView dataset, co_await ReadDataset());
+  if (dataset.quads == 0 && dataset.exact) co_return OkStatus();
+  if (dataset.quads == 0) co_return Unavailable("clients are writing to this cluster");
+  co_return FailedPrecondition("this cluster has ", dataset.quads,
+                               dataset.quads == 1 ? " quad" : " quads",
+                               ", and a backup is restored only into an empty one: start a new "
+                               "cluster, or empty this one with DROP ALL");
+}
+
+txn::RecordChange ClusterRestore::TimestampsAbove(uint64_t floor) const {
+  // The new value always differs, so that the oracle gives up the window that it has.
+  const uint64_t reserved = std::max(floor, ReservedTimestampIn(records()).value()) + 1;
+  return {std::string(kTimestampsRecord), StrCat(reserved),
+          records().FingerprintOf(kTimestampsRecord)};
+}
+
+txn::RecordChange ClusterRestore::MarkAs(std::optional<std::string> value) const {
+  return {std::string(kRestoringRecord), std::move(value),
+          records().FingerprintOf(kRestoringRecord)};
+}
+
+Task<Status> ClusterRestore::Change(std::vector<txn::RecordChange> changes) {
+  const Status changed = co_await parts_.metadata.Change(std::move(changes), Deadline());
+  if (!absl::IsAborted(changed)) co_return changed;
+  co_return Unavailable("the cluster's metadata has changed during this step; repeat it");
+}
+
+// The first check keeps a cluster that is in use from being closed even for a moment. The second
+// sees what clients wrote before the mark. Its read also moves the timestamps of every shard above
+// the mark, which ReadSnapshots relies on, so a repeated Begin reads as well.
+Task<StatusOr<bool>> ClusterRestore::Begin(RestoredContent content) {
+  QR_CO_ASSIGN_OR_RETURN(const Phase phase, co_await PhaseOf(content));
+  if (phase == Phase::kVerified) co_return true;
+  if (phase == Phase::kLoading) {
+    QR_CO_ASSIGN_OR_RETURN(const DatasetView partial, co_await ReadDataset());
+    co_return false;
+  }
+  // This is made before any wait, so that it cannot replace the mark of a concurrent restore.
+  std::vector<txn::RecordChange> changes = {MarkAs(MarkOf(content))};
+  Status empty = co_await CheckEmpty();
+  if (absl::IsFailedPrecondition(empty) && phase == Phase::kFinished)
+    co_return Annotate(empty, "this backup has been restored here already");
+  QR_CO_RETURN_IF_ERROR(empty);
+  changes.push_back({std::string(kRestoredRecord), std::nullopt});
+  changes.push_back(TimestampsAbove(content.index));
+  QR_CO_RETURN_IF_ERROR(co_await Change(std::move(changes)));
+  empty = co_await CheckEmpty();
+  if (absl::IsFailedPrecondition(empty)) QR_CO_RETURN_IF_ERROR(co_await Cancel());
+  QR_CO_RETURN_IF_ERROR(empty);
+  co_return false;
+}
+
+Task<Status> ClusterRestore::CheckTakesQuads(RestoredContent content) {
+  return Expect(std::move(content), Phase::kLoading);
+}
+
+Task<Status> ClusterRestore::Verify(RestoredContent content) {
+  QR_CO_ASSIGN_OR_RETURN(const Phase phase, co_await PhaseOf(content));
+  if (phase == Phase::kVerified) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(co_await Expect(content, Phase::kLoading));
+  std::vector<txn::RecordChange> changes = {MarkAs(StrCat(MarkOf(content), kVerifiedSuffix))};
+  QR_CO_ASSIGN_OR_RETURN(const DatasetView dataset, co_await ReadDataset());
+  if (!dataset.exact) co_return Unavailable("quads are still being written");
+  if (dataset.quads != content.quads || dataset.digest.ToHex() != content.digest) {
+    co_return FailedPrecondition("the cluster has ", dataset.quads, " quads with digest ",
+                                 dataset.digest.ToHex(), ", and the backup has ", content.quads,
+                                 " with ", content.digest, ", so the cluster stays closed: run ",
+                                 "the restore again, or ", kHowToCancel);
+  }
+  co_return co_await Change(std::move(changes));
+}
+
+Task<Status> ClusterRestore::ImportSessions(RestoredContent content, std::string sessions) {
+  QR_CO_RETURN_IF_ERROR(co_await Expect(std::move(content), Phase::kVerified));
+  const StatusOr<txn::SessionImport> decoded = txn::DecodeSessionImport(sessions);
+  if (!decoded.ok()) co_return Malformed(decoded.status());
+  const Shards& shards = parts_.shards;
+  std::map<size_t, std::vector<std::string>> by_home;
+  LogIndex highest;
+  for (const std::string_view encoded : decoded->encoded) {
+    const StatusOr<txn::SessionId> id = IdOfEncoded(encoded);
+    if (!id.ok()) co_return Malformed(id.status());
+    highest = std::max(highest, id->index);
+    by_home[shards.map().OfBucket(shards.HomeOf(*id).buckets.begin)].emplace_back(encoded);
+  }
+  // New sessions take timestamps as their numbers.
+  std::vector<txn::RecordChange> changes = {TimestampsAbove(highest.value())};
+  QR_CO_RETURN_IF_ERROR(co_await Change(std::move(changes)));
+  for (const auto& [position, some] : by_home) {
+    std::string payload = txn::EncodeSessionImport(some, decoded->source_clock_ms);
+    QR_CO_RETURN_IF_ERROR(co_await SendSessions(position, std::move(payload)));
+  }
+  co_return OkStatus();
+}
+
+Task<Status> ClusterRestore::SendSessions(size_t position, std::string sessions) {
+  Shard& shard = parts_.shards[position];
+  const ShardRef ref = parts_.shards.part(position).ref();
+  if (shard.leader_is_hint()) co_await shard.ConfirmLeader();
+  if (shard.leads()) co_return co_await ProposeSessions(ref, std::move(sessions));
+  const std::optional<NodeId> leader = shard.leader();
+  if (!leader) co_return Unavailable("shard ", ref.id, " has no leader now");
+  std::string request;
+  PutVarint(&request, ref.id.value());
+  PutVarint(&request, ref.epoch);
+  request += sessions;
+  const auto answer = co_await calls_.Call(shard, *leader, RpcMethod::kImportSessions,
+                                           std::move(request), kStepTimeout, Duration(0));
+  if (!answer.ok()) shard.DoubtLeader();
+  co_return answer.status();
+}
+
+Task<void> ClusterRestore::AnswerImport(std::string request, RpcEndpoint::Reply reply) {
+  std::string_view in = request;
+  uint64_t id = 0, epoch = 0;
+  if (!GetVarint(&in, &id) || !GetVarint(&in, &epoch) || !txn::IsSessionImport(in))
+    co_return reply(DataLoss("the import of sessions could not be decoded"));
+  const ShardRef ref{ShardId(id), epoch};
+  const Status proposed = co_await ProposeSessions(ref, std::string(in));
+  if (!proposed.ok()) co_return reply(proposed);
+  reply(std::string());
+}
+
+// The leader looks at the mark itself, since a delayed request must not revive a closed session.
+Task<Status> ClusterRestore::ProposeSessions(ShardRef ref, std::string sessions) {
+  QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(Deadline()));
+  const std::string* const mark = records().Find(kRestoringRecord);
+  if (mark == nullptr || !mark->ends_with(kVerifiedSuffix))
+    co_return FailedPrecondition("no restore is importing sessions into this cluster");
+  QR_CO_ASSIGN_OR_RETURN(Shard* const shard, parts_.shards.Find(ref));
+  QR_CO_RETURN_IF_ERROR(co_await shard->WaitUntilReady(Deadline()));
+  auto propose = [&](auto done) { shard->Propose(std::move(sessions), std::move(done)); };
+  const auto applied = co_await Callback<StatusOr<replica::ProposalResult>>(std::move(propose));
+  co_return applied.status();
+}
+
+// The running nodes sign their requests and audit logs with keys of their own cluster.
+bool ClusterRestore::IsRestored(std::string_view record) const {
+  if (!IsPortableRecord(record) || record == kClusterRecord || record == kFormatsRecord ||
+      record == "auth/key" || record.starts_with("audit/") || record.starts_with("alert/"))
+    return false;
+  // A restore never opens a cluster that requires logins.
+  return record != StrCat(kSettingRecords, "auth") || !parts_.settings.Now().auth_required;
+}
+
+Task<Status> ClusterRestore::Finish(RestoredContent content, std::string records) {
+  QR_CO_ASSIGN_OR_RETURN(const Phase phase, co_await PhaseOf(content));
+  if (phase == Phase::kFinished) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(co_await Expect(content, Phase::kVerified));
+  auto changes = txn::DecodeRecordChanges(records);
+  if (!changes.ok()) co_return Malformed(changes.status());
+  std::erase_if(*changes, [this](const txn::RecordChange& change) {
+    return !change.value || change.replaces || !IsRestored(change.name);
+  });
+  changes->push_back(MarkAs(std::nullopt));
+  changes->push_back({std::string(kRestoredRecord), MarkOf(content)});
+  co_return co_await Change(*std::move(changes));
+}
+
+Task<Status> ClusterRestore::Cancel() {
+  if (parts_.shards.elastic())
+    QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(Deadline()));
+  const std::string* const mark = records().Find(kRestoringRecord);
+  if (mark == nullptr) co_return NotFound("no backup is being restored into this cluster");
+  if (mark->ends_with(kVerifiedSuffix)) {
+    co_return FailedPrecondition("all quads of the backup are there (", *mark,
+                                 "), and its sessions may be: run the restore again to finish it");
+  }
+  std::vector<txn::RecordChange> changes = {MarkAs(std::nullopt)};
+  co_return co_await Change(std::move(changes));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,30 @@
+// Says which records of the cluster metadata mean something in another cluster.
+#ifndef QUADRAFT_NODE_BACKUP_PORTABLE_RECORDS_H_
+#define QUADRAFT_NODE_BACKUP_PORTABLE_RECORDS_H_
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "core/placement/directory.h"
+
+namespace quadraft::node {
+
+// The directory and the number of replicas describe one cluster's machines. A backup leaves them
+// out, so that it restores into a classic cluster, or into an elastic one of any size.
+inline bool IsPortableRecord(std::string_view name) {
+  return !name.starts_with(placement::kRecordPrefix) && name != "setting/replicas";
+}
+
+// Returns the changes that remove all other records.
+inline std::vector<txn::RecordChange> RemovalsOfUnportable(const txn::RecordTable& records) {
+  std::vector<txn::RecordChange> removals;
+  for (const auto& [name, value] : records.records()) {
+    if (!IsPortableRecord(name)) removals.push_back({name, std::nullopt});
+  }
+  return removals;
+}
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_BACKUP_PORTABLE_RECORDS_H_

@@ -1,0 +1,80 @@
+// Turns the snapshot chunks of a backup into the request bodies with which a client restores it
+// into a running cluster (cluster_restore.h). It holds a bounded number of quads.
+//
+//   RestoreBatches batches(bucket_begins);
+//   for (chunk of a stream) { QR_RETURN_IF_ERROR(batches.Add(chunk)); Send(batches.TakeReady()); }
+//   batches.EndStream();
+//   Send(batches.TakeReady());
+//
+// A stream names each quad at most once, so its batches may be written in any order. A later
+// stream, which holds changes, may only be sent once all batches of the earlier one are written.
+#ifndef QUADRAFT_NODE_BACKUP_RESTORE_BATCHES_H_
+#define QUADRAFT_NODE_BACKUP_RESTORE_BATCHES_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/txn/write_set.h"
+#include "node/shard/shards.h"
+#include "store/state/snapshot_chunk.h"
+
+namespace quadraft::node {
+
+class RestoreBatches {
+ public:
+  // Both limits count decoded quads. The second is shared by the open batches of all shards.
+  static constexpr size_t kBatchBytes = 4u << 20, kOpenBytesMax = 128u << 20;
+
+  struct Batch {
+    // The encoded write set, whose quads all belong to one shard.
+    std::string writes;
+    uint64_t quads = 0;
+  };
+  // The rest of the state, as the last complete stream has it.
+  struct Tables {
+    store::SnapshotEnd end;
+    // The bodies for ClusterRestore::ImportSessions and Finish.
+    std::vector<std::string> sessions;
+    std::string records;
+  };
+
+  // `begins` has the first bucket of each shard of the cluster, ascending from 0.
+  explicit RestoreBatches(std::vector<uint32_t> begins, size_t batch_bytes = kBatchBytes);
+
+  // Returns DataLoss if the chunk is damaged.
+  Status Add(std::string_view chunk);
+  // Closes all open batches. Call it at the end of each stream, also of one that broke off.
+  void EndStream();
+  std::vector<Batch> TakeReady() { return std::exchange(ready_, {}); }
+  // This is absent unless the last chunk was the end of a stream.
+  const std::optional<Tables>& tables() const { return tables_; }
+
+ private:
+  struct OpenBatch {
+    txn::WriteSet writes;
+    size_t bytes = 0;
+  };
+  using QuadList = std::vector<rdf::Quad> txn::WriteSet::*;
+
+  void Distribute(std::vector<rdf::Quad> quads, QuadList list);
+  void Close(OpenBatch& batch);
+  Status CompleteTables(const store::SnapshotEnd& end);
+
+  const ShardMap map_;
+  const size_t batch_bytes_;
+  std::vector<OpenBatch> open_;
+  std::vector<Batch> ready_;
+  // The tables of the current stream so far. The sessions stay divided as their chunks were.
+  std::vector<std::vector<std::string>> sessions_;
+  txn::RecordTable records_;
+  std::optional<Tables> tables_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_BACKUP_RESTORE_BATCHES_H_

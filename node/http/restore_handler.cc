@@ -1,0 +1,130 @@
+#include "node/http/restore_handler.h"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "core/rdf/chars.h"
+#include "node/auth/access.h"
+#include "node/base/errors.h"
+#include "node/base/json.h"
+#include "node/http/responses.h"
+#include "node/shard/write_set_shard.h"
+#include "sparql/protocol/form.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr size_t kContentDigestDigits = 32;
+
+struct RestoreStep {
+  std::string name;
+  RestoredContent content;
+};
+
+StatusOr<RestoreStep> DecodeRestoreStep(std::string_view query) {
+  QR_ASSIGN_OR_RETURN(const sparql::FormFields fields, sparql::DecodeForm(query));
+  RestoreStep step;
+  RestoredContent& content = step.content;
+  for (const auto& [name, value] : fields) {
+    if (name == "step") {
+      step.name = value;
+    } else if (name == "digest") {
+      content.digest = value;
+    } else if (name == "index" || name == "quads") {
+      uint64_t* const number = name == "index" ? &content.index : &content.quads;
+      if (!absl::SimpleAtoi(value, number) || *number > ClusterRestore::kIndexMax)
+        return InvalidArgument(name, ": \"", value, "\" is not a number up to 2^56");
+    } else {
+      return InvalidArgument("unknown parameter ", name,
+                             "; there are step, index, quads and digest");
+    }
+  }
+  if (content.digest.size() != kContentDigestDigits ||
+      !std::all_of(content.digest.begin(), content.digest.end(), rdf::IsHexDigit))
+    return InvalidArgument("digest: give the backup's digest, which has 32 hexadecimal digits");
+  return step;
+}
+
+}  // namespace
+
+void RestoreHandler::RestorePage(http::Request request, http::ResponseWriter writer) {
+  parts_.cluster.tasks.Spawn(Answer(std::move(request), std::move(writer)));
+}
+
+Task<void> RestoreHandler::Answer(http::Request request, http::ResponseWriter writer) {
+  StatusOr<std::string> body = co_await TakeStep(request, writer);
+  if (!body.ok()) co_return RespondError(writer, body.status(), AcceptOf(request));
+  if (body->empty()) co_return SendResponse(writer, http::Response{.status = 204});
+  RespondJson(writer, *std::move(body));
+}
+
+Task<StatusOr<std::string>> RestoreHandler::TakeStep(http::Request& request,
+                                                     http::ResponseWriter& writer) {
+  if (request.method == "DELETE") {
+    QR_CO_RETURN_IF_ERROR(co_await restore_.Cancel());
+    co_return std::string();
+  }
+  QR_CO_ASSIGN_OR_RETURN(const RestoreStep step, DecodeRestoreStep(request.query));
+  if (step.name == "begin") co_return co_await Begin(step.content);
+  Status done;
+  if (step.name == "quads") {
+    done = co_await WriteQuads(step.content, request, writer);
+  } else if (step.name == "verify") {
+    done = co_await restore_.Verify(step.content);
+  } else if (step.name == "sessions") {
+    done = co_await restore_.ImportSessions(step.content, std::move(request.body));
+  } else if (step.name == "finish") {
+    done = co_await restore_.Finish(step.content, std::move(request.body));
+  } else {
+    done = InvalidArgument("step: \"", step.name,
+                           "\" is none of begin, quads, verify, sessions and finish");
+  }
+  QR_CO_RETURN_IF_ERROR(done);
+  co_return std::string();
+}
+
+Task<StatusOr<std::string>> RestoreHandler::Begin(RestoredContent content) {
+  QR_CO_ASSIGN_OR_RETURN(const bool verified, co_await restore_.Begin(std::move(content)));
+  std::string begins;
+  for (const Shards::Part& part : parts_.cluster.shards.all())
+    StrAppend(&begins, begins.empty() ? "" : ", ", part.buckets.begin);
+  JsonObject answer;
+  answer.AddRaw("first_buckets", StrCat("[", begins, "]"));
+  answer.AddRaw("verified", verified ? "true" : "false");
+  co_return answer.Text();
+}
+
+Task<Status> RestoreHandler::WriteQuads(RestoredContent content, http::Request& request,
+                                        http::ResponseWriter& writer) {
+  QR_CO_RETURN_IF_ERROR(co_await restore_.CheckTakesQuads(std::move(content)));
+  // The worker shares this, because it may still run when this frame is destroyed.
+  struct Batch {
+    std::string writes;
+    std::optional<size_t> position;
+  };
+  const auto batch = std::make_shared<Batch>(Batch{.writes = std::move(request.body)});
+  Closure check = [batch, map = parts_.cluster.shards.map()] {
+    batch->position = OnlyPositionOf(batch->writes, map);
+  };
+  Env& env = parts_.cluster.env;
+  co_await RunOverWriteSets(env.executor(), batch->writes.size(), std::move(check));
+  if (!batch->position)
+    co_return InvalidArgument("the body must be a write set whose quads lie in one shard");
+  proto::MutationRequest mutation;
+  mutation.set_write_set(std::move(batch->writes));
+  if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
+  const std::function<bool()> gone = [&writer] { return writer.client_gone(); };
+  const MonotonicTime deadline = env.clock().Now() + ClusterRestore::kStepTimeout;
+  QR_CO_ASSIGN_OR_RETURN(
+      const proto::MutationResponse written,
+      co_await parts_.mutations.Run(std::move(mutation), deadline, parts_.leader_timeout, gone));
+  writer.notes().rows = written.inserted() + written.deleted();
+  writer.notes().log_index = written.log_index();
+  co_return OkStatus();
+}
+
+}  // namespace quadraft::node
