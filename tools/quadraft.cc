@@ -180,9 +180,11 @@ void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
   backup->add_option("--node", options->node, "restore: its number")->capture_default_str()->check(CLI::PositiveNumber);
   backup->add_option("--shards", options->shards, "restore: into how many parts the new cluster's data is cut (default: as many as the old one's)")->check(CLI::Range(1, 1024));
   backup->add_option("--cluster-name", options->cluster_name, "restore: of the new cluster (default: one is made)");
+  backup->add_option("--into", options->into, "restore: fill the running, empty elastic cluster at these URLs instead of a folder")
+      ->excludes("--data", "--node", "--shards", "--cluster-name");
   backup->add_option("--to-time", options->to_time, "restore: as it was then: 2026-12-22T10:47:56Z, or with an offset such as +01:00; needs the log that schedule archives (one shard only)");
   backup->add_option("--to-index", options->to_index, "restore: up to that entry of the log")->excludes("--to-time");
-  backup->add_option("--scratch", options->scratch, "verify: folder with room for the data (default: the system's for temporary files)");
+  backup->add_option("--scratch", options->scratch, "verify, and restore --into with the archived log: folder with room for the data (default: the system's for temporary files)");
   backup->add_option("--every", options->every_s, "schedule: seconds from one backup to the next")->capture_default_str()->check(CLI::PositiveNumber);
   backup->add_option("--full-every", options->full_every, "schedule: so many build upon each other, the full one included")->capture_default_str()->check(CLI::PositiveNumber);
   backup->add_option("--keep", options->keep, "schedule: so many stay, with all that they build upon")->capture_default_str()->check(CLI::PositiveNumber);

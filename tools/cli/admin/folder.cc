@@ -53,6 +53,16 @@ int RunOnFolder(const std::string& data, absl::AnyInvocable<Task<int>(Env&)> flo
   return code.value_or(1);
 }
 
+void PrintHeldShards(const QuorumLossRecovery& survivor) {
+  const node::FolderShards& shards = survivor.shards();
+  std::cout << "The cluster is elastic. This node has replicas of " << shards.held.size()
+            << " of its " << shards.directory.shards.size() << " shards";
+  for (const meta::ShardRow& row : shards.held)
+    std::cout << (&row == &shards.held.front() ? ": " : ", ") << row.id << " (group " << row.group
+              << ")";
+  std::cout << ".\n";
+}
+
 void PrintGroups(const QuorumLossRecovery& survivor) {
   std::vector<std::vector<std::string>> rows = {
       {"GROUP", "STATE AT", "LOG ENDS AT", "KNOWN AS COMMITTED", "TERM", "VOTERS"}};
@@ -65,6 +75,7 @@ void PrintGroups(const QuorumLossRecovery& survivor) {
                     voters.empty() ? "as founded" : voters});
   }
   PrintTable(std::cout, rows);
+  if (survivor.is_elastic()) PrintHeldShards(survivor);
 }
 
 // Returns the exit code: 1 if a quad lies in the wrong shard.
@@ -139,6 +150,10 @@ Task<int> Recover(Env& env, const FolderOptions& options) {
   auto survivor = QuorumLossRecovery::Open(looking ? *looking : env, NodeId{options.node});
   if (!survivor.ok()) co_return Complain(Annotate(survivor.status(), options.data));
   PrintGroups(**survivor);
+  if ((*survivor)->is_elastic()) {
+    if (const Status whole = (*survivor)->CheckRecoverable(); !whole.ok())
+      co_return Complain(whole);
+  }
   const NodeId id = (*survivor)->id();
   std::cout << "Node " << id << " has " << (*survivor)->quads() << " quads in its state, and "
             << EntriesBehind(**survivor) << " entries of the log behind it.\n"

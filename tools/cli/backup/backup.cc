@@ -107,21 +107,16 @@ Task<int> List(Env& env, const BackupOptions& options) {
 
 // Everything is read, and put together once, in a folder that goes again.
 int Verify(const BackupOptions& options) {
-  std::error_code error;
-  const std::filesystem::path parent = options.scratch.empty()
-                                           ? std::filesystem::temp_directory_path(error)
-                                           : std::filesystem::path(options.scratch);
-  std::string folder = (parent / "quadraft-verify-XXXXXX").string();
-  if (mkdtemp(folder.data()) == nullptr)
-    return Complain(InvalidArgument("no folder can be made in ", parent.string(),
-                                    ": --scratch names another")),
-           2;
+  const StatusOr<std::string> scratch = MakeScratchFolder(options.scratch, "verify");
+  if (!scratch.ok()) return Complain(scratch.status()), 2;
+  const std::string& folder = *scratch;
   const auto result = RestoreBackup({.place = options.place,
                                      .data = folder,
                                      .number = options.number,
                                      .with_log = true,
                                      .shows_progress = isatty(STDERR_FILENO) == 1,
                                      .common = options.common});
+  std::error_code error;
   std::filesystem::remove_all(folder, error);
   if (!result.ok()) return ComplainOfRead(result.status());
   std::cout << "backup " << result->number << " is whole: " << result->restored.quads
@@ -130,9 +125,41 @@ int Verify(const BackupOptions& options) {
   return 0;
 }
 
+void PrintRestored(const RestoreResult& result) {
+  const node::Restored& restored = result.restored;
+  if (restored.behind_gap != LogIndex{}) {
+    std::cerr << "quadraft: the entries " << restored.index.Next() << " to "
+              << restored.behind_gap.Previous()
+              << " were never archived, so the archived log behind them is left out\n";
+  } else if (result.log_left_out) {
+    std::cerr << "quadraft: the archived log is left out; without --number the newest moment is "
+                 "restored\n";
+  }
+  std::cout << "restored backup " << result.number << ": " << restored.quads
+            << " quads with digest " << restored.digest.ToHex() << ", as of index "
+            << restored.index << " of the old cluster"
+            << (restored.last_time_ms == 0
+                    ? std::string()
+                    : ", with the archived log up to " + TimeText(restored.last_time_ms))
+            << "\n";
+}
+
+int RestoreInto(const BackupOptions& options, const RestoreRequest& request) {
+  const auto endpoints = ParseEndpoints(options.into);
+  if (!endpoints.ok()) return Complain(Annotate(endpoints.status(), "--into")), 2;
+  const auto result = RestoreIntoCluster(request, *endpoints, options.scratch);
+  if (!result.ok()) return ComplainOfRead(result.status());
+  PrintRestored(*result);
+  std::cout << "The cluster serves this data now, with the accounts and sessions of the backup.\n";
+  return 0;
+}
+
 int Restore(const BackupOptions& options) {
-  if (options.data.empty())
-    return Complain(InvalidArgument("backup restore: --data names the folder of the new node")), 2;
+  if (options.data.empty() && options.into.empty()) {
+    return Complain(InvalidArgument("backup restore: --data names the folder of the new node, or "
+                                    "--into the URL of an empty elastic cluster")),
+           2;
+  }
   RestoreRequest request{.place = options.place,
                          .data = options.data,
                          .number = options.number,
@@ -152,27 +179,13 @@ int Restore(const BackupOptions& options) {
   const bool has_target = options.to_index != 0 || !options.to_time.empty();
   request.with_log = has_target || options.number == 0;
   request.into.stop_at_gap = !has_target;
+  if (!options.into.empty()) return RestoreInto(options, request);
   request.cluster_name = options.cluster_name;
   request.shards = options.shards;
   const auto result = RestoreBackup(request);
   if (!result.ok()) return ComplainOfRead(result.status());
-  const node::Restored& restored = result->restored;
-  if (restored.behind_gap != LogIndex{}) {
-    std::cerr << "quadraft: the entries " << restored.index.Next() << " to "
-              << restored.behind_gap.Previous()
-              << " were never archived, so the archived log behind them is left out\n";
-  } else if (result->log_left_out) {
-    std::cerr << "quadraft: the archived log is left out; without --number the newest moment is "
-                 "restored\n";
-  }
-  std::cout << "restored backup " << result->number << ": " << restored.quads
-            << " quads with digest " << restored.digest.ToHex() << ", as of index "
-            << restored.index << " of the old cluster"
-            << (restored.last_time_ms == 0
-                    ? std::string()
-                    : ", with the archived log up to " + TimeText(restored.last_time_ms))
-            << "\n"
-            << "It is a new cluster with the name " << result->cluster_name
+  PrintRestored(*result);
+  std::cout << "It is a new cluster with the name " << result->cluster_name
             << " and one node. Begin it, then add others (docs/backups.md):\n"
             << "  quadraft start --node " << options.node << " --data " << options.data
             << " --listen HOST:PORT --http HOST:PORT\n"

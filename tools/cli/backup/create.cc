@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "core/http/content_coding.h"
 #include "net/http/client.h"
 #include "net/http/percent.h"
 #include "store/backup/piece_maker.h"
@@ -70,6 +71,15 @@ Status CheckOwner(const Catalog& catalog, const std::string& cluster) {
   return OkStatus();
 }
 
+// Passes `bytes` of a response body to `maker`, with their compression undone.
+Status Feed(std::string_view bytes, http::ContentDecoder& decoder, store::PieceMaker& maker) {
+  while (true) {
+    QR_ASSIGN_OR_RETURN(const std::string_view plain, decoder.Next(&bytes));
+    if (plain.empty()) return OkStatus();
+    QR_RETURN_IF_ERROR(maker.Feed(plain));
+  }
+}
+
 class Creation {
  public:
   Creation(Env& env, BackupStore& store, Plan plan, bool shows_progress)
@@ -89,12 +99,14 @@ class Creation {
       }
       if (!absl::IsUnavailable(last) && !absl::IsDeadlineExceeded(last)) co_return last;
       if (plan_.next_piece != before) {
-        in_vain = -1;
+        // The pieces of a stream that must begin anew are no progress.
+        if (resumable_) in_vain = -1;
         QR_CO_RETURN_IF_ERROR(co_await GoOnBehindWhatIsStored());
       }
       std::cerr << "quadraft: " << Message(last) << "; trying again\n";
       co_await Sleep(env_.executor(), kRetryPause);
     }
+    if (!resumable_) co_return Annotate(last, "no node sends a whole backup; its log may say why");
     co_return Annotate(
         last,
         StrCat("no node sends more; ", plan_.next_piece,
@@ -109,19 +121,26 @@ class Creation {
     Status broken;
     int status = 0;
     std::string refusal;
+    std::unique_ptr<http::ContentDecoder> decoder;
     std::optional<StatusOr<http::Response>> done;
     // The client's destructor calls back, so it is declared after what the callbacks use.
     http::HttpClient client(env_, source, ClientOptionsWithLogin(source));
     http::SendOptions options{.timeout = kNoDeadline};
-    options.on_head = [&](const http::Response& head) { status = head.status; };
+    options.on_head = [&](const http::Response& head) {
+      status = head.status;
+      const auto coding = http::ContentCodingByName(http::Find(head.headers, "content-encoding"));
+      decoder = std::make_unique<http::ContentDecoder>(
+          coding.value_or(http::ContentCoding::kIdentity), http::ContentLimits());
+    };
     options.on_body = [&](std::string_view bytes) {
       if (status != 200) {
         refusal += bytes;
       } else if (broken.ok()) {
-        broken = maker.Feed(bytes);
+        broken = Feed(bytes, *decoder, maker);
       }
     };
     http::Request request{.method = "GET", .path = "/backup"};
+    request.headers = {{"accept-encoding", "zstd"}};
     request.query =
         StrCat("cluster=", http::PercentEncode(plan_.cluster), "&base=", HexEncode(plan_.base));
     client.Send(std::move(request), std::move(options),
@@ -166,6 +185,10 @@ class Creation {
   Task<Status> Store(store::PieceMaker::Piece piece, const store::PieceMaker& maker) {
     const bool whole = maker.builds_upon() == store::NoBase() || !maker.builds_upon();
     const bool anew = whole && !std::exchange(stream_counts_, true);
+    resumable_ = maker.builds_upon().has_value();
+    if (anew && !resumable_ && plan_.upon != 0)
+      std::cerr
+          << "quadraft: the cluster is elastic, so this backup is full, as all its backups are\n";
     if (anew) {
       plan_.first_piece = piece.number;  // The node could not build upon what is here.
       plan_.upon = 0;
@@ -223,6 +246,8 @@ class Creation {
   const bool shows_progress_;
   size_t tried_ = 0;
   bool stream_counts_ = false;
+  // The next stream can go on behind the stored pieces. That is so only with one classic shard.
+  bool resumable_ = true;
   uint64_t stored_bytes_ = 0;
   MonotonicTime shown_;
 };

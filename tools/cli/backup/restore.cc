@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -9,12 +11,16 @@
 #include "core/env/replace_file.h"
 #include "net/env/epoll_env.h"
 #include "node/backup/reshard.h"
+#include "store/state/view_snapshot.h"
+#include "tools/cli/backup/cluster_target.h"
 #include "tools/cli/backup/target_folder.h"
+#include "tools/cli/common/login.h"
 
 namespace quadraft::cli {
 namespace {
 
 constexpr Duration kProgressInterval = milliseconds(500);
+constexpr size_t kSentChunkBytes = 1u << 20;
 constexpr size_t kNameDigits = 8;  // Of the cluster's number, in its name.
 
 StatusOr<std::unique_ptr<net::EpollEnv>> WorldOn(const std::string& folder,
@@ -92,6 +98,24 @@ Task<StatusOr<Plan>> MakePlan(Env& env, const RestoreRequest& request) {
   co_return plan;
 }
 
+// Passes the records of a stored piece to `take`, until `done` returns true.
+Task<Status> ReadPiece(BackupStore& store, std::string name, uint64_t number,
+                       std::function<Task<Status>(store::BackupRecord)> take,
+                       std::function<bool()> done) {
+  QR_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await store.Get(name));
+  const auto records = store::DecodeBackupPiece(bytes, number);
+  if (!records.ok()) co_return Annotate(records.status(), name);
+  std::string_view in = *records;
+  while (!in.empty() && !done()) {
+    store::BackupRecord record;
+    const auto whole = store::GetBackupRecord(&in, &record);
+    if (!whole.ok()) co_return Annotate(whole.status(), name);
+    if (!*whole) co_return Annotate(DataLoss("it ends within a record"), name);
+    QR_CO_RETURN_IF_ERROR(co_await take(record));
+  }
+  co_return OkStatus();
+}
+
 class Restoration {
  public:
   Restoration(Env& env, const RestoreRequest& request, const Plan& plan)
@@ -115,22 +139,19 @@ class Restoration {
 
  private:
   Task<Status> AddPiece(std::string name, uint64_t number) {
-    QR_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await store_->Get(name));
-    const auto records = store::DecodeBackupPiece(bytes, number);
-    if (!records.ok()) co_return Annotate(records.status(), name);
-    std::string_view in = *records;
-    while (!in.empty() && !restore_->reached()) {
-      store::BackupRecord record;
-      const auto whole = store::GetBackupRecord(&in, &record);
-      const Status added = !whole.ok() ? whole.status()
-                           : *whole    ? restore_->Add(record)
-                                       : DataLoss("it ends within a record");
-      if (!added.ok()) co_return Annotate(added, name);
-      // The store has work of its own to do in between.
-      co_await Sleep(env_.executor(), Duration(0));
-    }
+    const auto add = [this, &name](store::BackupRecord record) { return AddRecord(name, record); };
+    const auto reached = [this] { return restore_->reached(); };
+    Task<Status> read = ReadPiece(*store_, name, number, add, reached);
+    QR_CO_RETURN_IF_ERROR(co_await std::move(read));
     ++pieces_done_;
     ShowProgress();
+    co_return OkStatus();
+  }
+
+  Task<Status> AddRecord(std::string piece, store::BackupRecord record) {
+    QR_CO_RETURN_IF_ERROR(Annotate(restore_->Add(record), piece));
+    // The store has work of its own to do in between.
+    co_await Sleep(env_.executor(), Duration(0));
     co_return OkStatus();
   }
 
@@ -243,7 +264,108 @@ StatusOr<RestoreResult> FillFolder(net::EpollEnv& target, const RestoreRequest& 
   return result;
 }
 
+// Returns true if the archived log adds something to the backup, or must prove a target.
+Task<StatusOr<bool>> NeedsLog(Env& env, const RestoreRequest& request, const Plan& plan) {
+  if (WantsIndex(request) || WantsTime(request)) co_return true;
+  if (plan.log.empty()) co_return false;
+  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenBackupStore(env, request.place, /*make=*/false));
+  const Catalog only_log{.log = plan.log};
+  QR_CO_ASSIGN_OR_RETURN(const LogEnd end, co_await ReadLogEnd(*store, only_log));
+  co_return end.index > plan.end().index;
+}
+
+Task<Status> SendRecord(ClusterTarget& target, store::BackupRecord record) {
+  if (record.kind == store::BackupRecordKind::kStream) co_return co_await target.EndStream();
+  if (record.kind == store::BackupRecordKind::kChunk)
+    co_return co_await target.AddChunk(record.bytes);
+  co_return OkStatus();
+}
+
+// Sends the full backup and then the changes of each later one, and holds one piece at a time.
+Task<StatusOr<node::Restored>> StreamChain(Env& env, const RestoreRequest& request,
+                                           const Plan& plan, ClusterTarget& target) {
+  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenBackupStore(env, request.place, /*make=*/false));
+  const BackupEnd& end = plan.end();
+  node::RestoredContent content{.index = end.index, .quads = end.quads, .digest = end.digest};
+  QR_CO_RETURN_IF_ERROR(co_await target.Begin(std::move(content)));
+  const auto send = [&target](store::BackupRecord record) { return SendRecord(target, record); };
+  for (const Backup& backup : plan.chain) {
+    const BackupEnd note = backup.end.value_or(BackupEnd());
+    for (uint64_t piece = note.first_piece; piece < note.pieces; ++piece) {
+      Task<Status> read =
+          ReadPiece(*store, PieceName(backup.number, piece), piece, send, [] { return false; });
+      QR_CO_RETURN_IF_ERROR(co_await std::move(read));
+    }
+  }
+  QR_CO_ASSIGN_OR_RETURN(const store::SnapshotEnd sent, co_await target.Finish());
+  co_return node::Restored{.index = sent.index, .quads = sent.quad_count, .digest = sent.digest};
+}
+
+// Puts the backup and its log together in a temporary folder, and sends the resulting state.
+Task<StatusOr<node::Restored>> SendAssembled(Restoration& restoration, ClusterTarget& target) {
+  QR_CO_RETURN_IF_ERROR(co_await restoration.Read());
+  QR_CO_ASSIGN_OR_RETURN(const node::Restored restored, restoration.restore().Result());
+  node::RestoredContent content{
+      .index = restored.index.value(), .quads = restored.quads, .digest = restored.digest.ToHex()};
+  QR_CO_RETURN_IF_ERROR(co_await target.Begin(std::move(content)));
+  const store::GraphState& state = restoration.restore().state();
+  const auto reader = store::ReadViewAsSnapshot(
+      state.LatestView(), Timestamp(restored.index.value()), state.sessions(), state.records());
+  while (true) {
+    QR_CO_ASSIGN_OR_RETURN(const std::string chunk, reader->NextChunk(kSentChunkBytes));
+    if (chunk.empty()) break;
+    QR_CO_RETURN_IF_ERROR(co_await target.AddChunk(chunk));
+  }
+  QR_CO_RETURN_IF_ERROR((co_await target.Finish()).status());
+  co_return restored;
+}
+
+// `folder` is empty if the backup is streamed.
+StatusOr<node::Restored> FillCluster(const RestoreRequest& request, const Plan& plan,
+                                     const std::vector<std::string>& endpoints,
+                                     const std::string& folder) {
+  QR_ASSIGN_OR_RETURN(const auto env, WorldOn(folder, request.common));
+  Restoration restoration(*env, request, plan);
+  ClusterTarget target(*env, endpoints, seconds(request.common.timeout_s), request.shows_progress);
+  StatusOr<node::Restored> result =
+      RunToEnd(*env, folder.empty() ? StreamChain(*env, request, plan, target)
+                                    : SendAssembled(restoration, target));
+  env->loop().Shutdown();
+  if (result.ok() || !target.has_begun()) return result;
+  return Annotate(result.status(),
+                  "the restore is unfinished, and the cluster serves no data until the same "
+                  "command has succeeded");
+}
+
 }  // namespace
+
+StatusOr<std::string> MakeScratchFolder(const std::string& parent, std::string_view purpose) {
+  std::error_code error;
+  const std::filesystem::path below =
+      parent.empty() ? std::filesystem::temp_directory_path(error) : std::filesystem::path(parent);
+  std::string folder = (below / StrCat("quadraft-", purpose, "-XXXXXX")).string();
+  if (mkdtemp(folder.data()) != nullptr) return folder;
+  return InvalidArgument("no folder can be made in ", below.string(), ": --scratch names another");
+}
+
+StatusOr<RestoreResult> RestoreIntoCluster(const RestoreRequest& request,
+                                           const std::vector<std::string>& endpoints,
+                                           const std::string& scratch) {
+  QR_RETURN_IF_ERROR(LoginHeaders().status());
+  QR_ASSIGN_OR_RETURN(const auto reading, WorldOn("", request.common));
+  QR_ASSIGN_OR_RETURN(const Plan plan, RunToEnd(*reading, MakePlan(*reading, request)));
+  QR_ASSIGN_OR_RETURN(const bool needs_log, RunToEnd(*reading, NeedsLog(*reading, request, plan)));
+  std::string folder;
+  if (needs_log) {
+    QR_ASSIGN_OR_RETURN(folder, MakeScratchFolder(scratch, "restore"));
+  }
+  StatusOr<node::Restored> restored = FillCluster(request, plan, endpoints, folder);
+  std::error_code error;
+  if (needs_log) std::filesystem::remove_all(folder, error);
+  QR_RETURN_IF_ERROR(restored.status());
+  return RestoreResult{
+      .number = plan.number, .restored = *std::move(restored), .log_left_out = plan.log_left_out};
+}
 
 StatusOr<RestoreResult> RestoreBackup(const RestoreRequest& request) {
   const TargetFolder folder(request.data);

@@ -4,6 +4,7 @@
 #define QUADRAFT_TOOLS_CLI_BACKUP_RESTORE_H_
 
 #include <string>
+#include <vector>
 
 #include "node/backup/restore.h"
 #include "tools/cli/backup/catalog.h"
@@ -33,6 +34,16 @@ struct RestoreResult {
 
 // Runs to its end, with worlds of its own.
 StatusOr<RestoreResult> RestoreBackup(const RestoreRequest& request);
+
+// Fills the running cluster at `endpoints` instead of a folder. The backup is streamed, unless the
+// archived log must be applied to it. That is done in a temporary folder below `scratch`.
+StatusOr<RestoreResult> RestoreIntoCluster(const RestoreRequest& request,
+                                           const std::vector<std::string>& endpoints,
+                                           const std::string& scratch);
+
+// Makes a folder below `parent`, or below the system's folder for temporary files if that is empty.
+// The caller removes it.
+StatusOr<std::string> MakeScratchFolder(const std::string& parent, std::string_view purpose);
 
 }  // namespace quadraft::cli
 

@@ -174,6 +174,7 @@ struct BackupOptions {
   uint64_t keep = 48;              // schedule: so many at least.
   bool log = true;                 // schedule: archive the log, too.
   std::string output = "table";    // table json
+  std::string into;                // restore: the endpoints of a running, empty elastic cluster, in place of `data`.
 };
 int RunBackup(const BackupOptions& options);
 

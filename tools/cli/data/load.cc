@@ -14,12 +14,14 @@
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/rdf_file.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/data/load_batches.h"
 #include "tools/cli/data/load_sender.h"
 
 namespace quadraft::cli {
 namespace {
 
 constexpr Duration kProgressInterval = milliseconds(500);
+constexpr Duration kShardsTimeout = seconds(5);
 constexpr size_t kScopeDigits = 20;  // Of a file's hash, in hexadecimal: enough for every file there is.
 
 std::string Thousands(uint64_t n) {
@@ -35,7 +37,8 @@ std::string Thousands(uint64_t n) {
 class Loader {
  public:
   Loader(Env& env, const LoadOptions& options, const Inputs& inputs)
-      : env_(env), options_(options), inputs_(inputs), shows_progress_(!options.quiet && isatty(STDERR_FILENO) == 1) {}
+      : env_(env), options_(options), inputs_(inputs), shows_progress_(!options.quiet && isatty(STDERR_FILENO) == 1),
+        batches_(options.batch_bytes, LoadSender::StoredBlankPrefix()) {}
 
   Task<int> Run(const std::vector<std::string>& endpoints) {
     for (const std::string& path : inputs_.files) {
@@ -45,12 +48,15 @@ class Loader {
       bytes_total_ += (*file)->bytes_total();
     }
     start_ = env_.clock().Now();
-    if (!options_.dry_run) sender_ = std::make_unique<LoadSender>(env_, options_, endpoints);
+    if (!options_.dry_run) {
+      sender_ = std::make_unique<LoadSender>(env_, options_, endpoints);
+      shards_client_ = std::make_unique<ClusterClient>(env_, endpoints);
+    }
     std::optional<InterruptNotice> notice;
     if (sender_) notice.emplace(shows_progress_ ? "\r\x1b[Kload: stopped; " : "load: stopped; ", &sender_->stored(), " quads are stored: run it again to go on\n");
     Status status;
     for (size_t i = 0; i < inputs_.files.size() && status.ok(); ++i) status = co_await LoadFile(inputs_.files[i]);
-    if (status.ok()) status = co_await Flush();
+    if (status.ok()) status = co_await Flush(batches_.TakeAll());
     if (sender_) {
       const Status finished = co_await sender_->Finish();
       if (status.ok()) status = finished;
@@ -86,8 +92,7 @@ class Loader {
     }
     QR_CO_ASSIGN_OR_RETURN(const auto file, RdfFile::Open(path, file_options));
     file->reader().OnQuad([this](rdf::Quad&& quad) {
-      rdf::AppendNQuad(&batch_, quad);
-      ++batch_quads_;
+      batches_.Add(quad);
       ++quads_read_;
       return OkStatus();
     });
@@ -95,7 +100,9 @@ class Loader {
     while (!file->done()) {
       QR_CO_RETURN_IF_ERROR(file->Step());
       bytes_read_ = read_before + file->bytes_read();
-      if (batch_.size() >= options_.batch_bytes) QR_CO_RETURN_IF_ERROR(co_await Flush());
+      std::vector<std::string> full = batches_.TakeFull();
+      if (!full.empty() && shards_client_ != nullptr) co_await LearnShards();
+      if (!full.empty()) QR_CO_RETURN_IF_ERROR(co_await Flush(std::move(full)));
       ShowProgress();
     }
     if (const std::string notes = file->Notes(); !notes.empty()) {
@@ -106,22 +113,27 @@ class Loader {
     co_return OkStatus();
   }
 
-  // Sends the quads gathered so far, cut at line ends into batches of about batch_bytes.
-  Task<Status> Flush() {
-    std::string gathered = std::exchange(batch_, {});
-    uint64_t quads = std::exchange(batch_quads_, 0);
+  // Asks once, when the first batch is full, so that a smaller input stays one transaction. Without an answer the batches stay unsorted.
+  Task<void> LearnShards() {
+    const std::unique_ptr<ClusterClient> client = std::move(shards_client_);
+    http::Request request{.method = "GET", .path = "/shards"};
+    const auto response = co_await client->Send(std::move(request), kShardsTimeout);
+    if (response.ok() && response->status == 200) batches_.SortBy(response->body);
+  }
+
+  // Sends the gathered quads, cut at line ends into batches of about batch_bytes.
+  Task<Status> Flush(std::vector<std::string> gathered) {
     if (!sender_) co_return OkStatus();
-    std::string_view rest = gathered;
-    while (!rest.empty()) {
-      size_t end = rest.size();
-      if (end > options_.batch_bytes * 2) end = rest.find('\n', options_.batch_bytes) + 1;
-      const std::string_view piece = rest.substr(0, end);
-      rest.remove_prefix(end);
-      const auto lines = static_cast<uint64_t>(std::count(piece.begin(), piece.end(), '\n'));
-      QR_CO_RETURN_IF_ERROR(co_await sender_->Send(std::string(piece), lines));
-      quads -= lines;
+    for (std::string_view rest : gathered) {
+      while (!rest.empty()) {
+        size_t end = rest.size();
+        if (end > options_.batch_bytes * 2) end = rest.find('\n', options_.batch_bytes) + 1;
+        const std::string_view piece = rest.substr(0, end);
+        rest.remove_prefix(end);
+        const auto lines = static_cast<uint64_t>(std::count(piece.begin(), piece.end(), '\n'));
+        QR_CO_RETURN_IF_ERROR(co_await sender_->Send(std::string(piece), lines));
+      }
     }
-    QR_CHECK(quads == 0);
     co_return OkStatus();
   }
 
@@ -159,8 +171,9 @@ class Loader {
   const Inputs& inputs_;
   const bool shows_progress_;
   std::unique_ptr<LoadSender> sender_;
-  std::string batch_;
-  uint64_t batch_quads_ = 0, quads_read_ = 0, bytes_read_ = 0, bytes_total_ = 0;
+  std::unique_ptr<ClusterClient> shards_client_;  // Null once the shards were asked for.
+  LoadBatches batches_;
+  uint64_t quads_read_ = 0, bytes_read_ = 0, bytes_total_ = 0;
   bool bytes_known_ = true;
   bool lost_ = false;  // Part of a file was left out, which the user had not asked for.
   MonotonicTime start_, shown_;

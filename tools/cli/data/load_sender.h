@@ -3,16 +3,14 @@
 #define QUADRAFT_TOOLS_CLI_DATA_LOAD_SENDER_H_
 
 #include <atomic>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "core/base/task.h"
 #include "core/env/env.h"
-#include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/request_pool.h"
 
 namespace quadraft::cli {
 
@@ -22,12 +20,15 @@ class LoadSender {
   // `options` must outlive it.
   LoadSender(Env& env, const LoadOptions& options, const std::vector<std::string>& endpoints);
 
+  // Returns the prefix that the cluster puts before the blank node labels of every batch.
+  static std::string StoredBlankPrefix();
+
   // Waits for a free connection, then sends in the background. The first failure is returned from
   // then on.
   Task<Status> Send(std::string body, uint64_t quads);
-  Task<Status> Finish();
+  Task<Status> Finish() { return pool_.Finish(); }
 
-  bool reached_any() const { return reached_any_; }  // Some node has answered something.
+  bool reached_any() const { return pool_.reached_any(); }  // Some node has answered something.
   // Quads that the cluster has acknowledged, new ones or not.
   const std::atomic<uint64_t>& stored() const { return stored_; }
   // Those among them that were not there before; none: the nodes do not say, or a batch was sent
@@ -37,20 +38,13 @@ class LoadSender {
   }
 
  private:
-  Task<void> SendOne(std::unique_ptr<ClusterClient> client, std::string body, uint64_t quads);
   void Count(const http::Response& done, uint64_t quads, bool first_try);
 
-  Env& env_;
   const LoadOptions& options_;
-  std::vector<std::unique_ptr<ClusterClient>> idle_;
-  absl::AnyInvocable<void(bool)> waiting_;
-  Status failure_;
   std::atomic<uint64_t> stored_ = 0;  // Read by a signal handler, too.
   uint64_t inserted_ = 0;
   bool inserted_known_ = true;
-  // From then on an unreachable node is worth waiting for.
-  bool reached_any_ = false;
-  TaskScope tasks_;
+  RequestPool pool_;
 };
 
 }  // namespace quadraft::cli

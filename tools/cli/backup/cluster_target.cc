@@ -1,0 +1,121 @@
+#include "tools/cli/backup/cluster_target.h"
+
+#include <algorithm>
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+namespace quadraft::cli {
+namespace {
+
+constexpr Duration kTargetProgressInterval = milliseconds(500);
+constexpr std::string_view kClearLine = "\r\x1b[K";
+
+// Returns an empty list unless `answer` has buckets that ascend from 0.
+std::vector<uint32_t> FirstBucketsIn(const nlohmann::json& answer) {
+  std::vector<uint32_t> begins;
+  if (!answer.is_object() || !answer.contains("first_buckets")) return begins;
+  for (const nlohmann::json& bucket : answer["first_buckets"]) {
+    if (!bucket.is_number_unsigned()) return {};
+    const auto begin = bucket.get<uint32_t>();
+    if (begins.empty() ? begin != 0 : begin <= begins.back()) return {};
+    begins.push_back(begin);
+  }
+  return begins;
+}
+
+}  // namespace
+
+ClusterTarget::ClusterTarget(Env& env, const std::vector<std::string>& endpoints, Duration timeout,
+                             bool shows_progress)
+    : env_(env),
+      shows_progress_(shows_progress),
+      pool_(env, endpoints, kBatchesInFlight, timeout) {}
+
+http::Request ClusterTarget::RequestFor(std::string_view step, std::string body) const {
+  return {.method = "POST",
+          .path = "/restore",
+          .query = StrCat("step=", step, "&index=", content_.index, "&quads=", content_.quads,
+                          "&digest=", content_.digest),
+          .headers = {{"content-type", "application/octet-stream"}},
+          .body = std::move(body)};
+}
+
+Task<StatusOr<std::string>> ClusterTarget::Call(std::string_view step, std::string body) {
+  const auto answer = std::make_shared<std::string>();
+  RequestPool::OnSuccess keep = [answer](const http::Response& response, bool) {
+    *answer = response.body;
+  };
+  QR_CO_RETURN_IF_ERROR(co_await pool_.Send(RequestFor(step, std::move(body)), std::move(keep)));
+  QR_CO_RETURN_IF_ERROR(co_await pool_.Finish());
+  co_return std::move(*answer);
+}
+
+Task<Status> ClusterTarget::Begin(node::RestoredContent content) {
+  content_ = std::move(content);
+  QR_CO_ASSIGN_OR_RETURN(const std::string body, co_await Call("begin", std::string()));
+  const auto answer = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
+  std::vector<uint32_t> begins = FirstBucketsIn(answer);
+  if (begins.empty()) co_return DataLoss("the answer to POST /restore does not list the shards");
+  verified_ = answer.contains("verified") && answer["verified"] == true;
+  batches_ = std::make_unique<node::RestoreBatches>(std::move(begins));
+  begun_ = env_.clock().Now();
+  co_return OkStatus();
+}
+
+Task<Status> ClusterTarget::AddChunk(std::string_view chunk) {
+  QR_CO_RETURN_IF_ERROR(batches_->Add(chunk));
+  co_return co_await SendReady();
+}
+
+Task<Status> ClusterTarget::EndStream() {
+  batches_->EndStream();
+  QR_CO_RETURN_IF_ERROR(co_await SendReady());
+  co_return co_await pool_.Finish();
+}
+
+Task<Status> ClusterTarget::SendReady() {
+  std::vector<node::RestoreBatches::Batch> ready = batches_->TakeReady();
+  if (verified_) co_return OkStatus();
+  for (node::RestoreBatches::Batch& batch : ready) {
+    RequestPool::OnSuccess count = [this, quads = batch.quads](const http::Response&, bool) {
+      written_ += quads;
+      ShowProgress();
+    };
+    http::Request request = RequestFor("quads", std::move(batch.writes));
+    QR_CO_RETURN_IF_ERROR(co_await pool_.Send(std::move(request), std::move(count)));
+  }
+  co_return OkStatus();
+}
+
+Task<StatusOr<store::SnapshotEnd>> ClusterTarget::Finish() {
+  QR_CO_RETURN_IF_ERROR(co_await EndStream());
+  if (shows_progress_) std::cerr << kClearLine;
+  const std::optional<node::RestoreBatches::Tables>& complete = batches_->tables();
+  if (!complete) co_return DataLoss("the backup has no whole state: it was not finished");
+  const node::RestoreBatches::Tables& tables = *complete;
+  QR_CO_RETURN_IF_ERROR((co_await Call("verify", std::string())).status());
+  for (const std::string& sessions : tables.sessions)
+    QR_CO_RETURN_IF_ERROR((co_await Call("sessions", sessions)).status());
+  const Status finished = (co_await Call("finish", tables.records)).status();
+  if (finished.ok()) co_return tables.end;
+  if (!absl::IsUnauthenticated(finished) && !absl::IsPermissionDenied(finished)) co_return finished;
+  // The answer to the first copy may have been lost, and that copy may have changed the accounts.
+  co_return Annotate(finished,
+                     "the last step was refused; if the accounts of the backup can log in now, the "
+                     "restore is complete");
+}
+
+void ClusterTarget::ShowProgress() {
+  const MonotonicTime now = env_.clock().Now();
+  if (!shows_progress_ || now - shown_ < kTargetProgressInterval) return;
+  shown_ = now;
+  const auto elapsed_ms = static_cast<uint64_t>((now - begun_) / milliseconds(1));
+  // The changes of an incremental backup come on top of the final number.
+  const uint64_t total = std::max({content_.quads, written_, uint64_t{1}});
+  std::cerr << StrCat(kClearLine, "restore: ", written_, " of ", total, " quads, ",
+                      100 * written_ / total, " %  ",
+                      1000 * written_ / std::max<uint64_t>(elapsed_ms, 1), " quads/s");
+}
+
+}  // namespace quadraft::cli
