@@ -8,6 +8,11 @@
 #include "core/txn/stamp.h"
 
 namespace quadraft::node {
+namespace {
+
+constexpr Duration kRefusedProposalPause = milliseconds(2);
+
+}  // namespace
 
 ShardLeader::ShardLeader(Env& env, Shard& shard, Oracle& oracle, TaskScope& tasks,
                          const TransactionOptions& options, Recover recover)
@@ -224,7 +229,11 @@ void ShardLeader::Propose(const LeadPtr& lead, txn::TransactionEntry entry,
         if (result.ok() && written != nullptr) lead->recent.Add(at, *written);
         lead->open.erase(number);
         lead->machine.Ended(ticket);
-        shard_.changed().Notify();
+        if (result.ok()) return shard_.changed().Notify();
+        // A leader that is handing over refuses at once, and the request would propose in a loop.
+        env_.executor().RunAfter(kRefusedProposalPause, [this, alive = std::weak_ptr(alive_)] {
+          if (!alive.expired()) shard_.changed().Notify();
+        });
       },
       place);
 }
