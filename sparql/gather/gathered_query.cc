@@ -128,7 +128,11 @@ class QueryInRounds : public GatheredQuery, public std::enable_shared_from_this<
 
 }  // namespace
 
-bool IsStreamed(const Query& query) { return StreamedPatterns(query).has_value(); }
+bool IsStreamed(const Query& query) {
+  if (!StreamedPatterns(query)) return false;
+  const Pattern& root = *query.pattern;
+  return root.kind != PatternKind::kSlice || root.limit.value_or(kAllRows) > kFilledQuads;
+}
 
 StatusOr<std::shared_ptr<GatheredQuery>> StartGathered(Query query,
                                                        std::shared_ptr<Gatherer> gatherer,

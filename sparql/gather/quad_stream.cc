@@ -12,13 +12,13 @@ namespace quadraft::sparql {
 
 class QuadStream::Reading {
  public:
-  Reading(const GatherOptions& options, QuadSelection selection)
+  Reading(const GatherOptions& options, QuadSelection selection, uint64_t page_rows_max)
       : question_{.grants = options.grants}, context_(nullptr, BudgetOf(options.limits)) {
     for (const size_t shard : ShardsOfSelection(*options.shards, selection)) {
       shards_.push_back({.number = shard, .local = options.shards->LocalView(shard) != nullptr});
     }
     std::stable_partition(shards_.begin(), shards_.end(), [](auto& shard) { return shard.local; });
-    question_.requests.push_back({.selection = std::move(selection)});
+    question_.requests.push_back({.selection = std::move(selection), .rows_max = page_rows_max});
   }
 
   bool ended() const { return shards_.empty(); }
@@ -119,9 +119,9 @@ class QuadStream::Reading {
   size_t sorted_ = 0;
 };
 
-QuadStream::QuadStream(GatherOptions options, QuadSelection selection)
+QuadStream::QuadStream(GatherOptions options, QuadSelection selection, uint64_t page_rows_max)
     : link_(std::move(options)),
-      reading_(std::make_shared<Reading>(link_.options(), std::move(selection))) {}
+      reading_(std::make_shared<Reading>(link_.options(), std::move(selection), page_rows_max)) {}
 
 Task<StatusOr<std::vector<rdf::Quad>>> QuadStream::Next() {
   const auto quads = std::make_shared<StatusOr<std::vector<rdf::Quad>>>(std::vector<rdf::Quad>());

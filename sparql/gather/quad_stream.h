@@ -30,7 +30,8 @@ class QuadStream {
   // The first pages of this many shards are fetched together, since most may have no more.
   static constexpr size_t kShardsAhead = 8;
 
-  QuadStream(GatherOptions options, QuadSelection selection);
+  // A caller that needs only the first quads sets `page_rows_max`, which does not change the order.
+  QuadStream(GatherOptions options, QuadSelection selection, uint64_t page_rows_max = kAllRows);
 
   // Returns the next page, which is empty only at the end. Call it on the event loop, and not again
   // after an error.

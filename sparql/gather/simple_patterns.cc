@@ -131,6 +131,7 @@ bool CountsAllSolutions(const Expression& aggregate, const std::vector<SimplePat
 std::optional<std::vector<SimplePattern>> StreamedPatterns(const Query& query) {
   if (query.entailment != Entailment::kSimple || query.pattern == nullptr) return std::nullopt;
   const Pattern* pattern = query.pattern.get();
+  if (pattern->kind == PatternKind::kSlice) pattern = pattern->children[0].get();
   if (query.form == QueryForm::kSelect) {
     if (pattern->kind != PatternKind::kProject) return std::nullopt;
     const std::set<Var> kept(pattern->variables.begin(), pattern->variables.end());

@@ -20,8 +20,8 @@ struct SimplePattern {
   std::array<std::optional<Var>, 4> variables;
 };
 
-// Returns the patterns whose solutions together are those of a SELECT or CONSTRUCT query without
-// modifiers, or nullopt for any other query.
+// Returns the patterns whose solutions together are those of a SELECT or CONSTRUCT query with no
+// modifiers but OFFSET and LIMIT, or nullopt for any other query.
 std::optional<std::vector<SimplePattern>> StreamedPatterns(const Query& query);
 
 struct CountedGroup {

@@ -15,8 +15,6 @@
 namespace quadraft::sparql {
 namespace {
 
-// Fill fetches until it has this many quads, so that a short answer comes in one piece.
-constexpr size_t kFilledQuads = 256;
 // As in the engine, CONSTRUCT remembers this many triples so as not to write them twice.
 constexpr size_t kDistinctTriplesMax = 1u << 20;
 constexpr size_t kBytesPerDistinctTriple = 40;
@@ -31,7 +29,12 @@ class StreamedQuery : public GatheredQuery {
         patterns_(std::move(patterns)),
         options_(std::move(options)),
         format_(format),
-        context_(nullptr, options_.limits) {}
+        context_(nullptr, options_.limits) {
+    if (query_.pattern->kind != PatternKind::kSlice) return;
+    to_skip_ = query_.pattern->offset;
+    to_take_ = query_.pattern->limit.value_or(kAllRows);
+    if (to_take_ == 0) reading_ = patterns_.size();
+  }
 
   Status Open() {
     QR_ASSIGN_OR_RETURN(writer_, ResultWriter::New(format_, query_.form, &out_));
@@ -49,13 +52,14 @@ class StreamedQuery : public GatheredQuery {
     const bool lookups = std::all_of(patterns_.begin(), patterns_.end(), [](const auto& pattern) {
       return pattern.selection.terms[kSubjectAt].has_value();
     });
-    return lookups ? 0 : kUnknownCost;
+    return lookups ? 0 : std::min(kUnknownCost, static_cast<double>(RowsWanted()));
   }
 
   Task<Status> Fill() override {
     while (waiting_ < kFilledQuads && reading_ < patterns_.size()) {
       if (stream_ == nullptr) {
-        stream_ = std::make_unique<QuadStream>(options_, patterns_[reading_].selection);
+        stream_ =
+            std::make_unique<QuadStream>(options_, patterns_[reading_].selection, RowsWanted());
       }
       QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads, co_await stream_->Next());
       if (quads.empty()) {
@@ -63,8 +67,7 @@ class StreamedQuery : public GatheredQuery {
         ++reading_;
         continue;
       }
-      waiting_ += quads.size();
-      pages_.push_back({reading_, std::move(quads)});
+      Keep(std::move(quads));
     }
     co_return OkStatus();
   }
@@ -90,6 +93,23 @@ class StreamedQuery : public GatheredQuery {
     std::vector<rdf::Quad> quads;
     size_t next = 0;
   };
+
+  uint64_t RowsWanted() const { return to_skip_ + std::min(to_take_, kAllRows - to_skip_); }
+
+  // Queues those of the current pattern's quads that lie between OFFSET and LIMIT.
+  void Keep(std::vector<rdf::Quad> quads) {
+    const size_t skipped = std::min<uint64_t>(to_skip_, quads.size());
+    const size_t taken = std::min<uint64_t>(to_take_, quads.size() - skipped);
+    to_skip_ -= skipped;
+    if (taken == 0) return;
+    if (to_take_ != kAllRows) to_take_ -= taken;
+    waiting_ += taken;
+    quads.resize(skipped + taken);
+    pages_.push_back({reading_, std::move(quads), skipped});
+    if (to_take_ > 0) return;
+    stream_ = nullptr;
+    reading_ = patterns_.size();
+  }
 
   // Returns null if the pattern does not bind the variable.
   static const rdf::Term* ValueOf(Var var, const SimplePattern& pattern, const rdf::Quad& quad) {
@@ -151,6 +171,8 @@ class StreamedQuery : public GatheredQuery {
   // The pattern that `stream_` reads, or will read next.
   size_t reading_ = 0;
   std::unique_ptr<QuadStream> stream_;
+  // What is left of OFFSET and of LIMIT.
+  uint64_t to_skip_ = 0, to_take_ = kAllRows;
   // The pages that are not written yet, and the number of quads that are left in them.
   std::deque<Page> pages_;
   size_t waiting_ = 0;

@@ -1,5 +1,8 @@
 // Writes the answer of a SELECT or CONSTRUCT query straight from streams of quads, so that it may
 // be larger than memory and spill space.
+//
+// The order of the rows does not depend on OFFSET and LIMIT, so successive pages of unchanged data
+// fit together. That is not so in a run over a partly fetched scan, whose rows ascend by id.
 #ifndef QUADRAFT_SPARQL_GATHER_STREAMED_QUERY_H_
 #define QUADRAFT_SPARQL_GATHER_STREAMED_QUERY_H_
 
@@ -10,6 +13,9 @@
 #include "sparql/gather/simple_patterns.h"
 
 namespace quadraft::sparql {
+
+// Fill fetches until it has this many quads, so that a short answer comes in one piece.
+inline constexpr size_t kFilledQuads = 256;
 
 // `patterns` are the StreamedPatterns of `query`.
 StatusOr<std::shared_ptr<GatheredQuery>> StartStreamed(Query query,
