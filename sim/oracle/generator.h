@@ -45,6 +45,12 @@ class Generator {
   std::string InsertData(int quads);
   std::string ClearSome();  // Empties one or all of its graphs.
 
+  // Returns a query of a form that Query never makes: DESCRIBE, CONSTRUCT, LIMIT without ORDER BY,
+  // single patterns that are listed or counted, lookups of given subjects, and lists of graphs.
+  std::string OtherQuery();
+  // Returns INSERT DATA with RDFS statements about the vocabulary, and with linked blank nodes.
+  std::string InsertSchemaAndBlanks();
+
  private:
   using Names = std::vector<std::string>;
 
@@ -68,6 +74,15 @@ class Generator {
   std::string Select();
   std::string Grouped();
   static std::string List(const Names& names);
+
+  // generator_forms.cc
+  std::string Describe();
+  std::string Construct();
+  std::string Slice();
+  std::string SinglePatterns(Names* names);
+  std::string Lookups();
+  std::string AboutGraphs();
+  std::string InAnyGraph(const std::string& triples);
 
   // generator_updates.cc
   std::string Operation();

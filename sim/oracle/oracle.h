@@ -27,7 +27,7 @@ struct Answer {
   std::optional<bool> boolean;       // ASK.
   std::vector<std::string> columns;  // SELECT.
   std::vector<Row> rows;
-  std::vector<rdf::Quad> quads;  // CONSTRUCT, each once.
+  std::vector<rdf::Quad> quads;  // CONSTRUCT and DESCRIBE, each once.
 };
 
 // What FROM and FROM NAMED leave of the data (SPARQL 1.1 Query, section 13.2); all of it without
@@ -43,9 +43,9 @@ struct Judgement {
   Verdict verdict = kRight;
   std::string why;  // Of the others.
 };
-// Of SELECT and ASK. Rows count as often as they are there; their order only by ORDER BY, and where
-// a LIMIT may cut equal keys either way, any cut will do. Numbers that were calculated are compared
-// by value.
+// Rows count as often as they are there; their order only by ORDER BY, and where a LIMIT may cut
+// equal keys either way, any cut will do. Numbers that were calculated are compared by value. A graph
+// must be isomorphic to the one that Evaluate gives.
 Judgement JudgeAnswer(const sparql::Query& query, const Dataset& data, const Answer& answer,
                       size_t steps_max = Evaluator::kStepsMax);
 

@@ -35,6 +35,18 @@ TEST(OracleTest, ARowTooManyTooFewOrDoubledIsWrong) {
   EXPECT_EQ(Judge(query, kData, {"w"}, {{Int(2)}, {Int(3)}}).verdict, Judgement::kWrong);
 }
 
+TEST(OracleTest, ADescriptionFollowsBlankNodesAndNoIris) {
+  const Dataset data = DataOf("<s:1> <p:v> _:b, <s:2> . _:b <p:v> _:b, 7 . <s:2> <p:v> 2");
+  const auto query = sparql::ParseQuery("DESCRIBE <s:1>", {});
+  ASSERT_TRUE(query.ok()) << ToString(query.status());
+  const auto judge = [&](const std::string& quads) {
+    return JudgeAnswer(*query, data, {.quads = DataOf(quads).Quads()}).verdict;
+  };
+  EXPECT_EQ(judge("<s:1> <p:v> _:x, <s:2> . _:x <p:v> _:x, 7"), Judgement::kRight);
+  EXPECT_EQ(judge("<s:1> <p:v> _:x, <s:2>"), Judgement::kWrong);
+  EXPECT_EQ(judge("<s:1> <p:v> _:x, <s:2> . _:x <p:v> _:x, 7 . <s:2> <p:v> 2"), Judgement::kWrong);
+}
+
 TEST(OracleTest, OrderAndLimit) {
   const std::string query = "SELECT ?v { ?s <p:v> ?v } ORDER BY DESC(?v) LIMIT 2";
   EXPECT_EQ(Judge(query, kData, {"v"}, {{Int(3)}, {Int(2)}}).verdict, Judgement::kRight);

@@ -221,19 +221,46 @@ std::vector<rdf::Quad> Constructed(const Query& query, const Solutions& solution
   return {quads.begin(), quads.end()};
 }
 
+// Section 16.4 leaves the answer open. This is the concise bounded description: the triples of each
+// resource as a subject, and those of the blank nodes that they lead to.
+std::vector<rdf::Quad> Described(const Query& query, const Solutions& solutions,
+                                 const Graph& graph) {
+  std::vector<Term> waiting;
+  for (const sparql::VarOrTerm& resource : query.describe) {
+    if (const auto* constant = std::get_if<Term>(&resource)) waiting.push_back(*constant);
+    for (const Solution& row : solutions) {
+      if (auto term = TermOf(resource, row)) waiting.push_back(*std::move(term));
+    }
+  }
+  std::set<Term> visited;
+  std::vector<rdf::Quad> quads;
+  while (!waiting.empty()) {
+    const auto [subject, fresh] = visited.insert(waiting.back());
+    waiting.pop_back();
+    if (!fresh) continue;
+    for (const Triple& triple : graph) {
+      if (triple.subject != *subject) continue;
+      quads.push_back({triple.subject, triple.predicate, triple.object, Term::DefaultGraph()});
+      if (triple.object.is_blank()) waiting.push_back(triple.object);
+    }
+  }
+  return quads;
+}
+
 }  // namespace
 
 namespace {
 
 // `restricted`: what the query's dataset clauses leave.
 StatusOr<Answer> EvaluateOn(const Query& query, const Dataset& restricted, size_t steps_max) {
-  if (query.pattern == nullptr || query.form == sparql::QueryForm::kDescribe)
-    return Unimplemented("DESCRIBE");
   if (HasTripleTerms(query.construct)) return Unimplemented("triple terms in a template");
   Evaluator evaluator(restricted, query.variables.size(), steps_max);
-  const Solutions solutions = evaluator.Evaluate(*query.pattern);
+  Solutions solutions;  // DESCRIBE needs no pattern.
+  if (query.pattern != nullptr) solutions = evaluator.Evaluate(*query.pattern);
   if (!evaluator.beyond().empty()) return Unimplemented(evaluator.beyond());
   Answer answer;
+  if (query.form == sparql::QueryForm::kDescribe)
+    answer.quads = Described(query, solutions, restricted.graph(Term::DefaultGraph()));
   if (query.form == sparql::QueryForm::kAsk) answer.boolean = !solutions.empty();
   if (query.form == sparql::QueryForm::kConstruct) answer.quads = Constructed(query, solutions);
   if (query.form == sparql::QueryForm::kSelect) {
@@ -244,9 +271,15 @@ StatusOr<Answer> EvaluateOn(const Query& query, const Dataset& restricted, size_
   return answer;
 }
 
-Judgement JudgeAsk(const Query& query, const Dataset& restricted, const Answer& answer, size_t steps_max) {
+// Judges the forms whose answer is a boolean or a graph.
+Judgement JudgeWhole(const Query& query, const Dataset& restricted, const Answer& answer, size_t steps_max) {
   const StatusOr<Answer> expected = EvaluateOn(query, restricted, steps_max);
   if (!expected.ok()) return {Judgement::kBeyond, Message(expected.status())};
+  if (!expected->boolean) {
+    if (SameData(Dataset(answer.quads), Dataset(expected->quads))) return {};
+    return Wrong(StrCat("a graph of ", answer.quads.size(), " triples, expected another of ",
+                        expected->quads.size()));
+  }
   if (answer.boolean == expected->boolean) return {};
   return Wrong(*expected->boolean ? "ASK must be true" : "ASK must be false");
 }
@@ -259,15 +292,14 @@ StatusOr<Answer> Evaluate(const Query& query, const Dataset& data, size_t steps_
 
 Judgement JudgeAnswer(const Query& query, const Dataset& data, const Answer& answer,
                       size_t steps_max) {
-  if (query.form == sparql::QueryForm::kAsk) {
+  if (query.form != sparql::QueryForm::kSelect) {
     Dataset restricted = Restricted(data, query.dataset);
-    const Judgement judged = JudgeAsk(query, restricted, answer, steps_max);
+    const Judgement judged = JudgeWhole(query, restricted, answer, steps_max);
     if (judged.verdict != Judgement::kWrong || query.dataset.named_graphs.empty()) return judged;
     for (const Term& name : query.dataset.named_graphs) restricted.Declare(name);  // As below.
-    const Judgement with_empty = JudgeAsk(query, restricted, answer, steps_max);
+    const Judgement with_empty = JudgeWhole(query, restricted, answer, steps_max);
     return with_empty.verdict == Judgement::kWrong ? judged : with_empty;
   }
-  if (query.form != sparql::QueryForm::kSelect) return {Judgement::kBeyond, "not SELECT or ASK"};
   std::vector<std::string> columns;
   for (const Var variable : query.projection) columns.push_back(query.variables[variable.index]);
   if (answer.boolean || answer.columns != columns)
