@@ -1,26 +1,47 @@
 // The W3C's query and update tests over a cluster whose data is cut into shards: all that pass in
 // the engine must pass there.
 //
-//   w3c_cluster_test [--shards N (7)] [--seed N (1)] [--endpoints HOST:PORT,...] [--suite PREFIX]
-//       [--verbose]
+//   w3c_cluster_test [--cluster NAME,... (crashing)] [--shards N (7)] [--seed N (1)]
+//       [--endpoints HOST:PORT,...] [--suite PREFIX]
 //
-// Without --endpoints the cluster is simulated, and its nodes crash and lose messages meanwhile.
+// Without --endpoints the clusters are simulated, and kSetups has their names. Those without faults
+// also run the suites of the SPARQL Protocol and the Graph Store Protocol.
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <iterator>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "core/base/strings.h"
 #include "core/rdf/isomorphism.h"
 #include "core/rdf/syntax.h"
+#include "sparql/entailment/regimes.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/w3c_data.h"
 #include "sparql/w3c/clusters.h"
 #include "sparql/w3c/evaluate.h"
+#include "sparql/w3c/report.h"
+#include "sparql/w3c/simulated_nodes.h"
 
 namespace quadraft::sparql::w3c {
 namespace {
+
+using Layout = SimulatedNodes::Layout;
+
+struct Setup {
+  std::string_view name;
+  Layout layout;
+  bool faults;
+};
+constexpr Setup kSetups[] = {
+    {"crashing", Layout::kClassic, true},
+    {"gathering", Layout::kGathering, false},
+    {"empty-node", Layout::kElastic, false},
+    {"moving", Layout::kElastic, true},
+};
 
 std::string_view AcceptOf(ResultFormat format) {
   if (format == ResultFormat::kCsv) return "text/csv";
@@ -39,7 +60,9 @@ StatusOr<std::string> BodyOf(StatusOr<http::Response> response) {
   return std::move(response->body);
 }
 
-StatusOr<std::string> RunQuery(const W3cSuite& manifest, const W3cTest& test, LiveNode& cluster) {
+// `regime` is empty, or the line that names an entailment regime.
+StatusOr<std::string> RunQuery(const W3cSuite& manifest, const W3cTest& test, LiveNode& cluster,
+                               const std::string& regime = {}) {
   const auto file = manifest.Object(test.action, "query");
   if (!file) return InvalidArgument("the manifest names no query");
   QR_ASSIGN_OR_RETURN(const std::string text, manifest.Load(*file));
@@ -57,7 +80,7 @@ StatusOr<std::string> RunQuery(const W3cSuite& manifest, const W3cTest& test, Li
            .path = "/sparql",
            .headers = {{"content-type", "application/sparql-query"},
                        {"accept", graph ? "application/n-triples" : std::string(AcceptOf(format))}},
-           .body = WithBase(*file, text)})));
+           .body = WithBase(*file, regime + text)})));
   if (graph) {
     QR_ASSIGN_OR_RETURN(const auto expected,
                         manifest.LoadQuads(test.result, rdf::Term::DefaultGraph()));
@@ -76,7 +99,9 @@ StatusOr<std::string> RunUpdate(const W3cSuite& manifest, const W3cTest& test, L
   QR_ASSIGN_OR_RETURN(const auto expected, LoadUpdateData(manifest, test.result));
   const auto file = manifest.Object(test.action, "request");
   if (!file) return InvalidArgument("the manifest names no request");
-  QR_ASSIGN_OR_RETURN(const std::string text, manifest.Load(*file));
+  QR_ASSIGN_OR_RETURN(std::string text, manifest.Load(*file));
+  // The tests of LOAD SILENT name a document that does not exist, and need no public host for that.
+  ReplaceAll(&text, "somescheme://www.example.com/", "somescheme://127.0.0.1/");
   QR_RETURN_IF_ERROR(cluster.Clear());
   if (!before.empty()) QR_RETURN_IF_ERROR(cluster.Add(before));
   QR_RETURN_IF_ERROR(
@@ -96,53 +121,127 @@ StatusOr<std::string> RunUpdate(const W3cSuite& manifest, const W3cTest& test, L
                                                                     : StrCat("got:\n", after);
 }
 
-bool IsQuery(const W3cTest& test) {
-  return test.kind == "QueryEvaluationTest" || test.kind == "CSVResultFormatTest";
+StatusOr<std::string> RunRegimes(const W3cSuite& manifest, const W3cTest& test, LiveNode& cluster) {
+  const std::vector<Entailment> wanted = RegimesOf(manifest, test);
+  if (wanted.empty()) return Unimplemented("the regime is not offered");
+  for (const Regime& regime : kRegimes) {
+    if (std::find(wanted.begin(), wanted.end(), regime.entailment) == wanted.end()) continue;
+    const std::string line = StrCat("ENTAILMENT <", kRegimeNamespace, regime.name, ">\n");
+    QR_ASSIGN_OR_RETURN(const std::string difference, RunQuery(manifest, test, cluster, line));
+    if (!difference.empty()) return StrCat("under ", regime.name, ": ", difference);
+  }
+  return std::string();
 }
 
-int Run(const std::map<std::string, std::string>& options) {
+constexpr std::string_view kQueries = "queries", kUpdates = "updates", kEntailments = "entailment",
+                           kProtocols = "protocols";
+
+// Returns one of the names above, or nothing for a test that no cluster runs.
+std::string_view KindOf(const Suite& suite, const W3cTest& test) {
+  if (suite.method == Method::kService) return {};
+  if (suite.method == Method::kEntailment) return kEntailments;
+  if (suite.method == Method::kComments || test.kind.ends_with("ProtocolTest")) return kProtocols;
+  if (test.kind == "QueryEvaluationTest" || test.kind == "CSVResultFormatTest") return kQueries;
+  return test.kind == "UpdateEvaluationTest" ? kUpdates : std::string_view();
+}
+
+Verdict RunTest(const Suite& suite, const W3cSuite& manifest, const W3cTest& test, World& world) {
+  const std::string_view kind = KindOf(suite, test);
+  if (kind == kQueries) return VerdictOf(RunQuery(manifest, test, *world.cluster));
+  if (kind == kUpdates) return VerdictOf(RunUpdate(manifest, test, *world.cluster));
+  if (kind == kEntailments) return VerdictOf(RunRegimes(manifest, test, *world.cluster));
+  return Evaluate(suite, manifest, test, world);
+}
+
+// Returns whether all tests have passed, or NotFound if the suites are not on this machine.
+StatusOr<bool> RunTests(const std::string& prefix, bool with_protocols, LiveNode& cluster) {
+  const auto expected = ExpectedFailures::Read("sparql/w3c/expected_failures.txt");
+  if (!expected.ok())
+    return FailedPrecondition(Message(expected.status()), "; run this at the repository's root");
+  std::map<std::string_view, int> kinds;
+  int passed = 0, failed = 0, elsewhere = 0;
+  for (const Suite& suite : Suites()) {
+    if (!suite.manifest.starts_with(prefix) || !suite.manifest.starts_with("sparql/")) continue;
+    std::string why_not;
+    const auto manifest = W3cSuite::OpenManifest(std::string(suite.manifest), &why_not);
+    if (!manifest) return NotFound(why_not);
+    World world;
+    world.cluster = &cluster;
+    for (const W3cTest& test : manifest->tests()) {
+      const std::string_view kind = KindOf(suite, test);
+      if (kind.empty() || (kind == kProtocols && !with_protocols)) continue;
+      const std::string id = StrCat(FolderOf(suite), "/", test.name);
+      if (!expected->ReasonFor(id).empty()) {
+        ++elsewhere;
+        continue;
+      }
+      const Verdict verdict = RunTest(suite, *manifest, test, world);
+      const bool good = verdict.kind == Verdict::Kind::kPassed;
+      ++(good ? passed : failed);
+      ++kinds[kind];
+      if (!good) std::printf("%s: %s\n", id.c_str(), verdict.why.c_str());
+    }
+  }
+  std::string listed;
+  for (const auto& [kind, count] : kinds) StrAppend(&listed, kind, ": ", count, "; ");
+  std::printf("%s%d more do not pass in the engine either\n%d passed, %d failed\n", listed.c_str(),
+              elsewhere, passed, failed);
+  return failed == 0;
+}
+
+StatusOr<bool> RunSimulated(const std::string& name, SimulatedNodes::Options options,
+                            const std::string& prefix) {
+  const Setup* const setup = std::find_if(std::begin(kSetups), std::end(kSetups),
+                                          [&name](const Setup& one) { return one.name == name; });
+  if (setup == std::end(kSetups)) {
+    return InvalidArgument("--cluster ", name,
+                           ": expected crashing, gathering, empty-node or moving");
+  }
+  options.layout = setup->layout;
+  options.faults = setup->faults;
+  SimulatedNodes cluster(options);
+  if (setup->layout == Layout::kElastic && !setup->faults)
+    cluster.SendTo(SimulatedNodes::kEmptyNode);
+  std::printf("cluster %s:\n", name.c_str());
+  QR_ASSIGN_OR_RETURN(const bool passed, RunTests(prefix, !setup->faults, cluster));
+  QR_ASSIGN_OR_RETURN(const std::string summary, cluster.Summary());
+  std::printf("%s\n", summary.c_str());
+  return passed;
+}
+
+std::vector<std::string> SplitAtCommas(const std::string& text) {
+  std::vector<std::string> parts(1);
+  for (const char c : text) c == ',' ? void(parts.emplace_back()) : parts.back().push_back(c);
+  return parts;
+}
+
+StatusOr<bool> Run(const std::map<std::string, std::string>& options) {
   const auto option = [&options](const std::string& name, const std::string& otherwise) {
     const auto found = options.find(name);
     return found == options.end() ? otherwise : found->second;
   };
-  StatusOr<std::unique_ptr<LiveNode>> cluster = std::unique_ptr<LiveNode>();
-  if (const std::string endpoints = option("--endpoints", ""); endpoints.empty()) {
-    cluster = SimulatedCluster(std::strtoull(option("--seed", "1").c_str(), nullptr, 10),
-                               static_cast<uint32_t>(std::atoi(option("--shards", "7").c_str())));
-  } else {
-    std::vector<std::string> addresses(1);
-    for (const char c : endpoints)
-      c == ',' ? void(addresses.emplace_back()) : addresses.back().push_back(c);
-    cluster = ClusterAt(std::move(addresses));
+  const std::string prefix = option("--suite", "");
+  if (const std::string endpoints = option("--endpoints", ""); !endpoints.empty()) {
+    QR_ASSIGN_OR_RETURN(const auto cluster, ClusterAt(SplitAtCommas(endpoints)));
+    return RunTests(prefix, /*with_protocols=*/false, *cluster);
   }
-  if (!cluster.ok()) return std::fprintf(stderr, "%s\n", ToString(cluster.status()).c_str()), 2;
-  World in_engine;
-  int passed = 0, failed = 0, elsewhere = 0;
-  for (const Suite& suite : Suites()) {
-    if (!suite.manifest.starts_with(option("--suite", "")) || suite.method != Method::kByType)
-      continue;
-    std::string why_not;
-    const auto manifest = W3cSuite::OpenManifest(std::string(suite.manifest), &why_not);
-    if (!manifest) return std::printf("%s\n", why_not.c_str()), 0;
-    for (const W3cTest& test : manifest->tests()) {
-      if (!IsQuery(test) && test.kind != "UpdateEvaluationTest") continue;
-      if (Evaluate(suite, *manifest, test, in_engine).kind != Verdict::Kind::kPassed) {
-        ++elsewhere;
-        continue;
-      }
-      const Verdict verdict = VerdictOf(IsQuery(test) ? RunQuery(*manifest, test, **cluster)
-                                                      : RunUpdate(*manifest, test, **cluster));
-      const bool good = verdict.kind == Verdict::Kind::kPassed;
-      ++(good ? passed : failed);
-      if (!good) {
-        std::printf("%.*s/%s: %s\n", static_cast<int>(FolderOf(suite).size()),
-                    FolderOf(suite).data(), test.name.c_str(), verdict.why.c_str());
-      }
-    }
+  const SimulatedNodes::Options simulated{
+      .seed = std::strtoull(option("--seed", "1").c_str(), nullptr, 10),
+      .shards = static_cast<uint32_t>(std::atoi(option("--shards", "7").c_str()))};
+  bool all_passed = true;
+  for (const std::string& name : SplitAtCommas(option("--cluster", "crashing"))) {
+    QR_ASSIGN_OR_RETURN(const bool passed, RunSimulated(name, simulated, prefix));
+    all_passed = all_passed && passed;
   }
-  std::printf("%d more do not pass in the engine either\n%d passed, %d failed\n", elsewhere, passed,
-              failed);
-  return failed == 0 ? 0 : 1;
+  return all_passed;
+}
+
+int ExitCodeOf(const StatusOr<bool>& passed) {
+  if (passed.ok()) return *passed ? 0 : 1;
+  // Without the suites the test is skipped.
+  if (absl::IsNotFound(passed.status()))
+    return std::printf("%s\n", Message(passed.status()).c_str()), 0;
+  return std::fprintf(stderr, "w3c: %s\n", ToString(passed.status()).c_str()), 2;
 }
 
 }  // namespace
@@ -152,10 +251,11 @@ int main(int argc, char** argv) {
   std::map<std::string, std::string> options;
   for (int i = 1; i + 1 < argc; i += 2) options[argv[i]] = argv[i + 1];
   for (const auto& [name, value] : options) {
-    if (name != "--shards" && name != "--seed" && name != "--endpoints" && name != "--suite")
+    if (name != "--shards" && name != "--seed" && name != "--endpoints" && name != "--suite" &&
+        name != "--cluster")
       return std::fprintf(stderr, "w3c: %s: unknown\n", name.c_str()), 2;
   }
   if (argc % 2 == 0)
     return std::fprintf(stderr, "w3c: %s: its value is missing\n", argv[argc - 1]), 2;
-  return quadraft::sparql::w3c::Run(options);
+  return quadraft::sparql::w3c::ExitCodeOf(quadraft::sparql::w3c::Run(options));
 }

@@ -1,7 +1,6 @@
-// Clusters of three nodes for the W3C's tests: in the simulator, where nodes crash and messages are
-// lost while the tests run, or processes that somebody has started.
+// Clusters for the W3C's tests: processes that somebody has started, or nodes in the simulator
+// (simulated_nodes.h).
 //
-//   std::unique_ptr<LiveNode> cluster = SimulatedCluster(/*seed=*/1, /*shards=*/7);
 //   QR_ASSIGN_OR_RETURN(auto cluster,
 //                       ClusterAt({"127.0.0.1:8001", "127.0.0.1:8002", "127.0.0.1:8003"}));
 //
@@ -13,12 +12,41 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sparql/w3c/live_node.h"
 
 namespace quadraft::sparql::w3c {
 
+// A client of several nodes.
+class Cluster : public LiveNode {
+ public:
+  std::vector<StatusOr<http::Response>> CallAll(std::vector<http::Request> requests) override;
+  std::string address() const override { return "a cluster"; }
+
+  // A client that does not retry sends each request once and returns every error.
+  void set_retries(bool retries) { retries_ = retries; }
+  void set_uses_sessions(bool uses_sessions) { uses_sessions_ = uses_sessions; }
+  // Sets the Authorization header of the requests that have none. A session is kept for one user.
+  void LogIn(std::string authorization) { authorization_ = std::move(authorization); }
+
+ protected:
+  // Sends the request to some node.
+  virtual StatusOr<http::Response> Send(const http::Request& request) = 0;
+  virtual void Pause() = 0;
+
+ private:
+  StatusOr<http::Response> Persist(http::Request request);
+  void InSession(http::Request* request);
+
+  bool retries_ = true, uses_sessions_ = true;
+  std::string authorization_;
+  std::string session_, session_owner_;
+  uint64_t sequence_ = 0;
+};
+
+// Returns three simulated nodes that crash and lose messages.
 std::unique_ptr<LiveNode> SimulatedCluster(uint64_t seed, uint32_t shards);
 StatusOr<std::unique_ptr<LiveNode>> ClusterAt(std::vector<std::string> addresses);
 

@@ -53,6 +53,7 @@ void ReplaceAll(std::string* text, std::string_view from, std::string_view to) {
 }
 
 StatusOr<LiveNode*> World::Node() {
+  if (cluster != nullptr) return cluster;
   if (node_ == nullptr) {
     QR_ASSIGN_OR_RETURN(node_, LiveNode::Start());
   }

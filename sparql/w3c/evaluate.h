@@ -36,6 +36,8 @@ struct World {
   bool again = false;
   // One real node, started when it is first needed.
   StatusOr<LiveNode*> Node();
+  // If this is set, Node returns it and starts no node.
+  LiveNode* cluster = nullptr;
   // Of one suite: what earlier tests of it learned.
   std::map<std::string, std::string> learned;
 
