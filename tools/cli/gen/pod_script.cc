@@ -130,7 +130,10 @@ stop() {
   mark node-leaving
   until [ "$(is_scaled_away)" = no ]; do
     case $(is_member) in
-      yes) cluster node decommission "$number" --no-wait >/dev/null || true ;;
+      yes)
+        blocked=$(cluster node decommission "$number" --no-wait 2>&1 | grep -i 'blocked\|^quadraft:' || true)
+        [ -z "$blocked" ] || [ "$blocked" = "${said:-}" ] || say "$blocked"
+        said=$blocked ;;
       no)
         mark node-left "$number"
         say "node $number has left the cluster; the claim data-$HOSTNAME may be deleted"
