@@ -136,7 +136,14 @@ TEST_F(ElasticMonitoringTest, DocumentedRowsAreThereAndMove) {
   set("replicas", "2");
   set("dead-after", "8");
   Watch(10);
-  cluster_->process(cluster_->directory().shards.front().voters.front()).Crash();
+  // The first shard loses its majority, so its move stays under way.
+  const placement::ShardRow first = cluster_->directory().shards.front();
+  ASSERT_EQ(first.voters.size(), 2u);
+  cluster_->process(first.voters[0]).Crash();
+  cluster_->world().RunFor(seconds(3));
+  NodeId third{1};
+  while (first.HasVoter(third)) third = third.Next();
+  Post("/shards/1/move", StrCat("from=", first.voters[1], "&to=", third).c_str());
   Watch(15);
 
   std::ifstream file("docs/metrics.md");
