@@ -16,7 +16,7 @@ function columnsOf(cluster: Cluster, placed: PlacedNode[] | undefined): Column[]
 }
 
 function roleOf({ leader, members, voters = members, move }: Shard, node: number): string | undefined {
-  if (move?.from === node) return "leaving";
+  if (move?.from === node) return leader === node ? "leader leaving" : "leaving";
   if (leader === node) return "leader";
   if (move?.to === node) return "arriving";
   return voters.includes(node) ? "replica" : undefined;
