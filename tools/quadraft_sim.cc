@@ -59,6 +59,8 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
            --repeats R (1): so many hunts, over seeds that have nothing in common; medians are shown   --markdown: a table
            --file docs/mutants.md: replays the run that each row of its table names; a stale row fails
            --file docs/mutants.md --rewrite: hunts where a row is stale, and writes the table   --cpu SECONDS (60): for each bug
+  trial NAME  an elastic cluster without random faults   --seed N (1)
+           scale: --nodes N (100) join, get their share and serve, and then nothing moves   zone-loss: each zone is lost in turn
   serve    a small cluster to steer by hand, as a page: run, kill, cut, ask it, take steps back, share what was done
            --port N (8090)   --seed N (1)   --nodes N (3)   --mutant NAME ...
   list     scenarios, faults, invariants, planted bugs, and the points and marks in the code
@@ -276,11 +278,17 @@ int RunCommand(const Flags& flags, RunOptions options) {
   return report.violation.empty() ? 0 : 1;
 }
 
+// An elastic cluster chooses the members of its groups itself.
+bool AppliesTo(const FaultRow& row, bool elastic) {
+  const bool classic = row.name == "membership-change" || row.name == "contested-change";
+  return elastic ? !classic : !row.elastic();
+}
+
 // Kinds that began nowhere, or took no effect: what was not tried has not been survived.
-std::vector<std::string_view> NeverFired(const SwarmResult& total) {
+std::vector<std::string_view> NeverFired(const SwarmResult& total, bool elastic) {
   std::vector<std::string_view> kinds;
   for (const FaultRow& row : FaultTable()) {
-    if (!total.faults.contains(std::string(row.name))) kinds.push_back(row.name);
+    if (AppliesTo(row, elastic) && !total.faults.contains(std::string(row.name))) kinds.push_back(row.name);
   }
   return kinds;
 }
@@ -301,10 +309,11 @@ int SwarmCommand(const Flags& flags) {
   PrintCounts("faults", total.faults);
   PrintCounts("points", total.points);
   PrintCounts("marks", total.marks);
-  const std::vector<std::string_view> never = NeverFired(total);
+  const bool elastic = DrawTape(ForSeed(flags.run, flags.first)).settings.IsElastic();
+  const std::vector<std::string_view> never = NeverFired(total, elastic);
   if (flags.require_all_faults) {
-    std::cout << "kinds=" << FaultTable().size() << " fired=" << FaultTable().size() - never.size()
-              << '\n';
+    const auto kinds = std::ranges::count_if(FaultTable(), [&](const FaultRow& row) { return AppliesTo(row, elastic); });
+    std::cout << "kinds=" << kinds << " fired=" << kinds - std::ssize(never) << '\n';
     for (const std::string_view name : never) std::cout << "NEVER FIRED " << name << '\n';
   }
   const double wall = static_cast<double>(std::max<int64_t>(total.wall_ns, 1)) / 1e9;
@@ -354,6 +363,7 @@ int Main(const std::vector<std::string>& args) {
   if (args[0] == "trace-check") return CheckTraces(rest);
   if (args[0] == "shrink") return ShrinkTape(rest);
   if (args[0] == "serve") return ServeStage(rest);
+  if (args[0] == "trial") return RunTrial(rest);
   const StatusOr<Flags> flags = ParseFlags({args.begin() + 1, args.end()});
   if (!flags.ok()) {
     std::cerr << "quadraft-sim: " << Message(flags.status()) << "\n" << kUsage;

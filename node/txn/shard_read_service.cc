@@ -1,6 +1,7 @@
 #include "node/txn/shard_read_service.h"
 
 #include "core/base/mutant.h"
+#include "core/base/sim_points.h"
 #include "sparql/gather/shard_reader.h"
 
 namespace quadraft::node {
@@ -147,7 +148,7 @@ Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read
 }
 
 Task<StatusOr<std::string>> ShardReadService::AskReader(OpenShardPtr open, std::string question) {
-  if (std::exchange(open->busy, true))
+  if (SIM_MAYBE("shard-read-refused") || std::exchange(open->busy, true))
     co_return Unavailable("node ", self_, " is still answering the same question");
   const auto answer = std::make_shared<StatusOr<std::string>>();
   Closure work = [open, answer, question = std::move(question)] {

@@ -34,6 +34,7 @@ class GroupLog : public Checker {
   // That of a long proposal with its last piece. nullopt: the entry is none that a state applies,
   // or more pieces come.
   std::optional<std::string> PayloadOf(const raft::Entry& entry);
+  bool has_open_pieces() const { return !pieces_.empty(); }
 
  private:
   // The entries of one server's log beyond taken(), as last seen.

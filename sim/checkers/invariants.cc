@@ -10,6 +10,7 @@ constexpr std::string_view kRaft = "core/raft/invariants.cc";
 constexpr std::string_view kState = "sim/checkers/state_checker.cc";
 constexpr std::string_view kClients = "sim/workloads/client_workload.cc";
 constexpr std::string_view kSparql = "sim/workloads/sparql_workload.cc";
+constexpr std::string_view kElastic = "sim/checkers/elastic_checker.cc";
 constexpr std::string_view kLedger = "sim/workloads/ledger_workload.cc";
 
 constexpr InvariantRow kRows[] = {
@@ -49,6 +50,14 @@ constexpr InvariantRow kRows[] = {
      "every event of a server, with several shards", "sim/checkers/replica_checker.cc"},
     {"placement", "every quad lies in the shard of its subject", "at the end, and when a new cluster begins",
      "sim/checkers/replica_checker.cc"},
+    {"full copies",
+     "no change of members leaves a shard fewer voters with its data than it had or should have, and no voter deletes its replica",
+     "every event of a server, in an elastic cluster", kElastic},
+    {"one owner", "no node has two replicas that own one range, so the system group keeps nothing but records once it has grown",
+     "every event of a server, in an elastic cluster", kElastic},
+    {"session homes", "every session lies in its home shard, and no two have one number", "at the end, in an elastic cluster", kElastic},
+    {"moves finish", "after the faults no move stays under way, and every node has exactly the replicas that the directory names",
+     "after the faults, in an elastic cluster", "sim/explore/cluster_scenario.cc"},
     {"commit timestamps",
      "a transaction over several shards commits at the highest timestamp of its prepares",
      "every entry, with several shards", "sim/checkers/shard_history.cc"},

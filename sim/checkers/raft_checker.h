@@ -21,6 +21,8 @@ class RaftChecker : public Checker {
   Status AfterEvent(const EventRecord& event) override;
   // For a recovered cluster, whose log up to `index` has a forced change of members.
   void TrustConfigurationsThrough(LogIndex index) { invariants_.TrustConfigurationsThrough(index); }
+  // `node` has deleted its replica. Its next one must keep only the term and the vote.
+  void Removed(NodeId node) { invariants_.Removed(node); }
 
  private:
   static constexpr uint64_t kForgetEvery = 20'000;  // Events; bounds the memory of long runs.

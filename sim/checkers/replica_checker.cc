@@ -23,18 +23,23 @@ StatusOr<std::vector<rdf::Quad>> QuadsOfState(const store::GraphState& state) {
 
 }  // namespace
 
+Status ReadShard(const node::Shards& shards, size_t position, oracle::Dataset* data) {
+  QR_ASSIGN_OR_RETURN(const std::vector<rdf::Quad> quads, QuadsOfState(shards[position].state()));
+  for (const rdf::Quad& quad : quads) {
+    if (const size_t home = shards.map().Of(quad.subject); home != position) {
+      return Internal("placement: a quad about ", quad.subject.value, " lies in shard ",
+                      position + 1, " and belongs to shard ", home + 1);
+    }
+    data->Insert(quad);
+  }
+  return OkStatus();
+}
+
 StatusOr<oracle::Dataset> ReadDataset(node::Node& node) {
   oracle::Dataset data;
-  node::Shards& shards = node.shards();
+  const node::Shards& shards = node.shards();
   for (size_t i = 0; i < shards.size(); ++i) {
-    QR_ASSIGN_OR_RETURN(const std::vector<rdf::Quad> quads, QuadsOfState(shards[i].state()));
-    for (const rdf::Quad& quad : quads) {
-      if (const size_t home = shards.map().Of(quad.subject); home != i) {
-        return Internal("placement: a quad about ", quad.subject.value, " lies in shard ", i + 1,
-                        " and belongs to shard ", home + 1);
-      }
-      data.Insert(quad);
-    }
+    if (shards[i].is_local()) QR_RETURN_IF_ERROR(ReadShard(shards, i, &data));
   }
   return data;
 }
@@ -43,9 +48,11 @@ Status ReplicaChecker::AfterEvent(const EventRecord& event) {
   node::Node* const node = cluster_->IsServer(event.node) ? cluster_->node(event.node) : nullptr;
   if (node == nullptr) return OkStatus();
   node::Shards& shards = node->shards();
-  for (size_t i = 0; i < shards.size(); ++i)
-    QR_RETURN_IF_ERROR(Look(event.node, shards[i].group(), shards[i].state()));
-  return OkStatus();
+  for (size_t i = 0; i < shards.size(); ++i) {
+    if (shards[i].is_local())
+      QR_RETURN_IF_ERROR(Look(event.node, shards[i].group(), shards[i].state()));
+  }
+  return shards.elastic() ? Look(event.node, node::kSystemGroup, node->state()) : OkStatus();
 }
 
 Status ReplicaChecker::Look(NodeId node, GroupId group, const store::GraphState& state) {
@@ -54,7 +61,7 @@ Status ReplicaChecker::Look(NodeId node, GroupId group, const store::GraphState&
   if (applied == looked_at || !state.failed().ok()) return OkStatus();
   looked_at = applied;
   const Content content{state.quad_count(), state.content_digest(), state.sessions().summary(),
-                        state.transactions().summary()};
+                        state.transactions().summary(), state.records().summary()};
   const auto [it, fresh] = seen_.try_emplace({group, applied}, node, content);
   const auto& [first, expected] = it->second;
   if (fresh || expected == content) return OkStatus();
@@ -72,6 +79,7 @@ Status ReplicaChecker::AtEnd() {
     if (node == nullptr) continue;  // An outsider; that the core runs was waited for.
     node::Shards& shards = node->shards();
     for (size_t i = 0; i < shards.size(); ++i) {
+      if (!shards[i].is_local()) continue;
       const store::GraphState& state = shards[i].state();
       QR_RETURN_IF_ERROR(
           Annotate(state.CheckConsistency(), StrCat("shard ", i + 1, " on node ", id)));

@@ -30,6 +30,7 @@ class ReplicaChecker : public Checker {
     Hash128 digest;
     txn::SessionSummary sessions;
     txn::TransactionSummary transactions;
+    txn::RecordSummary records;
     friend bool operator==(const Content&, const Content&) = default;
   };
   Status Look(NodeId node, GroupId group, const store::GraphState& state);
@@ -38,6 +39,10 @@ class ReplicaChecker : public Checker {
   std::map<std::pair<GroupId, LogIndex>, std::pair<NodeId, Content>> seen_;  // And where first.
   std::map<std::pair<NodeId, GroupId>, LogIndex> looked_at_;
 };
+
+// Adds the quads of the local shard at `position` to `data`. It is a violation if one belongs to
+// another shard.
+Status ReadShard(const node::Shards& shards, size_t position, oracle::Dataset* data);
 
 // All quads that `node` has applied, in any number of shards. It is a violation if one lies in
 // another shard than that of its subject.

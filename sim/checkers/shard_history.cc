@@ -3,31 +3,45 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/placement/directory.h"
 #include "core/txn/session.h"
 #include "core/txn/stamp.h"
+#include "store/state/graph_state.h"
 
 namespace quadraft::sim {
 
 class ShardHistory::Group : public GroupLog {
  public:
-  Group(RaftOf raft_of, ShardHistory* history) : GroupLog(std::move(raft_of)), history_(*history) {}
+  Group(GroupId id, ShardHistory* history)
+      : GroupLog([id, history](NodeId node) { return history->raft_of_(node, id); }),
+        id_(id),
+        history_(*history) {}
   std::string_view name() const override { return "group"; }
-  void set_table(const txn::TransactionTable& table) { table_ = table; }
+  GroupId id() const { return id_; }
+  txn::TransactionTable& table() { return table_; }
 
  private:
   Status Take(const raft::Entry& entry) override {
     const std::optional<std::string> payload = PayloadOf(entry);
-    return payload && !payload->empty() ? history_.OnEntry(&table_, *payload) : OkStatus();
+    if (!payload || payload->empty()) return OkStatus();
+    if (this != history_.groups_.front().get()) return history_.OnEntry(&table_, *payload);
+    return history_.OnSystemEntry(entry.index, *payload, has_open_pieces());
   }
+  const GroupId id_;
   ShardHistory& history_;
   txn::TransactionTable table_;
 };
 
-ShardHistory::ShardHistory(const RaftOf& raft_of, const std::vector<GroupId>& groups) {
-  for (const GroupId group : groups) {
-    groups_.push_back(std::make_unique<Group>(
-        [raft_of, group](NodeId node) { return raft_of(node, group); }, this));
+ShardHistory::ShardHistory(const RaftOf& raft_of, const std::vector<GroupId>& groups)
+    : raft_of_(raft_of) {
+  for (const GroupId group : groups) AddGroup(group);
+}
+
+ShardHistory::Group& ShardHistory::AddGroup(GroupId group) {
+  for (const auto& known : groups_) {
+    if (known->id() == group) return *known;
   }
+  return *groups_.emplace_back(std::make_unique<Group>(group, this));
 }
 
 ShardHistory::~ShardHistory() = default;
@@ -35,12 +49,51 @@ ShardHistory::~ShardHistory() = default;
 void ShardHistory::StartAfter(size_t place, LogIndex index,
                               const txn::TransactionTable& transactions) {
   groups_[place]->SkipThrough(index);
-  groups_[place]->set_table(transactions);
+  groups_[place]->table() = transactions;
 }
 
 Status ShardHistory::AfterEvent(const EventRecord& event) {
-  for (const auto& group : groups_) QR_RETURN_IF_ERROR(group->AfterEvent(event));
+  // The first group may add others.
+  QR_RETURN_IF_ERROR(groups_.front()->AfterEvent(event));
+  for (size_t i = 1; i < groups_.size(); ++i) QR_RETURN_IF_ERROR(groups_[i]->AfterEvent(event));
   return OkStatus();
+}
+
+Status ShardHistory::OnSystemEntry(LogIndex index, std::string_view payload, bool between_pieces) {
+  // Behind Grow, no entry of this group changes a quad.
+  if (grown_) return OkStatus();
+  if (!txn::IsRecordChanges(payload)) {
+    if (groups_.size() == 1) return OnUnstampedEntry(index, payload);
+    return OnEntry(&groups_.front()->table(), payload);
+  }
+  QR_ASSIGN_OR_RETURN(const auto changes, txn::DecodeRecordChanges(payload));
+  const auto grow = std::ranges::find(changes, store::kGrownRecord, &txn::RecordChange::name);
+  const bool grows = grow != changes.end();
+  if ((grows && between_pieces) || !records_.Apply(changes).ok() || !grows) return OkStatus();
+  return Grow(index, grow->value.value_or(""));
+}
+
+Status ShardHistory::Grow(LogIndex index, std::string_view heir) {
+  grown_ = true;
+  txn::TransactionTable& inherited = groups_.front()->table();
+  if (groups_.size() == 1) inherited.Wrote(Timestamp(index.value()));
+  QR_ASSIGN_OR_RETURN(const placement::Directory directory, placement::ReadDirectory(records_));
+  for (const placement::ShardRow& row : directory.shards) {
+    Group& group = AddGroup(row.group);
+    if (StrCat(row.group) != heir) continue;
+    group.SkipThrough(index);
+    group.table() = inherited;
+  }
+  return OkStatus();
+}
+
+Status ShardHistory::OnUnstampedEntry(LogIndex index, std::string_view payload) {
+  const Timestamp at(index.value());
+  if (!txn::IsSessionCommand(payload)) return Commit(PlaceAt(at), {payload});
+  QR_ASSIGN_OR_RETURN(const txn::SessionCommand command, txn::DecodeSessionCommand(payload));
+  if (sessions_.Append(command, index) != SessionModel::Ruling::kDo) return OkStatus();
+  sessions_.Record(command, {.index = index});
+  return command.code == 0 ? Commit(PlaceAt(at), {command.writes}) : OkStatus();
 }
 
 Status ShardHistory::OnEntry(txn::TransactionTable* table, std::string_view payload) {
@@ -54,6 +107,8 @@ Status ShardHistory::OnEntry(txn::TransactionTable* table, std::string_view payl
   }
   const auto at = txn::TakeStamp(&payload);
   if (!at) return OkStatus();  // Of a session, without quads.
+  // The stamp of a session's registration is its number.
+  if (txn::IsSessionCommand(payload)) return OkStatus();
   table->Wrote(*at);
   return Commit(PlaceAt(*at), {payload});
 }

@@ -8,6 +8,9 @@
 // The number of a version is its timestamp and, behind that, its place among those of the same
 // timestamp. Later ones may come before others that are there already: nobody has read what they
 // write in between.
+//
+// It also follows a cluster through the entry Grow, which names the groups of an elastic cluster.
+// If there is only one group before that entry, the indexes of its log are the timestamps.
 #ifndef QUADRAFT_SIM_CHECKERS_SHARD_HISTORY_H_
 #define QUADRAFT_SIM_CHECKERS_SHARD_HISTORY_H_
 
@@ -19,6 +22,7 @@
 #include "core/txn/transaction_table.h"
 #include "sim/checkers/group_log.h"
 #include "sim/checkers/history.h"
+#include "sim/checkers/session_model.h"
 
 namespace quadraft::sim {
 
@@ -49,13 +53,23 @@ class ShardHistory : public Checker, public History {
   };
   static constexpr int kPlaceBits = 20;  // Among versions of one timestamp.
 
+  Group& AddGroup(GroupId group);
+  Status OnSystemEntry(LogIndex index, std::string_view payload, bool between_pieces);
+  Status Grow(LogIndex index, std::string_view heir);
+  Status OnUnstampedEntry(LogIndex index, std::string_view payload);
   Status OnEntry(txn::TransactionTable* table, std::string_view payload);
   Status OnTransaction(const txn::TransactionEntry& entry,
                        const txn::TransactionTable::Applied& applied, bool fresh);
   LogIndex PlaceAt(Timestamp at) { return LogIndex((at.value() << kPlaceBits) + places_[at]++); }
   Status Commit(LogIndex place, const std::vector<std::string_view>& writes);
 
+  const RaftOf raft_of_;
+  // The first is the system group.
   std::vector<std::unique_ptr<Group>> groups_;
+  // These model the system group until it grows, the second only if there is no other group.
+  txn::RecordTable records_;
+  SessionModel sessions_;
+  bool grown_ = false;
   std::map<LogIndex, Entry> versions_;
   std::map<Timestamp, uint64_t> places_;  // Given so far.
   std::map<txn::TransactionId, Open> open_;

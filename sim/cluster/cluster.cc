@@ -18,6 +18,32 @@ void PreferOneLeader(bool preferred, replica::Options* options) {
   options->placement_moves_max = SIZE_MAX;
 }
 
+void SetPlacement(const ElasticOptions& elastic, bool founder, node::NodeOptions* options) {
+  if (founder && elastic.founds()) options->placement.replicas = elastic.replicas;
+  options->placement.report_interval = elastic.report_interval;
+  options->settings["dead-after"] = {{StrCat(elastic.dead_after_s)}, "--dead-after"};
+  options->settings["history"] = {{StrCat(elastic.history_s)}, "--history"};
+}
+
+Status CheckReplicasOf(NodeId id, node::Node& node, const placement::Directory& directory) {
+  if (node.shards().directory() != directory) return Internal("node ", id, " has another directory");
+  size_t groups = 1;
+  for (const placement::ShardRow& row : directory.shards) {
+    const bool has = node.replicas().HasGroup(row.group);
+    if (has != row.NeedsReplicaOn(id))
+      return Internal("node ", id, has ? " keeps a" : " lacks its", " replica of shard ", row.id);
+    if (!has) continue;
+    ++groups;
+    const raft::Configuration& members = node.replicas().raft(row.group).configuration();
+    if (members.joint() || members.voters() != row.voters) {
+      return Internal("shard ", row.id, " has ", raft::Describe(members), " on node ", id,
+                      ", and other voters in the directory");
+    }
+  }
+  if (node.replicas().groups().size() == groups) return OkStatus();
+  return Internal("node ", id, " has a group that the directory does not name");
+}
+
 }  // namespace
 
 class Cluster::NodeProgram : public Program {
@@ -40,7 +66,12 @@ class Cluster::NodeProgram : public Program {
     const bool founder = cluster->servers_.IsFounder(id);
     if (founder) options.voters = cluster->servers_.founders();
     // The folder of a restored or recovered node has the number.
-    if (founder && !cluster->refounded_ && cluster->shards() > 1) options.shards = cluster->shards();
+    const bool names_shards = cluster->shards() > 1 || cluster->options_.elastic.founds();
+    if (founder && !cluster->refounded_ && names_shards) options.shards = cluster->shards();
+    if (cluster->elastic()) {
+      SetPlacement(cluster->options_.elastic, founder, &options);
+      options.placement.locality = cluster->LocalityOf(id);
+    }
     options.transactions = cluster->options_.transactions;
     options.http_address = cluster->address(id);
     options.peer_address = ServerSet::PeerAddress(id);
@@ -70,7 +101,7 @@ class Cluster::NodeProgram : public Program {
 };
 
 Cluster::Cluster(World* world, ClusterOptions options)
-    : world_(world), options_(options), servers_(options_.nodes) {
+    : world_(world), options_(options), servers_(options_.nodes, options_.spares) {
   for (const NodeId id : servers_.all()) {
     world_->AddProcess(id, StrCat("n", id), [this, id](Env& env) -> std::unique_ptr<Program> {
       if (process(id).broken() && !HarmIsNoticed(process(id).disk())) {
@@ -84,6 +115,14 @@ Cluster::Cluster(World* world, ClusterOptions options)
 }
 
 std::string Cluster::address(NodeId node) const { return StrCat("10.0.0.", node, ":8001"); }
+
+placement::Locality Cluster::LocalityOf(NodeId node) const {
+  const ElasticOptions& elastic = options_.elastic;
+  placement::Locality locality;
+  if (elastic.zones > 0) locality.zone = StrCat("zone-", (node.value() - 1) % elastic.zones);
+  if (elastic.weightless && node == servers_.founders().back()) locality.weight = 0;
+  return locality;
+}
 
 void Cluster::StartAll() {
   if (options_.first_index != LogIndex{}) {
@@ -99,6 +138,7 @@ void Cluster::Restart(NodeId node, Duration delay) { process(node).StartAfter(de
 void Cluster::Refound(NodeId founder, int joiners, uint32_t shards) {
   servers_.Refound(founder, joiners);
   options_.shards = shards;
+  options_.elastic = {};
   configured_.clear();
   refounded_ = true;
 }
@@ -123,13 +163,13 @@ std::vector<NodeId> Cluster::Intact() const {
   return intact;
 }
 
-NodeId Cluster::Leader() const {
+NodeId Cluster::Leader(GroupId group) const {
   NodeId leader;
   RaftTerm highest;
   for (const NodeId id : servers_.all()) {
     node::Node* const candidate = node(id);
-    if (candidate == nullptr || process(id).lost_disk()) continue;
-    const raft::Raft& raft = candidate->replicas().raft(node::kSystemGroup);
+    if (candidate == nullptr || process(id).lost_disk() || !candidate->replicas().HasGroup(group)) continue;
+    const raft::Raft& raft = candidate->replicas().raft(group);
     if (raft.role() != raft::Role::kLeader || raft.term() < highest) continue;
     leader = id;
     highest = raft.term();
@@ -140,6 +180,7 @@ NodeId Cluster::Leader() const {
 const raft::Raft* Cluster::RaftOf(NodeId id, GroupId group) const {
   node::Node* const server = IsServer(id) ? node(id) : nullptr;
   if (server == nullptr || server->replicas().waiting() || process(id).lost_disk()) return nullptr;
+  if (elastic()) return server->replicas().HasGroup(group) ? &server->replicas().raft(group) : nullptr;
   if (group != node::kSystemGroup && server->shards().size() != shards()) return nullptr;
   return &server->replicas().raft(group);
 }
@@ -155,18 +196,37 @@ bool Cluster::Settled(const std::vector<NodeId>& nodes) const {
   for (const NodeId id : nodes) {
     if (node(id) == nullptr || node(id)->shards().size() != shards()) return false;
   }
-  node::Node& first = *node(nodes[0]);
-  for (const GroupId group : first.replicas().groups()) {
-    const LogIndex last = first.replicas().last_index(group);
-    for (const NodeId id : nodes) {
-      const auto& replicas = node(id)->replicas();
+  return (!elastic() || CheckPlaced(nodes).ok()) && ReplicasAgree(nodes);
+}
+
+bool Cluster::ReplicasAgree(const std::vector<NodeId>& nodes) const {
+  std::map<GroupId, LogIndex> ends;
+  for (const NodeId id : nodes) {
+    const replica::ReplicaHost& replicas = node(id)->replicas();
+    for (const GroupId group : replicas.groups()) {
+      const LogIndex last = ends.try_emplace(group, replicas.last_index(group)).first->second;
       if (replicas.applied_index(group) != last || replicas.last_index(group) != last) return false;
     }
-  }
-  for (size_t i = 0; i < first.shards().size(); ++i) {
-    if (first.shards()[i].state().transactions().has_prepared()) return false;
+    for (const node::Shards::Part& part : node(id)->shards().all()) {
+      if (part.shard->is_local() && part.shard->state().transactions().has_prepared()) return false;
+    }
   }
   return true;
+}
+
+Status Cluster::CheckPlaced(const std::vector<NodeId>& nodes) const {
+  for (const NodeId id : nodes) {
+    if (node(id) == nullptr || !node(id)->shards().elastic())
+      return Internal("node ", id, " is down, or has no directory");
+  }
+  const placement::Directory& directory = node(nodes[0])->shards().directory();
+  for (const placement::ShardRow& row : directory.shards) {
+    if (!row.move) continue;
+    return Internal("move ", row.move->id, " of shard ", row.id, " from node ", row.move->from,
+                    " to node ", row.move->to, " is under way");
+  }
+  for (const NodeId id : nodes) QR_RETURN_IF_ERROR(CheckReplicasOf(id, *node(id), directory));
+  return OkStatus();
 }
 
 void Cluster::OnStopped(NodeId node, const Status& why, bool starting) {

@@ -25,6 +25,22 @@
 
 namespace quadraft::sim {
 
+struct ElasticOptions {
+  // The number of copies of each shard. Zero means a classic cluster.
+  uint32_t replicas = 0;
+  // The cluster is founded as a classic one, and is elastic only once an operator has grown it.
+  bool grows = false;
+  // The nodes are dealt out to so many zones in turn. With zero they name none.
+  uint64_t zones = 0;
+  // The last founder has the weight 0.
+  bool weightless = false;
+  Duration report_interval = milliseconds(100);
+  // These two are the settings `dead-after` and `history`.
+  uint64_t dead_after_s = 300, history_s = 300;
+
+  bool founds() const { return replicas > 0 && !grows; }
+};
+
 struct ClusterOptions {
   int nodes = 3;
   uint32_t shards = 1;  // Only the founders are told; a node that joins has no such flag.
@@ -40,6 +56,8 @@ struct ClusterOptions {
   size_t queries_memory_bytes_max = node::NodeOptions().queries_memory_bytes_max;  // and of all of a node;
   uint64_t query_spill_bytes_max = node::NodeOptions().query_spill_bytes_max;      // on its disk, of one.
   std::string first_admin_token;  // Not empty: everybody has to log in (node/auth/logins.h).
+  ElasticOptions elastic;
+  int spares = kSpareServers;
 };
 
 class Cluster {
@@ -51,7 +69,7 @@ class Cluster {
   void Configure(NodeId node, ClusterOptions options) { configured_[node] = std::move(options); }
   // Nothing when the node runs or is about to.
   void Restart(NodeId node, Duration delay);
-  // From now on the cluster is the one with `shards` shards in the folder of `founder`, and up to
+  // From now on the cluster is the classic one with `shards` shards in the folder of `founder`, and up to
   // `joiners` spare servers should be its members, too. No server may run.
   void Refound(NodeId founder, int joiners, uint32_t shards);
   // Ends the colliding fingerprints of ClusterOptions::state, for folders written without them.
@@ -66,16 +84,23 @@ class Cluster {
   node::Node* node(NodeId node) const;
   Process& process(NodeId node) const { return world_->process(node); }
   uint32_t shards() const { return options_.shards; }
+  // Returns true if the cluster is elastic, or is to be grown.
+  bool elastic() const { return options_.elastic.replicas > 0; }
+  const ElasticOptions& elastic_options() const { return options_.elastic; }
+  placement::Locality LocalityOf(NodeId node) const;
   bool AllRunning() const;             // All but the broken ones.
   std::vector<NodeId> Intact() const;  // Those whose disks were not harmed.
   // The leader of the highest term among running nodes; zero when there is none.
-  NodeId Leader() const;
+  NodeId Leader(GroupId group = node::kSystemGroup) const;
   // The replica of `group` on `node`. Null if the node is down, waits for admission, has lost its
   // disk or has no such group.
   const raft::Raft* RaftOf(NodeId node, GroupId group) const;
   bool LeadsAll(NodeId node) const;
   // Whether `nodes` run, have applied all of the same logs, and hold no locks.
   bool Settled(const std::vector<NodeId>& nodes) const;
+  // Returns OK if `nodes` of an elastic cluster run and have the same directory, no move is under
+  // way, and each has exactly the replicas that the directory names. Otherwise it says what is amiss.
+  Status CheckPlaced(const std::vector<NodeId>& nodes) const;
 
   // Not OK: a node stopped for a reason that no injected fault explains.
   const Status& violation() const { return violation_; }
@@ -84,6 +109,7 @@ class Cluster {
  private:
   class NodeProgram;
   void OnStopped(NodeId node, const Status& why, bool starting);
+  bool ReplicasAgree(const std::vector<NodeId>& nodes) const;
 
   World* world_;
   ClusterOptions options_;

@@ -21,8 +21,8 @@ inline constexpr int kSpareServers = 4;
 
 class ServerSet {
  public:
-  explicit ServerSet(int founders) {
-    for (int i = 1; i <= founders + kSpareServers; ++i) {
+  explicit ServerSet(int founders, int spares = kSpareServers) {
+    for (int i = 1; i <= founders + spares; ++i) {
       all_.push_back(NodeId{static_cast<uint64_t>(i)});
     }
     founders_.assign(all_.begin(), all_.begin() + founders);
@@ -37,9 +37,14 @@ class ServerSet {
   bool IsFounder(NodeId node) const { return std::binary_search(founders_.begin(), founders_.end(), node); }
 
   NodeId TakeSpare() { return next_spare_ < all_.size() ? all_[next_spare_++] : NodeId{}; }
+  void Add(NodeId node) {
+    const auto place = std::lower_bound(current_.begin(), current_.end(), node);
+    if (place == current_.end() || *place != node) current_.insert(place, node);
+  }
+  void Remove(NodeId node) { std::erase(current_, node); }
   void Replace(NodeId lost, NodeId spare) {
-    std::erase(current_, lost);
-    current_.insert(std::lower_bound(current_.begin(), current_.end(), spare), spare);
+    Remove(lost);
+    Add(spare);
   }
   // `founder` alone founds a new cluster, which up to `joiners` spare servers are to join.
   void Refound(NodeId founder, int joiners) {

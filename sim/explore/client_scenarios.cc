@@ -199,7 +199,7 @@ RightsOptions MakeRights(const Settings& settings) {
   options.clients = Clients(settings, "rights.clients", "rights.think-ms", options.clients);
   options.graphs = IntOf(settings, "rights.graphs");
   options.accounts = IntOf(settings, "rights.accounts");
-  options.one_log = settings["shards"] == 1;
+  options.one_log = settings["shards"] == 1 && !settings.IsElastic();
   return options;
 }
 
@@ -236,7 +236,7 @@ class Mixed : public ClusterScenario {
     if ((kinds & 32) != 0) AddSlow<AppendWorkload>(MakeAppend(settings()));
   }
 
- private:
+ protected:
   // Fewer and slower clients of each than when it is alone.
   template <typename T, typename Options>
   void AddSlow(Options options) {
@@ -244,6 +244,17 @@ class Mixed : public ClusterScenario {
     options.clients.think_max *= 2;
     options.clients.operations_full_speed /= 2;
     Add<T>(options);
+  }
+};
+
+// The counters of a ledger need sessions that last.
+class MixedWithLedger : public Mixed {
+ public:
+  explicit MixedWithLedger(const ScenarioContext& context) : Mixed(context) {
+    if (settings()["ledger.clients"] == 0 || !SessionsLast()) return;
+    LedgerOptions ledger;
+    ledger.clients = Clients(settings(), "ledger.clients", "ledger.think-ms", ledger.clients);
+    AddSlow<LedgerWorkload>(ledger);
   }
 };
 
@@ -274,6 +285,14 @@ SettingTable MixedRows() {
        {&RegisterRows(), &SparqlRows(), &BankRows(), &SetRows(), &GraphsRows(), &AppendRows()}) {
     rows.insert(rows.end(), more->begin(), more->end());
   }
+  return rows;
+}
+
+SettingTable* MadeElastic(SettingTable table) {
+  auto* const rows = new SettingTable(std::move(table));
+  Redraw(rows, "replicas", Between<3, 3>);
+  Redraw(rows, "nodes", Between<4, 6>);
+  Redraw(rows, "shards", [](Random& random) { return random.OneIn(6) ? 1 : random.Between(2, 7); });
   return rows;
 }
 
@@ -417,6 +436,24 @@ const SettingTable& RestoreSettings() {
 }
 std::unique_ptr<Scenario> MakeRestoreScenario(const ScenarioContext& context) {
   return std::make_unique<RestoreUnderLoad>(context);
+}
+
+const SettingTable& ElasticSettings() {
+  static const auto& table = *[] {
+    SettingTable* const rows = MadeElastic(MixedSettings());
+    rows->push_back({"ledger.clients", "clients, if no session can end; 0: none", 0, 100, 0, Between<0, 2>});
+    rows->push_back({"ledger.think-ms", "between two operations of a client, at most", 1, 10'000, 40, Between<10, 80>});
+    return rows;
+  }();
+  return table;
+}
+std::unique_ptr<Scenario> MakeElasticScenario(const ScenarioContext& context) {
+  return std::make_unique<MixedWithLedger>(context);
+}
+
+const SettingTable& ElasticRightsSettings() {
+  static const auto& table = *MadeElastic(RightsSettings());
+  return table;
 }
 
 const SettingTable& BulkSettings() {

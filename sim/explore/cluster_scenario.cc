@@ -4,6 +4,7 @@
 
 #include "sim/checkers/backup_checker.h"
 #include "sim/checkers/committed_log.h"
+#include "sim/checkers/elastic_checker.h"
 #include "sim/checkers/raft_checker.h"
 #include "sim/checkers/replica_checker.h"
 #include "sim/checkers/shard_history.h"
@@ -11,6 +12,7 @@
 #include "sim/explore/large_update.h"
 #include "sim/explore/server_command.h"
 #include "sim/workloads/client_workload.h"
+#include "sim/workloads/rights_workload.h"
 
 namespace quadraft::sim {
 
@@ -26,10 +28,54 @@ int64_t PlainSliceItems(Random&) { return 2048; }
 // Nearly full disks have this much left: the disk guard is on, and the log still has room.
 constexpr uint64_t kNearlyFullBytes = kReserveBytesMax + (32u << 20);
 
+// The nodes of an elastic cluster hear within this time that the disks of others are nearly full.
+constexpr Duration kFullDisksKnown = milliseconds(1500);
+
 // Half of the clusters have one shard. Few have many, as those runs cost more.
 int64_t DrawShards(Random& random) {
   const int64_t few = random.OneIn(2) ? 1 : random.Between(2, 7);
   return random.OneIn(24) ? DrawManyShards(random) : few;
+}
+
+// These rows take effect only if `replicas` is not zero.
+SettingTable ElasticRows() {
+  return {
+      {"replicas", "copies of each shard; 0: the cluster is a classic one", 0, 7, 0, nullptr},
+      {"elastic.grow-ms", "the cluster begins as a classic one and is grown at this time; 0: it is founded as an elastic one", 0, 60'000, 0,
+       [](Random& random) { return random.OneIn(3) ? random.Between(1200, 3000) : 0; }},
+      {"elastic.zones", "zones that the nodes are dealt out to", 0, 100, 0,
+       [](Random& random) { return random.OneIn(2) ? 0 : random.Between(2, 4); }},
+      {"elastic.weightless", "1: the last founder has the weight 0", 0, 1, 0, [](Random& random) { return int64_t{random.OneIn(4)}; }},
+      {"elastic.report-ms", "between two reports of a node, and two plans", 10, 10'000, 100,
+       [](Random& random) { return random.Between(50, 250); }},
+      {"elastic.dead-after-s", "the replicas of a node that is silent for so long are rebuilt", 1, 10, 3,
+       [](Random& random) { return random.Between(1, 4); }},
+      {"elastic.history-s", "for which replicas keep old versions", 0, 300, 300,
+       [](Random& random) { return random.OneIn(2) ? 300 : random.Between(0, 2); }},
+  };
+}
+
+ElasticOptions MakeElasticOptions(const Settings& settings) {
+  if (!settings.IsElastic()) return {};
+  return {.replicas = static_cast<uint32_t>(settings["replicas"]),
+          .grows = settings["elastic.grow-ms"] != 0,
+          .zones = static_cast<uint64_t>(settings["elastic.zones"]),
+          .weightless = settings["elastic.weightless"] != 0 && settings["nodes"] > settings["replicas"],
+          .report_interval = milliseconds(settings["elastic.report-ms"]),
+          .dead_after_s = static_cast<uint64_t>(settings["elastic.dead-after-s"]),
+          .history_s = static_cast<uint64_t>(settings["elastic.history-s"])};
+}
+
+// The groups of the shards of a classic cluster. The meta group has the number 2.
+std::vector<GroupId> ClassicGroups(uint32_t shards) {
+  std::vector<GroupId> groups = {node::kSystemGroup};
+  for (uint64_t group = 3; group < 2 + shards; ++group) groups.emplace_back(group);
+  return groups;
+}
+
+// Only a classic cluster has folders that are older than the run.
+LogIndex FirstIndex(const Settings& settings) {
+  return MakeElasticOptions(settings).founds() ? LogIndex{} : LogIndex{static_cast<uint64_t>(settings["log.first-index"])};
 }
 
 ClusterOptions MakeOptions(const Settings& settings, std::string_view first_admin_token = {}) {
@@ -38,7 +84,8 @@ ClusterOptions MakeOptions(const Settings& settings, std::string_view first_admi
   options.nodes = static_cast<int>(settings["nodes"]);
   options.shards = static_cast<uint32_t>(settings["shards"]);
   options.one_leader = settings["shards.one-leader"] != 0;
-  options.first_index = LogIndex{static_cast<uint64_t>(settings["log.first-index"])};
+  options.first_index = FirstIndex(settings);
+  options.elastic = MakeElasticOptions(settings);
   options.transactions.outcomes_kept = milliseconds(settings["shards.outcomes-ms"]);
   options.segment_bytes = static_cast<uint64_t>(settings["log.segment-bytes"]);
   options.replica = settings.ReplicaOptions();
@@ -113,6 +160,7 @@ SettingTable WithClusterSettings(SettingTable more) {
       {"session.timeout-ms", "a session that is not used for so long is forgotten", 1, 100'000'000, kSessionTimeoutPlain,
        [](Random& random) { return random.OneIn(2) ? kSessionTimeoutPlain : random.Between(200, 5000); }},
   });
+  for (const SettingRow& row : ElasticRows()) all.push_back(row);
   all.insert(all.end(), more.begin(), more.end());
   return all;
 }
@@ -129,6 +177,11 @@ ClusterScenario::ClusterScenario(const ScenarioContext& context, std::string_vie
       next_client_id_(kFirstClientId) {
   QR_CHECK(AddCheckers(nullptr, {}).ok());
   if (settings_["new-cluster"] != 0 || settings_["large-update.kb"] != 0) operator_.emplace(world_);
+  if (!cluster_.elastic()) return;
+  ElasticOperator::Options options{.grow_at = milliseconds(settings_["elastic.grow-ms"]),
+                                   .servers_changed = [this] { AskCurrent(); }};
+  if (logins_) options.authorizations = {StrCat("Bearer ", first_admin_token), AdminAuthorization()};
+  elastic_operator_ = std::make_unique<ElasticOperator>(world_, &cluster_, std::move(options));
 }
 
 void ClusterScenario::AddRaftChecker(GroupId group, const node::Node* founder) {
@@ -139,6 +192,10 @@ void ClusterScenario::AddRaftChecker(GroupId group, const node::Node* founder) {
 }
 
 Status ClusterScenario::AddCheckers(node::Node* founder, oracle::Dataset data) {
+  if (cluster_.elastic()) {
+    AddElasticCheckers();
+    return OkStatus();
+  }
   const auto raft_of = [this](NodeId id) { return RaftOf(id); };
   AddRaftChecker(node::kSystemGroup, founder);
   if (several()) {
@@ -162,11 +219,8 @@ Status ClusterScenario::AddCheckers(node::Node* founder, oracle::Dataset data) {
 
 void ClusterScenario::AddShardCheckers(node::Node* founder, oracle::Dataset data) {
   // The first group has a checker already; the second has the map, and each shard but the first one more.
-  std::vector<GroupId> groups = {node::kSystemGroup};
-  for (uint64_t group = 2; group < 2 + cluster_.shards(); ++group) {
-    if (group > 2) groups.push_back(GroupId{group});
-    AddRaftChecker(GroupId{group}, founder);
-  }
+  const std::vector<GroupId> groups = ClassicGroups(cluster_.shards());
+  for (uint64_t group = 2; group < 2 + cluster_.shards(); ++group) AddRaftChecker(GroupId{group}, founder);
   checkers_.Add(std::make_unique<ReplicaChecker>(&cluster_));
   auto history = std::make_unique<ShardHistory>([this](NodeId id, GroupId group) { return cluster_.RaftOf(id, group); }, groups);
   if (founder != nullptr) history->Succeed(*committed_, std::move(data));
@@ -182,10 +236,24 @@ void ClusterScenario::AddShardCheckers(node::Node* founder, oracle::Dataset data
   checkers_.Add(std::move(history));
 }
 
+void ClusterScenario::AddElasticCheckers() {
+  const std::vector<GroupId> groups = ClassicGroups(cluster_.elastic_options().grows ? cluster_.shards() : 1);
+  auto history = std::make_unique<ShardHistory>([this](NodeId id, GroupId group) { return cluster_.RaftOf(id, group); }, groups);
+  for (size_t i = 0; i < groups.size(); ++i) history->StartAfter(i, FirstIndex(settings_), {});
+  committed_ = history.get();
+  checkers_.Add(std::make_unique<AllGroupsChecker>(world_, &cluster_));
+  checkers_.Add(std::make_unique<ReplicaChecker>(&cluster_));
+  checkers_.Add(std::move(history));
+  checkers_.Add(std::make_unique<ElasticChecker>(&cluster_, committed_));
+}
+
 void ClusterScenario::SetSessions(ClientOptions* options) const {
   options->sessions_of_ten = static_cast<int>(settings_["session.of-ten"]);
-  options->sessions_last =
-      settings_["session.max"] >= kSessionsPlain && settings_["session.timeout-ms"] >= kSessionTimeoutPlain;
+  options->sessions_last = SessionsLast();
+}
+
+bool ClusterScenario::SessionsLast() const {
+  return settings_["session.max"] >= kSessionsPlain && settings_["session.timeout-ms"] >= kSessionTimeoutPlain;
 }
 
 const raft::Raft* ClusterScenario::RaftOf(NodeId id) const { return cluster_.RaftOf(id, node::kSystemGroup); }
@@ -199,11 +267,30 @@ bool ClusterScenario::GroupsAgree() const {
   return true;
 }
 
+std::string ClusterScenario::DescribeGroups() const { return cluster_.elastic() ? elastic_operator_->Describe() : ""; }
+
+// A cluster becomes elastic only with all of its members. Afterwards each shard needs a majority.
+size_t ClusterScenario::broken_max() const {
+  if (!cluster_.elastic()) return SIZE_MAX;
+  return elastic_operator_->CountShards() == 0 ? 0 : (cluster_.elastic_options().replicas - 1) / 2;
+}
+
+Status ClusterScenario::FinishOperatorWork(RunClock& clock) {
+  return cluster_.elastic() ? elastic_operator_->Finish(clock) : OkStatus();
+}
+
+Status ClusterScenario::AwaitMoves(RunClock& clock) {
+  const Duration end = world_->now() + kProgressBound;
+  QR_RETURN_IF_ERROR(clock.Await(2 * kProgressBound, "moves", [&] { return cluster_.CheckPlaced(core_).ok() || world_->now() >= end; }));
+  return Annotate(cluster_.CheckPlaced(core_), "moves finish");
+}
+
 uint64_t ClusterScenario::WorkOf(NodeId id) const {
   node::Node* const node = cluster_.node(id);
   uint64_t applied = 0;
-  for (size_t i = 0; node != nullptr && i < node->shards().size(); ++i)
-    applied += node->shards()[i].state().applied_index().value();
+  for (size_t i = 0; node != nullptr && i < node->shards().size(); ++i) {
+    if (node->shards()[i].is_local()) applied += node->shards()[i].state().applied_index().value();
+  }
   return applied;
 }
 
@@ -233,7 +320,13 @@ bool ClusterScenario::IsCommitting(NodeId id) const {
 
 bool ClusterScenario::Command(NodeId id, ServerCommand command) {
   node::Node* const node = cluster_.node(id);
-  return node != nullptr && RunCommand(node->replicas(), node::kSystemGroup, command);
+  if (node == nullptr) return false;
+  if (!cluster_.elastic()) return RunCommand(node->replicas(), node::kSystemGroup, command);
+  bool done = false;
+  for (const GroupId group : node->replicas().groups()) {
+    if (random_.OneIn(2)) done |= RunCommand(node->replicas(), group, command);
+  }
+  return done;
 }
 
 bool ClusterScenario::ChangeMembers(NodeId id, Random& random, MemberStep step) {
@@ -243,6 +336,7 @@ bool ClusterScenario::ChangeMembers(NodeId id, Random& random, MemberStep step) 
 }
 
 bool ClusterScenario::Replace(NodeId leader, NodeId lost, NodeId spare) {
+  if (cluster_.elastic()) return elastic_operator_->Replace(lost, spare);
   node::Node* const node = cluster_.node(leader);
   return node != nullptr && ReplaceMember(node->replicas(), node::kSystemGroup, lost, spare) &&
          (!several() || node->same_members().AllAreSame());
@@ -262,7 +356,7 @@ void ClusterScenario::AskCurrent() {
 void ClusterScenario::Configure(NodeId id, const ServerConfig& server) {
   ClusterOptions options = MakeOptions(SettingsOf(settings_, server));
   ServerConfig known = server;
-  known.older_version &= !several() && !logins_;  // No program of before shards, or of before accounts, is in a cluster that has them.
+  known.older_version &= !several() && !logins_ && !cluster_.elastic();  // No program of before shards, or of before accounts, is in a cluster that has them.
   Limit(known, &options.replica);
   if (server.small_memory) options.kv.write_buffer_bytes = options.kv.block_cache_bytes = 16 << 10;
   cluster_.Configure(id, std::move(options));
@@ -270,6 +364,7 @@ void ClusterScenario::Configure(NodeId id, const ServerConfig& server) {
 
 void ClusterScenario::Start() {
   cluster_.StartAll();
+  if (cluster_.elastic()) elastic_operator_->Start();
   AskCurrent();
   for (const auto& workload : workloads_) workload->Start();
 }
@@ -298,13 +393,15 @@ bool ClusterScenario::Progressed() const {
   for (const auto& workload : workloads_) {
     if (!workload->Progressed()) return false;
   }
-  for (size_t i = 0; i < core_.size(); ++i) {
+  // A node of an elastic cluster may hold nothing that is written.
+  for (size_t i = 0; i < core_.size() && !cluster_.elastic(); ++i) {
     if (WorkOf(core_[i]) <= work_before_[i]) return false;
   }
   return true;
 }
 
 Status ClusterScenario::Strain(RunClock& clock) {
+  if (cluster_.elastic()) QR_RETURN_IF_ERROR(AwaitMoves(clock));
   if (settings_["large-update.kb"] != 0) {
     QR_RETURN_IF_ERROR(RunLargeUpdate({.world = *world_,
                                        .cluster = cluster_,
@@ -325,6 +422,7 @@ Status ClusterScenario::FillDisks(RunClock& clock, Duration duration) {
     SimDisk& disk = world_->process(id).disk();
     disk.set_capacity_bytes(disk.used_bytes() + kNearlyFullBytes);
   }
+  if (cluster_.elastic()) QR_RETURN_IF_ERROR(clock.RunFor(kFullDisksKnown));
   disks_full_since_ = world_->now();
   QR_RETURN_IF_ERROR(clock.RunFor(duration));
   disks_full_since_.reset();
@@ -380,9 +478,10 @@ Status ClusterScenario::WorkUntilLoss(RunClock& clock, NodeId survivor, bool bac
 Status ClusterScenario::MoveToNewCluster(RunClock& clock) {
   Random& random = world_->random("sim/new-cluster");
   const NodeId founder = core_[random.Below(core_.size())];
-  // `quadraft recover` cannot read a folder that was written with colliding fingerprints.
+  // `quadraft recover` cannot read a folder that was written with colliding fingerprints, and no
+  // folder of an elastic cluster has all of the data.
   const bool restores = settings_["new-cluster"] == static_cast<int64_t>(NewClusterKind::kRestore) ||
-                        settings_["state.terms-collide"] != 0;
+                        settings_["state.terms-collide"] != 0 || cluster_.elastic();
   Loss loss = load_before_loss_ > Duration(0) ? Loss::kLatestUpdates : Loss::kNothing;
   QR_RETURN_IF_ERROR(WorkUntilLoss(clock, founder, restores, random));
   const auto shards = static_cast<uint32_t>(settings_["new-cluster.shards"]);

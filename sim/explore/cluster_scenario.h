@@ -10,6 +10,7 @@
 
 #include "sim/checkers/history.h"
 #include "sim/cluster/cluster.h"
+#include "sim/explore/elastic_operator.h"
 #include "sim/explore/new_cluster.h"
 #include "sim/explore/scenario.h"
 #include "sim/workloads/client_workload.h"
@@ -36,7 +37,7 @@ class ClusterScenario : public Scenario {
   std::vector<NodeId> clients() const override;
   NodeId Leader() const override { return cluster_.Leader(); }
   void Start() override;
-  bool HasTransactions() const override { return several(); }
+  bool HasTransactions() const override { return several() || cluster_.elastic(); }
   bool IsCommitting(NodeId node) const override;
   bool Command(NodeId node, ServerCommand command) override;
   bool ChangeMembers(NodeId node, Random& random, MemberStep step) override;
@@ -48,6 +49,10 @@ class ClusterScenario : public Scenario {
   const raft::Raft* RaftOf(NodeId node) const override;
   LogIndex AppliedBy(NodeId node) const override;
   bool GroupsAgree() const override;
+  std::string DescribeGroups() const override;
+  Placement* placement() override { return cluster_.elastic() ? elastic_operator_.get() : nullptr; }
+  size_t broken_max() const override;
+  Status FinishOperatorWork(RunClock& clock) override;
   void BeginRepair(const std::vector<NodeId>& core) override;
   bool Progressed() const override;
   Status Strain(RunClock& clock) override;
@@ -74,6 +79,8 @@ class ClusterScenario : public Scenario {
     SetSessions(&options.clients);
     workloads_.push_back(std::make_unique<T>(NextContext(options.clients.clients), options));
   }
+  // Returns true if no session can expire or be evicted in this run.
+  bool SessionsLast() const;
   // The clients work for `duration` before the cluster is lost, so the new cluster may lack their
   // latest updates. Every workload must be able to go on after such a loss.
   void LoseClusterUnderLoad(Duration duration) { load_before_loss_ = duration; }
@@ -84,6 +91,8 @@ class ClusterScenario : public Scenario {
   Status AddCheckers(node::Node* founder, oracle::Dataset data);
   void AddRaftChecker(GroupId group, const node::Node* founder);
   void AddShardCheckers(node::Node* founder, oracle::Dataset data);
+  void AddElasticCheckers();
+  Status AwaitMoves(RunClock& clock);
   Status FillDisks(RunClock& clock, Duration duration);
   Status WorkUntilLoss(RunClock& clock, NodeId survivor, bool backs_up, Random& random);
   void SetSessions(ClientOptions* options) const;
@@ -107,6 +116,7 @@ class ClusterScenario : public Scenario {
   std::optional<Duration> disks_full_since_;
   NewCluster new_cluster_{world_, &cluster_};
   std::optional<OperatorClient> operator_;  // Only in runs that need it.
+  std::unique_ptr<ElasticOperator> elastic_operator_;  // Null unless the first cluster is elastic.
   Duration load_before_loss_{0};
   LogIndex oldest_kept_;  // The oldest version that the new cluster may begin with.
   std::vector<std::unique_ptr<Workload>> workloads_;

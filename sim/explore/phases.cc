@@ -63,17 +63,13 @@ PhasedRun::PhasedRun(const Tape& tape, const RunOptions& options)
     return moments_ != nullptr && moments_->aim() != NodeId{} ? moments_->aim()
                                                               : scenario_->Leader();
   };
-  FollowTransactions();
+  FollowCluster();
   context_.restart = [this](NodeId node, Duration delay) {
     world_.process(node).StartAfter(delay);
   };
   context_.command = [this](NodeId node, ServerCommand command) {
     const Process& process = world_.process(node);
     return process.running() && !process.paused() && scenario_->Command(node, command);
-  };
-  context_.change_members = [this](NodeId node, Random& random, MemberStep step) {
-    const Process& process = world_.process(node);
-    return process.running() && !process.paused() && scenario_->ChangeMembers(node, random, step);
   };
   replacements_ = std::make_unique<Replacements>(&world_, scenario_.get(), &context_);
   context_.replace = [this](NodeId lost) { replacements_->Begin(lost); };
@@ -104,7 +100,17 @@ PhasedRun::PhasedRun(const Tape& tape, const RunOptions& options)
   observer_->Begin(&world_, [this](NodeId id) { return scenario_->RaftOf(id); });
 }
 
-void PhasedRun::FollowTransactions() {
+void PhasedRun::FollowCluster() {
+  context_.placement = scenario_->placement();
+  context_.broken_max = scenario_->broken_max();
+  // An elastic cluster chooses the members of its groups itself.
+  context_.change_members = nullptr;
+  if (context_.placement == nullptr) {
+    context_.change_members = [this](NodeId node, Random& random, MemberStep step) {
+      const Process& process = world_.process(node);
+      return process.running() && !process.paused() && scenario_->ChangeMembers(node, random, step);
+    };
+  }
   context_.is_committing = nullptr;
   if (scenario_->HasTransactions())
     context_.is_committing = [this](NodeId node) { return scenario_->IsCommitting(node); };
@@ -148,6 +154,9 @@ Status PhasedRun::RunFor(Duration duration) {
     if (!stopped_.empty()) return Cancelled("stopped: ", stopped_);
     QR_RETURN_IF_ERROR(Violation());
     KeepOutsidersBroken();
+    if (context_.placement == nullptr) continue;
+    context_.nodes = scenario_->servers();
+    context_.broken_max = scenario_->broken_max();
   }
   return OkStatus();
 }
@@ -190,7 +199,7 @@ Status PhasedRun::GoOnWithNewCluster() {
   core_.clear();
   outsiders_.clear();
   context_.nodes = scenario_->servers();
-  FollowTransactions();
+  FollowCluster();
   for (const NodeId id : context_.nodes) world_.process(id).Start();
   *context_.members_changing = true;
   AddJoiners();
@@ -231,7 +240,7 @@ void PhasedRun::ChooseCore() {
     outsiders_.push_back({id, Fate::kDown});
   }
   for (const Outsider& outsider : tape_.outsiders) {
-    if ((outsiders_.size() + 1) * 2 >= servers.size()) break;
+    if ((outsiders_.size() + 1) * 2 >= servers.size() || outsiders_.size() >= context_.broken_max) break;
     if (!world_.process(outsider.node).broken() && serves(outsider.node)) {
       outsiders_.push_back(outsider);
     }
@@ -290,6 +299,7 @@ Status PhasedRun::Repair() {
   nemesis_->StopAll();
   QR_RETURN_IF_ERROR(RestoreMembers());
   QR_RETURN_IF_ERROR(FinishReplacements());
+  QR_RETURN_IF_ERROR(scenario_->FinishOperatorWork(*this));
   ChooseCore();
   for (const Outsider& outsider : outsiders_) {
     if (outsider.fate != Fate::kPartitioned) continue;
@@ -378,7 +388,7 @@ std::string PhasedRun::NodeStates() {
               process.disk().syncs_under_way(), " syncs under way, start ", process.incarnation(),
               "\n");
   }
-  return out;
+  return out + scenario_->DescribeGroups();
 }
 
 std::string PhasedRun::LogTail() {

@@ -64,7 +64,7 @@ class PhasedRun : private RunClock {
   Status Rest();
   Status GoOnWithNewCluster();
   void AddJoiners();
-  void FollowTransactions();
+  void FollowCluster();
   void ChooseCore();
   void KeepOutsidersBroken();
   void WatchForStop();

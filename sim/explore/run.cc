@@ -13,6 +13,11 @@ namespace {
 
 constexpr int kNodesMax = 100;
 
+bool Allows(const RunOptions& options, std::string_view fault) {
+  return options.faults.empty() ||
+         std::find(options.faults.begin(), options.faults.end(), fault) != options.faults.end();
+}
+
 // The kinds of the first phase, or of the second one.
 NemesisOptions DrawMix(const RunOptions& options, bool beyond) {
   Random random(options.seed, beyond ? "sim/beyond" : "sim/faults");
@@ -25,12 +30,30 @@ NemesisOptions DrawMix(const RunOptions& options, bool beyond) {
   if (!beyond && options.faults.empty()) return mix;
   mix.kinds.clear();
   for (const FaultRow& row : FaultTable()) {
-    const bool wanted =
-        options.faults.empty() ||
-        std::find(options.faults.begin(), options.faults.end(), row.name) != options.faults.end();
+    const bool wanted = Allows(options, row.name) && !row.elastic();
     if (wanted && (!beyond || row.beyond_tolerance)) mix.kinds.push_back(&row);
   }
   return mix;
+}
+
+// These faults last long enough for a move or two. Half of the clusters that grow crash meanwhile.
+void AddElasticFaults(const RunOptions& options, Tape* tape) {
+  Random random(options.seed, "sim/elastic-faults");
+  NemesisOptions mix{.gap_min = milliseconds(50),
+                     .gap_max = milliseconds(random.Between(200, 1500)),
+                     .length_min = milliseconds(500),
+                     .length_max = seconds(4),
+                     .at_once_max = static_cast<int>(random.Between(1, 3))};
+  for (const FaultRow& row : FaultTable()) {
+    if (!row.elastic() || !Allows(options, row.name)) continue;
+    if (!options.faults.empty() || random.OneIn(2)) mix.kinds.push_back(&row);
+  }
+  if (mix.kinds.empty()) return;
+  const Duration growth = milliseconds(tape->settings["elastic.grow-ms"]);
+  if (growth > Duration(0) && Allows(options, "crash-in-move") && random.OneIn(2))
+    tape->faults.push_back({growth, seconds(1), "crash-in-move", random.Next()});
+  for (FaultEntry& entry : DrawFaults(mix, random, std::max(kWarmUp, growth), tape->beyond_end))
+    tape->faults.push_back(std::move(entry));
 }
 
 std::vector<Outsider> DrawOutsiders(uint64_t seed, int64_t nodes) {
@@ -130,7 +153,8 @@ Tape DrawTape(const RunOptions& options) {
   const int64_t drawn = random.Between(row->seconds_min, row->seconds_max);
   tape.safety_end = kWarmUp + seconds(options.seconds > 0 ? options.seconds : drawn);
   Random faults(options.seed, "sim/nemesis");
-  tape.faults = DrawFaults(DrawMix(options, false), faults, kWarmUp, tape.safety_end);
+  const NemesisOptions tolerated = DrawMix(options, false);
+  if (!tolerated.kinds.empty()) tape.faults = DrawFaults(tolerated, faults, kWarmUp, tape.safety_end);
   const NemesisOptions beyond = DrawMix(options, true);
   tape.beyond_end = tape.safety_end;
   if (!beyond.kinds.empty()) {
@@ -138,6 +162,7 @@ Tape DrawTape(const RunOptions& options) {
     for (FaultEntry& entry : DrawFaults(beyond, faults, tape.safety_end, tape.beyond_end))
       tape.faults.push_back(std::move(entry));
   }
+  if (tape.settings.IsElastic()) AddElasticFaults(options, &tape);
   tape.outsiders = DrawOutsiders(options.seed, tape.settings["nodes"]);
   return tape;
 }

@@ -150,6 +150,19 @@ TEST(RunTest, ClientsGoOnAfterARestoreOrARecovery) {
   }
 }
 
+TEST(RunTest, EachElasticFaultTakesEffectInAnElasticClusterAndIsDrawnForNoOther) {
+  for (const FaultRow& row : FaultTable()) {
+    if (!row.elastic()) continue;
+    const std::string name(row.name);
+    RunOptions options{.scenario = "bank", .nodes = 5, .seconds = 2, .faults = {name}};
+    EXPECT_TRUE(DrawTape(options).faults.empty()) << name;
+    options.settings = {{"replicas", 3}, {"shards", 3}, {"elastic.grow-ms", 0}, {"raft.election-ms", 100}, {"bank.think-ms", 200}};
+    const RunReport report = RunScenario(options);
+    EXPECT_EQ(report.violation, "") << ReplayCommand(options);
+    EXPECT_TRUE(report.faults.contains(name)) << ReplayCommand(options);
+  }
+}
+
 TEST(RunTest, TheReplayCommandHasEveryChoice) {
   EXPECT_EQ(ReplayCommand({.seed = 7,
                            .nodes = 5,

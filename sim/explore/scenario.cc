@@ -32,6 +32,9 @@ const std::vector<ScenarioRow>& ScenarioTable() {
        RestoreSettings, MakeRestoreScenario},
       {"bulk", "as set, and then an update of megabytes over slow links: it commits without an election", 1, 2, BulkSettings,
        MakeSetScenario},
+      {"elastic", "as mixed, on an elastic cluster whose replicas move; some runs begin with a classic cluster and grow it", 3, 6,
+       ElasticSettings, MakeElasticScenario},
+      {"elastic-rights", "as rights, on such a cluster", 3, 6, ElasticRightsSettings, MakeRightsScenario},
   };
   return table;
 }

@@ -59,6 +59,16 @@ class Scenario {
   virtual LogIndex AppliedBy(NodeId node) const = 0;  // Zero while it is down.
   // The other groups, if any, have the members of the one above.
   virtual bool GroupsAgree() const { return true; }
+  // Returns lines about those groups, for the report of a run that has failed or was stopped.
+  virtual std::string DescribeGroups() const { return ""; }
+
+  // As FaultContext's.
+  virtual Placement* placement() { return nullptr; }
+  // The most servers that may stay broken, even if more would leave a majority of all.
+  virtual size_t broken_max() const { return SIZE_MAX; }
+  // Waits until the operator's work is done, such as a decommission. Faults have ended, and no
+  // outsider is chosen yet.
+  virtual Status FinishOperatorWork(RunClock& clock) { return OkStatus(); }
 
   // The repair. Faults have ended and every node of `core` has been started; the other servers stay
   // broken: from here on clients ask the core alone. How far everything is now, and whether each
@@ -125,6 +135,9 @@ const SettingTable& PassingSettings();
 std::unique_ptr<Scenario> MakeMixedScenario(const ScenarioContext& context);
 const SettingTable& ExtremesSettings();
 const SettingTable& BulkSettings();
+const SettingTable& ElasticSettings();
+std::unique_ptr<Scenario> MakeElasticScenario(const ScenarioContext& context);
+const SettingTable& ElasticRightsSettings();
 const SettingTable& RestoreSettings();
 std::unique_ptr<Scenario> MakeRestoreScenario(const ScenarioContext& context);
 

@@ -48,6 +48,8 @@ class Settings {
   std::string Describe() const;  // "nodes=5 log.segment-bytes=4096 ..."
   bool operator==(const Settings& other) const { return values_ == other.values_; }
 
+  // Returns true if the run's cluster is elastic, or is to be grown.
+  bool IsElastic() const { return values_.contains("replicas") && (*this)["replicas"] > 0; }
   // What ServerSettings says of a host.
   replica::Options ReplicaOptions() const;
 

@@ -89,7 +89,10 @@ Tape DrawShortTape(const ScenarioRow* scenario, const std::vector<std::string>& 
   tape.seed = random.Next() >> 1;
   tape.mutants = mutants;
   tape.settings = Settings::Draw(tape.seed, &scenario->settings());
-  (void)tape.settings.Set("nodes", kNodes[random.Below(std::size(kNodes))]);
+  const bool elastic = tape.settings.IsElastic();
+  if (!elastic) (void)tape.settings.Set("nodes", kNodes[random.Below(std::size(kNodes))]);
+  std::vector<const FaultRow*> usable = kinds;
+  std::erase_if(usable, [elastic](const FaultRow* row) { return row->elastic() && !elastic; });
   for (const Quick& quick : kQuick) {
     if (!tape.settings.values().contains(quick.setting)) continue;
     if (!quick.always && random.OneIn(4)) continue;
@@ -98,7 +101,7 @@ Tape DrawShortTape(const ScenarioRow* scenario, const std::vector<std::string>& 
   const Duration election = milliseconds(tape.settings["raft.election-ms"]), begin = 2 * election;
   tape.safety_end = tape.beyond_end = begin + election * random.Between(6, 40);
   NemesisOptions faults = DrawPace(election, random);
-  faults.kinds = ChooseKinds(kinds, random);
+  faults.kinds = ChooseKinds(usable.empty() ? kinds : usable, random);
   for (FaultEntry& entry : DrawFaults(faults, random, begin, tape.beyond_end)) {
     if (random.OneIn(2)) {
       tape.faults.push_back(std::move(entry));

@@ -17,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/faults/placement.h"
 #include "sim/world/world.h"
 
 namespace quadraft::sim {
@@ -81,6 +82,11 @@ struct FaultContext {
   // leaves them out. A fault breaks no further node when that would leave no majority: MayBreak.
   std::shared_ptr<std::set<NodeId>> broken = std::make_shared<std::set<NodeId>>();
 
+  // The most nodes that may be broken at one time, even if more would leave a majority of all.
+  size_t broken_max = SIZE_MAX;
+  // This is null unless the cluster is elastic, or is to be grown. It is not owned.
+  Placement* placement = nullptr;
+
   // The nodes that this fault has aimed at so far, for who watches.
   std::set<NodeId> aimed;
 
@@ -101,7 +107,7 @@ struct FaultContext {
   }
   bool MayBreak(NodeId node) const {
     return broken->contains(node) ||
-           (!*members_changing && (broken->size() + 1) * 2 < nodes.size());
+           (!*members_changing && broken->size() < broken_max && (broken->size() + 1) * 2 < nodes.size());
   }
   // MayBreak must have said yes. Everybody else learns of it from Process::broken.
   void Break(NodeId node) const {
@@ -120,6 +126,8 @@ enum FaultTrait : uint8_t {
   kCountsItself = 2,
   // Breaks a node, and another one takes its place: nobody misses it for long.
   kReplaced = 4,
+  // Needs an elastic cluster. Such kinds are drawn apart from the others, so that both overlap.
+  kElastic = 8,
 };
 
 struct FaultRow {
@@ -132,6 +140,7 @@ struct FaultRow {
 
   bool breaks() const { return (traits & kBreaks) != 0; }
   bool replaced() const { return (traits & kReplaced) != 0; }
+  bool elastic() const { return (traits & kElastic) != 0; }
   bool counts_itself() const { return (traits & kCountsItself) != 0; }
 };
 
@@ -159,8 +168,10 @@ Closure BeginCrash(FaultContext& context);
 Closure BeginCrashAtEvent(FaultContext& context);
 Closure BeginCrashAtName(FaultContext& context);
 Closure BeginCrashAtWrite(FaultContext& context);
+Closure BeginCrashInMove(FaultContext& context);
 Closure BeginCrashInRecovery(FaultContext& context);
 Closure BeginCrashLoop(FaultContext& context);
+Closure BeginDecommission(FaultContext& context);
 Closure BeginDelayBimodal(FaultContext& context);
 Closure BeginDelayBurst(FaultContext& context);
 Closure BeginDelayExponential(FaultContext& context);
@@ -175,6 +186,7 @@ Closure BeginFailedSync(FaultContext& context);
 Closure BeginFlappingPartition(FaultContext& context);
 Closure BeginHalfOpen(FaultContext& context);
 Closure BeginIsolation(FaultContext& context);
+Closure BeginJoin(FaultContext& context);
 Closure BeginKill(FaultContext& context);
 Closure BeginLatentSector(FaultContext& context);
 Closure BeginLeaderTransfer(FaultContext& context);
@@ -190,6 +202,8 @@ Closure BeginMemoryLimit(FaultContext& context);
 Closure BeginMisdirectedRead(FaultContext& context);
 Closure BeginMisdirectedWrite(FaultContext& context);
 Closure BeginMixedVersions(FaultContext& context);
+Closure BeginMove(FaultContext& context);
+Closure BeginMoveBack(FaultContext& context);
 Closure BeginNoSpace(FaultContext& context);
 Closure BeginOneWayCut(FaultContext& context);
 Closure BeginOtherSettings(FaultContext& context);

@@ -94,7 +94,8 @@ std::vector<std::string_view> Names() {
       "bit-flip", "crash-at-name",   "failed-sync",  "lost-names", "misdirected-read",
       "no-space", "reordered-names", "stalled-disk", "torn-write", "unsynced-loss"};
   for (const FaultRow& row : FaultTable()) {
-    if (!row.breaks() && !elsewhere.contains(row.name)) names.push_back(row.name);
+    // Those of elastic clusters need real nodes, and are seen in sim/explore/run_test.cc.
+    if (!row.breaks() && !row.elastic() && !elsewhere.contains(row.name)) names.push_back(row.name);
   }
   return names;
 }
@@ -163,7 +164,7 @@ TEST(NemesisTest, EveryKindFiresOverManySeedsAndAllEnd) {
       }
     }
   }
-  for (const FaultRow& row : FaultTable()) EXPECT_GT(fired[std::string(row.name)], 0u) << row.name;
+  for (const FaultRow& row : FaultTable()) EXPECT_EQ(fired[std::string(row.name)] > 0, !row.elastic()) << row.name;
 }
 
 // Which links an isolation cuts in the third second, with the given entries before it.

@@ -30,7 +30,7 @@ NemesisOptions NemesisOptions::Draw(Random& random) {
   const bool harm = random.OneIn(3);
   std::vector<const FaultRow*> tolerated;
   for (const FaultRow& row : FaultTable()) {
-    if (!row.beyond_tolerance && (harm || !row.breaks() || row.replaced())) {
+    if (!row.beyond_tolerance && !row.elastic() && (harm || !row.breaks() || row.replaced())) {
       tolerated.push_back(&row);
     }
   }

@@ -31,6 +31,10 @@ std::string Escaped(std::string text) {
 
 }  // namespace
 
+std::string AdminAuthorization() {
+  return StrCat("Basic ", absl::Base64Escape(StrCat(kAdmin, ":", kPassword)));
+}
+
 Task<void> RightsWorkload::Prepare(Client& client) {
   client.LogIn(StrCat("Bearer ", kFirstAdminToken));
   const std::string user = StrCat(R"({"role":"admin","password":")", kPassword, "\"}");
@@ -40,7 +44,7 @@ Task<void> RightsWorkload::Prepare(Client& client) {
     if (made.ok() || made.status == 401) break;
     co_await Sleep(client.env().executor(), kRetryDelay);
   }
-  client.LogIn(StrCat("Basic ", absl::Base64Escape(StrCat(kAdmin, ":", kPassword))));
+  client.LogIn(AdminAuthorization());
   while (true) {
     const std::string login = StrCat(kAdmin, "-", next_name_++);
     const Answer made =

@@ -28,6 +28,9 @@ namespace quadraft::sim {
 // Servers have to be started with it.
 inline constexpr std::string_view kFirstAdminToken = "qr_first-admin_0123456789";
 
+// Returns the `Authorization` of the admin that the workload creates with that token.
+std::string AdminAuthorization();
+
 struct RightsOptions {
   ClientOptions clients{.operations_full_speed = 600};
   int graphs = 3;

@@ -13,6 +13,7 @@ int ShrinkTape(std::vector<std::string> args);    // shrink_command.cc
 int ExploreTapes(std::vector<std::string> args);  // explore_command.cc
 int CheckTraces(std::vector<std::string> args);   // trace_command.cc
 int ServeStage(std::vector<std::string> args);    // serve_command.cc
+int RunTrial(std::vector<std::string> args);      // trial_command.cc
 
 }  // namespace quadraft::sim
 
