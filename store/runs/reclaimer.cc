@@ -79,6 +79,21 @@ Place EndOf(const KvStore& kv, Place from, Place end, uint64_t bytes, Place* ste
   return high;
 }
 
+// Each group has a reclaimer, and the store calls only the last one that waits for its snapshots. So
+// that call serves all that wait.
+struct SnapshotWaiters {
+  std::vector<Closure> all;
+};
+
+void AfterOldSnapshots(KvStore& kv, Closure done) {
+  const std::shared_ptr<SnapshotWaiters> waiters =
+      *kv.Shared<SnapshotWaiters>([] { return std::make_shared<SnapshotWaiters>(); });
+  waiters->all.push_back(std::move(done));
+  kv.WhenOldSnapshotsEnd([waiters] {
+    for (Closure& waiter : std::exchange(waiters->all, {})) waiter();
+  });
+}
+
 }  // namespace
 
 void Reclaimer::Look() {
@@ -155,7 +170,7 @@ void Reclaimer::Planned() {
   }
   const uint64_t gain = plan_->pieces.size() * plan_->piece_bytes / 8;
   worth_below_ = plan_->dead_bytes - std::min(plan_->dead_bytes, gain);
-  kv_.WhenOldSnapshotsEnd([this, alive = std::weak_ptr<bool>(alive_)] {
+  AfterOldSnapshots(kv_, [this, alive = std::weak_ptr<bool>(alive_)] {
     if (!alive.expired()) Mark();
   });
 }

@@ -87,6 +87,24 @@ TEST_F(ReclaimerTest, WaitsForWhoStillReadsIt) {
   EXPECT_LT(BytesOf(4), one / 5);
 }
 
+TEST_F(ReclaimerTest, ReclaimersOfSeveralGroupsAllSurviveAWaitForTheSameReader) {
+  for (const RunId id : {4, 5}) WriteRun(id);
+  const uint64_t one = BytesOf(5);
+  auto reader = kv->Snapshot();
+  Delete(4);
+  Reclaimer first(*kv), second(*kv);
+  for (Reclaimer* reclaimer : {&first, &second}) {
+    reclaimer->Look();
+    env.RunUntilIdle();
+  }
+  reader = nullptr;
+  env.RunUntilIdle();
+  Delete(5);
+  first.Look();
+  env.RunUntilIdle();
+  EXPECT_LT(BytesOf(5), one / 5);
+}
+
 // LevelDB has merged the deletions with what they delete while somebody still read that: no level
 // above covers it any more.
 TEST_F(ReclaimerTest, FindsWhatAnEarlierProcessLeft) {
