@@ -51,6 +51,7 @@ void Node::MakeRoutes() {
   witness_logins_ =
       std::make_unique<WitnessLogins>(env_, system, *access_, *logins_, *rpc_, tasks_);
   authorizer_ = std::make_unique<Authorizer>(Authorizer::Parts{.env = env_,
+                                                               .replicas = *replicas_,
                                                                .system = system,
                                                                .access = *access_,
                                                                .logins = *logins_,

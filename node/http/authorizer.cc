@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "node/base/errors.h"
 #include "node/http/responses.h"
+#include "node/shard/shards.h"
 
 namespace quadraft::node {
 namespace {
@@ -14,7 +15,24 @@ namespace {
 // accounts that this node has, so that they can repair a cluster without a leader.
 constexpr Duration kAccountsTimeout = seconds(2);
 
+bool HasLogin(const http::Request& request) {
+  return !http::Find(request.headers, "authorization").empty() ||
+         !http::Find(request.headers, "cookie").empty() || !request.certificate_names.empty();
+}
+
 }  // namespace
+
+// Other requests, such as those for metrics, must not wait while the node has no quorum.
+bool Authorizer::MustCatchUp(auth::Right needed, const http::Request& request) const {
+  return (needed & auth::kReadOrWrite) != 0 && !Applies(needed) && HasLogin(request) &&
+         !parts_.replicas.status(kSystemGroup).caught_up;
+}
+
+Task<void> Authorizer::CatchUp() {
+  const Status fresh = co_await parts_.system.Freshen(parts_.env.clock().Now() + kAccountsTimeout);
+  // The request goes on with what this node knows, and fails later if it needs a quorum.
+  fresh.IgnoreError();
+}
 
 Task<Status> Authorizer::Authorize(auth::Right needed, http::Request* request,
                                    http::Headers* answer) {
@@ -30,9 +48,7 @@ Task<Status> Authorizer::Authorize(auth::Right needed, http::Request* request,
   }
   const txn::RecordSummary known = parts_.system.state().records().summary();
   Status judged = co_await AuthorizeByLocalAccounts(needed, request, answer);
-  const bool shows_nothing = http::Find(request->headers, "authorization").empty() &&
-                             http::Find(request->headers, "cookie").empty() &&
-                             request->certificate_names.empty();
+  const bool shows_nothing = !HasLogin(*request);
   const bool refused = absl::IsUnauthenticated(judged) || absl::IsPermissionDenied(judged);
   if (!refused || shows_nothing || needed == auth::kOperate || needed == auth::kAdmin)
     co_return judged;

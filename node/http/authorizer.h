@@ -7,6 +7,7 @@
 
 #include "core/base/task.h"
 #include "core/env/env.h"
+#include "core/replica/replica_host.h"
 #include "net/http/server.h"
 #include "node/auth/access.h"
 #include "node/auth/browser_login.h"
@@ -20,6 +21,7 @@ class Authorizer {
  public:
   struct Parts {
     Env& env;
+    const replica::ReplicaHost& replicas;
     Shard& system;
     Access& access;
     Logins& logins;
@@ -34,6 +36,12 @@ class Authorizer {
     return needed != auth::kOpen &&
            (parts_.access.required() || needed == auth::kAdmin || parts_.witness);
   }
+  // Returns true if the request has a login, and this node may only have yet to learn that logins are
+  // required, because it has just joined or restarted. The caller must then call CatchUp before it
+  // asks Applies, or the node would ignore a login that the others will miss.
+  bool MustCatchUp(auth::Right needed, const http::Request& request) const;
+  // Waits for a short time until this node has the cluster's settings.
+  Task<void> CatchUp();
   // Sets `request->by`, and adds to `answer` the headers that the login wants sent. Returns
   // Unauthenticated or PermissionDenied for a refusal, and Unavailable if the accounts are needed
   // and cannot be read.

@@ -65,7 +65,7 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   if (parts_.tracer != nullptr && IsOnData(right)) TraceRequest(*parts_.tracer, found.path->pattern, request, writer);
   AuditTrail::RecordPtr record;
   if (parts_.audit != nullptr) record = parts_.audit->Begin(*found.path, request, writer);
-  if (record != nullptr || parts_.authorizer.Applies(right)) {
+  if (record != nullptr || parts_.authorizer.Applies(right) || parts_.authorizer.MustCatchUp(right, request)) {
     return parts_.tasks.Spawn(Admit(*found.path, std::move(request), std::move(record), std::move(writer)));
   }
   Dispatch(*found.path, std::move(request), std::move(writer));
@@ -77,6 +77,7 @@ Task<void> Routes::Admit(const Path& path, http::Request request, AuditTrail::Re
   const auth::Right needed = RightFor(path, request.method);
   http::Headers more;
   Status refused;
+  if (parts_.authorizer.MustCatchUp(needed, request)) co_await parts_.authorizer.CatchUp();
   if (parts_.authorizer.Applies(needed)) {
     trace::Span span(parts_.tracer, TraceOf(writer), "login");
     refused = co_await parts_.authorizer.Authorize(needed, &request, &more);

@@ -94,6 +94,12 @@ Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand com
   // With these formats the cluster may have grown a moment ago, which only its leader knows.
   const bool may_be_elastic = context.replicas.formats() >= replica::kWireVersionElastic ||
                               context.founding() || context.shards.awaits_directory();
+  // A node that has just joined or restarted may not know yet that the cluster requires logins. It
+  // has then let the request in unchecked, and the leader would trust it.
+  if (!only_reads && !context.replicas.status(kSystemGroup).caught_up) {
+    co_return Unavailable("nothing was done: node ", context.self,
+                          " has not caught up with the cluster yet; retry, or ask another node");
+  }
   if (!may_be_elastic && kind != Command::GROW) co_return NotElasticError();
   StatusOr<std::string> answer = Unavailable("the system group has no leader");
   while (context.Now() < deadline) {

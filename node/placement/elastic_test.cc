@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "node/testing/elastic_cluster.h"
 
 namespace quadraft::node {
@@ -150,6 +151,29 @@ TEST_F(ElasticTest, ReplicaLeavesANodeAndReturns) {
   for (const NodeId node : cluster_.Running())
     EXPECT_EQ(cluster_.Select(node, std::string(kSum)), "4950\n") << node;
   EXPECT_EQ(cluster_.fatal_errors(), 0);
+}
+
+// The node was down when logins became required, so it starts with the old setting.
+TEST(RestartTest, NodeThatHasNotCaughtUpHeedsLoginsAndPassesOnNoCommand) {
+  ElasticCluster cluster(/*seed=*/3, {.nodes = 3});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  const NodeId down = cluster.follower(), up = cluster.leader().value_or(NodeId{1});
+  cluster.process(down).Crash(sim::CrashKind::kKill);
+  const auto status_of = [&cluster](NodeId node, const http::Request& request) {
+    return cluster.Call(node, request).value_or(http::Response{.status = 0}).status;
+  };
+  const std::string root = R"({"role": "admin", "password": "test-only-root"})";
+  ASSERT_EQ(status_of(up, {.method = "PUT", .path = "/users/root", .body = root}), 201);
+  ASSERT_EQ(status_of(up, {.method = "PUT", .path = "/settings/auth", .body = "required"}), 200);
+
+  cluster.process(down).Start();
+  const int anonymous = status_of(down, {.method = "POST", .path = "/balance/pause"});
+  EXPECT_TRUE(anonymous == 503 || anonymous == 401) << anonymous;
+  http::Request update = SimCluster::UpdateRequest("INSERT DATA { <urn:a> <urn:b> 1 }");
+  update.headers.emplace_back("authorization",
+                              "Basic " + absl::Base64Escape("root:test-only-root"));
+  EXPECT_EQ(status_of(down, update), 200);
+  EXPECT_TRUE(cluster.directory().paused.empty());
 }
 
 TEST(GrowTest, ClassicClusterKeepsItsQuadsAndSessionsAndTakesANewNode) {
