@@ -78,7 +78,9 @@ Task<Status> Grower::Begin(uint64_t replicas) {
   std::vector<txn::RecordChange> changes;
   changes.push_back({std::string(kGrowIntentRecord), StrCat(replicas), absent});
   const MonotonicTime deadline = context_.Now() + PlacementContext::kCallTimeout;
-  co_return co_await context_.metadata.ChangeAsLeader(changes, deadline);
+  QR_CO_RETURN_IF_ERROR(co_await context_.metadata.ChangeAsLeader(changes, deadline));
+  context_.Log(StrCat("the cluster begins to grow, to ", replicas, " copies of each shard"));
+  co_return OkStatus();
 }
 
 Task<Status> Grower::Advance() {
@@ -112,6 +114,7 @@ Task<Status> Grower::Finish(uint64_t replicas) {
     const MonotonicTime deadline = context_.Now() + PlacementContext::kCallTimeout;
     QR_CO_ASSIGN_OR_RETURN(reserved, co_await context_.oracle.Seal(deadline));
     if (context_.shards.elastic()) co_return OkStatus();
+    context_.Log(StrCat("the meta group is sealed at timestamp ", reserved));
   }
   placement::Directory directory = WithNodes();
   const GroupId heir(kFirstShardGroup - 1 + context_.shards.size());
