@@ -71,6 +71,7 @@ Status Cluster::ChoosePorts() {
       held.push_back(std::move(listener));
     }
   }
+  for (int node = size() - options_.joiners + 1; node <= size(); ++node) SetInService(node, false);
   for (int from = 1; from <= size(); ++from) {
     for (int to = 1; to <= size(); ++to) {
       uint16_t port = nodes_[Index(to)].peer_port;
@@ -93,29 +94,59 @@ std::string Cluster::LogPath(int node) const {
   return StrCat(options_.folder, "/node-", node, ".log");
 }
 
+std::string Cluster::peer_address(int node) const {
+  return StrCat("127.0.0.1:", nodes_[Index(node)].peer_port);
+}
+
+std::vector<int> Cluster::nodes_in_service() const {
+  std::vector<int> nodes;
+  for (int node = 1; node <= size(); ++node) {
+    if (nodes_[Index(node)].in_service) nodes.push_back(node);
+  }
+  return nodes;
+}
+
+std::vector<int> Cluster::responsive_nodes() const {
+  std::vector<int> nodes = nodes_in_service();
+  std::erase_if(nodes, [this](int node) { return !running(node) || nodes_[Index(node)].paused; });
+  return nodes;
+}
+
+std::vector<std::string> Cluster::CommandOf(int node) const {
+  std::vector<std::string> command = {options_.binary, "start", "--pin-peers"};
+  const auto add = [&command](std::string flag, const auto& value) {
+    command.push_back(std::move(flag));
+    command.push_back(StrCat(value));
+  };
+  add("--node", node);
+  add("--peers", nodes_[Index(node)].peers);
+  add("--http", StrCat("127.0.0.1:", http_port(node)));
+  add("--data", StrCat(options_.folder, "/node-", node));
+  if (options_.replicas > 0) add("--zone", StrCat("zone-", ZoneOf(node)));
+  const int founders = size() - options_.joiners;
+  if (node > founders) {
+    command.push_back("--join");
+    return command;
+  }
+  if (options_.shards > 1 || options_.replicas > 0) add("--shards", options_.shards);
+  if (options_.replicas > 0) add("--replicas", options_.replicas);
+  if (options_.joiners > 0) {
+    std::string list = "1";
+    for (int founder = 2; founder <= founders; ++founder) StrAppend(&list, ",", founder);
+    add("--founders", list);
+  }
+  return command;
+}
+
 Status Cluster::Start(int node) {
   Node& self = nodes_[Index(node)];
   if (self.pid > 0) return FailedPrecondition("node ", node, " runs already");
   const Fd log(::open(LogPath(node).c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
   if (!log.is_open()) return Internal("cannot write ", LogPath(node), ": ", std::strerror(errno));
-  const std::string id = std::to_string(node);
-  const std::string http = StrCat("127.0.0.1:", self.http_port);
-  const std::string data = StrCat(options_.folder, "/node-", node);
-  const std::string shards = std::to_string(options_.shards);
-  const char* const args[] = {options_.binary.c_str(),
-                              "start",
-                              "--node",
-                              id.c_str(),
-                              "--peers",
-                              self.peers.c_str(),
-                              "--pin-peers",
-                              "--http",
-                              http.c_str(),
-                              "--data",
-                              data.c_str(),
-                              options_.shards > 1 ? "--shards" : nullptr,
-                              shards.c_str(),
-                              nullptr};
+  const std::vector<std::string> command = CommandOf(node);
+  std::vector<const char*> args;
+  for (const std::string& word : command) args.push_back(word.c_str());
+  args.push_back(nullptr);
   const pid_t pid = ::fork();
   if (pid < 0) return Internal("cannot fork: ", std::strerror(errno));
   if (pid == 0) {
@@ -124,7 +155,7 @@ Status Cluster::Start(int node) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::dup2(log.get(), STDOUT_FILENO);
     ::dup2(log.get(), STDERR_FILENO);
-    ::execv(options_.binary.c_str(), const_cast<char* const*>(args));
+    ::execv(options_.binary.c_str(), const_cast<char* const*>(args.data()));
     ::_exit(127);
   }
   self.pid = pid;
@@ -181,7 +212,7 @@ void Cluster::SetLinks(int node, LinkState state) {
 Status Cluster::Heal() {
   proxy_.OpenAll();
   for (int node = 1; node <= size(); ++node) {
-    if (!running(node)) {
+    if (!running(node) && nodes_[Index(node)].in_service) {
       QR_RETURN_IF_ERROR(Start(node));
     } else if (nodes_[Index(node)].paused) {
       Resume(node);
@@ -191,7 +222,8 @@ Status Cluster::Heal() {
 }
 
 Status Cluster::ChangeMembers(const std::string& query, std::chrono::milliseconds timeout) {
-  members_changed_ = true;
+  // An elastic cluster chooses its voters itself.
+  members_changed_ = options_.replicas == 0;
   const auto deadline = RealClock::now() + timeout;
   std::string last = "no node leads";
   while (RealClock::now() < deadline) {

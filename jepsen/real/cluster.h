@@ -39,6 +39,10 @@ struct ClusterOptions {
   std::string folder;  // Must exist; node N keeps its data in node-N and its log in node-N.log.
   int nodes = 3;
   int shards = 1;
+  // If this is not zero, the cluster is elastic and keeps so many copies of each shard.
+  int replicas = 0;
+  // So many of the last nodes are no founders. They are out of service at first.
+  int joiners = 0;
 };
 
 class Cluster {
@@ -52,6 +56,16 @@ class Cluster {
   uint16_t http_port(int node) const { return nodes_[Index(node)].http_port; }
   std::vector<uint16_t> http_ports() const;
   bool running(int node) const { return nodes_[Index(node)].pid > 0; }
+  // Returns the HOST:PORT at which the node itself listens for its peers.
+  std::string peer_address(int node) const;
+  // The nodes of an elastic cluster are in three zones.
+  static int ZoneOf(int node) { return 1 + (node - 1) % 3; }
+
+  // Faults strike only nodes in service, and Heal starts only those.
+  void SetInService(int node, bool in_service) { nodes_[Index(node)].in_service = in_service; }
+  std::vector<int> nodes_in_service() const;
+  // Returns the nodes in service that run and are not paused.
+  std::vector<int> responsive_nodes() const;
 
   // FailedPrecondition when it runs already. Always from one thread: the kernel ends a child with
   // the thread that made it.
@@ -90,6 +104,7 @@ class Cluster {
   struct Node {
     pid_t pid = 0;  // 0: does not run.
     bool paused = false;
+    bool in_service = true;
     uint16_t http_port = 0;
     uint16_t peer_port = 0;
     std::string peers;  // As this node is told.
@@ -98,6 +113,7 @@ class Cluster {
   explicit Cluster(ClusterOptions options) : options_(std::move(options)) {}
   static size_t Index(int node) { return static_cast<size_t>(node - 1); }
   Status ChoosePorts();
+  std::vector<std::string> CommandOf(int node) const;
   Status RestoreMembers();
   std::string LogPath(int node) const;
 

@@ -40,4 +40,18 @@ Status JudgeRegisterHistory(const History& history, const std::string& folder, s
   return Internal(report.explanation);
 }
 
+Status PublishVerdict(const History& history, const std::string& model, const Report& report,
+                      const std::string& folder, std::ostream& out) {
+  const std::string path = StrCat(folder, "/", model, ".ndjson");
+  QR_RETURN_IF_ERROR(WriteFile(path, ToOwnFormat(history, model)));
+  out << model << ": " << report.verdict << " (" << report.summary << ")" << std::endl;
+  if (report.outcome == Outcome::kGood) return OkStatus();
+  QR_RETURN_IF_ERROR(report.error);
+  const std::string page = StrCat(folder, "/", model, ".html");
+  QR_ASSIGN_OR_RETURN(const std::string html, ToHtml({.title = path, .model = model}, history, report));
+  QR_RETURN_IF_ERROR(WriteFile(page, html));
+  out << model << ": drawn in " << page << std::endl;
+  return report.outcome == Outcome::kBad ? DataLoss(report.explanation) : Internal(report.explanation);
+}
+
 }  // namespace quadraft::jepsen

@@ -9,12 +9,17 @@
 
 #include "core/base/status.h"
 #include "jepsen/history/history.h"
+#include "jepsen/report/report.h"
 
 namespace quadraft::jepsen {
 
 // `folder` exists. DataLoss with the explanation when no order fits; Internal when it was not
 // decided or could not be written down. One line about it goes to `out`.
 Status JudgeRegisterHistory(const History& history, const std::string& folder, std::ostream& out);
+
+// Does the same for a history that a checker has judged. The files are named after `model`.
+Status PublishVerdict(const History& history, const std::string& model, const Report& report,
+                      const std::string& folder, std::ostream& out);
 
 }  // namespace quadraft::jepsen
 

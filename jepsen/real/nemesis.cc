@@ -4,7 +4,8 @@ namespace quadraft::jepsen {
 namespace {
 
 int AnyNode(Cluster& cluster, Random& random) {
-  return 1 + static_cast<int>(random.Below(static_cast<uint64_t>(cluster.size())));
+  const std::vector<int> nodes = cluster.nodes_in_service();
+  return nodes[random.Below(nodes.size())];
 }
 
 // Who leads; any node when none does.
@@ -73,6 +74,16 @@ const std::vector<NemesisRow>& NemesisTable() {
        }},
   };
   return table;
+}
+
+const NemesisRow& NemesisDeck::Draw(Random& random) {
+  if (left_.empty()) {
+    left_ = faults_;
+    for (size_t i = left_.size() - 1; i > 0; --i) std::swap(left_[i], left_[random.Below(i + 1)]);
+  }
+  const NemesisRow* const fault = left_.back();
+  left_.pop_back();
+  return *fault;
 }
 
 StatusOr<std::vector<const NemesisRow*>> ParseNemeses(std::string_view names) {

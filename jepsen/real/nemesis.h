@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/status.h"
@@ -20,6 +21,18 @@ struct NemesisRow {
 
 // In order of name.
 const std::vector<NemesisRow>& NemesisTable();
+
+// Deals faults in a random order, each once before any comes again.
+class NemesisDeck {
+ public:
+  explicit NemesisDeck(std::vector<const NemesisRow*> faults) : faults_(std::move(faults)) {}
+  // There must be at least one fault.
+  const NemesisRow& Draw(Random& random);
+
+ private:
+  const std::vector<const NemesisRow*> faults_;
+  std::vector<const NemesisRow*> left_;
+};
 
 // "kill-leader,pause-one" or "all"; InvalidArgument lists the names.
 StatusOr<std::vector<const NemesisRow*>> ParseNemeses(std::string_view names);

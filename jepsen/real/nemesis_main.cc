@@ -13,15 +13,19 @@
 namespace quadraft::jepsen {
 namespace {
 
+constexpr int kElasticShards = 12;
+
 constexpr std::string_view kUsage =
     R"(usage: nemesis --quadraft PATH [options]
 
 Starts three real nodes on free loopback ports, lets clients work while faults come and go, and judges what they saw.
 
   --quadraft PATH       the binary to test
+  --mode MODE           classic, or elastic: three nodes become six and three again under bank and append (classic)
+  --quads N             elastic: how many quads are loaded first, for the moves to copy (50000)
   --seconds N           how long the faults last (30)
   --nemesis LIST        names, comma-separated, or all (all); "" for none
-  --shards N            into how many the data is cut (1); with several, money is moved between them
+  --shards N            into how many the data is cut (1, or 12 if elastic); with several, money is moved between them
   --seed N              of the clients' and the faults' choices (1)
   --failover-rounds N   kills of the leader whose length is measured (3)
   --failover-max-ms N   the limit for the next write after such a kill (2000)
@@ -44,6 +48,13 @@ Status SetFlag(std::string_view flag, std::string_view value, RunOptions* option
     options->binary = value;
   } else if (flag == "--folder") {
     options->folder = value;
+  } else if (flag == "--mode") {
+    if (value != "classic" && value != "elastic") {
+      return InvalidArgument("--mode needs classic or elastic, not \"", value, "\"");
+    }
+    options->elastic = value == "elastic";
+  } else if (flag == "--quads") {
+    QR_ASSIGN_OR_RETURN(options->quads, ParseNumber(flag, value, 100'000'000));
   } else if (flag == "--nemesis") {
     QR_ASSIGN_OR_RETURN(options->nemeses, ParseNemeses(value));
   } else if (flag == "--seconds") {
@@ -73,6 +84,11 @@ StatusOr<RunOptions> ParseArgs(const std::vector<std::string>& args) {
   for (size_t i = 0; i < args.size(); i += 2) {
     if (i + 1 == args.size()) return InvalidArgument(args[i], " needs a value");
     QR_RETURN_IF_ERROR(SetFlag(args[i], args[i + 1], &options));
+  }
+  if (options.elastic) {
+    if (std::find(args.begin(), args.end(), "--shards") == args.end()) options.shards = kElasticShards;
+    // Removing a node decommissions it, which the run does itself.
+    std::erase_if(options.nemeses, [](const NemesisRow* row) { return row->name.starts_with("remove-"); });
   }
   if (options.binary.empty()) return InvalidArgument("--quadraft is missing");
   options.binary = std::filesystem::absolute(options.binary);

@@ -1,10 +1,10 @@
 #!/bin/bash
-# A short black-box run of the real binary: every fault a few times, then one measured failover.
-#   nemesis_test.sh NEMESIS QUADRAFT [SHARDS]
+# A short black-box run of the real binary: every fault a few times, then one measured failover, or the stages of an elastic cluster.
+#   nemesis_test.sh NEMESIS QUADRAFT FLAG...
 set -euo pipefail
 folder="${TEST_TMPDIR:?}/cluster"
 trap 'rm -f "$folder"/node-*/reserve' EXIT
-if "$1" --quadraft "$2" --seconds 18 --seed "${NEMESIS_SEED:-1}" --shards "${3:-1}" --failover-rounds 1 --folder "$folder"; then
+if "$1" --quadraft "$2" --seed "${NEMESIS_SEED:-1}" --folder "$folder" "${@:3}"; then
   exit 0
 fi
 for log in "$folder"/node-*.log; do

@@ -6,6 +6,7 @@
 #include <memory>
 #include <thread>
 
+#include "jepsen/real/elastic_run.h"
 #include "jepsen/real/judge.h"
 #include "jepsen/real/workload.h"
 
@@ -62,10 +63,6 @@ Status Run::All() {
 }
 
 Status Run::StartCluster() {
-  std::error_code error;
-  std::filesystem::create_directories(options_.folder, error);
-  if (error) return Internal("cannot make ", options_.folder, ": ", error.message());
-  if (!std::filesystem::exists(options_.binary)) return NotFound("no binary ", options_.binary);
   QR_ASSIGN_OR_RETURN(cluster_,
                       Cluster::Create({.binary = options_.binary, .folder = options_.folder, .shards = options_.shards}));
   const auto start = RealClock::now();
@@ -113,18 +110,12 @@ Status Run::HurtWhileWorking() {
   workload.Start();
   std::map<std::string_view, int> injected;
   const auto end = RealClock::now() + options_.duration;
-  std::vector<const NemesisRow*> deck;
+  NemesisDeck deck(options_.nemeses);
   while (RealClock::now() < end) {
     std::this_thread::sleep_for(Between(500, 1500));
     QR_RETURN_IF_ERROR(cluster_->CheckAlive());
     if (options_.nemeses.empty()) continue;
-    // Every fault once before any comes again.
-    if (deck.empty()) {
-      deck = options_.nemeses;
-      for (size_t i = deck.size() - 1; i > 0; --i) std::swap(deck[i], deck[random_.Below(i + 1)]);
-    }
-    const NemesisRow* fault = deck.back();
-    deck.pop_back();
+    const NemesisRow* fault = &deck.Draw(random_);
     ++injected[fault->name];
     workload.Note(std::string(fault->name));
     fault->inject(*cluster_, random_);
@@ -240,10 +231,18 @@ Status Run::FailoverRound(int round) {
   return ReadSetEverywhere(workload);
 }
 
+Status PrepareAndRun(const RunOptions& options, std::ostream& out) {
+  std::error_code error;
+  std::filesystem::create_directories(options.folder, error);
+  if (error) return Internal("cannot make ", options.folder, ": ", error.message());
+  if (!std::filesystem::exists(options.binary)) return NotFound("no binary ", options.binary);
+  return options.elastic ? RunElastic(options, out) : Run(options, out).All();
+}
+
 }  // namespace
 
 RunVerdict RunNemesis(const RunOptions& options, std::ostream& out) {
-  const Status status = Run(options, out).All();
+  const Status status = PrepareAndRun(options, out);
   const RunVerdict verdict = VerdictOf(status);
   if (!status.ok()) out << Message(status) << "\n";
   out << "seed=" << options.seed << " verdict="

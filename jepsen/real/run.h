@@ -32,6 +32,9 @@ struct RunOptions {
   int failover_rounds = 3;
   std::chrono::milliseconds failover_max{2000};
   std::chrono::seconds recovery_max{30};  // Of step 2, and of catching up.
+  // Runs the stages of elastic_run.h instead, after loading so many quads that the moves must copy.
+  bool elastic = false;
+  int64_t quads = 50'000;
 };
 
 enum class RunVerdict : uint8_t {

@@ -1,0 +1,130 @@
+#include "jepsen/real/session_client.h"
+
+#include <algorithm>
+#include <optional>
+#include <thread>
+
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "jepsen/history/json.h"
+
+namespace quadraft::jepsen {
+namespace {
+
+// These statuses concern one attempt, and another attempt may succeed.
+bool MayBeRepeated(int status) { return status == 409 || status == 429 || status / 100 == 5; }
+
+}  // namespace
+
+std::string ClientStatistics::Summary() const {
+  std::string line = StrCat(latencies.size(), " requests, ", errors, " errors");
+  if (latencies.empty()) return line;
+  std::vector<RealClock::duration> sorted = latencies;
+  std::sort(sorted.begin(), sorted.end());
+  const auto percentile_ms = [&sorted](size_t percent) {
+    const size_t rank = (sorted.size() * percent + 99) / 100;
+    return std::chrono::duration<double, std::milli>(sorted[rank - 1]).count();
+  };
+  return line + absl::StrFormat(", p50 %.1f ms, p99 %.1f ms, max %.1f ms", percentile_ms(50),
+                                percentile_ms(99), percentile_ms(100));
+}
+
+void ClientPool::SetPorts(std::vector<uint16_t> ports) {
+  const std::lock_guard lock(mutex_);
+  if (ports != ports_) ++generation_;
+  ports_ = std::move(ports);
+}
+
+uint64_t ClientPool::generation() const {
+  const std::lock_guard lock(mutex_);
+  return generation_;
+}
+
+uint16_t ClientPool::AnyPort(Random& random) const {
+  const std::lock_guard lock(mutex_);
+  return ports_[random.Below(ports_.size())];
+}
+
+void ClientPool::NoteAnswer(RealClock::duration latency) {
+  const std::lock_guard lock(mutex_);
+  statistics_.latencies.push_back(latency);
+}
+
+void ClientPool::NoteError(std::string message) {
+  const std::lock_guard lock(mutex_);
+  ++statistics_.errors;
+  if (statistics_.examples.size() < ClientStatistics::kExamplesMax)
+    statistics_.examples.push_back(std::move(message));
+}
+
+size_t ClientPool::answers() const {
+  const std::lock_guard lock(mutex_);
+  return statistics_.latencies.size();
+}
+
+ClientStatistics ClientPool::TakeStatistics() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(statistics_, {});
+}
+
+StatusOr<std::string> SessionClient::SendUntilAnswered(const http::Request& request) {
+  const RealClock::time_point begun = RealClock::now();
+  while (true) {
+    const uint16_t port = pool_.AnyPort(random_);
+    const uint64_t generation = pool_.generation();
+    if (std::exchange(pool_generation_, generation) != generation) connections_.clear();
+    HttpClient& connection = connections_.try_emplace(port, port).first->second;
+    StatusOr<http::Response> response = connection.Send(request, kAttemptTimeout);
+    if (response.ok() && response->status / 100 == 2) {
+      pool_.NoteAnswer(RealClock::now() - begun);
+      return std::move(response->body);
+    }
+    const std::string error =
+        StrCat("port ", port, ": ",
+               response.ok() ? StrCat("HTTP ", response->status, ": ", response->body)
+                             : Message(response.status()));
+    pool_.NoteError(error);
+    if (response.ok() && !MayBeRepeated(response->status))
+      return DataLoss("a correct request was refused at ", error, "\n  ", request.body);
+    if (RealClock::now() > begun + kRequestTimeout) {
+      return DeadlineExceeded("a request had no answer within ", kRequestTimeout.count(),
+                              " ms, last at ", error, "\n  ", request.body);
+    }
+    std::this_thread::sleep_for(kRetryDelay);
+  }
+}
+
+Status SessionClient::OpenSession() {
+  QR_ASSIGN_OR_RETURN(const std::string body,
+                      SendUntilAnswered(PostRequest("/sessions", "text/plain", "")));
+  JsonReader reader(body);
+  QR_ASSIGN_OR_RETURN(const std::optional<Value> answer, reader.Next());
+  const Value* const session = answer.has_value() ? answer->Find("session") : nullptr;
+  if (session == nullptr) return DataLoss("POST /sessions names no session: ", body);
+  session_ = session->text();
+  return OkStatus();
+}
+
+Status SessionClient::Update(std::string text) {
+  if (session_.empty()) QR_RETURN_IF_ERROR(OpenSession());
+  http::Request request = PostRequest("/sparql", "application/sparql-update", std::move(text));
+  request.headers.emplace_back("quadraft-session", session_);
+  request.headers.emplace_back("quadraft-sequence", StrCat(++sequence_));
+  return SendUntilAnswered(request).status();
+}
+
+StatusOr<SessionClient::Rows> SessionClient::Select(std::string text) {
+  http::Request request = PostRequest("/sparql", "application/sparql-query", std::move(text));
+  request.headers.emplace_back("accept", "text/csv");
+  QR_ASSIGN_OR_RETURN(const std::string body, SendUntilAnswered(request));
+  if (!body.ends_with("\r\n")) return DataLoss("a CSV answer is cut off: ", body);
+  const std::vector<std::string> lines = absl::StrSplit(body, "\r\n");
+  Rows rows;
+  for (size_t i = 1; i + 1 < lines.size(); ++i) {
+    std::vector<std::string> values = absl::StrSplit(lines[i], ',');
+    rows.push_back(std::move(values));
+  }
+  return rows;
+}
+
+}  // namespace quadraft::jepsen
