@@ -1,0 +1,367 @@
+#!/usr/bin/env python3
+"""Grows the folders of released programs into elastic clusters, under load and with crashes.
+
+    tools/bench/elastic_growth.py --quadraft bazel-bin/tools/quadraft --archives ../shared/data/released
+
+Each run begins with the folders of three nodes. They come from the archives of the releases, or
+without --archives from the last release itself. While clients write in sessions, the run
+
+1. upgrades the nodes, sees that the cluster refuses to grow, and goes back to the release;
+2. upgrades them again, finalizes the upgrade, and grows the cluster;
+3. adds a fourth node and decommissions the first, so that every shard moves.
+
+At each step of the growth it kills the node that takes the step, or all nodes. In the end the
+cluster must have its old digest, accounts and sessions, and each acknowledged write exactly once.
+
+QUADRAFT_RELEASED and QUADRAFT_RELEASED_WITH_SHARDS name the programs of cc73618 and eacbf9c, which
+tools/released builds.
+"""
+
+import argparse
+import concurrent.futures
+import contextlib
+import fcntl
+import hashlib
+import itertools
+import json
+import os
+import pathlib
+import random
+import re
+import select
+import signal
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable
+from typing import BinaryIO
+
+from real_cluster import CONNECTION_ERRORS, HOST, QUERY_HEADERS, UPDATE_HEADERS, WAIT_SECONDS
+from real_cluster import Answer, Cluster, Failure, basic_login, require, run_checks, say
+
+FOUNDERS = (1, 2, 3)
+PROGRAM_VARIABLES = {"cc73618": "QUADRAFT_RELEASED", "eacbf9c": "QUADRAFT_RELEASED_WITH_SHARDS"}
+ARCHIVES = ["cc73618/killed", "eacbf9c/accounts", "eacbf9c/shards-clean", "eacbf9c/shards-killed"]
+# The line that a node logs at each step. HEIR stands for the group that inherits the first shard.
+STEPS = {
+    "intent": r"placement: the cluster begins to grow",
+    "seal": r"placement: the meta group is sealed",
+    "grow": r"placement: the cluster is elastic",
+    "hand-over": r"group HEIR: node \d+ leads term",
+    "move": r"placement: move \d+ of shard \d+ .*begins",
+    "removal": r"shard \d+ has left this node",
+}
+LOAD_GRAPH = "<urn:under-load>"
+GROW_PATH = "/cluster/grow?replicas=3"
+JSON_HEADERS = {"Content-Type": "application/json"}
+WRITERS = 3
+WRITER_PAUSE_SECONDS = 0.02
+LOG_POLL_SECONDS = 0.02
+LOG_READ_BYTES = 1 << 16
+
+# Checks that a node still has the accounts and the sessions of the folders.
+RecordCheck = Callable[[int], None]
+
+
+class CrashingCluster(Cluster):
+    """A cluster whose nodes can be killed exactly at a line of their logs.
+
+    A node logs into a pipe, and the kernel stops the node whenever it writes there (F_SETSIG in
+    fcntl(2)). The thread that reads the pipe then lets the node continue, or kills it.
+    """
+
+    def __init__(self, stack: contextlib.ExitStack, program: str) -> None:
+        super().__init__(stack, program)
+        # It is held during a crash, until the nodes run again.
+        self.lock = threading.RLock()
+        # The patterns of the steps that are still to come.
+        self.traps: dict[str, str] = {}
+        self.kills_all = False
+        self.crashes: list[str] = []
+
+    def spawn(self, node: int, command: list[str]) -> subprocess.Popen[bytes]:
+        reader, writer = os.pipe()
+        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=writer, stderr=writer)
+        os.close(writer)
+        fcntl.fcntl(reader, fcntl.F_SETOWN, process.pid)
+        fcntl.fcntl(reader, fcntl.F_SETSIG, signal.SIGSTOP)
+        fcntl.fcntl(reader, fcntl.F_SETFL, os.O_ASYNC)
+        log = open(self.log(node), "ab", buffering=0)
+        threading.Thread(target=self.watch, args=(node, process, reader, log), daemon=True).start()
+        return process
+
+    def watch(self, node: int, process: subprocess.Popen[bytes], reader: int, log: BinaryIO) -> None:
+        with log, open(reader, "rb", buffering=0) as pipe:
+            while True:
+                if select.select([pipe], [], [], LOG_POLL_SECONDS)[0]:
+                    lines = pipe.read(LOG_READ_BYTES)
+                    log.write(lines)
+                    if not lines or self.crash_at(node, process, lines.decode(errors="replace")):
+                        return
+                # The signal may arrive after the line, so this is repeated without a new line.
+                process.send_signal(signal.SIGCONT)
+
+    def crash_at(self, node: int, process: subprocess.Popen[bytes], lines: str) -> bool:
+        """Kills and restarts the node, or all nodes, if it has logged a step."""
+        with self.lock:
+            steps = [step for step, pattern in self.traps.items() if re.search(pattern, lines)]
+            if not steps or self.processes.get(node) is not process:
+                return False
+            del self.traps[steps[0]]
+            self.crashes.append(steps[0])
+            victims = self.nodes() if self.kills_all else [node]
+            for victim in victims:
+                self.kill(victim)
+            for victim in victims:
+                self.start(victim)
+            return True
+
+    def nodes(self) -> list[int]:
+        with self.lock:
+            return super().nodes()
+
+    def start(self, node: int) -> None:
+        with self.lock:
+            super().start(node)
+
+    def kill(self, node: int) -> None:
+        with self.lock:
+            super().kill(node)
+
+    def close(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        with self.lock:
+            self.traps = {}
+            super().close(kind, error, traceback)
+
+    def restart_with(self, program: str) -> None:
+        self.program = program
+        for node in self.nodes():
+            self.stop(node)
+            self.start(node)
+            self.wait_until_ready()
+
+
+class Writers:
+    """Clients that count their own updates in the store, each in a session and at any node."""
+
+    def __init__(self, stack: contextlib.ExitStack, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.done = [0] * WRITERS
+        self.stopping = threading.Event()
+        self.abandoned = threading.Event()
+        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(WRITERS))
+        stack.callback(self.abandoned.set)
+        self.clients = [pool.submit(self.write, number) for number in range(WRITERS)]
+
+    def send_until_known(self, path: str, body: str, headers: dict[str, str]) -> Answer:
+        deadline = time.monotonic() + WAIT_SECONDS
+        last: object = None
+        while time.monotonic() < deadline and not self.abandoned.is_set():
+            try:
+                node = random.choice(self.cluster.nodes())
+                last = answer = self.cluster.call(node, "POST", path, body, headers)
+                if answer.status in (200, 201):
+                    return answer
+                require(answer.status in (409, 429) or answer.status >= 500, f"{body}: {answer}")
+            except CONNECTION_ERRORS as error:
+                last = error
+            time.sleep(WRITER_PAUSE_SECONDS)
+        raise Failure(f"a write has no outcome after {WAIT_SECONDS} s: {last}")
+
+    def write(self, number: int) -> None:
+        session = json.loads(self.send_until_known("/sessions", "", {}).text)["session"]
+        counter = f"<urn:writer:{number}> <urn:count>"
+        while not self.stopping.wait(WRITER_PAUSE_SECONDS):
+            sequence = self.done[number] + 1
+            # An update that is done twice adds a second mark, and counts twice.
+            update = f"""WITH {LOAD_GRAPH} DELETE {{ {counter} ?old }}
+                INSERT {{ {counter} ?new . <urn:mark:{number}:{sequence}> <urn:saw> ?new }}
+                WHERE {{ OPTIONAL {{ {counter} ?old }} BIND(COALESCE(?old, 0) + 1 AS ?new) }}"""
+            headers = {"Quadraft-Session": session, "Quadraft-Sequence": str(sequence)}
+            self.send_until_known("/sparql", update, UPDATE_HEADERS | headers)
+            self.done[number] = sequence
+
+    def wait_for_progress(self) -> None:
+        before = list(self.done)
+        self.cluster.wait_for(
+            "every client has written again",
+            lambda: any(c.done() for c in self.clients) or all(map(int.__gt__, self.done, before)),
+        )
+        for client in self.clients:
+            if client.done():
+                client.result()
+
+    def stop_and_check(self) -> None:
+        self.stopping.set()
+        for client in self.clients:
+            client.result()
+        wanted = [[f"urn:writer:{number}", str(done)] for number, done in enumerate(self.done)]
+        counters = f"SELECT ?w ?n FROM {LOAD_GRAPH} {{ ?w <urn:count> ?n }} ORDER BY ?w"
+        marks = f"SELECT (COUNT(*) AS ?n) FROM {LOAD_GRAPH} {{ ?mark <urn:saw> ?count }}"
+        for node in self.cluster.nodes():
+            found = self.cluster.select(node, counters), self.cluster.select(node, marks)
+            acknowledged = wanted, [[str(sum(self.done))]]
+            require(found == acknowledged, f"node {node} has {found}, not {acknowledged}")
+
+
+def digest(cluster: Cluster, node: int) -> str:
+    """Returns a hash of the canonical dataset without the writers' graph."""
+    export = cluster.text(node, "GET", "/store", headers={"Accept": "application/n-quads"})
+    kept = (line for line in export.split("\n") if not line.endswith(f"{LOAD_GRAPH} ."))
+    dump = cluster.folder / "dump.nq"
+    dump.write_text("\n".join(kept))
+    canonical = cluster.run("convert", str(dump), "--to", "canonical") + "\n"
+    return hashlib.sha256(canonical.encode()).hexdigest()[:8]
+
+
+def repeat_in_session(cluster: Cluster, node: int, session: str, sequence: int, update: str) -> None:
+    headers = UPDATE_HEADERS | {"Quadraft-Session": session, "Quadraft-Sequence": str(sequence)}
+    answer = cluster.call(node, "POST", "/sparql", update, headers)
+    require(answer.outcome == "repeated", f"node {node} has forgotten an old update: {answer}")
+
+
+def unpack_archive(cluster: Cluster, archives: pathlib.Path, name: str) -> RecordCheck:
+    base = archives / name
+    subprocess.run(["tar", "-C", cluster.folder, "-xf", f"{base}.tar.zst"], check=True)
+    if base.with_suffix(".login").exists():
+        cluster.login = base.with_suffix(".login").read_text().strip()
+    for node in FOUNDERS:
+        cluster.flags[node] = cluster.peer_flags(FOUNDERS)
+        cluster.start(node)
+    cluster.wait_until_ready()
+
+    def check(node: int) -> None:
+        if not base.with_suffix(".answers").exists():
+            session = (base.parent / "session").read_text().strip()
+            repeat_in_session(cluster, node, session, 5, (base.parent / "update.ru").read_text())
+            return
+        # The first shard has a new group now, and the sizes of the shards are reported with a delay.
+        requests = cluster.folder / "answers"
+        requests.write_text(base.with_suffix(".answers").read_text().replace('"group": 1, ', ""))
+        command = [archives / "answers", requests, f"http://{HOST}:{cluster.http_ports[node]}"]
+
+        def answers_alike() -> bool:
+            done = subprocess.run(command, capture_output=True, text=True, check=False)
+            require(done.returncode == 0, done.stdout + done.stderr)
+            return True
+
+        cluster.wait_for(f"node {node} answers as the release did", answers_alike)
+
+    return check
+
+
+def fill_with_release(cluster: Cluster, shards: int) -> RecordCheck:
+    cluster.found(len(FOUNDERS), "--shards", str(shards))
+    triples = " ".join(f"<urn:s:{number}> <urn:p> {number}, [] ." for number in range(200))
+    session = json.loads(cluster.text(1, "POST", "/sessions"))["session"]
+    update = f"INSERT DATA {{ {triples} }}"
+    headers = UPDATE_HEADERS | {"Quadraft-Session": session, "Quadraft-Sequence": "1"}
+    cluster.text(1, "POST", "/sparql", update, headers)
+    for user, role in (("root", "admin"), ("guest", "reader")):
+        account = json.dumps({"password": f"test-only-{user}", "role": role})
+        cluster.wait_for(
+            f"the account {user} exists",
+            lambda: cluster.text(1, "PUT", f"/users/{user}", account, JSON_HEADERS) is not None,
+        )
+    cluster.run("config", "set", "auth", "required", "-e", cluster.endpoints())
+    cluster.login = "root:test-only-root"
+
+    def check(node: int) -> None:
+        repeat_in_session(cluster, node, session, 1, update)
+        for login, text, kind, status in (
+            ("guest:test-only-guest", "ASK {}", QUERY_HEADERS, 200),
+            ("guest:test-only-guest", "CLEAR ALL", UPDATE_HEADERS, 403),
+            ("guest:wrong", "ASK {}", QUERY_HEADERS, 401),
+        ):
+            sent = kind | {"Authorization": basic_login(login)}
+            answer = cluster.call(node, "POST", "/sparql", text, sent)
+            require(answer.status == status, f"{text} by {login} at node {node}: {answer}")
+
+    return check
+
+
+def upgrade(cluster: CrashingCluster, writers: Writers, program: str, before: str) -> None:
+    released = cluster.program
+    cluster.restart_with(program)
+    writers.wait_for_progress()
+    refusal = cluster.call(1, "POST", GROW_PATH)
+    require(refusal.status == 412 and "upgrade finalize" in refusal.text, f"grow got {refusal}")
+    cluster.restart_with(released)
+    writers.wait_for_progress()
+    require(digest(cluster, 2) == before, "the release finds another dataset after the rollback")
+    cluster.restart_with(program)
+    cluster.wait_for("the upgrade is finalized", lambda: cluster.text(1, "POST", "/upgrade"))
+
+
+def grow(cluster: CrashingCluster, writers: Writers, steps: list[str]) -> int:
+    """Returns the number of shards."""
+    shards = len(cluster.get(1, "/shards"))
+    patterns = {step: STEPS[step].replace("HEIR", str(shards + 2)) for step in steps}
+    # A cluster with one shard has no meta group.
+    cluster.traps = {step: line for step, line in patterns.items() if step != "seal" or shards > 1}
+    cluster.wait_for("the cluster is elastic", lambda: cluster.text(2, "POST", GROW_PATH))
+    writers.wait_for_progress()
+    cluster.join(4)
+    cluster.wait_for("node 1 is to leave", lambda: cluster.text(2, "POST", "/nodes/1/decommission"))
+    cluster.wait_until_balanced(3)
+    require(not cluster.traps, f"no node has logged the steps {', '.join(cluster.traps)}")
+    cluster.kill(1)
+    cluster.wait_until_ready()
+    writers.wait_for_progress()
+    return shards
+
+
+def run_once(options: argparse.Namespace, folders: str, victims: str, steps: list[str]) -> None:
+    commit, _, name = folders.partition("/")
+    released = os.environ.get(PROGRAM_VARIABLES[commit], "")
+    require(os.access(released, os.X_OK), f"set {PROGRAM_VARIABLES[commit]}=$(tools/released {commit})")
+    begun = time.monotonic()
+    with contextlib.ExitStack() as stack:
+        cluster = CrashingCluster(stack, released)
+        cluster.kills_all = victims == "all"
+        if options.archives:
+            check_records = unpack_archive(cluster, options.archives, folders)
+        else:
+            check_records = fill_with_release(cluster, int(name))
+        before = digest(cluster, 1)
+        writers = Writers(stack, cluster)
+        upgrade(cluster, writers, options.quadraft, before)
+        shards = grow(cluster, writers, steps)
+        writers.stop_and_check()
+        cluster.text(4, "POST", "/sparql", f"DROP GRAPH {LOAD_GRAPH}", UPDATE_HEADERS)
+        for node in cluster.nodes():
+            require(digest(cluster, node) == before, f"node {node} has another digest")
+            check_records(node)
+        say(
+            f"{folders}, {shards} shard{'s' * (shards > 1)}: killed {victims} at "
+            f"{', '.join(cluster.crashes) or 'no step'}; kept digest {before}, accounts, sessions and "
+            f"{sum(writers.done)} writes ({time.monotonic() - begun:.0f} s)"
+        )
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    add = parser.add_argument
+    add("--quadraft", required=True, help="the program")
+    add("--archives", type=pathlib.Path, help="the folder with the archives of the releases")
+    add("--only", nargs="+", choices=ARCHIVES, default=ARCHIVES, help="which archives (all)")
+    add("--shards", nargs="+", type=int, default=[1, 7], help="without archives: shards (1 7)")
+    add("--kill", nargs="+", choices=["one", "all"], default=["one", "all"], help="nodes (both)")
+    add("--steps", nargs="+", choices=STEPS, default=list(STEPS), help="where to kill (all)")
+    add("--separately", action="store_true", help="give each step a run of its own")
+    return parser.parse_args()
+
+
+def main() -> None:
+    options = parse_options()
+    folders = options.only if options.archives else [f"eacbf9c/{n}" for n in options.shards]
+    step_lists = [[step] for step in options.steps] if options.separately else [options.steps]
+    for run in itertools.product(folders, options.kill, step_lists):
+        run_once(options, *run)
+
+
+if __name__ == "__main__":
+    sys.exit(run_checks(main))

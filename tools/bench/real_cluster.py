@@ -1,0 +1,292 @@
+"""Starts clusters of real nodes on loopback, for the scripts that check elastic clusters.
+
+    with contextlib.ExitStack() as stack:
+        cluster = Cluster(stack, "bazel-bin/tools/quadraft")
+        cluster.found(6, "--shards", "12", "--replicas", "3")
+        print(cluster.select(4, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }"))
+
+A check that fails raises Failure, and `run_checks` turns that into a message and the exit code 1.
+"""
+
+import base64
+import contextlib
+import csv
+import dataclasses
+import http.client
+import io
+import json
+import os
+import pathlib
+import random
+import re
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+import typing
+from collections.abc import Callable, Iterable, Iterator
+
+HOST = "127.0.0.1"
+ZONES = "abc"
+NODES_MAX = 8
+MB = 1 << 20
+POLL_SECONDS = 0.1
+WAIT_SECONDS = 180
+REQUEST_SECONDS = 300
+LOG_TAIL_LINES = 15
+QUERY_HEADERS = {"Content-Type": "application/sparql-query", "Accept": "text/csv"}
+UPDATE_HEADERS = {"Content-Type": "application/sparql-update"}
+# A request fails with one of these if its node is down or dies.
+CONNECTION_ERRORS = (OSError, http.client.HTTPException)
+
+Json = typing.Any
+Result = typing.TypeVar("Result")
+
+
+class Failure(Exception):
+    """The cluster did not do what it promises."""
+
+
+def require(condition: object, message: str) -> None:
+    if not condition:
+        raise Failure(message)
+
+
+def run_checks(checks: Callable[[], None]) -> int:
+    # Ending by an exception stops the nodes.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    try:
+        checks()
+    except Failure as failure:
+        print(f"FAILED: {failure}", *getattr(failure, "__notes__", []), sep="\n")
+        return 1
+    return 0
+
+
+def say(line: str) -> None:
+    print(line, flush=True)
+
+
+def free_ports(count: int) -> list[int]:
+    with contextlib.ExitStack() as stack:
+        servers = [stack.enter_context(socket.create_server((HOST, 0))) for _ in range(count)]
+        return [server.getsockname()[1] for server in servers]
+
+
+def temporary_folder(stack: contextlib.ExitStack) -> pathlib.Path:
+    parent = os.environ.get("TEST_TMPDIR")
+    return pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir=parent)))
+
+
+def write_random_texts(path: pathlib.Path, quads: int, literal_bytes: int) -> None:
+    """Writes triples <urn:s:N> <urn:text> "...", whose literals the nodes can hardly compress."""
+    generator = random.Random(1)
+    with open(path, "wb") as file:
+        for number in range(quads):
+            literal = base64.b64encode(generator.randbytes(literal_bytes * 3 // 4))
+            file.write(b'<urn:s:%d> <urn:text> "%s" .\n' % (number, literal))
+
+
+@dataclasses.dataclass
+class Answer:
+    status: int
+    text: str
+    outcome: str | None
+
+
+class Cluster:
+    """Nodes, numbered from 1. Closing `stack` kills them and removes their folders."""
+
+    def __init__(self, stack: contextlib.ExitStack, program: str) -> None:
+        self.program = program
+        self.folder = temporary_folder(stack)
+        # NAME:PASSWORD, if the cluster asks for a login.
+        self.login: str | None = None
+        self.flags: dict[int, list[str]] = {}
+        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        ports = free_ports(2 * NODES_MAX)
+        self.http_ports = dict(enumerate(ports[:NODES_MAX], 1))
+        self.peer_ports = dict(enumerate(ports[NODES_MAX:], 1))
+        stack.push(self.close)
+
+    def close(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
+        for node in self.nodes():
+            self.kill(node)
+        if error is None:
+            return
+        for log in sorted(self.folder.glob("node*.log")):
+            tail = log.read_text(errors="replace").splitlines()[-LOG_TAIL_LINES:]
+            error.add_note("\n".join([f"== the end of {log.name}", *tail]))
+
+    def nodes(self) -> list[int]:
+        """Returns the nodes that were started and not stopped."""
+        return sorted(self.processes)
+
+    def data(self, node: int) -> pathlib.Path:
+        return self.folder / f"node{node}"
+
+    def log(self, node: int) -> pathlib.Path:
+        return self.folder / f"node{node}.log"
+
+    def endpoints(self) -> str:
+        return ",".join(f"http://{HOST}:{self.http_ports[node]}" for node in self.nodes())
+
+    def peer_flags(self, nodes: Iterable[int]) -> list[str]:
+        """The addresses are pinned, because a folder from elsewhere remembers other ones."""
+        peers = ",".join(f"{node}={HOST}:{self.peer_ports[node]}" for node in nodes)
+        return ["--peers", peers, "--pin-peers"]
+
+    def spawn(self, node: int, command: list[str]) -> subprocess.Popen[bytes]:
+        with open(self.log(node), "ab") as log:
+            return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def start(self, node: int) -> None:
+        """Starts the node with `self.flags[node]`."""
+        command = [self.program, "start", "--node", str(node), "--data", str(self.data(node))]
+        command += ["--http", f"{HOST}:{self.http_ports[node]}", *self.flags[node]]
+        self.processes[node] = self.spawn(node, command)
+
+    def kill(self, node: int) -> None:
+        process = self.processes.pop(node)
+        process.kill()
+        process.wait()
+
+    def stop(self, node: int) -> None:
+        self.processes[node].terminate()
+        code = self.processes[node].wait(WAIT_SECONDS)
+        del self.processes[node]
+        require(code == 0, f"node {node} ended with {code} after SIGTERM")
+
+    def found(self, size: int, *flags: str) -> None:
+        """Starts a new cluster. The nodes of an elastic one are in three zones."""
+        founders = range(1, size + 1)
+        for node in founders:
+            self.flags[node] = [*self.peer_flags(founders), *flags]
+            if "--replicas" in flags:
+                self.flags[node] += ["--zone", ZONES[(node - 1) % len(ZONES)]]
+            self.start(node)
+        self.wait_until_ready()
+
+    def join(self, node: int, *flags: str) -> None:
+        """Starts a new node and adds it to the cluster."""
+        members = self.nodes()
+        self.flags[node] = [*self.peer_flags([*members, node]), "--join", *flags]
+        self.start(node)
+        path = f"/members?add={node}@{HOST}:{self.peer_ports[node]}"
+
+        def add() -> bool:
+            answers = (self.call(member, "POST", path) for member in members)
+            return any(one.status == 200 or "member already" in one.text for one in answers)
+
+        self.wait_for(f"node {node} is added", add)
+        self.wait_until_ready()
+
+    def check_alive(self) -> None:
+        for node, process in list(self.processes.items()):
+            # A crash on purpose takes the node out of `processes` first.
+            if process.poll() is not None and self.processes.get(node) is process:
+                raise Failure(f"node {node} ended by itself with {process.returncode}")
+
+    def wait_for(self, what: str, probe: Callable[[], Result | None]) -> Result:
+        """Returns the first true result of `probe`. It repeats a probe that fails."""
+        deadline = time.monotonic() + WAIT_SECONDS
+        last = ""
+        while time.monotonic() < deadline:
+            self.check_alive()
+            try:
+                if result := probe():
+                    return result
+            except (Failure, *CONNECTION_ERRORS) as error:
+                last = f"; the last error was: {error}"
+            time.sleep(POLL_SECONDS)
+        raise Failure(f"waited {WAIT_SECONDS} s until {what}{last}")
+
+    def wait_until_ready(self) -> None:
+        self.wait_for(
+            "all nodes are ready", lambda: all(self.text(n, "GET", "/readyz") for n in self.nodes())
+        )
+
+    def wait_until_balanced(self, size: int) -> None:
+        def balanced() -> bool:
+            page = self.get(self.nodes()[-1], "/balance")
+            require(page["balanced"] and page["nodes"] == size, json.dumps(page))
+            return True
+
+        self.wait_for(f"{size} nodes are balanced", balanced)
+
+    @contextlib.contextmanager
+    def request(
+        self, node: int, method: str, path: str, body: str = "", headers: dict[str, str] | None = None
+    ) -> Iterator[http.client.HTTPResponse]:
+        sent = {"Authorization": basic_login(self.login)} if self.login else {}
+        connection = http.client.HTTPConnection(HOST, self.http_ports[node], timeout=REQUEST_SECONDS)
+        with contextlib.closing(connection):
+            connection.request(method, path, body.encode() or None, sent | (headers or {}))
+            yield connection.getresponse()
+
+    def call(
+        self, node: int, method: str, path: str, body: str = "", headers: dict[str, str] | None = None
+    ) -> Answer:
+        with self.request(node, method, path, body, headers) as response:
+            text = response.read().decode()
+            return Answer(response.status, text, response.getheader("Quadraft-Outcome"))
+
+    def text(
+        self, node: int, method: str, path: str, body: str = "", headers: dict[str, str] | None = None
+    ) -> str:
+        """Returns the body of a successful answer."""
+        answer = self.call(node, method, path, body, headers)
+        where = f"{method} {path} {body:.200} at node {node}"
+        require(answer.status // 100 == 2, f"{where}: {answer.status} {answer.text.strip()}")
+        return answer.text
+
+    def get(self, node: int, path: str) -> Json:
+        return json.loads(self.text(node, "GET", path))
+
+    def select(self, node: int, query: str) -> list[list[str]]:
+        """Returns the rows of the answer, without its header."""
+        text = self.text(node, "POST", "/sparql", query, QUERY_HEADERS)
+        return list(csv.reader(io.StringIO(text)))[1:]
+
+    def command(self, *words: str) -> subprocess.CompletedProcess[str]:
+        """Runs a command of the program. Its output and its errors are in `stdout`."""
+        return subprocess.run(
+            [self.program, *words],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            check=False,
+        )
+
+    def run(self, *words: str) -> str:
+        done = self.command(*words)
+        require(done.returncode == 0, f"quadraft {' '.join(words)}: {done.stdout.strip()}")
+        return done.stdout.strip()
+
+    def load(self, path: pathlib.Path) -> None:
+        self.run("load", str(path), "--quiet", "-e", self.endpoints())
+
+    def metric(self, node: int, name: str) -> float:
+        """Returns the sum of the metric over all its labels."""
+        page = self.text(node, "GET", "/metrics")
+        values = re.findall(rf"^{name}(?:{{.*}})? (\S+)$", page, re.MULTILINE)
+        require(values, f"node {node} has no metric {name}")
+        return sum(map(float, values))
+
+    def disk_bytes(self, node: int, subfolder: str = ".") -> int:
+        """Returns the size of the node's files, without the space that it holds in reserve."""
+        total = 0
+        for path in (self.data(node) / subfolder).rglob("*"):
+            with contextlib.suppress(FileNotFoundError):
+                total += path.stat().st_blocks * 512 if path.name != "reserve" else 0
+        return total
+
+    def peak_memory_bytes(self, node: int) -> int:
+        status = pathlib.Path(f"/proc/{self.processes[node].pid}/status").read_text()
+        return int(status.partition("VmHWM:")[2].split()[0]) << 10
+
+
+def basic_login(login: str) -> str:
+    return "Basic " + base64.b64encode(login.encode()).decode()
