@@ -106,9 +106,21 @@ placement::Observations PlacementReports::Observe() const {
     state.disk_free_bytes = report->disk_free_bytes();
   }
   const std::map<GroupId, ShardFacts> all = Facts();
+  // A replica's bytes include a share of its node's dictionary. That share depends on when the node
+  // last measured it and on the shards that have left, and its noise would move shards to and fro.
+  // So the placer counts every quad at the cluster's mean size.
+  const auto quads_of = [](const ShardFacts& facts) {
+    return facts.best == nullptr ? 0.0 : static_cast<double>(facts.best->quads());
+  };
+  double bytes = 0, quads = 0;
+  for (const auto& [group, facts] : all) {
+    bytes += static_cast<double>(facts.bytes);
+    quads += quads_of(facts);
+  }
+  const double bytes_per_quad = bytes / std::max(quads, 1.0);
   for (const placement::ShardRow& row : directory.shards) {
     const ShardFacts& facts = all.at(row.group);
-    seen.shards[row.id] = {.bytes = facts.bytes,
+    seen.shards[row.id] = {.bytes = static_cast<uint64_t>(quads_of(facts) * bytes_per_quad),
                            .load = facts.reads_per_second + facts.writes_per_second,
                            .leader = facts.leader};
   }
