@@ -54,6 +54,7 @@ void FitToDisk(Disk& disk, store::WriteAheadLog::Options* log, store::KvOptions*
   Limit(&kv->table_bytes, part, kTableBytesMin);
   Limit(&log->segment_bytes, 2 * part, kWriteBufferBytesMin);
   Limit(&replica->retained_bytes_max, 8 * part, kWriteBufferBytesMin);
+  Limit(&replica->retained_bytes_per_node_max, 8 * part, kWriteBufferBytesMin);
   Limit(&replica->log_bytes_max, 32 * part, kWriteBufferBytesMin);
 }
 
