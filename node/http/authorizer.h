@@ -36,9 +36,9 @@ class Authorizer {
     return needed != auth::kOpen &&
            (parts_.access.required() || needed == auth::kAdmin || parts_.witness);
   }
-  // Returns true if the request has a login, and this node may only have yet to learn that logins are
+  // Returns true if the request has a login, and this node may have yet to learn that logins are
   // required, because it has just joined or restarted. The caller must then call CatchUp before it
-  // asks Applies, or the node would ignore a login that the others will miss.
+  // asks Applies, or this node would ignore a login that the others demand.
   bool MustCatchUp(auth::Right needed, const http::Request& request) const;
   // Waits for a short time until this node has the cluster's settings.
   Task<void> CatchUp();

@@ -79,8 +79,8 @@ Place EndOf(const KvStore& kv, Place from, Place end, uint64_t bytes, Place* ste
   return high;
 }
 
-// Each group has a reclaimer, and the store calls only the last one that waits for its snapshots. So
-// that call serves all that wait.
+// Each group has a reclaimer, and the store calls only the last one that waits for its snapshots.
+// So that call serves all that wait.
 struct SnapshotWaiters {
   std::vector<Closure> all;
 };

@@ -136,10 +136,11 @@ class CrashingCluster(Cluster):
 
     def restart_with(self, program: str) -> None:
         self.program = program
-        for node in self.nodes():
-            self.stop(node)
+        nodes = self.nodes()
+        self.stop_all()
+        for node in nodes:
             self.start(node)
-            self.wait_until_ready()
+        self.wait_until_ready()
 
 
 class Writers:
@@ -159,7 +160,7 @@ class Writers:
         last: object = None
         while time.monotonic() < deadline and not self.abandoned.is_set():
             try:
-                node = random.choice(self.cluster.nodes())
+                node = random.choice(self.cluster.nodes() or FOUNDERS)
                 last = answer = self.cluster.call(node, "POST", path, body, headers)
                 if answer.status in (200, 201):
                     return answer

@@ -152,11 +152,13 @@ class Cluster:
         process.kill()
         process.wait()
 
-    def stop(self, node: int) -> None:
-        self.processes[node].terminate()
-        code = self.processes[node].wait(WAIT_SECONDS)
-        del self.processes[node]
-        require(code == 0, f"node {node} ended with {code} after SIGTERM")
+    def stop_all(self) -> None:
+        for process in self.processes.values():
+            process.terminate()
+        for node in self.nodes():
+            code = self.processes[node].wait(WAIT_SECONDS)
+            del self.processes[node]
+            require(code == 0, f"node {node} ended with {code} after SIGTERM")
 
     def found(self, size: int, *flags: str) -> None:
         """Starts a new cluster. The nodes of an elastic one are in three zones."""
