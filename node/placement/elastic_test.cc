@@ -87,6 +87,11 @@ TEST_F(ElasticTest, EachShardLiesOnThreeNodes) {
 TEST_F(ElasticTest, NodeWithoutShardsFollowsPathsAndEvaluatesUpdates) {
   EXPECT_EQ(cluster_.Select(kEmptyNode, "SELECT (COUNT(*) AS ?n) { <urn:s40> <urn:next>+ ?o }"),
             "60\n");
+  const std::string metrics = cluster_.Ask(kEmptyNode, "GET", "/metrics").body;
+  for (const char* name : {"gather_rounds", "gathered_bytes", "gathered_quads"}) {
+    EXPECT_NE(metrics.find(StrCat("\nquadraft_", name, "_total ")), std::string::npos) << name;
+    EXPECT_EQ(metrics.find(StrCat("\nquadraft_", name, "_total 0\n")), std::string::npos) << name;
+  }
   const auto deleted = cluster_.Update(
       kEmptyNode, "DELETE { ?s <urn:p> ?o } WHERE { ?s <urn:p> ?o FILTER(?o >= 10) }");
   EXPECT_EQ(JsonOf(deleted).value("deleted", 0), 90) << Shown(deleted);

@@ -7,6 +7,13 @@
 
 namespace quadraft::node {
 
+namespace {
+
+// How long a read waits for the directory of a cluster that is being founded.
+constexpr Duration kDirectoryTimeout = seconds(3);
+
+}  // namespace
+
 Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
   const sparql::Consistency consistency = request.freshness.consistency;
   // A witness has nothing, however little is asked for. Its read barrier says so.
@@ -23,8 +30,15 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
   if (!shards_.stamped() || witness) {
     if (!local && !QR_MUTANT("read-without-barrier"))
       QR_CO_RETURN_IF_ERROR(co_await AwaitSystemShard(request));
-    if (shards_.awaits_directory())
-      co_return Unavailable("this node does not know yet where the shards lie");
+    if (shards_.awaits_directory()) {
+      const MonotonicTime until =
+          std::min(request.deadline, env_.clock().Now() + kDirectoryTimeout);
+      while (shards_.awaits_directory()) {
+        if (env_.clock().Now() >= until)
+          co_return Unavailable("this node does not know yet where the shards lie");
+        co_await Sleep(env_.executor(), Shard::kLeaderPollInterval);
+      }
+    }
     if (!shards_.elastic()) {
       Shard& system = shards_.system();
       system.CountRead();

@@ -9,6 +9,9 @@
 namespace quadraft::node {
 namespace {
 
+// Replicas that refuse nothing may only be busy, so a request goes on this many times as long.
+constexpr int kSlowRetryFactor = 2;
+
 proto::ShardRead ReadOfKind(proto::ShardRead::Kind kind) {
   proto::ShardRead read;
   read.set_kind(kind);
@@ -191,7 +194,7 @@ std::vector<NodeId> RemoteShards::ReplicasToAsk(const Reading& reading, ShardRef
 
 Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, ShardRef ref,
                                              proto::ShardRead read) {
-  const MonotonicTime until = env_.clock().Now() + kRetryTimeout;
+  const MonotonicTime begun = env_.clock().Now();
   read.set_reading(reading->number);
   read.set_shard(ref.id.value());
   read.set_epoch(ref.epoch);
@@ -199,13 +202,14 @@ Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, ShardRef ref,
   if (const auto named = reading->subjects.find(ref.id); named != reading->subjects.end())
     read.mutable_subjects()->Add(named->second.begin(), named->second.end());
   Status last = Unavailable("no node holds it");
-  Duration timeout = kFirstAttemptTimeout;
-  do {
+  std::map<NodeId, Duration> timeouts;
+  while (true) {
     QR_CO_ASSIGN_OR_RETURN(const Shard* const shard, shards_.Find(ref));
     const std::vector<NodeId> nodes = ReplicasToAsk(*reading, ref, *shard);
-    size_t too_old = 0;
+    size_t too_old = 0, slow = 0;
     for (const NodeId node : nodes) {
       NoteUse(reading, node);
+      Duration& timeout = timeouts.try_emplace(node, kFirstAttemptTimeout).first->second;
       Answer answer = co_await AskNode(node, read, timeout);
       if (answer.ok()) {
         reading->served_by[ref.id] = node;
@@ -215,15 +219,17 @@ Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, ShardRef ref,
       if (QR_MUTANT("retry-at-new-timestamp")) read.set_timestamp(0);
       last = std::move(answer).status();
       too_old += absl::IsFailedPrecondition(last) ? 1 : 0;
+      slow += absl::IsDeadlineExceeded(last) || absl::IsResourceExhausted(last) ? 1 : 0;
       shard->DoubtLeader();
       if (!absl::IsDeadlineExceeded(last)) continue;
       avoided_until_[node] = env_.clock().Now() + kAvoidedFor;
       timeout *= 2;
-      if (env_.clock().Now() >= until) break;
     }
-    if (too_old == nodes.size()) break;
+    const Duration patience =
+        slow == nodes.size() ? kSlowRetryFactor * kRetryTimeout : kRetryTimeout;
+    if (too_old == nodes.size() || env_.clock().Now() >= begun + patience) break;
     co_await Sleep(env_.executor(), kRetryDelay);
-  } while (env_.clock().Now() < until);
+  }
   co_return Unavailable("no replica of shard ", ref.id, " could be read (", last.message(), ")");
 }
 

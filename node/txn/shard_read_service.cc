@@ -149,7 +149,7 @@ Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read
 
 Task<StatusOr<std::string>> ShardReadService::AskReader(OpenShardPtr open, std::string question) {
   if (SIM_MAYBE("shard-read-refused") || std::exchange(open->busy, true))
-    co_return Unavailable("node ", self_, " is still answering the same question");
+    co_return ResourceExhausted("node ", self_, " is still answering the same question");
   const auto answer = std::make_shared<StatusOr<std::string>>();
   Closure work = [open, answer, question = std::move(question)] {
     *answer = open->reader.Answer(question);
