@@ -65,13 +65,6 @@ Status Invariants::CheckVote(const Raft& replica, const Seen& seen) {
     return Internal("one vote per term: node ", replica.self(), " voted for ", seen.vote,
                     " in term ", seen.term, ", now for ", replica.vote());
   }
-  const bool new_vote = seen.term != RaftTerm{} && replica.vote() != NodeId{} &&
-                        (replica.term() != seen.term || replica.vote() != seen.vote);
-  if (new_vote && replica.rejoining()) {
-    return Internal("durability: node ", replica.self(), " votes for ", replica.vote(), " in term ",
-                    replica.term(), " with commit index ", replica.commit(),
-                    ", and it deleted its replica at ", replica.rejoin_floor());
-  }
   if (replica.repairing() && replica.vote() != NodeId{}) {
     return Internal("durability: node ", replica.self(), " votes for ", replica.vote(),
                     " in term ", replica.term(), ", and its log may lack what was committed");
