@@ -134,7 +134,7 @@ class MoveBack : public std::enable_shared_from_this<MoveBack> {
   uint64_t tap_ = 0;
   Stage stage_ = Stage::kChoosing;
   size_t shard_ = 0;
-  // The replica goes from `node_` to `other_` and back. `lagging_` is the cut-off follower, or zero.
+  // The replica goes from `node_` to `other_` and back. `lagging_` is cut off, or is zero.
   NodeId leader_, node_, other_, lagging_;
   Duration next_request_{0};
   // A uniform sample of the messages between the node and the leader, and how many more there were.

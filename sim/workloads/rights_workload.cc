@@ -18,6 +18,8 @@ constexpr Duration kRetryDelay = milliseconds(200);
 constexpr int kTries = 12;
 // Operations of a client in a row that wrote nothing; the next one is the admin's.
 constexpr size_t kInVainMax = 8;
+// For this long after its right to read has changed, an account is preferred as a reader.
+constexpr Duration kChangedLately = milliseconds(150);
 
 // The number behind the first `label`; nothing: there is none.
 std::optional<size_t> NumberAfter(std::string_view text, std::string_view label) {
@@ -32,6 +34,11 @@ std::optional<size_t> NumberAfter(std::string_view text, std::string_view label)
 }
 
 bool IsRefusal(int status) { return status == 401 || status == 403; }
+
+bool ReadingChangedLately(const RightsOverTime& rights, std::string_view graph, Duration now) {
+  return rights.Maybe(auth::kRead, graph, now - kChangedLately, now) &&
+         !rights.Always(auth::kRead, graph, now - kChangedLately, now);
+}
 
 }  // namespace
 
@@ -56,6 +63,16 @@ Task<void> RightsWorkload::Operate(Client& client) {
   }
   size_t& in_vain = in_vain_[static_cast<size_t>(client.index())];
   const bool by_admin = ++in_vain > kInVainMax;
+  // Where accounts and quads have different logs, a node may have new quads and old accounts.
+  for (size_t reader = 0; reader < accounts_.size() && !by_admin && !options_.one_log; ++reader) {
+    const std::string graph = Graph(random.Below(static_cast<uint64_t>(options_.graphs)));
+    const Account& account = accounts_[reader];
+    if (!account.changeable || !ReadingChangedLately(account.rights, graph, world()->now()))
+      continue;
+    client.LogIn(account.authorization);
+    (void)co_await Read(client, reader);
+    co_return;
+  }
   const size_t by = by_admin ? 0 : DrawAccount(random);
   client.LogIn(accounts_[by].authorization);
   switch (by_admin ? 0 : random.Below(12)) {
