@@ -47,7 +47,7 @@ constexpr Planted kPlanted[] = {
     {"base-is-last-not-resolved",
      "the base of a timestamped snapshot is the last timestamp, not the resolved one: rows that "
      "are committed at or below it later are never sent",
-     "elastic", "move-back crash-in-move"},
+     "elastic", "coordinator-crash flapping-partition snapshot-now"},
     {"batch-end-drops-row",
      "a scan that fills its batch skips the row behind it (a classic of iterators that "
      "advance twice)",
@@ -130,7 +130,7 @@ constexpr Planted kPlanted[] = {
      "what a large update was worked out to come to, before it had its place, stays so when an earlier one changes its quads", "passing"},
     {"emptied-replica-votes",
      "a node that deleted its replica and is added again votes before it has the entries back",
-     "elastic", "move-back crash-in-move"},
+     "elastic", "move-back"},
     {"failed-apply-counts",
      "a write that failed half way leaves the applied index in memory ahead of the store",
      "register"},
@@ -288,7 +288,7 @@ constexpr Planted kPlanted[] = {
     {"order-limit-off-by-one", "ORDER BY with LIMIT keeps one row too few", "sparql"},
     {"overlapping-replicas",
      "the system group goes on applying writes after it has handed its quads to its heir",
-     "elastic"},
+     "elastic", "delay-uniform"},
     {"overwritten-entries-stay-stable",
      "what takes the place of overwritten entries counts as durable because they were (etcd: "
      "async_storage_writes_append_aba_race)",
@@ -335,7 +335,7 @@ constexpr Planted kPlanted[] = {
     {"query-memory-not-bounded", "a query takes as much memory as it wants, until the kernel ends the node", "heavy"},
     {"range-read-twice",
      "what a dead replica has sent or counted is taken again from the next replica",
-     "elastic"},
+     "elastic", "move"},
     {"read-before-applied",
      "a read is answered at its index although that is not applied yet (Raft thesis, section "
      "6.4, step 4)",
@@ -392,7 +392,7 @@ constexpr Planted kPlanted[] = {
      "rights"},
     {"rights-older-than-grant",
      "a reader is judged by accounts that are older than its timestamp",
-     "elastic"},
+     "elastic-rights", "slow-disk"},
     {"rolled-segment-not-synced",
      "a full segment is left unsynced when the next one begins: the wrong file is synced", "log"},
     {"rpc-done-twice",
