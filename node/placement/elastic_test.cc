@@ -172,6 +172,8 @@ TEST(RestartTest, NodeThatHasNotCaughtUpHeedsLoginsAndPassesOnNoCommand) {
   ASSERT_EQ(status_of(up, {.method = "PUT", .path = "/settings/auth", .body = "required"}), 200);
 
   cluster.process(down).Start();
+  ASSERT_TRUE(
+      cluster.world().RunUntilTrue([&] { return cluster.node(down) != nullptr; }, seconds(5)));
   const int anonymous = status_of(down, {.method = "POST", .path = "/balance/pause"});
   EXPECT_TRUE(anonymous == 503 || anonymous == 401) << anonymous;
   http::Request update = SimCluster::UpdateRequest("INSERT DATA { <urn:a> <urn:b> 1 }");
