@@ -1,5 +1,6 @@
 #include "node/http/readiness.h"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,17 @@ std::string WhatIsMissing(const replica::GroupStatus& status) {
   return lag > kReadyLagMax ? StrCat(lag, " entries of the log are not applied yet") : "";
 }
 
+// The node learns this before it leaves the cluster, and may learn nothing afterwards.
+bool IsDecommissioned(const placement::Directory& directory, NodeId self) {
+  const auto row = directory.nodes.find(self);
+  if (row == directory.nodes.end()) return false;
+  const auto needs = [self](const placement::ShardRow& shard) {
+    return shard.NeedsReplicaOn(self);
+  };
+  return row->second.decommissioning &&
+         std::none_of(directory.shards.begin(), directory.shards.end(), needs);
+}
+
 }  // namespace
 
 http::Response Readiness(const replica::ReplicaHost& replicas, bool storage,
@@ -32,8 +44,12 @@ http::Response Readiness(const replica::ReplicaHost& replicas, bool storage,
   std::string missing;
   if (shards != nullptr && shards->awaits_directory())
     missing = "this node does not know yet where the shards lie";
+  if (shards != nullptr && shards->elastic() && leaving.empty() &&
+      IsDecommissioned(shards->directory(), replicas.raft(kSystemGroup).self())) {
+    leaving = "this node is decommissioned, and holds no shard any more";
+  }
   for (const GroupId group : replicas.groups()) {
-    // A node of an elastic cluster is ready once it can route, since other nodes serve what it lacks.
+    // A node of an elastic cluster is ready once it can route. Others serve what it lacks.
     if (shards != nullptr && shards->elastic() && group != kSystemGroup) continue;
     const auto status = replicas.status(group);
     has_leader &= replicas.leader(group).has_value();

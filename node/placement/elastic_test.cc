@@ -158,6 +158,18 @@ TEST_F(ElasticTest, ReplicaLeavesANodeAndReturns) {
   EXPECT_EQ(cluster_.fatal_errors(), 0);
 }
 
+TEST(DecommissionTest, EmptiedNodeIsNotReady) {
+  ElasticCluster cluster(/*seed=*/4, {});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  cluster.world().RunFor(seconds(2));
+  EXPECT_EQ(cluster.Ask(NodeId{1}, "GET", "/readyz").status, 200);
+  ASSERT_EQ(cluster.Ask(NodeId{2}, "POST", "/nodes/1/decommission").status, 200);
+  cluster.world().RunFor(seconds(30));
+  const http::Response ready = cluster.Ask(NodeId{1}, "GET", "/readyz");
+  EXPECT_EQ(ready.status, 503);
+  EXPECT_NE(ready.body.find("is decommissioned"), std::string::npos) << ready.body;
+}
+
 // The node was down when logins became required, so it starts with the old setting.
 TEST(RestartTest, NodeThatHasNotCaughtUpHeedsLoginsAndPassesOnNoCommand) {
   ElasticCluster cluster(/*seed=*/3, {.nodes = 3});
