@@ -63,7 +63,8 @@ def main() -> None:
         say(f"{quads} quads; peak RSS of the nodes before the queries: {peak_memory(cluster)} MB")
 
         say(f"a query: {expect_refusal(cluster, GREEDY_QUERY, QUERY_HEADERS)}")
-        say(f"peak RSS after it: {peak_memory(cluster)} MB")
+        expect_refusal(cluster, GREEDY_UPDATE, UPDATE_HEADERS)
+        say(f"an update with that pattern is refused alike; peak RSS: {peak_memory(cluster)} MB")
         with concurrent.futures.ThreadPoolExecutor(options.at_once) as pool:
             queries = [
                 pool.submit(expect_refusal, cluster, GREEDY_QUERY, QUERY_HEADERS)

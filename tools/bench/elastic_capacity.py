@@ -49,7 +49,8 @@ def digest_of(lines: Iterable[bytes]) -> str:
 
 
 def exported_digest(cluster: Cluster, node: int) -> str:
-    with cluster.request(node, "GET", "/store", headers={"Accept": "application/n-quads"}) as export:
+    headers = {"Accept": "application/n-quads"}
+    with cluster.request(node, "GET", "/store", headers=headers) as export:
         require(export.status == 200, f"the export at node {node} has the status {export.status}")
         return digest_of(export)
 
@@ -95,7 +96,7 @@ def check_disks(options: argparse.Namespace, folder: pathlib.Path) -> None:
         refusal = alone.command("load", str(data), "--quiet", "-e", alone.endpoints())
         require(refusal.returncode == 1 and "disk" in refusal.stdout, f"one node: {refusal.stdout}")
         taken = alone.select(1, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }")[0][0]
-        say(f"disks: one node with {options.disk_mb} MB takes {taken}: {refusal.stdout.strip()}")
+        say(f"disks: one node with {options.disk_mb} MB takes {taken}, and then its disk is full")
     with contextlib.ExitStack() as stack:
         cluster = found_on_small_disks(stack, options, *SIX_NODES)
         cluster.load(data)
@@ -183,7 +184,9 @@ def add_idle_node(cluster: Cluster) -> None:
     """Adds node 4, to which shards move only when that is asked for."""
     cluster.text(1, "POST", "/balance/pause?kind=size&kind=load")
     cluster.join(4, "--zone", "a")
-    cluster.wait_for("node 4 reports", lambda: cluster.get(1, "/nodes")["nodes"][3]["state"] == "live")
+    cluster.wait_for(
+        "node 4 reports", lambda: cluster.get(1, "/nodes")["nodes"][3]["state"] == "live"
+    )
 
 
 def check_moves(options: argparse.Namespace, folder: pathlib.Path) -> None:
@@ -252,8 +255,8 @@ def parse_options() -> argparse.Namespace:
     add("checks", nargs="*", metavar="CHECK", help="disks, shares, moves or space (all)")
     add("--quadraft", required=True, help="the program")
     add("--disk-mb", type=int, default=200, help="disks, space: size of each file system (200)")
-    add("--data-mb", type=int, default=120, help="disks: size of the data set (120)")
-    add("--quads", type=int, default=1_000_000, help="shares: size of the data; space: half (1000000)")
+    add("--data-mb", type=int, default=110, help="disks: size of the data set (110)")
+    add("--quads", type=int, default=1_000_000, help="shares: all quads; space: half (1000000)")
     options = parser.parse_args()
     options.checks = options.checks or list(CHECKS)
     for check in set(options.checks) - set(CHECKS):

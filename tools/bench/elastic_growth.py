@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Grows the folders of released programs into elastic clusters, under load and with crashes.
 
-    tools/bench/elastic_growth.py --quadraft bazel-bin/tools/quadraft --archives ../shared/data/released
+    tools/bench/elastic_growth.py --quadraft bazel-bin/tools/quadraft [--archives FOLDER]
 
 Each run begins with the folders of three nodes. They come from the archives of the releases, or
 without --archives from the last release itself. While clients write in sessions, the run
@@ -91,7 +91,9 @@ class CrashingCluster(Cluster):
         threading.Thread(target=self.watch, args=(node, process, reader, log), daemon=True).start()
         return process
 
-    def watch(self, node: int, process: subprocess.Popen[bytes], reader: int, log: BinaryIO) -> None:
+    def watch(
+        self, node: int, process: subprocess.Popen[bytes], reader: int, log: BinaryIO
+    ) -> None:
         with log, open(reader, "rb", buffering=0) as pipe:
             while True:
                 if select.select([pipe], [], [], LOG_POLL_SECONDS)[0]:
@@ -110,11 +112,7 @@ class CrashingCluster(Cluster):
                 return False
             del self.traps[steps[0]]
             self.crashes.append(steps[0])
-            victims = self.nodes() if self.kills_all else [node]
-            for victim in victims:
-                self.kill(victim)
-            for victim in victims:
-                self.start(victim)
+            self.restart(self.nodes() if self.kills_all else [node])
             return True
 
     def nodes(self) -> list[int]:
@@ -134,12 +132,16 @@ class CrashingCluster(Cluster):
             self.traps = {}
             super().close(kind, error, traceback)
 
+    def restart(self, nodes: list[int]) -> None:
+        with self.lock:
+            for node in nodes:
+                self.kill(node)
+            for node in nodes:
+                self.start(node)
+
     def restart_with(self, program: str) -> None:
         self.program = program
-        nodes = self.nodes()
-        self.stop_all()
-        for node in nodes:
-            self.start(node)
+        self.restart(self.nodes())
         self.wait_until_ready()
 
 
@@ -160,7 +162,7 @@ class Writers:
         last: object = None
         while time.monotonic() < deadline and not self.abandoned.is_set():
             try:
-                node = random.choice(self.cluster.nodes() or FOUNDERS)
+                node = random.choice(self.cluster.nodes())
                 last = answer = self.cluster.call(node, "POST", path, body, headers)
                 if answer.status in (200, 201):
                     return answer
@@ -216,8 +218,8 @@ def digest(cluster: Cluster, node: int) -> str:
     return hashlib.sha256(canonical.encode()).hexdigest()[:8]
 
 
-def repeat_in_session(cluster: Cluster, node: int, session: str, sequence: int, update: str) -> None:
-    headers = UPDATE_HEADERS | {"Quadraft-Session": session, "Quadraft-Sequence": str(sequence)}
+def repeat_in_session(cluster: Cluster, node: int, session: str, number: int, update: str) -> None:
+    headers = UPDATE_HEADERS | {"Quadraft-Session": session, "Quadraft-Sequence": str(number)}
     answer = cluster.call(node, "POST", "/sparql", update, headers)
     require(answer.outcome == "repeated", f"node {node} has forgotten an old update: {answer}")
 
@@ -237,7 +239,7 @@ def unpack_archive(cluster: Cluster, archives: pathlib.Path, name: str) -> Recor
             session = (base.parent / "session").read_text().strip()
             repeat_in_session(cluster, node, session, 5, (base.parent / "update.ru").read_text())
             return
-        # The first shard has a new group now, and the sizes of the shards are reported with a delay.
+        # The first shard has a new group now, and the shards report their sizes with a delay.
         requests = cluster.folder / "answers"
         requests.write_text(base.with_suffix(".answers").read_text().replace('"group": 1, ', ""))
         command = [archives / "answers", requests, f"http://{HOST}:{cluster.http_ports[node]}"]
@@ -315,8 +317,9 @@ def grow(cluster: CrashingCluster, writers: Writers, steps: list[str]) -> int:
 
 def run_once(options: argparse.Namespace, folders: str, victims: str, steps: list[str]) -> None:
     commit, _, name = folders.partition("/")
-    released = os.environ.get(PROGRAM_VARIABLES[commit], "")
-    require(os.access(released, os.X_OK), f"set {PROGRAM_VARIABLES[commit]}=$(tools/released {commit})")
+    variable = PROGRAM_VARIABLES[commit]
+    released = os.environ.get(variable, "")
+    require(os.access(released, os.X_OK), f"set {variable}=$(tools/released {commit})")
     begun = time.monotonic()
     with contextlib.ExitStack() as stack:
         cluster = CrashingCluster(stack, released)
@@ -336,8 +339,8 @@ def run_once(options: argparse.Namespace, folders: str, victims: str, steps: lis
             check_records(node)
         say(
             f"{folders}, {shards} shard{'s' * (shards > 1)}: killed {victims} at "
-            f"{', '.join(cluster.crashes) or 'no step'}; kept digest {before}, accounts, sessions and "
-            f"{sum(writers.done)} writes ({time.monotonic() - begun:.0f} s)"
+            f"{', '.join(cluster.crashes) or 'no step'}; kept digest {before}, accounts, "
+            f"sessions and {sum(writers.done)} writes ({time.monotonic() - begun:.0f} s)"
         )
 
 

@@ -40,6 +40,7 @@ UPDATE_HEADERS = {"Content-Type": "application/sparql-update"}
 # A request fails with one of these if its node is down or dies.
 CONNECTION_ERRORS = (OSError, http.client.HTTPException)
 
+Headers = dict[str, str]
 Json = typing.Any
 Result = typing.TypeVar("Result")
 
@@ -152,14 +153,6 @@ class Cluster:
         process.kill()
         process.wait()
 
-    def stop_all(self) -> None:
-        for process in self.processes.values():
-            process.terminate()
-        for node in self.nodes():
-            code = self.processes[node].wait(WAIT_SECONDS)
-            del self.processes[node]
-            require(code == 0, f"node {node} ended with {code} after SIGTERM")
-
     def found(self, size: int, *flags: str) -> None:
         """Starts a new cluster. The nodes of an elastic one are in three zones."""
         founders = range(1, size + 1)
@@ -219,23 +212,24 @@ class Cluster:
 
     @contextlib.contextmanager
     def request(
-        self, node: int, method: str, path: str, body: str = "", headers: dict[str, str] | None = None
+        self, node: int, method: str, path: str, body: str = "", headers: Headers | None = None
     ) -> Iterator[http.client.HTTPResponse]:
         sent = {"Authorization": basic_login(self.login)} if self.login else {}
-        connection = http.client.HTTPConnection(HOST, self.http_ports[node], timeout=REQUEST_SECONDS)
+        port = self.http_ports[node]
+        connection = http.client.HTTPConnection(HOST, port, timeout=REQUEST_SECONDS)
         with contextlib.closing(connection):
             connection.request(method, path, body.encode() or None, sent | (headers or {}))
             yield connection.getresponse()
 
     def call(
-        self, node: int, method: str, path: str, body: str = "", headers: dict[str, str] | None = None
+        self, node: int, method: str, path: str, body: str = "", headers: Headers | None = None
     ) -> Answer:
         with self.request(node, method, path, body, headers) as response:
             text = response.read().decode()
             return Answer(response.status, text, response.getheader("Quadraft-Outcome"))
 
     def text(
-        self, node: int, method: str, path: str, body: str = "", headers: dict[str, str] | None = None
+        self, node: int, method: str, path: str, body: str = "", headers: Headers | None = None
     ) -> str:
         """Returns the body of a successful answer."""
         answer = self.call(node, method, path, body, headers)
