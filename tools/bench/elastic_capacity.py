@@ -34,6 +34,8 @@ SHARE_MAX = 0.6
 FRIENDS = 3
 TWO_HOPS = "SELECT ?name { <urn:person:7> <urn:knows>/<urn:knows> ?far . ?far <urn:name> ?name }"
 LINKED_TERMS = 5000
+# On a large disk, a node does not bother to reclaim as little as this check deletes.
+SPACE_DISK_MB = 200
 MOVED_MB = 40
 RATES_MB = (1, 3)
 RATE_SECONDS = 4
@@ -60,13 +62,13 @@ def megabytes(sizes: Iterable[int]) -> str:
 
 
 def found_on_small_disks(
-    stack: contextlib.ExitStack, options: argparse.Namespace, size: int, *flags: str
+    stack: contextlib.ExitStack, program: str, disk_mb: int, size: int, *flags: str
 ) -> Cluster:
-    cluster = Cluster(stack, options.quadraft)
+    cluster = Cluster(stack, program)
     for node in range(1, size + 1):
         folder = cluster.data(node)
         folder.mkdir()
-        mount = ["mount", "-t", "tmpfs", "-o", f"size={options.disk_mb}m", "tmpfs", str(folder)]
+        mount = ["mount", "-t", "tmpfs", "-o", f"size={disk_mb}m", "tmpfs", str(folder)]
         subprocess.run(mount, check=True)
         stack.callback(subprocess.run, ["umount", "--lazy", str(folder)], check=True)
     cluster.found(size, *flags)
@@ -92,13 +94,14 @@ def check_disks(options: argparse.Namespace, folder: pathlib.Path) -> None:
         digest = digest_of(lines)
     say(f"disks: {quads} quads in {megabytes([data.stat().st_size])}, with the digest {digest}")
     with contextlib.ExitStack() as stack:
-        alone = found_on_small_disks(stack, options, 1)
+        alone = found_on_small_disks(stack, options.quadraft, options.disk_mb, 1)
         refusal = alone.command("load", str(data), "--quiet", "-e", alone.endpoints())
-        require(refusal.returncode == 1 and "disk" in refusal.stdout, f"one node: {refusal.stdout}")
+        require(refusal.returncode != 0, "one node takes the whole data set: raise --data-mb")
+        require("nearly full" in refusal.stdout, f"one node fails otherwise: {refusal.stdout}")
         taken = alone.select(1, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }")[0][0]
         say(f"disks: one node with {options.disk_mb} MB takes {taken}, and then its disk is full")
     with contextlib.ExitStack() as stack:
-        cluster = found_on_small_disks(stack, options, *SIX_NODES)
+        cluster = found_on_small_disks(stack, options.quadraft, options.disk_mb, *SIX_NODES)
         cluster.load(data)
         query_every_node(cluster, quads)
         require(exported_digest(cluster, 1) == digest, "the export has another digest")
@@ -106,7 +109,7 @@ def check_disks(options: argparse.Namespace, folder: pathlib.Path) -> None:
         say(f"disks: six nodes take all in {used}; each answers, and the export has the digest")
         say(f"disks: {cluster.run('backup', 'create', backups, '-e', cluster.endpoints())}")
     with contextlib.ExitStack() as stack:
-        cluster = found_on_small_disks(stack, options, *SIX_NODES)
+        cluster = found_on_small_disks(stack, options.quadraft, options.disk_mb, *SIX_NODES)
         say(f"disks: {cluster.run('backup', 'restore', backups, '--into', cluster.endpoints())}")
         query_every_node(cluster, quads)
         require(exported_digest(cluster, 6) == digest, "the restored cluster has another digest")
@@ -233,7 +236,8 @@ def wait_for_space(cluster: Cluster, bytes_max: float) -> str:
 def check_space(options: argparse.Namespace, folder: pathlib.Path) -> None:
     write_links(folder / "links.nt", options.quads // 2)
     with contextlib.ExitStack() as stack:
-        cluster = found_on_small_disks(stack, options, 3, "--shards", "2", "--replicas", "3")
+        shape = (3, "--shards", "2", "--replicas", "3")
+        cluster = found_on_small_disks(stack, options.quadraft, SPACE_DISK_MB, *shape)
         cluster.load(folder / "links.nt")
         add_idle_node(cluster)
         full = cluster.disk_bytes(1, "state")
@@ -254,8 +258,8 @@ def parse_options() -> argparse.Namespace:
     add = parser.add_argument
     add("checks", nargs="*", metavar="CHECK", help="disks, shares, moves or space (all)")
     add("--quadraft", required=True, help="the program")
-    add("--disk-mb", type=int, default=200, help="disks, space: size of each file system (200)")
-    add("--data-mb", type=int, default=110, help="disks: size of the data set (110)")
+    add("--disk-mb", type=int, default=100, help="disks: size of each file system (100)")
+    add("--data-mb", type=int, default=54, help="disks: size of the data set (54)")
     add("--quads", type=int, default=1_000_000, help="shares: all quads; space: half (1000000)")
     options = parser.parse_args()
     options.checks = options.checks or list(CHECKS)

@@ -151,6 +151,8 @@ class Writers:
     def __init__(self, stack: contextlib.ExitStack, cluster: Cluster) -> None:
         self.cluster = cluster
         self.done = [0] * WRITERS
+        # A release that has just restarted may ignore a login, and its leader then answers 403.
+        self.repeated_refusals = {403, 409, 429}
         self.stopping = threading.Event()
         self.abandoned = threading.Event()
         pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(WRITERS))
@@ -162,11 +164,11 @@ class Writers:
         last: object = None
         while time.monotonic() < deadline and not self.abandoned.is_set():
             try:
-                node = random.choice(self.cluster.nodes())
+                node, repeated = random.choice(self.cluster.nodes()), self.repeated_refusals
                 last = answer = self.cluster.call(node, "POST", path, body, headers)
                 if answer.status in (200, 201):
                     return answer
-                require(answer.status in (409, 429) or answer.status >= 500, f"{body}: {answer}")
+                require(answer.status in repeated or answer.status >= 500, f"{body}: {answer}")
             except CONNECTION_ERRORS as error:
                 last = error
             time.sleep(WRITER_PAUSE_SECONDS)
@@ -294,6 +296,7 @@ def upgrade(cluster: CrashingCluster, writers: Writers, program: str, before: st
     writers.wait_for_progress()
     require(digest(cluster, 2) == before, "the release finds another dataset after the rollback")
     cluster.restart_with(program)
+    writers.repeated_refusals = writers.repeated_refusals - {403}
     cluster.wait_for("the upgrade is finalized", lambda: cluster.text(1, "POST", "/upgrade"))
 
 
@@ -319,6 +322,9 @@ def run_once(options: argparse.Namespace, folders: str, victims: str, steps: lis
     commit, _, name = folders.partition("/")
     variable = PROGRAM_VARIABLES[commit]
     released = os.environ.get(variable, "")
+    if not released and "TEST_TMPDIR" in os.environ and os.environ.get("CI") != "true":
+        say("SKIPPED: the released program is missing; tools/test builds it with tools/released")
+        return
     require(os.access(released, os.X_OK), f"set {variable}=$(tools/released {commit})")
     begun = time.monotonic()
     with contextlib.ExitStack() as stack:
