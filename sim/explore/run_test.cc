@@ -156,7 +156,7 @@ TEST(RunTest, EachElasticFaultTakesEffectInAnElasticClusterAndIsDrawnForNoOther)
     const std::string name(row.name);
     RunOptions options{.scenario = "bank", .nodes = 5, .seconds = 2, .faults = {name}};
     EXPECT_TRUE(DrawTape(options).faults.empty()) << name;
-    options.settings = {{"replicas", 3}, {"shards", 3}, {"elastic.grow-ms", 0}, {"raft.election-ms", 100}, {"bank.think-ms", 200}};
+    options.settings = {{"replicas", 3}, {"shards", 3}, {"elastic.grow-ms", 0}, {"new-cluster", 0}, {"raft.election-ms", 100}, {"bank.think-ms", 200}};
     const RunReport report = RunScenario(options);
     EXPECT_EQ(report.violation, "") << ReplayCommand(options);
     EXPECT_TRUE(report.faults.contains(name)) << ReplayCommand(options);
