@@ -33,7 +33,8 @@ class SameMembers {
   SameMembers& operator=(const SameMembers&) = delete;
 
   void Start() { PollLater(); }
-  // Ends the following for good, because the shards of an elastic cluster have members of their own.
+  // Ends the following for good, because the shards of an elastic cluster have members of their
+  // own.
   void Stop() { stopped_ = true; }
   bool AllAreSame() const;
   // Returns whether all groups have followed the change at `index` of the system group. A node that

@@ -5,9 +5,9 @@
 //   LocalReplicas local(parts);
 //   QR_RETURN_IF_ERROR(local.Start());   // Before the replica host starts.
 //
-// Creating a replica is always safe, so any copy of the directory may cause it. Deleting one is safe
-// only if no later row has needed it again. After a restart the node's copy may be older than one
-// that it has acted on, so it deletes nothing until it has passed a read barrier.
+// Creating a replica is always safe, so any copy of the directory may cause it. Deleting one is
+// safe only if no later row has needed it again. After a restart the node's copy may be older than
+// one that it has acted on, so it deletes nothing until it has passed a read barrier.
 //
 // In a classic cluster this only waits for the entry that makes the cluster elastic.
 #ifndef QUADRAFT_NODE_PLACEMENT_LOCAL_REPLICAS_H_

@@ -17,7 +17,8 @@ namespace quadraft::node {
 inline constexpr std::string_view kShardsFile = "log/shards", kElasticFile = "log/elastic";
 
 // The founding number of a cluster is its first number of shards, plus this flag if it was founded
-// with --replicas. It never changes, and all nodes must agree on it (node/cluster/shard_agreement.h).
+// with --replicas. It never changes, and all nodes must agree on it
+// (node/cluster/shard_agreement.h).
 inline constexpr uint32_t kFoundedElastic = 1u << 16;
 
 // The number of shards with which --replicas founds a cluster, unless --shards gives one.

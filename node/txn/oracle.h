@@ -1,6 +1,6 @@
-// The timestamp oracle of a cluster with several shards, and of an elastic one. A new timestamp is above every timestamp
-// that had been allocated when it was requested. So transactions are ordered as they happened,
-// whatever the nodes' clocks say.
+// The timestamp oracle of a cluster with several shards, and of an elastic one. A new timestamp is
+// above every timestamp that had been allocated when it was requested. So transactions are ordered
+// as they happened, whatever the nodes' clocks say.
 //
 //   Oracle oracle(env, self, replicas, meta, rpc, tasks);
 //   QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await oracle.AllocateTimestamp(deadline));

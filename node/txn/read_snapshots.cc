@@ -45,7 +45,8 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
       co_return ReadSnapshot{.at = system.state().newest(),
                              .dataset = DatasetView::Of(system.state())};
     }
-    // The cluster has become elastic during the wait, and the caller may have left the read set out.
+    // The cluster has become elastic during the wait, and the caller may have left the read set
+    // out.
     request.read_set = WholeDataset();
   }
   QR_CO_ASSIGN_OR_RETURN(ReadSnapshot snapshot, co_await TakeStamped(request));

@@ -44,7 +44,8 @@ class RemoteShards {
 
   void SetSignatures(ReadSignatures signatures) { signatures_ = std::move(signatures); }
 
-  // Begins a reading of what `read_set` matches. At timestamp zero, each replica serves what it has.
+  // Begins a reading of what `read_set` matches. At timestamp zero, each replica serves what it
+  // has.
   ReadingPtr Begin(Timestamp at, const std::vector<txn::ReadPattern>& read_set);
 
   // Opens the shards at once, and returns the sum of their summaries.

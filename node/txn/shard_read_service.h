@@ -44,9 +44,9 @@ class ShardReadService {
   ShardReadService(Env& env, NodeId self, Shards& shards, Transactions& transactions,
                    RpcEndpoint& rpc, TaskScope& tasks, const ReadSignatures& signatures);
 
-  // Answers a request of node `from`, which may be this one. Unavailable means that another replica,
-  // or this one later, may succeed. FailedPrecondition means that this replica no longer keeps the
-  // timestamp.
+  // Answers a request of node `from`, which may be this one. Unavailable means that another
+  // replica, or this one later, may succeed. FailedPrecondition means that this replica no longer
+  // keeps the timestamp.
   Task<StatusOr<proto::ShardReadAnswer>> Answer(NodeId from, proto::ShardRead read);
 
   // Handles a request of the kind RENEW.
