@@ -140,7 +140,8 @@ class GeneratedTest : public testing::Test {
     Count("queries", *rows > 0);
     Count(StrCat("  ", made.kind), *rows > 0);
     const uint64_t quads = after->quads - before->quads;
-    if (after->bytes - before->bytes > 3 * kLargeShards * sparql::ShardReader::kPageBytes / 2)
+    if (after->bytes - before->bytes >
+        size_t{3} * kLargeShards * sparql::ShardReader::kPageBytes / 2)
       Count(kSeveralPages, *rows > 0);
     if (quads > 0 && quads < oracle::LargeGenerator::kSubjects) {
       if (made.kind == "early ends") Count(kPartialScans, *rows > 0);

@@ -30,6 +30,7 @@ class QuadStream::Reading {
     std::optional<ShardCursor>& cursor = question_.requests.front().cursor;
     const size_t count = cursor || at_local_shard() ? 1 : std::min(kShardsAhead, shards_.size());
     std::vector<ShardMessage> questions;
+    questions.reserve(count);
     for (size_t i = 0; i < count; ++i) {
       questions.push_back({shards_[i].number, EncodeQuestion(question_)});
     }

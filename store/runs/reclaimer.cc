@@ -19,6 +19,11 @@ constexpr uint64_t kSmallPieceBytes = 4096;  // In the simulator.
 // More than LevelDB has levels: others keep it busy. The next round comes here again.
 constexpr int kMergesPerPiece = 16;
 
+// A round may gain nothing because of what happens beside it, such as the round of another group.
+// It is then tried again this many times, after delays that double.
+constexpr int kRetriesMax = 4;
+constexpr Duration kFirstRetryDelay = seconds(5);
+
 // Keys of blocks as numbers: all that follows the kind.
 using Place = absl::uint128;
 constexpr size_t kPlaceBytes = 13;  // Space (4), run (4), permutation (1), block (4).
@@ -162,10 +167,13 @@ void Reclaimer::BeginRound() {
 }
 
 void Reclaimer::Planned() {
-  // A round that gained next to nothing is not done again.
+  if (plan_->pieces.empty()) retries_ = 0;
+  // A round that gained next to nothing is not done again at once.
   if (!plan_->status.ok() || plan_->pieces.empty() || plan_->dead_bytes >= worth_below_) {
     active_ = false;
-    if (look_again_) Look();
+    if (look_again_) return Look();
+    if (!plan_->pieces.empty() && retries_ < kRetriesMax)
+      After(kFirstRetryDelay * (1 << retries_++), &Reclaimer::Look);
     return;
   }
   const uint64_t gain = plan_->pieces.size() * plan_->piece_bytes / 8;

@@ -57,6 +57,7 @@ class Reclaimer {
   uint64_t worth_below_ = UINT64_MAX;  // Fewer dead bytes than this: the round before helped.
   size_t at_ = 0;                      // Of the pieces.
   int asked_ = 0, merged_ = 0;         // For this one: in vain since the last merge, and merges.
+  int retries_ = 0;                    // Since a look last found nothing to do.
   bool active_ = false;
   bool look_again_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
