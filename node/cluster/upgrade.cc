@@ -18,6 +18,16 @@ constexpr Duration kFoundingPollInterval = milliseconds(5);
 // Of a cluster that has just been founded: leaders' own, and changes of members.
 constexpr LogIndex kFoundingEntriesMax{64};
 
+// A restarted node looks empty until it has replayed its log. Once it has applied an entry of a
+// group's current term, it has also applied all that earlier leaders committed.
+bool HasCaughtUp(const replica::ReplicaHost& replicas) {
+  return std::ranges::all_of(replicas.groups(), [&replicas](GroupId group) {
+    const raft::Raft& raft = replicas.raft(group);
+    const LogIndex applied = replicas.applied_index(group);
+    return applied != LogIndex{} && raft.log().Has(applied, raft.term());
+  });
+}
+
 }  // namespace
 
 Upgrade::Upgrade(Env& env, NodeId self, Shards& shards, replica::ReplicaHost& replicas,
@@ -43,7 +53,8 @@ Task<void> Upgrade::FinalizeIfNew() {
   while (!Said()) {
     first_leader = first_leader || LeadsSinceFirstEntry();
     if (!IsEmpty() && (!first_leader || HasOlderMember())) co_return;
-    if (shard_.leads() && replicas_.MembersSpeak(shard_.group(), replica::kWireVersion)) {
+    if (shard_.leads() && (first_leader || HasCaughtUp(replicas_)) &&
+        replicas_.MembersSpeak(shard_.group(), replica::kWireVersion)) {
       const Status done = co_await Finalize(env_.clock().Now() + seconds(1));
       if (done.ok()) co_return;
     }
