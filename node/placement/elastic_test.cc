@@ -170,6 +170,26 @@ TEST(DecommissionTest, EmptiedNodeIsNotReady) {
   EXPECT_NE(ready.body.find("is decommissioned"), std::string::npos) << ready.body;
 }
 
+TEST(LivenessTest, SilenceOfANewMemberCountsFromItsAddition) {
+  ElasticCluster cluster(/*seed=*/5, {.nodes = 3, .joiners = 1});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  cluster.process(NodeId{4}).Crash(sim::CrashKind::kKill);
+  const NodeId leader = cluster.leader().value_or(NodeId{1});
+  ASSERT_EQ(cluster.Call(leader, {.method = "PUT", .path = "/settings/dead-after", .body = "20"})
+                .value_or(http::Response{.status = 0})
+                .status,
+            200);
+  cluster.world().RunFor(seconds(30));
+  ASSERT_EQ(cluster.Ask(leader, "POST", "/members", "add=4").status, 200);
+  const auto state_of_new_member = [&] {
+    return JsonOf(cluster.Ask(leader, "GET", "/nodes"))["nodes"][3].value("state", "");
+  };
+  cluster.world().RunFor(seconds(3));
+  EXPECT_EQ(state_of_new_member(), "silent");
+  cluster.world().RunFor(seconds(20));
+  EXPECT_EQ(state_of_new_member(), "dead");
+}
+
 // The node was down when logins became required, so it starts with the old setting.
 TEST(RestartTest, NodeThatHasNotCaughtUpHeedsLoginsAndPassesOnNoCommand) {
   ElasticCluster cluster(/*seed=*/3, {.nodes = 3});

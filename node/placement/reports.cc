@@ -6,20 +6,23 @@
 namespace quadraft::node {
 
 void PlacementReports::FollowTerm() {
-  if (term_ == context_.system().term()) return;
-  term_ = context_.system().term();
-  leading_since_ = context_.Now();
-  received_.clear();
+  if (term_ != context_.system().term()) {
+    term_ = context_.system().term();
+    leading_since_ = context_.Now();
+    received_.clear();
+    awaited_since_.clear();
+  }
+  const raft::Configuration& members = context_.system().configuration();
+  std::erase_if(awaited_since_, [&](const auto& entry) { return !members.IsMember(entry.first); });
+  std::erase_if(received_, [&](const auto& entry) { return !members.IsMember(entry.first); });
+  for (const NodeId node : members.Members()) awaited_since_.try_emplace(node, context_.Now());
 }
 
 void PlacementReports::Put(NodeId node, proto::PlacementReport report) {
-  FollowTerm();
+  if (term_ != context_.system().term()) FollowTerm();
   const raft::Configuration& members = context_.system().configuration();
   if (!members.IsMember(node)) return;
-  if (!received_.contains(node)) {
-    std::erase_if(received_, [&](const auto& entry) { return !members.IsMember(entry.first); });
-    context_.wake_leader.Notify();
-  }
+  if (!received_.contains(node)) context_.wake_leader.Notify();
   received_[node] = {context_.Now(), std::move(report)};
 }
 
@@ -80,8 +83,10 @@ bool PlacementReports::Complete() const {
 }
 
 Duration PlacementReports::SilenceOf(NodeId node) const {
-  const auto found = received_.find(node);
-  return context_.Now() - (found == received_.end() ? leading_since_ : found->second.at);
+  if (const auto found = received_.find(node); found != received_.end())
+    return context_.Now() - found->second.at;
+  const auto awaited = awaited_since_.find(node);
+  return awaited == awaited_since_.end() ? Duration(0) : context_.Now() - awaited->second;
 }
 
 placement::Liveness PlacementReports::LivenessOf(NodeId node) const {

@@ -31,7 +31,8 @@ class PlacementReports {
 
   explicit PlacementReports(PlacementContext& context) : context_(context) {}
 
-  // Forgets all reports if the leadership is new. Call it on the leader before the others.
+  // Forgets all reports if the leadership is new, and takes note of members that came or left.
+  // Call it on the leader before the others.
   void FollowTerm();
   // Reports of nodes that are no members are dropped.
   void Put(NodeId node, proto::PlacementReport report);
@@ -61,6 +62,8 @@ class PlacementReports {
   RaftTerm term_;
   MonotonicTime leading_since_;
   std::map<NodeId, Received> received_;
+  // The silence of a member that has not reported counts from when this leader first saw it.
+  std::map<NodeId, MonotonicTime> awaited_since_;
 };
 
 }  // namespace quadraft::node
