@@ -25,6 +25,14 @@ using quadraft::cli::ClientCommon;
 
 constexpr uint32_t kElasticShards = 12;  // The default of `start --replicas`.
 
+// CLI11's own message for this check spells out the range of a double, in 309 digits.
+CLI::Validator Positive() {
+  const auto check = [](std::string& text) {
+    return CLI::PositiveNumber(text).empty() ? std::string() : text + " is not a number above 0";
+  };
+  return {check, "POSITIVE"};
+}
+
 void AddCommon(CLI::App* command, ClientCommon* common) {
   command->add_option("--endpoint,-e", common->endpoint, "http://HOST:PORT (or https) of one node, or of several, comma-separated")
       ->envname("QUADRAFT_ENDPOINT")
@@ -38,7 +46,7 @@ void AddCommon(CLI::App* command, ClientCommon* common) {
 
 void AddWait(CLI::App* command, const std::string& verbs, quadraft::cli::WaitOptions* wait) {
   CLI::Option* limit = command->add_option("--wait", wait->wait_s, verbs + ": seconds to wait until the data has moved; the cluster goes on after that")
-      ->capture_default_str()->check(CLI::PositiveNumber);
+      ->capture_default_str()->check(Positive());
   command->add_flag("--no-wait", wait->no_wait, verbs + ": return as soon as the cluster has taken the request")->excludes(limit);
 }
 
@@ -131,8 +139,8 @@ void AddShard(CLI::App* app, quadraft::cli::ShardOptions* options) {
   AddCommon(shard, &options->common);
   shard->add_option("verb", options->verb, "list; explain IRI; move SHARD --from NODE --to NODE (in an elastic cluster)")->check(CLI::IsMember({"list", "explain", "move"}));
   shard->add_option("subject", options->subject, "Which subject, or which shard");
-  shard->add_option("--from", options->from, "move: the node that gives its replica away")->check(CLI::PositiveNumber);
-  shard->add_option("--to", options->to, "move: the node that gets it")->check(CLI::PositiveNumber);
+  shard->add_option("--from", options->from, "move: the node that gives its replica away")->check(Positive());
+  shard->add_option("--to", options->to, "move: the node that gets it")->check(Positive());
   AddWait(shard, "move", &options->wait);
   shard->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
@@ -155,7 +163,7 @@ void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli:
   command->add_option("verb", node->verb, "drain (it says that it is not ready, and hands over what it leads); undrain; list; "
                       "decommission NODE... (their replicas move away, and they leave the cluster); recommission NODE... (they stay after all)")
       ->required()->check(CLI::IsMember({"drain", "undrain", "list", "decommission", "recommission"}));
-  command->add_option("nodes", node->nodes, "Numbers of nodes")->check(CLI::PositiveNumber);
+  command->add_option("nodes", node->nodes, "Numbers of nodes")->check(Positive());
   command->add_flag("--dry-run", node->dry_run, "decommission: only say what would move and what would block it (exit code 1 if anything does)");
   AddWait(command, "decommission", &node->wait);
   command->add_option("--output,-o", node->output, "list, decommission, recommission: table or json")
@@ -177,7 +185,7 @@ void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
   backup->add_flag("--full", options->full, "create, schedule: build upon no earlier backup");
   backup->add_option("--number", options->number, "verify, restore: which backup; restore then leaves out the archived log (default: the last, with the log)");
   backup->add_option("--data", options->data, "restore: folder of the new node, which is empty or not there yet");
-  backup->add_option("--node", options->node, "restore: its number")->capture_default_str()->check(CLI::PositiveNumber);
+  backup->add_option("--node", options->node, "restore: its number")->capture_default_str()->check(Positive());
   backup->add_option("--shards", options->shards, "restore: into how many parts the new cluster's data is cut (default: as many as the old one's)")->check(CLI::Range(1, 1024));
   backup->add_option("--cluster-name", options->cluster_name, "restore: of the new cluster (default: one is made)");
   backup->add_option("--into", options->into, "restore: fill the running, empty elastic cluster at these URLs instead of a folder")
@@ -185,9 +193,9 @@ void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
   backup->add_option("--to-time", options->to_time, "restore: as it was then: 2026-12-22T10:47:56Z, or with an offset such as +01:00; needs the log that schedule archives (one shard only)");
   backup->add_option("--to-index", options->to_index, "restore: up to that entry of the log")->excludes("--to-time");
   backup->add_option("--scratch", options->scratch, "verify, and restore --into with the archived log: folder with room for the data (default: the system's for temporary files)");
-  backup->add_option("--every", options->every_s, "schedule: seconds from one backup to the next")->capture_default_str()->check(CLI::PositiveNumber);
-  backup->add_option("--full-every", options->full_every, "schedule: so many build upon each other, the full one included")->capture_default_str()->check(CLI::PositiveNumber);
-  backup->add_option("--keep", options->keep, "schedule: so many stay, with all that they build upon")->capture_default_str()->check(CLI::PositiveNumber);
+  backup->add_option("--every", options->every_s, "schedule: seconds from one backup to the next")->capture_default_str()->check(Positive());
+  backup->add_option("--full-every", options->full_every, "schedule: so many build upon each other, the full one included")->capture_default_str()->check(Positive());
+  backup->add_option("--keep", options->keep, "schedule: so many stay, with all that they build upon")->capture_default_str()->check(Positive());
   backup->add_flag("--log,!--no-log", options->log, "schedule: archive the log in between, so that any moment can be restored (default: yes)");
   backup->add_option("--output,-o", options->output, "list: table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));

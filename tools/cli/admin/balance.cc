@@ -24,7 +24,8 @@ void AddOutputOption(CLI::App* command, std::string* output) {
 }
 
 void ExplainGrowth(uint32_t replicas) {
-  std::cout << "This makes the cluster elastic, while it keeps serving. Each shard will lie on "
+  std::cout << "This makes a classic cluster elastic, while it keeps serving. Each shard will lie "
+               "on "
             << Quantity(replicas, "node")
             << ", and the cluster moves shards by itself when nodes come and go.\n"
                "It cannot be undone, except by restoring a backup into a new cluster. Afterwards:\n"
@@ -34,7 +35,7 @@ void ExplainGrowth(uint32_t replicas) {
                "lacks;\n"
                "  - backups are full, and there is no restore to a point in time;\n"
                "  - the cluster takes no witnesses and no older programs.\n"
-               "Nothing was changed. Add --yes to do it.\n";
+               "Nothing was changed. Add --yes to check that the cluster can grow, and to do it.\n";
 }
 
 Task<int> Grow(Env& env, std::vector<std::string> endpoints, const GrowOptions& options) {
