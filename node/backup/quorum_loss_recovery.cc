@@ -17,6 +17,11 @@ constexpr std::string_view kIdentityFiles[] = {"log/identity", "log/identity-sha
 // many timestamps, so that it repeats none that the old one gave to a write or to a session.
 constexpr uint64_t kTimestampsSkipped = uint64_t{1} << 32;
 
+// A young replica of an elastic cluster may have entries in the log and no state on disk yet.
+bool HasState(const Storage& storage, GroupId group) {
+  return std::ranges::count(storage.groups(), group) > 0;
+}
+
 StatusOr<NodeId> OwnerOf(Disk& disk) {
   for (const std::string_view path : kIdentityFiles) {
     QR_ASSIGN_OR_RETURN(const std::optional<replica::Identity> identity,
@@ -47,13 +52,20 @@ StatusOr<std::unique_ptr<QuorumLossRecovery>> QuorumLossRecovery::Open(Env& env,
 
 Status QuorumLossRecovery::ReadGroups() {
   const auto recovered = storage_->log().TakeRecovered();
-  for (const GroupId id : storage_->groups()) {
-    const replica::StateMachine& machine = storage_->Machine(id);
-    Group group{.id = id,
-                .applied = machine.applied_index(),
-                .last = machine.applied_index(),
-                .term = machine.applied_term()};
-    std::string members = machine.configuration().payload;
+  QR_ASSIGN_OR_RETURN(shards_, ReadFolderShards(*storage_, recovered));
+  std::vector<GroupId> ids = storage_->groups();
+  for (const meta::ShardRow& row : shards_.held) {
+    if (!HasState(*storage_, row.group)) ids.push_back(row.group);
+  }
+  for (const GroupId id : ids) {
+    Group group{.id = id};
+    std::string members;
+    if (HasState(*storage_, id)) {
+      const replica::StateMachine& machine = storage_->Machine(id);
+      group.applied = group.last = machine.applied_index();
+      group.term = machine.applied_term();
+      members = machine.configuration().payload;
+    }
     if (const auto found = recovered.find(id); found != recovered.end()) {
       const replica::RecoveredGroup& log = found->second;
       group.committed = log.hard_state.commit;
@@ -69,7 +81,6 @@ Status QuorumLossRecovery::ReadGroups() {
     }
     groups_.push_back(std::move(group));
   }
-  QR_ASSIGN_OR_RETURN(shards_, ReadFolderShards(*storage_, recovered));
   if (has_several_shards() && !is_witness()) FindTransactionDamage(recovered);
   return OkStatus();
 }
@@ -77,10 +88,14 @@ Status QuorumLossRecovery::ReadGroups() {
 void QuorumLossRecovery::FindTransactionDamage(
     const std::map<GroupId, replica::RecoveredGroup>& logs) {
   std::vector<ShardRemains> shards;
+  const txn::TransactionTable no_transactions;
   for (const meta::ShardRow& row : shards_.held) {
-    const store::GraphState& state = storage_->state(row.group);
-    shards.push_back(
-        {.row = row, .transactions = &state.transactions(), .applied = state.applied_index()});
+    shards.push_back({.row = row, .transactions = &no_transactions});
+    if (HasState(*storage_, row.group)) {
+      const store::GraphState& state = storage_->state(row.group);
+      shards.back().transactions = &state.transactions();
+      shards.back().applied = state.applied_index();
+    }
     if (const auto log = logs.find(row.group); log != logs.end())
       shards.back().log = log->second.entries;
   }
@@ -89,17 +104,17 @@ void QuorumLossRecovery::FindTransactionDamage(
 
 uint64_t QuorumLossRecovery::quads() const {
   uint64_t quads = 0;
-  for (const Group& group : groups_) {
-    if (group.id != meta::MetaData::kMetaGroup) quads += storage_->state(group.id).quad_count();
+  for (const GroupId group : storage_->groups()) {
+    if (group != meta::MetaData::kMetaGroup) quads += storage_->state(group).quad_count();
   }
   return quads;
 }
 
 Status QuorumLossRecovery::Check() const {
-  for (const Group& group : groups_) {
-    if (group.id == meta::MetaData::kMetaGroup) continue;
+  for (const GroupId group : storage_->groups()) {
+    if (group == meta::MetaData::kMetaGroup) continue;
     QR_RETURN_IF_ERROR(
-        Annotate(storage_->state(group.id).CheckConsistency(), StrCat("group ", group.id)));
+        Annotate(storage_->state(group).CheckConsistency(), StrCat("group ", group)));
   }
   return OkStatus();
 }
@@ -127,8 +142,7 @@ Status QuorumLossRecovery::CheckRecoverable() const {
   return FailedPrecondition(
       "node ", id_, " belongs to an elastic cluster and holds ", whole, " of its ", rows.size(),
       " shards, so it cannot be a cluster by itself; nothing was changed. Bring enough of the "
-      "other "
-      "nodes back, or start a new cluster and run `quadraft backup restore --into`");
+      "other nodes back, or start a new cluster and run `quadraft backup restore --into`");
 }
 
 std::vector<txn::RecordChange> QuorumLossRecovery::DirectoryOfOneNode() const {
@@ -196,7 +210,7 @@ Task<Status> QuorumLossRecovery::FoundCluster() {
   for (const Group& group : groups_) {
     // What a state has and its log has not is no use before an entry: the log begins behind it
     // then.
-    if (group.last == group.applied) {
+    if (group.last == group.applied && HasState(*storage_, group.id)) {
       QR_CO_RETURN_IF_ERROR(storage_->Machine(group.id).MakeDurable(group.applied));
       QR_CO_RETURN_IF_ERROR(storage_->log().SaveSnapshotMark(
           group.id, group.applied, storage_->Machine(group.id).applied_term()));

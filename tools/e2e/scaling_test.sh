@@ -1,5 +1,6 @@
 #!/bin/bash
 # The commands of docs/scaling-out.md on real processes: a cluster grows, takes two nodes, moves a shard, and shrinks again.
+# Then `recover` makes one survivor a cluster by itself.
 #   scaling_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
@@ -45,6 +46,7 @@ says 2 'takes no number' node drain 2
 says 2 'SHARD --from NODE --to NODE' shard move 1 --from 2
 says 2 'expected copies, decommission' balance pause everything
 says 2 'one move' balance cancel
+says 2 '0 is not a number above 0' node decommission 0
 says 1 'not elastic' node list
 says 0 'cannot be undone' cluster grow --replicas 3
 says 1 'not elastic' balance status
@@ -85,4 +87,30 @@ QUADRAFT_ENDPOINT=$(url 5)
 says 0 'system group' member remove 2
 [ "$(pick '[(node["node"], node["replicas"]) for node in page["nodes"]]' node list)" = '[(3, 6), (4, 6), (5, 6)]' ] || fail "the nodes that remain"
 soon "${digest:0:12} +6 +60" status
+
+kill_all() {
+  end_processes "${pids[@]}"
+  wait "${pids[@]}" 2>/dev/null || true
+  pids=()
+}
+recover_alone() { # node, the sum of all objects
+  kill_all
+  says 0 'is sound' fsck "$folder/data$1"
+  says 0 'a cluster by itself now' recover --data "$folder/data$1" --yes
+  start "$1" --listen "$(peer "$1")"
+  ready "$(url "$1")"
+  QUADRAFT_ENDPOINT=$(url "$1")
+  "$quadraft" update 'INSERT DATA { <urn:a> <urn:p> 1 . <urn:b> <urn:p> 2 }' >/dev/null
+  says 0 "\b$(($2 + 3))\b" query 'SELECT (SUM(?o) AS ?sum) { ?s <urn:p> ?o }'
+}
+
+# The only survivor has all shards. Those of the young cluster are in its log alone.
+recover_alone 5 1830
+kill_all
+rm -r "$folder"/data*
+for node in 1 2 3; do start $node --peers "1=$(peer 1),2=$(peer 2),3=$(peer 3)" --replicas 3; done
+for node in 1 2 3; do ready "$(url $node)"; done
+"$quadraft" update -e "$(url 2)" "INSERT DATA { $(seq 60 | sed 's/.*/<urn:s&> <urn:p> & ./') }" >/dev/null
+says 0 '\b1830\b' query -e "$(url 2)" 'SELECT (SUM(?o) AS ?sum) { ?s <urn:p> ?o }'
+recover_alone 2 1830
 echo "scaling: ok"
