@@ -23,7 +23,7 @@ constexpr double kLoadRatio = 2;
 constexpr size_t kLoadTargetsMax = 16;
 
 constexpr std::string_view kNoTarget =
-    "no other live node has room for a copy: add a node, or free disk space";
+    "every live node has a copy already, takes no shards, or lacks the room: add a node";
 
 class Planner {
  public:
@@ -224,9 +224,13 @@ class Planner {
       if (to == kNone || !Fits(shard, node, to)) continue;
       if (!Try(shard, node, to, Reason::kDisk) || !layout_.IsFull(node)) return;
     }
-    plan_.waits.push_back({ShardId(), Reason::kDisk,
-                           StrCat("the disk of node ", IdOf(node),
-                                  " is nearly full, and no node can take its shards: add a node")});
+    const char* const advice = held.empty()
+                                   ? "it has no shard left to give away: enlarge the disk, or "
+                                     "decommission the node"
+                                   : "no node can take its shards: add a node";
+    plan_.waits.push_back(
+        {ShardId(), Reason::kDisk,
+         StrCat("the disk of node ", IdOf(node), " is nearly full, and ", advice)});
   }
 
   // With equal weights, this says that the gap between the nodes exceeds twice `size`.
