@@ -163,9 +163,11 @@ else
 fi
 
 # Killed while it is under way: the proxy holds the stream back behind the first piece, which has 16 MiB.
-python3 -c 'for i in range(2500): print(f"<urn:large{i}> <urn:p> \"{str(i).ljust(10000, chr(120))}\" .")' >"$folder/large.nt"
+# The stream is compressed, and random base64 shrinks to three quarters, so that piece takes 12 of the stream's 18 MiB.
+python3 -c 'import base64, random
+for i in range(2500): print(f"<urn:large{i}> <urn:p> \"{base64.b64encode(random.Random(i).randbytes(7500)).decode()}\" .")' >"$folder/large.nt"
 "$quadraft" load "$folder/large.nt" -e "$all" --quiet 2>/dev/null
-echo "stall $((22 << 20))" >"$folder/mode"
+echo "stall $((16 << 20))" >"$folder/mode"
 python3 "$(dirname "$0")/lib/cutting_proxy.py" "${ports[11]}" "${ports[3]}" "$folder/mode" >"$folder/proxy.log" 2>&1 &
 others+=($!)
 ready "http://127.0.0.1:${ports[11]}"
