@@ -66,7 +66,7 @@ class SessionClient {
 
   using Rows = std::vector<std::vector<std::string>>;
 
-  SessionClient(ClientPool& pool, Random random) : pool_(pool), random_(std::move(random)) {}
+  SessionClient(ClientPool& pool, Random random) : pool_(pool), random_(random) {}
 
   // Both return DeadlineExceeded after kRequestTimeout, and DataLoss for an answer that a correct
   // request never gets, such as that the session is unknown.

@@ -264,14 +264,14 @@ bool ElasticOperator::Done() {
 }
 
 Status ElasticOperator::Finish(RunClock& clock) {
-  const Status done = clock.Await(
-      kProgressBound, "the cluster does not grow, or a node does not join or leave", [this] {
-        for (const NodeId node : cluster_.ids()) {
-          cluster_.process(node).Resume();
-          cluster_.process(node).Start();
-        }
-        return Done();
-      });
+  Status done = clock.Await(kProgressBound,
+                            "the cluster does not grow, or a node does not join or leave", [this] {
+                              for (const NodeId node : cluster_.ids()) {
+                                cluster_.process(node).Resume();
+                                cluster_.process(node).Start();
+                              }
+                              return Done();
+                            });
   if (done.ok() || !Message(done).starts_with("progress")) return done;
   return Internal(Message(done), ". The last refusal was ", last_refusal_);
 }
