@@ -199,7 +199,7 @@ Timestamp Oracle::ReservedInRecord() const {
   return std::max(floor_, ReservedTimestampIn(*records_));
 }
 
-// Of several reservations at the same time one succeeds, and its window serves the others, too.
+// When reservations run concurrently, only one succeeds, and the others use its window.
 Task<Status> Oracle::ReserveInRecord(RaftTerm term) {
   const uint64_t last = ReservedInRecord().value() + kWindow;
   std::string payload = txn::EncodeRecordChanges(

@@ -1,4 +1,4 @@
-// Clusters for the W3C's tests: processes that somebody has started, or nodes in the simulator
+// The W3C tests use these clients to reach a cluster of real processes or of simulated nodes
 // (simulated_nodes.h).
 //
 //   QR_ASSIGN_OR_RETURN(auto cluster,

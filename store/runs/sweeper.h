@@ -45,7 +45,8 @@ class Sweeper {
     SpaceId space = 0;
     RunId run = 0;  // 0: the whole space.
   };
-  void ForgetProgress();  // Of the first job.
+  // Resets the progress of the first job.
+  void ForgetProgress();
   void Schedule();
   void RunSlice();
   Status SweepSome();

@@ -147,7 +147,9 @@ int RunConfig(const ConfigOptions& options);
 
 struct UpkeepOptions {
   ClientCommon common;
-  std::string verb;                // Of `node`: drain undrain list decommission recommission. Of `upgrade`: status finalize.
+  // `node` takes drain, undrain, list, decommission or recommission.
+  // `upgrade` takes status or finalize.
+  std::string verb;
   std::string output = "table";    // table json
   std::vector<uint64_t> nodes;     // The nodes to decommission or recommission.
   bool dry_run = false;
