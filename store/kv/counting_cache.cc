@@ -6,7 +6,9 @@ namespace {
 class CountingCache : public leveldb::Cache {
  public:
   CountingCache(size_t bytes, CacheCounters* counters)
-      : cache_(leveldb::NewLRUCache(bytes)), counters_(*counters) {}
+      : owned_(leveldb::NewLRUCache(bytes)), cache_(owned_.get()), counters_(*counters) {}
+  CountingCache(leveldb::Cache& cache, CacheCounters* counters)
+      : cache_(&cache), counters_(*counters) {}
 
   Handle* Lookup(const leveldb::Slice& key) override {
     Handle* const found = cache_->Lookup(key);
@@ -26,7 +28,8 @@ class CountingCache : public leveldb::Cache {
   size_t TotalCharge() const override { return cache_->TotalCharge(); }
 
  private:
-  const std::unique_ptr<leveldb::Cache> cache_;
+  const std::unique_ptr<leveldb::Cache> owned_;
+  leveldb::Cache* const cache_;
   CacheCounters& counters_;
 };
 
@@ -34,6 +37,10 @@ class CountingCache : public leveldb::Cache {
 
 std::unique_ptr<leveldb::Cache> NewCountingCache(size_t bytes, CacheCounters* counters) {
   return std::make_unique<CountingCache>(bytes, counters);
+}
+
+std::unique_ptr<leveldb::Cache> NewCountingCache(leveldb::Cache& cache, CacheCounters* counters) {
+  return std::make_unique<CountingCache>(cache, counters);
 }
 
 }  // namespace quadraft::store

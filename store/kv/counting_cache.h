@@ -20,6 +20,8 @@ struct CacheCounters {
 
 // `counters` outlives it.
 std::unique_ptr<leveldb::Cache> NewCountingCache(size_t bytes, CacheCounters* counters);
+// Counts the use of `cache`, which outlives the result.
+std::unique_ptr<leveldb::Cache> NewCountingCache(leveldb::Cache& cache, CacheCounters* counters);
 
 }  // namespace quadraft::store
 

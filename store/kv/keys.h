@@ -1,6 +1,7 @@
 // Every kind of key in the node's key-value store, one place. The first byte is the kind. Drawn in
 // store/FORMAT.md.
 //
+//   'E' block (8)                                    -> a packed block of terms   of a dense store
 //   'a' space (4) transaction                        -> what became of it     core/txn/transaction_table.h
 //   'b' space (4) run (4) permutation (1) block (4)  -> a block of rows       store/runs/block.h
 //   'd' fingerprint (16)                             -> ids (8 each)          of before runs of fingerprints
@@ -40,6 +41,7 @@
 
 namespace quadraft::store {
 
+inline constexpr char kPackedTermsKind = 'E';
 inline constexpr char kTransactionKind = 'a';
 inline constexpr char kBlockKind = 'b';
 inline constexpr char kFingerprintKind = 'd';
@@ -63,6 +65,7 @@ inline constexpr char kOldRunKind = 'y';
 
 using SpaceId = uint32_t;  // From 1; 0 is the dictionary's.
 inline constexpr SpaceId kDictionarySpace = 0;
+inline constexpr SpaceId kDenseDictionarySpace = 0xfffffffe;  // Takes its place in a dense store.
 inline constexpr GroupId kDictionaryGroup{0};  // Of its markers: no group has this number.
 using RunId = uint32_t;    // Within a space, from 1.
 
@@ -86,6 +89,11 @@ inline std::string TermKey(uint64_t sequence) {
 }
 inline std::string TermBlockKey(uint64_t block) {
   std::string key(1, kTermBlockKind);
+  PutBigEndian64(&key, block);
+  return key;
+}
+inline std::string PackedTermsKey(uint64_t block) {
+  std::string key(1, kPackedTermsKind);
   PutBigEndian64(&key, block);
   return key;
 }
@@ -138,6 +146,12 @@ inline std::string FilterPieceKey(SpaceId space, RunId run, uint32_t piece) {
 }
 inline std::string FencesKey(SpaceId space, RunId run, int permutation) {
   return RunPrefix(kFencesKind, space, run) + static_cast<char>(permutation);
+}
+// The first piece has the key of all fences of a run without pieces.
+inline std::string FencePieceKey(SpaceId space, RunId run, int permutation, uint32_t piece) {
+  std::string key = FencesKey(space, run, permutation);
+  if (piece > 0) PutBigEndian32(&key, piece);
+  return key;
 }
 inline std::string BlockKey(SpaceId space, RunId run, int permutation, uint32_t block) {
   std::string key = RunPrefix(kBlockKind, space, run) + static_cast<char>(permutation);

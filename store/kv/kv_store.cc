@@ -137,7 +137,8 @@ struct Core {
   KvOptions options;
   std::unique_ptr<LevelDbEnv> adapter;
   CacheCounters cache_counters;
-  std::unique_ptr<leveldb::Cache> cache;
+  std::shared_ptr<SharedCache> shared_cache;
+  std::unique_ptr<leveldb::Cache> cache;  // Counts LevelDB's use of shared_cache.
   std::unique_ptr<const leveldb::FilterPolicy> filter;
   std::unique_ptr<leveldb::DB> db;
   Status failed;
@@ -217,7 +218,8 @@ StatusOr<std::unique_ptr<KvStore>> KvStore::Open(Env& env, const std::string& di
   core->options = options;
   core->adapter = LevelDbEnv::New(env, directory);
   QR_RETURN_IF_ERROR(core->adapter->Start());
-  core->cache = NewCountingCache(options.block_cache_bytes, &core->cache_counters);
+  core->shared_cache = std::make_shared<SharedCache>(options.block_cache_bytes);
+  core->cache = NewCountingCache(core->shared_cache->leveldb_cache(), &core->cache_counters);
   core->filter.reset(leveldb::NewBloomFilterPolicy(options.bloom_bits_per_key));
 
   leveldb::Options level;
@@ -249,6 +251,8 @@ StatusOr<std::unique_ptr<KvStore>> KvStore::Open(Env& env, const std::string& di
 }
 
 KvStore::~KvStore() = default;
+
+const std::shared_ptr<SharedCache>& KvStore::cache() const { return core_->shared_cache; }
 
 Status KvStore::Write(KvBatch* batch, bool sync) {
   QR_RETURN_IF_ERROR(core_->failed);

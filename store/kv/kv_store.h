@@ -27,6 +27,7 @@
 #include "core/env/env.h"
 #include "leveldb/write_batch.h"
 #include "store/kv/cache_counts.h"
+#include "store/kv/shared_cache.h"
 
 namespace leveldb {
 class Iterator;
@@ -43,6 +44,7 @@ struct KvOptions {
   size_t table_bytes = 4u << 20;
   int bloom_bits_per_key = 10;
   bool compress = true;  // Snappy.
+  size_t background_workers = 1;  // Jobs of store/kv/background_work.h that may run at a time.
 
   static KvOptions Small();  // For simulated nodes, of which many share a process.
 };
@@ -151,6 +153,8 @@ class KvStore {
 
   Env& env() const;
   const Options& options() const;
+  // Returns the cache of KvOptions::block_cache_bytes, which decoded blocks share with LevelDB's.
+  const std::shared_ptr<SharedCache>& cache() const;
 
   // --- Merging what lies on several of LevelDB's levels at one place, for who gives space back (store/runs/reclaimer.h) ---
   // LevelDB's CompactRange would wait for work that only we can begin. It also merges a table by itself once many reads had

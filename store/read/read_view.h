@@ -14,8 +14,12 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
+#include <span>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -31,9 +35,13 @@ enum class Permutation : uint8_t {
   kOspg = 2,
   kGspo = 3,
   kGpos = 4,
-  kGosp = 5
+  kGosp = 5,
+  // Only some views have these two (ReadView::HasOrder).
+  kPsog = 6,
+  kGpso = 7
 };
-inline constexpr int kPermutationCount = 6;
+inline constexpr int kPermutationCount = 6;  // Every view has the first six orders.
+inline constexpr int kOrderCount = 8;
 
 enum class Position : uint8_t { kSubject = 0, kPredicate = 1, kObject = 2, kGraph = 3 };
 
@@ -41,8 +49,8 @@ enum class Position : uint8_t { kSubject = 0, kPredicate = 1, kObject = 2, kGrap
 constexpr std::array<Position, 4> PermutationColumns(Permutation permutation) {
   constexpr auto s = Position::kSubject, p = Position::kPredicate, o = Position::kObject,
                  g = Position::kGraph;
-  constexpr std::array<std::array<Position, 4>, kPermutationCount> kTable = {
-      {{s, p, o, g}, {p, o, s, g}, {o, s, p, g}, {g, s, p, o}, {g, p, o, s}, {g, o, s, p}}};
+  constexpr std::array<std::array<Position, 4>, kOrderCount> kTable = {
+      {{s, p, o, g}, {p, o, s, g}, {o, s, p, g}, {g, s, p, o}, {g, p, o, s}, {g, o, s, p}, {p, s, o, g}, {g, p, s, o}}};
   return kTable[static_cast<size_t>(permutation)];
 }
 
@@ -85,6 +93,27 @@ class QuadScan {
   virtual Status SeekTo(const std::vector<TermId>& key) = 0;
 };
 
+// The result of ReadView::LookupAll: encoded terms (rdf::AppendTerm), and the memory that they lie in.
+class EncodedTerms {
+ public:
+  // The views are valid until Clear. That of kNoTerm is empty.
+  std::vector<std::string_view> terms;
+  // LookupAll stops early once it holds this many bytes, but reads at least one term.
+  size_t bytes_max = SIZE_MAX;
+
+  void Clear();
+  bool full() const { return bytes_held_ >= bytes_max && !terms.empty(); }
+  // Appends a term whose bytes this object keeps.
+  void Add(std::string encoded);
+  // Keeps `owner` alive, so that views into its `bytes` may be appended to `terms`.
+  void Hold(std::shared_ptr<const void> owner, size_t bytes);
+
+ private:
+  std::vector<std::shared_ptr<const void>> owners_;
+  std::deque<std::string> own_;
+  size_t bytes_held_ = 0;
+};
+
 class CharacteristicSets;  // characteristic_sets.h
 
 class ReadView {
@@ -115,6 +144,14 @@ class ReadView {
   virtual StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const = 0;
   // DataLoss when `id` is not one of the dictionary's or an inline one.
   virtual StatusOr<rdf::Term> Lookup(TermId id) const = 0;
+  // Replaces *out by the encoded terms of `ids`, or of their first ones if out->bytes_max is reached.
+  // This is much faster than Lookup for each, because every block of terms is read once.
+  virtual Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const;
+  // Returns the bucket of an IRI or a blank node, which is equal on all nodes. Fails as Lookup does.
+  virtual StatusOr<uint32_t> BucketOfSubject(TermId id) const;
+
+  // Returns true if scans and estimates may use this order.
+  virtual bool HasOrder(Permutation order) const { return static_cast<int>(order) < kPermutationCount; }
 };
 inline constexpr uint64_t kExactCountRows = 1000;
 

@@ -1,0 +1,48 @@
+// The one cache of a store. It holds LevelDB's blocks and the blocks of rows and terms that were
+// decoded from them, and evicts the least recently used of all.
+//
+//   const uint64_t owner = cache.NewOwner();
+//   cache.Put(owner, number, block, bytes);
+//   std::shared_ptr<const TermBlock> found = cache.Find<TermBlock>(owner, number);
+//
+// It is thread-safe. An evicted value lives on for those who hold it.
+#ifndef QUADRAFT_STORE_KV_SHARED_CACHE_H_
+#define QUADRAFT_STORE_KV_SHARED_CACHE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+namespace leveldb {
+class Cache;
+}  // namespace leveldb
+
+namespace quadraft::store {
+
+class SharedCache {
+ public:
+  explicit SharedCache(size_t bytes);
+  ~SharedCache();
+
+  // Returns a number that no other user of this cache has. All values of one owner have one type.
+  uint64_t NewOwner();
+
+  // Returns null if the value is not cached.
+  template <typename T>
+  std::shared_ptr<const T> Find(uint64_t owner, uint64_t number) {
+    return std::static_pointer_cast<const T>(FindAny(owner, number));
+  }
+  void Put(uint64_t owner, uint64_t number, std::shared_ptr<const void> value, size_t bytes);
+  void Erase(uint64_t owner, uint64_t number);
+
+  leveldb::Cache& leveldb_cache() { return *cache_; }
+
+ private:
+  std::shared_ptr<const void> FindAny(uint64_t owner, uint64_t number);
+
+  const std::unique_ptr<leveldb::Cache> cache_;
+};
+
+}  // namespace quadraft::store
+
+#endif  // QUADRAFT_STORE_KV_SHARED_CACHE_H_

@@ -1,0 +1,45 @@
+#include "store/read/read_view.h"
+
+#include <utility>
+
+#include "store/read/term_id.h"
+
+namespace quadraft::store {
+
+void EncodedTerms::Clear() {
+  terms.clear();
+  owners_.clear();
+  own_.clear();
+  bytes_held_ = 0;
+}
+
+void EncodedTerms::Add(std::string encoded) {
+  bytes_held_ += encoded.size();
+  terms.emplace_back(own_.emplace_back(std::move(encoded)));
+}
+
+void EncodedTerms::Hold(std::shared_ptr<const void> owner, size_t bytes) {
+  owners_.push_back(std::move(owner));
+  bytes_held_ += bytes;
+}
+
+Status ReadView::LookupAll(std::span<const TermId> ids, EncodedTerms* out) const {
+  out->Clear();
+  for (const TermId id : ids) {
+    if (out->full()) break;
+    if (id == kNoTerm) {
+      out->terms.emplace_back();
+      continue;
+    }
+    QR_ASSIGN_OR_RETURN(const rdf::Term term, Lookup(id));
+    out->Add(rdf::EncodeTerm(term));
+  }
+  return OkStatus();
+}
+
+StatusOr<uint32_t> ReadView::BucketOfSubject(TermId id) const {
+  QR_ASSIGN_OR_RETURN(const rdf::Term term, Lookup(id));
+  return BucketOf(rdf::TermFingerprint(term));
+}
+
+}  // namespace quadraft::store
