@@ -47,6 +47,13 @@ Task<StatusOr<std::string>> PlacementCommands::Run(proto::PlacementCommand comma
   const Command::Kind kind = command.kind();
   if (kind == Command::GROW) co_return co_await Grow(command.replicas());
   if (!context_.shards.elastic()) co_return NotElasticError();
+  // The periodic reports are up to an interval old, and a new leader or a cluster that has just
+  // grown has none of the shards yet.
+  if (kind == Command::NODES || kind == Command::SHARDS || kind == Command::DECOMMISSION ||
+      kind == Command::MOVE) {
+    co_await reporter_.Refresh();
+    if (!context_.leads()) co_return Unavailable("node ", context_.self, " no longer leads");
+  }
   if (kind == Command::NODES) co_return pages_.Nodes();
   if (kind == Command::SHARDS) co_return pages_.Shards();
   if (kind == Command::DECOMMISSION || kind == Command::RECOMMISSION) {

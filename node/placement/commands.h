@@ -9,6 +9,7 @@
 #include "node/placement/context.h"
 #include "node/placement/grower.h"
 #include "node/placement/pages.h"
+#include "node/placement/reporter.h"
 #include "node/placement/reports.h"
 
 namespace quadraft::node {
@@ -18,9 +19,9 @@ class PlacementCommands {
   // How long `cluster grow` waits for the cluster to grow before it answers that it still will.
   static constexpr Duration kGrowTimeout = seconds(20);
 
-  PlacementCommands(PlacementContext& context, PlacementReports& reports, Grower& grower,
-                    const PlacementPages& pages)
-      : context_(context), reports_(reports), grower_(grower), pages_(pages) {}
+  PlacementCommands(PlacementContext& context, PlacementReports& reports,
+                    PlacementReporter& reporter, Grower& grower, const PlacementPages& pages)
+      : context_(context), reports_(reports), reporter_(reporter), grower_(grower), pages_(pages) {}
 
   // Returns JSON, or Unavailable if this node does not lead and nothing was done.
   Task<StatusOr<std::string>> Run(proto::PlacementCommand command);
@@ -38,6 +39,7 @@ class PlacementCommands {
 
   PlacementContext& context_;
   PlacementReports& reports_;
+  PlacementReporter& reporter_;
   Grower& grower_;
   const PlacementPages& pages_;
 };

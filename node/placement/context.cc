@@ -12,6 +12,16 @@ Task<StatusOr<std::string>> PlacementContext::Call(NodeId to, RpcMethod method, 
   co_return co_await Callback<StatusOr<std::string>>(std::move(start));
 }
 
+Task<StatusOr<proto::PlacementReport>> PlacementContext::AskForReport(NodeId node,
+                                                                      Duration timeout) {
+  proto::PlacementCommand command;
+  command.set_kind(proto::PlacementCommand::REPORT);
+  const StatusOr<std::string> answer =
+      co_await Call(node, RpcMethod::kPlacementCommand, command.SerializeAsString(), timeout);
+  QR_CO_RETURN_IF_ERROR(answer.status());
+  co_return ParsePlacementMessage<proto::PlacementReport>(*answer);
+}
+
 Task<Status> PlacementContext::ChangeMembership(GroupId group, raft::ConfigurationChange change) {
   auto start = [&](auto done) {
     replicas.ChangeMembership(group, std::move(change), std::move(done));

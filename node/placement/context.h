@@ -37,6 +37,8 @@ class PlacementContext : public PlacementController::Parts {
   // The errors are those of RpcEndpoint::Call.
   Task<StatusOr<std::string>> Call(NodeId to, RpcMethod method, std::string request,
                                    Duration timeout = kCallTimeout);
+  // Asks another node for its report. The errors are those of Call.
+  Task<StatusOr<proto::PlacementReport>> AskForReport(NodeId node, Duration timeout = kCallTimeout);
   // The errors are those of ReplicaHost::ChangeMembership.
   Task<Status> ChangeMembership(GroupId group, raft::ConfigurationChange change);
   // Answers another node's request with the result of `work`.

@@ -28,7 +28,7 @@ struct PlacementController::Components {
   Grower grower{context, reports};
   Balancer balancer{context, reports, steps, mover, grower, totals};
   PlacementPages pages{context, reports, mover};
-  PlacementCommands commands{context, reports, grower, pages};
+  PlacementCommands commands{context, reports, reporter, grower, pages};
   bool started = false, running = false;
 };
 

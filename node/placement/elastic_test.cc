@@ -51,6 +51,16 @@ std::string IncrementInSession(ElasticCluster& cluster, NodeId node, const std::
   return std::string(http::Find(response->headers, "quadraft-outcome"));
 }
 
+// Returns the sum of the quads at GET /shards, or -1 if a shard has not reported.
+int ListedQuads(ElasticCluster& cluster, NodeId node) {
+  int quads = 0;
+  for (const nlohmann::json& shard : JsonOf(cluster.Ask(node, "GET", "/shards"))) {
+    if (!shard.value("reported", false)) return -1;
+    quads += shard.value("quads", 0);
+  }
+  return quads;
+}
+
 class ElasticTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -82,6 +92,25 @@ TEST_F(ElasticTest, EachShardLiesOnThreeNodes) {
     quads += cluster_.node(node)->shards().quad_count();
   }
   EXPECT_EQ(quads, 3 * 200);
+}
+
+TEST_F(ElasticTest, ListsAreCurrentAfterAnUpdateAndAChangeOfLeader) {
+  cluster_.world().RunFor(seconds(2));
+  for (int i = 1; i <= 3; ++i) {
+    const auto inserted =
+        cluster_.Update(kEmptyNode, StrCat("INSERT DATA { <urn:a> <urn:b> ", i, " }"));
+    ASSERT_EQ(JsonOf(inserted).value("inserted", 0), 1);
+    EXPECT_EQ(ListedQuads(cluster_, kEmptyNode), 200 + i);
+  }
+  const NodeId leader = cluster_.leader().value_or(NodeId{1});
+  std::vector<NodeId> voters =
+      cluster_.node(leader)->replicas().raft(kSystemGroup).configuration().voters();
+  std::erase(voters, leader);
+  ASSERT_EQ(cluster_.Ask(leader, "POST", "/members", StrCat("transfer=", voters.front())).status,
+            200);
+  const nlohmann::json page = JsonOf(cluster_.Ask(kEmptyNode, "GET", "/nodes"));
+  for (const nlohmann::json& node : page.at("nodes")) EXPECT_EQ(node.value("state", ""), "live");
+  EXPECT_EQ(ListedQuads(cluster_, kEmptyNode), 203);
 }
 
 TEST_F(ElasticTest, NodeWithoutShardsFollowsPathsAndEvaluatesUpdates) {
@@ -226,6 +255,7 @@ TEST(GrowTest, ClassicClusterKeepsItsQuadsAndSessionsAndTakesANewNode) {
 
     const http::Response grown = cluster.Ask(NodeId{3}, "POST", "/cluster/grow", "replicas=3");
     ASSERT_EQ(grown.status, 200) << grown.body;
+    EXPECT_EQ(ListedQuads(cluster, cluster.leader().value_or(NodeId{1})), 200);
     EXPECT_EQ(IncrementInSession(cluster, NodeId{1}, session, 1), "repeated");
     EXPECT_EQ(IncrementInSession(cluster, NodeId{1}, session, 2), "done");
     ASSERT_TRUE(cluster.WaitUntilSettled());

@@ -42,21 +42,17 @@ Status Grower::CheckReady() const {
 }
 
 Task<Status> Grower::CollectReports(uint64_t replicas) {
-  proto::PlacementCommand command;
-  command.set_kind(proto::PlacementCommand::REPORT);
   const raft::NodeSet members = context_.system().configuration().Members();
   uint64_t holders = context_.options.locality.weight > 0 ? 1 : 0;
   for (const NodeId node : members) {
     if (node == context_.self) continue;
-    const auto answer =
-        co_await context_.Call(node, RpcMethod::kPlacementCommand, command.SerializeAsString());
-    if (!answer.ok()) {
+    StatusOr<proto::PlacementReport> report = co_await context_.AskForReport(node);
+    if (!report.ok()) {
       co_return FailedPrecondition("node ", node, " does not report its zone (",
-                                   Message(answer.status()), "): start it, or remove it");
+                                   Message(report.status()), "): start it, or remove it");
     }
-    QR_CO_ASSIGN_OR_RETURN(auto report, ParsePlacementMessage<proto::PlacementReport>(*answer));
-    if (report.weight() > 0) ++holders;
-    reports_.Put(node, std::move(report));
+    if (report->weight() > 0) ++holders;
+    reports_.Put(node, *std::move(report));
   }
   if (holders >= replicas) co_return OkStatus();
   co_return FailedPrecondition(replicas,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
+#include <vector>
 
 #include "core/env/executor.h"
 
@@ -27,7 +28,11 @@ uint64_t SlowestMemberLag(const replica::GroupStatus& status) {
 
 PlacementReporter::PlacementReporter(PlacementContext& context, PlacementReports& reports,
                                      const proto::PlacementTotals& totals)
-    : context_(context), reports_(reports), totals_(totals), wake_(context.env) {
+    : context_(context),
+      reports_(reports),
+      totals_(totals),
+      wake_(context.env),
+      refreshed_(context.env) {
   context.rpc.Handle(RpcMethod::kPlacementReport,
                      [this](NodeId from, std::string_view request, RpcEndpoint::Reply reply) {
                        reply(Receive(from, request));
@@ -167,6 +172,36 @@ StatusOr<std::string> PlacementReporter::Receive(NodeId from, std::string_view r
   QR_ASSIGN_OR_RETURN(auto report, ParsePlacementMessage<proto::PlacementReport>(request));
   reports_.Put(from, std::move(report));
   return totals_.SerializeAsString();
+}
+
+Task<void> PlacementReporter::Refresh() {
+  // A round that is running may have asked a node before the caller's last write.
+  const uint64_t wanted = refreshed_.count() + (awaited_reports_ > 0 ? 2 : 1);
+  while (refreshed_.count() < wanted) {
+    const uint64_t seen = refreshed_.count();
+    if (awaited_reports_ == 0) BeginRefresh();
+    co_await refreshed_.After(seen, context_.Now() + kRefreshTimeout);
+  }
+}
+
+void PlacementReporter::BeginRefresh() {
+  std::vector<NodeId> asked = {context_.self};
+  for (const NodeId node : context_.system().configuration().Members()) {
+    if (node != context_.self && !reports_.IsOverdue(node)) asked.push_back(node);
+  }
+  awaited_reports_ = asked.size();
+  for (const NodeId node : asked) context_.tasks.Spawn(FetchReport(node));
+}
+
+Task<void> PlacementReporter::FetchReport(NodeId node) {
+  StatusOr<proto::PlacementReport> report;
+  if (node == context_.self) {
+    report = Describe();
+  } else {
+    report = co_await context_.AskForReport(node, kRefreshTimeout);
+  }
+  if (report.ok() && context_.leads()) reports_.Put(node, *std::move(report));
+  if (--awaited_reports_ == 0) refreshed_.Notify();
 }
 
 }  // namespace quadraft::node

@@ -1,5 +1,6 @@
 // Sends this node's report to the leader of the system group at every interval, and at once when
-// the node has created a replica for a move.
+// the node has created a replica for a move. On that leader it receives the reports, and asks for
+// fresh ones before a command that shows or uses them.
 #ifndef QUADRAFT_NODE_PLACEMENT_REPORTER_H_
 #define QUADRAFT_NODE_PLACEMENT_REPORTER_H_
 
@@ -13,6 +14,9 @@ namespace quadraft::node {
 
 class PlacementReporter {
  public:
+  // How long Refresh waits for a node. The node's last report counts if it does not answer.
+  static constexpr Duration kRefreshTimeout = milliseconds(500);
+
   // `totals` is what this node answers to reports while it leads.
   PlacementReporter(PlacementContext& context, PlacementReports& reports,
                     const proto::PlacementTotals& totals);
@@ -22,6 +26,9 @@ class PlacementReporter {
   // Makes Run look at the directory again.
   void Wake() { wake_.Notify(); }
   proto::PlacementReport Describe();
+  // On the leader, fetches a report that is newer than this call from every member that is not
+  // silent. Concurrent callers share their rounds of requests, so at most one round runs.
+  Task<void> Refresh();
   const PlacementSummary& summary() const { return summary_; }
 
  private:
@@ -41,6 +48,8 @@ class PlacementReporter {
   std::set<uint64_t> IncomingMoves(bool created) const;
   Task<Status> Send();
   StatusOr<std::string> Receive(NodeId from, std::string_view request);
+  void BeginRefresh();
+  Task<void> FetchReport(NodeId node);
 
   PlacementContext& context_;
   PlacementReports& reports_;
@@ -48,6 +57,10 @@ class PlacementReporter {
   Signal wake_;
   std::map<GroupId, Rates> rates_;
   PlacementSummary summary_;
+  // The count of this signal is the number of rounds of Refresh that have ended.
+  Signal refreshed_;
+  // The reports that the running round still awaits. It is zero if no round runs.
+  size_t awaited_reports_ = 0;
 };
 
 // Returns how many entries the slowest other member lacks. Only a leader knows that.

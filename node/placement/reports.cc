@@ -59,6 +59,7 @@ std::map<GroupId, PlacementReports::ShardFacts> PlacementReports::Facts() const 
       facts.bytes = std::max(facts.bytes, replica.bytes());
       if (facts.best == nullptr) facts.best = &replica;
       if (!live) continue;
+      if (facts.leader == NodeId()) facts.best = &replica;
       facts.reads += replica.reads();
       facts.writes += replica.writes();
       facts.reads_per_second += replica.reads_per_second();

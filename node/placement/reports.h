@@ -17,7 +17,8 @@ class PlacementReports {
 
   // What all reports say about one shard.
   struct ShardFacts {
-    // The report of the live leader with the highest term, or else of any voter. It may be null.
+    // The report of the live leader with the highest term, or else of a voter, preferably a live
+    // one. It may be null.
     const proto::ReplicaReport* best = nullptr;
     // The newest committed configuration that any replica knows. It may be null.
     const proto::GroupMembers* members = nullptr;
@@ -47,6 +48,8 @@ class PlacementReports {
   // Returns true once every member has reported, or has had the time to.
   bool Complete() const;
   Duration SilenceOf(NodeId node) const;
+  // Returns true if the node has had the time for kMissedReportsMax reports, and has sent none.
+  bool IsOverdue(NodeId node) const { return SilenceOf(node) > Patience(); }
   placement::Liveness LivenessOf(NodeId node) const;
   placement::Observations Observe() const;
   placement::Policy policy() const;

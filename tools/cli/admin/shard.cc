@@ -65,6 +65,10 @@ void PrintShards(const std::map<uint64_t, json>& shards) {
                         row.contains("move") ? RouteText(row["move"]) : "-"});
   }
   PrintTable(std::cout, rows);
+  for (const auto& [id, row] : shards) {
+    if (IsReported(row)) continue;
+    std::cout << "No replica of shard " << id << " has reported, so its numbers are unknown.\n";
+  }
 }
 
 // Of several views of a shard its leader's: only that one knows what the others lack.
