@@ -135,6 +135,13 @@ lists() { # the nodes, each as NUMBER:STATE:ZONE
   done
   fail "the nodes are $listed, and not $*"
 }
+holds_replica() { # number of a node
+  for _ in $(seq 300); do
+    [ -z "$(quadraft node list -e "$(url 0)" | awk -v node="$1" '$1 == node && $2 == "live" && $6 > 0')" ] || return 0
+    sleep 0.1
+  done
+  fail "node $1 gets no replica"
+}
 if [ "$shards" -gt 1 ]; then
   kube delete statefulset quadraft >/dev/null
   rm -rf "$folder"/volume?
@@ -176,6 +183,7 @@ if [ "$shards" -gt 1 ]; then
 
   # Its grace period ends before the decommission does, and it is scaled up again in time.
   quadraft shard move 2 --from 1 --to 5004 -e "$(url 0)" >>"$folder/member.log" 2>&1 || true
+  holds_replica 5004 # A node without one would leave at once.
   quadraft balance pause -e "$(url 0)" >/dev/null
   scale 3
   elastic_pod 3 stop &

@@ -53,6 +53,10 @@ as_root() { QUADRAFT_USER=root QUADRAFT_PASSWORD_FILE=$folder/password "$quadraf
 as_root backup create "$folder/b" -e "http://$(http 3)" | grep -q ' 30000 quads' || fail "the backup lacks quads"
 "$quadraft" backup verify "$folder/b" --scratch "$folder" >/dev/null
 
+# Node 1 is recovered below, so it must have applied everything before it is killed.
+holds_all() { as_root status -e "http://$(http 1)" | grep -qE ' 4 +30000$'; }
+eventually holds_all
+
 # The restored accounts require a login, which the restoring client does not have.
 stop 1 2 3
 alone 4 --data "$folder/4" --shards 3 --replicas 1

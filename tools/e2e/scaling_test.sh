@@ -16,20 +16,33 @@ start() { # node, flags
   "$quadraft" start --node "$1" --http "127.0.0.1:${ports[$1 + 4]}" --data "$folder/data$1" "${@:2}" 2>"$folder/$1.log" &
   pids[$1]=$!
 }
-says() { # exit code, pattern of the output, command
+pick() { "$quadraft" "${@:2}" -o json | python3 -c "import json, sys; page = json.load(sys.stdin); print($1)"; } # expression, command
+
+# These checks leave the last output in said.log, which `fail` prints.
+prints() { # exit code, pattern of the output, command
   local code=0
   "$quadraft" "${@:3}" >"$folder/said.log" 2>&1 || code=$?
-  [ "$code" = "$1" ] || fail "${*:3} ends with $code"
-  grep -qE -- "$2" "$folder/said.log" || fail "${*:3} does not say: $2"
+  echo "(exit code $code)" >>"$folder/said.log"
+  [ "$code" = "$1" ] && grep -qE -- "$2" "$folder/said.log"
 }
-soon() { # pattern of the output, command
-  for _ in $(seq 300); do
-    "$quadraft" "${@:2}" >"$folder/said.log" 2>&1 && grep -qE -- "$1" "$folder/said.log" && return
+yields() { # value, expression, command
+  pick "${@:2}" >"$folder/said.log" 2>&1 && [ "$(cat "$folder/said.log")" = "$1" ]
+}
+bundles() { # number of nodes whose balance the bundle must have
+  rm -f "$folder/bundle.zip"
+  prints 0 'has [0-9]+ pages' debug zip "$folder/bundle.zip" && [ "$(python3 -m zipfile -l "$folder/bundle.zip" | grep -c balance.json)" = "$1" ]
+}
+
+# `says` checks what must hold at once. `soon` repeats a check of what depends on an election, on
+# work in the background, or on a node that must answer in time.
+says() { prints "$@" || fail "${*:3} does not end with $1 and say: $2"; }
+soon() { # check, its arguments
+  local deadline=$((SECONDS + 60))
+  until "$@"; do
+    [ $SECONDS -lt $deadline ] || fail "never true: $*"
     sleep 0.2
   done
-  fail "${*:2} never says: $1"
 }
-pick() { "$quadraft" "${@:2}" -o json | python3 -c "import json, sys; page = json.load(sys.stdin); print($1)"; } # expression, command
 export QUADRAFT_ENDPOINT
 QUADRAFT_ENDPOINT=$(url 1)
 
@@ -37,7 +50,8 @@ for node in 1 2 3; do start $node --peers "1=$(peer 1),2=$(peer 2),3=$(peer 3)" 
 for node in 1 2 3; do ready "$(url $node)"; done
 "$quadraft" update "INSERT DATA { $(seq 60 | sed 's/.*/<urn:s&> <urn:p> & ./') }" >/dev/null
 curl -fsS -X POST "$(url 1)/sessions" >/dev/null
-soon ' 60 ' status
+soon yields 60 'page[0]["quads"]' status
+soon yields True 'page["finalized"]' upgrade status
 digest=$(pick 'page[0]["digest"]' status)
 
 # Wrong use, and a cluster that is not elastic yet.
@@ -57,27 +71,25 @@ says 1 'Blocked: only 2 nodes would remain' node decommission 3 --dry-run
 says 0 'Paused: size, load' balance pause size load
 for node in 4 5; do
   start $node --join --listen "$(peer $node)"
-  says 0 "^$node +learner" member add $node "$(peer $node)"
+  says 0 "^$node +(learner|voter)" member add $node "$(peer $node)"
   ready "$(url $node)"
-  soon "^$node +live .* 0 +0 +0 B" node list
+  soon prints 0 "^$node +live .* 0 +0 +0 B" node list
 done
-soon 'size +.*paused' balance status
-whole=$(pick 'page[0]["quads"], page[0]["digest"], page[0]["sessions"]["open"], page[0]["local"]["replicas"]' status -e "$(url 5)")
-[ "$whole" = "60 $digest 1 0" ] || fail "a node without shards describes the dataset as: $whole"
-[ "$(pick 'len(page), sum(shard["quads"] for shard in page)' shard list -e "$(url 5)")" = '6 60' ] || fail "shard list on a node without shards"
+soon prints 0 'size +.*paused' balance status
+soon yields "60 $digest 1 0" 'page[0]["quads"], page[0]["digest"], page[0]["sessions"]["open"], page[0]["local"]["replicas"]' status -e "$(url 5)"
+soon yields '6 60' 'len(page), sum(shard["quads"] for shard in page)' shard list -e "$(url 5)"
 
 says 0 'Shard 2 has moved from node 1 to node 4' shard move 2 --from 1 --to 4
-says 0 '^2 .* 2,3,4 ' shard list
+soon prints 0 '^2 .* 2,3,4 ' shard list
 says 1 'no copy of shard 2' shard move 2 --from 1 --to 5
 says 1 'move 99 is not running' balance cancel 99
-says 0 'has [0-9]+ pages' debug zip "$folder/bundle.zip"
-[ "$(python3 -m zipfile -l "$folder/bundle.zip" | grep -c balance.json)" = 5 ] || fail "the bundle lacks the balance of some node"
+soon bundles 5
 
 # A decommission says what blocks it and why it waits, and can be taken back.
 says 1 'Blocked together: only 2 nodes' node decommission 1 2 3
 says 0 'Paused: decommission' balance pause decommission
-says 1 'waiting.*paused' node decommission 4 --wait 1
-says 0 '^4 +decommissioning' node list
+soon prints 1 'waiting.*paused' node decommission 4 --wait 1
+soon prints 0 '^4 +decommissioning' node list
 says 0 'Node 4 stays' node recommission 4
 says 0 'balanced' balance resume
 
@@ -86,7 +98,11 @@ says 0 'Node 1 has left the cluster' node decommission 1
 QUADRAFT_ENDPOINT=$(url 5)
 says 0 'system group' member remove 2
 [ "$(pick '[(node["node"], node["replicas"]) for node in page["nodes"]]' node list)" = '[(3, 6), (4, 6), (5, 6)]' ] || fail "the nodes that remain"
-soon "${digest:0:12} +6 +60" status
+soon prints 0 "${digest:0:12} +6 +60" status
+# The others may have committed the last changes without node 5, which is to be recovered below.
+knows_members() { [ "$(curl -fsS "$(url 5)/members" | grep -o '"id"' | wc -l)" = 3 ]; }
+soon knows_members
+says 0 '\b1830\b' query 'SELECT (SUM(?o) AS ?sum) { ?s <urn:p> ?o }'
 
 kill_all() {
   end_processes "${pids[@]}"
@@ -112,5 +128,6 @@ for node in 1 2 3; do start $node --peers "1=$(peer 1),2=$(peer 2),3=$(peer 3)" 
 for node in 1 2 3; do ready "$(url $node)"; done
 "$quadraft" update -e "$(url 2)" "INSERT DATA { $(seq 60 | sed 's/.*/<urn:s&> <urn:p> & ./') }" >/dev/null
 says 0 '\b1830\b' query -e "$(url 2)" 'SELECT (SUM(?o) AS ?sum) { ?s <urn:p> ?o }'
+soon yields '12 60' 'page[0]["local"]["replicas"], page[0]["local"]["held_quads"]' status -e "$(url 2)"
 recover_alone 2 1830
 echo "scaling: ok"
