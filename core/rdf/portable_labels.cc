@@ -30,7 +30,9 @@ std::string StoredLabel(std::string_view portable) {
   return label;
 }
 
-bool MayNeedPortableLabels(const Term& term) {
+bool MayNeedPortableLabels(const Term& term) { return MayNeedPortableLabels(TermView::Of(term)); }
+
+bool MayNeedPortableLabels(const TermView& term) {
   // The value of a triple term contains the labels of its parts as they are.
   return (term.is_blank() || term.is_triple()) &&
          (term.value.find("..") != std::string::npos || term.value.find("._") != std::string::npos);

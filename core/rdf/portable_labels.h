@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "core/rdf/term.h"
+#include "core/rdf/term_view.h"
 
 namespace quadraft::rdf {
 
@@ -23,6 +24,7 @@ std::string StoredLabel(std::string_view portable);
 
 // A quick test: when it is false, MakeLabelsPortable would change nothing.
 bool MayNeedPortableLabels(const Term& term);
+bool MayNeedPortableLabels(const TermView& term);
 // Applies PortableLabel to a blank node, or to the blank nodes inside a triple term.
 void MakeLabelsPortable(Term* term);
 

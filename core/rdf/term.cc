@@ -2,6 +2,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
+#include "core/rdf/term_view.h"
 
 namespace quadraft::rdf {
 namespace {
@@ -38,7 +39,7 @@ int TripleDepth(std::string_view bytes) {
 }
 
 // Terms but triple terms.
-StatusOr<Term> DecodeSimple(std::string_view bytes) {
+Status DecodeSimple(std::string_view bytes, TermView* term) {
   if (bytes.empty()) return DataLoss("term: no bytes");
   const auto head = static_cast<uint8_t>(bytes.front());
   bytes.remove_prefix(1);
@@ -49,27 +50,27 @@ StatusOr<Term> DecodeSimple(std::string_view bytes) {
       (flags != 0 && kind != static_cast<uint8_t>(TermKind::kLiteral))) {
     return DataLoss("term: unknown kind byte ", static_cast<int>(head));
   }
-  Term term;
-  term.kind = static_cast<TermKind>(kind);
+  *term = {.kind = static_cast<TermKind>(kind)};
   std::string_view part;
   if (flags != 0) {
     if (!GetLengthPrefixed(&bytes, &part) || part.empty()) return DataLoss("term: cut short");
-    (flags & kHasDatatype ? term.datatype : term.language) = part;
+    (flags & kHasDatatype ? term->datatype : term->language) = part;
   }
-  if (term.is_default_graph() && !bytes.empty()) return DataLoss("term: bytes after default graph");
-  term.value = bytes;
-  return term;
+  if (term->is_default_graph() && !bytes.empty()) return DataLoss("term: bytes after default graph");
+  term->value = bytes;
+  return OkStatus();
 }
 
 // Whether `value` is what Term::Triple writes.
 Status CheckTriple(std::string_view value) {
   std::string_view subject, predicate;
   for (int depth = 1; TakeParts(&value, &subject, &predicate); ++depth) {
-    QR_ASSIGN_OR_RETURN(const Term s, DecodeSimple(subject));
-    QR_ASSIGN_OR_RETURN(const Term p, DecodeSimple(predicate));
+    TermView s, p, o;
+    QR_RETURN_IF_ERROR(DecodeSimple(subject, &s));
+    QR_RETURN_IF_ERROR(DecodeSimple(predicate, &p));
     if ((!s.is_iri() && !s.is_blank()) || !p.is_iri() || depth > kTripleDepthMax) break;
     if (!value.starts_with(kTripleHead)) {
-      QR_ASSIGN_OR_RETURN(const Term o, DecodeSimple(value));
+      QR_RETURN_IF_ERROR(DecodeSimple(value, &o));
       return o.is_default_graph() ? DataLoss("term: a triple term without an object") : OkStatus();
     }
     value.remove_prefix(1);
@@ -116,9 +117,10 @@ TripleParts Term::Parts() const {
       part->value = bytes.substr(1);
       continue;
     }
-    StatusOr<Term> term = DecodeSimple(bytes);
-    QR_CHECK(term.ok()) << ToString(term.status());
-    *part = *std::move(term);
+    TermView term;
+    const Status status = DecodeSimple(bytes, &term);
+    QR_CHECK(status.ok()) << ToString(status);
+    *part = term.ToTerm();
   }
   return parts;
 }
@@ -129,14 +131,18 @@ std::string_view Term::DatatypeIri() const {
   return BaseDirection().empty() ? kRdfLangString : kRdfDirLangString;
 }
 
-std::string_view Term::LanguageTag() const {
-  return std::string_view(language).substr(0, language.find(kDirectionMark));
+std::string_view Term::LanguageTag() const { return TermView::Of(*this).LanguageTag(); }
+
+std::string_view Term::BaseDirection() const { return TermView::Of(*this).BaseDirection(); }
+
+std::string_view TermView::LanguageTag() const {
+  return language.substr(0, language.find(kDirectionMark));
 }
 
-std::string_view Term::BaseDirection() const {
+std::string_view TermView::BaseDirection() const {
   const size_t mark = language.find(kDirectionMark);
   if (mark == std::string::npos) return {};
-  return std::string_view(language).substr(mark + kDirectionMark.size());
+  return language.substr(mark + kDirectionMark.size());
 }
 
 void AppendTerm(std::string* out, const Term& term) {
@@ -155,14 +161,17 @@ std::string EncodeTerm(const Term& term) {
   return out;
 }
 
-StatusOr<Term> DecodeTerm(std::string_view bytes) {
-  if (!bytes.starts_with(kTripleHead)) return DecodeSimple(bytes);
+Status DecodeTermView(std::string_view bytes, TermView* term) {
+  if (!bytes.starts_with(kTripleHead)) return DecodeSimple(bytes, term);
   bytes.remove_prefix(1);
-  QR_RETURN_IF_ERROR(CheckTriple(bytes));
-  Term term;
-  term.kind = TermKind::kTriple;
-  term.value = bytes;
-  return term;
+  *term = {.kind = TermKind::kTriple, .value = bytes};
+  return CheckTriple(bytes);
+}
+
+StatusOr<Term> DecodeTerm(std::string_view bytes) {
+  TermView term;
+  QR_RETURN_IF_ERROR(DecodeTermView(bytes, &term));
+  return term.ToTerm();
 }
 
 void RenameBlanks(Term* term, absl::FunctionRef<std::string(std::string_view label)> rename) {

@@ -22,19 +22,32 @@ constexpr ByteSet MakeSet(std::string_view special, bool controls) {
 constexpr ByteSet kJsonSpecial = MakeSet("\"\\\x7f", true);
 constexpr ByteSet kLiteralSpecial = MakeSet("\"\\\x7f", true);
 constexpr ByteSet kIriSpecial = MakeSet("<>\"{}|^`\\ ", true);
+constexpr ByteSet kCsvSpecial = MakeSet("\",\r\n", false);
+
+// Returns the length of the text before its first special byte. Eight bytes share one branch.
+size_t CleanLength(std::string_view text, const ByteSet& special) {
+  const auto is_special = [&](size_t at) -> int { return special[static_cast<unsigned char>(text[at])] ? 1 : 0; };
+  size_t i = 0;
+  for (; i + 8 <= text.size(); i += 8) {
+    if ((is_special(i) | is_special(i + 1) | is_special(i + 2) | is_special(i + 3) |
+         is_special(i + 4) | is_special(i + 5) | is_special(i + 6) | is_special(i + 7)) != 0) {
+      break;
+    }
+  }
+  while (i < text.size() && is_special(i) == 0) ++i;
+  return i;
+}
 
 // Copies `text`, giving each special byte to `escape`.
 template <typename Escape>
 void AppendEscaped(std::string* out, std::string_view text, const ByteSet& special, Escape escape) {
-  size_t clean = 0;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const auto c = static_cast<unsigned char>(text[i]);
-    if (!special[c]) continue;
-    out->append(text, clean, i - clean);
-    escape(c);
-    clean = i + 1;
+  while (true) {
+    const size_t clean = CleanLength(text, special);
+    out->append(text.data(), clean);
+    if (clean == text.size()) return;
+    escape(static_cast<unsigned char>(text[clean]));
+    text.remove_prefix(clean + 1);
   }
-  out->append(text, clean, text.size() - clean);
 }
 
 void AppendUnicodeEscape(std::string* out, unsigned char c) {
@@ -86,7 +99,7 @@ void AppendXmlText(std::string* out, std::string_view text) {
 }
 
 void AppendCsvField(std::string* out, std::string_view text) {
-  if (text.find_first_of("\",\r\n") == std::string_view::npos) {
+  if (CleanLength(text, kCsvSpecial) == text.size()) {
     out->append(text);
     return;
   }
@@ -99,6 +112,10 @@ void AppendCsvField(std::string* out, std::string_view text) {
 }
 
 void AppendTurtleTerm(std::string* out, const rdf::Term& term) {
+  AppendTurtleTerm(out, rdf::TermView::Of(term));
+}
+
+void AppendTurtleTerm(std::string* out, const rdf::TermView& term) {
   const auto append_iri = [out](std::string_view iri) {
     out->push_back('<');
     AppendEscaped(out, iri, kIriSpecial, [out](unsigned char c) { AppendUnicodeEscape(out, c); });
@@ -108,7 +125,7 @@ void AppendTurtleTerm(std::string* out, const rdf::Term& term) {
     case rdf::TermKind::kDefaultGraph:
       return;
     case rdf::TermKind::kTriple: {
-      const rdf::TripleParts parts = term.Parts();
+      const rdf::TripleParts parts = term.ToTerm().Parts();
       *out += "<<( ";
       for (const rdf::Term* part : {&parts.subject, &parts.predicate, &parts.object}) {
         AppendTurtleTerm(out, *part);

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/rdf/term.h"
+#include "core/rdf/term_view.h"
 
 namespace quadraft::sparql {
 
@@ -19,6 +20,7 @@ void AppendCsvField(std::string* out, std::string_view text);  // Quoted when it
 // <iri>, _:label, "text"@en, "text"^^<iri> or <<( s p o )>> on one line, tabs escaped: valid in N-Triples, Turtle
 // and SPARQL TSV alike.
 void AppendTurtleTerm(std::string* out, const rdf::Term& term);
+void AppendTurtleTerm(std::string* out, const rdf::TermView& term);
 
 }  // namespace quadraft::sparql
 

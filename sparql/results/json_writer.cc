@@ -6,16 +6,16 @@
 namespace quadraft::sparql {
 namespace {
 
-void AppendTermObject(std::string* out, const rdf::Term& term) {
+void AppendTermObject(std::string* out, const rdf::TermView& term) {
   switch (term.kind) {
     case rdf::TermKind::kTriple: {
-      const rdf::TripleParts parts = term.Parts();
+      const rdf::TripleParts parts = term.ToTerm().Parts();
       *out += "{\"type\":\"triple\",\"value\":{\"subject\":";
-      AppendTermObject(out, parts.subject);
+      AppendTermObject(out, rdf::TermView::Of(parts.subject));
       *out += ",\"predicate\":";
-      AppendTermObject(out, parts.predicate);
+      AppendTermObject(out, rdf::TermView::Of(parts.predicate));
       *out += ",\"object\":";
-      AppendTermObject(out, parts.object);
+      AppendTermObject(out, rdf::TermView::Of(parts.object));
       *out += "}}";
       return;
     }
@@ -44,7 +44,7 @@ void AppendTermObject(std::string* out, const rdf::Term& term) {
   out->push_back('}');
 }
 
-class JsonWriter : public ResultWriter {
+class JsonWriter : public TableWriter {
  public:
   explicit JsonWriter(std::string* out) : out_(out) {}
 
@@ -60,7 +60,7 @@ class JsonWriter : public ResultWriter {
     *out_ += "]},\"results\":{\"bindings\":[";
   }
 
-  void Row(std::span<const rdf::Term* const> terms) override {
+  void RowOfViews(std::span<const rdf::TermView* const> terms) override {
     QR_CHECK(terms.size() == keys_.size())
         << terms.size() << " terms, " << keys_.size() << " columns";
     *out_ += first_row_ ? "\n{" : ",\n{";
@@ -76,7 +76,6 @@ class JsonWriter : public ResultWriter {
     out_->push_back('}');
   }
 
-  Status Triple(const rdf::Quad&) override { return Internal("triples in a table of solutions"); }
   void End() override { *out_ += "\n]}}\n"; }
   void Ask(bool answer) override {
     *out_ += answer ? "{\"head\":{},\"boolean\":true}\n" : "{\"head\":{},\"boolean\":false}\n";

@@ -85,6 +85,28 @@ bool FormatFits(ResultFormat format, QueryForm form) {
   return triples == IsTripleFormat(format);
 }
 
+void ResultWriter::RowOfViews(std::span<const rdf::TermView* const> terms) {
+  std::vector<rdf::Term> copies(terms.size());
+  std::vector<const rdf::Term*> row(terms.size());
+  for (size_t i = 0; i < terms.size(); ++i) {
+    if (terms[i] == nullptr) continue;
+    copies[i] = terms[i]->ToTerm();
+    row[i] = &copies[i];
+  }
+  Row(row);
+}
+
+void TableWriter::Row(std::span<const rdf::Term* const> terms) {
+  views_.resize(terms.size());
+  row_.assign(terms.size(), nullptr);
+  for (size_t i = 0; i < terms.size(); ++i) {
+    if (terms[i] == nullptr) continue;
+    views_[i] = rdf::TermView::Of(*terms[i]);
+    row_[i] = &views_[i];
+  }
+  RowOfViews(row_);
+}
+
 StatusOr<std::unique_ptr<ResultWriter>> ResultWriter::New(ResultFormat format, QueryForm form,
                                                           std::string* out) {
   QR_CHECK(out != nullptr) << "a result writer needs a buffer";

@@ -19,6 +19,7 @@
 
 #include "core/base/status.h"
 #include "core/rdf/term.h"
+#include "core/rdf/term_view.h"
 #include "sparql/algebra/algebra.h"
 #include "sparql/engine.h"
 
@@ -52,6 +53,11 @@ class ResultWriter {
   virtual Status Triple(const rdf::Quad& quad) = 0;
   virtual void End() = 0;
   virtual void Ask(bool answer) = 0;  // The whole document.
+
+  // Row and Triple for terms that lie elsewhere. The formats that can be written without copying
+  // the terms override these.
+  virtual void RowOfViews(std::span<const rdf::TermView* const> terms);
+  virtual Status TripleOfViews(const rdf::QuadView& quad) { return Triple(quad.ToQuad()); }
 };
 
 }  // namespace quadraft::sparql

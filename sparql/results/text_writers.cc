@@ -17,7 +17,7 @@ size_t SkipDigits(std::string_view text, size_t at) {
 
 // Whether the literal may be written bare: its datatype is the one that Turtle's number of this
 // shape has.
-bool IsBareNumber(const rdf::Term& term) {
+bool IsBareNumber(const rdf::TermView& term) {
   const std::string_view text = term.value;
   size_t at = !text.empty() && (text[0] == '-' || text[0] == '+') ? 1 : 0;
   const size_t whole = SkipDigits(text, at) - at;
@@ -36,12 +36,6 @@ bool IsBareNumber(const rdf::Term& term) {
   return end > at && end == text.size() && term.datatype == rdf::kXsdDouble;
 }
 
-class TableWriter : public ResultWriter {
- public:
-  Status Triple(const rdf::Quad&) override { return Internal("triples in a table of solutions"); }
-  void End() override {}
-};
-
 class CsvWriter : public TableWriter {
  public:
   explicit CsvWriter(std::string* out) : out_(out) {}
@@ -55,7 +49,7 @@ class CsvWriter : public TableWriter {
     *out_ += "\r\n";
   }
 
-  void Row(std::span<const rdf::Term* const> terms) override {
+  void RowOfViews(std::span<const rdf::TermView* const> terms) override {
     QR_CHECK(terms.size() == columns_) << terms.size() << " terms, " << columns_ << " columns";
     for (size_t i = 0; i < terms.size(); ++i) {
       if (i > 0) out_->push_back(',');
@@ -72,6 +66,7 @@ class CsvWriter : public TableWriter {
     *out_ += "\r\n";
   }
 
+  void End() override {}
   void Ask(bool answer) override { *out_ += answer ? "true\r\n" : "false\r\n"; }
 
  private:
@@ -93,7 +88,7 @@ class TsvWriter : public TableWriter {
     out_->push_back('\n');
   }
 
-  void Row(std::span<const rdf::Term* const> terms) override {
+  void RowOfViews(std::span<const rdf::TermView* const> terms) override {
     QR_CHECK(terms.size() == columns_) << terms.size() << " terms, " << columns_ << " columns";
     for (size_t i = 0; i < terms.size(); ++i) {
       if (i > 0) out_->push_back('\t');
@@ -107,6 +102,7 @@ class TsvWriter : public TableWriter {
     out_->push_back('\n');
   }
 
+  void End() override {}
   void Ask(bool answer) override { *out_ += answer ? "true\n" : "false\n"; }
 
  private:
@@ -120,7 +116,8 @@ class TripleWriter : public ResultWriter {
 
   void Begin(const std::vector<std::string>&) override {}
   void Row(std::span<const rdf::Term* const>) override { QR_CHECK(false) << "a row among triples"; }
-  Status Triple(const rdf::Quad& quad) override {
+  Status Triple(const rdf::Quad& quad) override { return TripleOfViews(rdf::QuadView::Of(quad)); }
+  Status TripleOfViews(const rdf::QuadView& quad) override {
     AppendTurtleTerm(out_, quad.subject);
     out_->push_back(' ');
     AppendTurtleTerm(out_, quad.predicate);

@@ -4,11 +4,24 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/rdf/syntax.h"
 #include "sparql/results/result_writer.h"
 
 namespace quadraft::sparql {
+
+// The base of the formats for solutions, which write every row from views.
+class TableWriter : public ResultWriter {
+ public:
+  void Row(std::span<const rdf::Term* const> terms) final;
+  void RowOfViews(std::span<const rdf::TermView* const> terms) override = 0;
+  Status Triple(const rdf::Quad&) final { return Internal("triples in a table of solutions"); }
+
+ private:
+  std::vector<rdf::TermView> views_;
+  std::vector<const rdf::TermView*> row_;
+};
 
 std::unique_ptr<ResultWriter> NewJsonWriter(std::string* out);
 std::unique_ptr<ResultWriter> NewXmlWriter(std::string* out);

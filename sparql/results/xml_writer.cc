@@ -20,7 +20,7 @@ Status AppendExactXmlText(std::string* out, std::string_view text) {
                          ", which XML does not have: ask for application/sparql-results+json or text/tab-separated-values");
 }
 
-Status AppendTermElement(std::string* out, const rdf::Term& term) {
+Status AppendTermElement(std::string* out, const rdf::TermView& term) {
   if (term.is_iri()) {
     *out += "<uri>";
     QR_RETURN_IF_ERROR(AppendExactXmlText(out, term.value));
@@ -34,13 +34,13 @@ Status AppendTermElement(std::string* out, const rdf::Term& term) {
     return OkStatus();
   }
   if (term.is_triple()) {
-    const rdf::TripleParts parts = term.Parts();
+    const rdf::TripleParts parts = term.ToTerm().Parts();
     *out += "<triple><subject>";
-    QR_RETURN_IF_ERROR(AppendTermElement(out, parts.subject));
+    QR_RETURN_IF_ERROR(AppendTermElement(out, rdf::TermView::Of(parts.subject)));
     *out += "</subject><predicate>";
-    QR_RETURN_IF_ERROR(AppendTermElement(out, parts.predicate));
+    QR_RETURN_IF_ERROR(AppendTermElement(out, rdf::TermView::Of(parts.predicate)));
     *out += "</predicate><object>";
-    QR_RETURN_IF_ERROR(AppendTermElement(out, parts.object));
+    QR_RETURN_IF_ERROR(AppendTermElement(out, rdf::TermView::Of(parts.object)));
     *out += "</object></triple>";
     return OkStatus();
   }
@@ -63,7 +63,7 @@ Status AppendTermElement(std::string* out, const rdf::Term& term) {
   return OkStatus();
 }
 
-class XmlWriter : public ResultWriter {
+class XmlWriter : public TableWriter {
  public:
   explicit XmlWriter(std::string* out) : out_(out) {}
 
@@ -81,7 +81,7 @@ class XmlWriter : public ResultWriter {
     *out_ += "</head>\n<results>\n";
   }
 
-  void Row(std::span<const rdf::Term* const> terms) override {
+  void RowOfViews(std::span<const rdf::TermView* const> terms) override {
     QR_CHECK(terms.size() == tags_.size())
         << terms.size() << " terms, " << tags_.size() << " columns";
     if (!status_.ok()) return;
@@ -98,7 +98,6 @@ class XmlWriter : public ResultWriter {
   }
 
   Status status() const override { return status_; }
-  Status Triple(const rdf::Quad&) override { return Internal("triples in a table of solutions"); }
   void End() override {
     if (status_.ok()) *out_ += "</results>\n</sparql>\n";  // An answer that lacks rows must not look whole.
   }
