@@ -9,17 +9,15 @@
 #include "store/read/term_id.h"
 
 namespace quadraft::store {
-namespace {
-
-uint32_t BucketOf(TermId subject) {
-  return static_cast<uint32_t>(IdValueOf(subject) >> (kIdValueBits - kBucketBits));
-}
-
-}  // namespace
 
 UnionView::UnionView(std::vector<Part> parts, Timestamp timestamp)
     : parts_(std::move(parts)), timestamp_(timestamp) {
   QR_CHECK(!parts_.empty() && parts_[0].first_bucket == 0);
+}
+
+bool UnionView::HasOrder(Permutation order) const {
+  return std::all_of(parts_.begin(), parts_.end(),
+                     [order](const Part& part) { return part.view->HasOrder(order); });
 }
 
 const ReadView* UnionView::OwnerOf(const ScanSpec& spec) const {
@@ -29,9 +27,15 @@ const ReadView* UnionView::OwnerOf(const ScanSpec& spec) const {
                 Position::kSubject);
   const auto at = static_cast<size_t>(subject - columns.begin());
   if (at >= spec.prefix.size()) return nullptr;
-  const uint32_t bucket = BucketOf(spec.prefix[at]);
+  // No part has a quad with any other kind of subject, so one can answer for all.
+  const IdTag tag = TagOf(spec.prefix[at]);
+  if (parts_.size() == 1 || (tag != IdTag::kIri && tag != IdTag::kBlank))
+    return parts_[0].view.get();
+  // This fails for the ids that an overlay or a gathering read has made up.
+  const StatusOr<uint32_t> bucket = BucketOfSubject(spec.prefix[at]);
+  if (!bucket.ok()) return nullptr;
   const auto behind = std::upper_bound(
-      parts_.begin(), parts_.end(), bucket,
+      parts_.begin(), parts_.end(), *bucket,
       [](uint32_t wanted, const Part& part) { return wanted < part.first_bucket; });
   return std::prev(behind)->view.get();
 }

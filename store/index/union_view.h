@@ -39,9 +39,17 @@ class UnionView : public ReadView {
     return parts_[0].view->Find(term);
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return parts_[0].view->Lookup(id); }
+  Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override {
+    return parts_[0].view->LookupAll(ids, out);
+  }
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
+    return parts_[0].view->BucketOfSubject(id);
+  }
+  bool HasOrder(Permutation order) const override;
 
  private:
-  // The part that has the quads of the subject that the prefix names; null: it names none.
+  // The part that has the quads of the subject that the prefix names. Null if it names none, or
+  // if the bucket cannot be found; all parts are read then, which is always correct.
   const ReadView* OwnerOf(const ScanSpec& spec) const;
 
   const std::vector<Part> parts_;

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "store/read/characteristic_sets.h"
+#include "store/read/gathered_ids.h"
 #include "store/read/term_id.h"
 #include "store/state/graph_state_testing.h"
 
@@ -24,8 +25,7 @@ class UnionViewTest : public GraphStateTest {
     txn::WriteSet parts[3];
     const QuadSet all = *ReadAll(*whole_);
     for (const Quad& quad : all) {
-      const uint64_t bucket =
-          IdValueOf(**whole_->Find(quad.subject)) >> (kIdValueBits - kBucketBits);
+      const uint32_t bucket = BucketOf(rdf::TermFingerprint(quad.subject));
       parts[(bucket >= kFirst[1]) + (bucket >= kFirst[2])].inserts.push_back(quad);
     }
     std::vector<UnionView::Part> views;
@@ -44,7 +44,7 @@ class UnionViewTest : public GraphStateTest {
 
 TEST_F(UnionViewTest, EveryScanIsThatOfTheWhole) {
   Fill(3000, 300);
-  for (int permutation = 0; permutation < kPermutationCount; ++permutation) {
+  for (int permutation = 0; permutation < kOrderCount; ++permutation) {
     ScanSpec spec{.permutation = static_cast<Permutation>(permutation)};
     const std::vector<IdRow> all = RowsFrom(*whole_->Scan(spec));
     EXPECT_EQ(RowsFrom(*union_->Scan(spec)), all);
@@ -62,7 +62,7 @@ TEST_F(UnionViewTest, EveryScanIsThatOfTheWhole) {
 TEST_F(UnionViewTest, SeeksGoWhereTheyGoInTheWhole) {
   Fill(2000, 200);
   Random random(3, "seeks");
-  for (int permutation = 0; permutation < kPermutationCount; ++permutation) {
+  for (int permutation = 0; permutation < kOrderCount; ++permutation) {
     const ScanSpec spec{.permutation = static_cast<Permutation>(permutation)};
     const std::vector<IdRow> all = RowsFrom(*whole_->Scan(spec));
     for (int round = 0; round < 10; ++round) {
@@ -78,6 +78,19 @@ TEST_F(UnionViewTest, SeeksGoWhereTheyGoInTheWhole) {
         at += of_whole.rows();
       }
     }
+  }
+}
+
+TEST_F(UnionViewTest, SubjectsThatTheDictionaryLacksHaveNoQuads) {
+  Fill(300, 100);
+  for (const TermId subject :
+       {MakeTermId(IdTag::kLocal, 3), MakeTermId(IdTag::kInteger, 3),
+        MakeTermId(IdTag::kIri, 99'999), MakeTermId(IdTag::kBlank, kIdValueMask),
+        MakeGatheredId(IdTag::kIri, true, 3)}) {
+    const ScanSpec spec{Permutation::kSpog, {subject}};
+    ColumnBatch batch;
+    EXPECT_EQ(union_->Scan(spec)->Next(&batch).value_or(1), 0u) << subject.value();
+    EXPECT_EQ(union_->EstimateRows(spec).value_or(1), 0u) << subject.value();
   }
 }
 

@@ -7,8 +7,9 @@
 //
 // Here a class is part of the set as if it were a predicate: queries name classes, and what a subject has depends on its class more than on anything.
 //
-// Of large graphs a sample is read: the subjects of the first so many buckets. An id's bucket is a hash of the term, so they are as good as drawn at
-// random, lie side by side, and are the same ones on every node. The sample bounds the number of sets, so none is merged into another.
+// Of large graphs a sample is read from the whole range of subjects (subject_sample.h). The counts
+// are weighted, and scaled so that they add up to about the number of subjects that were read. The
+// sample bounds the number of sets, so none is merged into another.
 #ifndef QUADRAFT_STORE_READ_CHARACTERISTIC_SETS_H_
 #define QUADRAFT_STORE_READ_CHARACTERISTIC_SETS_H_
 
@@ -25,7 +26,7 @@
 
 namespace quadraft::store {
 
-inline constexpr uint64_t kSetSampleRows = 64u << 10;  // About so many are read; never more than twice as many and a batch.
+inline constexpr uint64_t kSetSampleRows = 64u << 10;  // About so many are read; never more than twice as many.
 inline constexpr uint32_t kSetSubjectRowsMax = 4096;   // A subject with more is left out.
 
 class CharacteristicSets {
@@ -40,7 +41,7 @@ class CharacteristicSets {
     uint32_t rows;  // That the subjects of the set have of the feature, all together.
   };
 
-  // The same sets in the same order for the same quads. The view's errors.
+  // The same sets in the same order for the same quads and ids. The view's errors.
   static StatusOr<std::shared_ptr<const CharacteristicSets>> Collect(const ReadView& view, TermId graph);
 
   // What a quad with this predicate and object shows of its subject; `object` may be kNoTerm.

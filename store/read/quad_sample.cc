@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "store/read/subject_sample.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::store {
@@ -27,44 +28,18 @@ double QuadSample::PartBefore(TermId subject) {
 StatusOr<QuadSample> QuadSample::Collect(const ReadView& view) { return Collect(view, kNoTerm); }
 
 StatusOr<QuadSample> QuadSample::Collect(const ReadView& view, TermId graph) {
+  const bool all = graph == kNoTerm;
+  const ScanSpec spec = all ? ScanSpec{Permutation::kSpog} : ScanSpec{Permutation::kGspo, {graph}};
+  QR_ASSIGN_OR_RETURN(std::vector<SubjectWindow> windows,
+                      SampleSubjects(view, spec, {all ? kRows : kGraphRows, kSubjectRows}));
   QuadSample sample;
-  for (const IdTag tag : {IdTag::kIri, IdTag::kBlank}) {
-    QR_ASSIGN_OR_RETURN(Part part,
-                        Read(view, graph, MakeTermId(tag, 0), MakeTermId(tag, kIdValueMask)));
-    sample.parts_.push_back(std::move(part));
+  for (SubjectWindow& window : windows) {
+    if (!all) {
+      for (Quad& quad : window.rows) quad[static_cast<size_t>(Position::kGraph)] = graph;
+    }
+    sample.parts_.push_back({std::move(window.rows), window.weight});
   }
   return sample;
-}
-
-// Reads the quads of subjects from `first` to `end`, which are all of one kind, until there are
-// enough.
-StatusOr<QuadSample::Part> QuadSample::Read(const ReadView& view, TermId graph, TermId first,
-                                            TermId end) {
-  Part part;
-  const bool all = graph == kNoTerm;
-  const auto scan =
-      all ? view.Scan({Permutation::kSpog}) : view.Scan({Permutation::kGspo, {graph}});
-  QR_RETURN_IF_ERROR(scan->SeekTo({first}));
-  ColumnBatch batch;
-  TermId subject;
-  size_t of_subject = 0;
-  while (true) {
-    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
-    if (rows == 0) return part;
-    for (size_t row = 0; row < rows; ++row) {
-      Quad quad = {kNoTerm, kNoTerm, kNoTerm, graph};
-      for (size_t i = 0; i < batch.columns.size(); ++i) quad[i] = batch.columns[i][row];
-      if (quad[0] > end) return part;
-      if (quad[0] != subject && part.quads.size() >= (all ? kRows : kGraphRows)) {
-        part.weight = 1 / PartBefore(quad[0]);
-        return part;
-      }
-      of_subject = quad[0] == subject ? of_subject + 1 : 1;
-      subject = quad[0];
-      if (of_subject <= kSubjectRows) part.quads.push_back(quad);
-    }
-    if (of_subject > kSubjectRows) QR_RETURN_IF_ERROR(scan->SeekTo({subject.Next()}));
-  }
 }
 
 uint64_t QuadSample::Rows(const ScanSpec& spec) const {
@@ -78,27 +53,30 @@ uint64_t QuadSample::Rows(const ScanSpec& spec) const {
 }
 
 // A subject is in the sample with all its quads, so that they are counted like rows. Of other
-// values each that was met once stands for many such, and those that were met again are taken for
-// all of their kind (Charikar and others: "Towards estimation error guarantees for distinct
-// values", PODS 2000).
+// values each that was met in one part stands for many such, and those that were met in several
+// are taken for all of their kind (Charikar and others: "Towards estimation error guarantees for
+// distinct values", PODS 2000).
 std::optional<uint64_t> QuadSample::Distinct(const ScanSpec& spec) const {
   const Position position = PermutationColumns(spec.permutation)[spec.prefix.size()];
+  std::vector<std::pair<TermId, size_t>> values;  // Each with the number of its part.
+  for (size_t part = 0; part < parts_.size(); ++part) {
+    for (const Quad& quad : parts_[part].quads) {
+      if (Matches(quad, spec)) values.emplace_back(quad[static_cast<size_t>(position)], part);
+    }
+  }
+  std::sort(values.begin(), values.end());
+  values.erase(std::unique(values.begin(), values.end()), values.end());
   double distinct = 0;
-  for (const Part& part : parts_) {
-    std::vector<TermId> values;
-    for (const Quad& quad : part.quads) {
-      if (Matches(quad, spec)) values.push_back(quad[static_cast<size_t>(position)]);
+  for (auto at = values.begin(); at != values.end();) {
+    const auto next =
+        std::find_if(at, values.end(), [at](const auto& one) { return one.first != at->first; });
+    const double weight = parts_[at->second].weight;
+    if (position == Position::kSubject) {
+      distinct += weight;
+    } else {
+      distinct += next - at == 1 ? std::sqrt(weight) : 1;
     }
-    std::sort(values.begin(), values.end());
-    for (auto at = values.begin(); at != values.end();) {
-      const auto next = std::find_if(at, values.end(), [at](TermId id) { return id != *at; });
-      if (position == Position::kSubject) {
-        distinct += part.weight;
-      } else {
-        distinct += next - at == 1 ? std::sqrt(part.weight) : 1;
-      }
-      at = next;
-    }
+    at = next;
   }
   return distinct < 1 ? std::optional<uint64_t>() : static_cast<uint64_t>(distinct);
 }

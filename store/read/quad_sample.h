@@ -4,8 +4,7 @@
 //   QR_ASSIGN_OR_RETURN(const QuadSample sample, QuadSample::Collect(view));
 //   sample.Rows({.permutation = Permutation::kPosg, .prefix = {predicate}})
 //
-// An id's bucket is a hash of the term, so that subjects with the lowest ids are as good as drawn
-// at random, and the part of all buckets that they reach over says how many there are.
+// The subjects are drawn from the whole range of ids (subject_sample.h).
 #ifndef QUADRAFT_STORE_READ_QUAD_SAMPLE_H_
 #define QUADRAFT_STORE_READ_QUAD_SAMPLE_H_
 
@@ -20,7 +19,7 @@ namespace quadraft::store {
 
 class QuadSample {
  public:
-  // Read of the subjects that are IRIs, and of the blank nodes.
+  // About this many quads are read.
   static constexpr size_t kRows = 1024;
   // The same for a sample of one graph, where most patterns are matched.
   static constexpr size_t kGraphRows = 8192;
@@ -28,6 +27,7 @@ class QuadSample {
   static constexpr size_t kSubjectRows = 256;
 
   // The part of all subjects, IRIs or blank nodes as this one is, that have lower ids; more than 0.
+  // This holds only for the ids of a bucketed store, so the sample does not use it.
   static double PartBefore(TermId subject);
 
   // The view's errors.
@@ -46,8 +46,6 @@ class QuadSample {
     std::vector<Quad> quads;
     double weight = 1;  // How many quads of the view each stands for.
   };
-  // `graph` is kNoTerm for all graphs.
-  static StatusOr<Part> Read(const ReadView& view, TermId graph, TermId first, TermId end);
 
   std::vector<Part> parts_;
 };

@@ -9,6 +9,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "store/read/quad_sample.h"
 #include "store/read/sampled_sets.h"
+#include "store/read/subject_sample.h"
 #include "store/read/term_id.h"
 #include "store/read/visible_graphs.h"
 #include "store/read/visible_scan.h"
@@ -35,6 +36,15 @@ class RestrictedView : public ReadView {
     return ScanVisible(graphs_, spec);
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return all_.Lookup(id); }
+  Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override {
+    return all_.LookupAll(ids, out);
+  }
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return all_.BucketOfSubject(id); }
+  // A scan across graphs may go on in the order that begins with the graph.
+  bool HasOrder(Permutation order) const override {
+    return all_.HasOrder(order) &&
+           (order != Permutation::kPsog || all_.HasOrder(Permutation::kGpso));
+  }
 
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     QR_ASSIGN_OR_RETURN(const std::optional<TermId> id, all_.Find(term));
@@ -90,8 +100,13 @@ class RestrictedView : public ReadView {
       counted += rows;
     }
     if (PermutationColumns(spec.permutation)[spec.prefix.size()] == Position::kSubject) {
-      const TermId last = batch.columns[0][kExactCountRows - counted];
-      return static_cast<uint64_t>((kExactCountRows + 1) / QuadSample::PartBefore(last));
+      QR_ASSIGN_OR_RETURN(const std::vector<SubjectWindow> windows,
+                          SampleSubjects(*this, spec, {}));
+      double rows = 0;
+      for (const SubjectWindow& window : windows) {
+        rows += window.weight * static_cast<double>(window.rows.size());
+      }
+      return std::max(kExactCountRows + 1, static_cast<uint64_t>(rows));
     }
     QR_ASSIGN_OR_RETURN(const QuadSample* sample, SampleFor(spec));
     return std::max(kExactCountRows + 1, sample->Rows(spec));

@@ -8,8 +8,8 @@
 // Nothing above the view has to know of rights: paths, counts, EXISTS, DESCRIBE, the union of all
 // graphs, entailment, exports, plans and EXPLAIN see the same quads. A term is known only when a
 // visible quad has it, so that no query can probe for hidden ones. Two things still depend on
-// hidden quads: the order of ids, which the whole store shares, and how long it takes to pass over
-// hidden rows.
+// hidden quads: the ids, which the whole store shares, and how long it takes to pass over hidden
+// rows. The ids decide the order of rows, and which visible subjects are drawn for an estimate.
 #ifndef QUADRAFT_STORE_READ_RESTRICTED_VIEW_H_
 #define QUADRAFT_STORE_READ_RESTRICTED_VIEW_H_
 

@@ -117,7 +117,7 @@ TEST_F(RestrictedViewTest, EveryScanIsThatOfTheRowsToBeSeen) {
   Fill(12'000);
   for (const Reader& reader : kReaders) {
     const auto view = ViewOf(reader);
-    for (int permutation = 0; permutation < kPermutationCount; ++permutation) {
+    for (int permutation = 0; permutation < kOrderCount; ++permutation) {
       ScanSpec spec{.permutation = static_cast<Permutation>(permutation)};
       const std::vector<IdRow> seen = Expected(spec, reader);
       EXPECT_EQ(RowsFrom(*view->Scan(spec)), seen) << permutation;
@@ -232,7 +232,7 @@ TEST_F(RestrictedViewTest, EstimatesDoNotTellOfHiddenQuads) {
   ASSERT_TRUE(state->Apply(std::vector{MakeEntry(2, hidden)}).ok());
   whole_ = state->LatestView();
   const auto after = ViewOf(reader);
-  for (int permutation = 0; permutation < kPermutationCount; ++permutation) {
+  for (int permutation = 0; permutation < kOrderCount; ++permutation) {
     ScanSpec spec{.permutation = static_cast<Permutation>(permutation)};
     const std::vector<IdRow> seen = Expected(spec, reader);
     for (size_t at = 0; at < seen.size(); at += seen.size() / 50) {
@@ -285,7 +285,7 @@ class HiddenQuadsTest : public RestrictedViewTest, public testing::WithParamInte
     const TermId ids[] = {**view.Find(quad.subject), **view.Find(quad.predicate),
                           **view.Find(quad.object), **view.Find(quad.graph)};
     std::vector<uint64_t> numbers;
-    for (int permutation = 0; permutation < kPermutationCount; ++permutation) {
+    for (int permutation = 0; permutation < kOrderCount; ++permutation) {
       ScanSpec spec{.permutation = static_cast<Permutation>(permutation)};
       for (const Position position : PermutationColumns(spec.permutation)) {
         numbers.push_back(*view.EstimateRows(spec));

@@ -26,14 +26,17 @@ void Clear(ColumnBatch* batch, size_t columns) {
   for (auto& column : batch->columns) column.clear();
 }
 
-bool GraphComesFirst(Permutation permutation) { return permutation >= Permutation::kGspo; }
+bool GraphComesFirst(Permutation permutation) {
+  return PermutationColumns(permutation)[0] == Position::kGraph;
+}
 
 // The rows of `spec` that lie in one graph: each order with the graph last has its like with the
 // graph first.
 ScanSpec InGraph(const ScanSpec& spec, TermId graph, size_t first_rows) {
-  const int order = static_cast<int>(spec.permutation);
-  const int first = static_cast<int>(Permutation::kGspo);
-  ScanSpec own{.permutation = static_cast<Permutation>(order % first + first),
+  constexpr std::array<Permutation, kOrderCount> kGraphFirst = {
+      Permutation::kGspo, Permutation::kGpos, Permutation::kGosp, Permutation::kGspo,
+      Permutation::kGpos, Permutation::kGosp, Permutation::kGpso, Permutation::kGpso};
+  ScanSpec own{.permutation = kGraphFirst[static_cast<size_t>(spec.permutation)],
                .prefix = {graph},
                .first_rows = first_rows};
   own.prefix.insert(own.prefix.end(), spec.prefix.begin(), spec.prefix.end());
