@@ -61,7 +61,22 @@ Status MergeJoinOperator::Advance(Side* side, TermId value) {
 
 Status MergeJoinOperator::CollectRun() {
   run_key_ = right_.Key();
-  run_.emplace(&context(), right_.input->vars().size());
+  const auto& keys = right_.batch.columns[right_.key];
+  if (keys.back() == run_key_) {
+    QR_RETURN_IF_ERROR(CollectLongRun());
+  } else {
+    run_ = &right_.batch.columns;
+    run_begin_ = right_.row;
+    while (keys[right_.row] == run_key_) ++right_.row;
+    run_end_ = right_.row;
+  }
+  run_row_ = run_begin_;
+  run_active_ = true;
+  return OkStatus();
+}
+
+Status MergeJoinOperator::CollectLongRun() {
+  RowTable& run = long_run_.emplace(&context(), right_.input->vars().size());
   while (!right_.done && right_.Key() == run_key_) {
     const auto& keys = right_.batch.columns[right_.key];
     size_t end = right_.row;
@@ -74,36 +89,37 @@ Status MergeJoinOperator::CollectRun() {
                              source.begin() + static_cast<ptrdiff_t>(end));
     }
     part.rows = end - right_.row;
-    QR_RETURN_IF_ERROR(run_->Append(part));
+    QR_RETURN_IF_ERROR(run.Append(part));
     right_.row = end;
     QR_RETURN_IF_ERROR(Fill(&right_));
   }
-  run_row_ = 0;
-  run_active_ = true;
+  run_ = &run.columns();
+  run_begin_ = 0;
+  run_end_ = run.rows();
   return OkStatus();
 }
 
 bool MergeJoinOperator::Compatible(size_t run_row) const {
   return std::all_of(shared_.begin(), shared_.end(), [&](const SharedColumn& shared) {
     const TermId a = left_.batch.columns[shared.left][left_.row];
-    const TermId b = run_->at(shared.right, run_row);
+    const TermId b = (*run_)[shared.right][run_row];
     return a == b || a == kNoTerm || b == kNoTerm;
   });
 }
 
 // Pairs the current left row with the rest of the run, as far as the batch has room.
 void MergeJoinOperator::EmitPairs(Batch* out) {
-  for (; run_row_ < run_->rows() && out->rows < kBatchRows; ++run_row_) {
+  for (; run_row_ < run_end_ && out->rows < kBatchRows; ++run_row_) {
     ++compared_;
     if (!shared_.empty() && !Compatible(run_row_)) continue;
     for (size_t c = 0; c < out->columns.size(); ++c) {
       out->columns[c].push_back(right_of_output_[c] < 0
                                     ? left_.batch.columns[c][left_.row]
-                                    : run_->at(static_cast<size_t>(right_of_output_[c]), run_row_));
+                                    : (*run_)[static_cast<size_t>(right_of_output_[c])][run_row_]);
     }
     for (const SharedColumn& shared : shared_) {
       TermId& target = out->columns[shared.left].back();
-      if (target == kNoTerm) target = run_->at(shared.right, run_row_);
+      if (target == kNoTerm) target = (*run_)[shared.right][run_row_];
     }
     ++out->rows;
   }
@@ -116,8 +132,8 @@ Status MergeJoinOperator::Produce(Batch* out) {
     if (run_active_) {
       if (left_.Key() == run_key_) {
         EmitPairs(out);
-        if (run_row_ == run_->rows()) {
-          run_row_ = 0;
+        if (run_row_ == run_end_) {
+          run_row_ = run_begin_;
           ++left_.row;
           if (QR_MUTANT("merge-join-skips-duplicates")) run_active_ = false;
         }

@@ -43,13 +43,18 @@ class MergeJoinOperator : public Operator {
   // Moves to the first row whose key is at least `value`, or to done.
   Status Advance(Side* side, TermId value);
   Status CollectRun();
+  Status CollectLongRun();
   void EmitPairs(Batch* out);
   bool Compatible(size_t run_row) const;
 
   Side left_, right_;
   std::vector<SharedColumn> shared_;   // Besides the key.
   std::vector<int> right_of_output_;
-  std::optional<RowTable> run_;
+  // The right rows with run_key_ are those from run_begin_ to run_end_ of these columns. They lie
+  // in the right side's batch, or in long_run_ if they reach its end.
+  const std::vector<std::vector<TermId>>* run_ = nullptr;
+  size_t run_begin_ = 0, run_end_ = 0;
+  std::optional<RowTable> long_run_;
   TermId run_key_;
   size_t run_row_ = 0;
   bool run_active_ = false;

@@ -361,6 +361,11 @@ class MisleadingView : public store::ReadView {
   }
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override { return base_->Find(term); }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return base_->Lookup(id); }
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
+    return base_->LookupAll(ids, out);
+  }
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return base_->BucketOfSubject(id); }
+  bool HasOrder(store::Permutation order) const override { return base_->HasOrder(order); }
 
  private:
   const std::shared_ptr<const MemoryView> base_;
@@ -390,13 +395,13 @@ TEST(RandomPatternTest, AgreesWithTheDefinitions) {
   for (uint32_t i = 0; i <= kGraphVar; ++i) columns.push_back(Var{i});
   size_t answers = 0, term_answers = 0;
   std::map<std::string, int> joins = {{"bind join", 0}, {"bind left join", 0}, {"bind anti join", 0}, {"leapfrog join", 0}, {"merge join", 0},
-                                      {"hash join", 0}, {"index join", 0}};
+                                      {"hash join", 0}, {"index join", 0}, {"GPSO", 0}, {"PSOG", 0}};
   SpillDisk disk;
   for (uint64_t seed = 0; seed < 2500; ++seed) {
     Generator generator(seed);
     const auto quads = generator.Quads();
     const auto pattern = generator.Tree(3, false);
-    const auto view = MemoryView::Of(quads);
+    const auto view = seed % 3 == 0 ? MemoryView::Of(quads) : MemoryView::Dense(quads);
     const Reference reference(view->Quads());
     const Multiset expected = reference.Evaluate(*pattern, rdf::Term::DefaultGraph());
     if (reference.too_large()) continue;

@@ -54,7 +54,7 @@ StatusOr<uint64_t> IndexCounts::Subjects(const QuadPattern& quad, store::Permuta
   return Remember(key, subjects);
 }
 
-// No permutation has the subjects of a predicate side by side. A few of them tell how many rows
+// Not every view has the subjects of a predicate side by side. A few of them tell how many rows
 // each has: where the rows are drawn at random, the mean of one over that number is the share of
 // different subjects.
 StatusOr<uint64_t> IndexCounts::SampleSubjects(const QuadPattern& quad, const store::ScanSpec& spec,

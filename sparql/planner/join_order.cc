@@ -124,8 +124,20 @@ class JoinSearch {
       for (const store::Permutation permutation : UsablePermutations(item.quad)) {
         candidates.Offer(Filtered(MakeScan(item.quad, permutation, counts), {}));
       }
+      // A filter does better on rows in the order of their objects: it skips ranges, and meets equal terms together.
+      const std::optional<store::Permutation> by_subject = SubjectOrder(item.quad);
+      if (by_subject && candidates.plans()[0]->kind == PlanKind::kScan) candidates.Offer(MakeScan(item.quad, *by_subject, counts));
     }
     return candidates;
+  }
+
+  // The order that yields a predicate's rows by subject, if the view has it and the subject is joined.
+  std::optional<store::Permutation> SubjectOrder(const QuadPattern& quad) const {
+    const auto& [subject, predicate, object, graph] = quad.slots;
+    if (subject.id != kNoTerm || predicate.id == kNoTerm || object.id != kNoTerm) return std::nullopt;
+    if (!subject.var || !Contains(shared_, *subject.var)) return std::nullopt;
+    const auto order = graph.id != kNoTerm ? store::Permutation::kGpso : store::Permutation::kPsog;
+    return context_->view().HasOrder(order) ? std::optional(order) : std::nullopt;
   }
 
   // An item whose triple terms are taken apart before it is joined, so that the join can be on

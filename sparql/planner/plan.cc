@@ -9,7 +9,7 @@ namespace quadraft::sparql {
 namespace {
 
 std::string_view PermutationName(store::Permutation permutation) {
-  constexpr std::string_view kNames[] = {"SPOG", "POSG", "OSPG", "GSPO", "GPOS", "GOSP"};
+  constexpr std::string_view kNames[] = {"SPOG", "POSG", "OSPG", "GSPO", "GPOS", "GOSP", "PSOG", "GPSO"};
   return kNames[static_cast<size_t>(permutation)];
 }
 

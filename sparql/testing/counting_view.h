@@ -39,6 +39,15 @@ class CountingView : public store::ReadView {
     ++count_;
     return base_->Lookup(id);
   }
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
+    QR_RETURN_IF_ERROR(base_->LookupAll(ids, out));
+    for (const std::string_view term : out->terms) count_ += term.empty() ? 0 : 1;
+    return OkStatus();
+  }
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
+    return base_->BucketOfSubject(id);
+  }
+  bool HasOrder(store::Permutation order) const override { return base_->HasOrder(order); }
 
  private:
   class CountingScan : public store::QuadScan {

@@ -48,7 +48,11 @@ class MemoryScan : public store::QuadScan {
 }  // namespace
 
 std::shared_ptr<const MemoryView> MemoryView::Of(std::vector<rdf::Quad> quads) {
-  return std::shared_ptr<const MemoryView>(new MemoryView(std::move(quads)));
+  return std::shared_ptr<const MemoryView>(new MemoryView(std::move(quads), /*dense=*/false));
+}
+
+std::shared_ptr<const MemoryView> MemoryView::Dense(std::vector<rdf::Quad> quads) {
+  return std::shared_ptr<const MemoryView>(new MemoryView(std::move(quads), /*dense=*/true));
 }
 
 std::shared_ptr<const MemoryView> MemoryView::With(const txn::WriteSet& writes) const {
@@ -59,16 +63,21 @@ std::shared_ptr<const MemoryView> MemoryView::With(const txn::WriteSet& writes) 
     }
   }
   quads.insert(quads.end(), writes.inserts.begin(), writes.inserts.end());
-  return Of(std::move(quads));
+  return dense_ ? Dense(std::move(quads)) : Of(std::move(quads));
 }
 
-MemoryView::MemoryView(std::vector<rdf::Quad> quads) : quads_(std::move(quads)) {
+MemoryView::MemoryView(std::vector<rdf::Quad> quads, bool dense) : dense_(dense), quads_(std::move(quads)) {
+  if (dense_) {
+    for (const rdf::Quad& quad : quads_) {
+      for (const rdf::Term* term : {&quad.subject, &quad.predicate, &quad.object, &quad.graph}) Intern(*term);
+    }
+  }
   std::sort(quads_.begin(), quads_.end());
   quads_.erase(std::unique(quads_.begin(), quads_.end()), quads_.end());
   for (const rdf::Quad& quad : quads_) {
     const Key key = {Intern(quad.subject), Intern(quad.predicate), Intern(quad.object),
                      Intern(quad.graph)};
-    for (int p = 0; p < store::kPermutationCount; ++p) {
+    for (int p = 0; p < (dense_ ? store::kOrderCount : store::kPermutationCount); ++p) {
       const auto columns = store::PermutationColumns(static_cast<store::Permutation>(p));
       Key row;
       for (size_t i = 0; i < 4; ++i) row[i] = key[static_cast<size_t>(columns[i])];
@@ -88,7 +97,7 @@ TermId MemoryView::Intern(const rdf::Term& term) {
     const auto tag = term.is_literal() ? store::IdTag::kLiteral : store::IdTag::kTriple;
     it->second = store::MakeTermId(tag, sequence);
   } else {
-    const uint64_t bucket = Fingerprint64(bytes) % store::kBucketCount;
+    const uint64_t bucket = dense_ ? 0 : Fingerprint64(bytes) % store::kBucketCount;
     const auto tag = term.is_iri() ? store::IdTag::kIri : store::IdTag::kBlank;
     it->second =
         store::MakeTermId(tag, bucket << (store::kIdValueBits - store::kBucketBits) | sequence);
@@ -99,6 +108,7 @@ TermId MemoryView::Intern(const rdf::Term& term) {
 
 std::pair<const Key*, const Key*> MemoryView::Range(const store::ScanSpec& spec) const {
   QR_CHECK(spec.prefix.size() <= 4) << "prefix of " << spec.prefix.size();
+  QR_CHECK(HasOrder(spec.permutation)) << "order " << static_cast<int>(spec.permutation);
   const std::vector<Key>& rows = rows_[static_cast<size_t>(spec.permutation)];
   const Key* const begin = rows.data();
   const Key* const end = begin + rows.size();

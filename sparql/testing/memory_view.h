@@ -1,11 +1,11 @@
-// A ReadView over quads held in memory, for tests: six sorted vectors and a dictionary of its own.
+// A ReadView over quads held in memory, for tests: sorted vectors and a dictionary of its own.
 //
 //   auto view = MemoryView::Of({quad1, quad2});
 //   auto after = view->With(effect.writes);          // A new view; the old one stays as it is.
 //   EXPECT_EQ(after->Quads(), ...);
 //
-// Ids follow store/read/term_id.h: inline where a term fits, else tag, bucket and sequence; two
-// views do not share ids.
+// Ids follow store/read/term_id.h, and two views do not share them. By default the view is like a
+// bucketed store, whose ids are in no useful order, so that no test can rely on one by accident.
 #ifndef QUADRAFT_SPARQL_TESTING_MEMORY_VIEW_H_
 #define QUADRAFT_SPARQL_TESTING_MEMORY_VIEW_H_
 
@@ -27,6 +27,9 @@ class MemoryView : public store::ReadView {
   using Key = std::array<TermId, 4>;
 
   static std::shared_ptr<const MemoryView> Of(std::vector<rdf::Quad> quads);
+  // A view like a dense store's. It has all eight orders, and numbers the terms in the order in
+  // which `quads` first uses them.
+  static std::shared_ptr<const MemoryView> Dense(std::vector<rdf::Quad> quads);
   std::shared_ptr<const MemoryView> With(const txn::WriteSet& writes) const;
   // All quads, sorted by rdf::Quad's order, each once.
   const std::vector<rdf::Quad>& Quads() const { return quads_; }
@@ -40,17 +43,21 @@ class MemoryView : public store::ReadView {
   }
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override;
   StatusOr<rdf::Term> Lookup(TermId id) const override;
+  bool HasOrder(store::Permutation order) const override {
+    return dense_ || ReadView::HasOrder(order);
+  }
 
  private:
-  explicit MemoryView(std::vector<rdf::Quad> quads);
+  MemoryView(std::vector<rdf::Quad> quads, bool dense);
   TermId Intern(const rdf::Term& term);
   // The rows of the permutation that start with the prefix: [first, second).
   std::pair<const Key*, const Key*> Range(const store::ScanSpec& spec) const;
 
+  const bool dense_;
   std::vector<rdf::Quad> quads_;
   std::map<std::string, TermId> ids_;  // By EncodeTerm.
   std::map<TermId, rdf::Term> terms_;
-  std::array<std::vector<Key>, store::kPermutationCount>
+  std::array<std::vector<Key>, store::kOrderCount>
       rows_;  // Columns in the permutation's order.
 };
 

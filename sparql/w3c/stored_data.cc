@@ -18,6 +18,11 @@ class MisledView : public store::ReadView {
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override { return view_->Scan(spec); }
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override { return view_->Find(term); }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return view_->Lookup(id); }
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
+    return view_->LookupAll(ids, out);
+  }
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return view_->BucketOfSubject(id); }
+  bool HasOrder(store::Permutation order) const override { return view_->HasOrder(order); }
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
     QR_ASSIGN_OR_RETURN(const uint64_t rows, view_->EstimateRows(spec));
     if (rows == 0) return rows;
