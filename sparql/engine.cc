@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 #include <optional>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "sparql/entailment/entailment.h"
 #include "sparql/exec/row_table.h"
 #include "sparql/exec/solutions.h"
+#include "sparql/exec/term_column.h"
 #include "sparql/results/result_writer.h"
 
 namespace quadraft::sparql {
@@ -57,6 +59,7 @@ class RunningBase : public RunningQuery {
   }
 
   void Rest() override {
+    for (TermColumn& column : terms_) column.Drop();
     if (solutions_ != nullptr) solutions_->Rest();
   }
   double cost() const override { return solutions_ == nullptr ? 0 : solutions_->cost(); }
@@ -80,13 +83,29 @@ class RunningBase : public RunningQuery {
     return text_charge_->Set(2 * bytes);
   }
 
-  Status WriteQuad(rdf::Quad* quad) {
-    for (rdf::Term* term : {&quad->subject, &quad->object, &quad->graph}) rdf::MakeLabelsPortable(term);
-    return writer_->Triple(*quad);
+  Status WriteQuad(const rdf::QuadView& quad) {
+    QR_RETURN_IF_ERROR(HoldText(quad.object.value.size()));
+    return writer_->TripleOfViews(quad);
   }
 
-  void CountRows(size_t rows) {
+  // Lets terms_ read these columns, which must not change until the next call.
+  void ReadTermsOf(std::span<const std::vector<TermId>> columns) {
+    while (terms_.size() < columns.size()) terms_.emplace_back(&solutions_->context(), columns.size());
+    for (size_t c = 0; c < columns.size(); ++c) terms_[c].Reset(columns[c]);
+  }
+
+  // Fetches the next solutions once those of batch_ are written, and ends the answer after the last.
+  Status FillBatch() {
+    if (next_row_ < batch_.rows) return OkStatus();
+    QR_ASSIGN_OR_RETURN(const size_t rows, solutions_->Next(&batch_));
     if (limits_.progress != nullptr) limits_.progress->rows.fetch_add(rows, std::memory_order_relaxed);
+    next_row_ = 0;
+    ReadTermsOf(batch_.columns);
+    if (rows == 0) {
+      writer_->End();
+      finished_ = true;
+    }
+    return OkStatus();
   }
 
   const Query query_;
@@ -97,6 +116,9 @@ class RunningBase : public RunningQuery {
   std::unique_ptr<ResultWriter> writer_;
   bool finished_ = false;
   std::unique_ptr<Solutions> solutions_;
+  Batch batch_;
+  size_t next_row_ = 0;
+  std::deque<TermColumn> terms_;
 
  private:
   static constexpr size_t kTextBytesUncounted = 64u << 10;  // No more than a piece.
@@ -115,69 +137,37 @@ class RunningSelect : public RunningBase {
     std::vector<std::string> names;
     for (const Var var : query_.projection) names.push_back(query_.variables[var.index]);
     writer_->Begin(names);
-    terms_.resize(names.size());
+    views_.resize(names.size());
     row_.resize(names.size());
     return OkStatus();
   }
 
   Status Step(size_t bytes_target) override {
-    if (next_row_ >= batch_.rows) {
-      QR_ASSIGN_OR_RETURN(const size_t rows, solutions_->Next(&batch_));
-      CountRows(rows);
-      next_row_ = 0;
-      if (rows == 0) {
-        writer_->End();
-        finished_ = true;
-        return OkStatus();
-      }
-    }
+    QR_RETURN_IF_ERROR(FillBatch());
     for (; next_row_ < batch_.rows && out_.size() < bytes_target; ++next_row_) {
       QR_RETURN_IF_ERROR(FindTerms());
-      writer_->Row(row_);
+      writer_->RowOfViews(row_);
       QR_RETURN_IF_ERROR(writer_->status());
     }
     return OkStatus();
   }
 
  private:
-  // The row's terms: where the context has them, or in terms_ when they are long.
   Status FindTerms() {
-    ExecContext& context = solutions_->context();
-    const auto id_of = [this](size_t column) { return batch_.columns[column][next_row_]; };
     size_t text_bytes = 0;
     for (size_t c = 0; c < row_.size(); ++c) {
-      row_[c] = nullptr;
-      if (HeapBytes(terms_[c]) > kCachedValueBytesMax) FreeValue(&terms_[c]);  // Of an earlier row.
-      if (id_of(c) == kNoTerm) continue;
-      QR_ASSIGN_OR_RETURN(row_[c], context.TermOf(id_of(c), &terms_[c]));
-      if (row_[c] == &terms_[c]) text_bytes += terms_[c].value.size();
-    }
-    const auto is_elsewhere = [&](size_t c) { return id_of(c) != kNoTerm && row_[c] != &terms_[c]; };
-    bool all_there = true;
-    for (size_t c = 0; c < row_.size(); ++c) {
-      if (!is_elsewhere(c)) continue;
-      row_[c] = context.FindTerm(id_of(c));
-      all_there = all_there && row_[c] != nullptr;
-    }
-    // One of the row took the place of another, which is rare: all are copied, as each look-up may move the others.
-    for (size_t c = 0; !all_there && c < row_.size(); ++c) {
-      if (!is_elsewhere(c)) continue;
-      QR_ASSIGN_OR_RETURN(terms_[c], context.Lookup(id_of(c)));
-      row_[c] = &terms_[c];
-    }
-    for (size_t c = 0; c < row_.size(); ++c) {
-      if (row_[c] == nullptr || !rdf::MayNeedPortableLabels(*row_[c])) continue;
-      if (row_[c] != &terms_[c]) terms_[c] = *row_[c];
-      rdf::MakeLabelsPortable(&terms_[c]);
-      row_[c] = &terms_[c];
+      const TermId id = batch_.columns[c][next_row_];
+      row_[c] = id == kNoTerm ? nullptr : &views_[c];
+      if (id == kNoTerm) continue;
+      QR_RETURN_IF_ERROR(terms_[c].ReadPortable(next_row_, &views_[c]));
+      // The terms that the query has made are charged already.
+      if (store::TagOf(id) != store::IdTag::kLocal) text_bytes += views_[c].value.size();
     }
     return HoldText(text_bytes);
   }
 
-  Batch batch_;
-  size_t next_row_ = 0;
-  std::vector<rdf::Term> terms_;
-  std::vector<const rdf::Term*> row_;
+  std::vector<rdf::TermView> views_;
+  std::vector<const rdf::TermView*> row_;
 };
 
 class RunningAsk : public RunningBase {
@@ -218,19 +208,10 @@ class RunningConstruct : public RunningBase {
   }
 
   Status Step(size_t bytes_target) override {
-    if (next_row_ >= batch_.rows) {
-      QR_ASSIGN_OR_RETURN(const size_t rows, solutions_->Next(&batch_));
-      CountRows(rows);
-      next_row_ = 0;
-      if (rows == 0) {
-        writer_->End();
-        finished_ = true;
-        return OkStatus();
-      }
-    }
+    QR_RETURN_IF_ERROR(FillBatch());
     for (; next_row_ < batch_.rows && out_.size() < bytes_target; ++next_row_) {
       fresh_.clear();
-      for (const auto& slots : slots_) QR_RETURN_IF_ERROR(WriteTriple(slots));
+      for (auto& slots : slots_) QR_RETURN_IF_ERROR(WriteTriple(slots));
     }
     return OkStatus();
   }
@@ -241,6 +222,7 @@ class RunningConstruct : public RunningBase {
     const rdf::Term* term = nullptr;  // In the query.
     size_t column = 0;
     std::vector<Slot> parts;  // When there are three: a triple term of them.
+    TermId id;                // That of `term` once it was needed, if it is the same in each solution.
   };
   struct FreshBlank {
     std::string label;  // In the template.
@@ -265,14 +247,18 @@ class RunningConstruct : public RunningBase {
     return slot;
   }
 
-  StatusOr<TermId> Fill(const Slot& slot) {
+  StatusOr<TermId> Fill(Slot& slot) {
     if (!slot.parts.empty()) return FillTriple(slot);
     if (slot.term == nullptr) return batch_.columns[slot.column][next_row_];
     if (slot.term->is_blank()) {
       QR_ASSIGN_OR_RETURN(const FreshBlank* fresh, Fresh(slot.term->value));
       return fresh->id;
     }
-    if (!slot.term->is_triple()) return solutions_->context().IdOf(*slot.term);
+    if (!slot.term->is_triple()) {
+      if (slot.id != kNoTerm) return slot.id;
+      QR_ASSIGN_OR_RETURN(slot.id, solutions_->context().IdOf(*slot.term));
+      return slot.id;
+    }
     rdf::Term term = *slot.term;
     Status status;
     rdf::RenameBlanks(&term, [&](std::string_view label) {
@@ -296,7 +282,7 @@ class RunningConstruct : public RunningBase {
     return &fresh_.back();
   }
 
-  StatusOr<TermId> FillTriple(const Slot& slot) {
+  StatusOr<TermId> FillTriple(Slot& slot) {
     std::array<rdf::Term, 3> parts;
     for (size_t i = 0; i < parts.size(); ++i) {
       QR_ASSIGN_OR_RETURN(const TermId id, Fill(slot.parts[i]));
@@ -307,9 +293,8 @@ class RunningConstruct : public RunningBase {
     return solutions_->context().IdOf(rdf::Term::Triple(parts[0], parts[1], parts[2]));
   }
 
-  Status WriteTriple(const std::array<Slot, kParts>& slots) {
+  Status WriteTriple(std::array<Slot, kParts>& slots) {
     std::array<TermId, kParts> ids;
-    rdf::Quad quad;
     for (size_t i = 0; i < kParts; ++i) {
       QR_ASSIGN_OR_RETURN(ids[i], Fill(slots[i]));
       if (ids[i] == kNoTerm) return OkStatus();
@@ -320,20 +305,30 @@ class RunningConstruct : public RunningBase {
     } else if (seen_->Find(ids.data())) {
       return OkStatus();
     }
-    QR_ASSIGN_OR_RETURN(quad.subject, solutions_->Lookup(ids[0]));
-    QR_ASSIGN_OR_RETURN(quad.predicate, solutions_->Lookup(ids[1]));
+    rdf::QuadView quad;
+    QR_RETURN_IF_ERROR(FindTerm(slots[0], ids[0], &made_[0], &quad.subject));
+    QR_RETURN_IF_ERROR(FindTerm(slots[1], ids[1], &made_[1], &quad.predicate));
     if ((!quad.subject.is_iri() && !quad.subject.is_blank()) || !quad.predicate.is_iri()) return OkStatus();
-    QR_ASSIGN_OR_RETURN(quad.object, solutions_->Lookup(ids[2]));
-    QR_ASSIGN_OR_RETURN(quad.graph, solutions_->Lookup(ids[3]));
-    QR_RETURN_IF_ERROR(HoldText(quad.object.value.size()));
-    return WriteQuad(&quad);
+    QR_RETURN_IF_ERROR(FindTerm(slots[2], ids[2], &made_[2], &quad.object));
+    QR_RETURN_IF_ERROR(FindTerm(slots[3], ids[3], &made_[3], &quad.graph));
+    return WriteQuad(quad);
+  }
+
+  // Sets *term to the term of `id`, which Fill returned. A term made for this solution lies in *made.
+  Status FindTerm(const Slot& slot, TermId id, rdf::Term* made, rdf::TermView* term) {
+    if (slot.term == nullptr && slot.parts.empty()) return terms_[slot.column].ReadPortable(next_row_, term);
+    if (slot.id == kNoTerm) {
+      QR_ASSIGN_OR_RETURN(*made, solutions_->Lookup(id));
+      rdf::MakeLabelsPortable(made);
+    }
+    *term = rdf::TermView::Of(slot.id == kNoTerm ? *made : *slot.term);
+    return OkStatus();
   }
 
   std::vector<std::array<Slot, kParts>> slots_;
   std::optional<KeySet> seen_;
   std::vector<FreshBlank> fresh_;
-  Batch batch_;
-  size_t next_row_ = 0;
+  std::array<rdf::Term, kParts> made_;
 };
 
 // DESCRIBE (section 16.4 leaves the answer open): the concise bounded description of each resource in the query's default graph:
@@ -414,22 +409,25 @@ class RunningDescribe : public RunningBase {
   }
 
   Status WriteBatch() {
-    store::ColumnBatch batch;
-    QR_ASSIGN_OR_RETURN(const size_t rows, scan_->Next(&batch));
-    if (rows == 0) scan_ = nullptr;
-    rdf::Quad quad;
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan_->Next(&rows_));
+    if (rows == 0) {
+      scan_ = nullptr;
+      return OkStatus();
+    }
+    ReadTermsOf(std::span(rows_.columns).first(2));
+    QR_ASSIGN_OR_RETURN(rdf::Term subject, solutions_->Lookup(subject_));
+    rdf::MakeLabelsPortable(&subject);
+    rdf::QuadView quad{.subject = rdf::TermView::Of(subject)};
     for (size_t row = 0; row < rows; ++row) {
-      const TermId object = batch.columns[1][row];
+      const TermId object = rows_.columns[1][row];
       if (graphs_.size() > 1 || graphs_[0] == kNoTerm) {  // A triple that several graphs have is one triple.
-        const TermId triple[] = {subject_, batch.columns[0][row], object};
+        const TermId triple[] = {subject_, rows_.columns[0][row], object};
         QR_ASSIGN_OR_RETURN(const KeySet::Place place, written_->Insert(triple));
         if (!place.added) continue;
       }
-      QR_ASSIGN_OR_RETURN(quad.subject, solutions_->Lookup(subject_));
-      QR_ASSIGN_OR_RETURN(quad.predicate, solutions_->Lookup(batch.columns[0][row]));
-      QR_ASSIGN_OR_RETURN(quad.object, solutions_->Lookup(object));
-      QR_RETURN_IF_ERROR(HoldText(quad.object.value.size()));
-      QR_RETURN_IF_ERROR(WriteQuad(&quad));
+      QR_RETURN_IF_ERROR(terms_[0].Read(row, &quad.predicate));
+      QR_RETURN_IF_ERROR(terms_[1].ReadPortable(row, &quad.object));
+      QR_RETURN_IF_ERROR(WriteQuad(quad));
       if (store::TagOf(object) == store::IdTag::kBlank) QR_RETURN_IF_ERROR(known_->Insert(&object).status());
     }
     return OkStatus();
@@ -444,6 +442,7 @@ class RunningDescribe : public RunningBase {
   std::optional<KeySet> written_;
   TermId subject_;
   std::unique_ptr<store::QuadScan> scan_;
+  store::ColumnBatch rows_;
 };
 
 // Pulls every solution and keeps none.

@@ -81,6 +81,10 @@ class TermsOfView : public store::ReadView {
   StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec&) const override { return std::optional<uint64_t>(); }
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override { return base_->Find(term); }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return base_->Lookup(id); }
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
+    return base_->LookupAll(ids, out);
+  }
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return base_->BucketOfSubject(id); }
 
  private:
   struct NoQuads : store::QuadScan {
@@ -103,6 +107,10 @@ class EntailedView : public store::ReadView {
   StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override { return view_->EstimateDistinct(spec); }
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override { return terms_.Find(term); }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return terms_.Lookup(id); }
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
+    return terms_.LookupAll(ids, out);
+  }
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return terms_.BucketOfSubject(id); }
 
  private:
   OverlayTerms terms_;

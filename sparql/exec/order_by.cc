@@ -22,7 +22,10 @@ OrderByOperator::OrderByOperator(ExecContext* context, OperatorPtr child,
       child_(std::move(child)),
       env_(env),
       keys_(std::move(keys)),
-      sorter_(context, vars().size(), OrderOf(keys_), limit) {}
+      sorter_(context, vars().size(), OrderOf(keys_), limit) {
+  const std::optional<size_t> column = keys_.empty() ? std::nullopt : keys_[0].expression->column();
+  if (limit && column) texts_.emplace(context, *column, keys_[0].descending, *limit);
+}
 
 // In parts when the values are long texts, so that the sorter can go on on disk in between.
 Status OrderByOperator::Consume() {
@@ -30,9 +33,10 @@ Status OrderByOperator::Consume() {
   while (true) {
     QR_ASSIGN_OR_RETURN(const size_t rows, child_->Next(&batch));
     if (rows == 0) break;
+    if (texts_) texts_->Reset(batch);
     for (size_t row = 0; row < rows;) {
       QR_RETURN_IF_ERROR(sorter_.MakeRoom(rows - row));
-      row = TakeRows(batch, row);
+      QR_ASSIGN_OR_RETURN(row, TakeRows(batch, row));
       QR_RETURN_IF_ERROR(env_->status());
       if (kept_.size() == rows) {  // All of them, in one part.
         QR_RETURN_IF_ERROR(sorter_.Append(batch));
@@ -48,21 +52,27 @@ Status OrderByOperator::Consume() {
   }
   child_.reset();
   late_.Clear();
+  texts_.reset();
   return sorter_.Finish();
 }
 
 // Those from `row` on that may be among the first, with their values. Returns where it stopped, since the texts were long.
-size_t OrderByOperator::TakeRows(const Batch& batch, size_t row) {
+StatusOr<size_t> OrderByOperator::TakeRows(const Batch& batch, size_t row) {
   kept_.clear();
   size_t text_bytes = 0;
   const auto add = [&](Value&& value) {
     text_bytes += value.text.size();
     sorter_.AddValue(std::move(value));
   };
-  for (; row < batch.rows && text_bytes < kTextBytesMax; ++row) {
+  size_t end = batch.rows;
+  if (texts_) {
+    QR_ASSIGN_OR_RETURN(end, texts_->Judge(row, sorter_.last_wanted()));
+  }
+  for (; row < end && text_bytes < kTextBytesMax; ++row) {
+    if (texts_ && texts_->IsLate(row)) continue;
     const TermId decided_by = keys_[0].expression->DecidedBy(batch, row);
     if (decided_by != kNoTerm && late_.Find(decided_by) != nullptr) continue;
-    Value first = keys_[0].expression->Evaluate(batch, row);
+    Value first = texts_ && texts_->HasTerm(row) ? texts_->ValueOf(row) : keys_[0].expression->Evaluate(batch, row);
     if (!sorter_.MayCome(first)) {
       if (decided_by != kNoTerm) late_.Put(decided_by) = true;
       continue;

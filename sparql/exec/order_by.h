@@ -10,6 +10,7 @@
 #include "sparql/exec/id_cache.h"
 #include "sparql/exec/operator.h"
 #include "sparql/exec/row_sorter.h"
+#include "sparql/exec/top_texts.h"
 #include "sparql/functions/expression.h"
 
 namespace quadraft::sparql {
@@ -31,7 +32,7 @@ class OrderByOperator : public Operator {
 
  private:
   Status Consume();
-  size_t TakeRows(const Batch& batch, size_t row);
+  StatusOr<size_t> TakeRows(const Batch& batch, size_t row);
 
   OperatorPtr child_;  // Gone once it is consumed.
   EvaluationEnvironment* const env_;
@@ -39,6 +40,8 @@ class OrderByOperator : public Operator {
   RowSorter sorter_;
   IdCache<bool> late_{kLateSlots};  // Terms whose rows are not among the first ones that are wanted.
   std::vector<uint32_t> kept_;
+  // Set if there is a limit and the first key is a variable.
+  std::optional<TopTexts> texts_;
 };
 
 }  // namespace quadraft::sparql

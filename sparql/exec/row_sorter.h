@@ -21,7 +21,7 @@
 namespace quadraft::sparql {
 
 inline constexpr size_t kMergeRunsMax = 32;    // Each has a page in memory.
-inline constexpr size_t kTopRowsSlack = 4096;  // Rows beyond a limit that are let grow before a cut.
+inline constexpr size_t kTopRowsSlack = 256;   // Rows beyond a limit that are let grow before a cut.
 
 struct RowOrder {
   std::vector<size_t> columns;   // Compared first, by id.
@@ -42,6 +42,8 @@ class RowSorter {
   void AddValue(Value value) { values_.push_back(std::move(value)); }
   // False: a row whose first value is this one, and that comes now, is not among the first `limit`, nor is a later one.
   bool MayCome(const Value& first) const;
+  // The value that MayCome compares with, once there is one.
+  const std::optional<Value>& last_wanted() const { return last_; }
   Status Append(const Batch& batch);
   // No further Append.
   Status Finish();

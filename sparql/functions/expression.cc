@@ -220,6 +220,11 @@ std::optional<TermId> BoundExpression::LeafId(const Node& node, const Batch& bat
   return node.column < 0 ? kNoTerm : batch.columns[static_cast<size_t>(node.column)][row];
 }
 
+std::optional<size_t> BoundExpression::column() const {
+  if (root_->kind != ExpressionKind::kVariable || root_->column < 0) return std::nullopt;
+  return static_cast<size_t>(root_->column);
+}
+
 Value BoundExpression::Evaluate(const Batch& batch, size_t row) const { return Evaluate(*root_, batch, row); }
 std::optional<bool> BoundExpression::Test(const Batch& batch, size_t row) const {
   const TermId of = RememberedBy(batch, row);

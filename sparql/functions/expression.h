@@ -63,6 +63,8 @@ class BoundExpression {
   TermId DecidedBy(const Batch& batch, size_t row) const {
     return LeafId(*root_, batch, row).value_or(RememberedBy(batch, row));
   }
+  // The column of the batches, if the expression is just a variable that they have.
+  std::optional<size_t> column() const;
 
  private:
   struct Node;

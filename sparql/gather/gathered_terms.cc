@@ -4,6 +4,7 @@
 
 #include "core/base/bytes.h"
 #include "store/read/gathered_ids.h"
+#include "store/read/mixed_lookup.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -51,8 +52,35 @@ StatusOr<TermId> GatheredTerms::Intern(const rdf::Term& term, bool assumed) {
 StatusOr<rdf::Term> GatheredTerms::Lookup(TermId id) const {
   if (!store::IsGatheredId(id)) {
     if (std::optional<rdf::Term> term = store::InlineTerm(id)) return *std::move(term);
-    if (dictionary_ == nullptr) return DataLoss("no term has the id ", id);
-    return dictionary_->Lookup(id);
+    if (dictionary_ != nullptr) return dictionary_->Lookup(id);
+  }
+  QR_ASSIGN_OR_RETURN(const std::string encoded, Encoded(id));
+  return rdf::DecodeTerm(encoded);
+}
+
+Status GatheredTerms::LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const {
+  const auto encode = [this](TermId id) { return Encoded(id); };
+  if (dictionary_ != nullptr) {
+    return store::LookupAllMixed(*dictionary_, ids, &store::IsGatheredId, encode, out);
+  }
+  out->Clear();
+  for (size_t i = 0; i < ids.size() && !out->full(); ++i) {
+    QR_ASSIGN_OR_RETURN(std::string encoded, ids[i] == kNoTerm ? std::string() : encode(ids[i]));
+    out->Add(std::move(encoded));
+  }
+  return OkStatus();
+}
+
+StatusOr<uint32_t> GatheredTerms::BucketOfSubject(TermId id) const {
+  if (dictionary_ != nullptr && !store::IsGatheredId(id)) return dictionary_->BucketOfSubject(id);
+  QR_ASSIGN_OR_RETURN(const std::string encoded, Encoded(id));
+  return store::BucketOf(Fingerprint(encoded));
+}
+
+StatusOr<std::string> GatheredTerms::Encoded(TermId id) const {
+  if (!store::IsGatheredId(id)) {
+    if (const std::optional<rdf::Term> term = store::InlineTerm(id)) return rdf::EncodeTerm(*term);
+    return DataLoss("no term has the id ", id);
   }
   const uint64_t number = store::NumberOfGatheredId(id);
   if (number >= places_.size()) return DataLoss("no term has the id ", id);
@@ -65,7 +93,7 @@ StatusOr<rdf::Term> GatheredTerms::Lookup(TermId id) const {
   rest.remove_prefix(place.offset);
   std::string_view encoded;
   if (!GetLengthPrefixed(&rest, &encoded)) return DataLoss("the term with the id ", id, " is cut");
-  return rdf::DecodeTerm(encoded);
+  return std::string(encoded);
 }
 
 }  // namespace quadraft::sparql

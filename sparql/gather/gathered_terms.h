@@ -30,6 +30,8 @@ class GatheredTerms {
   // `assumed` is true if the term comes from the query, and false if it comes from a stored quad.
   StatusOr<TermId> Intern(const rdf::Term& term, bool assumed);
   StatusOr<rdf::Term> Lookup(TermId id) const;
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const;
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const;
 
  private:
   struct Place {
@@ -37,6 +39,9 @@ class GatheredTerms {
     uint32_t page = 0;
     uint32_t offset = 0;
   };
+
+  // Returns the encoded term of an id that is gathered or inline.
+  StatusOr<std::string> Encoded(TermId id) const;
 
   const store::ReadView* const dictionary_;
   PageStore* const pages_;

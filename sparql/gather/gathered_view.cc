@@ -103,6 +103,12 @@ class GatheredView : public store::ReadView {
   Timestamp timestamp() const override { return data_->shards->timestamp(); }
   bool is_gathered() const override { return true; }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return data_->terms.Lookup(id); }
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
+    return data_->terms.LookupAll(ids, out);
+  }
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
+    return data_->terms.BucketOfSubject(id);
+  }
 
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     if (QR_MUTANT("unknown-term-matches-nothing")) return data_->terms.Find(term);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "store/read/mixed_lookup.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::sparql {
@@ -27,7 +28,7 @@ TermId OverlayId(rdf::TermKind kind, uint64_t number) {
                            : kind == rdf::TermKind::kBlank ? store::IdTag::kBlank
                            : kind == rdf::TermKind::kTriple ? store::IdTag::kTriple
                                                            : store::IdTag::kLiteral;
-  // All the bits above the number are set: the last bucket's upper half.
+  // All the bits above the number are set.
   return store::MakeTermId(tag, (store::kIdValueMask & ~(kOverlaySequence - 1)) | number);
 }
 
@@ -183,6 +184,20 @@ StatusOr<rdf::Term> OverlayTerms::Lookup(TermId id) const {
   const uint64_t number = store::IdValueOf(id) & (kOverlaySequence - 1);
   if (number >= terms_.size()) return DataLoss("no term has the id ", id);
   return terms_[number];
+}
+
+Status OverlayTerms::LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const {
+  const auto encode = [this](TermId id) -> StatusOr<std::string> {
+    QR_ASSIGN_OR_RETURN(const rdf::Term term, Lookup(id));
+    return rdf::EncodeTerm(term);
+  };
+  return store::LookupAllMixed(*base_, ids, &IsOverlayId, encode, out);
+}
+
+StatusOr<uint32_t> OverlayTerms::BucketOfSubject(TermId id) const {
+  if (!IsOverlayId(id)) return base_->BucketOfSubject(id);
+  QR_ASSIGN_OR_RETURN(const rdf::Term term, Lookup(id));
+  return store::BucketOf(rdf::TermFingerprint(term));
 }
 
 StatusOr<std::shared_ptr<const OverlayView>> OverlayView::Make(

@@ -31,6 +31,8 @@ class OverlayTerms {
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const;
   StatusOr<TermId> Intern(const rdf::Term& term);  // Find, or a new id.
   StatusOr<rdf::Term> Lookup(TermId id) const;
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const;
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const;
   const std::shared_ptr<const store::ReadView>& base() const { return base_; }
 
  private:
@@ -75,6 +77,10 @@ class OverlayView : public store::ReadView {
     return terms_->Find(term);
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return terms_->Lookup(id); }
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
+    return terms_->LookupAll(ids, out);
+  }
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return terms_->BucketOfSubject(id); }
 
  private:
   // The size of a range of more than kExactCountRows rows, and changes_ when it was counted.
