@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::string_view kMaybeNames[] = {
     "compress-small-entries",  // From 16 bytes on.
+    "eager-idle-merge",        // An idle space merges its runs however few their rows are.
     "eager-kv-work",           // LevelDB's background work is done at once.
     "eager-reclaim",           // Space of deleted data is given back however little it is.
     "early-compaction",        // The log in memory is compacted at an eighth of its bound.
@@ -20,6 +21,7 @@ constexpr std::string_view kMaybeNames[] = {
     "early-semi-join",         // EXISTS is answered from a table from the first row on.
     "early-spill",             // A query's sorts, joins and groups go by way of the disk from the first row on.
     "evaluation-gives-way",    // An update's evaluation counts as long from the start.
+    "filter-of-subjects",      // A small packed run filters only subjects, as a large one does.
     "footprint-of-few-writes", // Small write sets are hashed before the latches get them, too.
     "fresh-kv-log",            // An opened store writes its log to a table and begins a new one.
     "lookup-off-loop",         // A query that would be answered at once goes to a worker.
@@ -41,6 +43,7 @@ constexpr std::string_view kMaybeNames[] = {
     "slow-apply-turn",         // One entry is applied per turn of the loop, or a part of it.
     "small-apply-batch",       // Each applied entry is a write of its own; parts are small.
     "small-inflight-window",   // One Append at a time to a follower.
+    "small-radix-sort",        // A few changes are sorted as many would be.
     "small-snapshot-window",   // One snapshot chunk at a time.
     "small-write-buffer",      // LevelDB's memtables are as small as it allows.
     "snapshot-from-follower",  // As if the leader had no time to send one.
@@ -67,6 +70,7 @@ constexpr std::string_view kSometimesNames[] = {
     "fold-hurried",
     "fold-left-nothing",
     "held-message-outdated",
+    "idle-runs-merged",
     "joint-configuration-left",
     "late-tick-excused",
     "leader-fell-asleep",

@@ -1,11 +1,13 @@
 #include "store/dictionary/dictionary.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "store/dictionary/packed_terms.h"
 #include "store/dictionary/term_block.h"
 #include "store/kv/keys.h"
 #include "store/runs/run_cursor.h"
@@ -13,8 +15,7 @@
 namespace quadraft::store {
 namespace {
 
-constexpr size_t kCachedBlockBytesMax = 4096;   // Larger blocks of terms are not kept,
-constexpr size_t kLargeBlockBytesMax = 8u << 20;  // but for the last one up to this size.
+constexpr size_t kCachedBlockBytesMax = 8u << 20;  // Larger blocks of terms are not kept.
 
 }  // namespace
 
@@ -33,7 +34,9 @@ StatusOr<Dictionary::Extent> Dictionary::ReadExtent(const KvStore& kv) {
   Extent extent;
   QR_ASSIGN_OR_RETURN(const bool found, kv.Get(NextTermKey(), &bytes));
   if (!found) return extent;
+  QR_ASSIGN_OR_RETURN(extent.layout, ReadLayout(kv));
   std::string_view rest = bytes;
+  if (extent.layout == Layout::kDense) rest.remove_suffix(1);
   const bool has_next = GetFixed(&rest, &extent.next);
   if (has_next && rest.empty()) {  // Of before blocks: they begin behind it.
     extent.next = extent.blocks_from =
@@ -49,18 +52,66 @@ StatusOr<Dictionary::Extent> Dictionary::ReadExtent(const KvStore& kv) {
 
 StatusOr<std::shared_ptr<Dictionary>> Dictionary::Of(KvStore& kv, const Options& options) {
   return kv.Shared<Dictionary>([&]() -> StatusOr<std::shared_ptr<Dictionary>> {
+    std::string bytes;
+    QR_ASSIGN_OR_RETURN(const bool has_terms, kv.Get(NextTermKey(), &bytes));
+    if (!has_terms && options.dense_if_empty) {
+      KvBatch batch;
+      batch.Put(NextTermKey(), EncodeDenseExtent(Extent().next));
+      QR_RETURN_IF_ERROR(kv.Write(&batch, false));
+    }
     QR_ASSIGN_OR_RETURN(const Extent extent, ReadExtent(kv));
     return std::shared_ptr<Dictionary>(new Dictionary(kv, options, extent));
   });
 }
 
-TermId Dictionary::MakeId(const rdf::Term& term, const Hash128& fingerprint,
-                          uint64_t sequence) const {
-  if (term.is_literal()) return MakeTermId(IdTag::kLiteral, sequence);
-  if (term.is_triple()) return MakeTermId(IdTag::kTriple, sequence);
-  const uint64_t bucket = BucketOf(fingerprint);
-  return MakeTermId(term.is_iri() ? IdTag::kIri : IdTag::kBlank,
-                    bucket << kSequenceBits | sequence);
+Dictionary::Dictionary(KvStore& kv, const Options& options, const Extent& extent)
+    : kv_(kv.Share()),
+      options_(options),
+      blocks_from_(extent.blocks_from),
+      layout_(extent.layout),
+      block_bits_(std::countr_zero(layout_ == Layout::kDense ? kPackedTermsPerBlock : kTermsPerBlock)),
+      recent_(extent.next),
+      cache_(options.cache_terms),
+      blocks_owner_(cache().NewOwner()),
+      buckets_owner_(cache().NewOwner()),
+      run_blocks_(kv.cache()) {}
+
+TermId Dictionary::MakeId(IdTag tag, const Hash128& fingerprint, uint64_t sequence) const {
+  if (layout_ == Layout::kDense || tag == IdTag::kLiteral || tag == IdTag::kTriple) return MakeTermId(tag, sequence);
+  const uint64_t bucket = store::BucketOf(fingerprint);
+  return MakeTermId(tag, bucket << kSequenceBits | sequence);
+}
+
+Row Dictionary::IndexRow(const Hash128& fingerprint, TermId id) const {
+  if (layout_ == Layout::kDense) return DenseIndexRow(fingerprint, SequenceOf(id));
+  return {{RunKeyOf(fingerprint), id.value(), 0, 0}, 1};
+}
+
+std::string Dictionary::BlockKeyOf(uint64_t number) const {
+  return layout_ == Layout::kDense ? PackedTermsKey(number) : TermBlockKey(number);
+}
+
+std::string Dictionary::EncodeTerms(const std::vector<std::string_view>& terms) const {
+  return layout_ == Layout::kDense ? EncodePackedTerms(terms) : EncodeTermBlock(terms);
+}
+
+Status Dictionary::DecodeTerms(uint64_t number, std::string_view bytes, TermBlock* block) const {
+  if (layout_ == Layout::kDense) {
+    const Status decoded = DecodePackedTerms(bytes, block);
+    return decoded.ok() ? decoded : Annotate(decoded, StrCat("dictionary: block ", number));
+  }
+  block->bytes = bytes;
+  auto terms = DecodeTermBlock(block->bytes);
+  if (!terms) return DataLoss("dictionary: malformed block ", number);
+  block->terms = *std::move(terms);
+  return OkStatus();
+}
+
+Status Dictionary::ReadBlock(uint64_t number, TermBlock* block) const {
+  std::string bytes;
+  QR_ASSIGN_OR_RETURN(const bool found, kv_->Get(BlockKeyOf(number), &bytes));
+  if (!found) return DataLoss("dictionary: block ", number, " is missing");
+  return DecodeTerms(number, bytes, block);
 }
 
 void Dictionary::SetRuns(const StoredRuns& runs) {
@@ -75,7 +126,7 @@ StatusOr<std::string> Dictionary::Bytes(TermId id) const {
   if (std::string bytes; sequence < blocks_from_ && cache_.Lookup(id, &bytes)) return bytes;
   if (sequence < blocks_from_ || sequence >= recent_.stored_end()) return StoredBytes(id);
   QR_ASSIGN_OR_RETURN(const auto block, BlockWith(sequence));
-  return std::string(block->terms[sequence % kTermsPerBlock]);
+  return std::string(block->terms[SlotOf(sequence)]);
 }
 
 StatusOr<std::string> Dictionary::StoredBytes(TermId id) const {
@@ -86,35 +137,30 @@ StatusOr<std::string> Dictionary::StoredBytes(TermId id) const {
     if (!found) return DataLoss("dictionary: no term has the id ", id);
     return bytes;
   }
-  QR_ASSIGN_OR_RETURN(const bool found, kv_->Get(TermBlockKey(sequence / kTermsPerBlock), &bytes));
-  if (!found) return DataLoss("dictionary: no term has the id ", id);
-  const auto terms = DecodeTermBlock(bytes);
-  if (!terms) return DataLoss("dictionary: malformed block ", sequence / kTermsPerBlock);
-  const size_t slot = sequence % kTermsPerBlock;
-  if (slot >= terms->size()) return DataLoss("dictionary: no term has the id ", id);
-  return std::string((*terms)[slot]);
+  TermBlock block;
+  QR_RETURN_IF_ERROR(ReadBlock(BlockOf(sequence), &block));
+  if (SlotOf(sequence) >= block.terms.size()) return DataLoss("dictionary: no term has the id ", id);
+  return std::string(block.terms[SlotOf(sequence)]);
 }
 
 StatusOr<std::shared_ptr<const TermBlock>> Dictionary::BlockWith(uint64_t sequence) const {
-  const uint64_t number = sequence / kTermsPerBlock;
-  const size_t slot = sequence % kTermsPerBlock;
-  if (auto known = blocks_.Find(number, number); known != nullptr && slot < known->terms.size() && !SIM_MAYBE("term-cache-miss")) return known;
-  if (auto last = large_blocks_.Find(0, number); last != nullptr && slot < last->terms.size()) return last;
+  const uint64_t number = BlockOf(sequence), first = number * terms_per_block();
+  const size_t slot = SlotOf(sequence);
+  if (auto known = cache().Find<TermBlock>(blocks_owner_, number);
+      known != nullptr && slot < known->terms.size() && !SIM_MAYBE("term-cache-miss")) {
+    block_hits_.fetch_add(1, std::memory_order_relaxed);
+    return known;
+  }
+  block_misses_.fetch_add(1, std::memory_order_relaxed);
   auto block = std::make_shared<TermBlock>();
   // Behind it a flush that was cut short may have left terms whose numbers others get.
-  const uint64_t end = std::max(recent_.stored_end(), number * kTermsPerBlock) - number * kTermsPerBlock;
-  QR_ASSIGN_OR_RETURN(const bool found, kv_->Get(TermBlockKey(number), &block->bytes));
-  if (!found) return DataLoss("dictionary: no term has the sequence number ", sequence);
-  auto terms = DecodeTermBlock(block->bytes);
-  if (!terms) return DataLoss("dictionary: malformed block ", number);
-  if (terms->size() > end) terms->resize(end);
-  if (slot >= terms->size()) return DataLoss("dictionary: no term has the sequence number ", sequence);
-  block->terms = *std::move(terms);
-  if (block->bytes.size() <= kCachedBlockBytesMax) {
-    blocks_.Put(number, number, block);
-  } else if (block->bytes.size() <= kLargeBlockBytesMax) {
-    large_blocks_.Put(0, number, block);
-  }
+  const uint64_t end = std::max(recent_.stored_end(), first) - first;
+  if (slot >= end) return DataLoss("dictionary: no term has the sequence number ", sequence);
+  QR_RETURN_IF_ERROR(ReadBlock(number, block.get()));
+  if (block->terms.size() > end) block->terms.resize(end);
+  if (slot >= block->terms.size()) return DataLoss("dictionary: no term has the sequence number ", sequence);
+  const size_t bytes = sizeof(TermBlock) + block->bytes.size() + block->terms.size() * sizeof(std::string_view);
+  if (bytes <= kCachedBlockBytesMax) cache().Put(blocks_owner_, number, block, bytes);
   return std::shared_ptr<const TermBlock>(std::move(block));
 }
 
@@ -129,22 +175,24 @@ StatusOr<bool> Dictionary::Is(TermId id, const Hash128& fingerprint, std::string
 // still the runs has their blocks.
 StatusOr<std::optional<TermId>> Dictionary::FindInRuns(const Hash128& fingerprint,
                                                        std::string_view bytes) const {
-  const uint64_t key[] = {RunKeyOf(fingerprint)};
-  const auto may_have = [&](const auto& run) { return run->filter.MayHave(key); };
+  const uint64_t key[] = {IndexRow(fingerprint, kNoTerm).ids[0]};
+  const auto may_have = [&](const auto& run) { return run->MayHave(key, nullptr).value_or(true); };
   std::shared_ptr<const StoredRuns> runs;
   std::shared_ptr<const KvSnapshot> snapshot;
   {
     std::lock_guard lock(runs_mutex_);
+    if (std::none_of(runs_->begin(), runs_->end(), may_have)) return std::optional<TermId>();
     runs = runs_;
-    if (std::any_of(runs->begin(), runs->end(), may_have)) snapshot = kv_->Snapshot();
+    snapshot = kv_->Snapshot();
   }
-  if (snapshot == nullptr) return std::optional<TermId>();
   for (const auto& run : *runs) {
-    if (!may_have(run)) continue;
+    QR_ASSIGN_OR_RETURN(const bool possible, run->MayHave(key, snapshot.get()));
+    if (!possible) continue;
     RunCursor cursor(*run, *snapshot, Permutation{0}, KeyPrefix(std::begin(key), std::end(key)), &run_blocks_);
     QR_RETURN_IF_ERROR(cursor.SeekTo(key));
     while (cursor.row() != nullptr) {
-      const TermId id(cursor.row()->ids[1]);
+      const uint64_t named = cursor.row()->ids[1];
+      const TermId id = layout_ == Layout::kDense ? MakeTermId(TagOfEncoded(bytes), named) : TermId(named);
       QR_ASSIGN_OR_RETURN(const bool same, Is(id, fingerprint, bytes));
       if (same) return std::optional<TermId>(id);
       QR_RETURN_IF_ERROR(cursor.Next());
@@ -197,7 +245,7 @@ StatusOr<rdf::Term> Dictionary::Lookup(TermId id) const {
   const uint64_t sequence = SequenceOf(id);
   if (sequence >= blocks_from_) {
     QR_ASSIGN_OR_RETURN(const auto block, BlockWith(sequence));
-    return DecodeAs(id, block->terms[sequence % kTermsPerBlock]);
+    return DecodeAs(id, block->terms[SlotOf(sequence)]);
   }
   if (cache_.Lookup(id, &bytes)) return rdf::DecodeTerm(bytes);
   QR_ASSIGN_OR_RETURN(bytes, StoredBytes(id));
@@ -210,9 +258,9 @@ StatusOr<rdf::Term> Dictionary::Lookup(TermId id) const {
 StatusOr<rdf::Term> Dictionary::DecodeAs(TermId id, std::string_view bytes) const {
   auto term = rdf::DecodeTerm(bytes);
   if (!term.ok()) return Annotate(term.status(), StrCat("dictionary: id ", id));
-  const bool has_bucket = term->is_iri() || term->is_blank();
+  const bool has_bucket = layout_ == Layout::kBucketed && (term->is_iri() || term->is_blank());
   const Hash128 fingerprint = has_bucket ? options_.fingerprint(bytes) : Hash128{};
-  if (MakeId(*term, fingerprint, SequenceOf(id)) != id) return DataLoss("dictionary: no term has the id ", id);
+  if (MakeId(TagOfEncoded(bytes), fingerprint, SequenceOf(id)) != id) return DataLoss("dictionary: no term has the id ", id);
   return term;
 }
 

@@ -9,9 +9,11 @@
 #ifndef QUADRAFT_STORE_DICTIONARY_DICTIONARY_H_
 #define QUADRAFT_STORE_DICTIONARY_DICTIONARY_H_
 
+#include <atomic>  // lint: allow determinism: Offload workers read the dictionary, too
 #include <memory>
 #include <mutex>  // lint: allow determinism: Offload workers read the dictionary, too
 #include <optional>
+#include <span>
 #include <string>
 
 #include "core/rdf/term.h"
@@ -19,6 +21,7 @@
 #include "store/dictionary/term_block.h"
 #include "store/dictionary/term_cache.h"
 #include "store/kv/kv_store.h"
+#include "store/kv/layout.h"
 #include "store/read/term_id.h"
 #include "store/runs/block_cache.h"
 #include "store/runs/block_table.h"
@@ -33,12 +36,18 @@ class Dictionary {
   struct Options {
     size_t cache_terms = 1u << 18;
     Hash128 (*fingerprint)(std::string_view bytes) = &Fingerprint;  // Tests make terms collide.
+    bool dense_if_empty = true;  // A store that has no terms yet gets the dense layout.
   };
   // nullopt: no quad ever used it (or one that could not be written, just before the node stopped).
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const;
   StatusOr<rdf::Term> Lookup(TermId id) const;  // DataLoss when it is not there.
 
-  CacheCounts cache_counts() const { return blocks_.counts(); }
+  // These two are as in ReadView, where the second is called BucketOfSubject.
+  Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const;
+  StatusOr<uint32_t> BucketOf(TermId id) const;
+
+  Layout layout() const { return layout_; }
+  CacheCounts cache_counts() const { return {.hits = block_hits_, .misses = block_misses_}; }
 
   // Whether `id` was given when the next one was `sequence`, or later.
   static bool GivenSince(TermId id, uint64_t sequence);
@@ -49,19 +58,26 @@ class Dictionary {
   struct Extent {
     uint64_t next = 1;         // Sequences from here on are not in the store.
     uint64_t blocks_from = 0;  // Terms before are of an older format: a key each.
+    Layout layout = Layout::kBucketed;
   };
   // The dictionary of `kv`, shared by all who ask; the first one's options count.
   static StatusOr<std::shared_ptr<Dictionary>> Of(KvStore& kv, const Options& options);
   static StatusOr<Extent> ReadExtent(const KvStore& kv);
-  Dictionary(KvStore& kv, const Options& options, const Extent& extent)
-      : kv_(kv.Share()),
-        options_(options),
-        blocks_from_(extent.blocks_from),
-        recent_(extent.next),
-        cache_(options.cache_terms),
-        blocks_(options.cache_terms * 2 / kTermsPerBlock),
-        run_blocks_(options.cache_terms / kBlockRowsMax) {}
+  Dictionary(KvStore& kv, const Options& options, const Extent& extent);
 
+  // These hide what the layouts differ in.
+  uint64_t terms_per_block() const { return uint64_t{1} << block_bits_; }
+  uint64_t BlockOf(uint64_t sequence) const { return sequence >> block_bits_; }
+  size_t SlotOf(uint64_t sequence) const { return sequence & (terms_per_block() - 1); }
+  std::string BlockKeyOf(uint64_t number) const;
+  std::string EncodeTerms(const std::vector<std::string_view>& terms) const;
+  Status DecodeTerms(uint64_t number, std::string_view bytes, TermBlock* block) const;
+  Row IndexRow(const Hash128& fingerprint, TermId id) const;
+  TermId MakeId(IdTag tag, const Hash128& fingerprint, uint64_t sequence) const;
+
+  SharedCache& cache() const { return *kv_->cache(); }
+  // Reads a block from the store itself. DataLoss: it is missing or malformed.
+  Status ReadBlock(uint64_t number, TermBlock* block) const;
   StatusOr<std::optional<TermId>> FindEncoded(const Hash128& fingerprint,
                                               std::string_view bytes) const;
   StatusOr<std::optional<TermId>> FindInRuns(const Hash128& fingerprint, std::string_view bytes) const;
@@ -73,16 +89,20 @@ class Dictionary {
   // The block that has the term of this sequence number. DataLoss: there is none.
   StatusOr<std::shared_ptr<const TermBlock>> BlockWith(uint64_t sequence) const;
   StatusOr<rdf::Term> DecodeAs(TermId id, std::string_view bytes) const;
-  TermId MakeId(const rdf::Term& term, const Hash128& fingerprint, uint64_t sequence) const;
+
   void SetRuns(const StoredRuns& runs);
 
   const std::unique_ptr<KvStore> kv_;
   const Options options_;
   const uint64_t blocks_from_;
+  const Layout layout_;
+  const int block_bits_;
   RecentTerms recent_;
   mutable TermCache cache_;
-  mutable BlockTable<uint64_t, TermBlock> blocks_;  // By number. The last one grows: what is here may lack its newest terms.
-  mutable BlockTable<uint64_t, TermBlock> large_blocks_{1};  // The last of those that are too large to be kept: its neighbours come next.
+  // They name blocks of terms and their buckets in the store's cache. The last block grows, so what is cached may lack its
+  // newest terms.
+  const uint64_t blocks_owner_, buckets_owner_;
+  mutable std::atomic<uint64_t> block_hits_ = 0, block_misses_ = 0;
   mutable BlockCache run_blocks_;
   mutable std::mutex runs_mutex_;
   std::shared_ptr<const StoredRuns> runs_ = std::make_shared<const StoredRuns>();
@@ -91,6 +111,19 @@ class Dictionary {
 
 // A fingerprint's rows in the runs begin with this.
 inline uint64_t RunKeyOf(const Hash128& fingerprint) { return fingerprint.high; }
+// The runs that lead from terms to ids in a dense store have this shape, and this row for each term.
+inline constexpr RunShape kDenseIndexShape{.permutations = 1, .filter_first = true, .packed = true};
+inline constexpr int kIndexedFingerprintBits = 40;
+inline Row DenseIndexRow(const Hash128& fingerprint, uint64_t sequence) {
+  return {{fingerprint.high >> (64 - kIndexedFingerprintBits), sequence, 0, 0}, 1};
+}
+// Returns the tag of the id that the dictionary gives to an encoded term, which is not empty.
+inline IdTag TagOfEncoded(std::string_view bytes) {
+  const auto kind = static_cast<rdf::TermKind>(bytes.front() & 0x0f);
+  if (kind == rdf::TermKind::kIri) return IdTag::kIri;
+  if (kind == rdf::TermKind::kBlank) return IdTag::kBlank;
+  return kind == rdf::TermKind::kTriple ? IdTag::kTriple : IdTag::kLiteral;
+}
 inline constexpr int kSequenceBits = kIdValueBits - kBucketBits;
 uint64_t SequenceOf(TermId id);
 bool HasSequence(TermId id);

@@ -14,9 +14,16 @@ namespace quadraft::store {
 namespace {
 
 constexpr RunShape kFingerprintShape{.permutations = 1, .filter_first = true};
-constexpr uint64_t kRowTimestamp = 1;  // A row stays for ever.
+constexpr size_t kInlineEncodingBytesMax = 8;  // Of a string without datatype and language.
 
 }  // namespace
+
+bool IsPlainDictionaryTerm(std::string_view bytes) {
+  if (bytes.empty()) return false;
+  const auto kind = static_cast<rdf::TermKind>(bytes.front());
+  if (kind == rdf::TermKind::kLiteral) return bytes.size() > kInlineEncodingBytesMax;
+  return kind == rdf::TermKind::kIri || kind == rdf::TermKind::kBlank;
+}
 
 StatusOr<std::shared_ptr<DictionaryWriter>> DictionaryWriter::Of(KvStore& kv,
                                                                  const Dictionary::Options& options) {
@@ -31,8 +38,10 @@ StatusOr<std::shared_ptr<DictionaryWriter>> DictionaryWriter::Of(KvStore& kv,
 Status DictionaryWriter::Open() {
   // First: a run that is begun from here on is marked as well.
   QR_RETURN_IF_ERROR(sweeper_.Resume({}));
+  const bool dense = dictionary_->layout() == Layout::kDense;
   QR_ASSIGN_OR_RETURN(
-      runs_, RunStore::Open(*kv_, kDictionaryGroup, kDictionarySpace, {.shape = kFingerprintShape},
+      runs_, RunStore::Open(*kv_, kDictionaryGroup, dense ? kDenseDictionarySpace : kDictionarySpace,
+                            {.shape = dense ? kDenseIndexShape : kFingerprintShape},
                             {.on_old_run = [this](SpaceId space, RunId run) { sweeper_.AddRun(space, run); },
                              .on_change = [this] { dictionary_->SetRuns(runs_->runs()); }}));
   dictionary_->SetRuns(runs_->runs());
@@ -44,19 +53,18 @@ Status DictionaryWriter::Open() {
 }
 
 Status DictionaryWriter::ReadTail() {
-  const size_t count = stored_ % kTermsPerBlock;
+  const size_t count = dictionary_->SlotOf(stored_);
   tail_.clear();
   if (count == 0) return OkStatus();
   if (stored_ == 1) {  // There is no sequence 0.
     tail_.emplace_back();
     return OkStatus();
   }
-  std::string block;
-  QR_ASSIGN_OR_RETURN(const bool found, kv_->Get(TermBlockKey(stored_ / kTermsPerBlock), &block));
-  const auto terms = found ? DecodeTermBlock(block) : std::nullopt;
-  if (!terms || terms->size() < count)
-    return DataLoss("dictionary: block ", stored_ / kTermsPerBlock, " is ", found ? "malformed" : "missing");
-  tail_.assign(terms->begin(), terms->begin() + static_cast<std::ptrdiff_t>(count));
+  TermBlock block;
+  const uint64_t number = dictionary_->BlockOf(stored_);
+  QR_RETURN_IF_ERROR(dictionary_->ReadBlock(number, &block));
+  if (block.terms.size() < count) return DataLoss("dictionary: block ", number, " is malformed");
+  tail_.assign(block.terms.begin(), block.terms.begin() + static_cast<std::ptrdiff_t>(count));
   return OkStatus();
 }
 
@@ -64,27 +72,38 @@ StatusOr<TermId> DictionaryWriter::IdOf(const rdf::Term& term) {
   if (const auto id = InlineId(term); id && !QR_MUTANT("inline-value-in-dictionary")) return *id;
   term_.clear();
   rdf::AppendTerm(&term_, term);
-  const Hash128 fingerprint = dictionary_->options_.fingerprint(term_);
-  QR_ASSIGN_OR_RETURN(const auto known, dictionary_->FindEncoded(fingerprint, term_));
+  return FindOrAdd(term_);
+}
+
+StatusOr<TermId> DictionaryWriter::IdOfEncoded(std::string_view bytes) {
+  if (IsPlainDictionaryTerm(bytes)) return FindOrAdd(bytes);
+  QR_ASSIGN_OR_RETURN(const rdf::Term term, rdf::DecodeTerm(bytes));
+  return IdOf(term);
+}
+
+StatusOr<TermId> DictionaryWriter::FindOrAdd(std::string_view bytes) {
+  const Hash128 fingerprint = dictionary_->options_.fingerprint(bytes);
+  QR_ASSIGN_OR_RETURN(const auto known, dictionary_->FindEncoded(fingerprint, bytes));
   if (known) return *known;
-  const bool alone = term_.size() >= kOwnBlockBytes || SIM_MAYBE("term-in-own-block");
+  const bool alone = bytes.size() >= kOwnBlockBytes || SIM_MAYBE("term-in-own-block");
   if (alone) SkipToNextBlock();
   const uint64_t sequence = next_sequence();
   QR_CHECK(sequence >> kSequenceBits == 0) << "the dictionary is full";
-  const TermId id = dictionary_->MakeId(term, fingerprint, sequence);
-  dictionary_->recent_.Add(fingerprint, term_, id);
+  const TermId id = dictionary_->MakeId(TagOfEncoded(bytes), fingerprint, sequence);
+  dictionary_->recent_.Add(fingerprint, bytes, id);
   if (alone) SkipToNextBlock();
   return id;
 }
 
 void DictionaryWriter::SkipToNextBlock() {
-  dictionary_->recent_.SkipTo((next_sequence() + kTermsPerBlock - 1) / kTermsPerBlock * kTermsPerBlock);
+  const uint64_t terms = dictionary_->terms_per_block();
+  dictionary_->recent_.SkipTo((next_sequence() + terms - 1) / terms * terms);
 }
 
 std::string_view DictionaryWriter::TermAt(uint64_t sequence) const {
   if (sequence < stored_) {
     if (QR_MUTANT("term-block-forgets-tail")) return {};
-    return tail_[sequence % kTermsPerBlock];
+    return tail_[dictionary_->SlotOf(sequence)];
   }
   return dictionary_->recent_.At(sequence).bytes;
 }
@@ -128,11 +147,11 @@ Status DictionaryWriter::WriteBlocks() {
   const uint64_t end = std::min(flush_->end, at + slice);
   std::vector<std::string_view> terms;
   while (at < end) {
-    const uint64_t block = at / kTermsPerBlock, first = block * kTermsPerBlock;
-    at = std::min(flush_->end, first + kTermsPerBlock);
+    const uint64_t block = dictionary_->BlockOf(at), first = block * dictionary_->terms_per_block();
+    at = std::min(flush_->end, first + dictionary_->terms_per_block());
     terms.clear();
     for (uint64_t sequence = first; sequence < at; ++sequence) terms.push_back(TermAt(sequence));
-    batch.Put(TermBlockKey(block), EncodeTermBlock(terms));
+    batch.Put(dictionary_->BlockKeyOf(block), dictionary_->EncodeTerms(terms));
   }
   flush_->blocks = at;
   return kv_->Write(&batch, false);
@@ -144,9 +163,9 @@ Status DictionaryWriter::WriteRows() {
     for (uint64_t sequence = stored_; sequence < flush_->end; ++sequence) {
       const RecentTerm& term = dictionary_->recent_.At(sequence);
       if (term.id == TermId()) continue;
-      flush_->rows.push_back({{RunKeyOf(term.fingerprint), term.id.value(), 0, 0}, kRowTimestamp});
+      flush_->rows.push_back(dictionary_->IndexRow(term.fingerprint, term.id));
     }
-    std::sort(flush_->rows.begin(), flush_->rows.end());
+    std::sort(flush_->rows.begin(), flush_->rows.end(), [](const Row& a, const Row& b) { return IdsBelow(a.ids, b.ids); });
     flush_->run.emplace(runs_->NewRun(flush_->rows.size()));
     return flush_->run->Begin();
   }
@@ -167,12 +186,12 @@ Status DictionaryWriter::FinishFlush() {
     std::string extent;
     PutFixed<uint64_t>(&extent, flush_->end);
     PutFixed<uint64_t>(&extent, dictionary_->blocks_from_);
-    batch.Put(NextTermKey(), extent);
+    batch.Put(NextTermKey(), dictionary_->layout() == Layout::kDense ? EncodeDenseExtent(flush_->end) : extent);
   }
   QR_RETURN_IF_ERROR(runs_->Add(&*flush_->run, &batch));
   std::vector<std::string> tail;
   const uint64_t end = flush_->end;
-  for (uint64_t sequence = end - end % kTermsPerBlock; sequence < end; ++sequence)
+  for (uint64_t sequence = end - dictionary_->SlotOf(end); sequence < end; ++sequence)
     tail.emplace_back(TermAt(sequence));
   tail_ = std::move(tail);
   stored_ = end;
@@ -196,9 +215,10 @@ Status DictionaryWriter::CheckTerm(TermId id, const Hash128& fingerprint, bool w
   QR_ASSIGN_OR_RETURN(const rdf::Term term, rdf::DecodeTerm(*bytes));
   if (InlineId(term)) return DataLoss("dictionary: id ", id, " stands for a term that is inline");
   const Hash128 own = dictionary_->options_.fingerprint(*bytes);
-  if (RunKeyOf(own) != RunKeyOf(fingerprint) || (whole && own != fingerprint))
+  if (dictionary_->IndexRow(own, id) != dictionary_->IndexRow(fingerprint, id) || (whole && own != fingerprint))
     return DataLoss("dictionary: id ", id, ": another fingerprint");
-  if (dictionary_->MakeId(term, own, SequenceOf(id)) != id)
+  // The index of a dense store names only the sequence number.
+  if (dictionary_->layout() == Layout::kBucketed && dictionary_->MakeId(TagOfEncoded(*bytes), own, SequenceOf(id)) != id)
     return DataLoss("dictionary: id ", id, ": wrong bits");
   if (SequenceOf(id) >= stored_) return DataLoss("dictionary: id ", id, " was never given");
   return OkStatus();
@@ -215,11 +235,16 @@ StatusOr<uint64_t> DictionaryWriter::CheckRuns() const {
     QR_ASSIGN_OR_RETURN(const bool found, merge.Next());
     if (!found) break;
     const TermId id(merge.ids()[1]);
+    const bool dense = dictionary_->layout() == Layout::kDense;
+    if (dense && merge.toggles().size() == 2) continue;  // Its term was forgotten.
     if (merge.toggles().size() != 1) return DataLoss("dictionary: id ", id, " stands in two runs");
     if (merge.ids()[0] != last_key) same_key.clear();
     last_key = merge.ids()[0];
     std::string bytes;
-    QR_RETURN_IF_ERROR(CheckTerm(id, Hash128{last_key, 0}, false, &bytes));
+    const Hash128 fingerprint{dense ? last_key << (64 - kIndexedFingerprintBits) : last_key, 0};
+    QR_RETURN_IF_ERROR(CheckTerm(id, fingerprint, false, &bytes));
+    QR_ASSIGN_OR_RETURN(const auto findable, dictionary_->FindInRuns(dictionary_->options_.fingerprint(bytes), bytes));
+    if (!findable) return DataLoss("dictionary: id ", id, ": a filter hides its term");
     if (SequenceOf(id) < dictionary_->blocks_from_)
       return DataLoss("dictionary: id ", id, " is of before blocks and stands in a run");
     if (std::find(same_key.begin(), same_key.end(), bytes) != same_key.end())
@@ -233,17 +258,13 @@ StatusOr<uint64_t> DictionaryWriter::CheckRuns() const {
 }
 
 StatusOr<uint64_t> DictionaryWriter::CountInBlocks() const {
-  uint64_t count = 0, next = dictionary_->blocks_from_ / kTermsPerBlock;
-  const std::string prefix(1, kTermBlockKind);
-  const auto it = kv_->NewIterator(false);
-  for (it->Seek(TermBlockKey(next)); it->Valid() && it->key().starts_with(prefix) && next * kTermsPerBlock < stored_; it->Next()) {
-    const auto terms = DecodeTermBlock(it->value());
-    if (it->key() != TermBlockKey(next) || !terms) return DataLoss("dictionary: block ", next, " is missing or malformed");
-    for (uint64_t i = 0; i < terms->size() && next * kTermsPerBlock + i < stored_; ++i) count += !(*terms)[i].empty();
-    ++next;
+  uint64_t count = 0;
+  TermBlock block;
+  const uint64_t terms = dictionary_->terms_per_block();
+  for (uint64_t number = dictionary_->BlockOf(dictionary_->blocks_from_); stored_ > 1 && number * terms < stored_; ++number) {
+    QR_RETURN_IF_ERROR(dictionary_->ReadBlock(number, &block));
+    for (uint64_t i = 0; i < block.terms.size() && number * terms + i < stored_; ++i) count += !block.terms[i].empty();
   }
-  QR_RETURN_IF_ERROR(it->status());
-  if (stored_ > 1 && next * kTermsPerBlock < stored_) return DataLoss("dictionary: block ", next, " is missing");
   return count;
 }
 
@@ -277,6 +298,8 @@ StatusOr<uint64_t> DictionaryWriter::CheckLists() const {
 
 StatusOr<uint64_t> DictionaryWriter::Check() const {
   QR_ASSIGN_OR_RETURN(const uint64_t new_ids, CheckRuns());
+  // In a dense store such keys are left over from its conversion.
+  if (dictionary_->layout() == Layout::kDense) return new_ids;
   QR_ASSIGN_OR_RETURN(const uint64_t old_ids, CheckLists());
   return new_ids + old_ids;
 }

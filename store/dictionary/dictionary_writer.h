@@ -29,6 +29,9 @@ namespace quadraft::store {
 inline constexpr uint64_t kFlushedTermsPerSlice = 512;
 inline constexpr uint64_t kFlushedRowsPerSlice = 4096;
 
+// Returns true if the first byte and the size prove that `bytes` encode a term that is not inline.
+bool IsPlainDictionaryTerm(std::string_view bytes);
+
 class DictionaryWriter {
  public:
   // That of `kv`, shared by all who ask; the first one's options count.
@@ -37,6 +40,8 @@ class DictionaryWriter {
   const std::shared_ptr<Dictionary>& dictionary() const { return dictionary_; }
   // The term's id, a new one if need be.
   StatusOr<TermId> IdOf(const rdf::Term& term);
+  // The same for an encoded term, which is faster. Returns DataLoss if the bytes are no term.
+  StatusOr<TermId> IdOfEncoded(std::string_view bytes);
   // Ids that are given from now on begin here.
   uint64_t next_sequence() const { return dictionary_->recent_.end_sequence(); }
   // Bytes of terms that no flush has begun to write.
@@ -62,6 +67,7 @@ class DictionaryWriter {
       : kv_(kv.Share()), dictionary_(std::move(dictionary)), sweeper_(*kv_, kDictionaryGroup) {}
   Status Open();
   Status ReadTail();
+  StatusOr<TermId> FindOrAdd(std::string_view bytes);
   void BeginFlush();
   Status WriteBlocks();
   Status WriteRows();

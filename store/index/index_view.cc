@@ -20,23 +20,28 @@ KeyPrefix PrefixOf(const ScanSpec& spec) {
   return prefix;
 }
 
-// Of a prefix with a subject in it; null otherwise.
-const uint64_t* SubjectOf(Permutation permutation, const KeyPrefix& prefix) {
+// Returns the id that the prefix has at `position`, or null.
+const uint64_t* BoundAt(Position position, Permutation permutation, const KeyPrefix& prefix) {
   const auto columns = PermutationColumns(permutation);
   for (size_t i = 0; i < prefix.size(); ++i) {
-    if (columns[i] == Position::kSubject) return &prefix[i];
+    if (columns[i] == position) return &prefix[i];
   }
   return nullptr;
 }
 
-std::vector<RunCursor> CursorsOf(const RunSet& runs, const KvSnapshot& snapshot, BlockCache* blocks,
-                                 Permutation permutation, const KeyPrefix& prefix) {
+StatusOr<std::vector<RunCursor>> CursorsOf(const RunSet& runs, const KvSnapshot& snapshot, BlockCache* blocks,
+                                           Permutation permutation, const KeyPrefix& prefix) {
   std::vector<RunCursor> cursors;
   cursors.reserve(runs.recent.size() + runs.stored.size());
   for (const auto& run : runs.recent) cursors.emplace_back(*run, permutation, prefix);
-  const uint64_t* const subject = SubjectOf(permutation, prefix);
+  const uint64_t* const subject = BoundAt(Position::kSubject, permutation, prefix);
+  const uint64_t* const graph = BoundAt(Position::kGraph, permutation, prefix);
   for (const auto& run : runs.stored) {
-    if (subject != nullptr && run->filter_first && !run->filter.MayHave({subject, 1})) continue;
+    if (graph != nullptr && run->graph != 0 && run->graph != *graph) continue;
+    if (subject != nullptr && run->filter_first) {
+      QR_ASSIGN_OR_RETURN(const bool may_have, run->MayHave({subject, 1}, &snapshot));
+      if (!may_have) continue;
+    }
     cursors.emplace_back(*run, snapshot, permutation, prefix, blocks);
   }
   return cursors;
@@ -50,14 +55,10 @@ class IndexScan : public QuadScan {
         runs_(std::move(runs)),
         blocks_(std::move(blocks)),
         at_(at),
+        permutation_(permutation),
         prefix_(std::move(prefix)),
         columns_(4 - prefix_.size()),
-        next_rows_(std::clamp<size_t>(first_rows, 1, kBatchRows)) {
-    const bool short_by_one = !prefix_.empty() && QR_MUTANT("prefix-one-id-short");
-    for (RunCursor& cursor : CursorsOf(*runs_, *snapshot_, blocks_.get(), permutation,
-                                       {prefix_.begin(), prefix_.end() - (short_by_one ? 1 : 0)}))
-      merge_.Add(std::move(cursor));
-  }
+        next_rows_(std::clamp<size_t>(first_rows, 1, kBatchRows)) {}
 
   StatusOr<size_t> Next(ColumnBatch* batch) override {
     batch->columns.resize(columns_);
@@ -67,8 +68,13 @@ class IndexScan : public QuadScan {
     const size_t rows_max = SIM_MAYBE("short-scan-batch") ? 1 : next_rows;
     size_t rows = 0;
     while (rows < rows_max) {
-      QR_ASSIGN_OR_RETURN(const bool found, NextRow());
+      if (const std::span<const Row> singles = merge_.NextSingles(rows_max - rows); !singles.empty()) {
+        rows += AppendVisible(singles, rows, batch);
+        continue;
+      }
+      QR_ASSIGN_OR_RETURN(const bool found, merge_.Next());
       if (!found) return rows;
+      if (!IsVisible()) continue;
       for (size_t i = 0; i < columns_; ++i)
         batch->columns[i].push_back(TermId(merge_.ids()[4 - columns_ + i]));
       ++rows;
@@ -100,18 +106,42 @@ class IndexScan : public QuadScan {
 
  private:
   Status Start(const KeyPrefix& target) {
-    if (std::exchange(started_, true)) return OkStatus();
+    if (started_) return OkStatus();
+    const bool short_by_one = !prefix_.empty() && QR_MUTANT("prefix-one-id-short");
+    const KeyPrefix prefix(prefix_.begin(), prefix_.end() - (short_by_one ? 1 : 0));
+    QR_ASSIGN_OR_RETURN(std::vector<RunCursor> cursors, CursorsOf(*runs_, *snapshot_, blocks_.get(), permutation_, prefix));
+    merge_ = RunMerge(std::move(cursors));
+    started_ = true;
     return merge_.SeekTo(target);
+  }
+  uint64_t newest_seen() const { return at_.value() - (QR_MUTANT("view-one-version-back") ? 1 : 0); }
+  // Appends the quads of `singles` that are there at at_ to a batch of `rows`, and returns their number.
+  size_t AppendVisible(std::span<const Row> singles, size_t rows, ColumnBatch* batch) const {
+    const uint64_t at = newest_seen();
+    if (columns_ == 0) return static_cast<size_t>(std::ranges::count_if(singles, [at](const Row& row) { return row.at <= at; }));
+    size_t end = rows;
+    for (size_t i = 0; i < columns_; ++i) {
+      std::vector<TermId>& column = batch->columns[i];
+      column.resize(rows + singles.size());
+      end = rows;
+      for (const Row& row : singles) {
+        column[end] = TermId(row.ids[4 - columns_ + i]);
+        end += row.at <= at;
+      }
+      column.resize(end);
+    }
+    return end - rows;
+  }
+  // Whether the quad in merge_.ids() is there at at_.
+  bool IsVisible() const {
+    const std::vector<uint64_t>& toggles = merge_.toggles();
+    return (std::upper_bound(toggles.begin(), toggles.end(), newest_seen()) - toggles.begin()) % 2 == 1;
   }
   // The next quad that is there at at_, in merge_.ids().
   StatusOr<bool> NextRow() {
     while (true) {
       QR_ASSIGN_OR_RETURN(const bool found, merge_.Next());
-      if (!found) return false;
-      const std::vector<uint64_t>& toggles = merge_.toggles();
-      const uint64_t at = at_.value() - (QR_MUTANT("view-one-version-back") ? 1 : 0);
-      const auto seen = std::upper_bound(toggles.begin(), toggles.end(), at);
-      if ((seen - toggles.begin()) % 2 == 1) return true;
+      if (!found || IsVisible()) return found;
     }
   }
 
@@ -119,6 +149,7 @@ class IndexScan : public QuadScan {
   const std::shared_ptr<const RunSet> runs_;
   const std::shared_ptr<BlockCache> blocks_;
   const Timestamp at_;
+  const Permutation permutation_;
   const KeyPrefix prefix_;
   const size_t columns_;
   size_t next_rows_;  // At most, in the next batch.
@@ -142,6 +173,7 @@ uint64_t QuadsOf(uint64_t rows, uint64_t all_rows, uint64_t all_quads) {
 }  // namespace
 
 std::unique_ptr<QuadScan> IndexView::Scan(const ScanSpec& spec) const {
+  QR_CHECK(HasOrder(spec.permutation));
   return std::make_unique<IndexScan>(snapshot_, place_.runs, blocks_, place_.timestamp, spec.permutation,
                                      PrefixOf(spec), spec.first_rows);
 }
@@ -149,8 +181,8 @@ std::unique_ptr<QuadScan> IndexView::Scan(const ScanSpec& spec) const {
 StatusOr<uint64_t> IndexView::EstimateRows(const ScanSpec& spec) const {
   if (spec.prefix.empty() && place_.quad_count >= kExactCountRows) return place_.quad_count;
   const KeyPrefix prefix = PrefixOf(spec);
-  const std::vector<RunCursor> cursors =
-      CursorsOf(*place_.runs, *snapshot_, blocks_.get(), spec.permutation, prefix);
+  QR_ASSIGN_OR_RETURN(const std::vector<RunCursor> cursors,
+                      CursorsOf(*place_.runs, *snapshot_, blocks_.get(), spec.permutation, prefix));
   const uint64_t all = AllRows(*place_.runs);
   uint64_t rows = 0;
   for (const RunCursor& cursor : cursors) rows += cursor.RowsAtLeast();
@@ -172,7 +204,9 @@ StatusOr<uint64_t> IndexView::EstimateRows(const ScanSpec& spec) const {
 StatusOr<std::optional<uint64_t>> IndexView::EstimateDistinct(const ScanSpec& spec) const {
   const KeyPrefix prefix = PrefixOf(spec);
   uint64_t most = 0, sum = 0;
-  for (const RunCursor& cursor : CursorsOf(*place_.runs, *snapshot_, blocks_.get(), spec.permutation, prefix)) {
+  QR_ASSIGN_OR_RETURN(const std::vector<RunCursor> cursors,
+                      CursorsOf(*place_.runs, *snapshot_, blocks_.get(), spec.permutation, prefix));
+  for (const RunCursor& cursor : cursors) {
     const uint64_t rows = cursor.RowsAtLeast();
     if (rows == 0) continue;
     QR_ASSIGN_OR_RETURN(const uint64_t values, cursor.Distinct());

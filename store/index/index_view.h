@@ -40,6 +40,9 @@ class IndexView : public ReadView {
     return dictionary_->Find(term);
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return dictionary_->Lookup(id); }
+  Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override { return dictionary_->LookupAll(ids, out); }
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return dictionary_->BucketOf(id); }
+  bool HasOrder(Permutation order) const override { return dictionary_->layout() == Layout::kDense || ReadView::HasOrder(order); }
 
  private:
   const std::shared_ptr<const KvSnapshot> snapshot_;

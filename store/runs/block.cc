@@ -115,6 +115,15 @@ StatusOr<Block> Block::Parse(std::string_view bytes) {
   return block;
 }
 
+Block Block::OfRows(std::span<const Row> rows) {
+  Block block;
+  block.rows_ = rows.size();
+  const char* const first = reinterpret_cast<const char*>(rows.data());
+  for (size_t c = 0; c < kColumns; ++c)
+    block.columns_[c] = {.mask = ~uint64_t{0}, .width = sizeof(Row), .numbers = first + c * sizeof(uint64_t)};
+  return block;
+}
+
 size_t Block::Bound(std::span<const uint64_t> prefix, int above) const {
   size_t first = 0, end = rows_;
   while (first < end) {

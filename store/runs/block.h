@@ -29,6 +29,7 @@ std::string EncodeBlock(std::span<const Row> rows);  // 1 to kBlockRowsMax, asce
 class Block {
  public:
   static StatusOr<Block> Parse(std::string_view bytes);  // DataLoss when it is none.
+  static Block OfRows(std::span<const Row> rows);        // They must outlive it.
 
   size_t rows() const { return rows_; }
   // The first row whose ids are not below `prefix`; rows() when there is none.

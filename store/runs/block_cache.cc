@@ -1,29 +1,46 @@
 #include "store/runs/block_cache.h"
 
+#include "store/runs/packed_block.h"
+
 namespace quadraft::store {
+namespace {
+
+Status DecodeRows(const StoredRun& run, std::string_view bytes, std::vector<Row>* rows) {
+  if (run.packed) return DecodePackedBlock(bytes, rows);
+  QR_ASSIGN_OR_RETURN(const Block block, Block::Parse(bytes));
+  block.Decode(0, block.rows(), rows);
+  return OkStatus();
+}
+
+}  // namespace
 
 StatusOr<std::shared_ptr<const LoadedBlock>> LoadBlock(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
                                                        size_t number) {
-  auto loaded = std::make_shared<LoadedBlock>();
-  const std::string key = BlockKey(run.space, run.id, static_cast<int>(permutation), static_cast<uint32_t>(number));
-  QR_ASSIGN_OR_RETURN(const bool found, snapshot.Get(key, &loaded->bytes));
+  std::string bytes;
+  const std::string key = BlockKey(run.space, run.id, run.SlotOf(permutation), static_cast<uint32_t>(number));
+  QR_ASSIGN_OR_RETURN(const bool found, snapshot.Get(key, &bytes));
   if (!found) return DataLoss("index: block ", number, " of run ", run.id, " of space ", run.space, " is missing");
-  auto parsed = Block::Parse(loaded->bytes);
-  if (!parsed.ok()) return Annotate(parsed.status(), StrCat("run ", run.id, ", block ", number));
-  loaded->block = *parsed;
+  auto loaded = std::make_shared<LoadedBlock>();
+  if (const Status decoded = DecodeRows(run, bytes, &loaded->rows); !decoded.ok())
+    return Annotate(decoded, StrCat("run ", run.id, ", block ", number));
+  if (run.graph != 0 && !IsGraphFirst(permutation)) {
+    for (Row& row : loaded->rows) row.ids = GraphToEnd(row.ids);
+  }
+  loaded->block = Block::OfRows(loaded->rows);
   loaded->run = run.weak_from_this();
   return std::shared_ptr<const LoadedBlock>(std::move(loaded));
 }
 
 StatusOr<std::shared_ptr<const LoadedBlock>> BlockCache::Read(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
                                                               size_t number) {
-  // Neighbours lie side by side; spaces, runs and permutations begin far from each other.
-  const size_t place = number + static_cast<size_t>(permutation) * 683 + static_cast<size_t>(run.id) * 1609 +
-                       static_cast<size_t>(run.space) * 2531;
-  const Key key{&run, permutation, number};
-  if (auto known = blocks_.Find(place, key)) return known;
+  const uint64_t key = number * kOrderCount + static_cast<uint64_t>(permutation);
+  if (auto known = cache_->Find<LoadedBlock>(run.cache_owner, key)) {
+    hits_.fetch_add(1, std::memory_order_relaxed);
+    return known;
+  }
+  misses_.fetch_add(1, std::memory_order_relaxed);
   QR_ASSIGN_OR_RETURN(auto loaded, LoadBlock(run, snapshot, permutation, number));
-  blocks_.Put(place, key, loaded);
+  cache_->Put(run.cache_owner, key, loaded, sizeof(LoadedBlock) + loaded->rows.size() * sizeof(Row));
   return loaded;
 }
 

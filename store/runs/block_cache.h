@@ -8,8 +8,11 @@
 #ifndef QUADRAFT_STORE_RUNS_BLOCK_CACHE_H_
 #define QUADRAFT_STORE_RUNS_BLOCK_CACHE_H_
 
+#include <atomic>  // lint: allow determinism: Offload workers read the store, too
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "core/base/status.h"
 #include "store/runs/block.h"
@@ -18,13 +21,13 @@
 
 namespace quadraft::store {
 
-inline constexpr size_t kCachedBlocks = 4096;  // Of some 10 KiB each.
+inline constexpr size_t kCachedBlocks = 4096;
 
 struct LoadedBlock {
-  std::string bytes;
-  Block block;  // Reads `bytes`.
-  // While it is known here no other run has the run's address.
+  std::string bytes;  // Empty once `rows` are decoded from them.
+  Block block;        // Reads `rows`.
   std::weak_ptr<const StoredRun> run;
+  std::vector<Row> rows;
 };
 
 // DataLoss: missing or malformed.
@@ -33,20 +36,19 @@ StatusOr<std::shared_ptr<const LoadedBlock>> LoadBlock(const StoredRun& run, con
 
 class BlockCache {
  public:
-  explicit BlockCache(size_t blocks_max = kCachedBlocks) : blocks_(blocks_max) {}
+  // Uses a cache of its own.
+  explicit BlockCache(size_t blocks_max = kCachedBlocks)
+      : cache_(std::make_shared<SharedCache>(blocks_max * kBlockRowsMax * sizeof(Row))) {}
+  // Keeps the blocks in the cache of their store (KvStore::cache).
+  explicit BlockCache(std::shared_ptr<SharedCache> cache) : cache_(std::move(cache)) {}
 
   StatusOr<std::shared_ptr<const LoadedBlock>> Read(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
                                                     size_t number);
-  CacheCounts counts() const { return blocks_.counts(); }
+  CacheCounts counts() const { return {.hits = hits_, .misses = misses_}; }
 
  private:
-  struct Key {
-    const StoredRun* run = nullptr;
-    Permutation permutation{};
-    size_t number = 0;
-    bool operator==(const Key&) const = default;
-  };
-  BlockTable<Key, LoadedBlock> blocks_;
+  const std::shared_ptr<SharedCache> cache_;
+  std::atomic<uint64_t> hits_ = 0, misses_ = 0;
 };
 
 }  // namespace quadraft::store

@@ -4,49 +4,23 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 
 namespace quadraft::store {
 namespace {
 
-// A recent run takes in its predecessor until that is this many times as large.
-constexpr size_t kRecentRatio = 3;
-
-std::shared_ptr<const RecentRun> Merged(const RecentRun& a, const RecentRun& b) {
-  auto out = std::make_shared<RecentRun>();
-  for (size_t p = 0; p < kPermutationCount; ++p) {
-    out->rows[p].resize(a.size() + b.size());
-    std::merge(a.rows[p].begin(), a.rows[p].end(), b.rows[p].begin(), b.rows[p].end(),
-               out->rows[p].begin());
+RunContents ContentsOf(const RecentRuns& runs) {
+  RunContents contents{.subjects = 0, .graph = runs.empty() ? 0 : runs.front()->graph};
+  for (const auto& run : runs) {
+    contents.rows += run->size();
+    if (run->graph != contents.graph) contents.graph = 0;
+    const std::vector<Row>& rows = run->rows[static_cast<size_t>(Permutation::kGspo)];
+    for (size_t i = 0; i < rows.size(); ++i) contents.subjects += i == 0 || rows[i].ids[1] != rows[i - 1].ids[1];
   }
-  return out;
+  return contents;
 }
 
 }  // namespace
-
-std::shared_ptr<const RecentRun> RunOf(const std::vector<QuadChange>& changes) {
-  auto run = std::make_shared<RecentRun>();
-  for (int p = 0; p < kPermutationCount; ++p) {
-    auto& rows = run->rows[static_cast<size_t>(p)];
-    rows.reserve(changes.size());
-    for (const QuadChange& change : changes)
-      rows.push_back({KeyOf(change.quad, static_cast<Permutation>(p)), change.at.value()});
-    if (p == static_cast<int>(Permutation::kGosp) && QR_MUTANT("change-misses-permutation"))
-      rows.pop_back();
-    std::sort(rows.begin(), rows.end());
-  }
-  return run;
-}
-
-void AddRecent(std::shared_ptr<const RecentRun> run, RecentRuns* runs) {
-  while (!runs->empty() && runs->back()->size() < kRecentRatio * run->size() &&
-         runs->back()->size() + run->size() <= kRecentRowsTogether) {
-    run = Merged(*runs->back(), *run);
-    runs->pop_back();
-  }
-  runs->push_back(std::move(run));
-}
 
 StatusOr<std::unique_ptr<QuadIndex>> QuadIndex::Open(KvStore& kv, GroupId group, SpaceId space,
                                                      const Options& options, OnOldRun on_old_run) {
@@ -67,7 +41,7 @@ StatusOr<std::unique_ptr<QuadIndex>> QuadIndex::Make(KvStore& kv, GroupId group,
   QR_ASSIGN_OR_RETURN(
       index->stored_,
       RunStore::Open(kv, group, space,
-                     {.shape = kQuadShape,
+                     {.shape = options.layout == Layout::kDense ? kDenseQuadShape : kQuadShape,
                       .block_rows = options.block_rows,
                       .merged_rows_per_slice = options.merged_rows_per_slice,
                       .dead_rows_min = options.recent_rows_max / 8,
@@ -81,7 +55,7 @@ std::shared_ptr<const RunSet> QuadIndex::runs() const {
   std::shared_ptr<const RunSet> under;
   if (under_ != nullptr) under = under_->runs();
   if (taken_ == nullptr || taken_under_ != under) {
-    RunSet set{fold_ ? fold_->runs : RecentRuns(), stored_->runs()};
+    RunSet set{fold_ ? fold_->inputs().recent : RecentRuns(), stored_->runs()};
     set.recent.insert(set.recent.end(), recent_.begin(), recent_.end());
     if (under != nullptr) {
       set.recent.insert(set.recent.end(), under->recent.begin(), under->recent.end());
@@ -94,7 +68,7 @@ std::shared_ptr<const RunSet> QuadIndex::runs() const {
 }
 
 void QuadIndex::Add(const std::vector<QuadChange>& changes) {
-  if (!changes.empty()) Add(RunOf(changes));
+  if (!changes.empty()) Add(CompactRunOf(changes));
 }
 
 void QuadIndex::Add(std::shared_ptr<const RecentRun> run) {
@@ -106,51 +80,28 @@ void QuadIndex::Add(std::shared_ptr<const RecentRun> run) {
 Status QuadIndex::BeginFold() {
   QR_CHECK(!fold_) << "a fold is under way";
   QR_RETURN_IF_ERROR(failed());
-  fold_.emplace(FoldTask{std::move(recent_), stored_->NewRun(recent_rows_), stored_->droppable(), 0, {}});
+  RunWriter writer = stored_->NewRun(ContentsOf(recent_));
+  fold_.emplace(RunSet{.recent = std::move(recent_)}, nullptr, std::move(writer), stored_->droppable());
   recent_.clear();
   recent_rows_ = 0;
   DrawFoldRows();
   Changed();
-  failed_ = fold_->writer.Begin();
+  failed_ = fold_->writer().Begin();
   return failed_;
 }
 
 StatusOr<bool> QuadIndex::FoldSlice() {
   QR_RETURN_IF_ERROR(failed());
   const size_t rows_max = options_.folded_rows_per_slice;
-  auto done = WriteSome(SIM_MAYBE("short-fold-slice") ? std::min<size_t>(rows_max, 16) : rows_max);
-  failed_ = done.status();
-  return done;
-}
-
-StatusOr<bool> QuadIndex::WriteSome(size_t rows_max) {
-  FoldTask& task = *fold_;
-  for (size_t rows = 0; rows < rows_max && !task.writer.complete();) {
-    if (!task.merge) {
-      task.merge.emplace();
-      for (const auto& run : task.runs)
-        task.merge->Add(RunCursor(*run, static_cast<Permutation>(task.permutation), {}));
-      QR_RETURN_IF_ERROR(task.merge->SeekTo({}));
-    }
-    QR_ASSIGN_OR_RETURN(const bool found, task.merge->Next());
-    if (!found) {
-      QR_RETURN_IF_ERROR(task.writer.EndPermutation());
-      task.merge.reset();
-      ++task.permutation;
-      continue;
-    }
-    rows += task.merge->toggles().size();
-    task.writer.NoteDropped(DropToggles(task.merge->mutable_toggles(), task.droppable.value()));
-    for (const uint64_t at : task.merge->toggles())
-      QR_RETURN_IF_ERROR(task.writer.Add({task.merge->ids(), at}));
-  }
-  return task.writer.complete();
+  failed_ = fold_->CopySome(SIM_MAYBE("short-fold-slice") ? std::min<size_t>(rows_max, 16) : rows_max).status();
+  QR_RETURN_IF_ERROR(failed_);
+  return fold_->writer().complete();
 }
 
 Status QuadIndex::FinishFold(KvBatch* more) {
-  QR_CHECK(fold_ && fold_->writer.complete());
+  QR_CHECK(fold_ && fold_->writer().complete());
   QR_RETURN_IF_ERROR(failed());
-  failed_ = stored_->Add(&fold_->writer, more);
+  failed_ = stored_->Add(&fold_->writer(), more);
   QR_RETURN_IF_ERROR(failed_);  // The rows stay in memory: views go on to tell the truth.
   fold_.reset();
   Changed();

@@ -19,6 +19,7 @@
 #include "absl/functional/any_invocable.h"
 #include "core/base/ids.h"
 #include "core/env/random.h"
+#include "store/kv/layout.h"
 #include "store/runs/run.h"
 #include "store/runs/run_store.h"
 
@@ -32,6 +33,8 @@ struct QuadChange {
 using RecentRuns = std::vector<std::shared_ptr<const RecentRun>>;
 // `changes` sorted in every order; at least one.
 std::shared_ptr<const RecentRun> RunOf(const std::vector<QuadChange>& changes);
+// The same, but with only four orders if all changes have one graph (orders.h).
+std::shared_ptr<const RecentRun> CompactRunOf(const std::vector<QuadChange>& changes);
 // Merges the last of `runs` into `run` as a counter carries its digits, and no more than kRecentRowsTogether rows at once.
 void AddRecent(std::shared_ptr<const RecentRun> run, RecentRuns* runs);
 inline constexpr size_t kRecentRowsTogether = 64u << 10;
@@ -40,11 +43,12 @@ class QuadIndex {
  public:
   struct Options {
     // Then a fold is wanted, or somewhat before: replicas of one group should not fold at the same
-    // entry, or all of them are busy with it at the same time. 240 bytes each.
+    // entry, or all of them are busy with it at the same time. 160 or 320 bytes each.
     size_t recent_rows_max = 8u << 10;
     uint32_t block_rows = kBlockRowsMax;
     size_t merged_rows_per_slice = 1u << 10;  // Of all permutations together, as below.
     size_t folded_rows_per_slice = 1u << 10;
+    Layout layout = Layout::kBucketed;  // That of the store. GraphState sets it.
   };
   // A run that left the index, or never came into it: its keys are to be swept, its marker is there.
   using OnOldRun = absl::AnyInvocable<void(SpaceId, RunId)>;
@@ -95,17 +99,14 @@ class QuadIndex {
     stored_->AllowDropBefore(horizon, live_quads);
   }
   bool ReviewDeadRows(Timestamp horizon) { return stored_->ReviewDeadRows(horizon); }
+  void MergeAll() { stored_->MergeAll(); }
+  bool merging() const { return stored_->merging(); }
+  // Caches the blocks that writers read to see whether a quad is there.
+  BlockCache* blocks() { return &blocks_; }
   // Of what happens in the background. Final.
   const Status& failed() const { return failed_.ok() ? stored_->failed() : failed_; }
 
  private:
-  struct FoldTask {
-    RecentRuns runs;
-    RunWriter writer;
-    Timestamp droppable;
-    int permutation = 0;
-    std::optional<RunMerge> merge;  // Of that permutation.
-  };
   static StatusOr<std::unique_ptr<QuadIndex>> Make(KvStore& kv, GroupId group, SpaceId space,
                                                    const Options& options, OnOldRun on_old_run,
                                                    const QuadIndex* under);
@@ -118,7 +119,7 @@ class QuadIndex {
   void DrawFoldRows() {
     fold_rows_ = options_.recent_rows_max - random_.Below(options_.recent_rows_max / 2 + 1);
   }
-  StatusOr<bool> WriteSome(size_t rows_max);
+
 
   KvStore& kv_;
   const Options options_;
@@ -126,8 +127,9 @@ class QuadIndex {
   size_t recent_rows_ = 0;
   Random random_;
   size_t fold_rows_ = 0;  // When the next fold is wanted.
-  std::optional<FoldTask> fold_;
+  std::optional<RunCopier> fold_;
   std::unique_ptr<RunStore> stored_;
+  BlockCache blocks_{kv_.cache()};
   const QuadIndex* under_ = nullptr;
   mutable std::shared_ptr<const RunSet> taken_;  // The last that runs() gave, while it holds,
   mutable std::shared_ptr<const RunSet> taken_under_;  // and what `under` gave then.

@@ -10,28 +10,9 @@
 namespace quadraft::store {
 namespace {
 
-constexpr uint32_t kRunFormat = 3, kRunFormatOnePiece = 2;
+constexpr uint32_t kRunFormatPacked = 4, kRunFormat = 3, kRunFormatOnePiece = 2;
+constexpr uint64_t kFilterPiecesMax = 1u << 20;  // Of a lazy filter: 256 GiB in pieces of the usual size.
 constexpr uint64_t kKeysPerWord = 5;  // 12.8 bits a key, 5 of them set: about 1 % false answers.
-
-uint64_t HashOf(std::span<const uint64_t> ids) {
-  uint64_t hash = 0x9e3779b97f4a7c15u;
-  for (const uint64_t id : ids) {
-    hash = (hash ^ id) * 0xff51afd7ed558ccdu;
-    hash ^= hash >> 32;
-  }
-  return hash;
-}
-
-// Five bits of one word, from the hash's upper half; the word comes from the lower.
-uint64_t BitsOf(uint64_t hash) {
-  uint64_t bits = 0;
-  for (int i = 0; i < 5; ++i) bits |= uint64_t{1} << ((hash >> (34 + 6 * i)) & 63);
-  return bits;
-}
-
-size_t WordOf(uint64_t hash, size_t words) {
-  return static_cast<size_t>((hash & 0xffffffffu) * words >> 32);
-}
 
 template <typename T>
 Status GetAll(const KvStore& kv, const std::string& key, std::string_view what, std::vector<T>* out) {
@@ -40,7 +21,7 @@ Status GetAll(const KvStore& kv, const std::string& key, std::string_view what, 
   if (!found) return DataLoss("index: a run without its ", what);
   if (value.size() % sizeof(T) != 0) return DataLoss("index: malformed ", what);
   out->resize(value.size() / sizeof(T));
-  __builtin_memcpy(out->data(), value.data(), value.size());
+  if (!value.empty()) __builtin_memcpy(out->data(), value.data(), value.size());
   return OkStatus();
 }
 
@@ -71,36 +52,85 @@ StatusOr<RowFilter> LoadFilter(const KvStore& kv, SpaceId space, RunId id, uint6
   }
 }
 
+Status LoadFences(const KvStore& kv, const RunShape& shape, StoredRun* run) {
+  const uint64_t blocks = (run->rows + run->block_rows - 1) / run->block_rows;
+  const int slots = run->graph == 0 ? shape.permutations : static_cast<int>(kGraphFirstOrders.size());
+  std::vector<KeyIds> piece;
+  for (int slot = 0; slot < slots; ++slot) {
+    const int order = run->graph == 0 ? slot : static_cast<int>(kGraphFirstOrders[static_cast<size_t>(slot)]);
+    std::vector<KeyIds>& fences = run->fences[static_cast<size_t>(order)];
+    uint32_t number = 0;
+    do {
+      QR_RETURN_IF_ERROR(GetAll(kv, FencePieceKey(run->space, run->id, slot, number++), "fences", &piece));
+      fences.insert(fences.end(), piece.begin(), piece.end());
+    } while (run->packed && piece.size() == kFencesPerPiece && fences.size() < blocks);
+    if (fences.size() != blocks) {
+      return DataLoss("index: run ", run->id, " of space ", run->space, " has ", fences.size(),
+                      " fences for ", blocks, " blocks");
+    }
+  }
+  run->DeriveFences();
+  return OkStatus();
+}
+
 StatusOr<std::shared_ptr<const StoredRun>> LoadRun(const KvStore& kv, SpaceId space, RunId id,
                                                    std::string_view meta, const RunShape& shape) {
   auto run = std::make_shared<StoredRun>();
   run->space = space;
   run->id = id;
+  run->cache_owner = kv.cache()->NewOwner();
+  QR_RETURN_IF_ERROR(DecodeRunMeta(meta, shape, run.get()));
+  QR_RETURN_IF_ERROR(LoadFences(kv, shape, run.get()));
+  if (run->packed) {
+    run->lazy_filter = std::make_unique<LazyFilter>(space, id, run->filter_words, run->filter_piece_words);
+  } else {
+    QR_ASSIGN_OR_RETURN(run->filter, LoadFilter(kv, space, id, run->filter_words, &run->filter_pieces));
+    run->filter_words = run->filter.words().size();
+  }
+  return std::shared_ptr<const StoredRun>(std::move(run));
+}
+
+bool DecodePackedRunMeta(std::string_view* in, const RunShape& shape, StoredRun* run) {
+  uint8_t filter_whole = 0;
+  if (!GetFixed(in, &run->filter_piece_words) || !GetFixed(in, &run->graph) || !GetFixed(in, &run->subjects) ||
+      !GetFixed(in, &filter_whole) || filter_whole > 1 || run->filter_piece_words == 0 ||
+      run->filter_words > UINT32_MAX || run->subjects > run->rows ||
+      (run->graph != 0 && shape.permutations != kOrderCount)) {
+    return false;
+  }
+  const uint64_t pieces = (run->filter_words - 1) / run->filter_piece_words + 1;
+  run->filter_pieces = static_cast<uint32_t>(pieces);
+  run->filter_whole = filter_whole == 1;
+  return pieces <= kFilterPiecesMax;
+}
+
+}  // namespace
+
+Status DecodeRunMeta(std::string_view bytes, const RunShape& shape, StoredRun* run) {
   uint32_t format = 0;
-  uint64_t horizon = 0, newest = 0, filter_words = 0;
-  if (!GetFixed(&meta, &format) || format < 1 || format > kRunFormat || !GetFixed(&meta, &run->level) ||
-      !GetFixed(&meta, &run->block_rows) || !GetFixed(&meta, &run->rows) ||
-      !GetFixed(&meta, &horizon) || !GetFixed(&meta, &newest) ||
-      (format > kRunFormatOnePiece && (!GetFixed(&meta, &filter_words) || filter_words == 0)) || !meta.empty() ||
-      run->block_rows == 0) {
-    return DataLoss("index: malformed run ", id, " of space ", space);
+  uint64_t horizon = 0, newest = 0;
+  run->packed = shape.packed;
+  if (!GetFixed(&bytes, &format) || format < 1 || format > kRunFormatPacked || (format == kRunFormatPacked) != shape.packed ||
+      !GetFixed(&bytes, &run->level) || !GetFixed(&bytes, &run->block_rows) || !GetFixed(&bytes, &run->rows) ||
+      !GetFixed(&bytes, &horizon) || !GetFixed(&bytes, &newest) ||
+      (format > kRunFormatOnePiece && (!GetFixed(&bytes, &run->filter_words) || run->filter_words == 0)) ||
+      (shape.packed && !DecodePackedRunMeta(&bytes, shape, run)) || !bytes.empty() || run->block_rows == 0) {
+    return DataLoss("index: malformed run ", run->id, " of space ", run->space);
   }
   run->horizon = Timestamp(horizon);
   run->newest = Timestamp(newest);
   run->filter_first = shape.filter_first && format > 1;
-  const uint64_t blocks = (run->rows + run->block_rows - 1) / run->block_rows;
-  for (int p = 0; p < shape.permutations; ++p) {
-    QR_RETURN_IF_ERROR(GetAll(kv, FencesKey(space, id, p), "fences", &run->fences[p]));
-    if (run->fences[p].size() != blocks) {
-      return DataLoss("index: run ", id, " of space ", space, " has ", run->fences[p].size(),
-                      " fences for ", blocks, " blocks");
-    }
-  }
-  QR_ASSIGN_OR_RETURN(run->filter, LoadFilter(kv, space, id, filter_words, &run->filter_pieces));
-  return std::shared_ptr<const StoredRun>(std::move(run));
+  return OkStatus();
 }
 
-}  // namespace
+void StoredRun::DeriveFences() {
+  if (graph == 0) return;
+  for (const Permutation order : kGraphLastOrders) {
+    std::vector<KeyIds>& derived = fences[static_cast<size_t>(order)];
+    derived = fences[static_cast<size_t>(WithGraphFirst(order))];
+    for (KeyIds& fence : derived) fence = GraphToEnd(fence);
+  }
+}
 
 void RowFilter::Free::operator()(uint64_t* words) const { std::free(words); }
 
@@ -115,32 +145,38 @@ RowFilter RowFilter::OfWords(uint64_t words) {
 RowFilter RowFilter::ForKeys(uint64_t keys) { return OfWords(keys / kKeysPerWord + 1); }
 
 void RowFilter::Add(std::span<const uint64_t> key) {
-  const uint64_t hash = HashOf(key);
-  words_[WordOf(hash, size_)] |= BitsOf(hash);
+  const FilterProbe probe = ProbeOf(key, size_);
+  words_[probe.word] |= probe.bits;
 }
 
 bool RowFilter::MayHave(std::span<const uint64_t> key) const {
-  const uint64_t hash = HashOf(key), bits = BitsOf(hash);
-  return (words_[WordOf(hash, size_)] & bits) == bits;
+  const FilterProbe probe = ProbeOf(key, size_);
+  return size_ == 0 || (words_[probe.word] & probe.bits) == probe.bits;
 }
 
 std::string EncodeRunMeta(const StoredRun& run) {
   std::string out;
   // Of small runs an older program knows the format.
-  PutFixed<uint32_t>(&out, run.filter_pieces > 0 ? kRunFormat : kRunFormatOnePiece);
+  PutFixed<uint32_t>(&out, run.packed ? kRunFormatPacked : run.filter_pieces > 0 ? kRunFormat : kRunFormatOnePiece);
   PutFixed<uint32_t>(&out, run.level);
   PutFixed<uint32_t>(&out, run.block_rows);
   PutFixed<uint64_t>(&out, run.rows);
   PutFixed<uint64_t>(&out, run.horizon.value());
   PutFixed<uint64_t>(&out, run.newest.value());
-  if (run.filter_pieces > 0) PutFixed<uint64_t>(&out, run.filter.words().size());
+  if (run.filter_pieces > 0) PutFixed<uint64_t>(&out, run.packed ? run.filter_words : run.filter.words().size());
+  if (!run.packed) return out;
+  PutFixed<uint32_t>(&out, run.filter_piece_words);
+  PutFixed<uint64_t>(&out, run.graph);
+  PutFixed<uint64_t>(&out, run.subjects);
+  out.push_back(run.filter_whole ? 1 : 0);
   return out;
 }
 
 std::string EncodeRunExtent(const StoredRun& run) {
   const auto has_rows = [](const auto& fences) { return !fences.empty(); };
   std::string out;
-  PutFixed<uint32_t>(&out, static_cast<uint32_t>(std::count_if(run.fences.begin(), run.fences.end(), has_rows)));
+  const auto orders = static_cast<size_t>(std::count_if(run.fences.begin(), run.fences.end(), has_rows));
+  PutFixed<uint32_t>(&out, static_cast<uint32_t>(run.graph == 0 ? orders : kGraphFirstOrders.size()));
   PutFixed<uint32_t>(&out, static_cast<uint32_t>(run.fences[0].size()));
   PutFixed<uint32_t>(&out, run.filter_pieces);
   return out;
@@ -149,7 +185,7 @@ std::string EncodeRunExtent(const StoredRun& run) {
 std::optional<RunExtent> DecodeRunExtent(std::string_view bytes) {
   RunExtent extent;
   if (!GetFixed(&bytes, &extent.permutations) || !GetFixed(&bytes, &extent.blocks) ||
-      !GetFixed(&bytes, &extent.filter_pieces) || !bytes.empty() || extent.permutations > kPermutationCount) {
+      !GetFixed(&bytes, &extent.filter_pieces) || !bytes.empty() || extent.permutations > kOrderCount) {
     return std::nullopt;
   }
   return extent;

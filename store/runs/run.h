@@ -1,4 +1,4 @@
-// Runs: immutable sorted rows, each in all six permutations. Recent ones are small and in memory (the
+// Runs: immutable sorted rows, each in all permutations. Recent ones are small and in memory (the
 // write-ahead log has what they hold); stored ones lie in blocks in the key-value store.
 //
 // A RunSet is what a view reads: every row of a space is in exactly one of its runs.
@@ -16,6 +16,8 @@
 #include "core/base/status.h"
 #include "store/kv/keys.h"
 #include "store/kv/kv_store.h"
+#include "store/runs/lazy_filter.h"
+#include "store/runs/orders.h"
 #include "store/runs/row.h"
 
 namespace quadraft::store {
@@ -25,13 +27,22 @@ struct RunShape {
   int permutations = 1;
   bool filter_whole = false;  // Whether the filter is asked for all four ids of a row,
   bool filter_first = false;  // and for the first one alone.
+  bool packed = false;        // Runs of a dense store have packed blocks (packed_block.h).
 };
 inline constexpr RunShape kQuadShape{
     .permutations = kPermutationCount, .filter_whole = true, .filter_first = true};
 
+inline constexpr RunShape kDenseQuadShape{
+    .permutations = kOrderCount, .filter_whole = true, .filter_first = true, .packed = true};
+// A packed run with more rows than this filters only its subjects, which takes a tenth of the memory.
+inline constexpr uint64_t kWholeFilterRowsMax = 16u << 10;
+inline constexpr size_t kFencesPerPiece = 8u << 10;  // In one value of the store, for packed runs.
+
 struct RecentRun {
-  std::array<std::vector<Row>, kPermutationCount> rows;  // The same rows in each order.
-  size_t size() const { return rows[0].size(); }
+  std::array<std::vector<Row>, kOrderCount> rows;  // The same rows in each order that it holds.
+  uint64_t graph = 0;  // If it is not zero, all rows have this graph (orders.h).
+  bool Holds(Permutation order) const { return graph == 0 || IsGraphFirst(order); }
+  size_t size() const { return rows[static_cast<size_t>(graph == 0 ? Permutation::kSpog : Permutation::kGspo)].size(); }
 };
 
 // Whether a run may have rows that begin with a key, some of the first ids of its permutation 0: a Bloom filter
@@ -65,9 +76,28 @@ struct StoredRun : std::enable_shared_from_this<StoredRun> {
   Timestamp horizon;  // What only reads before it need was left out.
   Timestamp newest;   // Of its rows.
   bool filter_first = false;  // The filter knows first ids: not in runs of format 1.
-  std::array<std::vector<KeyIds>, kPermutationCount> fences;  // The first ids of each block.
-  RowFilter filter;
+  std::array<std::vector<KeyIds>, kOrderCount> fences;  // The first ids of each block.
+  RowFilter filter;  // It is empty if lazy_filter is set.
   uint32_t filter_pieces = 0;  // In so many keys; 0: in one without a number.
+
+  bool packed = false;
+  uint64_t graph = 0;        // If it is not zero, all rows have this graph (orders.h).
+  bool filter_whole = true;  // The filter knows whole quads.
+  uint64_t subjects = 0;     // The number of distinct first ids of permutation 0, in a packed run.
+  uint64_t filter_words = 0;
+  uint32_t filter_piece_words = 0;
+  std::unique_ptr<LazyFilter> lazy_filter;  // It is set for a packed run that LoadRuns returned.
+  uint64_t cache_owner = 0;                 // It names the run's blocks in the store's cache.
+
+  // Returns the number by which the keys of the store name the blocks that serve `order`.
+  int SlotOf(Permutation order) const { return graph == 0 ? static_cast<int>(order) : static_cast<int>(TripleOrderOf(order)); }
+  // Asks the filter. Without a snapshot it may return true where a piece of the filter would say no.
+  StatusOr<bool> MayHave(std::span<const uint64_t> key, const KvSnapshot* snapshot) const {
+    if (lazy_filter != nullptr) return lazy_filter->MayHave(key, snapshot);
+    return filter.MayHave(key);
+  }
+  // Fills the fences of the orders that a run with one graph does not store.
+  void DeriveFences();
 };
 
 struct RunSet {
@@ -83,7 +113,9 @@ struct RunExtent {
 };
 std::string EncodeRunExtent(const StoredRun& run);
 std::optional<RunExtent> DecodeRunExtent(std::string_view bytes);  // None: it never was whole.
-// All stored runs of a space, whole; `kind`: kRunKind or kStagedRunKind. DataLoss when one of their keys is
+// Reads what EncodeRunMeta wrote, without fences and filter. Returns DataLoss if it is malformed.
+Status DecodeRunMeta(std::string_view bytes, const RunShape& shape, StoredRun* run);
+// All stored runs of a space, whole but for lazy filters; `kind`: kRunKind or kStagedRunKind. DataLoss when one of their keys is
 // missing or malformed.
 StatusOr<std::vector<std::shared_ptr<const StoredRun>>> LoadRuns(const KvStore& kv, SpaceId space,
                                                                  const RunShape& shape, char kind = kRunKind);

@@ -12,6 +12,7 @@ namespace {
 
 constexpr size_t kDistinctBlocksMax = 4;  // Blocks read to estimate how many values a column has.
 constexpr std::ptrdiff_t kFewRows = 4;
+constexpr std::ptrdiff_t kDerivedRows = 64;  // Of a recent run, at a time.
 
 // Returns the first of [first, last) that is not below `target`. Both candidates for the next probe
 // are prefetched, because the rows of a look-up are seldom in the processor's cache.
@@ -28,6 +29,46 @@ const Row* LowerBound(const Row* first, const Row* last, std::span<const uint64_
     }
   }
   return first;
+}
+
+// Returns the end of the rows from `first` on that have the prefix. Most prefixes have few rows, and
+// then no distant row is read.
+const Row* EndOfPrefix(const Row* first, const Row* last, std::span<const uint64_t> prefix) {
+  const auto not_above = [&](const Row& row) { return CompareToPrefix(row.ids, prefix) <= 0; };
+  const Row* const near = first + std::min(kFewRows, last - first);
+  const Row* const end = std::find_if_not(first, near, not_above);
+  if (end != near || near == last) return end;
+  return not_above(last[-1]) ? last : std::partition_point(near, last, not_above);
+}
+
+// `key` is the quad in the order GSPO.
+StatusOr<bool> MayHaveQuad(const StoredRun& run, const KvSnapshot& snapshot, const KeyIds& key) {
+  if (run.graph != 0 && run.graph != key[0]) return false;
+  const KeyIds spog = GraphToEnd(key);
+  return run.MayHave(std::span(spog).first(run.filter_whole ? spog.size() : 1), &snapshot);
+}
+
+// Calls `visit` with the timestamp of each row of the quad, in no order.
+template <typename Visit>
+Status VisitToggles(const RunSet& set, const KvSnapshot& snapshot, const IdQuad& quad, BlockCache* cache, Visit visit) {
+  const KeyIds key = KeyOf(quad, Permutation::kGspo);
+  for (const auto& run : set.recent) {
+    const auto& rows = run->rows[static_cast<size_t>(Permutation::kGspo)];
+    if (rows.empty() || IdsBelow(rows.back().ids, key)) continue;
+    const Row* const end = rows.data() + rows.size();
+    for (const Row* row = LowerBound(rows.data(), end, key); row != end && SameIds(row->ids, key); ++row) visit(row->at);
+  }
+  for (const auto& run : set.stored) {
+    QR_ASSIGN_OR_RETURN(const bool may_have, MayHaveQuad(*run, snapshot, key));
+    if (!may_have) continue;
+    RunCursor cursor(*run, snapshot, Permutation::kGspo, KeyPrefix(key.begin(), key.end()), cache);
+    QR_RETURN_IF_ERROR(cursor.SeekTo(key));
+    while (cursor.row() != nullptr) {
+      visit(cursor.row()->at);
+      QR_RETURN_IF_ERROR(cursor.Next());
+    }
+  }
+  return OkStatus();
 }
 
 // The first of [first, last) that is not below `target`, when it is likely to be near.
@@ -56,15 +97,19 @@ size_t FirstBlock(const std::vector<KeyIds>& fences, std::span<const uint64_t> t
 }  // namespace
 
 RunCursor::RunCursor(const RecentRun& run, Permutation permutation, KeyPrefix prefix)
-    : prefix_(std::move(prefix)), recent_(&run.rows[static_cast<size_t>(permutation)]) {
-  const auto not_above = [&](const Row& row) { return CompareToPrefix(row.ids, prefix_) <= 0; };
-  const Row* const begin = recent_->data();
-  const Row* const end = begin + recent_->size();
-  first_ = LowerBound(begin, end, prefix_);
-  // Most prefixes have few rows, and then no distant row is read to find their end.
-  const Row* const near = first_ + std::min<std::ptrdiff_t>(kFewRows, end - first_);
-  last_ = std::find_if_not(first_, near, not_above);
-  if (last_ == near) last_ = std::partition_point(near, end, not_above);
+    : prefix_(std::move(prefix)), derives_(!run.Holds(permutation)) {
+  const std::vector<Row>& rows = run.rows[static_cast<size_t>(derives_ ? WithGraphFirst(permutation) : permutation)];
+  std::span<const uint64_t> held = prefix_;
+  KeyIds graph_first{run.graph};
+  if (derives_) {
+    if (prefix_.size() == graph_first.size()) graph_first[0] = prefix_.back();
+    const size_t size = std::min(prefix_.size() + 1, graph_first.size());
+    std::copy_n(prefix_.begin(), size - 1, graph_first.begin() + 1);
+    held = std::span(graph_first).first(size);
+  }
+  const Row* const end = rows.data() + rows.size();
+  underived_ = first_ = LowerBound(rows.data(), end, held);
+  last_ = EndOfPrefix(first_, end, held);
 }
 
 RunCursor::RunCursor(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
@@ -79,23 +124,45 @@ StatusOr<std::shared_ptr<const LoadedBlock>> RunCursor::ReadBlock(size_t block) 
 Status RunCursor::LoadFrom(size_t block, std::span<const uint64_t> target) {
   at_ = end_ = nullptr;
   for (; block < block_end_; ++block) {
-    QR_ASSIGN_OR_RETURN(const auto read, ReadBlock(block));
-    const size_t first = read->block.LowerBound(target), last = read->block.UpperBound(prefix_);
-    if (first >= last) continue;  // All before the target, or the end of the prefix.
-    read->block.Decode(first, last, &rows_);
-    at_ = rows_.data();
-    end_ = at_ + rows_.size();
+    QR_ASSIGN_OR_RETURN(loaded_, ReadBlock(block));
+    const Row* const end = loaded_->rows.data() + loaded_->rows.size();
+    const Row* const first = LowerBound(loaded_->rows.data(), end, target);
+    const Row* const last = EndOfPrefix(first, end, prefix_);
+    if (first == last) continue;  // All before the target, or the end of the prefix.
+    at_ = first;
+    end_ = last;
     break;
   }
   block_ = block;
   return OkStatus();
 }
 
+Status RunCursor::LoadNext() {
+  if (stored_ != nullptr) return LoadFrom(block_ + 1, prefix_);
+  if (derives_) DeriveRowsFrom(underived_);
+  return OkStatus();
+}
+
+void RunCursor::DeriveRowsFrom(const Row* first) {
+  underived_ = first + std::min(kDerivedRows, last_ - first);
+  derived_.assign(first, underived_);
+  for (Row& row : derived_) row.ids = GraphToEnd(row.ids);
+  at_ = derived_.data();
+  end_ = at_ + derived_.size();
+}
+
+void RunCursor::SeekRecent(std::span<const uint64_t> target, bool first_time) {
+  if (first_time && !derives_) at_ = first_, end_ = last_;
+  if (at_ != end_) at_ = Gallop(at_, end_, target);
+  if (at_ != end_ || !derives_) return;
+  const auto below = [&](const Row& row) { return CompareToPrefix(GraphToEnd(row.ids), target) < 0; };
+  DeriveRowsFrom(std::partition_point(underived_, last_, below));
+}
+
 Status RunCursor::SeekTo(std::span<const uint64_t> target) {
   const bool first_time = !std::exchange(started_, true);
   if (stored_ == nullptr) {
-    if (first_time) at_ = first_, end_ = last_;
-    if (at_ != end_) at_ = Gallop(at_, end_, target);
+    SeekRecent(target, first_time);
     return OkStatus();
   }
   if (first_time) {
@@ -156,8 +223,9 @@ uint64_t RunCursor::RowsAtLeast() const {
 StatusOr<uint64_t> RunCursor::Distinct() const {
   const size_t column = prefix_.size();
   if (stored_ == nullptr) {
+    const size_t held = derives_ ? (column + 1) % 4 : column;
     uint64_t values = first_ != last_;
-    for (const Row* row = first_; row != last_ && row + 1 != last_; ++row) values += row[0].ids[column] != row[1].ids[column];
+    for (const Row* row = first_; row != last_ && row + 1 != last_; ++row) values += row[0].ids[held] != row[1].ids[held];
     return values;
   }
   const auto [first, last] = BlocksBegunInside();
@@ -190,17 +258,17 @@ void RunMerge::Pick() {
   for (RunCursor& cursor : cursors_) {
     const Row* const row = cursor.row();
     if (row == nullptr) continue;
-    if (current_ == nullptr || row->ids < current_->row()->ids) {
+    if (current_ == nullptr || IdsBelow(row->ids, current_->row()->ids)) {
       if (current_ != nullptr) bound_ = current_->row();
       current_ = &cursor;
-    } else if (bound_ == nullptr || row->ids < bound_->ids) {
+    } else if (bound_ == nullptr || IdsBelow(row->ids, bound_->ids)) {
       bound_ = row;
     }
   }
 }
 
 Status RunMerge::Gather(RunCursor& cursor) {
-  while (cursor.row() != nullptr && cursor.row()->ids == ids_) {
+  while (cursor.row() != nullptr && SameIds(cursor.row()->ids, ids_)) {
     toggles_.push_back(cursor.row()->at);
     QR_RETURN_IF_ERROR(cursor.Next());
   }
@@ -212,53 +280,49 @@ StatusOr<bool> RunMerge::Next() {
   ids_ = current_->row()->ids;
   toggles_.clear();
   QR_RETURN_IF_ERROR(Gather(*current_));
-  if (bound_ != nullptr && bound_->ids == ids_) {
+  if (bound_ != nullptr && SameIds(bound_->ids, ids_)) {
     SIM_SOMETIMES(true, "quad-in-several-runs");
     for (RunCursor& cursor : cursors_) QR_RETURN_IF_ERROR(Gather(cursor));
     std::sort(toggles_.begin(), toggles_.end());
     Pick();
   } else if (const Row* next = current_->row();
-             next == nullptr || (bound_ != nullptr && !(next->ids < bound_->ids))) {
+             next == nullptr || (bound_ != nullptr && !IdsBelow(next->ids, bound_->ids))) {
     Pick();
   }
   return true;
 }
 
+// The last row at hand is left to Next, because its quad may have more rows in the next block.
+std::span<const Row> RunMerge::NextSingles(size_t rows_max) {
+  if (current_ == nullptr) return {};
+  const std::span<const Row> rows = current_->rows_at_hand();
+  const auto is_first = [&](size_t i) { return bound_ == nullptr || IdsBelow(rows[i].ids, bound_->ids); };
+  const size_t limit = std::min(rows_max, rows.size() - 1);
+  size_t count = 0;
+  while (count < limit && is_first(count) && !SameIds(rows[count].ids, rows[count + 1].ids)) ++count;
+  current_->Skip(count);
+  if (count > 0 && !is_first(count)) Pick();
+  return rows.first(count);
+}
+
 StatusOr<bool> IsThere(const RunSet& set, const KvSnapshot& snapshot, const IdQuad& quad,
-                       Timestamp at) {
-  const KeyIds key = KeyOf(quad, Permutation::kSpog);
+                       Timestamp at, BlockCache* cache) {
   size_t toggles = 0;
-  for (const auto& run : set.recent) {
-    const auto& rows = run->rows[static_cast<size_t>(Permutation::kSpog)];
-    for (auto it = std::lower_bound(rows.begin(), rows.end(), Row{key, 0});
-         it != rows.end() && it->ids == key && it->at <= at.value(); ++it) {
-      ++toggles;
-    }
-  }
-  for (const auto& run : set.stored) {
-    if (!run->filter.MayHave(key)) continue;
-    RunCursor cursor(*run, snapshot, Permutation::kSpog, KeyPrefix(key.begin(), key.end()));
-    QR_RETURN_IF_ERROR(cursor.SeekTo(key));
-    for (; cursor.row() != nullptr; ) {
-      toggles += cursor.row()->at <= at.value();
-      QR_RETURN_IF_ERROR(cursor.Next());
-    }
-  }
+  QR_RETURN_IF_ERROR(VisitToggles(set, snapshot, quad, cache, [&](uint64_t toggle) { toggles += toggle <= at.value(); }));
   return toggles % 2 == 1;
 }
 
+StatusOr<bool> IsThere(const RunSet& set, const KvSnapshot& snapshot, const IdQuad& quad,
+                       Timestamp at) {
+  return IsThere(set, snapshot, quad, at, nullptr);
+}
+
 StatusOr<std::vector<uint64_t>> TogglesOf(const RunSet& set, const KvSnapshot& snapshot,
-                                          const IdQuad& quad) {
-  const KeyIds key = KeyOf(quad, Permutation::kSpog);
-  const KeyPrefix prefix(key.begin(), key.end());
-  RunMerge merge;
-  for (const auto& run : set.recent) merge.Add(RunCursor(*run, Permutation::kSpog, prefix));
-  for (const auto& run : set.stored) {
-    if (run->filter.MayHave(key)) merge.Add(RunCursor(*run, snapshot, Permutation::kSpog, prefix));
-  }
-  QR_RETURN_IF_ERROR(merge.SeekTo(key));
-  QR_RETURN_IF_ERROR(merge.Next().status());
-  return std::move(*merge.mutable_toggles());
+                                          const IdQuad& quad, BlockCache* cache) {
+  std::vector<uint64_t> toggles;
+  QR_RETURN_IF_ERROR(VisitToggles(set, snapshot, quad, cache, [&](uint64_t toggle) { toggles.push_back(toggle); }));
+  std::sort(toggles.begin(), toggles.end());
+  return toggles;
 }
 
 }  // namespace quadraft::store

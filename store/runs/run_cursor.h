@@ -31,9 +31,10 @@ class RunCursor {
   // The row at hand; nullptr before the first SeekTo and behind the last row. Good until the next
   // move.
   const Row* row() const { return at_ == end_ ? nullptr : at_; }
-  Status Next() {
-    return ++at_ != end_ || stored_ == nullptr ? OkStatus() : LoadFrom(block_ + 1, prefix_);
-  }
+  Status Next() { return ++at_ != end_ ? OkStatus() : LoadNext(); }
+  // The row at hand and those that follow it in memory. They are good until the next call of Next or SeekTo.
+  std::span<const Row> rows_at_hand() const { return {at_, end_}; }
+  void Skip(size_t rows) { at_ += rows; }  // Fewer than are at hand.
   // To the first row at or after `target`, which begins with the prefix. Never back.
   Status SeekTo(std::span<const uint64_t> target);
   // How many rows of the prefix the run has at least, as its fences tell.
@@ -54,6 +55,9 @@ class RunCursor {
   StatusOr<uint64_t> RowsBefore(bool above) const;
   // Rows of the prefix at or after `target`: of the first block from `block` on that has any.
   Status LoadFrom(size_t block, std::span<const uint64_t> target);
+  Status LoadNext();
+  void SeekRecent(std::span<const uint64_t> target, bool first_time);
+  void DeriveRowsFrom(const Row* first);
 
   KeyPrefix prefix_;
   bool started_ = false;
@@ -62,24 +66,32 @@ class RunCursor {
   // Of a recent run: all its rows of the prefix.
   const Row* first_ = nullptr;
   const Row* last_ = nullptr;
-  const std::vector<Row>* recent_ = nullptr;
+  // If the run does not hold the order, they have the graph first, and some at a time are copied into derived_.
+  bool derives_ = false;
+  const Row* underived_ = nullptr;
+  std::vector<Row> derived_;
   // Of a stored one.
   const StoredRun* stored_ = nullptr;
   const KvSnapshot* snapshot_ = nullptr;
   BlockCache* cache_ = nullptr;
   Permutation permutation_ = Permutation::kSpog;
-  std::vector<Row> rows_;  // Of the block at hand.
+  std::shared_ptr<const LoadedBlock> loaded_;  // The block at hand.
   size_t block_ = 0;       // Which that is; block_end_: the end was reached.
   size_t block_end_ = 0;   // Behind the last block that may have rows of the prefix.
 };
 
 class RunMerge {
  public:
+  RunMerge() = default;
+  explicit RunMerge(std::vector<RunCursor> cursors) : cursors_(std::move(cursors)) {}
   void Add(RunCursor cursor) { cursors_.push_back(std::move(cursor)); }
   // After the first call none is added.
   Status SeekTo(std::span<const uint64_t> target);
   // The next quad with all its rows; false: there is none.
   StatusOr<bool> Next();
+  // Takes the next quads as long as each has a single row and they lie together in one run, which is much faster. If it
+  // returns none, Next goes on. The rows are good until the next call of Next or SeekTo.
+  std::span<const Row> NextSingles(size_t rows_max);
   const KeyIds& ids() const { return ids_; }
   const std::vector<uint64_t>& toggles() const { return toggles_; }  // Ascending; at least one.
   std::vector<uint64_t>* mutable_toggles() { return &toggles_; }
@@ -97,10 +109,12 @@ class RunMerge {
 
 // Whether the quad is there at `at`. `snapshot` is asked only for runs whose filter says maybe.
 StatusOr<bool> IsThere(const RunSet& set, const KvSnapshot& snapshot, const IdQuad& quad,
+                       Timestamp at, BlockCache* cache);
+StatusOr<bool> IsThere(const RunSet& set, const KvSnapshot& snapshot, const IdQuad& quad,
                        Timestamp at);
 // Returns the timestamps of all rows of the quad, in ascending order.
 StatusOr<std::vector<uint64_t>> TogglesOf(const RunSet& set, const KvSnapshot& snapshot,
-                                          const IdQuad& quad);
+                                          const IdQuad& quad, BlockCache* cache = nullptr);
 
 }  // namespace quadraft::store
 

@@ -14,6 +14,28 @@ constexpr Duration kPause = milliseconds(1);  // So that requests come in betwee
 constexpr Duration kRoomInterval = seconds(1);
 constexpr uint64_t kLivePerDeadWhenLow = 4;
 constexpr uint64_t kStoredRowBytes = 24;  // Of one permutation, about, in LevelDB's tables.
+constexpr uint64_t kPackedRowBytes = 5;
+constexpr size_t kOffloadedSlices = 64;  // A worker does so many slices' worth at a time.
+// An idle store merges all runs if those beside the largest have this part of its rows. So each such merge is paid for by
+// new rows.
+constexpr uint64_t kScatteredPart = 8;
+
+RunContents ContentsOf(const StoredRuns& runs) {
+  RunContents contents{.subjects = 0, .graph = runs.front()->graph};
+  for (const auto& run : runs) {
+    contents.rows += run->rows;
+    contents.subjects += run->subjects;
+    if (run->graph != contents.graph && !QR_MUTANT("merge-assumes-one-graph")) contents.graph = 0;
+  }
+  return contents;
+}
+
+// Returns the level that merges of small runs would give to so many rows.
+uint32_t LevelOfRows(uint64_t rows) {
+  uint32_t level = 0;
+  for (; rows >= kBulkRunRows; rows /= kRunsPerLevel) ++level;
+  return level;
+}
 
 }  // namespace
 
@@ -39,14 +61,16 @@ StatusOr<std::unique_ptr<RunStore>> RunStore::Open(KvStore& kv, GroupId group, S
   }
   QR_RETURN_IF_ERROR(it->status());
   store->PickMerges();
+  store->AwaitIdleness();
   return store;
 }
 
-RunWriter RunStore::NewRun(uint32_t level, uint64_t rows_max, Timestamp horizon) {
+RunWriter RunStore::NewRun(uint32_t level, const RunContents& contents, Timestamp horizon) {
   const uint32_t block_rows =
       SIM_MAYBE("tiny-index-blocks") ? std::min(8u, options_.block_rows) : options_.block_rows;
-  return RunWriter(kv_, {group_, space_, (*next_run_)++, level, horizon, options_.staged},
-                   options_.shape, rows_max, block_rows);
+  if (options_.shape.packed && level == 0) level = LevelOfRows(contents.rows);
+  return RunWriter(kv_, {group_, space_, (*next_run_)++, level, horizon, options_.staged, contents.graph, contents.subjects},
+                   options_.shape, contents.rows, block_rows);
 }
 
 Status RunStore::Add(RunWriter* writer, KvBatch* more) {
@@ -69,14 +93,16 @@ Status RunStore::Add(RunWriter* writer, KvBatch* more) {
   }
   horizon_ = std::max(horizon_, horizon);
   hooks_.on_change();
+  loading_ = run != nullptr && run->packed && run->rows >= kBulkRunRows;
   PickMerges();
-  return run != nullptr ? PayFor(*run) : failed_;
+  AwaitIdleness();
+  return run != nullptr ? PayFor(*run, writer->orders()) : failed_;
 }
 
-Status RunStore::PayFor(const StoredRun& added) {
+Status RunStore::PayFor(const StoredRun& added, int orders) {
   uint32_t levels = 1;
   for (const auto& run : stored_) levels = std::max(levels, run->level + 1);
-  const uint64_t owed = added.rows * static_cast<uint64_t>(options_.shape.permutations) * levels;
+  const uint64_t owed = added.rows * static_cast<uint64_t>(orders) * levels;
   rows_owed_ += owed;
   rows_owed_max_ = kRunsOwedMax * owed;
   uint64_t paid = 0;
@@ -87,6 +113,7 @@ Status RunStore::PayFor(const StoredRun& added) {
     // A slice without rows is one of a long filter: work, too.
     paid += rows_merged_ > before ? rows_merged_ - before : options_.merged_rows_per_slice;
   }
+  ScheduleMerge();  // A hurried slice has cancelled the worker's job.
   return failed_;
 }
 
@@ -107,6 +134,7 @@ Status RunStore::Adopt(RunStore* staged, KvBatch* more) {
   staged->SweepAll();  // Merges that were under way.
   hooks_.on_change();
   PickMerges();
+  AwaitIdleness();
   return failed_;
 }
 
@@ -120,7 +148,10 @@ void RunStore::SweepAll() {
 }
 
 void RunStore::GiveUpMerges() {
-  for (const auto& merge : std::exchange(merges_, {})) hooks_.on_old_run(space_, merge->writer.id());
+  for (const auto& merge : std::exchange(merges_, {})) {
+    merge->job.Cancel();
+    hooks_.on_old_run(space_, merge->copier.writer().id());
+  }
 }
 
 void RunStore::AllowDropBefore(Timestamp horizon, uint64_t live_rows) {
@@ -130,10 +161,41 @@ void RunStore::AllowDropBefore(Timestamp horizon, uint64_t live_rows) {
   if (!failed_.ok() || std::any_of(merges_.begin(), merges_.end(), all) || !WorthMergingAll(live_rows)) return;
   if (!HasRoomToMergeAll(live_rows)) return LookForRoomLater();
   SIM_SOMETIMES(true, "all-runs-merged");
+  MergeAll();
+}
+
+void RunStore::MergeAll() {
+  if (stored_.empty() || !failed_.ok()) return;
   SIM_SOMETIMES(!merges_.empty(), "merge-given-up");
   all_merged_at_ = droppable_;
   GiveUpMerges();
   StartMerge(stored_, 0, /*all=*/true);
+}
+
+void RunStore::AwaitIdleness() {
+  last_added_ = kv_.env().clock().Now();
+  if (!options_.shape.packed || options_.staged || stored_.size() < 2 || std::exchange(awaits_idleness_, true)) return;
+  MergeIfScattered();
+}
+
+// Reads are fastest, and rows smallest, in one run.
+void RunStore::MergeIfScattered() {
+  const Duration left = last_added_ + kIdleMergeDelay - kv_.env().clock().Now();
+  if (failed_.ok() && (left > Duration(0) || merging())) {
+    kv_.env().executor().RunAfter(std::max(left, kRoomInterval), [this, alive = std::weak_ptr<bool>(alive_)] {
+      if (!alive.expired()) MergeIfScattered();
+    });
+    return;
+  }
+  awaits_idleness_ = loading_ = false;
+  if (stored_.size() < 2 || !failed_.ok()) return;
+  const uint64_t rows = ContentsOf(stored_).rows;
+  uint64_t largest = 0;
+  for (const auto& run : stored_) largest = std::max(largest, run->rows);
+  const bool scattered = rows >= kBulkRunRows && rows - largest >= largest / kScatteredPart;
+  if (!(scattered || SIM_MAYBE("eager-idle-merge")) || !HasRoomToMerge(stored_)) return PickMerges();
+  SIM_SOMETIMES(true, "idle-runs-merged");
+  StartMerge(stored_, LevelOfRows(rows), /*all=*/false);
 }
 
 bool RunStore::ReviewDeadRows(Timestamp horizon) {
@@ -171,7 +233,7 @@ void RunStore::PickMerges() {
     levels[run->level].push_back(run);
   }
   for (uint32_t level = 0; level < levels.size() && failed_.ok(); ++level) {
-    if (levels[level].size() < kRunsPerLevel) continue;
+    if (levels[level].size() < (loading_ ? kBulkRunsPerLevel : kRunsPerLevel)) continue;
     if (!HasRoomToMerge(levels[level])) {
       LookForRoomLater();
       continue;
@@ -182,36 +244,41 @@ void RunStore::PickMerges() {
 }
 
 void RunStore::StartMerge(StoredRuns inputs, uint32_t level, bool all) {
-  uint64_t rows = 0;
+  const RunContents contents = ContentsOf(inputs);
+  const uint64_t rows = contents.rows;
   Timestamp horizon;
   for (const auto& run : inputs) {
-    rows += run->rows;
     level = std::max(level, run->level);
     horizon = std::max(horizon, run->horizon);
   }
-  RunWriter writer = NewRun(level, rows, horizon);
+  RunWriter writer = NewRun(level, contents, horizon);
   failed_ = writer.Begin();
   if (!failed_.ok()) return;
+  writer.HoldWrites();
   SIM_SOMETIMES(!merges_.empty(), "merges-side-by-side");
+  RunCopier copier({.stored = inputs}, kv_.Snapshot(), std::move(writer), droppable_);
   const auto larger = [rows](const auto& merge) { return merge->rows > rows; };
   merges_.insert(std::find_if(merges_.begin(), merges_.end(), larger),
-                 std::unique_ptr<MergeTask>(new MergeTask{
-                     std::move(inputs), rows, all, kv_.Snapshot(), droppable_, std::move(writer), 0, {}}));
+                 std::unique_ptr<MergeTask>(new MergeTask{std::move(inputs), rows, all, std::move(copier)}));
   ScheduleMerge();
 }
 
+uint64_t RunStore::BytesOfRows(uint64_t rows) const {
+  const bool one_graph = !stored_.empty() && ContentsOf(stored_).graph != 0;
+  const uint64_t orders = one_graph ? kGraphFirstOrders.size() : static_cast<uint64_t>(options_.shape.permutations);
+  return rows * orders * (options_.shape.packed ? kPackedRowBytes : kStoredRowBytes);
+}
+
 bool RunStore::HasRoomToMerge(const StoredRuns& inputs) const {
-  uint64_t rows = 0;
-  for (const auto& run : inputs) rows += run->rows;
   const StatusOr<DiskSpace> space = SpaceOn(kv_.env().disk());
-  return !space.ok() || HasRoomFor(*space, rows * static_cast<uint64_t>(options_.shape.permutations) * kStoredRowBytes);
+  return !space.ok() || HasRoomFor(*space, BytesOfRows(ContentsOf(inputs).rows));
 }
 
 // What goes gives back more than the result takes, so half of the reserve may be used for it.
 bool RunStore::HasRoomToMergeAll(uint64_t live_rows) const {
   if (droppable_ < Newest()) return HasRoomToMerge(stored_);  // Much of what is dead has to stay.
   const StatusOr<DiskSpace> space = SpaceOn(kv_.env().disk());
-  const uint64_t bytes = live_rows * static_cast<uint64_t>(options_.shape.permutations) * kStoredRowBytes;
+  const uint64_t bytes = BytesOfRows(live_rows);
   return !space.ok() || space->free_bytes + space->reserve_bytes >= ReserveFor(space->total_bytes) / 2 + bytes;
 }
 
@@ -227,7 +294,7 @@ void RunStore::LookForRoomLater() {
 }
 
 void RunStore::ScheduleMerge() {
-  if (scheduled_ || merges_.empty()) return;
+  if (scheduled_ || merges_.empty() || !failed_.ok()) return;
   scheduled_ = true;
   kv_.env().executor().RunAfter(kPause, [this, alive = std::weak_ptr<bool>(alive_)] {
     if (alive.expired()) return;
@@ -236,57 +303,62 @@ void RunStore::ScheduleMerge() {
       GiveUpMerges();  // Others have filled the disk: what is written so far only takes space.
       return LookForRoomLater();
     }
-    if (!merges_.empty() && failed_.ok() && !kv_.lags()) failed_ = MergeSlice();
-    if (failed_.ok()) ScheduleMerge();
+    OffloadSlice();
   });
 }
 
-Status RunStore::MergeSlice() {
+size_t RunStore::SliceRows() const {
   const uint64_t growth = std::min(rows_owed_, rows_owed_max_) * (kSliceGrowthMax - 1) / rows_owed_max_;
-  size_t rows_max = options_.merged_rows_per_slice * (1 + growth);
-  if (SIM_MAYBE("short-merge-slice")) rows_max = std::min<size_t>(rows_max, 16);
+  return options_.merged_rows_per_slice * (1 + growth);
+}
+
+// One slice of a store is on a worker at a time, and its end schedules the next.
+void RunStore::OffloadSlice() {
+  const auto offloaded = [](const auto& merge) { return merge->job.pending(); };
+  if (merges_.empty() || !failed_.ok() || std::ranges::any_of(merges_, offloaded)) return;
   MergeTask& task = *merges_.front();
-  if (task.writer.complete()) return FinishMerge();
-  const auto permutation = static_cast<Permutation>(task.permutation);
-  if (!task.merge) {
-    task.merge.emplace();
-    for (const auto& run : task.inputs)
-      task.merge->Add(RunCursor(*run, *task.snapshot, permutation, {}));
-    QR_RETURN_IF_ERROR(task.merge->SeekTo({}));
+  if (kv_.lags()) return ScheduleMerge();
+  if (task.copier.writer().complete()) {
+    failed_ = FinishMerge();
+    return ScheduleMerge();
   }
-  for (size_t rows = 0; rows < rows_max;) {
-    QR_ASSIGN_OR_RETURN(const bool found, task.merge->Next());
-    if (!found) {
-      QR_RETURN_IF_ERROR(task.writer.EndPermutation());
-      task.merge.reset();
-      ++task.permutation;
-      return task.writer.complete() ? FinishMerge() : OkStatus();
-    }
-    const size_t toggles = task.merge->toggles().size();
-    rows += toggles;
-    rows_merged_ += toggles;
-    rows_owed_ -= std::min<uint64_t>(rows_owed_, toggles);
-    task.writer.NoteDropped(DropToggles(task.merge->mutable_toggles(), task.droppable.value()));
-    SIM_SOMETIMES(task.merge->toggles().size() < toggles, "old-versions-dropped");
-    if (QR_MUTANT("merge-drops-returned") && toggles == 3) continue;
-    for (const uint64_t at : task.merge->toggles())
-      QR_RETURN_IF_ERROR(task.writer.Add({task.merge->ids(), at}));
-  }
-  return OkStatus();
+  const size_t rows_max = SIM_MAYBE("short-merge-slice") ? 16 : SliceRows() * kOffloadedSlices;
+  task.job = background_->Run([&task, rows_max] { task.copied = task.copier.CopySome(rows_max); },
+                              [this, &task] {
+                                failed_.Update(Collect(task));
+                                ScheduleMerge();
+                              });
+}
+
+Status RunStore::Collect(MergeTask& task) {
+  QR_ASSIGN_OR_RETURN(const size_t rows, std::exchange(task.copied, size_t{0}));
+  rows_merged_ += rows;
+  rows_owed_ -= std::min<uint64_t>(rows_owed_, rows);
+  return task.copier.writer().WriteFullBatch();
+}
+
+// Does a slice on the loop, because the workers do not keep up.
+Status RunStore::MergeSlice() {
+  MergeTask& task = *merges_.front();
+  task.job.Cancel();
+  QR_RETURN_IF_ERROR(Collect(task));
+  if (task.copier.writer().complete()) return FinishMerge();
+  task.copied = task.copier.CopySome(SIM_MAYBE("short-merge-slice") ? 16 : SliceRows());
+  return Collect(task);
 }
 
 // A slice of the filter, or the end.
 Status RunStore::FinishMerge() {
-  QR_ASSIGN_OR_RETURN(const bool more, merges_.front()->writer.WriteFilterSlice());
+  QR_ASSIGN_OR_RETURN(const bool more, merges_.front()->copier.writer().WriteFilterSlice());
   if (more) return OkStatus();
   const std::unique_ptr<MergeTask> task = std::move(merges_.front());
   merges_.erase(merges_.begin());
-  const RunId id = task->writer.id();
-  const uint64_t run_rows = task->writer.rows();
-  const Timestamp horizon = task->writer.horizon();
+  const RunId id = task->copier.writer().id();
+  const uint64_t run_rows = task->copier.writer().rows();
+  const Timestamp horizon = task->copier.writer().horizon();
   KvBatch batch;
   std::shared_ptr<const StoredRun> run;
-  if (run_rows > 0) run = task->writer.Finish(&batch);
+  if (run_rows > 0) run = task->copier.writer().Finish(&batch);
   for (const auto& input : task->inputs) {
     batch.Delete(KeyOf(input->id));
     batch.Put(OldRunKey(group_, space_, input->id), EncodeRunExtent(*input));

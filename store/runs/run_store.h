@@ -6,7 +6,9 @@
 //
 // Four (kRunsPerLevel) runs of one level become one of the next, like the digits of a counter, so that a row is
 // written a few times and a read looks into a few runs (an LSM tree of tiers; O'Neil 1996, "The log-structured
-// merge-tree"), a slice per turn of the loop. A merge drops what no read at its horizon or later needs.
+// merge-tree"). A merge drops what no read at its horizon or later needs. Its slices run on workers, within the budget of
+// store/kv/background_work.h, and the loop writes what they produce. Packed runs are merged eight at a time during a bulk load,
+// and all into one when no run has come for kIdleMergeDelay.
 //
 // Merges keep up with whoever writes (Sears & Ramakrishnan 2012, "bLSM", section 4): a row that is added will be
 // merged once on every level, so each run that comes owes that many rows. Merges of several levels go on at the
@@ -25,7 +27,9 @@
 
 #include "absl/functional/any_invocable.h"
 #include "core/base/ids.h"
+#include "store/kv/background_work.h"
 #include "store/runs/run.h"
+#include "store/runs/run_copier.h"
 #include "store/runs/run_cursor.h"
 #include "store/runs/run_writer.h"
 
@@ -36,7 +40,18 @@ inline constexpr uint64_t kRunsOwedMax = 4;     // Merges may be behind by what 
 inline constexpr uint64_t kSliceGrowthMax = 8;  // their slices are up to so many times as long then. Beyond that
 inline constexpr uint64_t kPaidAtOnceMax = 2;   // a run that comes pays up to so many times what it owes itself.
 
+inline constexpr size_t kBulkRunsPerLevel = 8;
+inline constexpr uint64_t kBulkRunRows = 32u << 10;  // A packed run of this size comes from a bulk load.
+inline constexpr Duration kIdleMergeDelay = seconds(5);
+
 using StoredRuns = std::vector<std::shared_ptr<const StoredRun>>;
+
+// What is known about the rows of a run before it is written. The numbers are upper bounds.
+struct RunContents {
+  uint64_t rows = 0;
+  uint64_t subjects = UINT64_MAX;
+  uint64_t graph = 0;  // If it is not zero, all rows have this graph.
+};
 
 class RunStore {
  public:
@@ -72,7 +87,12 @@ class RunStore {
   bool ReviewDeadRows(Timestamp horizon);
 
   // Of level 0; its Begin is for the caller. At most `rows_max` rows in each permutation.
-  RunWriter NewRun(uint64_t rows_max) { return NewRun(0, rows_max, Timestamp()); }
+  RunWriter NewRun(uint64_t rows_max) { return NewRun(RunContents{.rows = rows_max}); }
+  // The same for a caller that knows more, which makes a packed run smaller.
+  RunWriter NewRun(const RunContents& contents) { return NewRun(0, contents, Timestamp()); }
+  // Starts a merge of all runs, in place of those that are under way. It ignores the room on the disk.
+  void MergeAll();
+  bool merging() const { return !merges_.empty(); }
   // What `writer` wrote, complete, becomes a run (or nothing, when it has no rows), in one write with `more`.
   // An error is final.
   Status Add(RunWriter* writer, KvBatch* more);
@@ -93,16 +113,20 @@ class RunStore {
     StoredRuns inputs;
     uint64_t rows;  // Of these.
     bool all;       // Of everything that was stored, for what may be dropped.
-    std::shared_ptr<const KvSnapshot> snapshot;
-    Timestamp droppable;
-    RunWriter writer;
-    int permutation = 0;
-    std::optional<RunMerge> merge;  // Of that permutation.
+    RunCopier copier;
+    StatusOr<size_t> copied = size_t{0};  // The result of the last slice, until Collect takes it.
+    BackgroundJob job;                    // While it is pending, the two above belong to the worker.
   };
   RunStore(KvStore& kv, GroupId group, SpaceId space, const Options& options, Hooks hooks)
       : kv_(kv), group_(group), space_(space), options_(options), hooks_(std::move(hooks)) {}
 
-  RunWriter NewRun(uint32_t level, uint64_t rows_max, Timestamp horizon);
+  RunWriter NewRun(uint32_t level, const RunContents& contents, Timestamp horizon);
+  uint64_t BytesOfRows(uint64_t rows) const;
+  void AwaitIdleness();
+  void MergeIfScattered();
+  size_t SliceRows() const;
+  void OffloadSlice();
+  Status Collect(MergeTask& task);
   bool WorthMergingAll(uint64_t live_rows) const;
   void PickMerges();
   void StartMerge(StoredRuns inputs, uint32_t level, bool all);
@@ -114,7 +138,7 @@ class RunStore {
   void ScheduleMerge();
   Status MergeSlice();
   Status FinishMerge();
-  Status PayFor(const StoredRun& added);
+  Status PayFor(const StoredRun& added, int orders);
   std::string KeyOf(RunId run) const {
     return options_.staged ? StagedRunKey(space_, run) : RunKey(space_, run);
   }
@@ -136,6 +160,10 @@ class RunStore {
   uint64_t rows_owed_ = 0;      // Of all permutations together, as in a slice.
   uint64_t rows_owed_max_ = 1;
   uint64_t rows_merged_ = 0;
+  const std::shared_ptr<BackgroundWork> background_ = BackgroundWork::Of(kv_);
+  MonotonicTime last_added_;
+  bool loading_ = false;  // The last run that was added is of a bulk load.
+  bool awaits_idleness_ = false;
   bool scheduled_ = false;
   bool waits_for_room_ = false;
   Status failed_;

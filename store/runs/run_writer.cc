@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "store/runs/block.h"
+#include "store/runs/packed_block.h"
 
 namespace quadraft::store {
 namespace {
@@ -35,7 +36,18 @@ RunWriter::RunWriter(KvStore& kv, const Place& place, const RunShape& shape, uin
   run_->horizon = place.horizon;
   run_->block_rows = block_rows;
   run_->filter_first = shape.filter_first;
-  run_->filter = RowFilter::ForKeys(rows_max * (shape.filter_whole && shape.filter_first ? 2 : 1));
+  run_->packed = shape.packed;
+  run_->cache_owner = kv.cache()->NewOwner();
+  run_->filter_whole = shape.filter_whole;
+  uint64_t keys = rows_max * (shape.filter_whole && shape.filter_first ? 2 : 1);
+  if (shape.packed) {
+    run_->graph = place.graph;
+    if (rows_max > kWholeFilterRowsMax || SIM_MAYBE("filter-of-subjects")) run_->filter_whole = false;
+    keys = std::min(rows_max, place.subjects_max) + (run_->filter_whole ? rows_max : 0);
+  }
+  run_->filter = RowFilter::ForKeys(keys);
+  run_->filter_words = run_->filter.words().size();
+  run_->filter_piece_words = static_cast<uint32_t>(filter_piece_);
   block_.reserve(block_rows);
 }
 
@@ -45,31 +57,51 @@ Status RunWriter::Begin() {
   return kv_->Write(&batch, false);
 }
 
-Status RunWriter::Add(const Row& row) {
-  if (permutation_ == 0) {
-    AddToFilter(row.ids);
-    run_->newest = std::max(run_->newest, Timestamp(row.at));
+Status RunWriter::Add(const Row& row) { return AddAll({&row, 1}); }
+
+Status RunWriter::AddAll(std::span<const Row> rows) {
+  rows_ += rows.size();
+  while (!rows.empty()) {
+    const std::span<const Row> some = rows.first(std::min<size_t>(rows.size(), run_->block_rows - block_.size()));
+    block_.insert(block_.end(), some.begin(), some.end());
+    rows = rows.subspan(some.size());
+    if (block_.size() == run_->block_rows) QR_RETURN_IF_ERROR(FlushBlock());
   }
-  block_.push_back(row);
-  ++rows_;
-  if (block_.size() == run_->block_rows) return FlushBlock();
   return OkStatus();
 }
 
-void RunWriter::AddToFilter(const KeyIds& ids) {
-  if (block_.size() + 1 == run_->block_rows && QR_MUTANT("filter-misses-last-of-block")) return;
-  if (shape_.filter_whole) run_->filter.Add(ids);
-  if (shape_.filter_first && (rows_ == 0 || ids[0] != first_)) run_->filter.Add({ids.data(), 1});
-  first_ = ids[0];
+// The keys of the filter are in the order SPOG.
+void RunWriter::AddToFilter() {
+  for (const Row& row : block_) {
+    run_->newest = std::max(run_->newest, Timestamp(row.at));
+    if (&row == &block_.back() && block_.size() == run_->block_rows && QR_MUTANT("filter-misses-last-of-block")) return;
+    const KeyIds ids = run_->graph == 0 ? row.ids : GraphToEnd(row.ids);
+    if (run_->filter_whole) run_->filter.Add(ids);
+    if (!shape_.filter_first || (run_->subjects > 0 && ids[0] == subject_)) continue;
+    run_->filter.Add({ids.data(), 1});
+    subject_ = ids[0];
+    ++run_->subjects;
+  }
 }
 
 Status RunWriter::FlushBlock() {
-  auto& fences = run_->fences[static_cast<size_t>(permutation_)];
+  if (permutation_ == 0) AddToFilter();
+  auto& fences = run_->fences[static_cast<size_t>(order())];
+  const CodedColumns coded = shape_.permutations == 1 ? CodedColumns() : CodedColumnsOf(order());
   batch_.Put(BlockKey(run_->space, run_->id, permutation_, static_cast<uint32_t>(fences.size())),
-             EncodeBlock(block_));
+             run_->packed ? EncodePackedBlock(block_, coded) : EncodeBlock(block_));
   fences.push_back(block_.front().ids);
   block_.clear();
-  return WriteFullBatch();
+  if (run_->packed && fences.size() % kFencesPerPiece == 0) PutFences();
+  return holds_writes_ ? OkStatus() : WriteFullBatch();
+}
+
+// Of a packed run: the piece that ends with the last fence.
+void RunWriter::PutFences() {
+  const std::span<const KeyIds> fences = run_->fences[static_cast<size_t>(order())];
+  const size_t piece = run_->packed ? (fences.size() - 1) / kFencesPerPiece : 0;
+  batch_.Put(FencePieceKey(run_->space, run_->id, permutation_, static_cast<uint32_t>(piece)),
+             BytesOf(fences.subspan(piece * kFencesPerPiece)));
 }
 
 Status RunWriter::WriteFullBatch() {
@@ -86,13 +118,10 @@ Status RunWriter::EndPermutation() {
     return DataLoss("index: permutation ", permutation_, " comes to ", rows_, " rows, permutation 0 to ",
                     run_->rows);
   }
-  if (rows_ > 0) {
-    batch_.Put(FencesKey(run_->space, run_->id, permutation_),
-               BytesOf<KeyIds>(run_->fences[static_cast<size_t>(permutation_)]));
-  }
+  if (rows_ > 0) PutFences();
   rows_ = 0;
   ++permutation_;
-  return WriteFullBatch();
+  return holds_writes_ ? OkStatus() : WriteFullBatch();
 }
 
 void RunWriter::PutFilterPiece() {
@@ -111,11 +140,12 @@ StatusOr<bool> RunWriter::WriteFilterSlice() {
 std::shared_ptr<const StoredRun> RunWriter::Finish(KvBatch* batch) {
   QR_CHECK(complete() && run_->rows > 0);
   if (filter_in_pieces()) {
-    SIM_SOMETIMES(true, "filter-in-pieces");
+    SIM_SOMETIMES(run_->filter_words > filter_piece_, "filter-in-pieces");
     while (filter_left()) PutFilterPiece();
   } else {
     batch_.Put(FilterKey(run_->space, run_->id), BytesOf(run_->filter.words()));
   }
+  run_->DeriveFences();
   *batch = std::move(batch_);
   if (staged_) {
     batch->Put(StagedRunKey(run_->space, run_->id), EncodeRunMeta(*run_));

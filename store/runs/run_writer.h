@@ -30,14 +30,27 @@ class RunWriter {
     uint32_t level = 0;
     Timestamp horizon;    // Of the runs that it is made of.
     bool staged = false;  // Not yet of the state: key 'v', and the marker stays.
+    // For packed runs. If `graph` is not zero, all rows have it, and only kGraphFirstOrders are written.
+    uint64_t graph = 0;
+    uint64_t subjects_max = UINT64_MAX;  // An upper bound, by which the filter is sized.
   };
   RunWriter(KvStore& kv, const Place& place, const RunShape& shape, uint64_t rows_max,
             uint32_t block_rows);
 
   Status Begin();
   Status Add(const Row& row);
+  Status AddAll(std::span<const Row> rows);
   Status EndPermutation();
-  bool complete() const { return permutation_ == shape_.permutations; }
+  int orders() const { return run_->graph == 0 ? shape_.permutations : static_cast<int>(kGraphFirstOrders.size()); }
+  bool complete() const { return permutation_ == orders(); }
+  // The order whose rows come now.
+  Permutation order() const {
+    return run_->graph == 0 ? static_cast<Permutation>(permutation_) : kGraphFirstOrders[static_cast<size_t>(permutation_)];
+  }
+  // After this call the store is written only by Begin, WriteFullBatch and WriteFilterSlice, so a worker may add the rows.
+  void HoldWrites() { holds_writes_ = true; }
+  size_t unwritten_bytes() const { return batch_.bytes(); }
+  Status WriteFullBatch();
   uint64_t rows() const { return run_->rows; }  // Of the first permutation, once it ended.
   RunId id() const { return run_->id; }
   Timestamp horizon() const { return run_->horizon; }
@@ -51,21 +64,22 @@ class RunWriter {
 
  private:
   Status FlushBlock();
-  Status WriteFullBatch();
+  void PutFences();
   void PutFilterPiece();
-  bool filter_in_pieces() const { return run_->filter.words().size() > filter_piece_; }
+  bool filter_in_pieces() const { return run_->packed || run_->filter.words().size() > filter_piece_; }
   size_t filter_written() const { return run_->filter_pieces * filter_piece_; }  // Words.
   bool filter_left() const { return filter_written() < run_->filter.words().size(); }
-  void AddToFilter(const KeyIds& ids);
+  void AddToFilter();
 
   KvStore* kv_;
   GroupId group_;
   RunShape shape_;
   bool staged_;
+  bool holds_writes_ = false;
   std::shared_ptr<StoredRun> run_;
   int permutation_ = 0;
   uint64_t rows_ = 0;  // Of this permutation.
-  uint64_t first_ = 0;  // Of the last row's ids; in no row yet when rows_ is 0.
+  uint64_t subject_ = 0;  // The last one that entered the filter, if there is any.
   std::vector<Row> block_;
   size_t filter_piece_;  // Words.
   KvBatch batch_;

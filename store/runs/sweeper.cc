@@ -113,14 +113,17 @@ StatusOr<bool> Sweeper::Sweep(const Job& job, KvBatch* batch) {
 
 bool Sweeper::SweepCounted(const Job& job, const RunExtent& extent, KvBatch* batch) {
   const uint64_t blocks = uint64_t{extent.permutations} * extent.blocks;
-  const uint64_t fences_end = blocks + extent.permutations, all = fences_end + std::max(extent.filter_pieces, 1u);
+  // A run that is not packed has only the first piece. Deleting the others does no harm.
+  const uint64_t fence_pieces = extent.blocks / kFencesPerPiece + 1;
+  const uint64_t fences_end = blocks + extent.permutations * fence_pieces, all = fences_end + std::max(extent.filter_pieces, 1u);
   for (; deleted_ < all; ++deleted_) {
     if (batch->count() >= keys_max_) return false;
     if (deleted_ < blocks) {
       batch->Delete(BlockKey(job.space, job.run, static_cast<int>(deleted_ / extent.blocks),
                              static_cast<uint32_t>(deleted_ % extent.blocks)));
     } else if (deleted_ < fences_end) {
-      batch->Delete(FencesKey(job.space, job.run, static_cast<int>(deleted_ - blocks)));
+      batch->Delete(FencePieceKey(job.space, job.run, static_cast<int>((deleted_ - blocks) / fence_pieces),
+                                  static_cast<uint32_t>((deleted_ - blocks) % fence_pieces)));
     } else if (extent.filter_pieces == 0) {
       batch->Delete(FilterKey(job.space, job.run));
     } else {

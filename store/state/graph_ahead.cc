@@ -234,11 +234,12 @@ Status GraphState::Finish(Ahead* ahead, QuadWriter* writer) {
     QR_RETURN_IF_ERROR(WriteInOrder(&ahead->writer));
   } else {
     ahead->writer.Write();
-    meta_.quad_count = 0;
+    meta_.quad_count = meta_.literal_bytes = 0;
     meta_.digest = Hash128();
   }
   writer->Write();  // Nothing yet: but from here on it looks at an index that has this entry's quads, and terms.
   meta_.quad_count += ahead->meta.quad_count;
+  meta_.literal_bytes += ahead->meta.literal_bytes;
   meta_.digest.Add(ahead->meta.digest);
   ahead->applied = true;
   return OkStatus();

@@ -18,6 +18,13 @@ constexpr size_t kCachedSetGraphsMin = 2;
 constexpr Duration kMeasurementAge = seconds(10);
 // The usual size of a row in all permutations, for rows that are in no table yet.
 constexpr uint64_t kUnmeasuredRowBytes = uint64_t{10} * kPermutationCount;
+constexpr uint64_t kUnmeasuredDenseRowBytes = 8;
+// What a quad adds to the weight for the IRIs that it brings.
+constexpr uint64_t kIriBytesPerQuad = 8;
+
+uint64_t UnmeasuredBytes(uint64_t rows, bool dense) {
+  return rows * (dense ? kUnmeasuredDenseRowBytes : kUnmeasuredRowBytes);
+}
 
 bool IsRecent(const std::optional<MonotonicTime>& measured, MonotonicTime now) {
   return measured && now - *measured < kMeasurementAge;
@@ -30,18 +37,21 @@ uint64_t BytesOfKind(const KvStore& kv, char kind) {
 uint64_t MeasureRun(const KvStore& kv, const StoredRun& run) {
   uint64_t bytes = kv.ApproximateBytes(RunPrefix(kBlockKind, run.space, run.id),
                                        RunPrefix(kBlockKind, run.space, run.id + 1));
-  if (bytes == 0) bytes = run.rows * kUnmeasuredRowBytes;
-  for (const auto& fences : run.fences) bytes += fences.size() * sizeof(KeyIds);
-  return bytes + run.filter.words().size_bytes();
+  if (bytes == 0) bytes = UnmeasuredBytes(run.rows, run.packed);
+  for (size_t order = 0; order < run.fences.size(); ++order) {
+    if (run.graph == 0 || IsGraphFirst(static_cast<Permutation>(order)))
+      bytes += run.fences[order].size() * sizeof(KeyIds);
+  }
+  return bytes + run.filter_words * sizeof(uint64_t);
 }
 
 uint64_t MeasureDictionary(const KvStore& kv) {
   uint64_t bytes = 0;
-  for (const char kind : {kTermBlockKind, kTermKind, kFingerprintKind})
+  for (const char kind : {kPackedTermsKind, kTermBlockKind, kTermKind, kFingerprintKind})
     bytes += BytesOfKind(kv, kind);
   for (const char kind : {kBlockKind, kFilterKind}) {
-    bytes += kv.ApproximateBytes(SpacePrefix(kind, kDictionarySpace),
-                                 SpacePrefix(kind, kDictionarySpace + 1));
+    for (const SpaceId space : {kDictionarySpace, kDenseDictionarySpace})
+      bytes += kv.ApproximateBytes(SpacePrefix(kind, space), SpacePrefix(kind, space + 1));
   }
   return bytes;
 }
@@ -57,13 +67,13 @@ struct GraphState::Budget {
   }
 
   std::vector<GraphState*> states;  // In the order in which they were opened.
-  const std::shared_ptr<BlockCache> blocks = std::make_shared<BlockCache>();
+  std::shared_ptr<BlockCache> blocks;
   MeasuredBytes dictionary;
 };
 
 Status GraphState::JoinBudget() {
-  const auto make = []() -> StatusOr<std::shared_ptr<Budget>> {
-    return std::make_shared<Budget>();
+  const auto make = [this]() -> StatusOr<std::shared_ptr<Budget>> {
+    return std::make_shared<Budget>(Budget{.blocks = std::make_shared<BlockCache>(kv_.cache())});
   };
   QR_ASSIGN_OR_RETURN(budget_, kv_.Shared<Budget>(make));
   blocks_ = budget_->blocks;
@@ -114,8 +124,9 @@ void GraphState::FoldForBudget() {
 uint64_t GraphState::stored_bytes() const {
   const MonotonicTime now = kv_.env().clock().Now();
   const std::shared_ptr<const RunSet> runs = index_->runs();
-  uint64_t bytes = DictionaryShare();
-  for (const auto& run : runs->recent) bytes += run->size() * kUnmeasuredRowBytes;
+  uint64_t bytes = term_bytes();
+  for (const auto& run : runs->recent)
+    bytes += UnmeasuredBytes(run->size(), layout() == Layout::kDense);
   auto known = std::exchange(run_bytes_, {});
   for (const auto& run : runs->stored) {
     const std::pair key(run->space, run->id);
@@ -127,14 +138,20 @@ uint64_t GraphState::stored_bytes() const {
   return bytes;
 }
 
-uint64_t GraphState::DictionaryShare() const {
+uint64_t GraphState::term_weight() const {
+  return meta_.literal_bytes + meta_.quad_count * kIriBytesPerQuad;
+}
+
+// Terms that are in no table yet count with their uncompressed size.
+uint64_t GraphState::term_bytes() const {
   if (meta_.quad_count == 0) return 0;
   const MonotonicTime now = kv_.env().clock().Now();
   MeasuredBytes& dictionary = budget_->dictionary;
-  if (!IsRecent(dictionary.at, now)) dictionary = {MeasureDictionary(kv_), now};
-  uint64_t quads = 0;
-  for (const GraphState* const state : budget_->states) quads += state->meta_.quad_count;
-  const double share = static_cast<double>(meta_.quad_count) / static_cast<double>(quads);
+  if (!IsRecent(dictionary.at, now))
+    dictionary = {MeasureDictionary(kv_) + terms_->recent_bytes(), now};
+  uint64_t all = 0;
+  for (const GraphState* const state : budget_->states) all += state->term_weight();
+  const double share = static_cast<double>(term_weight()) / static_cast<double>(all);
   return static_cast<uint64_t>(share * static_cast<double>(dictionary.bytes));
 }
 

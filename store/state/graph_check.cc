@@ -33,11 +33,11 @@ StatusOr<Contents> ReadPermutation(RunCursor cursor, Permutation permutation, Ti
   return contents;
 }
 
-// `cursor_of` a permutation. All six must hold the same rows.
+// `cursor_of` a permutation. All must hold the same rows.
 template <typename CursorOf>
-Status CheckRun(CursorOf cursor_of, std::string_view what, Timestamp applied) {
+Status CheckRun(CursorOf cursor_of, int orders, std::string_view what, Timestamp applied) {
   std::optional<Contents> first;
-  for (int p = 0; p < kPermutationCount; ++p) {
+  for (int p = 0; p < orders; ++p) {
     const auto permutation = static_cast<Permutation>(p);
     auto contents = ReadPermutation(cursor_of(permutation), permutation, applied);
     if (!contents.ok()) return Annotate(contents.status(), what);
@@ -51,9 +51,9 @@ Status CheckRun(CursorOf cursor_of, std::string_view what, Timestamp applied) {
 }
 
 Status CheckContent(const RunSet& runs, const KvSnapshot& snapshot, const Dictionary& dictionary,
-                    const GraphMeta& meta, Timestamp newest) {
+                    const GraphMeta& meta, Timestamp newest, BlockCache* blocks) {
   Hash128 digest;
-  uint64_t quads = 0;
+  uint64_t quads = 0, literal_bytes = 0;
   RunMerge merge;
   for (const auto& run : runs.recent) merge.Add(RunCursor(*run, Permutation::kSpog, {}));
   for (const auto& run : runs.stored) merge.Add(RunCursor(*run, snapshot, Permutation::kSpog, {}));
@@ -68,16 +68,19 @@ Status CheckContent(const RunSet& runs, const KvSnapshot& snapshot, const Dictio
       QR_ASSIGN_OR_RETURN(*terms[i], dictionary.Lookup(ids[i]));
     }
     QR_ASSIGN_OR_RETURN(const bool there,
-                        IsThere(runs, snapshot, ids, newest));
+                        IsThere(runs, snapshot, ids, newest, blocks));
     const size_t toggles = merge.toggles().size();
     if (there != (toggles % 2 == 1))
       return DataLoss("index: a filter hides a run that has rows of a quad");
     if (!there) continue;
     digest.Add(rdf::QuadFingerprint(quad));
+    literal_bytes += LiteralBytesOf(ids[2], rdf::EncodeTerm(quad.object).size());
     ++quads;
   }
   if (quads != meta.quad_count)
     return DataLoss("state: ", quads, " quads, expected ", meta.quad_count);
+  if (dictionary.layout() == Layout::kDense && literal_bytes != meta.literal_bytes)
+    return DataLoss("state: ", literal_bytes, " bytes of literals, expected ", meta.literal_bytes);
   if (digest != meta.digest) {
     return DataLoss("state: digest ", digest.ToHex(), ", expected ", meta.digest.ToHex());
   }
@@ -114,17 +117,17 @@ Status GraphState::CheckConsistency() const {
   const Timestamp applied = newest();
   for (const auto& run : runs->recent) {
     QR_RETURN_IF_ERROR(CheckRun(
-        [&](Permutation permutation) { return RunCursor(*run, permutation, {}); }, "recent run",
+        [&](Permutation permutation) { return RunCursor(*run, permutation, {}); }, kOrderCount, "recent run",
         applied));
   }
   for (const auto& run : runs->stored) {
     QR_RETURN_IF_ERROR(CheckRun(
         [&](Permutation permutation) { return RunCursor(*run, *snapshot, permutation, {}); },
-        StrCat("run ", run->id, " of space ", run->space), applied));
+        run->packed ? kOrderCount : kPermutationCount, StrCat("run ", run->id, " of space ", run->space), applied));
   }
   QR_RETURN_IF_ERROR(CheckSessions(sessions_));
   QR_RETURN_IF_ERROR(CheckTransactions(transactions_));
-  return CheckContent(*runs, *snapshot, *terms_->dictionary(), meta_, applied);
+  return CheckContent(*runs, *snapshot, *terms_->dictionary(), meta_, applied, index_->blocks());
 }
 
 }  // namespace quadraft::store

@@ -5,7 +5,8 @@
 namespace quadraft::store {
 namespace {
 
-constexpr uint32_t kFormat = 6;
+constexpr uint32_t kFormatOfDense = 7;
+constexpr uint32_t kFormat = 6;  // The same without the bytes of literals.
 constexpr uint32_t kFormatWithoutRecords = 5;  // The same without the last part.
 constexpr uint32_t kFormatWithoutTransactions = 4;  // Without the last two.
 constexpr uint32_t kFormatWithoutSessions = 3;  // Without the last three.
@@ -13,6 +14,7 @@ constexpr uint32_t kFormatWithoutRuns = 2;  // The same record; the quads are ke
 constexpr uint32_t kFormatWithoutConfiguration = 1;
 
 uint32_t FormatOf(const GraphMeta& meta) {
+  if (meta.literal_bytes != 0) return kFormatOfDense;
   if (meta.records != txn::RecordSummary{}) return kFormat;
   if (meta.transactions != txn::TransactionSummary{}) return kFormatWithoutRecords;
   return meta.sessions != txn::SessionSummary{} ? kFormatWithoutTransactions : kFormatWithoutSessions;
@@ -44,6 +46,7 @@ std::string EncodeGraphMeta(const GraphMeta& meta) {
   }
   if (format < kFormat) return out;
   for (const uint64_t number : {meta.records.count, meta.records.digest.high, meta.records.digest.low}) PutFixed<uint64_t>(&out, number);
+  if (format == kFormatOfDense) PutFixed<uint64_t>(&out, meta.literal_bytes);
   return out;
 }
 
@@ -51,9 +54,9 @@ StatusOr<GraphMeta> DecodeGraphMeta(std::string_view bytes) {
   uint32_t format = 0, space = 0;
   uint64_t index = 0, term = 0, quads = 0, high = 0, low = 0, horizon = 0, configuration = 0;
   std::string_view payload;
-  if (!GetFixed(&bytes, &format) || format < kFormatWithoutConfiguration || format > kFormat)
+  if (!GetFixed(&bytes, &format) || format < kFormatWithoutConfiguration || format > kFormatOfDense)
     return DataLoss("group state: format ", format, "; this program knows ", kFormatWithoutConfiguration,
-                    " to ", kFormat);
+                    " to ", kFormatOfDense);
   if (!GetFixed(&bytes, &space) || !GetFixed(&bytes, &index) || !GetFixed(&bytes, &term) ||
       !GetFixed(&bytes, &quads) || !GetFixed(&bytes, &high) || !GetFixed(&bytes, &low) ||
       !GetFixed(&bytes, &horizon)) {
@@ -77,9 +80,10 @@ StatusOr<GraphMeta> DecodeGraphMeta(std::string_view bytes) {
   transactions.last = Timestamp(last);
   transactions.oldest_grant = Timestamp(oldest_grant);
   txn::RecordSummary records;
-  if (format == kFormat && (!GetFixed(&bytes, &records.count) || !GetFixed(&bytes, &records.digest.high) || !GetFixed(&bytes, &records.digest.low)))
+  if (format >= kFormat && (!GetFixed(&bytes, &records.count) || !GetFixed(&bytes, &records.digest.high) || !GetFixed(&bytes, &records.digest.low)))
     return DataLoss("group state: malformed");
-  if (!bytes.empty()) return DataLoss("group state: malformed");
+  uint64_t literal_bytes = 0;
+  if ((format == kFormatOfDense && !GetFixed(&bytes, &literal_bytes)) || !bytes.empty()) return DataLoss("group state: malformed");
   return GraphMeta{LogIndex(index),
                    RaftTerm(term),
                    quads,
@@ -91,7 +95,8 @@ StatusOr<GraphMeta> DecodeGraphMeta(std::string_view bytes) {
                    transactions,
                    records,
                    /*open_pieces=*/{},
-                   /*has_runs=*/format >= kFormatWithoutSessions};
+                   /*has_runs=*/format >= kFormatWithoutSessions,
+                   literal_bytes};
 }
 
 void PutGraphMeta(GroupId group, const GraphMeta& meta, KvBatch* batch) {

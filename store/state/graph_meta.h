@@ -14,6 +14,7 @@
 #include "core/txn/transaction_table.h"
 #include "store/kv/keys.h"
 #include "store/kv/kv_store.h"
+#include "store/read/term_id.h"
 
 namespace quadraft::store {
 
@@ -32,8 +33,15 @@ struct GraphMeta {
   // only there meanwhile.
   LogIndex open_pieces;
   bool has_runs = true;  // False: read from an older format, to be rewritten.
+  // The sum of LiteralBytesOf over the objects of the quads that are there. It is zero in a bucketed store.
+  uint64_t literal_bytes = 0;
   friend bool operator==(const GraphMeta&, const GraphMeta&) = default;
 };
+// Returns what an object adds to GraphMeta::literal_bytes: the size of its encoding if it is a literal or a triple term in the
+// dictionary, and zero otherwise.
+constexpr uint64_t LiteralBytesOf(TermId object, size_t encoded_size) {
+  return TagOf(object) == IdTag::kLiteral || TagOf(object) == IdTag::kTriple ? encoded_size : 0;
+}
 // In the oldest format that can say it, which older programs can open: that of before sessions while none was ever registered, that of before
 // transactions while the cluster has one shard, that of before records while there is none.
 std::string EncodeGraphMeta(const GraphMeta& meta);

@@ -85,7 +85,9 @@ StatusOr<std::unique_ptr<GraphState>> GraphState::Open(KvStore& kv, GroupId grou
 }
 
 StatusOr<std::unique_ptr<QuadIndex>> GraphState::OpenIndex(SpaceId space) {
-  return QuadIndex::Open(kv_, group_, space, options_.index,
+  QuadIndex::Options options = options_.index;
+  options.layout = layout();
+  return QuadIndex::Open(kv_, group_, space, options,
                          [this](SpaceId of, RunId run) { sweeper_.AddRun(of, run); });
 }
 

@@ -182,8 +182,13 @@ class GraphState : public replica::StateMachine {
   // the disk is nearly full. Nothing is dropped during the first `history`. Zero turns this off.
   void KeepVersionsFor(Duration history);
   // Returns the bytes that the quads take on disk, with recent rows at the size that they will have
-  // there, plus a share of the dictionary in proportion to the quads of the store's open states.
+  // there, plus term_bytes().
   uint64_t stored_bytes() const;
+  // Returns the state's share of the dictionary, which the open states divide by their term_weight().
+  uint64_t term_bytes() const;
+  // Estimates the encoded bytes of the terms that the quads use. It is equal on all replicas with one layout.
+  uint64_t term_weight() const;
+  Layout layout() const { return terms_->dictionary()->layout(); }
   // Why nothing can be applied any more: the node stops.
   const Status& failed() const { return failed_; }
   StateStats stats() const;
@@ -258,7 +263,7 @@ class GraphState : public replica::StateMachine {
   bool IsOpen(GroupId group) const;
   bool ReportsSharedCache() const;
   void FoldForBudget();
-  uint64_t DictionaryShare() const;
+
   // graph_ahead.cc
   StatusOr<bool> MovesTheRest(const txn::GraphClear& clear) const;
   bool IsMoving() const;  // What is worked at ahead.

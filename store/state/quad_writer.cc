@@ -9,7 +9,7 @@
 namespace quadraft::store {
 namespace {
 
-constexpr size_t kSortedTogether = 8u << 10;
+constexpr size_t kSortedTogether = 32u << 10;
 
 constexpr rdf::Term rdf::Quad::*kPositions[] = {&rdf::Quad::subject, &rdf::Quad::predicate,
                                                 &rdf::Quad::object, &rdf::Quad::graph};
@@ -32,21 +32,20 @@ StatusOr<IdQuad> QuadWriter::IdsOf(const rdf::Quad& quad) {
 }
 
 StatusOr<bool> QuadWriter::IsThere(const IdQuad& ids) {
-  if (const auto it = decisions_.find(ids); it != decisions_.end()) return it->second.there;
   for (const TermId id : ids) {
     if (Dictionary::GivenSince(id, fresh_from_)) return false;  // No stored quad can use a term that this batch brings.
   }
   if (snapshot_ == nullptr) snapshot_ = kv_.Snapshot();
-  return store::IsThere(*index_.runs(), *snapshot_, ids, Timestamp(~uint64_t{0}));
+  return store::IsThere(*index_.runs(), *snapshot_, ids, Timestamp(~uint64_t{0}), index_.blocks());
 }
 
 StatusOr<bool> QuadWriter::Decide(const IdQuad& ids, bool there, Timestamp at, FingerprintOf fingerprint) {
-  QR_ASSIGN_OR_RETURN(const bool was_there, IsThere(ids));
-  if (was_there == there) {
-    if (early_) decisions_.try_emplace(ids, Decision{.there = there, .changes = false});
-    return false;
+  const auto [decision, undecided] = decisions_.try_emplace(ids, Decision{.there = false, .changes = false});
+  if (undecided) {
+    QR_ASSIGN_OR_RETURN(decision->second.there, IsThere(ids));
   }
-  decisions_[ids] = {.there = there, .changes = true};
+  if (decision->second.there == there) return false;
+  decision->second = {.there = there, .changes = true};
   if (there) {
     Add(ids, at, fingerprint());
   } else {
@@ -73,6 +72,16 @@ void QuadWriter::Count(bool added, const Hash128& fingerprint) {
   }
 }
 
+void QuadWriter::CountObject(bool added, TermId object, size_t encoded_size) {
+  if (terms_.dictionary()->layout() != Layout::kDense) return;
+  const uint64_t bytes = LiteralBytesOf(object, encoded_size);
+  meta_.literal_bytes += added ? bytes : 0 - bytes;
+}
+
+void QuadWriter::CountObject(bool added, TermId id, const rdf::Term& object) {
+  if (LiteralBytesOf(id, 1) > 0) CountObject(added, id, rdf::EncodeTerm(object).size());
+}
+
 void QuadWriter::Add(const IdQuad& ids, Timestamp at, const Hash128& fingerprint) {
   changes_.push_back({ids, at});
   Count(true, fingerprint);
@@ -85,7 +94,9 @@ void QuadWriter::Remove(const IdQuad& ids, Timestamp at, const Hash128& fingerpr
 
 StatusOr<bool> QuadWriter::Insert(const rdf::Quad& quad, Timestamp at) {
   QR_ASSIGN_OR_RETURN(const IdQuad ids, IdsOf(quad));
-  return Insert(ids, at, [&quad] { return rdf::QuadFingerprint(quad); });
+  QR_ASSIGN_OR_RETURN(const bool changed, Insert(ids, at, [&quad] { return rdf::QuadFingerprint(quad); }));
+  if (changed) CountObject(true, ids[2], quad.object);
+  return changed;
 }
 
 StatusOr<bool> QuadWriter::Delete(const rdf::Quad& quad, Timestamp at) {
@@ -95,7 +106,9 @@ StatusOr<bool> QuadWriter::Delete(const rdf::Quad& quad, Timestamp at) {
     if (!id) return false;
     ids[i] = *id;
   }
-  return Delete(ids, at, [&quad] { return rdf::QuadFingerprint(quad); });
+  QR_ASSIGN_OR_RETURN(const bool changed, Delete(ids, at, [&quad] { return rdf::QuadFingerprint(quad); }));
+  if (changed) CountObject(false, ids[2], quad.object);
+  return changed;
 }
 
 StatusOr<std::vector<uint64_t>> QuadWriter::StoredToggles(const IdQuad& ids) {
@@ -103,7 +116,7 @@ StatusOr<std::vector<uint64_t>> QuadWriter::StoredToggles(const IdQuad& ids) {
     if (Dictionary::GivenSince(id, fresh_from_)) return std::vector<uint64_t>();
   }
   if (snapshot_ == nullptr) snapshot_ = kv_.Snapshot();
-  return TogglesOf(*index_.runs(), *snapshot_, ids);
+  return TogglesOf(*index_.runs(), *snapshot_, ids, index_.blocks());
 }
 
 Status QuadWriter::SetVersions(const rdf::Quad& quad, bool there, Timestamp since, std::span<const uint64_t> toggles) {
@@ -129,7 +142,9 @@ Status QuadWriter::SetVersions(const rdf::Quad& quad, bool there, Timestamp sinc
     meta_.horizon = std::max(meta_.horizon, since);
   }
   for (const uint64_t at : added) changes_.push_back({ids, Timestamp(at)});
-  if (added.size() % 2 == 1) Count(there, rdf::QuadFingerprint(quad));
+  if (added.size() % 2 == 0) return OkStatus();
+  Count(there, rdf::QuadFingerprint(quad));
+  CountObject(there, ids[2], quad.object);
   return OkStatus();
 }
 
@@ -148,20 +163,19 @@ void QuadWriter::Write() {
 void QuadWriter::Pause() {
   snapshot_.reset();
   if (changes_.size() < kSortedTogether) return;
-  AddRecent(RunOf(changes_), &sorted_);
+  AddRecent(CompactRunOf(changes_), &sorted_);
   changes_.clear();
 }
 
-void QuadWriter::BeginEarly() {
-  early_ = true;
-  fresh_from_ = ~uint64_t{0};  // A term that it brings may be in a quad that somebody else writes before.
-}
+void QuadWriter::BeginEarly() { early_ = true; }
 
 Status QuadWriter::ComeBefore(QuadWriter* early) const {
   if (QR_MUTANT("early-work-not-corrected")) return OkStatus();
+  // These quads may use terms that the early writer has brought.
+  if (!sorted_.empty() || !changes_.empty()) early->fresh_from_ = terms_.next_sequence();
   for (const auto& run : sorted_) {
-    for (const Row& row : run->rows[static_cast<size_t>(Permutation::kSpog)])
-      QR_RETURN_IF_ERROR(early->Correct(QuadOf(row.ids, Permutation::kSpog)));
+    for (const Row& row : run->rows[static_cast<size_t>(Permutation::kGspo)])
+      QR_RETURN_IF_ERROR(early->Correct(QuadOf(row.ids, Permutation::kGspo)));
   }
   for (const QuadChange& change : changes_) QR_RETURN_IF_ERROR(early->Correct(change.quad));
   return OkStatus();
@@ -178,6 +192,7 @@ Status QuadWriter::Correct(const IdQuad& ids) {
   decision.changes = !decision.changes;
   SIM_SOMETIMES(decision.changes, "early-work-corrected");
   Count(decision.changes == decision.there, rdf::QuadFingerprint(quad));
+  CountObject(decision.changes == decision.there, ids[2], quad.object);
   (decision.there ? more_inserted_ : more_deleted_) += decision.changes ? 1 : ~uint64_t{0};
   if (!corrected_.erase(ids)) corrected_.insert(ids);
   return OkStatus();
@@ -200,16 +215,13 @@ bool QuadWriter::Stamp(Timestamp at) {
   if (!early_) return true;
   if (!corrections_ended_) EndCorrections(at);
   if (stamped_ == sorted_.size()) return true;
-  auto stamped = std::make_shared<RecentRun>();
-  for (size_t p = 0; p < kPermutationCount; ++p) {
-    const auto& rows = sorted_[stamped_]->rows[p];
-    stamped->rows[p].reserve(rows.size());
-    for (const Row& row : rows) {
-      if (!corrected_.empty() && corrected_.contains(QuadOf(row.ids, static_cast<Permutation>(p)))) continue;
-      stamped->rows[p].push_back({row.ids, at.value()});
-    }
+  // Nobody else has seen the run yet.
+  RecentRun& run = *std::const_pointer_cast<RecentRun>(sorted_[stamped_++]);
+  for (size_t p = 0; p < run.rows.size(); ++p) {
+    const auto corrected = [&](const Row& row) { return corrected_.contains(QuadOf(row.ids, static_cast<Permutation>(p))); };
+    if (!corrected_.empty()) std::erase_if(run.rows[p], corrected);
+    for (Row& row : run.rows[p]) row.at = at.value();
   }
-  sorted_[stamped_++] = std::move(stamped);
   return stamped_ == sorted_.size();
 }
 

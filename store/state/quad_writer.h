@@ -54,6 +54,11 @@ class QuadWriter {
   // Of a quad that is there, or of one that is not, when nothing else speaks of it until the next Write.
   void Remove(const IdQuad& ids, Timestamp at, const Hash128& fingerprint);
   void Add(const IdQuad& ids, Timestamp at, const Hash128& fingerprint);
+  // Whoever changes a quad by its ids calls this with the encoded size of its object (GraphMeta::literal_bytes).
+  void CountObject(bool added, TermId object, size_t encoded_size);
+  void CountObject(bool added, TermId id, const rdf::Term& object);
+  // So many quads will be decided before the next Write.
+  void Reserve(size_t quads) { decisions_.reserve(decisions_.size() + quads); }
   // Adds the rows that make the quad's history above `since` read as `toggles` (ascending) does, and
   // that leave it `there` in the end. If that takes a row at or below `since`, the horizon in `meta`
   // rises to `since`. DataLoss: the quad came before in this batch, or the history is impossible.
@@ -76,7 +81,7 @@ class QuadWriter {
   bool early() const { return early_; }
 
  private:
-  // What this batch makes of a quad. An early writer keeps it of every quad that it was asked for.
+  // What this batch makes of a quad that it was asked for.
   struct Decision {
     bool there;
     bool changes;  // It is the other way round before.
@@ -84,10 +89,11 @@ class QuadWriter {
   StatusOr<bool> Decide(const IdQuad& ids, bool there, Timestamp at, FingerprintOf fingerprint);
   Status Correct(const IdQuad& ids);  // Somebody who comes before has changed it.
   void Count(bool added, const Hash128& fingerprint);
+
   void EndCorrections(Timestamp at);
   // Ids of the terms of one quad, remembering the last: neighbours share most of their terms.
   StatusOr<IdQuad> IdsOf(const rdf::Quad& quad);
-  StatusOr<bool> IsThere(const IdQuad& ids);
+  StatusOr<bool> IsThere(const IdQuad& ids);  // In the index.
   StatusOr<std::vector<uint64_t>> StoredToggles(const IdQuad& ids);
 
   KvStore& kv_;

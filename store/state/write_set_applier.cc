@@ -5,8 +5,17 @@
 #include "core/base/bytes.h"
 #include "core/base/sim_points.h"
 #include "core/rdf/term.h"
+#include "store/runs/radix_sort.h"
 
 namespace quadraft::store {
+namespace {
+
+constexpr size_t kGroupedFromInserts = 64;
+// Inserts are applied in the order of their subjects, so many at a time, so that each block that says whether they are there is
+// read once.
+constexpr size_t kInsertsSortedFrom = 4096, kInsertsSortedTogether = 64u << 10;
+
+}  // namespace
 
 WriteSetApplier::WriteSetApplier(std::string_view encoded) {
   if (txn::IsClear(encoded)) {
@@ -24,6 +33,29 @@ WriteSetApplier::WriteSetApplier(std::string_view encoded) {
   for (const Numbers& quad : writes_.inserts) {
     for (const uint32_t number : quad) terms_[number].inserted = true;
   }
+  if (writes_.inserts.size() >= kGroupedFromInserts) GroupTerms();
+}
+
+void WriteSetApplier::GroupTerms() {
+  std::vector<uint64_t> groups(terms_.size());
+  for (const Numbers& quad : writes_.inserts) {
+    const std::string_view object = writes_.terms[quad[2]];
+    if (groups[quad[2]] == 0 && !object.empty() && TagOfEncoded(object) == IdTag::kLiteral) groups[quad[2]] = quad[1] + uint64_t{1};
+  }
+  term_order_ = RowNumbers(terms_.size());
+  StableSortByKey(groups, &term_order_);
+}
+
+const WriteSetApplier::Numbers& WriteSetApplier::InsertInTurn(size_t item) {
+  if (writes_.inserts.size() < kInsertsSortedFrom) return writes_.inserts[item];
+  const size_t offset = item % kInsertsSortedTogether, first = item - offset;
+  if (offset == 0) {
+    std::vector<uint64_t> subjects(std::min(kInsertsSortedTogether, writes_.inserts.size() - first));
+    for (size_t i = 0; i < subjects.size(); ++i) subjects[i] = terms_[writes_.inserts[first + i][0]].id.value();
+    insert_order_ = RowNumbers(subjects.size());
+    StableSortByKey(subjects, &insert_order_);
+  }
+  return writes_.inserts[first + insert_order_[offset]];
 }
 
 size_t WriteSetApplier::ItemsOf(Part part) const {
@@ -58,7 +90,7 @@ Status WriteSetApplier::Step(QuadWriter* writer, Timestamp at, size_t items_max)
 Status WriteSetApplier::Do(QuadWriter* writer, Timestamp at, size_t item) {
   switch (part_) {
     case Part::kTerms:
-      return LookUp(writer, item);
+      return LookUp(writer, term_order_.empty() ? item : term_order_[item]);
     case Part::kWhatStays:
       stays_.insert(IdsOf(writes_.inserts[item]));
       return OkStatus();
@@ -67,7 +99,8 @@ Status WriteSetApplier::Do(QuadWriter* writer, Timestamp at, size_t item) {
     case Part::kDeletes:
       return Delete(writer, at, writes_.deletes[item]);
     case Part::kInserts:
-      return Insert(writer, at, writes_.inserts[item]);
+      if (item == 0 && writes_.inserts.size() >= kInsertsSortedFrom) writer->Reserve(std::min(writes_.inserts.size(), kInsertsSortedTogether));
+      return Insert(writer, at, InsertInTurn(item));
     case Part::kDone:
       break;
   }
@@ -76,7 +109,13 @@ Status WriteSetApplier::Do(QuadWriter* writer, Timestamp at, size_t item) {
 
 Status WriteSetApplier::LookUp(QuadWriter* writer, size_t number) {
   Term& term = terms_[number];
-  const auto decoded = rdf::DecodeTerm(writes_.terms[number]);
+  const std::string_view bytes = writes_.terms[number];
+
+  if (IsPlainDictionaryTerm(bytes) && (term.inserted || writer->early())) {
+    QR_ASSIGN_OR_RETURN(term.id, writer->terms().IdOfEncoded(bytes));
+    return OkStatus();
+  }
+  const auto decoded = rdf::DecodeTerm(bytes);
   if (!decoded.ok()) {
     malformed_ = decoded.status();
     part_ = Part::kDone;
@@ -166,9 +205,11 @@ Status WriteSetApplier::ClearNext(QuadWriter* writer, Timestamp at) {
   if (moves_) {
     const Timestamp before(std::max<uint64_t>(at.value(), 2) - 1);  // It may yet be deleted, at `at`.
     writer->Add(ids_, before, rdf::QuadFingerprint(quad_));
+    writer->CountObject(true, ids_[2], quad_.object);
     --deleted_;
   } else if (!stays_.contains(ids_)) {
     writer->Remove(ids_, at, rdf::QuadFingerprint(quad_));
+    writer->CountObject(false, ids_[2], quad_.object);
     ++deleted_;
   }
   return OkStatus();
@@ -184,6 +225,7 @@ Status WriteSetApplier::Delete(QuadWriter* writer, Timestamp at, const Numbers& 
   SIM_SOMETIMES(stays, "quad-deleted-and-inserted");
   if (stays) return OkStatus();
   QR_ASSIGN_OR_RETURN(const bool gone, writer->Delete(ids, at, [&] { return FingerprintOf(quad); }));
+  if (gone) writer->CountObject(false, ids[2], writes_.terms[quad[2]].size());
   deleted_ += gone;
   return OkStatus();
 }
@@ -191,6 +233,7 @@ Status WriteSetApplier::Delete(QuadWriter* writer, Timestamp at, const Numbers& 
 Status WriteSetApplier::Insert(QuadWriter* writer, Timestamp at, const Numbers& quad) {
   const IdQuad ids = IdsOf(quad);
   QR_ASSIGN_OR_RETURN(bool fresh, writer->Insert(ids, at, [&] { return FingerprintOf(quad); }));
+  if (fresh) writer->CountObject(true, ids[2], writes_.terms[quad[2]].size());
   if (fresh && moves_ && Empties(ids[3])) {  // It may have been there all the time.
     ColumnBatch none;
     QR_ASSIGN_OR_RETURN(const size_t was, view_->Scan({.permutation = Permutation::kSpog, .prefix = {ids.begin(), ids.end()}})->Next(&none));

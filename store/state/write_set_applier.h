@@ -7,6 +7,8 @@
 //   QR_RETURN_IF_ERROR(applier.malformed());
 //
 // Quads stay the numbers that the encoding has for their terms: a term is decoded and looked up once, however many quads use it.
+// A large write set gets its new ids in groups: IRIs and blank nodes first, and then literals by the predicate that first uses them.
+// Neighbouring rows then have neighbouring ids, and a block of terms holds similar texts.
 #ifndef QUADRAFT_STORE_STATE_WRITE_SET_APPLIER_H_
 #define QUADRAFT_STORE_STATE_WRITE_SET_APPLIER_H_
 
@@ -54,11 +56,14 @@ class WriteSetApplier {
   struct Term {
     bool inserted = false;  // By some quad: it gets an id if it has none.
     TermId id = kNoTerm;    // kNoTerm: no quad has it.
+
   };
 
   size_t ItemsOf(Part part) const;
   Status Do(QuadWriter* writer, Timestamp at, size_t item);
   Status LookUp(QuadWriter* writer, size_t number);
+  void GroupTerms();
+  const Numbers& InsertInTurn(size_t item);
   Status ClearNext(QuadWriter* writer, Timestamp at);
   bool Empties(TermId graph) const;
   StatusOr<bool> OpenScan();
@@ -71,6 +76,8 @@ class WriteSetApplier {
 
   txn::WriteSetParts writes_;
   std::vector<Term> terms_;  // By their numbers.
+  std::vector<uint32_t> term_order_;    // In which they are looked up; empty: by their numbers.
+  std::vector<uint32_t> insert_order_;  // Of the inserts that are being applied, from the first of them.
   Part part_ = Part::kTerms;
   size_t next_ = 0;  // Item of that part.
   absl::flat_hash_set<IdQuad> stays_;  // What is inserted, when something goes.
