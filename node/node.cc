@@ -144,6 +144,7 @@ Status Node::OpenReplicas() {
   options_.replica.identity_path = storage_->identity_file();
   options_.replica.shards = storage_->founding_number();
   options_.replica.admits_peer = [this](NodeId from, uint64_t disk, uint32_t shards) { return shard_agreement_->Admits(from, disk, shards); };
+  options_.replica.may_cut_log = [this](GroupId group, LogIndex point, Duration waited) { return backups_->MayCutLog(group, point, waited); };
   options_.replica.address = options_.peer_address;
   options_.replica.on_fatal = [this](const Status& status) { Fatal(status); };
   options_.replica.on_timer = [this](Duration late) { metrics_.loop_delay_seconds.Observe(late); };

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::string_view kMaybeNames[] = {
     "compress-small-entries",  // From 16 bytes on.
+    "eager-idle-cut",          // The log is cut however short it is, and although the node is busy.
     "eager-idle-merge",        // An idle space merges its runs however few their rows are.
     "eager-kv-work",           // LevelDB's background work is done at once.
     "eager-reclaim",           // Space of deleted data is given back however little it is.
@@ -107,6 +108,7 @@ constexpr std::string_view kSometimesNames[] = {
     "compacted-past-a-follower",
     "freshness-renewed",
     "leader-moved-to-a-better-place",
+    "idle-log-cut",
     "log-released-by-several-groups",
     "lost-disk-was-refused",
     "other-disk-not-believed",
@@ -147,10 +149,12 @@ constexpr std::string_view kSometimesNames[] = {
     "trim-rewrote-records",
     "write-waits-for-space",
     // store/kv
+    "idle-kv-log-flushed",
     "kv-kept-files-after-error",
     "kv-log-rotated",
     "kv-torn-tail-cut",
     "kv-work-waits-for-space",
+    "lowest-table-rewritten",
     // store/state
     "early-work-corrected",
     "early-work-placed-unfinished",

@@ -54,6 +54,11 @@ struct LogPins {
   std::vector<Pin> groups;  // Who needs the oldest segment. Empty: it is the one that is being written.
 };
 
+struct LogSize {
+  uint64_t bytes = 0;    // The size of all segments on disk.
+  uint64_t written = 0;  // The bytes that were written since the log was opened.
+};
+
 class LogStore {
  public:
   virtual ~LogStore() = default;
@@ -75,6 +80,15 @@ class LogStore {
   }
 
   virtual LogPins Pins() const { return {}; }
+  virtual LogSize size() const { return {}; }
+
+  // These three calls remove everything that was written so far. Seal ends the open segment and
+  // returns the number of the next one. PinsBefore returns the snapshot mark that each group still
+  // needs in order to give up all segments before that one. RemoveBefore returns true once those
+  // segments are gone. If it returns false although no pins are left, a Sync removes them.
+  virtual StatusOr<uint64_t> Seal() { return uint64_t{0}; }
+  virtual std::vector<LogPins::Pin> PinsBefore(uint64_t segment) const { return {}; }
+  virtual StatusOr<bool> RemoveBefore(uint64_t segment) { return true; }
 
   // `done` runs on the loop, later, in order of the calls.
   virtual void Sync(absl::AnyInvocable<void(Status)> done) = 0;

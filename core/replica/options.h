@@ -56,9 +56,22 @@ struct Options {
 
   // Of a node with several groups: when its log is longer on disk than this, groups that need the oldest part of it compact, however
   // few entries they have; past twice as much, without regard to followers that lag. So much is looked after in one go, and so often.
-  uint64_t log_bytes_max = uint64_t{1} << 30;
+  uint64_t log_bytes_max = uint64_t{256} << 20;
   size_t log_release_groups_max = 64;
   Duration log_release_interval = seconds(1);
+
+  // The node counts as idle once it has written at most idle_written_bytes_max to its log within
+  // idle_after. It then cuts its whole log if that has at least idle_log_bytes_min, so a trickle of
+  // writes causes one fold for that many bytes. An idle_after of zero turns this off.
+  Duration idle_after = seconds(5);
+  uint64_t idle_written_bytes_max = 64u << 10;
+  uint64_t idle_log_bytes_min = 1u << 20;
+  // An idle leader keeps the entries that an absent member lacks for this long.
+  Duration absent_member_patience = seconds(600);
+  // Says whether the group's log may be cut up to `point`, after the cut has waited for `waited`.
+  // It lets an archive of the log delay such a cut, but has no effect on the bounds above. It must
+  // not change the host, and may be null.
+  std::function<bool(GroupId group, LogIndex point, Duration waited)> may_cut_log;
 
   // A learner is made a voter when it lacks no more entries than this, and was heard just now.
   uint64_t promotion_lag_max = 1000;

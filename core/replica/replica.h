@@ -190,6 +190,11 @@ class Replica {
   Status CompactNow(bool keep_for_followers, MonotonicTime now);
   // Where the log could begin now. Without `keep_for_followers` some may need a snapshot then; a witness always keeps what others need.
   LogIndex ReleasePoint(bool keep_for_followers, MonotonicTime now) const;
+  // The members for which a cut of the log keeps the entries that they lack.
+  enum class KeepFor { kNone, kLiving, kAll };
+  // Returns the first index from `mark` on up to which the log may be cut now, if there is one.
+  std::optional<LogIndex> CutPoint(LogIndex mark, KeepFor keep, MonotonicTime now) const;
+  bool witness() const { return state_machine_->witness(); }
   // Has the state machine write everything up to there: CompactTo has only to sync then.
   void Store(LogIndex point);
   // At most what is applied and in the log. ResourceExhausted: the disk has no space for the state, and the log stays.

@@ -166,6 +166,27 @@ LogIndex Replica::ReleasePoint(bool keep_for_followers, MonotonicTime now) const
   return OutsidePieces(raft_.log(), point, applied_);
 }
 
+std::optional<LogIndex> Replica::CutPoint(LogIndex mark, KeepFor keep, MonotonicTime now) const {
+  const raft::Log& log = raft_.log();
+  LogIndex point = ReleasePoint(keep != KeepFor::kNone, now);
+  if (keep == KeepFor::kAll) {
+    if (raft_.leader() == NodeId{}) return std::nullopt;  // This node may be the next leader.
+    if (const raft::Leader* leader = raft_.leader_state()) {
+      for (const raft::Progress& peer : leader->peers) {
+        // A member that is behind the log's start needs a snapshot anyway.
+        const bool known = peer.match != LogIndex{};
+        if (!known || peer.match >= log.snapshot_index()) point = std::min(point, peer.match);
+      }
+    }
+    point = OutsidePieces(log, point, applied_);
+  }
+  if (point < mark || point <= log.snapshot_index()) return std::nullopt;
+  const bool exact = mark > log.snapshot_index() && OutsidePieces(log, mark, applied_) == mark;
+  if (exact) point = mark;
+  if (state_machine_->StoresMuch(point)) return std::nullopt;
+  return point;
+}
+
 void Replica::Store(LogIndex point) {
   if (Status status = state_machine_->Store(point); !status.ok()) {
     shared_.Fail(Annotate(status, StrCat("state machine of group ", group_)));

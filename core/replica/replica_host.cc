@@ -45,6 +45,7 @@ void ReplicaHost::Start() {
   AskAdmission();
   ArmPlacement();
   WatchLog();  // The log may be too long already, and a quiet node syncs nothing.
+  WatchIdleLog();
   if (!removals_.empty()) PostTurn();
 }
 
@@ -104,6 +105,7 @@ void ReplicaHost::Stop() {
 void ReplicaHost::FailAll() {
   for (auto& [group, replica] : replicas_) replica->FailPending("node stops");
   FailRemovals();
+  if (cut_ != nullptr) EndCut(Unavailable("node stops"));
   RunCompletions();
 }
 
@@ -320,7 +322,9 @@ void ReplicaHost::OnSynced(Status status) {
   }
   syncing_.clear();
   if (!removals_.empty()) FinishRemovals();
+  if (cut_ != nullptr && cut_->awaits_sync) ContinueCutIn(Duration(0));
   WatchLog();
+  WatchIdleLog();
   Turn();
 }
 

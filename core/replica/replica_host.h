@@ -131,6 +131,15 @@ class ReplicaHost {
   // no further than what they need, else whoever lags gets the state. NotFound: nothing to drop.
   // FailedPrecondition: a witness keeps its log for the others, within the bounds of Options.
   Status CompactNow(GroupId group, bool keep_for_followers);
+  // Removes from the disk every entry of every group that is in the log now, together with the
+  // segments that hold them. It works in slices, and waits until those entries are applied here.
+  // A follower or an archive that lacks some is waited for during kCutGrace only. A witness waits
+  // until the full members that its leader hears from hold them.
+  //
+  // `done` runs on the loop, later. Unavailable: a group kept its entries for `timeout`, or the host
+  // stopped. ResourceExhausted: the disk is full, or too many calls wait. The call may be repeated.
+  void CutLog(Duration timeout, absl::AnyInvocable<void(Status)> done);
+  static constexpr Duration kCutGrace = seconds(2);
 
   // The bandwidth limit that all snapshot streams and backups of this node share.
   Throttle& throttle() { return shared_.throttle; }
@@ -174,6 +183,17 @@ class ReplicaHost {
     absl::AnyInvocable<void(Status)> done;
   };
 
+  // The removal of all segments before `segment`. An idle node's own cut has no waiters.
+  struct LogCut {
+    uint64_t segment = 0;
+    MonotonicTime since;
+    MonotonicTime deadline = MonotonicTime::max();
+    std::vector<absl::AnyInvocable<void(Status)>> waiters;
+    Status obstacle;  // It says why the cut has not ended yet.
+    bool awaits_sync = false;
+    TimerId timer;
+  };
+
   Replica& At(GroupId group) const;
   Replica* Find(GroupId group) const;
   void Touch(Replica& replica);  // It has work for the next turn.
@@ -214,6 +234,14 @@ class ReplicaHost {
     retained_bytes_ += replica.counted_bytes;
   }
   void ShareRetainedBytes();
+  // replica_host_cut.cc
+  void WatchIdleLog();
+  void CutIfIdle(uint64_t written_before);
+  void BeginCut();
+  void ContinueCutIn(Duration delay);
+  void ContinueCut();
+  bool CutGroups(const std::vector<LogPins::Pin>& pins, MonotonicTime now);
+  void EndCut(const Status& status);
   // replica_host_sleep.cc
   void OnHead(NodeId from, const BatchHead& head, MonotonicTime now);
   void TickMonitor(MonotonicTime now);
@@ -248,6 +276,8 @@ class ReplicaHost {
   bool sync_under_way_ = false;
   bool marks_unsynced_ = false;  // Of groups that let go of the log.
   bool log_watched_ = false;     // A look at its length is due.
+  bool idle_watched_ = false;    // A call of CutIfIdle is due.
+  std::unique_ptr<LogCut> cut_;  // It is null while no cut is under way.
   bool turn_posted_ = false;
   bool started_ = false;
   bool stopped_ = false;

@@ -89,10 +89,18 @@ constexpr Setting kTls[] = {
 constexpr Setting kResources[] = {
     {.name = "cache-mb",
      .type = kNumber,
-     .standard = "256",
+     .standard = "0",
      .unit = "MB",
      .max = kMegabytesMax,
-     .says = "Block cache; at most a quarter of the memory."},
+     .says =
+         "The cache of stored and decoded blocks; at most a quarter of the memory (0: a sixteenth "
+         "of the memory of this machine or its control group, between 256 and 512 MB)."},
+    {.name = "background-workers",
+     .type = kNumber,
+     .standard = "0",
+     .max = 64,
+     .says = "Jobs of the store, such as merges of runs, that may run at a time (0: half of the "
+             "cores of this machine or its control group, between 1 and 8)."},
     {.name = "query-memory-mb",
      .type = kNumber,
      .standard = "1024",

@@ -42,6 +42,7 @@ class Place {
     sending_.bytes += bytes;
     sending_.share = share;
   }
+  void Need(LogIndex next) { sending_.next = next; }
 
  private:
   Backups::Sending sending_;
@@ -182,6 +183,7 @@ Task<void> Backups::SendState(std::string base, std::string cluster, std::string
                  accept);
     co_return;
   }
+  was_asked_ = true;
   Place place(&sending_, {.log = false, .since = env_.clock().Now()});
   store::BackupStream stream{
       .unix_ms = UnixMs(env_), .cluster = ClusterId(), .program = std::string(ThisBuild().version)};
@@ -243,6 +245,15 @@ Status Backups::CheckLog(LogIndex from) const {
                             ", and ", from, " was asked for: begin with a new backup");
 }
 
+bool Backups::MayCutLog(GroupId group, LogIndex point, Duration waited) const {
+  if (group != shards_.system().group()) return true;
+  if (!CheckLog(replicas_.raft(group).log().snapshot_index().Next()).ok()) return true;
+  const auto needs = [point](const Sending* sending) { return sending->next <= point; };
+  if (std::any_of(sending_.begin(), sending_.end(), needs)) return false;
+  const bool has_backups = shards_.system().state().records().Find(kLastBackupRecord) != nullptr;
+  return waited >= kArchivePatience || !(was_asked_ || has_backups);
+}
+
 std::string Backups::NewEntries(LogIndex* next) const {
   const raft::Raft& raft = replicas_.raft(shards_.system().group());
   const store::GraphState& state = shards_.system().state();
@@ -268,7 +279,8 @@ Task<void> Backups::SendLog(LogIndex from, std::string accept, http::ResponseWri
     RespondError(writer, there, accept);
     co_return;
   }
-  Place place(&sending_, {.log = true, .since = env_.clock().Now()});
+  was_asked_ = true;
+  Place place(&sending_, {.log = true, .since = env_.clock().Now(), .next = from});
   writer.StartStream(200, {{"content-type", std::string(kMediaType)}}).IgnoreError();
   int64_t told_ms = 0;
   while (co_await WaitForClient(writer)) {
@@ -277,6 +289,7 @@ Task<void> Backups::SendLog(LogIndex from, std::string accept, http::ResponseWri
     if (absl::IsUnimplemented(there)) co_return writer.Finish().IgnoreError();
     if (!there.ok()) co_return writer.Abort(there.ToString());
     std::string bytes = NewEntries(&from);
+    place.Need(from);
     const int64_t now_ms = UnixMs(env_);
     if (!bytes.empty() || now_ms - told_ms >= kTimeEveryMs) {
       bytes += Record(BackupRecordKind::kTime, store::EncodeBackupTime({now_ms, from.Previous()}));

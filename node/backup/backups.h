@@ -79,7 +79,14 @@ class Backups {
     uint64_t bytes = 0;
     // An estimate of the share of the state that was sent, or zero if it is not known.
     double share = 0;
+    // The first entry of the log that the client still lacks. It is zero for the state.
+    LogIndex next;
   };
+  // A node that is idle keeps its log this long if it may be archived, so that an archiving client
+  // can restart, or change to this node, without a gap.
+  static constexpr Duration kArchivePatience = seconds(3600);
+  // Implements replica::Options::may_cut_log.
+  bool MayCutLog(GroupId group, LogIndex point, Duration waited) const;
   // Returns the running transfers, oldest first.
   const std::list<const Sending*>& sending() const { return sending_; }
   size_t running() const { return sending_.size(); }
@@ -107,6 +114,7 @@ class Backups {
   RemoteShards* remote_shards_ = nullptr;
   replica::Throttle* throttle_ = nullptr;
   std::list<const Sending*> sending_;
+  bool was_asked_ = false;  // A client has asked this node for a backup or for its log.
 };
 
 }  // namespace quadraft::node

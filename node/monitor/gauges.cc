@@ -187,12 +187,10 @@ void AddSnapshots(const replica::GroupStatus& s, const replica::HostCounters& ho
 }
 
 void AddLog(const GaugeSources& s, List* out) {
-  const uint64_t full = s.log.current_segment - s.log.oldest_segment;
   out->Counter("quadraft_log_syncs_total", "Syncs of the log.", s.replicas.counters().syncs);
   out->Gauge("quadraft_log_segment", "Number of the current segment.", s.log.current_segment);
   out->Gauge("quadraft_log_oldest_segment", "Number of the oldest segment kept.", s.log.oldest_segment);
-  out->Gauge("quadraft_log_size_bytes", "Of the log on disk, each older segment taken as full.",
-             static_cast<double>(full * s.log_segment_bytes + s.log.current_segment_bytes));
+  out->Gauge("quadraft_log_size_bytes", "Size of the log on disk.", s.log.bytes);
   out->Counter("quadraft_log_records_total", "Records written since the log is there.", s.log.last_sequence);
   out->Gauge("quadraft_log_unsynced_records", "Records written and not durable yet.", s.log.last_sequence - s.log.synced_sequence);
 }

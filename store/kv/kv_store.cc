@@ -1,8 +1,11 @@
 #include "store/kv/kv_store.h"
 
+#include <algorithm>
 #include <charconv>
+#include <deque>
 #include <map>
 #include <mutex>  // lint: allow determinism: an Offload worker holds it; only who closes the store waits on it
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -27,6 +30,7 @@ constexpr int kLevel0FilesLag = 6;  // LevelDB merges them from four on.
 // Builder::Apply). Then it merges it into the next one.
 constexpr size_t kTableBytesPerRead = 16384;
 constexpr int kReadsPerAsking = 256;
+constexpr uint64_t kReadsPerTableMin = 100;
 
 struct Core;
 
@@ -95,13 +99,7 @@ struct Core {
     while (RunOne()) {
     }
   }
-  int Level0Files() const {
-    std::string text;
-    int files = 0;
-    if (db->GetProperty("leveldb.num-files-at-level0", &text))
-      std::from_chars(text.data(), text.data() + text.size(), files);
-    return files;
-  }
+  int Level0Files() const { return static_cast<int>(Property("leveldb.num-files-at-level0")); }
   // LevelDB would wait for work that nobody does when this batch filled the memtable while the one before
   // is not written out, or at its bound of level 0. Work that a worker has begun it may wait for.
   void MakeRoom(const KvBatch& batch) {
@@ -129,8 +127,26 @@ struct Core {
     TellOfSnapshots();
   }
   void TellOfSnapshots() {  // Under snapshots_mutex.
-    if (!on_old_snapshots_end || (!snapshots.empty() && snapshots.begin()->first < era)) return;
-    env.executor().Post(std::exchange(on_old_snapshots_end, nullptr));
+    while (!snapshot_waiters.empty() && (snapshots.empty() || snapshots.begin()->first >= snapshot_waiters.front().first)) {
+      env.executor().Post(std::move(snapshot_waiters.front().second));
+      snapshot_waiters.pop_front();
+    }
+  }
+
+  std::shared_ptr<const TableList> Tables() {
+    std::lock_guard lock(tables_mutex);
+    return tables;
+  }
+  void FollowManifest(uint64_t offset, std::string_view bytes) {  // LevelDB writes one record at a time.
+    auto next = std::make_shared<const TableList>(Tables()->After(offset, bytes));
+    std::lock_guard lock(tables_mutex);
+    tables = std::move(next);
+  }
+  uint64_t Property(const std::string& name) const {
+    std::string text;
+    uint64_t value = 0;
+    if (db->GetProperty(name, &text)) std::from_chars(text.data(), text.data() + text.size(), value);
+    return value;
   }
 
   Env& env;
@@ -148,10 +164,16 @@ struct Core {
   bool unsynced = true;  // Something was written since the last sync, or perhaps before the store was opened.
   size_t memtable_bytes = 0;  // About, of the one that is written to; for the loop.
 
+  uint64_t writes = 0;
+  Closure on_next_write;
+
+  std::mutex tables_mutex;  // It guards the pointer below, which LevelDB's worker replaces.
+  std::shared_ptr<const TableList> tables = std::make_shared<const TableList>();
+
   std::mutex snapshots_mutex;  // Guards what follows: workers release snapshots, too.
   uint64_t era = 1;
   std::map<uint64_t, size_t> snapshots;  // How many there are, by the era in which they were taken.
-  Closure on_old_snapshots_end;
+  std::deque<std::pair<uint64_t, Closure>> snapshot_waiters;  // Each waits for the eras before its own.
 };
 
 namespace {
@@ -220,7 +242,8 @@ StatusOr<std::unique_ptr<KvStore>> KvStore::Open(Env& env, const std::string& di
   QR_RETURN_IF_ERROR(core->adapter->Start());
   core->shared_cache = std::make_shared<SharedCache>(options.block_cache_bytes);
   core->cache = NewCountingCache(core->shared_cache->leveldb_cache(), &core->cache_counters);
-  core->filter.reset(leveldb::NewBloomFilterPolicy(options.bloom_bits_per_key));
+  core->filter = NewKeyFilter(options.bloom_bits_per_key);
+  core->adapter->OnManifestWritten([core = core.get()](uint64_t offset, std::string_view bytes) { core->FollowManifest(offset, bytes); });
 
   leveldb::Options level;
   level.create_if_missing = true;
@@ -245,6 +268,7 @@ StatusOr<std::unique_ptr<KvStore>> KvStore::Open(Env& env, const std::string& di
     return ResourceExhausted("state: the disk is full");
   if (!status.ok()) return core->Map(status);
   core->adapter->TakeNewLog();
+  core->memtable_bytes = core->Property("leveldb.approximate-memory-usage") - core->cache->TotalCharge();
   core->adapter->OnScheduled([&env, background = core->background] { kv_internal::OffloadWork(env, background); });
   core->RunAll();
   return std::unique_ptr<KvStore>(new KvStore(std::move(core)));
@@ -255,6 +279,14 @@ KvStore::~KvStore() = default;
 const std::shared_ptr<SharedCache>& KvStore::cache() const { return core_->shared_cache; }
 
 Status KvStore::Write(KvBatch* batch, bool sync) {
+  QR_RETURN_IF_ERROR(WriteUncounted(batch, sync));
+  if (batch->count() == 0) return OkStatus();
+  ++core_->writes;
+  if (Closure fn = std::exchange(core_->on_next_write, nullptr)) fn();
+  return OkStatus();
+}
+
+Status KvStore::WriteUncounted(KvBatch* batch, bool sync) {
   QR_RETURN_IF_ERROR(core_->failed);
   core_->MakeRoom(*batch);
   leveldb::WriteOptions options;
@@ -315,17 +347,11 @@ uint64_t KvSnapshot::ApproximateBytes(std::string_view begin, std::string_view e
 }
 
 KvStats KvStore::stats() const {
-  const auto number = [this](const std::string& property) {
-    std::string text;
-    uint64_t value = 0;
-    if (core_->db->GetProperty(property, &text)) std::from_chars(text.data(), text.data() + text.size(), value);
-    return value;
-  };
   KvStats stats;
   for (size_t level = 0; level < stats.files.size(); ++level)
-    stats.files[level] = number(StrCat("leveldb.num-files-at-level", level));
+    stats.files[level] = core_->Property(StrCat("leveldb.num-files-at-level", level));
   stats.size_bytes = ApproximateBytes({}, "\xff");
-  stats.memory_bytes = number("leveldb.approximate-memory-usage");
+  stats.memory_bytes = core_->Property("leveldb.approximate-memory-usage");
   stats.cache = core_->cache_counters.Now();
   return stats;
 }
@@ -349,12 +375,54 @@ StatusOr<bool> KvStore::BeginFlush() {
 }
 
 bool KvStore::AskForMerge(const std::string& place) {
-  std::string value;
-  for (int i = 0; i < kv_internal::kReadsPerAsking && !works(); ++i) {
-    if (!core_->Get(place + '\2', &value, nullptr).ok()) return false;  // Who needs what lies there will hear of it.
-  }
-  return works();
+  return ProvokeMerge(place + '\2', kv_internal::kReadsPerAsking * kv_internal::kTableBytesPerRead);
 }
+
+bool KvStore::ProvokeMerge(const std::string& key, uint64_t table_bytes) {
+  const uint64_t edits = tables()->edits;
+  const auto begun = [&] { return works() || tables()->edits != edits; };
+  const MissAllTables miss;
+  std::string value;
+  const uint64_t reads = std::max(table_bytes / kv_internal::kTableBytesPerRead, kv_internal::kReadsPerTableMin);
+  for (uint64_t i = 0; i < reads && !begun(); ++i) {
+    if (!core_->Get(key, &value, nullptr).ok()) return false;  // Who needs what lies there will hear of it.
+  }
+  return begun();
+}
+
+Status KvStore::Rewrite(const std::string& key) {
+  std::string value;
+  QR_ASSIGN_OR_RETURN(const bool found, Get(key, &value));
+  KvBatch batch;
+  found ? batch.Put(key, value) : batch.Delete(key);
+  return WriteUncounted(&batch, false);
+}
+
+std::shared_ptr<const TableList> KvStore::tables() const { return core_->Tables(); }
+
+std::vector<uint64_t> KvStore::UnlistedTables() const {
+  const std::shared_ptr<const TableList> list = tables();
+  std::set<uint64_t> listed;
+  for (const auto& table : list->tables) listed.insert(table->number);
+  std::vector<uint64_t> files = core_->adapter->TableFiles();
+  std::erase_if(files, [&](uint64_t number) { return listed.contains(number); });
+  return files;
+}
+
+StatusOr<bool> KvStore::ScrubManifest() {
+  QR_RETURN_IF_ERROR(core_->failed);
+  const std::unique_lock lock(core_->background->mutex, std::try_to_lock);
+  if (!lock.owns_lock() || waits_for_space()) return false;
+  QR_ASSIGN_OR_RETURN(const std::string manifest, core_->adapter->ReadManifest());
+  QR_ASSIGN_OR_RETURN(const std::string scrubbed, tables()->Scrub(manifest));
+  QR_RETURN_IF_ERROR(core_->failed = Annotate(core_->adapter->ReplaceManifest(scrubbed), "state"));
+  return true;
+}
+
+bool KvStore::flushes() const { return core_->adapter->memtable_waits(); }
+size_t KvStore::unflushed_bytes() const { return core_->memtable_bytes; }
+uint64_t KvStore::writes() const { return core_->writes; }
+void KvStore::OnNextWrite(Closure fn) { core_->on_next_write = std::move(fn); }
 
 int KvStore::merge_askings_max() const {
   return 2 + static_cast<int>(core_->write_buffer_bytes / (kv_internal::kTableBytesPerRead * kv_internal::kReadsPerAsking));
@@ -362,8 +430,7 @@ int KvStore::merge_askings_max() const {
 
 void KvStore::WhenOldSnapshotsEnd(Closure done) {
   std::lock_guard lock(core_->snapshots_mutex);
-  ++core_->era;
-  core_->on_old_snapshots_end = std::move(done);
+  core_->snapshot_waiters.emplace_back(++core_->era, std::move(done));
   core_->TellOfSnapshots();
 }
 

@@ -23,11 +23,13 @@
 #include <string>
 #include <string_view>
 #include <typeindex>
+#include <vector>
 
 #include "core/env/env.h"
 #include "leveldb/write_batch.h"
 #include "store/kv/cache_counts.h"
 #include "store/kv/shared_cache.h"
+#include "store/kv/table_list.h"
 
 namespace leveldb {
 class Iterator;
@@ -166,8 +168,27 @@ class KvStore {
   // True: LevelDB works. False, so many times in turn: nothing is to be merged there.
   bool AskForMerge(const std::string& place);
   int merge_askings_max() const;
-  // `done` runs on the loop once no snapshot is left that exists now. Only the last one that was asked for does.
+  // `done` runs on the loop once no snapshot is left that exists now.
   void WhenOldSnapshotsEnd(Closure done);
+
+  // --- What store/kv/table_merger.h and the reclaimer build on. All of it is for the loop. ---
+  std::shared_ptr<const TableList> tables() const;
+  // Returns the numbers of the table files that are not in tables(). An iterator may still read
+  // them, and LevelDB removes them only after its next flush or merge.
+  std::vector<uint64_t> UnlistedTables() const;
+  // Has LevelDB merge the highest table whose range holds `key` into the next level, provided that a
+  // lower table's range holds it too and no memtable has the key. That table has at most
+  // `table_bytes`. Returns true if LevelDB has begun to work.
+  bool ProvokeMerge(const std::string& key, uint64_t table_bytes);
+  // Writes the present value of `key` again, or its deletion. This does not count as a write below.
+  Status Rewrite(const std::string& key);
+  // Blanks the keys of former tables in the manifest. Returns false while LevelDB works.
+  StatusOr<bool> ScrubManifest();
+  bool flushes() const;            // Returns true until the last memtable is a table.
+  size_t unflushed_bytes() const;  // Returns about how much only LevelDB's log and memtable hold.
+  uint64_t writes() const;         // Returns the number of batches with at least one key.
+  // `fn` is called once, within the next such write. It replaces the one before, and may be null.
+  void OnNextWrite(Closure fn);
 
   // Another handle of the same store, for those who may outlive the first one.
   std::unique_ptr<KvStore> Share() const { return std::unique_ptr<KvStore>(new KvStore(core_)); }
@@ -185,6 +206,7 @@ class KvStore {
  private:
   explicit KvStore(std::shared_ptr<kv_internal::Core> core) : core_(std::move(core)) {}
   std::weak_ptr<void>& shared(std::type_index type) const;
+  Status WriteUncounted(KvBatch* batch, bool sync);
   std::shared_ptr<kv_internal::Core> core_;
 };
 

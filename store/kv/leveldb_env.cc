@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <atomic>  // lint: allow determinism: as for mutex below
+#include <charconv>
 #include <deque>
 #include <map>
 #include <mutex>  // lint: allow determinism: Offload workers read tables, too; nothing waits on it
@@ -14,6 +15,8 @@
 #include "core/base/crc32c.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/env/read_file.h"
+#include "core/env/replace_file.h"
 
 namespace quadraft::store {
 namespace {
@@ -61,11 +64,17 @@ class Writer : public leveldb::WritableFile {
   leveldb::Status Close() override { return Flush(); }
   leveldb::Status Flush() override;
   leveldb::Status Sync() override;
+  void Observe(LevelDbEnv::ManifestObserver observer) { observer_ = std::move(observer); }
+  void ContinueIn(std::shared_ptr<File> file) { file_ = std::move(file); }
 
  private:
   Adapter* adapter_;
   std::shared_ptr<File> file_;
   std::string buffer_;
+  // Only a manifest has an observer, which has seen `observed_` bytes and lacks `unobserved_`.
+  LevelDbEnv::ManifestObserver observer_;
+  uint64_t observed_ = 0;
+  std::string unobserved_;
 };
 
 class Silence : public leveldb::Logger {
@@ -101,6 +110,10 @@ class Adapter : public LevelDbEnv, public leveldb::Env {
     std::lock_guard lock(mutex_);
     return first_error_;
   }
+  void OnManifestWritten(ManifestObserver fn) override { on_manifest_written_ = std::move(fn); }
+  StatusOr<std::string> ReadManifest() override { return ReadFile(disk_, manifest_name_); }
+  quadraft::Status ReplaceManifest(std::string_view bytes) override;
+  std::vector<uint64_t> TableFiles() const override;
 
   // --- leveldb::Env ---
   leveldb::Status NewSequentialFile(const std::string& name,
@@ -168,6 +181,9 @@ class Adapter : public LevelDbEnv, public leveldb::Env {
   std::atomic<Writer*> log_ = nullptr;  // The newest write-ahead log, while it is open.
   std::string log_name_;                // For the loop.
   Closure on_scheduled_;
+  ManifestObserver on_manifest_written_;
+  Writer* manifest_ = nullptr;  // LevelDB begins its last manifest in DB::Open, and keeps it open.
+  std::string manifest_name_;
 
   mutable std::mutex mutex_;  // Guards what follows: readers on worker threads come here, too.
   std::deque<std::pair<void (*)(void*), void*>> queue_;
@@ -209,6 +225,7 @@ Writer::~Writer() {
 }
 
 leveldb::Status Writer::Append(const leveldb::Slice& data) {
+  if (observer_) unobserved_.append(data.data(), data.size());
   if (buffer_.size() + data.size() > kWriteBufferBytes) {
     if (const leveldb::Status status = Flush(); !status.ok()) return status;
   }
@@ -233,7 +250,11 @@ leveldb::Status Writer::Sync() {
   // Names first: a manifest that is durable must not speak of tables whose names are not.
   if (const quadraft::Status status = adapter_->SyncNames(); !status.ok())
     return adapter_->Map(status);
-  return adapter_->Map(file_->SyncNow());
+  const leveldb::Status synced = adapter_->Map(file_->SyncNow());
+  if (!synced.ok() || unobserved_.empty()) return synced;
+  observer_(observed_, unobserved_);
+  observed_ += std::exchange(unobserved_, {}).size();
+  return synced;
 }
 
 quadraft::Status Adapter::Start() {
@@ -245,6 +266,24 @@ quadraft::Status Adapter::Start() {
     QR_ASSIGN_OR_RETURN(tables_[path], disk_.Open(path, OpenMode::kRead));
   }
   return quadraft::OkStatus();
+}
+
+quadraft::Status Adapter::ReplaceManifest(std::string_view bytes) {
+  auto file = ReplaceFile(disk_, directory_, manifest_name_, bytes);
+  if (file.ok()) manifest_->ContinueIn(*std::move(file));
+  // It is unknown which of the two files has the name now, so LevelDB must append to neither.
+  if (!Map(file.status()).ok()) Stop();
+  return file.status();
+}
+
+std::vector<uint64_t> Adapter::TableFiles() const {
+  std::lock_guard lock(mutex_);
+  std::vector<uint64_t> numbers;
+  numbers.reserve(tables_.size());
+  for (const auto& [path, file] : tables_) {
+    std::from_chars(path.data() + directory_.size() + 1, path.data() + path.size(), numbers.emplace_back());
+  }
+  return numbers;
 }
 
 bool Adapter::RunOne() {
@@ -333,6 +372,10 @@ leveldb::Status Adapter::NewWritableFile(const std::string& name, leveldb::Writa
     new_log_ = true;
     std::lock_guard lock(mutex_);
     waiting_log_ = std::exchange(log_name_, name);
+  } else if (name.starts_with(StrCat(directory_, "/MANIFEST-"))) {
+    writer->Observe(on_manifest_written_);
+    manifest_ = writer;
+    manifest_name_ = name;
   }
   *result = writer;
   return leveldb::Status::OK();
@@ -394,36 +437,7 @@ leveldb::Status Adapter::RenameFile(const std::string& from, const std::string& 
   return Map(status);
 }
 
-class BytewiseOrder : public leveldb::Comparator {
- public:
-  int Compare(const leveldb::Slice& a, const leveldb::Slice& b) const override {
-    const size_t common = std::min(a.size(), b.size());
-    size_t at = 0;
-    for (; at + sizeof(uint64_t) <= common; at += sizeof(uint64_t)) {
-      const uint64_t x = LoadBigEndian64(a.data() + at), y = LoadBigEndian64(b.data() + at);
-      if (x != y) return x < y ? -1 : 1;
-    }
-    for (; at < common; ++at) {
-      const auto x = static_cast<unsigned char>(a[at]), y = static_cast<unsigned char>(b[at]);
-      if (x != y) return x < y ? -1 : 1;
-    }
-    return a.size() == b.size() ? 0 : a.size() < b.size() ? -1 : 1;
-  }
-  const char* Name() const override { return leveldb::BytewiseComparator()->Name(); }
-  void FindShortestSeparator(std::string* start, const leveldb::Slice& limit) const override {
-    leveldb::BytewiseComparator()->FindShortestSeparator(start, limit);
-  }
-  void FindShortSuccessor(std::string* key) const override {
-    leveldb::BytewiseComparator()->FindShortSuccessor(key);
-  }
-};
-
 }  // namespace
-
-const leveldb::Comparator* KeyOrder() {
-  static const auto& order = *new BytewiseOrder;
-  return &order;
-}
 
 std::unique_ptr<LevelDbEnv> LevelDbEnv::New(Env& env, std::string directory) {
   return std::make_unique<Adapter>(env, std::move(directory));

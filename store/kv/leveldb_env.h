@@ -21,12 +21,16 @@
 #ifndef QUADRAFT_STORE_KV_LEVELDB_ENV_H_
 #define QUADRAFT_STORE_KV_LEVELDB_ENV_H_
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "core/env/env.h"
 #include "leveldb/comparator.h"
 #include "leveldb/env.h"
+#include "leveldb/filter_policy.h"
 #include "store/log/patient_disk.h"
 
 namespace quadraft::store {
@@ -59,6 +63,30 @@ class LevelDbEnv {
   virtual bool memtable_waits() const = 0;
   // The first error of the disk other than NotFound; OK when there was none.
   virtual Status first_error() const = 0;
+
+  // `fn` gets the bytes that LevelDB has synced to its manifest, and their offset, on the thread
+  // that wrote them. Call this before leveldb::DB::Open.
+  using ManifestObserver = std::function<void(uint64_t offset, std::string_view bytes)>;
+  virtual void OnManifestWritten(ManifestObserver fn) {}
+  // These two are for the loop, while no background work runs. The new manifest must have the length
+  // of the old one. After an error of ReplaceManifest every write fails.
+  virtual StatusOr<std::string> ReadManifest() { return Unimplemented("no manifest"); }
+  virtual Status ReplaceManifest(std::string_view bytes) { return Unimplemented("no manifest"); }
+  // Returns the numbers of the table files in the directory.
+  virtual std::vector<uint64_t> TableFiles() const { return {}; }
+};
+
+// Returns LevelDB's Bloom filter, under its own name, with support for MissAllTables.
+std::unique_ptr<const leveldb::FilterPolicy> NewKeyFilter(int bits_per_key);
+
+// While this object exists, those filters tell the calling thread that no table has any key. A Get
+// then passes all tables whose ranges hold its key, and reads none of their blocks.
+class MissAllTables {
+ public:
+  MissAllTables();
+  ~MissAllTables();
+  MissAllTables(const MissAllTables&) = delete;
+  MissAllTables& operator=(const MissAllTables&) = delete;
 };
 
 // The order of LevelDB's own bytewise comparator, under its name, quicker for keys of ours: most of

@@ -26,6 +26,8 @@ struct Fragment {
   size_t bytes = 0;
 };
 
+uint32_t Mask(uint32_t crc) { return (crc >> 15 | crc << 17) + 0xa282ead8u; }
+
 uint32_t Unmask(uint32_t masked) {
   const uint32_t rotated = masked - 0xa282ead8u;
   return rotated >> 17 | rotated << 15;
@@ -63,7 +65,7 @@ StatusOr<std::string> ReadWhole(Disk& disk, const std::string& path) {
   return bytes;
 }
 
-// LevelDB's version_edit.cc: a sequence of tagged fields. Only the log numbers matter here.
+// LevelDB's version_edit.cc: a sequence of tagged fields.
 enum EditTag {
   kComparator = 1,
   kLogNumber = 2,
@@ -75,55 +77,34 @@ enum EditTag {
   kPreviousLog = 9
 };
 
-bool SkipNumbers(std::string_view* in, int count) {
-  uint64_t number;
-  while (count-- > 0) {
-    if (!GetVarint(in, &number)) return false;
-  }
-  return true;
-}
-bool SkipStrings(std::string_view* in, int count) {
-  std::string_view bytes;
-  while (count-- > 0) {
-    if (!GetLengthPrefixed(in, &bytes)) return false;
-  }
-  return true;
-}
-
-bool ReadEdit(std::string_view edit, uint64_t* log, uint64_t* previous) {
-  while (!edit.empty()) {
-    uint64_t tag = 0;
-    if (!GetVarint(&edit, &tag)) return false;
-    bool ok = false;
-    switch (tag) {
-      case kComparator:
-        ok = SkipStrings(&edit, 1);
-        break;
-      case kLogNumber:
-        ok = GetVarint(&edit, log);
-        break;
-      case kPreviousLog:
-        ok = GetVarint(&edit, previous);
-        break;
-      case kNextFile:
-      case kLastSequence:
-        ok = SkipNumbers(&edit, 1);
-        break;
-      case kCompactPointer:
-        ok = SkipNumbers(&edit, 1) && SkipStrings(&edit, 1);
-        break;
-      case kDeletedFile:
-        ok = SkipNumbers(&edit, 2);
-        break;
-      case kNewFile:
-        ok = SkipNumbers(&edit, 3) && SkipStrings(&edit, 2);
-        break;
-      default:
-        break;
+bool ReadEditField(std::string_view* in, VersionEdit* edit) {
+  uint64_t tag = 0, number = 0;
+  std::string_view text;
+  if (!GetVarint(in, &tag)) return false;
+  switch (tag) {
+    case kComparator:
+      return GetLengthPrefixed(in, &text);
+    case kLogNumber:
+      return GetVarint(in, &edit->log.emplace());
+    case kPreviousLog:
+      return GetVarint(in, &edit->previous_log.emplace());
+    case kNextFile:
+    case kLastSequence:
+      return GetVarint(in, &number);
+    case kCompactPointer:
+      return GetVarint(in, &number) && GetLengthPrefixed(in, &edit->compact_pointers.emplace_back());
+    case kDeletedFile: {
+      VersionEdit::Table& table = edit->removed.emplace_back();
+      return GetVarint(in, &table.level) && GetVarint(in, &table.number);
     }
-    if (!ok) return false;
+    case kNewFile: {
+      VersionEdit::Table& table = edit->added.emplace_back();
+      return GetVarint(in, &table.level) && GetVarint(in, &table.number) && GetVarint(in, &table.bytes) &&
+             GetLengthPrefixed(in, &table.smallest) && GetLengthPrefixed(in, &table.largest);
+    }
+    default:
+      return false;
   }
-  return true;
 }
 
 Status Cut(Env& env, const std::string& path, size_t from, size_t to) {
@@ -178,13 +159,10 @@ Status CheckLogs(Env& env, const std::string& directory,
   return OkStatus();
 }
 
-}  // namespace
-
-LogScan ScanLevelDbLog(std::string_view bytes, std::vector<std::string>* records) {
+LogScan ScanLogFrom(std::string_view bytes, size_t at, std::vector<std::string>* records) {
   LogScan scan;
   bool inside = false;
   std::string record;
-  size_t at = 0;
   while (at < bytes.size()) {
     const size_t block_left = kBlockBytes - at % kBlockBytes;
     if (block_left < kHeaderBytes) {  // Filled with zeros.
@@ -211,10 +189,52 @@ LogScan ScanLevelDbLog(std::string_view bytes, std::vector<std::string>* records
   return scan;
 }
 
+}  // namespace
+
+LogScan ScanLevelDbLog(std::string_view bytes, std::vector<std::string>* records) {
+  return ScanLogFrom(bytes, 0, records);
+}
+
+std::vector<std::string> LevelDbRecordsAt(std::string_view part, uint64_t offset) {
+  const size_t in_block = offset % kBlockBytes;
+  std::vector<std::string> records;
+  ScanLogFrom(std::string(in_block, '\0').append(part), in_block, &records);
+  return records;
+}
+
+std::string EncodeLevelDbLog(const std::vector<std::string>& records) {
+  std::string out;
+  for (std::string_view rest : records) {
+    for (bool first = true; first || !rest.empty(); first = false) {
+      if (const size_t left = kBlockBytes - out.size() % kBlockBytes; left < kHeaderBytes) out.append(left, '\0');
+      const size_t length = std::min(rest.size(), kBlockBytes - out.size() % kBlockBytes - kHeaderBytes);
+      const bool last = length == rest.size();
+      const FragmentType type = first ? (last ? kFull : kFirst) : (last ? kLast : kMiddle);
+      const std::string checked = std::string(1, static_cast<char>(type)).append(rest.substr(0, length));
+      PutFixed<uint32_t>(&out, Mask(Crc32c(checked)));
+      PutFixed<uint16_t>(&out, static_cast<uint16_t>(length));
+      out += checked;
+      rest.remove_prefix(length);
+    }
+  }
+  return out;
+}
+
+std::optional<VersionEdit> DecodeVersionEdit(std::string_view record) {
+  VersionEdit edit;
+  while (!record.empty()) {
+    if (!ReadEditField(&record, &edit)) return std::nullopt;
+  }
+  return edit;
+}
+
 StatusOr<uint64_t> OldestLogNeeded(const std::vector<std::string>& manifest) {
   uint64_t log = 0, previous = 0;
-  for (const std::string& edit : manifest) {
-    if (!ReadEdit(edit, &log, &previous)) return DataLoss("malformed version edit");
+  for (const std::string& record : manifest) {
+    const std::optional<VersionEdit> edit = DecodeVersionEdit(record);
+    if (!edit) return DataLoss("malformed version edit");
+    log = edit->log.value_or(log);
+    previous = edit->previous_log.value_or(previous);
   }
   return previous != 0 ? std::min(log, previous) : log;
 }

@@ -20,6 +20,7 @@
 #ifndef QUADRAFT_STORE_KV_TORN_TAIL_H_
 #define QUADRAFT_STORE_KV_TORN_TAIL_H_
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +36,27 @@ struct LogScan {
 };
 // Appends the whole records to `records` when it is given.
 LogScan ScanLevelDbLog(std::string_view bytes, std::vector<std::string>* records = nullptr);
+
+// The same for a part of such a file that begins with a record at `offset`. It returns no records
+// behind the first damage.
+std::vector<std::string> LevelDbRecordsAt(std::string_view part, uint64_t offset);
+// Returns the file that LevelDB would write for these records.
+std::string EncodeLevelDbLog(const std::vector<std::string>& records);
+
+// One record of a manifest (LevelDB's version_edit.cc). Its keys point into the record, and end
+// with LevelDB's eight bytes of sequence number and type.
+struct VersionEdit {
+  struct Table {
+    uint64_t level = 0, number = 0, bytes = 0;
+    std::string_view smallest, largest;
+  };
+  std::optional<uint64_t> log, previous_log;
+  std::vector<std::string_view> compact_pointers;
+  std::vector<Table> removed;  // These have only a level and a number.
+  std::vector<Table> added;
+};
+// Returns nullopt if the record is malformed.
+std::optional<VersionEdit> DecodeVersionEdit(std::string_view record);
 
 // The number of the oldest log that is needed, by the records of a manifest.
 StatusOr<uint64_t> OldestLogNeeded(const std::vector<std::string>& manifest);

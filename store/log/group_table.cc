@@ -12,6 +12,17 @@ void GroupTable::NoteEntries(uint64_t segment, GroupId group, LogIndex last) {
   groups_[group].highest = std::max(groups_[group].highest, last);
 }
 
+// Segments go oldest first, so the replacing record outlives the entries that it replaces.
+void GroupTable::NoteReplaced(GroupId group, LogIndex first) {
+  LogIndex& highest = groups_[group].highest;
+  if (highest < first) return;
+  highest = first.Previous();
+  for (auto& [number, of_groups] : segments_) {
+    const auto found = of_groups.find(group);
+    if (found != of_groups.end()) found->second = std::min(found->second, highest);
+  }
+}
+
 void GroupTable::NoteHardState(uint64_t segment, GroupId group, const raft::HardState& state) {
   groups_[group].hard_state = state;
   groups_[group].hard_state_segment = segment;
@@ -73,6 +84,17 @@ std::vector<replica::LogPins::Pin> GroupTable::PinsOf(uint64_t segment) const {
   for (const auto& [group, last] : found->second) {
     if (const auto mark = Missing(group, last)) pins.push_back({group, *mark});
   }
+  return pins;
+}
+
+std::vector<replica::LogPins::Pin> GroupTable::PinsBefore(uint64_t segment) const {
+  std::map<GroupId, LogIndex> marks;
+  for (auto it = segments_.begin(); it != segments_.end() && it->first < segment; ++it) {
+    for (const auto& [group, mark] : PinsOf(it->first)) marks[group] = std::max(marks[group], mark);
+  }
+  std::vector<replica::LogPins::Pin> pins;
+  pins.reserve(marks.size());
+  for (const auto& [group, mark] : marks) pins.push_back({group, mark});
   return pins;
 }
 

@@ -36,6 +36,8 @@ class GroupTable {
   void AddSegment(uint64_t number) { segments_[number]; }
   void RemoveSegment(uint64_t number) { segments_.erase(number); }
   void NoteEntries(uint64_t segment, GroupId group, LogIndex last);
+  // Notes that a new record replaces the group's entries from `first` on. Call it before NoteEntries.
+  void NoteReplaced(GroupId group, LogIndex first);
   void NoteHardState(uint64_t segment, GroupId group, const raft::HardState& state);
   void NoteMark(uint64_t segment, GroupId group, const SnapshotMark& mark);
   void NoteRepair(uint64_t segment, GroupId group, RaftTerm floor);
@@ -49,6 +51,8 @@ class GroupTable {
 
   // Who needs that segment, and up to where the mark of each must go.
   std::vector<replica::LogPins::Pin> PinsOf(uint64_t segment) const;
+  // Returns the same for all segments before `segment` together, with one pin for each group.
+  std::vector<replica::LogPins::Pin> PinsBefore(uint64_t segment) const;
 
   const std::map<GroupId, Group>& groups() const { return groups_; }
   const std::map<uint64_t, std::map<GroupId, LogIndex>>& segments() const { return segments_; }

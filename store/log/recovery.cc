@@ -37,6 +37,7 @@ class Replay {
     switch (record.type) {
       case RecordType::kEntries: {
         QR_ASSIGN_OR_RETURN(auto entries, DecodeEntries(record.body));
+        out->table.NoteReplaced(record.group, entries.front().index);
         out->table.NoteEntries(segment, record.group, entries.back().index);
         return AddEntries(std::move(entries), &out->groups[record.group].entries);
       }

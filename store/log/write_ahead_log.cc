@@ -40,6 +40,10 @@ WriteAheadLog::WriteAheadLog(Env& env, std::string directory, const Options& opt
 
 Status WriteAheadLog::OpenCurrent(const std::vector<GroupId>& newer_promises,
                                   const std::map<GroupId, TombstoneRecord>& newer_tombstones) {
+  for (const auto& [number, highest] : table_.segments()) {
+    if (number < oldest_needed_ || number == current_) continue;
+    QR_ASSIGN_OR_RETURN(sealed_bytes_[number], disk_.FileSize(Path(number)));
+  }
   if (current_ == 0) {
     QR_RETURN_IF_ERROR(BeginSegment());
   } else {
@@ -75,6 +79,7 @@ Status WriteAheadLog::BeginSegment() {
   QR_RETURN_IF_ERROR(file->Append(EncodeSegmentHeader(header)));
   QR_RETURN_IF_ERROR(file->SyncNow());
   QR_RETURN_IF_ERROR(disk_.SyncDirectory(directory_));
+  if (file_ != nullptr) sealed_bytes_[current_] = current_bytes_;
   file_ = std::move(file);
   current_ = header.number;
   current_bytes_ = kSegmentHeaderBytes;
@@ -119,11 +124,13 @@ Status WriteAheadLog::Write(RecordType type, GroupId group, std::string_view bod
   last_crc_ = crc;
   last_type_ = type;
   current_bytes_ += bytes.size();
+  written_bytes_ += bytes.size();
   return OkStatus();
 }
 
 Status WriteAheadLog::Append(GroupId group, std::span<const raft::Entry> entries) {
   QR_RETURN_IF_ERROR(WriteUnlessFailed(RecordType::kEntries, group, EncodeEntries(entries, options_.compress_from_bytes)));
+  table_.NoteReplaced(group, entries.front().index);
   table_.NoteEntries(current_, group, entries.back().index);
   return OkStatus();
 }
@@ -139,7 +146,20 @@ Status WriteAheadLog::SaveSnapshotMark(GroupId group, LogIndex index, RaftTerm t
   const SnapshotMark mark{index, term};
   QR_RETURN_IF_ERROR(WriteUnlessFailed(RecordType::kSnapshotMark, group, EncodeSnapshotMark(mark)));
   table_.NoteMark(current_, group, mark);
+  trim_again_ = trim_to_ != 0;
   return ProposeTrim();
+}
+
+StatusOr<uint64_t> WriteAheadLog::Seal() {
+  QR_RETURN_IF_ERROR(failed_);
+  if (current_bytes_ > kSegmentHeaderBytes) QR_RETURN_IF_ERROR(Fail(BeginSegment()));
+  return current_;
+}
+
+StatusOr<bool> WriteAheadLog::RemoveBefore(uint64_t segment) {
+  QR_RETURN_IF_ERROR(failed_);
+  QR_RETURN_IF_ERROR(ProposeTrim());
+  return table_.segments().begin()->first >= segment && !disk_.waits();
 }
 
 Status WriteAheadLog::RemoveGroup(GroupId group, const replica::Tombstone& tombstone) {
@@ -218,6 +238,7 @@ void WriteAheadLog::RemoveTrimmed() {
     }
     SIM_SOMETIMES(true, "segment-removed");
     table_.RemoveSegment(number);
+    sealed_bytes_.erase(number);
   }
 }
 
@@ -317,9 +338,16 @@ void WriteAheadLog::NoteHighWater() {
   });
 }
 
+uint64_t WriteAheadLog::BytesFrom(uint64_t segment) const {
+  uint64_t bytes = current_bytes_;
+  for (auto it = sealed_bytes_.lower_bound(segment); it != sealed_bytes_.end(); ++it)
+    bytes += it->second;
+  return bytes;
+}
+
 replica::LogPins WriteAheadLog::Pins() const {
   const uint64_t oldest = table_.OldestNeeded(current_);
-  replica::LogPins pins{.bytes = (current_ - oldest) * options_.segment_bytes + current_bytes_};
+  replica::LogPins pins{.bytes = BytesFrom(oldest)};
   if (oldest < current_) pins.groups = table_.PinsOf(oldest);
   return pins;
 }
@@ -329,7 +357,8 @@ WriteAheadLog::Stats WriteAheadLog::stats() const {
           .current_segment = current_,
           .current_segment_bytes = current_bytes_,
           .last_sequence = last_sequence_,
-          .synced_sequence = synced_};
+          .synced_sequence = synced_,
+          .bytes = BytesFrom(0)};
 }
 
 }  // namespace quadraft::store

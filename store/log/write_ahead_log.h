@@ -21,6 +21,7 @@
 #define QUADRAFT_STORE_LOG_WRITE_AHEAD_LOG_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -40,7 +41,7 @@ inline constexpr size_t kSyncWaitersMax = 1u << 20;
 class WriteAheadLog : public replica::LogStore {
  public:
   struct Options {
-    uint64_t segment_bytes = 64u << 20;  // A segment may be larger by its last record.
+    uint64_t segment_bytes = 8u << 20;  // A segment may be larger by its last record.
     std::function<void(Duration took)> on_synced;  // After each sync, on the loop; null: nobody asks.
     // Payloads of so many bytes are compressed (core/base/compress.h); SIZE_MAX: none, as long as an
     // older program may have to read this log.
@@ -78,12 +79,19 @@ class WriteAheadLog : public replica::LogStore {
   Status SaveSnapshotMark(GroupId group, LogIndex index, RaftTerm term) override;
   Status RemoveGroup(GroupId group, const replica::Tombstone& tombstone) override;
   replica::LogPins Pins() const override;
+  replica::LogSize size() const override { return {BytesFrom(0), written_bytes_}; }
+  StatusOr<uint64_t> Seal() override;
+  std::vector<replica::LogPins::Pin> PinsBefore(uint64_t segment) const override {
+    return table_.PinsBefore(segment);
+  }
+  StatusOr<bool> RemoveBefore(uint64_t segment) override;
   void Sync(absl::AnyInvocable<void(Status)> done) override;
 
   struct Stats {
     uint64_t oldest_segment = 0, current_segment = 0;
     uint64_t current_segment_bytes = 0;
     uint64_t last_sequence = 0, synced_sequence = 0;
+    uint64_t bytes = 0;  // The size of all segments.
   };
   Stats stats() const;
 
@@ -110,6 +118,7 @@ class WriteAheadLog : public replica::LogStore {
 
   Status ProposeTrim();
   void RemoveTrimmed();
+  uint64_t BytesFrom(uint64_t segment) const;
 
   std::string Path(uint64_t number) const { return StrCat(directory_, "/", SegmentName(number)); }
 
@@ -123,6 +132,8 @@ class WriteAheadLog : public replica::LogStore {
   std::unique_ptr<File> file_;
   uint64_t current_ = 0;  // Segment number.
   uint64_t current_bytes_ = 0;
+  std::map<uint64_t, uint64_t> sealed_bytes_;  // The size of each earlier segment.
+  uint64_t written_bytes_ = 0;
   uint64_t last_sequence_ = 0;
   uint64_t synced_ = 0;  // Records up to this sequence are durable.
   HighWater durable_;    // The same, with the place where it ends.
@@ -141,7 +152,7 @@ class WriteAheadLog : public replica::LogStore {
   uint64_t oldest_needed_ = 1;  // As the last durable trim record says.
   uint64_t trim_to_ = 0;        // As an undurable one says; 0: none.
   uint64_t trim_sequence_ = 0;
-  bool trim_again_ = false;  // A group was removed while that trim record was not yet durable.
+  bool trim_again_ = false;  // More was given up while that trim record was not yet durable.
 
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

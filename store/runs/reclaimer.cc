@@ -1,48 +1,59 @@
 #include "store/runs/reclaimer.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
-#include "absl/numeric/int128.h"
 #include "core/base/sim_points.h"
 #include "core/env/disk_room.h"
+#include "store/kv/background_work.h"
 #include "store/kv/keys.h"
+#include "store/kv/table_merger.h"
 
 namespace quadraft::store {
 namespace {
 
-// What is swept soon after is looked at together with it.
-constexpr Duration kLookDelay = seconds(1);
-// Between two questions; LevelDB may have begun to work.
-constexpr Duration kPause = milliseconds(10);
-constexpr uint64_t kSmallPieceBytes = 4096;  // In the simulator.
-// More than LevelDB has levels: others keep it busy. The next round comes here again.
-constexpr int kMergesPerPiece = 16;
+// The reclaimer looks at the store this often while there is something to look at.
+constexpr Duration kLookInterval = seconds(1);
+// The store is idle after this many looks without a write.
+constexpr int kQuietLooks = 3;
+// A busy store makes new dead data all the time, and LevelDB's own merges drop much of it.
+constexpr uint64_t kLivePerDeadWhileBusy = 2;
+constexpr uint64_t kDeadWriteBuffersWhileBusy = 2;
+// These sizes are fractions of a table: a smaller range goes with what lies around it, less dead
+// data is not worth a round, a shorter log is not worth a flush, and a worker reads this much.
+constexpr uint64_t kRangesPerTable = 32;
+constexpr uint64_t kRoundsPerTable = 8;
+constexpr uint64_t kFlushesPerTable = 16;
+constexpr uint64_t kScanSlicesPerTable = 4;
+// Two scans lie so far apart that they read at most this much on average.
+constexpr uint64_t kScannedBytesPerSecond = 4u << 20;
+// A table stores a sequence number and three lengths with each key.
+constexpr uint64_t kStoredBytesPerKey = 11;
 
-// A round may gain nothing because of what happens beside it, such as the round of another group.
-// It is then tried again this many times, after delays that double.
-constexpr int kRetriesMax = 4;
-constexpr Duration kFirstRetryDelay = seconds(5);
+// The keys of these kinds begin with a space and a run. They are in ascending order.
+constexpr std::array<char, 3> kKindsOfRuns = {kBlockKind, kFilterKind, kFencesKind};
+constexpr char kKindsEnd = '\xff';
 
-// Keys of blocks as numbers: all that follows the kind.
-using Place = absl::uint128;
-constexpr size_t kPlaceBytes = 13;  // Space (4), run (4), permutation (1), block (4).
-constexpr int kBitsBehindRun = 40;
-constexpr Place kPlacesEnd = Place{1} << (8 * kPlaceBytes);
+struct DeadData {
+  uint64_t bytes = 0;
+  uint64_t bytes_in_ranges = 0;
+  std::vector<KeyRange> ranges;  // They are in ascending order.
 
-std::string KeyAt(Place place) {
-  if (place >= kPlacesEnd) return std::string(1, kBlockKind + 1);
-  std::string key(1, kBlockKind);
-  for (size_t i = 0; i < kPlaceBytes; ++i) {
-    key += static_cast<char>(absl::Uint128Low64(place >> (8 * (kPlaceBytes - 1 - i))) & 0xff);
+  void Add(KeyRange range, uint64_t dead, uint64_t range_bytes_min) {
+    bytes += dead;
+    if (dead < range_bytes_min) return;
+    bytes_in_ranges += dead;
+    if (!ranges.empty() && (ranges.back().end == range.begin || ranges.size() == kPiecesPerRound)) {
+      ranges.back().end = std::move(range.end);
+    } else {
+      ranges.push_back(std::move(range));
+    }
   }
-  return key;
-}
+};
 
-Place FirstOf(uint64_t run) { return Place{run} << kBitsBehindRun; }
-
-// Space and run, as the last eight bytes of their keys have them, of all runs that are there, come,
-// or are being swept.
+// Returns the space and run, as the last eight bytes of their keys have them, of all runs that
+// exist, are being written, or are being swept.
 StatusOr<std::vector<uint64_t>> RunsOf(const KvStore& kv) {
   std::vector<uint64_t> runs;
   const auto it = kv.NewIterator();
@@ -50,8 +61,7 @@ StatusOr<std::vector<uint64_t>> RunsOf(const KvStore& kv) {
     const std::string prefix(1, kind);
     for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix); it->Next()) {
       if (it->key().size() < 1 + sizeof(uint64_t)) return DataLoss("index: malformed key of a run");
-      runs.push_back(__builtin_bswap64(
-          LoadFixed<uint64_t>(it->key().data() + it->key().size() - sizeof(uint64_t))));
+      runs.push_back(LoadBigEndian64(it->key().data() + it->key().size() - sizeof(uint64_t)));
     }
     QR_RETURN_IF_ERROR(it->status());
   }
@@ -60,157 +70,244 @@ StatusOr<std::vector<uint64_t>> RunsOf(const KvStore& kv) {
   return runs;
 }
 
-uint64_t BytesBetween(const KvStore& kv, Place from, Place to) {
-  return kv.ApproximateBytes(KeyAt(from), KeyAt(to));
+std::string KindStart(int kind) { return std::string(1, static_cast<char>(kind)); }
+
+std::string RunStart(char kind, uint64_t run) {
+  std::string key(1, kind);
+  PutBigEndian64(&key, run);
+  return key;
 }
 
-// The end of about `bytes` from `from` on. `step`: what it was the last time; blocks lie evenly for
-// long stretches.
-Place EndOf(const KvStore& kv, Place from, Place end, uint64_t bytes, Place* step) {
-  Place low = from, high = end;  // Up to `low` it is too little.
-  while (high - low > 1) {
-    Place at = low == from || high == end ? std::min(from + *step, end) : low + (high - low) / 2;
-    if (at <= low || at >= high) at = low + (high - low) / 2;
-    const uint64_t found = BytesBetween(kv, from, at);
-    if (found >= bytes / 2 && found <= bytes) return *step = at - from, at;
-    if (found < bytes) {
-      low = at;
-      *step = std::min<Place>((at - from) * 4, kPlacesEnd);
-    } else {
-      high = at;
-      *step = std::max<Place>((at - from) / 2, 1);
+// After an error nothing counts as dead. The readers of those keys will report it.
+DeadData FindDeadRuns(const KvStore& kv, uint64_t range_bytes_min) {
+  DeadData dead;
+  const StatusOr<std::vector<uint64_t>> runs = RunsOf(kv);
+  if (!runs.ok()) return dead;
+  const auto add = [&](std::string begin, std::string end) {
+    if (begin >= end) return;
+    const uint64_t bytes = kv.ApproximateBytes(begin, end);
+    dead.Add({std::move(begin), std::move(end)}, bytes, range_bytes_min);
+  };
+  for (const char kind : kKindsOfRuns) {
+    std::string from = KindStart(kind);
+    for (const uint64_t run : *runs)
+      add(std::exchange(from, RunStart(kind, run + 1)), RunStart(kind, run));
+    add(std::move(from), KindStart(kind + 1));
+  }
+  return dead;
+}
+
+uint64_t BytesOutsideRuns(const KvStore& kv) {
+  uint64_t bytes = kv.ApproximateBytes({}, KindStart(kKindsEnd));
+  for (const char kind : kKindsOfRuns)
+    bytes -= std::min(bytes, kv.ApproximateBytes(KindStart(kind), KindStart(kind + 1)));
+  return bytes;
+}
+
+// Reads one slice of the keys outside runs from `from` on, and adds what they take beyond their own
+// size to `dead`. Returns the start of the next slice, or an empty key at the end or after an
+// error.
+std::string ScanSlice(const KvStore& kv, const std::string& from, uint64_t range_bytes_min,
+                      DeadData* dead) {
+  std::string end = KindStart(kKindsEnd), next;
+  for (const char kind : kKindsOfRuns) {
+    if (KindStart(kind) < from) continue;
+    end = KindStart(kind);
+    next = KindStart(kind + 1);
+    break;
+  }
+  uint64_t live = 0;
+  const auto it = kv.NewIterator(/*fill_cache=*/false);
+  for (it->Seek(from); it->Valid() && it->key() < end; it->Next()) {
+    if (live >= kv.options().table_bytes / kScanSlicesPerTable) {
+      next = end = std::string(it->key());
+      break;
+    }
+    live += it->key().size() + it->value().size() + kStoredBytesPerKey;
+  }
+  if (!it->status().ok()) return {};
+  const uint64_t stored = kv.ApproximateBytes(from, end);
+  if (stored > live + live / kLivePerDead) dead->Add({from, end}, stored - live, range_bytes_min);
+  return next;
+}
+
+// A last range that was extended may reach into those of the other list.
+std::vector<KeyRange> UnionOf(std::vector<KeyRange> ranges, const std::vector<KeyRange>& more) {
+  ranges.insert(ranges.end(), more.begin(), more.end());
+  std::sort(ranges.begin(), ranges.end(),
+            [](const KeyRange& a, const KeyRange& b) { return a.begin < b.begin; });
+  std::vector<KeyRange> disjoint;
+  for (KeyRange& range : ranges) {
+    if (disjoint.empty() || disjoint.back().end < range.begin) {
+      disjoint.push_back(std::move(range));
+    } else if (disjoint.back().end < range.end) {
+      disjoint.back().end = std::move(range.end);
     }
   }
-  return high;
-}
-
-// Each group has a reclaimer, and the store calls only the last one that waits for its snapshots.
-// So that call serves all that wait.
-struct SnapshotWaiters {
-  std::vector<Closure> all;
-};
-
-void AfterOldSnapshots(KvStore& kv, Closure done) {
-  const std::shared_ptr<SnapshotWaiters> waiters =
-      *kv.Shared<SnapshotWaiters>([] { return std::make_shared<SnapshotWaiters>(); });
-  waiters->all.push_back(std::move(done));
-  kv.WhenOldSnapshotsEnd([waiters] {
-    for (Closure& waiter : std::exchange(waiters->all, {})) waiter();
-  });
+  return disjoint;
 }
 
 }  // namespace
 
-void Reclaimer::Look() {
-  look_again_ = true;
-  if (active_) return;
-  active_ = true;
-  worth_below_ = UINT64_MAX;
-  After(kLookDelay, &Reclaimer::BeginRound);
-}
+// A round measures the dead data, has it merged if that is worth the work, and measures again. Only
+// the writes of others lead to another round, so an estimate that is too high cannot cause a loop.
+class Reclaimer::Rounds : public std::enable_shared_from_this<Rounds> {
+ public:
+  explicit Rounds(KvStore& kv)
+      : kv_(kv.Share()),
+        work_(BackgroundWork::Of(kv)),
+        scanned_at_(kv.env().clock().Now()),
+        merger_(*kv_) {}
 
-void Reclaimer::After(Duration delay, void (Reclaimer::*step)()) {
-  kv_.env().executor().RunAfter(delay, [this, step, alive = std::weak_ptr<bool>(alive_)] {
-    if (!alive.expired()) (this->*step)();
-  });
-}
+  void Look() {
+    swept_ = true;
+    Wake();
+  }
+  uint64_t dead_bytes() const { return dead_bytes_; }
 
-Reclaimer::Plan Reclaimer::MakePlan(const KvStore& kv, bool all) {
-  Plan plan;
-  StatusOr<std::vector<uint64_t>> runs = RunsOf(kv);
-  plan.status = runs.status();
-  if (!plan.status.ok()) return plan;
-  std::vector<std::pair<Place, Place>> gaps;
-  Place from = 0;
-  for (const uint64_t run : *runs) {
-    if (FirstOf(run) > from) gaps.emplace_back(from, FirstOf(run));
-    from = FirstOf(run) + FirstOf(1);
+ private:
+  void Wake() {
+    untidy_ = unscanned_ = true;
+    quiet_looks_ = 0;
+    if (!in_round_) LookIn(kLookInterval);
   }
-  gaps.emplace_back(from, kPlacesEnd);
-  std::vector<uint64_t> sizes;
-  for (const auto& [begin, end] : gaps) {
-    sizes.push_back(BytesBetween(kv, begin, end));
-    plan.dead_bytes += sizes.back();
+
+  // A later call replaces a look that is further away.
+  void LookIn(Duration delay) {
+    const MonotonicTime at = kv_->env().clock().Now() + delay;
+    if (at >= look_at_) return;
+    look_at_ = at;
+    if (timer_ != TimerId{}) kv_->env().executor().Cancel(timer_);
+    timer_ = kv_->env().executor().RunAfter(delay, [weak = weak_from_this()] {
+      if (const auto rounds = weak.lock()) rounds->OnTimer();
+    });
   }
-  plan.live_bytes = BytesBetween(kv, 0, kPlacesEnd);
-  plan.live_bytes -= std::min(plan.live_bytes, plan.dead_bytes);
-  const bool needed = RoomOn(kv.env().disk()) != DiskRoom::kAmple;
-  const bool worth = plan.dead_bytes >= kv.options().write_buffer_bytes &&
-                     (needed || plan.dead_bytes >= plan.live_bytes / kLivePerDead);
-  if (plan.dead_bytes == 0 || (!worth && !all)) return plan;
-  plan.piece_bytes = all ? kSmallPieceBytes : kv.options().table_bytes / 2;
-  for (size_t i = 0; i < gaps.size(); ++i) {
-    if (sizes[i] < (all ? 1 : plan.piece_bytes)) continue;  // It goes with what lies around it.
-    Place step = FirstOf(1);
-    for (Place at = gaps[i].first; at < gaps[i].second && plan.pieces.size() < kPiecesPerRound;) {
-      const Place end = EndOf(kv, at, gaps[i].second, plan.piece_bytes, &step);
-      if (BytesBetween(kv, at, end) > 0)
-        plan.pieces.push_back({KeyAt(at), KeyAt(at + (end - at) / 2), KeyAt(end)});
-      at = end;
+
+  void OnTimer() {
+    timer_ = TimerId{};
+    look_at_ = MonotonicTime::max();
+    kv_->OnNextWrite([weak = weak_from_this()] {
+      if (const auto rounds = weak.lock()) rounds->Wake();
+    });
+    const uint64_t writes = kv_->writes();
+    quiet_looks_ = std::exchange(seen_writes_, writes) == writes ? quiet_looks_ + 1 : 0;
+    const bool idle = quiet_looks_ >= kQuietLooks && !kv_->works();
+    if (swept_ || (idle && untidy_)) return BeginRound(idle);
+    if (!idle) return LookIn(kLookInterval);
+    if (!unscanned_) return;
+    const Duration wait = UntilScan();
+    return wait > Duration(0) ? LookIn(wait) : BeginRound(idle);
+  }
+
+  Duration UntilScan() const {
+    const auto pause = static_cast<int64_t>(BytesOutsideRuns(*kv_) / kScannedBytesPerSecond);
+    return scanned_at_ + seconds(pause) - kv_->env().clock().Now();
+  }
+
+  void BeginRound(bool idle) {
+    in_round_ = true;
+    eager_ = SIM_MAYBE("eager-reclaim");
+    thorough_ = idle || eager_ || RoomOn(kv_->env().disk()) != DiskRoom::kAmple;
+    swept_ = false;
+    if (idle) untidy_ = false;
+    if (idle && FlushIfLong()) untidy_ = true;  // The new table may hold dead data, too.
+    if (!thorough_ || !unscanned_ || UntilScan() > Duration(0)) return Measure(&Rounds::Decide);
+    unscanned_ = false;
+    others_ = {};
+    scan_from_.clear();
+    Scan();
+  }
+
+  // A flush also makes LevelDB remove the tables that a reader kept alive after their merge.
+  bool FlushIfLong() {
+    const bool is_long = kv_->unflushed_bytes() >= kv_->options().table_bytes / kFlushesPerTable;
+    if (kv_->waits_for_space() || (!is_long && kv_->UnlistedTables().empty())) return false;
+    const StatusOr<bool> begun = kv_->BeginFlush();
+    SIM_SOMETIMES(is_long, "idle-kv-log-flushed");
+    return is_long && begun.ok() && *begun;
+  }
+
+  uint64_t RangeBytesMin() const {
+    return eager_ ? 1 : kv_->options().table_bytes / kRangesPerTable;
+  }
+
+  void Scan() {
+    job_ =
+        work_->Run([this] { scan_from_ = ScanSlice(*kv_, scan_from_, RangeBytesMin(), &others_); },
+                   [this] {
+                     if (!scan_from_.empty()) return Scan();
+                     scanned_at_ = kv_->env().clock().Now();
+                     Measure(&Rounds::Decide);
+                   });
+  }
+
+  void Measure(void (Rounds::*next)()) {
+    job_ = work_->Run(
+        [this] {
+          runs_ = FindDeadRuns(*kv_, RangeBytesMin());
+          stored_bytes_ = kv_->ApproximateBytes({}, KindStart(kKindsEnd));
+        },
+        [this, next] {
+          dead_bytes_ = runs_.bytes + others_.bytes;
+          (this->*next)();
+        });
+  }
+
+  bool IsWorthMerging() const {
+    const KvOptions& options = kv_->options();
+    const uint64_t dead = runs_.bytes_in_ranges + others_.bytes_in_ranges;
+    const uint64_t live = stored_bytes_ - std::min(stored_bytes_, dead_bytes_);
+    if (eager_) return dead > 0;
+    if (!thorough_) {
+      return dead >= kDeadWriteBuffersWhileBusy * options.write_buffer_bytes &&
+             dead >= live / kLivePerDeadWhileBusy;
     }
+    return dead >= options.table_bytes / kRoundsPerTable &&
+           (dead >= live / kLivePerDead || RoomOn(kv_->env().disk()) != DiskRoom::kAmple);
   }
-  return plan;
-}
 
-void Reclaimer::BeginRound() {
-  look_again_ = false;
-  auto plan = std::make_shared<Plan>();
-  const bool all = SIM_MAYBE("eager-reclaim");
-  // Reading what LevelDB has where takes the longer the more there is.
-  kv_.env().executor().Offload(
-      [plan, all, kv = std::shared_ptr<KvStore>(kv_.Share())] { *plan = MakePlan(*kv, all); },
-      [this, plan, alive = std::weak_ptr<bool>(alive_)] {
-        if (alive.expired()) return;
-        plan_ = plan;
-        Planned();
-      });
-}
-
-void Reclaimer::Planned() {
-  if (plan_->pieces.empty()) retries_ = 0;
-  // A round that gained next to nothing is not done again at once.
-  if (!plan_->status.ok() || plan_->pieces.empty() || plan_->dead_bytes >= worth_below_) {
-    active_ = false;
-    if (look_again_) return Look();
-    if (!plan_->pieces.empty() && retries_ < kRetriesMax)
-      After(kFirstRetryDelay * (1 << retries_++), &Reclaimer::Look);
-    return;
+  void Decide() {
+    if (!IsWorthMerging()) return EndRound();
+    SIM_SOMETIMES(true, "space-reclaimed");
+    // After an error the next write leads to another round. If the store has failed, that write
+    // tells its caller.
+    merger_.Merge(UnionOf(runs_.ranges, others_.ranges), [this](const Status&) {
+      others_ = {};
+      if (!kv_->works()) FlushIfLong();
+      Measure(&Rounds::EndRound);
+    });
   }
-  const uint64_t gain = plan_->pieces.size() * plan_->piece_bytes / 8;
-  worth_below_ = plan_->dead_bytes - std::min(plan_->dead_bytes, gain);
-  AfterOldSnapshots(kv_, [this, alive = std::weak_ptr<bool>(alive_)] {
-    if (!alive.expired()) Mark();
-  });
-}
 
-void Reclaimer::Mark() {
-  KvBatch batch;
-  for (const Piece& piece : plan_->pieces) KvStore::MarkForMerge(piece.middle, &batch);
-  // An error: the store has failed, and the next write tells its caller.
-  if (!kv_.Write(&batch, false).ok()) return;
-  SIM_SOMETIMES(true, "space-reclaimed");
-  at_ = 0;
-  asked_ = merged_ = 0;
-  FlushMarks();
-}
-
-void Reclaimer::FlushMarks() {
-  const StatusOr<bool> begun = kv_.BeginFlush();
-  if (begun.ok()) After(kPause, *begun ? &Reclaimer::AskForNext : &Reclaimer::FlushMarks);
-}
-
-void Reclaimer::AskForNext() {
-  if (kv_.works() || kv_.lags()) return After(kPause, &Reclaimer::AskForNext);
-  const Piece& piece = plan_->pieces[at_];
-  const bool gone = kv_.ApproximateBytes(piece.begin, piece.end) <= plan_->piece_bytes / 16;
-  if (!gone && asked_ <= kv_.merge_askings_max() && merged_ < kMergesPerPiece) {
-    const bool merges = kv_.AskForMerge(piece.middle);
-    asked_ = merges ? 0 : asked_ + 1;
-    merged_ += merges;
-    return After(kPause, &Reclaimer::AskForNext);
+  void EndRound() {
+    in_round_ = false;
+    if (swept_ || untidy_ || unscanned_) LookIn(kLookInterval);
   }
-  asked_ = merged_ = 0;
-  After(kPause, ++at_ < plan_->pieces.size() ? &Reclaimer::AskForNext : &Reclaimer::BeginRound);
-}
+
+  const std::unique_ptr<KvStore> kv_;
+  const std::shared_ptr<BackgroundWork> work_;
+  bool swept_ = false;      // Look was called since the last round began.
+  bool untidy_ = false;     // The store was written to since the last idle round began.
+  bool unscanned_ = false;  // The store was written to since the last scan began.
+  bool in_round_ = false;
+  bool thorough_ = false, eager_ = false;  // These describe the present round.
+  int quiet_looks_ = 0;
+  uint64_t seen_writes_ = 0;
+  uint64_t dead_bytes_ = 0;
+  TimerId timer_;
+  MonotonicTime look_at_ = MonotonicTime::max();
+  MonotonicTime scanned_at_;
+  // The worker owns these while job_ is pending.
+  DeadData runs_, others_;
+  uint64_t stored_bytes_ = 0;
+  std::string scan_from_;
+  TableMerger merger_;
+  BackgroundJob job_;  // It comes last, because its destructor waits for the worker.
+};
+
+Reclaimer::Reclaimer(KvStore& kv)
+    : rounds_(*kv.Shared<Rounds>([&kv] { return std::make_shared<Rounds>(kv); })) {}
+
+void Reclaimer::Look() { rounds_->Look(); }
+uint64_t Reclaimer::dead_bytes() const { return rounds_->dead_bytes(); }
 
 }  // namespace quadraft::store

@@ -1,13 +1,17 @@
-// Gives the disk back what deleted data took. A key that is deleted is only covered in LevelDB, and
-// what covers it is small: nothing would make LevelDB merge the two for a long time. This looks how
-// much lies between the runs that there are, and when that is a good part of the disk it has
-// LevelDB merge it away, a table or a few at a time (docs/adr/0016).
+// Gives the disk back what deleted and overwritten values take. LevelDB only covers such a value,
+// and what covers it is small, so nothing would make LevelDB merge the two for a long time. The
+// reclaimer finds the key ranges with dead bytes, and has them merged (store/kv/table_merger.h)
+// once they are a good part of the store (docs/adr/0016).
 //
 //   Reclaimer reclaimer(kv);
 //   reclaimer.Look();            // Something was swept, or the store was opened.
 //
-// One round: plan (on a worker), wait until no snapshot needs what was deleted, mark the places,
-// ask for each one until it is merged. Rounds follow each other as long as they help. For the loop.
+// What lies between the existing runs is dead, which is cheap to measure. All other kinds of keys
+// are read on a worker, and compared with the space that they take. While the store is being
+// written to, only much dead data is worth a merge. Some seconds after the last write the reclaimer
+// flushes LevelDB's log and gives back nearly all of it. It then rests until the next write.
+//
+// All reclaimers of a store share one worker object. They are used on the loop.
 #ifndef QUADRAFT_STORE_RUNS_RECLAIMER_H_
 #define QUADRAFT_STORE_RUNS_RECLAIMER_H_
 
@@ -21,46 +25,22 @@
 
 namespace quadraft::store {
 
-// Less than a quarter of what lives is not worth the work.
-inline constexpr uint64_t kLivePerDead = 4;
-inline constexpr size_t kPiecesPerRound = 512;  // A round takes so many half tables.
+// An idle store keeps at most one dead byte for this many live ones.
+inline constexpr uint64_t kLivePerDead = 16;
+// A round merges at most this many key ranges. The last one covers all further dead data.
+inline constexpr size_t kPiecesPerRound = 512;
 
 class Reclaimer {
  public:
-  explicit Reclaimer(KvStore& kv) : kv_(kv) {}
+  explicit Reclaimer(KvStore& kv);
 
   void Look();
-  // For metrics: of blocks that no run has any more, as the last look found them.
-  uint64_t dead_bytes() const { return plan_->dead_bytes; }
+  // Returns the dead bytes that the last look found, for metrics.
+  uint64_t dead_bytes() const;
 
  private:
-  struct Piece {  // Dead blocks, half a table of them at most.
-    std::string begin, middle, end;
-  };
-  struct Plan {
-    uint64_t dead_bytes = 0, live_bytes = 0;
-    uint64_t piece_bytes = 0;
-    std::vector<Piece> pieces;
-    Status status;
-  };
-  static Plan MakePlan(const KvStore& kv, bool all);
-
-  void After(Duration delay, void (Reclaimer::*step)());
-  void BeginRound();
-  void Planned();
-  void Mark();
-  void FlushMarks();
-  void AskForNext();
-
-  KvStore& kv_;
-  std::shared_ptr<Plan> plan_ = std::make_shared<Plan>();
-  uint64_t worth_below_ = UINT64_MAX;  // Fewer dead bytes than this: the round before helped.
-  size_t at_ = 0;                      // Of the pieces.
-  int asked_ = 0, merged_ = 0;         // For this one: in vain since the last merge, and merges.
-  int retries_ = 0;                    // Since a look last found nothing to do.
-  bool active_ = false;
-  bool look_again_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  class Rounds;
+  std::shared_ptr<Rounds> rounds_;
 };
 
 }  // namespace quadraft::store

@@ -5,21 +5,37 @@
 
 #include <algorithm>
 #include <fstream>
+#include <sched.h>
+#include <vector>
 
 namespace quadraft::cli {
 namespace {
 
-// Of the group at `folder` and all that it is in: in a container the upper ones cannot be seen, and need not be.
-uint64_t LimitOfGroup(const std::string& tree, std::string folder, const std::string& file) {
-  uint64_t limit = UINT64_MAX;
-  while (true) {
-    uint64_t bytes = 0;
-    if (std::ifstream(tree + folder + "/" + file) >> bytes) limit = std::min(limit, bytes);  // "max" is no number.
-    const size_t slash = folder.rfind('/');
-    if (slash == std::string::npos) return limit;
-    folder.resize(slash);
+// Returns the folders of the process's control groups that may have `controller`, of either version, and of all groups that
+// they are in. In a container the upper ones cannot be seen, and need not be.
+std::vector<std::string> ControlGroupFolders(const std::string& root, const std::string& controller) {
+  std::vector<std::string> folders;
+  std::ifstream in(root + "/proc/self/cgroup");  // "0::/path" of version 2, "7:cpu,cpuacct:/path" of version 1.
+  for (std::string line; std::getline(in, line);) {
+    const size_t controllers = line.find(':') + 1, path = line.find(':', controllers) + 1;
+    if (controllers == 0 || path == 0) continue;
+    const std::string names = line.substr(controllers, path - 1 - controllers);
+    if (!names.empty() && ("," + names + ",").find("," + controller + ",") == std::string::npos) continue;
+    const std::string tree = root + "/sys/fs/cgroup" + (names.empty() ? "" : "/" + controller);
+    for (std::string folder = line.substr(path);; folder.resize(folder.rfind('/'))) {
+      folders.push_back(tree + folder);
+      if (folder.find('/') == std::string::npos) break;
+    }
   }
+  return folders;
 }
+
+// The default cache is a sixteenth of the memory within these bounds. The upper one keeps a node with default settings below
+// 2 GB while it loads and queries, and the system's page cache holds the compressed blocks anyway.
+constexpr uint64_t kDefaultCacheShare = 16;
+constexpr uint64_t kDefaultCacheBytesMin = 256u << 20;
+constexpr uint64_t kDefaultCacheBytesMax = 512u << 20;
+constexpr uint64_t kDefaultBackgroundWorkersMax = 8;
 
 // What a node takes before it has anything to do, and for its log and recent rows.
 // With two hundred clients that ask for large sorts, groups and joins at once, some 300 MB are held beside what queries count.
@@ -56,16 +72,33 @@ MemoryShares ShareMemory(uint64_t limit, uint64_t cache_wanted) {
 
 uint64_t MemoryLimit(const std::string& root) {
   uint64_t limit = static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(sysconf(_SC_PAGE_SIZE));
-  const std::string groups = root + "/sys/fs/cgroup";
-  std::ifstream in(root + "/proc/self/cgroup");  // "0::/path" of version 2, "7:memory:/path" of version 1.
-  for (std::string line; std::getline(in, line);) {
-    const size_t controllers = line.find(':') + 1, path = line.find(':', controllers) + 1;
-    if (controllers == 0 || path == 0) continue;
-    const std::string names = line.substr(controllers, path - 1 - controllers);
-    if (names.empty()) limit = std::min(limit, LimitOfGroup(groups, line.substr(path), "memory.max"));
-    if (names == "memory") limit = std::min(limit, LimitOfGroup(groups + "/memory", line.substr(path), "memory.limit_in_bytes"));
+  for (const std::string& folder : ControlGroupFolders(root, "memory")) {
+    for (const char* file : {"/memory.max", "/memory.limit_in_bytes"}) {
+      uint64_t bytes = 0;
+      if (std::ifstream(folder + file) >> bytes) limit = std::min(limit, bytes);  // "max" is no number.
+    }
   }
   return limit;
 }
+
+uint64_t CoreLimit(const std::string& root) {
+  cpu_set_t allowed;
+  int64_t cores = sched_getaffinity(0, sizeof(allowed), &allowed) == 0 ? CPU_COUNT(&allowed) : sysconf(_SC_NPROCESSORS_ONLN);
+  for (const std::string& folder : ControlGroupFolders(root, "cpu")) {
+    int64_t quota = 0, period = 0;  // A group without a quota has "max" or -1.
+    if (!(std::ifstream(folder + "/cpu.max") >> quota >> period)) {
+      std::ifstream(folder + "/cpu.cfs_quota_us") >> quota;
+      std::ifstream(folder + "/cpu.cfs_period_us") >> period;
+    }
+    if (quota > 0 && period > 0) cores = std::min(cores, (quota - 1) / period + 1);
+  }
+  return static_cast<uint64_t>(std::max<int64_t>(cores, 1));
+}
+
+uint64_t DefaultCacheBytes(uint64_t memory_limit) {
+  return std::clamp(memory_limit / kDefaultCacheShare, kDefaultCacheBytesMin, kDefaultCacheBytesMax);
+}
+
+uint64_t DefaultBackgroundWorkers(uint64_t cores) { return std::clamp<uint64_t>(cores / 2, 1, kDefaultBackgroundWorkersMax); }
 
 }  // namespace quadraft::cli

@@ -13,6 +13,14 @@ namespace quadraft::cli {
 // Bytes. `root`: where /proc and /sys are.
 uint64_t MemoryLimit(const std::string& root = "");
 
+// Returns how many cores this process may keep busy: those that it may run on, or the quota of its
+// control group rounded up, whichever is less.
+uint64_t CoreLimit(const std::string& root = "");
+
+// These return the sizes that a node uses unless its settings name others.
+uint64_t DefaultCacheBytes(uint64_t memory_limit);
+uint64_t DefaultBackgroundWorkers(uint64_t cores);
+
 // Bytes that this process has in memory now; 0: the system does not say.
 uint64_t ProcessMemory();
 

@@ -1,5 +1,6 @@
 #include "tools/cli/server/memory_limit.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 
@@ -27,6 +28,38 @@ TEST(MemoryLimitTest, TheLeastOfTheMachinesAndItsGroups) {
   write("proc/self/cgroup", "7:cpu:/\n4:memory:/not/seen/here\n0::/\n");
   write("sys/fs/cgroup/memory/memory.limit_in_bytes", "400000\n");
   EXPECT_EQ(MemoryLimit(root.string()), 400'000u) << "version 1, in a container";
+}
+
+TEST(MemoryLimitTest, CoresFollowTheQuotaOfEitherVersion) {
+  const std::filesystem::path root = std::filesystem::path(testing::TempDir()) / "core_limit_test";
+  std::filesystem::remove_all(root);
+  const auto write = [&root](const std::string& path, const std::string& text) {
+    std::filesystem::create_directories((root / path).parent_path());
+    std::ofstream(root / path) << text;
+  };
+  const uint64_t machine = CoreLimit(root.string());
+  write("proc/self/cgroup", "0::/a/b\n");
+  write("sys/fs/cgroup/a/b/cpu.max", "max 100000\n");
+  EXPECT_EQ(CoreLimit(root.string()), machine);
+  write("sys/fs/cgroup/a/cpu.max", "150000 100000\n");
+  EXPECT_EQ(CoreLimit(root.string()), std::min<uint64_t>(machine, 2));
+  write("proc/self/cgroup", "7:cpu,cpuacct:/not/seen/here\n");
+  write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
+  write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
+  EXPECT_EQ(CoreLimit(root.string()), machine);
+  write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "50000\n");
+  EXPECT_EQ(CoreLimit(root.string()), 1u);
+}
+
+TEST(MemoryLimitTest, DefaultsGrowWithTheMachineUpToACap) {
+  constexpr uint64_t kMiB = 1u << 20, kGiB = 1u << 30;
+  EXPECT_EQ(ShareMemory(512 * kMiB, DefaultCacheBytes(512 * kMiB)).cache, 128 * kMiB);
+  EXPECT_EQ(DefaultCacheBytes(2 * kGiB), 256 * kMiB);
+  EXPECT_EQ(DefaultCacheBytes(6 * kGiB), 384 * kMiB);
+  EXPECT_EQ(DefaultCacheBytes(24 * kGiB), 512 * kMiB);
+  EXPECT_EQ(DefaultBackgroundWorkers(1), 1u);
+  EXPECT_EQ(DefaultBackgroundWorkers(8), 4u);
+  EXPECT_EQ(DefaultBackgroundWorkers(96), 8u);
 }
 
 TEST(MemoryLimitTest, TheSharesLeaveRoomForTheRest) {

@@ -73,6 +73,7 @@ constexpr Row kFields[] = {
     {"audit-syslog-bytes", &StartOptions::audit_syslog_bytes},
     {"audit-webhook", &StartOptions::audit_webhook},
     {"cache-mb", &StartOptions::cache_mb},
+    {"background-workers", &StartOptions::background_workers},
     {"query-memory-mb", &StartOptions::query_memory_mb},
     {"queries-memory-mb", &StartOptions::queries_memory_mb},
     {"query-spill-mb", &StartOptions::query_spill_mb},

@@ -182,7 +182,9 @@ StatusOr<std::string> PlaceSelf(const StartOptions& options, std::map<NodeId, st
 }
 
 void SetResources(const StartOptions& options, StartPlan* plan) {
-  const MemoryShares shares = ShareMemory(MemoryLimit(), options.cache_mb << 20);
+  const uint64_t memory = MemoryLimit();
+  const MemoryShares shares = ShareMemory(
+      memory, options.cache_mb > 0 ? options.cache_mb << 20 : DefaultCacheBytes(memory));
   node::NodeOptions& node = plan->node;
   node.queries_memory_bytes_max =
       options.queries_memory_mb > 0 ? options.queries_memory_mb << 20 : shares.queries;
@@ -198,6 +200,9 @@ void SetResources(const StartOptions& options, StartPlan* plan) {
   node.scrub = {.every = seconds(static_cast<int64_t>(options.scrub_days) * kDaySeconds),
                 .bytes_per_second_max = options.scrub_mb << 20};
   node.kv.block_cache_bytes = shares.cache;
+  node.kv.background_workers = options.background_workers > 0
+                                   ? options.background_workers
+                                   : DefaultBackgroundWorkers(CoreLimit());
 }
 
 std::string HostName() {
