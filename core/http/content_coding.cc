@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "core/base/check.h"
 
 namespace quadraft::http {
@@ -29,6 +30,16 @@ std::optional<ContentCoding> ContentCodingByName(std::string_view name) {
   if (lower == "gzip" || lower == "x-gzip") return ContentCoding::kGzip;
   if (lower == "zstd") return ContentCoding::kZstd;
   return std::nullopt;
+}
+
+bool AcceptsCoding(std::string_view accept_encoding, ContentCoding coding) {
+  for (const absl::string_view part : absl::StrSplit(Absl(accept_encoding), ',', absl::SkipWhitespace())) {
+    const std::string_view item(part.data(), part.size());
+    const size_t semicolon = item.find(';');
+    if (ContentCodingByName(item.substr(0, semicolon)) != coding) continue;
+    return semicolon == item.npos || item.find_first_of("123456789", semicolon) != item.npos;
+  }
+  return false;
 }
 
 ContentCoding ContentCodingOfFile(std::string_view* name) {

@@ -34,6 +34,8 @@ inline constexpr std::string_view kContentCodings =
 
 std::optional<ContentCoding> ContentCodingByName(
     std::string_view name);  // "gzip", "x-gzip", "zstd", "identity" or "", in any case.
+// Returns true if the value of an Accept-Encoding header names `coding` with a quality above zero.
+bool AcceptsCoding(std::string_view accept_encoding, ContentCoding coding);
 // By the file's last ending, which is cut off: "x.nt.gz" -> kGzip, "x.nt". Others stay as they are:
 // kIdentity.
 ContentCoding ContentCodingOfFile(std::string_view* name);

@@ -97,6 +97,13 @@ TEST(ContentCodingTest, BrokenContent) {
   }
 }
 
+TEST(ContentCodingTest, AcceptEncodingNamesACodingWithAQualityAboveZero) {
+  for (const char* header : {"gzip", "br, GZIP", "zstd;q=0, x-gzip ;q=0.5", ",gzip;q=1"})
+    EXPECT_TRUE(AcceptsCoding(header, ContentCoding::kGzip)) << header;
+  for (const char* header : {"", "zstd", "gzip;q=0", "gzip;q=0.000, br;q=1", "notgzip"})
+    EXPECT_FALSE(AcceptsCoding(header, ContentCoding::kGzip)) << header;
+}
+
 // A frame may ask for a window of gigabytes.
 TEST(ContentCodingTest, WindowsAreBounded) {
   ZSTD_CCtx* const context = ZSTD_createCCtx();

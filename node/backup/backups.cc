@@ -4,8 +4,6 @@
 #include <charconv>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_split.h"
 #include "core/base/build_info.h"
 #include "core/base/mutant.h"
 #include "core/http/content_coding.h"
@@ -62,17 +60,6 @@ std::string Record(BackupRecordKind kind, std::string_view bytes) {
   std::string out;
   store::PutBackupRecord(&out, {kind, bytes});
   return out;
-}
-
-// `codings` is an Accept-Encoding header, in which a weight of zero refuses a coding.
-bool AcceptsZstd(std::string_view codings) {
-  for (const absl::string_view item : absl::StrSplit(Absl(codings), ',')) {
-    const std::pair<std::string, std::string> parts = absl::StrSplit(item, absl::MaxSplits(';', 1));
-    const std::string name(absl::StripAsciiWhitespace(parts.first));
-    if (http::ContentCodingByName(name) == http::ContentCoding::kZstd)
-      return parts.second.empty() || parts.second.find_first_of("123456789") != std::string::npos;
-  }
-  return false;
 }
 
 Task<std::string> Compressed(Executor& executor, std::string records) {
@@ -196,7 +183,7 @@ Task<void> Backups::SendState(std::string base, std::string cluster, std::string
   stream.index = source->index();
   stream.term = source->term();
   stream.shards = static_cast<uint32_t>(shards_.size());
-  const bool compresses = AcceptsZstd(codings);
+  const bool compresses = http::AcceptsCoding(codings, http::ContentCoding::kZstd);
   http::Headers headers = {{"content-type", std::string(kMediaType)}};
   if (compresses) headers.emplace_back("content-encoding", "zstd");
   writer.StartStream(200, std::move(headers)).IgnoreError();

@@ -57,7 +57,8 @@ http::Response ConsolePage(std::span<const ConsoleFile> files, const http::Reque
   }
   response.headers.emplace_back("cache-control", "public, max-age=31536000, immutable");
   response.headers.emplace_back("vary", "accept-encoding");
-  if (http::Find(request.headers, "accept-encoding").find("gzip") != std::string_view::npos) {
+  if (http::AcceptsCoding(http::Find(request.headers, "accept-encoding"),
+                          http::ContentCoding::kGzip)) {
     response.headers.emplace_back("content-encoding", "gzip");
     response.body = file->bytes;
     return response;

@@ -80,6 +80,12 @@ Status Feed(std::string_view bytes, http::ContentDecoder& decoder, store::PieceM
   }
 }
 
+Status UnknownCodingError(std::string_view source, std::string_view name) {
+  return Unimplemented(source, " sends the backup with the Content-Encoding \"", name,
+                       "\", and this program reads only ", http::kContentCodings,
+                       ": ask a node directly, not through a proxy");
+}
+
 class Creation {
  public:
   Creation(Env& env, BackupStore& store, Plan plan, bool shows_progress)
@@ -128,9 +134,12 @@ class Creation {
     http::SendOptions options{.timeout = kNoDeadline};
     options.on_head = [&](const http::Response& head) {
       status = head.status;
-      const auto coding = http::ContentCodingByName(http::Find(head.headers, "content-encoding"));
-      decoder = std::make_unique<http::ContentDecoder>(
-          coding.value_or(http::ContentCoding::kIdentity), http::ContentLimits());
+      const std::string_view name = http::Find(head.headers, "content-encoding");
+      if (const auto coding = http::ContentCodingByName(name)) {
+        decoder = std::make_unique<http::ContentDecoder>(*coding, http::ContentLimits());
+      } else if (status == 200) {
+        broken = UnknownCodingError(source, name);
+      }
     };
     options.on_body = [&](std::string_view bytes) {
       if (status != 200) {
