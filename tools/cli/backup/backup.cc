@@ -102,6 +102,9 @@ Task<int> List(Env& env, const BackupOptions& options) {
                                       TimeText(log_end->unix_ms))
                              : StrCat("Its end cannot be read: ", Message(log_end.status())))
             << ".\n";
+  const Backup* const last = catalog->LastWhole();
+  if (log_end.ok() && last != nullptr && last->end && last->end->index > log_end->index)
+    std::cout << "Backup " << last->number << " is newer than the end of the log.\n";
   co_return 0;
 }
 

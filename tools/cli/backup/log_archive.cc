@@ -29,7 +29,9 @@ Task<void> LogArchive::Run() {
     const Status status = co_await Follow();
     if (!status.ok() && Message(status) != said_) {
       said_ = Message(status);
-      say_(StrCat("log: ", said_));
+      // A node that archives no log adds general advice, which would read like a failed backup.
+      const size_t end = absl::IsUnimplemented(status) ? said_.find('\n') : said_.size();
+      say_(StrCat("log: ", said_.substr(0, end)));
     }
     ended_ = absl::IsUnimplemented(status);
     if (has_gap_ && !had_gap) continue;  // At once, so that the first backup lies behind the gap.

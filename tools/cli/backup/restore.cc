@@ -183,8 +183,13 @@ class Restoration {
     QR_ASSIGN_OR_RETURN(const node::Restored restored, restore_->Result());
     constexpr std::string_view kNext = "; without that flag the newest moment is restored";
     if (WantsIndex(request_) && restored.index < request_.into.until) {
-      return FailedPrecondition("the archived log ends at index ", restored.index, ", and ",
-                                request_.into.until, " was asked for with --to-index", kNext);
+      const std::string end =
+          restored.index == LogIndex(plan_.end().index) &&
+                  restored.last_time_ms < plan_.end().unix_ms
+              ? StrCat("no log is archived behind backup ", plan_.number, " of index ")
+              : std::string("the archived log ends at index ");
+      return FailedPrecondition(end, restored.index, ", and ", request_.into.until,
+                                " was asked for with --to-index", kNext);
     }
     const int64_t known_ms = std::max(restored.last_time_ms, plan_.end().unix_ms);
     if (!WantsTime(request_) || !restored.log_ended || known_ms >= request_.into.until_unix_ms)
