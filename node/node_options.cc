@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/alerts/standard_rules.h"
+#include "core/base/hash.h"
 #include "node/alerts/config.h"
 
 namespace quadraft::node {
@@ -44,7 +46,10 @@ SettingsComparison::Values SharedSettings(const RuntimeSettings& settings,
       {"query-timeout", StrCat(settings.query_timeout.count())},
       {"query-memory-mb", StrCat(settings.query_memory_bytes_max)}};
   if (options.alerts != nullptr) {
-    values["alert-rules"] = options.alerts->rules_summary;
+    // The built-in rules change with the program, so only nodes with the same ones compare theirs.
+    const uint64_t built_in = Fingerprint64(alerts::StandardRules(""));
+    values[StrCat("alert-rules", SettingsComparison::kVariant, built_in)] =
+        options.alerts->rules_summary;
     values["alert-receivers"] = options.alerts->receivers_summary;
   }
   return values;

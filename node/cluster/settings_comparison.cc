@@ -77,7 +77,8 @@ void SettingsComparison::OnSettings(NodeId from, std::string_view bytes) {
   std::vector<std::string> names;
   for (const auto& [name, fingerprint] : own_) {
     const auto found = theirs.find(name);  // Another version may not have it.
-    if (found != theirs.end() && found->second != fingerprint) names.push_back(name);
+    if (found != theirs.end() && found->second != fingerprint)
+      names.push_back(name.substr(0, name.find(kVariant)));
   }
   const auto known = different_.find(from);
   if (known == different_.end() ? names.empty() : known->second == names) return;

@@ -29,6 +29,9 @@ class SettingsComparison {
  public:
   // The values are keyed by the names of the flags of `quadraft start`.
   using Values = std::map<std::string, std::string>;
+  // A name may go on after this character. Its value is then compared only with nodes whose name
+  // has the same end, and the end is not shown.
+  static constexpr std::string_view kVariant = "@";
   // The timeout for asking one member, and the pause before those that did not answer are asked
   // again.
   static constexpr Duration kAskTimeout = seconds(2), kAskPause = seconds(5);
