@@ -19,8 +19,10 @@ statefulset=/apis/apps/v1/namespaces/$(cat "$account/namespace")/statefulsets/qu
 say() { echo "$HOSTNAME: $*" >&2; }
 mark() { echo "${2:-}" >"$data/node-new" && sync "$data/node-new" && mv "$data/node-new" "$data/$1"; }
 is_founder() { [ "$pod" -lt "$founders" ] && [ "$number" -eq "$((pod + 1))" ]; }
-# The founders are never scaled away.
-cluster() { quadraft "$@" --endpoint @ENDPOINTS@ --timeout 10; }
+# The founders are never scaled away. They speak TLS to clients if this pod does.
+endpoints=@ENDPOINTS@
+[ -z "${QUADRAFT_NODE_TLS_CERT:-}" ] || endpoints=$(echo "$endpoints" | sed 's|http://|https://|g')
+cluster() { quadraft "$@" --endpoint "$endpoints" --timeout 10; }
 
 # Prints an object of the API server without white space. The token stays out of the arguments.
 api() {
