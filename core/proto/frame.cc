@@ -9,6 +9,9 @@
 namespace quadraft::proto {
 namespace {
 
+// The first bytes of a TLS handshake record.
+constexpr std::string_view kTlsHandshake = "\x16\x03";
+
 uint32_t FrameChecksum(const char* header, std::string_view payload) {
   uint32_t crc = Crc32c({header, 4});
   crc = ExtendCrc32c(crc, {header + 8, 4});
@@ -82,7 +85,8 @@ StatusOr<bool> FrameReader::TakeFrame(std::string_view* bytes) {
   const auto length = LoadFixed<uint32_t>(header);
   // Looked at before the checksum, so that a stranger's bytes cannot make us wait for gigabytes.
   if (length > (greeted_ ? kFragmentBytesMax : kHelloBytesMax)) {
-    return DataLoss("a frame of ", length, " bytes");
+    const bool tls = !greeted_ && bytes->starts_with(kTlsHandshake);
+    return DataLoss("a frame of ", length, " bytes", tls ? "; the peer speaks TLS, and this node does not" : "");
   }
   if (bytes->size() < kFrameHeaderBytes + length) return false;
   const std::string_view payload = bytes->substr(kFrameHeaderBytes, length);
