@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/default_shards.h"
 #include "jepsen/check_command.h"
 #include "tools/cli/admin/alerts.h"
 #include "tools/cli/admin/balance.h"
@@ -22,8 +23,6 @@
 namespace {
 
 using quadraft::cli::ClientCommon;
-
-constexpr uint32_t kElasticShards = 12;  // The default of `start --replicas`.
 
 // CLI11's own message for this check spells out the range of a double, in 309 digits.
 CLI::Validator Positive() {
@@ -241,7 +240,7 @@ void AddGenerate(CLI::App* app, quadraft::cli::GenerateOptions* options) {
   generate->add_option("--replicas", options->replicas, "kubernetes: how many nodes hold each shard. Scaling the StatefulSet then adds and decommissions nodes")->check(CLI::Range(1, 7));
   generate->add_flag("--zones", options->zones, "kubernetes: spread the pods, and the replicas of each shard, over the zones of the machines");
   generate->final_callback([options, shards] {
-    if (options->replicas > 0 && shards->count() == 0) options->shards = kElasticShards;
+    if (options->replicas > 0 && shards->count() == 0) options->shards = quadraft::kDefaultElasticShards;
   });
   generate->add_option("--token-file", options->token_file, "prometheus: the file from which Prometheus reads its token, for nodes that ask for a login");
   generate->add_option("--program", options->program, "systemd: the absolute path of the program that the unit starts")->envname("QUADRAFT_PROGRAM")->capture_default_str();

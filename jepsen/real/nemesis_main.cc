@@ -8,12 +8,11 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/default_shards.h"
 #include "jepsen/real/run.h"
 
 namespace quadraft::jepsen {
 namespace {
-
-constexpr int kElasticShards = 12;
 
 constexpr std::string_view kUsage =
     R"(usage: nemesis --quadraft PATH [options]
@@ -86,7 +85,7 @@ StatusOr<RunOptions> ParseArgs(const std::vector<std::string>& args) {
     QR_RETURN_IF_ERROR(SetFlag(args[i], args[i + 1], &options));
   }
   if (options.elastic) {
-    if (std::find(args.begin(), args.end(), "--shards") == args.end()) options.shards = kElasticShards;
+    if (std::find(args.begin(), args.end(), "--shards") == args.end()) options.shards = kDefaultElasticShards;
     // Removing a node decommissions it, which the run does itself.
     std::erase_if(options.nemeses, [](const NemesisRow* row) { return row->name.starts_with("remove-"); });
   }

@@ -173,6 +173,16 @@ bool ShardAgreement::Admits(NodeId peer, uint64_t disk, uint32_t shards) {
     return true;
   }
   Peer& known = peers_[peer];
+  if (HasDirectory()) {
+    // Only programs that know no elastic cluster leave the number out.
+    if (std::exchange(known.ask_from, MonotonicTime::max()) != MonotonicTime::max()) {
+      env_.Log(LogLevel::kError,
+               StrCat("node ", peer,
+                      " runs a program that is too old for an "
+                      "elastic cluster, so its messages are ignored: upgrade it"));
+    }
+    return false;
+  }
   if (shards == 0 && known.disk == disk && known.shards == own) return true;
   if (env_.clock().Now() >= known.ask_from) {
     known.ask_from = MonotonicTime::max();

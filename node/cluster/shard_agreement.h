@@ -18,7 +18,8 @@
 // In all other cases both nodes log the disagreement and go on without each other.
 //
 // In an elastic cluster the number is the founding number (node/shard/folder_layout.h). It matters
-// only until a node has the directory, which names the shards.
+// only until a node has the directory, which names the shards. From then on the node ignores older
+// programs, which would serve the system group as if it had the quads.
 #ifndef QUADRAFT_NODE_CLUSTER_SHARD_AGREEMENT_H_
 #define QUADRAFT_NODE_CLUSTER_SHARD_AGREEMENT_H_
 

@@ -1,6 +1,7 @@
 // The two small files that say which Raft groups a node's folder has (store/FORMAT.md).
 //
-// - `log/shards` has the number of shards of a cluster that was founded with several.
+// - `log/shards` has the number of shards of a cluster that was founded with several, or
+//   kShardsOfElasticFolder.
 // - `log/elastic` marks the folder of an elastic cluster, whose replicas come and go. It has the
 //   number that the cluster was founded with.
 #ifndef QUADRAFT_NODE_SHARD_FOLDER_LAYOUT_H_
@@ -21,8 +22,9 @@ inline constexpr std::string_view kShardsFile = "log/shards", kElasticFile = "lo
 // (node/cluster/shard_agreement.h).
 inline constexpr uint32_t kFoundedElastic = 1u << 16;
 
-// The number of shards with which --replicas founds a cluster, unless --shards gives one.
-inline constexpr uint32_t kDefaultElasticShards = 12;
+// `log/shards` of an elastic folder has this number. Programs that do not know `log/elastic` refuse
+// it. They would otherwise take the system group, which has no quads, for the whole dataset.
+inline constexpr uint32_t kShardsOfElasticFolder = 1'000'000'000;
 
 // Returns the number in one of the two files, or DataLoss.
 StatusOr<uint32_t> ReadNumberFile(Disk& disk, std::string_view path);

@@ -95,6 +95,13 @@ Status Storage::BecomeElastic() {
   if (grown_) return OkStatus();
   if (!env_.disk().Exists(kElasticFile))
     QR_RETURN_IF_ERROR(WriteNumberFile(env_.disk(), kElasticFile, founding_number_));
+  const StatusOr<uint32_t> shards =
+      env_.disk().Exists(kShardsFile) ? ReadNumberFile(env_.disk(), kShardsFile) : uint32_t{0};
+  if (shards.value_or(0) != kShardsOfElasticFolder) {
+    const Status written = WriteNumberFile(env_.disk(), kShardsFile, kShardsOfElasticFolder);
+    // A node with a full disk must still start, and its next start writes the file.
+    if (!absl::IsResourceExhausted(written)) QR_RETURN_IF_ERROR(written);
+  }
   elastic_ = grown_ = true;
   return OpenStoredReplicas();
 }
