@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/default_shards.h"
 #include "core/base/mutant.h"
 #include "net/http/percent.h"
 #include "node/auth/browser_login.h"
@@ -38,13 +39,6 @@ namespace {
 constexpr std::string_view kSpillFolder = "spill";  // Temporary files of queries.
 
 Task<StatusOr<std::string>> NoSignature() { co_return std::string(); }
-
-// A node of an elastic cluster reads only those of its replicas that have caught up before.
-bool HasCaughtUp(const replica::ReplicaHost& replicas, bool elastic) {
-  if (elastic) return replicas.status(kSystemGroup).caught_up;
-  const std::vector<GroupId> groups = replicas.groups();
-  return std::all_of(groups.begin(), groups.end(), [&](GroupId group) { return replicas.status(group).caught_up; });
-}
 
 }  // namespace
 
@@ -210,7 +204,7 @@ Status Node::StartParts() {
                                                             .metrics = metrics_,
                                                             .resources = resources_,
                                                             .sessions_known = options_.sessions.known});
-  members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get());
+  members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get(), options_.peer_address);
   placement_->TakeOver(*members_);
   MakeWatchers();
   MakeRoutes();
@@ -218,7 +212,7 @@ Status Node::StartParts() {
   if (joining_ == nullptr) QR_RETURN_IF_ERROR(Listen());
   started_ = true;
   if (options_.voters.empty() && replicas_->last_index(kSystemGroup) == LogIndex{}) {
-    snapshots_->RefuseLocalReadsUntil([this] { return HasCaughtUp(*replicas_, shards_->elastic()); });
+    snapshots_->RefuseLocalReadsUntil([this] { return HasCaughtUp(*shards_, *replicas_); });
   }
   if (options_.formats_before_upgrade < replica::kWireVersion && !storage_->is_witness()) tasks_.Spawn(upgrade_->FinalizeIfNew());
   replicas_->Start();

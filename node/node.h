@@ -98,6 +98,10 @@ class Node {
   void ConnectPeers(raft::NodeSet peers);
   Status OpenReplicas();
   Status StartParts();
+  Status MakeResources();
+  Status MakeClusterParts();
+  void MakeServices();
+  void StartBackgroundWork();
   void OpenSpillSpace();
   Status OpenStorage();
   void MakeShards();

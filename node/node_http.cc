@@ -71,7 +71,8 @@ void Node::MakeRoutes() {
       .handlers = *handlers_,
       .tracer = tracer_.get(),
       .audit = audit_.get(),
-      .lacks_audit = audit_ == nullptr && options_.audit.of != AuditTrailOptions::Of::kNothing});
+      .lacks_audit = audit_ == nullptr && options_.audit.of != AuditTrailOptions::Of::kNothing,
+      .shards = shards_.get()});
 }
 
 void Node::AddDataHandlers() {

@@ -61,7 +61,8 @@ Status Node::MakePlacement() {
       .oracle = *oracle_,
       .options = options_.placement,
       .founding_shards = founding < kFoundedElastic ? 0 : founding - kFoundedElastic,
-      .priority = options_.replica.raft.priority});
+      .priority = options_.replica.raft.priority,
+      .peer_address = options_.peer_address});
   return local_replicas_->Start();
 }
 

@@ -117,6 +117,12 @@ Status CheckRanges(const std::vector<ShardRow>& shards) {
 
 }  // namespace
 
+bool Directory::IsEmptied(NodeId node) const {
+  const auto row = nodes.find(node);
+  const auto needs = [node](const ShardRow& shard) { return shard.NeedsReplicaOn(node); };
+  return row != nodes.end() && row->second.decommissioning && std::ranges::none_of(shards, needs);
+}
+
 StatusOr<Directory> ReadDirectory(const txn::RecordTable& records) {
   Directory directory;
   const txn::RecordTable::Records& all = records.records();

@@ -102,6 +102,8 @@ struct Directory {
   std::set<Reason> paused;
   uint64_t next_move = 1;
 
+  // Returns true if the node is being decommissioned, and no shard needs it any more.
+  bool IsEmptied(NodeId node) const;
   friend bool operator==(const Directory&, const Directory&) = default;
 };
 

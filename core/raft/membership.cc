@@ -69,6 +69,13 @@ StatusOr<Configuration> RestoreMembers(ConfigurationState state) {
   return Configuration::Restore(std::move(state));
 }
 
+void VacateAddress(const std::string& address, ConfigurationState* state) {
+  for (auto& [node, contact] : state->contacts) {
+    if (contact.address == address) contact.address.clear();
+  }
+  std::erase_if(state->contacts, [](const auto& row) { return row.second.empty(); });
+}
+
 }  // namespace
 
 StatusOr<Configuration> Changer::Simple(const std::vector<NodeChange>& changes) const {
@@ -114,6 +121,7 @@ StatusOr<Configuration> Changer::Apply(const ConfigurationChange& change) const 
   for (const auto& [node, contact] : change.contacts) {
     if (!next->IsMember(node)) return InvalidArgument("node ", node, " is no member");
     if (contact.empty()) continue;
+    if (change.takes_addresses) VacateAddress(contact.address, &state);
     Contact& known = state.contacts[node];
     if (!contact.address.empty()) known.address = contact.address;
     if (contact.disk != 0) known.disk = contact.disk;

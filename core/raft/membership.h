@@ -56,6 +56,9 @@ struct ConfigurationChange {
   // Progress::snapshot_floor). The flag is not logged: only the proposing leader needs it, because
   // messages of earlier terms are dropped anyway.
   bool from_snapshot = false;
+  // A member loses its address if `contacts` gives that to another. Without this flag such a change
+  // is refused.
+  bool takes_addresses = false;
 
   bool leaves_joint() const {
     return transition == Transition::kAuto && changes.empty() && contacts.empty();

@@ -37,6 +37,11 @@ StatusOr<std::pair<NodeId, std::string>> ParsePlace(std::string_view name, std::
   return std::pair(node, std::string(address));
 }
 
+// A node may listen on all of its addresses, which tells the others none of them.
+bool IsReachableAddress(std::string_view address) {
+  return raft::CheckAddress(address).ok() && !address.starts_with("0.0.0.0:") && !address.starts_with("[::]:");
+}
+
 constexpr std::string_view kVerbs = "add, witness, update, promote, demote, remove or transfer";
 
 Status AddField(std::string_view name, std::string_view value, MembersRequest* request) {
@@ -48,6 +53,8 @@ Status AddField(std::string_view name, std::string_view value, MembersRequest* r
   if (!address.empty()) change.contacts[node].address = address;
   if (name == "transfer") {
     request->transfer_to = node;
+  } else if (name == "vacate") {
+    request->vacating = node;
   } else if (name == "add") {
     request->added.push_back(node);
     change.changes.push_back({ChangeKind::kAddLearner, node});
@@ -73,6 +80,7 @@ Status AddField(std::string_view name, std::string_view value, MembersRequest* r
 StatusOr<MembersRequest> DecodeMembersRequest(std::string_view query) {
   QR_ASSIGN_OR_RETURN(const sparql::FormFields fields, sparql::DecodeForm(query));
   MembersRequest request;
+  request.query = query;
   std::set<std::string_view> named;
   for (const auto& [name, value] : fields) {
     QR_RETURN_IF_ERROR(AddField(name, value, &request));
@@ -83,6 +91,7 @@ StatusOr<MembersRequest> DecodeMembersRequest(std::string_view query) {
   if (request.transfer_to != NodeId{} && fields.size() > 1) {
     return InvalidArgument("transfer is asked for alone");
   }
+  if (request.vacating != NodeId{} && request.added.empty()) return InvalidArgument("vacate goes with add or witness");
   return request;
 }
 
@@ -120,7 +129,25 @@ Status Members::NotLeading() const {
                 : Unavailable("node ", self_, " knows no leader: ask again");
 }
 
+Status Members::SettleAddresses(MembersRequest* request) const {
+  const raft::Configuration& members = replicas_.raft(group_).configuration();
+  std::map<NodeId, raft::Contact>& contacts = request->change.contacts;
+  // A node that was recovered or restored may run anywhere, so its configuration has no address.
+  const bool alone = members.Members().nodes().size() == 1;
+  if (alone && !request->added.empty() && members.ContactOf(self_).address.empty() && IsReachableAddress(address_))
+    contacts.try_emplace(self_, raft::Contact{.address = address_});
+  if (request->vacating == NodeId{}) return OkStatus();
+  if (request->vacating == self_) return FailedPrecondition("node ", self_, " runs and leads, so it cannot give up its address");
+  const std::string& vacated = members.ContactOf(request->vacating).address;
+  if (contacts.size() != 1 || contacts.begin()->second.address != vacated)
+    return FailedPrecondition("vacate=", request->vacating, ": expected one new node at the address of that member");
+  request->change.takes_addresses = true;
+  return OkStatus();
+}
+
 Task<Status> Members::Run(MembersRequest request, MonotonicTime deadline) {
+  if (!replicas_.is_leader(group_) && delegate_.forwards && delegate_.forwards())
+    co_return co_await delegate_.forward(std::move(request.query), deadline);
   if (!replicas_.is_leader(group_)) co_return NotLeading();
   if (request.transfer_to != NodeId{}) co_return co_await Transfer(request.transfer_to, deadline);
   for (const NodeId node : request.added) {
@@ -128,6 +155,7 @@ Task<Status> Members::Run(MembersRequest request, MonotonicTime deadline) {
     co_return FailedPrecondition("node ", node, " is a member already: nothing would change; update changes its address, demote "
                                  "makes a learner of a voter");
   }
+  QR_CO_RETURN_IF_ERROR(SettleAddresses(&request));
   if (delegate_.applies && delegate_.applies()) co_return co_await delegate_.run(std::move(request), deadline);
   co_return co_await Change(std::move(request.change), deadline);
 }

@@ -62,6 +62,7 @@ void AddContact(const raft::Configuration& model, const raft::Configuration& now
 std::optional<raft::ConfigurationChange> StepTowards(const raft::Configuration& model,
                                                      const raft::Configuration& now) {
   raft::ConfigurationChange learners, rest;
+  learners.takes_addresses = true;
   for (const NodeId node : model.Members()) {
     const bool witness = model.IsWitness(node);
     if (!now.IsMember(node)) {

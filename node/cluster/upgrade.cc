@@ -1,8 +1,8 @@
 #include "node/cluster/upgrade.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "absl/strings/numbers.h"
 #include "core/base/build_info.h"
 #include "core/replica/codec.h"
 #include "node/base/json.h"
@@ -18,16 +18,6 @@ constexpr Duration kFoundingPollInterval = milliseconds(5);
 // Of a cluster that has just been founded: leaders' own, and changes of members.
 constexpr LogIndex kFoundingEntriesMax{64};
 
-// A restarted node looks empty until it has replayed its log. Once it has applied an entry of a
-// group's current term, it has also applied all that earlier leaders committed.
-bool HasCaughtUp(const replica::ReplicaHost& replicas) {
-  return std::ranges::all_of(replicas.groups(), [&replicas](GroupId group) {
-    const raft::Raft& raft = replicas.raft(group);
-    const LogIndex applied = replicas.applied_index(group);
-    return applied != LogIndex{} && raft.log().Has(applied, raft.term());
-  });
-}
-
 }  // namespace
 
 Upgrade::Upgrade(Env& env, NodeId self, Shards& shards, replica::ReplicaHost& replicas,
@@ -42,8 +32,8 @@ Upgrade::Upgrade(Env& env, NodeId self, Shards& shards, replica::ReplicaHost& re
 
 void Upgrade::Follow() {
   uint32_t formats = before_;
-  if (const std::string* const said = shard_.state().records().Find(kFormatsRecord))
-    std::from_chars(said->data(), said->data() + said->size(), formats);
+  const std::string* const said = shard_.state().records().Find(kFormatsRecord);
+  if (said != nullptr && !absl::SimpleAtoi(*said, &formats)) formats = before_;
   replicas_.AllowFormats(formats);
 }
 
@@ -53,7 +43,8 @@ Task<void> Upgrade::FinalizeIfNew() {
   while (!Said()) {
     first_leader = first_leader || LeadsSinceFirstEntry();
     if (!IsEmpty() && (!first_leader || HasOlderMember())) co_return;
-    if (shard_.leads() && (first_leader || HasCaughtUp(replicas_)) &&
+    // A restarted node looks empty until it has replayed its logs.
+    if (shard_.leads() && (first_leader || HasCaughtUp(shards_, replicas_)) &&
         replicas_.MembersSpeak(shard_.group(), replica::kWireVersion)) {
       const Status done = co_await Finalize(env_.clock().Now() + seconds(1));
       if (done.ok()) co_return;
@@ -97,8 +88,11 @@ std::string Upgrade::Json() const {
   for (const NodeId node : members) {
     JsonObject row;
     row.Add("node", node.value());
-    // 0: nothing was heard yet.
-    row.Add("speaks", uint64_t{node == self_ ? replica::kWireVersion : replicas_.Speaks(node)});
+    uint32_t speaks = node == self_ ? replica::kWireVersion : replicas_.Speaks(node);
+    // Zero means that nothing was heard yet. Followers do not hear each other, so what this node
+    // last heard may be older than the finalization, for which every member knew these formats.
+    if (speaks != 0 && Said()) speaks = std::max(speaks, formats);
+    row.Add("speaks", uint64_t{speaks});
     StrAppend(&rows, rows.empty() ? "" : ", ", row.Text());
   }
   out.AddRaw("members", StrCat("[", rows, "]"));

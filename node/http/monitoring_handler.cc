@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/build_info.h"
+#include "core/env/disk_room.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
 #include "node/http/readiness.h"
@@ -65,6 +66,12 @@ std::string SessionsJson(uint64_t open, uint64_t outcomes) {
   return sessions.Text();
 }
 
+// Reads on such a node wait for entries that it cannot write, while other nodes can serve them.
+bool LogWaitsForSpace(Disk& disk, const replica::ReplicaHost& replicas) {
+  return replicas.applied_index(kSystemGroup) < replicas.last_index(kSystemGroup) &&
+         RoomOn(disk) == DiskRoom::kNone;
+}
+
 // The names differ from those of the dataset's totals, for scripts that search the text.
 std::string LocalJson(const Shards& shards, bool reads_all) {
   const LocalHoldings holdings = HoldingsOf(shards);
@@ -89,6 +96,8 @@ void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
   std::string_view leaving;
   if (parts_.draining.on())
     leaving = "an operator drains this node: `quadraft node undrain` ends that";
+  if (parts_.shards.elastic() && LogWaitsForSpace(parts_.env.disk(), parts_.replicas))
+    leaving = "the disk is full, so this node cannot follow the system group: make room on it";
   if (parts_.lifecycle.leaving) leaving = "this node is ending";
   SendResponse(writer,
                Readiness(parts_.replicas, !parts_.lifecycle.failed, leaving, &parts_.shards));

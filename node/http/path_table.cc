@@ -101,11 +101,11 @@ constexpr Path kPaths[] = {
     {"/members", "GET, POST", kSee, kOperate, Call<&AdminHandler::MembersPage>,
      "Lists and changes the members of the cluster.", kPlain,
      {OnGet("Lists the members of the cluster.").Returns("Members"),
-      OnPost("Changes the members or transfers leadership; only the leader accepts it.")
+      OnPost("Changes the members or transfers leadership; in a classic cluster only the leader accepts it.")
           .With("@membership").Returns("Members 400 404 @commit").See("operations.md")}},
     {"/cluster/grow", "POST", kAdmin, kAdmin, Call<&PlacementHandler::Command>,
      "Makes the cluster elastic, which cannot be undone.", kPlain,
-     {OnPost().With("replicas").Returns("Grown 400 @commit")}},
+     {OnPost().With("replicas dry-run.grow").Returns("Grown 400 @commit")}},
     {"/nodes", "GET", kSee, kSee, Call<&PlacementHandler::Command>,
      "Lists the nodes of an elastic cluster with what they hold.", kPlain,
      {OnGet().Returns("Nodes 400 412")}},

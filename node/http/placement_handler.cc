@@ -1,10 +1,10 @@
 #include "node/http/placement_handler.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "core/proto/placement.pb.h"
 #include "node/base/errors.h"
 #include "node/http/responses.h"
@@ -17,8 +17,7 @@ using proto::PlacementCommand;
 
 StatusOr<uint64_t> ParsePositive(std::string_view name, std::string_view text) {
   uint64_t number = 0;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size() || number == 0)
+  if (!absl::SimpleAtoi(Absl(text), &number) || number == 0)
     return InvalidArgument(name, " \"", text, "\": expected a number, from 1");
   return number;
 }
@@ -58,7 +57,8 @@ Status DecodePlacementField(const std::string& name, const std::string& value,
   const PlacementCommand::Kind kind = command->kind();
   if (name == "kind" && (kind == PlacementCommand::PAUSE || kind == PlacementCommand::RESUME)) {
     command->add_reasons(value);
-  } else if (name == "dry-run" && kind == PlacementCommand::DECOMMISSION) {
+  } else if (name == "dry-run" &&
+             (kind == PlacementCommand::DECOMMISSION || kind == PlacementCommand::GROW)) {
     if (value != "true" && value != "false")
       return InvalidArgument("dry-run=", value, ": expected true or false");
     command->set_dry_run(value == "true");
@@ -88,6 +88,8 @@ StatusOr<PlacementCommand> DecodePlacementCommand(const http::Request& request) 
     return InvalidArgument("replicas=N is missing: say how many nodes are to hold each shard");
   if (command.kind() == PlacementCommand::MOVE && (command.from() == 0 || command.to() == 0))
     return InvalidArgument("a move needs from=NODE and to=NODE");
+  if (command.kind() == PlacementCommand::GROW && command.dry_run())
+    command.set_kind(PlacementCommand::CHECK_GROW);
   return command;
 }
 

@@ -25,17 +25,6 @@ std::string WhatIsMissing(const replica::GroupStatus& status) {
   return lag > kReadyLagMax ? StrCat(lag, " entries of the log are not applied yet") : "";
 }
 
-// The node learns this before it leaves the cluster, and may learn nothing afterwards.
-bool IsDecommissioned(const placement::Directory& directory, NodeId self) {
-  const auto row = directory.nodes.find(self);
-  if (row == directory.nodes.end()) return false;
-  const auto needs = [self](const placement::ShardRow& shard) {
-    return shard.NeedsReplicaOn(self);
-  };
-  return row->second.decommissioning &&
-         std::none_of(directory.shards.begin(), directory.shards.end(), needs);
-}
-
 }  // namespace
 
 http::Response Readiness(const replica::ReplicaHost& replicas, bool storage,
@@ -45,7 +34,7 @@ http::Response Readiness(const replica::ReplicaHost& replicas, bool storage,
   if (shards != nullptr && shards->awaits_directory())
     missing = "this node does not know yet where the shards lie";
   if (shards != nullptr && shards->elastic() && leaving.empty() &&
-      IsDecommissioned(shards->directory(), replicas.raft(kSystemGroup).self())) {
+      (shards->has_left() || shards->directory().IsEmptied(replicas.raft(kSystemGroup).self()))) {
     leaving = "this node is decommissioned, and holds no shard any more";
   }
   for (const GroupId group : replicas.groups()) {

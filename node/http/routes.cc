@@ -22,8 +22,13 @@ bool MayChangeCluster(const Path& path, std::string_view method) {
   return method != "GET" && method != "HEAD" && path.pattern != "/drain" && path.pattern != "/settings/reload";
 }
 
-// The paths of updates and graphs know `dry-run`, and a decommission knows it in the query string.
-// Any other request would make the change for real.
+// A node that has left its cluster still describes itself, but neither reads nor changes the rest.
+bool NeedsMembership(const Path& path, auth::Right right, std::string_view method) {
+  return IsOnData(right) || MayChangeCluster(path, method) || path.pattern.starts_with("/backup");
+}
+
+// The paths of updates and graphs know `dry-run`, and growing and decommissioning know it in the
+// query string. Any other request would make the change for real.
 bool AsksForUnknownDryRun(const Path& path, const http::Request& request) {
   if (path.has_conditions) return false;
   if (request.method == "GET" || request.method == "HEAD") return false;
@@ -33,7 +38,7 @@ bool AsksForUnknownDryRun(const Path& path, const http::Request& request) {
   };
   // curl gives this type to any body, also to JSON, which may hold any text.
   const bool has_form = http::Find(request.headers, "content-type").starts_with("application/x-www-form-urlencoded") && !request.body.starts_with('{');
-  const bool known = request.method == "POST" && path.pattern == "/nodes/ID/decommission";
+  const bool known = request.method == "POST" && (path.pattern == "/nodes/ID/decommission" || path.pattern == "/cluster/grow");
   return (!known && asks(request.query)) || (has_form && asks(request.body));
 }
 
@@ -61,6 +66,9 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   const auth::Right right = RightFor(*found.path, request.method);
   if (parts_.lacks_audit && MayChangeCluster(*found.path, request.method)) {
     return RespondError(writer, Unavailable("nothing was done: this node is a witness, which keeps no audit log; ask another node"), accept);
+  }
+  if (parts_.shards != nullptr && parts_.shards->has_left() && NeedsMembership(*found.path, right, request.method)) {
+    return RespondError(writer, Unavailable("nothing was done: this node was decommissioned and has left the cluster; ask another node"), accept);
   }
   if (parts_.tracer != nullptr && IsOnData(right)) TraceRequest(*parts_.tracer, found.path->pattern, request, writer);
   AuditTrail::RecordPtr record;

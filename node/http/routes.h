@@ -15,6 +15,7 @@
 #include "node/http/authorizer.h"
 #include "node/http/paths.h"
 #include "node/http/request_decoder.h"
+#include "node/shard/shards.h"
 
 namespace quadraft::node {
 
@@ -32,6 +33,8 @@ class Routes {
     AuditTrail* audit = nullptr;
     // The operator wants an audit log, and this node is a witness, which cannot keep one.
     bool lacks_audit = false;
+    // If this is set, it tells whether the node has left its cluster.
+    const Shards* shards = nullptr;
   };
   explicit Routes(Parts parts) : parts_(parts) {}
 

@@ -66,9 +66,10 @@ StatusOr<txn::RecordChange> SettingChange(std::string_view name,
         near.empty() ? "; GET /settings lists them" : StrCat("; did you mean ", near, "?"));
   }
   if (!setting->of_cluster) {
-    return FailedPrecondition(name,
-                              " is each node's own setting: change it in the node's file or flags, "
-                              "then `quadraft config reload`, or restart it");
+    return FailedPrecondition(
+        name, " is each node's own setting: change it in the node's file or flags, ",
+        setting->while_running ? "then `quadraft config reload`, or restart it"
+                               : "then restart it");
   }
   txn::RecordChange change{StrCat(kSettingRecords, name), std::nullopt};
   if (!lines) return change;

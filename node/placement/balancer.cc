@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/env/executor.h"
+#include "node/placement/retired_nodes.h"
 
 namespace quadraft::node {
 namespace {
@@ -171,10 +172,7 @@ NodeId Balancer::EmptiedNode() const {
   const placement::Directory& directory = context_.shards.directory();
   for (const auto& entry : directory.nodes) {
     const NodeId node = entry.first;
-    if (!entry.second.decommissioning || !context_.system().configuration().IsLearner(node))
-      continue;
-    const auto needs = [node](const placement::ShardRow& row) { return row.NeedsReplicaOn(node); };
-    if (std::any_of(directory.shards.begin(), directory.shards.end(), needs)) continue;
+    if (!directory.IsEmptied(node) || !context_.system().configuration().IsLearner(node)) continue;
     // A live node stays until it has deleted its replicas, since it learns nothing afterwards.
     const bool live = reports_.LivenessOf(node) == placement::Liveness::kLive;
     if (!live || reports_.Of(node)->replicas().empty()) return node;
@@ -205,6 +203,12 @@ Task<Status> Balancer::TendSystemGroup() {
   if (!HasSettledMembers(system) || context_.editing()) co_return OkStatus();
   raft::ConfigurationChange change;
   if (const NodeId node = EmptiedNode(); node != NodeId()) {
+    // The node may be recommissioned during this wait, so a later round removes it.
+    if (!IsRetired(context_.records(), node)) {
+      const std::vector<txn::RecordChange> retire(1, Retirement(context_.records(), node));
+      const MonotonicTime deadline = context_.Now() + PlacementContext::kCallTimeout;
+      co_return co_await context_.metadata.ChangeAsLeader(retire, deadline);
+    }
     change.changes.push_back({raft::ChangeKind::kRemove, node});
     QR_CO_RETURN_IF_ERROR(co_await context_.ChangeMembership(kSystemGroup, std::move(change)));
     context_.Log(StrCat("node ", node, " is decommissioned and has left the cluster"));
@@ -254,6 +258,9 @@ void Balancer::Summarize(const placement::Plan& plan, const placement::Observati
   for (const placement::ShardRow& row : directory.shards) {
     if (row.move) ++running;
     bytes += static_cast<double>(seen.Of(row.id).bytes);
+    const auto live =
+        std::ranges::count_if(row.voters, [&](NodeId node) { return seen.IsLive(node); });
+    if (2 * live <= std::ssize(row.voters)) totals_.add_stopped_shards(row.id.value());
   }
   totals_.set_moves_running(running);
   for (const auto& [node, row] : directory.nodes) {

@@ -8,6 +8,7 @@
 #include "core/env/executor.h"
 #include "core/placement/placer.h"
 #include "node/base/json.h"
+#include "node/placement/retired_nodes.h"
 
 namespace quadraft::node {
 namespace {
@@ -30,6 +31,19 @@ Status MarkDecommissioning(placement::Directory& directory, NodeId node, uint32_
                             "setting `replicas`");
 }
 
+Status AlreadyElasticError(uint32_t replicas) {
+  return FailedPrecondition("the cluster is elastic already, with ", replicas,
+                            " copies of each shard: `quadraft config set replicas` changes that");
+}
+
+std::string GrownJson(const PlacementContext& context, uint64_t replicas) {
+  JsonObject out;
+  out.Add("replicas", replicas);
+  out.Add("shards", uint64_t{context.shards.size()});
+  out.Add("nodes", uint64_t{context.system().configuration().Members().nodes().size()});
+  return out.Text();
+}
+
 }  // namespace
 
 Status NotElasticError() {
@@ -46,7 +60,9 @@ Task<StatusOr<std::string>> PlacementCommands::Run(proto::PlacementCommand comma
   if (context_.founding()) co_return Unavailable("the cluster is still being founded");
   const Command::Kind kind = command.kind();
   if (kind == Command::GROW) co_return co_await Grow(command.replicas());
+  if (kind == Command::CHECK_GROW) co_return co_await CheckGrow(command.replicas());
   if (!context_.shards.elastic()) co_return NotElasticError();
+  if (kind == Command::MEMBERS) co_return co_await RunForwarded(command.query());
   // The periodic reports are up to an interval old, and a new leader or a cluster that has just
   // grown has none of the shards yet.
   if (kind == Command::NODES || kind == Command::SHARDS || kind == Command::DECOMMISSION ||
@@ -72,6 +88,12 @@ Task<StatusOr<std::string>> PlacementCommands::Run(proto::PlacementCommand comma
   co_return pages_.Balance();
 }
 
+Task<StatusOr<std::string>> PlacementCommands::CheckGrow(uint64_t replicas) {
+  if (context_.shards.elastic()) co_return AlreadyElasticError(reports_.policy().replicas);
+  QR_CO_RETURN_IF_ERROR(co_await grower_.Check(replicas));
+  co_return GrownJson(context_, replicas);
+}
+
 Task<StatusOr<std::string>> PlacementCommands::Grow(uint64_t replicas) {
   if (!context_.shards.elastic()) QR_CO_RETURN_IF_ERROR(co_await grower_.Begin(replicas));
   context_.wake_leader.Notify();
@@ -85,16 +107,16 @@ Task<StatusOr<std::string>> PlacementCommands::Grow(uint64_t replicas) {
     co_await Sleep(context_.env.executor(), PlacementContext::kRetryDelay);
   }
   // A repeated request succeeds, since the answer to the first may have been lost.
-  if (const uint32_t has = reports_.policy().replicas; has != replicas) {
-    co_return FailedPrecondition(
-        "the cluster is elastic already, with ", has,
-        " copies of each shard: `quadraft config set replicas` changes that");
-  }
-  JsonObject out;
-  out.Add("replicas", replicas);
-  out.Add("shards", uint64_t{context_.shards.size()});
-  out.Add("nodes", uint64_t{context_.shards.directory().nodes.size()});
-  co_return out.Text();
+  if (const uint32_t has = reports_.policy().replicas; has != replicas)
+    co_return AlreadyElasticError(has);
+  co_return GrownJson(context_, replicas);
+}
+
+Task<StatusOr<std::string>> PlacementCommands::RunForwarded(std::string query) {
+  QR_CO_ASSIGN_OR_RETURN(MembersRequest request, DecodeMembersRequest(query));
+  const MonotonicTime deadline = context_.Now() + PlacementContext::kCallTimeout;
+  QR_CO_RETURN_IF_ERROR(co_await members_->Run(std::move(request), deadline));
+  co_return std::string();
 }
 
 Task<StatusOr<std::string>> PlacementCommands::Decommission(NodeId node, bool on, bool dry_run) {
@@ -214,6 +236,7 @@ Task<Status> PlacementCommands::ChangeMembers(MembersRequest request, MonotonicT
   if (!context_.shards.elastic()) co_return Unavailable("the cluster is becoming elastic: retry");
   raft::ConfigurationChange change;
   change.contacts = request.change.contacts;
+  change.takes_addresses = request.change.takes_addresses;
   std::vector<NodeId> leaving;
   for (const auto& [kind, node] : request.change.changes) {
     if (kind == raft::ChangeKind::kAddWitness) {
@@ -221,6 +244,12 @@ Task<Status> PlacementCommands::ChangeMembers(MembersRequest request, MonotonicT
           "an elastic cluster has no witnesses: add a node with --weight 0, which holds no shard");
     }
     if (std::find(request.added.begin(), request.added.end(), node) != request.added.end()) {
+      if (IsRetired(context_.records(), node)) {
+        co_return FailedPrecondition(
+            "node ", node,
+            " was decommissioned, and its number cannot be used again: start the machine with an "
+            "empty folder and a new number");
+      }
       change.changes.push_back({kind, node});
       change.from_snapshot = true;
     } else if (kind == raft::ChangeKind::kAddLearner) {

@@ -27,8 +27,12 @@ class PlacementCommands {
   Task<StatusOr<std::string>> Run(proto::PlacementCommand command);
   // Runs a request to /members with the meaning that it has in an elastic cluster.
   Task<Status> ChangeMembers(MembersRequest request, MonotonicTime deadline);
+  // Sets what runs the requests to /members that other nodes forward. Call it before Run.
+  void SetMembers(Members& members) { members_ = &members; }
 
  private:
+  Task<StatusOr<std::string>> RunForwarded(std::string query);
+  Task<StatusOr<std::string>> CheckGrow(uint64_t replicas);
   Task<StatusOr<std::string>> Grow(uint64_t replicas);
   Task<StatusOr<std::string>> Decommission(NodeId node, bool on, bool dry_run);
   Task<StatusOr<std::string>> Move(ShardId shard, NodeId from, NodeId to);
@@ -42,6 +46,7 @@ class PlacementCommands {
   PlacementReporter& reporter_;
   Grower& grower_;
   const PlacementPages& pages_;
+  Members* members_ = nullptr;
 };
 
 // The FailedPrecondition with which a classic cluster refuses what only an elastic one can do.

@@ -99,6 +99,11 @@ void AdoptMembers(const proto::GroupMembers& members, placement::ShardRow* row) 
   row->learners = NodesOf(members.learners());
 }
 
+Status NotMemberError(NodeId node) {
+  return FailedPrecondition("node ", node,
+                            " is no member of the cluster any more: ask another node");
+}
+
 placement::Locality LocalityOf(const proto::PlacementReport& report) {
   return {.zone = report.zone(), .rack = report.rack(), .weight = report.weight()};
 }

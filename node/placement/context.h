@@ -78,6 +78,9 @@ std::vector<NodeId> NodesOf(const google::protobuf::RepeatedField<uint64_t>& ids
 void AdoptMembers(const proto::GroupMembers& members, placement::ShardRow* row);
 placement::Locality LocalityOf(const proto::PlacementReport& report);
 
+// The FailedPrecondition with which a node refuses one that has left the cluster.
+Status NotMemberError(NodeId node);
+
 // Returns InvalidArgument if `bytes` is not such a message.
 template <typename Message>
 StatusOr<Message> ParsePlacementMessage(std::string_view bytes) {

@@ -15,6 +15,16 @@
 #include "node/placement/reports.h"
 
 namespace quadraft::node {
+namespace {
+
+bool OnlyReads(const proto::PlacementCommand& command) {
+  using Command = proto::PlacementCommand;
+  const Command::Kind kind = command.kind();
+  return kind == Command::NODES || kind == Command::SHARDS || kind == Command::BALANCE ||
+         kind == Command::CHECK_GROW || (kind == Command::DECOMMISSION && command.dry_run());
+}
+
+}  // namespace
 
 struct PlacementController::Components {
   explicit Components(Parts parts) : context(std::move(parts)) {}
@@ -35,11 +45,14 @@ struct PlacementController::Components {
 PlacementController::PlacementController(Parts parts)
     : components_(std::make_unique<Components>(std::move(parts))) {
   Components& all = *components_;
-  auto serve = [&all](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+  auto serve = [&all](NodeId from, std::string_view request, RpcEndpoint::Reply reply) {
     auto command = ParsePlacementMessage<proto::PlacementCommand>(request);
     if (!command.ok()) return reply(command.status());
     if (command->kind() == proto::PlacementCommand::REPORT)
       return reply(all.reporter.Describe().SerializeAsString());
+    // The sender has checked the operator's rights, and a former member's accounts are out of date.
+    if (!OnlyReads(*command) && !all.context.system().configuration().IsMember(from))
+      return reply(NotMemberError(from));
     all.context.Answer(all.commands.Run(*std::move(command)), std::move(reply));
   };
   all.context.rpc.Handle(RpcMethod::kPlacementCommand, serve);
@@ -49,6 +62,7 @@ PlacementController::~PlacementController() = default;
 
 void PlacementController::TakeOver(Members& members) {
   Components& all = *components_;
+  all.commands.SetMembers(members);
   members.SetDelegate({
       .applies =
           [&all] {
@@ -58,7 +72,25 @@ void PlacementController::TakeOver(Members& members) {
           [&all](MembersRequest request, MonotonicTime deadline) {
             return all.commands.ChangeMembers(std::move(request), deadline);
           },
+      .forwards = [&all] { return all.context.shards.elastic(); },
+      .forward = [this](
+                     std::string query,
+                     MonotonicTime deadline) { return ForwardMembers(std::move(query), deadline); },
   });
+}
+
+Task<Status> PlacementController::ForwardMembers(std::string query, MonotonicTime deadline) {
+  proto::PlacementCommand command;
+  command.set_kind(proto::PlacementCommand::MEMBERS);
+  command.set_query(std::move(query));
+  const StatusOr<std::string> answer = co_await Run(std::move(command), deadline);
+  QR_CO_RETURN_IF_ERROR(answer.status());
+  // The change is made even if this node's list of the members does not show it yet.
+  PlacementContext& context = components_->context;
+  const Status fresh =
+      co_await context.shards.system().Freshen(context.Now() + PlacementContext::kCallTimeout);
+  fresh.IgnoreError();
+  co_return OkStatus();
 }
 
 void PlacementController::Start() {
@@ -87,9 +119,9 @@ Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand com
   using Command = proto::PlacementCommand;
   PlacementContext& context = components_->context;
   const Command::Kind kind = command.kind();
-  const bool only_reads = kind == Command::NODES || kind == Command::SHARDS ||
-                          kind == Command::BALANCE || command.dry_run();
-  const Duration timeout = (only_reads ? 1 : 3) * PlacementContext::kCallTimeout +
+  const bool only_reads = OnlyReads(command);
+  const bool grows = kind == Command::GROW || kind == Command::CHECK_GROW;
+  const Duration timeout = (only_reads && !grows ? 1 : 3) * PlacementContext::kCallTimeout +
                            (kind == Command::GROW ? PlacementCommands::kGrowTimeout : Duration(0));
   // With these formats the cluster may have grown a moment ago, which only its leader knows.
   const bool may_be_elastic = context.replicas.formats() >= replica::kWireVersionElastic ||
@@ -100,7 +132,7 @@ Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand com
     co_return Unavailable("nothing was done: node ", context.self,
                           " has not caught up with the cluster yet; retry, or ask another node");
   }
-  if (!may_be_elastic && kind != Command::GROW) co_return NotElasticError();
+  if (!may_be_elastic && !grows) co_return NotElasticError();
   StatusOr<std::string> answer = Unavailable("the system group has no leader");
   while (context.Now() < deadline) {
     const std::optional<NodeId> leader = context.replicas.leader(kSystemGroup);

@@ -64,6 +64,8 @@ class PlacementController {
     // If this is not zero, the folder was founded with --replicas and so many shards.
     uint32_t founding_shards;
     uint32_t priority;
+    // Where this node listens for other nodes. It may be empty.
+    std::string peer_address;
   };
   explicit PlacementController(Parts parts);
   PlacementController(const PlacementController&) = delete;
@@ -89,6 +91,8 @@ class PlacementController {
 
  private:
   struct Components;
+  Task<Status> ForwardMembers(std::string query, MonotonicTime deadline);
+
   const std::unique_ptr<Components> components_;
 };
 

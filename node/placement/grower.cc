@@ -1,9 +1,9 @@
 #include "node/placement/grower.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "core/placement/placer.h"
 #include "core/replica/codec.h"
 #include "core/settings/setting.h"
@@ -61,13 +61,17 @@ Task<Status> Grower::CollectReports(uint64_t replicas) {
                                holders, ": add nodes, or ask for fewer copies");
 }
 
-Task<Status> Grower::Begin(uint64_t replicas) {
+Task<Status> Grower::Check(uint64_t replicas) {
   const uint64_t most = FindSetting("replicas")->max;
   if (replicas == 0 || replicas > most)
     co_return InvalidArgument("replicas=", replicas, ": expected a number from 1 to ", most);
   if (intended()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(CheckReady());
-  QR_CO_RETURN_IF_ERROR(co_await CollectReports(replicas));
+  co_return co_await CollectReports(replicas);
+}
+
+Task<Status> Grower::Begin(uint64_t replicas) {
+  QR_CO_RETURN_IF_ERROR(co_await Check(replicas));
   if (intended() || context_.shards.elastic()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(CheckReady());
   const Hash128 absent = txn::RecordTable().FingerprintOf(kGrowIntentRecord);
@@ -86,8 +90,9 @@ Task<Status> Grower::Advance() {
   if (context_.founding()) co_return co_await Found();
   const std::string* const intent = context_.records().Find(kGrowIntentRecord);
   if (intent == nullptr) co_return OkStatus();
-  uint64_t replicas = placement::Policy().replicas;
-  std::from_chars(intent->data(), intent->data() + intent->size(), replicas);
+  uint64_t replicas = 0;
+  if (!absl::SimpleAtoi(*intent, &replicas) || replicas == 0)
+    co_return DataLoss("the record ", kGrowIntentRecord, " holds no number of copies");
   co_return co_await Finish(replicas);
 }
 

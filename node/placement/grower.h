@@ -20,8 +20,9 @@ class Grower {
   Grower(PlacementContext& context, PlacementReports& reports)
       : context_(context), reports_(reports) {}
 
-  // Checks that the classic cluster can grow, and logs the intent. From then on, whichever node
-  // leads finishes it. Returns FailedPrecondition with advice if the cluster cannot grow.
+  // Returns FailedPrecondition with advice if the classic cluster cannot grow. It changes nothing.
+  Task<Status> Check(uint64_t replicas);
+  // Runs Check, and logs the intent. From then on, whichever node leads finishes it.
   Task<Status> Begin(uint64_t replicas);
   bool intended() const { return context_.records().Find(kGrowIntentRecord) != nullptr; }
   // Makes one attempt to finish an intended growth, or to found a cluster that was started with

@@ -78,8 +78,10 @@ std::string PlacementPages::Nodes() const {
     out.Add("zone", row.locality.zone);
     out.Add("rack", row.locality.rack);
     out.Add("weight", uint64_t{row.locality.weight});
-    if (const std::string& address = members.ContactOf(node).address; !address.empty())
-      out.Add("address", address);
+    std::string_view address = members.ContactOf(node).address;
+    // The configuration of a recovered node has no address until it admits another node.
+    if (address.empty() && node == context_.self) address = context_.peer_address;
+    if (!address.empty()) out.Add("address", address);
     out.AddRaw("system_voter", StrCat(members.IsVoter(node)));
     out.Add("replicas", held[node].replicas);
     out.Add("leaders", held[node].leaders);
@@ -111,7 +113,7 @@ std::string PlacementPages::RunningMoveJson(const placement::ShardRow& row,
   const proto::ReplicaReport* const target = reports_.Of(move.to, row.group);
   double share = progress.stage == "starting" ? 0 : 1;
   if (progress.stage == "copying" && (target == nullptr || target->quads() == 0))
-    share = target == nullptr ? 0 : target->snapshot_share();
+    share = reports_.ShareSent(row, move.to);
   JsonObject out = MoveFields(row.id, move);
   out.Add("stage", move.cancelled ? "cancelling" : progress.stage);
   out.Add("bytes", bytes);
@@ -189,6 +191,13 @@ std::string PlacementPages::Balance() const {
   }
   for (const placement::PlannedMove& move : plan.moves)
     plan.waits.push_back({move.shard, move.reason, "the move is about to begin"});
+  for (const auto& [node, row] : directory.nodes) {
+    // The cluster is not balanced while a node is silent, since that node may need a share.
+    if (seen.Of(node).liveness != placement::Liveness::kSilent || !reports_.Complete()) continue;
+    plan.waits.push_back(
+        {.why =
+             StrCat("node ", node, " does not report: check that it runs, and look at its log")});
+  }
 
   std::vector<std::string> moves, waits, paused, ended;
   for (const placement::ShardRow& row : directory.shards) {

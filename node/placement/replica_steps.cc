@@ -102,6 +102,8 @@ Task<Status> ReplicaSteps::Change(proto::ReplicaStep step) {
   if (remove == context_.self) co_return Aborted("the node that is to leave leads the shard");
   raft::ConfigurationChange change;
   if (!step.address().empty()) change.contacts[node].address = step.address();
+  // The system group has decided which node has the address.
+  change.takes_addresses = true;
   if (step.kind() == proto::ReplicaStep::ADD_LEARNER) {
     change.changes.push_back({raft::ChangeKind::kAddLearner, node});
     change.from_snapshot = true;

@@ -14,6 +14,8 @@ namespace {
 constexpr double kRateWindowSeconds = 10;
 // A failed report is repeated after a delay that doubles up to this.
 constexpr Duration kReportRetryDelayMax = milliseconds(160);
+// An emptied node reports this often, since only the answer tells it that it has been removed.
+constexpr Duration kLeavingInterval = milliseconds(50);
 // A node forgets the summary when no leader has answered for so many report intervals.
 constexpr int kSummaryKeptIntervals = 10;
 
@@ -54,12 +56,18 @@ void PlacementReporter::DescribeReplica(const Shard& shard, proto::ReplicaReport
   *out->mutable_members() = CommittedMembers(context_.replicas.raft(group));
   out->set_quads(shard.state().quad_count());
   out->set_bytes(shard.state().stored_bytes());
+  out->set_term_weight(shard.state().term_weight());
+  out->set_term_bytes(shard.state().term_bytes());
   out->set_lag(SlowestMemberLag(status));
   out->set_open_transactions(shard.state().transactions().prepared_count());
   for (const replica::SnapshotStatus& snapshot : status.snapshots) {
-    if (!snapshot.receiving) continue;
-    out->set_snapshot_bytes(snapshot.bytes);
-    out->set_snapshot_share(snapshot.share);
+    if (snapshot.receiving) {
+      out->set_snapshot_bytes(snapshot.bytes);
+      continue;
+    }
+    proto::ReplicaReport::Sending* const sending = out->add_sending();
+    sending->set_to(snapshot.peer.value());
+    sending->set_share(snapshot.share);
   }
   const MonotonicTime now = context_.Now();
   const Rates first{now, {.count = shard.reads()}, {.count = shard.writes()}};
@@ -117,22 +125,27 @@ Task<void> PlacementReporter::Run() {
   MonotonicTime due = context_.Now(), answered = due;
   Duration retry_delay = PlacementContext::kRetryDelay;
   std::set<uint64_t> announced;
-  bool was_elastic = false;
+  bool was_elastic = context_.shards.elastic();
   while (true) {
     const uint64_t seen = wake_.count();
     const bool elastic = context_.shards.elastic();
     std::set<uint64_t> created = IncomingMoves(true);
     if (context_.Now() >= due || created != announced || elastic != was_elastic) {
       announced = std::move(created);
-      was_elastic = elastic;
+      if (!std::exchange(was_elastic, elastic) && elastic) WarnOfOtherReplicas();
       const Status sent = co_await Send();
       if (sent.ok()) answered = context_.Now();
-      if (context_.Now() > answered + kSummaryKeptIntervals * interval) summary_ = {};
-      due = context_.Now() + (sent.ok() ? interval : std::min(interval, retry_delay));
+      if (context_.Now() > answered + kSummaryKeptIntervals * interval) {
+        summary_ = {};
+        context_.shards.SetWithoutMajority({});
+      }
+      const bool retries = !sent.ok() && !context_.shards.has_left();
+      due = context_.Now() + (retries ? std::min(interval, retry_delay) : NextInterval());
       retry_delay = sent.ok() ? PlacementContext::kRetryDelay
                               : std::min(2 * retry_delay, kReportRetryDelayMax);
       continue;
     }
+    due = std::min(due, context_.Now() + NextInterval());
     MonotonicTime until = due;
     if (!elastic || !IncomingMoves(false).empty())
       until = std::min(until, context_.Now() + PlacementContext::kRetryDelay);
@@ -153,6 +166,7 @@ Task<Status> PlacementReporter::Send() {
     answer =
         co_await context_.Call(*leader, RpcMethod::kPlacementReport, std::move(request), timeout);
   }
+  if (answer.ok() || absl::IsFailedPrecondition(answer.status())) NoteMembership(answer.ok());
   QR_CO_RETURN_IF_ERROR(answer.status());
   QR_CO_ASSIGN_OR_RETURN(const auto totals, ParsePlacementMessage<proto::PlacementTotals>(*answer));
   // A new leader has not planned yet, so the last summary is the better one.
@@ -164,10 +178,37 @@ Task<Status> PlacementReporter::Send() {
               .shards_without_majority = totals.shards_without_majority(),
               .dead_nodes = totals.dead_nodes()};
   if (totals.grows()) summary_.seconds_until_full = totals.seconds_until_full();
+  std::set<ShardId> stopped;
+  for (const uint64_t shard : totals.stopped_shards()) stopped.emplace(shard);
+  context_.shards.SetWithoutMajority(std::move(stopped));
   co_return OkStatus();
 }
 
+void PlacementReporter::NoteMembership(bool member) {
+  if (!member && !context_.shards.has_left())
+    context_.Log("this node has left the cluster and refuses clients; it can be stopped");
+  context_.shards.SetLeft(!member);
+}
+
+Duration PlacementReporter::NextInterval() const {
+  const placement::Directory& directory = context_.shards.directory();
+  const bool leaves = directory.IsEmptied(context_.self) && !context_.shards.has_left();
+  return std::min(context_.options.report_interval, leaves ? kLeavingInterval : Duration::max());
+}
+
+void PlacementReporter::WarnOfOtherReplicas() const {
+  const uint32_t asked = context_.options.replicas, has = reports_.policy().replicas;
+  if (context_.founding_shards == 0 || asked == 0 || asked == has) return;
+  context_.env.Log(
+      LogLevel::kWarning,
+      StrCat("this node was started with --replicas ", asked, ", but the cluster keeps ", has,
+             " copies of each shard, as its first leader's flag said: `quadraft "
+             "config set replicas` changes that"));
+}
+
 StatusOr<std::string> PlacementReporter::Receive(NodeId from, std::string_view request) {
+  // A former leader says this too, because the sender never learns of its successor.
+  if (!context_.system().configuration().IsMember(from)) return NotMemberError(from);
   if (!context_.leads()) return Unavailable("node ", context_.self, " does not lead");
   QR_ASSIGN_OR_RETURN(auto report, ParsePlacementMessage<proto::PlacementReport>(request));
   reports_.Put(from, std::move(report));

@@ -47,6 +47,9 @@ class PlacementReporter {
   // Returns the moves to this node whose replica exists, or with `created` false is still missing.
   std::set<uint64_t> IncomingMoves(bool created) const;
   Task<Status> Send();
+  void NoteMembership(bool member);
+  Duration NextInterval() const;
+  void WarnOfOtherReplicas() const;
   StatusOr<std::string> Receive(NodeId from, std::string_view request);
   void BeginRefresh();
   Task<void> FetchReport(NodeId node);

@@ -98,6 +98,36 @@ placement::Liveness PlacementReports::LivenessOf(NodeId node) const {
   return silence > dead_after ? Liveness::kDead : Liveness::kSilent;
 }
 
+ShardMeasures PlacementReports::MeasuresOf(const placement::ShardRow& row,
+                                           const ShardFacts& facts) const {
+  if (facts.best == nullptr) return {};
+  ShardMeasures measures{.quads = facts.best->quads()};
+  for (const NodeId node : row.voters) {
+    const proto::ReplicaReport* const replica = Of(node, row.group);
+    // A silent node describes the shard as it once was.
+    if (replica == nullptr || (IsOverdue(node) && replica != facts.best)) continue;
+    // A store that is not dense yet leaves the literals out of its weight.
+    measures.term_weight = std::max(measures.term_weight, replica->term_weight());
+    const uint64_t term_bytes = std::min(replica->term_bytes(), replica->bytes());
+    ++measures.replicas;
+    measures.row_bytes += replica->bytes() - term_bytes;
+    measures.term_bytes += term_bytes;
+  }
+  return measures;
+}
+
+double PlacementReports::ShareSent(const placement::ShardRow& row, NodeId to) const {
+  double share = 0;
+  for (const NodeId node : row.voters) {
+    const proto::ReplicaReport* const replica = Of(node, row.group);
+    if (replica == nullptr || IsOverdue(node)) continue;
+    for (const proto::ReplicaReport::Sending& sending : replica->sending()) {
+      if (sending.to() == to.value()) share = std::max(share, sending.share());
+    }
+  }
+  return std::min(share, 1.0);
+}
+
 placement::Observations PlacementReports::Observe() const {
   placement::Observations seen;
   const placement::Directory& directory = context_.shards.directory();
@@ -112,21 +142,15 @@ placement::Observations PlacementReports::Observe() const {
     state.disk_free_bytes = report->disk_free_bytes();
   }
   const std::map<GroupId, ShardFacts> all = Facts();
-  // A replica's bytes include a share of its node's dictionary. That share depends on when the node
-  // last measured it and on the shards that have left, and its noise would move shards to and fro.
-  // So the placer counts every quad at the cluster's mean size.
-  const auto quads_of = [](const ShardFacts& facts) {
-    return facts.best == nullptr ? 0.0 : static_cast<double>(facts.best->quads());
-  };
-  double bytes = 0, quads = 0;
-  for (const auto& [group, facts] : all) {
-    bytes += static_cast<double>(facts.bytes);
-    quads += quads_of(facts);
-  }
-  const double bytes_per_quad = bytes / std::max(quads, 1.0);
-  for (const placement::ShardRow& row : directory.shards) {
+  std::vector<ShardMeasures> measures;
+  measures.reserve(directory.shards.size());
+  for (const placement::ShardRow& row : directory.shards)
+    measures.push_back(MeasuresOf(row, all.at(row.group)));
+  const std::vector<uint64_t> bytes = EstimateShardBytes(measures);
+  for (size_t i = 0; i < directory.shards.size(); ++i) {
+    const placement::ShardRow& row = directory.shards[i];
     const ShardFacts& facts = all.at(row.group);
-    seen.shards[row.id] = {.bytes = static_cast<uint64_t>(quads_of(facts) * bytes_per_quad),
+    seen.shards[row.id] = {.bytes = bytes[i],
                            .load = facts.reads_per_second + facts.writes_per_second,
                            .leader = facts.leader};
   }

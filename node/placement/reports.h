@@ -7,6 +7,7 @@
 
 #include "core/placement/observations.h"
 #include "node/placement/context.h"
+#include "node/placement/shard_sizes.h"
 
 namespace quadraft::node {
 
@@ -43,6 +44,8 @@ class PlacementReports {
   const proto::ReplicaReport* Of(NodeId node, GroupId group) const;
   // The result has an entry for each shard of the directory.
   std::map<GroupId, ShardFacts> Facts() const;
+  // Returns how much of its snapshot a voter of the shard has sent to `to`, from 0 to 1.
+  double ShareSent(const placement::ShardRow& row, NodeId to) const;
 
   bool AllReported() const;
   // Returns true once every member has reported, or has had the time to.
@@ -59,6 +62,7 @@ class PlacementReports {
     MonotonicTime at;
     proto::PlacementReport report;
   };
+  ShardMeasures MeasuresOf(const placement::ShardRow& row, const ShardFacts& facts) const;
   Duration Patience() const { return kMissedReportsMax * context_.options.report_interval; }
 
   PlacementContext& context_;

@@ -81,9 +81,24 @@ const Shards::Part& Shards::HomeOf(const txn::SessionId& session) const {
   return OfBucket(static_cast<uint32_t>(session.key % kShardBucketCount));
 }
 
+bool HasCaughtUp(const Shards& shards, const replica::ReplicaHost& replicas) {
+  if (shards.elastic()) return replicas.status(kSystemGroup).caught_up;
+  return std::ranges::all_of(replicas.groups(),
+                             [&](GroupId group) { return replicas.status(group).caught_up; });
+}
+
 uint64_t KeyWithHomeIn(BucketRange buckets, uint64_t key) {
   const uint64_t drawn = key % kShardBucketCount;
   return key - drawn + buckets.begin + drawn % (buckets.end - buckets.begin);
+}
+
+Status Shards::CheckMajority(ShardId shard) const {
+  if (!without_majority_.contains(shard) || !positions_.contains(shard)) return OkStatus();
+  std::string nodes;
+  for (const NodeId node : directory_.shards[positions_.at(shard)].voters)
+    StrAppend(&nodes, nodes.empty() ? "" : ", ", node);
+  return Unavailable("shard ", shard, " has lost the majority of its replicas, which lie on nodes ",
+                     nodes, ": `quadraft node list` shows which of them to start");
 }
 
 StatusOr<Shard*> Shards::Find(ShardRef ref) const {

@@ -14,7 +14,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/hash.h"
@@ -87,6 +89,15 @@ class Shards {
     return !elastic() && (awaits_directory_ || system_->state().growth());
   }
 
+  // The next four hold what the leader of the system group last answered to this node's report.
+  // CheckMajority returns Unavailable for a shard that has too few live replicas. That may be out
+  // of date, so use it only to give up after an attempt has failed.
+  void SetWithoutMajority(std::set<ShardId> shards) { without_majority_ = std::move(shards); }
+  Status CheckMajority(ShardId shard) const;
+  // A node that has left gets no further changes of the accounts, so it must serve no client.
+  void SetLeft(bool left) { has_left_ = left; }
+  bool has_left() const { return has_left_; }
+
   // Returns true if timestamps come from the oracle, and false if they are log indexes.
   bool stamped() const { return several() || elastic(); }
 
@@ -137,7 +148,14 @@ class Shards {
   // This owns the system shard of an elastic cluster.
   std::unique_ptr<Shard> system_without_quads_;
   bool awaits_directory_ = false;
+  std::set<ShardId> without_majority_;
+  bool has_left_ = false;
 };
+
+// Returns true once this node has had everything that the cluster had committed when the node
+// started. In an elastic cluster only the system group counts, because a reader there uses only
+// those local replicas that have caught up.
+bool HasCaughtUp(const Shards& shards, const replica::ReplicaHost& replicas);
 
 // Returns a session's random `key`, changed so that the session's home is in `buckets`.
 uint64_t KeyWithHomeIn(BucketRange buckets, uint64_t key);

@@ -83,6 +83,8 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPatt
     }
     // A timestamp that is no longer kept is replaced by a newer one.
     if (!absl::IsUnavailable(failed) && !absl::IsFailedPrecondition(failed)) co_return failed;
+    for (const ShardRef ref : asked.local) QR_CO_RETURN_IF_ERROR(shards_.CheckMajority(ref.id));
+    for (const ShardRef ref : asked.remote) QR_CO_RETURN_IF_ERROR(shards_.CheckMajority(ref.id));
     if (env_.clock().Now() >= deadline) co_return Unavailable(failed.message());
     co_await Sleep(env_.executor(), kRetryDelay);
   }

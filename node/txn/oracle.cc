@@ -1,9 +1,9 @@
 #include "node/txn/oracle.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
@@ -189,9 +189,9 @@ Task<StatusOr<Timestamp>> Oracle::GrantHere() {
 }
 
 Timestamp ReservedTimestampIn(const txn::RecordTable& records) {
+  const std::string* const text = records.Find(kTimestampsRecord);
   uint64_t reserved = 0;
-  if (const std::string* const text = records.Find(kTimestampsRecord))
-    std::from_chars(text->data(), text->data() + text->size(), reserved);
+  if (text == nullptr || !absl::SimpleAtoi(*text, &reserved)) return {};
   return Timestamp(reserved);
 }
 

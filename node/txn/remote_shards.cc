@@ -221,6 +221,8 @@ Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, ShardRef ref,
       too_old += absl::IsFailedPrecondition(last) ? 1 : 0;
       slow += absl::IsDeadlineExceeded(last) || absl::IsResourceExhausted(last) ? 1 : 0;
       shard->DoubtLeader();
+      // One replica suffices for a read without a timestamp.
+      if (reading->at != Timestamp{}) QR_CO_RETURN_IF_ERROR(shards_.CheckMajority(ref.id));
       if (!absl::IsDeadlineExceeded(last)) continue;
       avoided_until_[node] = env_.clock().Now() + kAvoidedFor;
       timeout *= 2;

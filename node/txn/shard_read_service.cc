@@ -70,7 +70,15 @@ Task<void> ShardReadService::Reply(NodeId from, proto::ShardRead read, RpcEndpoi
   // The reader retries, since one of the two nodes may only be behind with the settings or the key.
   if (read.kind() != proto::ShardRead::RENEW &&
       !signatures_.check(SignedTextOf(read), read.signature())) {
-    co_return reply(Unavailable("node ", self_, " serves only reads that a node has signed"));
+    co_return reply(
+        Unavailable("node ", self_,
+                    " serves only reads that a node has signed; if that lasts, check that node ",
+                    from, " has the same --auth"));
+  }
+  // A read without a timestamp passes no barrier, so a former member would judge it by old rights.
+  if (read.kind() != proto::ShardRead::RENEW && read.timestamp() == 0 && shards_.elastic() &&
+      !shards_.directory().nodes.contains(from)) {
+    co_return reply(Unavailable("node ", self_, " does not know node ", from, " as a member"));
   }
   const StatusOr<proto::ShardReadAnswer> answer = co_await Answer(from, std::move(read));
   if (!answer.ok()) co_return reply(answer.status());

@@ -11,7 +11,7 @@
 namespace quadraft::node {
 namespace {
 
-constexpr std::string_view kNoLeader = "a shard has no leader now";
+Status NoLeaderError(ShardId shard) { return Unavailable("shard ", shard, " has no leader now"); }
 
 // Calls `done` once, when all of several things have come.
 template <typename T>
@@ -162,7 +162,7 @@ Task<void> Transactions::Ask(RunPtr run, txn::ShardRequest request) {
 Task<StatusOr<txn::ShardAnswer>> Transactions::Send(RunPtr run, const txn::ShardRequest& request) {
   const Shard& shard = *shards_.OfBucket(request.to.begin).shard;
   const std::optional<NodeId> leader = shard.leader();
-  if (!leader) co_return Unavailable(kNoLeader);
+  if (!leader) co_return NoLeaderError(shards_.OfBucket(request.to.begin).id);
   if (leader == self_) {
     auto answer = co_await AnswerHere(request);
     run->progressed = env_.clock().Now();
@@ -271,7 +271,7 @@ Task<StatusOr<std::vector<LogIndex>>> Transactions::CloseTimestamp(std::vector<S
     const std::optional<NodeId> leader = shard->leader();
     if (!leader) {
       shard->DoubtLeader();
-      co_return Unavailable(kNoLeader);
+      co_return NoLeaderError(shards[i].id);
     }
     by_leader[*leader].push_back(i);
   }
@@ -306,7 +306,8 @@ Task<StatusOr<std::vector<LogIndex>>> Transactions::CloseTimestamp(std::vector<S
     for (size_t i = 0; i < positions.size(); ++i) {
       if (i < answer.size()) indexes[positions[i]] = answer[i];
       if (indexes[positions[i]] != LogIndex{}) continue;
-      status.Update(Unavailable("node ", leader, " could not answer for a shard that it led"));
+      status.Update(Unavailable("node ", leader, " could not answer for shard ",
+                                shards[positions[i]].id, ", which it led"));
       if (const auto shard = shards_.Find(shards[positions[i]]); shard.ok())
         (*shard)->DoubtLeader();
     }

@@ -5,10 +5,11 @@
 // runs to the heir, and gives this group a new space with the records. A crash leaves either the
 // state before the entry, which the log repeats, or both new states.
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "core/base/mutant.h"
 #include "core/txn/stamp.h"
 #include "store/state/graph_state.h"
@@ -23,9 +24,9 @@ constexpr Duration kHandOverInterval = milliseconds(100);
 
 std::optional<uint64_t> ParseDecimal(std::string_view text) {
   uint64_t number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, number);
-  if (error != std::errc{} || rest != end) return std::nullopt;
+  // SimpleAtoi alone would also take a sign and white space, and all programs must refuse alike.
+  if (!std::ranges::all_of(text, absl::ascii_isdigit) || !absl::SimpleAtoi(Absl(text), &number))
+    return std::nullopt;
   return number;
 }
 

@@ -35,16 +35,22 @@ void ExplainGrowth(uint32_t replicas) {
                "lacks;\n"
                "  - backups are full, and there is no restore to a point in time;\n"
                "  - the cluster takes no witnesses and no older programs.\n"
-               "Nothing was changed. Add --yes to check that the cluster can grow, and to do it.\n";
+            << std::flush;
 }
 
 Task<int> Grow(Env& env, std::vector<std::string> endpoints, const GrowOptions& options) {
   PlacementClient client(env, std::move(endpoints), options.common);
-  std::string query = StrCat("replicas=", options.replicas);
+  std::string query = StrCat("replicas=", options.replicas, options.yes ? "" : "&dry-run=true");
+  if (!options.yes && options.output != "json") ExplainGrowth(options.replicas);
   const StatusOr<json> grown = co_await client.Send("POST", "/cluster/grow", std::move(query));
   if (!grown.ok()) co_return Complain(grown.status());
   if (options.output == "json") {
     std::cout << grown->dump(2) << "\n";
+  } else if (!options.yes) {
+    std::cout << "Nothing blocks that: the cluster has "
+              << Quantity(NumberAt(*grown, "shards"), "shard") << ", and its "
+              << Quantity(NumberAt(*grown, "nodes"), "node")
+              << " can grow. Nothing was changed; add --yes to do it.\n";
   } else {
     std::cout << "The cluster is elastic now, which cannot be undone. It has "
               << Quantity(NumberAt(*grown, "shards"), "shard") << " on "
@@ -145,14 +151,15 @@ void AddCluster(CLI::App* app, const AddCommonOptions& common, GrowOptions* opti
   command->add_option("--replicas", options->replicas, "How many nodes hold each shard")
       ->capture_default_str()
       ->check(CLI::Range(1, 7));
-  command->add_flag("--yes", options->yes, "Do it; without this it only says what would change");
+  command->add_flag(
+      "--yes", options->yes,
+      "Do it; without this it only says what would change, and checks that the cluster can grow");
   AddOutputOption(command, &options->output);
 }
 
 int RunCluster(const GrowOptions& options) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  if (!options.yes) return ExplainGrowth(options.replicas), 0;
   return RunFlow(options.common, [&](Env& env) { return Grow(env, *endpoints, options); });
 }
 

@@ -133,6 +133,15 @@ bool AddedBefore(const MemberOptions& options, const StatusOr<http::Response>& r
   return (options.verb == "replace" || options.witness) && response.ok() && response->body.find("is a member already") != std::string::npos;
 }
 
+// Returns true if a new node was refused because it has the address of `old`.
+bool HasAddressOf(uint64_t old, const StatusOr<http::Response>& response) {
+  if (!response.ok() || response->status != 400) return false;
+  // The refusal names both nodes, the one with the higher number first.
+  const std::string said(Message(ErrorOf(*response)));
+  return said.find(" is that of node ") != std::string::npos &&
+         (said.ends_with(StrCat(" is that of node ", old)) || said.find(StrCat("node ", old, ": address ")) != std::string::npos);
+}
+
 // Returns the nodes that the command removes.
 std::vector<uint64_t> Leaving(const MemberOptions& options) {
   std::vector<uint64_t> nodes;
@@ -152,6 +161,10 @@ Task<int> Member(Env& env, std::vector<std::string> endpoints, std::vector<std::
   ClusterClient client(env, endpoints);
   for (size_t i = 0; i < requests.size(); ++i) {
     response = co_await Ask(env, options, requests[i], client);
+    if (options.verb == "replace" && !leaving.empty() && HasAddressOf(leaving.front(), response)) {
+      std::string vacating = StrCat(requests[i], "&vacate=", leaving.front());
+      response = co_await Ask(env, options, std::move(vacating), client);
+    }
     const bool done = response.ok() && response->status / 100 == 2;
     if (!done && !(i + 1 < requests.size() && AddedBefore(options, response))) break;
   }

@@ -15,6 +15,8 @@ namespace {
 using nlohmann::json;
 
 constexpr Duration kLook = milliseconds(200);
+// After this time `upgrade status` shows what the node that was asked knows.
+constexpr Duration kLeaderViewTimeout = seconds(2);
 
 Task<StatusOr<json>> Ask(ClusterClient& client, std::string method, std::string path,
                          Duration timeout) {
@@ -72,11 +74,27 @@ void PrintUpgrade(const json& state, const UpkeepOptions& options) {
   }
 }
 
+// Only the leader hears every member, so only it knows which program each of them runs now.
+Task<StatusOr<json>> AskLeaderAboutUpgrade(Env& env, ClusterClient& client) {
+  QR_CO_ASSIGN_OR_RETURN(const json cluster,
+                         co_await Ask(client, "GET", "/cluster", kLeaderViewTimeout));
+  std::vector<std::string> leader(
+      1, MemberAddresses(client.endpoints().front(), cluster)[NumberAt(cluster, "leader")]);
+  if (leader.front().empty()) co_return Unavailable("the leader's address is not known");
+  ClusterClient direct(env, std::move(leader));
+  co_return co_await Ask(direct, "GET", "/upgrade", kLeaderViewTimeout);
+}
+
 Task<int> Upgrade(Env& env, std::vector<std::string> endpoints, const UpkeepOptions& options) {
   ClusterClient client(env, std::move(endpoints));
   const std::string method = options.verb == "finalize" ? "POST" : "GET";
-  const auto state = co_await Ask(client, method, "/upgrade", seconds(options.common.timeout_s));
+  auto state = co_await Ask(client, method, "/upgrade", seconds(options.common.timeout_s));
   if (!state.ok()) co_return Complain(state.status());
+  if ((*state)["finalized"] != true) {
+    const auto of_leader = co_await AskLeaderAboutUpgrade(env, client);
+    if (of_leader.ok() && of_leader->contains("members"))
+      (*state)["members"] = (*of_leader)["members"];
+  }
   PrintUpgrade(*state, options);
   co_return 0;
 }
