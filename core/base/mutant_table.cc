@@ -107,6 +107,10 @@ constexpr Planted kPlanted[] = {
      "a follower keeps its own entry where the leader's differs, and acknowledges (Raft "
      "paper, section 5.3)",
      "log"},
+    {"conversion-loses-timestamps",
+     "the conversion to the dense layout gives all rows the same timestamp", "register"},
+    {"conversion-switches-early",
+     "the store is marked as dense before the groups' new spaces are durable", "register"},
     {"coordinator-aborts-alone",
      "a coordinator that gives up answers 'aborted' by itself (cockroach#48301: an implicitly committed transaction rolled back)",
      kTransactions, "X:P:w=ab give_up=1"},

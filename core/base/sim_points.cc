@@ -167,6 +167,7 @@ constexpr std::string_view kSometimesNames[] = {
     "snapshot-staging-given-up",
     "space-reclaimed",
     "space-swept",
+    "store-converted",
     // node
     "another-window-reserved",
     "disk-low",

@@ -57,6 +57,9 @@ StatusOr<std::shared_ptr<Dictionary>> Dictionary::Of(KvStore& kv, const Options&
     if (!has_terms && options.dense_if_empty) {
       KvBatch batch;
       batch.Put(NextTermKey(), EncodeDenseExtent(Extent().next));
+      // A first flush in the bucketed layout may have been cut short.
+      QR_ASSIGN_OR_RETURN(const bool has_leftovers, kv.Get(TermBlockKey(0), &bytes));
+      if (has_leftovers) batch.Put(OldSpaceKey(kDictionaryGroup, kDictionarySpace), {});
       QR_RETURN_IF_ERROR(kv.Write(&batch, false));
     }
     QR_ASSIGN_OR_RETURN(const Extent extent, ReadExtent(kv));

@@ -54,6 +54,7 @@ class Dictionary {
 
  private:
   friend class DictionaryWriter;
+  friend class TermConversion;  // It reads both layouts of one store (store/state/conversion.h).
   // What the store says of it (key 'n').
   struct Extent {
     uint64_t next = 1;         // Sequences from here on are not in the store.

@@ -18,7 +18,7 @@ Status Sweeper::Resume(const Kept& kept) {
     if (it->key().size() != spaces.size() + sizeof(SpaceId))
       return DataLoss("old space: malformed key");
     const SpaceId space = LoadBigEndian32(it->key().data() + spaces.size());
-    if (space != kept.space) Add(space);
+    if (space != kept.space || space == kDictionarySpace) Add(space);
   }
   QR_RETURN_IF_ERROR(it->status());
   for (it->Seek(runs); it->Valid() && it->key().starts_with(runs); it->Next()) {
@@ -33,6 +33,11 @@ void Sweeper::Add(SpaceId space) {
   Job job{.marker = OldSpaceKey(group_, space), .space = space};
   for (const char kind : {kBlockKind, kFilterKind, kHistoryKind, kFencesKind, kQuadKind, kRecordKind, kSessionKind, kTransactionKind, kRunKind})
     job.prefixes.push_back(SpacePrefix(kind, space));
+  // A conversion marks a dictionary by the space of its index.
+  if (space == kDenseDictionarySpace) job.prefixes.emplace_back(1, kPackedTermsKind);
+  if (space == kDictionarySpace) {
+    for (const char kind : {kFingerprintKind, kTermBlockKind, kTermKind}) job.prefixes.emplace_back(1, kind);
+  }
   std::string markers = OldRunPrefix(group_);  // Of runs in it that were under way.
   PutBigEndian32(&markers, space);
   job.prefixes.push_back(std::move(markers));

@@ -1,6 +1,7 @@
 #include "store/state/graph_meta.h"
 
 #include "core/base/bytes.h"
+#include "core/base/mutant.h"
 
 namespace quadraft::store {
 namespace {
@@ -105,6 +106,20 @@ void PutGraphMeta(GroupId group, const GraphMeta& meta, KvBatch* batch) {
   std::string first;
   PutFixed<uint64_t>(&first, meta.open_pieces.value());
   batch->Put(OpenPiecesKey(group), first);
+}
+
+StatusOr<SpaceId> AllocateSpaceIn(const KvStore& kv, KvBatch* batch) {
+  std::string value;
+  SpaceId space = 1;
+  QR_ASSIGN_OR_RETURN(const bool found, kv.Get(NextSpaceKey(), &value));
+  if (found) {
+    if (value.size() != sizeof(SpaceId)) return DataLoss("next space: malformed");
+    space = LoadBigEndian32(value.data());
+  }
+  value.clear();
+  PutBigEndian32(&value, space + (QR_MUTANT("space-given-twice") ? 0 : 1));
+  batch->Put(NextSpaceKey(), value);
+  return space;
 }
 
 StatusOr<LogIndex> ReadOpenPieces(const KvStore& kv, GroupId group) {

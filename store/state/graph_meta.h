@@ -49,6 +49,8 @@ StatusOr<GraphMeta> DecodeGraphMeta(std::string_view bytes);  // DataLoss when m
 // All of it, at its keys.
 void PutGraphMeta(GroupId group, const GraphMeta& meta, KvBatch* batch);
 StatusOr<LogIndex> ReadOpenPieces(const KvStore& kv, GroupId group);
+// Returns a space that was never used. Its number is taken once `batch` is written.
+StatusOr<SpaceId> AllocateSpaceIn(const KvStore& kv, KvBatch* batch);
 
 }  // namespace quadraft::store
 

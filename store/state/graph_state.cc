@@ -115,19 +115,7 @@ Status GraphState::TakeOver() {
   return InstallSpace(meta, std::move(index), SideTables(), &install);
 }
 
-StatusOr<SpaceId> GraphState::AllocateSpace(KvBatch* batch) {
-  std::string value;
-  SpaceId space = 1;
-  QR_ASSIGN_OR_RETURN(const bool found, kv_.Get(NextSpaceKey(), &value));
-  if (found) {
-    if (value.size() != sizeof(SpaceId)) return DataLoss("next space: malformed");
-    space = LoadBigEndian32(value.data());
-  }
-  value.clear();
-  PutBigEndian32(&value, space + (QR_MUTANT("space-given-twice") ? 0 : 1));
-  batch->Put(NextSpaceKey(), value);
-  return space;
-}
+StatusOr<SpaceId> GraphState::AllocateSpace(KvBatch* batch) { return AllocateSpaceIn(kv_, batch); }
 
 StatusOr<std::string> GraphState::ApplyOne(const raft::Entry& entry, LogIndex first, QuadWriter* writer,
                                            Status* fatal) {

@@ -1,0 +1,196 @@
+#include "store/state/conversion_rows.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/mutant.h"
+#include "store/read/read_view.h"
+#include "store/runs/run_cursor.h"
+
+namespace quadraft::store {
+namespace {
+
+// The keys of these kinds hold terms and no ids, so they are copied as they are.
+constexpr std::array<char, 3> kSideTableKinds = {kSessionKind, kTransactionKind, kRecordKind};
+constexpr size_t kCopiedTableBytesMax = 4u << 20;  // In one step.
+// The terms of so many quads are looked up together, but no more bytes than this.
+constexpr size_t kCheckedQuadsTogether = 1024;
+constexpr size_t kCheckedTermBytesMax = 16u << 20;
+constexpr size_t kIdsPerQuad = 4, kObjectColumn = 2;
+
+TermId DenseIdOf(TermId id) { return HasSequence(id) ? MakeTermId(TagOf(id), SequenceOf(id)) : id; }
+
+}  // namespace
+
+void ItemSum::AddBytes(std::string_view bytes, uint64_t seed) {
+  ++count;
+  hash += Fingerprint64(bytes, seed);
+}
+
+void ItemSum::AddRow(const Row& row) {
+  AddBytes({reinterpret_cast<const char*>(row.ids.data()), sizeof(row.ids)}, row.at);
+}
+
+StatusOr<bool> RowPass::Next(const KvStore& kv, const StoredRuns& runs, size_t rows_max,
+                             Visitor visit) {
+  const std::shared_ptr<const KvSnapshot> snapshot = kv.Snapshot();
+  RunMerge merge;
+  for (const auto& run : runs) merge.Add(RunCursor(*run, *snapshot, Permutation::kSpog, {}));
+  QR_RETURN_IF_ERROR(merge.SeekTo(from_));
+  for (size_t rows = 0;; rows += merge.toggles().size()) {
+    QR_ASSIGN_OR_RETURN(const bool found, merge.Next());
+    if (!found) return true;
+    if (rows >= rows_max) break;
+    QR_RETURN_IF_ERROR(visit(merge.ids(), merge.toggles()));
+  }
+  if (merge.ids() <= from_) return DataLoss("index: rows out of order");
+  from_ = merge.ids();
+  return false;
+}
+
+StatusOr<std::unique_ptr<GroupConversion>> GroupConversion::Begin(KvStore& kv, GroupId group,
+                                                                  const GraphMeta& old,
+                                                                  QuadIndex::Options options,
+                                                                  const Dictionary& terms,
+                                                                  Sweeper& sweeper) {
+  std::unique_ptr<GroupConversion> conversion(new GroupConversion(kv, old, terms));
+  GraphMeta& meta = conversion->meta_;
+  meta.quad_count = 0;
+  meta.digest = {};
+  QR_ASSIGN_OR_RETURN(conversion->old_runs_, LoadRuns(kv, old.space, kQuadShape));
+  for (const auto& run : conversion->old_runs_) meta.horizon = std::max(meta.horizon, run->horizon);
+
+  KvBatch batch;
+  QR_ASSIGN_OR_RETURN(meta.space, AllocateSpaceIn(kv, &batch));
+  batch.Put(OldSpaceKey(group, meta.space), {});
+  QR_RETURN_IF_ERROR(kv.Write(&batch, /*sync=*/false));
+  options.layout = Layout::kDense;
+  const auto sweep = [&sweeper](SpaceId space, RunId run) { sweeper.AddRun(space, run); };
+  QR_ASSIGN_OR_RETURN(conversion->index_, QuadIndex::Open(kv, group, meta.space, options, sweep));
+  return conversion;
+}
+
+StatusOr<bool> GroupConversion::Step(size_t items) {
+  QR_RETURN_IF_ERROR(index_->failed());
+  if (stage_ == Stage::kCopyTables) return CopyTables(items);
+  QR_RETURN_IF_ERROR(stage_ == Stage::kCopyRows ? CopyRows(items) : CheckRows(items));
+  return false;
+}
+
+// Rows are toggles, which may lie in any runs. So each piece becomes a run, whatever the order of
+// its new ids, and the index merges these. It is never allowed to drop a version.
+Status GroupConversion::CopyRows(size_t rows_max) {
+  std::vector<QuadChange> changes;
+  const auto copy = [&](const KeyIds& old_ids, std::span<const uint64_t> toggles) {
+    IdQuad quad = QuadOf(old_ids, Permutation::kSpog);
+    for (TermId& id : quad) id = DenseIdOf(id);
+    for (uint64_t at : toggles) {
+      if (QR_MUTANT("conversion-loses-timestamps")) at = 1;
+      changes.push_back({quad, Timestamp(at)});
+      written_.AddRow({KeyOf(quad, Permutation::kSpog), at});
+    }
+    return OkStatus();
+  };
+  QR_ASSIGN_OR_RETURN(const bool ended, pass_.Next(kv_, old_runs_, rows_max, copy));
+  index_->Add(changes);
+  KvBatch nothing;
+  QR_RETURN_IF_ERROR(index_->Fold(&nothing));
+  if (!ended) return OkStatus();
+
+  uint64_t expected = 0;
+  for (const auto& run : std::exchange(old_runs_, {})) expected += run->rows;
+  if (written_.count != expected)
+    return DataLoss("index: the runs have ", written_.count, " rows, expected ", expected);
+  pass_ = {};
+  stage_ = Stage::kCheckRows;
+  return OkStatus();
+}
+
+Status GroupConversion::CheckRows(size_t rows_max) {
+  std::vector<TermId> live;
+  const auto check = [&](const KeyIds& ids, std::span<const uint64_t> toggles) {
+    for (const uint64_t at : toggles) read_back_.AddRow({ids, at});
+    if (toggles.size() % 2 == 0) return OkStatus();
+    for (const uint64_t id : ids) live.emplace_back(id);
+    if (live.size() < kCheckedQuadsTogether * kIdsPerQuad) return OkStatus();
+    return AddToContent(std::exchange(live, {}));
+  };
+  const std::shared_ptr<const RunSet> runs = index_->runs();
+  QR_ASSIGN_OR_RETURN(const bool ended, pass_.Next(kv_, runs->stored, rows_max, check));
+  QR_RETURN_IF_ERROR(AddToContent(live));
+  if (!ended) return OkStatus();
+  stage_ = Stage::kCopyTables;
+  return CompareContent();
+}
+
+// Adds quads, given as four ids each, as rdf::QuadFingerprint would add their terms.
+Status GroupConversion::AddToContent(std::span<const TermId> ids) {
+  EncodedTerms terms;
+  terms.bytes_max = kCheckedTermBytesMax;
+  std::string quad;
+  for (size_t at = 0; at < ids.size();) {
+    QR_RETURN_IF_ERROR(terms_.LookupAll(ids.subspan(at), &terms));
+    for (const std::string_view term : terms.terms) {
+      PutLengthPrefixed(&quad, term);
+      if (at % kIdsPerQuad == kObjectColumn)
+        meta_.literal_bytes += LiteralBytesOf(ids[at], term.size());
+      if (++at % kIdsPerQuad != 0) continue;
+      meta_.digest.Add(Fingerprint(quad));
+      ++meta_.quad_count;
+      quad.clear();
+    }
+  }
+  return OkStatus();
+}
+
+Status GroupConversion::CompareContent() const {
+  if (read_back_ != written_) {
+    return DataLoss("index: ", written_.count, " rows were written, and ", read_back_.count,
+                    " others were read back");
+  }
+  if (meta_.quad_count == old_.quad_count && meta_.digest == old_.digest) return OkStatus();
+  return DataLoss("state: ", meta_.quad_count, " quads with digest ", meta_.digest.ToHex(),
+                  ", expected ", old_.quad_count, " with ", old_.digest.ToHex());
+}
+
+StatusOr<bool> GroupConversion::CopyTables(size_t keys_max) {
+  for (; table_ < kSideTableKinds.size(); ++table_) {
+    const char kind = kSideTableKinds[table_];
+    const std::string from = SpacePrefix(kind, old_.space), to = SpacePrefix(kind, meta_.space);
+    KvBatch batch;
+    const auto it = kv_.NewIterator(/*fill_cache=*/false);
+    for (it->Seek(from + table_from_); it->Valid() && it->key().starts_with(from); it->Next()) {
+      table_from_ = it->key().substr(from.size());
+      if (batch.count() >= keys_max || batch.bytes() >= kCopiedTableBytesMax) {
+        QR_RETURN_IF_ERROR(it->status());
+        QR_RETURN_IF_ERROR(kv_.Write(&batch, /*sync=*/false));
+        return false;
+      }
+      batch.Put(to + table_from_, it->value());
+      table_sum_.AddBytes(it->value(), Fingerprint64(table_from_));
+    }
+    QR_RETURN_IF_ERROR(it->status());
+    QR_RETURN_IF_ERROR(kv_.Write(&batch, /*sync=*/false));
+    QR_RETURN_IF_ERROR(CompareTable(kind));
+    table_from_.clear();
+    table_sum_ = {};
+  }
+  return true;
+}
+
+// GraphState::Open has compared the original with its digest, and holds it in memory as a whole.
+Status GroupConversion::CompareTable(char kind) const {
+  const std::string prefix = SpacePrefix(kind, meta_.space);
+  ItemSum sum;
+  const auto it = kv_.NewIterator(/*fill_cache=*/false);
+  for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix); it->Next())
+    sum.AddBytes(it->value(), Fingerprint64(it->key().substr(prefix.size())));
+  QR_RETURN_IF_ERROR(it->status());
+  if (sum == table_sum_) return OkStatus();
+  return DataLoss("state: ", table_sum_.count, " keys of kind ", std::string(1, kind),
+                  " were written, and ", sum.count, " others were read back");
+}
+
+}  // namespace quadraft::store
