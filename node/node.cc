@@ -65,21 +65,37 @@ Task<void> Node::Join() {
   const ShardCount count = co_await joining_->LearnShards();
   options_.shards = count.shards;
   joins_elastic_ = count.elastic;
+  joins_dense_ = count.dense;
+  if (!lifecycle_.leaving) FinishLateStart(StartMember());
+}
+
+Status Node::StartConversion() {
+  QR_RETURN_IF_ERROR(Listen());
+  tasks_.Spawn(Convert());
+  return OkStatus();
+}
+
+Task<void> Node::Convert() {
+  const Status converted = co_await conversion_->Run();
   if (lifecycle_.leaving) co_return;
-  if (const Status started = StartMember(); !started.ok()) {
-    Fatal(absl::IsResourceExhausted(started) ? Unavailable(started.message()) : started);  // A later start may find space.
-    co_return;
-  }
-  if (!reloaded_) co_return;
+  FinishLateStart(converted.ok() ? WithRepairAdvice(StartParts()) : converted);
+  if (started_ && options_.conversion.on_serving) options_.conversion.on_serving();
+}
+
+void Node::FinishLateStart(const Status& started) {
+  // A later start may find space.
+  if (!started.ok()) return Fatal(absl::IsResourceExhausted(started) ? Unavailable(started.message()) : started);
+  if (!started_ || !reloaded_) return;
   const Status followed = Follow(std::move(reloaded_->first), std::move(reloaded_->second));
   if (!followed.ok()) env_.Log(LogLevel::kError, StrCat("the settings stay as they were at the start: ", followed.message()));
 }
 
 Status Node::Listen() {
+  if (std::exchange(listens_, true)) return OkStatus();
   return http_->Start(options_.http_address, [this](http::Request request, http::ResponseWriter writer) {
     if (lifecycle_.leaving) writer.AlsoSend({{"connection", "close"}});
-    if (routes_ == nullptr) return writer.Respond(joining_->Answer(request)).IgnoreError();
-    routes_->Handle(std::move(request), std::move(writer));
+    if (routes_ != nullptr) return routes_->Handle(std::move(request), std::move(writer));
+    writer.Respond(joining_ != nullptr ? joining_->Answer(request) : conversion_->Answer(request)).IgnoreError();
   });
 }
 
@@ -92,7 +108,12 @@ void Node::ConnectPeers(raft::NodeSet peers) {
 }
 
 Status Node::StartMember() {
-  const Status started = StartParts();
+  if (const Status opened = OpenStorage(); !opened.ok()) return WithRepairAdvice(opened);
+  conversion_ = std::make_unique<StorageConversion>(env_, options_.id, *storage_, options_.conversion);
+  return conversion_->Begin() ? StartConversion() : WithRepairAdvice(StartParts());
+}
+
+Status Node::WithRepairAdvice(const Status& started) const {
   if (!absl::IsDataLoss(started)) return started;
   return Annotate(started, StrCat("the disk of node ", options_.id,
                                   " is damaged, and it must not go on with it. Where other nodes hold the data: "
@@ -120,6 +141,8 @@ Status Node::OpenStorage() {
   }
   uint32_t shards = options_.shards;
   if (founds_elastic) shards = (shards == 0 ? kDefaultElasticShards : shards) | kFoundedElastic;
+  // A node that joins without asking its cluster cannot know whether an older program must follow it.
+  const bool dense_if_new = !options_.voters.empty() || joins_dense_ || options_.formats_before_upgrade >= kFormatsWithDenseLayout;
   QR_ASSIGN_OR_RETURN(storage_, Storage::Open(env_, {.id = options_.id,
                                                      .shards = shards,
                                                      .voters = options_.voters,
@@ -127,7 +150,12 @@ Status Node::OpenStorage() {
                                                      .log = options_.log,
                                                      .kv = options_.kv,
                                                      .state = options_.state,
-                                                     .elastic = founds_elastic || joins_elastic_}));
+                                                     .elastic = founds_elastic || joins_elastic_,
+                                                     .dense_if_new = dense_if_new,
+                                                     .held_back = options_.replica.wire_version < kFormatsWithDenseLayout}));
+  // The node may have stopped before it could mark its folder. If that fails now, MemberLayouts reports it.
+  const bool finalized = Upgrade::FormatsIn(storage_->state(kSystemGroup), 0) >= kFormatsWithDenseLayout;
+  if (finalized) storage_->AllowDense().IgnoreError();
   if (options_.placement.replicas > 0 && !storage_->elastic()) {
     env_.Log(LogLevel::kWarning, "--replicas has no effect on a cluster that was founded without it: run `quadraft cluster grow`");
   }
@@ -155,7 +183,6 @@ Status Node::OpenReplicas() {
 }
 
 Status Node::StartParts() {
-  QR_RETURN_IF_ERROR(OpenStorage());
   QR_RETURN_IF_ERROR(OpenReplicas());
   comparison_ = std::make_unique<SettingsComparison>(env_, options_.id, kSystemGroup, *replicas_, *rpc_, tasks_,
                                          SharedSettings(InitialSettings(options_), options_));
@@ -182,6 +209,8 @@ Status Node::StartParts() {
   // No program before the one with records knows several shards, and none before this one an elastic cluster.
   const uint32_t least = storage_->elastic() ? replica::kWireVersionElastic : shards_->several() ? replica::kWireVersionRecords : 0;
   upgrade_ = std::make_unique<Upgrade>(env_, options_.id, *shards_, *replicas_, *metadata_, std::max(least, options_.formats_before_upgrade));
+  layouts_ = std::make_unique<MemberLayouts>(env_, options_.id, *storage_, *conversion_, *replicas_, *rpc_);
+  upgrade_->Use(*layouts_);
   draining_ = std::make_unique<Draining>(env_, *replicas_, tasks_);
   QR_RETURN_IF_ERROR(MakePlacement());
   FollowFormats();
@@ -209,7 +238,7 @@ Status Node::StartParts() {
   MakeWatchers();
   MakeRoutes();
 
-  if (joining_ == nullptr) QR_RETURN_IF_ERROR(Listen());
+  QR_RETURN_IF_ERROR(Listen());
   started_ = true;
   if (options_.voters.empty() && replicas_->last_index(kSystemGroup) == LogIndex{}) {
     snapshots_->RefuseLocalReadsUntil([this] { return HasCaughtUp(*shards_, *replicas_); });

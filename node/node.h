@@ -65,6 +65,7 @@ class Node {
   // Recovers from the disk and begins to serve. Errors say which file, why, and what to do.
   // A node that joins with an empty folder and without a number of shards only listens at first (joining.h). It opens its storage once a
   // cluster has added it, and reports errors of that to on_fatal.
+  // A node that converts its store only listens at first, too (storage_conversion.h).
   Status Start();
 
   // Before it ends on purpose: hands leadership over, takes no new connections, finishes what is under way for clients and for other
@@ -88,12 +89,18 @@ class Node {
   PlacementController& placement() { return *placement_; }
   const SameMembers& same_members() const { return *same_members_; }  // With several shards only.
   bool started() const { return started_; }
+  bool converts() const { return conversion_ != nullptr && conversion_->running(); }
+  Storage& storage() { return *storage_; }
   const class SettingsComparison& settings() const { return *comparison_; }
 
  private:
   Status StartMember();
   Status AwaitCluster();
   Task<void> Join();
+  Status StartConversion();
+  Task<void> Convert();
+  void FinishLateStart(const Status& started);
+  Status WithRepairAdvice(const Status& started) const;
   Status Listen();
   void ConnectPeers(raft::NodeSet peers);
   Status OpenReplicas();
@@ -123,11 +130,14 @@ class Node {
   NodeOptions options_;
   bool started_ = false;
   bool joins_elastic_ = false;  // The cluster that has added this node says so.
+  bool joins_dense_ = false;    // It also says whether the store may be dense.
+  bool listens_ = false;
   Lifecycle lifecycle_;
   Metrics metrics_;
   // In the order of dependence; tasks_ last, so that waiting flows go first.
   std::shared_ptr<trace::Tracer> tracer_;  // Null: nothing is traced.
   std::unique_ptr<Storage> storage_;
+  std::unique_ptr<StorageConversion> conversion_;
   std::unique_ptr<replica::ReplicaHost> replicas_;
   std::unique_ptr<RpcEndpoint> rpc_;
   std::unique_ptr<class Joining> joining_;  // Null unless the node had to wait for a cluster.
@@ -159,6 +169,7 @@ class Node {
   std::unique_ptr<class BrowserLogin> browser_login_;
   std::unique_ptr<Accounts> accounts_;
   std::unique_ptr<AuditTrail> audit_;  // Null: there is none.
+  std::unique_ptr<MemberLayouts> layouts_;
   std::unique_ptr<Upgrade> upgrade_;
   std::unique_ptr<Draining> draining_;
   std::unique_ptr<PlacementController> placement_;

@@ -25,6 +25,7 @@
 #include "node/shard/scrub.h"
 #include "node/shard/sessions.h"
 #include "node/shard/storage.h"
+#include "node/shard/storage_conversion.h"
 #include "node/txn/shard_leader.h"
 
 namespace quadraft::alerts {
@@ -94,6 +95,8 @@ struct NodeOptions {
   // The formats that the node writes until `quadraft upgrade finalize` rules out a return to an
   // older program (node/cluster/upgrade.h).
   uint32_t formats_before_upgrade = replica::kWireVersion;
+  // How a store of an older program is converted once that has happened.
+  ConversionOptions conversion;
   // `settings` has every setting's value and origin, for /settings. `reload` reads them again and
   // reports what has changed. It is null if they cannot be reloaded.
   SettingsInForce settings;

@@ -140,6 +140,11 @@ constexpr Setting kResources[] = {
      .while_running = true,
      .says = "For how many updates deleted quads are kept on disk: a backup of changes is possible "
              "as long as the last one is not further back."},
+    {.name = "convert-storage",
+     .type = kSwitch,
+     .standard = "true",
+     .says = "Convert a store of an older program to the dense layout at the first start after "
+             "`quadraft upgrade finalize`. If this is false, the node keeps the old layout."},
     {.name = "scrub-days",
      .type = kNumber,
      .standard = "7",

@@ -48,6 +48,7 @@ class QuorumLossRecovery {
 
   NodeId id() const { return id_; }
   bool is_witness() const { return storage_->is_witness(); }
+  bool is_dense() const { return storage_->is_dense(); }
   const std::vector<Group>& groups() const { return groups_; }
   // Counts the quads of the state on disk. Entries that are only in the log are applied at the next
   // start.

@@ -72,16 +72,18 @@ Task<StatusOr<ShardCount>> AskShardCount(RpcEndpoint& rpc, NodeId peer) {
   if (absl::IsUnimplemented(answer.status())) co_return co_await ProbeShardCount(rpc, peer);
   if (!answer.ok()) co_return answer.status();
   std::string_view in = *answer;
-  uint64_t shards = 0, committed = 0, elastic = 0;
+  uint64_t shards = 0, committed = 0, elastic = 0, dense = 0;
   if (!GetVarint(&in, &shards) || !GetVarint(&in, &committed) || shards % kFoundedElastic == 0 ||
       shards % kFoundedElastic > meta::kShardsMax || shards >= 2 * uint64_t{kFoundedElastic}) {
     co_return DataLoss("node ", peer, " sent a number of shards that could not be decoded");
   }
   // Older programs end their answer here.
   GetVarint(&in, &elastic);
+  GetVarint(&in, &dense);
   co_return ShardCount{.shards = static_cast<uint32_t>(shards),
                        .committed = committed != 0,
-                       .elastic = elastic != 0};
+                       .elastic = elastic != 0,
+                       .dense = dense != 0};
 }
 
 bool IsOfSeveralShards(const raft::Entry& entry) {
@@ -137,7 +139,8 @@ ShardAgreement::ShardAgreement(Env& env, NodeId self, std::vector<NodeId> founde
     std::string answer;
     PutVarint(&answer, own.shards);
     PutVarint(&answer, own.committed ? 1 : 0);
-    if (own.elastic) PutVarint(&answer, 1);
+    PutVarint(&answer, own.elastic ? 1 : 0);
+    PutVarint(&answer, own.dense ? 1 : 0);
     reply(std::move(answer));
   });
 }
@@ -146,12 +149,26 @@ bool ShardAgreement::HasDirectory() const {
   return storage_.elastic() && storage_.state(meta::MetaData::kFirstGroup).growth().has_value();
 }
 
+// A cluster that was just founded or restored is dense before it is finalized, unless an older
+// program is among its founders.
+bool ShardAgreement::AllowsDense() const {
+  if (!storage_.allows_dense()) return false;
+  if (replicas_.formats() >= kFormatsWithDenseLayout) return true;
+  const raft::NodeSet members =
+      replicas_.raft(meta::MetaData::kFirstGroup).configuration().Members();
+  return std::none_of(members.begin(), members.end(), [this](NodeId node) {
+    const uint32_t version = replicas_.Speaks(node);
+    return node != self_ && version != 0 && version < kFormatsWithDenseLayout;
+  });
+}
+
 ShardCount ShardAgreement::Own() const {
   const bool has_map =
       storage_.has_several() && storage_.meta().data().shards() == storage_.shards();
   return {.shards = storage_.founding_number(),
           .committed = has_map || HasDirectory(),
-          .elastic = storage_.elastic()};
+          .elastic = storage_.elastic(),
+          .dense = AllowsDense()};
 }
 
 Status ShardAgreement::CheckFolder(const store::GraphState& first) const {

@@ -42,6 +42,8 @@ struct ShardCount {
   bool committed = false;
   // The cluster is elastic, or is being founded as such.
   bool elastic = false;
+  // A node that joins may use the dense layout, because the cluster needs no older program.
+  bool dense = false;
 };
 
 // Asks a node, of any released version, how many shards it has. An error means that it did not
@@ -92,6 +94,7 @@ class ShardAgreement {
   };
 
   bool HasDirectory() const;
+  bool AllowsDense() const;
   ShardCount Own() const;
   Task<void> Ask(NodeId peer, uint64_t disk);
   bool IsWrong(const ShardCount& other) const;

@@ -18,6 +18,15 @@ constexpr Duration kFoundingPollInterval = milliseconds(5);
 // Of a cluster that has just been founded: leaders' own, and changes of members.
 constexpr LogIndex kFoundingEntriesMax{64};
 
+void AddLayout(const MemberLayout& layout, bool finalized, JsonObject* row) {
+  using Kind = MemberLayout::Kind;
+  if (layout.kind == Kind::kUnknown) return;
+  const char* const stored = layout.kind == Kind::kDense ? "dense" : "bucketed";
+  row->Add("layout", layout.kind == Kind::kNone ? "none" : stored);
+  row->AddRaw("needs_restart", finalized && layout.converts ? "true" : "false");
+  if (!layout.obstacle.empty()) row->Add("obstacle", layout.obstacle);
+}
+
 }  // namespace
 
 Upgrade::Upgrade(Env& env, NodeId self, Shards& shards, replica::ReplicaHost& replicas,
@@ -30,11 +39,17 @@ Upgrade::Upgrade(Env& env, NodeId self, Shards& shards, replica::ReplicaHost& re
       records_(records),
       before_(before) {}
 
+uint32_t Upgrade::FormatsIn(const store::GraphState& system, uint32_t before) {
+  uint32_t formats = 0;
+  const std::string* const said = system.records().Find(kFormatsRecord);
+  return said != nullptr && absl::SimpleAtoi(*said, &formats) ? formats : before;
+}
+
 void Upgrade::Follow() {
-  uint32_t formats = before_;
-  const std::string* const said = shard_.state().records().Find(kFormatsRecord);
-  if (said != nullptr && !absl::SimpleAtoi(*said, &formats)) formats = before_;
-  replicas_.AllowFormats(formats);
+  replicas_.AllowFormats(FormatsIn(shard_.state(), before_));
+  // The record may be in the log alone, which the next start reads only after it has converted.
+  if (layouts_ != nullptr && replicas_.formats() >= kFormatsWithDenseLayout)
+    layouts_->NoteFinalized();
 }
 
 Task<void> Upgrade::FinalizeIfNew() {
@@ -75,7 +90,12 @@ bool Upgrade::HasOlderMember() const {
   });
 }
 
-std::string Upgrade::Json() const {
+Task<std::string> Upgrade::Report() const {
+  const MemberLayouts::Answers layouts = co_await layouts_->Ask();
+  co_return JsonWith(layouts);
+}
+
+std::string Upgrade::JsonWith(const MemberLayouts::Answers& layouts) const {
   const uint32_t formats = replicas_.formats();
   JsonObject out;
   out.Add("program", ThisBuild().version);
@@ -93,6 +113,8 @@ std::string Upgrade::Json() const {
     // last heard may be older than the finalization, for which every member knew these formats.
     if (speaks != 0 && Said()) speaks = std::max(speaks, formats);
     row.Add("speaks", uint64_t{speaks});
+    if (const auto layout = layouts.find(node); layout != layouts.end())
+      AddLayout(layout->second, formats >= kFormatsWithDenseLayout, &row);
     StrAppend(&rows, rows.empty() ? "" : ", ", row.Text());
   }
   out.AddRaw("members", StrCat("[", rows, "]"));

@@ -15,6 +15,7 @@
 #include "core/env/env.h"
 #include "core/replica/replica_host.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/cluster/member_layouts.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
@@ -26,6 +27,12 @@ class Upgrade {
   Upgrade(Env& env, NodeId self, Shards& shards, replica::ReplicaHost& replicas,
           ClusterMetadata& records, uint32_t before);
 
+  // Must be called before Follow and Report. `layouts` outlives this object.
+  void Use(MemberLayouts& layouts) { layouts_ = &layouts; }
+
+  // Returns the formats that the state of the system shard names, or `before` if it names none.
+  static uint32_t FormatsIn(const store::GraphState& system, uint32_t before);
+
   // Makes the groups use the formats that the state names. Call it whenever they may have changed.
   void Follow();
   // Finalizes a new cluster. The task ends once the cluster metadata names the formats.
@@ -35,12 +42,16 @@ class Upgrade {
   //
   //   {"program": "0.3.0", "commit": "...", "formats": 12, "newest": 15, "finalized": false,
   //    "members": [{"node": 1, "speaks": 15}]}
-  std::string Json() const;
+  std::string Json() const { return JsonWith({}); }
+  // Asks the members for their layouts, and returns the same JSON with "layout", "needs_restart"
+  // and "obstacle" for each member that has answered.
+  Task<std::string> Report() const;
   // Returns FailedPrecondition if a member runs an older program.
   Task<Status> Finalize(MonotonicTime deadline);
 
  private:
   bool Said() const { return shard_.state().records().Find(kFormatsRecord) != nullptr; }
+  std::string JsonWith(const MemberLayouts::Answers& layouts) const;
   bool IsEmpty() const;
   bool LeadsSinceFirstEntry() const;
   bool HasOlderMember() const;
@@ -52,6 +63,7 @@ class Upgrade {
   replica::ReplicaHost& replicas_;
   ClusterMetadata& records_;
   const uint32_t before_;
+  MemberLayouts* layouts_ = nullptr;
 };
 
 }  // namespace quadraft::node

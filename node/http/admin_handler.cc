@@ -128,7 +128,7 @@ void AdminHandler::ReloadSettings(http::Request request, http::ResponseWriter wr
 }
 
 void AdminHandler::UpgradePage(http::Request request, http::ResponseWriter writer) {
-  if (request.method != "POST") return RespondJson(writer, parts_.upgrade.Json());
+  if (request.method != "POST") return parts_.tasks.Spawn(ReportUpgrade(std::move(writer)));
   parts_.tasks.Spawn(FinalizeUpgrade(AcceptOf(request), std::move(writer)));
 }
 
@@ -139,7 +139,12 @@ Task<void> AdminHandler::FinalizeUpgrade(std::string accept, http::ResponseWrite
     RespondError(writer, done, accept);
     co_return;
   }
-  RespondJson(writer, parts_.upgrade.Json());
+  co_await ReportUpgrade(std::move(writer));
+}
+
+Task<void> AdminHandler::ReportUpgrade(http::ResponseWriter writer) {
+  const std::string report = co_await parts_.upgrade.Report();
+  RespondJson(writer, report);
 }
 
 void AdminHandler::BackupPage(http::Request request, http::ResponseWriter writer) {

@@ -62,6 +62,7 @@ class AdminHandler {
                            http::ResponseWriter writer);
   Task<void> ListPlacedShards(http::ResponseWriter writer);
   Task<void> FinalizeUpgrade(std::string accept, http::ResponseWriter writer);
+  Task<void> ReportUpgrade(http::ResponseWriter writer);
   Task<void> NoteBackup(std::string accept, http::ResponseWriter writer);
 
   const Parts parts_;

@@ -178,8 +178,11 @@ constexpr Schema kSchemas[] = {
      "this program supports.",
      "program:string commit:string formats:integer newest:integer finalized:boolean "
      "members:UpgradeMember[]"},
-    {"UpgradeMember", "A member and the highest format version that it is known to support.",
-     "node:integer speaks:integer"},
+    {"UpgradeMember",
+     "A member and the highest format version that it is known to support. If it answers, `layout` "
+     "is `bucketed`, `dense`, or `none` for a witness. With `needs_restart`, its next start "
+     "converts its store. `obstacle` says why the store stays bucketed.",
+     "node:integer speaks:integer layout?:string needs_restart?:boolean obstacle?:string"},
     {"Drain", "`leads` counts the Raft groups that the node still leads.",
      "draining:boolean leads:integer waits_for?:string"},
     {"BackupNoted", "The time of the last backup, in Unix seconds.", "last_backup:integer"},

@@ -7,6 +7,7 @@
 #include "core/base/strings.h"
 #include "node/base/json.h"
 #include "node/monitor/holdings.h"
+#include "store/kv/layout.h"
 
 namespace quadraft::node {
 namespace {
@@ -198,6 +199,10 @@ void AddLog(const GaugeSources& s, List* out) {
 void AddStore(const GaugeSources& s, const store::StateStats& state, List* out) {
   const store::KvStats kv = s.kv.stats();
   out->Gauge("quadraft_store_quads", "Quads in the store.", s.shards.quad_count());
+  if (const StatusOr<store::Layout> layout = store::ReadLayout(s.kv); layout.ok()) {
+    out->Gauge("quadraft_store_layout", "1, with the layout of the store: bucketed until an upgrade has converted it, or dense.", uint64_t{1},
+               Label("layout", *layout == store::Layout::kDense ? "dense" : "bucketed"));
+  }
   out->Gauge("quadraft_store_recent_rows", "Rows in memory that the next fold writes.", state.recent_rows);
   out->Gauge("quadraft_store_runs", "Runs of rows in the store.", state.stored_runs);
   out->Counter("quadraft_store_merged_rows_total", "Rows that merges of runs went over, in all six orders; from 0 again after a snapshot.", state.rows_merged);

@@ -1,9 +1,11 @@
-// The two small files that say which Raft groups a node's folder has (store/FORMAT.md).
+// The small files that say which Raft groups and formats a node's folder has (store/FORMAT.md).
 //
 // - `log/shards` has the number of shards of a cluster that was founded with several, or
 //   kShardsOfElasticFolder.
 // - `log/elastic` marks the folder of an elastic cluster, whose replicas come and go. It has the
 //   number that the cluster was founded with.
+// - `log/dense` marks a folder that no older program has to open, so that its store may have the
+//   dense layout (store/kv/layout.h). Only its existence counts.
 #ifndef QUADRAFT_NODE_SHARD_FOLDER_LAYOUT_H_
 #define QUADRAFT_NODE_SHARD_FOLDER_LAYOUT_H_
 
@@ -16,6 +18,10 @@
 namespace quadraft::node {
 
 inline constexpr std::string_view kShardsFile = "log/shards", kElasticFile = "log/elastic";
+inline constexpr std::string_view kDenseFile = "log/dense";
+
+// A cluster that may write the formats of this wire version may use the dense layout.
+inline constexpr uint32_t kFormatsWithDenseLayout = 15;
 
 // The founding number of a cluster is its first number of shards, plus this flag if it was founded
 // with --replicas. It never changes, and all nodes must agree on it

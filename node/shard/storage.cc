@@ -5,6 +5,7 @@
 
 #include "core/env/replace_file.h"
 #include "core/raft/configuration.h"
+#include "store/kv/layout.h"
 #include "store/log/durable_directory.h"
 
 namespace quadraft::node {
@@ -24,6 +25,7 @@ std::string WitnessFile(GroupId group) {
 
 StatusOr<std::unique_ptr<Storage>> Storage::Open(Env& env, Options options) {
   std::unique_ptr<Storage> storage(new Storage(env, std::move(options)));
+  QR_RETURN_IF_ERROR(storage->ChooseLayout());
   QR_RETURN_IF_ERROR(storage->FindShards());
   QR_RETURN_IF_ERROR(storage->OpenOrReplace());
   return storage;
@@ -39,6 +41,41 @@ replica::StateMachine& Storage::Machine(GroupId group) {
     return *witness->second;
   if (group == meta::MetaData::kMetaGroup) return *meta_;
   return *states_.at(group);
+}
+
+// The mark is the first file of a new folder, so a crash cannot make that look like an older
+// program's. A folder with a store is not new even if it has no identity, as the oldest have none.
+Status Storage::ChooseLayout() {
+  Disk& disk = env_.disk();
+  marked_dense_ = disk.Exists(kDenseFile);
+  bool& dense_if_empty = options_.state.dictionary.dense_if_empty;
+  const bool is_new = IsNew(disk) && !disk.Exists(StrCat(kStateFolder, "/CURRENT"));
+  if (is_new && options_.dense_if_new && dense_if_empty) QR_RETURN_IF_ERROR(AllowDense());
+  dense_if_empty = dense_if_empty && allows_dense();
+  return OkStatus();
+}
+
+Status Storage::AllowDense() {
+  if (marked_dense_ || options_.held_back) return OkStatus();
+  QR_RETURN_IF_ERROR(WriteNumberFile(env_.disk(), kDenseFile, kFormatsWithDenseLayout));
+  marked_dense_ = true;
+  return OkStatus();
+}
+
+Status Storage::FindLayout() {
+  QR_ASSIGN_OR_RETURN(const store::Layout layout, store::ReadLayout(*kv_));
+  dense_ = layout == store::Layout::kDense;
+  return OkStatus();
+}
+
+void Storage::SuspendStates() {
+  for (const auto& [group, state] : states_) suspended_.push_back(group);
+  states_.clear();
+}
+
+Status Storage::ResumeStates() {
+  for (const GroupId group : std::exchange(suspended_, {})) QR_RETURN_IF_ERROR(OpenState(group));
+  return FindLayout();
 }
 
 Status Storage::FindShards() {
@@ -174,6 +211,7 @@ Status Storage::OpenMeta() {
 
 Status Storage::OpenOrReplace() {
   const bool suspected = env_.disk().Exists(kSuspectedFile) && !options_.alone;
+  checked_ = suspected;
   Status opened = OpenSound(suspected);
   if (opened.ok()) return suspected ? EndSuspicion() : OkStatus();
   const bool of_log = states_opened_ && log_ == nullptr;
@@ -276,6 +314,7 @@ Status Storage::OpenStates() {
     QR_RETURN_IF_ERROR(OpenReplica(row.group).status());
   if (elastic_) QR_RETURN_IF_ERROR(OpenStoredReplicas());
   if (has_several()) QR_RETURN_IF_ERROR(OpenMeta());
+  QR_RETURN_IF_ERROR(FindLayout());
   states_opened_ = true;
   return OkStatus();
 }

@@ -10,6 +10,9 @@
 // is moved aside and fetched from them. The states share LevelDB, so damage to one counts as damage
 // to all. Errors say which file is affected, why, and what to do. A returned DataLoss needs an
 // operator.
+//
+// A store that is still empty becomes dense only if the folder allows it (folder_layout.h). Any
+// other store keeps its layout until StorageConversion changes it.
 #ifndef QUADRAFT_NODE_SHARD_STORAGE_H_
 #define QUADRAFT_NODE_SHARD_STORAGE_H_
 
@@ -58,6 +61,12 @@ class Storage {
     // If the folder is empty, it becomes that of an elastic cluster, and `shards` is that cluster's
     // founding number (folder_layout.h).
     bool elastic = false;
+    // If the folder is empty, it allows the dense layout from the start. This has no effect if
+    // `state.dictionary.dense_if_empty` is false.
+    bool dense_if_new = true;
+    // The node is held back to the formats of an older program, so it does not use the dense layout
+    // unless its store has it already.
+    bool held_back = false;
   };
   static StatusOr<std::unique_ptr<Storage>> Open(Env& env, Options options);
 
@@ -80,6 +89,20 @@ class Storage {
   StatusOr<store::GraphState*> OpenReplica(GroupId group);
   // Empties the state of a group that the log no longer has.
   Status DeleteReplica(GroupId group);
+
+  // ---- The layout of the store.
+  bool is_dense() const { return dense_; }
+  // Returns true if the store may become dense, because no older program has to open the folder.
+  bool allows_dense() const { return marked_dense_ && !options_.held_back; }
+  // Makes allows_dense() true, durably, unless the node is held back.
+  Status AllowDense();
+  // Closes the states, so that the store can be converted. Until ResumeStates has succeeded, only
+  // kv(), log() and the functions of this section may be used.
+  void SuspendStates();
+  Status ResumeStates();
+  const store::GraphState::Options& state_options() const { return options_.state; }
+  // Returns true if Open has read all of the states because damage was suspected.
+  bool was_checked() const { return checked_; }
 
   // Applies `configure` to every state, now and whenever another is opened.
   void ConfigureStates(std::function<void(store::GraphState&)> configure);
@@ -116,6 +139,8 @@ class Storage {
   bool founded_with_several() const {
     return founding_number_ > 1 && founding_number_ < kFoundedElastic;
   }
+  Status ChooseLayout();
+  Status FindLayout();
   Status FindShards();
   Status FindClassicShards();
   Status UseElasticLayout();
@@ -143,6 +168,12 @@ class Storage {
   bool grown_ = false;
   // The last call of OpenStates has succeeded.
   bool states_opened_ = false;
+  bool dense_ = false;
+  // The folder has kDenseFile.
+  bool marked_dense_ = false;
+  bool checked_ = false;
+  // The groups whose states SuspendStates has closed.
+  std::vector<GroupId> suspended_;
   // This may be null.
   std::function<void(store::GraphState&)> configure_;
   meta::MetaData map_;

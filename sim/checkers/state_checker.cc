@@ -1,6 +1,47 @@
 #include "sim/checkers/state_checker.h"
 
 namespace quadraft::sim {
+namespace {
+
+// The old versions that are checked lie so many entries behind the applied index.
+constexpr uint64_t kVersionDistances[] = {1, 8, 64};
+
+StatusOr<Hash128> DigestOfView(const store::ReadView& view) {
+  const auto scan = view.Scan({.permutation = store::Permutation::kSpog});
+  Hash128 digest;
+  store::ColumnBatch batch;
+  while (true) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    if (rows == 0) return digest;
+    for (size_t row = 0; row < rows; ++row) {
+      rdf::Quad quad;
+      rdf::Term* const terms[] = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
+      for (size_t i = 0; i < 4; ++i) {
+        QR_ASSIGN_OR_RETURN(*terms[i], view.Lookup(batch.columns[i][row]));
+      }
+      digest.Add(rdf::QuadFingerprint(quad));
+    }
+  }
+}
+
+}  // namespace
+
+// A version that is no longer kept, or that a disk fault hides, is passed over.
+Status StateChecker::CheckOldVersions(NodeId id, const store::GraphState& state) const {
+  const uint64_t applied = state.applied_index().value();
+  for (const uint64_t distance : kVersionDistances) {
+    if (applied <= committed_->start().value() + distance) break;
+    const LogIndex index{applied - distance};
+    const auto view = state.ViewAt(Timestamp{index.value()});
+    if (!view.ok()) break;
+    const StatusOr<Hash128> digest = DigestOfView(**view);
+    if (!digest.ok() || *digest == committed_->at(index).digest) continue;
+    return Internal("digests: node ", id, " has converted its store, and its version at index ",
+                    index, " has the digest ", digest->ToHex(), "; the committed entries give ",
+                    committed_->at(index).digest.ToHex());
+  }
+  return OkStatus();
+}
 
 Status StateChecker::AfterEvent(const EventRecord& event) {
   if (!cluster_->IsServer(event.node)) return OkStatus();
@@ -24,6 +65,11 @@ Status StateChecker::AfterEvent(const EventRecord& event) {
                     "; the committed entries up to there give ", expected.ToHex());
   }
   if (!node->state().failed().ok()) return OkStatus();
+  if (!node->storage().is_dense()) {
+    bucketed_.insert(event.node);
+  } else if (bucketed_.erase(event.node) > 0) {
+    QR_RETURN_IF_ERROR(CheckOldVersions(event.node, node->state()));
+  }
   const txn::SessionSummary sessions =
       applied == LogIndex{} ? txn::SessionSummary{} : committed_->at(applied).sessions;
   if (const txn::SessionSummary& found = node->state().sessions().summary(); found != sessions) {

@@ -6,6 +6,7 @@
 #define QUADRAFT_SIM_CHECKERS_STATE_CHECKER_H_
 
 #include <map>
+#include <set>
 
 #include "sim/checkers/checker.h"
 #include "sim/checkers/committed_log.h"
@@ -23,9 +24,12 @@ class StateChecker : public Checker {
   Status AtEnd() override;
 
  private:
+  Status CheckOldVersions(NodeId id, const store::GraphState& state) const;
+
   const Cluster* cluster_;
   const CommittedLog* committed_;
   std::map<NodeId, std::pair<uint64_t, LogIndex>> looked_at_;  // Incarnation and applied index.
+  std::set<NodeId> bucketed_;  // These nodes had that layout when they were last seen.
 };
 
 }  // namespace quadraft::sim

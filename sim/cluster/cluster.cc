@@ -11,6 +11,8 @@ namespace {
 
 constexpr Duration kSupervisorDelay = seconds(1);
 constexpr Duration kQuickPlacement = milliseconds(500);
+// A conversion is interrupted at some time up to this long after its start.
+constexpr int64_t kConversionInterruptedUsMax = 40'000;
 
 void PreferOneLeader(bool preferred, replica::Options* options) {
   options->raft.priority = preferred ? raft::kPriorityMax : 0;
@@ -56,7 +58,9 @@ class Cluster::NodeProgram : public Program {
       env.Log(LogLevel::kError, StrCat("start failed: ", ToString(started)));
       cluster->OnStopped(id, started, /*starting=*/true);
     }
+    if (converts()) cluster->MaybeInterruptConversion(id);
   }
+  bool converts() const { return started_ && node_.converts(); }
   node::Node* node() { return started_ && node_.started() ? &node_ : nullptr; }
 
  private:
@@ -81,6 +85,9 @@ class Cluster::NodeProgram : public Program {
     options.kv = from.kv;
     // Not a node's own to change: what is on its disk was written so (colliding fingerprints).
     options.state = cluster->options_.state;
+    const LayoutOptions& layouts = cluster->options_.layouts;
+    options.state.dictionary.dense_if_empty = (layouts.bucketed >> (id.value() - 1) % 64 & 1) == 0;
+    options.conversion = {.enabled = layouts.converts, .items_per_step = layouts.items_per_step};
     options.log.segment_bytes = from.segment_bytes;
     options.replica = from.replica;
     if (cluster->options_.one_leader) PreferOneLeader(id == cluster->servers_.founders().front(), &options.replica);
@@ -112,6 +119,20 @@ Cluster::Cluster(World* world, ClusterOptions options)
       return std::make_unique<NodeProgram>(env, this, id);
     }).set_peer_address(ServerSet::PeerAddress(id));
   }
+}
+
+// The node does not serve yet, so for the others this only makes its restart longer.
+void Cluster::MaybeInterruptConversion(NodeId id) {
+  Random& random = world_->random("sim/conversions");
+  if (!options_.layouts.interrupted || random.OneIn(4)) return;
+  const CrashKind kind = random.OneIn(2) ? CrashKind::kPower : CrashKind::kKill;
+  const Duration delay = microseconds(random.Between(0, kConversionInterruptedUsMax));
+  world_->After(delay, [this, id, kind, life = process(id).incarnation()] {
+    const auto* const program = static_cast<NodeProgram*>(process(id).program());
+    if (program == nullptr || process(id).incarnation() != life || !program->converts()) return;
+    process(id).Crash(kind);
+    Restart(id, milliseconds(1));
+  });
 }
 
 std::string Cluster::address(NodeId node) const { return StrCat("10.0.0.", node, ":8001"); }

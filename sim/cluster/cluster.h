@@ -41,6 +41,17 @@ struct ElasticOptions {
   bool founds() const { return replicas > 0 && !grows; }
 };
 
+struct LayoutOptions {
+  // Bit i is set if node i + 1 begins with a bucketed store, as an older program has left it.
+  uint64_t bucketed = 0;
+  // Such a node converts its store when it is restarted. Otherwise it stays bucketed.
+  bool converts = true;
+  // The terms or rows that one step of a conversion handles.
+  size_t items_per_step = 64;
+  // The power fails during some conversions.
+  bool interrupted = false;
+};
+
 struct ClusterOptions {
   int nodes = 3;
   uint32_t shards = 1;  // Only the founders are told; a node that joins has no such flag.
@@ -58,6 +69,7 @@ struct ClusterOptions {
   std::string first_admin_token;  // Not empty: everybody has to log in (node/auth/logins.h).
   ElasticOptions elastic;
   int spares = kSpareServers;
+  LayoutOptions layouts;
 };
 
 class Cluster {
@@ -108,6 +120,7 @@ class Cluster {
 
  private:
   class NodeProgram;
+  void MaybeInterruptConversion(NodeId id);
   void OnStopped(NodeId node, const Status& why, bool starting);
   bool ReplicasAgree(const std::vector<NodeId>& nodes) const;
 

@@ -20,6 +20,8 @@ namespace {
 
 constexpr int64_t kSessionsPlain = 4096, kSessionTimeoutPlain = 3'600'000;  // As of nodes.
 
+constexpr int64_t kAllNodesMask = 0xffff;  // It has a bit for each node.
+
 // A fingerprint that makes terms collide all the time.
 Hash128 OneOfSixtyFour(std::string_view bytes) { return {0, Fingerprint64(bytes) % 64}; }
 
@@ -98,6 +100,10 @@ ClusterOptions MakeOptions(const Settings& settings, std::string_view first_admi
   options.state.index.recent_rows_max = static_cast<size_t>(settings["state.recent-rows"]);
   options.state.index.block_rows = static_cast<uint32_t>(settings["state.block-rows"]);
   options.state.applied_items_per_slice = static_cast<size_t>(settings["state.slice-items"]);
+  options.layouts = {.bucketed = static_cast<uint64_t>(settings["layout.bucketed"]),
+                     .converts = settings["layout.converts"] != 0,
+                     .items_per_step = static_cast<size_t>(settings["layout.step-items"]),
+                     .interrupted = settings["layout.interrupted"] != 0};
   options.sessions.sessions_max = static_cast<size_t>(settings["session.max"]);
   options.sessions.timeout = milliseconds(settings["session.timeout-ms"]);
   options.query_memory_bytes_max = static_cast<size_t>(settings["query.memory-kb"]) << 10;
@@ -124,6 +130,12 @@ SettingTable WithClusterSettings(SettingTable more) {
       {"shards.one-leader", "1: one node is to lead every shard", 0, 1, 0, [](Random& random) { return int64_t{random.OneIn(12)}; }},
       {"log.first-index", "the logs of the shards begin after this index", 0, int64_t{1} << 43, 0,
        [](Random& random) { return random.OneIn(12) ? DrawHighIndex(random) : 0; }},
+      {"layout.bucketed", "bit i: node i + 1 begins with a store in the bucketed layout", 0, kAllNodesMask, 0,
+       [](Random& random) { return random.OneIn(2) ? 0 : random.OneIn(2) ? kAllNodesMask : random.Between(1, kAllNodesMask); }},
+      {"layout.converts", "1: such a node converts its store when it is restarted", 0, 1, 1, [](Random& random) { return int64_t{!random.OneIn(3)}; }},
+      {"layout.step-items", "terms or rows in one step of a conversion", 1, 65'536, 65'536,
+       [](Random& random) { return random.Between(32, 512); }},
+      {"layout.interrupted", "1: nodes crash during some conversions", 0, 1, 0, [](Random& random) { return int64_t{!random.OneIn(3)}; }},
       {"disks.full-ms", "after the repair all disks are nearly full for so long", 0, 60'000, 0,
        [](Random& random) { return random.OneIn(24) ? random.Between(200, 800) : 0; }},
       {"large-update.kb", "after the repair one update of this size goes over slow links; 0: none", 0, 0, 0, nullptr},

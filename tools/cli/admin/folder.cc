@@ -106,6 +106,10 @@ Task<int> Check(Env& env, const FolderOptions& options) {
   const auto survivor = QuorumLossRecovery::Open(looking, NodeId{options.node});
   if (!survivor.ok()) co_return Complain(Annotate(survivor.status(), options.data));
   PrintGroups(**survivor);
+  if (!(*survivor)->is_witness()) {
+    std::cout << "The store has the " << ((*survivor)->is_dense() ? "dense" : "bucketed")
+              << " layout.\n";
+  }
   if (const Status sound = (*survivor)->Check(); !sound.ok()) {
     Complain(Annotate(sound, options.data));
     std::cerr << "quadraft: next: where the other nodes run, start this one: it fetches what is "

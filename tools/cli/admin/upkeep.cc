@@ -17,6 +17,7 @@ using nlohmann::json;
 constexpr Duration kLook = milliseconds(200);
 // After this time `upgrade status` shows what the node that was asked knows.
 constexpr Duration kLeaderViewTimeout = seconds(2);
+constexpr Duration kProgressTimeout = seconds(2);
 
 Task<StatusOr<json>> Ask(ClusterClient& client, std::string method, std::string path,
                          Duration timeout) {
@@ -54,23 +55,78 @@ Task<int> Drain(Env& env, std::vector<std::string> endpoints, const UpkeepOption
   co_return 0;
 }
 
+// Returns the members of which `has` is true, as "node 2" or "nodes 1, 3", or an empty string.
+template <typename Predicate>
+std::string MembersWith(const json& state, Predicate has) {
+  std::string numbers;
+  size_t count = 0;
+  for (const json& member : state["members"]) {
+    if (has(member)) StrAppend(&numbers, count++ == 0 ? "" : ", ", member["node"].dump());
+  }
+  return count == 0 ? numbers : StrCat(count == 1 ? "node " : "nodes ", numbers);
+}
+
+std::string LayoutOf(const json& member) { return member.value("layout", "unknown"); }
+
+void PrintConversions(const json& state) {
+  const std::string restarts =
+      MembersWith(state, [](const json& member) { return member.value("needs_restart", false); });
+  // An older program does not ask its members for their layouts.
+  const bool asked =
+      !MembersWith(state, [](const json& member) { return member.contains("layout"); }).empty();
+  const std::string silent = MembersWith(
+      state, [asked](const json& member) { return asked && !member.contains("layout"); });
+  for (const json& member : state["members"]) {
+    if (!member.contains("obstacle")) continue;
+    std::cout << "Node " << member["node"]
+              << " keeps the bucketed layout: " << member.value("obstacle", "") << ".\n";
+  }
+  if (!silent.empty()) {
+    std::cout << "There is no answer from " << silent
+              << ". A node that converts its store shows its progress at /readyz.\n";
+  }
+  if (!restarts.empty()) {
+    std::cout << "Next: restart " << restarts
+              << ". A node converts its store to the dense layout as it starts, and does not serve "
+                 "meanwhile. So restart one at a time, and only while all others are ready.\n";
+  }
+  if (restarts.empty() && silent.empty()) std::cout << "Nothing is left to do.\n";
+}
+
 void PrintUpgrade(const json& state, const UpkeepOptions& options) {
   if (options.output == "json") {
     std::cout << state.dump(2) << "\n";
     return;
   }
-  std::vector<std::vector<std::string>> rows = {{"NODE", "KNOWS FORMATS"}};
-  for (const json& member : state["members"])
-    rows.push_back(
-        {member["node"].dump(), member["speaks"] == 0 ? "not heard yet" : member["speaks"].dump()});
+  std::vector<std::vector<std::string>> rows = {{"NODE", "KNOWS FORMATS", "LAYOUT"}};
+  for (const json& member : state["members"]) {
+    const std::string speaks = member["speaks"] == 0 ? "not heard yet" : member["speaks"].dump();
+    rows.push_back({member["node"].dump(), speaks, LayoutOf(member)});
+  }
   PrintTable(std::cout, rows);
   std::cout << "The cluster writes formats " << state["formats"] << ", and this program knows "
             << state["newest"] << ".\n";
-  if (state["finalized"] == true) {
-    std::cout << "Nothing is left to do.\n";
-  } else {
-    std::cout << "The program of before can come back until `quadraft upgrade finalize`, which "
-                 "needs all nodes to run the new one.\n";
+  if (state["finalized"] == true) return PrintConversions(state);
+  std::cout << "The program of before can come back until `quadraft upgrade finalize`, which "
+               "needs all nodes to run the new one.\n";
+  const std::string dense =
+      MembersWith(state, [](const json& member) { return LayoutOf(member) == "dense"; });
+  if (!dense.empty())
+    std::cout << "It cannot open the dense store that this program has created on " << dense
+              << ".\n";
+}
+
+// A node that converts its store is silent in the cluster, but it answers its clients.
+Task<void> PrintProgress(Env& env, std::vector<std::string> endpoints) {
+  constexpr std::string_view kProgress = "[-]conversion failed: ";
+  for (const std::string& endpoint : endpoints) {
+    ClusterClient client(env, std::vector<std::string>(1, endpoint));
+    http::Request request;
+    request.method = "GET";
+    request.path = "/readyz";
+    const auto answer = co_await client.Send(std::move(request), kProgressTimeout);
+    if (answer.ok() && answer->body.starts_with(kProgress))
+      std::cout << endpoint << ": " << answer->body.substr(kProgress.size());
   }
 }
 
@@ -96,6 +152,9 @@ Task<int> Upgrade(Env& env, std::vector<std::string> endpoints, const UpkeepOpti
       (*state)["members"] = (*of_leader)["members"];
   }
   PrintUpgrade(*state, options);
+  const bool all_answer =
+      MembersWith(*state, [](const json& member) { return !member.contains("layout"); }).empty();
+  if (options.output != "json" && !all_answer) co_await PrintProgress(env, client.endpoints());
   co_return 0;
 }
 

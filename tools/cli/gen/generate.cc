@@ -30,7 +30,7 @@ ExecStart=@PROGRAM@ start --config /etc/quadraft/quadraft.toml
 ExecReload=/bin/kill -HUP $MAINPID
 Restart=on-failure
 RestartSec=2
-# A node reads its log before it is ready, however long that is.
+# A node reads its log, and may convert its store, before it is ready, however long that is.
 TimeoutStartSec=infinity
 # More than the settings stop-delay and stop-grace together.
 TimeoutStopSec=90

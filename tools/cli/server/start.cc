@@ -153,6 +153,9 @@ int Running::Run(SignalWatch& signals) {
     if (!shown.ok()) return env_->Log(LogLevel::kError, StrCat("the first admin's token: ", Message(shown)));
     if (good) env_->Log(LogLevel::kWarning, StrCat("nobody can log in yet: with the token in ", first_admin.path(), " make an admin (`quadraft user add NAME --role admin`, docs/security.md)"));
   };
+  // A unit with a start timeout gets another minute with each report.
+  plan->node.conversion.on_progress = [](const std::string& text) { TellServiceManager(StrCat("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=", text)); };
+  plan->node.conversion.on_serving = [] { TellServiceManager("READY=1\nSTATUS="); };
   const NodeId id = plan->node.id;
   Discovery discovery(*env_, OptionsOf(settings_).discover, id, plan->node.peer_address);
   TaskScope discovering;
@@ -162,7 +165,7 @@ int Running::Run(SignalWatch& signals) {
   }
   const auto watch = env_->loop().WatchFd(signals.fd(), EPOLLIN, [&](uint32_t) { OnSignal(signals.Next()); });
   discovering.Spawn(discovery.Run());
-  TellServiceManager("READY=1");
+  if (!node_->converts()) TellServiceManager("READY=1");
   env_->Run();
   env_->loop().Shutdown();  // No worker may touch the node while it is destroyed.
   discovering.DestroyAll();

@@ -87,6 +87,7 @@ constexpr Row kFields[] = {
     {"shards", &StartOptions::shards},
     {"priority", &StartOptions::priority},
     {"lease-reads", &StartOptions::lease_reads},
+    {"convert-storage", &StartOptions::convert_storage},
     {"clock-drift-ppm", &StartOptions::clock_drift_ppm},
     {"join", &StartOptions::join},
     {"witness", &StartOptions::witness},

@@ -27,6 +27,7 @@ struct StartOptions {
   uint64_t shards = 0, priority = 0, clock_drift_ppm = 0, founding_witness = 0;
   uint64_t replicas = 0, weight = 0;
   std::string zone, rack;
+  bool convert_storage = false;
   bool lease_reads = false, join = false, witness = false;
   std::string auth;
   bool insecure = false;

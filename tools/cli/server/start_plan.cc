@@ -340,6 +340,7 @@ StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
   plan.node.shards = static_cast<uint32_t>(options.shards);
   QR_ASSIGN_OR_RETURN(plan.node.placement, PlacementOf(options, founders));
   plan.node.formats_before_upgrade = replica::kWireVersionReleased;
+  plan.node.conversion.enabled = options.convert_storage;
   SetResources(options, &plan);
   SetRules(settings, &plan.node);
   WarnOfOpenDoors(options, &plan);

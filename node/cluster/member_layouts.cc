@@ -1,0 +1,104 @@
+#include "node/cluster/member_layouts.h"
+
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "node/shard/shards.h"
+
+namespace quadraft::node {
+namespace {
+
+// The request of a node that knows the upgrade to be finalized. Any other node's is empty.
+constexpr std::string_view kLayoutRequestFinalized = "finalized";
+
+std::string EncodeMemberLayout(const MemberLayout& layout) {
+  std::string bytes;
+  PutVarint(&bytes, static_cast<uint64_t>(layout.kind));
+  PutVarint(&bytes, layout.converts ? 1 : 0);
+  PutLengthPrefixed(&bytes, layout.obstacle);
+  return bytes;
+}
+
+MemberLayout MemberLayoutOf(const StatusOr<std::string>& answer) {
+  using Kind = MemberLayout::Kind;
+  // An older program knows neither the question nor any other layout.
+  if (absl::IsUnimplemented(answer.status())) return {.kind = Kind::kBucketed};
+  if (!answer.ok()) return {};
+  std::string_view in = *answer, obstacle;
+  uint64_t kind = 0, converts = 0;
+  if (!GetVarint(&in, &kind) || kind > static_cast<uint64_t>(Kind::kDense) ||
+      !GetVarint(&in, &converts) || !GetLengthPrefixed(&in, &obstacle)) {
+    return {};
+  }
+  return {.kind = static_cast<Kind>(kind),
+          .converts = converts != 0,
+          .obstacle = std::string(obstacle)};
+}
+
+struct LayoutRound {
+  MemberLayouts::Answers answers;
+  // The number of requests that have no answer yet.
+  size_t open = 0;
+  absl::AnyInvocable<void(bool)> ended;
+};
+
+}  // namespace
+
+MemberLayouts::MemberLayouts(Env& env, NodeId self, Storage& storage,
+                             const StorageConversion& conversion,
+                             const replica::ReplicaHost& replicas, RpcEndpoint& rpc)
+    : env_(env),
+      self_(self),
+      storage_(storage),
+      conversion_(conversion),
+      replicas_(replicas),
+      rpc_(rpc) {
+  rpc_.Handle(RpcMethod::kLayout,
+              [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+                if (request == kLayoutRequestFinalized) NoteFinalized();
+                reply(EncodeMemberLayout(Own()));
+              });
+}
+
+void MemberLayouts::NoteFinalized() {
+  const Status noted = storage_.AllowDense();
+  if (noted.ok()) return;
+  env_.Log(LogLevel::kWarning,
+           StrCat("the folder could not be marked as finalized, so the next start may not convert "
+                  "it; `quadraft upgrade status` tries again: ",
+                  Message(noted)));
+}
+
+MemberLayout MemberLayouts::Own() const {
+  using Kind = MemberLayout::Kind;
+  if (storage_.is_witness()) return {.kind = Kind::kNone};
+  if (storage_.is_dense()) return {.kind = Kind::kDense};
+  return {.kind = Kind::kBucketed,
+          .converts = conversion_.enabled(),
+          .obstacle = conversion_.obstacle()};
+}
+
+Task<MemberLayouts::Answers> MemberLayouts::Ask() {
+  const bool finalized = replicas_.formats() >= kFormatsWithDenseLayout;
+  if (finalized) NoteFinalized();
+  const auto round = std::make_shared<LayoutRound>();
+  round->answers[self_] = Own();
+  raft::NodeSet others = replicas_.raft(kSystemGroup).configuration().Members();
+  others.Erase(self_);
+  round->open = others.size();
+  if (round->open == 0) co_return round->answers;
+  for (const NodeId node : others) {
+    rpc_.Call(node, RpcMethod::kLayout, std::string(finalized ? kLayoutRequestFinalized : ""),
+              kAskTimeout, [round, node](const StatusOr<std::string>& answer) {
+                round->answers[node] = MemberLayoutOf(answer);
+                if (--round->open == 0) round->ended(true);
+              });
+  }
+  auto wait = [&round](auto done) { round->ended = std::move(done); };
+  co_await Callback<bool>(std::move(wait));
+  co_return round->answers;
+}
+
+}  // namespace quadraft::node
