@@ -22,6 +22,7 @@ constexpr std::string_view kMaybeNames[] = {
     "early-semi-join",         // EXISTS is answered from a table from the first row on.
     "early-spill",             // A query's sorts, joins and groups go by way of the disk from the first row on.
     "evaluation-gives-way",    // An update's evaluation counts as long from the start.
+    "few-writes-abridged",     // A small write set stays encoded and is latched like a bulk entry.
     "filter-of-subjects",      // A small packed run filters only subjects, as a large one does.
     "footprint-of-few-writes", // Small write sets are hashed before the latches get them, too.
     "fresh-kv-log",            // An opened store writes its log to a table and begins a new one.

@@ -47,7 +47,30 @@ bool Touches(const Footprint::Clear& clear, const Footprint::Pattern& pattern) {
   return (pattern.constants >> kGraph & 1) == 0 || clear.Empties(pattern.terms[kGraph]);
 }
 
+bool Touches(const BulkWrites& bulk, const Footprint& reader) {
+  return std::any_of(reader.reads.begin(), reader.reads.end(), [&](const Footprint::Pattern& read) {
+    return bulk.MayMatch(read.constants, read.terms);
+  });
+}
+
+bool WritesAny(const BulkWrites& bulk, const std::vector<Footprint::Terms>& quads) {
+  return std::any_of(quads.begin(), quads.end(),
+                     [&](const Footprint::Terms& quad) { return bulk.Has(quad); });
+}
+
+// Compares everything but the two lists `writes`, which the index does.
+bool ShareABulkQuad(const Footprint& a, const Footprint& b) {
+  if (a.bulk != nullptr && WritesAny(*a.bulk, b.writes)) return true;
+  if (b.bulk == nullptr) return false;
+  return WritesAny(*b.bulk, a.writes) || (a.bulk != nullptr && a.bulk->SharesAQuadWith(*b.bulk));
+}
+
 bool Touches(const Footprint::Clear& clear, const Footprint& writer) {
+  if (writer.bulk != nullptr) {
+    for (const uint64_t graph : writer.bulk->graphs()) {
+      if (clear.Empties(graph)) return true;
+    }
+  }
   return std::any_of(writer.writes.begin(), writer.writes.end(),
                      [&](const Footprint::Terms& quad) { return clear.Empties(quad[kGraph]); });
 }
@@ -136,6 +159,15 @@ void LockTable::Take(const Index& index, uint64_t key, Counts counts,
   }
 }
 
+void LockTable::TakeFirst(const std::set<Holder>& holders,
+                          absl::FunctionRef<bool(const Footprint&)> touches, Counts counts,
+                          std::optional<Holder>* lowest) const {
+  for (const Holder holder : holders) {
+    if (*lowest && holder >= **lowest) return;
+    if (counts(holder) && touches(*held_.at(holder))) *lowest = holder;
+  }
+}
+
 void LockTable::Hold(Holder holder, std::shared_ptr<const Footprint> footprint) {
   const auto [it, fresh] = held_.emplace(holder, std::move(footprint));
   QR_CHECK(fresh) << "holder " << holder << " holds locks already";
@@ -148,7 +180,8 @@ void LockTable::Hold(Holder holder, std::shared_ptr<const Footprint> footprint) 
     Add(&reads_, Key(pattern.constants, pattern.terms), holder);
     ++patterns_[pattern.constants];
   }
-  if (!held.writes.empty()) writers_.insert(holder);
+  if (!held.writes.empty() || held.bulk != nullptr) writers_.insert(holder);
+  if (held.bulk != nullptr) bulk_writers_.insert(holder);
   if (held.clear) clearing_.insert(holder);
 }
 
@@ -170,6 +203,7 @@ void LockTable::Release(Holder holder) {
     indexed_.fill(false);
   }
   writers_.erase(holder);
+  bulk_writers_.erase(holder);
   clearing_.erase(holder);
   held_.erase(found);
 }
@@ -195,6 +229,8 @@ std::optional<LockTable::Holder> LockTable::FindWriter(const Footprint& reader,
         lowest = holder;
     }
   }
+  const auto touches = [&](const Footprint& held) { return Touches(*held.bulk, reader); };
+  TakeFirst(bulk_writers_, touches, counts, &lowest);
   return lowest;
 }
 
@@ -206,12 +242,15 @@ std::optional<LockTable::Holder> LockTable::FindReader(const Footprint& writer,
     for (const Footprint::Terms& quad : writer.writes)
       Take(reads_, Key(shape, quad), counts, &lowest);
   }
-  if (!writer.clear) return lowest;
-  for (const auto& [holder, held] : held_) {  // Graphs are emptied rarely.
+  if (!writer.clear && (writer.bulk == nullptr || reads_.empty())) return lowest;
+  const auto emptied = [&](const Footprint::Pattern& pattern) {
+    return writer.clear && Touches(*writer.clear, pattern);
+  };
+  // Large write sets and emptied graphs are rare enough to be compared with every holder.
+  for (const auto& [holder, held] : held_) {
     if (lowest && holder >= *lowest) break;
-    const bool touches = std::any_of(
-        held->reads.begin(), held->reads.end(),
-        [&](const Footprint::Pattern& pattern) { return Touches(*writer.clear, pattern); });
+    const bool touches = std::any_of(held->reads.begin(), held->reads.end(), emptied) ||
+                         (writer.bulk != nullptr && Touches(*writer.bulk, *held));
     if (touches && counts(holder)) lowest = holder;
   }
   return lowest;
@@ -229,11 +268,11 @@ std::optional<LockTable::Holder> LockTable::FindRival(const Footprint& writer,
     const bool touches = Touches(clear, writer) || (writer.clear && Overlap(clear, *writer.clear));
     if ((!lowest || holder < *lowest) && touches && counts(holder)) lowest = holder;
   }
+  const auto shares = [&](const Footprint& held) { return ShareABulkQuad(writer, held); };
+  TakeFirst(writer.bulk == nullptr ? bulk_writers_ : writers_, shares, counts, &lowest);
   if (!writer.clear) return lowest;
-  for (const Holder holder : writers_) {
-    if (lowest && holder >= *lowest) break;
-    if (Touches(*writer.clear, *held_.at(holder)) && counts(holder)) lowest = holder;
-  }
+  const auto emptied = [&](const Footprint& held) { return Touches(*writer.clear, held); };
+  TakeFirst(writers_, emptied, counts, &lowest);
   return lowest;
 }
 

@@ -12,6 +12,8 @@
 // however many locks are held. Written quads are indexed under the shapes that were looked up since
 // the table was last empty. Most tables see two or three shapes.
 //
+// The quads of a large write set are not indexed. Each search asks its BulkWrites instead.
+//
 // Terms are compared by 64-bit hashes. Equal terms have equal hashes, so no conflict is missed, and
 // a collision only makes an operation wait needlessly. The caller decides which locks may be held
 // at the same time: node/shard/latches.h and participant.h have different rules.
@@ -31,6 +33,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "core/base/status.h"
+#include "core/txn/bulk_writes.h"
 #include "core/txn/clear.h"
 #include "core/txn/write_set.h"
 
@@ -53,6 +56,8 @@ struct Footprint {
     bool Empties(uint64_t name) const;
   };
   std::vector<Terms> writes;
+  // Further writes, or null.
+  std::shared_ptr<const BulkWrites> bulk;
   std::vector<Pattern> reads;
   // A write lock on whole graphs.
   std::optional<Clear> clear;
@@ -63,7 +68,7 @@ struct Footprint {
   // Adds the output of EncodeWriteSet or EncodeClear. Returns DataLoss if `encoded` is neither.
   Status AddEncodedWrites(std::string_view encoded);
 
-  bool WritesNothing() const { return writes.empty() && !clear; }
+  bool WritesNothing() const { return writes.empty() && bulk == nullptr && !clear; }
 };
 
 class LockTable {
@@ -101,10 +106,15 @@ class LockTable {
   static void Add(Index* index, uint64_t key, Holder holder);
   static void Remove(Index* index, uint64_t key, Holder holder);
   void IndexWrites(uint8_t shape) const;
+  // Lowers `*lowest` to the first of `holders` that counts and whose footprint `touches`.
+  void TakeFirst(const std::set<Holder>& holders, absl::FunctionRef<bool(const Footprint&)> touches,
+                 Counts counts, std::optional<Holder>* lowest) const;
 
   std::map<Holder, std::shared_ptr<const Footprint>> held_;
   // The holders that write anything, and the holders that empty graphs.
   std::set<Holder> writers_, clearing_;
+  // The writers that have a BulkWrites.
+  std::set<Holder> bulk_writers_;
   // The writers by Key(shape, terms), for each shape that was looked up and so is in `indexed_`.
   mutable Index writes_;
   mutable std::array<bool, kShapes> indexed_{};

@@ -23,6 +23,13 @@ struct Plain {
     if (clear) footprint->SetClear(*clear);
     return footprint;
   }
+  std::shared_ptr<const Footprint> BulkPrint() const {
+    auto footprint = std::make_shared<Footprint>(*Print());
+    footprint->writes.clear();
+    const std::string encoded = EncodeWriteSet(writes);
+    footprint->bulk = std::make_shared<const BulkWrites>(ParseWriteSet(encoded).value());
+    return footprint;
+  }
 };
 
 bool Writes(const Plain& writer, const ReadPattern& pattern) {
@@ -130,6 +137,31 @@ TEST(LockTableTest, FindsWhatThePlainSearchFinds) {
   }
   EXPECT_GT(found, 1000u);
   EXPECT_GT(none, 1000u);
+}
+
+TEST(LockTableTest, BulkWritesMissNoConflictAndHaveExactlyTheSameRivals) {
+  Maker make(/*seed=*/1);
+  size_t conflicts = 0, needless = 0;
+  for (int round = 0; round < 3000; ++round) {
+    const Plain held = make.Next();
+    const Plain asks = make.Next();
+    LockTable table;
+    table.Hold(1, round % 3 == 0 ? held.Print() : held.BulkPrint());
+    const auto footprint = round % 3 == 1 ? asks.Print() : asks.BulkPrint();
+    ASSERT_EQ(table.FindRival(*footprint).has_value(), WriteTheSame(held, asks, make.graphs()))
+        << round;
+    for (const auto& [found, exists] :
+         {std::pair(table.FindWriter(*footprint), WritesWhatIsRead(held, asks)),
+          std::pair(table.FindReader(*footprint), WritesWhatIsRead(asks, held))}) {
+      ASSERT_TRUE(found.has_value() || !exists) << round;
+      if (exists) ++conflicts;
+      if (found.has_value() && !exists) ++needless;
+    }
+    table.Release(1);
+    ASSERT_FALSE(table.FindConflict(*footprint).has_value());
+  }
+  EXPECT_GT(conflicts, 500u);
+  EXPECT_LT(needless, conflicts / 2);
 }
 
 TEST(LockTableTest, AnEncodingHasTheFootprintOfWhatItEncodes) {

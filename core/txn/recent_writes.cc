@@ -10,7 +10,10 @@ void RecentWrites::Add(Timestamp at, const Footprint& written) {
   auto footprint = std::make_shared<Footprint>();
   footprint->writes = written.writes;
   footprint->clear = written.clear;
-  const size_t quads = footprint->writes.size() + 1;
+  footprint->bulk = written.bulk;
+  // A quad of a BulkWrites takes less than half the memory of an indexed one.
+  const size_t bulk_quads = written.bulk == nullptr ? 0 : written.bulk->quad_count() / 2;
+  const size_t quads = footprint->writes.size() + bulk_quads + 1;
   const LockTable::Holder holder = next_++;
   writes_.emplace(holder, Write{at, quads});
   locks_.Hold(holder, std::move(footprint));
@@ -27,7 +30,7 @@ void RecentWrites::DropFirst() {
 }
 
 bool RecentWrites::TouchSince(const Footprint& reader, uint64_t position) const {
-  if (position == this->position()) return false;
+  if (position == this->position() || reader.reads.empty()) return false;
   if (writes_.empty() || writes_.begin()->first > position + 1) return true;
   return locks_.FindWriter(reader, [&](LockTable::Holder holder) { return holder > position; })
       .has_value();

@@ -37,6 +37,21 @@ TEST(RecentWritesTest, WhatWasReadOrIsWrittenAgainCounts) {
   EXPECT_TRUE(recent.Touch(Reading(1), Timestamp{12}, Timestamp{20}));
 }
 
+TEST(RecentWritesTest, BulkWritesCountAndNeverStopAnUpdateThatReadsNothing) {
+  const std::string encoded = EncodeWriteSet({.inserts = {QuadOf(1)}});
+  const Footprint batch{.bulk = std::make_shared<const BulkWrites>(ParseWriteSet(encoded).value())};
+  RecentWrites recent(Timestamp{10});
+  recent.Add(Timestamp{20}, batch);
+  EXPECT_TRUE(recent.TouchSince(Reading(1), 0));
+  EXPECT_FALSE(recent.TouchSince(Reading(2), 0));
+  EXPECT_TRUE(recent.Touch(Writing(1), Timestamp{10}));
+  Footprint too_many;
+  too_many.writes.resize(RecentWrites::kQuadsMax);
+  recent.Add(Timestamp{30}, too_many);
+  EXPECT_TRUE(recent.TouchSince(Reading(2), 0));
+  EXPECT_FALSE(recent.TouchSince(batch, 0));
+}
+
 TEST(RecentWritesTest, SinceAPositionOnlyReadsCount) {
   RecentWrites recent(Timestamp{10});
   const uint64_t before = recent.position();

@@ -1,36 +1,30 @@
 #include "core/txn/write_set.h"
 
-#include "absl/container/flat_hash_map.h"
+#include <utility>
+
 #include "core/base/bytes.h"
+#include "core/txn/write_set_builder.h"
 
 namespace quadraft::txn {
 namespace {
 
-constexpr char kFormat = 1;
-
-class TermTable {
- public:
-  uint64_t IndexOf(const rdf::Term& term) {
-    std::string bytes = rdf::EncodeTerm(term);
-    const auto [it, fresh] = index_.try_emplace(std::move(bytes), index_.size());
-    if (fresh) PutLengthPrefixed(&encoded_, it->first);
-    return it->second;
+// As GetVarint, and faster for the numbers of up to three bytes that most of a write set consists of.
+inline bool GetNumber(std::string_view* in, uint64_t* value) {
+  if (in->size() < 3) return GetVarint(in, value);
+  const auto byte = [in](size_t i) -> uint64_t { return static_cast<uint8_t>((*in)[i]); };
+  if (byte(0) < 0x80) {
+    *value = byte(0);
+    in->remove_prefix(1);
+  } else if (byte(1) < 0x80) {
+    *value = (byte(0) & 0x7f) | byte(1) << 7;
+    in->remove_prefix(2);
+  } else if (byte(2) < 0x80) {
+    *value = (byte(0) & 0x7f) | (byte(1) & 0x7f) << 7 | byte(2) << 14;
+    in->remove_prefix(3);
+  } else {
+    return GetVarint(in, value);
   }
-  size_t size() const { return index_.size(); }
-  const std::string& encoded() const { return encoded_; }
-
- private:
-  absl::flat_hash_map<std::string, uint64_t> index_;
-  std::string encoded_;  // In order of first use, so that hash order never shows.
-};
-
-void AppendQuads(const std::vector<rdf::Quad>& quads, TermTable* table, std::string* out) {
-  PutVarint(out, quads.size());
-  for (const rdf::Quad& quad : quads) {
-    for (const rdf::Term* term : {&quad.subject, &quad.predicate, &quad.object, &quad.graph}) {
-      PutVarint(out, table->IndexOf(*term));
-    }
-  }
+  return true;
 }
 
 Status ParseQuads(std::string_view* in, size_t terms, std::vector<WriteSetParts::Numbers>* quads) {
@@ -40,7 +34,7 @@ Status ParseQuads(std::string_view* in, size_t terms, std::vector<WriteSetParts:
   for (WriteSetParts::Numbers& quad : *quads) {
     for (uint32_t& number : quad) {
       uint64_t value = 0;
-      if (!GetVarint(in, &value) || value >= terms) return DataLoss("write set: bad term number");
+      if (!GetNumber(in, &value) || value >= terms) return DataLoss("write set: bad term number");
       number = static_cast<uint32_t>(value);
     }
   }
@@ -56,24 +50,36 @@ std::vector<rdf::Quad> QuadsOf(const std::vector<WriteSetParts::Numbers>& quads,
   return out;
 }
 
+bool BeginsAs(std::string_view term, rdf::TermKind kind) { return term.starts_with(static_cast<char>(kind)); }
+
+Status AddRepresentatives(const WriteSetParts& parts, const std::vector<WriteSetParts::Numbers>& quads, bool seeks_triple,
+                          std::vector<rdf::Quad>* out) {
+  std::vector<bool> graph_seen(quads.empty() ? 0 : parts.terms.size());
+  for (const WriteSetParts::Numbers& numbers : quads) {
+    const bool triple = seeks_triple && BeginsAs(parts.terms[numbers[2]], rdf::TermKind::kTriple);
+    if (graph_seen[numbers[3]] && !triple) continue;
+    graph_seen[numbers[3]] = true;
+    if (triple) seeks_triple = false;
+    rdf::Quad& quad = out->emplace_back();
+    rdf::Term* const terms[] = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
+    for (size_t i = 0; i < 4; ++i) {
+      QR_ASSIGN_OR_RETURN(*terms[i], rdf::DecodeTerm(parts.terms[numbers[i]]));
+    }
+  }
+  return OkStatus();
+}
+
 }  // namespace
 
 std::string EncodeWriteSet(const WriteSet& writes) {
-  TermTable table;
-  std::string quads;
-  AppendQuads(writes.deletes, &table, &quads);
-  AppendQuads(writes.inserts, &table, &quads);
-  std::string out;
-  out.reserve(table.encoded().size() + quads.size() + 12);
-  out.push_back(kFormat);
-  PutVarint(&out, table.size());
-  out += table.encoded();
-  out += quads;
-  return out;
+  WriteSetBuilder builder;
+  for (const rdf::Quad& quad : writes.deletes) builder.Delete(builder.AddTerms(quad));
+  for (const rdf::Quad& quad : writes.inserts) builder.Insert(builder.AddTerms(quad));
+  return builder.Encode();
 }
 
 StatusOr<WriteSetParts> ParseWriteSet(std::string_view bytes) {
-  if (bytes.empty() || bytes.front() != kFormat) return DataLoss("write set: unknown format");
+  if (bytes.empty() || bytes.front() != kWriteSetFormat) return DataLoss("write set: unknown format");
   bytes.remove_prefix(1);
   uint64_t count = 0;
   if (!GetVarint(&bytes, &count) || count > bytes.size() / 2) return DataLoss("write set: bad term count");
@@ -96,6 +102,21 @@ StatusOr<WriteSet> DecodeWriteSet(std::string_view bytes) {
     QR_ASSIGN_OR_RETURN(terms.emplace_back(), rdf::DecodeTerm(term));
   }
   return WriteSet{QuadsOf(parts.deletes, terms), QuadsOf(parts.inserts, terms)};
+}
+
+StatusOr<WriteSet> RepresentativeQuads(const WriteSetParts& parts) {
+  using rdf::TermKind;
+  bool has_triple = false;
+  for (const std::string_view term : parts.terms) {
+    // Any bytes may follow these three kinds.
+    if (BeginsAs(term, TermKind::kIri) || BeginsAs(term, TermKind::kBlank) || BeginsAs(term, TermKind::kLiteral)) continue;
+    QR_RETURN_IF_ERROR(rdf::DecodeTerm(term).status());
+    has_triple = has_triple || BeginsAs(term, TermKind::kTriple);
+  }
+  WriteSet few;
+  QR_RETURN_IF_ERROR(AddRepresentatives(parts, parts.deletes, has_triple, &few.deletes));
+  QR_RETURN_IF_ERROR(AddRepresentatives(parts, parts.inserts, has_triple, &few.inserts));
+  return few;
 }
 
 bool ReadPattern::Matches(const rdf::Quad& quad) const {

@@ -6,6 +6,8 @@
 #define QUADRAFT_CORE_TXN_WRITE_SET_H_
 
 #include <array>
+#include <bit>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -24,6 +26,12 @@ struct WriteSet {
   friend bool operator==(const WriteSet&, const WriteSet&) = default;
 };
 
+// The first byte of an encoded write set.
+inline constexpr char kWriteSetFormat = 1;
+
+// Returns the number of bytes that PutVarint writes.
+constexpr size_t VarintBytes(uint64_t value) { return (static_cast<size_t>(std::bit_width(value | 1)) + 6) / 7; }
+
 // A table of the distinct terms, then the quads as numbers into it.
 std::string EncodeWriteSet(const WriteSet& writes);
 StatusOr<WriteSet> DecodeWriteSet(std::string_view bytes);  // DataLoss when not an encoding.
@@ -35,6 +43,11 @@ struct WriteSetParts {
   std::vector<Numbers> deletes, inserts;
 };
 StatusOr<WriteSetParts> ParseWriteSet(std::string_view bytes);  // DataLoss when not an encoding, but for what the terms hold.
+
+// Decodes only as many quads as are needed to judge the whole write set by its graphs and its kinds
+// of terms. The result inserts into and deletes from the same graphs as `parts`, and has a triple
+// term as an object if `parts` has one. Returns DataLoss if any term of `parts` is no encoding.
+StatusOr<WriteSet> RepresentativeQuads(const WriteSetParts& parts);
 
 // What an update read: every quad that matches; an absent position matches anything. A pattern is a predicate lock.
 struct ReadPattern {

@@ -37,5 +37,20 @@ TEST(ReadPatternTest, AbsentPositionsMatchAnything) {
   EXPECT_TRUE(pattern.Matches(Sample().deletes[0]));
 }
 
+TEST(WriteSetTest, RepresentativesHaveEveryGraphAndATripleTerm) {
+  const rdf::Term a = rdf::Term::Iri("a:a");
+  const rdf::Term b = rdf::Term::Iri("a:b");
+  const rdf::Term triple = rdf::Term::Triple(a, a, a);
+  std::string bytes = EncodeWriteSet(
+      {.deletes = {{a, a, a, b}, {b, a, a, b}},
+       .inserts = {{a, a, a, {}}, {b, a, a, {}}, {a, a, triple, {}}, {b, a, triple, {}}, {a, a, a, b}}});
+  const WriteSet expected{.deletes = {{a, a, a, b}}, .inserts = {{a, a, a, {}}, {a, a, triple, {}}, {a, a, a, b}}};
+  EXPECT_TRUE(RepresentativeQuads(ParseWriteSet(bytes).value()).value() == expected);
+  // The damaged term is in no representative.
+  bytes = EncodeWriteSet({.inserts = {{a, a, a, {}}, {a, a, b, {}}}});
+  bytes[bytes.find("a:b") - 1] = 9;
+  EXPECT_TRUE(absl::IsDataLoss(RepresentativeQuads(ParseWriteSet(bytes).value()).status()));
+}
+
 }  // namespace
 }  // namespace quadraft::txn

@@ -4,11 +4,14 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/cord.h"
+#include "core/txn/client_write_set.h"
 #include "node/base/errors.h"
 #include "node/http/cors.h"
 #include "node/http/responses.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"
+#include "sparql/own_limit.h"
 #include "sparql/protocol/errors.h"
 #include "sparql/results/result_writer.h"
 
@@ -26,8 +29,18 @@ uint64_t RequestFingerprint(const sparql::GraphStoreRequest& request, std::strin
   std::string head =
       StrCat("store ", static_cast<int>(request.method), " ", static_cast<int>(request.syntax), " ",
              request.whole_dataset, " ", scope, " ", request.graph.value);
+  if (request.write_set) head += " write set";
   if (!request.conditions.empty()) StrAppend(&head, " if ", FingerprintOf(request.conditions));
   return Fingerprint64(body, Fingerprint64(head));
+}
+
+StatusOr<ParsedBody> AcceptWriteSet(std::string body, std::string_view blank_prefix) {
+  StatusOr<std::string> accepted = txn::AcceptClientWriteSet(std::move(body), blank_prefix);
+  if (accepted.ok()) return ParsedBody{.write_set = *std::move(accepted)};
+  Status refusal = accepted.status();
+  if (absl::IsResourceExhausted(refusal))
+    refusal.SetPayload(Absl(sparql::kHttpStatusPayload), absl::Cord("413"));
+  return refusal;
 }
 
 // Where a graph that a client posted without a name is found from now on. In a session a copy of
@@ -236,7 +249,9 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
         blank_scope.empty() ? parts_.mutations.FreshBlankPrefix() : StrCat("s", blank_scope, "x");
     work->body = std::move(body);
     Closure parse = [work] {
-      work->parsed = ParseBody(work->request, work->blank_prefix, work->body);
+      work->parsed = work->request.write_set
+                         ? AcceptWriteSet(std::move(work->body), work->blank_prefix)
+                         : ParseBody(work->request, work->blank_prefix, work->body);
     };
     co_await RunOffloaded(parts_.env.executor(), std::move(parse));
     if (!work->parsed.ok()) {

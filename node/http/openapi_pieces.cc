@@ -173,6 +173,11 @@ constexpr RequestBody kRequestBodies[] = {
      "The body is an RDF document, or a form with several of them. If a client posts triples to "
      "`/store` without a target, they become a new graph.",
      "@rdf multipart/form-data"},
+    {"RdfOrFilesOrWriteSet",
+     "The body is an RDF document, a form with several of them, or the binary write set that "
+     "`quadraft load` sends. If a client posts triples without a target, they become a new graph. "
+     "A write set names its graphs itself, and takes no target.",
+     "@rdf multipart/form-data application/vnd.quadraft.write-set"},
     {"SparqlOrRdf", "The body is a query, an update, an RDF document or a form with documents.",
      "@sparql @rdf multipart/form-data"},
     {"UpdateOrRdf", "The body is an update or an RDF document.",

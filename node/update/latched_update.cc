@@ -12,6 +12,10 @@
 namespace quadraft::node {
 namespace {
 
+// After this many waits for other writes, an update makes new ones wait for it. Otherwise the
+// overlapping batches of a load could keep it waiting until the load ends.
+constexpr int kWaitsBeforeHoldingReads = 3;
+
 bool HasTripleTerms(const txn::WriteSet& writes) {
   const auto has = [](const rdf::Quad& quad) { return quad.object.is_triple(); };
   return std::any_of(writes.inserts.begin(), writes.inserts.end(), has) ||
@@ -159,6 +163,7 @@ Task<Status> LatchedUpdate::AwaitConflict(std::optional<uint64_t> conflict, cons
   // The evaluation took long and would again, so writers now wait for it.
   if (turn_->gave_way()) turn_->HoldReads(done.effect.reads);
   while (conflict && !Expired()) {
+    if (++waits_ >= kWaitsBeforeHoldingReads) turn_->HoldReads(done.effect.reads);
     if (latches.LetsPass(*conflict)) turn_->GiveWay();
     co_await AwaitTicket(*conflict);
     conflict = turn_->gave_way()

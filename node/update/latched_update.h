@@ -55,6 +55,8 @@ class LatchedUpdate : public UpdateAttempt {
   bool& triple_terms_known_;
   bool members_asked_ = false;
   bool begun_ = false;
+  // How often the update has waited for a conflicting one.
+  int waits_ = 0;
   // This is empty for plain data.
   std::optional<EvaluationTurn> turn_;
   // What Begin saw: the leader's term, its changes of rights, and the index that it has pinned.

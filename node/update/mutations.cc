@@ -137,7 +137,7 @@ Task<Status> Mutations::Route(PendingUpdate& update) {
   // A read set names only a few subjects. Plain data with more may still lie in one shard.
   const auto position = std::make_shared<std::optional<size_t>>();
   std::optional<ShardMap> map;
-  if (parts_.shards.elastic() && IsPlainWriteSet(*update.request)) map = parts_.shards.map();
+  if (IsPlainWriteSet(*update.request)) map = parts_.shards.map();
   Closure find = [read_set, position, change, map = std::move(map)] {
     *read_set = ReadSetOf(*change);
     if (map && !read_set->empty() && !read_set->front().subject) *position = OnlyPositionOf(change->request->write_set(), *map);
@@ -245,6 +245,7 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
   trace::Tracer* const tracer = parts_.resources.tracer;
   const trace::Context traced = TraceOf(*update.request);
   Metrics& metrics = parts_.metrics;
+  const QuadsNeeded needed = update.route == UpdateRoute::kCrossShard ? QuadsNeeded::kAll : QuadsNeeded::kRepresentatives;
   Counted evaluating(&evaluating_);
   while (true) {
     evaluating.Set(takes_long);
@@ -254,7 +255,7 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     StatusOr<DatasetView> allowed = change.ok() ? Authorize(**change, std::move(dataset)) : change.status();
     StatusOr<Evaluated> result;
     if (allowed.ok()) {
-      result = co_await evaluation_.Evaluate(*change, *std::move(allowed), update.deadline);
+      result = co_await evaluation_.Evaluate(*change, *std::move(allowed), update.deadline, needed);
     } else {
       result = allowed.status();
     }
@@ -300,6 +301,7 @@ Status Mutations::Admit(const PendingUpdate& update, const StatusOr<Evaluated>& 
   return parts_.shards.elastic() ? CheckRoomOfShards(result->effect.writes.inserts) : parts_.resources.check_room();
 }
 
+// An abridged update lies in one shard, so any of its quads leads to that shard.
 Status Mutations::CheckRoomOfShards(const std::vector<rdf::Quad>& inserts) const {
   if (parts_.disk_guard.AllHaveRoom()) return OkStatus();
   const Shards& shards = parts_.shards;

@@ -31,7 +31,9 @@ bool WritesReadableGraphsOnly(const proto::MutationRequest& request,
     if (!update.ok() || !TargetsAreReadable(*update, rights)) return false;
   }
   if (request.write_set().empty()) return true;
-  const auto writes = txn::DecodeWriteSet(request.write_set());
+  const auto parts = txn::ParseWriteSet(request.write_set());
+  if (!parts.ok()) return false;
+  const auto writes = txn::RepresentativeQuads(*parts);
   return writes.ok() && AllGraphsAreReadable(writes->inserts, rights) &&
          AllGraphsAreReadable(writes->deletes, rights);
 }

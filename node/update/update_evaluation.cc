@@ -20,6 +20,8 @@ constexpr size_t kShortDataBytesMax = 64u << 10;
 constexpr size_t kScannedOnLoopBytesMax = 256u << 10;
 // The terms of at least this many quads are hashed by the thread that has evaluated them.
 constexpr size_t kHashedAsideMin = 1000;
+// A write set of at least this size is not decoded, if its quads are not needed.
+constexpr size_t kAbridgedBytesMin = 32u << 10;
 
 // For the latches, which live on the loop.
 std::shared_ptr<txn::Footprint> FootprintOf(const txn::WriteSet& writes,
@@ -51,16 +53,31 @@ StatusOr<Evaluated> Together(StatusOr<sparql::UpdateEffect> effect, const Change
   return done;
 }
 
+// Looks at each term of the write set once, and at its quads only as numbers.
+Status Abridge(std::string_view encoded, Evaluated* done) {
+  QR_ASSIGN_OR_RETURN(const txn::WriteSetParts parts, txn::ParseWriteSet(encoded));
+  QR_ASSIGN_OR_RETURN(done->effect.writes, txn::RepresentativeQuads(parts));
+  done->abridged = true;
+  done->footprint = std::make_shared<txn::Footprint>();
+  if (done->clear) done->footprint->SetClear(*done->clear);
+  done->footprint->bulk = std::make_shared<const txn::BulkWrites>(parts);
+  return OkStatus();
+}
+
 // Without an update: the write set's bytes go into the log as they are.
-StatusOr<Evaluated> AsItCame(const Change& change) {
+StatusOr<Evaluated> AsItCame(const Change& change, QuadsNeeded needed) {
   const std::string& encoded = change.request->write_set();
   if (encoded.empty()) return Together(sparql::UpdateEffect(), change);
-  QR_ASSIGN_OR_RETURN(txn::WriteSet writes, txn::DecodeWriteSet(encoded));
-  auto footprint = FootprintOf(writes, change.clear);
-  return Evaluated{.effect = {.writes = std::move(writes)},
-                   .encoded = change.clear ? txn::EncodeClear(*change.clear, encoded) : encoded,
-                   .clear = change.clear,
-                   .footprint = std::move(footprint)};
+  Evaluated done{.encoded = change.clear ? txn::EncodeClear(*change.clear, encoded) : encoded,
+                 .clear = change.clear};
+  if (needed == QuadsNeeded::kRepresentatives &&
+      (encoded.size() >= kAbridgedBytesMin || SIM_MAYBE("few-writes-abridged"))) {
+    QR_RETURN_IF_ERROR(Abridge(encoded, &done));
+    return done;
+  }
+  QR_ASSIGN_OR_RETURN(done.effect.writes, txn::DecodeWriteSet(encoded));
+  done.footprint = FootprintOf(done.effect.writes, change.clear);
+  return done;
 }
 
 }  // namespace
@@ -77,13 +94,13 @@ bool ReadsDataset(const Change& change) {
 }
 
 StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& dataset,
-                                   std::string_view blank_prefix,
-                                   const sparql::QueryLimits& limits) {
+                                   std::string_view blank_prefix, const sparql::QueryLimits& limits,
+                                   QuadsNeeded needed) {
   std::vector<txn::ReadPattern> reads;
   QR_RETURN_IF_ERROR(CheckCondition(change.request->condition(), dataset, &reads));
   auto done =
       change.update.operations.empty()
-          ? AsItCame(change)
+          ? AsItCame(change, needed)
           : Together(sparql::EvaluateUpdate(change.update, dataset.view, blank_prefix, limits),
                      change);
   QR_RETURN_IF_ERROR(done.status());
@@ -142,20 +159,20 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
 }
 
 Task<StatusOr<Evaluated>> UpdateEvaluation::Evaluate(ChangePtr change, DatasetView dataset,
-                                                     MonotonicTime deadline) {
+                                                     MonotonicTime deadline, QuadsNeeded needed) {
   const std::string prefix = change->update.operations.empty() ? std::string() : FreshBlankPrefix();
   if (!ReadsDataset(*change)) dataset.shards = nullptr;
   if (IsShortData(*change) && dataset.shards == nullptr) {
     sparql::QueryLimits limits;
     if (!change->update.operations.empty()) limits.now = env_.clock().WallNow();
-    co_return EvaluateChange(*change, dataset, prefix, limits);
+    co_return EvaluateChange(*change, dataset, prefix, limits, needed);
   }
   sparql::QueryLimits limits = Limits(deadline);
   if (dataset.rights != nullptr) Narrow(dataset.rights->limits, env_.clock(), &limits);
-  DatasetWork<Evaluated> evaluate = [change = std::move(change), prefix](
+  DatasetWork<Evaluated> evaluate = [change = std::move(change), prefix, needed](
                                         const DatasetView& content,
                                         const sparql::QueryLimits& allowed) {
-    return EvaluateChange(*change, content, prefix, allowed);
+    return EvaluateChange(*change, content, prefix, allowed, needed);
   };
   StatusOr<Evaluated> done = co_await RunOverDataset<Evaluated>(
       env_, resources_.metrics, std::move(dataset), std::move(limits), std::move(evaluate));

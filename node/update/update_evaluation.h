@@ -33,6 +33,16 @@ struct Evaluated {
   std::optional<txn::GraphClear> clear;
   // The hashes of `clear` and the writes. It is null if the writes are few.
   std::shared_ptr<txn::Footprint> footprint;
+  // If this is true, `effect.writes` has only the txn::RepresentativeQuads of `encoded`, and
+  // `footprint` is not null.
+  bool abridged = false;
+};
+
+// What the caller of an evaluation needs of a write set that came encoded.
+enum class QuadsNeeded : uint8_t {
+  kAll,
+  // The bytes go into one shard's log as they are, so a large write set is not decoded.
+  kRepresentatives,
 };
 
 // A prepared update. It empties the graphs of `clear`, does `update`, and then inserts the
@@ -55,8 +65,8 @@ bool ReadsDataset(const Change& change);
 // FailedPrecondition if the request's condition does not hold, and PermissionDenied if the rights
 // of `dataset` do not cover the writes.
 StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& dataset,
-                                   std::string_view blank_prefix,
-                                   const sparql::QueryLimits& limits);
+                                   std::string_view blank_prefix, const sparql::QueryLimits& limits,
+                                   QuadsNeeded needed = QuadsNeeded::kAll);
 
 // Runs `work` over write sets of `bytes` in all, on a worker if it would hold up the event loop.
 // The closure must own what it touches.
@@ -72,7 +82,8 @@ class UpdateEvaluation {
                                     MonotonicTime deadline);
   // As EvaluateChange, on a worker unless the change is short data. Aborted means that the WHERE
   // part did not finish in time, and Unavailable that a remote shard could not be read.
-  Task<StatusOr<Evaluated>> Evaluate(ChangePtr change, DatasetView dataset, MonotonicTime deadline);
+  Task<StatusOr<Evaluated>> Evaluate(ChangePtr change, DatasetView dataset, MonotonicTime deadline,
+                                     QuadsNeeded needed = QuadsNeeded::kAll);
 
   // Returns a prefix for blank node labels that no other request of any node ever gets.
   std::string FreshBlankPrefix();

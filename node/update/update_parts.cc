@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/cord.h"
+#include "core/base/check.h"
 #include "node/txn/read_snapshots.h"
 #include "node/update/update_text.h"
 #include "sparql/own_limit.h"
@@ -62,6 +63,7 @@ bool AddLooks(const sparql::UpdateOperation& operation, std::vector<txn::ReadPat
 }
 
 UpdateParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards, QuadCounts counts) {
+  QR_CHECK(!evaluated.abridged);
   UpdateParts out;
   out.parts.resize(shards.size());
   out.adds = !evaluated.effect.writes.inserts.empty();

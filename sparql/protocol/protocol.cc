@@ -245,6 +245,11 @@ Status DecodeGraphStoreBody(const http::Request& request, GraphStoreRequest* dec
     if (decoded->boundary.empty()) return InvalidArgument("the Content-Type ", kFormDataType, " has no boundary");
     return OkStatus();
   }
+  if (posted && !decoded->rules.any_syntax && MediaTypeOf(content_type) == kWriteSetMediaType) {
+    decoded->write_set = true;
+    if (decoded->whole_dataset) return OkStatus();
+    return InvalidArgument("a write set names its graphs itself: POST it to ", kGraphStorePath, " without ?default and ?graph");
+  }
   if (posted && decoded->whole_dataset && !decoded->rules.any_syntax) {
     const auto syntax = rdf::SyntaxByMediaType(content_type);
     decoded->new_graph = syntax.has_value() && !IsQuadSyntax(*syntax) && !FitsAnyTarget(*syntax);

@@ -91,6 +91,7 @@ struct GraphStoreRequest {
   bool whole_dataset = false;
   bool new_graph = false;  // POST of triples to the store itself: into a graph that the server names.
   rdf::Syntax syntax = rdf::Syntax::kTurtle;  // Of the body, for kPut and kPost.
+  bool write_set = false;  // The body is of kWriteSetMediaType, and `syntax` means nothing.
   GraphStoreRules rules;
   std::string boundary;  // Set: the body is multipart/form-data, each part in a syntax of its own.
   RequestOptions options;
@@ -101,6 +102,8 @@ struct GraphStoreRequest {
 };
 
 inline constexpr std::string_view kGraphStorePath = "/store";
+// An encoded write set (core/txn/client_write_set.h), which a POST adds to the whole dataset.
+inline constexpr std::string_view kWriteSetMediaType = "application/vnd.quadraft.write-set";
 
 // ?default, ?graph=IRI or ?all, one of them; several or a relative IRI: 400. Or a path below kGraphStorePath,
 // whose whole URL is the graph's name (section 4.1). A body of quads may name graphs of its own only
