@@ -3,6 +3,10 @@
 // Only whole lines are scanned. Their last byte is CR or LF, which no token may hold, so every
 // inner loop stops there without asking for the end. The four terms are reused: a handler that
 // moves nothing out costs no allocation.
+#include <bit>
+#include <cstddef>
+#include <cstring>
+
 #include "core/rdf/escape.h"
 #include "core/rdf/iri.h"
 #include "core/rdf/reader_base.h"
@@ -12,6 +16,38 @@ namespace quadraft::rdf {
 namespace {
 
 constexpr bool IsEndOfLine(char c) { return c == '\n' || c == '\r'; }
+
+// Sixteen bytes, which the compiler compares at once. They are signed, so non-ASCII bytes are below
+// every control character.
+using Block = signed char __attribute__((vector_size(16)));
+
+// Skips whole blocks from `p` on, and returns the first byte that `stops` marks, or the beginning of
+// the last, incomplete block. The caller's loop over single bytes goes on from there.
+template <typename Stops>
+const char* SkipBlocks(const char* p, const char* end, Stops stops) {
+  for (; end - p >= static_cast<ptrdiff_t>(sizeof(Block)); p += sizeof(Block)) {
+    Block block;
+    std::memcpy(&block, p, sizeof(block));
+    const Block marks = stops(block);
+    uint64_t halves[2];
+    std::memcpy(halves, &marks, sizeof(halves));
+    if (halves[0] != 0) return p + std::countr_zero(halves[0]) / 8;
+    if (halves[1] != 0) return p + 8 + std::countr_zero(halves[1]) / 8;
+  }
+  return p;
+}
+static_assert(std::endian::native == std::endian::little, "SkipBlocks finds the first byte so");
+
+const char* SkipAsciiIriBytes(const char* p, const char* end) {
+  return SkipBlocks(p, end, [](Block c) -> Block {
+    return (c <= ' ') | (c == '<') | (c == '>') | (c == '"') | (c == '\\') | (c == '^') |
+           (c == '`') | ((c >= '{') & (c <= '}'));
+  });
+}
+
+const char* SkipPlainAsciiText(const char* p, const char* end) {
+  return SkipBlocks(p, end, [](Block c) -> Block { return (c < ' ') | (c == '"') | (c == '\\'); });
+}
 
 // How many bytes of `text` are whole lines.
 size_t WholeLines(std::string_view text) {
@@ -105,7 +141,7 @@ const char* LineReader::ReadStatement(const char* p) {
     p = ReadResource(p, &quad_.graph, "'.', or an IRI or a blank node as the graph");
     if (p == nullptr) return p;
     p = SkipSpace(p);
-  } else {
+  } else if (!quad_.graph.is_default_graph() || !options_.graph.is_default_graph()) {
     quad_.graph = options_.graph;
   }
   if (*p != '.') return Fail(p, "'.'");
@@ -178,7 +214,7 @@ const char* LineReader::ReadIri(const char* p, std::string* out) {
   const char* const open = p;
   const char* const end = lines_.data() + lines_.size();
   uint8_t high = 0;
-  p = SkipIriBytes(p + 1, end, &high);
+  p = SkipIriBytes(SkipAsciiIriBytes(p + 1, end), end, &high);
   const bool escaped = *p == '\\';
   while (*p == '\\') p = SkipIriBytes(p + 1, end, &high);
   const std::string_view raw(open + 1, static_cast<size_t>(p - open - 1));
@@ -223,7 +259,8 @@ const char* LineReader::ReadLiteral(const char* p, Term* term) {
 }
 
 const char* LineReader::ReadText(const char* p, Term* term) {
-  const char* const open = p++;
+  const char* const open = p;
+  p = SkipPlainAsciiText(p + 1, lines_.data() + lines_.size());
   uint8_t high = 0;
   bool escaped = false;
   while (true) {
