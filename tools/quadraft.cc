@@ -69,10 +69,11 @@ void AddLoad(CLI::App* app, quadraft::cli::LoadOptions* options) {
   AddCommon(load, &options->common);
   AddInputs(load, &options->input);
   load->add_option("--graph", options->graph, "IRI of the graph for what names none (default: the default graph)");
-  load->add_option("--batch-bytes", options->batch_bytes, "Size of one transaction")
+  load->add_option("--batch-bytes", options->batch_bytes, "Size of one transaction, which also has at most 65,536 quads")
       ->capture_default_str()->check(CLI::Range(uint64_t{1} << 10, uint64_t{8} << 20));
   load->add_option("--in-flight", options->in_flight, "Transactions under way at once")->capture_default_str()->check(CLI::Range(1, 64));
   load->add_flag("--dry-run", options->dry_run, "Only read the files and count");
+  load->add_flag("--no-resume", options->no_resume, "Send everything, even what an interrupted run of this command has stored");
   load->add_flag("--quiet", options->quiet, "Print neither progress nor a summary, only warnings and errors");
 }
 

@@ -35,10 +35,11 @@ struct LoadOptions {
   ClientCommon common;
   InputOptions input;
   std::string graph;              // For quads without a graph.
-  uint64_t batch_bytes = 256 << 10;
+  uint64_t batch_bytes = 4 << 20;
   uint64_t in_flight = 4;
   bool dry_run = false;
   bool quiet = false;
+  bool no_resume = false;         // Ignore what an interrupted run has stored.
 };
 int RunLoad(const LoadOptions& options);
 

@@ -77,10 +77,16 @@ StatusOr<rdf::Syntax> SyntaxByName(std::string_view name) {
 }
 
 StatusOr<Hash128> HashOfFile(const std::string& path) {
+  const std::atomic<bool> never = false;
+  return HashOfFile(path, never);
+}
+
+StatusOr<Hash128> HashOfFile(const std::string& path, const std::atomic<bool>& stop) {
   std::ifstream in(path, std::ios::binary);
   std::string piece(kReadBytes, '\0');
   RunHash hash;
   while (in) {
+    if (stop) return Cancelled(path, ": reading was stopped");
     in.read(piece.data(), static_cast<std::streamsize>(piece.size()));
     const auto count = static_cast<size_t>(in.gcount());
     const Hash128 part = Fingerprint(std::string_view(piece).substr(0, count));

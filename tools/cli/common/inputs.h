@@ -5,6 +5,7 @@
 #ifndef QUADRAFT_TOOLS_CLI_COMMON_INPUTS_H_
 #define QUADRAFT_TOOLS_CLI_COMMON_INPUTS_H_
 
+#include <atomic>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,6 +44,8 @@ StatusOr<rdf::Syntax> SyntaxByName(std::string_view name);
 
 // Of the bytes as they are on the disk.
 StatusOr<Hash128> HashOfFile(const std::string& path);
+// The same, but returns Cancelled once another thread has set `stop`.
+StatusOr<Hash128> HashOfFile(const std::string& path, const std::atomic<bool>& stop);
 
 }  // namespace quadraft::cli
 

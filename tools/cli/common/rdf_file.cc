@@ -39,12 +39,19 @@ StatusOr<std::string> FileContexts::Load(const std::string& iri) const {
   return NotFound("no context is given for ", iri, "; nothing is fetched: fetch it yourself and add --context ", iri, "=FILE");
 }
 
+Hash128 FileContexts::Digest() const {
+  RunHash hash;
+  for (const auto& [iri, text] : texts_) {
+    hash.Fold(iri);
+    hash.Fold(text);
+  }
+  return hash.value();
+}
+
 RdfFile::RdfFile(std::string path, const FileOptions& options, rdf::Syntax syntax, http::ContentCoding coding)
     : path_(std::move(path)), coding_(coding), in_(&file_) {
   if (options.skip_bad_lines && rdf::HasLines(syntax)) {
-    reader_ = rdf::NewSkippingReader(syntax, options.reader, [this](const std::string& what) {
-      if (bad_lines_++ < kShownBadLinesMax) StrAppend(&shown_bad_lines_, "\n  ", what);
-    });
+    reader_ = rdf::NewSkippingReader(syntax, options.reader, [this](const std::string& what) { NoteBadLine(what); });
   } else if (syntax == rdf::Syntax::kJsonLd) {
     auto reader = std::make_unique<rdf::jsonld::JsonLdReader>(options.reader);
     json_ld_ = reader.get();
@@ -69,7 +76,7 @@ std::optional<rdf::Syntax> SyntaxOfFile(std::string_view name) {
   return rdf::SyntaxByExtension(name);
 }
 
-StatusOr<std::unique_ptr<RdfFile>> RdfFile::Open(const std::string& path, FileOptions options) {
+StatusOr<rdf::Syntax> SyntaxOfInput(const std::string& path, const FileOptions& options) {
   std::error_code error;
   if (path != kStandardInput && !std::filesystem::exists(path, error)) {
     return InvalidArgument(path, error ? StrCat(": cannot be read: ", error.message()) : ": no such file");
@@ -79,11 +86,16 @@ StatusOr<std::unique_ptr<RdfFile>> RdfFile::Open(const std::string& path, FileOp
     return InvalidArgument(path == kStandardInput ? std::string("standard input") : path,
                            ": nothing says its syntax: name it, as in --syntax ttl; endings that say one are ", kRdfEndings);
   }
+  return *syntax;
+}
+
+StatusOr<std::unique_ptr<RdfFile>> RdfFile::Open(const std::string& path, FileOptions options) {
+  QR_ASSIGN_OR_RETURN(const rdf::Syntax syntax, SyntaxOfInput(path, options));
   if (options.reader.base.empty()) options.reader.base = BaseIriOf(path);
   std::string_view name = path;
   const http::ContentCoding coding = http::ContentCodingOfFile(&name);
   errno = 0;
-  std::unique_ptr<RdfFile> file(new RdfFile(path, options, *syntax, coding));
+  std::unique_ptr<RdfFile> file(new RdfFile(path, options, syntax, coding));
   if (path != kStandardInput && !file->file_.is_open()) return InvalidArgument(path, ": cannot be read: ", std::strerror(errno));
   return file;
 }
@@ -102,16 +114,26 @@ Status RdfFile::Read() {
   return OkStatus();
 }
 
-Status RdfFile::Feed() {
-  if (decoder_) {
-    QR_ASSIGN_OR_RETURN(const std::string_view plain, decoder_->Next(&rest_));
-    if (!plain.empty()) return reader_->Feed(plain);
-  }
-  QR_RETURN_IF_ERROR(Read());
-  if (!rest_.empty()) return OkStatus();
+StatusOr<std::string_view> RdfFile::NextText() {
+  do {
+    if (decoder_) {
+      QR_ASSIGN_OR_RETURN(const std::string_view plain, decoder_->Next(&rest_));
+      if (!plain.empty()) return plain;
+    }
+    QR_RETURN_IF_ERROR(Read());
+  } while (!rest_.empty());
   done_ = true;
   QR_RETURN_IF_ERROR(decoder_->Finish());
-  return reader_->Finish();
+  return std::string_view();
+}
+
+Status RdfFile::Feed() {
+  QR_ASSIGN_OR_RETURN(const std::string_view text, NextText());
+  return text.empty() ? reader_->Finish() : reader_->Feed(text);
+}
+
+void RdfFile::NoteBadLine(std::string_view what) {
+  if (bad_lines_++ < kShownBadLinesMax) StrAppend(&shown_bad_lines_, "\n  ", what);
 }
 
 std::string RdfFile::Notes() const {
@@ -125,14 +147,18 @@ std::string RdfFile::Notes() const {
 
 Status RdfFile::Step() {
   const Status status = Feed();
+  if (!status.ok()) done_ = true;
+  return Explain(status);
+}
+
+Status RdfFile::Explain(const Status& status) const {
   if (status.ok()) return status;
-  done_ = true;
   return Status(status.code(), Absl(StrCat(path_, ": ", status.message(), Quote(Message(status)))));
 }
 
 // The line that a reader's "line L, column C: ..." speaks of, with a mark below the column.
 std::string RdfFile::Quote(std::string_view message) const {
-  if (coding_ != http::ContentCoding::kIdentity || path_ == kStandardInput) return {};
+  if (coding_ != http::ContentCoding::kIdentity || bytes_total_ == 0) return {};  // A pipe cannot be read again.
   std::ifstream in(path_, std::ios::binary);
   return QuoteOf(message, in);
 }

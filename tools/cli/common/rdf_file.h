@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/hash.h"
 #include "core/base/status.h"
 #include "core/http/content_coding.h"
 #include "core/rdf/jsonld/reader.h"
@@ -34,6 +35,8 @@ class FileContexts : public rdf::ContextSource {
  public:
   static StatusOr<FileContexts> Of(const std::vector<std::string>& pairs);
   StatusOr<std::string> Load(const std::string& iri) const override;
+  // Returns a hash of the IRIs and their documents.
+  Hash128 Digest() const;
 
  private:
   std::map<std::string, std::string> texts_;
@@ -45,8 +48,13 @@ struct FileOptions {
   bool skip_bad_lines = false;        // Of N-Triples and N-Quads (core/rdf/skipping_reader.h); the others end at a fault as always.
 };
 
+// Returns the syntax in which RdfFile would read `path`, without opening it. InvalidArgument: there is no such file, or nothing says its syntax.
+StatusOr<rdf::Syntax> SyntaxOfInput(const std::string& path, const FileOptions& options);
+
 class RdfFile {
  public:
+  static constexpr size_t kShownBadLinesMax = 5;
+
   // InvalidArgument: there is no such file, it is not readable, or nothing says its syntax.
   static StatusOr<std::unique_ptr<RdfFile>> Open(const std::string& path, FileOptions options);
 
@@ -59,9 +67,17 @@ class RdfFile {
   // What is worth a word, for people: lines and triples that were left out. Empty when nothing was.
   std::string Notes() const;
 
- private:
-  static constexpr size_t kShownBadLinesMax = 5;
+  // These three are for a caller that parses the text itself, and so does not call Step. One thread may call NextText while another calls
+  // the other two, once NextText has returned for the first time.
+  //
+  // Returns the next decompressed bytes, which are valid until the next call. They are empty at the end of the file.
+  StatusOr<std::string_view> NextText();
+  // Adds the file's name to an error, and the text of the line that the error names.
+  Status Explain(const Status& status) const;
+  // Counts a line that was left out, for Notes.
+  void NoteBadLine(std::string_view what);
 
+ private:
   RdfFile(std::string path, const FileOptions& options, rdf::Syntax syntax, http::ContentCoding coding);
   Status Read();  // The next bytes, into `buffer_`.
   Status Feed();

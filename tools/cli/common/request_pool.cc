@@ -23,14 +23,15 @@ RequestPool::RequestPool(Env& env, const std::vector<std::string>& endpoints, ui
   }
 }
 
-Task<Status> RequestPool::Send(http::Request request, OnSuccess on_success) {
+Task<Status> RequestPool::Send(http::Request request, OnSuccess on_success, Fallback fallback) {
   while (idle_.empty() && failure_.ok()) {
     co_await Callback<bool>([&](auto done) { waiting_ = std::move(done); });
   }
   if (!failure_.ok()) co_return failure_;
   auto client = std::move(idle_.back());
   idle_.pop_back();
-  tasks_.Spawn(SendOne(std::move(client), std::move(request), std::move(on_success)));
+  tasks_.Spawn(
+      SendOne(std::move(client), std::move(request), std::move(on_success), std::move(fallback)));
   co_return OkStatus();
 }
 
@@ -40,11 +41,15 @@ Task<Status> RequestPool::Finish() {
 }
 
 Task<void> RequestPool::SendOne(std::unique_ptr<ClusterClient> client, http::Request request,
-                                OnSuccess on_success) {
+                                OnSuccess on_success, Fallback fallback) {
   const MonotonicTime deadline = env_.clock().Now() + timeout_;
   Status status;
   for (bool first_try = true; failure_.ok(); first_try = false) {
     auto response = co_await client->Send(request, timeout_);
+    if (fallback && response.ok() && !ErrorOf(*response).ok() && fallback(*response, &request)) {
+      fallback = nullptr;
+      response = co_await client->Send(request, timeout_);
+    }
     reached_any_ = reached_any_ || client->reached_any();
     status = response.ok() ? ErrorOf(*response) : response.status();
     if (status.ok() && on_success) on_success(*response, first_try);

@@ -26,12 +26,15 @@ class RequestPool {
  public:
   // Gets the successful response. `first_try` is false if an earlier copy may have been applied.
   using OnSuccess = std::function<void(const http::Response& response, bool first_try)>;
+  // Gets a response that is an error. If it rewrites the request and returns true, the request is
+  // sent again at once. It does so at most once for each request.
+  using Fallback = std::function<bool(const http::Response& refusal, http::Request* request)>;
 
   RequestPool(Env& env, const std::vector<std::string>& endpoints, uint64_t in_flight,
               Duration timeout);
 
   // Waits for a free connection, then sends in the background. `on_success` may be null.
-  Task<Status> Send(http::Request request, OnSuccess on_success);
+  Task<Status> Send(http::Request request, OnSuccess on_success, Fallback fallback = nullptr);
   // Waits until no request is under way. The pool can be used again afterwards.
   Task<Status> Finish();
 
@@ -40,7 +43,7 @@ class RequestPool {
 
  private:
   Task<void> SendOne(std::unique_ptr<ClusterClient> client, http::Request request,
-                     OnSuccess on_success);
+                     OnSuccess on_success, Fallback fallback);
 
   Env& env_;
   const Duration timeout_;

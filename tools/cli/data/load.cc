@@ -1,20 +1,26 @@
-// quadraft load: RDF files into the cluster, in many transactions.
+// quadraft load: RDF files into the cluster, in many transactions (docs/loading.md).
+//
+// LoadReader parses on threads of its own. The event loop sorts its chunks into batches and sends
+// them, so parsing, sending and the cluster's work overlap.
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
 #include <iostream>
 #include <memory>
+#include <thread>
 
 #include "core/rdf/checked_term.h"
-#include "core/rdf/syntax.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/interrupt.h"
 #include "tools/cli/common/quantity.h"
-#include "tools/cli/common/rdf_file.h"
+#include "tools/cli/common/version.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/data/load_batches.h"
+#include "tools/cli/data/load_journal.h"
+#include "tools/cli/data/load_progress.h"
+#include "tools/cli/data/load_reader.h"
 #include "tools/cli/data/load_sender.h"
 
 namespace quadraft::cli {
@@ -22,122 +28,187 @@ namespace {
 
 constexpr Duration kProgressInterval = milliseconds(500);
 constexpr Duration kShardsTimeout = seconds(5);
-constexpr size_t kScopeDigits = 20;  // Of a file's hash, in hexadecimal: enough for every file there is.
+// More parsers than this would only wait for the thread that fills the batches.
+constexpr size_t kParserThreadsMax = 16;
+// A node that takes only N-Quads decodes and latches every quad, and is faster with small batches.
+constexpr size_t kNQuadsBatchBytes = 256u << 10;
 
-std::string Thousands(uint64_t n) {
-  const std::string digits = StrCat(n);
-  std::string out;
-  for (size_t i = 0; i < digits.size(); ++i) {
-    if (i > 0 && (digits.size() - i) % 3 == 0) out.push_back(',');
-    out.push_back(digits[i]);
-  }
-  return out;
+// Two runs share a journal if they send the same paths to the same endpoints with the same shards.
+std::string JournalName(const LoadOptions& options, std::vector<std::string> endpoints,
+                        const std::vector<uint32_t>& first_buckets) {
+  std::sort(endpoints.begin(), endpoints.end());
+  std::string name = options.graph;
+  for (const std::string& endpoint : endpoints) StrAppend(&name, "\n", endpoint);
+  for (const std::string& path : options.input.paths) StrAppend(&name, "\n", BaseIriOf(path));
+  for (const uint32_t bucket : first_buckets) StrAppend(&name, " ", bucket);
+  return name;
 }
 
+// One pass over the files.
 class Loader {
  public:
-  Loader(Env& env, const LoadOptions& options, const Inputs& inputs)
-      : env_(env), options_(options), inputs_(inputs), shows_progress_(!options.quiet && isatty(STDERR_FILENO) == 1),
-        batches_(options.batch_bytes, LoadSender::StoredBlankPrefix()) {}
+  Loader(Env& env, const LoadOptions& options, const std::vector<std::string>& endpoints,
+         std::vector<LoadFile> files, LoadReader::Options reading)
+      : env_(env),
+        options_(options),
+        endpoints_(endpoints),
+        files_(std::move(files)),
+        shows_progress_(!options.quiet && isatty(STDERR_FILENO) == 1),
+        start_(env.clock().Now()),
+        timed_from_(start_),
+        shown_(start_),
+        batches_(std::make_unique<LoadBatches>(options.batch_bytes, std::string())),
+        reader_(files_, std::move(reading)) {
+    if (!options.dry_run) sender_ = std::make_unique<LoadSender>(env, options, endpoints);
+    const auto is_pipe = [](const LoadFile& file) { return !file.bytes; };
+    if (std::any_of(files_.begin(), files_.end(), is_pipe)) return;
+    uint64_t bytes = 0;
+    for (const LoadFile& file : files_) bytes += file.bytes.value_or(0);
+    progress_.bytes_total = bytes;
+  }
 
-  Task<int> Run(const std::vector<std::string>& endpoints) {
-    for (const std::string& path : inputs_.files) {
-      const auto file = RdfFile::Open(path, inputs_.options);
-      if (!file.ok()) co_return Complain(file.status()), 2;
-      bytes_known_ = bytes_known_ && ((*file)->bytes_total() > 0 || path != kStandardInput);
-      bytes_total_ += (*file)->bytes_total();
-    }
-    start_ = env_.clock().Now();
-    if (!options_.dry_run) {
-      sender_ = std::make_unique<LoadSender>(env_, options_, endpoints);
-      shards_client_ = std::make_unique<ClusterClient>(env_, endpoints);
-    }
+  // Returns the exit code. If it is 0, TakeFilesToRepeat says what must still be loaded again.
+  Task<int> Run() {
     std::optional<InterruptNotice> notice;
-    if (sender_) notice.emplace(shows_progress_ ? "\r\x1b[Kload: stopped; " : "load: stopped; ", &sender_->stored(), " quads are stored: run it again to go on\n");
-    Status status;
-    for (size_t i = 0; i < inputs_.files.size() && status.ok(); ++i) status = co_await LoadFile(inputs_.files[i]);
-    if (status.ok()) status = co_await Flush(batches_.TakeAll());
+    if (sender_) {
+      notice.emplace(shows_progress_ ? "\r\x1b[Kload: stopped; " : "load: stopped; ",
+                     &sender_->stored(), " quads are stored: run it again to go on\n");
+    }
+    Status status = co_await ReadAndSend();
     if (sender_) {
       const Status finished = co_await sender_->Finish();
-      if (status.ok()) status = finished;
+      status.Update(finished);
+      if (status.ok()) status = co_await EndJournal();
     }
     ClearProgress();
-    if (sender_ && !sender_->reached_any() && !status.ok()) co_return Complain(status);
-    if (!options_.quiet || options_.dry_run || !status.ok()) ShowTotal();
-    if (status.ok() && lost_ && quads_read_ == 0) co_return Complain(InvalidArgument("nothing was loaded: everything in the input was left out"));
-    if (status.ok()) co_return 0;
-    if (sender_) {
-      status = Annotate(status, StrCat("loading stopped after ", Thousands(sender_->stored()),
-                                       " quads were stored (run it again to go on: what is there is not stored twice)"));
-    }
-    co_return Complain(status);
+    co_return to_repeat_.empty() ? Conclude(status) : 0;
   }
+
+  std::vector<LoadFile> TakeFilesToRepeat() { return std::exchange(to_repeat_, {}); }
 
  private:
-  // Put before the labels of a file's blank nodes: the same for the same file, so that loading it again adds nothing. Its name and
-  // the graph count, too: equal content elsewhere speaks of other nodes.
-  StatusOr<std::string> BlankPrefix(const std::string& path) const {
-    if (path == kStandardInput) return StrCat("r", HexEncode(std::to_string(env_.random("load").Next())), "x");
-    QR_ASSIGN_OR_RETURN(const Hash128 content, HashOfFile(path));
-    const std::string& base = inputs_.options.reader.base;
-    const Hash128 all = Fingerprint(StrCat(content.ToHex(), options_.graph, "\n", base.empty() ? BaseIriOf(path) : base));
-    return StrCat(all.ToHex().substr(0, kScopeDigits), "x");
+  Task<void> AwaitChunk() {
+    Executor& executor = env_.executor();
+    // Even a chunk that is ready waits for a turn of the loop, in which requests go on.
+    co_await Callback<bool>([&](auto done) {
+      reader_.WhenReady([&executor, done = std::move(done)]() mutable {
+        executor.Post([done = std::move(done)]() mutable { done(true); });
+      });
+    });
   }
 
-  Task<Status> LoadFile(const std::string& path) {
-    FileOptions file_options = inputs_.options;
-    if (!options_.graph.empty()) file_options.reader.graph = rdf::Term::Iri(options_.graph);
-    if (sender_) {
-      QR_CO_ASSIGN_OR_RETURN(file_options.reader.blank_prefix, BlankPrefix(path));
-    }
-    QR_CO_ASSIGN_OR_RETURN(const auto file, RdfFile::Open(path, file_options));
-    file->reader().OnQuad([this](rdf::Quad&& quad) {
-      batches_.Add(quad);
-      ++quads_read_;
-      return OkStatus();
-    });
-    const uint64_t read_before = bytes_read_;
-    while (!file->done()) {
-      QR_CO_RETURN_IF_ERROR(file->Step());
-      bytes_read_ = read_before + file->bytes_read();
-      std::vector<std::string> full = batches_.TakeFull();
-      if (!full.empty() && shards_client_ != nullptr) co_await LearnShards();
-      if (!full.empty()) QR_CO_RETURN_IF_ERROR(co_await Flush(std::move(full)));
+  Task<Status> ReadAndSend() {
+    while (!reader_.done()) {
+      co_await AwaitChunk();
+      LoadChunk chunk = reader_.Take();
+      progress_.bytes_read += chunk.bytes_read;
+      progress_.quads_read += chunk.quads.inserts().size();
+      QR_CO_RETURN_IF_ERROR(chunk.status);
+      if (!chunk.notes.empty()) {
+        lost_ = !options_.input.skip_bad_lines;
+        ClearProgress();
+        std::cerr << chunk.notes << "\n";
+      }
+      if (sender_ && !chunk.quads.inserts().empty())
+        QR_CO_RETURN_IF_ERROR(co_await Store(std::move(chunk)));
       ShowProgress();
     }
-    if (const std::string notes = file->Notes(); !notes.empty()) {
-      lost_ = !file_options.skip_bad_lines;
-      ClearProgress();
-      std::cerr << notes << "\n";
-    }
-    co_return OkStatus();
-  }
-
-  // Asks once, when the first batch is full, so that a smaller input stays one transaction. Without an answer the batches stay unsorted.
-  Task<void> LearnShards() {
-    const std::unique_ptr<ClusterClient> client = std::move(shards_client_);
-    http::Request request{.method = "GET", .path = "/shards"};
-    const auto response = co_await client->Send(std::move(request), kShardsTimeout);
-    if (response.ok() && response->status == 200) batches_.SortBy(response->body);
-  }
-
-  // Sends the gathered quads, cut at line ends into batches of about batch_bytes.
-  Task<Status> Flush(std::vector<std::string> gathered) {
     if (!sender_) co_return OkStatus();
-    for (std::string_view rest : gathered) {
-      while (!rest.empty()) {
-        size_t end = rest.size();
-        if (end > options_.batch_bytes * 2) end = rest.find('\n', options_.batch_bytes) + 1;
-        const std::string_view piece = rest.substr(0, end);
-        rest.remove_prefix(end);
-        const auto lines = static_cast<uint64_t>(std::count(piece.begin(), piece.end(), '\n'));
-        QR_CO_RETURN_IF_ERROR(co_await sender_->Send(std::string(piece), lines));
-      }
+    co_return co_await Send(batches_->TakeAll());
+  }
+
+  // An input that fits into one batch is one transaction, whatever shards it concerns. So the first
+  // chunks are kept until they prove too many, and are then added again, sorted by shard.
+  Task<Status> Store(LoadChunk chunk) {
+    Add(chunk);
+    if (!is_sorted_) {
+      first_chunks_.push_back(std::move(chunk));
+      if (batches_->TakeFull().empty()) co_return OkStatus();
+      co_await BeginSorting();
+      for (const LoadChunk& kept : first_chunks_) Add(kept);
+      first_chunks_.clear();
+    }
+    co_return co_await Send(batches_->TakeFull());
+  }
+
+  // Without an answer about the shards, all quads go into the same batches.
+  Task<void> BeginSorting() {
+    ClusterClient client(env_, endpoints_);
+    http::Request request{.method = "GET", .path = "/shards"};
+    const auto response = co_await client.Send(std::move(request), kShardsTimeout);
+    const bool answered = response.ok() && response->status == 200;
+    std::vector<uint32_t> first_buckets = FirstBucketsIn(answered ? response->body : "");
+    const std::string name = JournalName(options_, endpoints_, first_buckets);
+    journal_ = LoadJournal::Open(LoadJournal::DefaultFolder(), name);
+    if (journal_ != nullptr && options_.no_resume) {
+      journal_->Remove();
+      journal_ = LoadJournal::Open(LoadJournal::DefaultFolder(), name);
+    }
+    batches_ = std::make_unique<LoadBatches>(options_.batch_bytes, LoadSender::StoredBlankPrefix(),
+                                             std::move(first_buckets));
+    current_file_.reset();
+    is_sorted_ = true;
+  }
+
+  void Add(const LoadChunk& chunk) {
+    if (std::exchange(current_file_, chunk.file) != chunk.file) {
+      std::vector<QuadRange> stored;
+      if (journal_ != nullptr && chunk.identity) stored = journal_->RangesOf(*chunk.identity);
+      if (!stored.empty()) resumed_.push_back(files_[chunk.file]);
+      batches_->BeginFile(chunk.identity, std::move(stored));
+    }
+    if (sender_->sends_nquads()) batches_->LimitExpandedBytes(kNQuadsBatchBytes);
+    const uint64_t skipped_before = batches_->skipped();
+    batches_->Add(chunk.quads);
+    const uint64_t skipped = batches_->skipped() - skipped_before;
+    if (skipped == 0) return;
+    // Skipping is much faster than storing, so the rate is measured anew behind it.
+    sender_->CountAsStored(skipped);
+    timed_from_ = env_.clock().Now();
+    untimed_quads_ = sender_->stored();
+  }
+
+  Task<Status> Send(std::vector<LoadBatch> batches) {
+    for (LoadBatch& batch : batches) {
+      // Without counts, a later run could not check that the batch is still there (EndJournal).
+      std::function<void(bool)> record = [this, ranges = std::move(batch.ranges)](bool counted) {
+        if (journal_ != nullptr && counted) journal_->Record(ranges);
+      };
+      QR_CO_RETURN_IF_ERROR(co_await sender_->SendWriteSet(std::move(batch.write_set), batch.quads,
+                                                           std::move(record)));
     }
     co_return OkStatus();
   }
 
-  double Elapsed() const { return std::max(std::chrono::duration<double>(env_.clock().Now() - start_).count(), 1e-3); }
+  // The cluster may have been emptied or replaced since the run that wrote the journal. Storing a
+  // sample of the skipped quads shows that. It would not show it twice, so the journal goes first.
+  Task<Status> EndJournal() {
+    if (journal_ != nullptr) journal_->Remove();
+    if (batches_->skipped() == 0) co_return OkStatus();
+    QR_CO_ASSIGN_OR_RETURN(const bool there,
+                           co_await sender_->WasStored(batches_->SampleOfSkipped()));
+    if (!there) to_repeat_ = resumed_;
+    co_return OkStatus();
+  }
+
+  int Conclude(const Status& status) const {
+    if (sender_ && !sender_->reached_any() && !status.ok()) return Complain(status);
+    if (!options_.quiet || options_.dry_run || !status.ok()) ShowTotal();
+    if (status.ok() && lost_ && progress_.quads_read == 0)
+      return Complain(InvalidArgument("nothing was loaded: everything in the input was left out"));
+    if (status.ok()) return 0;
+    if (!sender_) return Complain(status);
+    return Complain(Annotate(
+        status,
+        StrCat("loading stopped after ", Thousands(sender_->stored()),
+               " quads were stored (run it again to go on: what is there is not stored twice)")));
+  }
+
+  uint64_t QuadsDone() const { return sender_ ? sender_->stored().load() : progress_.quads_read; }
+
+  double SecondsSince(MonotonicTime then) const {
+    return std::max(std::chrono::duration<double>(env_.clock().Now() - then).count(), 1e-3);
+  }
 
   void ClearProgress() const {
     if (shows_progress_) std::fputs("\r\x1b[K", stderr);
@@ -147,56 +218,106 @@ class Loader {
     const MonotonicTime now = env_.clock().Now();
     if (!shows_progress_ || now - shown_ < kProgressInterval) return;
     shown_ = now;
-    const uint64_t done = sender_ ? sender_->stored().load() : quads_read_;
-    std::string line = StrCat("\r\x1b[Kload: ", Thousands(done), " quads  ", Thousands(static_cast<uint64_t>(static_cast<double>(done) / Elapsed())), " quads/s");
-    if (bytes_known_ && quads_read_ > 0 && bytes_total_ > 0 && done > 0) {
-      // What was read and is not stored yet is still to be done.
-      const double share = static_cast<double>(bytes_read_) / static_cast<double>(bytes_total_) * static_cast<double>(done) / static_cast<double>(quads_read_);
-      StrAppend(&line, "  ", static_cast<uint64_t>(share * 100), " %  ", static_cast<uint64_t>(Elapsed() / share - Elapsed()), " s left");
-    }
-    std::fputs(line.c_str(), stderr);
+    progress_.quads_done = QuadsDone();
+    progress_.quads_timed = progress_.quads_done - untimed_quads_;
+    progress_.seconds = SecondsSince(timed_from_);
+    std::fputs(StrCat("\r\x1b[K", ProgressLine(progress_)).c_str(), stderr);
     std::fflush(stderr);
   }
 
   void ShowTotal() const {
-    const uint64_t done = sender_ ? sender_->stored().load() : quads_read_;
-    const auto inserted = sender_ ? sender_->inserted() : std::nullopt;
-    const std::string news = inserted && done > 0 ? StrCat(" (", Thousands(*inserted), " new, ", Thousands(done - std::min(done, *inserted)), " already there)") : "";
-    std::fprintf(stderr, "load: %s %s %s%s from %s in %.1f s (%s quads/s)\n", Thousands(done).c_str(), done == 1 ? "quad" : "quads", sender_ ? "stored" : "read", news.c_str(),
-                 Quantity(inputs_.files.size(), "file").c_str(), Elapsed(), Thousands(static_cast<uint64_t>(static_cast<double>(quads_read_) / Elapsed())).c_str());
+    const uint64_t done = QuadsDone();
+    const uint64_t skipped = batches_->skipped();
+    if (skipped > 0) {
+      std::cerr << StrCat("load: resumed: an earlier run had stored ", Thousands(skipped),
+                          skipped == 1 ? " quad\n" : " quads\n");
+    }
+    std::string line = StrCat("load: ", Thousands(done), done == 1 ? " quad " : " quads ",
+                              sender_ ? "stored" : "read");
+    const std::optional<uint64_t> inserted = sender_ ? sender_->inserted() : std::nullopt;
+    if (inserted && done > 0) {
+      StrAppend(&line, " (", Thousands(*inserted), " new, ",
+                Thousands(done - std::min(done, *inserted)), " already there)");
+    }
+    const double elapsed = SecondsSince(start_);
+    const auto rate = static_cast<uint64_t>(static_cast<double>(done - skipped) / elapsed);
+    std::fprintf(stderr, "%s from %s in %.1f s (%s quads/s)\n", line.c_str(),
+                 Quantity(files_.size(), "file").c_str(), elapsed, Thousands(rate).c_str());
   }
 
   Env& env_;
   const LoadOptions& options_;
-  const Inputs& inputs_;
+  const std::vector<std::string>& endpoints_;
+  const std::vector<LoadFile> files_;
   const bool shows_progress_;
+
+  const MonotonicTime start_;
+  // The rate counts what was stored after `untimed_quads_`, since `timed_from_`.
+  MonotonicTime timed_from_;
+  uint64_t untimed_quads_ = 0;
+  MonotonicTime shown_;
+  LoadProgress progress_;
+  // Part of a file was left out, which the user had not asked for.
+  bool lost_ = false;
+
+  std::unique_ptr<LoadBatches> batches_;
+  bool is_sorted_ = false;
+  std::vector<LoadChunk> first_chunks_;
+  std::optional<size_t> current_file_;
+  // This is null for an input of one batch, and if no journal can be kept.
+  std::unique_ptr<LoadJournal> journal_;
+  std::vector<LoadFile> resumed_, to_repeat_;
+  // This is null in a dry run.
   std::unique_ptr<LoadSender> sender_;
-  std::unique_ptr<ClusterClient> shards_client_;  // Null once the shards were asked for.
-  LoadBatches batches_;
-  uint64_t quads_read_ = 0, bytes_read_ = 0, bytes_total_ = 0;
-  bool bytes_known_ = true;
-  bool lost_ = false;  // Part of a file was left out, which the user had not asked for.
-  MonotonicTime start_, shown_;
+  LoadReader reader_;
 };
+
+// Loads `files`, and then again those of them that were resumed in vain. The second pass begins
+// without a journal, so there is no third.
+Task<int> LoadInPasses(Env& env, const LoadOptions& options,
+                       const std::vector<std::string>& endpoints, std::vector<LoadFile> files,
+                       LoadReader::Options reading) {
+  reading.pipe_seed = env.random("load").Next();
+  auto loader = std::make_unique<Loader>(env, options, endpoints, std::move(files), reading);
+  const int code = co_await loader->Run();
+  std::vector<LoadFile> again = loader->TakeFilesToRepeat();
+  if (again.empty()) co_return code;
+  std::cerr << "load: the cluster may no longer have what the interrupted load had stored; loading "
+            << Quantity(again.size(), "file") << " from the beginning\n";
+  LoadOptions anew = options;
+  anew.no_resume = true;
+  loader.reset();
+  Loader second(env, anew, endpoints, std::move(again), std::move(reading));
+  co_return co_await second.Run();
+}
 
 }  // namespace
 
 int RunLoad(const LoadOptions& options) {
-  auto endpoints = ParseEndpoints(options.common.endpoint);
+  const auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
   if (const auto graph = rdf::CheckedIri(options.graph); !options.graph.empty() && !graph.ok()) {
     return Complain(Annotate(graph.status(), "--graph")), 2;
   }
-  auto inputs = Inputs::Find(options.input);
+  const auto inputs = Inputs::Find(options.input);
   if (!inputs.ok()) return Complain(inputs.status()), 2;
-  inputs->options.reader.contexts = &inputs->contexts;
   if (inputs->others > 0) {
-    std::cerr << "load: " << Quantity(inputs->others, "file was left out: its ending says", "files were left out: their endings say") << " no syntax\n";
+    std::cerr << "load: "
+              << Quantity(inputs->others, "file was left out: its ending says",
+                          "files were left out: their endings say")
+              << " no syntax\n";
   }
-  return RunFlow(options.common, [&](Env& env) -> Task<int> {
-    Loader loader(env, options, *inputs);
-    co_return co_await loader.Run(*endpoints);
-  });
+  LoadReader::Options reading{
+      .file = inputs->options,
+      .threads = std::min<size_t>(std::thread::hardware_concurrency(), kParserThreadsMax),
+      .identifies = !options.dry_run,
+      .circumstances = StrCat(VersionText(), inputs->contexts.Digest().ToHex())};
+  reading.file.reader.contexts = &inputs->contexts;
+  if (!options.graph.empty()) reading.file.reader.graph = rdf::Term::Iri(options.graph);
+  const auto files = InspectFiles(inputs->files, reading.file);
+  if (!files.ok()) return Complain(files.status()), 2;
+  return RunFlow(options.common,
+                 [&](Env& env) { return LoadInPasses(env, options, *endpoints, *files, reading); });
 }
 
 }  // namespace quadraft::cli

@@ -1,8 +1,13 @@
-// Collects the quads of `quadraft load` as batches of N-Quads.
+// Collects the quads of `quadraft load` into write sets, in the order of the input.
 //
-// In an elastic cluster, a batch that concerns several shards is a distributed transaction whose
-// coordinator looks each quad up on other nodes. A batch of one shard is a single log entry. So
-// once the cluster's shards are known, each has a batch of its own.
+//   LoadBatches batches(batch_bytes, blank_prefix, FirstBucketsIn(answer_to_get_shards));
+//   batches.BeginFile(identity, journal.RangesOf(identity));
+//   batches.Add(chunk);
+//   for (LoadBatch& batch : batches.TakeFull()) ...
+//
+// A batch that concerns several shards is a distributed transaction, whose coordinator looks each
+// quad up. A batch of one shard is a single log entry. Each shard therefore has a batch of its own.
+// A wrong shard map costs only speed, because the cluster routes every batch itself.
 #ifndef QUADRAFT_TOOLS_CLI_DATA_LOAD_BATCHES_H_
 #define QUADRAFT_TOOLS_CLI_DATA_LOAD_BATCHES_H_
 
@@ -13,37 +18,100 @@
 #include <string_view>
 #include <vector>
 
-#include "core/rdf/term.h"
+#include "core/txn/write_set_builder.h"
 #include "node/shard/shards.h"
+#include "tools/cli/data/load_journal.h"
 
 namespace quadraft::cli {
 
+// Returns the first bucket of each shard in the answer to GET /shards. An answer that does not list
+// ascending ranges counts as one shard.
+std::vector<uint32_t> FirstBucketsIn(std::string_view shards);
+
+struct LoadBatch {
+  // The output of txn::EncodeWriteSet.
+  std::string write_set;
+  uint64_t quads = 0;
+  // What is stored once this batch is. The quads of pipes are not listed.
+  std::vector<QuadRange> ranges;
+};
+
 class LoadBatches {
  public:
-  // The batches of all shards together stay below this, however large `batch_bytes` is.
-  static constexpr size_t kOpenBytesMax = 256u << 20;
+  static constexpr size_t kQuadsMax = 65'536;
+  // A limit on the sum of the sizes of each quad's terms, so that a batch also fits into a request
+  // as N-Quads. A larger quad is a batch of its own.
+  static constexpr size_t kExpandedBytesMax = 16u << 20;
+  // The open batches of all shards together stay below this, however large `batch_bytes` is.
+  static constexpr size_t kOpenBytesMax = 128u << 20;
 
   // The cluster stores each blank node label behind `blank_prefix`.
-  LoadBatches(size_t batch_bytes, std::string blank_prefix);
+  LoadBatches(size_t batch_bytes, std::string blank_prefix,
+              std::vector<uint32_t> first_buckets = {0});
 
-  // `shards` is the answer to GET /shards. Later quads are sorted if it is an elastic cluster's. A
-  // wrong map costs only speed, because the cluster routes every batch itself.
-  void SortBy(std::string_view shards);
-  void Add(const rdf::Quad& quad);
-  // Returns the batches that are full, or all that are not empty.
-  std::vector<std::string> TakeFull() { return Take(batch_bytes_); }
-  std::vector<std::string> TakeAll() { return Take(1); }
+  // Lowers kExpandedBytesMax for the batches that are still to be filled.
+  void LimitExpandedBytes(size_t bytes) { expanded_bytes_max_ = bytes; }
+
+  // The chunks that follow are those of a new file. Add leaves out the quads in `stored`.
+  void BeginFile(std::optional<uint64_t> identity, std::vector<QuadRange> stored = {});
+  void Add(const txn::WriteSetBuilder& chunk);
+  // A batch is full once a quad did not fit into it.
+  std::vector<LoadBatch> TakeFull() { return std::exchange(full_, {}); }
+  std::vector<LoadBatch> TakeAll();
+
+  // The number of quads that were left out.
+  uint64_t skipped() const { return skipped_; }
+  // Returns a write set of the first and the last quad of each range that was left out, as far as
+  // they fit into one batch. It shows whether the cluster still has those ranges.
+  std::string SampleOfSkipped() const { return sample_.quads.Encode(); }
 
  private:
-  std::vector<std::string> Take(size_t bytes_min);
+  using Numbers = txn::WriteSetBuilder::Numbers;
 
-  size_t batch_bytes_;
+  struct OpenBatch {
+    txn::WriteSetBuilder quads;
+    size_t expanded_bytes = 0;
+    std::vector<QuadRange> ranges;
+    // No other batch has this number.
+    uint64_t serial = 0;
+    // The last of `ranges` belongs to the current file.
+    bool range_is_open = false;
+  };
+  struct ShardState {
+    OpenBatch batch;
+    // The stored ranges of the current file that have not begun yet, with the next one last.
+    std::vector<QuadRange> stored;
+    // The highest end of those that have begun.
+    uint64_t stored_until = 0;
+  };
+  // What is known about a term of the current chunk.
+  struct Known {
+    // The batch that it was last added to, and its number there.
+    uint64_t serial = 0;
+    uint32_t number = 0;
+    // Its shard plus one, if it has been a subject.
+    uint32_t shard = 0;
+  };
+
+  size_t ShardOf(const txn::WriteSetBuilder& chunk, uint32_t subject);
+  bool Fits(const OpenBatch& batch, size_t expanded_bytes) const;
+  void Copy(const txn::WriteSetBuilder& chunk, const Numbers& quad, size_t expanded_bytes,
+            OpenBatch* batch);
+  void Close(OpenBatch* batch);
+
+  const size_t batch_bytes_;
+  size_t expanded_bytes_max_ = kExpandedBytesMax;
   const std::string blank_prefix_;
-  std::optional<node::ShardMap> map_;
-  std::vector<std::string> open_{1};
-  // The subject of the last quad, and its position in `open_`.
-  rdf::Term subject_;
-  size_t position_ = 0;
+  const node::ShardMap map_;
+  std::vector<ShardState> shards_;
+  OpenBatch sample_;
+  std::vector<LoadBatch> full_;
+  uint64_t last_serial_ = 0;
+  uint64_t skipped_ = 0;
+  std::optional<uint64_t> file_;
+  // The position of the next quad in the current file.
+  uint64_t position_ = 0;
+  std::vector<Known> known_;
 };
 
 }  // namespace quadraft::cli

@@ -1,10 +1,12 @@
-// The sending half of `quadraft load`: batches of N-Quads, several under way at once.
+// The sending half of `quadraft load`: batches of quads, several under way at once.
 #ifndef QUADRAFT_TOOLS_CLI_DATA_LOAD_SENDER_H_
 #define QUADRAFT_TOOLS_CLI_DATA_LOAD_SENDER_H_
 
 #include <atomic>
+#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/task.h"
@@ -23,11 +25,22 @@ class LoadSender {
   // Returns the prefix that the cluster puts before the blank node labels of every batch.
   static std::string StoredBlankPrefix();
 
-  // Waits for a free connection, then sends in the background. The first failure is returned from
-  // then on.
+  // Waits for a free connection, then sends the N-Quads in the background. The first failure is
+  // returned from then on.
   Task<Status> Send(std::string body, uint64_t quads);
+  // The same for the output of txn::EncodeWriteSet. Once a node has refused that media type, all
+  // write sets are sent as N-Quads. `counted` says that the node has told how many quads were new.
+  Task<Status> SendWriteSet(std::string write_set, uint64_t quads,
+                            std::function<void(bool counted)> on_stored);
   Task<Status> Finish() { return pool_.Finish(); }
 
+  // Stores `write_set` without counting it. Returns true if all its quads are known to have been
+  // there already.
+  Task<StatusOr<bool>> WasStored(std::string write_set);
+  // Adds quads that an earlier run has stored to stored().
+  void CountAsStored(uint64_t quads) { stored_ += quads; }
+
+  bool sends_nquads() const { return sends_nquads_; }
   bool reached_any() const { return pool_.reached_any(); }  // Some node has answered something.
   // Quads that the cluster has acknowledged, new ones or not.
   const std::atomic<uint64_t>& stored() const { return stored_; }
@@ -38,12 +51,15 @@ class LoadSender {
   }
 
  private:
+  http::Request NewRequest(std::string_view type, std::string body) const;
+  Task<Status> Post(std::string write_set, RequestPool::OnSuccess on_success);
   void Count(const http::Response& done, uint64_t quads, bool first_try);
 
   const LoadOptions& options_;
   std::atomic<uint64_t> stored_ = 0;  // Read by a signal handler, too.
   uint64_t inserted_ = 0;
   bool inserted_known_ = true;
+  bool sends_nquads_ = false;
   RequestPool pool_;
 };
 

@@ -1,0 +1,111 @@
+#!/bin/bash
+# `quadraft load` into a real node: batches, resuming, pipes, rights, and the fallback to N-Quads.
+#   load_test.sh QUADRAFT       with $QUADRAFT_RELEASED_WITH_SHARDS (eacbf9c)
+set -euo pipefail
+source "$(dirname "$0")/lib/real_nodes.sh"
+quadraft=$1
+folder=${TEST_TMPDIR:?}/load
+mkdir -p "$folder"
+export XDG_STATE_HOME=$folder/state
+read -ra ports < <(free_ports 4)
+pids=()
+trap 'end_processes "${pids[@]}"' EXIT
+
+start() { # PROGRAM, NUMBER (0 or 1), then flags. Starts a cluster of one node and sets `url`.
+  url=http://127.0.0.1:${ports[2 * $2]}
+  "$1" start --node 1 --listen "127.0.0.1:${ports[2 * $2 + 1]}" --http "${url#http://}" \
+    --shards "$shards" --data "$folder/$2" "${@:3}" 2>"$folder/$2.log" &
+  pids+=($!)
+  ready "$url"
+}
+load() { # The expected exit code, then arguments.
+  local code=0
+  "$quadraft" load -e "$url" --batch-bytes 40000 "${@:2}" 2>"$folder/said" || code=$?
+  [ "$code" = "$1" ] || fail "load ${*:2} ended with $code: $(cat "$folder/said")"
+}
+said() { grep -q -- "$1" "$folder/said" || fail "load should say '$1': $(cat "$folder/said")"; }
+began_anew() { ! grep -q resumed "$folder/said" || fail "load resumed: $(cat "$folder/said")"; }
+has() { # The expected number of quads.
+  local count
+  count=$("$quadraft" query -e "$url" -o csv 'SELECT (COUNT(*) AS ?n) { GRAPH ?g { ?s ?p ?o } }' | tail -n 1)
+  [ "${count%$'\r'}" = "$1" ] || fail "the node has $count quads, expected $1"
+}
+content() { curl -fsS -H 'Accept: application/n-quads' "$url/store" | sort; }
+clear_all() { "$quadraft" update -e "$url" 'CLEAR ALL' >/dev/null; }
+quads() { # The text in each literal. Prints 10,000 quads.
+  python3 - "$1" <<'PY'
+import sys
+for i in range(10000):
+    subject = f'<http://example.org/s{i // 5}>' if i % 50 else f'_:b{i}'
+    print(f'{subject} <http://example.org/p{i % 5}> "{i} {sys.argv[1]}"@en <urn:g{i % 3}> .')
+PY
+}
+data=$folder/data.nq last=$folder/last.nq
+# A mistake in the second file stops the load when most of the first is stored.
+interrupted_load() {
+  echo '<urn:s> <urn:p> mistake .' >"$last"
+  load 1 "$data" "$last"
+  said 'last.nq: line 1, column 17'
+  echo '<urn:s> <urn:p> <urn:o> <urn:g0> .' >"$last"
+}
+
+start "$quadraft" 0
+quads first >"$data"
+interrupted_load
+stored=$(sed -n 's/^load: \([0-9,]*\) quads stored.*/\1/p' "$folder/said")
+load 0 "$data" "$last"
+said "resumed: an earlier run had stored $stored quads"
+said "10,001 quads stored (.* new, $stored already there)"
+has 10001
+content >"$folder/expected"
+[ -z "$(find "$XDG_STATE_HOME" -type f)" ] || fail "a finished load has left its journal"
+
+interrupted_load
+load 0 --no-resume "$data" "$last"
+began_anew
+said '(0 new, 10,001 already there)'
+
+# The cluster loses what the interrupted load has stored.
+interrupted_load
+clear_all
+load 0 "$data" "$last"
+said 'loading 1 file from the beginning'
+content | cmp - "$folder/expected" || fail "the load was resumed over a gap"
+
+# The file changes, but keeps its size and its time.
+interrupted_load
+touch -r "$data" "$folder/time"
+quads other >"$data"
+touch -r "$folder/time" "$data"
+load 0 "$data" "$last"
+began_anew
+has 20001
+
+# The blank nodes of a pipe are new ones each time.
+clear_all
+quads first | gzip | load 0 --syntax nq -
+load 0 --syntax nq <(quads first)
+said '(200 new, 9,800 already there)'
+
+quads first >"$data"
+if [ -x "${QUADRAFT_RELEASED_WITH_SHARDS:-}" ]; then
+  current=$url
+  start "$QUADRAFT_RELEASED_WITH_SHARDS" 1
+  load 0 "$data" "$last"
+  content | cmp - "$folder/expected" || fail "the released program has other quads"
+  url=$current
+else
+  skip_part "the released program is missing; tools/test builds it with tools/released"
+fi
+
+# One quad of a forbidden graph, in the middle of a large batch, refuses all of it.
+clear_all
+echo a-long-enough-password >"$folder/password"
+"$quadraft" user add root --role admin --password-file "$folder/password" -e "$url" >/dev/null
+export QUADRAFT_PASSWORD_FILE=$folder/password QUADRAFT_USER=root
+"$quadraft" user add carol --role writer --password-file "$folder/password" -e "$url" >/dev/null
+"$quadraft" grant carol insert --graph urn:pay --deny -e "$url" >/dev/null
+seq 3000 | sed 's/.*/<urn:s> <urn:p> "number &" <urn:g0> ./; 1500s/urn:g0/urn:pay/' >"$data"
+if QUADRAFT_USER=carol "$quadraft" load -e "$url" "$data" 2>"$folder/said"; then fail "carol wrote to urn:pay"; fi
+said 'urn:pay'
+has 0
