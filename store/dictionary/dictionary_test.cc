@@ -1,4 +1,5 @@
 #include "store/dictionary/dictionary_writer.h"
+#include "store/dictionary/packed_terms.h"
 
 #include <gtest/gtest.h>
 
@@ -18,7 +19,9 @@ using rdf::Term;
 // Four fingerprints for all terms: nearly everything clashes.
 Hash128 Clashing(std::string_view bytes) { return {7, Fingerprint64(bytes) % 4}; }
 
-struct DictionaryTest : testing::TestWithParam<bool> {
+struct DictionaryTest : testing::TestWithParam<std::tuple<bool, Layout>> {
+  static bool clashing() { return std::get<bool>(GetParam()); }
+  static bool dense() { return std::get<Layout>(GetParam()) == Layout::kDense; }
   void SetUp() override { Open(); }
   void Open() {
     writer.reset();
@@ -26,7 +29,7 @@ struct DictionaryTest : testing::TestWithParam<bool> {
     kv.reset();
     kv = std::move(*KvStore::Open(env, "state", KvOptions::Small()));
     auto opened = DictionaryWriter::Of(
-        *kv, {.cache_terms = 16, .fingerprint = GetParam() ? &Clashing : &Fingerprint});
+        *kv, {.cache_terms = 16, .fingerprint = clashing() ? &Clashing : &Fingerprint, .dense_if_empty = dense()});
     ASSERT_TRUE(opened.ok()) << ToString(opened.status());
     writer = *opened;
     dictionary = writer->dictionary();
@@ -122,7 +125,7 @@ TEST_P(DictionaryTest, TermsAreFoundAtEveryStepOfAFlushInSlicesAndIdsGoOnBeingGi
       ASSERT_EQ(dictionary->Lookup(id)->value, StrCat("http://many/", n));
     }
   };
-  const size_t count = GetParam() ? 300 : 3 * kFlushedTermsPerSlice + 10;
+  const size_t count = clashing() ? 300 : 3 * kFlushedTermsPerSlice + 10;
   for (size_t i = 0; i < count; ++i) put(i);
   const uint64_t end = writer->next_sequence();
   size_t slices = 0;
@@ -193,7 +196,9 @@ TEST_P(DictionaryTest, ALargeTermHasABlockToItself) {
   }
   for (const auto& [id, term] : all) {
     std::string block;
-    ASSERT_TRUE(*kv->Get(TermBlockKey(SequenceOf(id) / kTermsPerBlock), &block));
+    const uint64_t sequence = SequenceOf(id);
+    ASSERT_TRUE(*kv->Get(dense() ? PackedTermsKey(sequence / kPackedTermsPerBlock) : TermBlockKey(sequence / kTermsPerBlock), &block));
+    if (TermBlock packed; dense() && DecodePackedTerms(block, &packed).ok()) block = packed.bytes;
     EXPECT_LT(block.size(), rdf::EncodeTerm(term).size() + 500);
   }
 }
@@ -207,7 +212,7 @@ TEST_P(DictionaryTest, TermsOfAnOlderFormatStay) {
     const std::string bytes = rdf::EncodeTerm(Term::Literal(StrCat("an older term, ", sequence)));
     batch.Put(TermKey(sequence), bytes);
     ids.push_back(MakeTermId(IdTag::kLiteral, sequence));
-    PutBigEndian64(&lists[GetParam() ? Clashing(bytes) : Fingerprint(bytes)], ids.back().value());
+    PutBigEndian64(&lists[clashing() ? Clashing(bytes) : Fingerprint(bytes)], ids.back().value());
   }
   for (const auto& [fingerprint, list] : lists) batch.Put(FingerprintKey(fingerprint), list);
   std::string next;
@@ -226,6 +231,53 @@ TEST_P(DictionaryTest, TermsOfAnOlderFormatStay) {
     Flush();
     EXPECT_EQ(*dictionary->Lookup(fresh), Term::Iri("http://new"));
     EXPECT_EQ(*writer->Check(), 21u);
+  }
+}
+
+TEST_P(DictionaryTest, AStoreKeepsItsLayout) {
+  Put(Term::Iri("http://a"));
+  Flush();
+  writer.reset(), dictionary.reset();
+  EXPECT_EQ((*DictionaryWriter::Of(*kv, {.dense_if_empty = !dense()}))->dictionary()->layout(), std::get<Layout>(GetParam()));
+  EXPECT_EQ(*ReadLayout(*kv), std::get<Layout>(GetParam()));
+}
+
+TEST_P(DictionaryTest, BatchesAndBucketsAgreeWithSingleLookupsWhileTheLastBlockGrows) {
+  std::vector<TermId> ids = {kNoTerm, Put(Term::Literal("7", rdf::kXsdInteger))};
+  EncodedTerms batch;
+  for (int i = 0; i < 150; ++i) {
+    const std::string text = StrCat("http://example/", i);
+    ids.push_back(Put(i % 3 == 0 ? Term::Literal(text) : i % 3 == 1 ? Term::Iri(text) : Term::Blank(text)));
+    if (i % 7 == 0) Flush();
+    ASSERT_TRUE(dictionary->LookupAll(ids, &batch).ok());
+    ASSERT_EQ(batch.terms.size(), ids.size());
+    EXPECT_EQ(batch.terms[0], "");
+    for (size_t k = 1; k < ids.size(); ++k) {
+      const Term term = *dictionary->Lookup(ids[k]);
+      ASSERT_EQ(batch.terms[k], rdf::EncodeTerm(term));
+      if (term.is_literal()) continue;
+      ASSERT_EQ(*dictionary->BucketOf(ids[k]), BucketOf((clashing() ? Clashing : Fingerprint)(batch.terms[k])));
+    }
+  }
+  batch.bytes_max = 100;
+  ASSERT_TRUE(dictionary->LookupAll(ids, &batch).ok());
+  EXPECT_EQ(batch.terms.size(), 3u);
+  const TermId wrong_tag[] = {MakeTermId(IdTag::kTriple, 2)};
+  EXPECT_TRUE(absl::IsDataLoss(dictionary->LookupAll(wrong_tag, &batch)));
+}
+
+TEST(PackedTermsTest, SimilarTermsShrinkAndAShortenedBlockIsRefused) {
+  std::vector<std::string> texts(kPackedTermsPerBlock);
+  for (size_t i = 1; i < texts.size(); ++i) texts[i] = i % 9 == 0 ? "" : StrCat("http://example.org/person/", i, "/address");
+  const std::vector<std::string_view> terms(texts.begin(), texts.end());
+  for (const size_t count : {size_t{2}, terms.size()}) {
+    const std::string bytes = EncodePackedTerms(std::span(terms).first(count));
+    EXPECT_LT(bytes.size(), 4 * kPackedTermsPerBlock);
+    TermBlock block;
+    ASSERT_TRUE(DecodePackedTerms(bytes, &block).ok());
+    EXPECT_TRUE(std::ranges::equal(block.terms, std::span(terms).first(count)));
+    for (size_t size = 0; size < bytes.size(); ++size)
+      EXPECT_TRUE(absl::IsDataLoss(DecodePackedTerms(bytes.substr(0, size), &block))) << size;
   }
 }
 
@@ -279,13 +331,14 @@ TEST_P(DictionaryTest, CheckNoticesDamage) {
                     term_b = rdf::EncodeTerm(Term::Iri("http://b"));
   const auto check_with = [&](const std::vector<std::string_view>& block) {
     KvBatch batch;
-    batch.Put(TermBlockKey(0), EncodeTermBlock(block));
+    batch.Put(dense() ? PackedTermsKey(0) : TermBlockKey(0), dense() ? EncodePackedTerms(block) : EncodeTermBlock(block));
     EXPECT_TRUE(kv->Write(&batch, false).ok());
     return writer->Check().status().code();
   };
   EXPECT_EQ(check_with({"", term_b, term_b}), absl::StatusCode::kDataLoss);
   EXPECT_EQ(check_with({"", term_a}), absl::StatusCode::kDataLoss);
   EXPECT_EQ(check_with({"", term_a, term_b}), absl::StatusCode::kOk);
+  if (dense()) return;
   KvBatch batch;
   batch.Put(TermKey(99), term_a);  // Of the older format, without a list.
   ASSERT_TRUE(kv->Write(&batch, false).ok());
@@ -327,7 +380,8 @@ TEST(TermCacheTest, TheLeastRecentlyUsedGoes) {
   for (const uint64_t id : {1, 3, 4, 5}) EXPECT_TRUE(find(id)) << id;
 }
 
-INSTANTIATE_TEST_SUITE_P(RealAndClashing, DictionaryTest, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(RealAndClashing, DictionaryTest,
+                         testing::Combine(testing::Bool(), testing::Values(Layout::kBucketed, Layout::kDense)));
 
 }  // namespace
 }  // namespace quadraft::store

@@ -19,8 +19,13 @@ bool ThereAt(const std::vector<uint64_t>& toggles, uint64_t at) {
   return (std::upper_bound(toggles.begin(), toggles.end(), at) - toggles.begin()) % 2 == 1;
 }
 
-struct QuadIndexTest : testing::Test {
-  void SetUp() override { Open(); }
+// The parameters are the layout, and one in how many quads is in a second graph.
+struct QuadIndexTest : testing::TestWithParam<std::tuple<Layout, uint64_t>> {
+  void SetUp() override {
+    options.layout = std::get<Layout>(GetParam());
+    Open();
+  }
+  int orders() const { return options.layout == Layout::kDense ? kOrderCount : kPermutationCount; }
   void Open() {
     index.reset();
     kv.reset();
@@ -34,7 +39,7 @@ struct QuadIndexTest : testing::Test {
   }
   IdQuad RandomQuad() {
     const auto id = [this](uint64_t range) { return TermId((uint64_t{1} << 60) + random.Below(range)); };
-    return {id(20), id(3), id(30), id(2)};
+    return {id(20), id(3), id(30), TermId(random.OneIn(std::get<uint64_t>(GetParam())) ? 2 : 1)};
   }
   void Step(size_t changes_max) {
     ++now;
@@ -51,11 +56,11 @@ struct QuadIndexTest : testing::Test {
   void ExpectEveryReadFrom(uint64_t from) {
     const auto runs = index->runs();
     const auto snapshot = kv->Snapshot();
-    for (int p = 0; p < kPermutationCount; ++p) {
+    for (int p = 0; p < orders(); ++p) {
       const auto permutation = static_cast<Permutation>(p);
       std::map<KeyIds, std::vector<uint64_t>> expected;
       for (const auto& [quad, toggles] : model) expected[KeyOf(quad, permutation)] = toggles;
-      for (int depth = 0; depth < 4; ++depth) {
+      for (int depth = 0; depth <= 4; ++depth) {
         const KeyIds some = std::next(expected.begin(), static_cast<ptrdiff_t>(
                                                             random.Below(expected.size())))->first;
         const KeyPrefix prefix(some.begin(), some.begin() + depth);
@@ -91,7 +96,7 @@ struct QuadIndexTest : testing::Test {
   uint64_t now = 0;
 };
 
-TEST_F(QuadIndexTest, EveryVersionStaysWhatItWasThroughFoldsAndMerges) {
+TEST_P(QuadIndexTest, EveryVersionStaysWhatItWasThroughFoldsAndMerges) {
   for (int i = 0; i < 400; ++i) {
     Step(6);
     KvBatch nothing;
@@ -113,7 +118,7 @@ TEST_F(QuadIndexTest, EveryVersionStaysWhatItWasThroughFoldsAndMerges) {
 
 // Who writes for long and leaves the loop few turns: a long merge is never done at once, and short ones do not wait
 // for it.
-TEST_F(QuadIndexTest, MergesKeepUpWithoutALongTurn) {
+TEST_P(QuadIndexTest, MergesKeepUpWithoutALongTurn) {
   uint64_t merged = 0, longest = 0;
   size_t most_runs = 0;
   const auto turn = [&] {
@@ -129,18 +134,18 @@ TEST_F(QuadIndexTest, MergesKeepUpWithoutALongTurn) {
     ASSERT_TRUE(index->Fold(&nothing).ok());
     turn();
     env.RunOne();
-    turn();
+    merged = index->rows_merged();  // A worker has done that.
   }
   uint32_t levels = 0;
   for (const auto& run : index->runs()->stored) levels = std::max(levels, run->level + 1);
   EXPECT_GE(levels, 5u);
-  EXPECT_LT(longest, 2 * fold_max * kPermutationCount * levels) << "a fold pays for itself, not for more";
+  EXPECT_LT(longest, 2 * fold_max * static_cast<size_t>(orders()) * levels) << "a fold pays for itself, not for more";
   EXPECT_LT(most_runs, 3 * kRunsPerLevel * levels);
   EXPECT_GT(merged, index->stored_rows() * kPermutationCount);
   ExpectEveryReadFrom(0);
 }
 
-TEST_F(QuadIndexTest, WhatIsNotFoldedIsGoneAfterAStartAndNothingElse) {
+TEST_P(QuadIndexTest, WhatIsNotFoldedIsGoneAfterAStartAndNothingElse) {
   for (int i = 0; i < 30; ++i) Step(4);
   KvBatch nothing;
   ASSERT_TRUE(index->Fold(&nothing).ok());
@@ -151,7 +156,7 @@ TEST_F(QuadIndexTest, WhatIsNotFoldedIsGoneAfterAStartAndNothingElse) {
   ExpectEveryReadFrom(0);
 }
 
-TEST_F(QuadIndexTest, OldVersionsGoAndReadsFromTheHorizonOnStay) {
+TEST_P(QuadIndexTest, OldVersionsGoAndReadsFromTheHorizonOnStay) {
   for (int i = 0; i < 600; ++i) {
     Step(6);
     size_t live = 0;
@@ -183,7 +188,7 @@ TEST_F(QuadIndexTest, OldVersionsGoAndReadsFromTheHorizonOnStay) {
   EXPECT_GE(index->horizon(), horizon);
 }
 
-TEST_F(QuadIndexTest, WhenEverythingWentNothingIsLeft) {
+TEST_P(QuadIndexTest, WhenEverythingWentNothingIsLeft) {
   for (int i = 0; i < 20; ++i) Step(6);
   ++now;
   std::vector<QuadChange> changes;
@@ -199,7 +204,7 @@ TEST_F(QuadIndexTest, WhenEverythingWentNothingIsLeft) {
   EXPECT_TRUE(index->runs()->stored.empty());
 }
 
-TEST_F(QuadIndexTest, OnAFullDiskWhatWentIsMergedAwayWithTheReserve) {
+TEST_P(QuadIndexTest, OnAFullDiskWhatWentIsMergedAwayWithTheReserve) {
   for (int i = 0; i < 20; ++i) Step(6);
   ++now;
   std::vector<QuadChange> changes;
@@ -223,7 +228,7 @@ TEST_F(QuadIndexTest, OnAFullDiskWhatWentIsMergedAwayWithTheReserve) {
   EXPECT_TRUE(index->runs()->stored.empty()) << "nobody had to ask again";
 }
 
-TEST_F(QuadIndexTest, ASeekGoesToTheFirstRowAtOrAfterItsTarget) {
+TEST_P(QuadIndexTest, ASeekGoesToTheFirstRowAtOrAfterItsTarget) {
   for (int i = 0; i < 100; ++i) {
     Step(12);
     KvBatch nothing;
@@ -261,7 +266,7 @@ TEST_F(QuadIndexTest, ASeekGoesToTheFirstRowAtOrAfterItsTarget) {
 }
 
 // Changes that come while a fold goes on are not in it, and not lost with it.
-TEST_F(QuadIndexTest, AFoldInSlicesLetsChangesComeInBetween) {
+TEST_P(QuadIndexTest, AFoldInSlicesLetsChangesComeInBetween) {
   options.folded_rows_per_slice = 10;
   Open();
   for (int round = 0; round < 6; ++round) {
@@ -287,7 +292,7 @@ TEST_F(QuadIndexTest, AFoldInSlicesLetsChangesComeInBetween) {
   }
 }
 
-TEST_F(QuadIndexTest, TheFilterKnowsSubjects) {
+TEST_P(QuadIndexTest, TheFilterKnowsSubjects) {
   for (int i = 0; i < 20; ++i) Step(6);
   KvBatch nothing;
   ASSERT_TRUE(index->Fold(&nothing).ok());
@@ -302,7 +307,7 @@ TEST_F(QuadIndexTest, TheFilterKnowsSubjects) {
   EXPECT_LT(others, 40);
 }
 
-TEST_F(QuadIndexTest, ALargeFilterIsWrittenAndReadInPieces) {
+TEST_P(QuadIndexTest, ALargeFilterIsWrittenAndReadInPieces) {
   constexpr uint64_t kRows = 200'000;
   constexpr RunShape kShape{.permutations = 1, .filter_whole = true};
   RunWriter writer(*kv, {.group = kGroup, .space = 7, .id = 1, .level = 2, .horizon = {}}, kShape, kRows, kBlockRowsMax);
@@ -339,7 +344,7 @@ TEST_F(QuadIndexTest, ALargeFilterIsWrittenAndReadInPieces) {
   EXPECT_EQ(LoadRuns(*kv, 7, kShape).status().code(), absl::StatusCode::kDataLoss);
 }
 
-TEST_F(QuadIndexTest, AMissingOrMangledBlockIsDataLoss) {
+TEST_P(QuadIndexTest, AMissingOrMangledBlockIsDataLoss) {
   for (int i = 0; i < 20; ++i) Step(6);
   KvBatch batch;
   ASSERT_TRUE(index->Fold(&batch).ok());
@@ -378,6 +383,9 @@ TEST_F(QuadIndexTest, AMissingOrMangledBlockIsDataLoss) {
     ASSERT_TRUE(kv->Write(&batch, false).ok());
   }
 }
+
+INSTANTIATE_TEST_SUITE_P(Layouts, QuadIndexTest,
+                         testing::Combine(testing::Values(Layout::kBucketed, Layout::kDense), testing::Values(uint64_t{2}, uint64_t{300})));
 
 }  // namespace
 }  // namespace quadraft::store

@@ -1,0 +1,154 @@
+// Tests what is particular to the runs of a dense store. quad_index_test.cc covers both layouts.
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "store/runs/quad_index.h"
+#include "store/runs/sweeper.h"
+#include "store/testing/memory_env.h"
+
+namespace quadraft::store {
+namespace {
+
+class DenseIndexTest : public testing::Test {
+ protected:
+  static constexpr GroupId kDenseGroup{1};
+  static constexpr SpaceId kDenseSpace = 3;
+
+  void SetUp() override { Open(); }
+  void Open() {
+    index_.reset();
+    sweeper_.reset();
+    kv_.reset();
+    kv_ = *KvStore::Open(env_, "state", KvOptions::Small());
+    sweeper_ = std::make_unique<Sweeper>(*kv_, kDenseGroup);
+    index_ = *QuadIndex::Open(*kv_, kDenseGroup, kDenseSpace, options_,
+                              [this](SpaceId space, RunId run) { sweeper_->AddRun(space, run); });
+  }
+  static IdQuad QuadNumber(uint64_t number, uint64_t graph) {
+    return {TermId(100 + number / 4), TermId(10 + number % 4), TermId(number * 7 % 1000),
+            TermId(graph)};
+  }
+  // Stores `count` new quads as one run.
+  void AddRun(uint64_t count, uint64_t graph = 1) {
+    std::vector<QuadChange> changes;
+    for (; count > 0; --count) {
+      changes.push_back({QuadNumber(quads_.size(), graph), Timestamp(1)});
+      quads_.insert(changes.back().quad);
+    }
+    index_->Add(changes);
+    KvBatch nothing;
+    ASSERT_TRUE(index_->Fold(&nothing).ok());
+  }
+  void ExpectAllQuadsInEveryOrder() {
+    const auto snapshot = kv_->Snapshot();
+    for (int i = 0; i < kOrderCount; ++i) {
+      const auto order = static_cast<Permutation>(i);
+      std::set<KeyIds> expected;
+      for (const IdQuad& quad : quads_) expected.insert(KeyOf(quad, order));
+      RunMerge merge;
+      for (const auto& run : index_->runs()->stored)
+        merge.Add(RunCursor(*run, *snapshot, order, {}));
+      ASSERT_TRUE(merge.SeekTo({}).ok());
+      for (const KeyIds& key : expected) {
+        ASSERT_TRUE(*merge.Next());
+        ASSERT_EQ(merge.ids(), key);
+      }
+      EXPECT_FALSE(*merge.Next());
+    }
+  }
+  size_t KeysOfKind(char kind) const {
+    size_t keys = 0;
+    const std::string prefix(1, kind);
+    const auto it = kv_->NewIterator();
+    for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix); it->Next()) ++keys;
+    return keys;
+  }
+  const StoredRun& FirstRun() const { return *index_->runs()->stored.front(); }
+
+  MemoryEnv env_;
+  QuadIndex::Options options_{.layout = Layout::kDense};
+  std::unique_ptr<KvStore> kv_;
+  std::unique_ptr<Sweeper> sweeper_;
+  std::unique_ptr<QuadIndex> index_;
+  std::set<IdQuad> quads_;
+};
+
+TEST_F(DenseIndexTest, OneGraphTakesFourOrdersAndTwoTakeEight) {
+  AddRun(300);
+  EXPECT_EQ(KeysOfKind(kBlockKind), 4u);
+  ExpectAllQuadsInEveryOrder();
+  AddRun(100, /*graph=*/2);
+  index_->MergeAll();
+  env_.RunUntilIdle();
+  EXPECT_EQ(KeysOfKind(kBlockKind), 8u);
+  Open();
+  ExpectAllQuadsInEveryOrder();
+}
+
+TEST_F(DenseIndexTest, ALargeRunFiltersOnlyItsSubjects) {
+  AddRun(kWholeFilterRowsMax + 4);
+  EXPECT_EQ(FirstRun().subjects, quads_.size() / 4);
+  EXPECT_LT(FirstRun().filter_words * sizeof(uint64_t), quads_.size() / 2);
+  Open();
+  const auto snapshot = kv_->Snapshot();
+  IdQuad quad = QuadNumber(77, 1);
+  EXPECT_TRUE(*IsThere(*index_->runs(), *snapshot, quad, Timestamp(1)));
+  quad[2] = quad[2].Next();
+  EXPECT_FALSE(*IsThere(*index_->runs(), *snapshot, quad, Timestamp(1)));
+}
+
+TEST_F(DenseIndexTest, AFilterIsReadOnlyWhenItIsAsked) {
+  AddRun(100);
+  KvBatch damage;
+  damage.Put(FilterPieceKey(kDenseSpace, FirstRun().id, 0), "short");
+  ASSERT_TRUE(kv_->Write(&damage, false).ok());
+  Open();
+  ExpectAllQuadsInEveryOrder();
+  const auto there = IsThere(*index_->runs(), *kv_->Snapshot(), QuadNumber(1, 1), Timestamp(1));
+  EXPECT_TRUE(absl::IsDataLoss(there.status()));
+}
+
+TEST_F(DenseIndexTest, FencesInPiecesAreReadAndSwept) {
+  options_.block_rows = 1;
+  Open();
+  AddRun(kFencesPerPiece + 1);
+  EXPECT_EQ(KeysOfKind(kFencesKind), 8u);
+  Open();
+  ExpectAllQuadsInEveryOrder();
+  options_.block_rows = kBlockRowsMax;
+  Open();
+  index_->MergeAll();
+  env_.RunUntilIdle();
+  EXPECT_EQ(KeysOfKind(kFencesKind), 4u);
+}
+
+TEST_F(DenseIndexTest, AnIdleIndexMergesAllRunsButNotForAFewNewRows) {
+  AddRun(kBulkRunRows);
+  AddRun(kBulkRunRows / 2);
+  env_.RunUntilIdle();
+  EXPECT_EQ(index_->runs()->stored.size(), 1u);
+  AddRun(100);
+  env_.RunUntilIdle();
+  EXPECT_EQ(index_->runs()->stored.size(), 2u);
+  ExpectAllQuadsInEveryOrder();
+}
+
+TEST_F(DenseIndexTest, BackgroundJobsRunInOrderUnlessTheyAreCancelled) {
+  const auto work = BackgroundWork::Of(*kv_);
+  std::string events;
+  const auto run = [&](char name) {
+    return work->Run([&events, name] { events += name; }, [&events] { events += '.'; });
+  };
+  BackgroundJob started = run('a'), waiting = run('b');
+  const BackgroundJob third = run('c'), fourth = run('d');
+  started.Cancel();
+  waiting.Cancel();
+  EXPECT_TRUE(third.pending());
+  env_.RunUntilIdle();
+  EXPECT_EQ(events, "c.d.");
+  EXPECT_FALSE(fourth.pending());
+}
+
+}  // namespace
+}  // namespace quadraft::store
