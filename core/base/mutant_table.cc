@@ -461,6 +461,10 @@ constexpr Planted kPlanted[] = {
     {"snapshot-of-two-streams", "chunks of one snapshot are staged behind those of another", "log"},
     {"snapshot-order-waited-for",
      "a leader never hears what became of a snapshot that a follower was to send, and waits", "log"},
+    {"snapshot-places-out-of-order",
+     "a dense store sends its quads in the order of its own ids, so a resumed snapshot leaves some "
+     "out (and nobody counts)",
+     "register"},
     {"snapshot-promises-nothing",
      "a shard writes below a timestamp that it was read at (an evaluation over any view at T: lost updates)",
      kTransactions, "X:P:w=ab S:S:r=ab;X:P:r=a:w=ab W:W:r=a:w=a"},

@@ -46,6 +46,7 @@ constexpr std::string_view kMaybeNames[] = {
     "small-apply-batch",       // Each applied entry is a write of its own; parts are small.
     "small-inflight-window",   // One Append at a time to a follower.
     "small-radix-sort",        // A few changes are sorted as many would be.
+    "small-snapshot-sort",     // A snapshot's sender sorts by way of the disk, a little at a time.
     "small-snapshot-window",   // One snapshot chunk at a time.
     "small-write-buffer",      // LevelDB's memtables are as small as it allows.
     "snapshot-from-follower",  // As if the leader had no time to send one.
@@ -165,6 +166,7 @@ constexpr std::string_view kSometimesNames[] = {
     "snapshot-base-too-old",
     "snapshot-of-changes",
     "snapshot-resumed",
+    "snapshot-sort-spilled",
     "snapshot-staging-given-up",
     "space-reclaimed",
     "space-swept",

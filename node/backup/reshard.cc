@@ -1,11 +1,11 @@
 #include "node/backup/reshard.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "core/base/mutant.h"
 #include "core/replica/identity.h"
 #include "node/backup/portable_records.h"
@@ -13,12 +13,14 @@
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"
 #include "store/state/snapshot_chunk.h"
+#include "store/state/snapshot_chunk_builder.h"
 #include "store/state/view_snapshot.h"
 
 namespace quadraft::node {
 namespace {
 
-constexpr size_t kChunkQuads = 4096;
+// A shard takes in its quads in chunks of this size. The second limit is shared by all shards.
+constexpr size_t kChunkBytesMax = 2u << 20, kOpenChunkBytesMax = 64u << 20;
 // Reserved at once: those of the quads are below all that are given out later.
 constexpr uint64_t kFirstTimestamps = 1 << 20;
 constexpr RaftTerm kTerm{1};
@@ -26,16 +28,17 @@ constexpr RaftTerm kTerm{1};
 // Takes in the quads of one shard.
 class Part {
  public:
+  Part(const store::ReadView& from, size_t chunk_bytes)
+      : chunk_bytes_(chunk_bytes), quads_(store::TermsOf(from)) {}
+
   Status Open(store::GraphState& state, LogIndex index) {
     index_ = index;
     QR_ASSIGN_OR_RETURN(writer_, state.BeginSnapshot(index, kTerm, {}));
     return OkStatus();
   }
-  Status Add(rdf::Quad quad) {
-    digest_.Add(rdf::QuadFingerprint(quad));
-    ++count_;
-    quads_.push_back(std::move(quad));
-    return quads_.size() < kChunkQuads ? OkStatus() : Flush();
+  Status Add(const std::array<TermId, 4>& ids) {
+    QR_RETURN_IF_ERROR(quads_.Add({.ids = ids}));
+    return quads_.bytes() < chunk_bytes_ ? OkStatus() : Flush();
   }
   Status Finish(const txn::SessionTable& sessions, const txn::RecordTable& records) {
     QR_RETURN_IF_ERROR(Flush());
@@ -54,48 +57,36 @@ class Part {
 
  private:
   Status Flush() {
-    if (quads_.empty()) return OkStatus();
-    return writer_->AddChunk(store::EncodeSnapshotChunk({number_++, std::exchange(quads_, {})}));
+    if (quads_.quads() == 0) return OkStatus();
+    digest_.Add(quads_.Digest());
+    count_ += quads_.quads();
+    return writer_->AddChunk(
+        store::EncodeQuadChunk({.number = number_++, .writes = quads_.Take().writes}));
   }
 
+  size_t chunk_bytes_;
+  store::ChunkBuilder quads_;
   std::unique_ptr<replica::SnapshotWriter> writer_;
   LogIndex index_;
-  std::vector<rdf::Quad> quads_;
   uint64_t number_ = 0, count_ = 0;
   Hash128 digest_;
 };
 
-// Each subject's terms come together, so a few of them are looked up once.
-class QuadSource {
- public:
-  explicit QuadSource(std::shared_ptr<const store::ReadView> view)
-      : view_(std::move(view)), scan_(view_->Scan({.permutation = store::Permutation::kSpog})) {}
-
-  // The next few; empty: there are no more.
-  StatusOr<std::vector<rdf::Quad>> Next() {
-    QR_ASSIGN_OR_RETURN(const size_t rows, scan_->Next(&batch_));
-    std::vector<rdf::Quad> quads(rows);
-    terms_.clear();
-    for (size_t row = 0; row < rows; ++row) {
-      rdf::Term* const terms[] = {&quads[row].subject, &quads[row].predicate, &quads[row].object,
-                                  &quads[row].graph};
-      for (size_t column = 0; column < 4; ++column) {
-        const auto [known, fresh] = terms_.try_emplace(batch_.columns[column][row]);
-        if (fresh) {
-          QR_ASSIGN_OR_RETURN(known->second, view_->Lookup(known->first));
-        }
-        *terms[column] = known->second;
-      }
+// Gives each row of a batch in SPOG to the part that owns its subject.
+Status Distribute(const store::ReadView& view, const store::ColumnBatch& batch, const ShardMap& map,
+                  std::vector<Part>* parts) {
+  const auto& columns = batch.columns;
+  size_t part = 0;
+  for (size_t row = 0; row < batch.rows(); ++row) {
+    if (row == 0 || columns[0][row] != columns[0][row - 1]) {
+      QR_ASSIGN_OR_RETURN(const rdf::Term subject, view.Lookup(columns[0][row]));
+      part = map.Of(subject);
     }
-    return quads;
+    QR_RETURN_IF_ERROR(
+        (*parts)[part].Add({columns[0][row], columns[1][row], columns[2][row], columns[3][row]}));
   }
-
- private:
-  const std::shared_ptr<const store::ReadView> view_;
-  const std::unique_ptr<store::QuadScan> scan_;
-  store::ColumnBatch batch_;
-  absl::flat_hash_map<TermId, rdf::Term> terms_;
-};
+  return OkStatus();
+}
 
 // New timestamps lie above `restored`, so that a client never sees `log_index` go back.
 Status FoundMap(uint32_t shards, LogIndex restored, replica::StateMachine* meta) {
@@ -162,20 +153,21 @@ Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& 
   Storage& storage = **opened;
   const LogIndex start = RestoredLogStart(from);
   std::vector<uint32_t> begins;
-  std::vector<Part> parts(storage.shards().size());
-  for (size_t i = 0; i < parts.size(); ++i) {
-    begins.push_back(storage.shards()[i].buckets.begin);
-    QR_CO_RETURN_IF_ERROR(parts[i].Open(storage.state(storage.shards()[i].group), start));
+  const std::shared_ptr<const store::ReadView> view = from.LatestView();
+  const size_t chunk_bytes = std::min(kChunkBytesMax, kOpenChunkBytesMax / storage.shards().size());
+  std::vector<Part> parts;
+  for (const auto& shard : storage.shards()) {
+    begins.push_back(shard.buckets.begin);
+    parts.emplace_back(*view, chunk_bytes);
+    QR_CO_RETURN_IF_ERROR(parts.back().Open(storage.state(shard.group), start));
   }
   const ShardMap map(std::move(begins), store::GraphState::Options().dictionary.fingerprint);
-  QuadSource source(from.LatestView());
+  const auto scan = view->Scan({.permutation = store::Permutation::kSpog});
+  store::ColumnBatch batch;
   while (true) {
-    QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads, source.Next());
-    if (quads.empty()) break;
-    for (rdf::Quad& quad : quads) {
-      const size_t part = map.Of(quad.subject);
-      QR_CO_RETURN_IF_ERROR(parts[part].Add(std::move(quad)));
-    }
+    QR_CO_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    if (rows == 0) break;
+    QR_CO_RETURN_IF_ERROR(Distribute(*view, batch, map, &parts));
     co_await Sleep(env.executor(), Duration(0));  // The store has work of its own to do in between.
   }
   txn::RecordTable records = from.records();

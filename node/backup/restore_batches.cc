@@ -4,16 +4,6 @@
 #include <variant>
 
 namespace quadraft::node {
-namespace {
-
-size_t DecodedBytes(const rdf::Quad& quad) {
-  size_t bytes = sizeof(quad);
-  for (const rdf::Term* const term : {&quad.subject, &quad.predicate, &quad.object, &quad.graph})
-    bytes += term->value.size() + term->datatype.size() + term->language.size();
-  return bytes;
-}
-
-}  // namespace
 
 RestoreBatches::RestoreBatches(std::vector<uint32_t> begins, size_t batch_bytes)
     : map_(std::move(begins), store::GraphState::Options().dictionary.fingerprint),
@@ -21,14 +11,11 @@ RestoreBatches::RestoreBatches(std::vector<uint32_t> begins, size_t batch_bytes)
       open_(map_.size()) {}
 
 Status RestoreBatches::Add(std::string_view chunk) {
-  QR_ASSIGN_OR_RETURN(store::SnapshotChunk decoded, store::DecodeSnapshotChunk(chunk));
+  QR_ASSIGN_OR_RETURN(const std::optional<store::QuadChunk> quads, store::ParseQuadChunk(chunk));
   tables_.reset();
-  if (auto* const quads = std::get_if<std::vector<rdf::Quad>>(&decoded.content)) {
-    Distribute(std::move(*quads), &txn::WriteSet::inserts);
-  } else if (auto* const changes = std::get_if<store::SnapshotChanges>(&decoded.content)) {
-    Distribute(std::move(changes->writes.deletes), &txn::WriteSet::deletes);
-    Distribute(std::move(changes->writes.inserts), &txn::WriteSet::inserts);
-  } else if (auto* const sessions = std::get_if<store::SnapshotSessions>(&decoded.content)) {
+  if (quads) return Distribute(*quads);
+  QR_ASSIGN_OR_RETURN(store::SnapshotChunk decoded, store::DecodeSnapshotChunk(chunk));
+  if (auto* const sessions = std::get_if<store::SnapshotSessions>(&decoded.content)) {
     sessions_.push_back(std::move(sessions->encoded));
   } else if (const auto* const records = std::get_if<store::SnapshotRecords>(&decoded.content)) {
     for (const std::string& record : records->encoded) QR_RETURN_IF_ERROR(records_.Restore(record));
@@ -38,25 +25,36 @@ Status RestoreBatches::Add(std::string_view chunk) {
   return OkStatus();
 }
 
-void RestoreBatches::Distribute(std::vector<rdf::Quad> quads, QuadList list) {
-  std::optional<rdf::Term> subject;
+// Only subjects are decoded. The node that takes a batch checks the other terms.
+Status RestoreBatches::Distribute(const store::QuadChunk& chunk) {
+  if (chunk.since) return DataLoss("backup: chunk ", chunk.number, " has versions");
+  QR_ASSIGN_OR_RETURN(const txn::WriteSetParts parts, txn::ParseWriteSet(chunk.writes));
+  std::optional<uint32_t> subject;
   size_t position = 0;
-  for (rdf::Quad& quad : quads) {
-    if (subject != quad.subject) {
-      subject = quad.subject;
-      position = map_.Of(quad.subject);
+  for (const bool inserts : {false, true}) {
+    for (txn::WriteSetParts::Numbers quad : inserts ? parts.inserts : parts.deletes) {
+      if (std::exchange(subject, quad[0]) != quad[0]) {
+        QR_ASSIGN_OR_RETURN(const rdf::Term term, rdf::DecodeTerm(parts.terms[quad[0]]));
+        position = map_.Of(term);
+      }
+      OpenBatch& batch = open_[position];
+      for (uint32_t& number : quad) number = batch.writes.AddEncodedTerm(parts.terms[number]);
+      if (inserts) {
+        batch.writes.Insert(quad);
+      } else {
+        batch.writes.Delete(quad);
+      }
+      if (++batch.quads == kBatchQuadsMax || batch.writes.encoded_bytes_max() >= batch_bytes_)
+        Close(batch);
     }
-    OpenBatch& batch = open_[position];
-    batch.bytes += DecodedBytes(quad);
-    (batch.writes.*list).push_back(std::move(quad));
-    if (batch.bytes >= batch_bytes_) Close(batch);
   }
+  return OkStatus();
 }
 
 void RestoreBatches::Close(OpenBatch& batch) {
-  const txn::WriteSet writes = std::exchange(batch, {}).writes;
-  if (writes.empty()) return;
-  ready_.push_back({txn::EncodeWriteSet(writes), writes.deletes.size() + writes.inserts.size()});
+  if (batch.quads == 0) return;
+  ready_.push_back({batch.writes.Encode(), std::exchange(batch.quads, 0)});
+  batch.writes.Clear();
 }
 
 void RestoreBatches::EndStream() {

@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/txn/write_set.h"
+#include "core/txn/write_set_builder.h"
 #include "node/shard/shards.h"
 #include "store/state/snapshot_chunk.h"
 
@@ -27,8 +27,10 @@ namespace quadraft::node {
 
 class RestoreBatches {
  public:
-  // Both limits count decoded quads. The second is shared by the open batches of all shards.
-  static constexpr size_t kBatchBytes = 4u << 20, kOpenBytesMax = 128u << 20;
+  // Both limits count encoded bytes. The second is shared by the open batches of all shards.
+  static constexpr size_t kBatchBytes = 4u << 20, kOpenBytesMax = 64u << 20;
+  // A batch of this many quads is one bulk entry.
+  static constexpr uint64_t kBatchQuadsMax = 64u << 10;
 
   struct Batch {
     // The encoded write set, whose quads all belong to one shard.
@@ -56,12 +58,11 @@ class RestoreBatches {
 
  private:
   struct OpenBatch {
-    txn::WriteSet writes;
-    size_t bytes = 0;
+    txn::WriteSetBuilder writes;
+    uint64_t quads = 0;
   };
-  using QuadList = std::vector<rdf::Quad> txn::WriteSet::*;
 
-  void Distribute(std::vector<rdf::Quad> quads, QuadList list);
+  Status Distribute(const store::QuadChunk& chunk);
   void Close(OpenBatch& batch);
   Status CompleteTables(const store::SnapshotEnd& end);
 

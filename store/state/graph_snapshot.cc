@@ -15,6 +15,7 @@
 #include "store/state/graph_state.h"
 #include "store/state/quad_writer.h"
 #include "store/state/snapshot_chunk.h"
+#include "store/state/write_set_applier.h"
 
 namespace quadraft::store {
 
@@ -61,20 +62,15 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
 
  private:
   Status Add(std::string_view bytes) {
-    QR_ASSIGN_OR_RETURN(SnapshotChunk chunk, DecodeSnapshotChunk(bytes));
-    if (end_) return DataLoss("snapshot: chunk ", chunk.number, " after the end");
-    if (chunk.number != next_number_) {
-      return DataLoss("snapshot: chunk ", chunk.number, ", expected ", next_number_);
-    }
-    ++next_number_;
+    QR_ASSIGN_OR_RETURN(const std::optional<QuadChunk> quads, ParseQuadChunk(bytes));
+    if (quads) return AddQuads(*quads);
+    QR_ASSIGN_OR_RETURN(const SnapshotChunk chunk, DecodeSnapshotChunk(bytes));
+    QR_RETURN_IF_ERROR(TakeNumber(chunk.number));
     if (const auto* start = std::get_if<SnapshotStart>(&chunk.content)) {
       if (chunk.number != 0) return DataLoss("snapshot: chunk ", chunk.number, " begins anew");
       return Start(*start);
     }
-    if (staging_ == nullptr) {  // Of a sender that does not say how far it is.
-      QR_ASSIGN_OR_RETURN(staging_, state_.StageWhole({}));
-    }
-    QR_RETURN_IF_ERROR(StillOfUse());
+    QR_RETURN_IF_ERROR(NeedStaging());
     if (const auto* end = std::get_if<SnapshotEnd>(&chunk.content)) {
       end_ = *end;
       tables_.sessions.SetClock(end->sessions.clock_ms);
@@ -84,12 +80,21 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     if (const auto* sessions = std::get_if<SnapshotSessions>(&chunk.content)) return Restore(sessions->encoded, &tables_.sessions);
     if (const auto* transactions = std::get_if<SnapshotTransactions>(&chunk.content))
       return Restore(transactions->encoded, &tables_.transactions);
-    if (const auto* records = std::get_if<SnapshotRecords>(&chunk.content)) return Restore(records->encoded, &tables_.records);
-    const auto* const versions = std::get_if<SnapshotVersions>(&chunk.content);
-    if (versions != nullptr && sender_) return AddVersions(*versions, sender_->times);
-    if (versions != nullptr || sender_) return DataLoss("snapshot: the kind of chunk ", chunk.number, " does not fit the first one");
-    if (const auto* changes = std::get_if<SnapshotChanges>(&chunk.content)) return AddChanges(*changes);
-    return AddQuads(std::get<std::vector<rdf::Quad>>(chunk.content), chunk.number);
+    return Restore(std::get<SnapshotRecords>(chunk.content).encoded, &tables_.records);
+  }
+
+  Status TakeNumber(uint64_t number) {
+    if (end_) return DataLoss("snapshot: chunk ", number, " after the end");
+    if (number != next_number_) return DataLoss("snapshot: chunk ", number, ", expected ", next_number_);
+    ++next_number_;
+    return OkStatus();
+  }
+
+  Status NeedStaging() {
+    if (staging_ == nullptr) {  // Of a sender that does not say how far it is.
+      QR_ASSIGN_OR_RETURN(staging_, state_.StageWhole({}));
+    }
+    return StillOfUse();
   }
 
   Status Start(const SnapshotStart& start) {
@@ -101,55 +106,49 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     return OkStatus();
   }
 
-  Status AddVersions(const SnapshotVersions& versions, const BaseTimes& times) {
-    const SnapshotChanges& changes = versions.changes;
-    if (changes.through < through_) return DataLoss("snapshot: place ", changes.through, " after ", through_);
-    through_ = changes.through;
+  // The quads take the path of a bulk entry, so each term is looked up once and none is copied.
+  Status AddQuads(const QuadChunk& chunk) {
+    QR_RETURN_IF_ERROR(TakeNumber(chunk.number));
+    QR_RETURN_IF_ERROR(NeedStaging());
+    if (chunk.since.has_value() != sender_.has_value())
+      return DataLoss("snapshot: the kind of chunk ", chunk.number, " does not fit the first one");
+    if (chunk.through && *chunk.through < through_) return DataLoss("snapshot: place ", *chunk.through, " after ", through_);
+    WriteSetApplier applier(chunk.writes);
+    if (applier.clear() || (!chunk.through && !applier.writes().deletes.empty())) return DataLoss("snapshot chunk: deletes");
+    const BaseTimes times = sender_ ? sender_->times : BaseTimes();
+    QuadWriter writer(state_.kv_, *state_.terms_, *staging_->index, &staging_->meta);
+    QR_RETURN_IF_ERROR(chunk.since ? SetVersions(*chunk.since, chunk.toggles, times, &applier, &writer)
+                                   : applier.Step(&writer, at(), SIZE_MAX));
+    QR_RETURN_IF_ERROR(applier.malformed());
+    if (!chunk.through && applier.inserted() != applier.writes().inserts.size())
+      return DataLoss("snapshot: chunk ", chunk.number, " holds a quad twice");
+    writer.Write();
+    if (chunk.through) {
+      through_ = *chunk.through;
+      AdvanceBase(&staging_->base, through_, index_, times);
+    }
+    return state_.MaybeFoldStaged();
+  }
+
+  static Status SetVersions(Timestamp since, std::string_view encoded, const BaseTimes& times, WriteSetApplier* applier,
+                            QuadWriter* writer) {
     // A state that was restored has its rows at timestamp 1 before anything is written.
     const uint64_t last = std::max<uint64_t>(times.last.value(), 1);
-    QuadWriter writer = Writer();
-    for (const bool there : {false, true}) {
-      const std::vector<rdf::Quad>& quads = there ? changes.writes.inserts : changes.writes.deletes;
-      for (size_t i = 0; i < quads.size(); ++i) {
-        const Toggles& toggles = there ? versions.of_inserts[i] : versions.of_deletes[i];
-        if (!toggles.empty() && toggles.back() > last) return DataLoss("snapshot: a row at ", toggles.back(), ", above the last timestamp ", last);
-        QR_RETURN_IF_ERROR(writer.SetVersions(quads[i], there, versions.since, toggles));
-      }
-    }
-    writer.Write();
-    AdvanceBase(&staging_->base, through_, index_, times);
-    return state_.MaybeFoldStaged();
+    Toggles toggles;
+    const auto next = [&]() -> StatusOr<std::span<const uint64_t>> {
+      if (!GetToggles(&encoded, since, &toggles)) return DataLoss("snapshot chunk: malformed timestamps");
+      if (!toggles.empty() && toggles.back() > last) return DataLoss("snapshot: a row at ", toggles.back(), ", above the last timestamp ", last);
+      return std::span<const uint64_t>(toggles);
+    };
+    QR_RETURN_IF_ERROR(applier->SetVersions(writer, since, next));
+    QR_RETURN_IF_ERROR(applier->malformed());
+    return encoded.empty() ? OkStatus() : DataLoss("snapshot chunk: malformed timestamps");
   }
 
   // Of a stamped state the rows are older than all that may yet come; who reads before the whole is turned away (horizon).
   Timestamp at() const {
     if (state_.options_.stamped) return Timestamp{1};
     return Timestamp(index_.value() + (QR_MUTANT("snapshot-seen-too-late") ? 1 : 0));
-  }
-  QuadWriter Writer() { return QuadWriter(state_.kv_, *state_.terms_, *staging_->index, &staging_->meta); }
-
-  Status AddQuads(const std::vector<rdf::Quad>& quads, uint64_t number) {
-    QuadWriter writer = Writer();
-    for (const rdf::Quad& quad : quads) {
-      QR_ASSIGN_OR_RETURN(const bool fresh, writer.Insert(quad, at()));
-      if (!fresh) return DataLoss("snapshot: chunk ", number, " holds a quad twice");
-      if (writer.changes() < state_.options_.batch_changes) continue;
-      writer.Write();
-      QR_RETURN_IF_ERROR(state_.MaybeFoldStaged());
-    }
-    writer.Write();
-    return state_.MaybeFoldStaged();
-  }
-
-  Status AddChanges(const SnapshotChanges& changes) {
-    if (changes.through < through_) return DataLoss("snapshot: place ", changes.through, " after ", through_);
-    through_ = changes.through;
-    QuadWriter writer = Writer();
-    for (const rdf::Quad& quad : changes.writes.deletes) QR_RETURN_IF_ERROR(writer.Delete(quad, at()).status());
-    for (const rdf::Quad& quad : changes.writes.inserts) QR_RETURN_IF_ERROR(writer.Insert(quad, at()).status());
-    writer.Write();
-    AdvanceBase(&staging_->base, through_, index_);
-    return state_.MaybeFoldStaged();
   }
 
   template <typename Table>
@@ -180,7 +179,8 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     const GraphMeta meta = MetaNow();
     const SnapshotEnd found{meta.applied_index, meta.applied_term, meta.quad_count, meta.digest, meta.sessions, meta.transactions, meta.records};
     // The whole snapshot that follows a failed check would hide these planted bugs.
-    const bool unchecked = QR_MUTANT("snapshot-forgets-removals") || QR_MUTANT("base-is-last-not-resolved");
+    const bool unchecked = QR_MUTANT("snapshot-forgets-removals") || QR_MUTANT("base-is-last-not-resolved") ||
+                           QR_MUTANT("snapshot-places-out-of-order");
     if (found != *end_ && !unchecked) {
       return DataLoss("snapshot: ", found.quad_count, " quads with digest ", found.digest.ToHex(),
                       " at ", found.index, "/", found.term, ", expected ", end_->quad_count,

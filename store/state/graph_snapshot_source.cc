@@ -16,6 +16,13 @@
 #include "store/state/snapshot_reader.h"
 
 namespace quadraft::store {
+namespace {
+
+// With these, the little data of a simulated run is spilled and takes several chunks to sort.
+constexpr size_t kSmallSortBytes = 2048;
+constexpr uint64_t kSmallWorkPerChunk = 1024;
+
+}  // namespace
 
 BaseParts GraphState::OwnBase(bool timestamped) const {
   BasePart all{.from = 0, .version = meta_.applied_index};
@@ -67,6 +74,14 @@ SnapshotSource GraphState::SourceNow(std::shared_ptr<StateStats> stats) const {
                         .dictionary = terms_->dictionary(),
                         .stats = std::move(stats)};
   source.meta.transactions = transactions_.summary();
+  source.dense = source.dictionary->layout() == Layout::kDense;
+  source.sort = {.memory_bytes = options_.snapshot_sort_bytes,
+                 .disk = &kv_.env().disk(),
+                 .file_number = kv_.env().random("snapshot/sort").Next()};
+  if (SIM_MAYBE("small-snapshot-sort")) {
+    source.sort.memory_bytes = kSmallSortBytes;
+    source.work_per_chunk = kSmallWorkPerChunk;
+  }
   return source;
 }
 

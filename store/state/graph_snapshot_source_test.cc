@@ -10,11 +10,13 @@
 namespace quadraft::store {
 namespace {
 
-GraphState::Options Stamped(uint64_t retention = 10'000) {
+GraphState::Options Stamped(uint64_t retention = 10'000, bool dense = true) {
   return {.retention = retention,
           .retention_of_few = retention,
           .stamped = true,
-          .index = {.recent_rows_max = 40}};
+          .index = {.recent_rows_max = 40},
+          .dictionary = {.dense_if_empty = dense},
+          .snapshot_sort_bytes = 1024};
 }
 
 // Writes a log as a shard's leader does: timestamps repeat, and commits come late.
@@ -135,8 +137,9 @@ TEST(TimestampedSnapshotTest, AnyMixOfStreamsKeepsTheVersionsRight) {
     Random random(seed, "mix");
     Traffic traffic(seed, 4 + random.Below(200));
     TestMachine truth(Stamped());
-    std::array<TestMachine, 3> machines{TestMachine(Stamped(5)), TestMachine(Stamped(30)),
-                                        TestMachine(Stamped())};
+    std::array<TestMachine, 3> machines{TestMachine(Stamped(5, seed % 3 > 0)),
+                                        TestMachine(Stamped(30, seed % 4 < 2)),
+                                        TestMachine(Stamped(10'000, seed % 5 > 1))};
     traffic.Run(300);
     for (int round = 0; round < 40; ++round) {
       traffic.Run(1 + random.Below(8));

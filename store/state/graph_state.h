@@ -105,6 +105,8 @@ class GraphState : public replica::StateMachine {
     bool stamped = false;
     QuadIndex::Options index;
     Dictionary::Options dictionary;
+    // The sender of a snapshot sorts this many bytes in memory, and the rest by way of the disk.
+    size_t snapshot_sort_bytes = 16u << 20;
   };
   // `kv` outlives the state. Several groups may share one store; each has one GraphState.
   static StatusOr<std::unique_ptr<GraphState>> Open(KvStore& kv, GroupId group,

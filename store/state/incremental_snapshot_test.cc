@@ -27,6 +27,10 @@ struct Node {
   std::unique_ptr<GraphState> state;
 };
 
+GraphState::Options InLayout(bool dense) {
+  return {.index = {.recent_rows_max = 40}, .dictionary = {.dense_if_empty = dense}};
+}
+
 struct IncrementalSnapshotTest : testing::Test {
   void Grow(int entries, size_t size = 8, uint64_t range = 30) {
     for (int i = 0; i < entries; ++i) {
@@ -133,7 +137,7 @@ TEST_F(IncrementalSnapshotTest, AnyMixOfStreamsAndRestartsEndsInTheSameState) {
     random = Random(seed, "mix");
     model = {};
     const uint64_t range = 3 + random.Below(40);
-    Node one, other, receiver;
+    Node one(InLayout(seed % 2 == 0)), other(InLayout(seed % 4 < 2)), receiver(InLayout(seed % 3 > 0));
     Grow(60 + static_cast<int>(random.Below(100)), 8, range);
     receiver.ApplyTo(model, random.OneIn(2) ? 0 : random.Below(60));
     Grow(20, 8, range);

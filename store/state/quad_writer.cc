@@ -119,8 +119,8 @@ StatusOr<std::vector<uint64_t>> QuadWriter::StoredToggles(const IdQuad& ids) {
   return TogglesOf(*index_.runs(), *snapshot_, ids, index_.blocks());
 }
 
-Status QuadWriter::SetVersions(const rdf::Quad& quad, bool there, Timestamp since, std::span<const uint64_t> toggles) {
-  QR_ASSIGN_OR_RETURN(const IdQuad ids, IdsOf(quad));
+StatusOr<bool> QuadWriter::SetVersions(const IdQuad& ids, bool there, Timestamp since, std::span<const uint64_t> toggles,
+                                       FingerprintOf fingerprint) {
   if (!decisions_.try_emplace(ids, Decision{.there = there, .changes = true}).second)
     return DataLoss("snapshot: a chunk holds a quad twice");
   QR_ASSIGN_OR_RETURN(const std::vector<uint64_t> own, StoredToggles(ids));
@@ -142,10 +142,9 @@ Status QuadWriter::SetVersions(const rdf::Quad& quad, bool there, Timestamp sinc
     meta_.horizon = std::max(meta_.horizon, since);
   }
   for (const uint64_t at : added) changes_.push_back({ids, Timestamp(at)});
-  if (added.size() % 2 == 0) return OkStatus();
-  Count(there, rdf::QuadFingerprint(quad));
-  CountObject(there, ids[2], quad.object);
-  return OkStatus();
+  if (added.size() % 2 == 0) return false;
+  Count(there, fingerprint());
+  return true;
 }
 
 void QuadWriter::Write() {

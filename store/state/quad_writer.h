@@ -62,7 +62,8 @@ class QuadWriter {
   // Adds the rows that make the quad's history above `since` read as `toggles` (ascending) does, and
   // that leave it `there` in the end. If that takes a row at or below `since`, the horizon in `meta`
   // rises to `since`. DataLoss: the quad came before in this batch, or the history is impossible.
-  Status SetVersions(const rdf::Quad& quad, bool there, Timestamp since, std::span<const uint64_t> toggles);
+  // Returns true if the quad came or went.
+  StatusOr<bool> SetVersions(const IdQuad& ids, bool there, Timestamp since, std::span<const uint64_t> toggles, FingerprintOf fingerprint);
   DictionaryWriter& terms() { return terms_; }
 
   size_t changes() const { return changes_.size(); }  // Since the last Write or Pause.

@@ -1,8 +1,8 @@
 // What a replica has already of a snapshot that it is to get, in words that mean the same on every node.
 //
 // Two replicas at the same index hold the same quads, so an index says what a state is, and a sender whose rows
-// reach back so far (its horizon) can tell what has changed since. Quads travel by place, the upper 18 bits of their
-// subject's id, which come of the term alone: a stream that broke off leaves everything before a place at the
+// reach back so far (its horizon) can tell what has changed since. Quads travel by place, the tag and the bucket of their
+// subject, which come of the term alone: a stream that broke off leaves everything before a place at the
 // stream's index, and what lies behind as it was. docs/adr/0009-incremental-snapshots.md.
 //
 //   {{.from = 0, .version = 90}}                           A follower whose state is at 90.
@@ -24,7 +24,7 @@
 namespace quadraft::store {
 
 using Place = uint32_t;
-inline constexpr int kPlaceShift = 46;  // Of a subject's id: what is left are tag and bucket (store/read/term_id.h).
+inline constexpr int kPlaceShift = 46;  // Of a subject's bucketed id: what is left are tag and bucket (store/read/term_id.h).
 inline constexpr Place kPlaceEnd = 1u << (64 - kPlaceShift);
 constexpr Place PlaceOf(uint64_t subject) { return static_cast<Place>(subject >> kPlaceShift); }
 

@@ -26,9 +26,11 @@ rdf::Quad QuadNumber(uint64_t n, uint64_t version) {
 }
 
 struct Node {
+  explicit Node(bool dense = true)
+      : state(*GraphState::Open(*kv, GroupId{1}, {.dictionary = {.dense_if_empty = dense}})) {}
   MemoryEnv env;
   std::unique_ptr<KvStore> kv = std::move(*KvStore::Open(env, "state", {}));
-  std::unique_ptr<GraphState> state = *GraphState::Open(*kv, GroupId{1}, {});
+  std::unique_ptr<GraphState> state;
   void Apply(const txn::WriteSet& writes) {
     const raft::Entry entry{RaftTerm{1}, state->applied_index().Next(), raft::EntryKind::kNormal,
                             std::make_shared<const std::string>(txn::EncodeWriteSet(writes))};
@@ -108,6 +110,39 @@ BENCHMARK(BM_Snapshot)
     ->ArgsProduct({{10, 100, 1000}, {0, 1}})
     ->Iterations(1)
     ->Unit(benchmark::kMillisecond);
+
+std::vector<std::string> ReadWhole(Node& from) {
+  const auto reader = *from.state->OpenSnapshot(EncodeSnapshotBase(NoBase()));
+  std::vector<std::string> chunks;
+  for (std::string chunk; !(chunk = *reader->NextChunk(256u << 10)).empty();) chunks.push_back(chunk);
+  return chunks;
+}
+
+// Measures the sender of a whole snapshot. range(0) is 1 for a dense store.
+void BM_ReadWhole(benchmark::State& bench) {
+  Node leader(bench.range(0) == 1);
+  leader.Fill();
+  for (auto _ : bench) benchmark::DoNotOptimize(ReadWhole(leader));
+  bench.SetItemsProcessed(bench.iterations() * static_cast<int64_t>(kQuads));
+}
+BENCHMARK(BM_ReadWhole)->Arg(0)->Arg(1)->Iterations(3)->Unit(benchmark::kMillisecond);
+
+// Measures its receiver, with folds and merges.
+void BM_StageWhole(benchmark::State& bench) {
+  Node leader(bench.range(0) == 1), follower(bench.range(0) == 1);
+  leader.Fill();
+  const std::vector<std::string> chunks = ReadWhole(leader);
+  for (auto _ : bench) {
+    const auto writer = *follower.state->BeginSnapshot(leader.state->applied_index(), RaftTerm{1}, {});
+    for (const std::string& chunk : chunks) {
+      if (!writer->AddChunk(chunk).ok()) std::abort();
+    }
+    if (!writer->Commit().ok()) std::abort();
+    follower.env.RunUntilIdle();
+  }
+  bench.SetItemsProcessed(bench.iterations() * static_cast<int64_t>(kQuads));
+}
+BENCHMARK(BM_StageWhole)->Arg(0)->Arg(1)->Iterations(1)->Unit(benchmark::kMillisecond);
 
 }  // namespace
 }  // namespace quadraft::store

@@ -1,6 +1,7 @@
 #include "store/state/snapshot_chunk.h"
 
 #include <algorithm>
+#include <cstring>
 #include <iterator>
 #include <utility>
 
@@ -131,81 +132,22 @@ StatusOr<SnapshotStart> DecodeTimestampedStart(std::string_view body) {
   return SnapshotStart{*std::move(base), SnapshotStart::Sender{{Timestamp(resolved), Timestamp(last)}, Timestamp(horizon)}};
 }
 
-void PutVersions(std::string* out, uint64_t number, const SnapshotVersions& versions) {
-  out->push_back(kVersions);
-  for (const uint64_t value : {number, uint64_t{versions.changes.through}, versions.since.value()}) PutVarint(out, value);
-  PutLengthPrefixed(out, txn::EncodeWriteSet(versions.changes.writes));
-  for (const std::vector<Toggles>* const list : {&versions.of_deletes, &versions.of_inserts}) {
-    for (const Toggles& toggles : *list) {
-      PutVarint(out, toggles.size());
-      uint64_t before = versions.since.value();
-      for (const uint64_t at : toggles) PutVarint(out, at - std::exchange(before, at));
-    }
-  }
+// Returns a chunk's beginning, whose checksum Seal fills in once the rest stands behind it.
+std::string Unsealed() { return std::string(kMagic) + std::string(sizeof(uint32_t), '\0'); }
+
+std::string Seal(std::string chunk) {
+  const uint32_t crc = Crc32c(std::string_view(chunk).substr(kMagic.size() + sizeof(uint32_t)));
+  std::memcpy(&chunk[kMagic.size()], &crc, sizeof(crc));
+  return chunk;
 }
 
-bool GetToggles(std::string_view* body, uint64_t since, size_t quads, std::vector<Toggles>* list) {
-  list->resize(quads);
-  for (Toggles& toggles : *list) {
-    uint64_t count = 0, at = since;
-    if (!GetVarint(body, &count)) return false;
-    for (; count > 0; --count) {
-      uint64_t step = 0;
-      if (!GetVarint(body, &step) || step > UINT64_MAX - at || at + step == since) return false;
-      at += step;
-      toggles.push_back(at);
-    }
-  }
-  return true;
-}
+struct Frame {
+  char kind = 0;
+  uint64_t number = 0;
+  std::string_view body;
+};
 
-StatusOr<SnapshotVersions> DecodeVersionsChunk(std::string_view body) {
-  uint64_t through = 0, since = 0;
-  std::string_view quads;
-  if (!GetVarint(&body, &through) || through > kPlaceEnd || !GetVarint(&body, &since) || !GetLengthPrefixed(&body, &quads))
-    return DataLoss("snapshot chunk: malformed versions");
-  SnapshotVersions versions{.changes = {.through = static_cast<Place>(through)}, .since = Timestamp(since)};
-  QR_ASSIGN_OR_RETURN(versions.changes.writes, txn::DecodeWriteSet(quads));
-  const txn::WriteSet& writes = versions.changes.writes;
-  if (!GetToggles(&body, since, writes.deletes.size(), &versions.of_deletes) ||
-      !GetToggles(&body, since, writes.inserts.size(), &versions.of_inserts) || !body.empty()) {
-    return DataLoss("snapshot chunk: malformed timestamps");
-  }
-  return versions;
-}
-
-}  // namespace
-
-std::string EncodeSnapshotChunk(const SnapshotChunk& chunk) {
-  std::string rest;
-  if (const auto* quads = std::get_if<std::vector<rdf::Quad>>(&chunk.content)) {
-    rest.push_back(kQuads);
-    PutVarint(&rest, chunk.number);
-    rest += txn::EncodeWriteSet({.inserts = *quads});
-  } else if (const auto* start = std::get_if<SnapshotStart>(&chunk.content)) {
-    PutStart(&rest, chunk.number, *start);
-  } else if (const auto* versions = std::get_if<SnapshotVersions>(&chunk.content)) {
-    PutVersions(&rest, chunk.number, *versions);
-  } else if (const auto* changes = std::get_if<SnapshotChanges>(&chunk.content)) {
-    rest.push_back(kChanges);
-    PutVarint(&rest, chunk.number);
-    PutVarint(&rest, changes->through);
-    rest += txn::EncodeWriteSet(changes->writes);
-  } else if (const auto* sessions = std::get_if<SnapshotSessions>(&chunk.content)) {
-    PutRecords(&rest, kSessions, chunk.number, sessions->encoded);
-  } else if (const auto* transactions = std::get_if<SnapshotTransactions>(&chunk.content)) {
-    PutRecords(&rest, kTransactions, chunk.number, transactions->encoded);
-  } else if (const auto* records = std::get_if<SnapshotRecords>(&chunk.content)) {
-    PutRecords(&rest, kRecords, chunk.number, records->encoded);
-  } else {
-    PutEnd(&rest, chunk.number, std::get<SnapshotEnd>(chunk.content));
-  }
-  std::string out(kMagic);
-  PutFixed<uint32_t>(&out, Crc32c(rest));
-  return out += rest;
-}
-
-StatusOr<SnapshotChunk> DecodeSnapshotChunk(std::string_view bytes) {
+StatusOr<Frame> Unseal(std::string_view bytes) {
   uint32_t crc = 0;
   if (!bytes.starts_with(kMagic)) return DataLoss("snapshot chunk: no magic");
   bytes.remove_prefix(kMagic.size());
@@ -213,17 +155,130 @@ StatusOr<SnapshotChunk> DecodeSnapshotChunk(std::string_view bytes) {
   if (const uint32_t found = Crc32c(bytes); found != crc) {
     return DataLoss("snapshot chunk: checksum ", found, ", expected ", crc);
   }
-  SnapshotChunk chunk;
   if (bytes.empty()) return DataLoss("snapshot chunk: cut short");
-  const char kind = bytes.front();
-  bytes.remove_prefix(1);
-  if (!GetVarint(&bytes, &chunk.number)) return DataLoss("snapshot chunk: cut short");
+  Frame frame{.kind = bytes.front(), .body = bytes.substr(1)};
+  if (!GetVarint(&frame.body, &frame.number)) return DataLoss("snapshot chunk: cut short");
+  return frame;
+}
+
+bool HasQuads(char kind) { return kind == kQuads || kind == kChanges || kind == kVersions; }
+
+StatusOr<QuadChunk> QuadChunkIn(const Frame& frame) {
+  QuadChunk chunk{.number = frame.number, .writes = frame.body};
+  if (frame.kind == kQuads) return chunk;
+  uint64_t through = 0, since = 0;
+  if (!GetVarint(&chunk.writes, &through) || through > kPlaceEnd) return DataLoss("snapshot chunk: malformed place");
+  chunk.through = static_cast<Place>(through);
+  if (frame.kind == kChanges) return chunk;
+  chunk.toggles = chunk.writes;
+  if (!GetVarint(&chunk.toggles, &since) || !GetLengthPrefixed(&chunk.toggles, &chunk.writes))
+    return DataLoss("snapshot chunk: malformed versions");
+  chunk.since = Timestamp(since);
+  return chunk;
+}
+
+std::string EncodeVersions(uint64_t number, const SnapshotVersions& versions) {
+  std::string toggles;
+  for (const std::vector<Toggles>* const list : {&versions.of_deletes, &versions.of_inserts}) {
+    for (const Toggles& of_quad : *list) PutToggles(&toggles, versions.since, of_quad);
+  }
+  return EncodeQuadChunk({number, versions.changes.through, versions.since, txn::EncodeWriteSet(versions.changes.writes), toggles});
+}
+
+StatusOr<SnapshotChunk> DecodeQuadChunk(const Frame& frame) {
+  QR_ASSIGN_OR_RETURN(QuadChunk chunk, QuadChunkIn(frame));
+  QR_ASSIGN_OR_RETURN(txn::WriteSet writes, txn::DecodeWriteSet(chunk.writes));
+  if (!chunk.through) {
+    if (!writes.deletes.empty()) return DataLoss("snapshot chunk: deletes");
+    return SnapshotChunk{chunk.number, std::move(writes.inserts)};
+  }
+  SnapshotChanges changes{*chunk.through, std::move(writes)};
+  if (!chunk.since) return SnapshotChunk{chunk.number, std::move(changes)};
+  SnapshotVersions versions{.changes = std::move(changes), .since = *chunk.since};
+  versions.of_deletes.resize(versions.changes.writes.deletes.size());
+  versions.of_inserts.resize(versions.changes.writes.inserts.size());
+  bool whole = true;
+  for (std::vector<Toggles>* const list : {&versions.of_deletes, &versions.of_inserts}) {
+    for (Toggles& toggles : *list) whole = whole && GetToggles(&chunk.toggles, versions.since, &toggles);
+  }
+  if (!whole || !chunk.toggles.empty()) return DataLoss("snapshot chunk: malformed timestamps");
+  return SnapshotChunk{chunk.number, std::move(versions)};
+}
+
+}  // namespace
+
+void PutToggles(std::string* out, Timestamp since, std::span<const uint64_t> toggles) {
+  PutVarint(out, toggles.size());
+  uint64_t before = since.value();
+  for (const uint64_t at : toggles) PutVarint(out, at - std::exchange(before, at));
+}
+
+bool GetToggles(std::string_view* in, Timestamp since, Toggles* toggles) {
+  toggles->clear();
+  uint64_t count = 0, at = since.value();
+  if (!GetVarint(in, &count)) return false;
+  for (; count > 0; --count) {
+    uint64_t step = 0;
+    if (!GetVarint(in, &step) || step > UINT64_MAX - at || at + step == since.value()) return false;
+    at += step;
+    toggles->push_back(at);
+  }
+  return true;
+}
+
+std::string EncodeQuadChunk(const QuadChunk& chunk) {
+  std::string out = Unsealed();
+  out.push_back(chunk.since ? kVersions : chunk.through ? kChanges : kQuads);
+  PutVarint(&out, chunk.number);
+  if (chunk.through) PutVarint(&out, *chunk.through);
+  if (chunk.since) {
+    PutVarint(&out, chunk.since->value());
+    PutVarint(&out, chunk.writes.size());
+  }
+  out += chunk.writes;
+  out += chunk.toggles;
+  return Seal(std::move(out));
+}
+
+StatusOr<std::optional<QuadChunk>> ParseQuadChunk(std::string_view bytes) {
+  QR_ASSIGN_OR_RETURN(const Frame frame, Unseal(bytes));
+  if (!HasQuads(frame.kind)) return std::optional<QuadChunk>();
+  QR_ASSIGN_OR_RETURN(const QuadChunk chunk, QuadChunkIn(frame));
+  return std::optional<QuadChunk>(chunk);
+}
+
+std::string EncodeSnapshotChunk(const SnapshotChunk& chunk) {
+  if (const auto* quads = std::get_if<std::vector<rdf::Quad>>(&chunk.content))
+    return EncodeQuadChunk({.number = chunk.number, .writes = txn::EncodeWriteSet({.inserts = *quads})});
+  if (const auto* changes = std::get_if<SnapshotChanges>(&chunk.content))
+    return EncodeQuadChunk({.number = chunk.number, .through = changes->through, .writes = txn::EncodeWriteSet(changes->writes)});
+  if (const auto* versions = std::get_if<SnapshotVersions>(&chunk.content)) return EncodeVersions(chunk.number, *versions);
+  std::string out = Unsealed();
+  if (const auto* start = std::get_if<SnapshotStart>(&chunk.content)) {
+    PutStart(&out, chunk.number, *start);
+  } else if (const auto* sessions = std::get_if<SnapshotSessions>(&chunk.content)) {
+    PutRecords(&out, kSessions, chunk.number, sessions->encoded);
+  } else if (const auto* transactions = std::get_if<SnapshotTransactions>(&chunk.content)) {
+    PutRecords(&out, kTransactions, chunk.number, transactions->encoded);
+  } else if (const auto* records = std::get_if<SnapshotRecords>(&chunk.content)) {
+    PutRecords(&out, kRecords, chunk.number, records->encoded);
+  } else {
+    PutEnd(&out, chunk.number, std::get<SnapshotEnd>(chunk.content));
+  }
+  return Seal(std::move(out));
+}
+
+StatusOr<SnapshotChunk> DecodeSnapshotChunk(std::string_view bytes) {
+  QR_ASSIGN_OR_RETURN(const Frame frame, Unseal(bytes));
+  const char kind = frame.kind;
+  if (HasQuads(kind)) return DecodeQuadChunk(frame);
+  SnapshotChunk chunk{.number = frame.number};
   if (IsEnd(kind)) {
-    QR_ASSIGN_OR_RETURN(chunk.content, DecodeEnd(bytes, kind));
+    QR_ASSIGN_OR_RETURN(chunk.content, DecodeEnd(frame.body, kind));
     return chunk;
   }
   if (kind == kSessions || kind == kTransactions || kind == kRecords) {
-    QR_ASSIGN_OR_RETURN(auto records, DecodeRecords(bytes));
+    QR_ASSIGN_OR_RETURN(auto records, DecodeRecords(frame.body));
     if (kind == kSessions) {
       chunk.content = SnapshotSessions{std::move(records)};
     } else if (kind == kRecords) {
@@ -234,30 +289,13 @@ StatusOr<SnapshotChunk> DecodeSnapshotChunk(std::string_view bytes) {
     return chunk;
   }
   if (kind == kStart) {
-    auto base = DecodeSnapshotBase(bytes);
+    auto base = DecodeSnapshotBase(frame.body);
     if (!base.ok()) return DataLoss(base.status().message());
     chunk.content = SnapshotStart{*std::move(base)};
     return chunk;
   }
-  if (kind == kChanges) {
-    uint64_t through = 0;
-    if (!GetVarint(&bytes, &through) || through > kPlaceEnd) return DataLoss("snapshot chunk: malformed place");
-    QR_ASSIGN_OR_RETURN(auto writes, txn::DecodeWriteSet(bytes));
-    chunk.content = SnapshotChanges{static_cast<Place>(through), std::move(writes)};
-    return chunk;
-  }
-  if (kind == kTimestampedStart) {
-    QR_ASSIGN_OR_RETURN(chunk.content, DecodeTimestampedStart(bytes));
-    return chunk;
-  }
-  if (kind == kVersions) {
-    QR_ASSIGN_OR_RETURN(chunk.content, DecodeVersionsChunk(bytes));
-    return chunk;
-  }
-  if (kind != kQuads) return DataLoss("snapshot chunk: kind ", static_cast<int>(kind));
-  QR_ASSIGN_OR_RETURN(auto writes, txn::DecodeWriteSet(bytes));
-  if (!writes.deletes.empty()) return DataLoss("snapshot chunk: deletes");
-  chunk.content = std::move(writes.inserts);
+  if (kind != kTimestampedStart) return DataLoss("snapshot chunk: kind ", static_cast<int>(kind));
+  QR_ASSIGN_OR_RETURN(chunk.content, DecodeTimestampedStart(frame.body));
   return chunk;
 }
 

@@ -4,6 +4,7 @@
 #define QUADRAFT_STORE_STATE_SNAPSHOT_CHUNK_H_
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -88,6 +89,28 @@ struct SnapshotChunk {
 
 std::string EncodeSnapshotChunk(const SnapshotChunk& chunk);
 StatusOr<SnapshotChunk> DecodeSnapshotChunk(std::string_view bytes);  // DataLoss: checksum or form.
+
+// A chunk of quads whose write set stays encoded. This is the form in which senders and receivers
+// handle it; the alternatives of SnapshotChunk hold the same quads decoded.
+struct QuadChunk {
+  uint64_t number = 0;
+  // It is absent in the oldest kind of chunk, which has inserts only and in any order.
+  std::optional<Place> through = std::nullopt;
+  // It is present in a timestamped snapshot only, and requires `through`.
+  std::optional<Timestamp> since = std::nullopt;
+  std::string_view writes = {};
+  // With `since`, this has PutToggles of each delete and then of each insert.
+  std::string_view toggles = {};
+};
+std::string EncodeQuadChunk(const QuadChunk& chunk);
+// Returns views into `bytes`, or nullopt for a chunk of another kind. DataLoss means a wrong
+// checksum or form; `writes` and `toggles` are not examined.
+StatusOr<std::optional<QuadChunk>> ParseQuadChunk(std::string_view bytes);
+
+// Both handle the toggles of one quad, which all lie above `since`. GetToggles replaces `toggles`,
+// and returns false if the front of `in` is malformed.
+void PutToggles(std::string* out, Timestamp since, std::span<const uint64_t> toggles);
+bool GetToggles(std::string_view* in, Timestamp since, Toggles* toggles);
 
 // What a chunk says of its stream, without its quads, which are not read.
 struct ChunkOutline {

@@ -15,6 +15,7 @@
 #include "store/state/graph_meta.h"
 #include "store/state/snapshot_base.h"
 #include "store/state/snapshot_chunk.h"
+#include "store/state/snapshot_sorter.h"
 
 namespace quadraft::store {
 
@@ -34,6 +35,12 @@ struct SnapshotSource {
   // timestamp above which rows are sent.
   std::optional<SnapshotStart::Sender> timestamped = std::nullopt;
   std::vector<Timestamp> since = {};
+  // The rows of a dense store are not in the order of places, so they are sorted with `sort`.
+  bool dense = false;
+  SnapshotSortOptions sort = {};
+  // A chunk ends after this much work (ReadBudget), even if it only says how far the sender is.
+  // That takes 5 to 10 ms, and the loop has other things to do.
+  uint64_t work_per_chunk = 128u << 10;
 };
 // Whether so much has changed since then that all there is comes cheaper. By a sample.
 StatusOr<bool> MostHasChanged(const SnapshotSource& source, LogIndex since);

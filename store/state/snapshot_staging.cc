@@ -9,14 +9,19 @@ namespace {
 
 constexpr char kFormat = 1;
 constexpr char kTimestampedFormat = 2;
+// Adding this to either format says that GraphMeta::literal_bytes follows, which a dense store keeps.
+constexpr char kWithLiteralBytes = 2;
 
 StatusOr<SnapshotStaging> Decode(std::string_view bytes) {
   SnapshotStaging staging;
   uint64_t space = 0, on_state = 0;
   GraphMeta& meta = staging.meta;
-  staging.timestamped = bytes.starts_with(kTimestampedFormat);
-  if (!bytes.starts_with(kFormat) && !staging.timestamped) return DataLoss("snapshot: malformed record");
+  if (bytes.empty() || bytes.front() < kFormat || bytes.front() > kTimestampedFormat + kWithLiteralBytes)
+    return DataLoss("snapshot: malformed record");
+  const bool with_literal_bytes = bytes.front() > kTimestampedFormat;
+  staging.timestamped = bytes.front() == kTimestampedFormat + (with_literal_bytes ? kWithLiteralBytes : 0);
   bytes.remove_prefix(1);
+  if (with_literal_bytes && !GetVarint(&bytes, &meta.literal_bytes)) return DataLoss("snapshot: malformed record");
   if (!GetVarint(&bytes, &space) || !GetVarint(&bytes, &on_state) || !GetVarint(&bytes, &meta.quad_count) ||
       !GetFixed(&bytes, &meta.digest.high) || !GetFixed(&bytes, &meta.digest.low)) {
     return DataLoss("snapshot: malformed record");
@@ -50,6 +55,10 @@ StatusOr<bool> IsWhole(const KvStore& kv, GroupId group, const SnapshotStaging& 
 
 std::string EncodeStaging(const SnapshotStaging& staging) {
   std::string out(1, staging.timestamped ? kTimestampedFormat : kFormat);
+  if (staging.meta.literal_bytes != 0) {
+    out.front() += kWithLiteralBytes;
+    PutVarint(&out, staging.meta.literal_bytes);
+  }
   PutVarint(&out, staging.meta.space);
   PutVarint(&out, staging.on_state ? staging.on_state->value() : 0);
   PutVarint(&out, staging.meta.quad_count);

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "core/txn/session_cut.h"
 #include "store/state/snapshot_chunk.h"
+#include "store/state/snapshot_chunk_builder.h"
 
 namespace quadraft::store {
 namespace {
@@ -33,7 +33,8 @@ class ViewReader : public replica::SnapshotReader {
   ViewReader(std::shared_ptr<const ReadView> view, SnapshotEncoder encoder)
       : view_(std::move(view)),
         encoder_(std::move(encoder)),
-        scan_(view_->Scan({.permutation = Permutation::kSpog})) {}
+        scan_(view_->Scan({.permutation = Permutation::kSpog})),
+        quads_(TermsOf(*view_)) {}
 
   LogIndex index() const override { return LogIndex(encoder_.at().value()); }
   RaftTerm term() const override { return RaftTerm{1}; }
@@ -45,8 +46,8 @@ class ViewReader : public replica::SnapshotReader {
       QR_ASSIGN_OR_RETURN(quads_expected_,
                           view_->EstimateRows({.permutation = Permutation::kSpog}));
     }
-    QR_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads, NextQuads(bytes_target));
-    if (!quads.empty()) return encoder_.EncodeQuads(std::move(quads));
+    QR_RETURN_IF_ERROR(ReadQuads(bytes_target));
+    if (quads_.quads() > 0) return encoder_.EncodeQuadsOf(&quads_);
     scan_ = nullptr;
     return encoder_.NextTailChunk();
   }
@@ -57,45 +58,39 @@ class ViewReader : public replica::SnapshotReader {
   }
 
  private:
-  StatusOr<std::vector<rdf::Quad>> NextQuads(size_t bytes_target) {
-    std::vector<rdf::Quad> quads;
-    terms_.clear();
-    for (size_t bytes = 0; bytes < bytes_target || quads.empty();) {
-      QR_ASSIGN_OR_RETURN(const size_t rows, scan_->Next(&batch_));
-      if (rows == 0) break;
-      for (size_t row = 0; row < rows; ++row) {
-        const std::array<TermId, 4> ids = {batch_.columns[0][row], batch_.columns[1][row],
-                                           batch_.columns[2][row], batch_.columns[3][row]};
-        rdf::Quad& quad = quads.emplace_back();
-        rdf::Term* const terms[] = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
-        for (size_t column = 0; column < 4; ++column) {
-          QR_ASSIGN_OR_RETURN(*terms[column], Lookup(ids[column], &bytes));
-        }
-        // The scan is sorted, so the copies of a quad follow each other.
-        if (std::exchange(previous_, ids) != ids) continue;
-        encoder_.SkipCopy(quad);
-        quads.pop_back();
+  Status ReadQuads(size_t bytes_target) {
+    while (quads_.bytes() < bytes_target || quads_.quads() == 0) {
+      if (row_ == rows_) {
+        row_ = 0;
+        QR_ASSIGN_OR_RETURN(rows_, scan_->Next(&batch_));
+        if (rows_ == 0) break;
       }
+      const std::array<TermId, 4> ids = {batch_.columns[0][row_], batch_.columns[1][row_],
+                                         batch_.columns[2][row_], batch_.columns[3][row_]};
+      ++row_;
+      // The scan is sorted, so the copies of a quad follow each other.
+      const bool copy = std::exchange(previous_, ids) == ids;
+      QR_RETURN_IF_ERROR(copy ? SkipCopy(ids) : quads_.Add({.ids = ids}));
     }
-    return quads;
+    return OkStatus();
   }
 
-  StatusOr<rdf::Term> Lookup(TermId id, size_t* bytes) {
-    *bytes += 2;  // Its number in the chunk's table, about.
-    const auto [known, fresh] = terms_.try_emplace(id);
-    if (fresh) {
-      QR_ASSIGN_OR_RETURN(known->second, view_->Lookup(id));
-      *bytes += known->second.value.size() + known->second.datatype.size() +
-                known->second.language.size();
+  Status SkipCopy(const std::array<TermId, 4>& ids) {
+    rdf::Quad quad;
+    rdf::Term* const terms[] = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
+    for (size_t column = 0; column < ids.size(); ++column) {
+      QR_ASSIGN_OR_RETURN(*terms[column], view_->Lookup(ids[column]));
     }
-    return known->second;
+    encoder_.SkipCopy(quad);
+    return OkStatus();
   }
 
   const std::shared_ptr<const ReadView> view_;
   SnapshotEncoder encoder_;
   std::unique_ptr<QuadScan> scan_;  // Null: all quads were read.
   ColumnBatch batch_;
-  absl::flat_hash_map<TermId, rdf::Term> terms_;  // Of the chunk at hand.
+  size_t row_ = 0, rows_ = 0;  // The next row of the batch, and how many it has.
+  ChunkBuilder quads_;
   uint64_t quads_expected_ = 0;
   std::optional<std::array<TermId, 4>> previous_;  // The last row that was read.
 };
@@ -110,6 +105,12 @@ std::string SnapshotEncoder::EncodeQuads(std::vector<rdf::Quad> quads) {
   for (const rdf::Quad& quad : quads) encoded_.digest.Add(rdf::QuadFingerprint(quad));
   encoded_.quads += quads.size();
   return EncodeSnapshotChunk({next_number_++, std::move(quads)});
+}
+
+std::string SnapshotEncoder::EncodeQuadsOf(ChunkBuilder* quads) {
+  encoded_.digest.Add(quads->Digest());
+  encoded_.quads += quads->quads();
+  return EncodeQuadChunk({.number = next_number_++, .writes = quads->Take().writes});
 }
 
 void SnapshotEncoder::SkipCopy(const rdf::Quad& quad) {

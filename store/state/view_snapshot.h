@@ -17,6 +17,8 @@
 
 namespace quadraft::store {
 
+class ChunkBuilder;
+
 // To be taken in as a state at index and term 1. `records` go with the quads.
 std::unique_ptr<replica::SnapshotReader> ReadViewAsSnapshot(std::shared_ptr<const ReadView> view,
                                                             const txn::RecordTable& records);
@@ -42,6 +44,8 @@ class SnapshotEncoder {
 
   // No quad may come twice.
   std::string EncodeQuads(std::vector<rdf::Quad> quads);
+  // Does the same for the inserts of a builder, which it leaves empty.
+  std::string EncodeQuadsOf(ChunkBuilder* quads);
   // Notes the second copy of a quad, which is part of `expected` and not of the snapshot.
   void SkipCopy(const rdf::Quad& quad);
   // Call this after the last quad, until it returns an empty string. Returns DataLoss if the quads

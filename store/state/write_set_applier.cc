@@ -87,6 +87,26 @@ Status WriteSetApplier::Step(QuadWriter* writer, Timestamp at, size_t items_max)
   return OkStatus();
 }
 
+// A quad that has gone keeps its rows, so the terms of deletes get ids as well.
+Status WriteSetApplier::SetVersions(QuadWriter* writer, Timestamp since, NextToggles next_toggles) {
+  for (const Numbers& quad : writes_.deletes) {
+    for (const uint32_t number : quad) terms_[number].inserted = true;
+  }
+  QR_RETURN_IF_ERROR(Step(writer, since, terms_.size()));
+  part_ = Part::kDone;
+  if (!malformed_.ok()) return OkStatus();
+  writer->Reserve(writes_.deletes.size() + writes_.inserts.size());
+  for (const bool there : {false, true}) {
+    for (const Numbers& quad : there ? writes_.inserts : writes_.deletes) {
+      const IdQuad ids = IdsOf(quad);
+      QR_ASSIGN_OR_RETURN(const std::span<const uint64_t> toggles, next_toggles());
+      QR_ASSIGN_OR_RETURN(const bool changed, writer->SetVersions(ids, there, since, toggles, [&] { return FingerprintOf(quad); }));
+      if (changed) writer->CountObject(there, ids[2], writes_.terms[quad[2]].size());
+    }
+  }
+  return OkStatus();
+}
+
 Status WriteSetApplier::Do(QuadWriter* writer, Timestamp at, size_t item) {
   switch (part_) {
     case Part::kTerms:

@@ -44,6 +44,11 @@ class WriteSetApplier {
   }
   // So many terms and quads more, at most. Errors are the store's, and final.
   Status Step(QuadWriter* writer, Timestamp at, size_t items_max);
+  // Takes the place of all steps for a chunk of a timestamped snapshot (QuadWriter::SetVersions). `next_toggles` is called for
+  // each delete and then for each insert, and its errors are returned.
+  using NextToggles = absl::FunctionRef<StatusOr<std::span<const uint64_t>>()>;
+  Status SetVersions(QuadWriter* writer, Timestamp since, NextToggles next_toggles);
+  const txn::WriteSetParts& writes() const { return writes_; }
   bool done() const { return part_ == Part::kDone; }
   // DataLoss: that was no write set. No quad was changed.
   const Status& malformed() const { return malformed_; }
