@@ -82,3 +82,12 @@ test("an elastic cluster shows where its shards lie, and why a move waits", asyn
   await map.getByRole("columnheader", { name: /Node 4/ }).waitFor({ state: "detached", timeout: 30_000 });
   await page.getByText("Nothing moves or waits.").waitFor();
 });
+
+test("a silent node without shards is not said to cost a replica", async () => {
+  const elastic = await startNodes(5, ["--shards", "1", "--replicas", "1"]);
+  const { nodes } = await (await fetch(`${elastic.http(1)}/nodes`)).json();
+  const empty = nodes.find(({ node, replicas }) => node !== 1 && replicas === 0).node;
+  const page = await open("#/cluster", { at: await elastic.console(1) });
+  await elastic.kill(empty);
+  await page.getByText(`No shard lacks a replica because of that. Start or decommission node ${empty}.`).waitFor();
+});

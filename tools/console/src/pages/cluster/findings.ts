@@ -2,7 +2,7 @@
 // to do next. Texts hold no numbers that change by themselves: screen readers read them out whenever they change.
 import { bytes, count } from "../../ui/format";
 import type { Alert } from "./alerts_api";
-import type { Balance, Cluster, ClusterNode } from "./api";
+import type { Balance, Cluster, ClusterNode, PlacedNode, Placement } from "./api";
 import { capital, day, nodes } from "./text";
 
 export interface Finding {
@@ -17,11 +17,11 @@ export const daySeconds = 86_400;
 export const renewDays = 21; // From then on the node's own log warns, too.
 const urgentDays = 3;
 
-export function findings(cluster: Cluster, now: number, shards: number | undefined, alerts: Alert[], balance?: Balance): Finding[] {
+export function findings(cluster: Cluster, now: number, shards: number | undefined, alerts: Alert[], placed?: Placement): Finding[] {
   const all = [
     ...quorum(cluster),
-    ...(balance ? placement(balance) : []),
-    ...silent(cluster),
+    ...(placed ? placement(placed.balance) : []),
+    ...silent(cluster, placed?.nodes ?? []),
     ...different(cluster.nodes, shards),
     ...cluster.nodes.flatMap((node) => [...disk(node), ...state(node)]),
     ...certificates(cluster.nodes, now),
@@ -35,6 +35,7 @@ export function findings(cluster: Cluster, now: number, shards: number | undefin
 export function allIsWell(cluster: Cluster, shards = 1): string {
   if (cluster.nodes.length === 1) return "All is well. This node is the only one, so nobody else has its data.";
   // The voters of the system group do not say how many nodes may fail there.
+  if (cluster.elastic && cluster.nodes.some((node) => !node.answers)) return "All is well: every node that holds shards answers.";
   if (cluster.elastic) return `All is well: all ${cluster.nodes.length} nodes answer.`;
   const { spare } = votes(cluster);
   const may = spare === 0 ? "but none may fail" : `and ${spare === 1 ? "one" : spare} may fail`;
@@ -86,11 +87,16 @@ function quorum(cluster: Cluster): Finding[] {
   }];
 }
 
-function silent(cluster: Cluster): Finding[] {
+function silent(cluster: Cluster, placed: PlacedNode[]): Finding[] {
   const gone = cluster.nodes.filter((node) => !node.answers).map((node) => node.node);
   if (gone.length === 0 || !cluster.quorum) return []; // Without a quorum the sentence about that names them.
   const { spare } = votes(cluster);
   const what = `${capital(nodes(gone))} ${gone.length === 1 ? "does" : "do"} not answer.`;
+  const empty = gone.every((node) => placed.some((one) => one.node === node && one.replicas === 0));
+  if (empty && spare > 0) {
+    const voting = cluster.nodes.some((node) => node.votes && !node.answers);
+    return [{ level: voting ? "warn" : "note", what, next: `No shard lacks a replica because of that. Start or decommission ${nodes(gone)}.` }];
+  }
   if (cluster.elastic && spare > 0) return [{ level: "warn", what, next: `Start ${nodes(gone)} again, and stop no other node until the shards have all their replicas.` }];
   return [spare > 0
     ? { level: "warn", what, next: `The cluster works on, and another node may fail. Start ${nodes(gone)} again.` }

@@ -71,7 +71,7 @@ export default function ClusterPage() {
           ))}
         </nav>
       </header>
-      <Verdict seen={seen} shards={shards?.length} alerts={(!alerts.error && alerts.value?.alerts) || []} balance={placement?.balance} />
+      <Verdict seen={seen} shards={shards?.length} alerts={(!alerts.error && alerts.value?.alerts) || []} placement={placement} />
       {now.part === "nodes" && (
         <>
           {cluster && <Nodes cluster={cluster} shards={(!noShards && shards) || []} />}

@@ -3,7 +3,7 @@ import type { Polled } from "../../ui/poll";
 import { messageOf } from "../../ui/notice";
 import { ApiError } from "../../api/http";
 import type { Alert } from "./alerts_api";
-import type { Balance, Cluster } from "./api";
+import type { Cluster, Placement } from "./api";
 import { allIsWell, findings, type Finding } from "./findings";
 import { clock, consoleAt } from "./text";
 
@@ -12,12 +12,12 @@ export interface Seen {
   at: number; // Seconds since 1970, by this machine's clock.
 }
 
-export function Verdict({ seen, shards, alerts, balance }: { seen: Polled<Seen>; shards: number | undefined; alerts: Alert[]; balance: Balance | undefined }) {
+export function Verdict({ seen, shards, alerts, placement }: { seen: Polled<Seen>; shards: number | undefined; alerts: Alert[]; placement: Placement | undefined }) {
   const { value, error } = seen;
   if (!value && !error) return <p class="waiting" role="status">Asking the node…</p>;
   if (!value) return <Said first={{ level: "bad", what: "How the cluster is cannot be said.", next: messageOf(error) }} />;
   if (error) return <Silent seen={value} error={error} />;
-  const found = findings(value.cluster, value.at, shards, alerts, balance);
+  const found = findings(value.cluster, value.at, shards, alerts, placement);
   const first = found[0];
   if (!first || first.level === "note") return <Said first={{ level: "good", what: allIsWell(value.cluster, shards) }} more={found} />;
   return <Said first={first} more={found.slice(1)} />;
