@@ -97,3 +97,6 @@ stop 7
 "$quadraft" backup create "$folder/e" -e "$url" >"$folder/out" 2>"$folder/error"
 grep -q '29995 quads.* full' "$folder/out" && grep -q 'is elastic' "$folder/error" || fail "a grown cluster's backup: $(cat "$folder/out" "$folder/error")"
 "$quadraft" backup verify "$folder/e" --scratch "$folder" | grep -q ' 29995 quads' || fail "that backup is not whole"
+"$quadraft" backup list "$folder/e" | grep -q 'Backup 3 is newer than the end of the log' || fail "list: $("$quadraft" backup list "$folder/e")"
+refused 'no log is archived behind backup 3' backup restore "$folder/e" --data "$folder/late" --to-index 1000000000
+if grep -q 'Nothing was done' "$folder/schedule"; then fail "the schedule reports a failure: $(cat "$folder/schedule")"; fi

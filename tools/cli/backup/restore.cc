@@ -93,7 +93,12 @@ Task<StatusOr<Plan>> MakePlan(Env& env, const RestoreRequest& request) {
                                  TimeText(plan.end().unix_ms),
                                  ", which is later than what was asked for: leave out --number");
   }
-  if (request.with_log) plan.log = catalog.log;
+  if (request.with_log) {
+    // The log ends before the later backups of a cluster that has grown. A damaged piece is
+    // reported when it is applied.
+    const StatusOr<LogEnd> log_end = co_await ReadLogEnd(*store, catalog);
+    if (!log_end.ok() || log_end->index >= plan.end().index) plan.log = catalog.log;
+  }
   plan.log_left_out = !request.with_log && !catalog.log.empty();
   co_return plan;
 }
