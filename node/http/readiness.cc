@@ -33,7 +33,7 @@ http::Response Readiness(const replica::ReplicaHost& replicas, bool storage,
   std::string missing;
   if (shards != nullptr && shards->awaits_directory())
     missing = "this node does not know yet where the shards lie";
-  if (shards != nullptr && shards->elastic() && leaving.empty() &&
+  if (shards != nullptr && leaving.empty() &&
       (shards->has_left() || shards->directory().IsEmptied(replicas.raft(kSystemGroup).self()))) {
     leaving = "this node is decommissioned, and holds no shard any more";
   }

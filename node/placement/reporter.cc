@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/env/executor.h"
+#include "node/placement/retired_nodes.h"
 
 namespace quadraft::node {
 namespace {
@@ -16,6 +17,8 @@ constexpr double kRateWindowSeconds = 10;
 constexpr Duration kReportRetryDelayMax = milliseconds(160);
 // An emptied node reports this often, since only the answer tells it that it has been removed.
 constexpr Duration kLeavingInterval = milliseconds(50);
+// A node that no leader has answered for so many intervals asks another node whether it has left.
+constexpr int kDoubtIntervals = 2;
 // A node forgets the summary when no leader has answered for so many report intervals.
 constexpr int kSummaryKeptIntervals = 10;
 
@@ -122,7 +125,7 @@ Task<void> PlacementReporter::Run() {
   // The caller may be applying an entry.
   co_await Sleep(context_.env.executor(), Duration(0));
   const Duration interval = context_.options.report_interval;
-  MonotonicTime due = context_.Now(), answered = due;
+  MonotonicTime due = context_.Now(), answered = due, doubted = due;
   Duration retry_delay = PlacementContext::kRetryDelay;
   std::set<uint64_t> announced;
   bool was_elastic = context_.shards.elastic();
@@ -138,6 +141,11 @@ Task<void> PlacementReporter::Run() {
       if (context_.Now() > answered + kSummaryKeptIntervals * interval) {
         summary_ = {};
         context_.shards.SetWithoutMajority({});
+      }
+      if (context_.Now() > std::max(answered, doubted) + kDoubtIntervals * interval &&
+          !context_.shards.has_left()) {
+        doubted = context_.Now();
+        context_.tasks.Spawn(AskWhetherMember());
       }
       const bool retries = !sent.ok() && !context_.shards.has_left();
       due = context_.Now() + (retries ? std::min(interval, retry_delay) : NextInterval());
@@ -184,6 +192,17 @@ Task<Status> PlacementReporter::Send() {
   co_return OkStatus();
 }
 
+// A node that was removed while it was down, or whose last leader has gone, hears from no leader.
+Task<void> PlacementReporter::AskWhetherMember() {
+  std::vector<NodeId> others = context_.system().configuration().Members().nodes();
+  std::erase(others, context_.self);
+  if (others.empty()) co_return;
+  const NodeId node = others[doubts_++ % others.size()];
+  const StatusOr<std::string> answer =
+      co_await context_.Call(node, RpcMethod::kPlacementReport, Describe().SerializeAsString());
+  if (absl::IsFailedPrecondition(answer.status())) NoteMembership(false);
+}
+
 void PlacementReporter::NoteMembership(bool member) {
   if (!member && !context_.shards.has_left())
     context_.Log("this node has left the cluster and refuses clients; it can be stopped");
@@ -207,8 +226,11 @@ void PlacementReporter::WarnOfOtherReplicas() const {
 }
 
 StatusOr<std::string> PlacementReporter::Receive(NodeId from, std::string_view request) {
-  // A former leader says this too, because the sender never learns of its successor.
-  if (!context_.system().configuration().IsMember(from)) return NotMemberError(from);
+  // A follower may only be behind, so it needs the record to say that the sender has left.
+  if (!context_.system().configuration().IsMember(from) &&
+      (context_.leads() || IsRetired(context_.records(), from))) {
+    return NotMemberError(from);
+  }
   if (!context_.leads()) return Unavailable("node ", context_.self, " does not lead");
   QR_ASSIGN_OR_RETURN(auto report, ParsePlacementMessage<proto::PlacementReport>(request));
   reports_.Put(from, std::move(report));

@@ -47,6 +47,7 @@ class PlacementReporter {
   // Returns the moves to this node whose replica exists, or with `created` false is still missing.
   std::set<uint64_t> IncomingMoves(bool created) const;
   Task<Status> Send();
+  Task<void> AskWhetherMember();
   void NoteMembership(bool member);
   Duration NextInterval() const;
   void WarnOfOtherReplicas() const;
@@ -60,6 +61,8 @@ class PlacementReporter {
   Signal wake_;
   std::map<GroupId, Rates> rates_;
   PlacementSummary summary_;
+  // The number of calls of AskWhetherMember, which asks the members in turn.
+  size_t doubts_ = 0;
   // The count of this signal is the number of rounds of Refresh that have ended.
   Signal refreshed_;
   // The reports that the running round still awaits. It is zero if no round runs.
