@@ -351,6 +351,19 @@ TEST(Contacts, ChangeWithTheMembersOrAlone) {
   EXPECT_EQ(now.ContactOf(NodeId{4}).disk, 44u);
 }
 
+TEST(Contacts, NewMemberTakesAnAddressOnlyIfTheChangeSaysSo) {
+  const auto before = Configuration::Restore(WithContacts(
+      State({1, 2}, {}, {}, {}), {{NodeId{1}, {.address = "h:1"}}, {NodeId{2}, {.address = "h:2", .disk = 22}}}));
+  ASSERT_TRUE(before.ok());
+  ConfigurationChange change{.changes = {{ChangeKind::kAddLearner, NodeId{3}}}, .contacts = {{NodeId{3}, {.address = "h:2"}}}};
+  EXPECT_FALSE(Changer(*before).Apply(change).ok());
+  change.takes_addresses = true;
+  const auto after = Changer(*before).Apply(change);
+  ASSERT_TRUE(after.ok());
+  EXPECT_EQ(Describe(*after), "voters=(1 2) learners=(3) at=(1=h:1 3=h:2)");
+  EXPECT_EQ(after->ContactOf(NodeId{2}).disk, 22u);
+}
+
 // ---- Progress
 
 // ---- Witnesses

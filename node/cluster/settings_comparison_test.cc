@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "node/alerts/config.h"
 #include "node/testing/sim_cluster.h"
 
 namespace quadraft::node {
@@ -24,6 +25,18 @@ TEST(SettingsTest, DifferencesAreKnownOnBothSidesByName) {
   EXPECT_EQ(
       cluster.node(NodeId{2})->settings().Json(),
       R"([{"node": 1, "settings": ["union-default-graph"]}, {"node": 3, "settings": ["union-default-graph"]}])");
+}
+
+TEST(SettingsTest, OwnAlertRulesAreComparedUnderTheNameOfTheirFlag) {
+  SimCluster cluster(1, 2, {}, 0, [](NodeId id, NodeOptions* options) {
+    auto config = std::make_shared<alerts::Config>();
+    config->rules_summary = StrCat(id);
+    options->alerts = std::move(config);
+  });
+  ASSERT_TRUE(cluster.WaitForLeader());
+  cluster.world().RunFor(seconds(10));
+  EXPECT_EQ(cluster.node(NodeId{1})->settings().Json(),
+            R"([{"node": 2, "settings": ["alert-rules"]}])");
 }
 
 // The third node is a witness: it has no state in which it could see what it has passed on.

@@ -13,12 +13,12 @@ class UpgradeTest : public testing::Test {
  protected:
   static constexpr NodeId kThird{3};
 
-  void Found(int nodes) {
-    cluster_ = std::make_unique<SimCluster>(
-        1, nodes, sim::WorldOptions(), 0, [this](NodeId id, NodeOptions* options) {
+  void Found(int nodes, const sim::WorldOptions& world = {}) {
+    cluster_ =
+        std::make_unique<SimCluster>(1, nodes, world, 0, [this](NodeId id, NodeOptions* options) {
           options->shards = 1;
           options->formats_before_upgrade = replica::kWireVersionReleased;
-          if (id == kThird) options->replica.wire_version = third_speaks_;
+          if (id == held_back_) options->replica.wire_version = held_back_speaks_;
         });
   }
   // The update waits at the node for the first leader, so no earlier one is possible.
@@ -35,7 +35,8 @@ class UpgradeTest : public testing::Test {
     return cluster_->node(NodeId{1})->replicas().formats() == replica::kWireVersion;
   }
 
-  uint32_t third_speaks_ = replica::kWireVersion;
+  NodeId held_back_ = kThird;
+  uint32_t held_back_speaks_ = replica::kWireVersion;
   std::unique_ptr<SimCluster> cluster_;
 };
 
@@ -48,14 +49,30 @@ TEST_F(UpgradeTest, NewClusterIsFinalizedAlthoughItGetsDataAtOnce) {
 }
 
 TEST_F(UpgradeTest, ClusterFoundedWithAnOlderProgramWaitsForTheOperator) {
-  third_speaks_ = replica::kWireVersionReleased;
+  held_back_speaks_ = replica::kWireVersionReleased;
   Found(3);
   Write();
   EXPECT_FALSE(FinalizedAfter(seconds(1)));
-  third_speaks_ = replica::kWireVersion;
+  held_back_speaks_ = replica::kWireVersion;
   cluster_->process(kThird).Crash();
   cluster_->process(kThird).Start();
   EXPECT_FALSE(FinalizedAfter(seconds(10)));
+}
+
+// The node leads as soon as it starts, and applies its log only after a slow sync. Until then it
+// has neither quads nor sessions, like a new cluster.
+TEST_F(UpgradeTest, RestartedNodeThatHasNotReplayedItsLogIsNotNew) {
+  held_back_ = NodeId{1};
+  held_back_speaks_ = replica::kWireVersionReleased;
+  Found(1, {.disk = {.sync_latency = milliseconds(50)}});
+  Write();
+  held_back_speaks_ = replica::kWireVersion;
+  cluster_->process(held_back_).Crash(sim::CrashKind::kPower);
+  cluster_->process(held_back_).Start();
+  ASSERT_TRUE(cluster_->WaitForLeader());
+  ASSERT_EQ(cluster_->node(held_back_)->shards().quad_count(), 0u);
+  EXPECT_FALSE(FinalizedAfter(seconds(10)));
+  EXPECT_EQ(cluster_->node(held_back_)->shards().quad_count(), 1u);
 }
 
 }  // namespace

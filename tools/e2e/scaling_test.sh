@@ -1,6 +1,6 @@
 #!/bin/bash
 # The commands of docs/scaling-out.md on real processes: a cluster grows, takes two nodes, moves a shard, and shrinks again.
-# Then `recover` makes one survivor a cluster by itself.
+# Then `recover` makes one survivor a cluster by itself, and `member replace` replaces a lost disk.
 #   scaling_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
@@ -62,7 +62,8 @@ says 2 'expected copies, decommission' balance pause everything
 says 2 'one move' balance cancel
 says 2 '0 is not a number above 0' node decommission 0
 says 1 'not elastic' node list
-says 0 'cannot be undone' cluster grow --replicas 3
+soon prints 0 'Nothing blocks that' cluster grow --replicas 3
+says 1 'need as many nodes' cluster grow --replicas 4
 says 1 'not elastic' balance status
 says 0 'has 6 shards on 3 nodes' cluster grow --replicas 3 --yes
 says 1 'Blocked: only 2 nodes would remain' node decommission 3 --dry-run
@@ -95,7 +96,9 @@ says 0 'balanced' balance resume
 
 # The node that is asked leaves, and the command follows the others.
 says 0 'Node 1 has left the cluster' node decommission 1
+soon prints 1 'has left the cluster' query --timeout 1 --consistency local 'ASK { ?s ?p ?o }'
 QUADRAFT_ENDPOINT=$(url 5)
+says 1 'cannot be used again' member add 1 "$(peer 1)"
 says 0 'system group' member remove 2
 [ "$(pick '[(node["node"], node["replicas"]) for node in page["nodes"]]' node list)" = '[(3, 6), (4, 6), (5, 6)]' ] || fail "the nodes that remain"
 soon prints 0 "${digest:0:12} +6 +60" status
@@ -122,6 +125,14 @@ recover_alone() { # node, the sum of all objects
 
 # The only survivor has all shards. Those of the young cluster are in its log alone.
 recover_alone 5 1830
+says 0 "^5 +live .* $(peer 5)$" node list
+says 1 'is that of node 5' member add 6 "$(peer 5)"
+
+# A program from before elastic clusters would serve this folder without its quads.
+if [ -x "${QUADRAFT_RELEASED_WITH_SHARDS:-}" ]; then
+  kill_all
+  quadraft=$QUADRAFT_RELEASED_WITH_SHARDS says 1 'shards' start --node 5 --listen "$(peer 5)" --http "127.0.0.1:${ports[9]}" --data "$folder/data5"
+fi
 kill_all
 rm -r "$folder"/data*
 for node in 1 2 3; do start $node --peers "1=$(peer 1),2=$(peer 2),3=$(peer 3)" --replicas 3; done
@@ -130,4 +141,16 @@ for node in 1 2 3; do ready "$(url $node)"; done
 says 0 '\b1830\b' query -e "$(url 2)" 'SELECT (SUM(?o) AS ?sum) { ?s <urn:p> ?o }'
 soon yields '12 60' 'page[0]["local"]["replicas"], page[0]["local"]["held_quads"]' status -e "$(url 2)"
 recover_alone 2 1830
+
+# Node 2 loses its disk, and node 4 replaces it at the same address.
+kill_all
+rm -r "$folder"/data*
+for node in 1 2 3; do start $node --peers "1=$(peer 1),2=$(peer 2),3=$(peer 3)" --replicas 3 --shards 2; done
+for node in 1 2 3; do ready "$(url $node)"; done
+QUADRAFT_ENDPOINT=$(url 1)
+"$quadraft" update "INSERT DATA { $(seq 60 | sed 's/.*/<urn:s&> <urn:p> & ./') }" >/dev/null
+kill -9 "${pids[2]}" && { wait "${pids[2]}" 2>/dev/null || true; }
+start 4 --join --listen "$(peer 2)"
+says 0 "^4 .* $(peer 2) " member replace 2 4 "$(peer 2)" --timeout 60
+soon yields '2 60' 'page[0]["local"]["replicas"], page[0]["local"]["held_quads"]' status -e "$(url 4)"
 echo "scaling: ok"

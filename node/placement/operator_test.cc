@@ -1,0 +1,205 @@
+// What an operator of an elastic cluster is told: sizes, progress, refusals and their advice.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/base/hash.h"
+#include "node/placement/retired_nodes.h"
+#include "node/testing/elastic_cluster.h"
+
+namespace quadraft::node {
+namespace {
+
+nlohmann::json PageOf(ElasticCluster& cluster, NodeId node, const std::string& path) {
+  return nlohmann::json::parse(cluster.Ask(node, "GET", path).body, nullptr, false);
+}
+
+testing::AssertionResult Answers(const StatusOr<http::Response>& response, int status,
+                                 std::string_view text) {
+  if (!response.ok()) return testing::AssertionFailure() << ToString(response.status());
+  if (response->status == status && response->body.find(text) != std::string::npos)
+    return testing::AssertionSuccess();
+  return testing::AssertionFailure() << response->status << " " << response->body;
+}
+
+bool HasLogged(ElasticCluster& cluster, NodeId node, std::string_view text) {
+  return std::ranges::any_of(cluster.process(node).log(), [text](const std::string& line) {
+    return line.find(text) != std::string::npos;
+  });
+}
+
+// Gives one subject of the shard at `position` 64 literals of about `bytes`, which compress badly.
+void InsertLiterals(ElasticCluster& cluster, size_t position, size_t bytes) {
+  const std::string subject = cluster.SubjectIn(position);
+  std::string insert = "INSERT DATA {";
+  for (int i = 0; i < 64; ++i) {
+    std::string text;
+    while (text.size() < bytes)
+      text += Fingerprint(StrCat(position, " ", i, " ", text.size())).ToHex();
+    StrAppend(&insert, subject, " <urn:p> \"", text, "\" .");
+  }
+  ASSERT_TRUE(Answers(cluster.Update(NodeId{1}, insert + "}"), 200, "\"inserted\": 64"));
+}
+
+// The node with weight that lacks the first shard, in a cluster of four.
+NodeId NodeWithoutFirstShard(ElasticCluster& cluster) {
+  const placement::ShardRow row = cluster.directory().shards.front();
+  NodeId node{1};
+  while (row.HasVoter(node)) node = node.Next();
+  return node;
+}
+
+TEST(PlacementOperatorTest, ShardWithLongLiteralsCountsWithThemAndItsMoveShowsProgress) {
+  constexpr uint64_t kLiteralBytes = 48u << 10, kShardBytes = 64 * kLiteralBytes;
+  ElasticCluster cluster(/*seed=*/1, {});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  ASSERT_EQ(cluster.Ask(NodeId{1}, "POST", "/balance/pause").status, 200);
+  for (size_t position = 0; position < 4; ++position)
+    InsertLiterals(cluster, position, position == 0 ? kLiteralBytes : 1);
+  cluster.world().RunFor(seconds(15));
+
+  // All shards have as many quads. Hexadecimal digits compress to a half at best.
+  const NodeId from = cluster.directory().shards.front().voters.front();
+  const NodeId to = NodeWithoutFirstShard(cluster);
+  const nlohmann::json nodes = PageOf(cluster, to, "/nodes").at("nodes");
+  EXPECT_GT(nodes.at(from.value() - 1).value("bytes", uint64_t{0}), kShardBytes / 3);
+  EXPECT_LT(nodes.at(to.value() - 1).value("bytes", kShardBytes), kShardBytes / 30);
+
+  const http::Request limit{.method = "PUT", .path = "/settings/move-mb", .body = "1"};
+  ASSERT_TRUE(Answers(cluster.Call(to, limit), 200, ""));
+  const std::string route = StrCat("from=", from, "&to=", to);
+  ASSERT_TRUE(Answers(cluster.Ask(to, "POST", "/shards/1/move", route), 200, "id"));
+  std::set<double> shares;
+  while (cluster.directory().shards.front().move && cluster.world().now() < seconds(60)) {
+    const nlohmann::json balance = PageOf(cluster, to, "/balance");
+    for (const nlohmann::json& move : balance.at("moves")) shares.insert(move.value("share", 0.0));
+    cluster.world().RunFor(milliseconds(100));
+  }
+  EXPECT_TRUE(std::ranges::any_of(shares, [](double share) { return share > 0 && share < 1; }))
+      << testing::PrintToString(shares);
+}
+
+TEST(PlacementOperatorTest, DryRunOfGrowingChecksAndChangesNothing) {
+  ElasticCluster cluster(/*seed=*/2, {.nodes = 3, .replicas = 0});
+  ASSERT_TRUE(cluster.WaitForLeader());
+  cluster.world().RunFor(seconds(2));
+  const NodeId asked = cluster.follower();
+  const auto check = [&](int replicas) {
+    return cluster.Ask(asked, "POST", "/cluster/grow", StrCat("dry-run=true&replicas=", replicas));
+  };
+  EXPECT_TRUE(Answers(check(3), 200, "\"nodes\": 3"));
+  EXPECT_TRUE(Answers(check(4), 412, "add nodes"));
+  cluster.world().RunFor(seconds(2));
+  EXPECT_TRUE(cluster.directory().shards.empty());
+  ASSERT_EQ(cluster.Ask(asked, "POST", "/cluster/grow", "replicas=3").status, 200);
+  EXPECT_TRUE(Answers(check(3), 412, "elastic already"));
+  EXPECT_TRUE(Answers(cluster.Ask(asked, "DELETE", "/settings/replicas"), 412, "cannot be unset"));
+  EXPECT_TRUE(Answers(cluster.Ask(asked, "PUT", "/settings/zone"), 412, "then restart it"));
+}
+
+TEST(PlacementOperatorTest, ReadOfAShardWithoutMajorityFailsAtOnceAndNamesIt) {
+  ElasticCluster cluster(/*seed=*/3, {.nodes = 7, .shards = 7});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  cluster.world().RunFor(seconds(10));
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  const std::vector<NodeId> voters = cluster.directory().shards.front().voters;
+  const std::string query = StrCat("ASK { ", cluster.SubjectIn(0), " ?p ?o }");
+  for (const NodeId node : {voters[0], voters[1]})
+    cluster.process(node).Crash(sim::CrashKind::kKill);
+  cluster.world().RunFor(seconds(15));
+  for (const NodeId node : cluster.Running()) {
+    const Duration begun = cluster.world().now();
+    EXPECT_TRUE(Answers(cluster.Call(node, SimCluster::QueryRequest(query, "", "text/csv")), 503,
+                        "shard 1 has lost the majority"));
+    EXPECT_LT(cluster.world().now() - begun, seconds(3)) << node;
+  }
+  cluster.process(voters[0]).Start();
+  cluster.world().RunFor(seconds(5));
+  EXPECT_TRUE(
+      Answers(cluster.Call(voters[2], SimCluster::QueryRequest(query, "", "text/csv")), 200, ""));
+}
+
+TEST(PlacementOperatorTest, FounderWithAnotherNumberOfReplicasWarns) {
+  ElasticCluster cluster(/*seed=*/4, {.nodes = 3}, [](NodeId id, NodeOptions* options) {
+    options->placement.replicas = static_cast<uint32_t>(id.value());
+  });
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  cluster.world().RunFor(seconds(2));
+  const size_t replicas = cluster.directory().shards.front().voters.size();
+  for (const NodeId node : cluster.Running())
+    EXPECT_EQ(HasLogged(cluster, node, "was started with --replicas"), node.value() != replicas);
+}
+
+class DepartedNodeTest : public testing::Test {
+ protected:
+  static constexpr NodeId kStays{1}, kLeaves{4};
+
+  void SetUp() override { ASSERT_TRUE(cluster_.WaitUntilSettled()); }
+  void Decommission() {
+    ASSERT_EQ(cluster_.Ask(kStays, "POST", "/nodes/4/decommission").status, 200);
+    const auto has_left = [this] {
+      const placement::Directory directory = cluster_.directory();
+      return !directory.nodes.empty() && !directory.nodes.contains(kLeaves);
+    };
+    ASSERT_TRUE(cluster_.world().RunUntilTrue(has_left, seconds(60)));
+  }
+  void ExpectRefusals() {
+    constexpr std::string_view kLeft = "has left the cluster";
+    for (const char* parameters : {"", "consistency=local"}) {
+      const http::Request query =
+          SimCluster::QueryRequest("ASK { ?s ?p ?o }", parameters, "text/csv");
+      EXPECT_TRUE(Answers(cluster_.Call(kLeaves, query), 503, kLeft)) << parameters;
+    }
+    EXPECT_TRUE(Answers(cluster_.Update(kLeaves, "INSERT DATA { <urn:a> <urn:b> 1 }"), 503, kLeft));
+    EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "POST", "/balance/pause"), 503, kLeft));
+    EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "GET", "/backup"), 503, kLeft));
+    EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "GET", "/readyz"), 503, "is decommissioned"));
+  }
+
+  ElasticCluster cluster_{/*seed=*/5, {.empty_node = kLeaves}};
+};
+
+TEST_F(DepartedNodeTest, RefusesClientsAndItsNumberIsNotAddedAgain) {
+  Decommission();
+  cluster_.world().RunFor(milliseconds(200));
+  ExpectRefusals();
+  EXPECT_TRUE(
+      Answers(cluster_.Ask(cluster_.follower(), "POST", "/members", "add=4"), 412, "a new number"));
+}
+
+TEST_F(DepartedNodeTest, LearnsThatItHasLeftAlthoughItWasDown) {
+  cluster_.process(kLeaves).Crash(sim::CrashKind::kKill);
+  Decommission();
+  cluster_.process(kLeaves).Start();
+  cluster_.world().RunFor(seconds(10));
+  ExpectRefusals();
+}
+
+// The node's own refusal is switched off, as it is until the node has heard that it has left.
+TEST_F(DepartedNodeTest, IsRefusedByTheOtherNodes) {
+  Decommission();
+  cluster_.world().RunFor(milliseconds(200));
+  cluster_.node(kLeaves)->shards().SetLeft(false);
+  EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "POST", "/balance/pause"), 412, "is no member"));
+  EXPECT_TRUE(cluster_.directory().paused.empty());
+  cluster_.node(kLeaves)->shards().SetLeft(false);
+  const http::Request local =
+      SimCluster::QueryRequest("ASK { ?s ?p ?o }", "consistency=local", "text/csv");
+  EXPECT_TRUE(Answers(cluster_.Call(kLeaves, local), 503, "as a member"));
+}
+
+TEST(RetiredNodesTest, OldestNumberIsForgotten) {
+  txn::RecordTable records;
+  for (uint64_t node = 1; node <= kRetiredNodesMax + 1; ++node)
+    ASSERT_EQ(records.Apply({Retirement(records, NodeId(node))}), OkStatus());
+  EXPECT_FALSE(IsRetired(records, NodeId{1}));
+  EXPECT_TRUE(IsRetired(records, NodeId{2}));
+  EXPECT_TRUE(IsRetired(records, NodeId(kRetiredNodesMax + 1)));
+}
+
+}  // namespace
+}  // namespace quadraft::node
