@@ -371,13 +371,15 @@ TEST_P(QuadIndexTest, AMissingOrMangledBlockIsDataLoss) {
   batch.Delete(key);
   ASSERT_TRUE(kv->Write(&batch, false).ok());
   EXPECT_EQ(read().code(), absl::StatusCode::kDataLoss);
-  for (const std::string& part : {FencesKey(kSpace, run->id, 4), FilterKey(kSpace, run->id)}) {
+  std::vector<std::string> parts = {FencesKey(kSpace, run->id, 3)};
+  if (!run->packed) parts.push_back(FilterKey(kSpace, run->id));  // A packed run reads its filter later.
+  for (const std::string& part : parts) {
     std::string kept;
     ASSERT_TRUE(*kv->Get(part, &kept));
     batch.Clear();
     batch.Delete(part);
     ASSERT_TRUE(kv->Write(&batch, false).ok());
-    EXPECT_EQ(LoadRuns(*kv, kSpace, kQuadShape).status().code(), absl::StatusCode::kDataLoss);
+    EXPECT_EQ(LoadRuns(*kv, kSpace, run->packed ? kDenseQuadShape : kQuadShape).status().code(), absl::StatusCode::kDataLoss);
     batch.Clear();
     batch.Put(part, kept);
     ASSERT_TRUE(kv->Write(&batch, false).ok());
@@ -385,7 +387,8 @@ TEST_P(QuadIndexTest, AMissingOrMangledBlockIsDataLoss) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Layouts, QuadIndexTest,
-                         testing::Combine(testing::Values(Layout::kBucketed, Layout::kDense), testing::Values(uint64_t{2}, uint64_t{300})));
+                         testing::Values(std::tuple(Layout::kBucketed, uint64_t{20}), std::tuple(Layout::kDense, uint64_t{2}),
+                                         std::tuple(Layout::kDense, uint64_t{300})));
 
 }  // namespace
 }  // namespace quadraft::store

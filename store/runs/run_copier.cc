@@ -11,10 +11,11 @@ constexpr size_t kUnwrittenBytesMax = 4 * kRunBatchBytes;
 }  // namespace
 
 StatusOr<RunMerge> RunCopier::BeginOrder() const {
+  const KeyPrefix all;
   RunMerge merge;
-  for (const auto& run : inputs_.recent) merge.Add(RunCursor(*run, writer_.order(), {}));
+  for (const auto& run : inputs_.recent) merge.Add(RunCursor(*run, writer_.order(), all));
   for (const auto& run : inputs_.stored)
-    merge.Add(RunCursor(*run, *snapshot_, writer_.order(), {}));
+    merge.Add(RunCursor(*run, *snapshot_, writer_.order(), all));
   QR_RETURN_IF_ERROR(merge.SeekTo({}));
   return merge;
 }

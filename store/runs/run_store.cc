@@ -76,7 +76,6 @@ RunWriter RunStore::NewRun(uint32_t level, const RunContents& contents, Timestam
 Status RunStore::Add(RunWriter* writer, KvBatch* more) {
   QR_RETURN_IF_ERROR(failed_);
   const RunId id = writer->id();
-  const int orders = writer->orders();
   const Timestamp horizon = writer->horizon();
   std::shared_ptr<const StoredRun> run;
   KvBatch batch;
@@ -97,7 +96,7 @@ Status RunStore::Add(RunWriter* writer, KvBatch* more) {
   loading_ = run != nullptr && run->packed && run->rows >= kBulkRunRows;
   PickMerges();
   AwaitIdleness();
-  return run != nullptr ? PayFor(*run, orders) : failed_;
+  return run != nullptr ? PayFor(*run, writer->orders()) : failed_;
 }
 
 Status RunStore::PayFor(const StoredRun& added, int orders) {

@@ -41,7 +41,7 @@ class RunWriter {
   Status Add(const Row& row);
   Status AddAll(std::span<const Row> rows);
   Status EndPermutation();
-  int orders() const { return run_->graph == 0 ? shape_.permutations : static_cast<int>(kGraphFirstOrders.size()); }
+  int orders() const { return orders_; }
   bool complete() const { return permutation_ == orders(); }
   // The order whose rows come now.
   Permutation order() const {
@@ -77,7 +77,8 @@ class RunWriter {
   bool staged_;
   bool holds_writes_ = false;
   std::shared_ptr<StoredRun> run_;
-  int permutation_ = 0;
+  int orders_ = shape_.permutations;
+  int permutation_ = 0;  // How many of them are written.
   uint64_t rows_ = 0;  // Of this permutation.
   uint64_t subject_ = 0;  // The last one that entered the filter, if there is any.
   std::vector<Row> block_;
