@@ -22,6 +22,7 @@ struct Settings {
   double warm_up = 1;
   size_t value_bytes = 256;
   int subjects = 1;
+  uint64_t preloaded = 0;
   std::string output = "table";
   std::string only;
 };
@@ -89,7 +90,7 @@ int Run(const Settings& settings) {
     fprintf(stderr, "bench-http: %s\n", ToString(env.status()).c_str());
     return 1;
   }
-  Written written{.run = StrCat((*env)->clock().WallNow().unix_us)};
+  Written written{.run = StrCat((*env)->clock().WallNow().unix_us), .next = settings.preloaded, .preloaded = settings.preloaded};
   const bool json = settings.output == "json";
   bool first = true, all_worked = true;
   if (json) {
@@ -132,6 +133,7 @@ int main(int argc, char** argv) {
   app.add_option("--seconds", settings.seconds, "measured time of each run")->check(CLI::Range(0.1, 86400.0));
   app.add_option("--warm-up", settings.warm_up, "seconds before measuring")->check(CLI::Range(0.0, 3600.0));
   app.add_option("--subjects", settings.subjects, "so many quads in each write, of as many subjects: in a cluster with several shards, of different ones")->check(CLI::Range(1, 1000));
+  app.add_option("--preloaded", settings.preloaded, "reads ask for this many quads that were loaded before, as tools/bench/storage_data.py writes them");
   app.add_option("--value-bytes", settings.value_bytes, "length of each written literal")->check(CLI::Range(1, 1 << 20));
   app.add_option("-o,--output", settings.output, "table or json")->check(CLI::IsMember({"table", "json"}));
   app.add_option("--only", settings.only, "write: leave the reads out")->check(CLI::IsMember({"write"}));

@@ -85,10 +85,12 @@ void Load::CountError(std::string kind, std::string example) {
 }
 
 std::string Load::SubjectOf(uint64_t number) const {
+  if (number < written_->preloaded) return StrCat("<http://bench.example/preloaded/", number, ">");
   return StrCat("<http://bench.example/", written_->run, "/", number, ">");
 }
 
 std::string Load::ValueOf(uint64_t number) const {
+  if (number < written_->preloaded) return StrCat("value preloaded ", number, " ");
   std::string value = StrCat("value ", written_->run, " ", number, " ");
   if (value.size() < options_.value_bytes) value.resize(options_.value_bytes, 'v');
   return value;
@@ -108,7 +110,9 @@ http::Request Load::MakeRequest(Client& client) {
             .body = StrCat("INSERT DATA { GRAPH <http://bench.example/g> { ", quads, " } }")};
   }
   const auto& known = written_->acknowledged;
-  client.number = known[env_.random("bench/read").Below(known.size())];
+  Random& random = env_.random("bench/read");
+  client.number = written_->preloaded > 0 ? random.Below(written_->preloaded)
+                                          : known[random.Below(known.size())];
   const std::string query = StrCat("SELECT ?o WHERE { GRAPH <http://bench.example/g> { ",
                                    SubjectOf(client.number), " <http://bench.example/p> ?o } }");
   return {.method = "GET",

@@ -28,6 +28,9 @@ struct Written {
   std::string run;        // Tells the subjects of this run from those of others.
   uint64_t next = 0;      // The next number.
   std::vector<uint64_t> acknowledged;
+  // The numbers below this one were loaded beforehand under the run "preloaded", and their values
+  // may have any text behind the number. If there are any, reads ask only for them.
+  uint64_t preloaded = 0;
 };
 
 struct LoadOptions {

@@ -14,6 +14,7 @@ import csv
 import dataclasses
 import http.client
 import io
+import itertools
 import json
 import os
 import pathlib
@@ -30,6 +31,7 @@ from collections.abc import Callable, Iterable, Iterator
 HOST = "127.0.0.1"
 ZONES = "abc"
 NODES_MAX = 8
+PORTS_SKIPPED_MAX = 1000
 MB = 1 << 20
 POLL_SECONDS = 0.1
 WAIT_SECONDS = 180
@@ -69,10 +71,24 @@ def say(line: str) -> None:
     print(line, flush=True)
 
 
+def ports_to_try() -> Iterator[int]:
+    """QUADRAFT_BENCH_PORTS=FIRST-LAST confines the servers to a range. Port 0 is any free one."""
+    first, _, last = os.environ.get("QUADRAFT_BENCH_PORTS", "0-0").partition("-")
+    return itertools.cycle(range(int(first), int(last) + 1))
+
+
+PORTS = ports_to_try()
+
+
 def free_ports(count: int) -> list[int]:
+    ports: list[int] = []
     with contextlib.ExitStack() as stack:
-        servers = [stack.enter_context(socket.create_server((HOST, 0))) for _ in range(count)]
-        return [server.getsockname()[1] for server in servers]
+        for port in itertools.islice(PORTS, count + PORTS_SKIPPED_MAX):
+            with contextlib.suppress(OSError):
+                ports.append(stack.enter_context(socket.create_server((HOST, port))).getsockname()[1])
+            if len(ports) == count:
+                return ports
+    raise Failure(f"found only {len(ports)} of {count} free ports; see QUADRAFT_BENCH_PORTS")
 
 
 def temporary_folder(stack: contextlib.ExitStack) -> pathlib.Path:
@@ -152,6 +168,12 @@ class Cluster:
         process = self.processes.pop(node)
         process.kill()
         process.wait()
+
+    def stop(self, node: int) -> None:
+        """Ends the node as its service manager would."""
+        self.processes[node].terminate()
+        self.processes[node].wait(WAIT_SECONDS)
+        del self.processes[node]
 
     def found(self, size: int, *flags: str) -> None:
         """Starts a new cluster. The nodes of an elastic one are in three zones."""

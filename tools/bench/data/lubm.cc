@@ -51,14 +51,19 @@ class Lubm {
   }
 
  private:
+  // The result is valid until the next call, which saves two allocations for each triple.
+  std::string_view InOntology(std::string_view name) {
+    name_.resize(kOntology.size());
+    return name_.append(name);
+  }
   void Link(std::string_view subject, std::string_view property, std::string_view object) {
-    out_.Link(subject, StrCat(kOntology, property), object);
+    out_.Link(subject, InOntology(property), object);
   }
   void Text(std::string_view subject, std::string_view property, std::string_view text) {
-    out_.Text(subject, StrCat(kOntology, property), text);
+    out_.Text(subject, InOntology(property), text);
   }
   void Type(std::string_view subject, const std::vector<std::string_view>& classes) {
-    for (const std::string_view name : classes) out_.Link(subject, StrCat(kRdf, "type"), StrCat(kOntology, name));
+    for (const std::string_view name : classes) out_.Link(subject, type_, InOntology(name));
   }
 
   void NameUniversity(uint64_t number) {
@@ -191,6 +196,8 @@ class Lubm {
   Random random_;
   TripleWriter& out_;
   std::vector<bool> named_;
+  const std::string type_ = StrCat(kRdf, "type");
+  std::string name_{kOntology};
   std::string university_, host_, department_;  // Of the department at hand, as all below.
   std::vector<std::string> professors_, publications_, courses_, graduate_courses_;
 };
