@@ -15,6 +15,7 @@ constexpr std::string_view kMaybeNames[] = {
     "eager-idle-merge",        // An idle space merges its runs however few their rows are.
     "eager-kv-work",           // LevelDB's background work is done at once.
     "eager-reclaim",           // Space of deleted data is given back however little it is.
+    "eager-term-collection",   // Unused terms are looked for however few rows have gone.
     "early-compaction",        // The log in memory is compacted at an eighth of its bound.
     "early-election-timeout",  // A follower loses patience after one and a half heartbeats.
     "early-fold",              // Recent quads go into a stored run after any batch.
@@ -42,6 +43,7 @@ constexpr std::string_view kMaybeNames[] = {
     "short-shard-page",        // A shard answers another node with a few rows at a time.
     "short-sweep",             // The keys of a given-up space go one by one.
     "short-term-flush",        // New terms are written one by one.
+    "short-term-sweep",        // Unused terms are forgotten one block at a time.
     "slow-apply-turn",         // One entry is applied per turn of the loop, or a part of it.
     "small-apply-batch",       // Each applied entry is a write of its own; parts are small.
     "small-inflight-window",   // One Append at a time to a follower.
@@ -98,6 +100,8 @@ constexpr std::string_view kSometimesNames[] = {
     "second-change-refused",
     "snapshot-needed",
     "stepped-down-by-check-quorum",
+    "term-revived-during-sweep",
+    "terms-forgotten",
     "truncated-under-sync",
     "vote-refused-log-behind",
     "vote-refused-voted-already",

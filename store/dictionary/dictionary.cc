@@ -9,6 +9,7 @@
 #include "core/base/sim_points.h"
 #include "store/dictionary/packed_terms.h"
 #include "store/dictionary/term_block.h"
+#include "store/dictionary/term_marks.h"
 #include "store/kv/keys.h"
 #include "store/runs/run_cursor.h"
 
@@ -123,6 +124,18 @@ void Dictionary::SetRuns(const StoredRuns& runs) {
   runs_.swap(now);
 }
 
+void Dictionary::SetUsedTerms(std::shared_ptr<const TermMarks> used) {
+  std::lock_guard lock(runs_mutex_);
+  has_used_terms_ = used != nullptr;
+  used_terms_ = std::move(used);
+}
+
+std::shared_ptr<const TermMarks> Dictionary::used_terms() const {
+  if (!has_used_terms_) return nullptr;
+  std::lock_guard lock(runs_mutex_);
+  return used_terms_;
+}
+
 StatusOr<std::string> Dictionary::Bytes(TermId id) const {
   const uint64_t sequence = SequenceOf(id);
   // Newer terms are cached by their blocks.
@@ -177,7 +190,7 @@ StatusOr<bool> Dictionary::Is(TermId id, const Hash128& fingerprint, std::string
 // Runs that are replaced are swept later than the writer says so here: a snapshot that was taken while these were
 // still the runs has their blocks.
 StatusOr<std::optional<TermId>> Dictionary::FindInRuns(const Hash128& fingerprint,
-                                                       std::string_view bytes) const {
+                                                       std::string_view bytes, const TermMarks* used) const {
   const uint64_t key[] = {IndexRow(fingerprint, kNoTerm).ids[0]};
   const auto may_have = [&](const auto& run) { return run->MayHave(key, nullptr).value_or(true); };
   std::shared_ptr<const StoredRuns> runs;
@@ -188,6 +201,8 @@ StatusOr<std::optional<TermId>> Dictionary::FindInRuns(const Hash128& fingerprin
     runs = runs_;
     snapshot = kv_->Snapshot();
   }
+  // A second row for an id, in whichever run, says that its term was forgotten.
+  absl::InlinedVector<uint64_t, 4> candidates;
   for (const auto& run : *runs) {
     QR_ASSIGN_OR_RETURN(const bool possible, run->MayHave(key, snapshot.get()));
     if (!possible) continue;
@@ -195,11 +210,19 @@ StatusOr<std::optional<TermId>> Dictionary::FindInRuns(const Hash128& fingerprin
     QR_RETURN_IF_ERROR(cursor.SeekTo(key));
     while (cursor.row() != nullptr) {
       const uint64_t named = cursor.row()->ids[1];
-      const TermId id = layout_ == Layout::kDense ? MakeTermId(TagOfEncoded(bytes), named) : TermId(named);
-      QR_ASSIGN_OR_RETURN(const bool same, Is(id, fingerprint, bytes));
-      if (same) return std::optional<TermId>(id);
+      if (const auto first = std::ranges::find(candidates, named); first != candidates.end()) {
+        candidates.erase(first);
+      } else {
+        candidates.push_back(named);
+      }
       QR_RETURN_IF_ERROR(cursor.Next());
     }
+  }
+  for (const uint64_t named : candidates) {
+    const TermId id = layout_ == Layout::kDense ? MakeTermId(TagOfEncoded(bytes), named) : TermId(named);
+    if (used != nullptr && !used->Has(SequenceOf(id))) continue;  // Its block may be gone.
+    QR_ASSIGN_OR_RETURN(const bool same, Is(id, fingerprint, bytes));
+    if (same) return std::optional<TermId>(id);
   }
   return std::optional<TermId>();
 }
@@ -221,18 +244,18 @@ StatusOr<std::optional<TermId>> Dictionary::FindInLists(const Hash128& fingerpri
 }
 
 StatusOr<std::optional<TermId>> Dictionary::FindEncoded(const Hash128& fingerprint,
-                                                        std::string_view bytes) const {
-  if (const auto id = cache_.Find(fingerprint, bytes)) return id;
+                                                        std::string_view bytes, const TermMarks* used) const {
+  if (const auto id = cache_.Find(fingerprint, bytes); id && (used == nullptr || used->Has(SequenceOf(*id)))) return id;
   if (const auto id = recent_.Find(fingerprint, bytes)) return id;
-  QR_ASSIGN_OR_RETURN(const auto stored, FindInRuns(fingerprint, bytes));
+  QR_ASSIGN_OR_RETURN(const auto stored, FindInRuns(fingerprint, bytes, used));
   if (stored || blocks_from_ == 0) return stored;
   return FindInLists(fingerprint, bytes);
 }
 
-StatusOr<std::optional<TermId>> Dictionary::Find(const rdf::Term& term) const {
+StatusOr<std::optional<TermId>> Dictionary::Find(const rdf::Term& term, const TermMarks* used) const {
   if (const auto id = InlineId(term)) return id;
   const std::string bytes = rdf::EncodeTerm(term);
-  return FindEncoded(options_.fingerprint(bytes), bytes);
+  return FindEncoded(options_.fingerprint(bytes), bytes, used);
 }
 
 StatusOr<rdf::Term> Dictionary::Lookup(TermId id) const {

@@ -4,8 +4,8 @@
 //   auto id = dictionary->Find(term);      // May be called by Offload workers, as may Lookup.
 //
 // Invariants: 1. a bijection between ids and terms: a fingerprint only finds candidates, their
-// bytes decide; 2. ids that the store has are never reused and never forgotten; 3. a term is found at any
-// moment from the one at which it got its id: in memory, in the store, or in both.
+// bytes decide; 2. ids that the store has are never reused; 3. a term is found at any moment from the one at which
+// it got its id, in memory, in the store or in both, until nothing uses it and it is forgotten (term_sweep.h).
 #ifndef QUADRAFT_STORE_DICTIONARY_DICTIONARY_H_
 #define QUADRAFT_STORE_DICTIONARY_DICTIONARY_H_
 
@@ -30,6 +30,7 @@
 namespace quadraft::store {
 
 class DictionaryWriter;
+class TermMarks;
 
 class Dictionary {
  public:
@@ -39,7 +40,11 @@ class Dictionary {
     bool dense_if_empty = true;  // A store that has no terms yet gets the dense layout.
   };
   // nullopt: no quad ever used it (or one that could not be written, just before the node stopped).
-  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const;
+  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const { return Find(term, used_terms().get()); }
+  // While unused terms are being forgotten, used_terms() returns the marks of the others, and otherwise null. Find misses
+  // the terms that `used` lacks. A view keeps the marks from its beginning, so that it never loses a term that it has found.
+  std::shared_ptr<const TermMarks> used_terms() const;
+  StatusOr<std::optional<TermId>> Find(const rdf::Term& term, const TermMarks* used) const;
   StatusOr<rdf::Term> Lookup(TermId id) const;  // DataLoss when it is not there.
 
   // These two are as in ReadView, where the second is called BucketOfSubject.
@@ -55,6 +60,7 @@ class Dictionary {
  private:
   friend class DictionaryWriter;
   friend class TermConversion;  // It reads both layouts of one store (store/state/conversion.h).
+  friend class TermSweep;
   // What the store says of it (key 'n').
   struct Extent {
     uint64_t next = 1;         // Sequences from here on are not in the store.
@@ -80,8 +86,8 @@ class Dictionary {
   // Reads a block from the store itself. DataLoss: it is missing or malformed.
   Status ReadBlock(uint64_t number, TermBlock* block) const;
   StatusOr<std::optional<TermId>> FindEncoded(const Hash128& fingerprint,
-                                              std::string_view bytes) const;
-  StatusOr<std::optional<TermId>> FindInRuns(const Hash128& fingerprint, std::string_view bytes) const;
+                                              std::string_view bytes, const TermMarks* used = nullptr) const;
+  StatusOr<std::optional<TermId>> FindInRuns(const Hash128& fingerprint, std::string_view bytes, const TermMarks* used = nullptr) const;
   StatusOr<std::optional<TermId>> FindInLists(const Hash128& fingerprint, std::string_view bytes) const;
   // Whether `id` is that of the term.
   StatusOr<bool> Is(TermId id, const Hash128& fingerprint, std::string_view bytes) const;
@@ -92,6 +98,7 @@ class Dictionary {
   StatusOr<rdf::Term> DecodeAs(TermId id, std::string_view bytes) const;
 
   void SetRuns(const StoredRuns& runs);
+  void SetUsedTerms(std::shared_ptr<const TermMarks> used);
 
   const std::unique_ptr<KvStore> kv_;
   const Options options_;
@@ -107,6 +114,8 @@ class Dictionary {
   mutable BlockCache run_blocks_;
   mutable std::mutex runs_mutex_;
   std::shared_ptr<const StoredRuns> runs_ = std::make_shared<const StoredRuns>();
+  std::shared_ptr<const TermMarks> used_terms_;  // runs_mutex_ guards this too.
+  std::atomic<bool> has_used_terms_ = false;
   std::weak_ptr<DictionaryWriter> writer_;  // For the loop.
 };
 

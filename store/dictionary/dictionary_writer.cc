@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "store/dictionary/term_block.h"
+#include "store/dictionary/term_marks.h"
 #include "store/kv/keys.h"
 
 namespace quadraft::store {
@@ -35,7 +36,39 @@ StatusOr<std::shared_ptr<DictionaryWriter>> DictionaryWriter::Of(KvStore& kv,
   return writer;
 }
 
+// All copies of one handle share this. It keeps the next one alive, so it ends after all earlier ones.
+struct DictionaryWriter::Holders {
+  Holders(Executor& loop, std::shared_ptr<Dictionary> held) : executor(loop), dictionary(std::move(held)) {}
+  ~Holders() {
+    if (on_end) executor.Post(std::move(on_end));
+  }
+
+  Executor& executor;
+  const std::shared_ptr<Dictionary> dictionary;
+  std::shared_ptr<Holders> next;
+  Closure on_end;
+};
+
+void DictionaryWriter::RenewHandle() {
+  auto holders = std::make_shared<Holders>(kv_->env().executor(), dictionary_);
+  if (holders_ != nullptr) holders_->next = holders;
+  holders_ = std::move(holders);
+  handle_ = std::shared_ptr<Dictionary>(holders_, dictionary_.get());
+}
+
+void DictionaryWriter::WhenHoldersEnd(Closure done) {
+  holders_->on_end = std::move(done);
+  RenewHandle();
+}
+
+void DictionaryWriter::ReviewIndex(uint64_t forgotten) {
+  uint64_t rows = 0;
+  for (const auto& run : runs_->runs()) rows += run->rows;
+  runs_->AllowDropBefore(Timestamp(DenseIndexRow({}, 0).at), rows - std::min(rows, 2 * forgotten));
+}
+
 Status DictionaryWriter::Open() {
+  RenewHandle();
   // First: a run that is begun from here on is marked as well.
   QR_RETURN_IF_ERROR(sweeper_.Resume({}));
   const bool dense = dictionary_->layout() == Layout::kDense;
@@ -45,6 +78,7 @@ Status DictionaryWriter::Open() {
                             {.on_old_run = [this](SpaceId space, RunId run) { sweeper_.AddRun(space, run); },
                              .on_change = [this] { dictionary_->SetRuns(runs_->runs()); }}));
   dictionary_->SetRuns(runs_->runs());
+  if (dense) ReviewIndex(0);
   QR_ASSIGN_OR_RETURN(const Dictionary::Extent extent, Dictionary::ReadExtent(*kv_));
   stored_ = extent.next;
   // What another writer of this store had put there, and not yet let go of.
@@ -84,6 +118,7 @@ StatusOr<TermId> DictionaryWriter::IdOfEncoded(std::string_view bytes) {
 StatusOr<TermId> DictionaryWriter::FindOrAdd(std::string_view bytes) {
   const Hash128 fingerprint = dictionary_->options_.fingerprint(bytes);
   QR_ASSIGN_OR_RETURN(const auto known, dictionary_->FindEncoded(fingerprint, bytes));
+  if (known && marks_ != nullptr && !QR_MUTANT("revived-term-not-marked")) marks_->Mark(SequenceOf(*known));
   if (known) return *known;
   const bool alone = bytes.size() >= kOwnBlockBytes || SIM_MAYBE("term-in-own-block");
   if (alone) SkipToNextBlock();
@@ -262,7 +297,12 @@ StatusOr<uint64_t> DictionaryWriter::CountInBlocks() const {
   TermBlock block;
   const uint64_t terms = dictionary_->terms_per_block();
   for (uint64_t number = dictionary_->BlockOf(dictionary_->blocks_from_); stored_ > 1 && number * terms < stored_; ++number) {
-    QR_RETURN_IF_ERROR(dictionary_->ReadBlock(number, &block));
+    std::string bytes;
+    QR_ASSIGN_OR_RETURN(const bool found, kv_->Get(dictionary_->BlockKeyOf(number), &bytes));
+    // A block goes with its last term. CheckRuns has found every term that the index names.
+    if (!found && dictionary_->layout() == Layout::kDense) continue;
+    if (!found) return DataLoss("dictionary: block ", number, " is missing");
+    QR_RETURN_IF_ERROR(dictionary_->DecodeTerms(number, bytes, &block));
     for (uint64_t i = 0; i < block.terms.size() && number * terms + i < stored_; ++i) count += !block.terms[i].empty();
   }
   return count;

@@ -37,7 +37,10 @@ class DictionaryWriter {
   // That of `kv`, shared by all who ask; the first one's options count.
   static StatusOr<std::shared_ptr<DictionaryWriter>> Of(KvStore& kv, const Dictionary::Options& options);
 
-  const std::shared_ptr<Dictionary>& dictionary() const { return dictionary_; }
+  // Whatever keeps ids across turns of the loop keeps a copy of this pointer, which keeps their terms from being forgotten.
+  const std::shared_ptr<Dictionary>& dictionary() const { return handle_; }
+  // Posts `done` once all copies of dictionary() that exist now are gone.
+  void WhenHoldersEnd(Closure done);
   // The term's id, a new one if need be.
   StatusOr<TermId> IdOf(const rdf::Term& term);
   // The same for an encoded term, which is faster. Returns DataLoss if the bytes are no term.
@@ -51,10 +54,18 @@ class DictionaryWriter {
   StatusOr<bool> FlushSlice(uint64_t sequence);
   Status Flush();  // All terms.
 
+  // The runs that lead from terms to ids, and whether old ones still wait to be swept.
+  RunStore& index() { return *runs_; }
+  bool sweeps() const { return !sweeper_.idle(); }
+  // Lets merges drop the rows of forgotten terms, and merges all runs if `forgotten` terms have left many such rows.
+  void ReviewIndex(uint64_t forgotten);
+
   // Walks all that is stored: invariant 1, and that no entry is torn. Slow. Returns how many terms there are.
   StatusOr<uint64_t> Check() const;
 
  private:
+  friend class TermSweep;
+  struct Holders;
   struct FlushTask {
     uint64_t end = 0;     // Sequences before this one are written.
     uint64_t blocks = 0;  // Sequences before this one are in blocks.
@@ -66,6 +77,7 @@ class DictionaryWriter {
   DictionaryWriter(KvStore& kv, std::shared_ptr<Dictionary> dictionary)
       : kv_(kv.Share()), dictionary_(std::move(dictionary)), sweeper_(*kv_, kDictionaryGroup) {}
   Status Open();
+  void RenewHandle();
   Status ReadTail();
   StatusOr<TermId> FindOrAdd(std::string_view bytes);
   void BeginFlush();
@@ -82,6 +94,9 @@ class DictionaryWriter {
 
   const std::unique_ptr<KvStore> kv_;
   const std::shared_ptr<Dictionary> dictionary_;
+  std::shared_ptr<Holders> holders_;
+  std::shared_ptr<Dictionary> handle_;  // It points to the dictionary and owns holders_.
+  TermMarks* marks_ = nullptr;          // Those of the running TermSweep.
   Sweeper sweeper_;
   std::unique_ptr<RunStore> runs_;
   uint64_t stored_ = 1;             // Sequences before this one are in the store.

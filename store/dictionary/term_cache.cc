@@ -75,6 +75,20 @@ void TermCache::Insert(const Hash128& fingerprint, std::string_view bytes, TermI
   by_id_.Insert(HashOf(id), bytes, id);
 }
 
+void TermCache::EraseByTerm(const Hash128& fingerprint) {
+  std::lock_guard lock(mutex_);
+  by_term_.Erase(fingerprint.high);
+}
+
+void TermCache::Table::Erase(uint64_t hash) {
+  Set& set = At(hash);
+  const auto erased = [hash](const Slot& slot) { return slot.id != TermId() && slot.hash == hash; };
+  for (auto free = std::remove_if(set.begin(), set.end(), erased); free != set.end(); ++free) {
+    *free = Slot();
+    --used_;
+  }
+}
+
 void TermCache::InsertByTerm(const Hash128& fingerprint, std::string_view bytes, TermId id) {
   if (bytes.size() > kCachedTermBytesMax) return;
   std::lock_guard lock(mutex_);

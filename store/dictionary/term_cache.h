@@ -1,7 +1,7 @@
 // Recently used terms, both ways: bytes -> id and id -> bytes. Bounded: sets of four slots, the
 // least recently used goes. Both tables begin small and double as they fill, up to their bound: a
 // node that starts pays for little, and one with little data for few. Thread-safe: the loop and
-// query workers share it. What it says never changes, since ids are never reused.
+// query workers share it. What it says of an id never changes, since ids are never reused.
 #ifndef QUADRAFT_STORE_DICTIONARY_TERM_CACHE_H_
 #define QUADRAFT_STORE_DICTIONARY_TERM_CACHE_H_
 
@@ -28,6 +28,8 @@ class TermCache {
   void Insert(const Hash128& fingerprint, std::string_view bytes, TermId id);
   // Keeps the term for Find alone.
   void InsertByTerm(const Hash128& fingerprint, std::string_view bytes, TermId id);
+  // Makes Find miss the terms with this fingerprint.
+  void EraseByTerm(const Hash128& fingerprint);
 
  private:
   static constexpr size_t kWays = 4;
@@ -44,6 +46,7 @@ class TermCache {
     explicit Table(size_t sets_max);
     Set& At(uint64_t hash) { return sets_[hash & (sets_.size() - 1)]; }
     void Insert(uint64_t hash, std::string_view bytes, TermId id);
+    void Erase(uint64_t hash);
 
    private:
     void Grow();

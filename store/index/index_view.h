@@ -37,7 +37,7 @@ class IndexView : public ReadView {
   StatusOr<std::optional<uint64_t>> EstimateDistinct(const ScanSpec& spec) const override;
   StatusOr<std::shared_ptr<const CharacteristicSets>> SetsOf(TermId graph) const override;
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
-    return dictionary_->Find(term);
+    return dictionary_->Find(term, used_terms_.get());
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return dictionary_->Lookup(id); }
   Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override { return dictionary_->LookupAll(ids, out); }
@@ -47,6 +47,7 @@ class IndexView : public ReadView {
  private:
   const std::shared_ptr<const KvSnapshot> snapshot_;
   const std::shared_ptr<const Dictionary> dictionary_;
+  const std::shared_ptr<const TermMarks> used_terms_ = dictionary_->used_terms();
   const std::shared_ptr<BlockCache> blocks_;
   const std::shared_ptr<SetCache> sets_;
   const Place place_;

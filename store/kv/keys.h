@@ -1,6 +1,7 @@
 // Every kind of key in the node's key-value store, one place. The first byte is the kind. Drawn in
 // store/FORMAT.md.
 //
+//   'D'                                              -> dropped rows (varint)     store/state/term_collector.h
 //   'E' block (8)                                    -> a packed block of terms   of a dense store
 //   'a' space (4) transaction                        -> what became of it     core/txn/transaction_table.h
 //   'b' space (4) run (4) permutation (1) block (4)  -> a block of rows       store/runs/block.h
@@ -41,6 +42,7 @@
 
 namespace quadraft::store {
 
+inline constexpr char kDroppedRowsKind = 'D';
 inline constexpr char kPackedTermsKind = 'E';
 inline constexpr char kTransactionKind = 'a';
 inline constexpr char kBlockKind = 'b';
@@ -97,6 +99,7 @@ inline std::string PackedTermsKey(uint64_t block) {
   PutBigEndian64(&key, block);
   return key;
 }
+inline std::string DroppedRowsKey() { return std::string(1, kDroppedRowsKind); }
 inline std::string NextTermKey() { return std::string(1, kNextTermKind); }
 inline std::string NextSpaceKey() { return std::string(1, kNextSpaceKind); }
 inline std::string GroupKey(GroupId group) {

@@ -101,6 +101,9 @@ StatusOr<bool> QuadIndex::FoldSlice() {
 Status QuadIndex::FinishFold(KvBatch* more) {
   QR_CHECK(fold_ && fold_->writer().complete());
   QR_RETURN_IF_ERROR(failed());
+  uint64_t rows = 0;
+  for (const auto& run : fold_->inputs().recent) rows += run->size();
+  dropped_rows_ += rows - std::min(rows, fold_->writer().rows());
   failed_ = stored_->Add(&fold_->writer(), more);
   QR_RETURN_IF_ERROR(failed_);  // The rows stay in memory: views go on to tell the truth.
   fold_.reset();

@@ -100,6 +100,9 @@ class QuadIndex {
   }
   bool ReviewDeadRows(Timestamp horizon) { return stored_->ReviewDeadRows(horizon); }
   void MergeAll() { stored_->MergeAll(); }
+  RunStore& stored() { return *stored_; }
+  // Returns how many rows folds and merges have left out since the last call.
+  uint64_t TakeDroppedRows() { return std::exchange(dropped_rows_, 0) + stored_->TakeDroppedRows(); }
   bool merging() const { return stored_->merging(); }
   // Caches the blocks that writers read to see whether a quad is there.
   BlockCache* blocks() { return &blocks_; }
@@ -125,6 +128,7 @@ class QuadIndex {
   const Options options_;
   RecentRuns recent_;  // As AddRecent leaves them.
   size_t recent_rows_ = 0;
+  uint64_t dropped_rows_ = 0;
   Random random_;
   size_t fold_rows_ = 0;  // When the next fold is wanted.
   std::optional<RunCopier> fold_;

@@ -157,11 +157,14 @@ void RunStore::GiveUpMerges() {
 void RunStore::AllowDropBefore(Timestamp horizon, uint64_t live_rows) {
   droppable_ = std::max(droppable_, horizon);
   live_rows_ = live_rows;
-  const auto all = [](const auto& merge) { return merge->all; };
-  if (!failed_.ok() || std::any_of(merges_.begin(), merges_.end(), all) || !WorthMergingAll(live_rows)) return;
+  if (!failed_.ok() || merging_all() || !WorthMergingAll(live_rows)) return;
   if (!HasRoomToMergeAll(live_rows)) return LookForRoomLater();
   SIM_SOMETIMES(true, "all-runs-merged");
   MergeAll();
+}
+
+bool RunStore::merging_all() const {
+  return std::ranges::any_of(merges_, [](const auto& merge) { return merge->all; });
 }
 
 void RunStore::MergeAll() {
@@ -199,7 +202,7 @@ void RunStore::MergeIfScattered() {
 }
 
 bool RunStore::ReviewDeadRows(Timestamp horizon) {
-  if (std::ranges::any_of(merges_, [](const auto& merge) { return merge->all; })) return false;
+  if (merging_all()) return false;
   if (horizon > all_merged_at_) rows_after_all_ = 0;
   return true;
 }
@@ -376,6 +379,8 @@ Status RunStore::FinishMerge() {
     hooks_.on_old_run(space_, id);
   }
   if (task->all) rows_after_all_ = run_rows;
+  full_merges_ += task->all;
+  dropped_rows_ += task->rows - std::min(task->rows, run_rows);
   horizon_ = std::max(horizon_, horizon);
   hooks_.on_change();
   for (const auto& input : task->inputs) hooks_.on_old_run(space_, input->id);

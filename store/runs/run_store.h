@@ -23,6 +23,7 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -92,7 +93,13 @@ class RunStore {
   RunWriter NewRun(const RunContents& contents) { return NewRun(0, contents, Timestamp()); }
   // Starts a merge of all runs, in place of those that are under way. It ignores the room on the disk.
   void MergeAll();
+  bool HasRoomToMergeAll() const { return stored_.empty() || HasRoomToMergeAll(live_rows_); }
   bool merging() const { return !merges_.empty(); }
+  // Whether a merge of all runs is under way, and how many have ended since the store was opened.
+  bool merging_all() const;
+  uint64_t full_merges() const { return full_merges_; }
+  // Returns how many rows merges have left out since the last call.
+  uint64_t TakeDroppedRows() { return std::exchange(dropped_rows_, 0); }
   // What `writer` wrote, complete, becomes a run (or nothing, when it has no rows), in one write with `more`.
   // An error is final.
   Status Add(RunWriter* writer, KvBatch* more);
@@ -160,6 +167,8 @@ class RunStore {
   uint64_t rows_owed_ = 0;      // Of all permutations together, as in a slice.
   uint64_t rows_owed_max_ = 1;
   uint64_t rows_merged_ = 0;
+  uint64_t full_merges_ = 0;
+  uint64_t dropped_rows_ = 0;
   const std::shared_ptr<BackgroundWork> background_ = BackgroundWork::Of(kv_);
   MonotonicTime last_added_;
   bool loading_ = false;  // The last run that was added is of a bulk load.

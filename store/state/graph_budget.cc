@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "store/state/graph_state.h"
+#include "store/state/term_collector.h"
 
 namespace quadraft::store {
 namespace {
@@ -79,10 +80,13 @@ Status GraphState::JoinBudget() {
   blocks_ = budget_->blocks;
   budget_->states.push_back(this);
   budget_->DivideSetCaches();
+  QR_ASSIGN_OR_RETURN(collector_, TermCollector::Of(kv_, terms_));
+  collector_->Join(this);
   return OkStatus();
 }
 
 GraphState::~GraphState() {
+  if (collector_ != nullptr) collector_->Leave(this);
   if (budget_ == nullptr) return;
   std::erase(budget_->states, this);
   budget_->DivideSetCaches();

@@ -294,6 +294,7 @@ Status GraphState::ResumeStaging(SnapshotStaging staging) {
 
 // The record of how far it is goes with the rows.
 Status GraphState::MaybeFoldStaged() {
+  NoteDroppedRows();
   const bool some = staging_->index->recent_rows() > 0;
   if (!WantsFold(*staging_->index) && !(some && SIM_MAYBE("early-fold"))) return OkStatus();
   KvBatch record;
@@ -310,6 +311,7 @@ Status GraphState::DropStaging() {
   if (staging->on_state) staging->index->GiveUp(&batch);
   QR_RETURN_IF_ERROR(kv_.Write(&batch, false));
   if (staging->on_state) {
+    NoteDroppedRows(staging->index->stored_rows() + staging->index->recent_rows());
     staging->index->SweepAll();
   } else {
     Sweep(std::move(staging->index));
@@ -319,6 +321,7 @@ Status GraphState::DropStaging() {
 
 void GraphState::Sweep(std::unique_ptr<QuadIndex> index) {
   const SpaceId space = index->space();
+  NoteDroppedRows(index->stored_rows() + index->recent_rows());
   index.reset();
   sweeper_.Add(space);
 }
@@ -357,6 +360,8 @@ Status GraphState::InstallSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex
                                 bool in_log) {
   const SpaceId old = meta_.space;
   batch->Put(OldSpaceKey(group_, old), {});
+  // This goes into the store first, so that no crash loses the count.
+  NoteDroppedRows(index_->stored_rows() + index_->recent_rows());
   QR_RETURN_IF_ERROR(SwitchSpace(meta, std::move(index), std::move(tables), batch, in_log));
   sweeper_.Add(QR_MUTANT("sweeps-the-new-space") ? meta.space : old);
   return OkStatus();

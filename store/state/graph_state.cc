@@ -88,7 +88,10 @@ StatusOr<std::unique_ptr<QuadIndex>> GraphState::OpenIndex(SpaceId space) {
   QuadIndex::Options options = options_.index;
   options.layout = layout();
   return QuadIndex::Open(kv_, group_, space, options,
-                         [this](SpaceId of, RunId run) { sweeper_.AddRun(of, run); });
+                         [this](SpaceId of, RunId run) {
+                           sweeper_.AddRun(of, run);
+                           NoteDroppedRows();
+                         });
 }
 
 // Of a format before runs: its quads into a space of their own, which becomes the state by one write. What a

@@ -53,6 +53,7 @@
 namespace quadraft::store {
 
 class QuadWriter;
+class TermCollector;
 struct SnapshotSource;
 struct SnapshotStart;
 
@@ -201,6 +202,8 @@ class GraphState : public replica::StateMachine {
 
  private:
   friend class GraphSnapshotWriter;
+  friend class StoreCompaction;
+  friend class TermCollector;
   struct Ahead;  // graph_ahead.cc
   struct Budget;  // graph_budget.cc
   // What is kept beside the quads, with them in the store and in snapshots.
@@ -260,6 +263,10 @@ class GraphState : public replica::StateMachine {
   void RetireSpace(Timestamp cleared_at, std::vector<RetiredSpace>* retired) const;
   void NoteLateWrite(Timestamp at);
   std::shared_ptr<const ReadView> RetiredViewAt(Timestamp timestamp) const;
+  // graph_terms.cc
+  RunSet OwnAndStagedRuns() const;
+  uint64_t RetiredRows() const;
+  void NoteDroppedRows(uint64_t more = 0);  // `more` are those of a space that was given up.
   // graph_budget.cc
   Status JoinBudget();
   bool IsOpen(GroupId group) const;
@@ -354,6 +361,7 @@ class GraphState : public replica::StateMachine {
   Reclaimer reclaimer_;
   Sweeper sweeper_;
   std::unique_ptr<QuadIndex> index_;  // Of meta_.space.
+  std::shared_ptr<TermCollector> collector_;
   std::shared_ptr<Budget> budget_;      // All states of the store share this,
   std::shared_ptr<BlockCache> blocks_;  // and its cache of blocks.
   const std::shared_ptr<SetCache> sets_ = std::make_shared<SetCache>();

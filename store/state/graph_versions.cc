@@ -42,6 +42,7 @@ void GraphState::ReviewVersions() {
   versions_.Sample(now, newest());
   if (RoomOn(kv_.env().disk()) != DiskRoom::kAmple) retired_.clear();
   std::erase_if(retired_, [now](const RetiredSpace& space) { return space.expires <= now; });
+  NoteDroppedRows();  // Those of a retired space count once it is gone.
   // Merging all runs is expensive. It is considered again when the last version that was held has
   // become free, and under steady writes once in each length of the history.
   const bool all_free = versions_.oldest_needed() >= newest();

@@ -41,6 +41,7 @@ class QuadWriter {
   QuadWriter(KvStore& kv, DictionaryWriter& dictionary, QuadIndex& index, GraphMeta* meta)
       : kv_(kv),
         terms_(dictionary),
+        held_terms_(dictionary.dictionary()),
         index_(index),
         meta_(*meta),
         fresh_from_(dictionary.next_sequence()) {}
@@ -99,6 +100,7 @@ class QuadWriter {
 
   KvStore& kv_;
   DictionaryWriter& terms_;
+  std::shared_ptr<const Dictionary> held_terms_;  // It keeps the terms of this batch from being forgotten.
   QuadIndex& index_;
   GraphMeta& meta_;
   uint64_t fresh_from_;  // Terms from here on are new to the index.

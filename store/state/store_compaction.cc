@@ -1,0 +1,154 @@
+#include "store/state/store_compaction.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "store/state/graph_state.h"
+#include "store/state/term_collector.h"
+
+namespace quadraft::store {
+namespace {
+
+std::shared_ptr<TermCollector> CollectorOf(KvStore& kv) {
+  const auto collector = kv.Shared<TermCollector>(
+      []() -> StatusOr<std::shared_ptr<TermCollector>> { return NotFound("no state is open"); });
+  QR_CHECK(collector.ok()) << Message(collector.status());
+  return *collector;
+}
+
+// A merge counts each row once for every order that it writes.
+uint64_t RowsToMerge(const StoredRuns& runs, bool of_quads) {
+  uint64_t rows = 0;
+  bool one_graph = true;
+  for (const auto& run : runs) {
+    rows += run->rows;
+    one_graph &= run->graph != 0 && run->graph == runs.front()->graph;
+  }
+  if (!of_quads) return rows;
+  return rows * (one_graph ? kGraphFirstOrders.size() : size_t{kOrderCount});
+}
+
+}  // namespace
+
+StoreCompaction::StoreCompaction(KvStore& kv, bool erase)
+    : erase_(erase), collector_(CollectorOf(kv)) {}
+
+StatusOr<CompactionProgress> StoreCompaction::Advance() {
+  if (collector_->terms().dictionary()->layout() != Layout::kDense)
+    return FailedPrecondition("the store must be converted before it can be compacted");
+  while (stage_ != Stage::kFinished) {
+    QR_ASSIGN_OR_RETURN(CompactionProgress progress, AdvanceStage());
+    if (!progress.finished) return progress;
+    stage_ = static_cast<Stage>(static_cast<int>(stage_) + 1);
+    next_state_ = 0;
+  }
+  return CompactionProgress{.finished = true};
+}
+
+StatusOr<CompactionProgress> StoreCompaction::AdvanceStage() {
+  if (stage_ == Stage::kTerms) return ForgetTerms();
+  if (stage_ == Stage::kOldRuns) return AwaitOldRuns();
+  if (stage_ == Stage::kIndex) {
+    if (!merge_) collector_->terms().ReviewIndex(0);
+    return MergeAll(collector_->terms().index(), "merges the index of the terms");
+  }
+  // One state is merged at a time, so that the disk needs room for only one more copy.
+  if (next_state_ == collector_->states().size()) return CompactionProgress{.finished = true};
+  QR_ASSIGN_OR_RETURN(CompactionProgress progress, MergeState(*collector_->states()[next_state_]));
+  if (std::exchange(progress.finished, false)) ++next_state_;
+  return progress;
+}
+
+StatusOr<CompactionProgress> StoreCompaction::MergeState(GraphState& state) {
+  QR_RETURN_IF_ERROR(state.failed());
+  std::string step = StrCat("merges the runs of group ", state.group_);
+  // A snapshot or a large drop may have replaced the space.
+  if (merge_ && merge_->space != state.index_->space()) merge_.reset();
+  if (!merge_) {
+    QR_RETURN_IF_ERROR(PrepareState(state));
+    const QuadIndex& index = *state.index_;
+    if (index.runs()->stored.size() <= 1 && index.stored_rows() == state.quad_count())
+      return CompactionProgress{.finished = true, .step = std::move(step)};
+  }
+  return MergeAll(state.index_->stored(), std::move(step));
+}
+
+Status StoreCompaction::PrepareState(GraphState& state) const {
+  state.early_ = nullptr;
+  // A retired space holds a snapshot of the store, which would keep every old value in its files.
+  state.retired_.clear();
+  if (erase_) {
+    state.failed_ = state.DropStaging();
+    QR_RETURN_IF_ERROR(state.failed_);
+  }
+  QR_RETURN_IF_ERROR(state.Store(state.applied_index()));
+  state.index_->AllowDropBefore(erase_ ? state.newest() : state.Droppable(), state.quad_count());
+  return OkStatus();
+}
+
+StatusOr<CompactionProgress> StoreCompaction::MergeAll(RunStore& runs, std::string step) {
+  CompactionProgress progress{.step = std::move(step), .unit = "rows"};
+  if (!merge_) {
+    progress.finished = runs.runs().empty();
+    if (progress.finished) return progress;
+    merge_ = {.space = runs.space(),
+              .full_merges = runs.full_merges(),
+              .rows_merged = runs.rows_merged(),
+              .rows = RowsToMerge(runs.runs(), runs.space() != kDenseDictionarySpace)};
+    if (!runs.HasRoomToMergeAll())
+      return ResourceExhausted("its disk has no room for a second copy of the rows that it merges");
+    runs.MergeAll();
+  }
+  QR_RETURN_IF_ERROR(runs.failed());
+  const Merge merge = merge_.value_or(Merge());
+  progress.total = merge.rows;
+  progress.done = std::min(merge.rows, runs.rows_merged() - merge.rows_merged);
+  progress.finished = runs.full_merges() > merge.full_merges;
+  if (progress.finished) {
+    merge_.reset();
+  } else if (!runs.merging_all()) {
+    return ResourceExhausted("its disk became full during a merge: free some space");
+  }
+  return progress;
+}
+
+StatusOr<CompactionProgress> StoreCompaction::ForgetTerms() {
+  if (!forgotten_before_) {
+    // A round that is running may have marked rows that are gone now.
+    collector_->BeginRound();
+    forgotten_before_ = collector_->forgotten();
+  }
+  const TermCollector::Progress round = collector_->progress();
+  CompactionProgress progress{.done = round.done, .total = round.total};
+  switch (round.phase) {
+    case TermCollector::Phase::kIdle:
+      QR_RETURN_IF_ERROR(collector_->outcome());
+      terms_forgotten_ = collector_->forgotten() - *forgotten_before_;
+      progress.finished = true;
+      break;
+    case TermCollector::Phase::kWaiting:
+      progress.step = "waits for running queries";
+      progress.blocked_by = kLongReaders;
+      break;
+    case TermCollector::Phase::kMarking:
+      progress.step = "looks for unused terms";
+      progress.unit = "rows";
+      break;
+    case TermCollector::Phase::kSweeping:
+      progress.step = "forgets unused terms";
+      progress.unit = "terms";
+      break;
+  }
+  return progress;
+}
+
+// A sweeper works in order, so one moment without work suffices for each.
+CompactionProgress StoreCompaction::AwaitOldRuns() {
+  const std::vector<GraphState*>& states = collector_->states();
+  while (next_state_ < states.size() && !states[next_state_]->sweeps()) ++next_state_;
+  return {.finished = next_state_ == states.size() && !collector_->terms().sweeps(),
+          .step = "deletes the old runs"};
+}
+
+}  // namespace quadraft::store
