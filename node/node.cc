@@ -9,6 +9,7 @@
 #include "node/auth/browser_login.h"
 #include "node/auth/first_admin.h"
 #include "node/auth/role_limits.h"
+#include "node/cluster/compaction.h"
 #include "node/cluster/joining.h"
 #include "node/cluster/members.h"
 #include "node/cluster/settings_comparison.h"
@@ -218,6 +219,7 @@ Status Node::StartParts() {
                                        [this] { return http_->stats().requests; });
   backups_->Use(*remote_shards_, replicas_->throttle());
   scrub_ = std::make_unique<Scrub>(env_, *storage_, options_.scrub, [this](const Status& damage) { Fatal(damage); });
+  compaction_ = std::make_unique<Compaction>(LocalCompaction::Parts{env_, options_.id, *storage_, *replicas_, *shards_}, *rpc_);
   queries_ = std::make_unique<Queries>(env_, *snapshots_, *remote_, metrics_, resources_);
   mutations_ = std::make_unique<Mutations>(Mutations::Parts{.env = env_,
                                                             .self = options_.id,

@@ -175,6 +175,7 @@ class Node {
   std::unique_ptr<PlacementController> placement_;
   std::unique_ptr<Backups> backups_;
   std::unique_ptr<Scrub> scrub_;
+  std::unique_ptr<class Compaction> compaction_;
   std::unique_ptr<Queries> queries_;
   std::unique_ptr<Mutations> mutations_;
   std::unique_ptr<class Members> members_;

@@ -37,7 +37,8 @@ void Node::MakeWatchers() {
                            .log_segment_bytes = options_.log.segment_bytes,
                            .machine = options_.machine,
                            .process_memory_bytes = options_.process_memory_bytes,
-                           .certificate_ends = options_.certificate_ends};
+                           .certificate_ends = options_.certificate_ends,
+                           .compaction = compaction_.get()};
   cluster_view_ = std::make_unique<ClusterView>(parts);
   monitoring_ = std::make_unique<Monitoring>(
       parts, MonitoringOptions{.cluster_name = options_.cluster_name,
@@ -149,6 +150,7 @@ void Node::AddOperatorHandlers() {
                                     .tasks = tasks_,
                                     .placement = *placement_,
                                     .leader_timeout = options_.leader_timeout});
+  handlers_->Add<CompactionHandler>({.tasks = tasks_, .compaction = *compaction_});
   handlers_->Add<RestoreHandler>({.cluster = {.env = env_,
                                               .tasks = tasks_,
                                               .rpc = *rpc_,

@@ -11,6 +11,7 @@
 #include "jepsen/check_command.h"
 #include "tools/cli/admin/alerts.h"
 #include "tools/cli/admin/balance.h"
+#include "tools/cli/admin/compact.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/usage.h"
@@ -324,6 +325,8 @@ int main(int argc, char** argv) {
   AddCluster(&app, AddCommon, &grow);
   quadraft::cli::BalanceOptions balance;
   AddBalance(&app, AddCommon, &balance);
+  quadraft::cli::CompactOptions compact;
+  AddCompact(&app, AddCommon, &compact);
   AddCert(&app, &cert);
   quadraft::cli::ConfigOptions config;
   AddConfig(&app, &config);
@@ -354,6 +357,7 @@ int main(int argc, char** argv) {
   if (name == "cert") return RunCert(cert);
   if (name == "shard") return RunShard(shard);
   if (name == "cluster") return RunCluster(grow);
+  if (name == "compact") return RunCompact(compact);
   if (name == "balance") return RunBalance(balance);
   if (!accounts.command.empty()) return RunAccounts(accounts);
   if (name == "role") return RunRoles(roles);

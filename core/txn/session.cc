@@ -51,6 +51,8 @@ bool GetBody(std::string_view* in, SessionCommand* command, std::string_view* wr
       return GetUpdate(in, command, writes);
     case SessionCommand::Kind::kClose:
       return GetId(in, &command->session);
+    case SessionCommand::Kind::kRemoveMessages:
+      return true;
   }
   return false;
 }
@@ -102,6 +104,8 @@ std::string EncodeSessionCommand(const SessionCommand& command) {
     case SessionCommand::Kind::kClose:
       PutId(&out, command.session);
       break;
+    case SessionCommand::Kind::kRemoveMessages:
+      break;
   }
   return out;
 }
@@ -118,7 +122,7 @@ StatusOr<SessionCommand> DecodeSessionCommand(std::string_view payload, std::str
   SessionCommand command;
   const auto kind = static_cast<uint8_t>(payload[1]);
   payload.remove_prefix(2);
-  if (kind < 1 || kind > static_cast<uint8_t>(SessionCommand::Kind::kClose))
+  if (kind < 1 || kind > static_cast<uint8_t>(SessionCommand::Kind::kRemoveMessages))
     return DataLoss("session command: kind ", kind);
   command.kind = static_cast<SessionCommand::Kind>(kind);
   if (!GetVarint(&payload, &command.time_ms) || !GetBody(&payload, &command, writes) || !payload.empty())

@@ -29,6 +29,7 @@ namespace quadraft::txn {
 // Sequences of one session that may be under way at once; as many outcomes are kept at most.
 inline constexpr uint64_t kSessionWindow = 256;
 inline constexpr size_t kOutcomeMessageBytesMax = 512;  // More of an error's text is cut.
+inline constexpr std::string_view kRemovedMessage = "the update failed; `quadraft compact --erase` has removed its message";
 
 struct SessionId {
   LogIndex index;    // Of the entry that registered it.
@@ -49,7 +50,8 @@ struct SessionOutcome {
 };
 
 struct SessionCommand {
-  enum class Kind : uint8_t { kRegister = 1, kUpdate = 2, kClose = 3 };
+  // kRemoveMessages names no session. It replaces the message of every outcome by kRemovedMessage.
+  enum class Kind : uint8_t { kRegister = 1, kUpdate = 2, kClose = 3, kRemoveMessages = 4 };
   Kind kind = Kind::kRegister;
   uint64_t time_ms = 0;  // As the leader counts it, from the time that it found in the state.
   SessionId session;     // Of kRegister only the key.

@@ -8,12 +8,23 @@
 #include "core/base/sim_points.h"
 
 namespace quadraft::txn {
+namespace {
+
+bool HasOwnMessage(const std::pair<const uint64_t, SessionOutcome>& kept) {
+  return !kept.second.message.empty() && kept.second.message != kRemovedMessage;
+}
+
+}  // namespace
 
 SessionResult SessionTable::Begin(const SessionCommand& command, LogIndex index) {
   Advance(command.time_ms);
   if (command.kind == SessionCommand::Kind::kRegister) {
     Register(command, index);
     return {SessionVerdict::kDone, 1, {.index = index}};
+  }
+  if (command.kind == SessionCommand::Kind::kRemoveMessages) {
+    RemoveMessages();
+    return {SessionVerdict::kDone, 0, {.index = index}};
   }
   const Session* const session = Find(command.session);
   if (session == nullptr) {
@@ -158,6 +169,23 @@ void SessionTable::Remove(LogIndex number) {
   by_deadline_.erase({session.deadline_ms, number});
   changed_.insert(number);
   sessions_.erase(found);
+}
+
+bool SessionTable::HasMessages() const {
+  return std::ranges::any_of(sessions_, [](const auto& entry) { return std::ranges::any_of(entry.second->outcomes, HasOwnMessage); });
+}
+
+void SessionTable::RemoveMessages() {
+  for (const auto& [number, shared] : sessions_) {
+    if (std::ranges::none_of(shared->outcomes, HasOwnMessage)) continue;
+    Session& session = Mutable(number);
+    for (auto& kept : session.outcomes) {
+      if (!HasOwnMessage(kept)) continue;
+      summary_.digest.Subtract(OutcomeFingerprint(session.id, kept.first, kept.second));
+      kept.second.message = kRemovedMessage;
+      summary_.digest.Add(OutcomeFingerprint(session.id, kept.first, kept.second));
+    }
+  }
 }
 
 // It lives on, and what its client has is dropped.

@@ -59,6 +59,9 @@ class SessionTable {
   // Whether the session is open, and a command with the time `time_ms` would expire it.
   bool ExpiresBy(const SessionId& id, uint64_t time_ms) const;
 
+  // Returns true if a command of the kind kRemoveMessages would change anything.
+  bool HasMessages() const;
+
   const SessionSummary& summary() const { return summary_; }
   const SessionCounters& counters() const { return counters_; }
   size_t outcomes() const { return outcomes_; }  // Of all sessions.
@@ -87,6 +90,7 @@ class SessionTable {
   void Advance(uint64_t time_ms);
   void Register(const SessionCommand& command, LogIndex index);
   void Remove(LogIndex number);
+  void RemoveMessages();
   void Add(std::shared_ptr<Session> session);
   void Use(LogIndex number, uint64_t kept_from);
   const Session* Find(const SessionId& id) const;

@@ -8,6 +8,7 @@
 
 #include "node/http/accounts_handler.h"
 #include "node/http/admin_handler.h"
+#include "node/http/compaction_handler.h"
 #include "node/http/console_handler.h"
 #include "node/http/graph_store_handler.h"
 #include "node/http/monitoring_handler.h"
@@ -33,11 +34,12 @@ class Handlers {
   }
 
  private:
-  std::tuple<
-      std::optional<QueryHandler>, std::optional<UpdateHandler>, std::optional<SparqlHandler>,
-      std::optional<GraphStoreHandler>, std::optional<OtherStoresHandler>,
-      std::optional<AccountsHandler>, std::optional<AdminHandler>, std::optional<MonitoringHandler>,
-      std::optional<ConsoleHandler>, std::optional<RestoreHandler>, std::optional<PlacementHandler>>
+  std::tuple<std::optional<QueryHandler>, std::optional<UpdateHandler>,
+             std::optional<SparqlHandler>, std::optional<GraphStoreHandler>,
+             std::optional<OtherStoresHandler>, std::optional<AccountsHandler>,
+             std::optional<AdminHandler>, std::optional<MonitoringHandler>,
+             std::optional<ConsoleHandler>, std::optional<RestoreHandler>,
+             std::optional<PlacementHandler>, std::optional<CompactionHandler>>
       handlers_;
 };
 

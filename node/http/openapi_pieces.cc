@@ -110,6 +110,10 @@ constexpr Parameter kParameters[] = {
      "The position of an earlier backup, in hexadecimal. The stream then holds only the changes "
      "since that backup."},
     {"cluster", "query", "string", "The id of the cluster that the earlier backup came from."},
+    {"erase", "query", "boolean",
+     "Also gives up old versions, so that no node's log or state holds deleted data."},
+    {"blocked-timeout", "query", "integer",
+     "How many seconds a query, a backup or a transaction may hold up a node. The default is 60."},
     {"from", "query", "integer", "The index of the first log entry to send. The default is 1."},
     {"step", "query", "'begin'|'quads'|'verify'|'sessions'|'finish'", "The step of the restore.",
      true},
@@ -258,6 +262,7 @@ constexpr Response kResponses[] = {
     {"Reloaded", 200, "The node has read its settings again.", "application/json=Reloaded"},
     {"Upgrade", 200, "The body is the state of the upgrade.", "application/json=Upgrade"},
     {"Drain", 200, "The body says whether the node is being drained.", "application/json=Drain"},
+    {"Compaction", 200, "The body is the state of the compaction.", "application/json=Compaction"},
     {"Backup", 200,
      "The body is a stream of backup records. The node breaks the connection off if an error "
      "occurs after the stream has begun. A backup of the state is compressed if the client accepts "

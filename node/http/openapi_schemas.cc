@@ -185,6 +185,16 @@ constexpr Schema kSchemas[] = {
      "node:integer speaks:integer layout?:string needs_restart?:boolean obstacle?:string"},
     {"Drain", "`leads` counts the Raft groups that the node still leads.",
      "draining:boolean leads:integer waits_for?:string"},
+    {"Compaction",
+     "A compaction of all nodes. `started` is in Unix seconds. If there was none, only `state` is "
+     "present.",
+     "state:'none'|'running'|'done'|'failed' error?:string id?:integer erase?:boolean "
+     "coordinator?:integer started?:integer attempt?:integer nodes?:NodeCompaction[]"},
+    {"NodeCompaction",
+     "One node's part of a compaction. `done` and `total` describe the step and count in `unit`.",
+     "node:integer state:'none'|'running'|'done'|'failed' error?:string step?:string "
+     "done?:integer total?:integer unit?:string bytes_before?:integer bytes_after?:integer "
+     "terms_forgotten?:integer"},
     {"BackupNoted", "The time of the last backup, in Unix seconds.", "last_backup:integer"},
     {"RestoreBegun",
      "`first_buckets` has the first bucket of each shard. With `verified`, an earlier attempt has "

@@ -429,6 +429,9 @@ class OpenApiTest : public testing::Test {
     Send("PUT", "/settings/union-default-graph", 400, kPlainType, "perhaps");
     Send("DELETE", "/settings/union-default-graph", 200);
     Send("DELETE", "/settings/http", 412);
+    Send("POST", "/compact?erase=perhaps", 400);
+    Send("POST", "/compact", 200);
+    Get("/compact");
     Send("POST", "/drain", 200);
     Get("/readyz", 503);
     Send("DELETE", "/drain", 200);

@@ -109,7 +109,8 @@ proto::NodeReport ClusterView::Report() const {
                 .replicas = parts_.replicas,
                 .shards = parts_.shards,
                 .backups = parts_.backups,
-                .scrub = parts_.scrub},
+                .scrub = parts_.scrub,
+                .compaction = parts_.compaction},
                &report);
   return report;
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/base/json.h"
+#include "node/cluster/compaction.h"
 
 namespace quadraft::node {
 namespace {
@@ -54,6 +55,14 @@ void AddLongTasks(const LongTaskSources& sources, proto::NodeReport* report) {
     Add("scrub", "reads the whole store to find what the disk has damaged", "bytes", report,
         scrub.round_bytes, Extrapolate(scrub.round_bytes, scrub.round_share),
         started(scrub.reading_since));
+  }
+  if (sources.compaction != nullptr && sources.compaction->local().working()) {
+    const LocalCompaction& local = sources.compaction->local();
+    const proto::NodeCompaction& status = local.status();
+    std::optional<uint64_t> done, total;
+    if (status.total() > 0) done = status.done(), total = status.total();
+    Add(local.erases() ? "erase" : "compact", status.step(), status.unit(), report, done, total,
+        started(local.since()));
   }
   uint64_t owed = 0;
   for (const Shards::Part& part : sources.shards.all()) {

@@ -1,5 +1,5 @@
 // Lists a node's long-running work for /tasks: backups, snapshots from and to other nodes, a scrub,
-// and merges that are behind.
+// a compaction, and merges that are behind.
 #ifndef QUADRAFT_NODE_MONITOR_LONG_TASKS_H_
 #define QUADRAFT_NODE_MONITOR_LONG_TASKS_H_
 
@@ -19,12 +19,16 @@ inline constexpr int kTasksShownMax = 100;
 // Merges with fewer remaining rows are not shown, because they finish at once.
 inline constexpr uint64_t kMergeRowsShownMin = 1'000'000;
 
+class Compaction;
+
 struct LongTaskSources {
   Env& env;
   const replica::ReplicaHost& replicas;
   const Shards& shards;
   const Backups& backups;
   const Scrub& scrub;
+  // This may be null.
+  const Compaction* compaction = nullptr;
 };
 void AddLongTasks(const LongTaskSources& sources, proto::NodeReport* report);
 

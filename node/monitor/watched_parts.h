@@ -31,6 +31,8 @@
 
 namespace quadraft::node {
 
+class Compaction;
+
 struct WatchedParts {
   Env& env;
   TaskScope& tasks;
@@ -61,6 +63,9 @@ struct WatchedParts {
   std::function<MachineStats()> machine;
   std::function<uint64_t()> process_memory_bytes;
   std::function<std::map<std::string, int64_t>()> certificate_ends;
+
+  // This may be null.
+  const Compaction* compaction = nullptr;
 };
 
 }  // namespace quadraft::node

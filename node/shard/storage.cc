@@ -236,6 +236,32 @@ Status Storage::OpenSound(bool suspected) {
   return OkStatus();
 }
 
+std::vector<const store::GraphState*> Storage::OpenedStates() const {
+  std::vector<const store::GraphState*> states;
+  states.reserve(states_.size());
+  for (const auto& [group, state] : states_) states.push_back(state.get());
+  return states;
+}
+
+uint64_t Storage::FileBytes() const {
+  uint64_t bytes = 0;
+  for (const std::string_view folder : {kLogFolder, kStateFolder, kDamagedFolder}) {
+    // LevelDB may remove a file at any moment.
+    for (const std::string& name : env_.disk().List(folder).value_or(std::vector<std::string>()))
+      bytes += env_.disk().FileSize(StrCat(folder, "/", name)).value_or(0);
+  }
+  return bytes;
+}
+
+Status Storage::RemoveDamagedState() {
+  const auto names = env_.disk().List(kDamagedFolder);
+  if (absl::IsNotFound(names.status())) return OkStatus();
+  QR_RETURN_IF_ERROR(names.status());
+  for (const std::string& name : *names)
+    QR_RETURN_IF_ERROR(env_.disk().Remove(StrCat(kDamagedFolder, "/", name)));
+  return names->empty() ? OkStatus() : env_.disk().SyncDirectory(kDamagedFolder);
+}
+
 Status Storage::DamageOfStates() const {
   for (const auto& [group, state] : states_) {
     if (absl::IsDataLoss(state->failed())) return state->failed();
@@ -357,10 +383,7 @@ Status Storage::ReplaceStates(const Status& damage) {
       StrCat(Message(damage), ". The state is fetched from the other nodes; the damaged one is in ",
              kDamagedFolder, "/, which nothing needs"));
   QR_RETURN_IF_ERROR(store::CreateDirectoryDurably(env_.disk(), kDamagedFolder));
-  QR_ASSIGN_OR_RETURN(const auto older, env_.disk().List(kDamagedFolder));
-  for (const std::string& name : older) {
-    QR_RETURN_IF_ERROR(env_.disk().Remove(StrCat(kDamagedFolder, "/", name)));
-  }
+  QR_RETURN_IF_ERROR(RemoveDamagedState());
   QR_ASSIGN_OR_RETURN(const auto names, env_.disk().List(kStateFolder));
   for (const std::string& name : names) {
     QR_RETURN_IF_ERROR(

@@ -122,6 +122,12 @@ class Storage {
   const store::GraphState& state(GroupId group) const { return *states_.at(group); }
   bool is_witness() const { return !witnesses_.empty(); }
   const std::vector<GroupId>& groups() const { return groups_; }
+  // Returns every open state, including the empty ones of replicas that have left the node.
+  std::vector<const store::GraphState*> OpenedStates() const;
+  // Returns the size of the files of the log and the states.
+  uint64_t FileBytes() const;
+  // Removes the files of a damaged state that was moved aside.
+  Status RemoveDamagedState();
   // Returns the error of a state that cannot go on because of damage on the disk, or OK.
   Status DamageOfStates() const;
   // Reports damage that was found in a state while the node ran. The next start reads all of the

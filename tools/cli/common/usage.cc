@@ -25,6 +25,7 @@ constexpr std::string_view kCommandExamples[] = {
     "balance pause size load",
     "cert certs n1 10.0.0.1 node:1",
     "cluster grow --replicas 3 --yes",
+    "compact --erase",
     "config explain query-timeout",
     "convert people.ttl --to jsonld",
     "debug zip cluster.zip",

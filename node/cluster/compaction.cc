@@ -1,0 +1,201 @@
+#include "node/cluster/compaction.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace quadraft::node {
+namespace {
+
+constexpr Duration kMemberPollInterval = milliseconds(200);
+constexpr Duration kMemberCallTimeout = seconds(2);
+
+bool IsNodeDone(const proto::NodeCompaction& node) {
+  return node.state() == proto::COMPACTION_DONE;
+}
+
+Task<StatusOr<std::string>> CallMember(RpcEndpoint& rpc, NodeId node, std::string request) {
+  const auto call = [&](Callback<StatusOr<std::string>>::Done done) {
+    rpc.Call(node, RpcMethod::kCompaction, std::move(request), kMemberCallTimeout, std::move(done));
+  };
+  co_return co_await Callback<StatusOr<std::string>>(call);
+}
+
+}  // namespace
+
+Compaction::Compaction(const LocalCompaction::Parts& parts, RpcEndpoint& rpc)
+    : parts_(parts), rpc_(rpc), local_(parts) {
+  rpc_.Handle(RpcMethod::kCompaction,
+              [this](NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
+                Serve(from, bytes, std::move(reply));
+              });
+}
+
+void Compaction::Serve(NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
+  proto::CompactionRequest request;
+  if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return reply(InvalidArgument("a request for a compaction is malformed"));
+  if (request.kind() == proto::CompactionRequest::REPORT) return reply(report_.SerializeAsString());
+  if (request.kind() == proto::CompactionRequest::BEGIN) coordinator_ = from;
+  reply(local_.Serve(request).SerializeAsString());
+}
+
+uint64_t Compaction::DrawNumber() {
+  // A number is never zero, and JSON carries it exactly.
+  return 1 + parts_.env.random("compaction").Below(uint64_t{1} << 52);
+}
+
+proto::CompactionReport Compaction::Start(const CompactionOptions& options) {
+  tasks_.DestroyAll();
+  coordinator_ = parts_.self;
+  report_.Clear();
+  report_.set_id(DrawNumber());
+  report_.set_coordinator(parts_.self.value());
+  report_.set_erase(options.erase);
+  report_.set_state(proto::COMPACTION_RUNNING);
+  report_.set_started(parts_.env.clock().WallNow().unix_us / 1'000'000);
+  tasks_.Spawn(Coordinate(options));
+  return report_;
+}
+
+Task<StatusOr<proto::CompactionReport>> Compaction::Report() {
+  const NodeId coordinator = coordinator_;
+  if (coordinator == NodeId{} || coordinator == parts_.self) co_return report_;
+  proto::CompactionRequest request;
+  request.set_kind(proto::CompactionRequest::REPORT);
+  const StatusOr<std::string> answer =
+      co_await CallMember(rpc_, coordinator, request.SerializeAsString());
+  proto::CompactionReport report;
+  if (answer.ok() && report.ParseFromString(*answer)) co_return report;
+  co_return Unavailable("node ", coordinator, " coordinates the compaction and does not answer");
+}
+
+Task<void> Compaction::Coordinate(CompactionOptions options) {
+  Status outcome = Aborted(
+      "replicas or members kept changing during ", kAttemptsMax,
+      " attempts, so old versions may have reached a node that had finished: wait until `quadraft "
+      "balance status` shows no moves and all nodes have caught up");
+  for (uint32_t attempt = 1; attempt <= kAttemptsMax; ++attempt) {
+    report_.set_attempt(attempt);
+    const StatusOr<bool> counts = co_await Attempt(options);
+    if (counts.ok() && !*counts) continue;
+    outcome = counts.status();
+    break;
+  }
+  report_.set_state(outcome.ok() ? proto::COMPACTION_DONE : proto::COMPACTION_FAILED);
+  report_.set_error(std::string(Message(outcome)));
+  const std::string_view what = options.erase ? "erasure" : "compaction";
+  if (outcome.ok()) {
+    parts_.env.Log(LogLevel::kInfo, StrCat("the ", what, " has finished on all nodes"));
+  } else {
+    parts_.env.Log(LogLevel::kWarning, StrCat("the ", what, " has failed: ", Message(outcome)));
+  }
+}
+
+std::vector<NodeId> Compaction::Members() const {
+  return parts_.replicas.raft(kSystemGroup).configuration().Members().nodes();
+}
+
+Task<StatusOr<bool>> Compaction::Attempt(const CompactionOptions& options) {
+  const std::vector<NodeId> members = Members();
+  if (std::ranges::find(members, parts_.self) == members.end() || parts_.shards.awaits_directory())
+    co_return Unavailable("node ", parts_.self, " is not a working member: ask another node");
+  std::map<NodeId, proto::NodeCompaction> earlier;
+  for (const proto::NodeCompaction& node : report_.nodes()) earlier[NodeId(node.node())] = node;
+  report_.clear_nodes();
+  for (const NodeId member : members) report_.add_nodes()->set_node(member.value());
+
+  proto::CompactionRequest request;
+  request.set_job(DrawNumber());
+  request.set_erase(options.erase);
+  request.set_blocked_timeout_ms(static_cast<uint64_t>(options.blocked_timeout / milliseconds(1)));
+  request.set_kind(proto::CompactionRequest::BEGIN);
+  QR_CO_RETURN_IF_ERROR(co_await AskAll(request));
+  QR_CO_RETURN_IF_ERROR(co_await CollectFences(&request, options.blocked_timeout));
+  request.set_kind(proto::CompactionRequest::RUN);
+  while (!std::ranges::all_of(report_.nodes(), IsNodeDone)) {
+    QR_CO_RETURN_IF_ERROR(co_await AskAll(request));
+    co_await Sleep(parts_.env.executor(), kMemberPollInterval);
+  }
+  // Only now is there no node left that could send old versions.
+  QR_CO_RETURN_IF_ERROR(co_await AskAll(request));
+
+  bool received = false;
+  for (proto::NodeCompaction& node : *report_.mutable_nodes()) {
+    received |= node.received_state();
+    const auto before = earlier.find(NodeId(node.node()));
+    if (before == earlier.end()) continue;
+    node.set_bytes_before(before->second.bytes_before());
+    node.set_terms_forgotten(node.terms_forgotten() + before->second.terms_forgotten());
+  }
+  co_return !options.erase || (!received && Members() == members);
+}
+
+Task<Status> Compaction::CollectFences(proto::CompactionRequest* request, Duration timeout) {
+  request->set_kind(proto::CompactionRequest::FENCE);
+  // A leader that waits for a transaction gives up first, and has the better message.
+  const MonotonicTime deadline = parts_.env.clock().Now() + timeout + kSilenceMax;
+  std::map<uint64_t, uint64_t> fences;
+  while (true) {
+    QR_CO_RETURN_IF_ERROR(co_await AskAll(*request));
+    for (const proto::NodeCompaction& node : report_.nodes()) {
+      for (const proto::GroupIndex& fence : node.fences())
+        fences[fence.group()] = std::max(fences[fence.group()], fence.index());
+    }
+    std::optional<GroupId> missing;
+    for (const Shard* const shard : AllShardsOf(parts_.shards)) {
+      if (!fences.contains(shard->group().value())) missing = shard->group();
+    }
+    if (!missing) break;
+    if (parts_.env.clock().Now() >= deadline)
+      co_return Unavailable("group ", *missing, " has no working leader: see `quadraft status`");
+    co_await Sleep(parts_.env.executor(), kMemberPollInterval);
+  }
+  for (const auto& [group, index] : fences) {
+    proto::GroupIndex& fence = *request->add_fences();
+    fence.set_group(group);
+    fence.set_index(index);
+  }
+  co_return OkStatus();
+}
+
+Task<Status> Compaction::AskAll(const proto::CompactionRequest& request) {
+  for (proto::NodeCompaction& row : *report_.mutable_nodes()) {
+    const NodeId node(row.node());
+    StatusOr<proto::NodeCompaction> answer = co_await Ask(node, request);
+    if (answer.ok()) {
+      row = *std::move(answer);
+    } else {
+      row.set_state(proto::COMPACTION_FAILED);
+      row.set_error(std::string(Message(answer.status())));
+    }
+    row.set_node(node.value());
+    if (row.state() == proto::COMPACTION_FAILED)
+      co_return FailedPrecondition("node ", node, ": ", row.error());
+  }
+  co_return OkStatus();
+}
+
+Task<StatusOr<proto::NodeCompaction>> Compaction::Ask(NodeId node,
+                                                      const proto::CompactionRequest& request) {
+  if (node == parts_.self) co_return local_.Serve(request);
+  const MonotonicTime deadline = parts_.env.clock().Now() + kSilenceMax;
+  while (parts_.env.clock().Now() < deadline) {
+    const StatusOr<std::string> bytes =
+        co_await CallMember(rpc_, node, request.SerializeAsString());
+    proto::NodeCompaction answer;
+    if (bytes.ok() && answer.ParseFromString(*bytes)) co_return answer;
+    if (absl::IsUnimplemented(bytes.status())) {
+      co_return FailedPrecondition(
+          "it runs an older program: upgrade it, run `quadraft upgrade finalize`, and restart each "
+          "node to convert its store");
+    }
+    co_await Sleep(parts_.env.executor(), kMemberPollInterval);
+  }
+  co_return Unavailable("it has not answered for ", kSilenceMax / seconds(1),
+                        " s: start it, or remove it from the cluster and destroy its disk");
+}
+
+}  // namespace quadraft::node

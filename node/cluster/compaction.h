@@ -1,0 +1,72 @@
+// Coordinates `quadraft compact` over all members. The node that gets the command asks every member
+// to check that it can take part, collects a fence for each group from its leader, and then polls
+// the members until each has compacted its own disk up to those fences (local_compaction.h).
+//
+//   proto::CompactionReport begun = compaction.Start({.erase = true});
+//   StatusOr<proto::CompactionReport> later = co_await compaction.Report();  // On any member.
+//
+// An erasure counts only if no member received a snapshot or a replica while it ran, and the
+// members stayed the same. Otherwise a node that had finished might have been sent old versions by
+// one that had not, and the erasure begins again.
+//
+// Nothing of this is stored. A restart of a node fails the compaction, and a new compaction replaces
+// one that is running.
+#ifndef QUADRAFT_NODE_CLUSTER_COMPACTION_H_
+#define QUADRAFT_NODE_CLUSTER_COMPACTION_H_
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "core/base/task.h"
+#include "core/proto/compaction.pb.h"
+#include "node/base/rpc.h"
+#include "node/cluster/local_compaction.h"
+
+namespace quadraft::node {
+
+struct CompactionOptions {
+  bool erase = false;
+  // How long a query, a backup, a transaction or a lagging replica may hold up a node.
+  Duration blocked_timeout = seconds(60);
+};
+
+class Compaction {
+ public:
+  static constexpr uint32_t kAttemptsMax = 3;
+  // A member that does not answer for this long fails the compaction.
+  static constexpr Duration kSilenceMax = seconds(10);
+
+  Compaction(const LocalCompaction::Parts& parts, RpcEndpoint& rpc);
+
+  proto::CompactionReport Start(const CompactionOptions& options);
+  // Returns the state of the last compaction that this node took part in, from its coordinator.
+  Task<StatusOr<proto::CompactionReport>> Report();
+
+  const LocalCompaction& local() const { return local_; }
+
+ private:
+  void Serve(NodeId from, std::string_view bytes, RpcEndpoint::Reply reply);
+  Task<void> Coordinate(CompactionOptions options);
+  // Returns false if the attempt does not count.
+  Task<StatusOr<bool>> Attempt(const CompactionOptions& options);
+  Task<Status> CollectFences(proto::CompactionRequest* request, Duration timeout);
+  // Puts the answers into the report. Returns the first error of a member.
+  Task<Status> AskAll(const proto::CompactionRequest& request);
+  Task<StatusOr<proto::NodeCompaction>> Ask(NodeId node, const proto::CompactionRequest& request);
+  std::vector<NodeId> Members() const;
+  uint64_t DrawNumber();
+
+  const LocalCompaction::Parts parts_;
+  RpcEndpoint& rpc_;
+  LocalCompaction local_;
+  // The node that began the last compaction, or zero.
+  NodeId coordinator_;
+  // The last compaction that this node coordinated.
+  proto::CompactionReport report_;
+  TaskScope tasks_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_CLUSTER_COMPACTION_H_

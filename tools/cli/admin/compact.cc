@@ -1,0 +1,147 @@
+#include "tools/cli/admin/compact.h"
+
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <utility>
+#include <vector>
+
+#include "tools/cli/admin/placement_client.h"
+#include "tools/cli/common/table.h"
+#include "tools/cli/common/world.h"
+
+namespace quadraft::cli {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::string_view kErasedText =
+    "Erased: the logs and states of these nodes no longer hold what was deleted before this "
+    "command began.\n"
+    "Not covered:\n"
+    "  - backups and archived logs\n"
+    "  - audit logs, the nodes' own output, and exported traces\n"
+    "  - the disks of nodes that have left the cluster\n"
+    "  - the memory of running nodes, including their lists of slow queries\n"
+    "  - freed blocks and snapshots of the file system or the device\n"
+    "A text also stays while any quad, or any update since the command began, contains it.\n";
+
+std::string CompactionProgressText(const json& report) {
+  std::string text;
+  if (NumberAt(report, "attempt") > 1)
+    StrAppend(&text, "attempt ", NumberAt(report, "attempt"), ", because replicas changed\n");
+  for (const json& node : ArrayAt(report, "nodes")) {
+    if (TextAt(node, "state") == "none") continue;
+    StrAppend(&text, "node ", NumberAt(node, "node"), ": ",
+              TextAt(node, node.contains("step") ? "step" : "state"));
+    if (const uint64_t total = NumberAt(node, "total"); total > 0) {
+      StrAppend(&text, ", ", 100 * NumberAt(node, "done") / total, " % of ", total, " ",
+                TextAt(node, "unit"));
+    }
+    text += '\n';
+  }
+  return text;
+}
+
+void PrintCompaction(const json& report, bool erased) {
+  std::vector<std::vector<std::string>> rows = {{"NODE", "BEFORE", "AFTER", "TERMS FORGOTTEN"}};
+  uint64_t before = 0, after = 0;
+  for (const json& node : ArrayAt(report, "nodes")) {
+    before += NumberAt(node, "bytes_before");
+    after += NumberAt(node, "bytes_after");
+    rows.push_back({StrCat(NumberAt(node, "node")), SizeText(NumberAt(node, "bytes_before")),
+                    SizeText(NumberAt(node, "bytes_after")),
+                    StrCat(NumberAt(node, "terms_forgotten"))});
+  }
+  PrintTable(std::cout, rows);
+  std::cout << "The nodes took " << SizeText(before) << " and take " << SizeText(after)
+            << " now.\n";
+  if (erased) {
+    std::cout << kErasedText;
+  } else {
+    std::cout << "Recent versions of deleted quads are still kept; --erase gives them up too.\n";
+  }
+}
+
+// Replaces *report by the present state of the same compaction.
+Task<StatusOr<PlacementClient::Progress>> LookAtCompaction(PlacementClient& client, json* report) {
+  QR_CO_ASSIGN_OR_RETURN(json now, co_await client.Get("/compact"));
+  if (NumberAt(now, "id") != NumberAt(*report, "id")) {
+    // A node that the coordinator has not reached yet reports an earlier compaction, or none.
+    if (NumberAt(now, "started") >= NumberAt(*report, "started") &&
+        TextAt(now, "state") == "running") {
+      co_return FailedPrecondition("a newer compaction has replaced this one");
+    }
+    co_return Unavailable("the compaction is not known; node ", NumberAt(*report, "coordinator"),
+                          " may have been restarted");
+  }
+  *report = std::move(now);
+  PlacementClient::Progress progress;
+  progress.done = TextAt(*report, "state") != "running";
+  progress.text = CompactionProgressText(*report);
+  co_return progress;
+}
+
+Task<int> Compact(Env& env, std::vector<std::string> endpoints, const CompactOptions& options) {
+  PlacementClient client(env, std::move(endpoints), options.common);
+  const std::string query = StrCat("erase=", options.erase ? "true" : "false",
+                                   "&blocked-timeout=", options.blocked_timeout_s);
+  StatusOr<json> report = co_await client.Send("POST", "/compact", query);
+  if (!report.ok()) co_return Complain(report.status());
+  Status outcome;
+  if (!options.wait.no_wait) {
+    PlacementClient::Look look = [&] { return LookAtCompaction(client, &*report); };
+    outcome = co_await client.Await(std::move(look), seconds(options.wait.wait_s));
+  }
+  if (absl::IsAborted(outcome)) {
+    co_return Complain(Aborted("not done after ", options.wait.wait_s,
+                               " s; the nodes go on with it, and GET /compact shows how"));
+  }
+  if (outcome.ok() && TextAt(*report, "state") == "failed")
+    outcome = FailedPrecondition(TextAt(*report, "error"));
+  if (options.output == "json") std::cout << report->dump(2) << "\n";
+  if (!outcome.ok()) {
+    co_return Complain(FailedPrecondition(
+        options.erase ? "the erasure is not complete: " : "the compaction is not complete: ",
+        Message(outcome), ". The command can be repeated"));
+  }
+  if (options.output == "json") co_return 0;
+  if (options.wait.no_wait) {
+    std::cout << "The compaction has begun; GET /compact shows how far it is.\n";
+  } else {
+    PrintCompaction(*report, options.erase);
+  }
+  co_return 0;
+}
+
+}  // namespace
+
+void AddCompact(CLI::App* app, const AddCommonOptions& common, CompactOptions* options) {
+  CLI::App* const command = app->add_subcommand(
+      "compact", "Return the space of deleted data on every node, or erase it (docs/erasure.md)");
+  common(command, &options->common);
+  command->add_flag("--erase", options->erase,
+                    "Also give up old versions, so that no node's log or state holds deleted data");
+  command
+      ->add_option("--blocked-timeout", options->blocked_timeout_s,
+                   "Seconds for which a query, a backup or a transaction may hold up a node")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 86'400));
+  CLI::Option* const limit =
+      command
+          ->add_option("--wait", options->wait.wait_s,
+                       "Seconds to wait until all nodes are done; they go on after that")
+          ->capture_default_str();
+  command->add_flag("--no-wait", options->wait.no_wait, "Return as soon as the work has begun")
+      ->excludes(limit);
+  command->add_option("--output,-o", options->output, "table or json")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"table", "json"}));
+}
+
+int RunCompact(const CompactOptions& options) {
+  auto endpoints = ParseEndpoints(options.common.endpoint);
+  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  return RunFlow(options.common, [&](Env& env) { return Compact(env, *endpoints, options); });
+}
+
+}  // namespace quadraft::cli

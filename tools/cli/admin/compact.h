@@ -1,0 +1,25 @@
+// quadraft compact, which returns the space of deleted data on every node, and can erase that data.
+#ifndef QUADRAFT_TOOLS_CLI_ADMIN_COMPACT_H_
+#define QUADRAFT_TOOLS_CLI_ADMIN_COMPACT_H_
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <string>
+
+#include "tools/cli/common/commands.h"
+
+namespace quadraft::cli {
+
+struct CompactOptions {
+  ClientCommon common;
+  bool erase = false;
+  uint32_t blocked_timeout_s = 60;
+  WaitOptions wait;
+  std::string output = "table";
+};
+void AddCompact(CLI::App* app, const AddCommonOptions& common, CompactOptions* options);
+int RunCompact(const CompactOptions& options);
+
+}  // namespace quadraft::cli
+
+#endif  // QUADRAFT_TOOLS_CLI_ADMIN_COMPACT_H_
