@@ -9,8 +9,8 @@
 // members stayed the same. Otherwise a node that had finished might have been sent old versions by
 // one that had not, and the erasure begins again.
 //
-// Nothing of this is stored. A restart of a node fails the compaction, and a new compaction replaces
-// one that is running.
+// Nothing of this is stored. A restart of a node fails the compaction, and a new compaction
+// replaces one that is running.
 #ifndef QUADRAFT_NODE_CLUSTER_COMPACTION_H_
 #define QUADRAFT_NODE_CLUSTER_COMPACTION_H_
 

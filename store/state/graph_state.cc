@@ -12,6 +12,7 @@
 #include "store/index/index_view.h"
 #include "store/state/format2.h"
 #include "store/state/quad_writer.h"
+#include "store/state/term_collector.h"
 
 namespace quadraft::store {
 namespace {
@@ -313,6 +314,7 @@ StateStats GraphState::stats() const {
   stats.stored_runs = index_->runs()->stored.size();
   stats.rows_merged = index_->rows_merged();
   stats.rows_owed = index_->rows_owed();
+  stats.terms_forgotten = collector_->forgotten();
   stats.dead_bytes = reclaimer_.dead_bytes();
   if (ReportsSharedCache()) stats.quad_blocks = blocks_->counts();
   stats.term_blocks = terms_->dictionary()->cache_counts();

@@ -85,6 +85,7 @@ struct StateStats {
   uint64_t folds = 0;
   uint64_t rows_merged = 0, rows_owed = 0;  // By merges of runs (run_store.h).
   uint64_t snapshot_bytes_read = 0, snapshot_bytes_staged = 0;
+  uint64_t terms_forgotten = 0;  // By the dictionary, which all states of a store share.
   uint64_t dead_bytes = 0;  // On disk, of quads that no run has any more (reclaimer.h).
   // All states of a store share the cache of quad blocks. Only the one that has been open longest
   // reports it, so that the sum over the states is right.

@@ -10,8 +10,8 @@
 // 5. The unmarked terms are removed (store/dictionary/term_sweep.h).
 //
 // Waiting for views and writers means waiting for all holders of DictionaryWriter::dictionary().
-// Whatever keeps ids across turns of the loop, outside of a run, must hold that pointer. SetCache is
-// an exception: it only compares its ids, and ids are never reused.
+// Whatever keeps ids across turns of the loop, outside of a run, must hold that pointer. SetCache
+// is an exception: it only compares its ids, and ids are never reused.
 //
 // A round begins by itself once merges and dropped spaces have removed enough rows. That count is
 // stored, so an interrupted round is repeated after a restart. A round needs every group of the
@@ -30,8 +30,8 @@ namespace quadraft::store {
 
 class GraphState;
 
-// A round is due when this many rows were removed, and at least one for each kRowsPerDroppedRow that
-// are left. It begins kCollectionDelay later.
+// A round is due when this many rows were removed, and at least one for each kRowsPerDroppedRow
+// that are left. It begins kCollectionDelay later.
 inline constexpr uint64_t kDroppedRowsMin = 10'000;
 inline constexpr uint64_t kRowsPerDroppedRow = 4;
 inline constexpr Duration kCollectionDelay = seconds(10);
