@@ -37,6 +37,9 @@ std::string SignedText(const proto::MutationRequest& request) {
 
 Task<Status> RequestSigner::MakeKey(MonotonicTime deadline) {
   const txn::RecordTable& records = system_.state().records();
+  // A node that cannot apply the log would otherwise propose a key for every attempt of a request.
+  if (records.Find(kVouchingRecord) == nullptr && !system_.is_witness())
+    QR_CO_RETURN_IF_ERROR(co_await system_.Freshen(deadline));
   if (records.Find(kVouchingRecord) == nullptr) {
     std::vector<txn::RecordChange> changes;
     changes.push_back({std::string(kVouchingRecord), logins_.Secret(kKeyBytes), Fingerprint("")});

@@ -1,5 +1,7 @@
 #include "node/http/authorizer.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -18,6 +20,16 @@ constexpr Duration kAccountsTimeout = seconds(2);
 bool HasLogin(const http::Request& request) {
   return !http::Find(request.headers, "authorization").empty() ||
          !http::Find(request.headers, "cookie").empty() || !request.certificate_names.empty();
+}
+
+// Other nodes carry these requests out and trust this node's check, so a node that is behind must
+// not admit them. They need a leader in any case.
+bool ActsThroughOtherNodes(const http::Request& request) {
+  if (request.method == "GET" || request.method == "HEAD") return request.path == "/backup";
+  constexpr std::array<std::string_view, 5> kPrefixes = {"/nodes/", "/shards/", "/balance/",
+                                                         "/members", "/upgrade"};
+  return std::ranges::any_of(
+      kPrefixes, [&](std::string_view prefix) { return request.path.starts_with(prefix); });
 }
 
 }  // namespace
@@ -43,7 +55,7 @@ Task<Status> Authorizer::Authorize(auth::Right needed, http::Request* request,
     const MonotonicTime deadline = parts_.env.clock().Now() + kAccountsTimeout;
     const Status fresh = co_await parts_.system.Freshen(deadline);
     if (!parts_.access.required()) co_return OkStatus();
-    if (!fresh.ok() && needed == auth::kAdmin)
+    if (!fresh.ok() && (needed == auth::kAdmin || ActsThroughOtherNodes(*request)))
       co_return Annotate(fresh, "who may do this cannot be known now");
   }
   const txn::RecordSummary known = parts_.system.state().records().summary();
