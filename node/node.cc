@@ -185,6 +185,22 @@ Status Node::OpenReplicas() {
 
 Status Node::StartParts() {
   QR_RETURN_IF_ERROR(OpenReplicas());
+  QR_RETURN_IF_ERROR(MakeResources());
+  MakeShards();
+  MakeTransactions();
+  QR_RETURN_IF_ERROR(MakeClusterParts());
+  MakeServices();
+  MakeWatchers();
+  MakeRoutes();
+  QR_RETURN_IF_ERROR(Listen());
+  started_ = true;
+  StartBackgroundWork();
+  env_.Log(LogLevel::kInfo, StrCat("node ", options_.id, " serves ", http::UrlOf(http_->address()), " from applied index ",
+                                   storage_->Machine(kSystemGroup).applied_index(), storage_->is_witness() ? ", as a witness: without data" : ""));
+  return OkStatus();
+}
+
+Status Node::MakeResources() {
   comparison_ = std::make_unique<SettingsComparison>(env_, options_.id, kSystemGroup, *replicas_, *rpc_, tasks_,
                                          SharedSettings(InitialSettings(options_), options_));
   disk_guard_ = std::make_unique<DiskGuard>(env_, options_.id, kSystemGroup, *replicas_, *rpc_);
@@ -202,8 +218,10 @@ Status Node::StartParts() {
                 .tracer = tracer_.get(),
                 .check_room = [this] { return disk_guard_->CheckRoom(); },
                 .metrics = &metrics_};
-  MakeShards();
-  MakeTransactions();
+  return OkStatus();
+}
+
+Status Node::MakeClusterParts() {
   snapshots_ = std::make_unique<ReadSnapshots>(env_, *shards_, cross_shard_snapshots_.get());
   metadata_ = std::make_unique<ClusterMetadata>(env_, options_.id, shards_->system(), *replicas_, *rpc_, tasks_);
   QR_RETURN_IF_ERROR(MakeAccounts());
@@ -215,6 +233,10 @@ Status Node::StartParts() {
   draining_ = std::make_unique<Draining>(env_, *replicas_, tasks_);
   QR_RETURN_IF_ERROR(MakePlacement());
   FollowFormats();
+  return OkStatus();
+}
+
+void Node::MakeServices() {
   backups_ = std::make_unique<Backups>(env_, *shards_, *replicas_, *snapshots_, options_.replica.snapshot_chunk_bytes,
                                        [this] { return http_->stats().requests; });
   backups_->Use(*remote_shards_, replicas_->throttle());
@@ -237,11 +259,9 @@ Status Node::StartParts() {
                                                             .sessions_known = options_.sessions.known});
   members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get(), options_.peer_address);
   placement_->TakeOver(*members_);
-  MakeWatchers();
-  MakeRoutes();
+}
 
-  QR_RETURN_IF_ERROR(Listen());
-  started_ = true;
+void Node::StartBackgroundWork() {
   if (options_.voters.empty() && replicas_->last_index(kSystemGroup) == LogIndex{}) {
     snapshots_->RefuseLocalReadsUntil([this] { return HasCaughtUp(*shards_, *replicas_); });
   }
@@ -258,9 +278,6 @@ Status Node::StartParts() {
     tasks_.Spawn(AgreeOnShards());
     same_members_->Start();
   }
-  env_.Log(LogLevel::kInfo, StrCat("node ", options_.id, " serves ", http::UrlOf(http_->address()), " from applied index ",
-                                   storage_->Machine(kSystemGroup).applied_index(), storage_->is_witness() ? ", as a witness: without data" : ""));
-  return OkStatus();
 }
 
 Status Node::MakeAccounts() {
@@ -317,7 +334,8 @@ Task<void> Node::AgreeOnShards() {
 void Node::Drain(Duration grace, absl::AnyInvocable<void()> done) {
   lifecycle_.leaving = true;
   if (!started()) return env_.executor().Post([done = std::move(done)]() mutable { done(); });
-  const ShutdownParts parts{.env = env_, .replicas = *replicas_, .rpc = *rpc_, .server = *http_, .audit = audit_.get()};
+  const ShutdownParts parts{.env = env_, .replicas = *replicas_, .rpc = *rpc_, .server = *http_, .audit = audit_.get(),
+                            .backups = backups_.get()};
   tasks_.Spawn(ShutDown(parts, live_settings_->Now().stop_delay, grace, std::move(done)));
 }
 

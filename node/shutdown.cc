@@ -35,6 +35,7 @@ Task<void> ShutDown(ShutdownParts parts, Duration delay, Duration grace,
   const MonotonicTime told = std::min(until, clock.Now() + kLastAnswers);
   while (parts.server.stats().connections_open > 0 && clock.Now() < told)
     co_await Sleep(executor, kPollInterval);
+  if (parts.backups != nullptr) parts.backups->EndLogStreams();
   co_await Callback<bool>([&](auto stopped) {
     parts.server.Stop(std::max(until - clock.Now(), Duration(0)),
                       [stopped = std::move(stopped)]() mutable { stopped(true); });

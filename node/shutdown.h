@@ -6,6 +6,7 @@
 #include "core/env/env.h"
 #include "core/replica/replica_host.h"
 #include "net/http/server.h"
+#include "node/backup/backups.h"
 #include "node/base/rpc.h"
 #include "node/http/audit_trail.h"
 
@@ -18,6 +19,8 @@ struct ShutdownParts {
   http::HttpServer& server;
   // Null if the node keeps no audit log.
   AuditTrail* audit = nullptr;
+  // If this is set, its streams of the log are ended, since they would never finish.
+  Backups* backups = nullptr;
 };
 
 // Serves for `delay` more, hands over every leadership, finishes the requests of clients and of

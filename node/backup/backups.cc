@@ -285,6 +285,7 @@ Task<void> Backups::SendLog(LogIndex from, std::string accept, http::ResponseWri
     const bool waits = bytes.size() < kEntriesBytes;
     place.Count(bytes.size());
     if (!bytes.empty()) writer.Write(std::move(bytes)).IgnoreError();
+    if (waits && ends_log_streams_) co_return writer.Finish().IgnoreError();
     if (waits) co_await Sleep(env_.executor(), kLogPollInterval);
   }
 }

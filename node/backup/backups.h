@@ -70,6 +70,8 @@ class Backups {
   Task<void> SendState(std::string base, std::string cluster, std::string accept,
                        http::ResponseWriter writer, std::string codings = {});
   Task<void> SendLog(LogIndex from, std::string accept, http::ResponseWriter writer);
+  // From now on, SendLog ends its stream once it has sent all committed entries.
+  void EndLogStreams() { ends_log_streams_ = true; }
   // One backup, or archive of the log, that a client reads from this node.
   struct Sending {
     // True for the log, and false for the state.
@@ -114,6 +116,7 @@ class Backups {
   RemoteShards* remote_shards_ = nullptr;
   replica::Throttle* throttle_ = nullptr;
   std::list<const Sending*> sending_;
+  bool ends_log_streams_ = false;
   bool was_asked_ = false;  // A client has asked this node for a backup or for its log.
 };
 

@@ -5,8 +5,10 @@
 #include <nlohmann/json.hpp>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "core/base/hash.h"
 #include "node/placement/retired_nodes.h"
 #include "node/testing/elastic_cluster.h"
@@ -132,6 +134,72 @@ TEST(PlacementOperatorTest, FounderWithAnotherNumberOfReplicasWarns) {
   const size_t replicas = cluster.directory().shards.front().voters.size();
   for (const NodeId node : cluster.Running())
     EXPECT_EQ(HasLogged(cluster, node, "was started with --replicas"), node.value() != replicas);
+}
+
+TEST(PlacementOperatorTest, StreamOfTheLogDoesNotHoldUpAShutdown) {
+  ElasticCluster cluster(/*seed=*/7, {.nodes = 1, .shards = 1, .replicas = 0});
+  ASSERT_TRUE(cluster.WaitForLeader());
+  int status = 0;
+  bool stopped = false;
+  cluster.Stream(
+      NodeId{1}, {.method = "GET", .path = "/backup/log"}, [](std::string_view) {},
+      [&status](const StatusOr<http::Response>& response) {
+        status = response.ok() ? response->status : -1;
+      });
+  cluster.world().RunFor(seconds(1));
+  cluster.node(NodeId{1})->Drain(seconds(60), [&stopped] { stopped = true; });
+  cluster.world().RunFor(seconds(3));
+  EXPECT_TRUE(stopped);
+  EXPECT_EQ(status, 200);
+}
+
+// The node's log waits for space, so it applies nothing, while it still reaches the others.
+class StuckNodeTest : public testing::Test {
+ protected:
+  static constexpr NodeId kStuck{4};
+
+  void SetUp() override {
+    ASSERT_TRUE(cluster_.WaitUntilSettled());
+    cluster_.world().RunFor(seconds(5));
+    const std::string root = R"({"role": "admin", "password": "test-only-root"})";
+    ASSERT_TRUE(Answers(
+        cluster_.Call(Other(), {.method = "PUT", .path = "/users/root", .body = root}), 201, ""));
+    ASSERT_TRUE(Answers(
+        cluster_.Call(Other(), {.method = "PUT", .path = "/settings/auth", .body = "required"}),
+        200, ""));
+    cluster_.world().RunFor(seconds(1));
+    cluster_.process(kStuck).disk().set_capacity_bytes(1000);
+    ASSERT_TRUE(
+        Answers(AsRoot(Other(), {.method = "PUT", .path = "/settings/dead-after", .body = "900"}),
+                200, ""));
+    cluster_.world().RunFor(seconds(2));
+  }
+  NodeId Other() { return cluster_.leader().value_or(NodeId{1}); }
+  StatusOr<http::Response> AsRoot(NodeId node, http::Request request) {
+    request.headers.emplace_back("authorization",
+                                 "Basic " + absl::Base64Escape("root:test-only-root"));
+    return cluster_.Call(node, std::move(request), seconds(120));
+  }
+
+  ElasticCluster cluster_{/*seed=*/6, {.empty_node = kStuck}};
+};
+
+TEST_F(StuckNodeTest, IsNotReadyAndPassesOnNoCommand) {
+  EXPECT_TRUE(Answers(cluster_.Ask(kStuck, "GET", "/readyz"), 503, "the disk is full"));
+  EXPECT_TRUE(Answers(AsRoot(kStuck, {.method = "POST", .path = "/balance/pause"}), 503,
+                      "cannot be known now"));
+  EXPECT_TRUE(cluster_.directory().paused.empty());
+}
+
+TEST_F(StuckNodeTest, DoesNotFloodTheSystemLogWithKeys) {
+  const auto last_index = [this] {
+    return cluster_.node(Other())->replicas().last_index(kSystemGroup).value();
+  };
+  const uint64_t before = last_index();
+  EXPECT_TRUE(Answers(
+      AsRoot(kStuck, SimCluster::QueryRequest("ASK { ?s ?p ?o }", "consistency=local", "text/csv")),
+      503, ""));
+  EXPECT_LT(last_index(), before + 5);
 }
 
 class DepartedNodeTest : public testing::Test {
