@@ -36,14 +36,12 @@ uint64_t BytesOfKind(const KvStore& kv, char kind) {
 }
 
 uint64_t MeasureRun(const KvStore& kv, const StoredRun& run) {
-  uint64_t bytes = kv.ApproximateBytes(RunPrefix(kBlockKind, run.space, run.id),
-                                       RunPrefix(kBlockKind, run.space, run.id + 1));
-  if (bytes == 0) bytes = UnmeasuredBytes(run.rows, run.packed);
-  for (size_t order = 0; order < run.fences.size(); ++order) {
-    if (run.graph == 0 || IsGraphFirst(static_cast<Permutation>(order)))
-      bytes += run.fences[order].size() * sizeof(KeyIds);
+  uint64_t bytes = 0;
+  for (const char kind : {kBlockKind, kFilterKind, kFencesKind}) {
+    bytes += kv.ApproximateBytes(RunPrefix(kind, run.space, run.id),
+                                 RunPrefix(kind, run.space, run.id + 1));
   }
-  return bytes + run.filter_words * sizeof(uint64_t);
+  return bytes > 0 ? bytes : UnmeasuredBytes(run.rows, run.packed);
 }
 
 uint64_t MeasureDictionary(const KvStore& kv) {

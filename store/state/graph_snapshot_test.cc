@@ -62,7 +62,7 @@ TEST_F(SnapshotTest, ReplacesTheStateAndTheOldOneIsSweptAway) {
   const auto it = other_kv->NewIterator();
   for (const char* kind : {"b", "f", "i", "u"}) {
     for (it->Seek(kind); it->Valid() && it->key()[0] == *kind; it->Next())
-      if (const SpaceId space = LoadBigEndian32(it->key().data() + 1); space != kDictionarySpace) {
+      if (const SpaceId space = LoadBigEndian32(it->key().data() + 1); space != kDenseDictionarySpace) {
         EXPECT_EQ(space, 2u);
       }
   }

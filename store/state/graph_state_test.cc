@@ -5,6 +5,7 @@
 
 #include "core/base/bytes.h"
 #include "store/runs/block.h"
+#include "store/runs/packed_block.h"
 #include "store/runs/run_cursor.h"
 #include "store/state/graph_state_testing.h"
 
@@ -101,7 +102,7 @@ TEST_F(GraphStateTest, OldVersionsGoAndNoAnswerChanges) {
   const auto it = kv->NewIterator();
   for (it->SeekToFirst(); it->Valid(); it->Next()) {
     if (std::string_view("bfiuxy").find(it->key()[0]) == std::string_view::npos) continue;
-    EXPECT_EQ(LoadBigEndian32(it->key().data() + 1), kDictionarySpace) << it->key()[0];
+    EXPECT_EQ(LoadBigEndian32(it->key().data() + 1), kDenseDictionarySpace) << it->key()[0];
   }
 }
 
@@ -227,16 +228,16 @@ TEST_F(GraphStateTest, CheckNoticesAnotherRowInAnyPermutation) {
   Apply(model.entries.back());
   ASSERT_TRUE(state->MakeDurable(state->applied_index()).ok());
   ASSERT_TRUE(state->CheckConsistency().ok());
-  for (int p = 0; p < kPermutationCount; ++p) {
+  for (int p = 0; p < kOrderCount; ++p) {
     const std::string key = BlockKey(1, 1, p, 0);
     std::string value;
     ASSERT_TRUE(*kv->Get(key, &value));
     std::vector<Row> rows;
-    Block::Parse(value)->Decode(0, 4, &rows);
+    ASSERT_TRUE(DecodePackedBlock(value, &rows).ok());
     KvBatch batch;
     rows[1].ids[3] ^= 2;
     std::sort(rows.begin(), rows.end());
-    batch.Put(key, EncodeBlock(rows));
+    batch.Put(key, EncodePackedBlock(rows, CodedColumnsOf(static_cast<Permutation>(p))));
     ASSERT_TRUE(kv->Write(&batch, false).ok());
     EXPECT_EQ(state->CheckConsistency().code(), absl::StatusCode::kDataLoss) << p;
     batch.Clear();
