@@ -251,7 +251,7 @@ TEST_F(GraphStateTest, CheckNoticesAnotherRowInAnyPermutation) {
 TEST_F(GraphStateTest, AStateOfTheFormatBeforeRunsIsTakenOver) {
   Random random(8, "graph");
   Model model;
-  Open({.retention = 1000});
+  Open({.retention = 1000, .dictionary = {.dense_if_empty = false}});
   for (int i = 0; i < 80; ++i) {
     model.Add(RandomWrites(random, 8));
     Apply(model.entries.back());
