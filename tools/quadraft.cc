@@ -279,6 +279,93 @@ std::string DescribeCommands(CLI::App* app, std::string_view kind) {
   return quadraft::cli::AboutCommands(*app, kind);
 }
 
+// The options of every command. The parser fills those of the one that was named.
+struct AllOptions {
+  quadraft::cli::SettingSources start;
+  quadraft::cli::LoadOptions load;
+  quadraft::cli::ConvertOptions convert;
+  quadraft::cli::QueryOptions query, update;
+  quadraft::cli::StatusOptions status;
+  quadraft::cli::MemberOptions member;
+  quadraft::cli::QueriesOptions queries;
+  quadraft::cli::CertOptions cert;
+  quadraft::cli::BundleOptions bundle;
+  quadraft::cli::AccountOptions accounts;
+  quadraft::cli::RoleOptions roles;
+  quadraft::cli::AlertsOptions alerts;
+  quadraft::cli::DeviceLoginOptions login;
+  quadraft::cli::ShardOptions shard;
+  quadraft::cli::GrowOptions grow;
+  quadraft::cli::BalanceOptions balance;
+  quadraft::cli::CompactOptions compact;
+  quadraft::cli::ConfigOptions config;
+  quadraft::cli::UpkeepOptions node, upgrade;
+  quadraft::cli::BackupOptions backup;
+  quadraft::cli::AuditOptions audit;
+  quadraft::cli::FolderOptions fsck, recover;
+  quadraft::cli::GenerateOptions generate;
+};
+
+void AddCommands(CLI::App* app, AllOptions* all) {
+  AddStart(app, &all->start);
+  AddLoad(app, &all->load);
+  AddConvert(app, &all->convert);
+  AddQuery(app, &all->query);
+  CLI::App* update_command = app->add_subcommand("update", "Run a SPARQL update");
+  AddQueryOptions(update_command, &all->update, "The update");
+  AddStatus(app, &all->status);
+  AddMember(app, &all->member);
+  AddQueries(app, &all->queries);
+  AddDebug(app, &all->bundle);
+  AddAccounts(app, AddCommon, &all->accounts);
+  AddRoles(app, AddCommon, &all->roles);
+  AddAlerts(app, AddCommon, &all->alerts);
+  AddDeviceLogin(app, AddCommon, &all->login);
+  AddShard(app, &all->shard);
+  AddCluster(app, AddCommon, &all->grow);
+  AddBalance(app, AddCommon, &all->balance);
+  AddCompact(app, AddCommon, &all->compact);
+  AddCert(app, &all->cert);
+  AddConfig(app, &all->config);
+  AddUpkeep(app, &all->node, &all->upgrade);
+  AddBackup(app, &all->backup);
+  AddAudit(app, &all->audit);
+  AddFolder(app, &all->fsck, &all->recover);
+  AddGenerate(app, &all->generate);
+  app->add_subcommand("check", "Check a history for linearizability (quadraft check --help)");
+  quadraft::cli::AddExamples(app);
+}
+
+int RunCommand(CLI::App* app, const std::string& name, const AllOptions& all) {
+  if (name == "start") return RunStart(all.start);
+  if (name == "load") return RunLoad(all.load);
+  if (name == "convert") return RunConvert(all.convert);
+  if (name == "query") return RunQuery(all.query);
+  if (name == "update") return RunUpdate(all.update);
+  if (name == "member") return RunMember(all.member);
+  if (name == "queries") return RunQueries(all.queries);
+  if (name == "debug") return RunBundle(all.bundle);
+  if (name == "cert") return RunCert(all.cert);
+  if (name == "shard") return RunShard(all.shard);
+  if (name == "cluster") return RunCluster(all.grow);
+  if (name == "compact") return RunCompact(all.compact);
+  if (name == "balance") return RunBalance(all.balance);
+  if (!all.accounts.command.empty()) return RunAccounts(all.accounts);
+  if (name == "role") return RunRoles(all.roles);
+  if (name == "alerts") return RunAlerts(all.alerts);
+  if (name == "login") return RunLogin(all.login);
+  if (name == "logout") return quadraft::cli::RunLogout();
+  if (name == "config") return RunConfig(all.config);
+  if (name == "backup") return RunBackup(all.backup);
+  if (name == "audit") return RunAudit(all.audit);
+  if (name == "fsck") return RunFsck(all.fsck);
+  if (name == "recover") return RunRecover(all.recover);
+  if (name == "node") return RunNode(all.node);
+  if (name == "upgrade") return RunUpgrade(all.upgrade);
+  if (name == "gen") return RunGenerate(all.generate, [app](std::string_view kind) { return DescribeCommands(app, kind); });
+  return RunStatus(all.status);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -292,85 +379,10 @@ int main(int argc, char** argv) {
   app.set_version_flag("--version", quadraft::cli::VersionText);
   app.footer("Exit codes: 0 done; 1 the cluster or the data said no; 2 used wrongly.\n"
              "Example: quadraft query -e http://127.0.0.1:8001 'SELECT * { ?s ?p ?o } LIMIT 10'");
-  quadraft::cli::SettingSources start;
-  quadraft::cli::LoadOptions load;
-  quadraft::cli::ConvertOptions convert;
-  quadraft::cli::QueryOptions query, update;
-  quadraft::cli::StatusOptions status;
-  quadraft::cli::MemberOptions member;
-  quadraft::cli::QueriesOptions queries;
-  quadraft::cli::CertOptions cert;
-  AddStart(&app, &start);
-  AddLoad(&app, &load);
-  AddConvert(&app, &convert);
-  AddQuery(&app, &query);
-  CLI::App* update_command = app.add_subcommand("update", "Run a SPARQL update");
-  AddQueryOptions(update_command, &update, "The update");
-  AddStatus(&app, &status);
-  AddMember(&app, &member);
-  AddQueries(&app, &queries);
-  quadraft::cli::BundleOptions bundle;
-  AddDebug(&app, &bundle);
-  quadraft::cli::AccountOptions accounts;
-  AddAccounts(&app, AddCommon, &accounts);
-  quadraft::cli::RoleOptions roles;
-  AddRoles(&app, AddCommon, &roles);
-  quadraft::cli::AlertsOptions alerts;
-  AddAlerts(&app, AddCommon, &alerts);
-  quadraft::cli::DeviceLoginOptions login;
-  AddDeviceLogin(&app, AddCommon, &login);
-  quadraft::cli::ShardOptions shard;
-  AddShard(&app, &shard);
-  quadraft::cli::GrowOptions grow;
-  AddCluster(&app, AddCommon, &grow);
-  quadraft::cli::BalanceOptions balance;
-  AddBalance(&app, AddCommon, &balance);
-  quadraft::cli::CompactOptions compact;
-  AddCompact(&app, AddCommon, &compact);
-  AddCert(&app, &cert);
-  quadraft::cli::ConfigOptions config;
-  AddConfig(&app, &config);
-  quadraft::cli::UpkeepOptions node, upgrade;
-  AddUpkeep(&app, &node, &upgrade);
-  quadraft::cli::BackupOptions backup;
-  AddBackup(&app, &backup);
-  quadraft::cli::AuditOptions audit;
-  AddAudit(&app, &audit);
-  quadraft::cli::FolderOptions fsck, recover;
-  AddFolder(&app, &fsck, &recover);
-  quadraft::cli::GenerateOptions generate;
-  AddGenerate(&app, &generate);
-  app.add_subcommand("check", "Check a history for linearizability (quadraft check --help)");
-
-  quadraft::cli::AddExamples(&app);
+  AllOptions all;
+  AddCommands(&app, &all);
   if (const auto code = quadraft::cli::ParseCommandLine(&app, argc, argv)) return *code;
   const std::string name = app.get_subcommands().front()->get_name();
   if (name == "query" || name == "convert" || name == "audit") terminal.KeepRedirectedOutputExact();
-  if (name == "start") return RunStart(start);
-  if (name == "load") return RunLoad(load);
-  if (name == "convert") return RunConvert(convert);
-  if (name == "query") return RunQuery(query);
-  if (name == "update") return RunUpdate(update);
-  if (name == "member") return RunMember(member);
-  if (name == "queries") return RunQueries(queries);
-  if (name == "debug") return RunBundle(bundle);
-  if (name == "cert") return RunCert(cert);
-  if (name == "shard") return RunShard(shard);
-  if (name == "cluster") return RunCluster(grow);
-  if (name == "compact") return RunCompact(compact);
-  if (name == "balance") return RunBalance(balance);
-  if (!accounts.command.empty()) return RunAccounts(accounts);
-  if (name == "role") return RunRoles(roles);
-  if (name == "alerts") return RunAlerts(alerts);
-  if (name == "login") return RunLogin(login);
-  if (name == "logout") return quadraft::cli::RunLogout();
-  if (name == "config") return RunConfig(config);
-  if (name == "backup") return RunBackup(backup);
-  if (name == "audit") return RunAudit(audit);
-  if (name == "fsck") return RunFsck(fsck);
-  if (name == "recover") return RunRecover(recover);
-  if (name == "node") return RunNode(node);
-  if (name == "upgrade") return RunUpgrade(upgrade);
-  if (name == "gen") return RunGenerate(generate, [&app](std::string_view kind) { return DescribeCommands(&app, kind); });
-  return RunStatus(status);
+  return RunCommand(&app, name, all);
 }
