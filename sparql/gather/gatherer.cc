@@ -24,8 +24,10 @@ class MissBatch : public RequestBatch {
     const std::vector<size_t>& remote = data_->remote;
     std::vector<size_t> shards;
     if (miss.operation == ShardOperation::kEstimate) {
-      // The timestamp spreads these questions over the shards.
-      const uint64_t first = data_->shards->timestamp().value();
+      // The pattern spreads these questions over the shards. The timestamp would let writes to
+      // hidden graphs change a user's estimates.
+      uint64_t first = 0;
+      for (const TermId id : miss.pattern) first += id.value();
       for (size_t i = 0; i < sampled(); ++i) shards.push_back(remote[(first + i) % remote.size()]);
     } else if (const Coverage::Rests* const rests = RestsOf(miss)) {
       for (const auto& [shard, cursor] : *rests) shards.push_back(shard);
