@@ -21,13 +21,12 @@ struct ReclaimerTest : testing::Test {
         *KvStore::Open(env, "state", {.write_buffer_bytes = 256u << 10, .table_bytes = 1u << 20}));
   }
   void SetUp() override { Open(); }
-  void WriteRun(RunId id) {
+  void WriteRun(RunId id, uint64_t rows = kRows) {
     Random random(id, "rows");
     RunWriter writer(*kv, {.group = kGroup, .space = kSpace, .id = id, .level = 0, .horizon = {}},
-                     {}, kRows, 512);
+                     {}, rows, 512);
     ASSERT_TRUE(writer.Begin().ok());
-    for (uint64_t i = 0; i < kRows; ++i)
-      ASSERT_TRUE(writer.Add({{i, random.Next(), 0, 0}, 1}).ok());
+    for (uint64_t i = 0; i < rows; ++i) ASSERT_TRUE(writer.Add({{i, random.Next(), 0, 0}, 1}).ok());
     ASSERT_TRUE(writer.EndPermutation().ok());
     KvBatch batch;
     extent = EncodeRunExtent(*writer.Finish(&batch));
@@ -131,14 +130,38 @@ TEST_F(ReclaimerTest, FindsWhatAnEarlierProcessLeft) {
 
 // Little is left where it is: a merge would write more than it gives back.
 TEST_F(ReclaimerTest, LeavesALittle) {
-  for (const RunId id : {4, 5, 6, 7, 8, 9}) WriteRun(id);
-  const uint64_t before = env.memory_disk().total_bytes();
-  Delete(6);
+  WriteRun(4, 3 * kRows);
+  WriteRun(6, kRows);
+  WriteRun(5, kRows / 10);
+  const uint64_t one = BytesOf(5);
+  Delete(5);
   Reclaimer reclaimer(*kv);
   reclaimer.Look();
   env.RunUntilIdle();
-  EXPECT_GT(env.memory_disk().total_bytes(), before * 9 / 10);
-  EXPECT_GT(reclaimer.dead_bytes(), before / 10);
+  EXPECT_GT(BytesOf(5), one * 9 / 10);
+  EXPECT_GT(reclaimer.dead_bytes(), one * 9 / 10);
+}
+
+TEST_F(ReclaimerTest, AnIdleStoreDropsOverwrittenTermsAndItsLog) {
+  Reclaimer reclaimer(*kv);
+  reclaimer.Look();
+  env.RunUntilIdle();
+  Random random(1, "terms");
+  const auto write_terms = [&](size_t words) {
+    for (uint64_t block = 0; block < 2000; ++block) {
+      std::string value;
+      for (size_t i = 0; i < words; ++i) PutFixed<uint64_t>(&value, random.Next());
+      KvBatch batch;
+      batch.Put(PackedTermsKey(block), value);
+      ASSERT_TRUE(kv->Write(&batch, false).ok());
+    }
+    env.RunUntilIdle();
+  };
+  write_terms(128);
+  const uint64_t before = env.memory_disk().total_bytes();
+  write_terms(1);
+  EXPECT_LT(env.memory_disk().total_bytes(), before / 20);
+  EXPECT_EQ(kv->unflushed_bytes(), 0u);
 }
 
 }  // namespace
