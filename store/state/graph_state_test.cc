@@ -251,6 +251,9 @@ TEST_F(GraphStateTest, CheckNoticesAnotherRowInAnyPermutation) {
 TEST_F(GraphStateTest, AStateOfTheFormatBeforeRunsIsTakenOver) {
   Random random(8, "graph");
   Model model;
+  KvBatch no_layout;
+  no_layout.Delete(NextTermKey());
+  ASSERT_TRUE(kv->Write(&no_layout, true).ok());
   Open({.retention = 1000, .dictionary = {.dense_if_empty = false}});
   for (int i = 0; i < 80; ++i) {
     model.Add(RandomWrites(random, 8));
