@@ -215,6 +215,7 @@ void AddStore(const GaugeSources& s, const store::StateStats& state, List* out) 
   out->Gauge("quadraft_disk_reserve_bytes", "Held by this node for when the disk is full.", s.disk.reserve_bytes);
   out->Gauge("quadraft_disk_read_only", "1 while inserts are refused for lack of space.", s.disk_read_only);
   out->Gauge("quadraft_store_dead_bytes", "On disk, of deleted quads, and not given back yet.", state.dead_bytes);
+  out->Counter("quadraft_store_forgotten_terms_total", "Terms that the dictionary has forgotten because no quad used them.", state.terms_forgotten);
   out->Gauge("quadraft_kv_size_bytes", "Of LevelDB's files, about.", kv.size_bytes);
   out->Gauge("quadraft_kv_memory_bytes", "Of LevelDB's write buffers and block cache, about.", kv.memory_bytes);
   AddCaches(state, kv, out);
@@ -350,6 +351,7 @@ store::StateStats StatsOf(const Shards& shards) {
     sum.quad_blocks.hits += one.quad_blocks.hits;
     sum.quad_blocks.misses += one.quad_blocks.misses;
     sum.term_blocks = one.term_blocks;
+    sum.terms_forgotten = one.terms_forgotten;
     sum.dead_bytes = std::max(sum.dead_bytes, one.dead_bytes);  // Both of the store that they share.
   }
   return sum;
