@@ -20,6 +20,7 @@ ROWS_MAX = 1 << 20
 START_SECONDS_MAX = 120
 STOP_SECONDS_MAX = 60
 LOAD_SECONDS_MAX = 3600
+EMPTY_GRAPH = b"# Empty NT\n"
 FORM = "application/x-www-form-urlencoded"
 
 # The buffers are those that Virtuoso's manual recommends for 4 GB of memory.
@@ -86,7 +87,11 @@ def parts_for_loaders(data: pathlib.Path) -> list[pathlib.Path]:
 
 
 def query_body(query: str) -> str:
-    """Returns the form to post to /sparql. This version takes no query as a request's body."""
+    """Returns the form to post to /sparql. This version takes no query as a request's body.
+
+    It also tells "a"^^xsd:string from "a", although they are one term, and the data has the latter.
+    """
+    query = query.replace('"^^xsd:string', '"')
     return urllib.parse.urlencode({"query": query, "default-graph-uri": GRAPH})
 
 
