@@ -28,6 +28,11 @@ QueryLimits WithinPool(QueryLimits limits) {
   return limits;
 }
 
+bool IsDictionaryId(TermId id) {
+  const store::IdTag tag = store::TagOf(id);
+  return tag == store::IdTag::kIri || tag == store::IdTag::kBlank || tag == store::IdTag::kLiteral || tag == store::IdTag::kTriple;
+}
+
 }  // namespace
 
 ExecContext::ExecContext(std::shared_ptr<const store::ReadView> view, const QueryLimits& limits)
@@ -140,12 +145,14 @@ StatusOr<std::optional<TermId>> ExecContext::FindId(const rdf::Term& term) const
 StatusOr<TermId> ExecContext::IdOf(const rdf::Term& term) {
   if (term.is_default_graph()) return store::kDefaultGraphId;
   QR_ASSIGN_OR_RETURN(const std::optional<TermId> known, view_->Find(term));
-  if (known.has_value()) return *known;
+  // A local id comes first, because the dictionary may learn a term while the query runs.
+  if (known.has_value() && (local_ids_.empty() || !IsDictionaryId(*known))) return *known;
   // Texts of many megabytes: the time is looked at after each copy.
   QR_RETURN_IF_ERROR(CountWork(term.value.size()));
   std::string key = rdf::EncodeTerm(term);
   const auto found = local_ids_.find(Absl(key));
   if (found != local_ids_.end()) return store::MakeTermId(store::IdTag::kLocal, found->second);
+  if (known.has_value()) return *known;
   QR_RETURN_IF_ERROR(Charge(TermBytes(term)));  // Given back with the whole query.
   auto own = std::make_unique<rdf::Term>(term);
   QR_RETURN_IF_ERROR(CountWork(term.value.size()));
