@@ -45,8 +45,8 @@ loaded() { # node: the checksum of the quads that were loaded
 for node in 1 2 3; do start "$released" "$node"; done
 for node in 1 2 3; do ready "http://$(http "$node")"; done
 "$released" update -e "$all" 'INSERT DATA { <http://e/before> <http://e/is> 1 }' >/dev/null
-# These are enough quads for stored runs in every shard.
-seq 36000 | awk '{ printf "<http://e/s%d> <http://e/p%d> \"text number %d\" <http://e/g%d> .\n", $1 / 4, $1 % 7, $1 % 9000, $1 % 2 }' >"$folder/data.nq"
+# With more than 8,192 quads for each shard, every node has stored runs to convert.
+seq $((8400 * shards)) | awk '{ printf "<http://e/s%d> <http://e/p%d> \"text number %d\" <http://e/g%d> .\n", $1 / 4, $1 % 7, $1 % 9000, $1 % 2 }' >"$folder/data.nq"
 "$released" load -e "$all" "$folder/data.nq" >/dev/null 2>&1 || fail "the released program does not load the data"
 before=$(loaded 1)
 python3 "$(dirname "$0")/lib/real_writers.py" "$(http 1),$(http 2),$(http 3)" "$clients" "$folder/stop" sessions >"$folder/outcome" &
@@ -84,6 +84,6 @@ for node in 1 2 3; do
 done
 kill "${pids[3]}"
 wait "${pids[3]}" || fail "node 3 did not end well"
-"$quadraft" fsck --data "$folder/3" >"$folder/fsck" 2>&1 || fail "the converted folder is not sound: $(cat "$folder/fsck")"
+"$quadraft" fsck "$folder/3" >"$folder/fsck" 2>&1 || fail "the converted folder is not sound: $(cat "$folder/fsck")"
 grep -q 'dense layout' "$folder/fsck" || fail "fsck should name the layout: $(cat "$folder/fsck")"
 echo "upgrade: ok, $done writes of $clients clients through twelve restarts, forward, back, forward and the conversion: each done once"
