@@ -51,9 +51,10 @@ COUNT_QUERY = "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }"
 DISTINCT_SHARE_MIN = 0.99
 # These queries of LUBM ask about its first university alone, which is the same at every size.
 LOCAL_QUERIES = ("Q1", "Q3", "Q4", "Q5", "Q7", "Q10")
-# Processes are quiet if they use less than this share of a core in each of so many seconds.
+# Processes are quiet if they use less than this share of a core in each of so many seconds. A node
+# begins its idle work about five seconds after a load.
 QUIET_SHARE = 0.08
-QUIET_SECONDS = 3
+QUIET_SECONDS = 6
 QUIET_WAIT_SECONDS_MAX = 30
 LARGE_QUIET_WAIT_SECONDS_MAX = 120
 WARM_UP_RUNS, TIMED_RUNS, STARTS = 2, 7, 3
