@@ -296,7 +296,11 @@ Status GraphState::ResumeStaging(SnapshotStaging staging) {
 Status GraphState::MaybeFoldStaged() {
   NoteDroppedRows();
   const bool some = staging_->index->recent_rows() > 0;
-  if (!WantsFold(*staging_->index) && !(some && SIM_MAYBE("early-fold"))) return OkStatus();
+  // A large snapshot is stored in runs of the size of a bulk load's, which need fewer merges.
+  const bool fills_bulk_run = layout() == Layout::kDense && staging_->index->stored_rows() >= kBulkRunRows &&
+                              staging_->index->recent_rows() < kBulkRunRows && terms_->recent_bytes() < options_.recent_term_bytes_max;
+  const bool wanted = WantsFold(*staging_->index) && !fills_bulk_run;
+  if (!wanted && !(some && SIM_MAYBE("early-fold"))) return OkStatus();
   KvBatch record;
   if (!staging_->base.empty()) record.Put(StagingKey(group_), EncodeStaging(*staging_));
   return FoldWith(*staging_->index, &record);
