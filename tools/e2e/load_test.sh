@@ -102,6 +102,8 @@ fi
 clear_all
 echo a-long-enough-password >"$folder/password"
 "$quadraft" user add root --role admin --password-file "$folder/password" -e "$url" >/dev/null
+kill "${pids[0]}" && wait "${pids[0]}"
+start "$quadraft" 0 --auth required
 export QUADRAFT_PASSWORD_FILE=$folder/password QUADRAFT_USER=root
 "$quadraft" user add carol --role writer --password-file "$folder/password" -e "$url" >/dev/null
 "$quadraft" grant carol insert --graph urn:pay --deny -e "$url" >/dev/null
