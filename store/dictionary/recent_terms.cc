@@ -5,7 +5,11 @@ namespace quadraft::store {
 std::optional<TermId> RecentTerms::Find(const Hash128& fingerprint, std::string_view bytes) const {
   std::lock_guard lock(mutex_);
   const auto it = newest_.find(fingerprint);
-  if (it == newest_.end()) return std::nullopt;
+  if (it == newest_.end()) {
+    // A writer adds the term once it has searched the store, and by then the slot is in the cache.
+    newest_.prefetch(fingerprint);
+    return std::nullopt;
+  }
   for (const RecentTerm* term = Find(it->second); term != nullptr; term = Find(term->older)) {
     if (term->bytes == bytes) return term->id;
   }
@@ -41,6 +45,9 @@ void RecentTerms::SkipTo(uint64_t sequence) {
 
 void RecentTerms::DropFirst() {
   std::lock_guard lock(mutex_);
+  // Terms are dropped thousands at a time, and each slot of the table would be a cache miss.
+  constexpr size_t kPrefetchedAhead = 8;
+  if (terms_.size() > kPrefetchedAhead) newest_.prefetch(terms_[kPrefetchedAhead].fingerprint);
   const RecentTerm& term = terms_.front();
   const auto it = newest_.find(term.fingerprint);
   if (term.id != TermId() && it->second == first_) newest_.erase(it);

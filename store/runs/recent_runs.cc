@@ -59,7 +59,8 @@ void SortByRadix(const std::vector<QuadChange>& changes, RecentRun* run) {
       rows.push_back({KeyOf(changes[i].quad, order), changes[i].at.value()});
   };
   const auto keep = [&](Permutation graph_last, const std::vector<uint32_t>& numbers) {
-    if (run->Holds(graph_last)) fill(graph_last, numbers);
+    if (run->graph != 0) return fill(WithGraphFirst(graph_last), numbers);
+    fill(graph_last, numbers);
     fill(WithGraphFirst(graph_last), sorted_by(kG, numbers));
   };
   std::vector<uint32_t> spo = RowNumbers(changes.size());

@@ -9,7 +9,8 @@
 namespace quadraft::store {
 namespace {
 
-constexpr size_t kSortedTogether = 32u << 10;
+// A bulk entry is sorted once. Two halves would be merged at once, which takes as long a turn.
+constexpr size_t kSortedTogether = kRecentRowsTogether;
 
 constexpr rdf::Term rdf::Quad::*kPositions[] = {&rdf::Quad::subject, &rdf::Quad::predicate,
                                                 &rdf::Quad::object, &rdf::Quad::graph};

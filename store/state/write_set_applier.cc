@@ -270,9 +270,19 @@ IdQuad WriteSetApplier::IdsOf(const Numbers& quad) const {
 
 // What rdf::QuadFingerprint makes of the terms themselves.
 Hash128 WriteSetApplier::FingerprintOf(const Numbers& quad) {
-  quad_bytes_.clear();
-  for (const uint32_t number : quad) PutLengthPrefixed(&quad_bytes_, writes_.terms[number]);
-  return Fingerprint(quad_bytes_);
+  size_t bytes = 0;
+  for (const uint32_t number : quad) bytes += txn::VarintBytes(writes_.terms[number].size()) + writes_.terms[number].size();
+  // The buffer only grows, and is written without the checks of a string's append.
+  if (quad_bytes_.size() < bytes) quad_bytes_.resize(bytes);
+  char* out = quad_bytes_.data();
+  for (const uint32_t number : quad) {
+    const std::string_view term = writes_.terms[number];
+    size_t length = term.size();
+    for (; length >= 0x80; length >>= 7) *out++ = static_cast<char>(length | 0x80);
+    *out++ = static_cast<char>(length);
+    out = std::copy(term.begin(), term.end(), out);
+  }
+  return Fingerprint({quad_bytes_.data(), bytes});
 }
 
 }  // namespace quadraft::store
