@@ -66,6 +66,10 @@ class JoinSearch {
       if (vars[i] == vars[i - 1]) shared_.push_back(vars[i]);
     }
     shared_ = MakeSet(std::move(shared_));
+    compares_items_ = std::any_of(filters_->begin(), filters_->end(), [this](const PendingFilter& pending) {
+      return pending.needed.size() > 1 &&
+             std::none_of(items_.begin(), items_.end(), [&pending](const JoinItem& item) { return IsSubset(pending.needed, item.vars); });
+    });
   }
 
   StatusOr<PlanPtr> Run() {
@@ -124,7 +128,6 @@ class JoinSearch {
       for (const store::Permutation permutation : UsablePermutations(item.quad)) {
         candidates.Offer(Filtered(MakeScan(item.quad, permutation, counts), {}));
       }
-      // A filter does better on rows in the order of their objects: it skips ranges, and meets equal terms together.
       const std::optional<store::Permutation> by_subject = SubjectOrder(item.quad);
       if (by_subject && candidates.plans()[0]->kind == PlanKind::kScan) candidates.Offer(MakeScan(item.quad, *by_subject, counts));
     }
@@ -132,10 +135,13 @@ class JoinSearch {
   }
 
   // The order that yields a predicate's rows by subject, if the view has it and the subject is joined.
+  // Filters do better on rows in the order of their objects, where they skip ranges and meet equal
+  // terms together, and the costs do not show that. So the order is not used for a filtered scan,
+  // nor in a group with a filter that compares several of its items.
   std::optional<store::Permutation> SubjectOrder(const QuadPattern& quad) const {
     const auto& [subject, predicate, object, graph] = quad.slots;
     if (subject.id != kNoTerm || predicate.id == kNoTerm || object.id != kNoTerm) return std::nullopt;
-    if (!subject.var || !Contains(shared_, *subject.var)) return std::nullopt;
+    if (!subject.var || !Contains(shared_, *subject.var) || compares_items_) return std::nullopt;
     const auto order = graph.id != kNoTerm ? store::Permutation::kGpso : store::Permutation::kPsog;
     return context_->view().HasOrder(order) ? std::optional(order) : std::nullopt;
   }
@@ -471,6 +477,7 @@ class JoinSearch {
   const bool count_rows_;
   std::vector<Equality> equalities_;  // Those of *filters_ that may join.
   VarSet shared_;                     // Variables of more than one item.
+  bool compares_items_ = false;       // A filter needs variables that no single item has.
   std::vector<Candidates> alone_;
   std::vector<Unpacked> unpacked_;
   std::vector<bool> plain_;           // Greedy(): IsPlain(i).
