@@ -62,7 +62,7 @@ TEST(PlacementOperatorTest, ShardWithLongLiteralsCountsWithThemAndItsMoveShowsPr
   ASSERT_EQ(cluster.Ask(NodeId{1}, "POST", "/balance/pause").status, 200);
   for (size_t position = 0; position < 4; ++position)
     InsertLiterals(cluster, position, position == 0 ? kLiteralBytes : 1);
-  cluster.world().RunFor(seconds(15));
+  cluster.world().RunFor(seconds(1));
 
   // All shards have as many quads. Hexadecimal digits compress to a half at best.
   const NodeId from = cluster.directory().shards.front().voters.front();

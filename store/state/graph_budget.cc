@@ -17,6 +17,8 @@ constexpr size_t kFullBudgets = 8;
 constexpr size_t kCachedSetGraphsMin = 2;
 // LevelDB moves what is in memory into tables at any time, so a measurement is repeated.
 constexpr Duration kMeasurementAge = seconds(10);
+// The dictionary is measured earlier if the weight of its terms has grown by this part.
+constexpr uint64_t kMeasuredGrowthPart = 8;
 // The usual size of a row in all permutations, for rows that are in no table yet.
 constexpr uint64_t kUnmeasuredRowBytes = uint64_t{10} * kPermutationCount;
 constexpr uint64_t kUnmeasuredDenseRowBytes = 8;
@@ -68,6 +70,8 @@ struct GraphState::Budget {
   std::vector<GraphState*> states;  // In the order in which they were opened.
   std::shared_ptr<BlockCache> blocks;
   MeasuredBytes dictionary;
+  // The sum of the states' term weights when the dictionary was measured.
+  uint64_t measured_weight = 0;
 };
 
 Status GraphState::JoinBudget() {
@@ -149,10 +153,13 @@ uint64_t GraphState::term_bytes() const {
   if (meta_.quad_count == 0) return 0;
   const MonotonicTime now = kv_.env().clock().Now();
   MeasuredBytes& dictionary = budget_->dictionary;
-  if (!IsRecent(dictionary.at, now))
-    dictionary = {MeasureDictionary(kv_) + terms_->recent_bytes(), now};
   uint64_t all = 0;
   for (const GraphState* const state : budget_->states) all += state->term_weight();
+  uint64_t& measured = budget_->measured_weight;
+  if (!IsRecent(dictionary.at, now) || all > measured + measured / kMeasuredGrowthPart) {
+    dictionary = {MeasureDictionary(kv_) + terms_->recent_bytes(), now};
+    measured = all;
+  }
   const double share = static_cast<double>(term_weight()) / static_cast<double>(all);
   return static_cast<uint64_t>(share * static_cast<double>(dictionary.bytes));
 }
