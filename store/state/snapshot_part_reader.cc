@@ -30,8 +30,9 @@ constexpr uint64_t kWorkOfSubject = 8, kWorkOfQuad = 8, kWorkOfPointRead = 32;
 constexpr uint64_t kBytesPerWork = 32;
 constexpr uint64_t kWorkOfMakingRoom = 64u << 10;
 
-// A long first pass counts for this much of the whole.
-constexpr double kShareOfSorting = 0.2;
+// A long first pass counts for this much of the whole. That is less than its share of the time,
+// because the size of a stream is extrapolated from its share and the bytes that were sent.
+constexpr double kShareOfSorting = 0.05;
 
 uint64_t SortKey(Place place, uint64_t ordinal) {
   return uint64_t{place} << kOrdinalBits | ordinal;

@@ -119,8 +119,8 @@ TEST(SnapshotOrderTest, LongPreparationSendsChunksThatOnlySayHowFarItIs) {
   const std::string waiting = *reader->NextChunk(1u << 20);
   const SnapshotChunk decoded = *DecodeSnapshotChunk(waiting);
   EXPECT_TRUE(std::get<SnapshotChanges>(decoded.content).writes.empty());
-  EXPECT_GT(reader->share_read(), 0.1);
-  EXPECT_LT(reader->share_read(), 0.2);
+  EXPECT_GT(reader->share_read(), 0);
+  EXPECT_LT(reader->share_read(), 0.05);
   for (std::string chunk = waiting; !chunk.empty(); chunk = *reader->NextChunk(1u << 20))
     ASSERT_TRUE(writer->AddChunk(chunk).ok());
   ASSERT_TRUE(writer->Commit().ok());
