@@ -12,8 +12,9 @@
 namespace quadraft::store {
 namespace {
 
-// MostHasChanged reads so many quads behind each of so many points.
-constexpr uint64_t kSamplePoints = 32, kQuadsPerSamplePoint = 128;
+// MostHasChanged reads so many rows behind each of so many points. It counts rows because the points
+// are spread by rows, and so favour quads that have several.
+constexpr uint64_t kSamplePoints = 32, kRowsPerSamplePoint = 128;
 
 class Reader : public replica::SnapshotReader {
  public:
@@ -151,7 +152,7 @@ std::vector<KeyIds> SamplePoints(const RunSet& runs) {
   for (const auto& run : runs.recent) rows += run->size();
   for (const auto& run : runs.stored) rows += run->rows;
   // Repeating the lowest key makes the sample go on where it is, so that it takes all of a few rows.
-  if (rows <= kSamplePoints * kQuadsPerSamplePoint) return std::vector<KeyIds>(kSamplePoints);
+  if (rows <= kSamplePoints * kRowsPerSamplePoint) return std::vector<KeyIds>(kSamplePoints);
   const uint64_t stride = rows / kSamplePoints;
   std::vector<KeyIds> points;
   uint64_t row = stride / 2;
@@ -179,7 +180,7 @@ StatusOr<bool> MostHasChanged(const SnapshotSource& source, LogIndex since) {
   uint64_t there = 0, changed = 0;
   for (const KeyIds& point : SamplePoints(*source.runs)) {
     QR_RETURN_IF_ERROR(merge.SeekTo(point));
-    for (uint64_t i = 0; i < kQuadsPerSamplePoint; ++i) {
+    for (uint64_t rows = 0; rows < kRowsPerSamplePoint; rows += merge.toggles().size()) {
       QR_ASSIGN_OR_RETURN(const bool found, merge.Next());
       if (!found) break;
       there += merge.toggles().size() % 2;
