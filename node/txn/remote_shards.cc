@@ -11,6 +11,8 @@ namespace {
 
 // Replicas that refuse nothing may only be busy, so a request goes on this many times as long.
 constexpr int kSlowRetryFactor = 2;
+// A shard that is reported to have no majority gets one attempt of this length, in case it is back.
+constexpr Duration kWithoutMajorityTimeout = milliseconds(250);
 
 proto::ShardRead ReadOfKind(proto::ShardRead::Kind kind) {
   proto::ShardRead read;
@@ -210,7 +212,11 @@ Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, ShardRef ref,
     for (const NodeId node : nodes) {
       NoteUse(reading, node);
       Duration& timeout = timeouts.try_emplace(node, kFirstAttemptTimeout).first->second;
-      Answer answer = co_await AskNode(node, read, timeout);
+      // One replica suffices for a read without a timestamp.
+      const Status majority =
+          reading->at == Timestamp{} ? OkStatus() : shards_.CheckMajority(ref.id);
+      const Duration allowed = majority.ok() ? timeout : kWithoutMajorityTimeout;
+      Answer answer = co_await AskNode(node, read, allowed);
       if (answer.ok()) {
         reading->served_by[ref.id] = node;
         co_return answer;
@@ -221,8 +227,7 @@ Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, ShardRef ref,
       too_old += absl::IsFailedPrecondition(last) ? 1 : 0;
       slow += absl::IsDeadlineExceeded(last) || absl::IsResourceExhausted(last) ? 1 : 0;
       shard->DoubtLeader();
-      // One replica suffices for a read without a timestamp.
-      if (reading->at != Timestamp{}) QR_CO_RETURN_IF_ERROR(shards_.CheckMajority(ref.id));
+      QR_CO_RETURN_IF_ERROR(majority);
       if (!absl::IsDeadlineExceeded(last)) continue;
       avoided_until_[node] = env_.clock().Now() + kAvoidedFor;
       timeout *= 2;
