@@ -66,10 +66,12 @@ std::string SessionsJson(uint64_t open, uint64_t outcomes) {
   return sessions.Text();
 }
 
-// Reads on such a node wait for entries that it cannot write, while other nodes can serve them.
-bool LogWaitsForSpace(Disk& disk, const replica::ReplicaHost& replicas) {
-  return replicas.applied_index(kSystemGroup) < replicas.last_index(kSystemGroup) &&
-         RoomOn(disk) == DiskRoom::kNone;
+// Such a node's reads wait for entries that it cannot write, while other nodes can serve them.
+bool IsDiskExhausted(Disk& disk) {
+  constexpr uint64_t kLeftBytesMin = 64u << 10;
+  const StatusOr<DiskSpace> space = SpaceOn(disk);
+  return space.ok() && RoomOf(*space) == DiskRoom::kNone &&
+         space->free_bytes + space->reserve_bytes < kLeftBytesMin;
 }
 
 // The names differ from those of the dataset's totals, for scripts that search the text.
@@ -96,7 +98,7 @@ void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
   std::string_view leaving;
   if (parts_.draining.on())
     leaving = "an operator drains this node: `quadraft node undrain` ends that";
-  if (parts_.shards.elastic() && LogWaitsForSpace(parts_.env.disk(), parts_.replicas))
+  if (parts_.shards.elastic() && IsDiskExhausted(parts_.env.disk()))
     leaving = "the disk is full, so this node cannot follow the system group: make room on it";
   if (parts_.lifecycle.leaving) leaving = "this node is ending";
   SendResponse(writer,
