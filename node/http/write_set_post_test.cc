@@ -118,7 +118,8 @@ TEST_F(WriteSetPostTest, RefusalsChangeNothing) {
   }
   cluster_.world().RunFor(seconds(3));
   EXPECT_EQ(Call(Request(Batch(0))).status, 507);
-  EXPECT_EQ(Count(), "0\n");
+  for (const NodeId node : ShardedCluster::kNodes)
+    EXPECT_EQ(cluster_.node(node)->shards().quad_count(), 0u);
 }
 
 TEST_F(WriteSetPostTest, SessionAppliesABatchOnce) {
@@ -169,7 +170,7 @@ TEST_F(WriteSetPostTest, LoadDoesNotStarveAnUpdateThatReadsWhatItWrites) {
   for (int i = 0; i < 3; ++i) send();
   ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return stored > 0; }, seconds(30)));
   const auto counted = cluster_.Update(
-      leader, "INSERT { <urn:count> <urn:is> ?n } { SELECT (COUNT(*) AS ?n) { ?s <urn:p> ?o } }");
+      leader, "INSERT { <urn:count> <urn:is> ?n } WHERE { SELECT (COUNT(*) AS ?n) { ?s <urn:p> ?o } }");
   stop = true;
   EXPECT_EQ(ShardedCluster::StatusOf(counted), 200);
   EXPECT_LT(sent, kBatchesMax);
