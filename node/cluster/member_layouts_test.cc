@@ -148,6 +148,20 @@ TEST_F(MemberLayoutsTest, SettingSwitchesTheConversionOff) {
   EXPECT_EQ(Members()[1]["obstacle"], "the setting convert-storage is false");
 }
 
+TEST_F(MemberLayoutsTest, NodeWithoutRoomServesAndSaysHowMuchItNeeds) {
+  FoundAndRoll();
+  EXPECT_EQ(Layouts("POST"), "rrr");
+  sim::SimDisk& disk = cluster_->process(kSecond).disk();
+  const uint64_t ample = disk.capacity_bytes();
+  disk.set_capacity_bytes(disk.used_bytes() + kReserveBytesMax);
+  Restart(kSecond);
+  EXPECT_EQ(Layouts(), "rrr");
+  EXPECT_NE(Members()[1].value("obstacle", "").find("MB more"), std::string::npos) << Members();
+  disk.set_capacity_bytes(ample);
+  Restart(kSecond);
+  EXPECT_EQ(Layouts(), "rdr");
+}
+
 TEST_F(MemberLayoutsTest, DamageFoundByTheConversionIsRepairedByTheOthers) {
   FoundAndRoll();
   EXPECT_EQ(Layouts("POST"), "rrr");

@@ -127,10 +127,9 @@ http::Response StorageConversion::Answer(const http::Request& request) const {
     return ErrorResponse(Unavailable("nothing was done: ", ProgressText()),
                          http::Find(request.headers, "accept"));
   }
-  return {
-      .status = live ? 200 : 503,
-      .headers = {{"content-type", "text/plain; charset=utf-8"}},
-      .body = live ? std::string("ok\n") : StrCat("[-]conversion failed: ", ProgressText(), "\n")};
+  return {.status = live ? 200 : 503,
+          .headers = {{"content-type", "text/plain; charset=utf-8"}},
+          .body = live ? std::string("ok\n") : StrCat("[-]serving failed: ", ProgressText(), "\n")};
 }
 
 }  // namespace quadraft::node

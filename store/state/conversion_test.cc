@@ -47,8 +47,7 @@ class ConvertedStore {
   Layout layout() { return *ReadLayout(*kv_); }
 
   static GraphState::Options OptionsOf(GroupId group) {
-    GraphState::Options options{
-        .retention = 12, .retention_of_few = 12, .stamped = group != kPlain};
+    GraphState::Options options{.retention = 12, .retention_of_few = 0, .stamped = group != kPlain};
     options.index.recent_rows_max = 24;
     options.index.block_rows = 7;
     options.dictionary.dense_if_empty = false;
@@ -110,8 +109,16 @@ class ConvertedStore {
     const Term subject = Term::Iri("http://example/large"), predicate = Term::Iri("http://p");
     const Term large = Term::Literal(std::string(3 * kOwnBlockBytes, 'x'));
     const Term triple = Term::Triple(subject, predicate, Term::Literal("quoted", {}, "en"));
-    Write(kPlain, {.inserts = {{subject, predicate, large, Term::DefaultGraph()},
+    const Quad passing{subject, predicate, subject, Term::DefaultGraph()};
+    // The next fold drops the rows of that quad, which gives its run a horizon.
+    state(kPlain).SetRetention(0);
+    Write(kPlain, {.inserts = {passing}});
+    Write(kPlain, {.deletes = {passing},
+                   .inserts = {{subject, predicate, large, Term::DefaultGraph()},
                                {subject, predicate, triple, Term::DefaultGraph()}}});
+    MakeDurable();
+    CloseStates();
+    ASSERT_TRUE(OpenStates().ok());
     WriteRandomly(20);
     AddSideTables();
     MakeDurable();
@@ -276,6 +283,13 @@ TEST(ConversionTest, KeepsEveryVersionAndTableAndSweepsTheOldLayout) {
   ASSERT_TRUE(versions[versions.size() - 8].has_value());
   ASSERT_EQ(store.layout(), Layout::kBucketed);
 
+  // After a merge, the horizon is in the runs alone until the next fold.
+  GraphMeta meta = store.MetaOf(ConvertedStore::kPlain);
+  meta.horizon = Timestamp();
+  KvBatch batch;
+  PutGraphMeta(ConvertedStore::kPlain, meta, &batch);
+  ASSERT_TRUE(store.kv().Write(&batch, false).ok());
+
   const Status converted = store.Convert();
   ASSERT_TRUE(converted.ok()) << ToString(converted);
   store.Crash();
@@ -288,7 +302,8 @@ TEST(ConversionTest, KeepsEveryVersionAndTableAndSweepsTheOldLayout) {
   // Known terms keep their ids, and new ones get unused ids.
   GraphState& plain = store.state(ConvertedStore::kPlain);
   const QuadSet quads = CheckedQuads(plain);
-  const Quad fresh{Term::Iri("http://example/new"), Term::Iri("http://p"), Term::Blank("new"), {}};
+  const Quad fresh{Term::Iri("http://example/new"), Term::Iri("http://p"), Term::Blank("new"),
+                   Term::DefaultGraph()};
   store.Write(ConvertedStore::kPlain,
               {.deletes = {quads.begin(), quads.end()}, .inserts = {fresh}});
   store.MakeDurable();
@@ -308,12 +323,14 @@ TEST(ConversionTest, ConvertsAStoreWithoutTerms) {
 }
 
 TEST(ConversionTest, SurvivesACrashAtEveryCallOfTheDisk) {
+  ConvertedStore original;
+  original.Fill();
+  const StoreImage before = original.Image();
   bool finished = false;
   for (uint64_t call = 1; !finished; ++call) {
     SCOPED_TRACE(StrCat("call ", call));
     ConvertedStore store;
     store.Fill();
-    const StoreImage before = store.Image();
     store.env().memory_disk().FailFrom(call);
     // With the syncs a crash leaves all that was written before the failure, and not some prefix.
     finished = store.Convert(ConvertedStore::kStepsMax, /*syncs_each_step=*/true).ok();

@@ -118,7 +118,7 @@ void PrintUpgrade(const json& state, const UpkeepOptions& options) {
 
 // A node that converts its store is silent in the cluster, but it answers its clients.
 Task<void> PrintProgress(Env& env, std::vector<std::string> endpoints) {
-  constexpr std::string_view kProgress = "[-]conversion failed: ";
+  constexpr std::string_view kProgress = "[-]serving failed: ";
   for (const std::string& endpoint : endpoints) {
     ClusterClient client(env, std::vector<std::string>(1, endpoint));
     http::Request request;
