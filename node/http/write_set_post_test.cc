@@ -170,7 +170,8 @@ TEST_F(WriteSetPostTest, LoadDoesNotStarveAnUpdateThatReadsWhatItWrites) {
   for (int i = 0; i < 3; ++i) send();
   ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return stored > 0; }, seconds(30)));
   const auto counted = cluster_.Update(
-      leader, "INSERT { <urn:count> <urn:is> ?n } WHERE { SELECT (COUNT(*) AS ?n) { ?s <urn:p> ?o } }");
+      leader,
+      "INSERT { <urn:count> <urn:is> ?n } WHERE { SELECT (COUNT(*) AS ?n) { ?s <urn:p> ?o } }");
   stop = true;
   EXPECT_EQ(ShardedCluster::StatusOf(counted), 200);
   EXPECT_LT(sent, kBatchesMax);

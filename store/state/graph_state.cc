@@ -204,6 +204,7 @@ StatusOr<std::vector<StatusOr<std::string>>> GraphState::Apply(
 }
 
 void GraphState::NotifyChange() {
+  if (SIM_MAYBE("eager-term-collection")) NoteDroppedRows();
   WatchVersions();
   if (on_change_ && !hand_over_waits_) on_change_();
 }

@@ -151,7 +151,13 @@ void TermCollector::ScheduleRound() {
   const auto begin = [this, eager, alive = std::weak_ptr<bool>(alive_)] {
     if (alive.expired()) return;
     scheduled_ = false;
-    if (round_ == nullptr && (eager || IsDue())) BeginRound();
+    if (round_ != nullptr || !(eager || IsDue())) return;
+    // The little data of a simulated run would rarely be merged, so hardly any term would die.
+    for (GraphState* const state : states_) {
+      if (!eager || state->index_->merging() || !SIM_MAYBE("eager-term-collection")) continue;
+      if (state->Store(state->applied_index()).ok()) state->index_->MergeAll();
+    }
+    BeginRound();
   };
   kv_->env().executor().RunAfter(eager ? kCollectorPause : kCollectionDelay, begin);
 }
