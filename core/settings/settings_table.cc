@@ -89,12 +89,12 @@ constexpr Setting kTls[] = {
 constexpr Setting kResources[] = {
     {.name = "cache-mb",
      .type = kNumber,
-     .standard = "0",
+     .standard = "256",
      .unit = "MB",
      .max = kMegabytesMax,
      .says =
-         "The cache of stored and decoded blocks; at most a quarter of the memory (0: a sixteenth "
-         "of the memory of this machine or its control group, between 256 and 512 MB)."},
+         "The cache of stored and decoded blocks; at most a quarter of the memory. If it is not "
+         "set, or 0, the cache grows from the default to a sixteenth of the memory, up to 512 MB."},
     {.name = "background-workers",
      .type = kNumber,
      .standard = "0",

@@ -291,7 +291,9 @@ Status CheckPeerAddresses(const StartOptions& options, const std::map<NodeId, st
 }
 
 StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
-  const StartOptions options = OptionsOf(settings);
+  StartOptions options = OptionsOf(settings);
+  // A cache that the operator has not sized is sized from the machine.
+  if (settings.at("cache-mb").origin == "default") options.cache_mb = 0;
   QR_RETURN_IF_ERROR(CheckSaid(options));
   QR_ASSIGN_OR_RETURN(auto peers, ParsePeers(options.peers));
   const NodeId self{options.node};
