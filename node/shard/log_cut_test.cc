@@ -37,6 +37,10 @@ class LogCutTest : public testing::Test {
       ASSERT_EQ(cluster_.Update(at, text)->status, 200);
     }
   }
+  void Restart(NodeId id) {
+    cluster_.process(id).Start();
+    cluster_.world().RunFor(seconds(1));
+  }
   uint64_t LogBytes(NodeId id) { return cluster_.node(id)->storage().log().size().bytes; }
   const replica::HostCounters& Counters(NodeId id) {
     return cluster_.node(id)->replicas().counters();
@@ -89,7 +93,7 @@ TEST_F(LogCutTest, ALeaderKeepsWhatAnAbsentFollowerLacksForAWhile) {
   cluster_.world().RunFor(seconds(1));
   Write(leader, 50);
   cluster_.world().RunFor(4 * kIdleAfter);
-  cluster_.process(absent).Start();
+  Restart(absent);
   ASSERT_TRUE(WaitUntilCut(leader));
   ExpectAllQuads(absent);
   EXPECT_EQ(Counters(absent).snapshots_installed, 0u);
@@ -98,7 +102,7 @@ TEST_F(LogCutTest, ALeaderKeepsWhatAnAbsentFollowerLacksForAWhile) {
   cluster_.world().RunFor(seconds(1));
   Write(leader, 50);
   ASSERT_TRUE(WaitUntilCut(leader, 2 * kAbsentPatience));
-  cluster_.process(absent).Start();
+  Restart(absent);
   ExpectAllQuads(absent);
   EXPECT_GT(Counters(absent).snapshots_installed, 0u);
 }
@@ -123,7 +127,7 @@ TEST_F(LogCutTest, ARequestedCutDoesNotWaitForAnAbsentFollower) {
   Write(leader, 10);
   EXPECT_EQ(CutLog(leader), OkStatus());
   EXPECT_LT(LogBytes(leader), kCutLogBytes);
-  cluster_.process(absent).Start();
+  Restart(absent);
   ExpectAllQuads(absent);
 }
 
