@@ -170,6 +170,7 @@ TEST_F(CompactionTest, ErasureCoversWitnessesAndTheOutcomesOfSessions) {
   Begin([](NodeId id, NodeOptions* options) {
     options->replica.founding_witness = kThird;
     options->witness = id == kThird;
+    options->placement.replicas = 0;  // An elastic cluster has no witnesses.
   });
   Load();
   Update(StrCat("INSERT DATA { GRAPH <", kSecretGraph, "> { <urn:s1> <urn:p> 1 } }"));

@@ -32,6 +32,7 @@ const std::set<std::string>& Quiet() {
       "quadraft_raft_snapshots_ordered_total",
       "quadraft_backups_running", "quadraft_scrub_damages_total", "quadraft_scrub_read_bytes_total", "quadraft_scrub_rounds_total",
       "quadraft_raft_lease_reads_total",         "quadraft_raft_commits_held_off_total",
+      "quadraft_store_forgotten_terms_total",
       // These move only where shards are remote (node/placement/elastic_test.cc).
       "quadraft_gather_rounds_total", "quadraft_gathered_bytes_total", "quadraft_gathered_quads_total",
   };

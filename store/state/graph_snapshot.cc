@@ -15,6 +15,7 @@
 #include "store/state/graph_state.h"
 #include "store/state/quad_writer.h"
 #include "store/state/snapshot_chunk.h"
+#include "store/state/term_collector.h"
 #include "store/state/write_set_applier.h"
 
 namespace quadraft::store {
@@ -325,7 +326,7 @@ Status GraphState::DropStaging() {
 
 void GraphState::Sweep(std::unique_ptr<QuadIndex> index) {
   const SpaceId space = index->space();
-  NoteDroppedRows(index->stored_rows() + index->recent_rows());
+  NoteDroppedRows(RowCountOf(*index->runs()));
   index.reset();
   sweeper_.Add(space);
 }
@@ -365,7 +366,7 @@ Status GraphState::InstallSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex
   const SpaceId old = meta_.space;
   batch->Put(OldSpaceKey(group_, old), {});
   // This goes into the store first, so that no crash loses the count.
-  NoteDroppedRows(index_->stored_rows() + index_->recent_rows());
+  NoteDroppedRows(RowCountOf(*index_->runs()));
   QR_RETURN_IF_ERROR(SwitchSpace(meta, std::move(index), std::move(tables), batch, in_log));
   sweeper_.Add(QR_MUTANT("sweeps-the-new-space") ? meta.space : old);
   return OkStatus();

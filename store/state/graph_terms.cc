@@ -21,7 +21,7 @@ RunSet GraphState::OwnAndStagedRuns() const {
 
 uint64_t GraphState::RetiredRows() const {
   uint64_t rows = 0;
-  for (const RetiredSpace& space : retired_) rows += space.rows;
+  for (const RetiredSpace& space : retired_) rows += RowCountOf(*space.runs);
   return rows;
 }
 

@@ -23,13 +23,6 @@ constexpr uint64_t kMarkedRowsPerSlice = 256u << 10;
 // for as long. It is dropped after this time, and begins anew if it is still needed.
 constexpr Duration kEarlyWorkWaitMax = seconds(20);
 
-uint64_t RowsIn(const RunSet& runs) {
-  uint64_t rows = 0;
-  for (const auto& run : runs.recent) rows += run->size();
-  for (const auto& run : runs.stored) rows += run->rows;
-  return rows;
-}
-
 // Marks the ids of all rows of some runs, a slice at a time.
 class RunMarker {
  public:
@@ -76,6 +69,13 @@ class RunMarker {
 };
 
 }  // namespace
+
+uint64_t RowCountOf(const RunSet& runs) {
+  uint64_t rows = 0;
+  for (const auto& run : runs.recent) rows += run->size();
+  for (const auto& run : runs.stored) rows += run->rows;
+  return rows;
+}
 
 struct TermCollector::Round {
   explicit Round(DictionaryWriter& terms) : sweep(terms) {}
@@ -137,7 +137,7 @@ bool TermCollector::IsDue() const {
   if (dropped_rows_ < kDroppedRowsMin) return false;
   uint64_t rows = 0, dropped = dropped_rows_;
   for (const GraphState* const state : states_) {
-    rows += state->index_->stored_rows() + state->index_->recent_rows();
+    rows += RowCountOf(*state->index_->runs());
     dropped -= std::min(dropped, state->RetiredRows());
   }
   return dropped >= std::max(kDroppedRowsMin, rows / kRowsPerDroppedRow);
@@ -206,7 +206,7 @@ Status TermCollector::TakeRuns() {
   }
   round_->progress = {.phase = Phase::kMarking};
   const auto add = [this](RunSet runs, std::shared_ptr<const KvSnapshot> snapshot) {
-    round_->progress.total += RowsIn(runs);
+    round_->progress.total += RowCountOf(runs);
     round_->markers.push_back(
         std::make_unique<RunMarker>(std::move(runs), std::move(snapshot), round_->sweep.marks()));
   };

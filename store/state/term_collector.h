@@ -36,6 +36,9 @@ inline constexpr uint64_t kDroppedRowsMin = 10'000;
 inline constexpr uint64_t kRowsPerDroppedRow = 4;
 inline constexpr Duration kCollectionDelay = seconds(10);
 
+// Returns the number of rows in all runs, including those that are being folded.
+uint64_t RowCountOf(const RunSet& runs);
+
 class TermCollector {
  public:
   enum class Phase : uint8_t { kIdle, kWaiting, kMarking, kSweeping };

@@ -83,6 +83,7 @@ TEST_F(TermCollectorTest, DroppedGraphStartsARoundEvenAfterARestart) {
 
 TEST_F(TermCollectorTest, RowsThatMergesDropStartARound) {
   Write({.inserts = NumberedQuads(0, kDroppedRowsMin)});
+  machine.env.RunUntilIdle();
   Write({.deletes = NumberedQuads(1, kDroppedRowsMin - 1)});
   machine.env.RunUntilIdle();
   EXPECT_EQ(forgotten(), 0u) << "the old versions are still kept";
