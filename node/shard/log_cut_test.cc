@@ -26,6 +26,7 @@ class LogCutTest : public testing::Test {
           options->witness = id == witness;
         }) {
     EXPECT_TRUE(cluster_.WaitForLeader());
+    cluster_.world().RunFor(seconds(2));  // An elastic cluster needs all founders for its shards.
   }
 
   NodeId Leader() { return cluster_.leader().value_or(NodeId{}); }
