@@ -19,6 +19,10 @@ using ItemSet = Stars::ItemSet;
 
 constexpr size_t kItemsPerCheck = 64;  // Between looks at the deadline.
 constexpr size_t kBytesPerColumn = 128;  // Of a plan with its operator, before any row.
+// A hash join that multiplies its rows by this factor scatters equal terms, which a merge join keeps
+// together. Each row then costs more if a filter compares several items, because it misses the caches.
+constexpr double kManyToManyFactor = 8;
+constexpr double kScatteredRowCost = 0.25;
 
 // The cheapest plans of one set of items, one for each variable that it may be ordered by first.
 class Candidates {
@@ -249,7 +253,9 @@ class JoinSearch {
 
   void OfferHashJoin(const PlanPtr& probe, const PlanPtr& build, const std::optional<KnownJoin>& known, Candidates* out) const {
     if (out->Beat(*probe, probe->cost + build->cost + probe->rows + 2 * build->rows)) return;
-    out->Offer(Filtered(MakeHashJoin(probe, build, false, {}, EqualitiesBetween(equalities_, shared_, *probe, *build), known), {probe.get(), build.get()}));
+    const auto join = MakeHashJoin(probe, build, false, {}, EqualitiesBetween(equalities_, shared_, *probe, *build), known);
+    if (compares_items_ && join->rows > kManyToManyFactor * (probe->rows + build->rows)) join->cost += kScatteredRowCost * join->rows;
+    out->Offer(Filtered(join, {probe.get(), build.get()}));
   }
 
   // The right sides of bind joins with one item, by the variables that are bound and the magnitude of the left side.
