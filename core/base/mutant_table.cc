@@ -465,8 +465,7 @@ constexpr Planted kPlanted[] = {
     {"snapshot-order-waited-for",
      "a leader never hears what became of a snapshot that a follower was to send, and waits", "log"},
     {"snapshot-places-out-of-order",
-     "a dense store sends its quads in the order of its own ids, so a resumed snapshot leaves some "
-     "out (and nobody counts)",
+     "a dense store sends its quads in the order of its own ids, so a resumed snapshot lacks some",
      "register"},
     {"snapshot-promises-nothing",
      "a shard writes below a timestamp that it was read at (an evaluation over any view at T: lost updates)",

@@ -13,21 +13,38 @@ namespace {
 
 constexpr size_t kChunkBytes = 4096, kPieceBytes = 16384;  // Small, so that there are several.
 
-StatusOr<std::vector<std::string>> BackUp(const store::GraphState& state) {
-  QR_ASSIGN_OR_RETURN(const auto reader, state.OpenBackup(replica::StateMachine::kUnknownBase));
-  store::PieceMaker maker(0, kPieceBytes);
+// Feeds one stream to `maker`. If `breaks_off` is set and the quads take several chunks, the stream
+// ends after the first of them, and the result is the base for the next one. Otherwise it is empty.
+StatusOr<std::string> FeedStream(const store::GraphState& state, std::string_view base,
+                                 bool breaks_off, store::PieceMaker* maker) {
+  QR_ASSIGN_OR_RETURN(const auto reader, state.OpenBackup(base));
   std::string records;
   store::PutBackupRecord(
       &records, {store::BackupRecordKind::kStream,
                  store::EncodeBackupStream({.index = reader->index(), .term = reader->term()})});
-  QR_RETURN_IF_ERROR(maker.Feed(records));
+  QR_RETURN_IF_ERROR(maker->Feed(records));
   while (true) {
     QR_ASSIGN_OR_RETURN(const std::string chunk, reader->NextChunk(kChunkBytes));
-    if (chunk.empty()) break;
+    if (chunk.empty()) return std::string();
     records.clear();
     store::PutBackupRecord(&records, {store::BackupRecordKind::kChunk, chunk});
-    QR_RETURN_IF_ERROR(maker.Feed(records));
+    QR_RETURN_IF_ERROR(maker->Feed(records));
+    QR_ASSIGN_OR_RETURN(const store::ChunkOutline outline, store::OutlineOf(chunk));
+    const store::Place through = outline.through.value_or(0);
+    if (!breaks_off || through == 0 || through == store::kPlaceEnd) continue;
+    store::BaseParts received = store::NoBase();
+    store::AdvanceBase(&received, through, reader->index());
+    return store::EncodeSnapshotBase(received);
   }
+}
+
+// The backup is interrupted once, which loses quads unless they come in the order of their places.
+StatusOr<std::vector<std::string>> BackUp(const store::GraphState& state) {
+  store::PieceMaker maker(0, kPieceBytes);
+  QR_ASSIGN_OR_RETURN(const std::string base, FeedStream(state, replica::StateMachine::kUnknownBase,
+                                                         /*breaks_off=*/true, &maker));
+  if (!base.empty())
+    QR_RETURN_IF_ERROR(FeedStream(state, base, /*breaks_off=*/false, &maker).status());
   std::vector<std::string> pieces;
   while (auto piece = maker.Take()) pieces.push_back(std::move(piece->bytes));
   return pieces;

@@ -180,8 +180,7 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     const GraphMeta meta = MetaNow();
     const SnapshotEnd found{meta.applied_index, meta.applied_term, meta.quad_count, meta.digest, meta.sessions, meta.transactions, meta.records};
     // The whole snapshot that follows a failed check would hide these planted bugs.
-    const bool unchecked = QR_MUTANT("snapshot-forgets-removals") || QR_MUTANT("base-is-last-not-resolved") ||
-                           QR_MUTANT("snapshot-places-out-of-order");
+    const bool unchecked = QR_MUTANT("snapshot-forgets-removals") || QR_MUTANT("base-is-last-not-resolved");
     if (found != *end_ && !unchecked) {
       return DataLoss("snapshot: ", found.quad_count, " quads with digest ", found.digest.ToHex(),
                       " at ", found.index, "/", found.term, ", expected ", end_->quad_count,
