@@ -21,8 +21,7 @@ constexpr size_t kItemsPerCheck = 64;  // Between looks at the deadline.
 constexpr size_t kBytesPerColumn = 128;  // Of a plan with its operator, before any row.
 // A hash join that multiplies its rows by this factor scatters equal terms, which a merge join keeps
 // together. Each row then costs more if a filter compares several items, because it misses the caches.
-constexpr double kManyToManyFactor = 8;
-constexpr double kScatteredRowCost = 0.25;
+constexpr double kManyToManyFactor = 8, kScatteredRowCost = 0.25;
 
 // The cheapest plans of one set of items, one for each variable that it may be ordered by first.
 class Candidates {
@@ -70,10 +69,10 @@ class JoinSearch {
       if (vars[i] == vars[i - 1]) shared_.push_back(vars[i]);
     }
     shared_ = MakeSet(std::move(shared_));
-    compares_items_ = std::any_of(filters_->begin(), filters_->end(), [this](const PendingFilter& pending) {
-      return pending.needed.size() > 1 &&
-             std::none_of(items_.begin(), items_.end(), [&pending](const JoinItem& item) { return IsSubset(pending.needed, item.vars); });
-    });
+    for (const PendingFilter& pending : *filters_) {
+      const auto has_all = [&pending](const JoinItem& item) { return IsSubset(pending.needed, item.vars); };
+      if (pending.needed.size() > 1 && std::none_of(items_.begin(), items_.end(), has_all)) compares_items_ = true;
+    }
   }
 
   StatusOr<PlanPtr> Run() {
@@ -139,9 +138,7 @@ class JoinSearch {
   }
 
   // The order that yields a predicate's rows by subject, if the view has it and the subject is joined.
-  // Filters do better on rows in the order of their objects, where they skip ranges and meet equal
-  // terms together, and the costs do not show that. So the order is not used for a filtered scan,
-  // nor in a group with a filter that compares several of its items.
+  // Filters meet equal terms together only in the order by object, so they rule this one out.
   std::optional<store::Permutation> SubjectOrder(const QuadPattern& quad) const {
     const auto& [subject, predicate, object, graph] = quad.slots;
     if (subject.id != kNoTerm || predicate.id == kNoTerm || object.id != kNoTerm) return std::nullopt;
