@@ -218,7 +218,8 @@ void Raft::OnHeartbeatReply(NodeId from, const HeartbeatReply& reply) {
   peer.quiesced =
       reply.quiesced && reply.round >= leader.quiesce_round && leader.quiesce_round != 0;
   // An Append or its reply may have been lost: one more, maybe empty, brings the truth to light.
-  if (peer.match < log_.last_index()) peer.append_wanted = true;
+  // That includes the probe of a member that a snapshot has brought up to date.
+  if (peer.match < log_.last_index() || peer.state == ProgressState::kProbe) peer.append_wanted = true;
   if (reply.round > peer.acked_round && reply.round <= leader.round) {
     peer.acked_round = reply.round;
     if (reply.promised) peer.promised_round = reply.round;

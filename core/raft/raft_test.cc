@@ -68,6 +68,31 @@ TEST(Raft, DropsAnEntryWhoseConfigurationIsNone) {
   EXPECT_TRUE(Told(append(EncodeConfiguration(Configuration()))).dropped());
 }
 
+// Otherwise an idle group could never promote such a learner, and would never sleep.
+TEST(Raft, ALostProbeIsRepeatedAfterASnapshotOfTheWholeLog) {
+  Cluster cluster(3, Options(), /*seed=*/1);
+  cluster.Timeout(1);
+  cluster.Settle();
+  const auto progress = [&] { return *cluster.raft(1).leader_state()->peers.Find(NodeId{3}); };
+  cluster.Cut(1, 3, true);
+  ASSERT_TRUE(cluster.Propose(1, "missed").ok());
+  cluster.Settle();
+  const LogIndex last = cluster.raft(1).log().last_index();
+  cluster.Compact(1, last);
+  cluster.Cut(1, 3, false);
+  cluster.Timeout(1);
+  for (int step = 0; step < 100 && progress().match < last; ++step) {
+    cluster.Sync(3);
+    if (!cluster.bag().empty()) cluster.Deliver(0);
+  }
+  ASSERT_EQ(progress().match, last);
+  while (!cluster.bag().empty()) cluster.Drop(0);
+  ASSERT_EQ(progress().state, ProgressState::kProbe);
+  cluster.Timeout(1);
+  cluster.Settle();
+  EXPECT_EQ(progress().state, ProgressState::kReplicate);
+}
+
 TEST(Raft, AChangeIsAmongTheUncommittedBytes) {
   Options options;
   options.append_entries_max = 1;
