@@ -205,9 +205,12 @@ TEST_F(LongTasksTest, AScrubSaysHowMuchThereIs) {
   const NodeId node = cluster_.follower();
   for (int i = 0; i < kUpdates; ++i) {
     std::string text = "INSERT DATA {";
-    for (int j = 0; j < kQuads; ++j)
-      StrAppend(&text, " <urn:", i, "> <urn:p> \"", i, " ", j, std::string(kTextBytes, 'x'),
-                "\" .");
+    for (int j = 0; j < kQuads; ++j) {
+      std::string literal;  // It compresses to about half.
+      while (literal.size() < kTextBytes)
+        literal += Fingerprint(StrCat(i, " ", j, literal)).ToHex();
+      StrAppend(&text, " <urn:", i, "> <urn:p> \"", literal, "\" .");
+    }
     ASSERT_EQ(cluster_.Update(node, text + " }")->status, 200);
   }
   // What was in LevelDB's memory alone goes to its tables.
@@ -222,7 +225,7 @@ TEST_F(LongTasksTest, AScrubSaysHowMuchThereIs) {
   ASSERT_TRUE(task->contains("total")) << view;
   EXPECT_GT((*task)["total"], (*task)["done"]);
   constexpr double kBytes = kUpdates * kQuads * kTextBytes;
-  EXPECT_GT((*task)["total"], kBytes / 2);
+  EXPECT_GT((*task)["total"], kBytes / 4);
   EXPECT_LT((*task)["total"], kBytes * 4);
 }
 

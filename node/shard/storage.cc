@@ -230,10 +230,13 @@ Status Storage::OpenOrReplace() {
 // believed.
 Status Storage::OpenSound(bool suspected) {
   QR_RETURN_IF_ERROR(OpenAll());
-  for (const auto& [group, state] : states_) {
-    if (suspected) QR_RETURN_IF_ERROR(state->CheckConsistency());
-  }
-  return OkStatus();
+  if (!suspected) return OkStatus();
+  for (const auto& [group, state] : states_) QR_RETURN_IF_ERROR(state->CheckConsistency());
+  // Damage may also lie in values that no state needs. The scrub would find it again and again.
+  const auto it = kv_->NewIterator(/*fill_cache=*/false);
+  it->SeekToFirst();
+  while (it->Valid()) it->Next();
+  return it->status();
 }
 
 std::vector<const store::GraphState*> Storage::OpenedStates() const {
