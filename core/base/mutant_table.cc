@@ -257,7 +257,7 @@ constexpr Planted kPlanted[] = {
      "11.7.3; Vanlightly, standard-raft: the blank server)",
      "log", "lost-disk"},
     {"merge-assumes-one-graph", "a merge stores four orders although its runs have different graphs",
-     "register"},
+     "graphs"},
     {"merge-drops-returned",
      "a merge of runs drops a quad that came, went and came again", "graphs"},
     {"merge-join-skips-duplicates",
