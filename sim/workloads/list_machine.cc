@@ -30,6 +30,17 @@ class Reader : public replica::SnapshotReader {
   size_t at_ = 0;
 };
 
+// Mixes the file's name into the checksum, or takes it out again. Otherwise a misdirected read
+// could bring the whole list of another group.
+std::string WithFileInChecksum(std::string bytes, std::string_view file) {
+  std::string_view rest = bytes, header;
+  if (!GetLengthPrefixed(&rest, &header) || rest.size() < sizeof(uint64_t)) return bytes;
+  std::string sum;
+  PutFixed<uint64_t>(&sum, LoadFixed<uint64_t>(rest.data()) ^ Fingerprint64(file));
+  bytes.replace(bytes.size() - rest.size(), sum.size(), sum);
+  return bytes;
+}
+
 }  // namespace
 
 void ListMachine::State::Append(LogIndex at, std::string_view payload) {
@@ -88,7 +99,7 @@ StatusOr<std::unique_ptr<ListMachine>> ListMachine::Open(Disk& disk, std::string
   if (!disk.Exists(machine->file_)) return machine;
   QR_ASSIGN_OR_RETURN(const auto saved, disk.Open(machine->file_, OpenMode::kRead));
   QR_ASSIGN_OR_RETURN(const std::string bytes, saved->Read(0, saved->size()));
-  QR_ASSIGN_OR_RETURN(machine->state_, State::Decode(bytes));
+  QR_ASSIGN_OR_RETURN(machine->state_, State::Decode(WithFileInChecksum(bytes, machine->file_)));
   return machine;
 }
 
@@ -96,7 +107,7 @@ Status ListMachine::Save(const State& state) {
   const std::string temporary = StrCat(file_, ".tmp");
   {
     QR_ASSIGN_OR_RETURN(const auto file, disk_.Open(temporary, OpenMode::kCreate));
-    QR_RETURN_IF_ERROR(file->Append(state.Encode()));
+    QR_RETURN_IF_ERROR(file->Append(WithFileInChecksum(state.Encode(), file_)));
     QR_RETURN_IF_ERROR(file->SyncNow());
   }
   QR_RETURN_IF_ERROR(disk_.Rename(temporary, file_));
