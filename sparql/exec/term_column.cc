@@ -44,7 +44,7 @@ StatusOr<size_t> TermColumn::Load(size_t row) {
   }
   first_ = row;
   batch_.bytes_max = TermBatchBytes(context_) / columns_;
-  const Status status = context_->view().LookupAll(ids, &batch_);
+  Status status = context_->view().LookupAll(ids, &batch_);
   if (!status.ok()) {
     Drop();
     return status;
