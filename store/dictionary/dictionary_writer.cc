@@ -15,7 +15,7 @@ namespace quadraft::store {
 namespace {
 
 constexpr RunShape kFingerprintShape{.permutations = 1, .filter_first = true};
-constexpr size_t kInlineEncodingBytesMax = 8;  // Of a string without datatype and language.
+constexpr size_t kInlineEncodingBytesMax = 8;  // A longer plain string is never inline.
 
 }  // namespace
 

@@ -11,7 +11,7 @@ namespace quadraft::store {
 namespace {
 
 constexpr uint32_t kRunFormatPacked = 4, kRunFormat = 3, kRunFormatOnePiece = 2;
-constexpr uint64_t kFilterPiecesMax = 1u << 20;  // Of a lazy filter: 256 GiB in pieces of the usual size.
+constexpr uint64_t kFilterPiecesMax = 1u << 20;  // This allows a lazy filter of 256 GiB.
 constexpr uint64_t kKeysPerWord = 5;  // 12.8 bits a key, 5 of them set: about 1 % false answers.
 
 template <typename T>

@@ -12,7 +12,7 @@ namespace {
 
 constexpr size_t kDistinctBlocksMax = 4;  // Blocks read to estimate how many values a column has.
 constexpr std::ptrdiff_t kFewRows = 4;
-constexpr std::ptrdiff_t kDerivedRows = 64;  // Of a recent run, at a time.
+constexpr std::ptrdiff_t kDerivedRows = 64;  // A cursor reorders this many recent rows at a time.
 
 // Returns the first of [first, last) that is not below `target`. Both candidates for the next probe
 // are prefetched, because the rows of a look-up are seldom in the processor's cache.

@@ -97,7 +97,7 @@ Status RunWriter::FlushBlock() {
   return holds_writes_ ? OkStatus() : WriteFullBatch();
 }
 
-// Of a packed run: the piece that ends with the last fence.
+// Writes all fences of the order, or only their last piece if the run is packed.
 void RunWriter::PutFences() {
   const std::span<const KeyIds> fences = run_->fences[static_cast<size_t>(order())];
   const size_t piece = run_->packed ? (fences.size() - 1) / kFencesPerPiece : 0;

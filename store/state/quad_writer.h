@@ -55,7 +55,7 @@ class QuadWriter {
   // Of a quad that is there, or of one that is not, when nothing else speaks of it until the next Write.
   void Remove(const IdQuad& ids, Timestamp at, const Hash128& fingerprint);
   void Add(const IdQuad& ids, Timestamp at, const Hash128& fingerprint);
-  // Whoever changes a quad by its ids calls this with the encoded size of its object (GraphMeta::literal_bytes).
+  // A caller that changes a quad by its ids must call this to maintain GraphMeta::literal_bytes.
   void CountObject(bool added, TermId object, size_t encoded_size);
   void CountObject(bool added, TermId id, const rdf::Term& object);
   // So many quads will be decided before the next Write.

@@ -82,7 +82,7 @@ class WriteSetApplier {
   txn::WriteSetParts writes_;
   std::vector<Term> terms_;  // By their numbers.
   std::vector<uint32_t> term_order_;    // In which they are looked up; empty: by their numbers.
-  std::vector<uint32_t> insert_order_;  // Of the inserts that are being applied, from the first of them.
+  std::vector<uint32_t> insert_order_;  // It sorts the present window of inserts by subject.
   Part part_ = Part::kTerms;
   size_t next_ = 0;  // Item of that part.
   absl::flat_hash_set<IdQuad> stays_;  // What is inserted, when something goes.
