@@ -248,6 +248,11 @@ bool ShardAgreement::IsWrong(const ShardCount& other) const {
 
 Status ShardAgreement::Refusal(NodeId peer, uint32_t shards) const {
   std::string next = ReplaceNodeAdvice(self_);
+  // Such a node had the cluster's data, so its flags are not at fault.
+  if (replicas_.raft(meta::MetaData::kFirstGroup).repairing()) {
+    return DataLoss("the cluster has ", ShardsText(shards), ", as node ", peer,
+                    " says, and this node's damaged folder has lost that number: ", next);
+  }
   if (HoldsNothing()) {
     next = founders_.empty()
                ? std::string("start it with an empty folder and without --shards")

@@ -109,6 +109,9 @@ Status Storage::FindShards() {
   if (!env_.disk().Exists(kElasticFile)) return FindClassicShards();
   const StatusOr<uint32_t> number = ReadNumberFile(env_.disk(), kElasticFile);
   if (!number.ok()) return number.status();
+  // All files of this format pass each other's checksums, so one may have taken another's place.
+  if (*number % kFoundedElastic > meta::kShardsMax || *number >= 2 * kFoundedElastic)
+    return DataLoss(kElasticFile, " is damaged; copy it from the folder of any other node");
   founding_number_ = *number;
   return UseElasticLayout();
 }

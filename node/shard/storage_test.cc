@@ -102,6 +102,12 @@ TEST_F(StorageTest, DenseFolderAlwaysHasItsGuard) {
   }
 }
 
+TEST_F(StorageTest, ElasticMarkWithTheContentOfAnotherFileIsDamage) {
+  ASSERT_TRUE(WriteNumberFile(env_.disk(), kElasticFile, kShardsOfElasticFolder).ok());
+  const Status opened = Storage::Open(env_, {.id = NodeId{1}, .voters = {NodeId{1}}}).status();
+  EXPECT_TRUE(absl::IsDataLoss(opened)) << ToString(opened);
+}
+
 // The others have it.
 TEST_F(StorageTest, ADamagedMapOfTheShards) {
   Open(3);
