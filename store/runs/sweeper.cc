@@ -11,6 +11,9 @@ namespace quadraft::store {
 namespace {
 
 constexpr Duration kPause = milliseconds(1);  // So that requests come in between.
+// A read may fail once although the disk is sound.
+constexpr Duration kSweepRetryDelay = seconds(1);
+constexpr int kSweepRetriesMax = 5;
 
 // Returns the run of a key of a block, a filter or fences, and 0 for any other key.
 RunId RunOfData(std::string_view key) {
@@ -162,20 +165,32 @@ void Sweeper::ForgetProgress() {
 void Sweeper::Schedule() {
   if (scheduled_ || search_ != nullptr || jobs_.empty()) return;
   scheduled_ = true;
-  kv_.env().executor().RunAfter(kPause, [this, alive = std::weak_ptr<bool>(alive_)] {
+  kv_.env().executor().RunAfter(std::exchange(retrying_, false) ? kSweepRetryDelay : kPause, [this, alive = std::weak_ptr<bool>(alive_)] {
     if (!alive.expired()) RunSlice();
   });
 }
 
 void Sweeper::RunSlice() {
   scheduled_ = false;
-  // An error: the store has failed, and the next write tells its caller. The marker brings us back after a restart.
-  if (!kv_.lags() && !SweepSome().ok()) jobs_.clear();
+  std::vector<Job> finished;
+  if (!kv_.lags() && !SweepSome(&finished).ok()) {
+    jobs_.insert(jobs_.begin(), finished.begin(), finished.end());
+    NoteFailure();
+  } else if (!finished.empty()) {
+    failures_ = 0;
+  }
   if (jobs_.empty()) on_swept_();
   Schedule();
 }
 
-Status Sweeper::SweepSome() {
+// If the errors last, the store has failed, and the next write tells its caller. The markers bring the jobs back after a restart.
+void Sweeper::NoteFailure() {
+  ForgetProgress();
+  retrying_ = true;
+  if (++failures_ > kSweepRetriesMax) jobs_.clear();
+}
+
+Status Sweeper::SweepSome(std::vector<Job>* finished) {
   keys_max_ = SIM_MAYBE("short-sweep") ? 1 : kSweptPerSlice;
   KvBatch batch;
   while (!jobs_.empty()) {
@@ -185,6 +200,7 @@ Status Sweeper::SweepSome() {
     SIM_SOMETIMES(job.run == 0, "space-swept");
     SIM_SOMETIMES(job.run != 0, "run-swept");
     batch.Delete(job.marker);
+    finished->push_back(std::move(jobs_.front()));
     jobs_.pop_front();
     ForgetProgress();
   }
@@ -265,8 +281,8 @@ void Sweeper::FinishSearch() {
   prefix_ = search->prefix;
   from_ = search->from;
   if (!search->status.ok() || !kv_.Write(&search->deletions, false).ok()) {
-    jobs_.clear();
-    on_swept_();
+    NoteFailure();
+    if (jobs_.empty()) on_swept_();
   }
   Schedule();
 }

@@ -60,7 +60,10 @@ class Sweeper {
   void ForgetProgress();
   void Schedule();
   void RunSlice();
-  Status SweepSome();
+  // Moves the jobs that end in this slice to *finished. After an error, nothing of the slice was written.
+  Status SweepSome(std::vector<Job>* finished);
+  // Lets the first job begin again after a pause, or gives all jobs up.
+  void NoteFailure();
   // True: `batch` has the last of the job. False: it is full.
   StatusOr<bool> Sweep(const Job& job, KvBatch* batch);
   Status ReleaseShares(SpaceId space, KvBatch* batch);
@@ -82,6 +85,8 @@ class Sweeper {
   size_t keys_max_ = 0;  // The current slice deletes at most this many keys.
   std::shared_ptr<KeySearch> search_;  // This is null unless a worker searches for the first job.
   bool scheduled_ = false;
+  bool retrying_ = false;  // The next slice follows an error.
+  int failures_ = 0;       // The errors since a job last ended.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
