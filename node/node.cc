@@ -221,7 +221,9 @@ Status Node::MakeResources() {
                 .check_room = [this] { return disk_guard_->CheckRoom(); },
                 .metrics = &metrics_,
                 .helpers = options_.query_helpers,
-                .eager_fast_paths = options_.eager_fast_paths};
+                .eager_fast_paths = options_.eager_fast_paths,
+                .fragment_cache = std::make_shared<sparql::FragmentCache>(),
+                .served_fragments = [this] { return remote_shards_->service().running_fragments(); }};
   return OkStatus();
 }
 
@@ -252,6 +254,7 @@ void Node::MakeServices() {
   scrub_ = std::make_unique<Scrub>(env_, *storage_, options_.scrub, [this](const Status& damage) { Fatal(damage); });
   const auto redact = [this](MonotonicTime deadline) { return RedactRecoveryReports(shards_->system(), *metadata_, deadline); };
   compaction_ = std::make_unique<Compaction>(LocalCompaction::Parts{env_, options_.id, *storage_, *replicas_, *shards_}, *rpc_, redact);
+  remote_shards_->service().LimitFragments([this] { return resources_.Limits(env_, MonotonicTime::max()); });
   queries_ = std::make_unique<Queries>(env_, *snapshots_, *remote_, metrics_, resources_);
   mutations_ = std::make_unique<Mutations>(Mutations::Parts{.env = env_,
                                                             .self = options_.id,

@@ -78,12 +78,20 @@ void Node::MakeRoutes() {
 
 void Node::AddDataHandlers() {
   const bool audited = audit_ != nullptr;
+  const SystemGraph system_graph(
+      {.env = env_,
+       .shards = *shards_,
+       .replicas = *replicas_,
+       .resources = resources_,
+       .cluster_page = [this](PrincipalPtr by) { return cluster_view_->JsonFor(std::move(by)); },
+       .shards_page = [this] { return handlers_->Get<AdminHandler>().AllShardsJson(); }});
   auto& queries = handlers_->Add<QueryHandler>({.env = env_,
                                                 .tasks = tasks_,
                                                 .settings = *live_settings_,
                                                 .access = *access_,
                                                 .queries = *queries_,
-                                                .audited = audited});
+                                                .audited = audited,
+                                                .system_graph = system_graph});
   auto& updates = handlers_->Add<UpdateHandler>({.env = env_,
                                                  .tasks = tasks_,
                                                  .settings = *live_settings_,

@@ -24,8 +24,8 @@ void Node::MakeTransactions() {
   oracle_ = std::make_unique<Oracle>(env_, options_.id, *replicas_, meta, *rpc_, tasks_);
   oracle_->StayAbove([this] { return shards_->system().state().newest(); });
   oracle_->GiveUpIf([this] { return shards_->has_left(); });
-  transactions_ = std::make_unique<Transactions>(env_, options_.id, *shards_, *oracle_, *rpc_,
-                                                 tasks_, options_.transactions);
+  transactions_ = std::make_unique<Transactions>(env_, options_.id, *shards_, *replicas_, *oracle_,
+                                                 *rpc_, tasks_, options_.transactions);
   remote_shards_ =
       std::make_unique<RemoteShards>(env_, options_.id, *shards_, *transactions_, *rpc_, tasks_);
   cross_shard_snapshots_ = std::make_unique<CrossShardSnapshots>(

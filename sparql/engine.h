@@ -56,6 +56,15 @@ struct FastPaths {
   static constexpr FastPaths None() { return {false, false, false, false, false, false, false}; }
 };
 
+// Where the quads of a subject lie.
+struct SubjectPlace {
+  uint32_t bucket = 0;
+  uint64_t shard = 0;
+  std::vector<NodeId> nodes;
+};
+// Any thread may call it, with an IRI or a blank node.
+using PlaceOfSubject = std::function<SubjectPlace(const rdf::Term&)>;
+
 struct QueryLimits {
   const std::atomic<bool>* cancelled = nullptr;  // Set from outside: the next step returns Cancelled. May be null.
   const Clock* clock = nullptr;                  // With `deadline`; may be null.
@@ -76,6 +85,8 @@ struct QueryLimits {
   // These threads share the work of a large query. If it is null, the query uses one thread.
   std::shared_ptr<HelperThreads> helpers;
   FastPaths fast_paths;
+  // If this is null, the functions of sparql/functions/placement.cc end the query with Unimplemented.
+  std::shared_ptr<const PlaceOfSubject> places;
 };
 
 // One query under way. Used from one place at a time (loop or an Offload worker).

@@ -27,10 +27,12 @@ constexpr std::string_view kMaybeNames[] = {
     "few-writes-abridged",     // A small write set stays encoded and is latched like a bulk entry.
     "filter-of-subjects",      // A small packed run filters only subjects, as a large one does.
     "footprint-of-few-writes", // Small write sets are hashed before the latches get them, too.
+    "fragment-lost-midway",    // A fragment begins anew after some of its rows have arrived.
     "fresh-kv-log",            // An opened store writes its log to a table and begins a new one.
     "lookup-off-loop",         // A query that would be answered at once goes to a worker.
     "prepare-in-chunks",       // A small transaction is uploaded and kept alive like a large one.
     "proposal-refused",        // As if too many proposals were pending.
+    "query-without-fragments", // A query over remote shards gathers all its quads.
     "read-asked-again",        // A read index is asked for again before its answer.
     "reads-confirmed",         // A transaction logs nothing in shards that it only reads, however few.
     "rpc-sent-twice",          // A request between nodes goes out twice.
@@ -45,7 +47,9 @@ constexpr std::string_view kMaybeNames[] = {
     "short-sweep",             // The keys of a given-up space go one by one.
     "short-term-flush",        // New terms are written one by one.
     "short-term-sweep",        // Unused terms are forgotten one block at a time.
+    "single-pattern-as-fragment", // A pattern that could stream as quads runs as a fragment.
     "slow-apply-turn",         // One entry is applied per turn of the loop, or a part of it.
+    "slow-fragment",           // A replica may take over a second for an answer to another node.
     "small-apply-batch",       // Each applied entry is a write of its own; parts are small.
     "small-inflight-window",   // One Append at a time to a follower.
     "small-radix-sort",        // A few changes are sorted as many would be.
@@ -75,6 +79,8 @@ constexpr std::string_view kSometimesNames[] = {
     "filter-in-pieces",
     "fold-hurried",
     "fold-left-nothing",
+    "fragment-cached",
+    "fragment-restarted",
     "held-message-outdated",
     "idle-runs-merged",
     "joint-configuration-left",
@@ -94,6 +100,7 @@ constexpr std::string_view kSometimesNames[] = {
     "quad-in-several-runs",
     "read-confirmed-by-asking",
     "read-failed-by-step-down",
+    "read-without-timestamp",
     "removed-leader-stepped-down",
     "removed-node-was-told",
     "run-swept",
@@ -104,6 +111,7 @@ constexpr std::string_view kSometimesNames[] = {
     "term-revived-during-sweep",
     "terms-forgotten",
     "truncated-under-sync",
+    "update-waited-for-hot-subject",
     "vote-refused-log-behind",
     "vote-refused-voted-already",
     "vote-refused-while-repairing",

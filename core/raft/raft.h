@@ -248,6 +248,17 @@ class Raft {
 
   // ---- Output
   void TakeOutput(Output* out);  // Clears *out first.
+
+  // What a leader may keep back from followers that are in step, so that one Append carries more. A heartbeat still carries the commit
+  // index, and the reply to it, or a follower's read, releases what that follower lacks.
+  enum class Withhold : uint8_t { kNothing, kCommit, kCommitAndEntries };
+  // This holds for the following outputs, and resets withheld().
+  void SetWithhold(Withhold what) {
+    withhold_ = what;
+    withheld_ = false;
+  }
+  // Returns true if an output has lacked an Append for that reason. The caller must then take another one soon.
+  bool withheld() const { return withheld_; }
   MonotonicTime next_deadline() const;
   const Status& fault() const { return fault_; }
 
@@ -457,6 +468,8 @@ class Raft {
   Output pending_;  // messages, reads and snapshot parts gathered since the last TakeOutput.
   Counters counters_;
   Status fault_;
+  Withhold withhold_ = Withhold::kNothing;
+  bool withheld_ = false;
 };
 
 }  // namespace quadraft::raft

@@ -337,6 +337,11 @@ bool Raft::SendAppend(Leader& leader, Progress& peer) {
   const bool commit_news = peer.state == ProgressState::kReplicate && peer.sent_commit < commit_ &&
                            peer.sent_commit < peer.next.Previous();
   if (!has_entries && !commit_news && !peer.append_wanted) return false;
+  const bool may_wait = peer.state == ProgressState::kReplicate && !peer.append_wanted && leader.transferee == NodeId{} && IsVoter();
+  if (may_wait && withhold_ >= (has_entries ? Withhold::kCommitAndEntries : Withhold::kCommit)) {
+    withheld_ = true;
+    return false;
+  }
   const LogIndex prev = peer.next.Previous();
   const auto prev_term = log_.term_at(prev);
   if (!prev_term.has_value()) {

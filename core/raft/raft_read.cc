@@ -88,6 +88,8 @@ void Raft::AnswerRead(NodeId from, uint64_t id, bool ok, LogIndex index) {
   if (from == self_) {
     pending_.reads.push_back({.id = id, .ok = ok, .index = index});
   } else {
+    Progress* const peer = FindPeer(from);
+    if (peer != nullptr && peer->sent_commit < index && withhold_ != Withhold::kNothing) peer->append_wanted = true;
     Send(from, ReadIndexReply{.id = id, .ok = ok, .index = index});
   }
 }

@@ -218,7 +218,11 @@ class Replica {
   bool MembersSpeak(uint32_t version) const;
   bool AllSpeak(uint32_t version) const { return version <= shared_.formats && MembersSpeak(version); }
 
+  bool caught_up() const { return caught_up_; }  // See GroupStatus::caught_up.
+  void SetWithhold(raft::Raft::Withhold what) { raft_.SetWithhold(what); }
+
   // The host's marks.
+  bool withholding = false;  // It gets a turn when the log's sync ends.
   bool touched = false;
   bool passed_over = false;  // There was something to apply, and no room in the turn.
   MonotonicTime scheduled_at = MonotonicTime::max();  // Its nearest place among the deadlines.

@@ -272,10 +272,17 @@ void ReplicaHost::Turn() {
   work.swap(touched_);
   std::stable_partition(work.begin(), work.end(), [](const Replica* replica) { return replica->passed_over; });
   shared_.apply_bytes_left = options_.turn_apply_bytes_max;
+  // Several groups share the proposals that one group would send together. So a busy node sends their entries once for each sync of its
+  // own log, and their commits with the next entries. A node that waits for no sync sends both at once.
+  using Withhold = raft::Raft::Withhold;
+  Withhold withhold = sync_under_way_ ? Withhold::kCommitAndEntries : Withhold::kCommit;
+  if (replicas_.size() == 1 || (!sync_under_way_ && unsynced_.empty())) withhold = Withhold::kNothing;
   for (Replica* replica : work) {
     if (replica->removed) continue;  // By the state machine of a group before it.
     replica->touched = false;
+    replica->SetWithhold(withhold);
     const uint64_t sync_id = replica->Advance(now);
+    if (replica->raft().withheld() && !std::exchange(replica->withholding, true)) withholding_.push_back(replica->group());
     if (sync_id != 0) unsynced_.emplace_back(replica, sync_id);
     if (!shared_.fault.ok()) return ReportFault();
     if (replica->more_to_do()) Touch(*replica);
@@ -321,6 +328,10 @@ void ReplicaHost::OnSynced(Status status) {
     Mark(*replica);
   }
   syncing_.clear();
+  for (const GroupId group : std::exchange(withholding_, {})) {
+    Replica* const replica = Find(group);
+    if (replica != nullptr && std::exchange(replica->withholding, false)) Mark(*replica);
+  }
   if (!removals_.empty()) FinishRemovals();
   if (cut_ != nullptr && cut_->awaits_sync) ContinueCutIn(Duration(0));
   WatchLog();
@@ -356,7 +367,8 @@ void ReplicaHost::OnBatch(NodeId from, std::string_view bytes) {
     if (scratch_.has_introduction() && (admitted() || !founds)) OnIntroduction(from);
   }
   if (tell) admission_.Tell(from, DiskOf(from));
-  Turn();
+  // Many groups get many short batches, and those of one poll share a turn.
+  replicas_.size() == 1 ? Turn() : PostTurn();
 }
 
 // True: its sender's disk is not that of the member, and it is for us to tell it so.

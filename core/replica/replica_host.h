@@ -160,6 +160,17 @@ class ReplicaHost {
   bool MembersSpeak(GroupId group, uint32_t version) const { return At(group).MembersSpeak(version); }
   // and what came with it may be written into the log.
   bool AllSpeak(GroupId group, uint32_t version) const { return At(group).AllSpeak(version); }
+  // Returns true if this node and `peer` both know that version.
+  bool BothSpeak(NodeId peer, uint32_t version) const { return options_.wire_version >= version && VersionOf(peer) >= version; }
+
+  // These two let a follower's own request stand for its heartbeat reply, as its ReadIndex does (core/raft/raft_read.cc).
+  //
+  // Returns the term in which this node follows `leader` with a log that counts, or zero.
+  RaftTerm FollowedTerm(GroupId group, NodeId leader) const;
+  // Returns the commit index if this node leads in `term` and is a quorum together with `follower`. No later leader had then been elected
+  // when FollowedTerm returned `term` on the follower.
+  std::optional<LogIndex> CommitConfirmedBy(GroupId group, NodeId follower, RaftTerm term) const;
+
   // The newest wire version whose formats may be written. An older program can take the place of this one until they are.
   void AllowFormats(uint32_t version) {
     shared_.formats = version;
@@ -274,6 +285,7 @@ class ReplicaHost {
   std::vector<std::pair<Replica*, uint64_t>> unsynced_;  // What the next sync will cover.
   std::vector<std::pair<Replica*, uint64_t>> syncing_;   // What the one under way covers.
   bool sync_under_way_ = false;
+  std::vector<GroupId> withholding_;  // The leaders that have kept an Append back until that sync, or the one under way, ends.
   bool marks_unsynced_ = false;  // Of groups that let go of the log.
   bool log_watched_ = false;     // A look at its length is due.
   bool idle_watched_ = false;    // A call of CutIfIdle is due.

@@ -56,6 +56,21 @@ class Reads : public testing::Test {
   int leader_ = 0;
 };
 
+TEST_F(Reads, FollowerConfirmsItsLeaderOnlyIfTheTwoAreAQuorumInOneTerm) {
+  for (const int size : {3, 5}) {
+    Make(size, 1, Awake());
+    const LogIndex written = Write();
+    const int follower = leader_ % size + 1;
+    const ReplicaHost& leader = cluster_->host(leader_);
+    const RaftTerm term = cluster_->host(follower).FollowedTerm(kGroup, NodeId(leader_));
+    EXPECT_EQ(term, status(leader_).term);
+    EXPECT_EQ(cluster_->host(follower).FollowedTerm(kGroup, NodeId(follower % size + 1)), RaftTerm{});
+    EXPECT_EQ(leader.CommitConfirmedBy(kGroup, NodeId(follower), term), size == 3 ? std::optional(written) : std::nullopt);
+    EXPECT_EQ(leader.CommitConfirmedBy(kGroup, NodeId(follower), term.Next()), std::nullopt);
+    EXPECT_EQ(leader.CommitConfirmedBy(kGroup, NodeId(size + 1), term), std::nullopt);
+  }
+}
+
 TEST_F(Reads, ByLeaseTakeNoRound) {
   Make(3, 1, WithLeases());
   const GroupStatus before = status(leader_);

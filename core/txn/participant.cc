@@ -278,10 +278,15 @@ std::vector<Participant::Ticket> Participant::Writers(
   }
 }
 
-Participant::LatestRead Participant::BeginLatest(std::shared_ptr<const Footprint> reads) {
+Participant::Ticket Participant::BeginLatestOfAll() {
   // Its client may tell others what it saw, and they may write in other shards, at newer grants:
   // what is written here later must be newer, too.
   if (!QR_MUTANT("latest-read-keeps-base")) stale_ = read_since_asked_ = true;
+  return next_ticket_;
+}
+
+Participant::LatestRead Participant::BeginLatest(std::shared_ptr<const Footprint> reads) {
+  BeginLatestOfAll();
   const auto awaited =
       Writers(*reads, [](const Operation& operation) { return !operation.proposed; });
   LatestRead read{std::move(reads), {awaited.begin(), awaited.end()}};

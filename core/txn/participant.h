@@ -132,6 +132,12 @@ class Participant {
   // The caller confirms the leadership now, and uses the commit index that the quorum confirms if
   // that is higher.
   std::optional<LogIndex> LatestIndex(const LatestRead& read) const;
+  // Reads that share one barrier can instead wait for all operations that are under way, whatever
+  // they write: until HasEndedBefore is true for the ticket that this returns.
+  Ticket BeginLatestOfAll();
+  bool HasEndedBefore(Ticket ticket) const {
+    return operations_.empty() || operations_.begin()->first >= ticket;
+  }
   // Closes `snapshot`: every write at or below it is in the log up to the returned index. As with
   // LatestIndex, the index is a lower bound and the caller must confirm the leadership.
   // replica_read.h describes what a replica does next.

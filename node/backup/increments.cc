@@ -216,7 +216,7 @@ Task<StatusOr<store::BackupTime>> Increments::CloseMoment(MonotonicTime deadline
     const MonotonicTime until = std::min(deadline, env_.clock().Now() + kCloseAttemptTimeout);
     Status closed;
     if (!QR_MUTANT("increment-without-promise"))
-      closed = (co_await transactions_.CloseTimestamp(all, at, until)).status();
+      closed = (co_await transactions_.read_indexes().Ask(all, at, until)).status();
     if (closed.ok())
       co_return store::BackupTime{env_.clock().WallNow().unix_us / 1000, LogIndex(at.value())};
     for (const ShardRef shard : all) QR_CO_RETURN_IF_ERROR(shards_.CheckMajority(shard.id));

@@ -67,12 +67,8 @@ void AdminHandler::ShardsPage(http::Request request, http::ResponseWriter writer
   const auto fields = sparql::DecodeForm(request.query);
   if (!fields.ok()) return RespondError(writer, fields.status(), accept);
   StatusOr<std::string> body = std::string();
-  if (fields->empty()) {
-    if (parts_.placement != nullptr &&
-        (parts_.shards.elastic() || parts_.shards.awaits_directory()))
-      return parts_.tasks.Spawn(ListPlacedShards(std::move(writer)));
-    body = ShardsJson(parts_.shards, parts_.replicas);
-  } else if (fields->size() == 1 && fields->front().first == "subject") {
+  if (fields->empty()) return parts_.tasks.Spawn(ListShards(std::move(writer)));
+  if (fields->size() == 1 && fields->front().first == "subject") {
     body = ShardOfJson(parts_.shards, fields->front().second);
   } else {
     body = InvalidArgument("/shards takes one parameter: subject=IRI");
@@ -81,8 +77,14 @@ void AdminHandler::ShardsPage(http::Request request, http::ResponseWriter writer
   RespondJson(writer, *body);
 }
 
-Task<void> AdminHandler::ListPlacedShards(http::ResponseWriter writer) {
-  std::string json = co_await parts_.placement->ShardsJson();
+Task<std::string> AdminHandler::AllShardsJson() {
+  if (parts_.placement != nullptr && (parts_.shards.elastic() || parts_.shards.awaits_directory()))
+    co_return co_await parts_.placement->ShardsJson();
+  co_return ShardsJson(parts_.shards, parts_.replicas);
+}
+
+Task<void> AdminHandler::ListShards(http::ResponseWriter writer) {
+  std::string json = co_await AllShardsJson();
   RespondJson(writer, std::move(json));
 }
 

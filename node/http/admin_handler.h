@@ -56,11 +56,14 @@ class AdminHandler {
   void DrainPage(http::Request request, http::ResponseWriter writer);
   void BackupDone(http::Request request, http::ResponseWriter writer);
 
+  // Returns the body of GET /shards.
+  Task<std::string> AllShardsJson();
+
  private:
   Task<void> ChangeMembers(MembersRequest request, std::string accept, http::ResponseWriter writer);
   Task<void> ChangeSetting(txn::RecordChange change, std::string accept,
                            http::ResponseWriter writer);
-  Task<void> ListPlacedShards(http::ResponseWriter writer);
+  Task<void> ListShards(http::ResponseWriter writer);
   Task<void> FinalizeUpgrade(std::string accept, http::ResponseWriter writer);
   Task<void> ReportUpgrade(http::ResponseWriter writer);
   Task<void> NoteBackup(std::string accept, http::ResponseWriter writer);

@@ -23,9 +23,12 @@ constexpr Schema kSchemas[] = {
      "its:dir?:string"},
     {"Triple", "The parts of a triple term.", "subject:Term predicate:Term object:Term"},
     {"Plan",
-     "An operator of a query plan. `ms` includes the time of its children, and `own_ms` does not.",
+     "An operator of a query plan. `ms` includes the time of its children, and `own_ms` does not. "
+     "The children of a `fragment` are its shards, which alone have `shard`, `node`, `bytes` and "
+     "`retries`.",
      "operator:string details:string expected_rows:number rows:integer ms:number own_ms:number "
-     "memory_bytes:integer spilled_bytes:integer children:Plan[]"},
+     "memory_bytes:integer spilled_bytes:integer shard?:integer node?:integer bytes?:integer "
+     "retries?:integer children:Plan[]"},
     {"EstimatedPlan",
      "An operator of a plan that was not run. `expected_cost` counts the rows that the operator "
      "and its children are expected to touch.",

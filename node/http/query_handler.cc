@@ -61,7 +61,18 @@ void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, 
   run.estimate = request.options.estimate;
   if (sparql::MediaTypeOf(sparql::ContentType(format->format)) != format->media_type)
     run.content_type = format->media_type;
+  if (SystemGraph::Concerns(query))
+    return parts_.tasks.Spawn(
+        ServeAboutCluster(std::move(query), std::move(run), std::move(writer)));
   parts_.tasks.Spawn(parts_.queries.Serve(std::move(query), std::move(run), std::move(writer)));
+}
+
+Task<void> QueryHandler::ServeAboutCluster(sparql::Query query, QueryRequest request,
+                                           http::ResponseWriter writer) {
+  const auto shared = std::make_shared<sparql::Query>(std::move(query));
+  const Status prepared = co_await parts_.system_graph.Prepare(shared, &request);
+  if (!prepared.ok()) co_return RespondError(writer, prepared, request.accept);
+  co_await parts_.queries.Serve(std::move(*shared), std::move(request), std::move(writer));
 }
 
 void QueryHandler::QueriesPage(http::Request request, http::ResponseWriter writer) {

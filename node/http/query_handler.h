@@ -10,6 +10,7 @@
 #include "net/http/server.h"
 #include "node/auth/access.h"
 #include "node/cluster/live_settings.h"
+#include "node/http/system_graph.h"
 #include "node/query/queries.h"
 #include "sparql/protocol/protocol.h"
 
@@ -25,8 +26,9 @@ class QueryHandler {
     Queries& queries;
     // Whether the audit log wants the graphs that a query names.
     bool audited = false;
+    SystemGraph system_graph;
   };
-  explicit QueryHandler(Parts parts) : parts_(parts) {}
+  explicit QueryHandler(Parts parts) : parts_(std::move(parts)) {}
 
   // Parses the request's text, in which relative IRIs are resolved against `base`, and answers it.
   void Query(sparql::ProtocolRequest request, std::string base, bool head_only,
@@ -41,6 +43,9 @@ class QueryHandler {
   void QueriesPage(http::Request request, http::ResponseWriter writer);
 
  private:
+  Task<void> ServeAboutCluster(sparql::Query query, QueryRequest request,
+                               http::ResponseWriter writer);
+
   const Parts parts_;
 };
 

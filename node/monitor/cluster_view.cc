@@ -244,6 +244,11 @@ std::string ClusterView::TasksJson(const Round& round) const {
   return out.Text();
 }
 
+Task<std::string> ClusterView::JsonFor(PrincipalPtr by) {
+  const RoundPtr round = co_await Poll();
+  co_return ClusterJson(*round, parts_.access.CheckReadsAll(by).ok());
+}
+
 Task<void> ClusterView::Serve(http::Request request, http::ResponseWriter writer) {
   const RoundPtr round = co_await Poll();
   std::string body = request.path == "/tasks"

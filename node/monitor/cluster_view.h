@@ -34,6 +34,8 @@ class ClusterView {
 
   // Serves GET /cluster and GET /tasks.
   Task<void> Serve(http::Request request, http::ResponseWriter writer);
+  // Returns the body of GET /cluster as that user gets it.
+  Task<std::string> JsonFor(PrincipalPtr by);
 
  private:
   struct Answer {

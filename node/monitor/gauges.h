@@ -17,6 +17,7 @@
 #include "node/base/metrics.h"
 #include "node/shard/scrub.h"
 #include "node/shard/shards.h"
+#include "sparql/gather/fragment_cache.h"
 #include "store/kv/kv_store.h"
 #include "store/log/write_ahead_log.h"
 
@@ -45,6 +46,8 @@ struct GaugeSources {
   std::optional<MachineStats> machine;
   std::map<std::string, int64_t> certificate_ends;  // As NodeOptions has them.
   uint64_t snapshots_reused = 0;  // Bounded reads of several shards that asked no other node.
+  sparql::FragmentCache::Stats fragment_cache;
+  uint64_t fragments_running = 0;
 };
 std::vector<Gauge> Gauges(const GaugeSources& sources);
 

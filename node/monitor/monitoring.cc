@@ -127,7 +127,9 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
       .machine = parts_.machine ? std::optional(parts_.machine()) : std::nullopt,
       .certificate_ends =
           parts_.certificate_ends ? parts_.certificate_ends() : std::map<std::string, int64_t>(),
-      .snapshots_reused = parts_.snapshots.reused()};
+      .snapshots_reused = parts_.snapshots.reused(),
+      .fragment_cache = parts_.resources.fragment_cache->stats(),
+      .fragments_running = parts_.resources.served_fragments()};
   std::vector<Gauge> out = Gauges(sources);
   if (parts_.shards.elastic()) {
     counters_.Adjust(&out);

@@ -14,6 +14,10 @@ sparql::GatherOptions GatherOptionsOf(Env& env, Metrics* metrics, const DatasetV
     metrics->gathered_quads_total.Add(counts.quads);
     metrics->gathered_bytes_total.Add(counts.bytes);
     metrics->gather_rounds_total.Add(counts.rounds);
+    metrics->gather_sent_bytes_total.Add(counts.sent_bytes);
+    metrics->fragment_rows_total.Add(counts.rows);
+    metrics->fragment_units_total.Add(counts.units);
+    metrics->fragment_restarts_total.Add(counts.restarts);
   };
   return options;
 }

@@ -13,7 +13,7 @@
 #include "sparql/exec/context.h"
 #include "sparql/exec/memory_pool.h"
 #include "sparql/federation/federation.h"
-#include "sparql/gather/clone_query.h"
+#include "sparql/algebra/clone.h"
 #include "sparql/gather/gathered_query.h"
 
 namespace quadraft::node {
@@ -235,7 +235,8 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
                        .retry_timeout = kShardsTimeout,
                        .cancelled = limits.cancelled,
                        .wakeup = wakeup,
-                       .opens_all = opens_all};
+                       .opens_all = opens_all,
+                       .only_view = !opens_all};
   };
   const bool local = freshness.consistency == sparql::Consistency::kLocal;
   auto snapshot = co_await snapshots_.Take(request(std::move(read_set)));
@@ -277,6 +278,7 @@ sparql::QueryLimits Queries::Limits(const QueryRequest& request, const Running& 
   resources_.Seed(random_.Next(), &limits);
   limits.estimate_only = request.estimate;
   limits.progress = running.progress.get();
+  limits.places = request.places;
   Narrow(resources_.access->LimitsOf(request.by), env_.clock(), &limits);
   return limits;
 }
@@ -404,6 +406,7 @@ Task<void> Queries::Begin(sparql::Query& query, std::shared_ptr<const store::Rea
 Task<Status> Queries::BeginGathered(sparql::Query query, const DatasetView& dataset, size_t piece_bytes, Answering& a) {
   sparql::GatherOptions options = GatherOptionsOf(env_, &metrics_, dataset, a.limits);
   options.owner = std::make_shared<std::pair<std::shared_ptr<sparql::QueryProgress>, Remote::Flag>>(a.running.progress, a.running.cancelled);
+  resources_.ConfigureFragments(&options);
   auto gatherer = std::make_shared<sparql::Gatherer>(std::move(options));
   const auto shared = std::make_shared<sparql::Query>(std::move(query));
   const trace::Context traced = TraceOf(a.writer);

@@ -47,6 +47,8 @@ struct QueryRequest {
   // If this is true, `explain` shows the planner's estimates and the query is not run.
   bool estimate = false;
   http::CodingChoice coding;
+  // This is set only for a query that asks where subjects lie.
+  std::shared_ptr<const sparql::PlaceOfSubject> places;
 };
 
 class Queries {

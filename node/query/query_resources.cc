@@ -4,6 +4,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "sparql/gather/shard_link.h"
 
 namespace quadraft::node {
 
@@ -21,6 +22,14 @@ sparql::QueryLimits QueryResources::Limits(Env& env, MonotonicTime deadline) con
   limits.helpers = helpers;
   limits.now = env.clock().WallNow();
   return limits;
+}
+
+void QueryResources::ConfigureFragments(sparql::GatherOptions* options) const {
+  options->pushes = rules->Switch("query-pushdown");
+  if (fragment_cache == nullptr) return;
+  const size_t cache_bytes = rules->Number("fragment-cache-mb") << 20;
+  fragment_cache->SetBytesMax(cache_bytes);
+  if (cache_bytes > 0) options->cache = fragment_cache;
 }
 
 void Narrow(const auth::Limits& by, const Clock& clock, sparql::QueryLimits* limits) {

@@ -13,6 +13,11 @@
 #include "node/base/metrics.h"
 #include "node/cluster/live_settings.h"
 #include "sparql/engine.h"
+#include "sparql/gather/fragment_cache.h"
+
+namespace quadraft::sparql {
+struct GatherOptions;
+}
 
 namespace quadraft::node {
 
@@ -28,9 +33,15 @@ struct QueryResources {
   // NodeOptions describes these two.
   std::shared_ptr<HelperThreads> helpers;
   bool eager_fast_paths = false;
+  // What shards have answered to this node's fragments. It may be null.
+  std::shared_ptr<sparql::FragmentCache> fragment_cache;
+  // Returns how many fragments of other nodes hold memory or a worker here. It may be null.
+  std::function<size_t()> served_fragments;
 
   // For one that begins now.
   sparql::QueryLimits Limits(Env& env, MonotonicTime deadline) const;
+  // Applies the settings for fragments to a query over remote shards.
+  void ConfigureFragments(sparql::GatherOptions* options) const;
   // Sets the random seed of a query or an update, and the choice of fast paths that follows from it.
   void Seed(uint64_t random_seed, sparql::QueryLimits* limits) const {
     limits->random_seed = random_seed;

@@ -103,12 +103,31 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPatt
   }
 }
 
+// In an elastic cluster each read needs a timestamp, since only the oracle's refusal keeps the lost
+// group of a recovered shard from serving (oracle.h).
+Task<std::optional<ReadSnapshot>> CrossShardSnapshots::TakeOfOneShard(
+    const std::vector<txn::ReadPattern>& reads, MonotonicTime deadline) {
+  if (shards_.elastic()) co_return std::nullopt;
+  Asked asked = ShardsOf(reads);
+  if (asked.local.size() != 1 || !asked.remote.empty()) co_return std::nullopt;
+  auto locks = std::make_shared<txn::Footprint>();
+  locks->AddReads(reads);
+  const MonotonicTime until = std::min(deadline, env_.clock().Now() + kAttemptTimeout);
+  StatusOr<ShardViews> views = co_await TakeShardViews(
+      env_, shards_, transactions_, std::move(asked.local), Timestamp{}, std::move(locks), until);
+  if (!views.ok() || shards_.elastic()) co_return std::nullopt;
+  SIM_SOMETIMES(true, "read-without-timestamp");
+  ShardView& only = views->begin()->second;
+  co_return ReadSnapshot{.at = only.summary.written,
+                         .dataset = {.view = std::move(only.view), .exact = false}};
+}
+
 Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
     ShardViews views, std::vector<ShardRef> remote, Timestamp at,
     const std::vector<txn::ReadPattern>& reads, bool opens_all) {
   SIM_SOMETIMES(true, "read-of-remote-shards");
   ShardSummary sum{.exact = opens_all, .written = opens_all ? Timestamp{} : at};
-  std::vector<std::shared_ptr<const store::ReadView>> local;
+  std::vector<ShardView> local;
   auto next_remote = remote.begin();
   for (const Shards::Part& part : shards_.all()) {
     if (next_remote != remote.end() && next_remote->id == part.id) {
@@ -119,7 +138,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
     const auto found = views.find(part.id);
     ShardView one = found != views.end() ? std::move(found->second) : Unread(*part.shard, at);
     sum.Add(one.summary);
-    local.push_back(std::move(one.view));
+    local.push_back(std::move(one));
   }
   const RemoteShards::ReadingPtr reading = remote_.Begin(at, reads);
   if (opens_all) {

@@ -65,6 +65,10 @@ class CrossShardSnapshots {
   // `opens_all` is that of ReadRequest.
   Task<StatusOr<ReadSnapshot>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline,
                                     bool opens_all = false);
+  // Like Take, for reads of one shard of a classic cluster, which need no timestamp. The snapshot
+  // has only that shard. Returns nullopt for other reads, and if one attempt is not enough.
+  Task<std::optional<ReadSnapshot>> TakeOfOneShard(const std::vector<txn::ReadPattern>& reads,
+                                                   MonotonicTime deadline);
   // Like Take, but the snapshot may miss what was committed within the last `bound`. It returns the
   // last snapshot of the whole dataset at once if that is recent enough, and renews it in the
   // background after half of the bound. A node that lacks a shard always takes a new snapshot.

@@ -31,10 +31,25 @@ Oracle::Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta
   rpc_.Handle(RpcMethod::kGrant, [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
     tasks_.Spawn(ReplyWith(GrantTo(std::string(bytes)), std::move(reply)));
   });
+  rpc_.Handle(RpcMethod::kGrantToFollower,
+              [this](NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
+                OnRequestOfFollower(from, bytes, std::move(reply));
+              });
   rpc_.Handle(RpcMethod::kSealTimestamps,
               [this](NodeId, std::string_view, RpcEndpoint::Reply reply) {
                 tasks_.Spawn(ReplyWith(SealHere(), std::move(reply)));
               });
+}
+
+// The request is that of kGrant, behind the group and the term in which the sender follows.
+void Oracle::OnRequestOfFollower(NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
+  uint64_t group = 0, term = 0;
+  if (!GetVarint(&bytes, &group) || !GetVarint(&bytes, &term))
+    return reply(DataLoss("the request for a timestamp could not be decoded"));
+  const std::optional<LogIndex> commit = replicas_.CommitConfirmedBy(group_, from, RaftTerm(term));
+  const bool confirmed =
+      GroupId(group) == group_ && commit && replicas_.applied_index(group_) >= *commit;
+  tasks_.Spawn(ReplyWith(GrantTo(std::string(bytes), confirmed), std::move(reply)));
 }
 
 Task<void> Oracle::ReplyWith(Task<StatusOr<Timestamp>> work, RpcEndpoint::Reply reply) {
@@ -102,8 +117,19 @@ Task<StatusOr<Timestamp>> Oracle::AllocateTimestamp(MonotonicTime deadline) {
 }
 
 void Oracle::AskForWaiting() {
-  if (waiting_.empty() || questions_ >= kQuestionsMax) return;
+  if (waiting_.empty() || collecting_ || questions_ >= kQuestionsMax) return;
   ++questions_;
+  tasks_.Spawn(AskSoon());
+}
+
+// The callers that come in the same poll of the event loop share the request.
+Task<void> Oracle::AskSoon() {
+  collecting_ = true;
+  auto post = [this](Callback<bool>::Done done) {
+    env_.executor().Post([done = std::move(done)]() mutable { done(true); });
+  };
+  co_await Callback<bool>(std::move(post));
+  collecting_ = false;
   tasks_.Spawn(Ask(std::exchange(waiting_, {})));
 }
 
@@ -155,12 +181,18 @@ Task<StatusOr<Timestamp>> Oracle::AskLeader(Duration timeout) {
       }));
     });
   }
-  co_return co_await AskNode(*leader, RpcMethod::kGrant, timeout);
+  if (!replicas_.BothSpeak(*leader, replica::kWireVersionElastic))
+    co_return co_await AskNode(*leader, RpcMethod::kGrant, timeout);
+  std::string head;
+  PutVarint(&head, group_.value());
+  PutVarint(&head, replicas_.FollowedTerm(group_, *leader).value());
+  co_return co_await AskNode(*leader, RpcMethod::kGrantToFollower, timeout, std::move(head));
 }
 
-Task<StatusOr<Timestamp>> Oracle::AskNode(NodeId node, RpcMethod method, Duration timeout) {
+Task<StatusOr<Timestamp>> Oracle::AskNode(NodeId node, RpcMethod method, Duration timeout,
+                                          std::string head) {
   const auto answer = co_await Callback<StatusOr<std::string>>(
-      [&](auto done) { rpc_.Call(node, method, LastRecovery(), timeout, std::move(done)); });
+      [&](auto done) { rpc_.Call(node, method, head + LastRecovery(), timeout, std::move(done)); });
   if (!answer.ok()) co_return Unavailable("node ", node, ": ", answer.status().message());
   std::string_view bytes = *answer;
   uint64_t value = 0;
@@ -179,17 +211,17 @@ bool Oracle::HasWindowIn(RaftTerm term) const {
          (records_ == nullptr || ReservedInRecord().value() == window_.last);
 }
 
-Task<StatusOr<Timestamp>> Oracle::GrantHere() {
+Task<StatusOr<Timestamp>> Oracle::GrantHere(bool confirmed) {
   const GroupId group = group_;
   const auto lost = [this] {
     return Unavailable("node ", self_, " does not lead the group that gives timestamps");
   };
   if (!replicas_.is_leader(group)) co_return lost();
   const RaftTerm term = replicas_.raft(group).term();
-  if (!QR_MUTANT("grant-without-confirmation")) {
-    const Status confirmed = co_await Callback<Status>(
+  if (!confirmed && !QR_MUTANT("grant-without-confirmation")) {
+    const Status barrier = co_await Callback<Status>(
         [&](auto done) { replicas_.ReadBarrier(group, std::move(done)); });
-    if (!confirmed.ok()) co_return Unavailable(confirmed.message());
+    if (!barrier.ok()) co_return Unavailable(barrier.message());
   }
   while (LeadsIn(group, term) && !HasWindowIn(term)) {
     Task<Status> reserve = records_ == nullptr ? Reserve(term) : ReserveInRecord(term);
@@ -205,8 +237,8 @@ std::string Oracle::LastRecovery() const {
 }
 
 // The grant has passed a read barrier, so this node's record is up to date.
-Task<StatusOr<Timestamp>> Oracle::GrantTo(std::string last_recovery) {
-  StatusOr<Timestamp> granted = co_await GrantHere();
+Task<StatusOr<Timestamp>> Oracle::GrantTo(std::string last_recovery, bool confirmed) {
+  StatusOr<Timestamp> granted = co_await GrantHere(confirmed);
   if (granted.ok() && last_recovery != LastRecovery() && !QR_MUTANT("lost-group-gets-timestamps"))
     co_return Unavailable("a shard was recovered, and the asking node has not applied that yet");
   co_return granted;

@@ -9,7 +9,7 @@
 // log before any of it is used. It does so only while it leads in the term in which it reserved the
 // window, so two leaders never allocate the same timestamp. It answers a request only after a round
 // that began later has confirmed its leadership. Otherwise a deposed leader could allocate
-// timestamps below those of its successor.
+// timestamps below those of its successor. Among three voters a follower's request is that round.
 //
 // In an elastic cluster the leader of the system group does the same, and a record holds the end of
 // its window. The meta group is sealed before that begins, so the two never overlap.
@@ -114,19 +114,23 @@ class Oracle {
   // Returns the error for a caller that has got no timestamp, or OK if it is to go on waiting.
   Status CheckPatience(MonotonicTime deadline, const Status& last_error) const;
   void AskForWaiting();
+  Task<void> AskSoon();
   Task<void> Ask(std::vector<Waiting> callers);
   Task<StatusOr<Timestamp>> AskLeader(Duration timeout);
   Task<void> AnswerHere(Done done);
-  Task<StatusOr<Timestamp>> GrantHere();
+  // `confirmed` says that the request itself has confirmed the leadership.
+  Task<StatusOr<Timestamp>> GrantHere(bool confirmed = false);
   // `last_recovery` is the asking node's value of kRecoveryRecord.
-  Task<StatusOr<Timestamp>> GrantTo(std::string last_recovery);
+  Task<StatusOr<Timestamp>> GrantTo(std::string last_recovery, bool confirmed = false);
+  void OnRequestOfFollower(NodeId from, std::string_view bytes, RpcEndpoint::Reply reply);
   std::string LastRecovery() const;
   Task<Status> Reserve(RaftTerm term);
   Task<Status> ReserveInRecord(RaftTerm term);
   Timestamp ReservedInRecord() const;
   bool HasWindowIn(RaftTerm term) const;
   bool LeadsIn(GroupId group, RaftTerm term) const;
-  Task<StatusOr<Timestamp>> AskNode(NodeId node, RpcMethod method, Duration timeout);
+  Task<StatusOr<Timestamp>> AskNode(NodeId node, RpcMethod method, Duration timeout,
+                                    std::string head = {});
   Task<StatusOr<Timestamp>> SealHere();
   Task<void> ReplyWith(Task<StatusOr<Timestamp>> work, RpcEndpoint::Reply reply);
 
@@ -144,6 +148,8 @@ class Oracle {
   // The callers that wait for the next request.
   std::vector<Waiting> waiting_;
   size_t questions_ = 0;
+  // AskSoon will take the waiting callers.
+  bool collecting_ = false;
   Window window_;
   // These may be null.
   std::function<Timestamp()> written_;

@@ -73,6 +73,10 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::TakeStamped(ReadRequest& request) {
     co_return co_await cross_shard_->TakeRecent(std::move(reads), request.freshness.bound, until,
                                                 request.opens_all);
   }
+  if (request.only_view) {
+    std::optional<ReadSnapshot> latest = co_await cross_shard_->TakeOfOneShard(reads, until);
+    if (latest) co_return *std::move(latest);
+  }
   co_return co_await cross_shard_->Take(std::move(reads), until, request.opens_all);
 }
 

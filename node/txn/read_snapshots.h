@@ -53,6 +53,8 @@ struct ReadRequest {
   bool opens_all = false;
   // Only a restore itself may read a cluster that it has closed (node/shard/restore_mark.h).
   bool restores = false;
+  // The reader uses only the view, and neither the timestamp nor the digest or the counts.
+  bool only_view = false;
 };
 
 class ReadSnapshots {

@@ -13,6 +13,9 @@ namespace {
 constexpr int kSlowRetryFactor = 2;
 // A shard that is reported to have no majority gets one attempt of this length, in case it is back.
 constexpr Duration kWithoutMajorityTimeout = milliseconds(250);
+// A follower must ask its leader before it answers, so it is preferred only if it has about this
+// many open questions fewer.
+constexpr size_t kBusierByQuestions = 4;
 
 proto::ShardRead ReadOfKind(proto::ShardRead::Kind kind) {
   proto::ShardRead read;
@@ -42,12 +45,17 @@ struct RemoteShards::Reading {
   // The shards as they were at Begin. Both are empty for a reading without a number.
   std::optional<ShardMap> map;
   std::vector<ShardRef> refs;
+  // The attempts that have failed in each shard's last request.
+  std::map<ShardId, uint64_t> retries;
+  // This is set while the source exists, if there is one. Open requests end once it has expired.
+  std::optional<std::weak_ptr<const void>> source;
+
+  bool abandoned() const { return source && source->expired(); }
 };
 
 class RemoteShards::Source : public sparql::ShardSource {
  public:
-  Source(RemoteShards& remote, ReadingPtr reading,
-         std::vector<std::shared_ptr<const store::ReadView>> local, Timestamp written)
+  Source(RemoteShards& remote, ReadingPtr reading, std::vector<ShardView> local, Timestamp written)
       : remote_(remote),
         reading_(std::move(reading)),
         map_(reading_->map.value()),
@@ -60,7 +68,17 @@ class RemoteShards::Source : public sparql::ShardSource {
   uint32_t BucketOf(const rdf::Term& subject) const override { return map_.BucketOf(subject); }
   size_t ShardOfBucket(uint32_t bucket) const override { return map_.OfBucket(bucket); }
   std::shared_ptr<const store::ReadView> LocalView(size_t shard) const override {
-    return local_[shard];
+    return local_[shard].view;
+  }
+  std::optional<Hash128> VersionOf(size_t shard) const override {
+    return local_[shard].summary.Version();
+  }
+
+  Route LastRoute(size_t shard) override {
+    const ShardId id = reading_->refs[shard].id;
+    const auto served = reading_->served_by.find(id);
+    if (served == reading_->served_by.end()) return {.node = remote_.self_.value()};
+    return {.node = served->second.value(), .retries = reading_->retries[id]};
   }
 
   void Ask(size_t shard, std::string question, Done done) override {
@@ -78,7 +96,7 @@ class RemoteShards::Source : public sparql::ShardSource {
   RemoteShards& remote_;
   const ReadingPtr reading_;
   const ShardMap& map_;
-  const std::vector<std::shared_ptr<const store::ReadView>> local_;
+  const std::vector<ShardView> local_;
   const Timestamp written_;
 };
 
@@ -109,10 +127,12 @@ RemoteShards::ReadingPtr RemoteShards::Begin(Timestamp at,
   return reading;
 }
 
-std::shared_ptr<sparql::ShardSource> RemoteShards::SourceOf(
-    ReadingPtr reading, std::vector<std::shared_ptr<const store::ReadView>> local,
-    Timestamp written) {
-  return std::make_shared<Source>(*this, std::move(reading), std::move(local), written);
+std::shared_ptr<sparql::ShardSource> RemoteShards::SourceOf(ReadingPtr reading,
+                                                            std::vector<ShardView> local,
+                                                            Timestamp written) {
+  auto source = std::make_shared<Source>(*this, reading, std::move(local), written);
+  reading->source = source;
+  return source;
 }
 
 Task<StatusOr<ShardSummary>> RemoteShards::OpenAll(ReadingPtr reading,
@@ -208,6 +228,7 @@ std::vector<NodeId> RemoteShards::ReplicasToAsk(const Reading& reading, const Ad
     return std::ranges::all_of(parts, [&](const Shards::Part& part) { return holds(*part.shard); });
   };
   if (all([](const Shard& shard) { return shard.serves_own_reads(); })) add(self_);
+  const size_t preferred = nodes.size();
   const Shard& first = *parts.front().shard;
   if (const std::optional<NodeId> leader = first.leader(); leader && parts.size() == 1)
     add(*leader);
@@ -217,6 +238,9 @@ std::vector<NodeId> RemoteShards::ReplicasToAsk(const Reading& reading, const Ad
     };
     if (all(holds)) add(node);
   }
+  // Lookups of subjects move too little for that to matter.
+  if (reading.number != 0 && reading.subjects.empty())
+    PreferNearAndIdle(std::span(nodes).subspan(preferred));
   // The only replica of a new shard may be about to open here.
   if (nodes.empty() && all([](const Shard& shard) { return shard.belongs_here(); })) add(self_);
   const MonotonicTime now = env_.clock().Now();
@@ -227,10 +251,23 @@ std::vector<NodeId> RemoteShards::ReplicasToAsk(const Reading& reading, const Ad
   return nodes;
 }
 
+void RemoteShards::PreferNearAndIdle(std::span<NodeId> nodes) const {
+  const auto zone_of = [this](NodeId node) {
+    const auto row = shards_.directory().nodes.find(node);
+    return row == shards_.directory().nodes.end() ? std::string_view() : row->second.locality.zone;
+  };
+  std::ranges::stable_sort(nodes, {}, [&](NodeId node) {
+    const auto open = open_questions_.find(node);
+    return std::pair(shards_.elastic() && zone_of(node) != zone_of(self_),
+                     open == open_questions_.end() ? 0 : open->second / kBusierByQuestions);
+  });
+}
+
 Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, Addressee to,
                                              proto::ShardRead read) {
   const ShardRef ref = to.ref;
-  const MonotonicTime begun = env_.clock().Now();
+  MonotonicTime begun = env_.clock().Now();
+  reading->retries.erase(ref.id);
   read.set_reading(reading->number);
   read.set_shard(ref.id.value());
   read.set_epoch(ref.epoch);
@@ -255,11 +292,19 @@ Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, Addressee to,
           reading->at == Timestamp{} ? OkStatus() : shards_.CheckMajority(ref.id);
       const Duration allowed = majority.ok() ? timeout : kWithoutMajorityTimeout;
       Answer answer = co_await AskNode(node, read, allowed);
+      // An empty answer says that the replica is still working.
+      while (read.kind() == proto::ShardRead::QUESTION && answer.ok() && answer->body().empty() &&
+             !reading->abandoned()) {
+        begun = env_.clock().Now();
+        answer = co_await AskNode(node, read, timeout);
+      }
+      if (reading->abandoned()) co_return Cancelled("the reader has gone");
       if (answer.ok()) {
         reading->served_by[ref.id] = node;
         co_return answer;
       }
       SIM_SOMETIMES(true, "remote-read-retried");
+      ++reading->retries[ref.id];
       if (QR_MUTANT("retry-at-new-timestamp")) read.set_timestamp(0);
       last = std::move(answer).status();
       too_old += absl::IsFailedPrecondition(last) ? 1 : 0;
@@ -292,10 +337,12 @@ Task<RemoteShards::Answer> RemoteShards::AskNode(NodeId node, proto::ShardRead r
   auto call = [&](auto done) {
     rpc_.Call(node, RpcMethod::kReadShard, read.SerializeAsString(), timeout, std::move(done));
   };
-  QR_CO_ASSIGN_OR_RETURN(const std::string bytes,
-                         co_await Callback<StatusOr<std::string>>(std::move(call)));
+  ++open_questions_[node];
+  const auto bytes = co_await Callback<StatusOr<std::string>>(std::move(call));
+  if (--open_questions_[node] == 0) open_questions_.erase(node);
+  QR_CO_RETURN_IF_ERROR(bytes.status());
   proto::ShardReadAnswer answer;
-  if (!answer.ParseFromString(bytes))
+  if (!answer.ParseFromString(*bytes))
     co_return DataLoss("the answer of node ", node, " could not be decoded");
   co_return answer;
 }
@@ -315,7 +362,8 @@ Task<void> RemoteShards::KeepLeases() {
     std::map<NodeId, proto::ShardRead> messages;
     for (auto it = leases_.begin(); it != leases_.end();) {
       auto& [number, lease] = *it;
-      if (lease.reading.expired()) {
+      if (const ReadingPtr reading = lease.reading.lock();
+          reading == nullptr || reading->abandoned()) {
         for (const NodeId node : lease.nodes) messages[node].add_released(number);
         it = leases_.erase(it);
         continue;

@@ -58,11 +58,10 @@ class RemoteShards {
   // them is split or merged first.
   Task<StatusOr<ShardSummary>> OpenAll(ReadingPtr reading, std::vector<ShardRef> shards);
 
-  // `local` has one element for each shard of the time of Begin, which is null if the shard is read
-  // through `reading`.
-  std::shared_ptr<sparql::ShardSource> SourceOf(
-      ReadingPtr reading, std::vector<std::shared_ptr<const store::ReadView>> local,
-      Timestamp written);
+  // `local` has one element for each shard of the time of Begin, which has no view if the shard is
+  // read through `reading`. The reading and its fragments end with the source.
+  std::shared_ptr<sparql::ShardSource> SourceOf(ReadingPtr reading, std::vector<ShardView> local,
+                                                Timestamp written);
 
   // Returns the answer that the session of `update` has for it, once every transaction that may
   // have committed at or below `at` is decided in the session's home shard. That may be local.
@@ -73,6 +72,7 @@ class RemoteShards {
   Task<StatusOr<txn::SessionTable>> Sessions(Timestamp at);
 
   size_t served_readings() const { return service_.readings(); }
+  ShardReadService& service() { return service_; }
 
  private:
   class Source;
@@ -95,6 +95,7 @@ class RemoteShards {
   Task<Answer> Ask(ReadingPtr reading, Addressee to, proto::ShardRead read);
   Task<Answer> AskNode(NodeId node, proto::ShardRead read, Duration timeout);
   std::vector<NodeId> ReplicasToAsk(const Reading& reading, const Addressee& to) const;
+  void PreferNearAndIdle(std::span<NodeId> nodes) const;
   Task<Status> AddSessions(Addressee of, Timestamp at, txn::SessionTable* all);
   void NoteUse(const ReadingPtr& reading, NodeId node);
   Task<void> Deliver(ReadingPtr reading, Addressee to, proto::ShardRead read,
@@ -111,6 +112,8 @@ class RemoteShards {
   ShardReadService service_;
   std::map<uint64_t, Lease> leases_;
   std::map<NodeId, MonotonicTime> avoided_until_;
+  // The number of this node's questions that each node has not answered yet, unless it is zero.
+  std::map<NodeId, size_t> open_questions_;
   // KeepLeases is running.
   bool keeps_leases_ = false;
 };

@@ -147,16 +147,24 @@ Task<StatusOr<txn::ShardAnswer>> ShardLeader::Answer(txn::ShardRequest request,
   co_return NotLeading();
 }
 
-Task<StatusOr<LogIndex>> ShardLeader::CloseTimestamp(Timestamp snapshot, MonotonicTime deadline) {
+Task<StatusOr<LogIndex>> ShardLeader::CloseTimestamp(Timestamp snapshot, MonotonicTime deadline,
+                                                     std::optional<LogIndex> confirmed) {
+  const RaftTerm confirmed_in = shard_.term();
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
   if (shard_.is_frozen() && QR_MUTANT("range-checked-before-barrier"))
     co_return co_await shard_.FreshIndex();
   const LeadPtr lead = Current();
   if (lead == nullptr) co_return NotLeading();
   const uint64_t last = lead->machine.Promise(snapshot).value();
-  // A round that begins now says that no other leader knows nothing of the promise.
-  QR_CO_RETURN_IF_ERROR((co_await shard_.FreshIndex()).status());
-  while (lead == Current() && !lead->open.empty() && *lead->open.begin() <= last) {
+  const txn::Participant::Ticket ticket =
+      snapshot == Timestamp{} ? lead->machine.BeginLatestOfAll() : 0;
+  // A round that begins now shows that no other leader exists, which would not keep the promise.
+  if (!confirmed || lead->term != confirmed_in) {
+    QR_CO_ASSIGN_OR_RETURN(confirmed, co_await shard_.FreshIndex());
+  }
+  while (lead == Current() &&
+         ((!lead->open.empty() && *lead->open.begin() <= last) ||
+          !lead->machine.HasEndedBefore(ticket) || shard_.state().applied_index() < *confirmed)) {
     if (env_.clock().Now() >= deadline)
       co_return Unavailable("writes of before are not applied in time");
     co_await shard_.changed().After(shard_.changed().count(), deadline);
@@ -210,6 +218,8 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
                                 " updates of this shard are under way; retry later");
   }
   const txn::Participant::Ticket ticket = lead->machine.Latch(locks);
+  // After a read the leader needs a timestamp too, and the two can share a request.
+  AskForGrant(lead);
   const auto grant = co_await oracle_.AllocateTimestamp(deadline);
   std::optional<Timestamp> at;
   while (grant.ok() && lead == Current() && env_.clock().Now() < deadline) {

@@ -23,6 +23,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -79,8 +80,10 @@ class ShardLeader {
   // nothing about the transaction.
   Task<StatusOr<txn::ShardAnswer>> Answer(txn::ShardRequest request, MonotonicTime deadline);
   // Makes all later writes commit above `snapshot`. Returns the index that a replica must apply
-  // before it reads at `snapshot`.
-  Task<StatusOr<LogIndex>> CloseTimestamp(Timestamp snapshot, MonotonicTime deadline);
+  // before it reads at `snapshot`, or its latest state for a `snapshot` of zero. `confirmed` is the
+  // result of ReplicaHost::CommitConfirmedBy in this turn, which saves the read barrier.
+  Task<StatusOr<LogIndex>> CloseTimestamp(Timestamp snapshot, MonotonicTime deadline,
+                                          std::optional<LogIndex> confirmed = std::nullopt);
 
   // ---- Updates of this shard alone (node/update/shard_update.h)
   //

@@ -9,6 +9,10 @@
 namespace quadraft::node {
 namespace {
 
+// The simulator delays few enough answers that a query with many of them meets its deadline.
+constexpr Duration kSlowFragmentDelayMax = milliseconds(1200);
+constexpr uint64_t kSlowFragmentOneIn = 32;
+
 StatusOr<std::shared_ptr<const txn::Footprint>> LocksOf(const proto::ShardRead& read) {
   std::vector<txn::ReadPattern> patterns(read.subjects().empty() ? 1 : 0);
   for (const std::string& encoded : read.subjects()) {
@@ -34,13 +38,19 @@ void SetSummary(const ShardSummary& summary, proto::ShardReadAnswer* answer) {
 
 // A worker shares this, because it may still answer when the reading is dropped.
 struct ShardReadService::OpenShard {
-  OpenShard(ShardView view, uint64_t id)
-      : summary(view.summary), reader(std::move(view.view), id) {}
+  OpenShard(Env& env, ShardView view, uint64_t id)
+      : summary(view.summary),
+        reader(std::move(view.view), id, sparql::ShardReader::kRowsPerAnswer, summary.Version()),
+        answered(env) {}
 
   const ShardSummary summary;
   sparql::ShardReader reader;
   // A worker is using the reader.
   bool busy = false;
+  // The fingerprint of the question that it answers, or whose answer has not been taken yet.
+  std::optional<Hash128> question;
+  StatusOr<std::string> answer;
+  Signal answered;
 };
 
 std::string SignedTextOf(const proto::ShardRead& read) {
@@ -67,6 +77,32 @@ ShardReadService::ShardReadService(Env& env, NodeId self, Shards& shards,
                  return reply(DataLoss("the read of a shard could not be decoded"));
                tasks_.Spawn(Reply(from, std::move(read), std::move(reply)));
              });
+}
+
+ShardReadService::~ShardReadService() {
+  for (const auto& [key, reading] : readings_) {
+    for (const auto& [buckets, open] : reading.shards) open->reader.Cancel();
+  }
+}
+
+size_t ShardReadService::running_fragments() const {
+  size_t running = busy_readers_;
+  for (const auto& [key, reading] : readings_) {
+    for (const auto& [buckets, open] : reading.shards)
+      running += !open->busy && open->reader.has_fragment();
+  }
+  return running;
+}
+
+void ShardReadService::Drop(const Key& key) {
+  auto dropped = readings_.extract(key);
+  if (dropped.empty()) return;
+  for (auto& [buckets, open] : dropped.mapped().shards) {
+    open->reader.Cancel();
+    // A paused fragment may have large tables and files to free.
+    if (!open->busy && open->reader.has_fragment())
+      env_.executor().Offload([paused = std::move(open)]() mutable { paused = nullptr; }, [] {});
+  }
 }
 
 Task<void> ShardReadService::Reply(NodeId from, proto::ShardRead read, RpcEndpoint::Reply reply) {
@@ -108,7 +144,7 @@ Task<StatusOr<proto::ShardReadAnswer>> ShardReadService::Answer(NodeId from,
 }
 
 void ShardReadService::Renew(NodeId from, const proto::ShardRead& read) {
-  for (const uint64_t reading : read.released()) readings_.erase({from, reading});
+  for (const uint64_t reading : read.released()) Drop({from, reading});
   for (const uint64_t reading : read.renewed()) {
     const auto found = readings_.find({from, reading});
     if (found != readings_.end()) found->second.used = env_.clock().Now();
@@ -129,7 +165,7 @@ Task<StatusOr<ShardReadService::OpenShardPtr>> ShardReadService::Open(
     co_return Unavailable("node ", self_, " serves ", kReadingsMax, " reads of other nodes");
   }
   QR_CO_ASSIGN_OR_RETURN(ShardView view, co_await ViewFor(read, shard));
-  const auto open = std::make_shared<OpenShard>(std::move(view), random_.Next());
+  const auto open = std::make_shared<OpenShard>(env_, std::move(view), random_.Next());
   // A reading without a number has only this request.
   if (read.reading() == 0) co_return open;
   Reading& reading = readings_[key];
@@ -183,15 +219,32 @@ Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read
 }
 
 Task<StatusOr<std::string>> ShardReadService::AskReader(OpenShardPtr open, std::string question) {
-  if (SIM_MAYBE("shard-read-refused") || std::exchange(open->busy, true))
-    co_return ResourceExhausted("node ", self_, " is still answering the same question");
-  const auto answer = std::make_shared<StatusOr<std::string>>();
-  Closure work = [open, answer, question = std::move(question)] {
-    *answer = open->reader.Answer(question);
+  const Hash128 fingerprint = Fingerprint(question);
+  if (SIM_MAYBE("shard-read-refused") || (open->busy && open->question != fingerprint))
+    co_return ResourceExhausted("node ", self_, " is still answering an earlier question");
+  if (std::exchange(open->question, fingerprint) != fingerprint) {
+    open->busy = true;
+    tasks_.Spawn(RunReader(open, std::move(question)));
+  }
+  if (open->busy)
+    co_await open->answered.After(open->answered.count(), env_.clock().Now() + kAnswerWaitMax);
+  if (open->busy || open->question != fingerprint) co_return std::string();
+  open->question.reset();
+  co_return std::exchange(open->answer, std::string());
+}
+
+Task<void> ShardReadService::RunReader(OpenShardPtr open, std::string question) {
+  ++busy_readers_;
+  if (SIM_MAYBE("slow-fragment") && random_.OneIn(kSlowFragmentOneIn))
+    co_await Sleep(env_.executor(), Duration(random_.Between(0, kSlowFragmentDelayMax.count())));
+  Closure work = [open, question = std::move(question),
+                  limits = limits_ ? limits_() : sparql::QueryLimits()] {
+    open->answer = open->reader.Answer(question, limits);
   };
   co_await RunOffloaded(env_.executor(), std::move(work));
+  --busy_readers_;
   open->busy = false;
-  co_return std::move(*answer);
+  open->answered.Notify();
 }
 
 // The open view shows that this replica has applied every outcome up to the timestamp.
@@ -228,7 +281,10 @@ Task<void> ShardReadService::DropIdleReadings() {
   while (!readings_.empty()) {
     co_await Sleep(env_.executor(), kIdleMax);
     const MonotonicTime now = env_.clock().Now();
-    std::erase_if(readings_, [now](const auto& row) { return row.second.used + kIdleMax <= now; });
+    for (auto it = readings_.begin(); it != readings_.end();) {
+      const auto& [key, reading] = *it++;
+      if (reading.used + kIdleMax <= now) Drop(Key(key));
+    }
   }
   drops_idle_ = false;
 }

@@ -16,6 +16,7 @@
 #include "core/proto/rpc.pb.h"
 #include "node/base/rpc.h"
 #include "node/txn/shard_views.h"
+#include "sparql/engine.h"
 
 namespace quadraft::node {
 
@@ -34,6 +35,9 @@ class ShardReadService {
  public:
   // How long opening a view may take.
   static constexpr Duration kOpenTimeout = milliseconds(900);
+  // A question that takes longer gets an empty answer, and its sender repeats it while the work goes
+  // on. So the sender can tell a long fragment from a dead replica.
+  static constexpr Duration kAnswerWaitMax = milliseconds(400);
   // A reading is dropped after one to two of these without a request.
   static constexpr Duration kIdleMax = seconds(15);
   // The most readings that a node keeps. Further ones are sent to another replica.
@@ -45,6 +49,12 @@ class ShardReadService {
   ShardReadService(Env& env, NodeId self, Shards& shards, Transactions& transactions,
                    RpcEndpoint& rpc, TaskScope& tasks, const ReadSignatures& signatures);
 
+  // Ends the fragments that are running.
+  ~ShardReadService();
+
+  // Sets what gives each fragment its share of this node's memory, disk and threads.
+  void LimitFragments(std::function<sparql::QueryLimits()> limits) { limits_ = std::move(limits); }
+
   // Answers a request of node `from`, which may be this one. Unavailable means that another
   // replica, or this one later, may succeed. FailedPrecondition means that this replica no longer
   // keeps the timestamp.
@@ -54,6 +64,8 @@ class ShardReadService {
   void Renew(NodeId from, const proto::ShardRead& read);
 
   size_t readings() const { return readings_.size(); }
+  // Counts the open shards on which a worker is busy, or a fragment waits to send more rows.
+  size_t running_fragments() const;
 
  private:
   struct OpenShard;
@@ -69,6 +81,8 @@ class ShardReadService {
   Task<StatusOr<OpenShardPtr>> Open(NodeId from, const proto::ShardRead& read);
   Task<StatusOr<ShardView>> ViewFor(const proto::ShardRead& read, BucketRange buckets);
   Task<StatusOr<std::string>> AskReader(OpenShardPtr open, std::string question);
+  Task<void> RunReader(OpenShardPtr open, std::string question);
+  void Drop(const Key& key);
   Status AddSessions(const proto::ShardRead& read, proto::ShardReadAnswer* answer) const;
   Task<void> DropIdleReadings();
 
@@ -80,6 +94,9 @@ class ShardReadService {
   const ReadSignatures& signatures_;
   Random& random_;
   std::map<Key, Reading> readings_;
+  std::function<sparql::QueryLimits()> limits_;
+  // The number of calls of RunReader that are running.
+  size_t busy_readers_ = 0;
   // DropIdleReadings is running.
   bool drops_idle_ = false;
 };

@@ -15,15 +15,17 @@ Task<StatusOr<ShardView>> ViewOnceApplied(Env& env, Shard& shard, LogIndex index
                                           MonotonicTime deadline) {
   if (shard.holds_data() && shard.state().applied_index() < index)
     QR_CO_RETURN_IF_ERROR(co_await shard.Freshen(deadline));
-  txn::ReplicaRead read(std::move(locks), at);
+  const bool latest = at == Timestamp{};
+  txn::ReplicaRead read(std::move(locks), latest ? std::nullopt : std::optional(at));
   while (shard.holds_data()) {
     const store::GraphState& state = shard.state();
     if (state.applied_index() >= index && !read.WaitsFor(state.transactions())) {
       shard.CountRead();
+      if (latest) co_return ShardView::Latest(state);
       co_return ShardView::At(state, at);
     }
     SIM_SOMETIMES(true, "read-waits-for-transaction");
-    if (env.clock().Now() >= deadline)
+    if (latest || env.clock().Now() >= deadline)
       co_return Unavailable("a transaction over several shards is not decided in time");
     co_await shard.changed().After(shard.changed().count(), deadline);
   }
@@ -40,6 +42,11 @@ ShardSummary ShardSummary::Of(const store::GraphState& state, Timestamp at) {
           .written = std::min(state.newest(), at),
           .sessions = state.sessions().summary().count,
           .outcomes = state.sessions().outcomes()};
+}
+
+std::optional<Hash128> ShardSummary::Version() const {
+  if (!exact) return std::nullopt;
+  return Hash128{digest.high, digest.low ^ written.value()};
 }
 
 void ShardSummary::Add(const ShardSummary& other) {
@@ -72,7 +79,7 @@ Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions
     QR_CO_ASSIGN_OR_RETURN(replicas.emplace_back(), shards.Find(ref));
   }
   QR_CO_ASSIGN_OR_RETURN(const std::vector<LogIndex> indexes,
-                         co_await transactions.CloseTimestamp(asked, at, deadline));
+                         co_await transactions.read_indexes().Ask(asked, at, deadline));
   for (size_t i = 0; i < asked.size(); ++i) {
     Shard* const shard = replicas[i];
     QR_CO_ASSIGN_OR_RETURN(views[asked[i].id],

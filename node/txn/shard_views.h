@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "core/base/task.h"
@@ -27,6 +28,8 @@ struct ShardSummary {
   uint64_t sessions = 0, outcomes = 0;
 
   static ShardSummary Of(const store::GraphState& state, Timestamp at);
+  // Returns a value that changes with each write to the shard, or nullopt if the digest is unknown.
+  std::optional<Hash128> Version() const;
   void Add(const ShardSummary& other);
 };
 
@@ -44,6 +47,9 @@ using ShardViews = std::map<ShardId, ShardView>;
 // Has the leaders of `asked` close the timestamp, and waits until the local replicas have applied
 // the earlier writes and the decisions of the prepared transactions that `locks` reads. Returns
 // Unavailable if that takes too long, or if this node has no replica of one of the shards.
+//
+// At timestamp zero it reads the latest state of one shard, and returns Unavailable instead of
+// waiting for a transaction, since new ones might keep coming.
 Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions& transactions,
                                           std::vector<ShardRef> asked, Timestamp at,
                                           std::shared_ptr<const txn::Footprint> locks,

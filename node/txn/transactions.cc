@@ -13,39 +13,6 @@ namespace {
 
 Status NoLeaderError(ShardId shard) { return Unavailable("shard ", shard, " has no leader now"); }
 
-// Calls `done` once, when all of several things have come.
-template <typename T>
-struct Gathering {
-  std::vector<T> results;
-  size_t missing = 0;
-  absl::AnyInvocable<void(std::vector<T>)> done;
-  void Set(size_t i, T result) {
-    results[i] = std::move(result);
-    if (--missing == 0) done(std::move(results));
-  }
-};
-
-std::string EncodeClosing(Timestamp snapshot, const std::vector<ShardRef>& refs,
-                          const Shards& shards) {
-  std::string bytes;
-  PutVarint(&bytes, snapshot.value());
-  for (const ShardRef ref : refs) PutVarint(&bytes, shards.WireNumberOf(ref));
-  return bytes;
-}
-
-std::vector<LogIndex> DecodePromisedIndexes(std::string_view answer) {
-  std::string copy;
-  if (QR_MUTANT("read-indexes-from-freed-memory")) {
-    copy = answer;
-    answer = copy;
-    // A short string has no buffer to free, so only an answer for many shards shows the bug.
-    if (copy.size() > std::string().capacity()) std::string().swap(copy);
-  }
-  std::vector<LogIndex> indexes;
-  for (uint64_t index = 0; GetVarint(&answer, &index);) indexes.emplace_back(index);
-  return indexes;
-}
-
 Task<StatusOr<txn::ShardAnswer>> NotStamped() {
   co_return Unavailable("this node has not heard yet that the cluster is elastic");
 }
@@ -97,7 +64,8 @@ bool RulesOutCommit(const txn::ShardAnswer& answer) {
 
 }  // namespace
 
-Transactions::Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle, RpcEndpoint& rpc,
+Transactions::Transactions(Env& env, NodeId self, Shards& shards,
+                           const replica::ReplicaHost& replicas, Oracle& oracle, RpcEndpoint& rpc,
                            TaskScope& tasks, const TransactionOptions& options)
     : env_(env),
       self_(self),
@@ -109,15 +77,13 @@ Transactions::Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle
       incarnation_(env.random("transaction/incarnation").Next()),
       sender_(env, rpc, tasks),
       receiver_(env, shards, rpc, tasks,
-                [this](txn::ShardRequest request) { return AnswerHere(std::move(request)); }) {
+                [this](txn::ShardRequest request) { return AnswerHere(std::move(request)); }),
+      read_indexes_({env, self, shards, replicas, rpc, tasks},
+                    [this](GroupId group) { return LeaderOf(group); }) {
   FollowShards();
   rpc_.Handle(RpcMethod::kTransaction,
               [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
                 OnRequest(bytes, std::move(reply));
-              });
-  rpc_.Handle(RpcMethod::kPromise,
-              [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
-                OnCloseTimestamp(bytes, std::move(reply));
               });
   rpc_.Handle(RpcMethod::kKeepAlive,
               [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
@@ -344,104 +310,6 @@ Task<void> Transactions::RunRecovery(txn::TransactionHead head) {
   run->done = [machine] { return machine->done(); };
   co_await Drive(run, env_.clock().Now() + kClearingUpMax);
   recovering_.erase(id);
-}
-
-Task<StatusOr<std::vector<LogIndex>>> Transactions::CloseTimestamp(std::vector<ShardRef> shards,
-                                                                   Timestamp snapshot,
-                                                                   MonotonicTime deadline) {
-  std::map<NodeId, std::vector<size_t>> by_leader;  // Positions in `shards`.
-  for (size_t i = 0; i < shards.size(); ++i) {
-    QR_CO_ASSIGN_OR_RETURN(const Shard* const shard, shards_.Find(shards[i]));
-    const std::optional<NodeId> leader = shard->leader();
-    if (!leader) {
-      shard->DoubtLeader();
-      co_return NoLeaderError(shards[i].id);
-    }
-    by_leader[*leader].push_back(i);
-  }
-  const auto all = std::make_shared<Gathering<Indexes>>();
-  all->results.resize(by_leader.size());
-  all->missing = by_leader.size();
-  const auto answers = co_await Callback<std::vector<Indexes>>([&](auto done) {
-    all->done = std::move(done);
-    size_t next = 0;
-    for (const auto& [leader, positions] : by_leader) {
-      std::vector<ShardRef> asked;
-      for (const size_t position : positions) asked.push_back(shards[position]);
-      const size_t place = next++;
-      if (leader == self_) {
-        tasks_.Spawn(CloseHere(std::move(asked), snapshot, deadline, [all, place](Indexes indexes) {
-          all->Set(place, std::move(indexes));
-        }));
-        continue;
-      }
-      const Duration timeout = std::min(kRequestTimeout, Duration(deadline - env_.clock().Now()));
-      rpc_.Call(leader, RpcMethod::kPromise, EncodeClosing(snapshot, asked, shards_), timeout,
-                [all, place](const StatusOr<std::string>& answer) {
-                  all->Set(place, answer.ok() ? DecodePromisedIndexes(*answer) : Indexes());
-                });
-    }
-  });
-  Indexes indexes(shards.size());
-  Status status;
-  size_t next = 0;
-  for (const auto& [leader, positions] : by_leader) {
-    const Indexes& answer = answers[next++];
-    for (size_t i = 0; i < positions.size(); ++i) {
-      if (i < answer.size()) indexes[positions[i]] = answer[i];
-      if (indexes[positions[i]] != LogIndex{}) continue;
-      status.Update(Unavailable("node ", leader, " could not answer for shard ",
-                                shards[positions[i]].id, ", which it led"));
-      if (const auto shard = shards_.Find(shards[positions[i]]); shard.ok())
-        (*shard)->DoubtLeader();
-    }
-  }
-  if (!status.ok()) co_return status;
-  co_return indexes;
-}
-
-void Transactions::OnCloseTimestamp(std::string_view bytes, RpcEndpoint::Reply reply) {
-  uint64_t snapshot = 0, shard = 0;
-  std::vector<ShardRef> shards;
-  if (!shards_.stamped())
-    return reply(Unavailable("this node has not heard yet that the cluster is elastic"));
-  bool good = GetVarint(&bytes, &snapshot);
-  while (good && !bytes.empty()) {
-    good = GetVarint(&bytes, &shard);
-    const std::optional<ShardRef> ref = shards_.FromWireNumber(shard);
-    if (good && !ref) return reply(shards_.WireNumberError(shard));
-    if (ref) shards.push_back(*ref);
-  }
-  if (!good || shards.empty())
-    return reply(DataLoss("the question for a promise could not be decoded"));
-  tasks_.Spawn(CloseHere(std::move(shards), Timestamp(snapshot),
-                         env_.clock().Now() + kRequestTimeout,
-                         [reply = std::move(reply)](const Indexes& indexes) mutable {
-                           std::string answer;
-                           for (const LogIndex index : indexes) PutVarint(&answer, index.value());
-                           reply(std::move(answer));
-                         }));
-}
-
-Task<void> Transactions::CloseHere(std::vector<ShardRef> shards, Timestamp snapshot,
-                                   MonotonicTime deadline, absl::AnyInvocable<void(Indexes)> done) {
-  const auto all = std::make_shared<Gathering<LogIndex>>();
-  all->results.resize(shards.size());
-  all->missing = shards.size();
-  Indexes indexes = co_await Callback<Indexes>([&](auto gathered) {
-    all->done = std::move(gathered);
-    for (size_t i = 0; i < shards.size(); ++i) {
-      tasks_.Spawn(CloseOne(shards[i].id, snapshot, deadline,
-                            [all, i](LogIndex index) { all->Set(i, index); }));
-    }
-  });
-  done(std::move(indexes));
-}
-
-Task<void> Transactions::CloseOne(ShardId shard, Timestamp snapshot, MonotonicTime deadline,
-                                  absl::AnyInvocable<void(LogIndex)> done) {
-  const auto index = co_await leader(shard).CloseTimestamp(snapshot, deadline);
-  done(index.ok() ? *index : LogIndex{});
 }
 
 }  // namespace quadraft::node

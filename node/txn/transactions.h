@@ -6,8 +6,6 @@
 //   const txn::TransactionId id = transactions.NewId(first_grant, snapshot);
 //   txn::TransactionFact outcome =
 //       co_await transactions.Commit(txn::TransactionPlan::Make(id, ...), deadline);
-//   StatusOr<std::vector<LogIndex>> from =
-//       co_await transactions.CloseTimestamp(shards, snapshot, deadline);
 //
 // Each request is resent to the shard's current leader until it is answered, so it may be handled
 // twice. Use this on the event loop only.
@@ -36,6 +34,7 @@
 #include "node/txn/oracle.h"
 #include "node/txn/prepare_receiver.h"
 #include "node/txn/prepare_sender.h"
+#include "node/txn/read_indexes.h"
 #include "node/txn/shard_leader.h"
 
 namespace quadraft::node {
@@ -63,8 +62,9 @@ class Transactions {
   // A node remembers keep-alives of this many transactions and ignores those of further ones.
   static constexpr size_t kKeptAliveMax = 1024;
 
-  Transactions(Env& env, NodeId self, Shards& shards, Oracle& oracle, RpcEndpoint& rpc,
-               TaskScope& tasks, const TransactionOptions& options);
+  Transactions(Env& env, NodeId self, Shards& shards, const replica::ReplicaHost& replicas,
+               Oracle& oracle, RpcEndpoint& rpc, TaskScope& tasks,
+               const TransactionOptions& options);
 
   const TransactionOptions& options() const { return options_; }
   // How much this node holds of prepares that other nodes are uploading.
@@ -88,11 +88,7 @@ class Transactions {
   // outcome is not known.
   bool IsCommitting() const;
 
-  // Asks the leaders of `shards` to commit all later writes above `snapshot`. Returns, in the same
-  // order, the index that a replica of each must apply before it reads at `snapshot`. Unavailable
-  // means that some leader did not answer, and the caller asks again.
-  Task<StatusOr<std::vector<LogIndex>>> CloseTimestamp(std::vector<ShardRef> shards,
-                                                       Timestamp snapshot, MonotonicTime deadline);
+  ReadIndexes& read_indexes() { return read_indexes_; }
 
  private:
   // A running coordinator or recovery, which lasts until it has cleaned up.
@@ -109,9 +105,6 @@ class Transactions {
     MonotonicTime progressed;
   };
   using RunPtr = std::shared_ptr<Run>;
-  // The indexes are in the order of the requested shards. Zero means that the shard has not closed
-  // the timestamp.
-  using Indexes = std::vector<LogIndex>;
 
   Task<void> Drive(RunPtr run, MonotonicTime until);
   Task<void> Ask(RunPtr run, txn::ShardRequest request);
@@ -125,11 +118,6 @@ class Transactions {
   void Recover(const txn::TransactionHead& head);
   Task<void> RunRecovery(txn::TransactionHead head);
   void OnRequest(std::string_view bytes, RpcEndpoint::Reply reply);
-  void OnCloseTimestamp(std::string_view bytes, RpcEndpoint::Reply reply);
-  Task<void> CloseHere(std::vector<ShardRef> shards, Timestamp snapshot, MonotonicTime deadline,
-                       absl::AnyInvocable<void(Indexes)> done);
-  Task<void> CloseOne(ShardId shard, Timestamp snapshot, MonotonicTime deadline,
-                      absl::AnyInvocable<void(LogIndex)> done);
 
   Env& env_;
   const NodeId self_;
@@ -150,6 +138,7 @@ class Transactions {
   std::map<txn::TransactionId, MonotonicTime> kept_alive_until_;
   PrepareSender sender_;
   PrepareReceiver receiver_;
+  ReadIndexes read_indexes_;
 };
 
 }  // namespace quadraft::node

@@ -15,6 +15,18 @@ namespace {
 constexpr Duration kFirstPause = milliseconds(2);
 constexpr Duration kPauseMax = milliseconds(100);
 
+// Updates with the same key are likely to conflict. It stands for one of the subjects that the
+// update names, or else for its text.
+uint64_t ContentionKeyOf(const PendingUpdate& update) {
+  uint64_t key = UINT64_MAX;
+  for (const txn::ReadPattern& read : update.read_set) {
+    if (!read.subject)
+      return Fingerprint64(update.request->update(), update.request->write_set().size());
+    key = std::min(key, Fingerprint64(read.subject->value));
+  }
+  return key;
+}
+
 // Returns the command with which the home shard's prepare records the outcome in the session.
 std::string OutcomeOf(const proto::MutationRequest& request, const Status& status) {
   if (!InSession(request)) return {};
@@ -49,6 +61,11 @@ std::optional<proto::MutationResponse> CrossShardUpdate::KnownAnswer() {
 Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
   // An attempt that was cut by former shards has lost no conflict.
   if (generation_ != parts_.shards.generation()) pause_ = Duration(0);
+  if (pause_ > Duration(0) || !parts_.hot_subjects.empty()) {
+    const bool waited =
+        co_await turn_.Await(ContentionKeyOf(update_), pause_ > Duration(0), update_.deadline);
+    if (waited) pause_ = Duration(0);
+  }
   if (pause_ > Duration(0))
     co_await Sleep(parts_.env.executor(), Duration(parts_.random.Between(0, pause_.count())));
   pause_ = std::clamp(2 * pause_, kFirstPause, kPauseMax);

@@ -11,6 +11,7 @@
 #include "core/txn/coordinator.h"
 #include "node/txn/read_snapshots.h"
 #include "node/txn/transactions.h"
+#include "node/update/hot_subjects.h"
 #include "node/update/update_attempt.h"
 #include "node/update/update_parts.h"
 
@@ -29,6 +30,7 @@ class CrossShardUpdate : public UpdateAttempt {
     RemoteShards& remote_shards;
     // Draws the pauses between conflicts.
     Random& random;
+    HotSubjects& hot_subjects;
   };
   CrossShardUpdate(Parts parts, PendingUpdate& update)
       : parts_(parts),
@@ -57,6 +59,7 @@ class CrossShardUpdate : public UpdateAttempt {
   std::optional<txn::SessionResult> known_;
   // The longest pause before the next Begin. It doubles with each conflict.
   Duration pause_{0};
+  HotSubjects::Turn turn_{parts_.hot_subjects};
 };
 
 }  // namespace quadraft::node

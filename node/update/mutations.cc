@@ -232,7 +232,8 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
                                       .snapshots = parts_.snapshots,
                                       .transactions = transactions,
                                       .remote_shards = parts_.remote_shards,
-                                      .random = pause_random_};
+                                      .random = pause_random_,
+                                      .hot_subjects = hot_subjects_};
   return std::make_unique<CrossShardUpdate>(parts, update);
 }
 

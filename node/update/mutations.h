@@ -36,6 +36,7 @@
 #include "node/shard/disk_space.h"
 #include "node/txn/read_snapshots.h"
 #include "node/txn/transactions.h"
+#include "node/update/hot_subjects.h"
 #include "node/update/update_attempt.h"
 #include "node/update/update_forwarding.h"
 
@@ -99,6 +100,7 @@ class Mutations {
   UpdateEvaluation evaluation_;
   UpdateForwarding forwarding_;
   Random& pause_random_;
+  HotSubjects hot_subjects_{parts_.env};
   bool triple_terms_known_ = false;
   size_t evaluating_ = 0;
 };

@@ -8,8 +8,10 @@
 #include "node/auth/write_rights.h"
 #include "node/base/traces.h"
 #include "node/query/dataset_work.h"
+#include "node/query/system_graph_name.h"
 #include "node/update/clear_update.h"
 #include "node/update/update_text.h"
+#include "sparql/federation/virtual_graph.h"
 
 namespace quadraft::node {
 namespace {
@@ -104,6 +106,11 @@ StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& data
           : Together(sparql::EvaluateUpdate(change.update, dataset.view, blank_prefix, limits),
                      change);
   QR_RETURN_IF_ERROR(done.status());
+  // Loads and restores pass, because the data of earlier releases may have a graph of that name.
+  for (const rdf::Quad& quad : done->effect.writes.inserts) {
+    if (!change.update.operations.empty() && quad.graph.value == kSystemGraph)
+      return SystemGraphInUpdate();
+  }
   if (dataset.rights != nullptr)
     QR_RETURN_IF_ERROR(CheckWrites(done->effect.writes, change.clear, dataset.rights->graphs));
   done->effect.reads.insert(done->effect.reads.end(), reads.begin(), reads.end());
@@ -132,6 +139,10 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
   const auto change = std::make_shared<Change>(Change{.request = request});
   if (request->update().empty()) co_return change;
   QR_CO_ASSIGN_OR_RETURN(change->update, ParseRequest(*request));
+  for (const sparql::UpdateOperation& operation : change->update.operations) {
+    if (sparql::NamesGraph(operation.where.get(), operation.dataset, kSystemGraph))
+      co_return SystemGraphInUpdate();
+  }
   if (AsksOthers(change->update)) {
     change->fetched = true;
     sparql::QueryLimits limits = Limits(deadline);

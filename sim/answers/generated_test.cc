@@ -13,6 +13,7 @@
 #include "sim/answers/trial.h"
 #include "sim/oracle/generator.h"
 #include "sim/oracle/generator_large.h"
+#include "sim/oracle/star_generator.h"
 #include "sparql/gather/shard_reader.h"
 
 namespace quadraft::sim::answers {
@@ -80,6 +81,7 @@ class GeneratedTest : public testing::Test {
   void AskSmall(Trial& trial, oracle::Generator& generator, Random& random) {
     Trial::Request request{.text = random.OneIn(3) ? generator.OtherQuery() : generator.Query(),
                            .user = AnyUser(random)};
+    if (random.OneIn(4)) request.text = oracle::StarGenerator(&random).Query();
     if (!texts_.insert(request.text).second) return;
     if (random.OneIn(8)) {
       request.text = StrCat("ENTAILMENT <http://www.w3.org/ns/entailment/",
@@ -128,13 +130,23 @@ class GeneratedTest : public testing::Test {
     }
   }
 
-  // Counts the queries whose traffic shows that they took the way that their kind aims at.
+  static void SetPushdown(Trial& trial, bool on) {
+    const auto set =
+        trial.Call({.method = "PUT", .path = "/settings/query-pushdown", .body = StrCat(on)});
+    ASSERT_TRUE(set.ok() && set->status == 200);
+  }
+
+  // Asks with fragments and without. It counts the queries whose traffic shows that gathering took
+  // the way that their kind aims at.
   void AskLarge(Trial& trial, const oracle::LargeGenerator::Made& made, size_t user) {
     const Trial::Request request{.text = made.text, .user = user};
     if (!texts_.insert(request.text).second) return;
+    if (!IsRight(trial.Query(request).status(), request)) return;
+    SetPushdown(trial, false);
     const auto before = trial.Gathered();
     const StatusOr<size_t> rows = trial.Query(request);
     const auto after = trial.Gathered();
+    SetPushdown(trial, true);
     ASSERT_TRUE(before.ok() && after.ok());
     if (!IsRight(rows.status(), request)) return;
     Count("queries", *rows > 0);

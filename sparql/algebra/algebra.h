@@ -24,6 +24,7 @@ struct Var {
 using VarOrTerm = std::variant<Var, rdf::Term>;
 
 struct Pattern;
+class SolutionTable;  // sparql/exec/solution_table.h
 
 enum class ExpressionKind : uint8_t {
   kTerm,       // `term`
@@ -121,6 +122,8 @@ struct Pattern {
   uint64_t offset = 0;
   std::optional<uint64_t> limit;
   JoinHint hint;  // kBasic. It holds for all that this pattern is joined with.
+  // kValues. If this is set, it has the rows, and `value_rows` is empty. No parser sets it.
+  std::shared_ptr<const SolutionTable> table;
 };
 
 struct Dataset {  // FROM and FROM NAMED, or the protocol's parameters; unset: the store's own.

@@ -1,5 +1,7 @@
 #include "sparql/algebra/walk.h"
 
+#include <algorithm>
+
 namespace quadraft::sparql {
 namespace {
 
@@ -82,6 +84,24 @@ void VisitVariables(Expression* expression, const Visit& visit) {
   if (expression->kind == ExpressionKind::kVariable) visit(&expression->variable);
   for (auto& arg : expression->args) VisitVariables(arg.get(), visit);
   if (expression->pattern != nullptr) VisitVariables(expression->pattern.get(), visit);
+}
+
+std::vector<const Expression*> ExpressionsOf(const Pattern& pattern) {
+  std::vector<const Expression*> expressions;
+  if (pattern.condition != nullptr) expressions.push_back(pattern.condition.get());
+  for (const auto& [variable, aggregate] : pattern.aggregates) expressions.push_back(aggregate.get());
+  for (const OrderKey& key : pattern.order) expressions.push_back(key.expression.get());
+  return expressions;
+}
+
+bool AnyPattern(const Pattern& pattern, const std::function<bool(const Pattern&)>& test) {
+  const auto below = [&test](const auto& part) { return AnyPattern(*part, test); };
+  return test(pattern) || std::ranges::any_of(pattern.children, below) || std::ranges::any_of(ExpressionsOf(pattern), below);
+}
+
+bool AnyPattern(const Expression& expression, const std::function<bool(const Pattern&)>& test) {
+  const auto below = [&test](const auto& part) { return part != nullptr && AnyPattern(*part, test); };
+  return below(expression.pattern) || std::ranges::any_of(expression.args, below);
 }
 
 }  // namespace quadraft::sparql

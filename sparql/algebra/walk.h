@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <set>
+#include <vector>
 
 #include "sparql/algebra/algebra.h"
 
@@ -22,6 +23,13 @@ void CollectInScope(const Pattern& pattern, std::set<Var>* scope);
 // it may change it.
 void VisitVariables(Pattern* pattern, const std::function<void(Var*)>& visit);
 void VisitVariables(Expression* expression, const std::function<void(Var*)>& visit);
+
+// Returns true if `test` holds for the pattern or for any pattern below it, also inside EXISTS.
+bool AnyPattern(const Pattern& pattern, const std::function<bool(const Pattern&)>& test);
+bool AnyPattern(const Expression& expression, const std::function<bool(const Pattern&)>& test);
+
+// Returns the expressions that the node itself has.
+std::vector<const Expression*> ExpressionsOf(const Pattern& pattern);
 
 }  // namespace quadraft::sparql
 

@@ -213,7 +213,9 @@ StatusOr<OperatorPtr> QueryRun::BuildWithChildren(const Plan& plan, std::vector<
     case PlanKind::kUnit:
       return OperatorPtr(new ValuesOperator(context_, {}, {{}}));
     case PlanKind::kEmpty: return OperatorPtr(new ValuesOperator(context_, plan.vars, {}));
-    case PlanKind::kValues: return OperatorPtr(new ValuesOperator(context_, plan.vars, plan.value_rows));
+    case PlanKind::kValues:
+      if (plan.table != nullptr) return OperatorPtr(new TableOperator(context_, plan.vars, plan.table));
+      return OperatorPtr(new ValuesOperator(context_, plan.vars, plan.value_rows));
     case PlanKind::kScan: return BuildScan(plan, ordered);
     case PlanKind::kIndexJoin: return OperatorPtr(new IndexJoinOperator(context_, plan, child(0)));
     case PlanKind::kMergeJoin: return OperatorPtr(new MergeJoinOperator(context_, plan, child(0), child(1)));

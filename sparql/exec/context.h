@@ -89,6 +89,7 @@ class ExecContext {
   // ResourceExhausted, naming the limit, when the query's files would pass spill_bytes_max.
   Status ChargeSpill(uint64_t bytes);
   void ReleaseSpill(uint64_t bytes);
+  uint64_t spilled_bytes() const { return spilled_bytes_; }
 
   // Where the operator that runs now is measured; null: nowhere. MeasuredOperator sets it.
   OperatorUsage* usage() const { return usage_; }

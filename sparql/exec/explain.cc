@@ -5,6 +5,7 @@
 
 #include "core/rdf/syntax.h"
 #include "sparql/exec/explain_picture.h"
+#include "sparql/exec/solution_table.h"
 #include "sparql/results/escape.h"
 
 namespace quadraft::sparql {
@@ -41,6 +42,7 @@ ReportedOperator ReportOf(const Plan& plan, const std::vector<std::string>& vari
     out.own_time -= out.children.back().time;
   }
   out.own_time = std::max(out.own_time, Duration(0));
+  if (plan.table != nullptr) plan.table->Describe(&out);
   return out;
 }
 
@@ -76,6 +78,9 @@ void AppendJson(const ReportedOperator& op, std::string* out) {
   } else {
     StrAppend(out, ", \"rows\": ", op.rows, ", \"ms\": ", Milliseconds(op.time), ", \"own_ms\": ", Milliseconds(op.own_time),
               ", \"memory_bytes\": ", op.memory_bytes, ", \"spilled_bytes\": ", op.spilled_bytes);
+  }
+  if (op.shard) {
+    StrAppend(out, ", \"shard\": ", op.shard->id, ", \"node\": ", op.shard->node, ", \"bytes\": ", op.shard->bytes, ", \"retries\": ", op.shard->retries);
   }
   *out += ", \"children\": [";
   for (size_t i = 0; i < op.children.size(); ++i) {

@@ -10,6 +10,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -58,6 +59,14 @@ class MeasuredOperator : public Operator {
   uint64_t compared_ = 0;  // By the child, as far as it was measured.
 };
 
+// One shard's part in a fragment (sparql/fragment).
+struct ReportedShard {
+  uint64_t id = 0;
+  uint64_t node = 0;     // The node that ran it.
+  uint64_t bytes = 0;    // What crossed the network, in both directions.
+  uint64_t retries = 0;
+};
+
 // What people see of one operator.
 struct ReportedOperator {
   std::string name;     // "hash join"
@@ -71,6 +80,7 @@ struct ReportedOperator {
   uint64_t expected_cost = 0;
   // If this is true, the plan was not run, and only the expected figures mean something.
   bool estimated = false;
+  std::optional<ReportedShard> shard;
 };
 
 // Returns the variables whose values the answer of a query reads from its solutions.

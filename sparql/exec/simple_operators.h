@@ -11,6 +11,7 @@
 #include "sparql/exec/conditions.h"
 #include "sparql/exec/distinct_rows.h"
 #include "sparql/exec/operator.h"
+#include "sparql/exec/solution_table.h"
 #include "sparql/planner/plan.h"
 
 namespace quadraft::sparql {
@@ -26,6 +27,19 @@ class ValuesOperator : public Operator {
 
  private:
   const std::vector<std::vector<TermId>> rows_;
+  size_t next_ = 0;
+};
+
+// Reads a table, which outlives the operator.
+class TableOperator : public Operator {
+ public:
+  TableOperator(ExecContext* context, std::vector<Var> vars, const SolutionTable* table) : Operator(context, std::move(vars)), table_(table) {}
+
+ protected:
+  Status Produce(Batch* out) override { return next_ < table_->batch_count() ? table_->ReadBatch(next_++, out) : OkStatus(); }
+
+ private:
+  const SolutionTable* const table_;
   size_t next_ = 0;
 };
 

@@ -32,6 +32,7 @@ std::span<const FunctionRow> XpathStringFunctions();  // xpath_strings.cc
 std::span<const FunctionRow> XpathNumberFunctions();  // xpath_numbers.cc
 std::span<const FunctionRow> XpathDateFunctions();    // xpath_dates.cc
 std::span<const FunctionRow> XpathMathFunctions();    // xpath_math.cc
+std::span<const FunctionRow> PlacementFunctions();    // placement.cc
 
 }  // namespace quadraft::sparql::functions
 

@@ -35,6 +35,7 @@ constexpr std::array kFamilies = {
     functions::XpathNumberFunctions,
     functions::XpathDateFunctions,
     functions::XpathMathFunctions,
+    functions::PlacementFunctions,
 };
 
 // The rows of all families, with a hash table over their names that uses linear probing.

@@ -17,6 +17,7 @@ std::string Abbreviated(std::string_view name) {
       {"xsd:", "http://www.w3.org/2001/XMLSchema#"},
       {"fn:", "http://www.w3.org/2005/xpath-functions#"},
       {"math:", "http://www.w3.org/2005/xpath-functions/math#"},
+      {"qr:", "urn:quadraft:"},
   };
   for (const auto& [prefix, iri] : kPrefixes) {
     if (name.starts_with(iri)) return StrCat(prefix, name.substr(iri.size()));

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <atomic>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,8 +45,9 @@ std::shared_ptr<MemoryShards> ShardsOf(int people, ShardLayout layout) {
 
 StatusOr<JsonResults> Select(MemoryShards& shards, std::string_view text, QueryLimits limits = {}) {
   QR_ASSIGN_OR_RETURN(Query query, ParseQuery(text, {}));
-  QR_ASSIGN_OR_RETURN(const std::string json,
-                      shards.Answer(std::move(query), shards.Options(std::move(limits))));
+  GatherOptions options = shards.Options(std::move(limits));
+  options.pushes = false;
+  QR_ASSIGN_OR_RETURN(const std::string json, shards.Answer(std::move(query), std::move(options)));
   return ReadJsonResults(json);
 }
 
@@ -93,9 +95,6 @@ TEST(GatherTest, QuestionsThatStopEarlyMoveFewQuads) {
   EXPECT_LE(moved(), 4u);
   EXPECT_EQ(RowsOf(Select(*shards, "SELECT ?g { GRAPH ?g {} }")), "5");
   EXPECT_LE(moved(), 4u * 6);
-  EXPECT_EQ(ValueOf(Select(*shards, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }")), "20000");
-  EXPECT_EQ(ValueOf(Select(*shards, "SELECT (COUNT(?s) AS ?n) { GRAPH ?g { ?s ?p ?o } }")), "4000");
-  EXPECT_EQ(moved(), 0u);
   EXPECT_EQ(RowsOf(Select(*shards, "SELECT * { ?s ?p ?o } LIMIT 19999")), "19999");
 }
 
@@ -116,8 +115,8 @@ TEST(GatherTest, EstimateFetchesNoQuads) {
     const std::string plan = (*running)->NextPiece(1 << 16).value_or("failed");
     EXPECT_NE(plan.find("rows expected "), std::string::npos) << plan;
   }
-  EXPECT_GT(shards->counts().rounds, 0u);
-  EXPECT_EQ(shards->counts().quads, 0u);
+  EXPECT_GT(shards->counts().bytes, 0u);
+  EXPECT_EQ(shards->counts().quads + shards->counts().rows, 0u);
 }
 
 TEST(GatherTest, LongPathFetchesItsPredicate) {
@@ -232,6 +231,31 @@ TEST(GatherTest, UpdateRenamesTheBlankNodesThatItMakes) {
   for (const rdf::Quad& quad : effect.writes.inserts) {
     EXPECT_TRUE(quad.subject.value.starts_with("unique")) << quad.subject.value;
   }
+}
+
+TEST(GatherTest, UpdateLocksOnlyTheSubjectsThatItHasLookedAt) {
+  const auto shards = ShardsOf(300, {});
+  const auto update = ParseUpdate(
+      "INSERT { ?x <urn:seen> 1 } WHERE { <urn:person1> <urn:knows> ?x . ?x <urn:name> ?n "
+      "FILTER NOT EXISTS { ?x <urn:seen> 1 } }",
+      {});
+  ASSERT_TRUE(update.ok());
+  UpdateEffect effect;
+  Gatherer gatherer(shards->Options());
+  ASSERT_TRUE(shards
+                  ->Await(gatherer.Evaluate([&](const GatherRun& run) -> Status {
+                    QR_ASSIGN_OR_RETURN(effect,
+                                        EvaluateUpdate(*update, run.view, "unique", run.limits));
+                    return OkStatus();
+                  }))
+                  .ok());
+  std::set<std::string> locked, expected = {"urn:person1 urn:knows"};
+  for (const txn::ReadPattern& read : effect.reads)
+    locked.insert(
+        StrCat(read.subject.value_or(Term()).value, " ", read.predicate.value_or(Term()).value));
+  for (const int known : {8, 15, 22})
+    expected.insert({Person(known).value + " urn:name", Person(known).value + " urn:seen"});
+  EXPECT_EQ(locked, expected);
 }
 
 TEST(GatherTest, ServiceGetsOnlyTheValuesOfARunThatCounts) {

@@ -75,9 +75,14 @@ Status GatheredData::NamePattern(Status status, const IdQuad& pattern) const {
   if (!absl::IsResourceExhausted(status)) return status;
   const StatusOr<QuadSelection> selection = SelectionOf(pattern);
   if (!selection.ok()) return status;
-  Status named =
-      ResourceExhausted("the quads of other nodes that match ", PatternText(*selection),
-                        " do not fit: ", status.message(), "; make that pattern more selective");
+  return NameWhatDoesNotFit(status,
+                            StrCat("quads of other nodes that match ", PatternText(*selection)));
+}
+
+Status NameWhatDoesNotFit(const Status& status, std::string_view what) {
+  if (!absl::IsResourceExhausted(status)) return status;
+  Status named = ResourceExhausted("the ", what, " do not fit: ", status.message(),
+                                   "; make that pattern more selective");
   status.ForEachPayload(
       [&named](absl::string_view url, const absl::Cord& value) { named.SetPayload(url, value); });
   return named;

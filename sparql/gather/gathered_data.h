@@ -54,6 +54,9 @@ struct GatheredData {
   int estimate_rounds = 0;
 };
 
+// Adds `what`, which ends with a pattern, to a ResourceExhausted error. Returns others unchanged.
+Status NameWhatDoesNotFit(const Status& status, std::string_view what);
+
 }  // namespace quadraft::sparql
 
 #endif  // QUADRAFT_SPARQL_GATHER_GATHERED_DATA_H_

@@ -3,11 +3,13 @@
 #include <string>
 #include <utility>
 
+#include "core/base/sim_points.h"
+#include "sparql/algebra/clone.h"
 #include "sparql/exec/context.h"
-#include "sparql/gather/clone_query.h"
 #include "sparql/gather/page_store.h"
-#include "sparql/gather/shard_counts.h"
+#include "sparql/gather/pushdown.h"
 #include "sparql/gather/simple_patterns.h"
+#include "sparql/gather/streamed_fragment.h"
 #include "sparql/gather/streamed_query.h"
 
 namespace quadraft::sparql {
@@ -18,15 +20,27 @@ constexpr size_t kAnswerPageBytes = 64u << 10;
 // An answer goes to the spill space when it takes this part of the memory.
 constexpr size_t kAnswerShare = 8;
 
-class QueryInRounds : public GatheredQuery, public std::enable_shared_from_this<QueryInRounds> {
+// What the client wants in return for a query.
+struct AnswerForm {
+  ResultFormat format;
+  std::optional<ExplainForm> explain;
+
+  StatusOr<std::unique_ptr<RunningQuery>> Start(const Query& query, const GatherRun& run) const {
+    if (explain) return StartExplain(CloneQuery(query), run.view, *explain, run.limits);
+    return StartQuery(CloneQuery(query), run.view, format, run.limits);
+  }
+};
+
+// Fills the tables of a query's stages, and then runs the residual query. If that reads quads, it
+// runs in rounds. Otherwise its first run counts, and streams.
+class QueryInStages : public GatheredQuery, public std::enable_shared_from_this<QueryInStages> {
  public:
-  QueryInRounds(Query query, std::shared_ptr<Gatherer> gatherer, ResultFormat format,
-                std::optional<ExplainForm> explain)
-      : query_(std::move(query)),
-        gatherer_(std::move(gatherer)),
+  QueryInStages(Query residual, Stage root, std::shared_ptr<Gatherer> gatherer, AnswerForm form)
+      : gatherer_(std::move(gatherer)),
         budget_(gatherer_->budget()),
-        format_(format),
-        explain_(explain) {}
+        pushdown_(std::make_shared<Pushdown>(std::move(residual), std::move(root), gatherer_,
+                                             form.explain.has_value())),
+        form_(form) {}
 
   std::string_view content_type() const override { return content_type_; }
   bool done() const override { return done_; }
@@ -37,15 +51,16 @@ class QueryInRounds : public GatheredQuery, public std::enable_shared_from_this<
     if (running_ != nullptr) running_->Rest();
   }
 
-  // It plans with the estimates that are at hand, so call it before Fill.
-  double cost() const override {
-    const auto running = Start(gatherer_->BeginRun());
-    return running.ok() ? (*running)->cost() : 0;
-  }
-
   Task<Status> Fill() override {
     if (counts_) co_return OkStatus();
-    if (!explain_) QR_CO_RETURN_IF_ERROR(co_await CountOnShards());
+    QR_CO_RETURN_IF_ERROR(co_await pushdown_->Run());
+    if (auto view = pushdown_->ViewWithoutQuads()) {
+      run_ = gatherer_->BeginRun();
+      run_.view = std::move(view);
+      Closure start = [self = shared_from_this()] { self->run_status_ = self->Start(); };
+      co_await RunOffloaded(*gatherer_->options().executor, std::move(start));
+      counts_ = true;
+    }
     while (!counts_) {
       run_ = gatherer_->BeginRun();
       for (run_ended_ = false; !run_ended_;) {
@@ -59,6 +74,11 @@ class QueryInRounds : public GatheredQuery, public std::enable_shared_from_this<
 
   StatusOr<std::string> NextPiece(size_t bytes_target) override {
     QR_RETURN_IF_ERROR(CheckInterrupted(run_.limits));
+    if (answer_ == nullptr) {
+      StatusOr<std::string> next = running_->NextPiece(bytes_target);
+      done_ = running_->done();
+      return next;
+    }
     std::string piece;
     while (piece.size() < bytes_target && next_page_ < answer_->size()) {
       QR_ASSIGN_OR_RETURN(const PageStore::Bytes page, answer_->Get(next_page_++));
@@ -69,21 +89,10 @@ class QueryInRounds : public GatheredQuery, public std::enable_shared_from_this<
   }
 
  private:
-  Task<Status> CountOnShards() {
-    std::optional<CountedGroup> counted = FindCountedGroup(&query_);
-    if (!counted) co_return OkStatus();
-    Pattern* const group = counted->group;
-    GatherOptions options = gatherer_->options();
-    std::vector<QuadSelection> selections = std::move(counted->selections);
-    QR_CO_ASSIGN_OR_RETURN(const uint64_t count,
-                           co_await CountSelected(std::move(options), std::move(selections)));
-    SetCount(group, count);
-    co_return OkStatus();
-  }
-
-  StatusOr<std::unique_ptr<RunningQuery>> Start(const GatherRun& run) const {
-    if (explain_) return StartExplain(CloneQuery(query_), run.view, *explain_, run.limits);
-    return StartQuery(CloneQuery(query_), run.view, format_, run.limits);
+  Status Start() {
+    QR_ASSIGN_OR_RETURN(running_, form_.Start(pushdown_->residual(), run_));
+    content_type_ = running_->content_type();
+    return OkStatus();
   }
 
   // Takes the current run one piece further.
@@ -97,8 +106,7 @@ class QueryInRounds : public GatheredQuery, public std::enable_shared_from_this<
 
   Status AddPiece() {
     if (running_ == nullptr) {
-      QR_ASSIGN_OR_RETURN(running_, Start(run_));
-      content_type_ = running_->content_type();
+      QR_RETURN_IF_ERROR(Start());
       answer_ = std::make_unique<PageStore>(budget_.get(),
                                             budget_->limits().memory_bytes_max / kAnswerShare);
     }
@@ -107,11 +115,10 @@ class QueryInRounds : public GatheredQuery, public std::enable_shared_from_this<
     return answer_->Add(std::move(piece)).status();
   }
 
-  Query query_;
   const std::shared_ptr<Gatherer> gatherer_;
   const std::shared_ptr<ExecContext> budget_;
-  const ResultFormat format_;
-  const std::optional<ExplainForm> explain_;
+  const std::shared_ptr<Pushdown> pushdown_;
+  const AnswerForm form_;
   std::string content_type_;
 
   // The current run. The one that counts is kept for its plan.
@@ -126,6 +133,61 @@ class QueryInRounds : public GatheredQuery, public std::enable_shared_from_this<
   bool done_ = false;
 };
 
+// Cuts a query into stages at the first call of Fill, on a worker, and then stands for the query
+// that runs them.
+class UncutQuery : public GatheredQuery, public std::enable_shared_from_this<UncutQuery> {
+ public:
+  UncutQuery(Query query, std::shared_ptr<Gatherer> gatherer, AnswerForm form)
+      : query_(std::move(query)), gatherer_(std::move(gatherer)), form_(form) {}
+
+  // It plans with the estimates that are at hand, so call it before Fill.
+  double cost() const override {
+    const auto running = form_.Start(query_, gatherer_->BeginRun());
+    return running.ok() ? (*running)->cost() : 0;
+  }
+
+  Task<Status> Fill() override {
+    if (!cut_.ok()) {
+      Closure cut = [self = shared_from_this()] { self->cut_ = self->Cut(); };
+      co_await RunOffloaded(*gatherer_->options().executor, std::move(cut));
+      QR_CO_RETURN_IF_ERROR(cut_.status());
+    }
+    co_return co_await (*cut_)->Fill();
+  }
+
+  std::string_view content_type() const override { return (*cut_)->content_type(); }
+  StatusOr<std::string> NextPiece(size_t bytes_target) override {
+    return (*cut_)->NextPiece(bytes_target);
+  }
+  void Rest() override { (*cut_)->Rest(); }
+  bool done() const override { return cut_.ok() && (*cut_)->done(); }
+  std::string PlanText(const std::function<std::string(std::string_view)>& edit) override {
+    return cut_.ok() ? (*cut_)->PlanText(edit) : std::string();
+  }
+
+ private:
+  StatusOr<std::shared_ptr<GatheredQuery>> Cut() {
+    const bool pushes = gatherer_->options().pushes && !SIM_MAYBE("query-without-fragments");
+    Stage root = pushes ? CutIntoStages(&query_) : Stage();
+    if (!form_.explain && StreamsFromFragment(query_, root))
+      return StartStreamedFragment(std::move(query_), std::move(root), gatherer_, form_.format);
+    return std::make_shared<QueryInStages>(std::move(query_), std::move(root), gatherer_, form_);
+  }
+
+  Query query_;
+  const std::shared_ptr<Gatherer> gatherer_;
+  const AnswerForm form_;
+  StatusOr<std::shared_ptr<GatheredQuery>> cut_;
+};
+
+// A fragment sends subjects in a tenth of the bytes of their quads. Other listings may be far
+// larger, and a stream of quads needs no spill space.
+bool ListsOnlySubjects(const std::vector<SimplePattern>& patterns) {
+  if (patterns.size() != 1) return false;
+  const auto& [subject, predicate, object, graph] = patterns.front().selection.terms;
+  return !subject && predicate && object;
+}
+
 }  // namespace
 
 bool IsStreamed(const Query& query) {
@@ -139,11 +201,15 @@ StatusOr<std::shared_ptr<GatheredQuery>> StartGathered(Query query,
                                                        ResultFormat format,
                                                        std::optional<ExplainForm> explain) {
   std::optional<std::vector<SimplePattern>> patterns = StreamedPatterns(query);
+  if (patterns && query.pattern->kind != PatternKind::kSlice &&
+      ((gatherer->options().pushes && ListsOnlySubjects(*patterns)) ||
+       SIM_MAYBE("single-pattern-as-fragment")))
+    patterns.reset();
   if (patterns && !explain) {
     return StartStreamed(std::move(query), *std::move(patterns), gatherer->options(), format);
   }
-  return std::shared_ptr<GatheredQuery>(
-      std::make_shared<QueryInRounds>(std::move(query), std::move(gatherer), format, explain));
+  return std::shared_ptr<GatheredQuery>(std::make_shared<UncutQuery>(
+      std::move(query), std::move(gatherer), AnswerForm{format, explain}));
 }
 
 }  // namespace quadraft::sparql

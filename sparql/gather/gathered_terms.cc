@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/rdf/term_view.h"
 #include "store/read/gathered_ids.h"
 #include "store/read/mixed_lookup.h"
 
@@ -13,10 +14,10 @@ constexpr size_t kTermPageBytes = 8u << 10;
 // The entries of ids_ and places_, with the room that both keep free.
 constexpr size_t kIndexBytesPerTerm = 50;
 
-store::IdTag TagOfKind(const rdf::Term& term) {
-  if (term.is_iri()) return store::IdTag::kIri;
-  if (term.is_blank()) return store::IdTag::kBlank;
-  return term.is_triple() ? store::IdTag::kTriple : store::IdTag::kLiteral;
+store::IdTag TagOfKind(rdf::TermKind kind) {
+  if (kind == rdf::TermKind::kIri) return store::IdTag::kIri;
+  if (kind == rdf::TermKind::kBlank) return store::IdTag::kBlank;
+  return kind == rdf::TermKind::kTriple ? store::IdTag::kTriple : store::IdTag::kLiteral;
 }
 
 }  // namespace
@@ -33,15 +34,26 @@ StatusOr<std::optional<TermId>> GatheredTerms::Find(const rdf::Term& term) const
 StatusOr<TermId> GatheredTerms::Intern(const rdf::Term& term, bool assumed) {
   QR_ASSIGN_OR_RETURN(const std::optional<TermId> known, Find(term));
   if (known) return *known;
+  return Add(term.kind, rdf::EncodeTerm(term), assumed);
+}
+
+StatusOr<TermId> GatheredTerms::InternEncoded(std::string_view encoded) {
+  if (const auto own = ids_.find(Fingerprint(encoded)); own != ids_.end()) return own->second;
+  rdf::TermView term;
+  QR_RETURN_IF_ERROR(rdf::DecodeTermView(encoded, &term));
+  if (dictionary_ != nullptr) return Intern(term.ToTerm(), /*assumed=*/false);
+  return Add(term.kind, encoded, /*assumed=*/false);
+}
+
+StatusOr<TermId> GatheredTerms::Add(rdf::TermKind kind, std::string_view encoded, bool assumed) {
   QR_RETURN_IF_ERROR(charge_.Add(kIndexBytesPerTerm));
-  const std::string encoded = rdf::EncodeTerm(term);
   if (!open_page_.empty() && open_page_.size() + encoded.size() > kTermPageBytes) {
     // The page is copied, so that its terms stay readable after an error.
     QR_ASSIGN_OR_RETURN(const uint32_t number, pages_->Add(open_page_));
     page_numbers_.push_back(number);
     open_page_ = std::string();
   }
-  const TermId id = store::MakeGatheredId(TagOfKind(term), assumed, places_.size());
+  const TermId id = store::MakeGatheredId(TagOfKind(kind), assumed, places_.size());
   places_.push_back(
       {static_cast<uint32_t>(page_numbers_.size()), static_cast<uint32_t>(open_page_.size())});
   PutLengthPrefixed(&open_page_, encoded);

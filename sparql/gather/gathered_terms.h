@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -29,6 +30,8 @@ class GatheredTerms {
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const;
   // `assumed` is true if the term comes from the query, and false if it comes from a stored quad.
   StatusOr<TermId> Intern(const rdf::Term& term, bool assumed);
+  // The term is encoded (rdf::AppendTerm), has no inline id, and counts as stored.
+  StatusOr<TermId> InternEncoded(std::string_view encoded);
   StatusOr<rdf::Term> Lookup(TermId id) const;
   Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const;
   StatusOr<uint32_t> BucketOfSubject(TermId id) const;
@@ -40,6 +43,7 @@ class GatheredTerms {
     uint32_t offset = 0;
   };
 
+  StatusOr<TermId> Add(rdf::TermKind kind, std::string_view encoded, bool assumed);
   // Returns the encoded term of an id that is gathered or inline.
   StatusOr<std::string> Encoded(TermId id) const;
 

@@ -201,7 +201,43 @@ class GatheredView : public store::ReadView {
   const std::shared_ptr<store::VisibleGraphs> visible_;
 };
 
+class TermsView : public store::ReadView {
+ public:
+  TermsView(std::shared_ptr<const GatheredTerms> terms, Timestamp timestamp)
+      : terms_(std::move(terms)), timestamp_(timestamp) {}
+
+  Timestamp timestamp() const override { return timestamp_; }
+  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
+    return terms_->Find(term);
+  }
+  StatusOr<rdf::Term> Lookup(TermId id) const override { return terms_->Lookup(id); }
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
+    return terms_->LookupAll(ids, out);
+  }
+
+  std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
+    return std::make_unique<WatchedScan>(NoQuads(), spec, nullptr);
+  }
+  StatusOr<uint64_t> EstimateRows(const store::ScanSpec&) const override { return NoQuads(); }
+  StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec&) const override {
+    return NoQuads();
+  }
+
+ private:
+  static Status NoQuads() {
+    return Internal("a query whose patterns ran at the shards reads quads");
+  }
+
+  const std::shared_ptr<const GatheredTerms> terms_;
+  const Timestamp timestamp_;
+};
+
 }  // namespace
+
+std::shared_ptr<const store::ReadView> NewTermsView(std::shared_ptr<const GatheredTerms> terms,
+                                                    Timestamp timestamp) {
+  return std::make_shared<TermsView>(std::move(terms), timestamp);
+}
 
 std::shared_ptr<const store::ReadView> NewGatheredView(
     std::shared_ptr<GatheredData> data, const std::optional<std::vector<auth::Grant>>& grants) {

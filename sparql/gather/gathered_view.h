@@ -21,6 +21,10 @@ namespace quadraft::sparql {
 std::shared_ptr<const store::ReadView> NewGatheredView(
     std::shared_ptr<GatheredData> data, const std::optional<std::vector<auth::Grant>>& grants);
 
+// Returns a view for a query that reads only tables with the ids of `terms`. Its scans fail.
+std::shared_ptr<const store::ReadView> NewTermsView(std::shared_ptr<const GatheredTerms> terms,
+                                                    Timestamp timestamp);
+
 }  // namespace quadraft::sparql
 
 #endif  // QUADRAFT_SPARQL_GATHER_GATHERED_VIEW_H_

@@ -124,7 +124,7 @@ GatherRun Gatherer::BeginRun() {
                 .missed = [data = data_] { return data->coverage.missed(); }};
   run.limits.memory_bytes_max =
       data_->budget.limits().memory_bytes_max - data_->budget.used_bytes();
-  run.limits.spill_bytes_max -= data_->pages.spilled_bytes();
+  run.limits.spill_bytes_max -= data_->budget.spilled_bytes();
   if (QueryProgress* const progress = run.limits.progress) {
     progress->rows = progress->scan_rows_expected = progress->scan_rows_done = 0;
   }
@@ -134,7 +134,7 @@ GatherRun Gatherer::BeginRun() {
 void Gatherer::ShowProgress() const {
   QueryProgress* const progress = options().limits.progress;
   if (progress == nullptr) return;
-  const uint64_t memory = data_->budget.used_bytes(), spilled = data_->pages.spilled_bytes();
+  const uint64_t memory = data_->budget.used_bytes(), spilled = data_->budget.spilled_bytes();
   progress->memory_bytes = memory;
   progress->spilled_bytes = spilled;
   progress->memory_bytes_peak = std::max(progress->memory_bytes_peak.load(), memory);

@@ -58,9 +58,14 @@ class Gatherer {
   // Returns what counts the memory and the spill space of the read, for buffers of the caller.
   std::shared_ptr<ExecContext> budget() const;
 
- private:
+  // Fragments share these with the runs (pushdown.h).
+  ShardLink& link() { return link_; }
+  GatheredData& data() { return *data_; }
+
+  // Publishes the memory and the spill space in use as the query's progress.
   void ShowProgress() const;
 
+ private:
   ShardLink link_;
   const std::shared_ptr<GatheredData> data_;
 };

@@ -5,6 +5,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "core/base/bytes.h"
 #include "core/rdf/syntax.h"
+#include "sparql/fragment/fields.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -13,80 +14,18 @@ namespace {
 constexpr size_t kUnfoldedBytesMax = size_t{256} << 20;
 constexpr size_t kShownTermBytesMax = 200;
 
-// Reads the fields of a message. After the first bad field, all others read as zero.
-class FieldReader {
- public:
-  explicit FieldReader(std::string_view bytes) : rest_(bytes) {}
-
-  uint64_t Number(uint64_t most = UINT64_MAX) {
-    uint64_t value = 0;
-    ok_ = ok_ && GetVarint(&rest_, &value) && value <= most;
-    return ok_ ? value : 0;
-  }
-  bool Flag() { return Number(1) == 1; }
-  // Reads the length of a list whose items take at least one byte each.
-  size_t Length() { return Number(rest_.size()); }
-  template <typename Enum>
-  Enum Choice(Enum last) {
-    return static_cast<Enum>(Number(static_cast<uint64_t>(last)));
-  }
-  std::string_view Bytes() {
-    std::string_view bytes;
-    ok_ = ok_ && GetLengthPrefixed(&rest_, &bytes);
-    return ok_ ? bytes : std::string_view();
-  }
-  std::vector<rdf::Term> Terms() {
-    std::vector<rdf::Term> terms;
-    for (size_t left = Length(); left > 0 && ok_; --left) {
-      StatusOr<rdf::Term> term = rdf::DecodeTerm(Bytes());
-      Require(term.ok());
-      if (term.ok()) terms.push_back(*std::move(term));
-    }
-    return terms;
-  }
-  std::optional<ShardCursor> Cursor() {
-    if (!Flag()) return std::nullopt;
-    ShardCursor cursor{.reader = Number()};
-    for (TermId& id : cursor.last) id = TermId(Number());
-    return cursor;
-  }
-
-  void Require(bool condition) { ok_ = ok_ && condition; }
-  bool ok() const { return ok_; }
-  bool ended() const { return ok_ && rest_.empty(); }
-
- private:
-  std::string_view rest_;
-  bool ok_ = true;
-};
+std::optional<ShardCursor> GetCursor(FieldReader* in) {
+  if (!in->Flag()) return std::nullopt;
+  ShardCursor cursor{.reader = in->Number()};
+  for (TermId& id : cursor.last) id = TermId(in->Number());
+  return cursor;
+}
 
 void PutCursor(std::string* out, const std::optional<ShardCursor>& cursor) {
   PutVarint(out, cursor ? 1 : 0);
   if (!cursor) return;
   PutVarint(out, cursor->reader);
   for (const TermId id : cursor->last) PutVarint(out, id.value());
-}
-
-void PutGrants(std::string* out, const std::vector<auth::Grant>& grants) {
-  PutVarint(out, grants.size());
-  for (const auth::Grant& grant : grants) {
-    PutVarint(out, grant.deny ? 1 : 0);
-    PutVarint(out, grant.actions);
-    PutVarint(out, static_cast<uint64_t>(grant.scope));
-    PutLengthPrefixed(out, grant.iri);
-  }
-}
-
-std::vector<auth::Grant> GetGrants(FieldReader* in) {
-  std::vector<auth::Grant> grants;
-  for (size_t left = in->Length(); left > 0 && in->ok(); --left) {
-    auth::Grant& grant = grants.emplace_back();
-    grant.deny = in->Flag();
-    grant.actions = static_cast<uint8_t>(in->Number(UINT8_MAX));
-    grant.scope = in->Choice(auth::Grant::Scope::kPrefix);
-    grant.iri = in->Bytes();
-  }
-  return grants;
 }
 
 }  // namespace
@@ -111,8 +50,7 @@ std::string EncodeQuestion(const ShardQuestion& question) {
     PutCursor(&requests, request.cursor);
   }
   std::string out;
-  PutVarint(&out, question.grants ? 1 : 0);
-  if (question.grants) PutGrants(&out, *question.grants);
+  PutGrants(&out, question.grants);
   PutVarint(&out, numbers.size());
   out += terms;
   PutVarint(&out, question.requests.size());
@@ -122,7 +60,7 @@ std::string EncodeQuestion(const ShardQuestion& question) {
 StatusOr<ShardQuestion> DecodeQuestion(std::string_view bytes) {
   FieldReader in(bytes);
   ShardQuestion question;
-  if (in.Flag()) question.grants = GetGrants(&in);
+  question.grants = in.Grants();
   const std::vector<rdf::Term> terms = in.Terms();
   size_t unfolded_bytes = 0;
   for (uint64_t left = in.Number(kRequestsMax); left > 0 && in.ok(); --left) {
@@ -139,7 +77,7 @@ StatusOr<ShardQuestion> DecodeQuestion(std::string_view bytes) {
       term = named;
     }
     request.rows_max = in.Number() - 1;
-    request.cursor = in.Cursor();
+    request.cursor = GetCursor(&in);
     in.Require(request.rows_max > 0);
   }
   if (!in.ended() || question.requests.empty()) {
@@ -149,13 +87,8 @@ StatusOr<ShardQuestion> DecodeQuestion(std::string_view bytes) {
 }
 
 std::string EncodePage(const ShardPage& page) {
-  std::string out, encoded;
-  PutVarint(&out, page.terms.size());
-  for (const rdf::Term& term : page.terms) {
-    encoded.clear();
-    rdf::AppendTerm(&encoded, term);
-    PutLengthPrefixed(&out, encoded);
-  }
+  std::string out;
+  PutTerms(&out, page.terms);
   PutVarint(&out, page.quads.size());
   for (const auto& quad : page.quads) {
     for (const uint32_t index : quad) PutVarint(&out, index);
@@ -183,7 +116,7 @@ StatusOr<ShardPage> DecodePage(std::string_view bytes) {
     ShardResult& result = page.results.emplace_back();
     result.restarted = in.Flag();
     result.rows = in.Number();
-    result.rest = in.Cursor();
+    result.rest = GetCursor(&in);
   }
   if (!in.ended() || page.results.empty()) {
     return DataLoss("a page of ", bytes.size(), " bytes from a shard is malformed");

@@ -1,10 +1,11 @@
 // Any bytes as a question and as a page: both are refused with DataLoss or survive a round trip,
-// and a reader answers every question that decodes.
+// and a reader answers every question that decodes. The decoders of fragments get the bytes too.
 #include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "core/base/check.h"
+#include "sparql/fragment/row_page.h"
 #include "sparql/gather/messages.h"
 #include "sparql/gather/shard_reader.h"
 #include "sparql/testing/memory_view.h"
@@ -12,7 +13,21 @@
 namespace quadraft::sparql {
 namespace {
 
+void CheckFragmentMessages(std::string_view bytes) {
+  const StatusOr<Fragment> fragment = DecodeFragment(bytes);
+  for (const Status& status :
+       {fragment.status(), DecodeFragmentRequest(bytes).status(),
+        DecodeFragmentReply(bytes).status(), RowPage::Decode(bytes, 2).status()}) {
+    QR_CHECK(status.ok() || absl::IsDataLoss(status)) << ToString(status);
+  }
+  if (!fragment.ok()) return;
+  const std::string encoded = EncodeFragment(*fragment);
+  QR_CHECK(EncodeFragment(DecodeFragment(encoded).value()) == encoded)
+      << "another fragment after encoding and decoding";
+}
+
 void CheckQuestion(std::string_view bytes) {
+  if (IsFragmentRequest(bytes)) return;
   const rdf::Term a = rdf::Term::Iri("urn:a"), b = rdf::Term::Blank("b");
   ShardReader reader(MemoryView::Of({{a, a, b, {}}, {a, a, b, a}, {b, a, a, b}}), /*id=*/7);
   const StatusOr<std::string> page = reader.Answer(bytes);
@@ -44,5 +59,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   quadraft::sparql::CheckQuestion(bytes);
   quadraft::sparql::CheckPage(bytes);
+  quadraft::sparql::CheckFragmentMessages(bytes);
   return 0;
 }

@@ -30,7 +30,6 @@ class PageStore {
   StatusOr<Bytes> Get(uint32_t number);
 
   uint32_t size() const { return static_cast<uint32_t>(pages_.size()); }
-  uint64_t spilled_bytes() const { return spilled_bytes_; }
 
  private:
   // The cache holds at most this many pages, none of them larger than kCachedBytesMax.

@@ -48,6 +48,10 @@ struct ShardLink::Wave {
   }
 };
 
+ShardLink::~ShardLink() {
+  for (const auto& [shard, reader] : readers_) reader->Cancel();
+}
+
 void ShardLink::Send(ShardMessage question, const std::shared_ptr<Wave>& wave) {
   const size_t shard = question.shard;
   auto view = options_.shards->LocalView(shard);
@@ -61,6 +65,7 @@ void ShardLink::Send(ShardMessage question, const std::shared_ptr<Wave>& wave) {
   wave->pages.push_back({shard, {}});
   ++wave->open;
   if (view == nullptr) {
+    Report({.sent_bytes = question.bytes.size()});
     options_.shards->Ask(
         shard, std::move(question.bytes),
         [arrive, wave, id = options_.shards->IdOf(shard)](StatusOr<std::string> page) {
@@ -71,11 +76,13 @@ void ShardLink::Send(ShardMessage question, const std::shared_ptr<Wave>& wave) {
     return;
   }
   std::shared_ptr<ShardReader>& reader = readers_[shard];
-  if (reader == nullptr) reader = std::make_shared<ShardReader>(std::move(view), /*id=*/0);
+  if (reader == nullptr)
+    reader = std::make_shared<ShardReader>(std::move(view), /*id=*/0, ShardReader::kRowsPerAnswer,
+                                           options_.shards->VersionOf(shard));
   const auto page = std::make_shared<StatusOr<std::string>>();
-  executor.Offload(
-      [page, reader, bytes = std::move(question.bytes)] { *page = reader->Answer(bytes); },
-      [page, arrive] { arrive(std::move(*page)); });
+  executor.Offload([page, reader, bytes = std::move(question.bytes),
+                    limits = options_.limits] { *page = reader->Answer(bytes, limits); },
+                   [page, arrive] { arrive(std::move(*page)); });
 }
 
 Task<StatusOr<std::vector<ShardMessage>>> ShardLink::Ask(std::vector<ShardMessage> questions) {
@@ -92,6 +99,7 @@ Task<StatusOr<std::vector<ShardMessage>>> ShardLink::Ask(std::vector<ShardMessag
   }
   QR_CO_RETURN_IF_ERROR(wave->status);
   Report({.bytes = wave->remote_bytes});
+  for (ShardMessage& page : wave->pages) page.route = options_.shards->LastRoute(page.shard);
   co_return std::move(wave->pages);
 }
 

@@ -23,9 +23,15 @@
 
 namespace quadraft::sparql {
 
+class FragmentCache;
+
 // What a read has taken from other nodes since its last report.
 struct GatherCounts {
   uint64_t quads = 0, bytes = 0, rounds = 0;
+  // The rows that fragments have sent, and the bytes of all questions.
+  uint64_t rows = 0, sent_bytes = 0;
+  // The units of fragments that have ended, local ones included, and how often one began anew.
+  uint64_t units = 0, restarts = 0;
 };
 
 // Everything that a read of a dataset with remote shards needs.
@@ -39,12 +45,18 @@ struct GatherOptions {
   std::shared_ptr<const void> owner;
   // This is called on the event loop. It may be null.
   std::function<void(const GatherCounts&)> report;
+  // If this is false, a query has no fragments, and gathers all quads that it reads.
+  bool pushes = true;
+  // This may be null.
+  std::shared_ptr<FragmentCache> cache;
 };
 
 // A question to a shard, or its page.
 struct ShardMessage {
   size_t shard = 0;
   std::string bytes;
+  // Only a page has this.
+  ShardSource::Route route;
 };
 
 // A read gives up when the requests to one shard have begun anew this often.
@@ -65,6 +77,9 @@ class ShardLink {
   static constexpr Duration kInterruptPoll = milliseconds(20);
 
   explicit ShardLink(GatherOptions options) : options_(std::move(options)) {}
+  ShardLink(ShardLink&&) = default;
+  // Ends the fragments that still run on local shards.
+  ~ShardLink();
 
   const GatherOptions& options() const { return options_; }
   void Report(const GatherCounts& counts) const {
@@ -80,7 +95,7 @@ class ShardLink {
 
   void Send(ShardMessage question, const std::shared_ptr<Wave>& wave);
 
-  const GatherOptions options_;
+  GatherOptions options_;
   // The readers of local shards, by shard.
   std::map<size_t, std::shared_ptr<ShardReader>> readers_;
 };

@@ -5,6 +5,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "core/base/sim_points.h"
+#include "sparql/exec/context.h"
 #include "sparql/gather/id_patterns.h"
 #include "sparql/gather/messages.h"
 #include "store/read/restricted_view.h"
@@ -151,14 +152,32 @@ class PageMaker {
 
 }  // namespace
 
-StatusOr<std::string> ShardReader::Answer(std::string_view question) {
-  QR_ASSIGN_OR_RETURN(const ShardQuestion decoded, DecodeQuestion(question));
-  if (decoded.grants && (restricted_ == nullptr || *decoded.grants != grants_)) {
-    grants_ = *decoded.grants;
-    restricted_ = store::Restrict(view_, auth::GraphRights(grants_));
+ShardReader::ShardReader(std::shared_ptr<const store::ReadView> view, uint64_t id,
+                         uint64_t rows_per_answer, std::optional<Hash128> version)
+    : view_(std::move(view)),
+      id_(id),
+      rows_per_answer_(rows_per_answer),
+      fragments_([this](const ReadGrants& grants) { return ViewFor(grants); }, id, version) {}
+
+const std::shared_ptr<const store::ReadView>& ShardReader::ViewFor(const ReadGrants& grants) {
+  if (!grants) return view_;
+  if (restricted_ == nullptr || *grants != grants_) {
+    grants_ = *grants;
+    restricted_ = store::Restrict(view_, auth::GraphRights(grants_),
+                                  [this] { return CheckInterrupted({.cancelled = &cancelled_}); });
   }
-  PageMaker maker(decoded.grants ? *restricted_ : *view_, id_,
-                  SIM_MAYBE("short-shard-page") ? kShortAnswerRows : rows_per_answer_);
+  return restricted_;
+}
+
+StatusOr<std::string> ShardReader::Answer(std::string_view question, QueryLimits limits) {
+  const uint64_t rows_max = SIM_MAYBE("short-shard-page") ? kShortAnswerRows : rows_per_answer_;
+  if (IsFragmentRequest(question)) {
+    limits.cancelled = &cancelled_;
+    return fragments_.Answer(question, limits,
+                             std::max(rows_max, kRowsPerRequest + 1) - kRowsPerRequest);
+  }
+  QR_ASSIGN_OR_RETURN(const ShardQuestion decoded, DecodeQuestion(question));
+  PageMaker maker(*ViewFor(decoded.grants), id_, rows_max);
   for (const ShardRequest& request : decoded.requests) {
     QR_RETURN_IF_ERROR(maker.Add(request));
     if (maker.full()) break;

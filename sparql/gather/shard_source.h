@@ -4,9 +4,11 @@
 #define QUADRAFT_SPARQL_GATHER_SHARD_SOURCE_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
+#include "core/base/hash.h"
 #include "core/base/ids.h"
 #include "core/base/status.h"
 #include "core/rdf/term.h"
@@ -33,6 +35,8 @@ class ShardSource {
   // Returns the view of a shard that this node reads itself, or null for any other shard. All these
   // views share one dictionary, which may learn terms at any time.
   virtual std::shared_ptr<const store::ReadView> LocalView(size_t shard) const = 0;
+  // Returns the version of a local view, if it is known. Views with one version have the same quads.
+  virtual std::optional<Hash128> VersionOf(size_t shard) const { return std::nullopt; }
 
   // Has a ShardReader (shard_reader.h) of `shard` answer `question`. Call it on the event loop, for
   // a shard without a local view, and with at most one open question for each shard. `done` runs
@@ -42,6 +46,15 @@ class ShardSource {
   // of the same timestamp on another replica, whose ids and order of rows differ. An error means
   // that no replica could answer in time, and ends the read.
   virtual void Ask(size_t shard, std::string question, Done done) = 0;
+
+  struct Route {
+    uint64_t node = 0;
+    // The number of attempts that failed before that node answered.
+    uint64_t retries = 0;
+  };
+  // Returns how the last question to a shard was answered, or this node for a local shard. Call it
+  // on the event loop.
+  virtual Route LastRoute(size_t shard) { return {}; }
 };
 
 }  // namespace quadraft::sparql

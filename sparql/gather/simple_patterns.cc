@@ -7,6 +7,7 @@
 #include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/graph_sets.h"
 #include "sparql/gather/id_patterns.h"
+#include "sparql/gather/solution_writer.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -106,26 +107,6 @@ class PatternCollector {
   std::vector<SimplePattern> found_;
 };
 
-// Returns true if the template makes no blank node and no triple term.
-bool IsPlainTemplate(const QuadTemplate& quad) {
-  for (const VarOrTerm* const slot : {&quad.subject, &quad.predicate, &quad.object, &quad.graph}) {
-    const rdf::Term* const term = std::get_if<rdf::Term>(slot);
-    if (term != nullptr && (term->is_blank() || term->is_triple())) return false;
-  }
-  return quad.terms.empty();
-}
-
-bool CountsAllSolutions(const Expression& aggregate, const std::vector<SimplePattern>& patterns) {
-  if (aggregate.function != "COUNT" || aggregate.distinct) return false;
-  if (aggregate.args.empty()) return true;
-  const Expression& argument = *aggregate.args[0];
-  return argument.kind == ExpressionKind::kVariable &&
-         std::all_of(patterns.begin(), patterns.end(), [&](const SimplePattern& pattern) {
-           const auto& bound = pattern.variables;
-           return std::find(bound.begin(), bound.end(), argument.variable) != bound.end();
-         });
-}
-
 }  // namespace
 
 std::optional<std::vector<SimplePattern>> StreamedPatterns(const Query& query) {
@@ -139,46 +120,12 @@ std::optional<std::vector<SimplePattern>> StreamedPatterns(const Query& query) {
       return std::nullopt;
     }
     pattern = pattern->children[0].get();
-  } else if (query.form != QueryForm::kConstruct ||
-             !std::all_of(query.construct.begin(), query.construct.end(), &IsPlainTemplate)) {
+  } else if (!SolutionWriter::CanWrite(query)) {
     return std::nullopt;
   }
   PatternCollector collector(query.dataset);
   if (!collector.Add(*pattern)) return std::nullopt;
   return collector.Take();
-}
-
-std::optional<CountedGroup> FindCountedGroup(Query* query) {
-  if (query->entailment != Entailment::kSimple || query->pattern == nullptr) return std::nullopt;
-  Pattern* group = query->pattern.get();
-  while (group->kind != PatternKind::kGroup) {
-    // Inside GRAPH or SERVICE the same triples mean other quads.
-    const bool elsewhere =
-        group->kind == PatternKind::kGraph || group->kind == PatternKind::kService;
-    if (elsewhere || group->children.size() != 1) return std::nullopt;
-    group = group->children[0].get();
-  }
-  PatternCollector collector(query->dataset);
-  if (!group->group_keys.empty() || !collector.Add(*group->children[0])) return std::nullopt;
-  std::vector<SimplePattern> patterns = collector.Take();
-  for (const auto& [variable, aggregate] : group->aggregates) {
-    if (!CountsAllSolutions(*aggregate, patterns)) return std::nullopt;
-  }
-  CountedGroup counted{.group = group};
-  for (SimplePattern& pattern : patterns) {
-    counted.selections.push_back(std::move(pattern.selection));
-  }
-  return counted;
-}
-
-void SetCount(Pattern* group, uint64_t count) {
-  Pattern solution{.kind = PatternKind::kValues};
-  auto& row = solution.value_rows.emplace_back();
-  for (const auto& [variable, aggregate] : group->aggregates) {
-    solution.value_variables.push_back(variable);
-    row.emplace_back(rdf::Term::Literal(StrCat(count), rdf::kXsdInteger));
-  }
-  *group = std::move(solution);
 }
 
 }  // namespace quadraft::sparql

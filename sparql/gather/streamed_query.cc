@@ -5,19 +5,15 @@
 #include <string>
 #include <utility>
 
-#include "absl/container/flat_hash_set.h"
-#include "core/rdf/portable_labels.h"
 #include "sparql/exec/context.h"
 #include "sparql/gather/id_patterns.h"
 #include "sparql/gather/quad_stream.h"
+#include "sparql/gather/solution_writer.h"
 #include "sparql/results/result_writer.h"
 
 namespace quadraft::sparql {
 namespace {
 
-// As in the engine, CONSTRUCT remembers this many triples so as not to write them twice.
-constexpr size_t kDistinctTriplesMax = 1u << 20;
-constexpr size_t kBytesPerDistinctTriple = 40;
 // The cost of a pattern without a subject. No estimate is fetched for it.
 constexpr double kUnknownCost = 1e9;
 
@@ -29,22 +25,14 @@ class StreamedQuery : public GatheredQuery {
         patterns_(std::move(patterns)),
         options_(std::move(options)),
         format_(format),
-        context_(nullptr, options_.limits) {
+        writer_(query_, options_.limits) {
     if (query_.pattern->kind != PatternKind::kSlice) return;
     to_skip_ = query_.pattern->offset;
     to_take_ = query_.pattern->limit.value_or(kAllRows);
     if (to_take_ == 0) reading_ = patterns_.size();
   }
 
-  Status Open() {
-    QR_ASSIGN_OR_RETURN(writer_, ResultWriter::New(format_, query_.form, &out_));
-    std::vector<std::string> names;
-    if (query_.form == QueryForm::kSelect) {
-      for (const Var var : query_.projection) names.push_back(query_.variables[var.index]);
-    }
-    writer_->Begin(names);
-    return OkStatus();
-  }
+  Status Open() { return writer_.Open(format_); }
 
   std::string_view content_type() const override { return ContentType(format_); }
   bool done() const override { return done_; }
@@ -73,18 +61,18 @@ class StreamedQuery : public GatheredQuery {
   }
 
   StatusOr<std::string> NextPiece(size_t bytes_target) override {
-    QR_RETURN_IF_ERROR(context_.CheckInterrupted());
-    while (!pages_.empty() && out_.size() < bytes_target) {
+    QR_RETURN_IF_ERROR(CheckInterrupted(options_.limits));
+    while (!pages_.empty() && writer_.pending_bytes() < bytes_target) {
       Page& page = pages_.front();
-      QR_RETURN_IF_ERROR(Write(patterns_[page.pattern], &page.quads[page.next]));
+      QR_RETURN_IF_ERROR(Write(patterns_[page.pattern], page.quads[page.next]));
       --waiting_;
       if (++page.next == page.quads.size()) pages_.pop_front();
     }
     if (!done_ && pages_.empty() && reading_ == patterns_.size()) {
-      writer_->End();
+      writer_.End();
       done_ = true;
     }
-    return std::exchange(out_, std::string());
+    return writer_.TakePending();
   }
 
  private:
@@ -111,62 +99,21 @@ class StreamedQuery : public GatheredQuery {
     reading_ = patterns_.size();
   }
 
-  // Returns null if the pattern does not bind the variable.
-  static const rdf::Term* ValueOf(Var var, const SimplePattern& pattern, const rdf::Quad& quad) {
-    const std::array<const rdf::Term*, 4> terms = {&quad.subject, &quad.predicate, &quad.object,
-                                                   &quad.graph};
+  Status Write(const SimplePattern& pattern, const rdf::Quad& quad) {
+    const std::array terms = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
+    solution_.clear();
     for (size_t i = 0; i < terms.size(); ++i) {
-      if (pattern.variables[i] == var) return terms[i];
+      if (pattern.variables[i])
+        solution_.push_back({*pattern.variables[i], rdf::TermView::Of(*terms[i])});
     }
-    return nullptr;
-  }
-
-  Status Write(const SimplePattern& pattern, rdf::Quad* quad) {
-    if (QueryProgress* const progress = options_.limits.progress) {
-      progress->rows.fetch_add(1, std::memory_order_relaxed);
-    }
-    for (rdf::Term* const term : {&quad->subject, &quad->object, &quad->graph}) {
-      rdf::MakeLabelsPortable(term);
-    }
-    if (query_.form == QueryForm::kSelect) {
-      row_.clear();
-      for (const Var var : query_.projection) row_.push_back(ValueOf(var, pattern, *quad));
-      writer_->Row(row_);
-      return writer_->status();
-    }
-    for (const QuadTemplate& shape : query_.construct) {
-      QR_RETURN_IF_ERROR(Construct(shape, pattern, *quad));
-    }
-    return OkStatus();
-  }
-
-  Status Construct(const QuadTemplate& shape, const SimplePattern& pattern, const rdf::Quad& quad) {
-    row_.clear();
-    for (const VarOrTerm* slot : {&shape.subject, &shape.predicate, &shape.object, &shape.graph}) {
-      const Var* const var = std::get_if<Var>(slot);
-      row_.push_back(var != nullptr ? ValueOf(*var, pattern, quad) : std::get_if<rdf::Term>(slot));
-      if (row_.back() == nullptr) return OkStatus();
-    }
-    const rdf::Quad made{*row_[kSubjectAt], *row_[kPredicateAt], *row_[kObjectAt], *row_[kGraphAt]};
-    const bool valid =
-        (made.subject.is_iri() || made.subject.is_blank()) && made.predicate.is_iri();
-    if (!valid) return OkStatus();
-    const Hash128 fingerprint = rdf::QuadFingerprint(made);
-    if (written_.contains(fingerprint)) return OkStatus();
-    // A triple that is not remembered may come again, which is the same graph.
-    if (written_.size() < kDistinctTriplesMax && context_.HasRoomFor(kBytesPerDistinctTriple) &&
-        charge_.Add(kBytesPerDistinctTriple).ok()) {
-      written_.insert(fingerprint);
-    }
-    return writer_->Triple(made);
+    return writer_.Write(solution_);
   }
 
   const Query query_;
   const std::vector<SimplePattern> patterns_;
   const GatherOptions options_;
   const ResultFormat format_;
-  ExecContext context_;
-  MemoryCharge charge_{&context_};
+  SolutionWriter writer_;
 
   // The pattern that `stream_` reads, or will read next.
   size_t reading_ = 0;
@@ -177,10 +124,7 @@ class StreamedQuery : public GatheredQuery {
   std::deque<Page> pages_;
   size_t waiting_ = 0;
 
-  std::string out_;
-  std::unique_ptr<ResultWriter> writer_;
-  std::vector<const rdf::Term*> row_;
-  absl::flat_hash_set<Hash128> written_;  // Never iterated.
+  std::vector<SolutionWriter::Binding> solution_;
   bool done_ = false;
 };
 

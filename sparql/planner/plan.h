@@ -149,6 +149,7 @@ struct Plan {
   std::vector<std::pair<Var, TermId>> restrictions;
   std::vector<std::pair<Var, const Expression*>> extensions;
   std::vector<std::vector<TermId>> value_rows;
+  const SolutionTable* table = nullptr;  // kValues: if it is set, it has the rows.
   const Pattern* pattern = nullptr;  // kGroup, kOrderBy, kGraphLoop
   const Path* path = nullptr;
   TripleTermSlots triple_term;

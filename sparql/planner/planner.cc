@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "sparql/algebra/graph_sets.h"
+#include "sparql/exec/solution_table.h"
 #include "sparql/planner/named_graphs.h"
 #include "sparql/planner/ordered_plans.h"
 #include "sparql/planner/parallel_plans.h"
@@ -431,7 +432,7 @@ StatusOr<PlanPtr> Planner::PlanFilter(const Pattern& pattern, const PlanScope& s
     if (is_new) implied->second = ImpliedConditions(*conjuncts[i]);
     for (const auto& condition : implied->second) conjuncts.push_back(condition.get());
   }
-  if (HasExists(*pattern.condition) && PlansSemiJoins(scope)) return PlanWithSemiJoins(*pattern.children[0], std::move(conjuncts), scope, filters);
+  if (HasExists(*pattern.condition)) return PlanWithSemiJoins(*pattern.children[0], std::move(conjuncts), scope, filters);
   return PlanFiltered(*pattern.children[0], conjuncts, scope, nullptr, filters);
 }
 
@@ -500,6 +501,11 @@ StatusOr<PlanPtr> Planner::PlanValues(const Pattern& pattern, const PlanScope& s
   }
   plan->rows = plan->cost = static_cast<double>(pattern.value_rows.size());
   plan->distinct.assign(plan->vars.size(), plan->rows);
+  plan->table = pattern.table.get();
+  if (plan->table != nullptr) {
+    plan->rows = plan->cost = plan->table->ExpectedRows();
+    for (size_t i = 0; i < plan->vars.size(); ++i) plan->distinct[i] = plan->table->DistinctValues(i);
+  }
   return Restricted(std::move(plan), scope);
 }
 

@@ -55,6 +55,9 @@ class Planner {
   // The graphs that triple patterns of `scope` are matched in, as a pattern of four free slots; nullopt: none at all.
   std::optional<QuadPattern> GraphPattern(const ActiveGraph& graph) const;
 
+  // Returns true if a conjunct of a filter over the variables `outer` is an EXISTS or a NOT EXISTS that can be planned as a join.
+  static bool IsSemiJoin(const Expression& conjunct, const VarSet& outer);
+
  private:
   using Filters = std::vector<PendingFilter>;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sparql/algebra/walk.h"
 #include "sparql/planner/ordered_plans.h"
 #include "sparql/planner/planner.h"
 
@@ -15,6 +16,11 @@ constexpr double kProbeCost = 4000;
 constexpr double kKeyShare = 8;
 // An anti-join is taken to keep at least this share of its rows.
 constexpr double kUnmatchedShareMin = 0.1;
+
+// Each probe would read a table whole, so such an EXISTS is always joined.
+bool ReadsTable(const Expression& conjunct) {
+  return AnyPattern(conjunct, [](const Pattern& pattern) { return pattern.table != nullptr; });
+}
 
 }  // namespace
 
@@ -65,13 +71,18 @@ std::optional<Planner::ExistsJoin> Planner::AsJoin(const Expression& conjunct, c
   return join;
 }
 
+bool Planner::IsSemiJoin(const Expression& conjunct, const VarSet& outer) {
+  return AsJoin(conjunct, outer, {}).has_value();
+}
+
 StatusOr<PlanPtr> Planner::JoinExists(const PlanPtr& left, const ExistsJoin& join,
                                       const PlanScope& scope) {
   QR_ASSIGN_OR_RETURN(const PlanPtr right, PlanAlone(*join.pattern, scope, join.filters));
   QR_ASSIGN_OR_RETURN(const auto plan,
                       JoinOptional(left, *join.pattern, scope, join.filters, join.conditions));
   // A probe stops at its first row, so it can beat a join that would make all of them.
-  if (join.conjunct != nullptr && plan->cost > left->cost + left->rows * kProbeCost)
+  if (join.conjunct != nullptr && plan->cost > left->cost + left->rows * kProbeCost &&
+      !ReadsTable(*join.conjunct))
     return MakeFilter(left, {{join.conjunct, scope}});
   const double matched =
       std::min(left->rows, MakeHashJoin(left, right, false, join.conditions)->rows);
@@ -107,6 +118,8 @@ StatusOr<PlanPtr> Planner::PlanWithSemiJoins(const Pattern& child,
   const VarSet outer = InScope(child);
   std::vector<ExistsJoin> joins;
   std::erase_if(conjuncts, [&](const Expression* conjunct) {
+    if (!PlansSemiJoins(scope) && (scope.substitution != nullptr || !ReadsTable(*conjunct)))
+      return false;
     std::optional<ExistsJoin> join = AsJoin(*conjunct, outer, scope);
     if (!join) return false;
     joins.push_back(*std::move(join));

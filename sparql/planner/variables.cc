@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "sparql/exec/solution_table.h"
 #include "sparql/functions/registry.h"
 
 namespace quadraft::sparql {
@@ -37,7 +38,7 @@ VarSet CertainValues(const Pattern& pattern) {
   for (size_t i = 0; i < pattern.value_variables.size(); ++i) {
     const bool bound = std::all_of(pattern.value_rows.begin(), pattern.value_rows.end(),
                                    [i](const auto& row) { return row[i].has_value(); });
-    if (bound) out.push_back(pattern.value_variables[i]);
+    if (pattern.table != nullptr ? pattern.table->IsAlwaysBound(i) : bound) out.push_back(pattern.value_variables[i]);
   }
   return MakeSet(std::move(out));
 }

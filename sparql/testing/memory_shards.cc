@@ -5,6 +5,7 @@
 
 #include "sparql/gather/id_patterns.h"
 #include "sparql/testing/memory_view.h"
+#include "store/read/merged_scan.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -70,7 +71,8 @@ class ReplicaView : public store::ReadView {
       return std::make_unique<SubjectScan>(all_->Scan(spec), column - spec.prefix.size(),
                                            &subjects_);
     }
-    return all_->Scan(spec);
+    const bool own = subjects_.contains(PatternOfScan(spec)[kSubjectAt]);
+    return own ? all_->Scan(spec) : store::MergeScans({}, 4 - spec.prefix.size());
   }
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
     QR_ASSIGN_OR_RETURN(const uint64_t rows, all_->EstimateRows(spec));
@@ -104,6 +106,7 @@ MemoryShards::MemoryShards(const std::vector<rdf::Quad>& quads, ShardLayout layo
   for (const rdf::Quad& quad : quads) {
     const size_t shard = MemoryShards::ShardOfBucket(MemoryShards::BucketOf(quad.subject));
     parts[shard].push_back(quad);
+    shards_[shard].version.Add(rdf::QuadFingerprint(quad));
     if (shard < layout.local) local.push_back(quad);
   }
   const auto shared = MemoryView::Of(std::move(local));
@@ -134,8 +137,8 @@ void MemoryShards::Ask(size_t number, std::string question, Done done) {
     ++failovers_;
   }
   if (shard.reader == nullptr) {
-    shard.reader =
-        std::make_unique<ShardReader>(shard.replicas[0], random_.Next(), layout_.rows_per_answer);
+    shard.reader = std::make_unique<ShardReader>(shard.replicas[0], random_.Next(),
+                                                 layout_.rows_per_answer, shard.version);
   }
   if (Fails()) shard.reader->Answer(question).IgnoreError();
   StatusOr<std::string> page = broken_ ? *broken_ : shard.reader->Answer(question);
@@ -155,14 +158,19 @@ GatherOptions MemoryShards::Options(QueryLimits limits) {
             counts_.quads += more.quads;
             counts_.bytes += more.bytes;
             counts_.rounds += more.rounds;
+            counts_.rows += more.rows;
+            counts_.sent_bytes += more.sent_bytes;
+            counts_.units += more.units;
+            counts_.restarts += more.restarts;
           }};
 }
 
-StatusOr<std::string> MemoryShards::Answer(Query query, GatherOptions options,
-                                           ResultFormat format) {
+StatusOr<std::string> MemoryShards::Answer(Query query, GatherOptions options, ResultFormat format,
+                                           std::optional<ExplainForm> explain) {
   QR_ASSIGN_OR_RETURN(
       const auto running,
-      StartGathered(std::move(query), std::make_shared<Gatherer>(std::move(options)), format));
+      StartGathered(std::move(query), std::make_shared<Gatherer>(std::move(options)), format,
+                    explain));
   std::string text;
   do {
     QR_RETURN_IF_ERROR(Await(running->Fill()));

@@ -43,6 +43,7 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   std::shared_ptr<const store::ReadView> LocalView(size_t shard) const override {
     return shards_[shard].local;
   }
+  std::optional<Hash128> VersionOf(size_t shard) const override { return shards_[shard].version; }
   void Ask(size_t shard, std::string question, Done done) override;
 
   // Returns options whose reports add to counts().
@@ -57,7 +58,8 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   }
   // Returns the whole answer of a query.
   StatusOr<std::string> Answer(Query query, GatherOptions options,
-                               ResultFormat format = ResultFormat::kJson);
+                               ResultFormat format = ResultFormat::kJson,
+                               std::optional<ExplainForm> explain = std::nullopt);
 
   // From now on each question gets this error, or no answer at all if it is OK.
   void Break(Status error) { broken_ = std::move(error); }
@@ -71,6 +73,7 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
     // The first replica is the one that `reader` reads.
     std::vector<std::shared_ptr<const store::ReadView>> replicas;
     std::unique_ptr<ShardReader> reader;
+    Hash128 version;
     bool asked = false;
   };
 

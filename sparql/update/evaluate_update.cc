@@ -15,6 +15,7 @@
 #include "sparql/update/net_writes.h"
 #include "sparql/update/overlay_view.h"
 #include "sparql/update/read_patterns.h"
+#include "sparql/update/scan_recorder.h"
 #include "sparql/update/templates.h"
 #include "store/read/gathered_ids.h"
 #include "store/read/term_id.h"
@@ -305,11 +306,15 @@ StatusOr<UpdateEffect> EvaluateUpdate(const Update& update,
                                       std::shared_ptr<const store::ReadView> view,
                                       std::string_view blank_prefix, const QueryLimits& limits) {
   QR_CHECK(!blank_prefix.empty()) << "new blank nodes need a prefix that no other update has";
+  std::shared_ptr<ScanRecorder> recorder;
+  if (view != nullptr && view->is_gathered()) view = recorder = std::make_shared<ScanRecorder>(view);
   Evaluation evaluation(std::move(view), blank_prefix, limits);
   for (const UpdateOperation& operation : update.operations) {
     QR_RETURN_IF_ERROR(evaluation.Run(operation));
   }
-  return evaluation.Take();
+  UpdateEffect effect = evaluation.Take();
+  if (recorder != nullptr) effect.reads = recorder->Narrow(std::move(effect.reads));
+  return effect;
 }
 
 }  // namespace quadraft::sparql

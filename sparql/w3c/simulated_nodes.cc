@@ -194,7 +194,7 @@ StatusOr<std::string> SimulatedNodes::Summary(const std::string& authorization) 
   for (const NodeId node : cluster_->Running()) {
     if (options_.layout == Layout::kElastic && node != kEmptyNode) continue;
     QR_ASSIGN_OR_RETURN(const Gathered one, GatheredBy(node, authorization));
-    if (one.quads == 0) return Internal("node ", node, " has gathered nothing");
+    if (one.bytes == 0) return Internal("node ", node, " has gathered nothing");
     sum = {sum.quads + one.quads, sum.bytes + one.bytes, sum.rounds + one.rounds};
   }
   return StrCat(text, "; gathered ", sum.quads, " quads and ", sum.bytes, " bytes in ", sum.rounds,

@@ -129,12 +129,12 @@ def write_people(path: pathlib.Path, people: range) -> None:
 
 def gathered_by_two_hops(cluster: Cluster) -> int:
     """Sends the query to every node, so that the sum does not depend on where the shards lie."""
-    gathered = 0.0
+    gathered, moved = 0.0, ("quadraft_gathered_quads_total", "quadraft_fragment_rows_total")
     for node in cluster.nodes():
-        gathered -= cluster.metric(node, "quadraft_gathered_quads_total")
+        gathered -= sum(cluster.metric(node, name) for name in moved)
         rows = cluster.select(node, TWO_HOPS)
         require(len(rows) == FRIENDS**2, f"node {node} answers the two-hop query with {rows}")
-        gathered += cluster.metric(node, "quadraft_gathered_quads_total")
+        gathered += sum(cluster.metric(node, name) for name in moved)
     return int(gathered)
 
 

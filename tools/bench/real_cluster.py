@@ -104,8 +104,8 @@ def cpu_seconds(pids: Iterable[int]) -> dict[int, float]:
     seconds = {}
     for pid in pids:
         with contextlib.suppress(OSError):
-            fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-            seconds[pid] = (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+            # This is the clock that clock_getcpuclockid(3) returns on Linux.
+            seconds[pid] = time.clock_gettime(~pid << 3 | 2)
     return seconds
 
 
@@ -141,16 +141,16 @@ class Answer:
 class Cluster:
     """Nodes, numbered from 1. Closing `stack` kills them and removes their folders."""
 
-    def __init__(self, stack: contextlib.ExitStack, program: str) -> None:
+    def __init__(self, stack: contextlib.ExitStack, program: str, size_max: int = NODES_MAX) -> None:
         self.program = program
         self.folder = temporary_folder(stack)
         # NAME:PASSWORD, if the cluster asks for a login.
         self.login: str | None = None
         self.flags: dict[int, list[str]] = {}
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
-        ports = free_ports(2 * NODES_MAX)
-        self.http_ports = dict(enumerate(ports[:NODES_MAX], 1))
-        self.peer_ports = dict(enumerate(ports[NODES_MAX:], 1))
+        ports = free_ports(2 * size_max)
+        self.http_ports = dict(enumerate(ports[:size_max], 1))
+        self.peer_ports = dict(enumerate(ports[size_max:], 1))
         stack.push(self.close)
 
     def close(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
@@ -231,7 +231,9 @@ class Cluster:
             if process.poll() is not None and self.processes.get(node) is process:
                 raise Failure(f"node {node} ended by itself with {process.returncode}")
 
-    def wait_for(self, what: str, probe: Callable[[], Result | None]) -> Result:
+    def wait_for(
+        self, what: str, probe: Callable[[], Result | None], pause: float = POLL_SECONDS
+    ) -> Result:
         """Returns the first true result of `probe`. It repeats a probe that fails."""
         deadline = time.monotonic() + WAIT_SECONDS
         last = ""
@@ -242,7 +244,7 @@ class Cluster:
                     return result
             except (Failure, *CONNECTION_ERRORS) as error:
                 last = f"; the last error was: {error}"
-            time.sleep(POLL_SECONDS)
+            time.sleep(pause)
         raise Failure(f"waited {WAIT_SECONDS} s until {what}{last}")
 
     def wait_until_ready(self) -> None:
@@ -318,6 +320,17 @@ class Cluster:
         values = re.findall(rf"^{name}(?:{{.*}})? (\S+)$", page, re.MULTILINE)
         require(values, f"node {node} has no metric {name}")
         return sum(map(float, values))
+
+    def total(self, name: str) -> float:
+        """Returns the sum of the metric over all nodes."""
+        return sum(self.metric(node, name) for node in self.nodes())
+
+    def pids(self) -> list[int]:
+        return [process.pid for process in self.processes.values()]
+
+    def cpu_seconds(self) -> float:
+        """Returns the processor time that the running nodes have used together."""
+        return sum(cpu_seconds(self.pids()).values())
 
     def disk_bytes(self, node: int, subfolder: str = ".") -> int:
         """Returns the size of the node's files, without the space that it holds in reserve."""

@@ -2,6 +2,7 @@
 // oracle does not know is compared with the engine over one view. The cases vary the local shards,
 // the size of pages, failovers, spilling and hidden graphs.
 #include <algorithm>
+#include <iostream>
 #include <memory>
 #include <string>
 #include <vector>
@@ -11,7 +12,9 @@
 #include "gtest/gtest.h"
 #include "sim/oracle/generator.h"
 #include "sim/oracle/oracle.h"
-#include "sparql/gather/clone_query.h"
+#include "sim/oracle/star_generator.h"
+#include "sparql/algebra/clone.h"
+#include "sparql/gather/fragment_cache.h"
 #include "sparql/parser/parser.h"
 #include "sparql/results/json_reader.h"
 #include "sparql/testing/memory_shards.h"
@@ -39,14 +42,19 @@ constexpr std::string_view kFixedQueries[] = {
     "SELECT ?g { GRAPH ?g {} }",
     "ASK { GRAPH <urn:q:g1> {} }",
     "CONSTRUCT { ?s ?p ?o . ?c ?b ?a } { { ?s ?p ?o } UNION { GRAPH ?g { ?a ?b ?c } } }",
+    "CONSTRUCT { ?s <urn:q:both> ?a, ?b } { ?s <urn:q:p0> ?a OPTIONAL { ?s <urn:q:p1> ?b } }",
+    "SELECT (STRLEN(GROUP_CONCAT(?p; SEPARATOR='--')) AS ?n) (isIRI(SAMPLE(?p)) AS ?b) { ?s ?p 1 }",
+    "SELECT (COUNT(*) AS ?n) { SELECT DISTINCT ?o { ?s ?p ?o } LIMIT 7 OFFSET 2 }",
+    "SELECT (COUNT(DISTINCT ?u) AS ?n) { ?s ?p ?o BIND(STRUUID() AS ?u) }",
+    "BASE <http://localhost/> SELECT ?i { ?s <urn:q:p0> ?o BIND(IRI('relative') AS ?i) }",
     "DESCRIBE <urn:q:s1> ?o { <urn:q:s2> ?p ?o }",
 };
 
 class GatherCase {
  public:
-  explicit GatherCase(uint64_t seed) : random_(seed, "gather"), generator_({}, &random_) {
+  GatherCase(uint64_t seed, int quads_min) : random_(seed, "gather"), generator_({}, &random_) {
     const std::string text =
-        StrCat(generator_.InsertData(10 + static_cast<int>(random_.Below(40))),
+        StrCat(generator_.InsertData(quads_min + static_cast<int>(random_.Below(40))),
                " ; INSERT DATA { <urn:q:s1> <urn:q:p0> [ <urn:q:p1> [ <urn:q:p2> 1 ] ] . "
                "<urn:q:p0> <http://www.w3.org/2000/01/rdf-schema#subPropertyOf> <urn:q:p1> }");
     std::vector<rdf::Quad> quads = Apply(*sparql::ParseUpdate(text, {}), {}, "x")->Quads();
@@ -58,6 +66,9 @@ class GatherCase {
         .seed = seed};
     shards_ = std::make_shared<sparql::MemoryShards>(quads, layout);
     options_ = shards_->Options(random_.OneIn(3) ? disk_.SpillAtOnce() : sparql::QueryLimits());
+    options_.limits.fast_paths.eager = random_.OneIn(3);
+    options_.cache = std::make_shared<sparql::FragmentCache>();
+    options_.cache->SetBytesMax(1 << 20);
     if (random_.OneIn(3)) {
       options_.grants = {*auth::Grant::Parse("allow read dataset"),
                          *auth::Grant::Parse(StrCat("deny read graph ", kHidden))};
@@ -70,17 +81,28 @@ class GatherCase {
   Generator& generator() { return generator_; }
   const sparql::MemoryShards& shards() const { return *shards_; }
 
-  // Returns the number of rows.
-  size_t JudgeQuery(const std::string& text) {
+  std::string StarQuery() { return StarGenerator(&random_).Query(); }
+
+  // Judges the local, the gathered and the pushed answer. Returns the number of rows, or nullopt if
+  // the oracle cannot judge the query.
+  std::optional<size_t> JudgeQuery(const std::string& text) {
     const sparql::Query query = Parse(text);
-    const auto json = shards_->Answer(sparql::CloneQuery(query), options_);
-    const auto results = json.ok() ? sparql::ReadJsonResults(*json) : json.status();
-    EXPECT_TRUE(results.ok()) << ToString(results.status()) << "\n" << text;
-    if (!results.ok()) return 0;
-    const Answer answer{results->boolean, results->variables, results->rows, {}};
-    const Judgement judged = JudgeAnswer(query, data_, answer, kStepsMax);
-    EXPECT_NE(judged.verdict, Judgement::kWrong) << judged.why << "\n" << text;
-    return answer.rows.size();
+    std::optional<size_t> rows;
+    sparql::GatherOptions options = options_;
+    for (const std::string_view way : {"local", "gathered", "pushed"}) {
+      options.pushes = way == "pushed";
+      const auto json = way == "local" ? LocalAnswer(query, sparql::ResultFormat::kJson)
+                                       : shards_->Answer(sparql::CloneQuery(query), options);
+      const auto results = json.ok() ? sparql::ReadJsonResults(*json) : json.status();
+      EXPECT_TRUE(results.ok()) << way << ": " << ToString(results.status()) << "\n" << text;
+      if (!results.ok()) return std::nullopt;
+      const Answer answer{results->boolean, results->variables, results->rows, {}};
+      const Judgement judged = JudgeAnswer(query, data_, answer, kStepsMax);
+      EXPECT_NE(judged.verdict, Judgement::kWrong) << way << ": " << judged.why << "\n" << text;
+      if (judged.verdict != Judgement::kRight) return std::nullopt;
+      rows = answer.rows.size();
+    }
+    return rows;
   }
 
   void CompareQuery(std::string_view text, sparql::Entailment entailment) {
@@ -93,11 +115,8 @@ class GatherCase {
     const auto format = table ? sparql::ResultFormat::kTsv : sparql::ResultFormat::kNQuads;
     const auto gathered = shards_->Answer(sparql::CloneQuery(query), options_, format);
     ASSERT_TRUE(gathered.ok()) << ToString(gathered.status()) << "\n" << text;
-    const auto local = sparql::StartQuery(std::move(query), visible_, format, {});
-    ASSERT_TRUE(local.ok());
-    std::string expected;
-    while (!(*local)->done()) expected += (*local)->NextPiece(1 << 16).value_or("error");
-    EXPECT_EQ(SortedLines(*gathered), SortedLines(expected)) << text;
+    EXPECT_EQ(SortedLines(*gathered), SortedLines(LocalAnswer(query, format).value_or("error")))
+        << text;
   }
 
   void JudgeUpdate(const std::string& text) {
@@ -118,6 +137,16 @@ class GatherCase {
   }
 
  private:
+  StatusOr<std::string> LocalAnswer(const sparql::Query& query, sparql::ResultFormat format) const {
+    QR_ASSIGN_OR_RETURN(const auto local,
+                        sparql::StartQuery(sparql::CloneQuery(query), visible_, format, {}));
+    std::string answer;
+    while (!local->done()) {
+      QR_ASSIGN_OR_RETURN(const std::string piece, local->NextPiece(1 << 16));
+      answer += piece;
+    }
+    return answer;
+  }
   static std::vector<std::string> SortedLines(const std::string& text) {
     std::vector<std::string> lines = absl::StrSplit(text, '\n');
     std::sort(lines.begin(), lines.end());
@@ -142,9 +171,9 @@ TEST(GatherDifferentialTest, QueriesAndUpdates) {
   uint64_t rows = 0, rounds = 0, failovers = 0;
   for (uint64_t seed = 1; seed <= kCases && !HasFailure(); ++seed) {
     SCOPED_TRACE(StrCat("seed ", seed));
-    GatherCase one(seed);
+    GatherCase one(seed, 10);
     for (int i = 0; i < 6; ++i) {
-      rows += one.JudgeQuery(one.generator().Query());
+      rows += one.JudgeQuery(one.generator().Query()).value_or(0);
       one.JudgeUpdate(one.generator().Update());
     }
     for (const std::string_view text : kFixedQueries) {
@@ -161,6 +190,27 @@ TEST(GatherDifferentialTest, QueriesAndUpdates) {
   EXPECT_GT(rows, 3 * kCases) << "the answers are too empty to show anything";
   EXPECT_GT(rounds, 10 * kCases);
   EXPECT_GT(failovers, kCases);
+}
+
+TEST(GatherDifferentialTest, JoinsOfStars) {
+  uint64_t judged = 0, with_rows = 0, units = 0, restarts = 0;
+  for (uint64_t seed = 1; seed <= kCases && !HasFailure(); ++seed) {
+    SCOPED_TRACE(StrCat("seed ", seed));
+    GatherCase one(seed, 30);
+    for (int i = 0; i < 30; ++i) {
+      const std::optional<size_t> rows = one.JudgeQuery(one.StarQuery());
+      judged += rows.has_value();
+      with_rows += rows > 1u;
+    }
+    units += one.shards().counts().units;
+    restarts += one.shards().counts().restarts;
+  }
+  std::cout << judged << " queries were judged, " << with_rows << " of them with several rows; "
+            << units << " units ran, with " << restarts << " restarts\n";
+  EXPECT_GE(judged, 10'000u);
+  EXPECT_GT(with_rows, judged / 4) << "the answers are too empty to show anything";
+  EXPECT_GT(units, 3 * judged);
+  EXPECT_GT(restarts, kCases / 4);
 }
 
 }  // namespace

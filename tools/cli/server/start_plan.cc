@@ -301,6 +301,11 @@ StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
   QR_ASSIGN_OR_RETURN(plan.env.peer_bind, PlaceSelf(options, &peers));
   QR_RETURN_IF_ERROR(CheckPeerAddresses(options, peers));
   QR_ASSIGN_OR_RETURN(const std::set<NodeId> founders, Founders(options, peers));
+  if (founders.size() > raft::kVotersMax) {
+    return InvalidArgument(
+        "a cluster has at most ", raft::kVotersMax, " founders, and ", founders.size(),
+        " are named; choose some with --founders, and start the others with --join");
+  }
   plan.node.voters.assign(founders.begin(), founders.end());
   for (const auto& [id, address] : peers) {
     if (!founders.contains(id)) plan.node.others.push_back(id);

@@ -1,4 +1,4 @@
-#include "sparql/gather/clone_query.h"
+#include "sparql/algebra/clone.h"
 
 #include <memory>
 #include <utility>
@@ -53,8 +53,8 @@ Expression CloneNode(const Expression& node) {
 
 Pattern CloneNode(const Pattern& node) {
   const auto& [kind, children, triples, condition, variable, graph, silent, service_text, variables,
-               value_variables, value_rows, group_keys, aggregates, order, offset, limit, hint] =
-      node;
+               value_variables, value_rows, group_keys, aggregates, order, offset, limit, hint,
+               table] = node;
   return {kind,
           CloneAll(children),
           CloneAll(triples),
@@ -71,10 +71,19 @@ Pattern CloneNode(const Pattern& node) {
           CloneAll(order),
           offset,
           limit,
-          hint};
+          hint,
+          table};
 }
 
 }  // namespace
+
+std::unique_ptr<Pattern> ClonePattern(const Pattern& pattern) {
+  return std::make_unique<Pattern>(CloneNode(pattern));
+}
+
+std::unique_ptr<Expression> CloneExpression(const Expression& expression) {
+  return std::make_unique<Expression>(CloneNode(expression));
+}
 
 Query CloneQuery(const Query& query) {
   const auto& [form, variables, pattern, projection, construct, describe, entailment, dataset] =

@@ -1,0 +1,29 @@
+// ReplicaHost: confirms a leadership by a follower's request, without a round of heartbeats.
+#include <optional>
+
+#include "core/base/mutant.h"
+#include "core/replica/replica_host.h"
+
+namespace quadraft::replica {
+
+// A replica that has caught up has had a read answered, so its disk is that of the member.
+RaftTerm ReplicaHost::FollowedTerm(GroupId group, NodeId leader) const {
+  const Replica* const replica = Find(group);
+  if (replica == nullptr || !replica->caught_up() || !shared_.fault.ok()) return {};
+  const raft::Raft& raft = replica->raft();
+  return leader != self_ && raft.leader() == leader && !raft.repairing() ? raft.term() : RaftTerm{};
+}
+
+std::optional<LogIndex> ReplicaHost::CommitConfirmedBy(GroupId group, NodeId follower,
+                                                       RaftTerm term) const {
+  if (stopped_ || !shared_.fault.ok() || leader(group) != self_) return std::nullopt;
+  const raft::Raft& raft = At(group).raft();
+  // Until an entry of its own term commits, a leader does not know how far earlier ones had come.
+  if (raft.term() != term || raft.log().term_at(raft.commit()) != term) return std::nullopt;
+  const auto confirms = [&](NodeId node) -> uint64_t { return node == self_ || node == follower; };
+  if (raft.configuration().QuorumValue(confirms) == 0 && !QR_MUTANT("pair-counts-as-quorum"))
+    return std::nullopt;
+  return raft.commit();
+}
+
+}  // namespace quadraft::replica

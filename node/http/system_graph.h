@@ -1,0 +1,45 @@
+// Lets SPARQL queries ask about the cluster (docs/system-graph.md).
+//
+// The system graph is made for each query that names it, from the JSON of GET /cluster, /shards and
+// /settings. So it shows the same facts as those pages, to the same users.
+#ifndef QUADRAFT_NODE_HTTP_SYSTEM_GRAPH_H_
+#define QUADRAFT_NODE_HTTP_SYSTEM_GRAPH_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "core/base/task.h"
+#include "node/query/queries.h"
+#include "node/shard/shards.h"
+
+namespace quadraft::node {
+
+class SystemGraph {
+ public:
+  struct Parts {
+    Env& env;
+    const Shards& shards;
+    const replica::ReplicaHost& replicas;
+    const QueryResources& resources;
+    // These return the bodies of GET /cluster and GET /shards.
+    std::function<Task<std::string>(PrincipalPtr)> cluster_page;
+    std::function<Task<std::string>()> shards_page;
+  };
+  explicit SystemGraph(Parts parts) : parts_(std::move(parts)) {}
+
+  // Returns true if the query names the system graph, or calls a function of the cluster.
+  static bool Concerns(const sparql::Query& query);
+
+  // Gives such a query and its request what they need of the cluster.
+  Task<Status> Prepare(std::shared_ptr<sparql::Query> query, QueryRequest* request) const;
+
+ private:
+  std::shared_ptr<const sparql::PlaceOfSubject> Places() const;
+
+  const Parts parts_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_HTTP_SYSTEM_GRAPH_H_

@@ -1,0 +1,215 @@
+#include "sparql/fragment/fragment_server.h"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+#include <vector>
+
+#include "core/base/mutant.h"
+#include "sparql/exec/solutions.h"
+#include "sparql/exec/term_column.h"
+#include "sparql/fragment/row_page.h"
+#include "sparql/fragment/stages.h"
+#include "sparql/own_limit.h"
+#include "sparql/planner/plan_nodes.h"
+#include "sparql/planner/planner.h"
+
+namespace quadraft::sparql {
+namespace {
+
+using ReplyKind = FragmentReply::Kind;
+
+// A page must fit into one message between nodes (core/env/network.h).
+constexpr size_t kSentPageBytesMax = 60u << 20;
+constexpr double kEstimateMax = 1e15;
+
+QueryLimits LimitsOfFragment(QueryLimits limits, const FragmentRequest& request, WallTime now) {
+  limits.memory_bytes_max = std::min<uint64_t>(limits.memory_bytes_max, request.memory_bytes_max);
+  limits.spill_bytes_max = std::min(limits.spill_bytes_max, request.spill_bytes_max);
+  if (limits.spill_bytes_max == 0) limits.spill = nullptr;
+  if (request.timeout && limits.clock != nullptr)
+    limits.deadline = limits.clock->Now() + *request.timeout;
+  limits.now = now;
+  limits.fast_paths.eager = request.eager;
+  limits.progress = nullptr;
+  limits.measure = limits.estimate_only = false;
+  return limits;
+}
+
+StatusOr<FragmentReply> EstimateParts(const Fragment& fragment, ExecContext* context) {
+  QR_ASSIGN_OR_RETURN(ResolvedDataset dataset, ResolvedDataset::Resolve(fragment.dataset, context));
+  Planner planner(context, fragment.variables.size(), std::move(dataset));
+  RowPageWriter page(1);
+  const auto add = [&page](double value) {
+    const auto rounded = static_cast<int64_t>(std::min(kEstimateMax, value));
+    page.TryAdd(0, store::MakeTermId(store::IdTag::kInteger, store::kInlineBias + rounded));
+    page.EndRow();
+  };
+  for (const OwnedPattern& part : fragment.pattern->children) {
+    QR_ASSIGN_OR_RETURN(const PlanPtr plan, planner.Plan(*part, {}, /*compare_cost=*/true));
+    add(plan->rows);
+    for (const Var variable : part->variables) add(DistinctOf(*plan, variable));
+  }
+  return FragmentReply{.kind = ReplyKind::kLastRows, .rows = page.rows(), .page = page.Finish()};
+}
+
+StatusOr<std::vector<rdf::Term>> DecodeKeys(std::string_view bytes) {
+  QR_ASSIGN_OR_RETURN(const RowPage page, RowPage::Decode(bytes, 1));
+  std::vector<rdf::Term> keys(page.rows());
+  for (size_t row = 0; row < keys.size(); ++row) {
+    if (page.cell(row, 0) == kNoTerm) return DataLoss("a key of a fragment is unbound");
+    rdf::TermView key;
+    QR_RETURN_IF_ERROR(page.Read(page.cell(row, 0), &keys[row], &key));
+    keys[row] = key.ToTerm();
+  }
+  return keys;
+}
+
+// The other errors come from the replica's store, or from the end of its reading.
+bool IsErrorOfQuery(const Status& status) {
+  return absl::IsResourceExhausted(status) || absl::IsDeadlineExceeded(status) ||
+         absl::IsUnimplemented(status) || absl::IsInvalidArgument(status);
+}
+
+}  // namespace
+
+class FragmentServer::Run {
+ public:
+  Run(Fragment fragment, size_t page_bytes)
+      : fragment_(std::move(fragment)), page_bytes_(page_bytes) {}
+
+  Status Open(std::shared_ptr<const store::ReadView> view, std::string_view keys,
+              const QueryLimits& limits) {
+    if (fragment_.key_column) {
+      QR_ASSIGN_OR_RETURN(std::vector<rdf::Term> terms, DecodeKeys(keys));
+      JoinWithKeys(fragment_.columns[*fragment_.key_column], std::move(terms), &fragment_.pattern);
+    }
+    QR_ASSIGN_OR_RETURN(solutions_,
+                        Solutions::Open(*fragment_.pattern, fragment_.variables, fragment_.dataset,
+                                        std::move(view), limits, fragment_.columns));
+    const size_t columns = fragment_.columns.size();
+    while (terms_.size() < columns) terms_.emplace_back(&solutions_->context(), columns);
+    return OkStatus();
+  }
+
+  StatusOr<FragmentReply> NextPage(uint64_t rows_max) {
+    RowPageWriter page(terms_.size());
+    while (!ended_ && !page.IsFull(page_bytes_) && page.rows() < rows_max) {
+      QR_RETURN_IF_ERROR(next_row_ < batch_.rows ? AddRow(next_row_++, &page) : NextBatch());
+    }
+    FragmentReply reply{.kind = ended_ ? ReplyKind::kLastRows : ReplyKind::kMoreRows,
+                        .rows = page.rows(),
+                        .page = page.Finish()};
+    if (reply.page.size() <= kSentPageBytesMax) return reply;
+    return OverOwnLimit("a row has more than the ", kSentPageBytesMax,
+                        " bytes that a shard can send; select fewer long literals at once");
+  }
+
+ private:
+  Status NextBatch() {
+    QR_ASSIGN_OR_RETURN(const size_t rows, solutions_->Next(&batch_));
+    ended_ = rows == 0;
+    next_row_ = 0;
+    for (const KeyFilter& filter : fragment_.filters) QR_RETURN_IF_ERROR(Apply(filter));
+    for (size_t column = 0; column < terms_.size(); ++column)
+      terms_[column].Reset(batch_.columns[column]);
+    return OkStatus();
+  }
+
+  Status Apply(const KeyFilter& filter) {
+    const std::vector<TermId>& ids = batch_.columns[filter.column];
+    terms_[filter.column].Reset(ids);
+    std::vector<uint32_t> kept;
+    for (uint32_t row = 0; row < batch_.rows; ++row) {
+      if (ids[row] != kNoTerm) QR_RETURN_IF_ERROR(Encode(filter.column, row));
+      if (ids[row] == kNoTerm || filter.MayContain(encoded_)) kept.push_back(row);
+    }
+    batch_.Keep(kept);
+    return OkStatus();
+  }
+
+  Status AddRow(size_t row, RowPageWriter* page) {
+    for (size_t column = 0; column < terms_.size(); ++column) {
+      if (page->TryAdd(column, batch_.columns[column][row])) continue;
+      QR_RETURN_IF_ERROR(Encode(column, row));
+      page->AddTerm(column, encoded_);
+    }
+    page->EndRow();
+    return OkStatus();
+  }
+
+  // Sets encoded_ to the term of a cell.
+  Status Encode(size_t column, size_t row) {
+    rdf::TermView term;
+    QR_RETURN_IF_ERROR(terms_[column].Read(row, &term));
+    term_.kind = term.kind;
+    term_.value = term.value;
+    term_.datatype = term.datatype;
+    term_.language = term.language;
+    encoded_.clear();
+    rdf::AppendTerm(&encoded_, term_);
+    return OkStatus();
+  }
+
+  Fragment fragment_;
+  const size_t page_bytes_;
+  std::unique_ptr<Solutions> solutions_;
+  Batch batch_;
+  size_t next_row_ = 0;
+  bool ended_ = false;
+  std::deque<TermColumn> terms_;
+  // These two keep their buffers from cell to cell.
+  rdf::Term term_;
+  std::string encoded_;
+};
+
+FragmentServer::FragmentServer(ViewFor view_for, uint64_t id, std::optional<Hash128> version)
+    : view_for_(std::move(view_for)), version_(version), run_id_(id) {}
+
+FragmentServer::~FragmentServer() = default;
+
+StatusOr<std::string> FragmentServer::Answer(std::string_view bytes, const QueryLimits& limits,
+                                             uint64_t rows_max) {
+  const Hash128 fingerprint = Fingerprint(bytes);
+  if (last_request_ == fingerprint) return last_reply_;
+  QR_ASSIGN_OR_RETURN(const FragmentRequest request, DecodeFragmentRequest(bytes));
+  if (request.page > 0 && (run_ == nullptr || request.run != run_id_ || request.page != next_page_))
+    return EncodeFragmentReply({.kind = ReplyKind::kLost});
+  const MonotonicTime begun = limits.clock == nullptr ? MonotonicTime() : limits.clock->Now();
+  StatusOr<FragmentReply> reply = Serve(request, limits, rows_max);
+  if (IsErrorOfQuery(reply.status()))
+    reply = FragmentReply{.kind = ReplyKind::kFailed, .error = reply.status()};
+  if (!reply.ok() || reply->kind != ReplyKind::kMoreRows) run_ = nullptr;
+  QR_RETURN_IF_ERROR(reply.status());
+  next_page_ = request.page + 1;
+  if (reply->kind == ReplyKind::kMoreRows) reply->run = run_id_;
+  if (reply->kind == ReplyKind::kLastRows) reply->version = version_;
+  if (limits.clock != nullptr) reply->time = limits.clock->Now() - begun;
+  last_request_ = fingerprint;
+  last_reply_ = EncodeFragmentReply(*reply);
+  return last_reply_;
+}
+
+StatusOr<FragmentReply> FragmentServer::Serve(const FragmentRequest& request,
+                                              const QueryLimits& limits, uint64_t rows_max) {
+  if (request.page > 0) return run_->NextPage(rows_max);
+  run_ = nullptr;
+  ++run_id_;
+  last_request_.reset();
+  if (request.cached_version &&
+      (request.cached_version == version_ || QR_MUTANT("cached-rows-outlive-write")))
+    return FragmentReply{.kind = ReplyKind::kUnchanged};
+  QR_ASSIGN_OR_RETURN(Fragment fragment, DecodeFragment(request.fragment));
+  if (QR_MUTANT("fragment-without-rights")) fragment.grants.reset();
+  std::shared_ptr<const store::ReadView> view = view_for_(fragment.grants);
+  const QueryLimits allowed = LimitsOfFragment(limits, request, fragment.now);
+  if (fragment.estimates) {
+    ExecContext context(std::move(view), allowed);
+    return EstimateParts(fragment, &context);
+  }
+  run_ = std::make_unique<Run>(std::move(fragment), request.page_bytes);
+  QR_RETURN_IF_ERROR(run_->Open(std::move(view), request.keys, allowed));
+  return run_->NextPage(rows_max);
+}
+
+}  // namespace quadraft::sparql

@@ -1,0 +1,174 @@
+#include "sparql/fragment/locality.h"
+
+#include <algorithm>
+
+#include "sparql/algebra/foreign_vocabulary.h"
+#include "sparql/algebra/walk.h"
+#include "sparql/functions/registry.h"
+
+namespace quadraft::sparql {
+namespace {
+
+using Center = std::optional<VarOrTerm>;
+
+// Returns true if the path follows exactly one edge forwards.
+bool IsOneStep(const Path& path) {
+  if (path.kind == PathKind::kNegatedSet) return path.negated_inverse.empty();
+  return (path.kind == PathKind::kLink || path.kind == PathKind::kAlternative) &&
+         std::ranges::all_of(path.args, [](const auto& arg) { return IsOneStep(*arg); });
+}
+
+Center CenterOfTriples(const std::vector<TriplePattern>& triples) {
+  for (const TriplePattern& triple : triples) {
+    // Whether a computed predicate is refused depends on the quads of all shards.
+    if (triple.subject != triples.front().subject || !ComputedPredicatesOf(triple).empty() ||
+        (triple.path != nullptr && !IsOneStep(*triple.path))) {
+      return std::nullopt;
+    }
+  }
+  return triples.empty() ? Center() : triples.front().subject;
+}
+
+bool ExpressionsRunAtShard(const Pattern& pattern, const Center& center) {
+  return std::ranges::all_of(ExpressionsOf(pattern), [&](const Expression* expression) {
+    return RunsAtShard(*expression, center);
+  });
+}
+
+bool KeepsCenter(const std::vector<Var>& variables, const VarOrTerm& center) {
+  const Var* const variable = std::get_if<Var>(&center);
+  return variable == nullptr || std::ranges::count(variables, *variable) > 0;
+}
+
+// The first child of `pattern` is a star around `center`.
+bool StaysStar(const Pattern& pattern, const VarOrTerm& center) {
+  const auto is_same = [&](const auto& child) { return CenterOf(*child) == center; };
+  switch (pattern.kind) {
+    case PatternKind::kJoin:
+    case PatternKind::kLeftJoin:
+    case PatternKind::kMinus:
+      return IsConstant(*pattern.children[1]) || is_same(pattern.children[1]);
+    case PatternKind::kUnion:
+      return std::all_of(pattern.children.begin() + 1, pattern.children.end(), is_same);
+    case PatternKind::kGraph:
+      // Around another GRAPH it asks only whether its graph exists, which no single shard knows.
+      return !AnyPattern(*pattern.children[0],
+                         [](const Pattern& inner) { return inner.kind == PatternKind::kGraph; });
+    case PatternKind::kGroup:
+      return !pattern.group_keys.empty() && KeepsCenter(pattern.group_keys, center);
+    case PatternKind::kProject:
+      return KeepsCenter(pattern.variables, center);
+    case PatternKind::kFilter:
+    case PatternKind::kExtend:
+    case PatternKind::kDistinct:
+    case PatternKind::kReduced:
+      return true;
+    default:
+      return false;
+  }
+}
+
+// Appends all values that `variable` can have, if a VALUES or a BIND in the pattern lists them.
+bool AddListedValues(const Pattern& pattern, Var variable, std::vector<rdf::Term>* values) {
+  if (pattern.kind == PatternKind::kValues) {
+    const auto found = std::ranges::find(pattern.value_variables, variable);
+    const auto column = static_cast<size_t>(found - pattern.value_variables.begin());
+    const auto is_bound = [column](const auto& row) { return row[column].has_value(); };
+    if (found == pattern.value_variables.end() ||
+        !std::ranges::all_of(pattern.value_rows, is_bound))
+      return false;
+    for (const auto& row : pattern.value_rows) values->push_back(*row[column]);
+    return true;
+  }
+  if (pattern.kind == PatternKind::kExtend && pattern.variable == variable) {
+    if (pattern.condition->kind != ExpressionKind::kTerm) return false;
+    values->push_back(pattern.condition->term);
+    return true;
+  }
+  if (pattern.children.empty() || pattern.kind == PatternKind::kUnion) return false;
+  return AddListedValues(*pattern.children[0], variable, values) ||
+         (pattern.kind == PatternKind::kJoin &&
+          AddListedValues(*pattern.children[1], variable, values));
+}
+
+bool AddListedSubjects(const Pattern& pattern, std::vector<rdf::Term>* subjects) {
+  if (const Center center = CenterOf(pattern)) {
+    if (const Var* const variable = std::get_if<Var>(&*center))
+      return AddListedValues(pattern, *variable, subjects);
+    subjects->push_back(std::get<rdf::Term>(*center));
+    return true;
+  }
+  return std::ranges::all_of(pattern.children, [subjects](const auto& child) {
+    return AddListedSubjects(*child, subjects);
+  });
+}
+
+}  // namespace
+
+Center CenterOf(const Pattern& pattern) {
+  if (pattern.children.empty()) return CenterOfTriples(pattern.triples);
+  if (pattern.kind == PatternKind::kJoin && IsConstant(*pattern.children[0]))
+    return CenterOf(*pattern.children[1]);
+  Center center = CenterOf(*pattern.children[0]);
+  if (center && StaysStar(pattern, *center) && ExpressionsRunAtShard(pattern, center))
+    return center;
+  return std::nullopt;
+}
+
+bool IsDistributive(const Pattern& pattern) {
+  if (CenterOf(pattern)) return true;
+  switch (pattern.kind) {
+    case PatternKind::kUnion:
+    case PatternKind::kFilter:
+    case PatternKind::kExtend:
+    case PatternKind::kProject:
+      return ExpressionsRunAtShard(pattern, std::nullopt) &&
+             std::ranges::all_of(pattern.children,
+                                 [](const auto& child) { return IsDistributive(*child); });
+    default:
+      return false;
+  }
+}
+
+bool IsConstant(const Pattern& pattern) {
+  switch (pattern.kind) {
+    case PatternKind::kBasic:
+      return pattern.triples.empty();
+    case PatternKind::kValues:
+      return pattern.table == nullptr && pattern.value_rows.size() <= kCopiedValuesMax;
+    case PatternKind::kJoin:
+    case PatternKind::kUnion:
+    case PatternKind::kFilter:
+    case PatternKind::kExtend:
+      return std::ranges::all_of(pattern.children,
+                                 [](const auto& child) { return IsConstant(*child); }) &&
+             ExpressionsRunAtShard(pattern, std::nullopt);
+    default:
+      return false;
+  }
+}
+
+bool RunsAtShard(const Expression& expression, const Center& center) {
+  if (expression.pattern != nullptr) return center && CenterOf(*expression.pattern) == center;
+  if (expression.kind == ExpressionKind::kFunction) {
+    // The asking node reports an unknown function, even if no shard needs to be asked.
+    const auto function = ResolveFunction(expression.function, expression.args.size());
+    if (!function.ok() || !(*function)->deterministic) return false;
+  }
+  return std::ranges::all_of(expression.args,
+                             [&](const auto& arg) { return RunsAtShard(*arg, center); });
+}
+
+std::optional<std::vector<rdf::Term>> ListedSubjects(const Pattern& pattern) {
+  std::vector<rdf::Term> subjects;
+  if (!AddListedSubjects(pattern, &subjects)) return std::nullopt;
+  return subjects;
+}
+
+bool ReadsQuads(const Pattern& pattern) {
+  return AnyPattern(pattern, [](const Pattern& part) {
+    return !part.triples.empty() || part.kind == PatternKind::kGraph;
+  });
+}
+
+}  // namespace quadraft::sparql

@@ -1,0 +1,98 @@
+#include "sparql/fragment/partial_groups.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "sparql/fragment/locality.h"
+
+namespace quadraft::sparql {
+namespace {
+
+bool PicksOneValue(const Expression& aggregate) {
+  return aggregate.function == "MIN" || aggregate.function == "MAX" ||
+         aggregate.function == "SAMPLE";
+}
+
+bool CanMergeAggregate(const Expression& aggregate, const std::optional<VarOrTerm>& center) {
+  if (!RunsAtShard(aggregate, center)) return false;
+  if (PicksOneValue(aggregate)) return true;
+  const std::string& name = aggregate.function;
+  if (!aggregate.distinct)
+    return name == "COUNT" || name == "SUM" || name == "AVG" || name == "GROUP_CONCAT";
+  // No two shards have the same subject.
+  return name == "COUNT" && !aggregate.args.empty() &&
+         aggregate.args[0]->kind == ExpressionKind::kVariable &&
+         center == VarOrTerm(aggregate.args[0]->variable);
+}
+
+OwnedExpression NewAggregateOf(const std::string& function, std::optional<Var> argument) {
+  OwnedExpression aggregate = NewExpression(ExpressionKind::kAggregate);
+  aggregate->function = function;
+  if (argument) aggregate->args.push_back(NewVariable(*argument));
+  return aggregate;
+}
+
+// Binds `average` to sum / count. Without rows it is zero, as the count is.
+OwnedPattern BindAverage(OwnedPattern input, Var average, Var sum, Var count) {
+  OwnedPattern bind = NewPattern(PatternKind::kExtend, std::move(input));
+  bind->variable = average;
+  bind->condition =
+      NewExpression(ExpressionKind::kFunction, NewVariable(count),
+                    NewExpression(ExpressionKind::kDivide, NewVariable(sum), NewVariable(count)),
+                    NewVariable(count));
+  bind->condition->function = "IF";
+  return bind;
+}
+
+}  // namespace
+
+bool CanSplitGroup(const Pattern& group) {
+  const std::optional<VarOrTerm> center = CenterOf(*group.children[0]);
+  return IsDistributive(*group.children[0]) &&
+         std::ranges::all_of(group.aggregates, [&](const auto& named) {
+           return CanMergeAggregate(*named.second, center);
+         });
+}
+
+Pattern* SplitGroup(Pattern* group, std::vector<std::string>* variables) {
+  OwnedPattern partial = NewPattern(PatternKind::kGroup, std::move(group->children[0]));
+  OwnedPattern result = NewPattern(PatternKind::kGroup);
+  Pattern* const merge = result.get();
+  merge->group_keys = partial->group_keys = group->group_keys;
+  const Var rows = AddHiddenVariable(variables);
+  bool averages = false, omits_empty = false;
+  for (auto& [variable, aggregate] : group->aggregates) {
+    const Var part = AddHiddenVariable(variables);
+    Var merged = variable;
+    if (aggregate->function == "AVG") {
+      averages = true;
+      aggregate->function = "SUM";
+      merged = AddHiddenVariable(variables);
+      const Var count = AddHiddenVariable(variables);
+      merge->aggregates.emplace_back(count, NewAggregateOf("SUM", rows));
+      result = BindAverage(std::move(result), variable, merged, count);
+    }
+    const bool sums = aggregate->function == "COUNT" || aggregate->function == "SUM";
+    // Without keys, a shard without solutions has a group too, whose MIN would be an error.
+    omits_empty = omits_empty || (!sums && group->group_keys.empty());
+    merge->aggregates.emplace_back(merged,
+                                   NewAggregateOf(sums ? "SUM" : aggregate->function, part));
+    merge->aggregates.back().second->separator = aggregate->separator;
+    partial->aggregates.emplace_back(part, std::move(aggregate));
+  }
+  if (averages || omits_empty)
+    partial->aggregates.emplace_back(rows, NewAggregateOf("COUNT", std::nullopt));
+  if (omits_empty) partial = NewFilter(std::move(partial), NewVariable(rows));
+  Pattern* const at_shards = merge->children.emplace_back(std::move(partial)).get();
+  *group = std::move(*result);
+  return at_shards;
+}
+
+bool IgnoresDuplicates(const Pattern& group) {
+  return std::ranges::all_of(group.aggregates, [](const auto& named) {
+    return named.second->distinct || PicksOneValue(*named.second);
+  });
+}
+
+}  // namespace quadraft::sparql

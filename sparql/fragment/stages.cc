@@ -1,0 +1,380 @@
+#include "sparql/fragment/stages.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sparql/algebra/clone.h"
+#include "sparql/algebra/walk.h"
+#include "sparql/exec/explain.h"
+#include "sparql/fragment/locality.h"
+#include "sparql/fragment/partial_groups.h"
+#include "sparql/fragment/star_form.h"
+#include "sparql/planner/planner.h"
+
+namespace quadraft::sparql {
+namespace {
+
+using StageKind = Stage::Kind;
+
+// What the rest of the query needs of a pattern's solutions.
+struct Demand {
+  VarSet variables;
+  // It matters how often a solution comes.
+  bool duplicates = true;
+  // A few solutions are likely to be enough.
+  bool stops_early = false;
+};
+
+size_t StepsOf(const Path& path) {
+  size_t steps = 1;
+  for (const auto& arg : path.args) steps += StepsOf(*arg);
+  return steps;
+}
+
+// The author of a hint has asked for one particular plan.
+bool IsLargeOrHinted(const Pattern& pattern) {
+  size_t parts = 0;
+  return AnyPattern(pattern, [&parts](const Pattern& part) {
+    for (const TriplePattern& triple : part.triples)
+      parts += triple.path == nullptr ? 1 : StepsOf(*triple.path);
+    return ++parts > kCutQueryPartsMax || part.hint != JoinHint();
+  });
+}
+
+bool IsLonePath(const Pattern& pattern) {
+  const Pattern& basic = pattern.kind == PatternKind::kGraph ? *pattern.children[0] : pattern;
+  return basic.triples.size() == 1 && basic.triples[0].path != nullptr && !CenterOf(pattern);
+}
+
+// Returns true if the stage of `pattern` will supply keys for all that it shares with `partner`.
+// A partner without them could send far more than the lookups of gathering would fetch.
+bool SuppliesKeys(const Pattern& pattern, const VarSet& partner) {
+  const VarSet shared = Intersection(InScope(pattern), partner);
+  if (shared.empty() || IsDistributive(pattern) || IsLonePath(pattern)) return true;
+  const auto supplies = [&](const auto& child) { return SuppliesKeys(*child, shared); };
+  switch (pattern.kind) {
+    case PatternKind::kValues:
+      return true;
+    case PatternKind::kJoin:
+    case PatternKind::kUnion:
+      return std::ranges::all_of(pattern.children, supplies);
+    case PatternKind::kBasic:
+    case PatternKind::kGraph:
+    case PatternKind::kService:
+      return false;
+    default:
+      return IsSubset(shared, InScope(*pattern.children[0])) && supplies(pattern.children[0]);
+  }
+}
+
+Stage NewStage(StageKind kind, const Pattern& pattern) {
+  return {.kind = kind, .takes = Certain(pattern), .supplies = InScope(pattern)};
+}
+
+// Moves the pattern into the stage, and leaves an empty table with these columns.
+void MoveIntoStage(Pattern* pattern, VarSet columns, Stage* stage) {
+  stage->takes = Intersection(stage->takes, columns);
+  stage->pattern = std::make_unique<Pattern>(std::move(*pattern));
+  *pattern = Pattern{.kind = PatternKind::kValues, .value_variables = std::move(columns)};
+  stage->slot = pattern;
+}
+
+// Returns a fragment's stage, without a pattern, that goes to the shards of `input`.
+Stage RoutedLike(const Pattern& input) {
+  Stage stage = NewStage(StageKind::kFragment, input);
+  const std::optional<VarOrTerm> center = CenterOf(input);
+  if (center && std::holds_alternative<Var>(*center)) stage.center = std::get<Var>(*center);
+  stage.subjects = ListedSubjects(input);
+  return stage;
+}
+
+bool HasFragment(const Stage& stage) {
+  return stage.kind == StageKind::kFragment || std::ranges::any_of(stage.children, HasFragment);
+}
+
+// Returns true if several triples have an object that nothing else reads. A fragment would list all
+// combinations of their values, while a test for each outer row stops at the first one.
+bool HasUnreadObjects(const Pattern& pattern, const VarSet& outer) {
+  const auto is_unread = [&](const TriplePattern& triple) {
+    const Var* const object = std::get_if<Var>(&triple.object);
+    const auto reads = [&](const TriplePattern& other) {
+      return other.subject == triple.object || other.object == triple.object;
+    };
+    return object != nullptr && !Contains(outer, *object) &&
+           std::ranges::count_if(pattern.triples, reads) == 1;
+  };
+  return std::ranges::count_if(pattern.triples, is_unread) > 1;
+}
+
+// Adds what the node's own expressions read.
+Demand WithExpressionsOf(const Pattern& pattern, Demand demand) {
+  for (const Expression* const expression : ExpressionsOf(pattern)) {
+    demand.variables = Union(demand.variables, VariablesOf(*expression));
+    demand.duplicates = demand.duplicates || !IsDeterministic(*expression);
+  }
+  return demand;
+}
+
+Demand DemandBelow(const Pattern& pattern, Demand demand) {
+  switch (pattern.kind) {
+    case PatternKind::kProject:
+      demand.variables = Intersection(demand.variables, MakeSet(pattern.variables));
+      break;
+    case PatternKind::kDistinct:
+      demand.duplicates = false;
+      [[fallthrough]];
+    case PatternKind::kReduced:
+      demand.variables = InScope(pattern);
+      break;
+    case PatternKind::kSlice:
+      demand.duplicates = true;
+      demand.stops_early =
+          demand.stops_early || pattern.limit.value_or(UINT64_MAX) <= kEarlyStopRowsMax;
+      break;
+    case PatternKind::kOrderBy:
+      demand.stops_early = false;
+      break;
+    case PatternKind::kGroup:
+      demand = {.variables = MakeSet(pattern.group_keys),
+                .duplicates = !IgnoresDuplicates(pattern)};
+      for (const auto& [variable, aggregate] : pattern.aggregates) {
+        if (aggregate->distinct && aggregate->args.empty())
+          demand.variables = InScope(*pattern.children[0]);
+      }
+      break;
+    default:
+      break;
+  }
+  return WithExpressionsOf(pattern, std::move(demand));
+}
+
+class StageCutter {
+ public:
+  explicit StageCutter(std::vector<std::string>* variables) : variables_(variables) {}
+
+  Stage Cut(Pattern* pattern, const Demand& demand) {
+    if (pattern->kind == PatternKind::kValues) {
+      Stage stage = NewStage(StageKind::kValues, *pattern);
+      stage.slot = pattern;
+      return stage;
+    }
+    if (pattern->kind == PatternKind::kSlice) {
+      if (std::optional<Stage> stage = CutFirstRows(pattern, demand)) return *std::move(stage);
+    }
+    if (pattern->kind == PatternKind::kGroup && !CenterOf(*pattern) && CanSplitGroup(*pattern))
+      return CutGroup(pattern);
+    if (IsDistributive(*pattern))
+      return demand.stops_early ? Stage() : CutFragment(pattern, demand);
+    if (IsLonePath(*pattern)) return demand.stops_early ? Stage() : CutPath(pattern);
+    switch (pattern->kind) {
+      case PatternKind::kBasic:
+      case PatternKind::kGraph:
+      case PatternKind::kService:
+        return {};
+      case PatternKind::kJoin:
+        return CutJoin(pattern, demand);
+      case PatternKind::kLeftJoin:
+      case PatternKind::kMinus:
+        return CutLeftAndRight(pattern, demand);
+      case PatternKind::kFilter:
+        return CutFilter(pattern, demand);
+      default:
+        return CutChildren(pattern, demand);
+    }
+  }
+
+ private:
+  static Stage CutFragment(Pattern* pattern, const Demand& demand, const Pattern* order = nullptr) {
+    // Duplicates come mostly from variables that a projection drops.
+    const Pattern* input = pattern;
+    while (input->kind == PatternKind::kProject) input = input->children[0].get();
+    const VarSet all = InScope(*input), visible = InScope(*pattern);
+    VarSet columns = Intersection(visible, demand.variables);
+    // Rows that may go to disk need a column.
+    if (columns.empty() && demand.duplicates && !visible.empty()) columns = {visible.front()};
+    Stage stage = RoutedLike(*pattern);
+    MoveIntoStage(pattern, columns, &stage);
+    if (order != nullptr) {
+      stage.pattern = NewPattern(PatternKind::kOrderBy, std::move(stage.pattern));
+      for (const OrderKey& key : order->order)
+        stage.pattern->order.push_back({CloneExpression(*key.expression), key.descending});
+    }
+    stage.pattern = NewProjection(std::move(stage.pattern), columns);
+    if (!demand.duplicates && columns.empty()) {
+      Limit(1, &stage);
+    } else if (!demand.duplicates && columns != all) {
+      stage.pattern = NewPattern(PatternKind::kDistinct, std::move(stage.pattern));
+    }
+    return stage;
+  }
+
+  static void Limit(uint64_t rows, Stage* stage) {
+    stage->pattern = NewPattern(PatternKind::kSlice, std::move(stage->pattern));
+    stage->pattern->limit = stage->enough_rows = rows;
+    stage->takes.clear();
+  }
+
+  // Each shard applies DISTINCT, ORDER BY and LIMIT first. The residual query applies them again.
+  static std::optional<Stage> CutFirstRows(Pattern* slice, Demand demand) {
+    if (!slice->limit || *slice->limit > UINT64_MAX - slice->offset) return std::nullopt;
+    const VarSet visible = InScope(*slice);
+    Pattern* input = slice->children[0].get();
+    demand.duplicates = true;
+    const auto pass = [&](PatternKind kind) -> const Pattern* {
+      if (input->kind != kind || IsDistributive(*input)) return nullptr;
+      demand = DemandBelow(*input, demand);
+      return std::exchange(input, input->children[0].get());
+    };
+    const bool distinct = pass(PatternKind::kDistinct) != nullptr;
+    pass(PatternKind::kProject);
+    const Pattern* const order = pass(PatternKind::kOrderBy);
+    if (!IsDistributive(*input)) return std::nullopt;
+    // Rows that differ only in a hidden sort key would count twice towards a shard's limit.
+    if (distinct && !IsSubset(demand.variables, visible)) return std::nullopt;
+    const auto runs = [](const OrderKey& key) {
+      return RunsAtShard(*key.expression, std::nullopt);
+    };
+    if (order != nullptr && !std::ranges::all_of(order->order, runs)) return std::nullopt;
+    Stage stage = CutFragment(input, demand, order);
+    if (distinct && stage.pattern->kind == PatternKind::kProject)
+      stage.pattern = NewPattern(PatternKind::kDistinct, std::move(stage.pattern));
+    Limit(slice->offset + *slice->limit, &stage);
+    if (order != nullptr) stage.enough_rows.reset();
+    stage.distinct_rows = distinct;
+    stage.supplies = Intersection(stage.supplies, visible);
+    return stage;
+  }
+
+  Stage CutGroup(Pattern* group) {
+    Stage stage = RoutedLike(*group->children[0]);
+    stage.supplies = MakeSet(group->group_keys);
+    Pattern* const partial = SplitGroup(group, variables_);
+    MoveIntoStage(partial, InScope(*partial), &stage);
+    return stage;
+  }
+
+  static Stage CutPath(Pattern* pattern) {
+    Stage stage = NewStage(StageKind::kPath, *pattern);
+    MoveIntoStage(pattern, InScope(*pattern), &stage);
+    return stage;
+  }
+
+  // This is for a union, and for the operators with one child.
+  Stage CutChildren(Pattern* pattern, const Demand& demand) {
+    Stage stage = NewStage(StageKind::kUnion, *pattern);
+    // Keys must not change which rows are the first.
+    if (pattern->kind == PatternKind::kSlice) stage.takes.clear();
+    const Demand below = DemandBelow(*pattern, demand);
+    for (OwnedPattern& child : pattern->children) stage.children.push_back(Cut(child.get(), below));
+    return stage;
+  }
+
+  Stage CutJoin(Pattern* join, Demand demand) {
+    std::vector<Pattern*> operands;
+    CollectJoinOperands(join, &operands);
+    VarSet seen, shared;
+    for (const Pattern* const operand : operands) {
+      const VarSet scope = InScope(*operand);
+      shared = Union(shared, Intersection(seen, scope));
+      seen = Union(seen, scope);
+    }
+    const auto supplies = [&](const Pattern* operand) { return SuppliesKeys(*operand, shared); };
+    if (demand.stops_early || !std::ranges::all_of(operands, supplies)) return {};
+    Stage stage = NewStage(StageKind::kJoin, *join);
+    demand.variables = Union(demand.variables, shared);
+    for (Pattern* const operand : operands) stage.children.push_back(Cut(operand, demand));
+    return stage;
+  }
+
+  Stage CutLeftAndRight(Pattern* pattern, const Demand& above) {
+    Pattern *const left = pattern->children[0].get(), *const right = pattern->children[1].get();
+    Stage stage = NewStage(StageKind::kDependent, *pattern);
+    const VarSet shared = Intersection(InScope(*left), InScope(*right));
+    const bool has_keys = SuppliesKeys(*left, shared) && !above.stops_early;
+    Demand demand = WithExpressionsOf(*pattern, above);
+    demand.variables = Union(demand.variables, shared);
+    stage.children.push_back(Cut(left, demand));
+    if (pattern->kind == PatternKind::kMinus) demand = {.variables = shared, .duplicates = false};
+    if (has_keys && !ReadsQuads(*left)) stage.children.push_back(Cut(right, demand));
+    return stage;
+  }
+
+  Stage CutFilter(Pattern* filter, const Demand& demand) {
+    Pattern* const child = filter->children[0].get();
+    Stage stage = NewStage(StageKind::kDependent, *filter);
+    const VarSet outer = InScope(*child);
+    std::vector<const Expression*> tests;
+    SplitConjuncts(*filter->condition, &tests);
+    std::erase_if(tests, [&](const Expression* test) {
+      return demand.stops_early || !IsDeterministic(*test) || !Planner::IsSemiJoin(*test, outer) ||
+             !SuppliesKeys(*child, VariablesOf(*test));
+    });
+    stage.children.push_back(Cut(child, DemandBelow(*filter, demand)));
+    if (ReadsQuads(*child)) return stage;
+    for (const Expression* const test : tests) {
+      const Expression& exists = test->kind == ExpressionKind::kNot ? *test->args[0] : *test;
+      stage.children.push_back(CutExists(exists.pattern.get(), outer));
+    }
+    return stage;
+  }
+
+  // The conditions that read the outer row stay in the residual query, as those of a semi-join.
+  Stage CutExists(Pattern* pattern, const VarSet& outer) {
+    if (HasUnreadObjects(*pattern, outer)) return {};
+    OwnedPattern body = std::make_unique<Pattern>(std::move(*pattern));
+    std::vector<OwnedExpression> conjuncts;
+    if (body->kind == PatternKind::kFilter) {
+      TakeConjuncts(std::move(body->condition), &conjuncts);
+      body = OwnedPattern(std::move(body->children[0]));
+    }
+    OwnedExpression own, correlated;
+    for (OwnedExpression& conjunct : conjuncts) {
+      const bool is_own = IsSubset(Intersection(VariablesOf(*conjunct), outer), Certain(*body));
+      AddConjunct(std::move(conjunct), is_own ? &own : &correlated);
+    }
+    body = ToStarForm(NewFilter(std::move(body), std::move(own)), variables_);
+    const bool is_correlated = correlated != nullptr;
+    *pattern = std::move(*NewFilter(std::move(body), std::move(correlated)));
+    const Demand demand{.variables = outer, .duplicates = false};
+    if (!is_correlated) return Cut(pattern, demand);
+    return Cut(pattern->children[0].get(), WithExpressionsOf(*pattern, demand));
+  }
+
+  std::vector<std::string>* const variables_;
+};
+
+}  // namespace
+
+Stage CutIntoStages(Query* query) {
+  // An entailed quad may follow from those of several shards.
+  if (query->pattern == nullptr || query->entailment != Entailment::kSimple ||
+      IsLargeOrHinted(*query->pattern))
+    return {};
+  std::vector<std::string> variables = query->variables;
+  OwnedPattern residual = ToStarForm(ClonePattern(*query->pattern), &variables);
+  const bool asks = query->form == QueryForm::kAsk;
+  const Demand demand{.variables = MakeSet(VariablesOfAnswer(*query)),
+                      .duplicates = !asks && query->form != QueryForm::kDescribe,
+                      .stops_early = asks && !IsDistributive(*residual)};
+  Stage root = StageCutter(&variables).Cut(residual.get(), demand);
+  if (!HasFragment(root)) return {};
+  query->pattern = std::move(residual);
+  query->variables = std::move(variables);
+  return root;
+}
+
+void JoinWithKeys(Var variable, std::vector<rdf::Term> keys, OwnedPattern* pattern) {
+  const auto passes_keys = [](PatternKind kind) {
+    return kind != PatternKind::kJoin && kind != PatternKind::kUnion && kind != PatternKind::kGraph;
+  };
+  // The planner has most choices if the keys stand beside the triples.
+  while (!(*pattern)->children.empty() && passes_keys((*pattern)->kind))
+    pattern = &(*pattern)->children.front();
+  OwnedPattern values = NewPattern(PatternKind::kValues);
+  values->value_variables = {variable};
+  values->value_rows.resize(keys.size());
+  for (size_t i = 0; i < keys.size(); ++i) values->value_rows[i].emplace_back(std::move(keys[i]));
+  *pattern = NewPattern(PatternKind::kJoin, std::move(values), std::move(*pattern));
+}
+
+}  // namespace quadraft::sparql

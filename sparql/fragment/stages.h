@@ -1,0 +1,70 @@
+// Cuts the fragments out of a query. What remains, the RESIDUAL query, has a table in the place of
+// each, and runs on the asking node once the tables are filled.
+//
+//   Stage root = CutIntoStages(&query);
+//
+// The stages form a tree, which says whose values may restrict whom. A stage that is given KEYS for
+// a variable may leave out its solutions with other values there, because the residual query would
+// discard them. No data is read here; sparql/gather orders the stages and runs them.
+#ifndef QUADRAFT_SPARQL_FRAGMENT_STAGES_H_
+#define QUADRAFT_SPARQL_FRAGMENT_STAGES_H_
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "sparql/fragment/algebra_builders.h"
+#include "sparql/planner/variables.h"
+
+namespace quadraft::sparql {
+
+// A query with more patterns, triples and steps of paths than this has no fragments.
+inline constexpr size_t kCutQueryPartsMax = 400;
+// A join below ASK, or below a LIMIT of at most so many rows and without ORDER BY, is not cut.
+// Fragments would compute all of it, while gathering stops early.
+inline constexpr uint64_t kEarlyStopRowsMax = 1000;
+
+struct Stage {
+  enum class Kind : uint8_t {
+    // The pattern stays in the residual query, which gathers its quads.
+    kNone,
+    // Each shard evaluates `pattern`.
+    kFragment,
+    // The asking node evaluates `pattern`, a property path, over gathered quads.
+    kPath,
+    // `slot` is a VALUES of the query, which only supplies keys.
+    kValues,
+    // The children run in any order, and each gets the keys of those before it.
+    kJoin,
+    // The first child runs first, and the others get its keys: OPTIONAL, MINUS and EXISTS.
+    kDependent,
+    // The children get no keys from each other.
+    kUnion,
+  };
+
+  Kind kind = Kind::kNone;
+  std::vector<Stage> children;
+  // The variables for which the stage may take keys, and those for which it may supply them.
+  VarSet takes, supplies;
+
+  // The node of kind kValues in the residual query. Its variables are the stage's columns.
+  Pattern* slot = nullptr;
+  OwnedPattern pattern;
+  // Keys for this variable go only to the shards that own them.
+  std::optional<Var> center;
+  // If this is set, only the shards of these subjects are asked.
+  std::optional<std::vector<rdf::Term>> subjects;
+  // Any so many rows are enough for the query. With `distinct_rows`, they must all differ.
+  std::optional<uint64_t> enough_rows;
+  bool distinct_rows = false;
+};
+
+// If the result has the kind kNone, the query is unchanged. The stages point into its pattern.
+Stage CutIntoStages(Query* query);
+
+// Joins a stage's pattern with keys for one of the variables that it takes.
+void JoinWithKeys(Var variable, std::vector<rdf::Term> keys, OwnedPattern* pattern);
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_FRAGMENT_STAGES_H_

@@ -1,0 +1,27 @@
+// Rewrites a pattern so that its stars (locality.h) are subtrees, and are as large as they can be.
+//
+//   { ?a :knows/:name ?n . ?a :age ?y FILTER(?y > 30) }
+//   becomes  join(filter(?y > 30, { ?a :knows ?.3 . ?a :age ?y }), { ?.3 :name ?n })
+//
+// Sequence paths become triples, GRAPH moves down to its triples, the operands of a join are
+// grouped by their centers, and filters move into the stars that bind their variables. The
+// solutions stay the same. The patterns of EXISTS are left as they are.
+#ifndef QUADRAFT_SPARQL_FRAGMENT_STAR_FORM_H_
+#define QUADRAFT_SPARQL_FRAGMENT_STAR_FORM_H_
+
+#include <string>
+#include <vector>
+
+#include "sparql/fragment/algebra_builders.h"
+
+namespace quadraft::sparql {
+
+// New variables are added to *variables.
+OwnedPattern ToStarForm(OwnedPattern pattern, std::vector<std::string>* variables);
+
+// Appends the operands of a tree of joins. A star counts as one operand.
+void CollectJoinOperands(Pattern* pattern, std::vector<Pattern*>* operands);
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_FRAGMENT_STAR_FORM_H_

@@ -1,0 +1,164 @@
+#include "sparql/gather/exchange.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/sim_points.h"
+
+namespace quadraft::sparql {
+namespace {
+
+// The first pages of all units that have begun take at most a quarter of the query's memory.
+constexpr size_t kPagesInBudget = 4 * Exchange::kUnitsBegunMax;
+constexpr size_t kFragmentPageBytesMin = 4u << 10;
+// The long units spill when they take as much together.
+constexpr size_t kUnitsInBudget = 4 * Exchange::kLongUnitsMax;
+
+Status Spool(std::string page, Exchange::Unit* unit) {
+  unit->page_bytes += page.size();
+  return unit->pages->Add(std::move(page)).status();
+}
+
+}  // namespace
+
+FragmentTargets TargetsOf(const ShardSource& shards,
+                          const std::optional<std::vector<rdf::Term>>& subjects) {
+  FragmentTargets targets;
+  const auto add = [&](const QuadSelection& selection) {
+    for (const size_t shard : ShardsOfSelection(shards, selection)) targets[shard] = nullptr;
+  };
+  if (!subjects) {
+    add({});
+  } else {
+    for (const rdf::Term& subject : *subjects) add({.terms = {subject}});
+  }
+  return targets;
+}
+
+Exchange::Exchange(const GatherOptions& options, ExecContext* budget, const Fragment& fragment,
+                   const FragmentTargets& targets, bool stops_early)
+    : options_(options),
+      budget_(budget),
+      fragment_(EncodeFragment(fragment)),
+      window_(stops_early ? 1 : kUnitsBegunMax) {
+  for (const bool remote : {false, true}) {
+    for (const auto& [shard, keys] : targets) {
+      if (remote != (options_.shards->LocalView(shard) == nullptr)) continue;
+      pending_.push_back({.shard = shard, .remote = remote, .keys = keys});
+      pending_.back().unit.report.id = options_.shards->IdOf(shard);
+    }
+  }
+}
+
+std::vector<ShardMessage> Exchange::Questions() {
+  std::vector<ShardMessage> questions;
+  size_t long_units = 0;
+  for (size_t i = 0; i < std::min(window_, pending_.size()); ++i) {
+    Pending& pending = pending_[i];
+    const bool is_long = pending.next_page > (pending.complete ? 1 : 0);
+    if ((is_long && ++long_units > kLongUnitsMax) || pending.complete) continue;
+    std::string bytes = is_long
+                            ? EncodeFragmentRequest({.page = pending.next_page, .run = pending.run})
+                            : FirstRequest(&pending);
+    if (pending.remote) pending.unit.report.bytes += bytes.size();
+    questions.push_back({pending.shard, std::move(bytes)});
+  }
+  return questions;
+}
+
+std::string Exchange::FirstRequest(Pending* pending) {
+  const QueryLimits& limits = budget_->limits();
+  if (pending->unit.pages == nullptr)
+    pending->unit.pages =
+        std::make_unique<PageStore>(budget_, limits.memory_bytes_max / kUnitsInBudget);
+  FragmentRequest request{.fragment = fragment_,
+                          .memory_bytes_max = limits.memory_bytes_max,
+                          .spill_bytes_max = limits.spill == nullptr ? 0 : limits.spill_bytes_max,
+                          .page_bytes = std::clamp(limits.memory_bytes_max / kPagesInBudget,
+                                                   kFragmentPageBytesMin, kFragmentPageBytesMax),
+                          .eager = limits.fast_paths.eager};
+  if (pending->keys != nullptr) request.keys = *pending->keys;
+  if (limits.clock != nullptr && limits.deadline != MonotonicTime::max())
+    request.timeout = limits.deadline - limits.clock->Now();
+  if (options_.cache != nullptr) {
+    pending->cache_key = Fingerprint(StrCat(pending->unit.report.id, " ", fragment_, request.keys));
+    pending->cached = options_.cache->Find(pending->cache_key);
+    if (pending->cached != nullptr) request.cached_version = pending->cached->version;
+  }
+  return EncodeFragmentRequest(request);
+}
+
+Status Exchange::TakeReplies(const std::vector<ShardMessage>& replies, GatherCounts* counts) {
+  for (const ShardMessage& reply : replies)
+    QR_RETURN_IF_ERROR(
+        TakeReply(reply, &*std::ranges::find(pending_, reply.shard, &Pending::shard), counts));
+  return OkStatus();
+}
+
+Status Exchange::TakeReply(const ShardMessage& message, Pending* pending, GatherCounts* counts) {
+  using Kind = FragmentReply::Kind;
+  QR_ASSIGN_OR_RETURN(FragmentReply reply, DecodeFragmentReply(message.bytes));
+  Unit& unit = pending->unit;
+  unit.time += reply.time;
+  unit.report.node = message.route.node;
+  // A run is mostly lost because of a retry, which counts only once.
+  unit.report.retries += std::max<uint64_t>(message.route.retries, reply.kind == Kind::kLost);
+  if (pending->remote) {
+    unit.report.bytes += message.bytes.size();
+    counts->rows += reply.rows;
+  }
+  if (reply.kind == Kind::kFailed) return reply.error;
+  if (reply.kind == Kind::kLost) {
+    ++counts->restarts;
+    return Restart(pending);
+  }
+  if (reply.kind == Kind::kUnchanged) {
+    if (pending->cached == nullptr || pending->next_page > 0)
+      return DataLoss("shard ", unit.report.id, " has confirmed rows that this node lacks");
+    SIM_SOMETIMES(true, "fragment-cached");
+    unit.rows = pending->cached->rows;
+    for (const auto& page : pending->cached->pages) QR_RETURN_IF_ERROR(Spool(*page, &unit));
+  }
+  if (reply.rows > 0) QR_RETURN_IF_ERROR(Spool(std::move(reply.page), &unit));
+  unit.rows += reply.rows;
+  pending->run = reply.run;
+  ++pending->next_page;
+  if (pending->restarts == 0 && SIM_MAYBE("fragment-lost-midway")) return Restart(pending);
+  if (reply.kind == Kind::kMoreRows) return OkStatus();
+  pending->complete = true;
+  ++counts->units;
+  if (options_.cache == nullptr) return OkStatus();
+  options_.cache->CountUse(reply.kind == Kind::kUnchanged);
+  return reply.version ? Remember(*pending, *reply.version) : OkStatus();
+}
+
+Status Exchange::Restart(Pending* pending) const {
+  SIM_SOMETIMES(true, "fragment-restarted");
+  Unit& unit = pending->unit;
+  if (++pending->restarts > kRestartsMax)
+    return ShardFailure(unit.report.id, "its replicas keep failing in the middle of the read");
+  pending->next_page = 0;
+  if (!QR_MUTANT("half-unit-counted")) unit = {.time = unit.time, .report = unit.report};
+  return OkStatus();
+}
+
+Status Exchange::Remember(const Pending& pending, const Hash128& version) const {
+  if (!options_.cache->HasRoomFor(pending.unit.page_bytes)) return OkStatus();
+  FragmentCache::Entry entry{.version = version, .rows = pending.unit.rows};
+  for (uint32_t page = 0; page < pending.unit.pages->size(); ++page) {
+    QR_ASSIGN_OR_RETURN(entry.pages.emplace_back(), pending.unit.pages->Get(page));
+  }
+  options_.cache->Insert(pending.cache_key, std::move(entry));
+  return OkStatus();
+}
+
+std::optional<Exchange::Unit> Exchange::TakeUnit() {
+  if (pending_.empty() || !pending_.front().complete) return std::nullopt;
+  Unit unit = std::move(pending_.front().unit);
+  pending_.pop_front();
+  window_ = std::min(window_ * kWindowGrowth, kUnitsBegunMax);
+  return unit;
+}
+
+}  // namespace quadraft::sparql

@@ -1,0 +1,94 @@
+// Pulls the rows of one fragment from its shards. A UNIT is the fragment's run on one shard.
+//
+//   while (!exchange.ended()) {
+//     QR_RETURN_IF_ERROR(exchange.TakeReplies(co_await link.Ask(exchange.Questions()), &counts));
+//     while (auto unit = exchange.TakeUnit()) ... unit->pages ...
+//   }
+//
+// A unit's pages are spooled, and count only once the last has come. So a unit can begin anew on
+// another replica without doubling a row. The class waits for nothing, and runs on workers.
+#ifndef QUADRAFT_SPARQL_GATHER_EXCHANGE_H_
+#define QUADRAFT_SPARQL_GATHER_EXCHANGE_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sparql/exec/explain.h"
+#include "sparql/fragment/protocol.h"
+#include "sparql/gather/fragment_cache.h"
+#include "sparql/gather/page_store.h"
+#include "sparql/gather/shard_link.h"
+
+namespace quadraft::sparql {
+
+// The shards that are to run a fragment, each with its page of keys or with null.
+using FragmentTargets = std::map<size_t, std::shared_ptr<const std::string>>;
+
+// Returns the shards of these subjects, or all shards for nullopt, without keys.
+FragmentTargets TargetsOf(const ShardSource& shards,
+                          const std::optional<std::vector<rdf::Term>>& subjects);
+
+class Exchange {
+ public:
+  // So many units may have begun and not been taken. Most units of most queries have one page.
+  static constexpr size_t kUnitsBegunMax = 32;
+  // Only so many of them go beyond their first page, which bounds what is spooled.
+  static constexpr size_t kLongUnitsMax = 8;
+  // A query that may need only some units begins with one, and then with so many times more.
+  static constexpr size_t kWindowGrowth = 8;
+
+  struct Unit {
+    // These are pages of sparql/fragment/row_page.h.
+    std::unique_ptr<PageStore> pages;
+    uint64_t rows = 0, page_bytes = 0;
+    // How long the shard has worked.
+    Duration time{0};
+    ReportedShard report;
+  };
+
+  // `options` and `budget` must outlive the exchange and its units.
+  Exchange(const GatherOptions& options, ExecContext* budget, const Fragment& fragment,
+           const FragmentTargets& targets, bool stops_early);
+
+  bool ended() const { return pending_.empty(); }
+  // There is at least one question, unless the exchange has ended or a unit can be taken.
+  std::vector<ShardMessage> Questions();
+  // Adds to *counts. After an error the exchange must not be used.
+  Status TakeReplies(const std::vector<ShardMessage>& replies, GatherCounts* counts);
+  // Returns the next unit if it is complete. Those of local shards come first, and the order does
+  // not depend on the replies.
+  std::optional<Unit> TakeUnit();
+
+ private:
+  struct Pending {
+    size_t shard = 0;
+    bool remote = false;
+    std::shared_ptr<const std::string> keys;
+    uint64_t run = 0, next_page = 0;
+    int restarts = 0;
+    bool complete = false;
+    Hash128 cache_key;
+    std::shared_ptr<const FragmentCache::Entry> cached;
+    Unit unit;
+  };
+
+  std::string FirstRequest(Pending* pending);
+  Status TakeReply(const ShardMessage& message, Pending* pending, GatherCounts* counts);
+  Status Restart(Pending* pending) const;
+  Status Remember(const Pending& pending, const Hash128& version) const;
+
+  const GatherOptions& options_;
+  ExecContext* const budget_;
+  const std::string fragment_;
+  std::deque<Pending> pending_;
+  size_t window_;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_GATHER_EXCHANGE_H_

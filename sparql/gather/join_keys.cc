@@ -1,0 +1,116 @@
+#include "sparql/gather/join_keys.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <span>
+#include <utility>
+
+namespace quadraft::sparql {
+namespace {
+
+constexpr size_t kBytesPerSeenKey = 20;
+constexpr size_t kKeyBatchBytes = 1u << 20;
+
+}  // namespace
+
+Status JoinKeys::ForEach(const KeySource& source, bool once, Visit visit) const {
+  absl::flat_hash_set<TermId> seen;  // Never iterated.
+  MemoryCharge charge(budget_);
+  Batch batch;
+  store::EncodedTerms encoded;
+  encoded.bytes_max = kKeyBatchBytes;
+  for (const auto& [table, column] : source.columns) {
+    for (size_t number = 0; number < table->batch_count(); ++number) {
+      QR_RETURN_IF_ERROR(budget_->CheckInterrupted());
+      QR_RETURN_IF_ERROR(table->ReadBatch(number, &batch));
+      if (!once) seen.clear();
+      std::erase_if(batch.columns[column], [&seen](TermId id) { return !seen.insert(id).second; });
+      QR_RETURN_IF_ERROR(charge.Set(seen.size() * kBytesPerSeenKey));
+      for (std::span<const TermId> ids = batch.columns[column]; !ids.empty();
+           ids = ids.subspan(encoded.terms.size())) {
+        QR_RETURN_IF_ERROR(terms_.LookupAll(ids, &encoded));
+        for (size_t i = 0; i < encoded.terms.size(); ++i)
+          QR_RETURN_IF_ERROR(visit(ids[i], encoded.terms[i]));
+      }
+    }
+  }
+  return OkStatus();
+}
+
+StatusOr<std::vector<rdf::Term>> JoinKeys::TermsOf(const KeySource& source) const {
+  std::vector<rdf::Term> terms;
+  MemoryCharge charge(budget_);
+  QR_RETURN_IF_ERROR(
+      ForEach(source, /*once=*/true, [&](TermId, std::string_view encoded) -> Status {
+        QR_ASSIGN_OR_RETURN(terms.emplace_back(), rdf::DecodeTerm(encoded));
+        return charge.Add(sizeof(rdf::Term) + encoded.size());
+      }));
+  return terms;
+}
+
+Status JoinKeys::List(const KeySource& source, bool routed, FragmentTargets* targets) const {
+  // Keys that all shards get stand under the number 0.
+  std::map<size_t, RowPageWriter> lists;
+  MemoryCharge charge(budget_);
+  QR_RETURN_IF_ERROR(
+      ForEach(source, /*once=*/true, [&](TermId id, std::string_view encoded) -> Status {
+        size_t shard = 0;
+        if (routed) {
+          QR_ASSIGN_OR_RETURN(const rdf::Term subject, rdf::DecodeTerm(encoded));
+          if (!subject.is_iri() && !subject.is_blank()) return OkStatus();
+          shard = shards_.ShardOfBucket(shards_.BucketOf(subject));
+        }
+        RowPageWriter& list = lists.try_emplace(shard, 1).first->second;
+        if (!list.TryAdd(0, id)) list.AddTerm(0, encoded);
+        list.EndRow();
+        if (list.IsFull(kListBytesMax)) return ResourceExhausted("the keys do not fit into a list");
+        return charge.Add(kBytesPerSeenKey + encoded.size());
+      }));
+  FragmentTargets pages;
+  for (const auto& [shard, list] : lists)
+    pages[shard] = std::make_shared<const std::string>(list.Finish());
+  for (auto& [shard, keys] : *targets) keys = pages[routed ? shard : 0];
+  std::erase_if(*targets, [](const auto& target) { return target.second == nullptr; });
+  return OkStatus();
+}
+
+StatusOr<FragmentTargets> JoinKeys::Attach(const StageRun& run, KeyChoice choice,
+                                           Fragment* fragment) const {
+  FragmentTargets targets = TargetsOf(shards_, run.stage->subjects);
+  if (choice.listed) {
+    const Var variable = run.columns()[*choice.listed];
+    const Status listed = List(run.keys.at(variable), run.stage->center == variable, &targets);
+    if (absl::IsResourceExhausted(listed)) {
+      choice.filtered.push_back(*choice.listed);
+    } else {
+      QR_RETURN_IF_ERROR(listed);
+      fragment->key_column = choice.listed;
+    }
+  }
+  for (const size_t column : choice.filtered) {
+    const KeySource& source = run.keys.at(run.columns()[column]);
+    KeyFilter& filter = fragment->filters.emplace_back(
+        KeyFilter::ForKeys(column, static_cast<size_t>(source.count)));
+    QR_RETURN_IF_ERROR(ForEach(source, /*once=*/false, [&filter](TermId, std::string_view encoded) {
+      filter.Add(encoded);
+      return OkStatus();
+    }));
+  }
+  return targets;
+}
+
+std::string KeysText(const StageRun& run, const KeyChoice& choice,
+                     const std::vector<std::string>& variables) {
+  std::string text;
+  const auto add = [&](std::string_view form, size_t column) {
+    const Var variable = run.columns()[column];
+    StrAppend(&text, ", ", form, " of ?", variables[variable.index], " (about ",
+              static_cast<uint64_t>(run.keys.at(variable).count), ")");
+  };
+  if (choice.listed) add("keys", *choice.listed);
+  for (const size_t column : choice.filtered) add("Bloom filter", column);
+  return text;
+}
+
+}  // namespace quadraft::sparql

@@ -1,0 +1,47 @@
+// Turns the values that earlier stages have found into the keys of a later one.
+#ifndef QUADRAFT_SPARQL_GATHER_JOIN_KEYS_H_
+#define QUADRAFT_SPARQL_GATHER_JOIN_KEYS_H_
+
+#include <string>
+#include <vector>
+
+#include "sparql/gather/exchange.h"
+#include "sparql/gather/stage_order.h"
+
+namespace quadraft::sparql {
+
+class JoinKeys {
+ public:
+  // A shard's list of keys ends at this size. Longer keys travel as a filter instead.
+  static constexpr size_t kListBytesMax = 4u << 20;
+
+  // All arguments must outlive the object. `terms` has the ids of the tables.
+  JoinKeys(const ShardSource& shards, const GatheredTerms& terms, ExecContext* budget)
+      : shards_(shards), terms_(terms), budget_(budget) {}
+
+  // Adds the chosen keys of a stage to its fragment, and returns the shards that must run it.
+  StatusOr<FragmentTargets> Attach(const StageRun& run, KeyChoice choice, Fragment* fragment) const;
+
+  // Returns each key once.
+  StatusOr<std::vector<rdf::Term>> TermsOf(const KeySource& source) const;
+
+ private:
+  using Visit = absl::FunctionRef<Status(TermId, std::string_view encoded)>;
+
+  // With `once`, no key is visited twice, which takes memory.
+  Status ForEach(const KeySource& source, bool once, Visit visit) const;
+  // Returns ResourceExhausted, and leaves *targets as it is, if the keys are too many or too long.
+  Status List(const KeySource& source, bool routed, FragmentTargets* targets) const;
+
+  const ShardSource& shards_;
+  const GatheredTerms& terms_;
+  ExecContext* const budget_;
+};
+
+// Says for EXPLAIN which keys a stage gets, beginning with a comma.
+std::string KeysText(const StageRun& run, const KeyChoice& choice,
+                     const std::vector<std::string>& variables);
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_GATHER_JOIN_KEYS_H_

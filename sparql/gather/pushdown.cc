@@ -1,0 +1,232 @@
+#include "sparql/gather/pushdown.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sparql/algebra/clone.h"
+#include "sparql/exec/solutions.h"
+#include "sparql/fragment/locality.h"
+#include "sparql/fragment/summary.h"
+#include "sparql/gather/gathered_data.h"
+#include "sparql/gather/gathered_view.h"
+#include "sparql/gather/join_keys.h"
+
+namespace quadraft::sparql {
+namespace {
+
+bool HasPath(const Stage& stage) {
+  return stage.kind == Stage::Kind::kPath || std::ranges::any_of(stage.children, HasPath);
+}
+
+Fragment FragmentWith(OwnedPattern pattern, const Query& query, const GatherOptions& options) {
+  return {.variables = query.variables,
+          .dataset = query.dataset,
+          .grants = options.grants,
+          .pattern = std::move(pattern),
+          .now = options.limits.now};
+}
+
+}  // namespace
+
+Fragment TakeFragment(const Query& query, const GatherOptions& options, Stage* stage) {
+  Fragment fragment = FragmentWith(std::move(stage->pattern), query, options);
+  fragment.columns = stage->slot->value_variables;
+  return fragment;
+}
+
+Pushdown::Pushdown(Query residual, Stage root, std::shared_ptr<Gatherer> gatherer, bool explains)
+    : gatherer_(std::move(gatherer)),
+      options_(gatherer_->options()),
+      budget_(&gatherer_->data().budget),
+      residual_(std::move(residual)),
+      stages_(std::move(root)),
+      root_(&stages_),
+      terms_(&gatherer_->data().terms) {
+  if (explains) options_.cache = nullptr;
+  if (stages_.kind != Stage::Kind::kNone && residual_.form != QueryForm::kDescribe &&
+      !ReadsQuads(*residual_.pattern) && !HasPath(stages_)) {
+    terms_ = &own_terms_.emplace(nullptr, budget_, &gatherer_->data().pages);
+  }
+}
+
+std::shared_ptr<const store::ReadView> Pushdown::ViewWithoutQuads() const {
+  if (!own_terms_) return nullptr;
+  return NewTermsView({shared_from_this(), terms_}, options_.shards->timestamp());
+}
+
+Task<Status> Pushdown::Run() {
+  if (stages_.kind == Stage::Kind::kNone) co_return OkStatus();
+  while (true) {
+    Closure advance = [self = shared_from_this()] { self->status_ = self->Advance(); };
+    co_await RunOffloaded(*options_.executor, std::move(advance));
+    gatherer_->link().Report(std::exchange(counts_, {}));
+    gatherer_->ShowProgress();
+    if (!status_.ok())
+      co_return current_ == nullptr ? status_ : NameWhatDoesNotFit(status_, "rows of " + summary_);
+    if (root_.done) break;
+    if (exchange_) {
+      std::vector<ShardMessage> questions = std::exchange(messages_, {});
+      QR_CO_ASSIGN_OR_RETURN(messages_, co_await gatherer_->link().Ask(std::move(questions)));
+    } else {
+      Gatherer::Work work = [self = shared_from_this()](const GatherRun& run) {
+        return self->EvaluatePath(run);
+      };
+      QR_CO_RETURN_IF_ERROR(co_await gatherer_->Evaluate(std::move(work)));
+    }
+  }
+  // To resolve a dataset may take a list of the graphs.
+  if (own_terms_) residual_.dataset = {};
+  co_return OkStatus();
+}
+
+Status Pushdown::Advance() {
+  while (true) {
+    if (exchange_) QR_RETURN_IF_ERROR(TakeUnits());
+    if (exchange_) {
+      messages_ = exchange_->Questions();
+      return OkStatus();
+    }
+    if (current_ != nullptr) QR_RETURN_IF_ERROR(current_->table->Finish());
+    NextStage next{.needs_estimates =
+                       options_.limits.estimate_only && !UnestimatedStages(&root_).empty()};
+    if (!next.needs_estimates) next = FindNextStage(&root_);
+    current_ = next.run;
+    if (root_.done) return OkStatus();
+    if (next.needs_estimates) {
+      AskForEstimates();
+      continue;
+    }
+    QR_RETURN_IF_ERROR(Begin(current_));
+    if (current_->table == nullptr) return OkStatus();
+  }
+}
+
+Status Pushdown::TakeUnits() {
+  GatherCounts of_estimates;
+  QR_RETURN_IF_ERROR(exchange_->TakeReplies(std::exchange(messages_, {}),
+                                            current_ == nullptr ? &of_estimates : &counts_));
+  bool enough = false;
+  while (!enough) {
+    const std::optional<Exchange::Unit> unit = exchange_->TakeUnit();
+    if (!unit) break;
+    if (current_ == nullptr) {
+      QR_RETURN_IF_ERROR(TakeEstimates(*unit));
+      break;
+    }
+    QR_RETURN_IF_ERROR(current_->table->AddUnit(*unit, terms_));
+    // Different shards may have sent equal rows.
+    const uint64_t rows = current_->stage->distinct_rows ? unit->rows : current_->table->rows();
+    enough = rows >= current_->stage->enough_rows.value_or(kAllRows);
+  }
+  if (enough || exchange_->ended()) exchange_.reset();
+  return OkStatus();
+}
+
+// Buckets are hashes, so one shard is a sample of all. A local one costs no round trip.
+void Pushdown::AskForEstimates() {
+  Fragment fragment = FragmentWith(NewPattern(PatternKind::kUnion), residual_, options_);
+  fragment.estimates = true;
+  for (const StageRun* const run : UnestimatedStages(&root_))
+    fragment.pattern->children.push_back(
+        NewProjection(ClonePattern(*run->stage->pattern), run->columns()));
+  const GatheredData& data = gatherer_->data();
+  const size_t sample =
+      data.local.empty()
+          ? Fingerprint64(SummaryOf(*fragment.pattern, fragment.variables)) % data.remote.size()
+          : data.local.begin()->first;
+  exchange_.emplace(options_, budget_, fragment, FragmentTargets{{sample, nullptr}},
+                    /*stops_early=*/false);
+}
+
+Status Pushdown::TakeEstimates(const Exchange::Unit& unit) {
+  const auto malformed = [&unit] {
+    return DataLoss("the estimates of shard ", unit.report.id, " are malformed");
+  };
+  if (unit.pages->size() != 1) return malformed();
+  QR_ASSIGN_OR_RETURN(const PageStore::Bytes bytes, unit.pages->Get(0));
+  QR_ASSIGN_OR_RETURN(const RowPage page, RowPage::Decode(*bytes, 1));
+  const auto shards = static_cast<double>(options_.shards->shard_count());
+  size_t row = 0;
+  const auto next = [&] {
+    return static_cast<double>(store::IdValueOf(page.cell(row++, 0)) - store::kInlineBias);
+  };
+  for (StageRun* const run : UnestimatedStages(&root_)) {
+    if (row + run->columns().size() >= page.rows()) return malformed();
+    const double rows = std::max(1.0, next());
+    run->estimate = {.rows = rows * shards};
+    for (const Var variable : run->columns()) {
+      // Subjects differ from shard to shard, and other values as far as they do from row to row.
+      const double values = std::min(rows, next());
+      const double own = run->stage->center == variable ? values : values * values / rows;
+      run->estimate->distinct.push_back(std::max(values, own * shards));
+    }
+  }
+  return OkStatus();
+}
+
+// A path gets its table from EvaluatePath.
+Status Pushdown::Begin(StageRun* run) {
+  Stage& stage = *run->stage;
+  if (stage.kind == Stage::Kind::kValues) return CopyValues(run);
+  const bool is_path = stage.kind == Stage::Kind::kPath;
+  const size_t shards = is_path ? 1 : options_.shards->shard_count();
+  const KeyChoice choice = ChooseKeys(*run, shards, options_.limits.fast_paths.eager && !is_path);
+  summary_ = SummaryOf(*stage.pattern, residual_.variables);
+  keys_text_ = KeysText(*run, choice, residual_.variables);
+  const JoinKeys keys(*options_.shards, *terms_, budget_);
+  if (options_.limits.estimate_only) {
+    NewTable(run);
+    run->table->Pretend(ExpectedOf(*run));
+  } else if (!is_path) {
+    NewTable(run);
+    Fragment fragment = TakeFragment(residual_, options_, &stage);
+    QR_ASSIGN_OR_RETURN(const FragmentTargets targets, keys.Attach(*run, choice, &fragment));
+    exchange_.emplace(options_, budget_, fragment, targets, stage.enough_rows.has_value());
+  } else if (choice.listed) {
+    const Var variable = run->columns()[*choice.listed];
+    QR_ASSIGN_OR_RETURN(std::vector<rdf::Term> starts, keys.TermsOf(run->keys.at(variable)));
+    JoinWithKeys(variable, std::move(starts), &stage.pattern);
+  }
+  return OkStatus();
+}
+
+void Pushdown::NewTable(StageRun* run) {
+  const char* const name = run->stage->kind == Stage::Kind::kPath ? "gathered path" : "fragment";
+  run->table =
+      std::make_shared<StageTable>(budget_, run->columns().size(), name, summary_ + keys_text_);
+  run->stage->slot->table = run->table;
+}
+
+// The residual query keeps its own terms, and this table serves only as a source of keys.
+Status Pushdown::CopyValues(StageRun* run) {
+  summary_ = "VALUES";
+  run->table = std::make_shared<StageTable>(budget_, run->columns().size(), "", "");
+  Batch one;
+  for (const auto& row : run->stage->slot->value_rows) {
+    one.Reset(row.size());
+    one.rows = 1;
+    for (size_t column = 0; column < row.size(); ++column) {
+      QR_ASSIGN_OR_RETURN(one.columns[column].emplace_back(),
+                          row[column] ? terms_->Intern(*row[column], /*assumed=*/true) : kNoTerm);
+    }
+    QR_RETURN_IF_ERROR(run->table->AddBatch(one));
+  }
+  return OkStatus();
+}
+
+// Each level of the path misses the next one, which a round then fetches.
+Status Pushdown::EvaluatePath(const GatherRun& gathered) {
+  NewTable(current_);
+  QR_ASSIGN_OR_RETURN(
+      const auto solutions,
+      Solutions::Open(*current_->stage->pattern, residual_.variables, residual_.dataset,
+                      gathered.view, gathered.limits, current_->columns()));
+  Batch batch;
+  do {
+    QR_RETURN_IF_ERROR(solutions->Next(&batch).status());
+    if (!gathered.missed()) QR_RETURN_IF_ERROR(current_->table->AddBatch(batch));
+  } while (batch.rows > 0);
+  return OkStatus();
+}
+
+}  // namespace quadraft::sparql

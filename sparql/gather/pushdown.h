@@ -1,0 +1,74 @@
+// Fills the tables of a query's stages (sparql/fragment/stages.h), one stage after the other.
+//
+//   Stage root = CutIntoStages(&query);
+//   const auto pushdown = std::make_shared<Pushdown>(std::move(query), std::move(root), gatherer);
+//   QR_CO_RETURN_IF_ERROR(co_await pushdown->Run());
+//   StartQuery(CloneQuery(pushdown->residual()), ...);
+#ifndef QUADRAFT_SPARQL_GATHER_PUSHDOWN_H_
+#define QUADRAFT_SPARQL_GATHER_PUSHDOWN_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/task.h"
+#include "sparql/gather/exchange.h"
+#include "sparql/gather/gatherer.h"
+#include "sparql/gather/stage_order.h"
+
+namespace quadraft::sparql {
+
+// Takes the pattern out of a stage of `query`, and returns its fragment without keys.
+Fragment TakeFragment(const Query& query, const GatherOptions& options, Stage* stage);
+
+class Pushdown : public std::enable_shared_from_this<Pushdown> {
+ public:
+  // `root` may have the kind kNone. With `explains`, no cache is used, so that the plan shows the
+  // shards' work, and does not tell whether a hidden graph was written.
+  Pushdown(Query residual, Stage root, std::shared_ptr<Gatherer> gatherer, bool explains);
+
+  // Call it once, on the event loop.
+  Task<Status> Run();
+
+  // Its copies must not outlive this object.
+  const Query& residual() const { return residual_; }
+  // If the residual query reads no quads, this returns the view that it must run over. Otherwise it
+  // returns null, and the query runs in the gatherer's rounds.
+  std::shared_ptr<const store::ReadView> ViewWithoutQuads() const;
+
+ private:
+  // Takes the replies in messages_, and goes on until it has questions there, or has come to a path
+  // or to the end. It and the methods below run on a worker.
+  Status Advance();
+  Status TakeUnits();
+  void AskForEstimates();
+  Status TakeEstimates(const Exchange::Unit& unit);
+  Status Begin(StageRun* run);
+  void NewTable(StageRun* run);
+  Status CopyValues(StageRun* run);
+  Status EvaluatePath(const GatherRun& gathered);
+
+  // This comes first, because the other members give memory back to it.
+  const std::shared_ptr<Gatherer> gatherer_;
+  GatherOptions options_;
+  ExecContext* const budget_;
+  Query residual_;
+  Stage stages_;
+  StageRun root_;
+  // Without quads to join with, terms need not be looked up in the node's dictionary.
+  std::optional<GatheredTerms> own_terms_;
+  GatheredTerms* terms_;
+
+  // The stage whose table is being filled. It is null while estimates are fetched.
+  StageRun* current_ = nullptr;
+  std::string summary_, keys_text_;
+  std::optional<Exchange> exchange_;
+  std::vector<ShardMessage> messages_;
+  GatherCounts counts_;
+  Status status_;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_GATHER_PUSHDOWN_H_

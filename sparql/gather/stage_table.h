@@ -1,0 +1,80 @@
+// The rows of one stage of a query (sparql/fragment/stages.h), as ids. They spill when memory is
+// short.
+#ifndef QUADRAFT_SPARQL_GATHER_STAGE_TABLE_H_
+#define QUADRAFT_SPARQL_GATHER_STAGE_TABLE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "sparql/exec/explain.h"
+#include "sparql/exec/solution_table.h"
+#include "sparql/fragment/row_page.h"
+#include "sparql/gather/exchange.h"
+#include "sparql/gather/gathered_terms.h"
+
+namespace quadraft::sparql {
+
+// What the shards are expected to send for a stage that gets no keys.
+struct StageEstimate {
+  double rows = 0;
+  // The number of different values in each column.
+  std::vector<double> distinct;
+};
+
+class StageTable : public SolutionTable {
+ public:
+  // `budget` must outlive the table. EXPLAIN shows `name` and `details`.
+  StageTable(ExecContext* budget, size_t columns, std::string name, std::string details);
+
+  // Call Finish after the last of these.
+  Status AddUnit(const Exchange::Unit& unit, GatheredTerms* terms);
+  Status AddBatch(const Batch& batch);
+  Status Finish();
+  // Makes an empty table stand for these rows, in a plan that will not run.
+  void Pretend(StageEstimate estimate) { pretended_ = std::move(estimate); }
+
+  uint64_t rows() const { return rows_; }
+
+  double ExpectedRows() const override;
+  double DistinctValues(size_t column) const override;
+  bool IsAlwaysBound(size_t column) const override { return columns_[column].always_bound; }
+  size_t batch_count() const override { return batches_.size(); }
+  Status ReadBatch(size_t number, Batch* batch) const override;
+  void Describe(ReportedOperator* report) const override;
+
+ private:
+  struct Column {
+    void Add(TermId id);
+
+    // The ids of the batch that is being filled.
+    std::vector<TermId> ids;
+    bool always_bound = true;
+    // The hashes of the values that begin with `level` zeros (Gibbons, "Distinct Sampling", 2001).
+    absl::flat_hash_set<uint64_t> sample;
+    int level = 0;
+  };
+
+  Status AddPage(const RowPage& page, GatheredTerms* terms);
+  Status EndRow() { return ++rows_ % kBatchRows == 0 ? StoreBatch() : OkStatus(); }
+  Status StoreBatch();
+
+  ExecContext* const budget_;
+  const std::string name_, details_;
+  std::vector<Column> columns_;
+  uint64_t rows_ = 0;
+  // All batches but the last are full. Reading one may fill the store's cache.
+  mutable PageStore batches_;
+  std::optional<StageEstimate> pretended_;
+  std::vector<ReportedOperator> units_;
+};
+
+// Returns the line of a unit in a plan.
+ReportedOperator ReportOfUnit(const Exchange::Unit& unit);
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_GATHER_STAGE_TABLE_H_

@@ -1,0 +1,22 @@
+// Writes the answer of a query straight from the units of its only fragment. A unit is dropped once
+// it is written, so the answer may be larger than memory and spill space.
+#ifndef QUADRAFT_SPARQL_GATHER_STREAMED_FRAGMENT_H_
+#define QUADRAFT_SPARQL_GATHER_STREAMED_FRAGMENT_H_
+
+#include <memory>
+
+#include "sparql/fragment/stages.h"
+#include "sparql/gather/gathered_query.h"
+
+namespace quadraft::sparql {
+
+// Returns true if the residual query applies nothing but OFFSET and LIMIT to the rows of `root`.
+bool StreamsFromFragment(const Query& residual, const Stage& root);
+
+StatusOr<std::shared_ptr<GatheredQuery>> StartStreamedFragment(Query residual, Stage root,
+                                                               std::shared_ptr<Gatherer> gatherer,
+                                                               ResultFormat format);
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_GATHER_STREAMED_FRAGMENT_H_

@@ -1,0 +1,60 @@
+#include "sparql/update/scan_recorder.h"
+
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "sparql/update/read_patterns.h"
+#include "store/read/term_id.h"
+
+namespace quadraft::sparql {
+namespace {
+
+constexpr std::array kLockedPositions = {&txn::ReadPattern::subject, &txn::ReadPattern::predicate,
+                                         &txn::ReadPattern::object, &txn::ReadPattern::graph};
+
+// Returns nullopt if no quad matches both patterns.
+std::optional<txn::ReadPattern> Overlap(const txn::ReadPattern& a, const txn::ReadPattern& b) {
+  for (const auto position : kLockedPositions) {
+    if (a.*position && b.*position && a.*position != b.*position) return std::nullopt;
+  }
+  txn::ReadPattern both;
+  for (const auto position : kLockedPositions)
+    both.*position = a.*position ? a.*position : b.*position;
+  return both;
+}
+
+}  // namespace
+
+std::unique_ptr<store::QuadScan> ScanRecorder::Scan(const store::ScanSpec& spec) const {
+  store::ColumnBatch rows;
+  if (QR_MUTANT("empty-scan-not-locked") && view_->Scan(spec)->Next(&rows).value_or(0) == 0)
+    return view_->Scan(spec);
+  std::array<TermId, 4> ids;
+  for (size_t column = 0; column < spec.prefix.size(); ++column)
+    ids[static_cast<size_t>(store::PermutationColumns(spec.permutation)[column])] =
+        spec.prefix[column];
+  if (scans_.size() <= kReadPatternsMax) scans_.insert(ids);
+  return view_->Scan(spec);
+}
+
+// A change outside the scans leaves this evaluation as it is, and one outside `reads` leaves any.
+std::vector<txn::ReadPattern> ScanRecorder::Narrow(std::vector<txn::ReadPattern> reads) const {
+  if (scans_.size() > kReadPatternsMax) return reads;
+  std::vector<txn::ReadPattern> narrowed;
+  for (const std::array<TermId, 4>& ids : scans_) {
+    txn::ReadPattern scan;
+    for (size_t i = 0; i < ids.size(); ++i) {
+      if (ids[i] == store::kNoTerm) continue;
+      StatusOr<rdf::Term> term = view_->Lookup(ids[i]);
+      if (!term.ok()) return reads;
+      scan.*kLockedPositions[i] = *std::move(term);
+    }
+    for (const txn::ReadPattern& read : reads) {
+      if (auto both = Overlap(scan, read)) narrowed.push_back(*std::move(both));
+    }
+    if (narrowed.size() > kReadPatternsMax) return reads;
+  }
+  return narrowed;
+}
+
+}  // namespace quadraft::sparql
