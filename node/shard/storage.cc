@@ -35,6 +35,13 @@ Status GuardAgainstOlderPrograms(Disk& disk) {
   return ReplaceFile(disk, folder, file, "").status();
 }
 
+// The mark must not be a valid number file. A misdirected write could otherwise put it in the place
+// of `log/shards` or `log/elastic`, where it would pass for a number of shards.
+Status WriteDenseMark(Disk& disk) {
+  QR_RETURN_IF_ERROR(store::CreateDirectoryDurably(disk, kLogFolder));
+  return ReplaceFile(disk, std::string(kLogFolder), std::string(kDenseFile), "is dense").status();
+}
+
 }  // namespace
 
 StatusOr<std::unique_ptr<Storage>> Storage::Open(Env& env, Options options) {
@@ -76,8 +83,7 @@ Status Storage::ChooseLayout() {
 
 Status Storage::AllowDense() {
   if (marked_dense_ || options_.held_back) return OkStatus();
-  if (!env_.disk().Exists(kDenseFile))
-    QR_RETURN_IF_ERROR(WriteNumberFile(env_.disk(), kDenseFile, kFormatsWithDenseLayout));
+  if (!env_.disk().Exists(kDenseFile)) QR_RETURN_IF_ERROR(WriteDenseMark(env_.disk()));
   QR_RETURN_IF_ERROR(GuardAgainstOlderPrograms(env_.disk()));
   marked_dense_ = true;
   return OkStatus();

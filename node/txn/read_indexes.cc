@@ -13,7 +13,7 @@ namespace {
 std::vector<LogIndex> DecodePromisedIndexes(std::string_view answer) {
   std::string copy;
   if (QR_MUTANT("read-indexes-from-freed-memory")) {
-    copy = std::string(answer);
+    copy.append(answer);
     answer = copy;
     // A short string has no buffer to free, so only an answer for many shards shows the bug.
     if (copy.size() > std::string().capacity()) std::string().swap(copy);

@@ -82,7 +82,8 @@ class ReadIndexes {
 
   const Parts parts_;
   const std::function<ShardLeader*(GroupId)> leader_of_;
-  // The requests that leave at the end of this poll, by leader and by whether they have a timestamp.
+  // The requests that leave at the end of this poll, by leader and by whether they have a
+  // timestamp.
   std::map<std::pair<NodeId, bool>, Request> waiting_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -35,8 +35,8 @@ class ShardReadService {
  public:
   // How long opening a view may take.
   static constexpr Duration kOpenTimeout = milliseconds(900);
-  // A question that takes longer gets an empty answer, and its sender repeats it while the work goes
-  // on. So the sender can tell a long fragment from a dead replica.
+  // A question that takes longer gets an empty answer, and its sender repeats it while the work
+  // goes on. So the sender can tell a long fragment from a dead replica.
   static constexpr Duration kAnswerWaitMax = milliseconds(400);
   // A reading is dropped after one to two of these without a request.
   static constexpr Duration kIdleMax = seconds(15);

@@ -17,8 +17,8 @@ bool NamesGraph(const Pattern* pattern, const Dataset& dataset, std::string_view
 // Returns a view whose default graph has the triples of `quads`.
 StatusOr<std::shared_ptr<const store::ReadView>> ViewOfTriples(const std::vector<rdf::Quad>& quads);
 
-// `view` is a result of ViewOfTriples. Returns true if the query then needs no stored quad, and must
-// run over `view`. Returns InvalidArgument if FROM merges the graph with another.
+// `view` is a result of ViewOfTriples. Returns true if the query then needs no stored quad, and
+// must run over `view`. Returns InvalidArgument if FROM merges the graph with another.
 StatusOr<bool> AnswerVirtualGraph(std::string_view iri,
                                   const std::shared_ptr<const store::ReadView>& view,
                                   const QueryLimits& limits, Query* query);

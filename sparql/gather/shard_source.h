@@ -35,7 +35,7 @@ class ShardSource {
   // Returns the view of a shard that this node reads itself, or null for any other shard. All these
   // views share one dictionary, which may learn terms at any time.
   virtual std::shared_ptr<const store::ReadView> LocalView(size_t shard) const = 0;
-  // Returns the version of a local view, if it is known. Views with one version have the same quads.
+  // Returns the version of a local view, if it is known. Views with one version have equal quads.
   virtual std::optional<Hash128> VersionOf(size_t shard) const { return std::nullopt; }
 
   // Has a ShardReader (shard_reader.h) of `shard` answer `question`. Call it on the event loop, for

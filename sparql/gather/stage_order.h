@@ -51,7 +51,7 @@ struct KeyChoice {
 };
 
 struct NextStage {
-  // The caller must fill this stage's table. It is null when all are filled, or with the flag below.
+  // The caller must fill this stage's table. It is null when all are filled, or with the next flag.
   StageRun* run = nullptr;
   // The caller must set the estimates of UnestimatedStages, and call again.
   bool needs_estimates = false;
