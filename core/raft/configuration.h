@@ -77,6 +77,9 @@ class Configuration {
   bool IsWitness(NodeId node) const { return state_.witnesses.Contains(node); }
   bool IsMember(NodeId node) const { return IsVoter(node) || IsLearner(node); }
   NodeSet Members() const { return Union(voters_, state_.learners); }
+  // Only the system group of a large elastic cluster has this many learners. Work that involves
+  // every member is avoided there (docs/scaling.md).
+  bool has_many_learners() const { return state_.learners.size() > kLearnersMaxBeforeElastic; }
   bool joint() const { return state_.voters.joint(); }
   const Contact& ContactOf(NodeId node) const;  // An empty one when nothing is known.
 

@@ -66,6 +66,8 @@ struct Progress {
   uint64_t acked_round = 0;
   uint64_t promised_round = 0;  // The last one whose lease it promised.
   MonotonicTime last_heard;
+  // In a group with many learners, a learner gets no heartbeat before this time.
+  MonotonicTime heartbeat_due;
   bool quiesced = false;  // It said that it sleeps, and has been told nothing since.
   // Round trips: of one heartbeat at a time.
   Estimate round_trip;

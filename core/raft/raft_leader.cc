@@ -7,6 +7,18 @@
 #include "core/raft/raft.h"
 
 namespace quadraft::raft {
+namespace {
+
+// Learners never campaign, so they need only enough heartbeats to count as present. Each has its
+// own phase, which spreads the leader's work over the interval.
+MonotonicTime NextLearnerHeartbeat(NodeId learner, MonotonicTime now, const Options& options) {
+  constexpr int64_t kPhases = 32;
+  const Duration interval = std::max(options.check_quorum_timeout_min / kHeartbeatsPerTimeout, Duration(1));
+  const Duration phase = interval * static_cast<int64_t>(learner.value() % kPhases) / kPhases;
+  return now + interval - (now.time_since_epoch() + phase) % interval;
+}
+
+}  // namespace
 
 // It could not say what comes of a proposal.
 Status Raft::WitnessLeads() const {
@@ -190,6 +202,10 @@ void Raft::BroadcastHeartbeat(Leader& leader, Audience audience) {
   }
   for (Progress& peer : leader.peers) {
     if (skips_learners && !configuration().IsVoter(peer.node)) continue;
+    if (configuration().has_many_learners() && !configuration().IsVoter(peer.node)) {
+      if (now_ < peer.heartbeat_due) continue;
+      peer.heartbeat_due = NextLearnerHeartbeat(peer.node, now_, options_);
+    }
     const LogIndex commit =
         QR_MUTANT("heartbeat-commits-beyond-match") ? commit_ : std::min(commit_, peer.match);
     peer.sent_commit = std::max(peer.sent_commit, commit);

@@ -32,6 +32,8 @@ bool Raft::quiesced() const {
 bool Raft::IsIdle(const Leader& leader) const {
   if (commit_ != log_.last_index() || log_.stable_index() != log_.last_index()) return false;
   if (!leader.reads.empty()) return false;
+  // Watching all those nodes would cost more than their rare heartbeats.
+  if (configuration().has_many_learners()) return false;
   if (leader.transferee != NodeId{} || configuration().joint() || !IsVoter()) return false;
   for (const Progress& peer : leader.peers) {
     const Health health = health_->Of(peer.node);

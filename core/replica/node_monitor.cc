@@ -35,7 +35,7 @@ BatchHead NodeMonitor::Head(NodeId to) {
   peer.last_sent = now_;
   peer.tell = false;
   head.incarnation = incarnation_;
-  head.beat = Beats(peer) ? options_.heartbeat_interval_min : Duration(0);
+  head.beat = Beats(peer) ? interval_ : Duration(0);
   if (now_ < long_turns_until_) {
     head.beat = std::max(head.beat, options_.election_timeout_max / raft::kHeartbeatsPerTimeout);
   }
@@ -62,10 +62,18 @@ void NodeMonitor::RemoveSleeper(NodeId node) {
   peer.silent = false;  // Of() judges by the last word from here on.
 }
 
+Duration NodeMonitor::WantedInterval() const {
+  const int64_t partners = std::ranges::count_if(peers_, [this](const auto& row) { return Beats(row.second); });
+  const int64_t stretch = std::min((partners + kPartnersPerInterval - 1) / kPartnersPerInterval, kStretchMax);
+  // No partner waits longer than the longest election timeout.
+  const Duration longest = options_.election_timeout_max / raft::kHeartbeatsPerTimeout;
+  return std::max(options_.heartbeat_interval_min, std::min(stretch * options_.heartbeat_interval_min, longest));
+}
+
 // At multiples of the beat's interval, with the heartbeats of the groups that are awake.
 void NodeMonitor::Arm(MonotonicTime now) {
   if (next_tick_ != MonotonicTime::max()) return;
-  const MonotonicTime next = now + options_.heartbeat_interval_min;
+  const MonotonicTime next = now + interval_;
   next_tick_ = next - next.time_since_epoch() % options_.heartbeat_interval_min;
 }
 
@@ -91,12 +99,14 @@ void NodeMonitor::Tick(MonotonicTime now, std::vector<NodeId>* silent, std::vect
   // We stood still: what the others said may wait behind this tick.
   if (now - next_tick_ > interval) excused_until_ = now + 2 * interval;
   next_tick_ = MonotonicTime::max();
+  const Duration promised = std::exchange(interval_, WantedInterval());
   for (auto& [node, peer] : peers_) {
     // Who relies on us says so all the time.
     if (peer.last_heard + options_.check_quorum_timeout_min < now) peer.relies = false;
     if (!Beats(peer) && !peer.tell) continue;
     Arm(now);
-    if (peer.last_sent + interval / 2 <= now) beats->push_back(node);
+    // Every partner must hear of a longer interval before it begins.
+    if (interval_ > promised || peer.last_sent + interval_ / 2 <= now) beats->push_back(node);
     const MonotonicTime since = std::max(peer.last_heard, peer.relied_since);
     if (peer.sleepers == 0 || peer.silent || now < excused_until_ || now < since + Timeout(peer)) {
       continue;

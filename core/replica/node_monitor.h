@@ -10,6 +10,9 @@
 // (`beat`), whether it relies on the receiver for that (`relies`, and then it is answered alike),
 // and in which life it is (`incarnation`). How long a silence is borne is measured as followers
 // measure their leaders (core/raft/pace.h).
+//
+// A node with many partners beats less often, so that its idle traffic stays about the same. Its
+// batches announce the interval, and its partners wait that much longer for it.
 #ifndef QUADRAFT_CORE_REPLICA_NODE_MONITOR_H_
 #define QUADRAFT_CORE_REPLICA_NODE_MONITOR_H_
 
@@ -28,6 +31,9 @@ namespace quadraft::replica {
 
 class NodeMonitor : public raft::PeerHealth {
  public:
+  // The interval grows by the shortest one for every so many partners, up to kStretchMax times.
+  static constexpr int64_t kPartnersPerInterval = 6, kStretchMax = 4;
+
   // `speaks`: this node's wire version; below kWireVersionQuiesce nobody is watched. `incarnation`:
   // this life's, not zero.
   NodeMonitor(const raft::Options& options, uint32_t speaks, uint64_t incarnation)
@@ -84,11 +90,13 @@ class NodeMonitor : public raft::PeerHealth {
   };
   bool Beats(const Peer& peer) const { return peer.sleepers > 0 || peer.relies; }
   Duration Timeout(const Peer& peer) const;
+  Duration WantedInterval() const;
   void Arm(MonotonicTime now);
 
   const raft::Options options_;
   const uint32_t speaks_;
   const uint64_t incarnation_;
+  Duration interval_ = options_.heartbeat_interval_min;
   MonotonicTime now_{Duration(0)};
   MonotonicTime next_tick_ = MonotonicTime::max();
   MonotonicTime excused_until_{Duration(0)};

@@ -72,6 +72,34 @@ class Sleep : public testing::Test {
   std::unique_ptr<TestCluster> cluster_;
 };
 
+TEST_F(Sleep, NodeWithManyPartnersBeatsLessOftenAndIsNotTakenForDead) {
+  Make(2 * NodeMonitor::kPartnersPerInterval + 1, 1, 1);
+  ASSERT_TRUE(WaitForSleep());
+  const int leader = LeaderOf(1);
+  const HostCounters& follower = cluster_->host(cluster_->Follower()).counters();
+  const uint64_t before = follower.batches_received;
+  cluster_->world.RunFor(seconds(1));
+  EXPECT_NEAR(follower.batches_received - before, 50, 2);
+  EXPECT_EQ(follower.nodes_silent, 0u);
+  cluster_->process(leader).Crash();
+  EXPECT_TRUE(cluster_->world.RunUntilTrue([&] { return AllLed(leader); }, seconds(1)));
+}
+
+TEST_F(Sleep, ManyLearnersGetFewHeartbeatsAndAllEntries) {
+  constexpr int kVoters = 3, kNodes = kVoters + raft::kLearnersMaxBeforeElastic + 1;
+  TestCluster cluster(kNodes, 1, {}, 1, {}, kVoters);
+  const int leader = cluster.WaitForLeader();
+  ASSERT_TRUE(cluster.Write(leader, "first").ok());
+  for (int node = kVoters + 1; node <= kNodes; ++node)
+    ASSERT_EQ(cluster.Change(leader, {.changes = {{raft::ChangeKind::kAddLearner, NodeId(node)}}}), OkStatus());
+  cluster.world.RunFor(seconds(1));
+  const uint64_t before = cluster.host(kNodes).counters().batches_received;
+  cluster.world.RunFor(seconds(1));
+  EXPECT_NEAR(cluster.host(kNodes).counters().batches_received - before, 4, 1);
+  ASSERT_TRUE(cluster.Write(leader, "second").ok());
+  EXPECT_TRUE(cluster.Converge(milliseconds(20)));
+}
+
 TEST_F(Sleep, ManyGroupsSayNoMoreThanOne) {
   uint64_t sent[2];
   for (const int groups : {1, 300}) {
