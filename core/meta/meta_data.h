@@ -23,7 +23,7 @@
 
 namespace quadraft::meta {
 
-inline constexpr uint32_t kShardsMax = 4096;
+inline constexpr uint32_t kShardsMax = 16384;
 
 struct ShardRow {
   ShardId id;

@@ -31,7 +31,7 @@
 namespace quadraft::txn {
 
 // The most participants that one transaction may have.
-inline constexpr size_t kParticipantsMax = 4096;
+inline constexpr size_t kParticipantsMax = kShardBucketCount;
 
 // Identifies one attempt of one transaction. Ids are ordered by age: in a conflict, the lower one
 // waits and the higher one gives up.

@@ -33,7 +33,8 @@ std::string ShardProbe(uint32_t shard) {
 
 // Finds the number of shards of a program without RpcMethod::kShardCount, by binary search.
 Task<StatusOr<ShardCount>> ProbeShardCount(RpcEndpoint& rpc, NodeId peer) {
-  uint32_t least = 1, most = meta::kShardsMax;
+  constexpr uint32_t kShardsMaxOfOlderPrograms = 4096;
+  uint32_t least = 1, most = kShardsMaxOfOlderPrograms;
   while (least < most) {
     const uint32_t shard = least + (most - least) / 2;
     const auto answer =
