@@ -43,6 +43,19 @@ constexpr std::string_view kSpillFolder = "spill";  // Temporary files of querie
 
 Task<StatusOr<std::string>> NoSignature() { co_return std::string(); }
 
+// In a large cluster, a node announces its start only to the system group's voters and to its
+// partners. Any other node learns of it from the refusal of its next call.
+raft::NodeSet NodesToGreet(NodeId self, const raft::Configuration& members, const txn::RecordTable& records) {
+  if (!members.has_many_learners()) return members.Members();
+  raft::NodeSet nodes(members.voters());
+  const placement::Directory directory = placement::ReadDirectory(records).value_or(placement::Directory());
+  for (const placement::ShardRow& row : directory.shards) {
+    if (!row.NeedsReplicaOn(self)) continue;
+    for (const NodeId voter : row.voters) nodes.Insert(voter);
+  }
+  return nodes;
+}
+
 }  // namespace
 
 Status Node::Start() {
@@ -179,7 +192,7 @@ Status Node::OpenReplicas() {
     if (storage_->elastic() && group != kSystemGroup && group != meta::MetaData::kMetaGroup) continue;
     QR_RETURN_IF_ERROR(replicas_->AddGroup(group, options_.voters, &storage_->Machine(group)));
   }
-  if (rpc_ == nullptr) ConnectPeers(replicas_->raft(kSystemGroup).configuration().Members());
+  if (rpc_ == nullptr) ConnectPeers(NodesToGreet(options_.id, replicas_->raft(kSystemGroup).configuration(), storage_->state(kSystemGroup).records()));
   shard_agreement_ = std::make_unique<ShardAgreement>(env_, options_.id, options_.voters, *storage_, *replicas_, *rpc_, tasks_,
                                                       [this](const Status& wrong) { Fatal(wrong); });
   return shard_agreement_->CheckFolder(storage_->state(kSystemGroup));

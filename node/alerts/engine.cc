@@ -109,6 +109,8 @@ void Engine::Answer(const proto::AlertPoll& poll, node::RpcEndpoint::Reply reply
   answer.set_evaluates(evaluates());
   answer.set_witness(parts_.shards.system().is_witness());
   for (size_t i = 0; i < parts_.shards.size() && !answer.witness(); ++i) {
+    // A classic cluster names its shards by their positions in the answer.
+    if (parts_.shards.elastic() && !parts_.shards[i].holds_data()) continue;
     auto* const marks = answer.add_shards();
     if (!parts_.shards[i].holds_data()) continue;
     AddMarks(parts_.shards[i].state(), marks);

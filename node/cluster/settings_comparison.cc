@@ -1,5 +1,6 @@
 #include "node/cluster/settings_comparison.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -48,12 +49,22 @@ bool SettingsComparison::Decode(std::string_view bytes, Fingerprints* fingerprin
   return bytes.empty();
 }
 
+raft::NodeSet SettingsComparison::MembersToAsk() const {
+  const raft::Configuration& members = replicas_.raft(group_).configuration();
+  if (!members.has_many_learners() || members.IsVoter(self_)) return members.Members();
+  raft::NodeSet nodes(members.voters());
+  for (const auto& [node, names] : different_) {
+    if (members.IsMember(node)) nodes.Insert(node);
+  }
+  return nodes;
+}
+
 // Until each has answered, or is too old to know the question.
 Task<void> SettingsComparison::AskMembers() {
   std::set<NodeId> answered = {self_};
   while (true) {
-    bool all = !replicas_.raft(group_).configuration().Members().empty();
-    const raft::NodeSet members = replicas_.raft(group_).configuration().Members();
+    const raft::NodeSet members = MembersToAsk();
+    bool all = !members.empty();
     for (const NodeId node : members) {
       if (answered.contains(node)) continue;
       const auto theirs = co_await Callback<StatusOr<std::string>>([&](auto done) {
@@ -97,10 +108,15 @@ void SettingsComparison::OnSettings(NodeId from, std::string_view bytes) {
 }
 
 size_t SettingsComparison::MembersThatDiffer() const {
-  size_t count = 0;
-  const raft::NodeSet members = replicas_.raft(group_).configuration().Members();
-  for (const NodeId node : members) count += different_.count(node);
-  return count;
+  return static_cast<size_t>(
+      std::ranges::count_if(different_, [this](const auto& row) { return IsCompared(row.first); }));
+}
+
+// A difference between two learners of a large cluster may have ended without a message.
+bool SettingsComparison::IsCompared(NodeId node) const {
+  const raft::Configuration& members = replicas_.raft(group_).configuration();
+  return members.IsMember(node) &&
+         (!members.has_many_learners() || members.IsVoter(self_) || members.IsVoter(node));
 }
 
 std::string SettingsComparison::Json() const {

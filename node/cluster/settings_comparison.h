@@ -9,6 +9,8 @@
 // Nodes exchange the names and only a fingerprint of each value, because allow lists name internal
 // addresses. Both nodes log a difference when it is found. Nothing is refused, since a rolling
 // change of a setting causes differences for a while.
+//
+// In a large cluster a node asks only the voters, which therefore know of every difference.
 #ifndef QUADRAFT_NODE_CLUSTER_SETTINGS_COMPARISON_H_
 #define QUADRAFT_NODE_CLUSTER_SETTINGS_COMPARISON_H_
 
@@ -48,6 +50,8 @@ class SettingsComparison {
   using Fingerprints = std::map<std::string, uint64_t>;
   static std::string Encode(const Fingerprints& fingerprints);
   static bool Decode(std::string_view bytes, Fingerprints* fingerprints);
+  bool IsCompared(NodeId node) const;
+  raft::NodeSet MembersToAsk() const;
   Task<void> AskMembers();
   void OnSettings(NodeId from, std::string_view bytes);
 

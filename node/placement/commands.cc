@@ -111,8 +111,11 @@ Task<StatusOr<std::string>> PlacementCommands::Run(proto::PlacementCommand comma
   // The periodic reports are up to an interval old, and a new leader or a cluster that has just
   // grown has none of the shards yet.
   const bool cuts = kind == Command::SPLIT || kind == Command::MERGE;
-  if (kind == Command::NODES || kind == Command::SHARDS || kind == Command::DECOMMISSION ||
-      kind == Command::MOVE || cuts) {
+  // A large cluster shows them all the same, because its pages would cost a call to every node.
+  const bool fresh_page =
+      (kind == Command::NODES || kind == Command::SHARDS) &&
+      !(context_.system().configuration().has_many_learners() && reports_.Complete());
+  if (fresh_page || kind == Command::DECOMMISSION || kind == Command::MOVE || cuts) {
     co_await reporter_.Refresh();
     if (!context_.leads()) co_return Unavailable("node ", context_.self, " no longer leads");
   }
