@@ -23,6 +23,7 @@ void Node::MakeTransactions() {
   const meta::MetaState* const meta = storage_->has_meta() ? &storage_->meta() : nullptr;
   oracle_ = std::make_unique<Oracle>(env_, options_.id, *replicas_, meta, *rpc_, tasks_);
   oracle_->StayAbove([this] { return shards_->system().state().newest(); });
+  oracle_->UseRelaysFrom(options_.transactions.relays_from_nodes);
   oracle_->GiveUpIf([this] { return shards_->has_left(); });
   transactions_ = std::make_unique<Transactions>(env_, options_.id, *shards_, *replicas_, *oracle_,
                                                  *rpc_, tasks_, options_.transactions);

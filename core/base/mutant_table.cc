@@ -396,6 +396,8 @@ constexpr Planted kPlanted[] = {
      kTransactions, "X:P:w=ab"},
     {"refused-by-a-node-that-is-behind",
      "a node refuses a token or a right that it has not heard of yet (etcd#14571: a new member knows no users)", "rights"},
+    {"relay-answers-late-requests",
+     "a relay gives its timestamp to requests that came after it had asked the oracle", "elastic"},
     {"removed-before-added",
      "a move removes the old voter before the new one has the data", "elastic", "move"},
     {"removed-before-what-waits",

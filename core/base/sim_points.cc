@@ -59,8 +59,10 @@ constexpr std::string_view kMaybeNames[] = {
     "snapshot-from-follower",  // As if the leader had no time to send one.
     "term-cache-miss",         // A term is looked up on disk although it is cached.
     "term-in-own-block",       // As if a term were large.
+    "timestamp-by-relay",      // A small elastic cluster asks the oracle through relays.
     "tiny-index-blocks",       // A stored run has blocks of eight rows.
     "tiny-snapshot-chunk",     // As little as a chunk can hold.
+    "unread-shards-joined",    // A snapshot of a few shards joins those that it does not read.
     "update-evaluated-again",  // As if an update had been in conflict.
 };
 
@@ -189,6 +191,7 @@ constexpr std::string_view kSometimesNames[] = {
     "store-converted",
     // node
     "another-window-reserved",
+    "relay-shared-timestamp",
     "disk-low",
     "evaluation-gave-way",
     "cut-attempt-abandoned",

@@ -173,12 +173,16 @@ void RpcEndpoint::OnHello(NodeId from, uint64_t incarnation) {
   }
 }
 
-bool RpcEndpoint::SeenCalls::FirstTime(uint64_t call) {
+size_t RpcEndpoint::ShareOfPeer(size_t limit) const {
+  return limit * kPeersWithFullMemory / std::max(seen_.size(), kPeersWithFullMemory);
+}
+
+bool RpcEndpoint::SeenCalls::FirstTime(uint64_t call, size_t calls_max) {
   if (call <= forgotten_up_to) return false;
   const size_t known = calls.size();
   calls.insert(calls.end(), call);  // Calls mostly come in order.
   if (calls.size() == known) return false;
-  Forget(kCallsSeenMax);
+  Forget(calls_max);
   return true;
 }
 
@@ -189,7 +193,7 @@ void RpcEndpoint::SeenCalls::Forget(size_t calls_max) {
   }
 }
 
-void RpcEndpoint::SeenCalls::Keep(uint64_t call, std::string answer) {
+void RpcEndpoint::SeenCalls::Keep(uint64_t call, std::string answer, size_t bytes_max) {
   open.erase(call);
   const size_t bytes = answer.size();
   const size_t known = answers.size();
@@ -197,7 +201,7 @@ void RpcEndpoint::SeenCalls::Keep(uint64_t call, std::string answer) {
   if (answers.size() == known) return;
   answered.push_back(call);
   answer_bytes += bytes;
-  while (answer_bytes > kAnswersKeptBytesMax) {
+  while (answer_bytes > bytes_max) {
     const auto oldest = answers.find(answered.front());
     answer_bytes -= oldest->second.size();
     answers.erase(oldest);
@@ -238,7 +242,7 @@ void RpcEndpoint::SendAnswer(NodeId to, proto::RpcFrame answer, StatusOr<std::st
   answer.set_from_incarnation(incarnation_);
   std::string bytes = answer.SerializeAsString();
   for (SeenCalls& life : seen_[to]) {
-    if (life.incarnation == answer.to_incarnation()) life.Keep(answer.call(), bytes);
+    if (life.incarnation == answer.to_incarnation()) life.Keep(answer.call(), bytes, ShareOfPeer(kAnswersKeptBytesMax));
   }
   env_.network().Send(to, Channel::kRpc, std::move(bytes));
 }
@@ -254,7 +258,7 @@ void RpcEndpoint::ReceiveRequest(NodeId from, const proto::RpcFrame& frame) {
     return SendFrame(from, std::move(answer));
   }
   SeenCalls& seen = SeenOf(from, frame.from_incarnation());
-  const bool first_time = seen.FirstTime(frame.call());
+  const bool first_time = seen.FirstTime(frame.call(), ShareOfPeer(kCallsSeenMax));
   SIM_SOMETIMES(!first_time, "rpc-doubled-request-dropped");
   if (!first_time && !QR_MUTANT("rpc-done-twice")) return;
 

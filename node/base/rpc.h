@@ -40,8 +40,8 @@ namespace quadraft::node {
 // kPlacementReport, kPlacementCommand, kReplicaStep, kLossInquiry: node/placement. kImportSessions: cluster_restore.h.
 // kReadRange: range_service.h.
 // kLayout: member_layouts.h. kCompaction: compaction.h.
-// kPromise and kReadIndexes: read_indexes.h. kGrantToFollower: oracle.h.
-enum class RpcMethod : uint32_t { kMutate = 1, kMutateInSession = 2, kDescribe = 3, kMutateIf = 4, kAskAfter = 5, kSettings = 6, kGrant = 7, kTransaction = 8, kPromise = 9, kMutateShard = 10, kRecords = 11, kMutateBy = 12, kJudge = 13, kReport = 14, kAlertPoll = 15, kAlertList = 16, kPrepareChunk = 30, kUploadedPrepare = 31, kKeepAlive = 32, kMutateInDialect = 40, kMutateShardInDialect = 41, kShardCount = 70, kSameMembers = 71, kFindLeader = 80, kReadShard = 81, kSealTimestamps = 82, kPlacementReport = 83, kPlacementCommand = 84, kReplicaStep = 85, kLossInquiry = 89, kImportSessions = 90, kReadRange = 91, kDiskLow = 100, kLayout = 110, kCompaction = 120, kReadIndexes = 130, kGrantToFollower = 131 };
+// kPromise and kReadIndexes: read_indexes.h. kGrantToFollower: oracle.h. kRelayGrant: oracle_relay.h.
+enum class RpcMethod : uint32_t { kMutate = 1, kMutateInSession = 2, kDescribe = 3, kMutateIf = 4, kAskAfter = 5, kSettings = 6, kGrant = 7, kTransaction = 8, kPromise = 9, kMutateShard = 10, kRecords = 11, kMutateBy = 12, kJudge = 13, kReport = 14, kAlertPoll = 15, kAlertList = 16, kPrepareChunk = 30, kUploadedPrepare = 31, kKeepAlive = 32, kMutateInDialect = 40, kMutateShardInDialect = 41, kShardCount = 70, kSameMembers = 71, kFindLeader = 80, kReadShard = 81, kSealTimestamps = 82, kPlacementReport = 83, kPlacementCommand = 84, kReplicaStep = 85, kLossInquiry = 89, kImportSessions = 90, kReadRange = 91, kDiskLow = 100, kLayout = 110, kCompaction = 120, kReadIndexes = 130, kGrantToFollower = 131, kRelayGrant = 132 };
 
 class RpcEndpoint {
  public:
@@ -50,6 +50,8 @@ class RpcEndpoint {
   static constexpr size_t kCallsSeenOfPastMax = 1024;  // The same of a peer's earlier incarnations.
   static constexpr size_t kCallerIncarnationsMax = 16;
   static constexpr size_t kAnswersKeptBytesMax = 1u << 20;  // Per peer, to be sent again.
+  // With more peers than this, kCallsSeenMax and kAnswersKeptBytesMax shrink in proportion.
+  static constexpr size_t kPeersWithFullMemory = 32;
   static constexpr Duration kAskAfter = milliseconds(500);  // A call without an answer is asked after; each time it takes twice as long
   static constexpr Duration kAskAfterMax = seconds(4);      // until the next, up to this.
 
@@ -88,10 +90,11 @@ class RpcEndpoint {
     std::map<uint64_t, std::string> answers;  // Frames, the last ones.
     std::deque<uint64_t> answered;            // Their calls, oldest first.
     size_t answer_bytes = 0;
-    bool FirstTime(uint64_t call);
+    bool FirstTime(uint64_t call, size_t calls_max);
     void Forget(size_t calls_max);
-    void Keep(uint64_t call, std::string answer);
+    void Keep(uint64_t call, std::string answer, size_t bytes_max);
   };
+  size_t ShareOfPeer(size_t limit) const;
   SeenCalls& SeenOf(NodeId from, uint64_t incarnation);
 
   void Receive(NodeId from, std::string_view bytes);

@@ -40,14 +40,26 @@ void LeaderHint::Doubt() {
   const MonotonicTime now = env_.clock().Now();
   if (now < next_lookup_) return;
   next_lookup_ = now + (now < new_until_ ? kNewLookupInterval : kLookupInterval);
+  for (const NodeId node : holders_) Ask(node);
+}
+
+// The last leader mostly still leads, so it is asked alone. In a large cluster nearly every update
+// needs this, because a node rarely uses the same shard twice within kConfirmedFor.
+void LeaderHint::Renew() {
+  if (leader_ == NodeId{}) return Doubt();
+  const MonotonicTime now = env_.clock().Now();
+  if (now < next_renewal_) return;
+  next_renewal_ = now + kLookupInterval;
+  Ask(leader_);
+}
+
+void LeaderHint::Ask(NodeId node) {
   std::string request;
   PutVarint(&request, group_.value());
-  for (const NodeId node : holders_) {
-    rpc_.Call(node, RpcMethod::kFindLeader, request, kLookupTimeout,
-              [this, node, alive = std::weak_ptr<bool>(alive_)](const StatusOr<std::string>& said) {
-                if (!alive.expired() && said.ok()) OnAnswer(node, *said);
-              });
-  }
+  rpc_.Call(node, RpcMethod::kFindLeader, std::move(request), kLookupTimeout,
+            [this, node, alive = std::weak_ptr<bool>(alive_)](const StatusOr<std::string>& said) {
+              if (!alive.expired() && said.ok()) OnAnswer(node, *said);
+            });
 }
 
 void LeaderHint::OnAnswer(NodeId from, std::string_view answer) {
@@ -67,7 +79,7 @@ void LeaderHint::OnAnswer(NodeId from, std::string_view answer) {
 Task<bool> LeaderHint::Confirm(std::function<bool()> needless) {
   const Clock& clock = env_.clock();
   // A shard that is in use is confirmed again before anything has to wait for that.
-  if (clock.Now() + kConfirmedFor / 2 >= confirmed_until_) Doubt();
+  if (clock.Now() + kConfirmedFor / 2 >= confirmed_until_) Renew();
   const MonotonicTime until = clock.Now() + kLookupTimeout;
   while (clock.Now() >= confirmed_until_ && clock.Now() < until) {
     if (needless && needless()) break;

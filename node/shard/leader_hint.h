@@ -53,6 +53,9 @@ class LeaderHint {
   // Returns another node, or nullopt if no other node holds the shard.
   std::optional<NodeId> leader() const;
 
+  // Takes `leader` as the result of an old lookup. The simulator starts large clusters with it.
+  void Assume(NodeId leader) { leader_ = leader == self_ ? NodeId{} : leader; }
+
   // Asks the holders in the background.
   void Doubt();
 
@@ -63,6 +66,8 @@ class LeaderHint {
   void Wake() { answered_.Notify(); }
 
  private:
+  void Renew();
+  void Ask(NodeId node);
   void OnAnswer(NodeId from, std::string_view answer);
 
   Env& env_;
@@ -74,7 +79,7 @@ class LeaderHint {
   NodeId leader_;
   RaftTerm term_;
   const MonotonicTime new_until_;
-  MonotonicTime confirmed_until_, next_lookup_;
+  MonotonicTime confirmed_until_, next_lookup_, next_renewal_;
   std::function<void()> on_new_leader_;
   Signal answered_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

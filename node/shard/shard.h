@@ -121,6 +121,8 @@ class Shard {
   void DoubtLeader() const {
     if (leader_is_hint()) hint_.Doubt();
   }
+  // As LeaderHint::Assume.
+  void AssumeLeader(NodeId leader) { hint_.Assume(leader); }
   bool leader_is_hint() const { return !(settled_ && is_local()) && !leads(); }
   // As LeaderHint::Confirm. It also returns true once leader() is no longer a hint.
   Task<bool> ConfirmLeader();

@@ -77,6 +77,8 @@ class Shards {
   // unless it is among the last kRetiredKept. No wait without a pin comes near that time.
   static constexpr Duration kRetiredKeptFor = seconds(600);
   static constexpr size_t kRetiredKept = 64;
+  // See has_many_nodes.
+  static constexpr size_t kManyNodes = 37;
 
   struct Part {
     ShardId id;
@@ -110,6 +112,8 @@ class Shards {
   }
 
   bool elastic() const { return !directory_.shards.empty(); }
+  // Returns true if the cluster has so many nodes that a node rarely asks the same one twice.
+  bool has_many_nodes() const { return directory_.nodes.size() >= kManyNodes; }
   // Its rows are in the order of the parts. It is empty in a classic cluster.
   const placement::Directory& directory() const { return directory_; }
 
@@ -172,6 +176,8 @@ class Shards {
   // These visit the shards in the order of their buckets. A position must not be kept or sent.
   Shard& operator[](size_t position) const { return *parts_[position].shard; }
   const Part& part(size_t position) const { return parts_[position]; }
+  // The shard must exist.
+  size_t PositionOf(ShardId shard) const { return positions_.at(shard); }
   // The released name of system().
   Shard& first() const { return system(); }
 

@@ -129,7 +129,9 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
   ShardSummary sum{.exact = opens_all, .written = opens_all ? Timestamp{} : at};
   std::vector<ShardView> local;
   auto next_remote = remote.begin();
-  for (const Shards::Part& part : shards_.all()) {
+  const std::vector<size_t> positions = PartsFor(views, remote);
+  for (const size_t position : positions) {
+    const Shards::Part& part = shards_.part(position);
     if (next_remote != remote.end() && next_remote->id == part.id) {
       ++next_remote;
       local.emplace_back();
@@ -140,7 +142,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
     sum.Add(one.summary);
     local.push_back(std::move(one));
   }
-  const RemoteShards::ReadingPtr reading = remote_.Begin(at, reads);
+  const RemoteShards::ReadingPtr reading = remote_.Begin(at, reads, positions);
   if (opens_all) {
     QR_CO_ASSIGN_OR_RETURN(const ShardSummary more, co_await remote_.OpenAll(reading, remote));
     sum.Add(more);
@@ -149,6 +151,25 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
   DatasetView content = Described(sum, newest);
   content.shards = remote_.SourceOf(reading, std::move(local), sum.written);
   co_return ReadSnapshot{.at = newest, .dataset = std::move(content)};
+}
+
+std::vector<size_t> CrossShardSnapshots::PartsFor(const ShardViews& views,
+                                                  const std::vector<ShardRef>& remote) const {
+  const bool joins = shards_.elastic() && views.size() + remote.size() < shards_.size() &&
+                     (shards_.size() > kSeparatePartsMax || SIM_MAYBE("unread-shards-joined"));
+  std::vector<size_t> positions(joins ? 1 : shards_.size());
+  std::iota(positions.begin(), positions.end(), 0);
+  if (!joins) return positions;
+  const auto add = [&](ShardId shard) {
+    const size_t position = shards_.PositionOf(shard);
+    positions.push_back(position);
+    if (position + 1 < shards_.size()) positions.push_back(position + 1);
+  };
+  for (const auto& [shard, view] : views) add(shard);
+  for (const ShardRef ref : remote) add(ref.id);
+  std::ranges::sort(positions);
+  positions.erase(std::unique(positions.begin(), positions.end()), positions.end());
+  return positions;
 }
 
 // The reader does not look at this shard, so any content will do. The system shard of an elastic
@@ -162,7 +183,8 @@ ShardView CrossShardSnapshots::Unread(const Shard& shard, Timestamp at) const {
 DatasetView CrossShardSnapshots::ContentOf(ShardViews views, Timestamp at) const {
   std::vector<store::UnionView::Part> parts;
   ShardSummary sum;
-  for (const Shards::Part& part : shards_.all()) {
+  for (const size_t position : PartsFor(views, {})) {
+    const Shards::Part& part = shards_.part(position);
     const auto found = views.find(part.id);
     ShardView one = found != views.end() ? std::move(found->second) : Unread(*part.shard, at);
     sum.Add(one.summary);

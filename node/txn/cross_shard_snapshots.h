@@ -48,6 +48,10 @@ class CrossShardSnapshots {
   // A read without a timestamp begins anew at most this often because shards split or merge.
   static constexpr int kLatestAttemptsMax = 16;
 
+  // In an elastic cluster with more shards than this, a snapshot has one part for each run of
+  // shards that it does not read. Its cost then depends only on the shards that it names.
+  static constexpr size_t kSeparatePartsMax = 32;
+
   // `tasks` are destroyed before this object.
   CrossShardSnapshots(Env& env, Shards& shards, Oracle& oracle, Transactions& transactions,
                       RemoteShards& remote, TaskScope& tasks, int64_t clock_drift_ppm_max)
@@ -115,6 +119,8 @@ class CrossShardSnapshots {
   Task<StatusOr<ReadSnapshot>> WithRemote(ShardViews views, std::vector<ShardRef> remote,
                                           Timestamp at, const std::vector<txn::ReadPattern>& reads,
                                           bool opens_all);
+  // Returns the position of the first shard of each part of a snapshot, ascending from zero.
+  std::vector<size_t> PartsFor(const ShardViews& views, const std::vector<ShardRef>& remote) const;
   ShardView Unread(const Shard& shard, Timestamp at) const;
   DatasetView ContentOf(ShardViews views, Timestamp at) const;
 

@@ -27,7 +27,15 @@ Oracle::Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta
 
 Oracle::Oracle(Env& env, NodeId self, replica::ReplicaHost& replicas, const meta::MetaState* meta,
                RpcEndpoint& rpc, TaskScope& tasks)
-    : env_(env), self_(self), replicas_(replicas), meta_(meta), rpc_(rpc), tasks_(tasks) {
+    : env_(env),
+      self_(self),
+      replicas_(replicas),
+      meta_(meta),
+      rpc_(rpc),
+      tasks_(tasks),
+      relay_(env, self, rpc, tasks,
+             {.ask = [this](Duration timeout) { return AskLeader(timeout); },
+              .epoch = [this] { return StrCat(group_, " ", LastRecovery()); }}) {
   rpc_.Handle(RpcMethod::kGrant, [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
     tasks_.Spawn(ReplyWith(GrantTo(std::string(bytes)), std::move(reply)));
   });
@@ -133,15 +141,26 @@ Task<void> Oracle::AskSoon() {
   tasks_.Spawn(Ask(std::exchange(waiting_, {})));
 }
 
+std::optional<NodeId> Oracle::ChooseRelay() {
+  if (records_ == nullptr) return std::nullopt;
+  const raft::Configuration& members = replicas_.raft(group_).configuration();
+  const bool relays =
+      members.voters().size() + members.state().learners.size() >= relays_from_nodes_ ||
+      SIM_MAYBE("timestamp-by-relay") || QR_MUTANT("relay-answers-late-requests");
+  return relays ? relay_.Choose(members) : std::nullopt;
+}
+
 // Until there is an answer; callers whose time is over leave earlier.
 Task<void> Oracle::Ask(std::vector<Waiting> callers) {
-  while (!callers.empty()) {
+  // Only the first attempt goes through a relay.
+  for (std::optional<NodeId> relay = ChooseRelay(); !callers.empty(); relay.reset()) {
     const auto first = std::min_element(
         callers.begin(), callers.end(),
         [](const Waiting& a, const Waiting& b) { return a.deadline < b.deadline; });
     const Duration left = first->deadline - env_.clock().Now();
-    const StatusOr<Timestamp> granted =
-        co_await AskLeader(std::clamp(left, kRetryDelay, kQuestionTimeout));
+    const Duration timeout = std::clamp(left, kRetryDelay, kQuestionTimeout);
+    Task<StatusOr<Timestamp>> attempt = relay ? relay_.Ask(*relay, timeout) : AskLeader(timeout);
+    const StatusOr<Timestamp> granted = co_await std::move(attempt);
     const auto waits_on = [&](const Waiting& caller) {
       return CheckPatience(caller.deadline, granted.status()).ok();
     };
@@ -258,12 +277,14 @@ Timestamp Oracle::ReservedInRecord() const {
 
 // When reservations run concurrently, only one succeeds, and the others use its window.
 Task<Status> Oracle::ReserveInRecord(RaftTerm term) {
-  const uint64_t last = ReservedInRecord().value() + kWindow;
+  const uint64_t count =
+      replicas_.raft(group_).configuration().has_many_learners() ? kLargeWindow : kWindow;
+  const uint64_t last = ReservedInRecord().value() + count;
   std::string payload = txn::EncodeRecordChanges(
       {{std::string(kTimestampsRecord), StrCat(last), records_->FingerprintOf(kTimestampsRecord)}});
   auto propose = [&](auto done) { replicas_.Propose(group_, std::move(payload), std::move(done)); };
   const auto result = co_await Callback<StatusOr<replica::ProposalResult>>(std::move(propose));
-  if (result.ok()) window_ = {group_, term, last - kWindow + 1, last};
+  if (result.ok()) window_ = {group_, term, last - count + 1, last};
   if (result.ok() || absl::IsAborted(result.status())) co_return OkStatus();
   co_return Unavailable("no timestamps could be reserved: ", result.status().message());
 }

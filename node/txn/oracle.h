@@ -15,7 +15,8 @@
 // its window. The meta group is sealed before that begins, so the two never overlap.
 //
 // A node sends one request for all of its waiting callers. Callers share an answer only if all of
-// them began before the request was sent. Use this on the event loop only.
+// them began before the request was sent. In a large cluster that request goes through a relay
+// (oracle_relay.h). Use this on the event loop only.
 #ifndef QUADRAFT_NODE_TXN_ORACLE_H_
 #define QUADRAFT_NODE_TXN_ORACLE_H_
 
@@ -32,6 +33,7 @@
 #include "core/replica/replica_host.h"
 #include "core/txn/records.h"
 #include "node/base/rpc.h"
+#include "node/txn/oracle_relay.h"
 
 namespace quadraft::node {
 
@@ -53,6 +55,8 @@ class Oracle {
   // How many timestamps are reserved at once. Those that remain when the leader changes are never
   // used.
   static constexpr uint64_t kWindow = 10'000;
+  // A large cluster reserves more, because every node has to apply each reservation.
+  static constexpr uint64_t kLargeWindow = 1'000'000;
   // The most callers that may wait on one node. Further ones get ResourceExhausted.
   static constexpr size_t kWaitingMax = 65'536;
   // The most requests in flight. A caller that arrives during the first request need not wait for
@@ -86,6 +90,9 @@ class Oracle {
   // Callers stop waiting for a leader while `has_left` returns true.
   void GiveUpIf(std::function<bool()> has_left) { has_left_ = std::move(has_left); }
 
+  // Sets the number of members from which an elastic cluster uses relays.
+  void UseRelaysFrom(size_t nodes) { relays_from_nodes_ = nodes; }
+
   // Like AllocateTimestamp, but no other caller gets the same timestamp.
   Task<StatusOr<Timestamp>> AllocateUnique(MonotonicTime deadline);
 
@@ -116,6 +123,7 @@ class Oracle {
   void AskForWaiting();
   Task<void> AskSoon();
   Task<void> Ask(std::vector<Waiting> callers);
+  std::optional<NodeId> ChooseRelay();
   Task<StatusOr<Timestamp>> AskLeader(Duration timeout);
   Task<void> AnswerHere(Done done);
   // `confirmed` says that the request itself has confirmed the leadership.
@@ -145,6 +153,8 @@ class Oracle {
   Timestamp floor_;
   RpcEndpoint& rpc_;
   TaskScope& tasks_;
+  OracleRelay relay_;
+  size_t relays_from_nodes_ = OracleRelay::kNodesMin;
   // The callers that wait for the next request.
   std::vector<Waiting> waiting_;
   size_t questions_ = 0;

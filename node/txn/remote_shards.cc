@@ -42,9 +42,11 @@ struct RemoteShards::Reading {
   std::map<ShardId, std::vector<std::string>> subjects;
   // The node that has answered last for each shard.
   std::map<ShardId, NodeId> served_by;
-  // The shards as they were at Begin. Both are empty for a reading without a number.
+  // The shards as they were at Begin. These are empty for a reading without a number.
   std::optional<ShardMap> map;
+  // The first shard of each part, and its position in `map`.
   std::vector<ShardRef> refs;
+  std::vector<size_t> positions;
   // The attempts that have failed in each shard's last request.
   std::map<ShardId, uint64_t> retries;
   // This is set while the source exists, if there is one. Open requests end once it has expired.
@@ -63,10 +65,15 @@ class RemoteShards::Source : public sparql::ShardSource {
         written_(written) {}
 
   Timestamp timestamp() const override { return written_; }
-  size_t shard_count() const override { return map_.size(); }
+  size_t shard_count() const override { return local_.size(); }
   uint64_t IdOf(size_t shard) const override { return reading_->refs[shard].id.value(); }
   uint32_t BucketOf(const rdf::Term& subject) const override { return map_.BucketOf(subject); }
-  size_t ShardOfBucket(uint32_t bucket) const override { return map_.OfBucket(bucket); }
+  size_t ShardOfBucket(uint32_t bucket) const override {
+    const std::vector<size_t>& firsts = reading_->positions;
+    return static_cast<size_t>(std::ranges::upper_bound(firsts, map_.OfBucket(bucket)) -
+                               firsts.begin()) -
+           1;
+  }
   std::shared_ptr<const store::ReadView> LocalView(size_t shard) const override {
     return local_[shard].view;
   }
@@ -84,7 +91,7 @@ class RemoteShards::Source : public sparql::ShardSource {
   void Ask(size_t shard, std::string question, Done done) override {
     proto::ShardRead read = ReadOfKind(proto::ShardRead::QUESTION);
     read.set_body(std::move(question));
-    const Addressee to{reading_->refs[shard], map_.RangeAt(shard)};
+    const Addressee to{reading_->refs[shard], map_.RangeAt(reading_->positions[shard])};
     auto unwrap = [done = std::move(done)](Answer answer) mutable {
       if (!answer.ok()) return done(std::move(answer).status());
       done(std::move(*answer->mutable_body()));
@@ -111,11 +118,12 @@ RemoteShards::RemoteShards(Env& env, NodeId self, Shards& shards, Transactions& 
       service_(env, self, shards, transactions, rpc, tasks, signatures_) {}
 
 RemoteShards::ReadingPtr RemoteShards::Begin(Timestamp at,
-                                             const std::vector<txn::ReadPattern>& read_set) {
-  auto reading = std::make_shared<Reading>(
-      Reading{.number = random_.Next() | 1, .at = at, .map = shards_.map()});
-  reading->refs.reserve(shards_.size());
-  for (const Shards::Part& part : shards_.all()) reading->refs.push_back(part.ref());
+                                             const std::vector<txn::ReadPattern>& read_set,
+                                             const std::vector<size_t>& positions) {
+  auto reading = std::make_shared<Reading>(Reading{
+      .number = random_.Next() | 1, .at = at, .map = shards_.map(), .positions = positions});
+  reading->refs.reserve(positions.size());
+  for (const size_t position : positions) reading->refs.push_back(shards_.part(position).ref());
   for (const txn::ReadPattern& pattern : read_set) {
     if (!pattern.subject) {
       reading->subjects.clear();
@@ -350,7 +358,11 @@ Task<RemoteShards::Answer> RemoteShards::AskNode(NodeId node, proto::ShardRead r
 void RemoteShards::NoteUse(const ReadingPtr& reading, NodeId node) {
   if (reading->number == 0) return;
   const auto [lease, fresh] = leases_.try_emplace(reading->number);
-  if (fresh) lease->second = {.reading = reading, .renewed = env_.clock().Now()};
+  if (fresh) {
+    lease->second = {.reading = reading,
+                     .renewed = env_.clock().Now(),
+                     .brief = shards_.has_many_nodes() && !reading->subjects.empty()};
+  }
   lease->second.nodes.insert(node);
   if (!std::exchange(keeps_leases_, true)) tasks_.Spawn(KeepLeases());
 }
@@ -364,11 +376,13 @@ Task<void> RemoteShards::KeepLeases() {
       auto& [number, lease] = *it;
       if (const ReadingPtr reading = lease.reading.lock();
           reading == nullptr || reading->abandoned()) {
+        if (lease.brief) lease.nodes.clear();
         for (const NodeId node : lease.nodes) messages[node].add_released(number);
         it = leases_.erase(it);
         continue;
       }
-      if (now >= lease.renewed + kRenewInterval) {
+      if (now >=
+          lease.renewed + (lease.brief ? ShardReadService::kBriefIdleMax / 4 : kRenewInterval)) {
         lease.renewed = now;
         for (const NodeId node : lease.nodes) messages[node].add_renewed(number);
       }

@@ -1,6 +1,6 @@
 // Reads the shards that lie on other nodes, each from any of its replicas (shard_read_service.h).
 //
-//   const auto reading = remote.Begin(at, read_set);
+//   const auto reading = remote.Begin(at, read_set, positions);
 //   dataset.shards = remote.SourceOf(reading, std::move(local_views), at);
 //
 // All requests of a reading carry one timestamp, so a replica that dies or loses the shard is
@@ -51,14 +51,16 @@ class RemoteShards {
   const ReadSignatures& signatures() const { return signatures_; }
 
   // Begins a reading of what `read_set` matches. At timestamp zero, each replica serves what it
-  // has.
-  ReadingPtr Begin(Timestamp at, const std::vector<txn::ReadPattern>& read_set);
+  // has. The reading has one part for each of `positions`, which ascend from zero. A part reaches
+  // up to the next position, and must be a single shard if it is read.
+  ReadingPtr Begin(Timestamp at, const std::vector<txn::ReadPattern>& read_set,
+                   const std::vector<size_t>& positions);
 
   // Opens the shards at once, and returns the sum of their summaries. Returns Unavailable if one of
   // them is split or merged first.
   Task<StatusOr<ShardSummary>> OpenAll(ReadingPtr reading, std::vector<ShardRef> shards);
 
-  // `local` has one element for each shard of the time of Begin, which has no view if the shard is
+  // `local` has one element for each part of the reading, which has no view if the part is
   // read through `reading`. The reading and its fragments end with the source.
   std::shared_ptr<sparql::ShardSource> SourceOf(ReadingPtr reading, std::vector<ShardView> local,
                                                 Timestamp written);
@@ -81,6 +83,8 @@ class RemoteShards {
     std::weak_ptr<Reading> reading;
     std::set<NodeId> nodes;
     MonotonicTime renewed;
+    // The replicas drop the reading by themselves (ShardReadService::kBriefIdleMax).
+    bool brief = false;
   };
   using Answer = StatusOr<proto::ShardReadAnswer>;
 

@@ -51,6 +51,8 @@ struct TransactionOptions {
   size_t part_bytes_max = 48u << 20;
   // For tests: readers treat a shard that another node leads as if this node had no replica of it.
   bool gather_unless_leading = false;
+  // An elastic cluster with this many members gets its timestamps through relays.
+  size_t relays_from_nodes = OracleRelay::kNodesMin;
 };
 
 class ShardLeader {

@@ -170,6 +170,7 @@ Task<StatusOr<ShardReadService::OpenShardPtr>> ShardReadService::Open(
   if (read.reading() == 0) co_return open;
   Reading& reading = readings_[key];
   reading.used = env_.clock().Now();
+  if (shards_.has_many_nodes() && !read.subjects().empty()) reading.idle_max = kBriefIdleMax;
   const OpenShardPtr first = reading.shards.try_emplace(shard, open).first->second;
   if (!std::exchange(drops_idle_, true)) tasks_.Spawn(DropIdleReadings());
   co_return first;
@@ -279,11 +280,12 @@ Status ShardReadService::AddSessions(const proto::ShardRead& read,
 
 Task<void> ShardReadService::DropIdleReadings() {
   while (!readings_.empty()) {
-    co_await Sleep(env_.executor(), kIdleMax);
+    const Duration pause = shards_.has_many_nodes() ? kBriefIdleMax / 4 : kIdleMax;
+    co_await Sleep(env_.executor(), pause);
     const MonotonicTime now = env_.clock().Now();
     for (auto it = readings_.begin(); it != readings_.end();) {
       const auto& [key, reading] = *it++;
-      if (reading.used + kIdleMax <= now) Drop(Key(key));
+      if (reading.used + reading.idle_max <= now) Drop(Key(key));
     }
   }
   drops_idle_ = false;

@@ -40,6 +40,9 @@ class ShardReadService {
   static constexpr Duration kAnswerWaitMax = milliseconds(400);
   // A reading is dropped after one to two of these without a request.
   static constexpr Duration kIdleMax = seconds(15);
+  // In a large cluster, this applies to a reading of named subjects instead. Its reader does not
+  // release it, since that would take as many messages as the read itself.
+  static constexpr Duration kBriefIdleMax = seconds(1);
   // The most readings that a node keeps. Further ones are sent to another replica.
   static constexpr size_t kReadingsMax = 65'536;
   // One answer holds about this much of a shard's sessions.
@@ -73,6 +76,7 @@ class ShardReadService {
   struct Reading {
     std::map<BucketRange, OpenShardPtr> shards;
     MonotonicTime used;
+    Duration idle_max = kIdleMax;
   };
   using Key = std::pair<NodeId, uint64_t>;
 

@@ -91,32 +91,33 @@ Task<StatusOr<UpdateAttempt::Verdict>> CrossShardUpdate::Validate(const StatusOr
   co_return Verdict::kValid;
 }
 
-Task<StatusOr<UpdateParts>> CrossShardUpdate::Cut(Evaluated done) {
+Task<StatusOr<TouchedParts>> CrossShardUpdate::Cut(Evaluated done) {
   if (snapshot_->dataset.shards != nullptr) {
     const sparql::QueryLimits limits{.clock = &parts_.env.clock(), .deadline = update_.deadline};
     sparql::GatherOptions options =
         GatherOptionsOf(parts_.env, nullptr, snapshot_->dataset, limits);
     co_return co_await CutOverShards(std::move(done), map_, std::move(options));
   }
-  if (IsShortData(***update_.change)) co_return CutIntoParts(done, map_, *snapshot_->dataset.view);
-  const auto cut = std::make_shared<StatusOr<UpdateParts>>();
+  if (IsShortData(***update_.change))
+    co_return CutIntoTouchedParts(done, map_, *snapshot_->dataset.view);
+  const auto cut = std::make_shared<StatusOr<TouchedParts>>();
   Closure work = [cut, done = std::move(done), map = map_,
                   view = snapshot_->dataset.view]() mutable {
-    *cut = CutIntoParts(std::exchange(done, {}), map, *view);
+    *cut = CutIntoTouchedParts(std::exchange(done, {}), map, *view);
   };
   co_await RunOffloaded(parts_.env.executor(), std::move(work));
   co_return std::move(*cut);
 }
 
-Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(UpdateParts cut, txn::TransactionId id,
+Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(TouchedParts cut, txn::TransactionId id,
                                                     std::string session) {
   const auto all = std::make_shared<std::vector<txn::Prepare>>();
   const uint32_t home =
       parts_.shards.HomeBucketOf(Sessions::Decoded(update_.request->session()).session);
   size_t bytes = 0;
-  for (size_t i = 0; i < cut.parts.size(); ++i) {
-    UpdateParts::Part& part = cut.parts[i];
-    const BucketRange range = map_.RangeAt(i);
+  if (!session.empty()) cut.parts.try_emplace(map_.OfBucket(home));
+  for (auto& [position, part] : cut.parts) {
+    const BucketRange range = map_.RangeAt(position);
     const bool records = !session.empty() && range.Contains(home);
     if (part.writes.empty() && part.reads.empty() && !records) continue;
     bytes += part.writes.size();
@@ -156,20 +157,19 @@ Task<StatusOr<proto::MutationResponse>> CrossShardUpdate::Commit(StatusOr<Evalua
   const Status status = result.status();
   if (std::exchange(generation_, parts_.shards.generation()) != parts_.shards.generation())
     map_ = parts_.shards.map();
-  UpdateParts cut;
+  TouchedParts cut;
   if (result.ok()) {
     QR_CO_ASSIGN_OR_RETURN(cut, co_await Cut(*std::move(result)));
   }
-  cut.parts.resize(map_.size());
   bool writes = false;
-  for (const UpdateParts::Part& part : cut.parts) {
+  for (const auto& [position, part] : cut.parts) {
     writes |= !part.writes.empty();
     QR_CO_RETURN_IF_ERROR(CheckPartSize(part.writes, parts_.transactions.options().part_bytes_max));
   }
   // An update that changes nothing was true at the snapshot. Only a session has to record it.
   if (!writes && !InSession(request)) co_return CountsResponse(snapshot_->at.value(), 0, 0);
   if (!writes) {
-    for (UpdateParts::Part& part : cut.parts) part.reads.clear();
+    for (auto& [position, part] : cut.parts) part.reads.clear();
   }
   const uint64_t inserted = cut.inserted, deleted = cut.deleted;
   const txn::TransactionId id = parts_.transactions.NewId(update_.first_snapshot, snapshot_->at);

@@ -44,8 +44,8 @@ class CrossShardUpdate : public UpdateAttempt {
   Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) override;
 
  private:
-  Task<StatusOr<UpdateParts>> Cut(Evaluated done);
-  Task<txn::TransactionPlan> PlanOf(UpdateParts cut, txn::TransactionId id, std::string session);
+  Task<StatusOr<TouchedParts>> Cut(Evaluated done);
+  Task<txn::TransactionPlan> PlanOf(TouchedParts cut, txn::TransactionId id, std::string session);
 
   const Parts parts_;
   PendingUpdate& update_;

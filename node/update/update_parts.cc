@@ -62,14 +62,13 @@ bool AddLooks(const sparql::UpdateOperation& operation, std::vector<txn::ReadPat
   return AddSubjects(operation.deletes, reads) && AddSubjects(operation.inserts, reads);
 }
 
-UpdateParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards, QuadCounts counts) {
+TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
+                             QuadCounts counts) {
   QR_CHECK(!evaluated.abridged);
-  UpdateParts out;
-  out.parts.resize(shards.size());
-  out.adds = !evaluated.effect.writes.inserts.empty();
+  TouchedParts out;
   out.inserted = counts.inserted;
   out.deleted = counts.deleted;
-  std::vector<txn::WriteSet> writes(shards.size());
+  std::map<size_t, txn::WriteSet> writes;
   const rdf::Term* last = nullptr;
   size_t shard = 0;
   for (auto txn::WriteSet::*const quads : {&txn::WriteSet::deletes, &txn::WriteSet::inserts}) {
@@ -79,8 +78,9 @@ UpdateParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards, 
       (writes[shard].*quads).push_back(quad);
     }
   }
-  for (size_t i = 0; i < shards.size(); ++i) {
-    if (!writes[i].empty() || evaluated.clear) out.parts[i].writes = txn::EncodeWriteSet(writes[i]);
+  for (size_t i = 0; evaluated.clear && i < shards.size(); ++i) writes.try_emplace(i);
+  for (const auto& [i, written] : writes) {
+    out.parts[i].writes = txn::EncodeWriteSet(written);
     if (evaluated.clear)
       out.parts[i].writes = txn::EncodeClear(*evaluated.clear, out.parts[i].writes);
   }
@@ -88,7 +88,7 @@ UpdateParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards, 
     if (pattern.subject) {
       out.parts[shards.Of(*pattern.subject)].reads.push_back(pattern);
     } else {
-      for (UpdateParts::Part& part : out.parts) part.reads.push_back(pattern);
+      for (size_t i = 0; i < shards.size(); ++i) out.parts[i].reads.push_back(pattern);
     }
   }
   return out;
@@ -109,13 +109,24 @@ std::vector<txn::ReadPattern> ReadSetOf(const Change& change) {
 
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
                                    const store::ReadView& view) {
+  QR_ASSIGN_OR_RETURN(TouchedParts touched, CutIntoTouchedParts(evaluated, shards, view));
+  UpdateParts all{.parts = std::vector<UpdateParts::Part>(shards.size()),
+                  .inserted = touched.inserted,
+                  .deleted = touched.deleted,
+                  .adds = !evaluated.effect.writes.inserts.empty()};
+  for (auto& [position, part] : touched.parts) all.parts[position] = std::move(part);
+  return all;
+}
+
+StatusOr<TouchedParts> CutIntoTouchedParts(const Evaluated& evaluated, const ShardMap& shards,
+                                           const store::ReadView& view) {
   QR_ASSIGN_OR_RETURN(const QuadCounts counts,
                       CountChanges(evaluated, view, sparql::QueryLimits()));
   return PartsWithCounts(evaluated, shards, counts);
 }
 
-Task<StatusOr<UpdateParts>> CutOverShards(Evaluated evaluated, ShardMap shards,
-                                          sparql::GatherOptions options) {
+Task<StatusOr<TouchedParts>> CutOverShards(Evaluated evaluated, ShardMap shards,
+                                           sparql::GatherOptions options) {
   auto shared = std::make_shared<const Evaluated>(std::move(evaluated));
   const StatusOr<QuadCounts> counts = co_await CountChangesOnShards(shared, options);
   // DeadlineExceeded would say that the outcome is unknown, and nothing was proposed.
@@ -124,7 +135,7 @@ Task<StatusOr<UpdateParts>> CutOverShards(Evaluated evaluated, ShardMap shards,
   }
   QR_CO_RETURN_IF_ERROR(counts.status());
   const size_t bytes = shared->encoded.size();
-  const auto parts = std::make_shared<UpdateParts>();
+  const auto parts = std::make_shared<TouchedParts>();
   Closure cut = [parts, shared = std::move(shared), shards = std::move(shards),
                  counts = *counts]() mutable {
     *parts = PartsWithCounts(*std::exchange(shared, nullptr), shards, counts);

@@ -3,11 +3,12 @@
 //   // Before the evaluation, to find the shards that the update needs:
 //   std::vector<txn::ReadPattern> read_set = ReadSetOf(change);
 //   // After it, on a worker if the update is large:
-//   StatusOr<UpdateParts> parts = CutIntoParts(evaluated, shards, view);
+//   StatusOr<TouchedParts> parts = CutIntoTouchedParts(evaluated, shards, view);
 #ifndef QUADRAFT_NODE_UPDATE_UPDATE_PARTS_H_
 #define QUADRAFT_NODE_UPDATE_UPDATE_PARTS_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,15 +36,24 @@ struct UpdateParts {
   bool adds = false;
 };
 
+// Like UpdateParts, with only the shards that the update reads or writes, by their positions.
+struct TouchedParts {
+  std::map<size_t, UpdateParts::Part> parts;
+  uint64_t inserted = 0, deleted = 0;
+};
+
 // Returns patterns that cover every quad that the evaluation of `change` reads.
 std::vector<txn::ReadPattern> ReadSetOf(const Change& change);
 
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
                                    const store::ReadView& view);
+// The same without the shards that the update does not touch.
+StatusOr<TouchedParts> CutIntoTouchedParts(const Evaluated& evaluated, const ShardMap& shards,
+                                           const store::ReadView& view);
 // The same for a dataset with remote shards. Call it on the event loop. It returns Unavailable if a
 // shard does not answer in time.
-Task<StatusOr<UpdateParts>> CutOverShards(Evaluated evaluated, ShardMap shards,
-                                          sparql::GatherOptions options);
+Task<StatusOr<TouchedParts>> CutOverShards(Evaluated evaluated, ShardMap shards,
+                                           sparql::GatherOptions options);
 
 // Returns an error that clients get as 413 if the encoded `writes` for one shard are too long.
 Status CheckPartSize(std::string_view writes, size_t bytes_max);
