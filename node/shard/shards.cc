@@ -80,6 +80,8 @@ void Shards::Follow(placement::Directory directory, const MakeShard& make_shard)
   };
   if (!elastic() || !std::ranges::equal(parts_, rows, same)) Regroup(rows, make_shard);
   for (size_t i = 0; i < rows.size(); ++i) parts_[i].shard->SetPlacement(rows[i]);
+  // All nodes of a large cluster would ask the same replicas at once, mostly without need.
+  if (has_many_nodes()) changed.clear();
   for (const Shard* const shard : changed) shard->DoubtLeader();
   directory_ = std::move(directory);
   FreeRetired();
