@@ -61,6 +61,11 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
            --file docs/mutants.md --rewrite: hunts where a row is stale, and writes the table   --cpu SECONDS (60): for each bug
   trial NAME  an elastic cluster without random faults   --seed N (1)
            scale: --nodes N (100) join, get their share and serve, and then nothing moves   zone-loss: each zone is lost in turn
+  scale LOAD[:RATE]...  what an elastic cluster serves if each node is one core; a line for each load (docs/scaling.md)
+           LOAD: idle, read, write, long-write, two-shards, sessions or sessions-in-one-shard
+           RATE: requests a second for each data node; without it the clients saturate the cluster
+           --nodes N (12): data nodes, a multiple of 3   --shards-per-node N (1)   --no-relays   --seed N (1)
+           --costs FILE (sim/scale/costs.txt)   --warm-up-ms N (200)   --measure-ms N (2000)
   serve    a small cluster to steer by hand, as a page: run, kill, cut, ask it, take steps back, share what was done
            --port N (8090)   --seed N (1)   --nodes N (3)   --mutant NAME ...
   list     scenarios, faults, invariants, planted bugs, and the points and marks in the code
@@ -365,6 +370,7 @@ int Main(const std::vector<std::string>& args) {
   if (args[0] == "trace-check") return CheckTraces(rest);
   if (args[0] == "shrink") return ShrinkTape(rest);
   if (args[0] == "serve") return ServeStage(rest);
+  if (args[0] == "scale") return MeasureScale(rest);
   if (args[0] == "trial") return RunTrial(rest);
   const StatusOr<Flags> flags = ParseFlags({args.begin() + 1, args.end()});
   if (!flags.ok()) {

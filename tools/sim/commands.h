@@ -14,6 +14,7 @@ int ExploreTapes(std::vector<std::string> args);  // explore_command.cc
 int CheckTraces(std::vector<std::string> args);   // trace_command.cc
 int ServeStage(std::vector<std::string> args);    // serve_command.cc
 int RunTrial(std::vector<std::string> args);      // trial_command.cc
+int MeasureScale(std::vector<std::string> args);  // scale_command.cc
 
 }  // namespace quadraft::sim
 

@@ -25,6 +25,35 @@ ExploreResult Search(uint64_t seed) {
 
 std::string InTestDir(std::string_view name) { return StrCat(::testing::TempDir(), "/", name); }
 
+// Returns the value of `field` in the last line that `quadraft-sim scale` prints.
+double ScaleFigure(std::string_view costs, std::vector<std::string> words, std::string_view field) {
+  const std::string path = InTestDir("costs.txt");
+  EXPECT_TRUE(WriteWhole(path, costs).ok());
+  words.insert(words.end(), {"--costs", path, "--warm-up-ms=50", "--measure-ms=200"});
+  testing::internal::CaptureStdout();
+  const int code = MeasureScale(std::move(words));
+  const std::string out = testing::internal::GetCapturedStdout();
+  EXPECT_EQ(code, 0);
+  return std::stod(out.substr(out.rfind(StrCat(" ", field, "=")) + field.size() + 2));
+}
+
+TEST(ScaleCommandTest, CostsBoundWhatSaturatedNodesServe) {
+  EXPECT_NEAR(ScaleFigure("request 500000", {"--nodes=3", "read"}, "served"), 6000, 900);
+}
+
+TEST(ScaleCommandTest, LargeClusterServesAllLoadsThroughRelays) {
+  EXPECT_NEAR(ScaleFigure("", {"--nodes=51", "read:20", "write:20", "two-shards:20"}, "served"), 1020, 100);
+}
+
+TEST(ScaleCommandTest, RefusesBadUsage) {
+  const std::string path = InTestDir("bad-costs.txt");
+  ASSERT_TRUE(WriteWhole(path, "sync soon").ok());
+  EXPECT_EQ(MeasureScale({"--costs", path, "read"}), 2);
+  ASSERT_TRUE(WriteWhole(path, "sync 1").ok());
+  for (const char* word : {"--nodes=4", "--measure-ms=0", "write:0", "scan"})
+    EXPECT_EQ(MeasureScale({"--costs", path, "read", word}), 2) << word;
+}
+
 TEST(WorkersTest, OneProcessGivesEachTapeTheHashThatAProcessOfItsOwnGivesIt) {
   const Tape a = DrawTape({.scenario = "log", .seed = 1, .seconds = 2});
   const Tape b = DrawTape({.scenario = "register", .seed = 2, .seconds = 2});
