@@ -125,8 +125,10 @@ void Engine::Answer(const proto::AlertPoll& poll, node::RpcEndpoint::Reply reply
   }
   const auto bytes = std::make_shared<std::string>();
   parts_.env.executor().Offload(
-      [bytes, answer = std::move(answer), ranges = RangesFor(parts_.history, poll)]() mutable {
+      [bytes, poll, self = parts_.self, answer = std::move(answer),
+       ranges = RangesFor(parts_.history, poll)]() mutable {
         AddSamples(ranges, &answer);
+        WithholdSamples(poll, self, &answer);
         *bytes = answer.SerializeAsString();
       },
       [bytes, reply = std::move(reply)]() mutable { reply(std::move(*bytes)); });
@@ -218,6 +220,7 @@ Task<void> Engine::Round() {
   const int64_t now_ms = NowMs(parts_.env) / kIntervalMs * kIntervalMs;
   const std::shared_ptr<const Config> config = config_;
   proto::AlertPoll poll = PollFor(config->needs);
+  AddNodeRules(config->rules, now_ms, &poll);
   poll.set_from_leader(role == Role::kLeader);
   const std::shared_ptr<Polled> polled = co_await Poll(std::move(poll));
   if (role == Role::kStandIn) {

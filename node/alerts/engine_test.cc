@@ -4,8 +4,11 @@
 #include <nlohmann/json.hpp>
 
 #include "core/alerts/standard_rules.h"
+#include "core/promql/parser.h"
 #include "node/alerts/config.h"
 #include "node/alerts/digests.h"
+#include "node/alerts/node_rules.h"
+#include "node/alerts/samples.h"
 #include "node/testing/sim_cluster.h"
 #include "node/testing/web_receiver.h"
 
@@ -91,6 +94,44 @@ struct Watched {
 };
 
 Lines Hot(const char* state, NodeId node) { return {StrCat(state, " Hot node-", node)}; }
+
+TEST(AlertsTest, NodeRulesNeverCombineNodes) {
+  for (const char* text : {"a / b < 0.1", "-a - time() < 5", "a unless on (instance) b",
+                           "sum without (le) (rate(a[5m]))", "max_over_time(a[5m:])"})
+    EXPECT_TRUE(IsNodeRule(promql::Parse(text).value())) << text;
+  for (const char* text : {"up == 0", "sum(a)", "topk(1, a)", "a > scalar(b)", "a and on (job) b",
+                           "a / ignoring (instance) b", "absent(a)", "a or vector(1)", "hour()",
+                           "1", "label_replace(a, 'instance', 'x', 'job', '.*')"})
+    EXPECT_FALSE(IsNodeRule(promql::Parse(text).value())) << text;
+}
+
+TEST(AlertsTest, ANodeSendsTheSamplesOfNodeRulesOnlyIfTheyFindSomething) {
+  const auto config = ConfigOf(R"(
+groups:
+- name: test
+  rules:
+  - {alert: OfNode, expr: a unless b > 1}
+  - {alert: OfCluster, expr: sum(a) == 3}
+)");
+  proto::AlertPoll poll = PollFor(config->needs);
+  AddNodeRules(config->rules, kIntervalMs, &poll);
+  Answers answers;
+  for (const NodeId node : {kNodes[0], kNodes[1]}) {
+    for (const char* metric : {"a", "b"}) {
+      auto* const series = answers[node].add_series();
+      series->set_metric(metric);
+      series->add_values(static_cast<double>(node.value()));
+    }
+    WithholdSamples(poll, node, &answers[node]);
+  }
+  EXPECT_EQ(answers[kNodes[0]].series_size(), 2);
+  EXPECT_EQ(answers[kNodes[1]].series_size(), 1);
+  const auto up = node::MetricsHistory().Range(seconds(10), {});
+  const Evaluation evaluation = EvaluateRules(config->rules, answers, up, kIntervalMs, {});
+  ASSERT_EQ(evaluation.findings[0].value().size(), 1u);
+  EXPECT_EQ(evaluation.findings[0]->front().labels.at("instance"), "node-1");
+  EXPECT_EQ(evaluation.findings[1].value().size(), 1u);
+}
 
 TEST(AlertsTest, NoNewLeaderTellsAgain) {
   Watched w;

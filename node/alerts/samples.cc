@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/promql/parser.h"
+#include "node/alerts/node_rules.h"
 
 namespace quadraft::alerts {
 namespace {
@@ -43,6 +44,20 @@ proto::AlertPoll PollFor(const promql::Needs& needs) {
   return poll;
 }
 
+void AddNodeRules(const std::vector<Rule>& rules, int64_t now_ms, proto::AlertPoll* poll) {
+  promql::Needs of_other_rules;
+  for (const Rule& rule : rules) {
+    if (IsNodeRule(rule.expr)) {
+      poll->add_node_rules(rule.expr_text);
+    } else {
+      promql::AddNeeds(rule.expr, &of_other_rules);
+    }
+  }
+  for (proto::AlertPoll::Wanted& wanted : *poll->mutable_wanted())
+    wanted.set_node_rules_only(!of_other_rules.contains(wanted.metric()));
+  poll->set_now_ms(now_ms);
+}
+
 std::vector<node::HistoryRange> RangesFor(const node::MetricsHistory& history,
                                           const proto::AlertPoll& poll) {
   std::vector<node::HistoryRange> ranges;
@@ -70,15 +85,37 @@ void AddSamples(const std::vector<node::HistoryRange>& ranges, proto::AlertPollA
   }
 }
 
+void WithholdSamples(const proto::AlertPoll& poll, NodeId self, proto::AlertPollAnswer* answer) {
+  promql::Database database{.interval_ms = kIntervalMs};
+  AddSeries(*answer, InstanceOf(self), poll.now_ms(), &database);
+  for (const std::string& text : poll.node_rules()) {
+    const StatusOr<promql::Expr> expr = promql::Parse(text);
+    if (!expr.ok()) return;
+    const StatusOr<promql::Vector> found = promql::Evaluate(*expr, database, poll.now_ms());
+    if (!found.ok() || !found->empty()) return;
+  }
+  for (const proto::AlertPoll::Wanted& wanted : poll.wanted()) {
+    if (wanted.node_rules_only() && database.metrics.erase(wanted.metric()) != 0)
+      answer->add_withheld(wanted.metric());
+  }
+  auto& series = *answer->mutable_series();
+  const auto withheld = [&](const auto& one) { return !database.metrics.contains(one.metric()); };
+  series.erase(std::remove_if(series.begin(), series.end(), withheld), series.end());
+}
+
 Evaluation EvaluateRules(const std::vector<Rule>& rules, const Answers& answers,
                          const node::HistoryRange& up, int64_t now_ms, const Labels& external) {
   promql::Database database{.interval_ms = kIntervalMs};
   proto::AlertPollAnswer reached;
   AddSamples({up}, &reached);
   AddSeries(reached, "", now_ms, &database);
-  std::set<std::string> too_large, unknown;
+  // A node rule such as "a unless b" must not see only a part of a node's samples.
+  promql::Database of_whole_answers{.interval_ms = kIntervalMs};
+  std::set<std::string> too_large, unknown, withheld;
   for (const auto& [node, answer] : answers) {
     AddSeries(answer, InstanceOf(node), now_ms, &database);
+    if (answer.withheld().empty()) AddSeries(answer, InstanceOf(node), now_ms, &of_whole_answers);
+    withheld.insert(answer.withheld().begin(), answer.withheld().end());
     too_large.insert(answer.too_large().begin(), answer.too_large().end());
   }
   Evaluation evaluation;
@@ -88,11 +125,12 @@ Evaluation EvaluateRules(const std::vector<Rule>& rules, const Answers& answers,
       if (too_large.contains(metric)) {
         whole = ResourceExhausted("the rules read more than ", kPolledSamplesMax,
                                   " samples of a node; take a shorter range of ", metric);
-      } else if (!database.metrics.contains(metric)) {
+      } else if (!database.metrics.contains(metric) && !withheld.contains(metric)) {
         unknown.insert(metric);
       }
     }
-    evaluation.findings.push_back(whole.ok() ? Find(rule, database, now_ms, external) : whole);
+    const promql::Database& samples = IsNodeRule(rule.expr) ? of_whole_answers : database;
+    evaluation.findings.push_back(whole.ok() ? Find(rule, samples, now_ms, external) : whole);
   }
   evaluation.unknown_metrics.assign(unknown.begin(), unknown.end());
   return evaluation;

@@ -2,6 +2,9 @@
 //
 // That node fetches all that the rules read in every round, so a new leader lacks nothing. The
 // newest sample of each node counts as taken now, so their clocks need not agree.
+//
+// Most rules look at one node at a time (node_rules.h). Each node evaluates those itself, and sends
+// their samples only if one of them finds something.
 #ifndef QUADRAFT_NODE_ALERTS_SAMPLES_H_
 #define QUADRAFT_NODE_ALERTS_SAMPLES_H_
 
@@ -27,10 +30,14 @@ using Answers = std::map<NodeId, proto::AlertPollAnswer>;
 std::string InstanceOf(NodeId node);
 
 proto::AlertPoll PollFor(const promql::Needs& needs);
+// Asks the nodes to evaluate those of `rules` that they can.
+void AddNodeRules(const std::vector<Rule>& rules, int64_t now_ms, proto::AlertPoll* poll);
 // Call this on the event loop. The functions below are for workers.
 std::vector<node::HistoryRange> RangesFor(const node::MetricsHistory& history,
                                           const proto::AlertPoll& poll);
 void AddSamples(const std::vector<node::HistoryRange>& ranges, proto::AlertPollAnswer* answer);
+// Removes the samples that only node rules read, unless such a rule finds something or fails.
+void WithholdSamples(const proto::AlertPoll& poll, NodeId self, proto::AlertPollAnswer* answer);
 
 struct Evaluation {
   // There is one element for each rule.

@@ -117,7 +117,11 @@ proto::NodeReport ClusterView::Report() const {
 
 Task<ClusterView::RoundPtr> ClusterView::Poll() {
   const MonotonicTime now = parts_.env.clock().Now();
-  if (last_ != nullptr && !asking_ && now < last_->ended + kSharedFor) co_return last_;
+  if (last_ != nullptr && !asking_) {
+    const Duration shared_for =
+        std::max(kSharedFor, kSharedForEachNode * std::ssize(last_->answers));
+    if (now < last_->ended + shared_for) co_return last_;
+  }
   const uint64_t seen = ended_.count();
   if (!asking_) Ask();
   // Every question ends by itself, at kAskTimeout.

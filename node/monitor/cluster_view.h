@@ -29,6 +29,8 @@ class ClusterView {
  public:
   static constexpr Duration kAskTimeout = seconds(1);
   static constexpr Duration kSharedFor = milliseconds(500);
+  // A large cluster shares a round for longer, so that viewers cause at most 100 calls a second.
+  static constexpr Duration kSharedForEachNode = milliseconds(10);
 
   explicit ClusterView(WatchedParts parts);
 
