@@ -76,6 +76,7 @@ constexpr std::string_view kSometimesNames[] = {
     "commit-held-off-for-a-lease",
     "configuration-taken-back",
     "conflict-truncated",
+    "decisions-share-entry",
     "early-read-waited",
     "fingerprint-clash",
     "filter-in-pieces",

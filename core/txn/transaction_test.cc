@@ -5,6 +5,7 @@
 
 #include "core/env/random.h"
 #include "core/txn/clear.h"
+#include "core/txn/decision_batch.h"
 #include "core/txn/transaction_table.h"
 
 namespace quadraft::txn {
@@ -119,6 +120,21 @@ TEST(TransactionTest, DamagedBytesAreRefusedOrMeanWhatTheySay) {
   }
   EXPECT_GT(refused, 10'000u);
   EXPECT_GT(taken, 1'000u);
+}
+
+TEST(DecisionBatchTest, KeepsItsOrderAndIsRefusedWholeIfDamaged) {
+  const TransactionId first{Timestamp(1), Timestamp(2), 3, 4},
+      second{Timestamp(1), Timestamp(1), 3, 5};
+  const std::vector<TransactionEntry> steps = {Decide{first, true, Timestamp(7)},
+                                               Decide{second, true, Timestamp(6)}};
+  std::string payload = EncodeTransactionSteps(steps);
+  ASSERT_TRUE(IsTransactionEntry(payload));
+  EXPECT_EQ(EncodeTransactionSteps(DecodeTransactionSteps(payload).value()), payload);
+  EXPECT_EQ(DecisionsOf(payload).at(1).id, second);
+  EXPECT_EQ(EncodeTransactionSteps({steps.data(), 1}), EncodeTransactionEntry(steps[0]));
+  payload.pop_back();
+  EXPECT_TRUE(absl::IsDataLoss(DecodeTransactionSteps(payload).status()));
+  EXPECT_TRUE(DecisionsOf(payload).empty());
 }
 
 }  // namespace

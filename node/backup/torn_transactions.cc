@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/txn/decision_batch.h"
 #include "core/txn/stamp.h"
 #include "node/shard/piece_joiner.h"
 
@@ -75,13 +76,17 @@ class TornTransactionSearch {
       if (stamp && table != nullptr) table->Wrote(*stamp);
       return;
     }
-    auto entry = txn::DecodeTransactionEntry(payload);
-    if (!entry.ok()) return;  // The state machine passes over such an entry, too.
-    const bool commits = table != nullptr && table->Apply(*entry).commit != nullptr;
-    if (auto* const prepare = std::get_if<txn::Prepare>(&*entry)) {
+    auto steps = txn::DecodeTransactionSteps(payload);
+    if (!steps.ok()) return;  // The state machine passes over such an entry, too.
+    for (txn::TransactionEntry& step : *steps) ReadStep(shard, std::move(step), table);
+  }
+
+  void ReadStep(ShardId shard, txn::TransactionEntry step, txn::TransactionTable* table) {
+    const bool commits = table != nullptr && table->Apply(step).commit != nullptr;
+    if (auto* const prepare = std::get_if<txn::Prepare>(&step)) {
       OfflineTraces& traces = traces_[prepare->head.id];
       traces.prepares.push_back(std::make_shared<const txn::Prepare>(std::move(*prepare)));
-    } else if (const auto* const decide = std::get_if<txn::Decide>(&*entry)) {
+    } else if (const auto* const decide = std::get_if<txn::Decide>(&step)) {
       traces_[decide->id].NoteDecision(shard, table != nullptr ? commits : decide->commit,
                                        decide->timestamp);
     }

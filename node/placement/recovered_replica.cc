@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/mutant.h"
+#include "core/txn/decision_batch.h"
 #include "core/txn/stamp.h"
 #include "node/placement/recovery_records.h"
 #include "node/shard/piece_joiner.h"
@@ -74,10 +75,12 @@ proto::ReplicaRemains DescribeRemains(const raft::Raft& raft, const store::Graph
   for (const std::shared_ptr<const std::string>& proposal : UnappliedProposals(raft.log(), state)) {
     std::string_view payload = *proposal;
     if (const auto stamp = txn::TakeStamp(&payload)) table.Wrote(*stamp);
-    StatusOr<txn::TransactionEntry> entry = txn::DecodeTransactionEntry(*proposal);
-    if (!entry.ok()) continue;
-    if (const auto committed = table.Apply(*std::move(entry)).commit)
-      AddSubjectsOf(*committed, &TraceOf(committed->head, traces).subjects);
+    auto steps = txn::DecodeTransactionSteps(*proposal);
+    if (!steps.ok()) continue;
+    for (txn::TransactionEntry& step : *steps) {
+      if (const auto committed = table.Apply(std::move(step)).commit)
+        AddSubjectsOf(*committed, &TraceOf(committed->head, traces).subjects);
+    }
   }
   for (const txn::TransactionHead& head : table.Unfinished()) {
     TransactionTrace& trace = TraceOf(head, traces);

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/env/executor.h"
+#include "core/txn/decision_batch.h"
 
 namespace quadraft::node {
 namespace {
@@ -52,11 +53,9 @@ void TransactionJournal::ReadLog(const Shards::Part& part, Reading* reading) {
     const bool continues = std::exchange(in_pieces, is_piece) && is_piece;
     const bool begins = entry.kind == raft::EntryKind::kNormal || (is_piece && !continues);
     if (!begins || entry.payload == nullptr || !txn::IsTransactionEntry(*entry.payload)) continue;
-    if (const std::optional<txn::Decide> decision = txn::DecisionOf(*entry.payload)) {
-      NoteDecision(*decision, part.buckets.begin);
-    } else {
-      NotePrepare(entry, part.buckets.begin);
-    }
+    for (const txn::Decide& decision : txn::DecisionsOf(*entry.payload))
+      NoteDecision(decision, part.buckets.begin);
+    NotePrepare(entry, part.buckets.begin);
   }
 }
 

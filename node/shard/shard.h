@@ -166,6 +166,8 @@ class Shard {
                replica::Place place = replica::Place::kAsProposed);
   // While this is on, Propose answers Unavailable and does nothing.
   void RefuseProposals(bool on) { refuses_proposals_ = on; }
+  // Returns the wire version whose formats the cluster writes.
+  uint32_t formats() const { return replicas_.formats(); }
   bool refuses_proposals() const { return refuses_proposals_; }
   // Returns kWhenReady for a large proposal, which smaller ones may then pass on its way into the
   // log. Its proposer must keep them away from what it has read and what it writes.

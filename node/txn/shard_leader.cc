@@ -5,6 +5,8 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/txn/clear.h"
+#include "core/txn/decision_batch.h"
 #include "core/txn/stamp.h"
 #include "core/txn/write_set.h"
 #include "store/read/term_id.h"
@@ -15,6 +17,8 @@ namespace {
 constexpr Duration kRefusedProposalPause = milliseconds(2);
 // Longer write sets are not counted by bucket, because a bulk load is no hot spot.
 constexpr size_t kCountedBytesMax = 16u << 10;
+// An entry with several decisions is applied in one turn of the loop, which these two bound.
+constexpr size_t kSharedDecisionsMax = 128, kSharedDecisionBytesMax = 2u << 10;
 
 // The state of a frozen shard refuses writes too, so the planted bug removes both guards.
 bool StopsWrites(const Shard& shard) {
@@ -123,6 +127,18 @@ Task<StatusOr<txn::ShardAnswer>> ShardLeader::Answer(txn::ShardRequest request,
                                                      MonotonicTime deadline) {
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
   const LeadPtr lead = Current();
+  if (lead != nullptr && MayShareEntry(request)) {
+    lead->queued_decisions.emplace(request.id, request);
+    while (lead == Current() && lead->queued_decisions.contains(request.id) &&
+           env_.clock().Now() < deadline) {
+      if (lead->deciding) {
+        co_await shard_.changed().After(shard_.changed().count(), deadline);
+      } else {
+        ProposeQueuedDecisions(lead);
+      }
+    }
+    lead->queued_decisions.erase(request.id);
+  }
   while (lead != nullptr && lead == Current()) {
     const uint64_t seen = shard_.changed().count();
     txn::Participant::Step step = Handle(*lead, request);
@@ -265,11 +281,70 @@ void ShardLeader::Reserve(Lead& lead, const txn::ShardRequest& turned_away) {
   });
 }
 
+// Others wait for an abort, so only commits are held back.
+bool ShardLeader::MayShareEntry(const txn::ShardRequest& request) const {
+  if (request.kind != txn::ShardRequest::Kind::kDecide || !request.commit ||
+      shard_.formats() < replica::kWireVersionElastic)
+    return false;
+  const auto prepare = shard_.state().transactions().FindPrepared(request.id);
+  return prepare != nullptr && prepare->writes.size() <= kSharedDecisionBytesMax &&
+         !txn::IsClear(prepare->writes);
+}
+
+void ShardLeader::ProposeQueuedDecisions(const LeadPtr& lead) {
+  std::vector<txn::TransactionEntry> decisions;
+  std::vector<Proposal> proposals;
+  auto& queued = lead->queued_decisions;
+  for (; !queued.empty() && decisions.size() < kSharedDecisionsMax; queued.erase(queued.begin())) {
+    txn::Participant::Step step = Handle(*lead, queued.begin()->second);
+    if (!step.propose) continue;
+    proposals.push_back(BeginProposal(*lead, *step.propose, step.ticket));
+    if (!decisions.empty() && QR_MUTANT("shared-decision-not-recent"))
+      proposals.back().written = nullptr;
+    decisions.push_back(*std::move(step.propose));
+  }
+  if (decisions.empty()) return;
+  SIM_SOMETIMES(decisions.size() > 1, "decisions-share-entry");
+  lead->deciding = true;
+  shard_.Propose(txn::EncodeTransactionSteps(decisions),
+                 [this, lead, proposals = std::move(proposals)](
+                     const StatusOr<replica::ProposalResult>& result) {
+                   lead->deciding = false;
+                   EndProposals(*lead, proposals, result.ok());
+                 });
+}
+
+ShardLeader::Proposal ShardLeader::BeginProposal(Lead& lead, const txn::TransactionEntry& entry,
+                                                 txn::Participant::Ticket ticket) {
+  Proposal proposal{.number = ++lead.proposed, .ticket = ticket};
+  lead.open.insert(proposal.number);
+  lead.machine.Proposed(ticket, LogIndex{proposal.number});
+  if (const auto* decide = std::get_if<txn::Decide>(&entry); decide != nullptr && decide->commit) {
+    lead.starvation_guard.Done(decide->id);
+    const auto prepare = shard_.state().transactions().FindPrepared(decide->id);
+    if (prepare != nullptr) proposal.written = prepare->locks;
+    proposal.at = decide->timestamp;
+  }
+  return proposal;
+}
+
+void ShardLeader::EndProposals(Lead& lead, std::span<const Proposal> proposals, bool applied) {
+  for (const Proposal& proposal : proposals) {
+    // Updates that were evaluated before this commit are validated against its writes.
+    if (applied && proposal.written != nullptr) lead.recent.Add(proposal.at, *proposal.written);
+    lead.open.erase(proposal.number);
+    lead.machine.Ended(proposal.ticket);
+  }
+  if (applied) return shard_.changed().Notify();
+  // A leader that is handing over refuses at once, and the request would propose in a loop.
+  env_.executor().RunAfter(kRefusedProposalPause, [this, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) shard_.changed().Notify();
+  });
+}
+
 void ShardLeader::Propose(const LeadPtr& lead, txn::TransactionEntry entry,
                           txn::Participant::Ticket ticket) {
-  const uint64_t number = ++lead->proposed;
-  lead->open.insert(number);
-  lead->machine.Proposed(ticket, LogIndex{number});
+  const Proposal proposal = BeginProposal(*lead, entry, ticket);
   // A prepare has latched all that it reads and writes, so others may pass it. One in a session
   // keeps its place, because the leader has judged the session as it is now.
   replica::Place place = replica::Place::kAsProposed;
@@ -278,29 +353,10 @@ void ShardLeader::Propose(const LeadPtr& lead, txn::TransactionEntry entry,
     shard_.sessions().SetTime(&prepare->session);
     if (prepare->session.empty()) place = shard_.PlaceFor(prepare->writes.size());
   }
-  // Of a commit: what it writes, for updates that are evaluated meanwhile, and for those who read
-  // before it.
-  std::shared_ptr<const txn::Footprint> written;
-  Timestamp at;
-  if (const auto* decide = std::get_if<txn::Decide>(&entry); decide != nullptr && decide->commit) {
-    lead->starvation_guard.Done(decide->id);
-    const auto prepare = shard_.state().transactions().FindPrepared(decide->id);
-    if (prepare != nullptr) written = prepare->locks;
-    at = decide->timestamp;
-  }
-  shard_.Propose(
-      txn::EncodeTransactionEntry(entry),
-      [this, lead, number, ticket, written, at](const StatusOr<replica::ProposalResult>& result) {
-        if (result.ok() && written != nullptr) lead->recent.Add(at, *written);
-        lead->open.erase(number);
-        lead->machine.Ended(ticket);
-        if (result.ok()) return shard_.changed().Notify();
-        // A leader that is handing over refuses at once, and the request would propose in a loop.
-        env_.executor().RunAfter(kRefusedProposalPause, [this, alive = std::weak_ptr(alive_)] {
-          if (!alive.expired()) shard_.changed().Notify();
-        });
-      },
-      place);
+  const auto end = [this, lead, proposal](const StatusOr<replica::ProposalResult>& result) {
+    EndProposals(*lead, {&proposal, 1}, result.ok());
+  };
+  shard_.Propose(txn::EncodeTransactionEntry(entry), end, place);
 }
 
 void ShardLeader::AskForGrant(const LeadPtr& lead) {

@@ -25,6 +25,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -151,6 +152,10 @@ class ShardLeader {
     // The large ones among them, which later proposals may pass. Nothing may change what they read
     // or write until they are applied.
     txn::LockTable passable;
+    // While one entry with decisions is under way, the next ones wait here and then share an entry.
+    // The machine sees a request only when it leaves, so this is like a delay in the network.
+    bool deciding = false;
+    std::map<txn::TransactionId, txn::ShardRequest> queued_decisions;
     // The unfinished transactions, each with the time at which its recovery is due.
     std::map<txn::TransactionId, MonotonicTime> met;
     // Some timestamps from the oracle, each with the time at which it was noted.
@@ -179,6 +184,19 @@ class ShardLeader {
   bool MayPrepare(const Lead& lead, const txn::ShardRequest& prepare) const;
   txn::Participant::Step Handle(Lead& lead, const txn::ShardRequest& request);
   void Reserve(Lead& lead, const txn::ShardRequest& turned_away);
+  // A step of a transaction between its proposal and its end.
+  struct Proposal {
+    uint64_t number = 0;
+    txn::Participant::Ticket ticket = 0;
+    // Only a commit has these two.
+    std::shared_ptr<const txn::Footprint> written;
+    Timestamp at;
+  };
+  bool MayShareEntry(const txn::ShardRequest& request) const;
+  void ProposeQueuedDecisions(const LeadPtr& lead);
+  Proposal BeginProposal(Lead& lead, const txn::TransactionEntry& entry,
+                         txn::Participant::Ticket ticket);
+  void EndProposals(Lead& lead, std::span<const Proposal> proposals, bool applied);
   void Propose(const LeadPtr& lead, txn::TransactionEntry entry, txn::Participant::Ticket ticket);
   void AskForGrant(const LeadPtr& lead);
   Task<void> Ask(LeadPtr lead);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/placement/directory.h"
+#include "core/txn/decision_batch.h"
 #include "core/txn/session.h"
 #include "core/txn/stamp.h"
 #include "sim/checkers/inheritance.h"
@@ -145,12 +146,15 @@ Status ShardHistory::OnUnstampedEntry(LogIndex index, std::string_view payload) 
 
 Status ShardHistory::OnEntry(txn::TransactionTable* table, std::string_view payload) {
   if (txn::IsTransactionEntry(payload)) {
-    QR_ASSIGN_OR_RETURN(const txn::TransactionEntry entry, txn::DecodeTransactionEntry(payload));
-    const auto* const prepare = std::get_if<txn::Prepare>(&entry);
-    const bool fresh = prepare != nullptr &&
-                       table->Find(prepare->head.id).status == txn::TransactionStatus::kUnknown;
-    const txn::TransactionTable::Applied applied = table->Apply(entry);
-    return OnTransaction(entry, applied, fresh);
+    QR_ASSIGN_OR_RETURN(const auto steps, txn::DecodeTransactionSteps(payload));
+    for (const txn::TransactionEntry& entry : steps) {
+      const auto* const prepare = std::get_if<txn::Prepare>(&entry);
+      const bool fresh = prepare != nullptr &&
+                         table->Find(prepare->head.id).status == txn::TransactionStatus::kUnknown;
+      const txn::TransactionTable::Applied applied = table->Apply(entry);
+      QR_RETURN_IF_ERROR(OnTransaction(entry, applied, fresh));
+    }
+    return OkStatus();
   }
   const auto at = txn::TakeStamp(&payload);
   if (!at) return OkStatus();  // Of a session, without quads.

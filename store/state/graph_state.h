@@ -339,6 +339,7 @@ class GraphState : public replica::StateMachine {
   void PutSessions(KvBatch* batch);
   // graph_transactions.cc
   StatusOr<std::string> ApplyTransaction(const raft::Entry& entry, QuadWriter* writer, Status* fatal);
+  Status ApplyStep(const raft::Entry& entry, txn::TransactionEntry step, QuadWriter* writer, Status* fatal);
   Status LoadTransactions();
   void PutTransactions(KvBatch* batch);
   void DeleteTransactionsNotIn(const txn::TransactionTable& kept, KvBatch* batch) const;
