@@ -13,6 +13,9 @@ namespace quadraft::node {
 namespace {
 
 constexpr Duration kFirstPause = milliseconds(2);
+// An update that has waited for its turn loses only against other nodes. It then stands back for
+// several commits, because nodes that alternate abort two attempts for each one that commits.
+constexpr Duration kFirstPauseAfterTurn = milliseconds(80);
 constexpr Duration kPauseMax = milliseconds(100);
 
 // Updates with the same key are likely to conflict. It stands for one of the subjects that the
@@ -61,14 +64,14 @@ std::optional<proto::MutationResponse> CrossShardUpdate::KnownAnswer() {
 Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
   // An attempt that was cut by former shards has lost no conflict.
   if (generation_ != parts_.shards.generation()) pause_ = Duration(0);
+  bool waited = false;
   if (pause_ > Duration(0) || !parts_.hot_subjects.empty()) {
-    const bool waited =
-        co_await turn_.Await(ContentionKeyOf(update_), pause_ > Duration(0), update_.deadline);
+    waited = co_await turn_.Await(ContentionKeyOf(update_), pause_ > Duration(0), update_.deadline);
     if (waited) pause_ = Duration(0);
   }
   if (pause_ > Duration(0))
     co_await Sleep(parts_.env.executor(), Duration(parts_.random.Between(0, pause_.count())));
-  pause_ = std::clamp(2 * pause_, kFirstPause, kPauseMax);
+  pause_ = waited ? kFirstPauseAfterTurn : std::clamp(2 * pause_, kFirstPause, kPauseMax);
   ReadRequest read{.read_set = update_.read_set,
                    .deadline = update_.deadline,
                    .opens_all = update_.request->has_condition()};
