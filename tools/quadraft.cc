@@ -16,6 +16,7 @@
 #include "tools/cli/common/usage.h"
 #include "tools/cli/common/version.h"
 #include "tools/cli/gen/command_line.h"
+#include "tools/cli/partition/command.h"
 #include "tools/cli/security/audit.h"
 #include "tools/cli/security/roles.h"
 #include "tools/cli/server/start.h"
@@ -55,6 +56,19 @@ void AddInputs(CLI::App* command, quadraft::cli::InputOptions* input) {
   command->add_option("--base", input->base, "IRI that relative ones are resolved against (default: each file's own, file:///...)");
   command->add_option("--context", input->contexts, "IRI=FILE: a context that JSON-LD files name; nothing is fetched")->take_all()->expected(1);
   command->add_flag("--skip-bad-lines", input->skip_bad_lines, "Leave out lines of N-Triples and N-Quads that cannot be read, and say how many");
+}
+
+void AddPartition(CLI::App* app, quadraft::cli::PartitionOptions* options) {
+  CLI::App* command = app->add_subcommand("partition", "Compare the partitioners on RDF files, and write a plan for a new cluster");
+  command->add_option("verb", options->verb, "plan")->required()->check(CLI::IsMember({"plan"}));
+  AddInputs(command, &options->input);
+  command->add_option("--queries", options->queries, "Files with one SPARQL query each, or logs of queries as JSON");
+  command->add_option("--shards", options->shards, "The number of shards that the cluster begins with")->capture_default_str()->check(CLI::Range(2, 1024));
+  command->add_option("--by", options->by, "Plan this partitioner (default: compare all, and choose the best)")
+      ->check(CLI::IsMember({"hash", "prefix", "range", "locality", "predicate", "hybrid"}));
+  command->add_option("--segments", options->segments, "The segments of a prefix after the host (default: the best of 0 to 3)")->check(CLI::Range(0, 16));
+  command->add_option("--sample", options->sample, "The number of quads to keep in memory")->capture_default_str()->check(CLI::Range(1000, 100'000'000));
+  command->add_option("--out,-o", options->plan_file, "Write the plan to this file, for `start --partitioner`");
 }
 
 void AddConvert(CLI::App* app, quadraft::cli::ConvertOptions* options) {
@@ -304,6 +318,7 @@ struct AllOptions {
   quadraft::cli::AlertsOptions alerts;
   quadraft::cli::DeviceLoginOptions login;
   quadraft::cli::ShardOptions shard;
+  quadraft::cli::PartitionOptions partition;
   quadraft::cli::GrowOptions grow;
   quadraft::cli::BalanceOptions balance;
   quadraft::cli::CompactOptions compact;
@@ -331,6 +346,7 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   AddAlerts(app, AddCommon, &all->alerts);
   AddDeviceLogin(app, AddCommon, &all->login);
   AddShard(app, &all->shard);
+  AddPartition(app, &all->partition);
   AddCluster(app, AddCommon, &all->grow);
   AddBalance(app, AddCommon, &all->balance);
   AddCompact(app, AddCommon, &all->compact);
@@ -356,6 +372,7 @@ int RunCommand(CLI::App* app, const std::string& name, const AllOptions& all) {
   if (name == "debug") return RunBundle(all.bundle);
   if (name == "cert") return RunCert(all.cert);
   if (name == "shard") return RunShard(all.shard);
+  if (name == "partition") return RunPartition(all.partition);
   if (name == "cluster") return RunCluster(all.grow);
   if (name == "compact") return RunCompact(all.compact);
   if (name == "balance") return RunBalance(all.balance);

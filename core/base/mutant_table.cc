@@ -473,7 +473,7 @@ constexpr Planted kPlanted[] = {
      "an update of one shard among several adds data although the disk is nearly full", "extremes"},
     {"shared-decision-not-recent",
      "later transactions are validated only against the first commit of a shared entry",
-     "append"},
+     "bank"},
     {"silent-node-wakes-nobody", "groups whose leader's node is dead sleep on under it", "log"},
     {"snapshot-chunk-gap",
      "a snapshot chunk that comes early is staged where the missing one belongs", "log"},

@@ -12,6 +12,7 @@ namespace {
 constexpr std::string_view kMaybeNames[] = {
     "backup-without-hold",     // A backup places no hold, so that it may find versions gone.
     "compress-small-entries",  // From 16 bytes on.
+    "decision-awaits-others",  // A commit waits, so that others share its entry.
     "eager-idle-cut",          // The log is cut however short it is, and although the node is busy.
     "eager-idle-merge",        // An idle space merges its runs however few their rows are.
     "eager-kv-work",           // LevelDB's background work is done at once.

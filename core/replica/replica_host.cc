@@ -10,6 +10,16 @@
 #include "core/env/disk_room.h"
 
 namespace quadraft::replica {
+namespace {
+
+// Elections and snapshots are handled in the event that brings their messages, as the specification of traces requires (jepsen/raft_trace).
+bool IsRoutine(const raft::Message& message, const Replica* replica) {
+  return replica == nullptr ||
+         (message.term == replica->raft().term() && !std::holds_alternative<raft::SnapshotChunk>(message.body) &&
+          !std::holds_alternative<raft::VoteReply>(message.body) && !std::holds_alternative<raft::TimeoutNow>(message.body));
+}
+
+}  // namespace
 
 ReplicaHost::ReplicaHost(Env& env, NodeId self, LogStore& log, Options options)
     : self_(self),
@@ -346,6 +356,7 @@ void ReplicaHost::OnBatch(NodeId from, std::string_view bytes) {
   ++shared_.counters.batches_received;
   uint32_t version = 0;
   bool tell = false;  // That this is not the disk of that member.
+  bool routine = replicas_.size() > 1;
   std::optional<bool> verdict;
   const auto admitted = [&] {  // Once the batch is parsed.
     if (!verdict) verdict = !options_.admits_peer || options_.admits_peer(from, scratch_.disk(), scratch_.shards());
@@ -353,7 +364,10 @@ void ReplicaHost::OnBatch(NodeId from, std::string_view bytes) {
   };
   const Status status = DecodeBatch(
       from, self_, bytes, options_.wire_version, &scratch_, &version,
-      [&](GroupId group, raft::Message message) { tell |= admitted() && Receive(group, std::move(message), now); },
+      [&](GroupId group, raft::Message message) {
+        routine = routine && IsRoutine(message, Find(group));
+        tell |= admitted() && Receive(group, std::move(message), now);
+      },
       [&](const BatchHead& head) {
         if (admitted()) OnHead(from, head, now);
       });
@@ -368,7 +382,7 @@ void ReplicaHost::OnBatch(NodeId from, std::string_view bytes) {
   }
   if (tell) admission_.Tell(from, DiskOf(from));
   // Many groups get many short batches, and those of one poll share a turn.
-  replicas_.size() == 1 ? Turn() : PostTurn();
+  routine ? PostTurn() : Turn();
 }
 
 // True: its sender's disk is not that of the member, and it is for us to tell it so.

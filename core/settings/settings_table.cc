@@ -261,6 +261,9 @@ constexpr Setting kPlacement[] = {
      .while_running = true,
      .says = "How many nodes hold each shard; 0: every node holds everything. As a flag it "
              "founds an elastic cluster, and `quadraft config set` changes it in one."},
+    {.name = "partitioner",
+     .says = "How a cluster that is founded with --replicas places quads: hash (the default), "
+             "prefix:SEGMENTS, predicate:FAMILIES, or the file of a plan. See partitioning.md."},
     {.name = "zone",
      .says = "The node's failure domain, such as a data center. The copies of a shard go to "
              "different zones."},

@@ -63,6 +63,7 @@ class Increments::Reader : public BackupSource {
       head.digest.Add({shard.digest_high(), shard.digest_low()});
       bucket = shard.end();
     }
+    head.partitioner = owner_.shards_.partitioner().encoded();
     co_return head;
   }
 

@@ -30,15 +30,17 @@ class IncrementsTest : public testing::Test {
     store::IncrementProgress progress;
   };
 
-  void Found(uint32_t shards, uint32_t replicas) {
+  void Found(uint32_t shards, uint32_t replicas, const Partitioner& partitioner = {}) {
     const ElasticCluster::Shape shape{
         .nodes = 4, .shards = shards, .replicas = replicas, .empty_node = kGateway};
-    cluster_ = std::make_unique<ElasticCluster>(1, shape, [](NodeId, NodeOptions* options) {
-      options->state.index.recent_rows_max = 64;
-      options->state.retention_of_few = 1;
-      options->state.moved_from = 50;
-      options->replica.snapshot_chunk_bytes = 1000;
-    });
+    cluster_ =
+        std::make_unique<ElasticCluster>(1, shape, [partitioner](NodeId, NodeOptions* options) {
+          options->placement.partitioner = partitioner;
+          options->state.index.recent_rows_max = 64;
+          options->state.retention_of_few = 1;
+          options->state.moved_from = 50;
+          options->replica.snapshot_chunk_bytes = 1000;
+        });
     ASSERT_TRUE(replicas == 0 ? cluster_->WaitForLeader() : cluster_->WaitUntilSettled());
     ASSERT_EQ(cluster_->Ask(kGateway, "POST", "/upgrade").status, 200);
   }
@@ -133,7 +135,8 @@ class IncrementsTest : public testing::Test {
   bool KeepsFirstBackup() {
     const Timestamp at(links_.front().progress.stream.index.value());
     return std::ranges::any_of(cluster_->Running(), [&](NodeId id) {
-      return cluster_->node(id)->shards()[0].state().ViewAt(at).ok();
+      const Shard& shard = cluster_->node(id)->shards()[0];
+      return shard.is_local() && shard.state().ViewAt(at).ok();
     });
   }
 
@@ -209,6 +212,21 @@ TEST_F(IncrementsTest, ClassicShardsWhoseHistoryIsGoneAreCopiedWhole) {
   EXPECT_TRUE(links_.back().progress.has_gap);
   EXPECT_TRUE(absl::IsFailedPrecondition(RestoreAt(inserted).status()));
   EXPECT_EQ(RestoreAt().value_or(0), 60u);
+}
+
+// All quads have one predicate, so only the shard of its family loses its history.
+TEST_F(IncrementsTest, CopiedBucketsAreThoseOfTheClustersPartitioner) {
+  Found(/*shards=*/2, /*replicas=*/3, *Partitioner::Parse(R"({"by": "hybrid", "families": [
+      {"buckets": 8192, "predicates": ["urn:p"]}, {"buckets": 8192}]})"));
+  Set("history", "0");
+  Set("retention", "100");
+  Change("INSERT", 0, 400);
+  Complete();
+  cluster_->world().RunFor(VersionHolds::kLease + seconds(20));
+  for (int round = 0; round < 20 && KeepsFirstBackup(); ++round) Churn();
+  Complete();
+  EXPECT_EQ(links_.back().progress.copied, (std::vector<BucketRange>{{0, 8192}}));
+  EXPECT_EQ(RestoreAt().value_or(0), 50u);
 }
 
 TEST_F(IncrementsTest, OnePerCentOfChangesTakesUnderFivePerCentOfTheBytes) {

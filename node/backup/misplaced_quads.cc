@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/env/overlay_env.h"
+#include "core/placement/partitioner_records.h"
 #include "node/backup/elastic_folder.h"
 #include "node/cluster/shard_agreement.h"
 #include "node/shard/piece_joiner.h"
@@ -32,20 +33,24 @@ Status FindMisplacedIn(const Storage& storage, const std::vector<meta::ShardRow>
   const auto view = storage.state(rows[shard].group).LatestView();
   const auto scan = view->Scan({.permutation = store::Permutation::kSpog});
   store::ColumnBatch batch;
-  TermId last;
-  size_t owner = shard;
+  const auto find = [&](TermId subject, TermId predicate) -> StatusOr<store::QuadBucket> {
+    rdf::Quad quad;
+    QR_ASSIGN_OR_RETURN(quad.subject, view->Lookup(subject));
+    QR_ASSIGN_OR_RETURN(quad.predicate, view->Lookup(predicate));
+    const uint32_t bucket = map.BucketOf(quad);
+    const size_t owner = map.OfBucket(bucket);
+    if (owner != shard && placement->examples.size() < Placement::kExamplesMax)
+      placement->examples.push_back({std::move(quad.subject), rows[shard].id, rows[owner].id});
+    return store::QuadBucket{bucket, map.partitioner().has_families()};
+  };
+  store::BucketMemo memo;
   while (true) {
     QR_ASSIGN_OR_RETURN(const size_t count, scan->Next(&batch));
     if (count == 0) return OkStatus();
-    for (const TermId id : batch.columns[0]) {
-      if (std::exchange(last, id) != id) {
-        QR_ASSIGN_OR_RETURN(rdf::Term subject, view->Lookup(id));
-        owner = map.Of(subject);
-        if (owner != shard && placement->examples.size() < Placement::kExamplesMax) {
-          placement->examples.push_back({std::move(subject), rows[shard].id, rows[owner].id});
-        }
-      }
-      if (owner != shard) ++placement->misplaced;
+    for (size_t row = 0; row < count; ++row) {
+      QR_ASSIGN_OR_RETURN(const uint32_t bucket,
+                          memo.Of(batch.columns[0][row], batch.columns[1][row], find));
+      if (!rows[shard].buckets.Contains(bucket)) ++placement->misplaced;
     }
   }
 }
@@ -62,8 +67,10 @@ StatusOr<Placement> CheckPlacement(Env& env, NodeId id) {
   QR_ASSIGN_OR_RETURN(const auto storage, Storage::Open(overlay, std::move(options)));
   auto recovered = storage->log().TakeRecovered();
   std::vector<meta::ShardRow> rows = storage->shards();
+  Partitioner partitioner;
   if (storage->elastic()) {
     QR_ASSIGN_OR_RETURN(const FolderShards shards, ReadFolderShards(*storage, recovered));
+    QR_ASSIGN_OR_RETURN(partitioner, placement::ReadPartitioner(shards.records));
     rows.clear();
     for (const placement::ShardRow& row : shards.directory.shards)
       rows.push_back({row.id, row.group, row.buckets, row.epoch});
@@ -83,7 +90,7 @@ StatusOr<Placement> CheckPlacement(Env& env, NodeId id) {
   std::vector<uint32_t> begins;
   begins.reserve(rows.size());
   for (const meta::ShardRow& row : rows) begins.push_back(row.buckets.begin);
-  const ShardMap map(std::move(begins), store::GraphState::Options().dictionary.fingerprint);
+  const ShardMap map(std::move(begins), partitioner);
   for (size_t shard = 0; shard < map.size(); ++shard) {
     const GroupId group = rows[shard].group;
     if (!storage->Holds(group)) continue;

@@ -31,17 +31,18 @@ Status RestoreBatches::Add(std::string_view chunk) {
   return OkStatus();
 }
 
-// Only subjects are decoded. The node that takes a batch checks the other terms.
+// No term is decoded, because the node that takes a batch checks them.
 Status RestoreBatches::AddWrites(std::string_view writes) {
   QR_ASSIGN_OR_RETURN(const txn::WriteSetParts parts, txn::ParseWriteSet(writes));
-  std::optional<uint32_t> subject;
+  const Partitioner& partitioner = map_.partitioner();
+  std::optional<txn::WriteSetParts::Numbers> last;
   size_t position = 0;
   for (const bool inserts : {false, true}) {
     for (txn::WriteSetParts::Numbers quad : inserts ? parts.inserts : parts.deletes) {
-      if (std::exchange(subject, quad[0]) != quad[0]) {
-        QR_ASSIGN_OR_RETURN(const rdf::Term term, rdf::DecodeTerm(parts.terms[quad[0]]));
-        position = map_.Of(term);
-      }
+      if (!last || !partitioner.KeepsTogether(*last, quad))
+        position =
+            map_.OfBucket(partitioner.BucketOfEncoded(parts.terms[quad[0]], parts.terms[quad[1]]));
+      last = quad;
       OpenBatch& batch = open_[position];
       for (uint32_t& number : quad) number = batch.writes.AddEncodedTerm(parts.terms[number]);
       if (inserts) {

@@ -23,7 +23,7 @@ QR_COUNTER(fragment_rows_total, "quadraft_fragment_rows_total", "",
 QR_COUNTER(fragment_units_total, "quadraft_fragment_units_total", "",
            "Runs of a fragment on one shard that have ended for the queries of this node.")
 QR_COUNTER(fragment_restarts_total, "quadraft_fragment_restarts_total", "",
-           "Times that such a run began anew, because its replica was lost.")
+           "Times that a fragment began anew on a shard, because its replica was lost.")
 QR_COUNTER(updates_total, "quadraft_updates_total", "",
            "Updates and Graph Store writes received from clients.")
 QR_COUNTER(update_errors_total, "quadraft_update_errors_total", "",

@@ -77,6 +77,17 @@ void AdminHandler::ShardsPage(http::Request request, http::ResponseWriter writer
   RespondJson(writer, *body);
 }
 
+void AdminHandler::PartitionerPage(http::Request request, http::ResponseWriter writer) {
+  if (parts_.shards.awaits_directory())
+    return RespondError(writer, Unavailable("this node does not know the partitioner yet; retry"),
+                        AcceptOf(request));
+  // A plan may have IRIs from any graph.
+  if (const Status allowed = parts_.access.CheckReadsAll(request.by);
+      !allowed.ok() && !parts_.shards.partitioner().is_hash())
+    return RespondError(writer, allowed, AcceptOf(request));
+  RespondJson(writer, EncodePartitionPlan(parts_.shards.partitioner().plan()));
+}
+
 Task<std::string> AdminHandler::AllShardsJson() {
   if (parts_.placement != nullptr && (parts_.shards.elastic() || parts_.shards.awaits_directory()))
     co_return co_await parts_.placement->ShardsJson();

@@ -49,6 +49,7 @@ class AdminHandler {
 
   void MembersPage(http::Request request, http::ResponseWriter writer);
   void ShardsPage(http::Request request, http::ResponseWriter writer);
+  void PartitionerPage(http::Request request, http::ResponseWriter writer);
   void SettingsPage(http::Request request, http::ResponseWriter writer);
   void ReloadSettings(http::Request request, http::ResponseWriter writer);
   void UpgradePage(http::Request request, http::ResponseWriter writer);

@@ -263,6 +263,7 @@ constexpr Response kResponses[] = {
     {"NotReady", 503, "The node is not ready. The body says which check failed.", "text/plain"},
     {"Shards", 200, "The body lists all shards, or names the shard of `subject`.",
      "application/json=Shard[]|SubjectShard"},
+    {"Partitioner", 200, "The body is the cluster's partitioner.", "application/json=Partitioner"},
     {"Status", 200, "The body is the state of this node.", "application/json=Status"},
     {"Cluster", 200, "The body is the state of all nodes.", "application/json=Cluster"},
     {"Tasks", 200, "The body lists the long tasks.", "application/json=Tasks"},

@@ -65,8 +65,15 @@ constexpr Schema kSchemas[] = {
      "members:integer[] quads:integer bytes:integer lag?:integer open_transactions:integer "
      "reads:integer writes:integer voters?:integer[] reported?:boolean reads_per_second?:number "
      "writes_per_second?:number move?:Move cut?:Cut origin?:integer"},
-    {"SubjectShard", "The shard that holds the quads of a subject.",
-     "subject:string bucket:integer shard:integer leader?:integer"},
+    {"SubjectShard",
+     "The shard that holds the quads of a subject. If the partitioner has families, that is the "
+     "shard of its rdf:type, and `shards` lists those of all predicates.",
+     "subject:string bucket:integer shard:integer leader?:integer shards?:integer[]"},
+    {"Partitioner", "The rules by which quads get their buckets.",
+     "by:'hash'|'prefix'|'range'|'locality'|'predicate'|'hybrid' segments?:integer "
+     "splitters?:string[] prefixes?:integer[]{} families?:PredicateFamily[]"},
+    {"PredicateFamily", "Predicates that share a range of buckets.",
+     "buckets:integer predicates?:string[]"},
     {"Status",
      "The state of one node. The Raft members at the top describe the system shard. Only a caller "
      "who may read all graphs sees `quads` and `digest`. They and `sessions` describe the whole "
@@ -151,11 +158,11 @@ constexpr Schema kSchemas[] = {
      "The state of the placement. It is `balanced` if nothing runs or waits, and no node is "
      "leaving or newly silent. `nodes_wanted` would hold all copies with their disks 70 % full. "
      "`ended` and `ended_cuts` have the last 100 moves and cuts that the present leader has ended, "
-     "oldest first.",
+     "oldest first. `oversized_shards` exceed `shard-quads` with a single bucket.",
      "balanced:boolean replicas:integer nodes:integer nodes_wanted:integer dead_nodes:integer "
      "under_replicated_shards:integer shards_without_majority:integer paused:string[] "
      "moves:Move[] waiting:Wait[] ended:Move[] shards:integer cuts:Cut[] ended_cuts:Cut[] "
-     "hot_buckets:HotBucket[]"},
+     "hot_buckets:HotBucket[] oversized_shards:integer[]"},
     {"Move",
      "A move of a replica. Without `from` it adds a copy, and without `to` it drops one. Times are "
      "in Unix seconds. A running move has a `stage`, the shard's `bytes`, the `share` that is "
@@ -240,7 +247,7 @@ constexpr Schema kSchemas[] = {
     {"RestoreBegun",
      "`first_buckets` has the first bucket of each shard. With `verified`, an earlier attempt has "
      "written all quads.",
-     "first_buckets:integer[] verified:boolean"},
+     "first_buckets:integer[] partitioner:Partitioner verified:boolean"},
 
     // Logins and accounts.
     {"Identity",

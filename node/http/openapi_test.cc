@@ -385,6 +385,7 @@ class OpenApiTest : public testing::Test {
                                "/queries/slow",
                                "/shards",
                                "/shards?subject=urn:s",
+                               "/partitioner",
                                "/audit/heads",
                                "/version",
                                "/whoami",

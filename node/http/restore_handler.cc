@@ -109,6 +109,7 @@ Task<StatusOr<std::string>> RestoreHandler::Begin(RestoredContent content) {
     StrAppend(&begins, begins.empty() ? "" : ", ", part.buckets.begin);
   JsonObject answer;
   answer.AddRaw("first_buckets", StrCat("[", begins, "]"));
+  answer.AddRaw("partitioner", EncodePartitionPlan(parts_.cluster.shards.partitioner().plan()));
   answer.AddRaw("verified", verified ? "true" : "false");
   co_return answer.Text();
 }

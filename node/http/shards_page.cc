@@ -47,7 +47,9 @@ StatusOr<std::string> ShardOfJson(const Shards& shards, std::string_view text) {
   }
   const uint32_t bucket = shards.map().BucketOf(subject);
   const size_t shard = shards.map().OfBucket(bucket);
-  std::string name;
+  std::string name, all;
+  for (const size_t position : shards.map().PositionsOf({.subject = subject}))
+    StrAppend(&all, all.empty() ? "" : ", ", shards.part(position).id);
   rdf::MakeLabelsPortable(&subject);
   rdf::AppendNTerm(&name, subject);
   JsonObject row;
@@ -55,6 +57,7 @@ StatusOr<std::string> ShardOfJson(const Shards& shards, std::string_view text) {
   row.Add("bucket", uint64_t{bucket});
   row.Add("shard", shards.part(shard).id.value());
   if (const auto leader = shards[shard].leader()) row.Add("leader", leader->value());
+  if (shards.partitioner().has_families()) row.AddRaw("shards", StrCat("[", all, "]"));
   return row.Text();
 }
 

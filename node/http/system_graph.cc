@@ -31,11 +31,12 @@ class SystemTriples {
 
   const std::vector<rdf::Quad>& quads() const { return quads_; }
 
-  void AddCluster(nlohmann::json page) {
+  void AddCluster(nlohmann::json page, const std::string& partitioner) {
     if (!page.is_object()) return;
     AddRows(page["nodes"], "Node", "node");
     page.erase("nodes");
     page.erase("node");
+    page["partitioner"] = partitioner;
     AddResource(SystemIri("cluster"), "Cluster", page);
   }
 
@@ -97,7 +98,7 @@ struct SystemGraphJob {
       return nlohmann::json::parse(page, nullptr, /*allow_exceptions=*/false);
     };
     SystemTriples triples(reads_all);
-    triples.AddCluster(parse(cluster));
+    triples.AddCluster(parse(cluster), partitioner);
     triples.AddRows(parse(shards), "Shard", "shard");
     triples.AddRows(parse(settings), "Setting", "name");
     QR_ASSIGN_OR_RETURN(view, sparql::ViewOfTriples(triples.quads()));
@@ -107,7 +108,7 @@ struct SystemGraphJob {
     return OkStatus();
   }
 
-  std::string cluster = "[]", shards = "[]", settings = "[]";
+  std::string cluster = "[]", shards = "[]", settings = "[]", partitioner;
   bool reads_all = false;
   sparql::QueryLimits limits;
   std::shared_ptr<sparql::Query> query;
@@ -141,8 +142,10 @@ std::shared_ptr<const sparql::PlaceOfSubject> SystemGraph::Places() const {
     }
   }
   return std::make_shared<const sparql::PlaceOfSubject>(
-      [map = shards.map(), places = std::move(places)](const rdf::Term& subject) {
-        const uint32_t bucket = map.BucketOf(subject);
+      [map = shards.map(), places = std::move(places)](const rdf::Term& term) {
+        const uint32_t bucket = term.is_triple() ? map.partitioner().BucketOf(
+                                                       term.Parts().subject, term.Parts().predicate)
+                                                 : map.BucketOf(term);
         sparql::SubjectPlace place = places[map.OfBucket(bucket)];
         place.bucket = bucket;
         return place;
@@ -161,6 +164,7 @@ Task<Status> SystemGraph::Prepare(std::shared_ptr<sparql::Query> query,
   // Like any other graph, it is empty for a user who may not read it.
   if (by == nullptr || access.RightsOf(*by)->graphs.Judge(auth::kRead, kSystemGraph).allowed) {
     job->cluster = co_await parts_.cluster_page(by);
+    job->partitioner = parts_.shards.partitioner().plan().name();
     job->shards = co_await parts_.shards_page();
     if (access.Check(by, auth::kOperate).ok())
       job->settings = SettingsJson(parts_.resources.rules->InForce());

@@ -259,7 +259,7 @@ void AddHttp(const GaugeSources& s, List* out) {
   out->Gauge("quadraft_fragments_running", "Fragments and reads of other nodes' queries that hold a worker or memory here.", s.fragments_running);
   out->Gauge("quadraft_fragment_cache_bytes", "Memory that the cached rows and estimates of fragments take.", s.fragment_cache.bytes);
   out->Counter("quadraft_fragment_cache_hits_total", "Times that a shard confirmed cached rows or estimates.", s.fragment_cache.hits);
-  out->Counter("quadraft_fragment_cache_misses_total", "Times that a shard had to compute them.", s.fragment_cache.misses);
+  out->Counter("quadraft_fragment_cache_misses_total", "Times that a shard ran a fragment whose rows were not cached.", s.fragment_cache.misses);
   out->Counter("quadraft_fragment_cache_evictions_total", "Entries that left the cache of fragments to make room.", s.fragment_cache.evictions);
   out->Gauge("quadraft_updates_evaluating", "Updates with a WHERE part that are evaluated or wait for it; leader only.", s.updates_evaluating);
   out->Gauge("quadraft_rpc_calls_pending", "Requests to other nodes that wait for their answer.", s.rpc_calls_pending);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "core/placement/partitioner_records.h"
 #include "core/placement/placer.h"
 #include "core/replica/codec.h"
 #include "core/settings/setting.h"
@@ -143,19 +144,24 @@ Task<Status> Grower::Found() {
   if (!reports_.AllReported()) co_return Unavailable("not all founders have reported yet");
   QR_CO_RETURN_IF_ERROR(CheckReady());
   placement::Directory directory = WithNodes();
+  for (const auto& [node, row] : directory.nodes) {
+    const proto::PlacementReport* const report = reports_.Of(node);
+    if (report == nullptr || report->partitioner() == context_.options.PartitionerFingerprint())
+      continue;
+    co_return FailedPrecondition(
+        "nodes ", context_.self, " and ", node,
+        " differ in --partitioner: restart the founders with the same one");
+  }
   const auto holders = static_cast<uint32_t>(placement::CountHolders(directory));
   if (holders == 0) co_return FailedPrecondition("all founders have --weight 0: give one a weight");
   placement::Policy policy;
   policy.replicas = context_.options.replicas != 0 ? context_.options.replicas
                                                    : std::min(policy.replicas, holders);
   const uint64_t count = context_.founding_shards;
-  const auto bound = [count](uint64_t part) {
-    return static_cast<uint32_t>(kShardBucketCount * part / count);
-  };
   for (uint64_t i = 0; i < count; ++i) {
     directory.shards.push_back({.id = ShardId(i + 1),
                                 .group = GroupId(kFirstShardGroup + i),
-                                .buckets = {bound(i), bound(i + 1)}});
+                                .buckets = EvenBucketRange(i, count)});
   }
   placement::PlaceInitially(policy, &directory);
   co_return co_await Write(std::move(directory), GroupId(), policy.replicas, Timestamp());
@@ -170,6 +176,8 @@ Task<Status> Grower::Write(placement::Directory directory, GroupId heir, uint64_
       {std::string(store::kGrownRecord), StrCat(heir), records.FingerprintOf(store::kGrownRecord)});
   changes.push_back({StrCat(kSettingRecords, "replicas"), EncodeSettingValue({StrCat(replicas)})});
   changes.push_back({std::string(kTimestampsRecord), StrCat(reserved)});
+  if (const auto& partitioner = context_.options.partitioner; partitioner && context_.founding())
+    std::ranges::move(placement::RecordsOfPartitioner(*partitioner), std::back_inserter(changes));
   if (intended()) changes.push_back({std::string(kGrowIntentRecord), std::nullopt});
   const MonotonicTime deadline = context_.Now() + PlacementContext::kCallTimeout;
   QR_CO_RETURN_IF_ERROR(co_await context_.metadata.ChangeAsLeader(changes, deadline));

@@ -3,9 +3,11 @@
 #define QUADRAFT_NODE_PLACEMENT_OPTIONS_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "core/env/time.h"
 #include "core/placement/directory.h"
+#include "core/shard/partitioner.h"
 
 namespace quadraft::node {
 
@@ -15,6 +17,13 @@ struct PlacementOptions {
   placement::Locality locality;
   // How often the node reports to the leader of the system group, and how often that leader plans.
   Duration report_interval = seconds(1);
+  // All founders must have the same partitioner. Without one, subjects are hashed.
+  std::optional<Partitioner> partitioner;
+
+  // Returns zero for the hash partitioner.
+  uint64_t PartitionerFingerprint() const {
+    return partitioner && !partitioner->is_hash() ? Fingerprint64(partitioner->encoded()) : 0;
+  }
 };
 
 }  // namespace quadraft::node

@@ -260,8 +260,11 @@ std::string PlacementPages::Balance() const {
   const placement::Directory& directory = context_.shards.directory();
   const placement::Observations seen = reports_.Observe();
   const placement::Plan plan = PlanWithWaits(seen);
-  std::vector<std::string> moves, cuts, waits, paused, hot_buckets;
+  std::vector<std::string> moves, cuts, waits, paused, hot_buckets, oversized;
   for (const placement::ShardRow& row : directory.shards) {
+    if (row.buckets.end == row.buckets.begin + 1 &&
+        seen.Of(row.id).quads > reports_.policy().shard_quads)
+      oversized.push_back(StrCat(row.id));
     if (row.move) moves.push_back(RunningMoveJson(row, *row.move, seen.Of(row.id).bytes));
     if (row.cut && row.cut->upper != row.id) cuts.push_back(RunningCutJson(row.id, *row.cut));
   }
@@ -303,6 +306,7 @@ std::string PlacementPages::Balance() const {
   out.AddRaw("cuts", JsonRows(cuts));
   out.AddRaw("waiting", JsonRows(waits));
   out.AddRaw("hot_buckets", JsonRows(hot_buckets));
+  out.AddRaw("oversized_shards", JsonRows(oversized));
   AddEnded(&out);
   return out.Text();
 }

@@ -108,6 +108,7 @@ proto::PlacementReport PlacementReporter::Describe() {
   report.set_zone(locality.zone);
   report.set_rack(locality.rack);
   report.set_weight(locality.weight);
+  if (!context_.shards.elastic()) report.set_partitioner(context_.options.PartitionerFingerprint());
   report.set_priority(context_.priority);
   report.set_draining(context_.draining.on());
   const DiskSpace& space = context_.disk_guard.space();

@@ -23,17 +23,13 @@ std::vector<uint32_t> BeginsOf(const std::vector<Shards::Part>& parts) {
 
 }  // namespace
 
-ShardMap::ShardMap(std::vector<uint32_t> begins, FingerprintOf fingerprint)
-    : begins_(std::move(begins)), fingerprint_(fingerprint) {
+ShardMap::ShardMap(std::vector<uint32_t> begins, Partitioner partitioner)
+    : begins_(std::move(begins)), partitioner_(std::move(partitioner)) {
   QR_CHECK(!begins_.empty() && begins_.front() == 0);
 }
 
 uint32_t ShardMap::BucketOf(const rdf::Term& subject) const {
-  return BucketOfEncoded(rdf::EncodeTerm(subject));
-}
-
-uint32_t ShardMap::BucketOfEncoded(std::string_view subject) const {
-  return store::BucketOf(fingerprint_(subject));
+  return partitioner_.BucketOf(subject, rdf::Term::Iri(rdf::kRdfType));
 }
 
 size_t ShardMap::OfBucket(uint32_t bucket) const {
@@ -49,7 +45,6 @@ BucketRange ShardMap::RangeAt(size_t position) const {
 
 Shards::Shards(std::vector<Part> parts, ShardMap::FingerprintOf fingerprint)
     : parts_(std::move(parts)),
-      fingerprint_(fingerprint),
       map_(BeginsOf(parts_), fingerprint),
       system_(parts_.front().shard.get()),
       rerouted_(system_->env()) {
@@ -116,7 +111,7 @@ void Shards::Regroup(const std::vector<placement::ShardRow>& rows, const MakeSha
     shard->Retire();
     retired_.push_back(std::move(shard));
   }
-  map_ = ShardMap(BeginsOf(parts_), fingerprint_);
+  map_ = ShardMap(BeginsOf(parts_), system_->state().partitioner());
   Index();
   ++generation_;
 }

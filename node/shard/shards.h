@@ -1,10 +1,10 @@
 // The shards of the dataset as this node has them: which there are, and in which one a quad lives.
 //
 //   Shard& accounts = shards.system();
-//   const ShardRef ref = shards.RefOf(quad.subject);
+//   const ShardRef ref = shards.part(shards.map().Of(quad)).ref();
 //   QR_ASSIGN_OR_RETURN(Shard* const shard, shards.Find(ref));
 //
-// A quad lives in the shard that has the bucket of its subject (core/shard/bucket.h), whatever its
+// A quad lives in the shard that has its bucket (core/shard/partitioner.h), whatever its
 // graph, so all copies of a triple share a shard.
 //
 // In an elastic cluster shards split and merge at any time. A Part, a position, map() and
@@ -28,7 +28,7 @@
 #include "core/base/hash.h"
 #include "core/meta/meta_state.h"
 #include "core/rdf/term.h"
-#include "core/shard/bucket.h"
+#include "core/shard/partitioner.h"
 #include "node/base/signal.h"
 #include "node/shard/shard.h"
 
@@ -55,20 +55,35 @@ class ShardMap {
   using FingerprintOf = Hash128 (*)(std::string_view encoded);
   // `begins` has the first bucket of each range, ascending from 0. `fingerprint` is the
   // dictionary's, whose ids hold the buckets.
-  ShardMap(std::vector<uint32_t> begins, FingerprintOf fingerprint);
+  ShardMap(std::vector<uint32_t> begins, FingerprintOf fingerprint)
+      : ShardMap(std::move(begins), Partitioner().WithFingerprint(fingerprint)) {}
+  ShardMap(std::vector<uint32_t> begins, Partitioner partitioner);
 
   size_t size() const { return begins_.size(); }
-  uint32_t BucketOf(const rdf::Term& subject) const;
-  // `subject` is the output of rdf::EncodeTerm.
-  uint32_t BucketOfEncoded(std::string_view subject) const;
+  const Partitioner& partitioner() const { return partitioner_; }
+  BucketRange RangeAt(size_t position) const;
+  uint32_t BucketOf(const rdf::Quad& quad) const {
+    return partitioner_.BucketOf(quad.subject, quad.predicate);
+  }
   // Both return a position.
   size_t OfBucket(uint32_t bucket) const;
+  size_t Of(const rdf::Quad& quad) const { return OfBucket(BucketOf(quad)); }
+  // These return the buckets and the positions that can have quads of a pattern, ascending.
+  std::vector<BucketRange> BucketsOf(const txn::ReadPattern& pattern) const {
+    return partitioner_.BucketsOf(pattern.subject, partitioner_.FamilyIfKnown(pattern.predicate));
+  }
+  std::vector<size_t> PositionsOf(const txn::ReadPattern& pattern) const {
+    return ShardsOverlapping(BucketsOf(pattern),
+                             [this](uint32_t bucket) { return OfBucket(bucket); });
+  }
+
+  // If the partitioner has families, these two speak only of the subject's rdf:type.
+  uint32_t BucketOf(const rdf::Term& subject) const;
   size_t Of(const rdf::Term& subject) const { return OfBucket(BucketOf(subject)); }
-  BucketRange RangeAt(size_t position) const;
 
  private:
   std::vector<uint32_t> begins_;
-  FingerprintOf fingerprint_;
+  Partitioner partitioner_;
 };
 
 class Shards {
@@ -140,6 +155,7 @@ class Shards {
   bool several() const { return parts_.size() > 1; }
   const std::vector<Part>& all() const { return parts_; }
   const ShardMap& map() const { return map_; }
+  const Partitioner& partitioner() const { return map_.partitioner(); }
 
   // The shard that holds the cluster's metadata. It is local on every node. In a classic cluster
   // it is the first part, and in an elastic one it has no quads.
@@ -151,7 +167,6 @@ class Shards {
     return OfBucket(HomeBucketOf(session));
   }
   uint32_t HomeBucketOf(const txn::SessionId& session) const;
-  ShardRef RefOf(const rdf::Term& subject) const { return parts_[map_.Of(subject)].ref(); }
   const Part& OfBucket(uint32_t bucket) const { return parts_[map_.OfBucket(bucket)]; }
   // Returns the parts that have any of `buckets`, which must not be empty.
   std::span<const Part> Overlapping(BucketRange buckets) const;
@@ -191,7 +206,6 @@ class Shards {
   void FreeRetired();
 
   std::vector<Part> parts_;
-  const ShardMap::FingerprintOf fingerprint_;
   ShardMap map_;
   Shard* const system_;
   std::map<ShardId, size_t> positions_;

@@ -108,6 +108,13 @@ TEST_F(StorageTest, ElasticMarkWithTheContentOfAnotherFileIsDamage) {
   EXPECT_TRUE(absl::IsDataLoss(opened)) << ToString(opened);
 }
 
+TEST_F(StorageTest, DenseMarkDoesNotPassForANumberOfShards) {
+  Open(3);
+  ASSERT_TRUE(env_.disk().Rename(std::string(kDenseFile), std::string(kShardsFile)).ok());
+  Open(3);
+  EXPECT_EQ(storage_->shards().size(), 3u);
+}
+
 // The others have it.
 TEST_F(StorageTest, ADamagedMapOfTheShards) {
   Open(3);

@@ -1,7 +1,5 @@
 #include "node/shard/write_set_shard.h"
 
-#include <utility>
-
 #include "core/txn/write_set.h"
 
 namespace quadraft::node {
@@ -9,14 +7,16 @@ namespace quadraft::node {
 std::optional<size_t> OnlyPositionOf(std::string_view write_set, const ShardMap& map) {
   const auto parts = txn::ParseWriteSet(write_set);
   if (!parts.ok()) return std::nullopt;
-  std::optional<uint32_t> last_subject;
+  const txn::WriteSetParts::Numbers* last = nullptr;
   std::optional<size_t> only;
   for (const auto* quads : {&parts->inserts, &parts->deletes}) {
     for (const txn::WriteSetParts::Numbers& quad : *quads) {
-      if (std::exchange(last_subject, quad[0]) == quad[0]) continue;
+      if (last != nullptr && map.partitioner().KeepsTogether(*last, quad)) continue;
+      last = &quad;
       const auto subject = rdf::DecodeTerm(parts->terms[quad[0]]);
-      if (!subject.ok()) return std::nullopt;
-      const size_t position = map.Of(*subject);
+      const auto predicate = rdf::DecodeTerm(parts->terms[quad[1]]);
+      if (!subject.ok() || !predicate.ok()) return std::nullopt;
+      const size_t position = map.OfBucket(map.partitioner().BucketOf(*subject, *predicate));
       if (only && *only != position) return std::nullopt;
       only = position;
     }

@@ -44,8 +44,10 @@ CrossShardSnapshots::Asked CrossShardSnapshots::ShardsOf(const std::vector<txn::
       std::iota(positions.begin(), positions.end(), 0);
       break;
     }
-    asked.buckets.push_back(shards_.map().BucketOf(*pattern.subject));
-    positions.push_back(shards_.map().OfBucket(asked.buckets.back()));
+    for (const BucketRange& one : shards_.map().BucketsOf(pattern)) {
+      asked.buckets.push_back(one.begin);
+      positions.push_back(shards_.map().OfBucket(one.begin));
+    }
   }
   std::sort(positions.begin(), positions.end());
   positions.erase(std::unique(positions.begin(), positions.end()), positions.end());
@@ -192,7 +194,8 @@ DatasetView CrossShardSnapshots::ContentOf(ShardViews views, Timestamp at) const
   }
   DatasetView content = Described(sum, at);
   // Unlike `at`, this timestamp stays the same while nothing is written.
-  content.view = std::make_shared<store::UnionView>(std::move(parts), sum.written);
+  content.view =
+      std::make_shared<store::UnionView>(std::move(parts), sum.written, shards_.partitioner());
   return content;
 }
 

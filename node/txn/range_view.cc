@@ -1,7 +1,6 @@
 #include "node/txn/range_view.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "store/index/union_view.h"
@@ -11,66 +10,71 @@ namespace {
 
 using ViewPtr = std::shared_ptr<const store::ReadView>;
 
-// Drops the rows of a scan whose subjects lie outside a range.
+// Drops the rows of a scan that lie outside a range.
 class ClippedScan : public store::QuadScan {
  public:
-  ClippedScan(ViewPtr view, const store::ScanSpec& spec, BucketRange buckets)
-      : view_(std::move(view)), scan_(view_->Scan(spec)), buckets_(buckets) {
-    const auto columns = store::PermutationColumns(spec.permutation);
-    const auto at = static_cast<size_t>(std::ranges::find(columns, store::Position::kSubject) -
-                                        columns.begin());
-    if (at < spec.prefix.size()) {
-      fixed_subject_ = spec.prefix[at];
-    } else {
-      subject_column_ = at - spec.prefix.size();
-    }
-  }
+  ClippedScan(ViewPtr view, const store::ScanSpec& spec, BucketRange buckets,
+              Partitioner partitioner)
+      : view_(std::move(view)),
+        scan_(view_->Scan(spec)),
+        buckets_(buckets),
+        partitioner_(std::move(partitioner)),
+        prefix_(spec.prefix),
+        subject_at_(IndexOf(store::Position::kSubject, spec)),
+        predicate_at_(IndexOf(store::Position::kPredicate, spec)) {}
 
   StatusOr<size_t> Next(store::ColumnBatch* batch) override {
+    const bool has_one_bucket = subject_at_ < prefix_.size() && !partitioner_.has_families();
     while (true) {
       QR_ASSIGN_OR_RETURN(const size_t rows, scan_->Next(batch));
       if (rows == 0) return rows;
       size_t kept = 0;
       for (size_t row = 0; row < rows; ++row) {
-        const TermId subject =
-            fixed_subject_ ? *fixed_subject_ : batch->columns[subject_column_][row];
-        QR_ASSIGN_OR_RETURN(const bool inside, IsInside(subject));
-        if (!inside) continue;
+        QR_ASSIGN_OR_RETURN(const uint32_t bucket, BucketOfRow(*batch, row));
+        if (!buckets_.Contains(bucket)) continue;
         for (std::vector<TermId>& column : batch->columns) column[kept] = column[row];
         ++kept;
       }
       for (std::vector<TermId>& column : batch->columns) column.resize(kept);
-      if (kept > 0 || fixed_subject_) return kept;
+      if (kept > 0 || has_one_bucket) return kept;
     }
   }
   Status SeekTo(const std::vector<TermId>& key) override { return scan_->SeekTo(key); }
 
  private:
-  StatusOr<bool> IsInside(TermId subject) {
-    if (subject == last_subject_) return last_inside_;
-    QR_ASSIGN_OR_RETURN(const uint32_t bucket, view_->BucketOfSubject(subject));
-    last_subject_ = subject;
-    last_inside_ = buckets_.Contains(bucket);
-    return last_inside_;
+  static size_t IndexOf(store::Position position, const store::ScanSpec& spec) {
+    const auto columns = store::PermutationColumns(spec.permutation);
+    return static_cast<size_t>(std::ranges::find(columns, position) - columns.begin());
+  }
+
+  StatusOr<uint32_t> BucketOfRow(const store::ColumnBatch& batch, size_t row) {
+    const auto id_at = [&](size_t index) {
+      return index < prefix_.size() ? prefix_[index] : batch.columns[index - prefix_.size()][row];
+    };
+    return memo_.Of(id_at(subject_at_), id_at(predicate_at_),
+                    [this](TermId subject, TermId predicate) {
+                      return store::BucketInView(*view_, partitioner_, subject, predicate);
+                    });
   }
 
   const ViewPtr view_;
   const std::unique_ptr<store::QuadScan> scan_;
   const BucketRange buckets_;
-  // The subject stands either in the prefix of the scan or in one of its columns.
-  std::optional<TermId> fixed_subject_;
-  size_t subject_column_ = 0;
-  std::optional<TermId> last_subject_;
-  bool last_inside_ = false;
+  const Partitioner partitioner_;
+  const std::vector<TermId> prefix_;
+  // These count through the prefix and then through the columns.
+  const size_t subject_at_, predicate_at_;
+  store::BucketMemo memo_;
 };
 
 class ClippedView : public store::ReadView {
  public:
-  ClippedView(ViewPtr view, BucketRange buckets) : view_(std::move(view)), buckets_(buckets) {}
+  ClippedView(ViewPtr view, BucketRange buckets, Partitioner partitioner)
+      : view_(std::move(view)), buckets_(buckets), partitioner_(std::move(partitioner)) {}
 
   Timestamp timestamp() const override { return view_->timestamp(); }
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
-    return std::make_unique<ClippedScan>(view_, spec, buckets_);
+    return std::make_unique<ClippedScan>(view_, spec, buckets_, partitioner_);
   }
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
     return view_->EstimateRows(spec);
@@ -93,21 +97,23 @@ class ClippedView : public store::ReadView {
  private:
   const ViewPtr view_;
   const BucketRange buckets_;
+  const Partitioner partitioner_;
 };
 
 }  // namespace
 
-ViewPtr ViewOfRange(std::vector<RangePart> parts, BucketRange buckets) {
+ViewPtr ViewOfRange(std::vector<RangePart> parts, BucketRange buckets,
+                    const Partitioner& partitioner) {
   std::vector<store::UnionView::Part> pieces;
   pieces.reserve(parts.size());
   Timestamp newest;
   for (RangePart& part : parts) {
     newest = std::max(newest, part.view->timestamp());
     if (part.buckets.begin < buckets.begin || part.buckets.end > buckets.end)
-      part.view = std::make_shared<ClippedView>(std::move(part.view), buckets);
+      part.view = std::make_shared<ClippedView>(std::move(part.view), buckets, partitioner);
     pieces.push_back({std::move(part.view), pieces.empty() ? 0 : part.buckets.begin});
   }
-  return std::make_shared<store::UnionView>(std::move(pieces), newest);
+  return std::make_shared<store::UnionView>(std::move(pieces), newest, partitioner);
 }
 
 }  // namespace quadraft::node

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/shard/bucket.h"
+#include "core/shard/partitioner.h"
 #include "store/read/read_view.h"
 
 namespace quadraft::node {
@@ -16,11 +16,12 @@ struct RangePart {
   BucketRange buckets;
 };
 
-// Returns a view of exactly the quads whose subjects lie in `buckets`. `parts` are views of one
+// Returns a view of exactly the quads that lie in `buckets`. `parts` are views of one
 // node at one timestamp, ascend without gaps and cover `buckets`. The estimates of the result also
 // count the quads that the parts have outside the range.
 std::shared_ptr<const store::ReadView> ViewOfRange(std::vector<RangePart> parts,
-                                                   BucketRange buckets);
+                                                   BucketRange buckets,
+                                                   const Partitioner& partitioner);
 
 }  // namespace quadraft::node
 

@@ -16,7 +16,10 @@ std::vector<LogIndex> DecodePromisedIndexes(std::string_view answer) {
     copy.append(answer);
     answer = copy;
     // A short string has no buffer to free, so only an answer for many shards shows the bug.
-    if (copy.size() > std::string().capacity()) std::string().swap(copy);
+    if (copy.size() > std::string().capacity()) {
+      copy.clear();
+      copy.shrink_to_fit();
+    }
   }
   std::vector<LogIndex> indexes;
   for (uint64_t index = 0; GetVarint(&answer, &index);) indexes.emplace_back(index);

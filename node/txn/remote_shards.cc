@@ -67,7 +67,7 @@ class RemoteShards::Source : public sparql::ShardSource {
   Timestamp timestamp() const override { return written_; }
   size_t shard_count() const override { return local_.size(); }
   uint64_t IdOf(size_t shard) const override { return reading_->refs[shard].id.value(); }
-  uint32_t BucketOf(const rdf::Term& subject) const override { return map_.BucketOf(subject); }
+  const Partitioner& partitioner() const override { return map_.partitioner(); }
   size_t ShardOfBucket(uint32_t bucket) const override {
     const std::vector<size_t>& firsts = reading_->positions;
     return static_cast<size_t>(std::ranges::upper_bound(firsts, map_.OfBucket(bucket)) -
@@ -129,8 +129,8 @@ RemoteShards::ReadingPtr RemoteShards::Begin(Timestamp at,
       reading->subjects.clear();
       break;
     }
-    reading->subjects[shards_.RefOf(*pattern.subject).id].push_back(
-        rdf::EncodeTerm(*pattern.subject));
+    for (const size_t position : shards_.map().PositionsOf(pattern))
+      reading->subjects[shards_.part(position).id].push_back(rdf::EncodeTerm(*pattern.subject));
   }
   return reading;
 }

@@ -67,14 +67,17 @@ Status ShardLeader::NotLeading() const {
 }
 
 void ShardLeader::CountWrites(std::string_view write_set) {
-  if (!shard_.counts_accesses() || write_set.size() > kCountedBytesMax) return;
+  if (!shard_.is_local() || !shard_.counts_accesses() || write_set.size() > kCountedBytesMax)
+    return;
   const StatusOr<txn::WriteSetParts> parts = txn::ParseWriteSet(write_set);
   if (!parts.ok()) return;
-  std::optional<uint32_t> last;
+  const Partitioner& partitioner = shard_.state().partitioner();
+  const txn::WriteSetParts::Numbers* last = nullptr;
   for (const auto* quads : {&parts->inserts, &parts->deletes}) {
     for (const txn::WriteSetParts::Numbers& quad : *quads) {
-      if (std::exchange(last, quad[0]) == quad[0]) continue;
-      shard_.CountAccess(store::BucketOf(Fingerprint(parts->terms[quad[0]])));
+      if (last != nullptr && partitioner.KeepsTogether(*last, quad)) continue;
+      last = &quad;
+      shard_.CountAccess(partitioner.BucketOfEncoded(parts->terms[quad[0]], parts->terms[quad[1]]));
     }
   }
 }
@@ -129,6 +132,7 @@ Task<StatusOr<txn::ShardAnswer>> ShardLeader::Answer(txn::ShardRequest request,
   const LeadPtr lead = Current();
   if (lead != nullptr && MayShareEntry(request)) {
     lead->queued_decisions.emplace(request.id, request);
+    if (SIM_MAYBE("decision-awaits-others")) co_await Sleep(env_.executor(), milliseconds(40));
     while (lead == Current() && lead->queued_decisions.contains(request.id) &&
            env_.clock().Now() < deadline) {
       if (lead->deciding) {

@@ -24,6 +24,17 @@ StatusOr<std::shared_ptr<const txn::Footprint>> LocksOf(const proto::ShardRead& 
   return locks;
 }
 
+void CountReadSubjects(const Shards& shards, const proto::ShardRead& read, BucketRange buckets) {
+  const Partitioner& partitioner = shards.partitioner();
+  for (const std::string& subject : read.subjects()) {
+    const uint32_t position = partitioner.PositionOfEncoded(subject);
+    for (uint32_t family = 0; family < partitioner.family_count(); ++family) {
+      const uint32_t bucket = partitioner.BucketAt(position, family);
+      if (buckets.Contains(bucket)) shards.OfBucket(bucket).shard->CountAccess(bucket);
+    }
+  }
+}
+
 void SetSummary(const ShardSummary& summary, proto::ShardReadAnswer* answer) {
   answer->set_digest_high(summary.digest.high);
   answer->set_digest_low(summary.digest.low);
@@ -208,15 +219,13 @@ Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read
                            co_await TakeShardViews(env_, shards_, transactions_, asked,
                                                    Timestamp(read.timestamp()), locks, deadline));
   }
-  for (const std::string& subject : read.subjects()) {
-    const uint32_t bucket = shards_.map().BucketOfEncoded(subject);
-    shards_.OfBucket(bucket).shard->CountAccess(bucket);
-  }
+  CountReadSubjects(shards_, read, buckets);
   if (parts.size() == 1 && parts.front().buckets == buckets)
     co_return std::move(views.begin()->second);
   SIM_SOMETIMES(true, "read-of-former-shard");
   for (size_t i = 0; i < parts.size(); ++i) parts[i].view = std::move(views[asked[i].id].view);
-  co_return ShardView{.view = ViewOfRange(std::move(parts), buckets), .summary = {.exact = false}};
+  co_return ShardView{.view = ViewOfRange(std::move(parts), buckets, shards_.partitioner()),
+                      .summary = {.exact = false}};
 }
 
 Task<StatusOr<std::string>> ShardReadService::AskReader(OpenShardPtr open, std::string question) {

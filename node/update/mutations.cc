@@ -141,9 +141,9 @@ Task<Status> Mutations::Route(PendingUpdate& update) {
   const auto range = std::make_shared<std::optional<BucketRange>>();
   std::optional<ShardMap> map;
   if (IsPlainWriteSet(*update.request)) map = parts_.shards.map();
-  Closure find = [read_set, range, change, map = std::move(map)] {
-    *read_set = ReadSetOf(*change);
-    if (!map || read_set->empty() || read_set->front().subject) return;
+  Closure find = [read_set, range, change, map = std::move(map), families = parts_.shards.partitioner().has_families()] {
+    *read_set = ReadSetOf(*change, families);
+    if (!map || read_set->empty() || (read_set->front().subject && !families)) return;
     if (const auto position = OnlyPositionOf(change->request->write_set(), *map)) *range = map->RangeAt(*position);
   };
   co_await RunOverWriteSets(parts_.env.executor(), update.request->write_set().size(), std::move(find));
@@ -325,8 +325,8 @@ Status Mutations::CheckRoomOfShards(const std::vector<rdf::Quad>& inserts) const
     if (!room.ok()) full.emplace(i, std::move(room));
   }
   for (size_t i = 0; i < inserts.size() && !full.empty(); ++i) {
-    if (i > 0 && inserts[i].subject == inserts[i - 1].subject) continue;
-    if (const auto found = full.find(shards.map().Of(inserts[i].subject)); found != full.end()) return found->second;
+    if (i > 0 && shards.partitioner().KeepsTogether(inserts[i], inserts[i - 1])) continue;
+    if (const auto found = full.find(shards.map().Of(inserts[i])); found != full.end()) return found->second;
   }
   return OkStatus();
 }

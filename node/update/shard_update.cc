@@ -34,9 +34,11 @@ std::optional<ShardRef> OnlyShardOf(const Change& change,
     if (!pattern.subject) return std::nullopt;
     // A blank node of the text gets its name, and so its shard, when it is written.
     if (pattern.subject->is_blank() && !change.update.operations.empty()) return std::nullopt;
-    const ShardRef shard = shards.RefOf(*pattern.subject);
-    if (only && *only != shard) return std::nullopt;
-    only = shard;
+    for (const BucketRange& one : shards.map().BucketsOf(pattern)) {
+      const ShardRef shard = shards.OfBucket(one.begin).ref();
+      if (only && *only != shard) return std::nullopt;
+      only = shard;
+    }
   }
   return only;
 }

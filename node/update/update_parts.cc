@@ -14,53 +14,68 @@
 namespace quadraft::node {
 namespace {
 
-// Of the subjects of templates; false: not all of them are known before.
-bool AddSubjects(const std::vector<sparql::QuadTemplate>& templates,
-                 std::vector<txn::ReadPattern>* reads) {
-  for (const sparql::QuadTemplate& quad : templates) {
-    const auto* const subject = std::get_if<rdf::Term>(&quad.subject);
+// Collects the subjects that an update looks at. Each method returns false if they are too many,
+// or are not all known beforehand.
+class LookedAtSubjects {
+ public:
+  explicit LookedAtSubjects(bool with_predicates) : with_predicates_(with_predicates) {}
+
+  bool AddChange(const Change& change) {
+    const std::string& added = change.request->write_set();
+    return std::ranges::all_of(change.update.operations,
+                               [this](const auto& one) { return AddOperation(one); }) &&
+           (added.empty() || AddWriteSet(added));
+  }
+  std::vector<txn::ReadPattern> Take() { return std::move(reads_); }
+
+ private:
+  // Null stands for a variable.
+  bool Add(const rdf::Term* subject, const rdf::Term* predicate) {
     if (subject == nullptr) return false;
-    reads->push_back({.subject = *subject});
+    std::optional<rdf::Term> named;
+    if (with_predicates_ && predicate != nullptr) named = *predicate;
+    if (reads_.empty() || reads_.back().subject != *subject || reads_.back().predicate != named)
+      reads_.push_back({.subject = *subject, .predicate = std::move(named)});
+    return reads_.size() <= kReadSetSubjectsMax;
   }
-  return true;
-}
 
-bool AddSubjects(const std::vector<rdf::Quad>& quads, std::vector<txn::ReadPattern>* reads) {
-  for (const rdf::Quad& quad : quads) {
-    if (!reads->empty() && reads->back().subject == quad.subject) continue;
-    if (reads->size() > kReadSetSubjectsMax) return false;
-    reads->push_back({.subject = quad.subject});
+  bool AddOperation(const sparql::UpdateOperation& operation) {
+    const auto add_quad = [this](const rdf::Quad& quad) {
+      return Add(&quad.subject, &quad.predicate);
+    };
+    if (IsData(operation)) return std::ranges::all_of(operation.quads, add_quad);
+    if (operation.kind != sparql::UpdateKind::kModify) return false;
+    sparql::ReadPatterns where;
+    where.AddWhere(*operation.where, operation.dataset);
+    const auto add_pattern = [this](const txn::ReadPattern& pattern) {
+      return pattern.subject &&
+             Add(&*pattern.subject, pattern.predicate ? &*pattern.predicate : nullptr);
+    };
+    const auto add_template = [this](const sparql::QuadTemplate& quad) {
+      return Add(std::get_if<rdf::Term>(&quad.subject), std::get_if<rdf::Term>(&quad.predicate));
+    };
+    return std::ranges::all_of(where.Take(), add_pattern) &&
+           std::ranges::all_of(operation.deletes, add_template) &&
+           std::ranges::all_of(operation.inserts, add_template);
   }
-  return true;
-}
 
-// Decodes only the subjects, and only as many of them as can be named.
-bool AddEncodedSubjects(std::string_view write_set, std::vector<txn::ReadPattern>* reads) {
-  const auto parts = txn::ParseWriteSet(write_set);
-  if (!parts.ok()) return false;
-  std::optional<uint32_t> last;
-  for (const auto* quads : {&parts->inserts, &parts->deletes}) {
-    for (const txn::WriteSetParts::Numbers& quad : *quads) {
-      if (std::exchange(last, quad[0]) == quad[0]) continue;
-      auto subject = rdf::DecodeTerm(parts->terms[quad[0]]);
-      if (!subject.ok() || reads->size() > kReadSetSubjectsMax) return false;
-      reads->push_back({.subject = *std::move(subject)});
-    }
+  bool AddWriteSet(std::string_view write_set) {
+    const auto parts = txn::ParseWriteSet(write_set);
+    if (!parts.ok()) return false;
+    std::optional<std::pair<uint32_t, uint32_t>> last;
+    const auto add = [&](const txn::WriteSetParts::Numbers& quad) {
+      const std::pair key(quad[0], with_predicates_ ? quad[1] : 0);
+      if (std::exchange(last, key) == key) return true;
+      const auto subject = rdf::DecodeTerm(parts->terms[quad[0]]);
+      const auto predicate = rdf::DecodeTerm(parts->terms[quad[1]]);
+      return subject.ok() && predicate.ok() && Add(&*subject, &*predicate);
+    };
+    return std::ranges::all_of(parts->inserts, add) && std::ranges::all_of(parts->deletes, add);
   }
-  return true;
-}
 
-bool AddLooks(const sparql::UpdateOperation& operation, std::vector<txn::ReadPattern>* reads) {
-  if (IsData(operation)) return AddSubjects(operation.quads, reads);
-  if (operation.kind != sparql::UpdateKind::kModify) return false;
-  sparql::ReadPatterns where;
-  where.AddWhere(*operation.where, operation.dataset);
-  for (txn::ReadPattern& pattern : where.Take()) {
-    if (!pattern.subject) return false;
-    reads->push_back({.subject = std::move(pattern.subject)});
-  }
-  return AddSubjects(operation.deletes, reads) && AddSubjects(operation.inserts, reads);
-}
+  const bool with_predicates_;
+  std::vector<txn::ReadPattern> reads_;
+};
 
 TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
                              QuadCounts counts) {
@@ -69,12 +84,13 @@ TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
   out.inserted = counts.inserted;
   out.deleted = counts.deleted;
   std::map<size_t, txn::WriteSet> writes;
-  const rdf::Term* last = nullptr;
+  const rdf::Quad* last = nullptr;
   size_t shard = 0;
   for (auto txn::WriteSet::*const quads : {&txn::WriteSet::deletes, &txn::WriteSet::inserts}) {
     for (const rdf::Quad& quad : evaluated.effect.writes.*quads) {
-      if (last == nullptr || *last != quad.subject) shard = shards.Of(quad.subject);
-      last = &quad.subject;
+      if (last == nullptr || !shards.partitioner().KeepsTogether(*last, quad))
+        shard = shards.Of(quad);
+      last = &quad;
       (writes[shard].*quads).push_back(quad);
     }
   }
@@ -85,26 +101,19 @@ TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
       out.parts[i].writes = txn::EncodeClear(*evaluated.clear, out.parts[i].writes);
   }
   for (const txn::ReadPattern& pattern : evaluated.effect.reads) {
-    if (pattern.subject) {
-      out.parts[shards.Of(*pattern.subject)].reads.push_back(pattern);
-    } else {
-      for (size_t i = 0; i < shards.size(); ++i) out.parts[i].reads.push_back(pattern);
-    }
+    for (const size_t position : shards.PositionsOf(pattern))
+      out.parts[position].reads.push_back(pattern);
   }
   return out;
 }
 
 }  // namespace
 
-std::vector<txn::ReadPattern> ReadSetOf(const Change& change) {
-  std::vector<txn::ReadPattern> reads;
+std::vector<txn::ReadPattern> ReadSetOf(const Change& change, bool with_predicates) {
   if (change.clear || change.request->has_condition()) return WholeDataset();
-  for (const sparql::UpdateOperation& operation : change.update.operations) {
-    if (!AddLooks(operation, &reads)) return WholeDataset();
-  }
-  const std::string& added = change.request->write_set();
-  if (!added.empty() && !AddEncodedSubjects(added, &reads)) return WholeDataset();
-  return reads.size() > kReadSetSubjectsMax ? WholeDataset() : reads;
+  LookedAtSubjects subjects(with_predicates);
+  if (subjects.AddChange(change)) return subjects.Take();
+  return with_predicates ? ReadSetOf(change) : WholeDataset();
 }
 
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,

@@ -42,8 +42,9 @@ struct TouchedParts {
   uint64_t inserted = 0, deleted = 0;
 };
 
-// Returns patterns that cover every quad that the evaluation of `change` reads.
-std::vector<txn::ReadPattern> ReadSetOf(const Change& change);
+// Returns patterns that cover every quad that the evaluation of `change` reads. Their predicates
+// narrow the shards only if the partitioner has families.
+std::vector<txn::ReadPattern> ReadSetOf(const Change& change, bool with_predicates = false);
 
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
                                    const store::ReadView& view);

@@ -4,6 +4,7 @@
 
 #include "core/txn/write_set.h"
 #include "node/auth/rights_check.h"
+#include "node/query/system_graph_name.h"
 #include "node/update/update_dialect.h"
 #include "sparql/engine.h"
 #include "sparql/federation/federation.h"
@@ -77,7 +78,10 @@ void UpdateText::Read() {
   sparql::QueryLimits limits;
   limits.now = now;
   const auto effect = sparql::EvaluateUpdate(*parsed, view, blank_prefix, limits);
-  if (effect.ok() && effect->reads.empty()) write_set = txn::EncodeWriteSet(effect->writes);
+  if (!effect.ok() || !effect->reads.empty()) return;
+  // Such an update goes on as text, and its evaluation refuses it.
+  const auto is_refused = [](const rdf::Quad& quad) { return quad.graph.value == kSystemGraph; };
+  if (std::ranges::none_of(effect->writes.inserts, is_refused)) write_set = txn::EncodeWriteSet(effect->writes);
 }
 
 }  // namespace quadraft::node

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "core/env/random.h"
+#include "core/shard/testing.h"
 #include "gtest/gtest.h"
 #include "sim/answers/trial.h"
 #include "sim/oracle/generator.h"
@@ -228,6 +229,19 @@ TEST_F(GeneratedTest, SmallDatasetsWhileShardsSplitAndMerge) {
   Trial trial({.seed = FirstSeed(), .shards = 3, .cuts = true});
   RunSmall(trial, WantedQueries() / 4, /*faults=*/false);
   Report(trial, /*brief=*/true);
+}
+
+TEST_F(GeneratedTest, SmallDatasetsWithOtherPartitionersUnderCutsAndCrashes) {
+  for (size_t kind = 1; kind < kPartitionerKinds; ++kind) {
+    SCOPED_TRACE(PartitionPlan::kKindNames[kind]);
+    Trial trial({.seed = FirstSeed() + kind, .faults = true, .cuts = true, .partitioner = kind});
+    // A short run may end before a move, a split and a merge have all happened.
+    constexpr int kRoundsMax = 12;
+    for (int round = 0; round < kRoundsMax && !trial.Summary().ok(); ++round)
+      RunSmall(trial, tallies_["queries"].right + WantedQueries() / 16, /*faults=*/true);
+    EXPECT_EQ(trial.Summary().status(), OkStatus());
+    if (kind + 1 == kPartitionerKinds) Report(trial, /*brief=*/true);
+  }
 }
 
 TEST_F(GeneratedTest, LargeDatasetsWhileShardsSplitAndMerge) {

@@ -16,7 +16,7 @@ Hash128 DigestIn(const oracle::Dataset& data, const node::ShardMap& map, BucketR
                  uint64_t* quads = nullptr) {
   Hash128 digest;
   for (const rdf::Quad& quad : data.Quads()) {
-    if (!buckets.Contains(map.BucketOf(quad.subject))) continue;
+    if (!buckets.Contains(map.BucketOf(quad))) continue;
     digest.Add(rdf::QuadFingerprint(quad));
     if (quads != nullptr) ++*quads;
   }

@@ -38,7 +38,7 @@ Status ReadShard(const node::Shards& shards, size_t position, oracle::Dataset* d
   const auto view = shards[position].state().LatestView();
   QR_ASSIGN_OR_RETURN(const std::vector<rdf::Quad> quads, QuadsOfView(*view));
   for (const rdf::Quad& quad : quads) {
-    if (const size_t home = shards.map().Of(quad.subject); home != position) {
+    if (const size_t home = shards.map().Of(quad); home != position) {
       return Internal("placement: a quad about ", quad.subject.value, " lies in shard ",
                       position + 1, " and belongs to shard ", home + 1);
     }

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "core/shard/testing.h"
 #include "sim/cluster/folders.h"
 #include "sim/cluster/vouched.h"
 #include "store/kv/keys.h"
@@ -24,6 +25,7 @@ void PreferOneLeader(bool preferred, replica::Options* options) {
 
 void SetPlacement(const ElasticOptions& elastic, bool founder, node::NodeOptions* options) {
   if (founder && elastic.founds()) options->placement.replicas = elastic.replicas;
+  if (founder && elastic.founds()) options->placement.partitioner = ExamplePartitioner(elastic.partitioner);
   options->placement.report_interval = elastic.report_interval;
   options->settings["dead-after"] = {{StrCat(elastic.dead_after_s)}, "--dead-after"};
   options->settings["history"] = {{StrCat(elastic.history_s)}, "--history"};

@@ -40,6 +40,8 @@ struct ElasticOptions {
   // These three are the settings `shard-quads`, `shard-load` and `merge-after`. All keep their
   // defaults if the first is zero.
   uint64_t shard_quads = 0, shard_load = 0, merge_after_s = 3600;
+  // The founders of an elastic cluster take the ExamplePartitioner of this kind.
+  size_t partitioner = 0;
 
   bool founds() const { return replicas > 0 && !grows; }
 };

@@ -67,6 +67,7 @@ void ChooseRunWithCuts(RunOptions* options) {
   options->settings.emplace("compaction", DrawCompaction(random));
   // A short tape is full of faults, so its clients may always get errors.
   if (random.OneIn(kCalmOneIn) && !options->short_tape) options->settings.emplace("elastic.calm", 1);
+  if (random.OneIn(2)) options->settings.emplace("elastic.partitioner", random.Between(1, 5));
   const auto calm = options->settings.find("elastic.calm");
   if (calm == options->settings.end() || calm->second == 0) return;
   // Both make requests fail by themselves.

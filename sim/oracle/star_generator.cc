@@ -79,15 +79,15 @@ std::string StarGenerator::Linked(int depth) {
 std::string StarGenerator::SubSelect() {
   const std::string key = Known();
   std::vector<std::string> outer = std::exchange(known_, {key});
-  const std::string where = StrCat(" { ", Linked(1), "} "), aggregate = Aggregate();
+  const std::string body = Linked(1), where = StrCat(" { ", body, "} "), aggregate = Aggregate();
   known_ = std::move(outer);
   // SPARQL leaves the order of some terms open, and so which of them are the first.
-  const std::string first_two =
-      StrCat("ORDER BY STR(", key, ") DATATYPE(", key, ") LANG(", key, ") LIMIT 2");
+  const std::string first_two = StrCat(" { ", body, "FILTER(!isBlank(", key, ")) } ORDER BY STR(",
+                                       key, ") DATATYPE(", key, ") LANG(", key, ") LIMIT 2");
   if (random_.OneIn(2))
     return StrCat("{ SELECT ", key, " (", aggregate, " AS ", Fresh(), ")", where, "GROUP BY ", key,
                   " } ");
-  return Text{"{ SELECT ", Pick({"", "DISTINCT "}), key, where, Pick({"", first_two}), " } "}.text;
+  return Text{"{ SELECT ", Pick({"", "DISTINCT "}), key, Pick({where, first_two}), " } "}.text;
 }
 
 std::string StarGenerator::Element(int depth) {

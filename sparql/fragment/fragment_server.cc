@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/exec/term_column.h"
+#include "sparql/fragment/outward_links.h"
 #include "sparql/fragment/row_page.h"
 #include "sparql/fragment/stages.h"
 #include "sparql/own_limit.h"
@@ -36,18 +37,38 @@ QueryLimits LimitsOfFragment(QueryLimits limits, const FragmentRequest& request,
   return limits;
 }
 
-StatusOr<FragmentReply> EstimateParts(const Fragment& fragment, ExecContext* context) {
-  QR_ASSIGN_OR_RETURN(ResolvedDataset dataset, ResolvedDataset::Resolve(fragment.dataset, context));
-  Planner planner(context, fragment.variables.size(), std::move(dataset));
+// Returns the share of the first rows of a projection that link to other shards.
+StatusOr<double> OutwardShare(const Fragment& fragment, size_t part,
+                              const std::shared_ptr<const store::ReadView>& view,
+                              const QueryLimits& limits) {
+  if (part >= fragment.links.size() || fragment.links[part].empty()) return 1.0;
+  const std::vector<Var>& links = fragment.links[part];
+  QR_ASSIGN_OR_RETURN(const auto solutions,
+                      Solutions::Open(*fragment.pattern->children[part], fragment.variables,
+                                      fragment.dataset, view, limits, links));
+  Batch batch;
+  QR_ASSIGN_OR_RETURN(const size_t rows, solutions->Next(&batch));
+  QR_RETURN_IF_ERROR(OutwardLinks(*view, links, links).Filter(&batch));
+  return rows == 0 ? 0.0 : static_cast<double>(batch.rows) / static_cast<double>(rows);
+}
+
+StatusOr<FragmentReply> EstimateParts(const Fragment& fragment,
+                                      const std::shared_ptr<const store::ReadView>& view,
+                                      const QueryLimits& limits) {
+  ExecContext context(view, limits);
+  QR_ASSIGN_OR_RETURN(ResolvedDataset dataset,
+                      ResolvedDataset::Resolve(fragment.dataset, &context));
+  Planner planner(&context, fragment.variables.size(), std::move(dataset));
   RowPageWriter page(1);
   const auto add = [&page](double value) {
     const auto rounded = static_cast<int64_t>(std::min(kEstimateMax, value));
     page.TryAdd(0, store::MakeTermId(store::IdTag::kInteger, store::kInlineBias + rounded));
     page.EndRow();
   };
-  for (const OwnedPattern& part : fragment.pattern->children) {
+  for (size_t number = 0; const OwnedPattern& part : fragment.pattern->children) {
     QR_ASSIGN_OR_RETURN(const PlanPtr plan, planner.Plan(*part, {}, /*compare_cost=*/true));
-    add(plan->rows);
+    QR_ASSIGN_OR_RETURN(const double share, OutwardShare(fragment, number++, view, limits));
+    add(plan->rows * share);
     for (const Var variable : part->variables) add(DistinctOf(*plan, variable));
   }
   return FragmentReply{.kind = ReplyKind::kLastRows, .rows = page.rows(), .page = page.Finish()};
@@ -87,6 +108,8 @@ class FragmentServer::Run {
     QR_ASSIGN_OR_RETURN(solutions_,
                         Solutions::Open(*fragment_.pattern, fragment_.variables, fragment_.dataset,
                                         std::move(view), limits, fragment_.columns));
+    if (!fragment_.links.empty())
+      outward_.emplace(solutions_->context().view(), fragment_.columns, fragment_.links.front());
     const size_t columns = fragment_.columns.size();
     while (terms_.size() < columns) terms_.emplace_back(&solutions_->context(), columns);
     return OkStatus();
@@ -110,6 +133,7 @@ class FragmentServer::Run {
     QR_ASSIGN_OR_RETURN(const size_t rows, solutions_->Next(&batch_));
     ended_ = rows == 0;
     next_row_ = 0;
+    if (outward_) QR_RETURN_IF_ERROR(outward_->Filter(&batch_));
     for (const KeyFilter& filter : fragment_.filters) QR_RETURN_IF_ERROR(Apply(filter));
     for (size_t column = 0; column < terms_.size(); ++column)
       terms_[column].Reset(batch_.columns[column]);
@@ -154,6 +178,7 @@ class FragmentServer::Run {
   Fragment fragment_;
   const size_t page_bytes_;
   std::unique_ptr<Solutions> solutions_;
+  std::optional<OutwardLinks> outward_;
   Batch batch_;
   size_t next_row_ = 0;
   bool ended_ = false;
@@ -203,10 +228,7 @@ StatusOr<FragmentReply> FragmentServer::Serve(const FragmentRequest& request,
   if (QR_MUTANT("fragment-without-rights")) fragment.grants.reset();
   std::shared_ptr<const store::ReadView> view = view_for_(fragment.grants);
   const QueryLimits allowed = LimitsOfFragment(limits, request, fragment.now);
-  if (fragment.estimates) {
-    ExecContext context(std::move(view), allowed);
-    return EstimateParts(fragment, &context);
-  }
+  if (fragment.estimates) return EstimateParts(fragment, view, allowed);
   run_ = std::make_unique<Run>(std::move(fragment), request.page_bytes);
   QR_RETURN_IF_ERROR(run_->Open(std::move(view), request.keys, allowed));
   return run_->NextPage(rows_max);

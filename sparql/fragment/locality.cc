@@ -9,7 +9,7 @@
 namespace quadraft::sparql {
 namespace {
 
-using Center = std::optional<VarOrTerm>;
+using Center = std::optional<StarCenter>;
 
 // Returns true if the path follows exactly one edge forwards.
 bool IsOneStep(const Path& path) {
@@ -18,31 +18,47 @@ bool IsOneStep(const Path& path) {
          std::ranges::all_of(path.args, [](const auto& arg) { return IsOneStep(*arg); });
 }
 
-Center CenterOfTriples(const std::vector<TriplePattern>& triples) {
-  for (const TriplePattern& triple : triples) {
-    // Whether a computed predicate is refused depends on the quads of all shards.
-    if (triple.subject != triples.front().subject || !ComputedPredicatesOf(triple).empty() ||
-        (triple.path != nullptr && !IsOneStep(*triple.path))) {
-      return std::nullopt;
-    }
-  }
-  return triples.empty() ? Center() : triples.front().subject;
+Center CenterOfTriple(const Partitioner& partitioner, const TriplePattern& triple) {
+  // Whether a computed predicate is refused depends on the quads of all shards.
+  if (!ComputedPredicatesOf(triple).empty() || (triple.path != nullptr && !IsOneStep(*triple.path)))
+    return std::nullopt;
+  if (!partitioner.has_families()) return StarCenter{triple.subject};
+  const auto* const predicate = std::get_if<rdf::Term>(&triple.predicate);
+  if (predicate == nullptr || triple.path != nullptr) return std::nullopt;
+  return StarCenter{triple.subject, partitioner.FamilyOf(*predicate)};
 }
 
-bool ExpressionsRunAtShard(const Pattern& pattern, const Center& center) {
+Center CenterOfTriples(const Partitioner& partitioner, const std::vector<TriplePattern>& triples) {
+  if (triples.empty()) return std::nullopt;
+  const Center first = CenterOfTriple(partitioner, triples.front());
+  const auto is_same = [&](const TriplePattern& triple) {
+    return CenterOfTriple(partitioner, triple) == first;
+  };
+  return std::all_of(triples.begin() + 1, triples.end(), is_same) ? first : std::nullopt;
+}
+
+// Returns true if each solution is one quad, whatever its predicate is.
+bool MatchesSingleQuads(const Pattern& pattern) {
+  const Pattern& basic = pattern.kind == PatternKind::kGraph ? *pattern.children[0] : pattern;
+  return basic.triples.size() == 1 && basic.triples[0].path == nullptr &&
+         ComputedPredicatesOf(basic.triples[0]).empty();
+}
+
+bool ExpressionsRunAtShard(const Partitioner& partitioner, const Pattern& pattern,
+                           const Center& center) {
   return std::ranges::all_of(ExpressionsOf(pattern), [&](const Expression* expression) {
-    return RunsAtShard(*expression, center);
+    return RunsAtShard(partitioner, *expression, center);
   });
 }
 
-bool KeepsCenter(const std::vector<Var>& variables, const VarOrTerm& center) {
-  const Var* const variable = std::get_if<Var>(&center);
+bool KeepsCenter(const std::vector<Var>& variables, const StarCenter& center) {
+  const Var* const variable = center.variable();
   return variable == nullptr || std::ranges::count(variables, *variable) > 0;
 }
 
 // The first child of `pattern` is a star around `center`.
-bool StaysStar(const Pattern& pattern, const VarOrTerm& center) {
-  const auto is_same = [&](const auto& child) { return CenterOf(*child) == center; };
+bool StaysStar(const Partitioner& partitioner, const Pattern& pattern, const StarCenter& center) {
+  const auto is_same = [&](const auto& child) { return CenterOf(partitioner, *child) == center; };
   switch (pattern.kind) {
     case PatternKind::kJoin:
     case PatternKind::kLeftJoin:
@@ -91,40 +107,45 @@ bool AddListedValues(const Pattern& pattern, Var variable, std::vector<rdf::Term
           AddListedValues(*pattern.children[1], variable, values));
 }
 
-bool AddListedSubjects(const Pattern& pattern, std::vector<rdf::Term>* subjects) {
-  if (const Center center = CenterOf(pattern)) {
-    if (const Var* const variable = std::get_if<Var>(&*center))
+bool AddListedSubjects(const Partitioner& partitioner, const Pattern& pattern,
+                       std::vector<rdf::Term>* subjects) {
+  // The subject of a single quad counts even if its family is open.
+  if (const Center center =
+          CenterOf(MatchesSingleQuads(pattern) ? Partitioner() : partitioner, pattern)) {
+    if (const Var* const variable = center->variable())
       return AddListedValues(pattern, *variable, subjects);
-    subjects->push_back(std::get<rdf::Term>(*center));
+    subjects->push_back(std::get<rdf::Term>(center->subject));
     return true;
   }
-  return std::ranges::all_of(pattern.children, [subjects](const auto& child) {
-    return AddListedSubjects(*child, subjects);
+  return std::ranges::all_of(pattern.children, [&](const auto& child) {
+    return AddListedSubjects(partitioner, *child, subjects);
   });
 }
 
 }  // namespace
 
-Center CenterOf(const Pattern& pattern) {
-  if (pattern.children.empty()) return CenterOfTriples(pattern.triples);
+Center CenterOf(const Partitioner& partitioner, const Pattern& pattern) {
+  if (pattern.children.empty()) return CenterOfTriples(partitioner, pattern.triples);
   if (pattern.kind == PatternKind::kJoin && IsConstant(*pattern.children[0]))
-    return CenterOf(*pattern.children[1]);
-  Center center = CenterOf(*pattern.children[0]);
-  if (center && StaysStar(pattern, *center) && ExpressionsRunAtShard(pattern, center))
+    return CenterOf(partitioner, *pattern.children[1]);
+  Center center = CenterOf(partitioner, *pattern.children[0]);
+  if (center && StaysStar(partitioner, pattern, *center) &&
+      ExpressionsRunAtShard(partitioner, pattern, center))
     return center;
   return std::nullopt;
 }
 
-bool IsDistributive(const Pattern& pattern) {
-  if (CenterOf(pattern)) return true;
+bool IsDistributive(const Partitioner& partitioner, const Pattern& pattern) {
+  if (MatchesSingleQuads(pattern) || CenterOf(partitioner, pattern)) return true;
   switch (pattern.kind) {
     case PatternKind::kUnion:
     case PatternKind::kFilter:
     case PatternKind::kExtend:
     case PatternKind::kProject:
-      return ExpressionsRunAtShard(pattern, std::nullopt) &&
-             std::ranges::all_of(pattern.children,
-                                 [](const auto& child) { return IsDistributive(*child); });
+      return ExpressionsRunAtShard(partitioner, pattern, std::nullopt) &&
+             std::ranges::all_of(pattern.children, [&](const auto& child) {
+               return IsDistributive(partitioner, *child);
+             });
     default:
       return false;
   }
@@ -142,26 +163,29 @@ bool IsConstant(const Pattern& pattern) {
     case PatternKind::kExtend:
       return std::ranges::all_of(pattern.children,
                                  [](const auto& child) { return IsConstant(*child); }) &&
-             ExpressionsRunAtShard(pattern, std::nullopt);
+             ExpressionsRunAtShard(Partitioner(), pattern, std::nullopt);
     default:
       return false;
   }
 }
 
-bool RunsAtShard(const Expression& expression, const Center& center) {
-  if (expression.pattern != nullptr) return center && CenterOf(*expression.pattern) == center;
+bool RunsAtShard(const Partitioner& partitioner, const Expression& expression,
+                 const Center& center) {
+  if (expression.pattern != nullptr)
+    return center && CenterOf(partitioner, *expression.pattern) == center;
   if (expression.kind == ExpressionKind::kFunction) {
     // The asking node reports an unknown function, even if no shard needs to be asked.
     const auto function = ResolveFunction(expression.function, expression.args.size());
     if (!function.ok() || !(*function)->deterministic) return false;
   }
-  return std::ranges::all_of(expression.args,
-                             [&](const auto& arg) { return RunsAtShard(*arg, center); });
+  return std::ranges::all_of(
+      expression.args, [&](const auto& arg) { return RunsAtShard(partitioner, *arg, center); });
 }
 
-std::optional<std::vector<rdf::Term>> ListedSubjects(const Pattern& pattern) {
+std::optional<std::vector<rdf::Term>> ListedSubjects(const Partitioner& partitioner,
+                                                     const Pattern& pattern) {
   std::vector<rdf::Term> subjects;
-  if (!AddListedSubjects(pattern, &subjects)) return std::nullopt;
+  if (!AddListedSubjects(partitioner, pattern, &subjects)) return std::nullopt;
   return subjects;
 }
 

@@ -14,16 +14,17 @@ bool PicksOneValue(const Expression& aggregate) {
          aggregate.function == "SAMPLE";
 }
 
-bool CanMergeAggregate(const Expression& aggregate, const std::optional<VarOrTerm>& center) {
-  if (!RunsAtShard(aggregate, center)) return false;
+bool CanMergeAggregate(const Partitioner& partitioner, const Expression& aggregate,
+                       const std::optional<StarCenter>& center) {
+  if (!RunsAtShard(partitioner, aggregate, center)) return false;
   if (PicksOneValue(aggregate)) return true;
   const std::string& name = aggregate.function;
   if (!aggregate.distinct)
     return name == "COUNT" || name == "SUM" || name == "AVG" || name == "GROUP_CONCAT";
-  // No two shards have the same subject.
+  // No two shards have the same center.
   return name == "COUNT" && !aggregate.args.empty() &&
-         aggregate.args[0]->kind == ExpressionKind::kVariable &&
-         center == VarOrTerm(aggregate.args[0]->variable);
+         aggregate.args[0]->kind == ExpressionKind::kVariable && center &&
+         center->subject == VarOrTerm(aggregate.args[0]->variable);
 }
 
 OwnedExpression NewAggregateOf(const std::string& function, std::optional<Var> argument) {
@@ -47,11 +48,11 @@ OwnedPattern BindAverage(OwnedPattern input, Var average, Var sum, Var count) {
 
 }  // namespace
 
-bool CanSplitGroup(const Pattern& group) {
-  const std::optional<VarOrTerm> center = CenterOf(*group.children[0]);
-  return IsDistributive(*group.children[0]) &&
+bool CanSplitGroup(const Partitioner& partitioner, const Pattern& group) {
+  const std::optional<StarCenter> center = CenterOf(partitioner, *group.children[0]);
+  return IsDistributive(partitioner, *group.children[0]) &&
          std::ranges::all_of(group.aggregates, [&](const auto& named) {
-           return CanMergeAggregate(*named.second, center);
+           return CanMergeAggregate(partitioner, *named.second, center);
          });
 }
 

@@ -8,12 +8,13 @@
 #include <string>
 #include <vector>
 
+#include "core/shard/partitioner.h"
 #include "sparql/fragment/algebra_builders.h"
 
 namespace quadraft::sparql {
 
 // Returns true if the group's child is distributive and all of its aggregates can be merged.
-bool CanSplitGroup(const Pattern& group);
+bool CanSplitGroup(const Partitioner& partitioner, const Pattern& group);
 
 // Replaces *group by a pattern that merges partial results, and returns the node inside it that
 // computes them. The solutions of that node on all shards together are the input of the merge.

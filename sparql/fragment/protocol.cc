@@ -79,6 +79,8 @@ std::string EncodeFragment(const Fragment& fragment) {
     PutVarint(&out, filter.column);
     PutLengthPrefixed(&out, filter.bits);
   }
+  PutVarint(&out, fragment.links.size());
+  for (const std::vector<Var>& links : fragment.links) PutVariables(&out, links);
   return out;
 }
 
@@ -99,6 +101,7 @@ StatusOr<Fragment> DecodeFragment(std::string_view bytes) {
                filter.bits.size() >= KeyFilter::kBytesMin);
     return filter;
   });
+  fragment.links = in.List([&] { return GetVariables(&in, fragment.variables.size()); });
   if (!in.ended()) return DataLoss("a fragment of ", bytes.size(), " bytes is malformed");
   return fragment;
 }

@@ -35,6 +35,8 @@ struct Fragment {
   // column of integers: for each projection its expected rows, and then the expected number of
   // different values of each of its variables.
   bool estimates = false;
+  // These are Stage::links. There is one list, or with `estimates` one for each projection.
+  std::vector<std::vector<Var>> links;
   // The value of NOW. It is encoded only if the pattern calls that.
   WallTime now;
 };

@@ -6,6 +6,7 @@
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/exec/explain.h"
+#include "sparql/fragment/local_joins.h"
 #include "sparql/fragment/locality.h"
 #include "sparql/fragment/partial_groups.h"
 #include "sparql/fragment/star_form.h"
@@ -41,17 +42,21 @@ bool IsLargeOrHinted(const Pattern& pattern) {
   });
 }
 
-bool IsLonePath(const Pattern& pattern) {
+bool IsLonePath(const Partitioner& partitioner, const Pattern& pattern) {
   const Pattern& basic = pattern.kind == PatternKind::kGraph ? *pattern.children[0] : pattern;
-  return basic.triples.size() == 1 && basic.triples[0].path != nullptr && !CenterOf(pattern);
+  return basic.triples.size() == 1 && basic.triples[0].path != nullptr &&
+         !CenterOf(partitioner, pattern);
 }
 
 // Returns true if the stage of `pattern` will supply keys for all that it shares with `partner`.
 // A partner without them could send far more than the lookups of gathering would fetch.
-bool SuppliesKeys(const Pattern& pattern, const VarSet& partner) {
+bool SuppliesKeys(const Partitioner& partitioner, const Pattern& pattern, const VarSet& partner) {
   const VarSet shared = Intersection(InScope(pattern), partner);
-  if (shared.empty() || IsDistributive(pattern) || IsLonePath(pattern)) return true;
-  const auto supplies = [&](const auto& child) { return SuppliesKeys(*child, shared); };
+  if (shared.empty() || IsDistributive(partitioner, pattern) || IsLonePath(partitioner, pattern))
+    return true;
+  const auto supplies = [&](const auto& child) {
+    return SuppliesKeys(partitioner, *child, shared);
+  };
   switch (pattern.kind) {
     case PatternKind::kValues:
       return true;
@@ -67,6 +72,16 @@ bool SuppliesKeys(const Pattern& pattern, const VarSet& partner) {
   }
 }
 
+VarSet SharedVariables(const std::vector<Pattern*>& operands) {
+  VarSet seen, shared;
+  for (const Pattern* const operand : operands) {
+    const VarSet scope = InScope(*operand);
+    shared = Union(shared, Intersection(seen, scope));
+    seen = Union(seen, scope);
+  }
+  return shared;
+}
+
 Stage NewStage(StageKind kind, const Pattern& pattern) {
   return {.kind = kind, .takes = Certain(pattern), .supplies = InScope(pattern)};
 }
@@ -80,11 +95,13 @@ void MoveIntoStage(Pattern* pattern, VarSet columns, Stage* stage) {
 }
 
 // Returns a fragment's stage, without a pattern, that goes to the shards of `input`.
-Stage RoutedLike(const Pattern& input) {
+Stage RoutedLike(const Partitioner& partitioner, const Pattern& input) {
   Stage stage = NewStage(StageKind::kFragment, input);
-  const std::optional<VarOrTerm> center = CenterOf(input);
-  if (center && std::holds_alternative<Var>(*center)) stage.center = std::get<Var>(*center);
-  stage.subjects = ListedSubjects(input);
+  if (const std::optional<StarCenter> center = CenterOf(partitioner, input)) {
+    if (center->variable() != nullptr) stage.center = *center->variable();
+    stage.family = center->family;
+  }
+  stage.subjects = ListedSubjects(partitioner, input);
   return stage;
 }
 
@@ -150,7 +167,8 @@ Demand DemandBelow(const Pattern& pattern, Demand demand) {
 
 class StageCutter {
  public:
-  explicit StageCutter(std::vector<std::string>* variables) : variables_(variables) {}
+  StageCutter(const Partitioner& partitioner, std::vector<std::string>* variables)
+      : partitioner_(partitioner), variables_(variables) {}
 
   Stage Cut(Pattern* pattern, const Demand& demand) {
     if (pattern->kind == PatternKind::kValues) {
@@ -161,11 +179,12 @@ class StageCutter {
     if (pattern->kind == PatternKind::kSlice) {
       if (std::optional<Stage> stage = CutFirstRows(pattern, demand)) return *std::move(stage);
     }
-    if (pattern->kind == PatternKind::kGroup && !CenterOf(*pattern) && CanSplitGroup(*pattern))
+    if (pattern->kind == PatternKind::kGroup && !CenterOf(partitioner_, *pattern) &&
+        CanSplitGroup(partitioner_, *pattern))
       return CutGroup(pattern);
-    if (IsDistributive(*pattern))
+    if (IsDistributive(partitioner_, *pattern))
       return demand.stops_early ? Stage() : CutFragment(pattern, demand);
-    if (IsLonePath(*pattern)) return demand.stops_early ? Stage() : CutPath(pattern);
+    if (IsLonePath(partitioner_, *pattern)) return demand.stops_early ? Stage() : CutPath(pattern);
     switch (pattern->kind) {
       case PatternKind::kBasic:
       case PatternKind::kGraph:
@@ -184,7 +203,11 @@ class StageCutter {
   }
 
  private:
-  static Stage CutFragment(Pattern* pattern, const Demand& demand, const Pattern* order = nullptr) {
+  Stage CutFragment(Pattern* pattern, const Demand& demand, const Pattern* order = nullptr) const {
+    return CutInto(RoutedLike(partitioner_, *pattern), pattern, demand, order);
+  }
+
+  static Stage CutInto(Stage stage, Pattern* pattern, const Demand& demand, const Pattern* order) {
     // Duplicates come mostly from variables that a projection drops.
     const Pattern* input = pattern;
     while (input->kind == PatternKind::kProject) input = input->children[0].get();
@@ -192,7 +215,6 @@ class StageCutter {
     VarSet columns = Intersection(visible, demand.variables);
     // Rows that may go to disk need a column.
     if (columns.empty() && demand.duplicates && !visible.empty()) columns = {visible.front()};
-    Stage stage = RoutedLike(*pattern);
     MoveIntoStage(pattern, columns, &stage);
     if (order != nullptr) {
       stage.pattern = NewPattern(PatternKind::kOrderBy, std::move(stage.pattern));
@@ -215,24 +237,24 @@ class StageCutter {
   }
 
   // Each shard applies DISTINCT, ORDER BY and LIMIT first. The residual query applies them again.
-  static std::optional<Stage> CutFirstRows(Pattern* slice, Demand demand) {
+  std::optional<Stage> CutFirstRows(Pattern* slice, Demand demand) const {
     if (!slice->limit || *slice->limit > UINT64_MAX - slice->offset) return std::nullopt;
     const VarSet visible = InScope(*slice);
     Pattern* input = slice->children[0].get();
     demand.duplicates = true;
     const auto pass = [&](PatternKind kind) -> const Pattern* {
-      if (input->kind != kind || IsDistributive(*input)) return nullptr;
+      if (input->kind != kind || IsDistributive(partitioner_, *input)) return nullptr;
       demand = DemandBelow(*input, demand);
       return std::exchange(input, input->children[0].get());
     };
     const bool distinct = pass(PatternKind::kDistinct) != nullptr;
     pass(PatternKind::kProject);
     const Pattern* const order = pass(PatternKind::kOrderBy);
-    if (!IsDistributive(*input)) return std::nullopt;
+    if (!IsDistributive(partitioner_, *input)) return std::nullopt;
     // Rows that differ only in a hidden sort key would count twice towards a shard's limit.
     if (distinct && !IsSubset(demand.variables, visible)) return std::nullopt;
-    const auto runs = [](const OrderKey& key) {
-      return RunsAtShard(*key.expression, std::nullopt);
+    const auto runs = [this](const OrderKey& key) {
+      return RunsAtShard(partitioner_, *key.expression, std::nullopt);
     };
     if (order != nullptr && !std::ranges::all_of(order->order, runs)) return std::nullopt;
     Stage stage = CutFragment(input, demand, order);
@@ -246,7 +268,7 @@ class StageCutter {
   }
 
   Stage CutGroup(Pattern* group) {
-    Stage stage = RoutedLike(*group->children[0]);
+    Stage stage = RoutedLike(partitioner_, *group->children[0]);
     stage.supplies = MakeSet(group->group_keys);
     Pattern* const partial = SplitGroup(group, variables_);
     MoveIntoStage(partial, InScope(*partial), &stage);
@@ -271,26 +293,56 @@ class StageCutter {
 
   Stage CutJoin(Pattern* join, Demand demand) {
     std::vector<Pattern*> operands;
-    CollectJoinOperands(join, &operands);
-    VarSet seen, shared;
-    for (const Pattern* const operand : operands) {
-      const VarSet scope = InScope(*operand);
-      shared = Union(shared, Intersection(seen, scope));
-      seen = Union(seen, scope);
-    }
-    const auto supplies = [&](const Pattern* operand) { return SuppliesKeys(*operand, shared); };
+    CollectJoinOperands(partitioner_, join, &operands);
+    const VarSet shared = SharedVariables(operands);
+    const auto supplies = [&](const Pattern* operand) {
+      return SuppliesKeys(partitioner_, *operand, shared);
+    };
     if (demand.stops_early || !std::ranges::all_of(operands, supplies)) return {};
     Stage stage = NewStage(StageKind::kJoin, *join);
+    while (const std::optional<LocalJoin> local = TakeLocalJoin(partitioner_, &operands)) {
+      // The variables that only these stars share need not leave the shards.
+      for (const Pattern* const other : operands)
+        demand.variables = Union(demand.variables, Intersection(shared, InScope(*other)));
+      stage.children.push_back(CutLocalJoin(*local, demand));
+    }
     demand.variables = Union(demand.variables, shared);
     for (Pattern* const operand : operands) stage.children.push_back(Cut(operand, demand));
     return stage;
+  }
+
+  // The union of both parts takes the place of the hub, and the satellites become empty patterns.
+  Stage CutLocalJoin(const LocalJoin& join, const Demand& demand) const {
+    Pattern* const hub = join.stars.front();
+    OwnedPattern within = ClonePattern(*hub);
+    for (size_t i = 1; i < join.stars.size(); ++i)
+      within = JoinStars(std::move(within), ClonePattern(*join.stars[i]));
+    Stage both = NewStage(StageKind::kUnion, *within), rest = NewStage(StageKind::kJoin, *within);
+    Stage local = NewStage(StageKind::kFragment, *within);
+    local.center = RoutedLike(partitioner_, *hub).center;
+    both.children.push_back(CutInto(std::move(local), within.get(), demand, nullptr));
+
+    Demand of_stars = demand;
+    of_stars.variables = Union(demand.variables, SharedVariables(join.stars));
+    OwnedPattern across;
+    for (Pattern* const star : join.stars) {
+      auto taken =
+          std::make_unique<Pattern>(std::exchange(*star, Pattern{.kind = PatternKind::kBasic}));
+      rest.children.push_back(CutFragment(taken.get(), of_stars));
+      across = star == hub ? std::move(taken)
+                           : NewPattern(PatternKind::kJoin, std::move(across), std::move(taken));
+    }
+    rest.children.front().links = join.links;
+    both.children.push_back(std::move(rest));
+    *hub = std::move(*NewPattern(PatternKind::kUnion, std::move(within), std::move(across)));
+    return both;
   }
 
   Stage CutLeftAndRight(Pattern* pattern, const Demand& above) {
     Pattern *const left = pattern->children[0].get(), *const right = pattern->children[1].get();
     Stage stage = NewStage(StageKind::kDependent, *pattern);
     const VarSet shared = Intersection(InScope(*left), InScope(*right));
-    const bool has_keys = SuppliesKeys(*left, shared) && !above.stops_early;
+    const bool has_keys = SuppliesKeys(partitioner_, *left, shared) && !above.stops_early;
     Demand demand = WithExpressionsOf(*pattern, above);
     demand.variables = Union(demand.variables, shared);
     stage.children.push_back(Cut(left, demand));
@@ -307,7 +359,7 @@ class StageCutter {
     SplitConjuncts(*filter->condition, &tests);
     std::erase_if(tests, [&](const Expression* test) {
       return demand.stops_early || !IsDeterministic(*test) || !Planner::IsSemiJoin(*test, outer) ||
-             !SuppliesKeys(*child, VariablesOf(*test));
+             !SuppliesKeys(partitioner_, *child, VariablesOf(*test));
     });
     stage.children.push_back(Cut(child, DemandBelow(*filter, demand)));
     if (ReadsQuads(*child)) return stage;
@@ -332,7 +384,7 @@ class StageCutter {
       const bool is_own = IsSubset(Intersection(VariablesOf(*conjunct), outer), Certain(*body));
       AddConjunct(std::move(conjunct), is_own ? &own : &correlated);
     }
-    body = ToStarForm(NewFilter(std::move(body), std::move(own)), variables_);
+    body = ToStarForm(partitioner_, NewFilter(std::move(body), std::move(own)), variables_);
     const bool is_correlated = correlated != nullptr;
     *pattern = std::move(*NewFilter(std::move(body), std::move(correlated)));
     const Demand demand{.variables = outer, .duplicates = false};
@@ -340,23 +392,24 @@ class StageCutter {
     return Cut(pattern->children[0].get(), WithExpressionsOf(*pattern, demand));
   }
 
+  const Partitioner& partitioner_;
   std::vector<std::string>* const variables_;
 };
 
 }  // namespace
 
-Stage CutIntoStages(Query* query) {
+Stage CutIntoStages(const Partitioner& partitioner, Query* query) {
   // An entailed quad may follow from those of several shards.
   if (query->pattern == nullptr || query->entailment != Entailment::kSimple ||
       IsLargeOrHinted(*query->pattern))
     return {};
   std::vector<std::string> variables = query->variables;
-  OwnedPattern residual = ToStarForm(ClonePattern(*query->pattern), &variables);
+  OwnedPattern residual = ToStarForm(partitioner, ClonePattern(*query->pattern), &variables);
   const bool asks = query->form == QueryForm::kAsk;
   const Demand demand{.variables = MakeSet(VariablesOfAnswer(*query)),
                       .duplicates = !asks && query->form != QueryForm::kDescribe,
-                      .stops_early = asks && !IsDistributive(*residual)};
-  Stage root = StageCutter(&variables).Cut(residual.get(), demand);
+                      .stops_early = asks && !IsDistributive(partitioner, *residual)};
+  Stage root = StageCutter(partitioner, &variables).Cut(residual.get(), demand);
   if (!HasFragment(root)) return {};
   query->pattern = std::move(residual);
   query->variables = std::move(variables);

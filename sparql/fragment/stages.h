@@ -1,7 +1,7 @@
 // Cuts the fragments out of a query. What remains, the RESIDUAL query, has a table in the place of
 // each, and runs on the asking node once the tables are filled.
 //
-//   Stage root = CutIntoStages(&query);
+//   Stage root = CutIntoStages(partitioner, &query);
 //
 // The stages form a tree, which says whose values may restrict whom. A stage that is given KEYS for
 // a variable may leave out its solutions with other values there, because the residual query would
@@ -13,6 +13,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/shard/partitioner.h"
 #include "sparql/fragment/algebra_builders.h"
 #include "sparql/planner/variables.h"
 
@@ -54,13 +55,17 @@ struct Stage {
   std::optional<Var> center;
   // If this is set, only the shards of these subjects are asked.
   std::optional<std::vector<rdf::Term>> subjects;
+  // If this is set, only the shards of this family of predicates are asked.
+  std::optional<uint32_t> family;
+  // If there are any, a shard sends only the rows in which one of them is no subject of its own.
+  VarSet links;
   // Any so many rows are enough for the query. With `distinct_rows`, they must all differ.
   std::optional<uint64_t> enough_rows;
   bool distinct_rows = false;
 };
 
 // If the result has the kind kNone, the query is unchanged. The stages point into its pattern.
-Stage CutIntoStages(Query* query);
+Stage CutIntoStages(const Partitioner& partitioner, Query* query);
 
 // Joins a stage's pattern with keys for one of the variables that it takes.
 void JoinWithKeys(Var variable, std::vector<rdf::Term> keys, OwnedPattern* pattern);

@@ -44,23 +44,9 @@ bool GraphMovesDown(const Pattern& pattern, bool named) {
   }
 }
 
-// Joins two stars with the same center. Triples stay in one list, so that a shard orders them
-// freely.
-OwnedPattern JoinStars(OwnedPattern a, OwnedPattern b) {
-  if (a->kind == PatternKind::kBasic && b->kind == PatternKind::kBasic) {
-    for (TriplePattern& triple : b->triples) a->triples.push_back(std::move(triple));
-    return a;
-  }
-  if (a->kind == PatternKind::kGraph && b->kind == PatternKind::kGraph && a->graph == b->graph) {
-    a->children[0] = JoinStars(std::move(a->children[0]), std::move(b->children[0]));
-    return a;
-  }
-  return NewPattern(PatternKind::kJoin, std::move(a), std::move(b));
-}
-
 struct JoinOperand {
   OwnedPattern pattern;
-  std::optional<VarOrTerm> center;
+  std::optional<StarCenter> center;
 };
 
 // Returns the star that gains most from the values of a constant pattern, or null.
@@ -69,18 +55,18 @@ JoinOperand* StarForConstant(const Pattern& constant, std::vector<JoinOperand>* 
   JoinOperand* best = nullptr;
   for (JoinOperand& operand : *operands) {
     if (!operand.center) continue;
-    const Var* const center = std::get_if<Var>(&*operand.center);
+    const Var* const center = operand.center->variable();
     if (center != nullptr && Contains(bound, *center)) return &operand;
     if (best == nullptr && !Intersection(bound, InScope(*operand.pattern)).empty()) best = &operand;
   }
   return best;
 }
 
-OwnedPattern JoinByCenters(std::vector<OwnedPattern> patterns) {
+OwnedPattern JoinByCenters(const Partitioner& partitioner, std::vector<OwnedPattern> patterns) {
   std::vector<JoinOperand> operands;
   std::ranges::stable_partition(patterns, [](const auto& one) { return !IsConstant(*one); });
   for (OwnedPattern& pattern : patterns) {
-    std::optional<VarOrTerm> center = CenterOf(*pattern);
+    std::optional<StarCenter> center = CenterOf(partitioner, *pattern);
     const auto same = std::ranges::find(operands, center, &JoinOperand::center);
     JoinOperand* star = center && same != operands.end() ? &*same : nullptr;
     if (IsConstant(*pattern)) star = StarForConstant(*pattern, &operands);
@@ -97,8 +83,11 @@ OwnedPattern JoinByCenters(std::vector<OwnedPattern> patterns) {
 }
 
 // Copies the condition into *pattern if a shard can then evaluate it.
-bool FilterAtShard(const Expression& condition, OwnedPattern* pattern) {
-  if (!IsDistributive(**pattern) || !RunsAtShard(condition, CenterOf(**pattern))) return false;
+bool FilterAtShard(const Partitioner& partitioner, const Expression& condition,
+                   OwnedPattern* pattern) {
+  if (!IsDistributive(partitioner, **pattern) ||
+      !RunsAtShard(partitioner, condition, CenterOf(partitioner, **pattern)))
+    return false;
   if ((*pattern)->kind != PatternKind::kFilter)
     *pattern = NewPattern(PatternKind::kFilter, std::move(*pattern));
   AddConjunct(CloneExpression(condition), &(*pattern)->condition);
@@ -107,11 +96,14 @@ bool FilterAtShard(const Expression& condition, OwnedPattern* pattern) {
 
 // Copies a condition on the variables `read` into the stars that always bind them. Returns true if
 // all solutions of *pattern then fulfil it.
-bool SinkFilter(const Expression& condition, const VarSet& read, OwnedPattern* pattern) {
+bool SinkFilter(const Partitioner& partitioner, const Expression& condition, const VarSet& read,
+                OwnedPattern* pattern) {
   if (!IsSubset(read, Certain(**pattern))) return false;
-  if (FilterAtShard(condition, pattern)) return true;
+  if (FilterAtShard(partitioner, condition, pattern)) return true;
   std::vector<OwnedPattern>& children = (*pattern)->children;
-  const auto sink = [&](OwnedPattern& child) { return SinkFilter(condition, read, &child); };
+  const auto sink = [&](OwnedPattern& child) {
+    return SinkFilter(partitioner, condition, read, &child);
+  };
   switch ((*pattern)->kind) {
     case PatternKind::kJoin:
       return std::ranges::count_if(children, sink) > 0;
@@ -128,12 +120,12 @@ bool SinkFilter(const Expression& condition, const VarSet& read, OwnedPattern* p
 }
 
 // Moves what it can of the node's condition into its last child.
-void SinkCondition(Pattern* node) {
+void SinkCondition(const Partitioner& partitioner, Pattern* node) {
   const VarSet visible = InScope(*node);
   OwnedPattern* const child = &node->children.back();
   const auto sink = [&](const Expression& condition) {
-    return (node->kind == PatternKind::kFilter && FilterAtShard(condition, child)) ||
-           SinkFilter(condition, Intersection(VariablesOf(condition), visible), child);
+    return (node->kind == PatternKind::kFilter && FilterAtShard(partitioner, condition, child)) ||
+           SinkFilter(partitioner, condition, Intersection(VariablesOf(condition), visible), child);
   };
   std::vector<OwnedExpression> conjuncts;
   TakeConjuncts(std::exchange(node->condition, nullptr), &conjuncts);
@@ -148,7 +140,8 @@ void SinkCondition(Pattern* node) {
 
 class StarFormer {
  public:
-  explicit StarFormer(std::vector<std::string>* variables) : variables_(variables) {}
+  StarFormer(const Partitioner& partitioner, std::vector<std::string>* variables)
+      : partitioner_(partitioner), variables_(variables) {}
 
   OwnedPattern Rewrite(OwnedPattern pattern) {
     if (IsConstant(*pattern) || pattern->kind == PatternKind::kService) return pattern;
@@ -158,15 +151,15 @@ class StarFormer {
     switch (pattern->kind) {
       case PatternKind::kBasic:
         for (TriplePattern& triple : pattern->triples) AddTriple(std::move(triple), &operands);
-        return JoinByCenters(std::move(operands));
+        return JoinByCenters(partitioner_, std::move(operands));
       case PatternKind::kJoin:
         for (OwnedPattern& child : pattern->children) TakeOperands(std::move(child), &operands);
-        return JoinByCenters(std::move(operands));
+        return JoinByCenters(partitioner_, std::move(operands));
       case PatternKind::kFilter:
-        SinkCondition(pattern.get());
+        SinkCondition(partitioner_, pattern.get());
         return NewFilter(std::move(pattern->children[0]), std::move(pattern->condition));
       case PatternKind::kLeftJoin:
-        SinkCondition(pattern.get());
+        SinkCondition(partitioner_, pattern.get());
         return pattern;
       default:
         return pattern;
@@ -182,7 +175,7 @@ class StarFormer {
   OwnedPattern RewriteGraph(OwnedPattern pattern) {
     const Pattern& child = *pattern->children[0];
     const Var* const variable = std::get_if<Var>(&pattern->graph);
-    if (CenterOf(*pattern) || !GraphMovesDown(child, variable == nullptr) ||
+    if (CenterOf(partitioner_, *pattern) || !GraphMovesDown(child, variable == nullptr) ||
         (variable != nullptr && Contains(Mentioned(child), *variable))) {
       return pattern;
     }
@@ -215,6 +208,7 @@ class StarFormer {
     operand->graph = *graph_;
   }
 
+  const Partitioner& partitioner_;
   std::vector<std::string>* const variables_;
   // The graph that is moving down to its triples.
   std::optional<VarOrTerm> graph_;
@@ -222,14 +216,29 @@ class StarFormer {
 
 }  // namespace
 
-OwnedPattern ToStarForm(OwnedPattern pattern, std::vector<std::string>* variables) {
-  return StarFormer(variables).Rewrite(std::move(pattern));
+OwnedPattern JoinStars(OwnedPattern a, OwnedPattern b) {
+  if (a->kind == PatternKind::kBasic && b->kind == PatternKind::kBasic) {
+    for (TriplePattern& triple : b->triples) a->triples.push_back(std::move(triple));
+    return a;
+  }
+  if (a->kind == PatternKind::kGraph && b->kind == PatternKind::kGraph && a->graph == b->graph) {
+    a->children[0] = JoinStars(std::move(a->children[0]), std::move(b->children[0]));
+    return a;
+  }
+  return NewPattern(PatternKind::kJoin, std::move(a), std::move(b));
 }
 
-void CollectJoinOperands(Pattern* pattern, std::vector<Pattern*>* operands) {
-  if (pattern->kind != PatternKind::kJoin || CenterOf(*pattern))
+OwnedPattern ToStarForm(const Partitioner& partitioner, OwnedPattern pattern,
+                        std::vector<std::string>* variables) {
+  return StarFormer(partitioner, variables).Rewrite(std::move(pattern));
+}
+
+void CollectJoinOperands(const Partitioner& partitioner, Pattern* pattern,
+                         std::vector<Pattern*>* operands) {
+  if (pattern->kind != PatternKind::kJoin || CenterOf(partitioner, *pattern))
     return operands->push_back(pattern);
-  for (OwnedPattern& child : pattern->children) CollectJoinOperands(child.get(), operands);
+  for (OwnedPattern& child : pattern->children)
+    CollectJoinOperands(partitioner, child.get(), operands);
 }
 
 }  // namespace quadraft::sparql

@@ -12,15 +12,21 @@
 #include <string>
 #include <vector>
 
+#include "core/shard/partitioner.h"
 #include "sparql/fragment/algebra_builders.h"
 
 namespace quadraft::sparql {
 
 // New variables are added to *variables.
-OwnedPattern ToStarForm(OwnedPattern pattern, std::vector<std::string>* variables);
+OwnedPattern ToStarForm(const Partitioner& partitioner, OwnedPattern pattern,
+                        std::vector<std::string>* variables);
+
+// Triples stay in one list, so that a shard orders them freely.
+OwnedPattern JoinStars(OwnedPattern a, OwnedPattern b);
 
 // Appends the operands of a tree of joins. A star counts as one operand.
-void CollectJoinOperands(Pattern* pattern, std::vector<Pattern*>* operands);
+void CollectJoinOperands(const Partitioner& partitioner, Pattern* pattern,
+                         std::vector<Pattern*>* operands);
 
 }  // namespace quadraft::sparql
 

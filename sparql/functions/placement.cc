@@ -7,7 +7,7 @@
 namespace quadraft::sparql::functions {
 namespace {
 
-// Returns nullopt for a term that cannot be a subject.
+// Returns nullopt for a term that is neither a possible subject nor a triple term.
 std::optional<SubjectPlace> PlaceOf(EvaluationEnvironment& env, const Value& subject) {
   const auto& places = env.context().limits().places;
   if (places == nullptr) {
@@ -17,6 +17,7 @@ std::optional<SubjectPlace> PlaceOf(EvaluationEnvironment& env, const Value& sub
   }
   if (subject.kind == ValueKind::kIri) return (*places)(rdf::Term::Iri(subject.text));
   if (subject.kind == ValueKind::kBlank) return (*places)(rdf::Term::Blank(subject.text));
+  if (subject.kind == ValueKind::kTriple) return (*places)(TermFromValue(subject));
   return std::nullopt;
 }
 

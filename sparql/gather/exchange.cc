@@ -22,16 +22,15 @@ Status Spool(std::string page, Exchange::Unit* unit) {
 
 }  // namespace
 
-FragmentTargets TargetsOf(const ShardSource& shards,
-                          const std::optional<std::vector<rdf::Term>>& subjects) {
+FragmentTargets TargetsOf(const ShardSource& shards, const Stage& stage) {
   FragmentTargets targets;
-  const auto add = [&](const QuadSelection& selection) {
-    for (const size_t shard : ShardsOfSelection(shards, selection)) targets[shard] = nullptr;
+  const auto add = [&](const std::optional<rdf::Term>& subject) {
+    for (const size_t shard : shards.ShardsOf(subject, stage.family)) targets[shard] = nullptr;
   };
-  if (!subjects) {
-    add({});
+  if (stage.subjects) {
+    std::ranges::for_each(*stage.subjects, add);
   } else {
-    for (const rdf::Term& subject : *subjects) add({.terms = {subject}});
+    add(std::nullopt);
   }
   return targets;
 }

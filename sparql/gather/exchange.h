@@ -20,6 +20,7 @@
 
 #include "sparql/exec/explain.h"
 #include "sparql/fragment/protocol.h"
+#include "sparql/fragment/stages.h"
 #include "sparql/gather/fragment_cache.h"
 #include "sparql/gather/page_store.h"
 #include "sparql/gather/shard_link.h"
@@ -29,9 +30,8 @@ namespace quadraft::sparql {
 // The shards that are to run a fragment, each with its page of keys or with null.
 using FragmentTargets = std::map<size_t, std::shared_ptr<const std::string>>;
 
-// Returns the shards of these subjects, or all shards for nullopt, without keys.
-FragmentTargets TargetsOf(const ShardSource& shards,
-                          const std::optional<std::vector<rdf::Term>>& subjects);
+// Returns the shards that can have solutions of a stage, without keys.
+FragmentTargets TargetsOf(const ShardSource& shards, const Stage& stage);
 
 class Exchange {
  public:

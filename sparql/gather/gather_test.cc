@@ -39,7 +39,7 @@ std::vector<rdf::Quad> People(int count) {
   return quads;
 }
 
-std::shared_ptr<MemoryShards> ShardsOf(int people, ShardLayout layout) {
+std::shared_ptr<MemoryShards> ShardsOf(int people, const ShardLayout& layout) {
   return std::make_shared<MemoryShards>(People(people), layout);
 }
 

@@ -1,8 +1,10 @@
 #include "sparql/gather/gathered_data.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/cord.h"
+#include "sparql/gather/id_patterns.h"
 #include "store/read/restricted_view.h"
 
 namespace quadraft::sparql {
@@ -56,9 +58,10 @@ StatusOr<QuadSelection> GatheredData::SelectionOf(const IdQuad& pattern) const {
   return selection;
 }
 
-StatusOr<size_t> GatheredData::ShardOf(TermId subject) const {
-  QR_ASSIGN_OR_RETURN(const rdf::Term term, terms.Lookup(subject));
-  return shards->ShardOfBucket(shards->BucketOf(term));
+StatusOr<std::vector<size_t>> GatheredData::ShardsOf(const IdQuad& pattern) const {
+  const TermId predicate = shards->partitioner().has_families() ? pattern[kPredicateAt] : kNoTerm;
+  QR_ASSIGN_OR_RETURN(const QuadSelection selection, SelectionOf({pattern[kSubjectAt], predicate}));
+  return ShardsOfSelection(*shards, selection);
 }
 
 StatusOr<uint64_t> GatheredData::EstimateFromLocal(const store::ScanSpec& spec) const {
@@ -66,9 +69,9 @@ StatusOr<uint64_t> GatheredData::EstimateFromLocal(const store::ScanSpec& spec) 
   for (const auto& [shard, view] : local) {
     QR_ASSIGN_OR_RETURN(const uint64_t more, view->EstimateRows(spec));
     rows += more;
-    if (++sampled == kSampledShards) break;
+    if (++sampled == kSampledShards && has_local_sample()) break;
   }
-  return sampled == 0 ? 0 : rows * shards->shard_count() / sampled;
+  return sampled == 0 || !has_local_sample() ? rows : rows * shards->shard_count() / sampled;
 }
 
 Status GatheredData::NamePattern(Status status, const IdQuad& pattern) const {
@@ -77,6 +80,14 @@ Status GatheredData::NamePattern(Status status, const IdQuad& pattern) const {
   if (!selection.ok()) return status;
   return NameWhatDoesNotFit(status,
                             StrCat("quads of other nodes that match ", PatternText(*selection)));
+}
+
+std::vector<size_t> SampleOfShards(const std::vector<size_t>& shards, size_t count,
+                                   uint64_t first) {
+  std::vector<size_t> sample(std::min(count, shards.size()));
+  for (size_t i = 0; i < sample.size(); ++i)
+    sample[i] = shards[(first % shards.size() + i * shards.size() / sample.size()) % shards.size()];
+  return sample;
 }
 
 Status NameWhatDoesNotFit(const Status& status, std::string_view what) {

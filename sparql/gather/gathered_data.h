@@ -20,16 +20,18 @@
 namespace quadraft::sparql {
 
 struct GatheredData {
-  // An estimate is made from at most this many shards.
-  static constexpr size_t kSampledShards = 3;
+  // An estimate is made from at most this many shards. The second holds unless buckets are hashes.
+  static constexpr size_t kSampledShards = 3, kSampledUnevenShards = 16;
 
   explicit GatheredData(const GatherOptions& options);
 
   // Returns the terms of a pattern.
   StatusOr<QuadSelection> SelectionOf(const IdQuad& pattern) const;
-  // Returns the shard that holds the quads of an IRI or a blank node.
-  StatusOr<size_t> ShardOf(TermId subject) const;
-  // Scales what the first local shards estimate to all shards. Returns 0 without a local shard.
+  // Returns the shards that can have quads of a pattern.
+  StatusOr<std::vector<size_t>> ShardsOf(const IdQuad& pattern) const;
+  // Returns true if the local shards are a fair sample of all.
+  bool has_local_sample() const { return !local.empty() && shards->partitioner().is_hash(); }
+  // Returns the estimated rows of all shards if has_local_sample(), and else those of local ones.
   StatusOr<uint64_t> EstimateFromLocal(const store::ScanSpec& spec) const;
   // Adds the pattern to an error that says that the memory or the spill space is used up.
   Status NamePattern(Status status, const IdQuad& pattern) const;
@@ -48,11 +50,14 @@ struct GatheredData {
   GatheredTerms terms;
   GatheredQuads quads;
   Coverage coverage;
-  // What remote shards have estimated, scaled to all shards. They are asked only if none is local.
+  // What remote shards have estimated, scaled to all of them, unless has_local_sample().
   std::map<IdQuad, uint64_t> estimates;
   // The number of rounds that have fetched estimates.
   int estimate_rounds = 0;
 };
+
+// Returns at most `count` evenly spaced shards. `first` is any number, which selects the first one.
+std::vector<size_t> SampleOfShards(const std::vector<size_t>& shards, size_t count, uint64_t first);
 
 // Adds `what`, which ends with a pattern, to a ResourceExhausted error. Returns others unchanged.
 Status NameWhatDoesNotFit(const Status& status, std::string_view what);

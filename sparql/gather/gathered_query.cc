@@ -168,7 +168,8 @@ class UncutQuery : public GatheredQuery, public std::enable_shared_from_this<Unc
  private:
   StatusOr<std::shared_ptr<GatheredQuery>> Cut() {
     const bool pushes = gatherer_->options().pushes && !SIM_MAYBE("query-without-fragments");
-    Stage root = pushes ? CutIntoStages(&query_) : Stage();
+    Stage root =
+        pushes ? CutIntoStages(gatherer_->options().shards->partitioner(), &query_) : Stage();
     if (!form_.explain && StreamsFromFragment(query_, root))
       return StartStreamedFragment(std::move(query_), std::move(root), gatherer_, form_.format);
     return std::make_shared<QueryInStages>(std::move(query_), std::move(root), gatherer_, form_);

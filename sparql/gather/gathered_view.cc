@@ -134,12 +134,10 @@ class GatheredView : public store::ReadView {
     const IdQuad pattern = PatternOfScan(spec);
     // To ask would take as long as to fetch the rows.
     if (pattern[kSubjectAt] != kNoTerm) return GuessRows(pattern);
-    if (!data_->local.empty()) {
-      QR_ASSIGN_OR_RETURN(const uint64_t rows, data_->EstimateFromLocal(spec));
-      return std::max<uint64_t>(rows, 1);
-    }
+    QR_ASSIGN_OR_RETURN(const uint64_t rows, data_->EstimateFromLocal(spec));
+    if (data_->has_local_sample()) return std::max<uint64_t>(rows, 1);
     const auto known = data_->estimates.find(pattern);
-    if (known != data_->estimates.end()) return std::max<uint64_t>(known->second, 1);
+    if (known != data_->estimates.end()) return std::max<uint64_t>(rows + known->second, 1);
     if (data_->estimate_rounds < kEstimateRoundsMax && data_->estimates.size() < kEstimatesMax) {
       data_->coverage.Note(ShardOperation::kEstimate, pattern, kAllRows);
     }
@@ -149,7 +147,7 @@ class GatheredView : public store::ReadView {
   // Subjects differ from shard to shard. Other values are taken to differ as far as they differ
   // from row to row.
   StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override {
-    if (data_->local.empty() || PatternOfScan(spec)[kSubjectAt] != kNoTerm) {
+    if (!data_->has_local_sample() || PatternOfScan(spec)[kSubjectAt] != kNoTerm) {
       return std::optional<uint64_t>();
     }
     const store::ReadView& sample = *data_->local.begin()->second;
@@ -163,17 +161,17 @@ class GatheredView : public store::ReadView {
 
   // Only ratios are read off the sets, so those of one shard are a sample of all.
   StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId graph) const override {
-    if (data_->local.empty() || store::IsGatheredId(graph)) return ReadView::SetsOf(graph);
+    if (!data_->has_local_sample() || store::IsGatheredId(graph)) return ReadView::SetsOf(graph);
     return data_->local.begin()->second->SetsOf(graph);
   }
 
  private:
-  // Returns the local shard that holds the subject of the prefix, or null.
+  // Returns the local shard that has all rows of a scan with a subject, or null.
   StatusOr<const store::ReadView*> LocalOwner(const store::ScanSpec& spec) const {
-    const TermId subject = PatternOfScan(spec)[kSubjectAt];
-    if (subject == kNoTerm || data_->local.empty()) return nullptr;
-    QR_ASSIGN_OR_RETURN(const size_t shard, data_->ShardOf(subject));
-    const auto local = data_->local.find(shard);
+    const IdQuad pattern = PatternOfScan(spec);
+    if (pattern[kSubjectAt] == kNoTerm || data_->local.empty()) return nullptr;
+    QR_ASSIGN_OR_RETURN(const std::vector<size_t> shards, data_->ShardsOf(pattern));
+    const auto local = shards.size() == 1 ? data_->local.find(shards.front()) : data_->local.end();
     return local == data_->local.end() ? nullptr : local->second.get();
   }
 
@@ -181,7 +179,9 @@ class GatheredView : public store::ReadView {
     const IdQuad pattern = PatternOfScan(spec);
     StatusOr<std::unique_ptr<store::QuadScan>> fetched = data_->quads.Scan(spec);
     if (!fetched.ok()) return data_->NamePattern(fetched.status(), pattern);
-    if (pattern[kSubjectAt] != kNoTerm ||
+    const bool spans_families =
+        pattern[kPredicateAt] == kNoTerm && data_->shards->partitioner().has_families();
+    if ((pattern[kSubjectAt] != kNoTerm && !spans_families) ||
         std::any_of(pattern.begin(), pattern.end(), &store::IsGatheredId)) {
       return fetched;
     }

@@ -1,6 +1,7 @@
 #include "sparql/gather/gatherer.h"
 
 #include <algorithm>
+#include <map>
 #include <vector>
 
 #include "sparql/gather/gathered_data.h"
@@ -18,25 +19,25 @@ class MissBatch : public RequestBatch {
   explicit MissBatch(std::shared_ptr<GatheredData> data) : data_(std::move(data)) {}
 
  private:
-  size_t sampled() const { return std::min(GatheredData::kSampledShards, data_->remote.size()); }
-
-  StatusOr<std::vector<size_t>> ShardsOf(const Miss& miss) const {
-    const std::vector<size_t>& remote = data_->remote;
+  StatusOr<std::vector<size_t>> ShardsOf(const Miss& miss) {
     std::vector<size_t> shards;
-    if (miss.operation == ShardOperation::kEstimate) {
-      // The pattern spreads these questions over the shards. The timestamp would let writes to
-      // hidden graphs change a user's estimates.
-      uint64_t first = 0;
-      for (const TermId id : miss.pattern) first += id.value();
-      for (size_t i = 0; i < sampled(); ++i) shards.push_back(remote[(first + i) % remote.size()]);
-    } else if (const Coverage::Rests* const rests = RestsOf(miss)) {
+    if (const Coverage::Rests* const rests = RestsOf(miss)) {
       for (const auto& [shard, cursor] : *rests) shards.push_back(shard);
-    } else if (miss.pattern[kSubjectAt] != kNoTerm) {
-      QR_ASSIGN_OR_RETURN(shards.emplace_back(), data_->ShardOf(miss.pattern[kSubjectAt]));
-    } else {
-      shards = remote;
+      return shards;
     }
-    return shards;
+    QR_ASSIGN_OR_RETURN(shards, data_->ShardsOf(miss.pattern));
+    std::erase_if(shards, [this](size_t shard) { return data_->local.contains(shard); });
+    if (miss.operation != ShardOperation::kEstimate) return shards;
+    // The pattern spreads these questions over the shards. The timestamp would let writes to hidden
+    // graphs change a user's estimates.
+    uint64_t first = 0;
+    for (const TermId id : miss.pattern) first += id.value();
+    const bool even = data_->shards->partitioner().is_hash();
+    std::vector<size_t> sample = SampleOfShards(
+        shards, even ? GatheredData::kSampledShards : GatheredData::kSampledUnevenShards, first);
+    samples_[miss.pattern] = {sample.size(), shards.size()};
+    data_->estimates[miss.pattern] = 0;
+    return sample;
   }
 
   const Coverage::Rests* RestsOf(const Miss& miss) const {
@@ -88,15 +89,15 @@ class MissBatch : public RequestBatch {
                 const std::optional<ShardCursor>& rest) override {
     const Miss& miss = misses_[number];
     if (miss.operation == ShardOperation::kEstimate) {
-      data_->estimates[miss.pattern] += rows * data_->remote.size() / sampled();
-      estimated_ = true;
+      const auto [sampled, all] = samples_.at(miss.pattern);
+      data_->estimates[miss.pattern] += rows * all / sampled;
     }
     if (miss.operation != ShardOperation::kQuads) return OkStatus();
     return data_->NamePattern(data_->coverage.SetRest(miss, shard, rest), miss.pattern);
   }
 
   Status End() override {
-    if (estimated_) ++data_->estimate_rounds;
+    if (!samples_.empty()) ++data_->estimate_rounds;
     for (const Miss& miss : misses_) {
       QR_RETURN_IF_ERROR(data_->NamePattern(data_->coverage.Settle(miss), miss.pattern));
     }
@@ -107,7 +108,8 @@ class MissBatch : public RequestBatch {
   const std::shared_ptr<GatheredData> data_;
   MemoryCharge charge_{&data_->budget};
   std::vector<Miss> misses_;
-  bool estimated_ = false;
+  // For each estimate, this has how many remote shards are asked, and for how many they stand.
+  std::map<IdQuad, std::pair<size_t, size_t>> samples_;
 };
 
 }  // namespace

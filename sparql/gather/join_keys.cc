@@ -49,7 +49,9 @@ StatusOr<std::vector<rdf::Term>> JoinKeys::TermsOf(const KeySource& source) cons
   return terms;
 }
 
-Status JoinKeys::List(const KeySource& source, bool routed, FragmentTargets* targets) const {
+Status JoinKeys::List(const KeySource& source, bool routed, uint32_t family,
+                      FragmentTargets* targets) const {
+  const Partitioner& partitioner = shards_.partitioner();
   // Keys that all shards get stand under the number 0.
   std::map<size_t, RowPageWriter> lists;
   MemoryCharge charge(budget_);
@@ -59,7 +61,8 @@ Status JoinKeys::List(const KeySource& source, bool routed, FragmentTargets* tar
         if (routed) {
           QR_ASSIGN_OR_RETURN(const rdf::Term subject, rdf::DecodeTerm(encoded));
           if (!subject.is_iri() && !subject.is_blank()) return OkStatus();
-          shard = shards_.ShardOfBucket(shards_.BucketOf(subject));
+          shard = shards_.ShardOfBucket(
+              partitioner.BucketAt(partitioner.PositionOfEncoded(encoded), family));
         }
         RowPageWriter& list = lists.try_emplace(shard, 1).first->second;
         if (!list.TryAdd(0, id)) list.AddTerm(0, encoded);
@@ -77,10 +80,11 @@ Status JoinKeys::List(const KeySource& source, bool routed, FragmentTargets* tar
 
 StatusOr<FragmentTargets> JoinKeys::Attach(const StageRun& run, KeyChoice choice,
                                            Fragment* fragment) const {
-  FragmentTargets targets = TargetsOf(shards_, run.stage->subjects);
+  FragmentTargets targets = TargetsOf(shards_, *run.stage);
   if (choice.listed) {
     const Var variable = run.columns()[*choice.listed];
-    const Status listed = List(run.keys.at(variable), run.stage->center == variable, &targets);
+    const Status listed = List(run.keys.at(variable), run.stage->center == variable,
+                               run.stage->family.value_or(0), &targets);
     if (absl::IsResourceExhausted(listed)) {
       choice.filtered.push_back(*choice.listed);
     } else {
@@ -102,7 +106,7 @@ StatusOr<FragmentTargets> JoinKeys::Attach(const StageRun& run, KeyChoice choice
 
 std::string KeysText(const StageRun& run, const KeyChoice& choice,
                      const std::vector<std::string>& variables) {
-  std::string text;
+  std::string text = run.stage->links.empty() ? "" : ", rows that link to other shards";
   const auto add = [&](std::string_view form, size_t column) {
     const Var variable = run.columns()[column];
     StrAppend(&text, ", ", form, " of ?", variables[variable.index], " (about ",

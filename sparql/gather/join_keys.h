@@ -31,7 +31,9 @@ class JoinKeys {
   // With `once`, no key is visited twice, which takes memory.
   Status ForEach(const KeySource& source, bool once, Visit visit) const;
   // Returns ResourceExhausted, and leaves *targets as it is, if the keys are too many or too long.
-  Status List(const KeySource& source, bool routed, FragmentTargets* targets) const;
+  // With `routed`, each key goes only to the shard that has it as a subject in that family.
+  Status List(const KeySource& source, bool routed, uint32_t family,
+              FragmentTargets* targets) const;
 
   const ShardSource& shards_;
   const GatheredTerms& terms_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "sparql/algebra/clone.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/fragment/locality.h"
 #include "sparql/fragment/summary.h"
@@ -31,6 +30,7 @@ Fragment FragmentWith(OwnedPattern pattern, const Query& query, const GatherOpti
 Fragment TakeFragment(const Query& query, const GatherOptions& options, Stage* stage) {
   Fragment fragment = FragmentWith(std::move(stage->pattern), query, options);
   fragment.columns = stage->slot->value_variables;
+  if (!stage->links.empty()) fragment.links = {stage->links};
   return fragment;
 }
 
@@ -110,8 +110,8 @@ Status Pushdown::TakeUnits() {
     const std::optional<Exchange::Unit> unit = exchange_->TakeUnit();
     if (!unit) break;
     if (current_ == nullptr) {
-      QR_RETURN_IF_ERROR(TakeEstimates(*unit));
-      break;
+      QR_RETURN_IF_ERROR(estimates_->Add(*unit));
+      continue;
     }
     QR_RETURN_IF_ERROR(current_->table->AddUnit(*unit, terms_));
     // Different shards may have sent equal rows.
@@ -122,46 +122,11 @@ Status Pushdown::TakeUnits() {
   return OkStatus();
 }
 
-// Buckets are hashes, so one shard is a sample of all. A local one costs no round trip.
 void Pushdown::AskForEstimates() {
   Fragment fragment = FragmentWith(NewPattern(PatternKind::kUnion), residual_, options_);
-  fragment.estimates = true;
-  for (const StageRun* const run : UnestimatedStages(&root_))
-    fragment.pattern->children.push_back(
-        NewProjection(ClonePattern(*run->stage->pattern), run->columns()));
-  const GatheredData& data = gatherer_->data();
-  const size_t sample =
-      data.local.empty()
-          ? Fingerprint64(SummaryOf(*fragment.pattern, fragment.variables)) % data.remote.size()
-          : data.local.begin()->first;
-  exchange_.emplace(options_, budget_, fragment, FragmentTargets{{sample, nullptr}},
-                    /*stops_early=*/false);
-}
-
-Status Pushdown::TakeEstimates(const Exchange::Unit& unit) {
-  const auto malformed = [&unit] {
-    return DataLoss("the estimates of shard ", unit.report.id, " are malformed");
-  };
-  if (unit.pages->size() != 1) return malformed();
-  QR_ASSIGN_OR_RETURN(const PageStore::Bytes bytes, unit.pages->Get(0));
-  QR_ASSIGN_OR_RETURN(const RowPage page, RowPage::Decode(*bytes, 1));
-  const auto shards = static_cast<double>(options_.shards->shard_count());
-  size_t row = 0;
-  const auto next = [&] {
-    return static_cast<double>(store::IdValueOf(page.cell(row++, 0)) - store::kInlineBias);
-  };
-  for (StageRun* const run : UnestimatedStages(&root_)) {
-    if (row + run->columns().size() >= page.rows()) return malformed();
-    const double rows = std::max(1.0, next());
-    run->estimate = {.rows = rows * shards};
-    for (const Var variable : run->columns()) {
-      // Subjects differ from shard to shard, and other values as far as they do from row to row.
-      const double values = std::min(rows, next());
-      const double own = run->stage->center == variable ? values : values * values / rows;
-      run->estimate->distinct.push_back(std::max(values, own * shards));
-    }
-  }
-  return OkStatus();
+  estimates_ =
+      std::make_unique<StageEstimates>(UnestimatedStages(&root_), gatherer_->data(), &fragment);
+  exchange_.emplace(options_, budget_, fragment, estimates_->sample(), /*stops_early=*/false);
 }
 
 // A path gets its table from EvaluatePath.

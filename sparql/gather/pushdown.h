@@ -1,6 +1,6 @@
 // Fills the tables of a query's stages (sparql/fragment/stages.h), one stage after the other.
 //
-//   Stage root = CutIntoStages(&query);
+//   Stage root = CutIntoStages(partitioner, &query);
 //   const auto pushdown = std::make_shared<Pushdown>(std::move(query), std::move(root), gatherer);
 //   QR_CO_RETURN_IF_ERROR(co_await pushdown->Run());
 //   StartQuery(CloneQuery(pushdown->residual()), ...);
@@ -15,6 +15,7 @@
 #include "core/base/task.h"
 #include "sparql/gather/exchange.h"
 #include "sparql/gather/gatherer.h"
+#include "sparql/gather/stage_estimates.h"
 #include "sparql/gather/stage_order.h"
 
 namespace quadraft::sparql {
@@ -43,7 +44,6 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   Status Advance();
   Status TakeUnits();
   void AskForEstimates();
-  Status TakeEstimates(const Exchange::Unit& unit);
   Status Begin(StageRun* run);
   void NewTable(StageRun* run);
   Status CopyValues(StageRun* run);
@@ -62,6 +62,7 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
 
   // The stage whose table is being filled. It is null while estimates are fetched.
   StageRun* current_ = nullptr;
+  std::unique_ptr<StageEstimates> estimates_;
   std::string summary_, keys_text_;
   std::optional<Exchange> exchange_;
   std::vector<ShardMessage> messages_;

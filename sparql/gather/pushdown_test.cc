@@ -22,7 +22,7 @@ class PushdownTest : public testing::Test {
   static rdf::Term Item(int number) { return Name(StrCat("item", number)); }
 
   // Item i has the price i, one of five kinds, a label, and item i / 2 as its parent.
-  void Load(int items, ShardLayout layout = {.local = 0}) {
+  void Load(int items, const ShardLayout& layout = {.local = 0}) {
     std::vector<rdf::Quad> quads;
     for (int i = 1; i <= items; ++i) {
       quads.push_back(
@@ -66,6 +66,41 @@ class PushdownTest : public testing::Test {
   GatherCounts moved_;
   Status status_;
 };
+
+TEST_F(PushdownTest, ShardsJoinTheSubjectsThatLieTogether) {
+  constexpr int kTeams = 40, kMembers = 25;
+  const auto member = [](int team, int number) {
+    return Name(StrCat("team", team, ":", number % kMembers));
+  };
+  std::vector<rdf::Quad> quads;
+  for (int team = 0; team < kTeams; ++team) {
+    for (int i = 0; i < kMembers; ++i) {
+      quads.push_back({member(team, i), Name("knows"), member(team, i + 1), {}});
+      quads.push_back({member(team, i), Name("desk"), Name(StrCat("desk", std::max(i, 1))), {}});
+    }
+    quads.push_back({member(team, 5), Name("knows"), member((team + 1) % kTeams, 5), {}});
+  }
+  const auto rows_moved = [&](std::string_view partitioner) {
+    shards_ = std::make_shared<MemoryShards>(
+        quads, ShardLayout{.local = 0, .partitioner = *Partitioner::Parse(partitioner)});
+    options_ = shards_->Options();
+    EXPECT_EQ(CountRows("SELECT ?a { ?a :knows ?b ; :desk ?d . ?b :desk ?d }"), 2 * kTeams)
+        << partitioner;
+    return moved_.rows;
+  };
+  EXPECT_GE(rows_moved("hash"), 1000u);
+  EXPECT_LE(rows_moved("prefix:0"), 120u);
+}
+
+TEST_F(PushdownTest, StarGoesOnlyToTheShardsOfItsFamily) {
+  const auto hybrid = Partitioner::Parse(R"({"by": "hybrid", "families": [
+      {"buckets": 4096, "predicates": ["urn:price", "urn:kind"]}, {"buckets": 12288}]})");
+  Load(100, {.local = 0, .partitioner = *hybrid});
+  EXPECT_EQ(Ask("SELECT (SUM(?p) AS ?s) { ?i :kind :kind0 ; :price ?p }"), "1050\n");
+  EXPECT_EQ(moved_.units, 1u);
+  EXPECT_EQ(Ask("SELECT ?p { ?i :price 7 ; :parent ?p }"), "urn:item3\n");
+  EXPECT_EQ(Ask("SELECT (COUNT(DISTINCT ?i) AS ?n) { ?i ?p ?o }"), "100\n");
+}
 
 TEST_F(PushdownTest, ShardsSendOnlyWhatTheAnswerNeeds) {
   Load(2000);

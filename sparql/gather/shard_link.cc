@@ -1,6 +1,5 @@
 #include "sparql/gather/shard_link.h"
 
-#include <numeric>
 #include <utility>
 
 #include "absl/strings/cord.h"
@@ -25,13 +24,8 @@ bool IsShardFailure(const Status& status) {
 }
 
 std::vector<size_t> ShardsOfSelection(const ShardSource& shards, const QuadSelection& selection) {
-  if (const std::optional<rdf::Term>& subject = selection.terms[kSubjectAt]) {
-    if (!subject->is_iri() && !subject->is_blank()) return {};
-    return {shards.ShardOfBucket(shards.BucketOf(*subject))};
-  }
-  std::vector<size_t> all(shards.shard_count());
-  std::iota(all.begin(), all.end(), size_t{0});
-  return all;
+  return shards.ShardsOf(selection.terms[kSubjectAt],
+                         shards.partitioner().FamilyIfKnown(selection.terms[kPredicateAt]));
 }
 
 // The questions of one call of Ask. Their callbacks share it, because they may come after an error.

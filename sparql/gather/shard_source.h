@@ -6,18 +6,20 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "core/base/hash.h"
 #include "core/base/ids.h"
 #include "core/base/status.h"
 #include "core/rdf/term.h"
+#include "core/shard/partitioner.h"
 #include "store/read/read_view.h"
 
 namespace quadraft::sparql {
 
-// Shards are numbered from zero. The const methods may be called from any thread, and their results
-// never change.
+// Shards are numbered from zero, in the order of their buckets. The const methods may be called
+// from any thread, and their results never change.
 class ShardSource {
  public:
   using Done = absl::AnyInvocable<void(StatusOr<std::string>)>;
@@ -29,8 +31,15 @@ class ShardSource {
   virtual size_t shard_count() const = 0;
   // Returns the number by which operators know a shard, for error messages.
   virtual uint64_t IdOf(size_t shard) const { return shard + 1; }
-  virtual uint32_t BucketOf(const rdf::Term& subject) const = 0;
+  virtual const Partitioner& partitioner() const = 0;
   virtual size_t ShardOfBucket(uint32_t bucket) const = 0;
+  // Returns the ascending shards that can have quads of a subject in a family. Nullopt means any.
+  std::vector<size_t> ShardsOf(const std::optional<rdf::Term>& subject,
+                               std::optional<uint32_t> family) const {
+    if (subject && !subject->is_iri() && !subject->is_blank()) return {};
+    return ShardsOverlapping(partitioner().BucketsOf(subject, family),
+                             [this](uint32_t bucket) { return ShardOfBucket(bucket); });
+  }
 
   // Returns the view of a shard that this node reads itself, or null for any other shard. All these
   // views share one dictionary, which may learn terms at any time.

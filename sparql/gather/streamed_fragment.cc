@@ -31,7 +31,7 @@ class StreamedFragment : public GatheredQuery,
         to_take_(query_.pattern->limit.value_or(kAllRows)),
         to_fetch_(stage.enough_rows.value_or(kAllRows)),
         exchange_(options(), &gatherer_->data().budget, TakeFragment(query_, options(), &stage),
-                  TargetsOf(*options().shards, stage.subjects), stage.enough_rows.has_value()),
+                  TargetsOf(*options().shards, stage), stage.enough_rows.has_value()),
         writer_(query_, options().limits),
         inline_terms_(columns_.size()) {}
 

@@ -4,24 +4,31 @@
 #include <set>
 
 #include "sparql/gather/id_patterns.h"
+#include "sparql/gather/shard_link.h"
 #include "sparql/testing/memory_view.h"
-#include "store/read/merged_scan.h"
 
 namespace quadraft::sparql {
 namespace {
 
-// Drops the rows of all subjects but the given ones.
-class SubjectScan : public store::QuadScan {
+using SubjectsAndPredicates = std::set<std::pair<TermId, TermId>>;
+
+// Drops the rows that belong to other shards.
+class OwnRowsScan : public store::QuadScan {
  public:
-  SubjectScan(std::unique_ptr<store::QuadScan> all, size_t column, const std::set<TermId>* subjects)
-      : all_(std::move(all)), column_(column), subjects_(subjects) {}
+  OwnRowsScan(const store::ReadView& all, const store::ScanSpec& spec,
+              const SubjectsAndPredicates* own)
+      : all_(all.Scan(spec)), spec_(spec), own_(own) {}
 
   StatusOr<size_t> Next(store::ColumnBatch* batch) override {
     while (true) {
       QR_ASSIGN_OR_RETURN(const size_t rows, all_->Next(batch));
       size_t kept = 0;
       for (size_t row = 0; row < rows; ++row) {
-        if (!subjects_->contains(batch->columns[column_][row])) continue;
+        IdQuad quad = PatternOfScan(spec_);
+        for (size_t i = spec_.prefix.size(); i < quad.size(); ++i)
+          quad[PositionOfColumn(spec_.permutation, i)] =
+              batch->columns[i - spec_.prefix.size()][row];
+        if (!own_->contains({quad[kSubjectAt], quad[kPredicateAt]})) continue;
         for (auto& column : batch->columns) column[kept] = column[row];
         ++kept;
       }
@@ -33,8 +40,8 @@ class SubjectScan : public store::QuadScan {
 
  private:
   const std::unique_ptr<store::QuadScan> all_;
-  const size_t column_;
-  const std::set<TermId>* const subjects_;
+  const store::ScanSpec spec_;
+  const SubjectsAndPredicates* const own_;
 };
 
 rdf::Term Salted(rdf::Term term, const std::string& salt) {
@@ -59,20 +66,15 @@ class ReplicaView : public store::ReadView {
   ReplicaView(std::shared_ptr<const MemoryView> all, size_t parts, std::string salt,
               const std::vector<rdf::Quad>& own)
       : all_(std::move(all)), parts_(parts), salt_(std::move(salt)) {
-    for (const rdf::Quad& quad : own) {
-      subjects_.insert(all_->Find(Salted(quad.subject, salt_))->value_or(TermId()));
-    }
+    const auto id_of = [this](const rdf::Term& term) {
+      return all_->Find(Salted(term, salt_))->value_or(TermId());
+    };
+    for (const rdf::Quad& quad : own) own_.emplace(id_of(quad.subject), id_of(quad.predicate));
   }
 
   Timestamp timestamp() const override { return all_->timestamp(); }
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
-    for (size_t column = spec.prefix.size(); column < 4; ++column) {
-      if (PositionOfColumn(spec.permutation, column) != kSubjectAt) continue;
-      return std::make_unique<SubjectScan>(all_->Scan(spec), column - spec.prefix.size(),
-                                           &subjects_);
-    }
-    const bool own = subjects_.contains(PatternOfScan(spec)[kSubjectAt]);
-    return own ? all_->Scan(spec) : store::MergeScans({}, 4 - spec.prefix.size());
+    return parts_ == 1 ? all_->Scan(spec) : std::make_unique<OwnRowsScan>(*all_, spec, &own_);
   }
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
     QR_ASSIGN_OR_RETURN(const uint64_t rows, all_->EstimateRows(spec));
@@ -94,17 +96,18 @@ class ReplicaView : public store::ReadView {
   const std::shared_ptr<const MemoryView> all_;
   const size_t parts_;
   const std::string salt_;
-  std::set<TermId> subjects_;
+  SubjectsAndPredicates own_;
 };
 
 }  // namespace
 
-MemoryShards::MemoryShards(const std::vector<rdf::Quad>& quads, ShardLayout layout)
+MemoryShards::MemoryShards(const std::vector<rdf::Quad>& quads, const ShardLayout& layout)
     : layout_(layout), random_(layout.seed, "shards"), shards_(layout.shards) {
   std::vector<std::vector<rdf::Quad>> parts(layout.shards);
   std::vector<rdf::Quad> local;
   for (const rdf::Quad& quad : quads) {
-    const size_t shard = MemoryShards::ShardOfBucket(MemoryShards::BucketOf(quad.subject));
+    const size_t shard =
+        MemoryShards::ShardOfBucket(layout.partitioner.BucketOf(quad.subject, quad.predicate));
     parts[shard].push_back(quad);
     shards_[shard].version.Add(rdf::QuadFingerprint(quad));
     if (shard < layout.local) local.push_back(quad);
@@ -123,15 +126,11 @@ MemoryShards::MemoryShards(const std::vector<rdf::Quad>& quads, ShardLayout layo
   }
 }
 
-uint32_t MemoryShards::BucketOf(const rdf::Term& subject) const {
-  return store::BucketOf(rdf::TermFingerprint(subject));
-}
-
 void MemoryShards::Ask(size_t number, std::string question, Done done) {
   Shard& shard = shards_[number];
   QR_CHECK(shard.local == nullptr && !shard.asked) << "shard " << number << " must not be asked";
   if (broken_ && broken_->ok()) return;
-  if (shard.reader != nullptr && Fails()) {
+  if (shard.reader != nullptr && Fails() && failovers_ < failovers_max_) {
     std::reverse(shard.replicas.begin(), shard.replicas.end());
     shard.reader = nullptr;
     ++failovers_;
@@ -167,6 +166,7 @@ GatherOptions MemoryShards::Options(QueryLimits limits) {
 
 StatusOr<std::string> MemoryShards::Answer(Query query, GatherOptions options, ResultFormat format,
                                            std::optional<ExplainForm> explain) {
+  failovers_max_ = failovers_ + kRestartsMax;
   QR_ASSIGN_OR_RETURN(
       const auto running,
       StartGathered(std::move(query), std::make_shared<Gatherer>(std::move(options)), format,

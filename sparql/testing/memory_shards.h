@@ -30,16 +30,19 @@ struct ShardLayout {
   // One in so many questions goes to a new reader, and as many are asked twice. Zero means none.
   uint64_t fails_one_in = 0;
   uint64_t seed = 1;
+  Partitioner partitioner;
 };
 
 class MemoryShards : public ShardSource, public std::enable_shared_from_this<MemoryShards> {
  public:
-  MemoryShards(const std::vector<rdf::Quad>& quads, ShardLayout layout);
+  MemoryShards(const std::vector<rdf::Quad>& quads, const ShardLayout& layout);
 
   Timestamp timestamp() const override { return Timestamp(1); }
   size_t shard_count() const override { return shards_.size(); }
-  uint32_t BucketOf(const rdf::Term& subject) const override;
-  size_t ShardOfBucket(uint32_t bucket) const override { return bucket % shards_.size(); }
+  const Partitioner& partitioner() const override { return layout_.partitioner; }
+  size_t ShardOfBucket(uint32_t bucket) const override {
+    return bucket * shards_.size() / kShardBucketCount;
+  }
   std::shared_ptr<const store::ReadView> LocalView(size_t shard) const override {
     return shards_[shard].local;
   }
@@ -90,6 +93,8 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   std::optional<Status> broken_;
   GatherCounts counts_;
   uint64_t failovers_ = 0;
+  // A query meets no more failovers than it must survive.
+  uint64_t failovers_max_ = UINT64_MAX;
 };
 
 }  // namespace quadraft::sparql

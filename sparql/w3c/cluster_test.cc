@@ -35,12 +35,14 @@ struct Setup {
   std::string_view name;
   Layout layout;
   bool faults;
+  size_t partitioner = 0;
 };
 constexpr Setup kSetups[] = {
-    {"crashing", Layout::kClassic, true},
-    {"gathering", Layout::kGathering, false},
-    {"empty-node", Layout::kElastic, false},
-    {"moving", Layout::kElastic, true},
+    {"crashing", Layout::kClassic, true},     {"gathering", Layout::kGathering, false},
+    {"empty-node", Layout::kElastic, false},  {"moving", Layout::kElastic, true},
+    {"prefix", Layout::kElastic, false, 1},   {"range", Layout::kElastic, false, 2},
+    {"locality", Layout::kElastic, false, 3}, {"predicate", Layout::kElastic, false, 4},
+    {"hybrid", Layout::kElastic, false, 5},
 };
 
 std::string_view AcceptOf(ResultFormat format) {
@@ -195,13 +197,14 @@ StatusOr<bool> RunSimulated(const std::string& name, SimulatedNodes::Options opt
                                           [&name](const Setup& one) { return one.name == name; });
   if (setup == std::end(kSetups)) {
     return InvalidArgument("--cluster ", name,
-                           ": expected crashing, gathering, empty-node or moving");
+                           ": expected crashing, gathering, empty-node, moving, prefix, range, "
+                           "locality, predicate or hybrid");
   }
   options.layout = setup->layout;
   options.faults = setup->faults;
+  options.partitioner = setup->partitioner;
   SimulatedNodes cluster(options);
-  if (setup->layout == Layout::kElastic && !setup->faults)
-    cluster.SendTo(SimulatedNodes::kEmptyNode);
+  if (setup->name == "empty-node") cluster.SendTo(SimulatedNodes::kEmptyNode);
   std::printf("cluster %s:\n", name.c_str());
   QR_ASSIGN_OR_RETURN(const bool passed, RunTests(prefix, !setup->faults, cluster));
   QR_ASSIGN_OR_RETURN(const std::string summary, cluster.Summary());

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/shard/testing.h"
 #include "node/testing/elastic_cluster.h"
 
 namespace quadraft::sparql::w3c {
@@ -22,6 +23,7 @@ std::unique_ptr<node::ElasticCluster> StartNodes(const SimulatedNodes::Options& 
     shape = {.nodes = 5, .shards = options.shards, .empty_node = SimulatedNodes::kEmptyNode};
   const auto configure = [options](NodeId, node::NodeOptions* node) {
     node->transactions.gather_unless_leading = options.layout == Layout::kGathering;
+    node->placement.partitioner = ExamplePartitioner(options.partitioner);
     node->auth_required = options.logins;
     node->logins.first_admin_token = SimulatedNodes::kFirstAdminToken;
     node->remote.service_allow = {std::string(SimulatedNodes::kService)};

@@ -54,6 +54,8 @@ class SimulatedNodes : public Cluster {
     size_t query_memory_bytes = 0;
     // The shards of an elastic cluster split and merge while requests are under way.
     bool cuts = false;
+    // An elastic cluster has the ExamplePartitioner of this kind.
+    size_t partitioner = 0;
   };
 
   // What a node has taken from other nodes since it was started.

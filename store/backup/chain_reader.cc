@@ -8,7 +8,6 @@
 #include "core/base/bytes.h"
 #include "core/txn/session_cut.h"
 #include "core/txn/write_set_builder.h"
-#include "store/read/term_id.h"
 #include "store/state/view_snapshot.h"
 
 namespace quadraft::store {
@@ -115,13 +114,19 @@ StatusOr<RestoredMoment> MomentFinder::Result() const {
   ContentSum content{head_->digest, head_->quads}, later = added_;
   later.Subtract(removed_);
   content.Subtract(later);
-  return RestoredMoment{.at = at(), .unix_ms = chosen_.unix_ms, .content = content};
+  const StatusOr<Partitioner> partitioner = Partitioner::Parse(head_->partitioner);
+  if (!partitioner.ok())
+    return DataLoss("backup: its partitioner is malformed: ", partitioner.status().message());
+  return RestoredMoment{
+      .at = at(), .unix_ms = chosen_.unix_ms, .content = content, .partitioner = *partitioner};
 }
 
 ChainReader::ChainReader(const RestoredMoment& moment,
                          const std::vector<std::vector<BucketRange>>& copied,
                          FingerprintOf fingerprint)
-    : moment_(moment), fingerprint_(fingerprint), copied_by_(kShardBucketCount) {
+    : moment_(moment),
+      partitioner_(moment.partitioner.WithFingerprint(fingerprint)),
+      copied_by_(kShardBucketCount) {
   for (size_t link = 0; link < copied.size(); ++link) {
     for (const BucketRange& range : copied[link]) {
       std::fill(copied_by_.begin() + range.begin, copied_by_.begin() + range.end, link);
@@ -155,7 +160,8 @@ StatusOr<std::string> ChainReader::AddQuads(size_t link, const QuadChunk& chunk)
   if (!passes_moment_ && !may_be_replaced) return EncodeQuadChunk(plain);
   txn::WriteSetBuilder builder;
   const auto add = [&](const QuadTerms& terms, bool there, std::span<const uint64_t> later) {
-    if (may_be_replaced && copied_by_[BucketOf(fingerprint_(terms[0]))] > link) return;
+    if (may_be_replaced && copied_by_[partitioner_.BucketOfEncoded(terms[0], terms[1])] > link)
+      return;
     txn::WriteSetBuilder::Numbers numbers;
     for (size_t i = 0; i < terms.size(); ++i) numbers[i] = builder.AddEncodedTerm(terms[i]);
     if (there == (later.size() % 2 == 0)) {

@@ -27,7 +27,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/shard/bucket.h"
+#include "core/shard/partitioner.h"
 #include "store/backup/record.h"
 #include "store/state/content_history.h"
 #include "store/state/snapshot_chunk.h"
@@ -39,6 +39,8 @@ struct RestoredMoment {
   // The last known time at which the cluster was at `at` or before it.
   int64_t unix_ms = 0;
   ContentSum content;
+  // This is the partitioner of the cluster that was backed up.
+  Partitioner partitioner;
 };
 
 class MomentFinder {
@@ -97,7 +99,7 @@ class ChainReader {
   Status AddTable(std::string_view chunk);
 
   const RestoredMoment moment_;
-  const FingerprintOf fingerprint_;
+  const Partitioner partitioner_;
   // For each bucket, the last link that has copied it, or zero. The second is the highest of them.
   std::vector<size_t> copied_by_;
   size_t last_copying_ = 0;

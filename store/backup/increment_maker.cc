@@ -103,6 +103,8 @@ Status IncrementMaker::AddHead(const BackupRecord& record) {
   }
   IncrementProgress progress{.stream = *stream_, .first_piece = next_piece_};
   QR_ASSIGN_OR_RETURN(progress.head, DecodeIncrementHead(record.bytes));
+  // The first piece has the partitioner, and the others need not repeat it.
+  progress.head.partitioner.clear();
   if (progress.head.since != Timestamp() && progress.head.since != options_.since)
     return DataLoss("backup: the stream builds upon a timestamp that was not asked for");
   for (const BackupTime& time : options_.times ? options_.times() : std::vector<BackupTime>()) {

@@ -125,16 +125,20 @@ std::string EncodeIncrementHead(const IncrementHead& head) {
   PutVarint(&out, head.quads);
   PutFixed<uint64_t>(&out, head.digest.high);
   PutFixed<uint64_t>(&out, head.digest.low);
+  if (!head.partitioner.empty()) PutLengthPrefixed(&out, head.partitioner);
   return out;
 }
 
 StatusOr<IncrementHead> DecodeIncrementHead(std::string_view bytes) {
   IncrementHead head;
   uint64_t since = 0;
+  std::string_view partitioner;
   if (!GetVarint(&bytes, &since) || !GetVarint(&bytes, &head.quads) ||
-      !GetFixed(&bytes, &head.digest.high) || !GetFixed(&bytes, &head.digest.low))
+      !GetFixed(&bytes, &head.digest.high) || !GetFixed(&bytes, &head.digest.low) ||
+      (!bytes.empty() && !GetLengthPrefixed(&bytes, &partitioner)))
     return DataLoss("backup: the head of an increment is malformed");
   head.since = Timestamp(since);
+  head.partitioner = partitioner;
   return head;
 }
 

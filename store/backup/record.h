@@ -88,6 +88,8 @@ struct IncrementHead {
   // The content of the dataset at the stream's index.
   uint64_t quads = 0;
   Hash128 digest;
+  // This is Partitioner::encoded, which says what the buckets of the increment mean.
+  std::string partitioner;
   friend bool operator==(const IncrementHead&, const IncrementHead&) = default;
 };
 std::string EncodeIncrementHead(const IncrementHead& head);

@@ -64,7 +64,9 @@ StatusOr<std::shared_ptr<Dictionary>> Dictionary::Of(KvStore& kv, const Options&
       QR_RETURN_IF_ERROR(kv.Write(&batch, false));
     }
     QR_ASSIGN_OR_RETURN(const Extent extent, ReadExtent(kv));
-    return std::shared_ptr<Dictionary>(new Dictionary(kv, options, extent));
+    std::shared_ptr<Dictionary> dictionary(new Dictionary(kv, options, extent));
+    QR_RETURN_IF_ERROR(dictionary->LoadPartitioner());
+    return dictionary;
   });
 }
 

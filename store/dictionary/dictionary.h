@@ -17,6 +17,7 @@
 #include <string>
 
 #include "core/rdf/term.h"
+#include "core/shard/partitioner.h"
 #include "store/dictionary/recent_terms.h"
 #include "store/dictionary/term_block.h"
 #include "store/dictionary/term_cache.h"
@@ -51,6 +52,16 @@ class Dictionary {
   Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const;
   StatusOr<uint32_t> BucketOf(TermId id) const;
 
+  // BucketOf hashes a subject whatever the partitioner is. These two follow the partitioner.
+  StatusOr<QuadBucket> BucketOfQuad(TermId subject, TermId predicate) const;
+  StatusOr<uint32_t> BucketOfQuad(const IdQuad& quad, BucketMemo* memo) const {
+    return memo->Of(quad[0], quad[1], [this](TermId subject, TermId predicate) { return BucketOfQuad(subject, predicate); });
+  }
+  const Partitioner& partitioner() const { return is_partitioned_ ? partitioner_ : hashing_; }
+  // Stores the partitioner, because shared runs are read before a restarted node knows its cluster. Call it on the event loop,
+  // before the store gets any quad. Returns DataLoss if the store has another one.
+  Status SetPartitioner(const Partitioner& partitioner);
+
   Layout layout() const { return layout_; }
   CacheCounts cache_counts() const { return {.hits = block_hits_, .misses = block_misses_}; }
 
@@ -71,6 +82,14 @@ class Dictionary {
   static StatusOr<std::shared_ptr<Dictionary>> Of(KvStore& kv, const Options& options);
   static StatusOr<Extent> ReadExtent(const KvStore& kv);
   Dictionary(KvStore& kv, const Options& options, const Extent& extent);
+
+  Status LoadPartitioner();
+  // What a partitioner makes of a term as a subject and as a predicate.
+  struct TermPlace {
+    uint16_t position = 0, family = 0;
+  };
+  struct BlockPlaces;
+  StatusOr<TermPlace> PlaceOfTerm(TermId id, const Partitioner& partitioner) const;
 
   // These hide what the layouts differ in.
   uint64_t terms_per_block() const { return uint64_t{1} << block_bits_; }
@@ -102,6 +121,10 @@ class Dictionary {
 
   const std::unique_ptr<KvStore> kv_;
   const Options options_;
+  const Partitioner hashing_ = Partitioner().WithFingerprint(options_.fingerprint);
+  // This is written once, before the flag is set.
+  Partitioner partitioner_;
+  std::atomic<bool> is_partitioned_ = false;
   const uint64_t blocks_from_;
   const Layout layout_;
   const int block_bits_;

@@ -1,20 +1,14 @@
-// The parts of Dictionary that work on whole blocks of terms: batched lookups and buckets.
+// The part of Dictionary that looks up many terms at once.
 #include <array>
 #include <utility>
 
 #include "store/dictionary/dictionary.h"
-#include "store/dictionary/packed_terms.h"
 
 namespace quadraft::store {
 namespace {
 
 // LookupAll remembers so many blocks, which spares it most visits to the cache.
 constexpr size_t kRememberedBlocks = 128;
-
-struct BlockBuckets {
-  size_t count = 0;
-  std::array<uint16_t, kPackedTermsPerBlock> buckets{};
-};
 
 }  // namespace
 
@@ -53,30 +47,6 @@ Status Dictionary::LookupAll(std::span<const TermId> ids, EncodedTerms* out) con
     out->terms.push_back(bytes);
   }
   return OkStatus();
-}
-
-StatusOr<uint32_t> Dictionary::BucketOf(TermId id) const {
-  const IdTag tag = TagOf(id);
-  if (layout_ == Layout::kBucketed && (tag == IdTag::kIri || tag == IdTag::kBlank))
-    return static_cast<uint32_t>(IdValueOf(id) >> kSequenceBits);
-  const uint64_t sequence = IdValueOf(id);
-  if ((tag != IdTag::kIri && tag != IdTag::kBlank) || sequence >= recent_.stored_end()) {
-    QR_ASSIGN_OR_RETURN(const rdf::Term term, Lookup(id));
-    return store::BucketOf(options_.fingerprint(rdf::EncodeTerm(term)));
-  }
-  const uint64_t number = BlockOf(sequence);
-  const size_t slot = SlotOf(sequence);
-  const auto known = cache().Find<BlockBuckets>(buckets_owner_, number);
-  if (known != nullptr && slot < known->count) return uint32_t{known->buckets[slot]};
-  QR_ASSIGN_OR_RETURN(const auto block, BlockWith(sequence));
-  auto found = std::make_shared<BlockBuckets>();
-  for (const std::string_view term : block->terms) {
-    const bool may_be_subject = !term.empty() && TagOfEncoded(term) <= IdTag::kBlank;
-    const uint32_t bucket = may_be_subject ? store::BucketOf(options_.fingerprint(term)) : 0;
-    found->buckets[found->count++] = static_cast<uint16_t>(bucket);
-  }
-  cache().Put(buckets_owner_, number, found, sizeof(BlockBuckets));
-  return uint32_t{found->buckets[slot]};
 }
 
 }  // namespace quadraft::store

@@ -39,9 +39,9 @@ class DictionaryWriter {
 
   // Whatever keeps ids across turns of the loop keeps a copy of this pointer, which keeps their terms from being forgotten.
   const std::shared_ptr<Dictionary>& dictionary() const { return handle_; }
-  // Returns Dictionary::BucketOf. Unlike a copy of dictionary(), it keeps no term from being forgotten.
+  // Returns Dictionary::BucketOfQuad. Unlike a copy of dictionary(), it keeps no term from being forgotten.
   BucketFunction bucket_function() const {
-    return [dictionary = dictionary_](TermId id) { return dictionary->BucketOf(id); };
+    return [dictionary = dictionary_](TermId subject, TermId predicate) { return dictionary->BucketOfQuad(subject, predicate); };
   }
   // Posts `done` once all copies of dictionary() that exist now are gone.
   void WhenHoldersEnd(Closure done);

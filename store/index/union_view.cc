@@ -10,9 +10,33 @@
 #include "store/read/term_id.h"
 
 namespace quadraft::store {
+namespace {
 
-UnionView::UnionView(std::vector<Part> parts, Timestamp timestamp)
-    : parts_(std::move(parts)), timestamp_(timestamp) {
+// Returns kNoTerm if the prefix has no id for the position.
+TermId IdInPrefix(const ScanSpec& spec, Position position) {
+  const auto columns = PermutationColumns(spec.permutation);
+  for (size_t i = 0; i < spec.prefix.size(); ++i) {
+    if (columns[i] == position) return spec.prefix[i];
+  }
+  return kNoTerm;
+}
+
+}  // namespace
+
+StatusOr<QuadBucket> BucketInView(const ReadView& view, const Partitioner& partitioner,
+                                  TermId subject, TermId predicate) {
+  if (partitioner.is_hash()) {
+    QR_ASSIGN_OR_RETURN(const uint32_t bucket, view.BucketOfSubject(subject));
+    return QuadBucket{bucket};
+  }
+  QR_ASSIGN_OR_RETURN(const rdf::Term subject_term, view.Lookup(subject));
+  QR_ASSIGN_OR_RETURN(const rdf::Term predicate_term,
+                      partitioner.has_families() ? view.Lookup(predicate) : rdf::Term());
+  return QuadBucket{partitioner.BucketOf(subject_term, predicate_term), partitioner.has_families()};
+}
+
+UnionView::UnionView(std::vector<Part> parts, Timestamp timestamp, Partitioner partitioner)
+    : parts_(std::move(parts)), timestamp_(timestamp), partitioner_(std::move(partitioner)) {
   QR_CHECK(!parts_.empty() && parts_[0].first_bucket == 0);
 }
 
@@ -22,21 +46,19 @@ bool UnionView::HasOrder(Permutation order) const {
 }
 
 const ReadView* UnionView::OwnerOf(const ScanSpec& spec) const {
-  const auto columns = PermutationColumns(spec.permutation);
-  const auto subject =
-      std::find(columns.begin(), columns.begin() + static_cast<ptrdiff_t>(spec.prefix.size()),
-                Position::kSubject);
-  const auto at = static_cast<size_t>(subject - columns.begin());
-  if (at >= spec.prefix.size()) return nullptr;
+  const TermId subject = IdInPrefix(spec, Position::kSubject);
+  if (subject == kNoTerm) return nullptr;
   // No part has a quad with any other kind of subject, so one can answer for all.
-  const IdTag tag = TagOf(spec.prefix[at]);
+  const IdTag tag = TagOf(subject);
   if (parts_.size() == 1 || (tag != IdTag::kIri && tag != IdTag::kBlank))
     return parts_[0].view.get();
+  const TermId predicate = IdInPrefix(spec, Position::kPredicate);
+  if (predicate == kNoTerm && partitioner_.has_families()) return nullptr;
   // This fails for the ids that an overlay or a gathering read has made up.
-  const StatusOr<uint32_t> bucket = BucketOfSubject(spec.prefix[at]);
-  if (!bucket.ok()) return nullptr;
+  const StatusOr<QuadBucket> found = BucketInView(*this, partitioner_, subject, predicate);
+  if (!found.ok()) return nullptr;
   const auto behind = std::upper_bound(
-      parts_.begin(), parts_.end(), *bucket,
+      parts_.begin(), parts_.end(), found->bucket,
       [](uint32_t wanted, const Part& part) { return wanted < part.first_bucket; });
   return std::prev(behind)->view.get();
 }
@@ -61,6 +83,7 @@ bool UnionView::is_thread_safe() const {
 
 std::vector<const ReadView*> UnionView::Parts() const {
   std::vector<const ReadView*> views;
+  if (partitioner_.has_families()) return views;
   views.reserve(parts_.size());
   for (const Part& part : parts_) views.push_back(part.view.get());
   return views;
@@ -83,7 +106,7 @@ std::unique_ptr<QuadScan> UnionView::ScanColumns(const ScanSpec& spec,
   return MergeScans(std::move(scans), 4 - spec.prefix.size());
 }
 
-// Buckets are hashes, so parts of any size have about the same distribution of keys.
+// Parts of any size count alike. That is exact for hashed buckets, and close enough for others.
 std::vector<TermId> UnionView::SampleKeys(const ScanSpec& spec, size_t count) const {
   std::vector<TermId> keys;
   for (const Part& part : parts_) {
@@ -124,6 +147,7 @@ StatusOr<std::optional<uint64_t>> UnionView::EstimateDistinct(const ScanSpec& sp
 }
 
 StatusOr<std::shared_ptr<const CharacteristicSets>> UnionView::SetsOf(TermId graph) const {
+  if (!partitioner_.is_hash() && parts_.size() > 1) return ReadView::SetsOf(graph);
   for (const Part& part : parts_) {
     QR_ASSIGN_OR_RETURN(auto sets, part.view->SetsOf(graph));
     if (sets != nullptr && sets->size() > 0) return sets;

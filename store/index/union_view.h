@@ -5,7 +5,7 @@
 //   auto all = std::make_shared<UnionView>(std::move(parts), timestamp);
 //
 // The states of a node share a dictionary, so an id means the same term in all parts. A quad stands
-// in the part that its subject's bucket belongs to, and in no other: a scan that names a subject
+// in the part that its bucket belongs to, and in no other: a scan that determines the bucket
 // reads one part, any other merges them, in the order of the ids as ever.
 #ifndef QUADRAFT_STORE_INDEX_UNION_VIEW_H_
 #define QUADRAFT_STORE_INDEX_UNION_VIEW_H_
@@ -14,9 +14,15 @@
 #include <memory>
 #include <vector>
 
+#include "core/shard/partitioner.h"
 #include "store/read/read_view.h"
+#include "store/runs/bucket_memo.h"
 
 namespace quadraft::store {
+
+// Fails as ReadView::Lookup does. The predicate matters only if the partitioner has families.
+StatusOr<QuadBucket> BucketInView(const ReadView& view, const Partitioner& partitioner,
+                                  TermId subject, TermId predicate);
 
 class UnionView : public ReadView {
  public:
@@ -26,14 +32,13 @@ class UnionView : public ReadView {
   };
   // `parts`: by bucket, the first one begins at 0; at least one. `timestamp`: what the views show
   // together.
-  UnionView(std::vector<Part> parts, Timestamp timestamp);
+  UnionView(std::vector<Part> parts, Timestamp timestamp, Partitioner partitioner = {});
 
   Timestamp timestamp() const override { return timestamp_; }
   std::unique_ptr<QuadScan> Scan(const ScanSpec& spec) const override;
   StatusOr<uint64_t> EstimateRows(const ScanSpec& spec) const override;
   StatusOr<std::optional<uint64_t>> EstimateDistinct(const ScanSpec& spec) const override;
-  // Buckets are hashes, and only ratios are read off the sets: those of one part are a sample of
-  // all.
+  // Only ratios are read off the sets, so those of one part serve for all if buckets are hashes.
   StatusOr<std::shared_ptr<const CharacteristicSets>> SetsOf(TermId graph) const override;
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     return parts_[0].view->Find(term);
@@ -60,6 +65,7 @@ class UnionView : public ReadView {
 
   const std::vector<Part> parts_;
   const Timestamp timestamp_;
+  const Partitioner partitioner_;
 };
 
 }  // namespace quadraft::store

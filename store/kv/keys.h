@@ -3,6 +3,7 @@
 //
 //   'D'                                              -> dropped rows (varint)     store/state/term_collector.h
 //   'E' block (8)                                    -> a packed block of terms   of a dense store
+//   'P'                                              -> a plan as JSON        core/shard/partitioner.h
 //   'a' space (4) transaction                        -> what became of it     core/txn/transaction_table.h
 //   'b' space (4) run (4) permutation (1) block (4)  -> a block of rows       store/runs/block.h
 //   'd' fingerprint (16)                             -> ids (8 each)          of before runs of fingerprints
@@ -47,6 +48,7 @@ namespace quadraft::store {
 
 inline constexpr char kDroppedRowsKind = 'D';
 inline constexpr char kPackedTermsKind = 'E';
+inline constexpr char kPartitionerKind = 'P';
 inline constexpr char kTransactionKind = 'a';
 inline constexpr char kBlockKind = 'b';
 inline constexpr char kFingerprintKind = 'd';

@@ -26,9 +26,10 @@ StatusOr<std::shared_ptr<const ColumnBlock>> ColumnsOf(const StoredRun& run, Per
   if (run.share == nullptr || run.share->buckets == kAllBuckets)
     return std::make_shared<const ColumnBlock>(rows, at);
   std::vector<Row> own;
+  BucketMemo memo;
   for (const Row& row : rows) {
-    const TermId subject = QuadOf(row.ids, permutation)[static_cast<size_t>(Position::kSubject)];
-    QR_ASSIGN_OR_RETURN(const uint32_t bucket, run.share->bucket_of(subject));
+    const IdQuad quad = QuadOf(row.ids, permutation);
+    QR_ASSIGN_OR_RETURN(const uint32_t bucket, memo.Of(quad[0], quad[1], run.share->bucket_of));
     if (run.share->buckets.Contains(bucket)) own.push_back(row);
   }
   return std::make_shared<const ColumnBlock>(own, at);

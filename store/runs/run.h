@@ -18,6 +18,7 @@
 #include "core/shard/bucket.h"
 #include "store/kv/keys.h"
 #include "store/kv/kv_store.h"
+#include "store/runs/bucket_memo.h"
 #include "store/runs/lazy_filter.h"
 #include "store/runs/orders.h"
 #include "store/runs/row.h"
@@ -68,8 +69,8 @@ class RowFilter {
   size_t size_ = 0;
 };
 
-// Returns the bucket of a subject, as Dictionary::BucketOf does. Workers may call it.
-using BucketFunction = std::function<StatusOr<uint32_t>(TermId)>;
+// Returns what Dictionary::BucketOfQuad does. Workers may call it.
+using BucketFunction = std::function<StatusOr<QuadBucket>(TermId subject, TermId predicate)>;
 inline constexpr BucketRange kAllBuckets{0, kShardBucketCount};
 
 class SharedRuns;

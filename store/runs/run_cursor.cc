@@ -14,9 +14,9 @@ constexpr size_t kDistinctBlocksMax = 4;  // Blocks read to estimate how many va
 constexpr std::ptrdiff_t kFewRows = 4;
 constexpr std::ptrdiff_t kDerivedRows = 64;  // A cursor reorders this many recent rows at a time.
 
-size_t SubjectColumn(Permutation permutation) {
+size_t ColumnOfPosition(Permutation permutation, Position position) {
   const auto columns = PermutationColumns(permutation);
-  return static_cast<size_t>(std::ranges::find(columns, Position::kSubject) - columns.begin());
+  return static_cast<size_t>(std::ranges::find(columns, position) - columns.begin());
 }
 
 // Returns the first of [first, last) that is not below `target`. Both candidates for the next probe
@@ -128,16 +128,14 @@ RunCursor::RunCursor(const StoredRun& run, const KvSnapshot& snapshot, Permutati
 
 Status RunCursor::KeepRowsOfShare() {
   const RunShare& share = *share_->share;
-  const size_t column = SubjectColumn(permutation_);
+  const size_t subject = ColumnOfPosition(permutation_, Position::kSubject);
+  const size_t predicate = ColumnOfPosition(permutation_, Position::kPredicate);
   const std::span<const Row> rows(std::exchange(at_, nullptr), std::exchange(end_, nullptr));
   derived_.clear();
-  bool kept = false;
-  for (size_t i = 0; i < rows.size(); ++i) {
-    if (i == 0 || rows[i].ids[column] != rows[i - 1].ids[column]) {
-      QR_ASSIGN_OR_RETURN(const uint32_t bucket, share.bucket_of(TermId(rows[i].ids[column])));
-      kept = share.buckets.Contains(bucket) || QR_MUTANT("share-ignores-range");
-    }
-    if (kept) derived_.push_back(rows[i]);
+  BucketMemo memo;
+  for (const Row& row : rows) {
+    QR_ASSIGN_OR_RETURN(const uint32_t bucket, memo.Of(TermId(row.ids[subject]), TermId(row.ids[predicate]), share.bucket_of));
+    if (share.buckets.Contains(bucket) || QR_MUTANT("share-ignores-range")) derived_.push_back(row);
   }
   if (paced_) {
     skipped_rows_ += static_cast<uint32_t>(rows.size() - derived_.size());
@@ -150,7 +148,7 @@ Status RunCursor::KeepRowsOfShare() {
 
 // A reader that names a subject asks the shard that has it.
 uint64_t RunCursor::InShare(uint64_t rows) const {
-  if (share_ == nullptr || SubjectColumn(permutation_) < prefix_.size()) return rows;
+  if (share_ == nullptr || ColumnOfPosition(permutation_, Position::kSubject) < prefix_.size()) return rows;
   return static_cast<uint64_t>((static_cast<unsigned __int128>(rows) * share_->rows + stored_->rows - 1) / stored_->rows);
 }
 
@@ -285,7 +283,7 @@ StatusOr<uint64_t> RunCursor::Distinct() const {
   const uint64_t values = 1 + changes * changing.size() / looks;
   if (share_ == nullptr) return values;
   // A share has its part of the subjects. It has any other value unless it has too few rows.
-  return column == SubjectColumn(permutation_) ? InShare(values) : std::min(values, RowsAtLeast());
+  return column == ColumnOfPosition(permutation_, Position::kSubject) ? InShare(values) : std::min(values, RowsAtLeast());
 }
 
 void RunMerge::AddPaced(RunCursor cursor) {

@@ -173,9 +173,9 @@ void Sweeper::Schedule() {
 void Sweeper::RunSlice() {
   scheduled_ = false;
   std::vector<Job> finished;
-  if (!kv_.lags() && !SweepSome(&finished).ok()) {
+  if (const Status swept = kv_.lags() ? OkStatus() : SweepSome(&finished); !swept.ok()) {
     jobs_.insert(jobs_.begin(), finished.begin(), finished.end());
-    NoteFailure();
+    NoteFailure(swept);
   } else if (!finished.empty()) {
     failures_ = 0;
   }
@@ -184,10 +184,13 @@ void Sweeper::RunSlice() {
 }
 
 // If the errors last, the store has failed, and the next write tells its caller. The markers bring the jobs back after a restart.
-void Sweeper::NoteFailure() {
+void Sweeper::NoteFailure(const Status& error) {
   ForgetProgress();
   retrying_ = true;
-  if (++failures_ > kSweepRetriesMax) jobs_.clear();
+  if (++failures_ <= kSweepRetriesMax) return;
+  kv_.env().Log(LogLevel::kWarning, StrCat("the space of deleted data of group ", group_, " comes back only after a restart: ", Message(error)));
+  jobs_.clear();
+  failures_ = 0;
 }
 
 Status Sweeper::SweepSome(std::vector<Job>* finished) {
@@ -280,8 +283,8 @@ void Sweeper::FinishSearch() {
   const std::shared_ptr<KeySearch> search = std::move(search_);
   prefix_ = search->prefix;
   from_ = search->from;
-  if (!search->status.ok() || !kv_.Write(&search->deletions, false).ok()) {
-    NoteFailure();
+  if (const Status swept = search->status.ok() ? kv_.Write(&search->deletions, false) : search->status; !swept.ok()) {
+    NoteFailure(swept);
     if (jobs_.empty()) on_swept_();
   }
   Schedule();

@@ -63,7 +63,7 @@ class Sweeper {
   // Moves the jobs that end in this slice to *finished. After an error, nothing of the slice was written.
   Status SweepSome(std::vector<Job>* finished);
   // Lets the first job begin again after a pause, or gives all jobs up.
-  void NoteFailure();
+  void NoteFailure(const Status& error);
   // True: `batch` has the last of the job. False: it is full.
   StatusOr<bool> Sweep(const Job& job, KvBatch* batch);
   Status ReleaseShares(SpaceId space, KvBatch* batch);

@@ -31,6 +31,7 @@ StatusOr<std::unique_ptr<TermConversion>> TermConversion::Begin(KvStore& kv,
   QR_ASSIGN_OR_RETURN(const Dictionary::Extent old, Dictionary::ReadExtent(kv));
   const Dictionary::Extent dense{.next = old.next, .blocks_from = 0, .layout = Layout::kDense};
   terms->old_.reset(new Dictionary(kv, options, old));
+  QR_RETURN_IF_ERROR(terms->old_->LoadPartitioner());
   terms->dense_.reset(new Dictionary(kv, options, dense));
   terms->end_ = old.next;
   if (old.next == Dictionary::Extent().next) {

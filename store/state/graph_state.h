@@ -212,6 +212,9 @@ class GraphState : public replica::StateMachine {
   // Estimates the encoded bytes of the terms that the quads use. It is equal on all replicas with one layout.
   uint64_t term_weight() const;
   Layout layout() const { return terms_->dictionary()->layout(); }
+  // All states of a store have one partitioner, which its dictionary keeps.
+  const Partitioner& partitioner() const { return terms_->dictionary()->partitioner(); }
+  Status SetPartitioner(const Partitioner& partitioner) { return terms_->dictionary()->SetPartitioner(partitioner); }
   // Why nothing can be applied any more: the node stops.
   const Status& failed() const { return failed_; }
   StateStats stats() const;

@@ -37,13 +37,12 @@ StatusOr<RangeSum> SumOfQuads(const Dictionary& terms, std::span<const TermId> i
   return sum;
 }
 
-void BucketChanges::CountQuad(const Dictionary& terms, bool added, TermId subject,
+void BucketChanges::CountQuad(const Dictionary& terms, bool added, const IdQuad& ids,
                               const Hash128& fingerprint) {
-  if (changes_.empty() || changes_.back().subject != subject) {
-    const StatusOr<uint32_t> bucket = terms.BucketOf(subject);
-    failed_.Update(bucket.status());
-    changes_.push_back({.subject = subject, .bucket = bucket.value_or(0)});
-  }
+  const StatusOr<uint32_t> found = terms.BucketOfQuad(ids, &buckets_);
+  failed_.Update(found.status());
+  const uint32_t bucket = found.value_or(0);
+  if (changes_.empty() || changes_.back().bucket != bucket) changes_.push_back({.bucket = bucket});
   const RangeSum quad{.quads = 1, .digest = fingerprint};
   RangeSum& difference = changes_.back().difference;
   added ? difference.Add(quad) : difference.Subtract(quad);

@@ -24,7 +24,8 @@ StatusOr<RangeSum> SumOfQuads(const Dictionary& terms, std::span<const TermId> i
 class BucketChanges {
  public:
   // Records that a quad came or went.
-  void CountQuad(const Dictionary& terms, bool added, TermId subject, const Hash128& fingerprint);
+  void CountQuad(const Dictionary& terms, bool added, const IdQuad& ids,
+                 const Hash128& fingerprint);
   // Records the literal bytes of the quad that was counted last.
   void CountLiteral(bool added, uint64_t bytes);
 
@@ -34,12 +35,12 @@ class BucketChanges {
 
  private:
   struct Change {
-    TermId subject;
     uint32_t bucket = 0;
     RangeSum difference;
   };
 
   std::vector<Change> changes_;
+  BucketMemo buckets_;
   Status failed_;
 };
 

@@ -64,8 +64,8 @@ StatusOr<bool> QuadWriter::Delete(const IdQuad& ids, Timestamp at, FingerprintOf
   return Decide(ids, false, at, fingerprint);
 }
 
-void QuadWriter::Count(bool added, TermId subject, const Hash128& fingerprint) {
-  if (report_ != nullptr) report_->CountQuad(*held_terms_, added, subject, fingerprint);
+void QuadWriter::Count(bool added, const IdQuad& ids, const Hash128& fingerprint) {
+  if (report_ != nullptr) report_->CountQuad(*held_terms_, added, ids, fingerprint);
   if (added) {
     ++meta_.quad_count;
     meta_.digest.Add(fingerprint);
@@ -88,12 +88,12 @@ void QuadWriter::CountObject(bool added, TermId id, const rdf::Term& object) {
 
 void QuadWriter::Add(const IdQuad& ids, Timestamp at, const Hash128& fingerprint) {
   changes_.push_back({ids, at});
-  Count(true, ids[0], fingerprint);
+  Count(true, ids, fingerprint);
 }
 
 void QuadWriter::Remove(const IdQuad& ids, Timestamp at, const Hash128& fingerprint) {
   changes_.push_back({ids, at});
-  Count(false, ids[0], fingerprint);
+  Count(false, ids, fingerprint);
 }
 
 StatusOr<bool> QuadWriter::Insert(const rdf::Quad& quad, Timestamp at) {
@@ -147,7 +147,7 @@ StatusOr<bool> QuadWriter::SetVersions(const IdQuad& ids, bool there, Timestamp 
   }
   for (const uint64_t at : added) changes_.push_back({ids, Timestamp(at)});
   if (added.size() % 2 == 0) return false;
-  Count(there, ids[0], fingerprint());
+  Count(there, ids, fingerprint());
   return true;
 }
 
@@ -194,7 +194,7 @@ Status QuadWriter::Correct(const IdQuad& ids) {
   Decision& decision = it->second;
   decision.changes = !decision.changes;
   SIM_SOMETIMES(decision.changes, "early-work-corrected");
-  Count(decision.changes == decision.there, ids[0], rdf::QuadFingerprint(quad));
+  Count(decision.changes == decision.there, ids, rdf::QuadFingerprint(quad));
   CountObject(decision.changes == decision.there, ids[2], quad.object);
   (decision.there ? more_inserted_ : more_deleted_) += decision.changes ? 1 : ~uint64_t{0};
   if (!corrected_.erase(ids)) corrected_.insert(ids);

@@ -94,7 +94,7 @@ class QuadWriter {
   };
   StatusOr<bool> Decide(const IdQuad& ids, bool there, Timestamp at, FingerprintOf fingerprint);
   Status Correct(const IdQuad& ids);  // Somebody who comes before has changed it.
-  void Count(bool added, TermId subject, const Hash128& fingerprint);
+  void Count(bool added, const IdQuad& ids, const Hash128& fingerprint);
 
   void EndCorrections(Timestamp at);
   // Ids of the terms of one quad, remembering the last: neighbours share most of their terms.

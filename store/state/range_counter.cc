@@ -33,8 +33,7 @@ struct RangeCounter::Pass {
   StatusOr<RangeSum> CountSome(uint32_t first_bucket, uint64_t rows_max) {
     if (!std::exchange(begun, true)) QR_RETURN_IF_ERROR(Begin());
     std::vector<TermId> ids;
-    TermId subject = kNoTerm;
-    uint32_t bucket = 0;
+    BucketMemo memo;
     for (slice_rows = 0; slice_rows < rows_max;) {
       QR_ASSIGN_OR_RETURN(const bool found, merge.Next());
       ended = !found;
@@ -42,9 +41,7 @@ struct RangeCounter::Pass {
       slice_rows += merge.toggles().size() + merge.TakeSkippedRows();
       if (merge.toggles().size() % 2 == 0) continue;
       const IdQuad quad = QuadOf(merge.ids(), Permutation::kSpog);
-      if (std::exchange(subject, quad[0]) != quad[0]) {
-        QR_ASSIGN_OR_RETURN(bucket, terms->BucketOf(subject));
-      }
+      QR_ASSIGN_OR_RETURN(const uint32_t bucket, terms->BucketOfQuad(quad, &memo));
       if (bucket >= first_bucket) ids.insert(ids.end(), quad.begin(), quad.end());
     }
     return SumOfQuads(*terms, ids);

@@ -204,16 +204,14 @@ Status RangeReader::SortOne(ReadBudget* budget) {
     QR_ASSIGN_OR_RETURN(wanted, scan_->IsThereInTheEnd());
   }
   if (!wanted) return OkStatus();
-  if (const TermId subject = scan_->quad()[0]; subject != subject_) {
-    QR_ASSIGN_OR_RETURN(bucket_, source_.dictionary->BucketOf(subject));
-    subject_ = subject;
-  }
-  if (!request_.buckets.Contains(bucket_)) {
+  QR_ASSIGN_OR_RETURN(const uint32_t bucket,
+                      source_.dictionary->BucketOfQuad(scan_->quad(), &buckets_));
+  if (!request_.buckets.Contains(bucket)) {
     return Aborted("the shard that begins at bucket ", request_.buckets.begin,
-                   " has a quad of bucket ", bucket_,
+                   " has a quad of bucket ", bucket,
                    ", which `quadraft fsck` reports as misplaced");
   }
-  const uint64_t key = RangeSortKey(bucket_, ordinal_);
+  const uint64_t key = RangeSortKey(bucket, ordinal_);
   if (!sorter_->Takes(key)) return OkStatus();
   QR_RETURN_IF_ERROR(EncodeQuadAtHand());
   sorter_->Add(key, record_);

@@ -94,8 +94,7 @@ class RangeReader {
   std::optional<SnapshotSorter> sorter_;
   uint64_t ordinal_ = 0;
   // The last subject whose bucket was looked up, and that bucket.
-  TermId subject_;
-  uint32_t bucket_ = 0;
+  BucketMemo buckets_;
   std::string record_;
   EncodedTerms looked_up_;
   ChunkBuilder chunk_;

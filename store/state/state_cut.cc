@@ -54,9 +54,10 @@ Status AddRecentRows(const RecentRuns& runs, BucketRange buckets, const Dictiona
       continue;
     }
     std::vector<QuadChange> changes;
+    BucketMemo memo;
     for (const Row& row : run->rows[static_cast<size_t>(Permutation::kGspo)]) {
       const IdQuad quad = QuadOf(row.ids, Permutation::kGspo);
-      QR_ASSIGN_OR_RETURN(const uint32_t bucket, terms.BucketOf(quad[0]));
+      QR_ASSIGN_OR_RETURN(const uint32_t bucket, terms.BucketOfQuad(quad, &memo));
       if (buckets.Contains(bucket)) changes.push_back({quad, Timestamp(row.at)});
     }
     if (!changes.empty()) out->push_back(CompactRunOf(changes));

@@ -148,6 +148,7 @@ constexpr Unseen kUnseen[] = {
     {"log-checksum-ignored", "a payload changes: entries are told apart by index and term"},
     {"lost-disk-comes-back", "who lost its disk is not told of: the specification has no such node"},
     {"new-leader-does-not-wait", "time is no variable: the commit is one that is allowed, too early"},
+    {"pair-counts-as-quorum", "the specification has no action for a read"},
     {"proposal-answered-by-index", "what a client is answered is no action"},
     {"question-answers-for-all", "reads are no actions: who confirmed a round is not asked"},
     {"read-before-applied", "what is applied is the state machine's: no variable"},

@@ -1,7 +1,8 @@
 // Queries and updates over shards on other nodes (sparql/gather), against the oracle. What the
 // oracle does not know is compared with the engine over one view. The cases vary the local shards,
-// the size of pages, failovers, spilling and hidden graphs.
+// the partitioner, the size of pages, failovers, spilling and hidden graphs.
 #include <algorithm>
+#include <cstdlib>
 #include <iostream>
 #include <memory>
 #include <string>
@@ -9,6 +10,7 @@
 
 #include "absl/strings/str_split.h"
 #include "core/env/random.h"
+#include "core/shard/testing.h"
 #include "gtest/gtest.h"
 #include "sim/oracle/generator.h"
 #include "sim/oracle/oracle.h"
@@ -63,7 +65,8 @@ class GatherCase {
         .local = random_.Below(4),
         .rows_per_answer = random_.OneIn(2) ? uint64_t{70} : sparql::ShardReader::kRowsPerAnswer,
         .fails_one_in = random_.OneIn(2) ? uint64_t{15} : 0,
-        .seed = seed};
+        .seed = seed,
+        .partitioner = ExamplePartitioner(seed % kPartitionerKinds)};
     shards_ = std::make_shared<sparql::MemoryShards>(quads, layout);
     options_ = shards_->Options(random_.OneIn(3) ? disk_.SpillAtOnce() : sparql::QueryLimits());
     options_.limits.fast_paths.eager = random_.OneIn(3);
@@ -194,7 +197,10 @@ TEST(GatherDifferentialTest, QueriesAndUpdates) {
 
 TEST(GatherDifferentialTest, JoinsOfStars) {
   uint64_t judged = 0, with_rows = 0, units = 0, restarts = 0;
-  for (uint64_t seed = 1; seed <= kCases && !HasFailure(); ++seed) {
+  // QUADRAFT_ANSWERS_QUERIES=10000 makes the run long, as in sim/answers.
+  const char* const asked = std::getenv("QUADRAFT_ANSWERS_QUERIES");
+  const uint64_t wanted = asked != nullptr ? std::strtoull(asked, nullptr, 10) : 2000;
+  for (uint64_t seed = 1; seed <= wanted / 27 && !HasFailure(); ++seed) {
     SCOPED_TRACE(StrCat("seed ", seed));
     GatherCase one(seed, 30);
     for (int i = 0; i < 30; ++i) {
@@ -207,10 +213,10 @@ TEST(GatherDifferentialTest, JoinsOfStars) {
   }
   std::cout << judged << " queries were judged, " << with_rows << " of them with several rows; "
             << units << " units ran, with " << restarts << " restarts\n";
-  EXPECT_GE(judged, 10'000u);
+  EXPECT_GE(judged, wanted);
   EXPECT_GT(with_rows, judged / 4) << "the answers are too empty to show anything";
   EXPECT_GT(units, 3 * judged);
-  EXPECT_GT(restarts, kCases / 4);
+  EXPECT_GT(restarts, wanted / 100);
 }
 
 }  // namespace

@@ -83,6 +83,8 @@ void PrintBalanceSummary(const json& balance) {
               << " has " << TextAt(hot, "requests_per_second")
               << " requests a second, and cannot be split.\n";
   }
+  for (const json& shard : ArrayAt(balance, "oversized_shards"))
+    std::cout << "Shard " << shard << " exceeds shard-quads, and its one bucket cannot be split.\n";
 }
 
 void PrintBalance(const json& balance) {

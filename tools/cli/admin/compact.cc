@@ -20,6 +20,7 @@ constexpr std::string_view kErasedText =
     "Not covered:\n"
     "  - backups and archived logs\n"
     "  - audit logs, the nodes' own output, and exported traces\n"
+    "  - the IRIs in the plan of a partitioner\n"
     "  - the disks of nodes that have left the cluster\n"
     "  - the memory of running nodes, including their lists of slow queries\n"
     "  - freed blocks and snapshots of the file system or the device\n"

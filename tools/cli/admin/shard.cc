@@ -140,6 +140,9 @@ Task<int> Explain(Env& env, std::vector<std::string> endpoints, const ShardOptio
     std::cout << (*answer)["subject"].get<std::string>() << " has bucket "
               << Cell(*answer, "bucket") << ", which is in shard " << Cell(*answer, "shard")
               << ", led by node " << Cell(*answer, "leader") << "\n";
+    if (answer->contains("shards"))
+      std::cout << "That holds for its rdf:type. With all predicates, its shards are "
+                << (*answer)["shards"].dump() << ".\n";
   }
   co_return 0;
 }

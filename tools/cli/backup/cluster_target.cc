@@ -66,7 +66,9 @@ Task<Status> ClusterTarget::Begin(node::RestoredContent content) {
   std::vector<uint32_t> begins = FirstBucketsIn(answer);
   if (begins.empty()) co_return DataLoss("the answer to POST /restore does not list the shards");
   verified_ = answer.contains("verified") && answer["verified"] == true;
-  batches_ = std::make_unique<node::RestoreBatches>(std::move(begins));
+  const std::string plan = answer.contains("partitioner") ? answer["partitioner"].dump() : "";
+  QR_CO_ASSIGN_OR_RETURN(const Partitioner partitioner, Partitioner::Parse(plan));
+  batches_ = std::make_unique<node::RestoreBatches>(node::ShardMap(std::move(begins), partitioner));
   begun_ = env_.clock().Now();
   co_return OkStatus();
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <iostream>
 #include <system_error>
 #include <utility>
 
@@ -117,6 +118,20 @@ StatusOr<Inputs> Inputs::Find(const InputOptions& options) {
   if (std::count(inputs.files.begin(), inputs.files.end(), kStandardInput) > 1)
     return InvalidArgument("standard input (-) can be read once");
   return inputs;
+}
+
+Status ReadAllQuads(const Inputs& inputs, rdf::Reader::QuadHandler handler) {
+  for (size_t i = 0; i < inputs.files.size(); ++i) {
+    FileOptions options = inputs.options;
+    options.reader.contexts = &inputs.contexts;
+    // Blank nodes of two files are never the same; of one file they keep their names.
+    if (inputs.files.size() > 1) options.reader.blank_prefix = StrCat("f", i, "x");
+    QR_ASSIGN_OR_RETURN(const auto file, RdfFile::Open(inputs.files[i], options));
+    file->reader().OnQuad([&handler](rdf::Quad&& quad) { return handler(std::move(quad)); });
+    while (!file->done()) QR_RETURN_IF_ERROR(file->Step());
+    if (const std::string notes = file->Notes(); !notes.empty()) std::cerr << notes << "\n";
+  }
+  return OkStatus();
 }
 
 }  // namespace quadraft::cli

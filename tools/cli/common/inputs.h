@@ -35,6 +35,9 @@ struct Inputs {
   static StatusOr<Inputs> Find(const InputOptions& options);
 };
 
+// Reads the files one after the other, and notes on standard error what was left out.
+Status ReadAllQuads(const Inputs& inputs, rdf::Reader::QuadHandler handler);
+
 // file:///..., of the path as it is or from the working folder on (RFC 8089); of "-" the working
 // folder's.
 std::string BaseIriOf(const std::string& path);

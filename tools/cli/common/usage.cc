@@ -36,6 +36,7 @@ constexpr std::string_view kCommandExamples[] = {
     "logout",
     "member add 4 10.0.0.4:7001",
     "node drain -e http://10.0.0.1:8001",
+    "partition plan people.ttl --shards 12 --queries slow.json -o plan.json",
     "queries --slow",
     "query -e http://127.0.0.1:8001 'SELECT * { ?s ?p ?o } LIMIT 10'",
     "recover --data /var/lib/quadraft",

@@ -14,25 +14,11 @@ namespace {
 
 constexpr size_t kOutputBytes = 256 << 10;
 
-Status ReadAll(const Inputs& inputs, rdf::Reader::QuadHandler handler) {
-  for (size_t i = 0; i < inputs.files.size(); ++i) {
-    FileOptions options = inputs.options;
-    options.reader.contexts = &inputs.contexts;
-    // Blank nodes of two files are never the same; of one file they keep their names.
-    if (inputs.files.size() > 1) options.reader.blank_prefix = StrCat("f", i, "x");
-    QR_ASSIGN_OR_RETURN(const auto file, RdfFile::Open(inputs.files[i], options));
-    file->reader().OnQuad([&handler](rdf::Quad&& quad) { return handler(std::move(quad)); });
-    while (!file->done()) QR_RETURN_IF_ERROR(file->Step());
-    if (const std::string notes = file->Notes(); !notes.empty()) std::cerr << notes << "\n";
-  }
-  return OkStatus();
-}
-
 // Writes while it reads.
 Status Stream(const Inputs& inputs, rdf::Syntax syntax) {
   std::string out;
   const auto writer = syntax == rdf::Syntax::kTurtle ? std::make_unique<rdf::TurtleWriter>(&out, rdf::Prefixes()) : rdf::NewWriter(syntax, &out);
-  QR_RETURN_IF_ERROR(ReadAll(inputs, [&](rdf::Quad&& quad) {
+  QR_RETURN_IF_ERROR(ReadAllQuads(inputs, [&](rdf::Quad&& quad) {
     if (out.size() >= kOutputBytes) {
       std::cout << out;
       out.clear();
@@ -49,7 +35,7 @@ Status Convert(const ConvertOptions& options) {
   const bool whole = options.to == "canonical" || options.to == "jsonld";
   if (!whole) return Stream(inputs, *rdf::SyntaxByExtension("." + options.to));
   std::vector<rdf::Quad> quads;
-  QR_RETURN_IF_ERROR(ReadAll(inputs, [&quads](rdf::Quad&& quad) {
+  QR_RETURN_IF_ERROR(ReadAllQuads(inputs, [&quads](rdf::Quad&& quad) {
     quads.push_back(std::move(quad));
     return OkStatus();
   }));

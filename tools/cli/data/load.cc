@@ -41,10 +41,10 @@ constexpr size_t kNQuadsBatchBytes = 256u << 10;
 constexpr size_t kEncodedBatchBytes = 4u << 20;
 
 // `batch_bytes` bounds a batch as N-Quads, or is zero to leave the size to the loader.
-std::unique_ptr<LoadBatches> NewBatches(size_t batch_bytes, std::string blank_prefix) {
+std::unique_ptr<LoadBatches> NewBatches(size_t batch_bytes, std::string blank_prefix, const Partitioner& partitioner = {}) {
   // Short terms that never repeat take more bytes in a write set than as text.
   const size_t encoded_bytes = std::max(kEncodedBatchBytes, 2 * batch_bytes);
-  auto batches = std::make_unique<LoadBatches>(encoded_bytes, std::move(blank_prefix));
+  auto batches = std::make_unique<LoadBatches>(encoded_bytes, std::move(blank_prefix), std::vector<uint32_t>{0}, partitioner);
   if (batch_bytes > 0) batches->LimitExpandedBytes(batch_bytes);
   return batches;
 }
@@ -205,14 +205,26 @@ class Loader {
     next_shards_at_ = now + std::max(kShardsInterval, 20 * Duration(now - asked));
   }
 
+  // An older node has no such page, and hashes subjects. A wrong guess costs only speed.
+  Task<Partitioner> AskForPartitioner() {
+    ClusterClient client(env_, endpoints_);
+    http::Request request{.method = "GET", .path = "/partitioner"};
+    const auto response = co_await client.Send(std::move(request), kShardsTimeout);
+    if (!response.ok() || response->status != 200) co_return Partitioner();
+    co_return Partitioner::Parse(response->body).value_or(Partitioner());
+  }
+
   Task<void> BeginSorting() {
-    const std::string name = JournalName(options_, endpoints_);
+    const Partitioner partitioner = co_await AskForPartitioner();
+    std::string name = JournalName(options_, endpoints_);
+    // The journal names buckets, which mean other quads under another partitioner.
+    if (!partitioner.is_hash()) name = Fingerprint(StrCat(name, partitioner.encoded())).ToHex();
     journal_ = LoadJournal::Open(LoadJournal::DefaultFolder(), name);
     if (journal_ != nullptr && options_.no_resume) {
       journal_->Remove();
       journal_ = LoadJournal::Open(LoadJournal::DefaultFolder(), name);
     }
-    batches_ = NewBatches(options_.batch_bytes, LoadSender::StoredBlankPrefix());
+    batches_ = NewBatches(options_.batch_bytes, LoadSender::StoredBlankPrefix(), partitioner);
     co_await FollowShards();
     current_file_.reset();
     is_sorted_ = true;

@@ -24,8 +24,10 @@ std::vector<uint32_t> FirstBucketsIn(std::string_view shards) {
 }
 
 LoadBatches::LoadBatches(size_t batch_bytes, std::string blank_prefix,
-                         std::vector<uint32_t> first_buckets)
-    : batch_bytes_wanted_(batch_bytes), blank_prefix_(std::move(blank_prefix)), map_({0}, nullptr) {
+                         std::vector<uint32_t> first_buckets, Partitioner partitioner)
+    : batch_bytes_wanted_(batch_bytes),
+      blank_prefix_(std::move(blank_prefix)),
+      map_({0}, std::move(partitioner)) {
   sample_.serial = ++last_serial_;
   SetShards(std::move(first_buckets));
 }
@@ -35,7 +37,7 @@ void LoadBatches::SetShards(std::vector<uint32_t> first_buckets) {
   CloseAll();
   first_buckets_ = std::move(first_buckets);
   batch_bytes_ = std::min(batch_bytes_wanted_, kOpenBytesMax / first_buckets_.size());
-  map_ = node::ShardMap(first_buckets_, store::GraphState::Options().dictionary.fingerprint);
+  map_ = node::ShardMap(first_buckets_, map_.partitioner());
   open_ = std::vector<OpenBatch>(map_.size());
   for (OpenBatch& batch : open_) batch.serial = ++last_serial_;
 }
@@ -66,7 +68,7 @@ void LoadBatches::Add(const txn::WriteSetBuilder& chunk) {
   known_.assign(chunk.term_count(), {});
   for (const Numbers& quad : chunk.inserts()) {
     const uint64_t position = position_++;
-    const uint32_t bucket = BucketOf(chunk, quad[0]);
+    const uint32_t bucket = BucketOf(chunk, quad);
     size_t bytes = 0;
     for (const uint32_t term : quad) bytes += chunk.term(term).size();
 
@@ -100,16 +102,17 @@ void LoadBatches::CloseAll() {
   }
 }
 
-uint32_t LoadBatches::BucketOf(const txn::WriteSetBuilder& chunk, uint32_t subject) {
+uint32_t LoadBatches::BucketOf(const txn::WriteSetBuilder& chunk, const Numbers& quad) {
   if (open_.size() == 1 && stored_until_.empty()) return 0;
-  uint32_t& bucket = known_[subject].bucket;
-  if (bucket == 0) {
-    StatusOr<rdf::Term> term = rdf::DecodeTerm(chunk.term(subject));
+  const Partitioner& partitioner = map_.partitioner();
+  uint32_t& position = known_[quad[0]].position;
+  if (position == 0) {
+    StatusOr<rdf::Term> term = rdf::DecodeTerm(chunk.term(quad[0]));
     QR_CHECK(term.ok()) << ToString(term.status());
     if (term->is_blank()) term->value.insert(0, blank_prefix_);
-    bucket = map_.BucketOf(*term) + 1;
+    position = partitioner.PositionOfEncoded(rdf::EncodeTerm(*term)) + 1;
   }
-  return bucket - 1;
+  return partitioner.BucketAt(position - 1, partitioner.FamilyOfEncoded(chunk.term(quad[1])));
 }
 
 bool LoadBatches::Fits(const OpenBatch& batch, size_t expanded_bytes) const {

@@ -47,7 +47,7 @@ class LoadBatches {
 
   // The cluster stores each blank node label behind `blank_prefix`.
   LoadBatches(size_t batch_bytes, std::string blank_prefix,
-              std::vector<uint32_t> first_buckets = {0});
+              std::vector<uint32_t> first_buckets = {0}, Partitioner partitioner = {});
 
   // Sorts the following quads by these shards. If they have changed, all open batches become full.
   void SetShards(std::vector<uint32_t> first_buckets);
@@ -85,11 +85,11 @@ class LoadBatches {
     // The batch that it was last added to, and its number there.
     uint64_t serial = 0;
     uint32_t number = 0;
-    // Its bucket plus one, if it has been a subject.
-    uint32_t bucket = 0;
+    // Its position under the partitioner plus one, if it has been a subject.
+    uint32_t position = 0;
   };
 
-  uint32_t BucketOf(const txn::WriteSetBuilder& chunk, uint32_t subject);
+  uint32_t BucketOf(const txn::WriteSetBuilder& chunk, const Numbers& quad);
   // Returns true if a stored range begins at `position`.
   bool BeginStoredRanges(uint64_t position);
   void CloseAll();

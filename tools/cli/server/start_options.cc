@@ -94,6 +94,7 @@ constexpr Row kFields[] = {
     {"witness", &StartOptions::witness},
     {"founding-witness", &StartOptions::founding_witness},
     {"replicas", &StartOptions::replicas},
+    {"partitioner", &StartOptions::partitioner},
     {"zone", &StartOptions::zone},
     {"rack", &StartOptions::rack},
     {"weight", &StartOptions::weight},

@@ -26,7 +26,7 @@ struct StartOptions {
   std::string founders;
   uint64_t shards = 0, priority = 0, clock_drift_ppm = 0, founding_witness = 0;
   uint64_t replicas = 0, weight = 0;
-  std::string zone, rack;
+  std::string partitioner, zone, rack;
   bool convert_storage = false;
   bool lease_reads = false, join = false, witness = false;
   std::string auth;

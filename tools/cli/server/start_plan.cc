@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 #include <climits>
+#include <fstream>
 #include <map>
 #include <memory>
 #include <set>
@@ -58,6 +59,26 @@ StatusOr<std::map<NodeId, std::string>> ParsePeers(std::string_view text) {
   return peers;
 }
 
+// `value` is a short form, JSON, or the name of a file with JSON.
+StatusOr<Partitioner> PartitionerNamed(const std::string& value) {
+  // A file may be indented, which the limit of a plan does not count.
+  constexpr size_t kFileBytesMax = 8 * PartitionPlan::kBytesMax;
+  if (value == "hash" || value.starts_with("prefix:") || value.starts_with("predicate:") ||
+      value.starts_with('{'))
+    return Partitioner::Parse(value);
+  std::string text(kFileBytesMax + 1, '\0');
+  std::ifstream file(value, std::ios::binary);
+  file.read(text.data(), std::ssize(text));
+  text.resize(static_cast<size_t>(file.gcount()));
+  if (text.size() > kFileBytesMax)
+    return InvalidArgument(value, " has more than ", kFileBytesMax, " bytes, so it is no plan");
+  if (!text.empty()) return Partitioner::Parse(text);
+  return InvalidArgument("the file ", value,
+                         " is missing, unreadable or empty; name a file from `quadraft partition "
+                         "plan`, or hash, prefix:SEGMENTS or predicate:FAMILIES; once the cluster "
+                         "is founded, you can leave the flag out");
+}
+
 // `founders` is empty if the node joins, or if it has yet to discover them.
 StatusOr<node::PlacementOptions> PlacementOf(const StartOptions& options,
                                              const std::set<NodeId>& founders) {
@@ -77,9 +98,17 @@ StatusOr<node::PlacementOptions> PlacementOf(const StartOptions& options,
                            " founders can hold shards; name more in --peers, or begin with fewer "
                            "copies and run `quadraft config set replicas` later");
   }
-  return node::PlacementOptions{
+  node::PlacementOptions placement{
       .replicas = static_cast<uint32_t>(options.replicas),
       .locality = {options.zone, options.rack, static_cast<uint32_t>(options.weight)}};
+  if (options.partitioner.empty()) return placement;
+  const StatusOr<Partitioner> partitioner = PartitionerNamed(options.partitioner);
+  QR_RETURN_IF_ERROR(Annotate(partitioner.status(), "--partitioner"));
+  if (!partitioner->is_hash() && options.replicas == 0 && !options.join)
+    return InvalidArgument(
+        "--partitioner needs --replicas, because a classic cluster always hashes subjects");
+  placement.partitioner = *partitioner;
+  return placement;
 }
 
 // None: the node waits to be added.

@@ -1,0 +1,20 @@
+// Stores the partitioner of an elastic cluster in records of its system group. They are written
+// with the first directory, and never change. The hash partitioner has none.
+#ifndef QUADRAFT_CORE_PLACEMENT_PARTITIONER_RECORDS_H_
+#define QUADRAFT_CORE_PLACEMENT_PARTITIONER_RECORDS_H_
+
+#include <vector>
+
+#include "core/shard/partitioner.h"
+#include "core/txn/records.h"
+
+namespace quadraft::placement {
+
+std::vector<txn::RecordChange> RecordsOfPartitioner(const Partitioner& partitioner);
+
+// Returns DataLoss if the records are malformed.
+StatusOr<Partitioner> ReadPartitioner(const txn::RecordTable& records);
+
+}  // namespace quadraft::placement
+
+#endif  // QUADRAFT_CORE_PLACEMENT_PARTITIONER_RECORDS_H_

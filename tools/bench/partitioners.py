@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+"""Compares what the joins of LUBM move between six nodes under several partitioners.
+
+    tools/bench/partitioners.py --quadraft Q --generate G hash locality
+
+Each cluster is founded with the plan that `quadraft partition plan` makes from the data and the
+queries. All answers must equal those under the first partitioner.
+"""
+
+import argparse
+import contextlib
+import sys
+
+from distributed_queries import ASKED_NODE, found_without_moves
+from distributed_suites import QUIET_SECONDS_MAX, generate, measure, queries_of
+from peers.answers import difference
+from real_cluster import Cluster, await_quiet, require, run_checks, say, temporary_folder
+
+# These queries have more than one subject.
+JOINS = ("Q2", "Q7", "Q8", "Q9", "Q12", "Q13")
+SECONDS_PER_QUERY = 0.3
+
+
+def compare(options: argparse.Namespace, outer: contextlib.ExitStack) -> None:
+    folder = temporary_folder(outer)
+    data, plan = folder / "data.nt", folder / "plan.json"
+    generate(options, "lubm", "--out", str(data))
+    queries = queries_of(options, "lubm")
+    for name, query in queries.items():
+        (folder / f"{name}.rq").write_text(query, encoding="utf-8")
+    log = [str(folder / f"{name}.rq") for name in queries]
+    say(f"{'kB moved':10}" + "".join(f"{name:>9}" for name in (*JOINS, "all", "ms", "balance")))
+    for kind in options.partitioners:
+        with contextlib.ExitStack() as stack:
+            cluster = Cluster(stack, options.quadraft)
+            cluster.run("partition", "plan", str(data), "--by", kind, "-o", str(plan), "--queries", *log)
+            found_without_moves(cluster, "--partitioner", str(plan))
+            cluster.load(data)
+            await_quiet(cluster.pids(), QUIET_SECONDS_MAX)
+            costs = []
+            for name in JOINS:
+                costs.append(measure(cluster, queries[name], SECONDS_PER_QUERY))
+                answer, first = cluster.folder / "answer.csv", folder / f"{name}.csv"
+                if not first.exists():
+                    first.write_bytes(answer.read_bytes())
+                wrong = difference(queries[name], answer, first)
+                require(wrong is None, f"{name} under {kind}: {wrong}")
+            sizes = [shard["quads"] for shard in cluster.get(ASKED_NODE, "/shards")]
+            moved = [cost.kilobytes for cost in costs]
+            cells = (*moved, sum(moved), sum(cost.milliseconds for cost in costs))
+            balance = max(sizes) * len(sizes) / sum(sizes)
+            say(f"{kind:10}" + "".join(f"{cell:9.1f}" for cell in cells) + f"{balance:9.2f}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    add = parser.add_argument
+    add("partitioners", nargs="+", choices=["hash", "prefix", "range", "locality", "predicate", "hybrid"])
+    add("--quadraft", required=True, help="the program")
+    add("--generate", required=True, help="the program //tools/bench:generate")
+    add("--triples", type=int, default=1_000_000, help="the size of the data (1,000,000)")
+    with contextlib.ExitStack() as stack:
+        compare(parser.parse_args(), stack)
+
+
+if __name__ == "__main__":
+    sys.exit(run_checks(main))

@@ -1,0 +1,70 @@
+#!/bin/bash
+# Plans each partitioner, and carries one dataset through all of them by backups and restores.
+#   partition_test.sh QUADRAFT
+set -euo pipefail
+source "$(dirname "$0")/lib/real_nodes.sh"
+quadraft=$1
+folder=${TEST_TMPDIR:?}/partition
+mkdir -p "$folder"
+three_places
+pids=()
+trap 'end_processes "${pids[@]}"' EXIT
+
+field() { python3 -c "import json, sys; print(json.load(sys.stdin)$1)"; }
+digest() { "$quadraft" backup list "$1" -o json | field '[-1]["digest"]'; }
+
+# A plan has IRIs of the data, which not every user may read.
+check_rights() { # URL
+  local role
+  for role in admin none; do
+    curl -fsS -X PUT "$1/users/$role" --json "{\"password\": \"correct horse\", \"role\": \"$role\"}" >/dev/null
+  done
+  curl -fsS -X PUT "$1/settings/auth" -u 'admin:correct horse' -H 'content-type: text/plain' -d required >/dev/null
+  curl -fsS -u 'admin:correct horse' "$1/partitioner" >/dev/null
+  [ "$(curl -sS -o /dev/null -w '%{http_code}' -u 'none:correct horse' "$1/partitioner")" = 403 ] || fail "a user without rights gets the plan"
+}
+
+python3 - >"$folder/data.nt" <<'PY'
+for site in range(24):
+    for page in range(100):
+        subject = f'<http://localhost/site{site}/{page}>'
+        print(f'{subject} <urn:next> <http://localhost/site{(site + page // 99) % 24}/{(page + 1) % 100}> .')
+        print(f'{subject} <urn:title> "page {page}" .')
+        print(f'_:note{site}x{page // 20} <urn:about> {subject} .')
+PY
+query='SELECT (COUNT(*) AS ?n) { ?a <urn:next> ?b ; <urn:title> ?t . ?b <urn:title> ?u }'
+echo "$query" >"$folder/query.rq"
+
+if "$quadraft" start --data "$folder/classic" --partitioner prefix:1 2>"$folder/error"; then fail "a classic node has started"; fi
+grep -q 'needs --replicas' "$folder/error" || fail "the refusal: $(cat "$folder/error")"
+
+if "$quadraft" partition plan "$folder/data.nt" -o "$folder/data.nt"; then fail "the plan has replaced its input"; fi
+
+last=
+for kind in hybrid locality predicate prefix range hash; do
+  "$quadraft" partition plan "$folder/data.nt" --shards 3 --by $kind --queries "$folder/query.rq" -o "$folder/plan.json"
+  for node in 1 2 3; do
+    "$quadraft" start --node $node --peers "$peers" --shards 3 --replicas 1 --partitioner "$folder/plan.json" \
+      --http "$(http $node)" --data "$folder/$kind$node" 2>"$folder/$kind$node.log" &
+    pids[node]=$!
+  done
+  for node in 1 2 3; do ready "http://$(http $node)"; done
+  [ "$(curl -sS "http://$(http 2)/partitioner" | field '["by"]')" = $kind ] || fail "the cluster lacks the $kind partitioner"
+  if [ -z "$last" ]; then
+    "$quadraft" load "$folder/data.nt" --batch-bytes 65536 -e "$all" --quiet
+  else
+    "$quadraft" backup restore "$last" --into "$all" >/dev/null
+  fi
+  "$quadraft" shard split 2 -e "$all" >/dev/null
+  answer=$("$quadraft" query -e "$all" "$query")
+  grep -qw 2400 <<<"$answer" || fail "$kind answers $answer"
+  "$quadraft" backup create "$folder/$kind" -e "$all" >/dev/null
+  [ -z "$last" ] || [ "$(digest "$folder/$kind")" = "$(digest "$last")" ] || fail "$kind has other data"
+  last=$folder/$kind
+  [ "$kind" != locality ] || check_rights "http://$(http 1)"
+  for node in 1 2 3; do
+    kill -9 "${pids[node]}"
+    wait "${pids[node]}" 2>/dev/null || true
+    "$quadraft" fsck "$folder/$kind$node" >"$folder/out" || fail "fsck with $kind: $(cat "$folder/out")"
+  done
+done
