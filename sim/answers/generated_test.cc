@@ -200,7 +200,10 @@ class GeneratedTest : public testing::Test {
 
   static constexpr uint32_t kLargeShards = 4;
   // The number of large queries goes through all shapes at least once.
-  static uint64_t LargeQueries() { return std::max<uint64_t>(24, WantedQueries() / 50); }
+  static constexpr uint64_t kLargeQueriesMin = 24;
+  static uint64_t LargeQueries() {
+    return std::max<uint64_t>(kLargeQueriesMin, WantedQueries() / 50);
+  }
   static constexpr char kSeveralPages[] = "  fetched several pages of a shard";
   static constexpr char kPartialScans[] = "  ended early, and fetched only part of its scan";
   static constexpr char kManyLookups[] = "  fetched over 1,024 subjects one by one";
@@ -259,8 +262,8 @@ TEST_F(GeneratedTest, LargeDatasets) {
 TEST_F(GeneratedTest, LargeDatasetsWithLittleMemory) {
   constexpr size_t kMemoryBytes = 2u << 20;
   Trial trial({.seed = FirstSeed(), .shards = kLargeShards, .query_memory_bytes = kMemoryBytes});
-  RunLarge(trial, LargeQueries());
-  Report(trial, /*brief=*/true);
+  // The list of slow queries is bounded, so the test reads it before a long run goes on.
+  RunLarge(trial, kLargeQueriesMin);
   // Neither a sum nor its answer spills, so what this shape has spilled was gathered.
   const auto slow = trial.Call({.method = "GET", .path = "/queries/slow"});
   ASSERT_TRUE(slow.ok()) << ToString(slow.status());
@@ -271,6 +274,8 @@ TEST_F(GeneratedTest, LargeDatasetsWithLittleMemory) {
   }
   std::puts(StrCat("a sum over gathered texts spilled ", spilled, " bytes").c_str());
   EXPECT_GT(spilled, 0u) << slow->body.substr(0, 2000);
+  RunLarge(trial, LargeQueries());
+  Report(trial, /*brief=*/true);
 }
 
 }  // namespace
