@@ -9,6 +9,9 @@ constexpr char kFormat = 6;  // Of a payload: see the head of transaction.h.
 constexpr char kSet = 1, kRemove = 2;
 constexpr char kReplaces = 3;  // Before one of those: what it expects.
 
+// Returns the name up to and with its first slash, or nothing if it has none.
+std::string FolderOfRecord(const std::string& name) { return name.substr(0, name.find('/') + 1); }
+
 }  // namespace
 
 bool IsRecordChanges(std::string_view payload) { return payload.starts_with(kFormat); }
@@ -84,6 +87,11 @@ const std::string* RecordTable::Find(std::string_view name) const {
   return found == records_.end() ? nullptr : &found->second;
 }
 
+RecordSummary RecordTable::SummaryOf(std::string_view folder) const {
+  const auto found = folders_.find(folder);
+  return found == folders_.end() ? RecordSummary() : found->second;
+}
+
 Hash128 RecordTable::FingerprintOf(std::string_view name) const {
   const std::string* const value = Find(name);
   return Fingerprint(value == nullptr ? std::string_view() : *value);
@@ -104,8 +112,11 @@ Status RecordTable::Restore(std::string_view encoded) {
 }
 
 void RecordTable::Remove(Records::iterator record) {
-  summary_.digest.Subtract(Fingerprint(Encode(*record)));
-  --summary_.count;
+  const Hash128 fingerprint = Fingerprint(Encode(*record));
+  for (RecordSummary* const summary : {&summary_, &folders_[FolderOfRecord(record->first)]}) {
+    summary->digest.Subtract(fingerprint);
+    --summary->count;
+  }
   changed_.insert(record->first);
   records_.erase(record);
 }
@@ -113,8 +124,11 @@ void RecordTable::Remove(Records::iterator record) {
 void RecordTable::Add(std::string name, std::string value) {
   changed_.insert(name);
   const auto [record, fresh] = records_.emplace(std::move(name), std::move(value));
-  summary_.digest.Add(Fingerprint(Encode(*record)));
-  ++summary_.count;
+  const Hash128 fingerprint = Fingerprint(Encode(*record));
+  for (RecordSummary* const summary : {&summary_, &folders_[FolderOfRecord(record->first)]}) {
+    summary->digest.Add(fingerprint);
+    ++summary->count;
+  }
 }
 
 }  // namespace quadraft::txn

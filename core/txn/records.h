@@ -65,6 +65,8 @@ class RecordTable {
   Hash128 FingerprintOf(std::string_view name) const;
   const Records& records() const { return records_; }
   const RecordSummary& summary() const { return summary_; }
+  // Summarizes the records whose names begin with `folder`, which ends at its only slash.
+  RecordSummary SummaryOf(std::string_view folder) const;
 
   // ---- The interface for the store
   static std::string Encode(const Records::value_type& record);
@@ -80,6 +82,7 @@ class RecordTable {
 
   Records records_;
   RecordSummary summary_;
+  std::map<std::string, RecordSummary, std::less<>> folders_;
   std::set<std::string> changed_;
 };
 

@@ -60,5 +60,17 @@ TEST(RecordsTest, EncodingsGoThereAndBack) {
   EXPECT_FALSE(again.Restore(RecordTable::Encode(*table.records().begin())).ok()) << "twice";
 }
 
+TEST(RecordFoldersTest, SummaryChangesOnlyWithItsOwnRecords) {
+  RecordTable table;
+  ASSERT_TRUE(table.Apply({{"a/b/c", "1"}}).ok());
+  const RecordSummary first = table.summary();
+  ASSERT_TRUE(table.Apply({{"ab/c", "1"}, {"a", "1"}}).ok());
+  EXPECT_EQ(table.SummaryOf("a/"), first);
+  ASSERT_TRUE(table.Apply({{"a/b/c", "2"}}).ok());
+  EXPECT_NE(table.SummaryOf("a/"), first);
+  ASSERT_TRUE(table.Apply({{"a/b/c", std::nullopt}}).ok());
+  EXPECT_EQ(table.SummaryOf("a/"), RecordSummary());
+}
+
 }  // namespace
 }  // namespace quadraft::txn

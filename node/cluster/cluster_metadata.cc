@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/replica/codec.h"
+#include "node/shard/shards.h"
 
 namespace quadraft::node {
 namespace {
@@ -28,19 +29,20 @@ ClusterMetadata::ClusterMetadata(Env& env, NodeId self, Shard& shard,
       shard_(shard),
       replicas_(replicas),
       tasks_(tasks),
-      calls_(env, rpc, tasks) {
+      calls_(env, rpc, tasks),
+      audit_heads_(env, std::bind_front(&ClusterMetadata::ChangeAsLeader, this)) {
   rpc.Handle(
       RpcMethod::kRecords, [this](NodeId, std::string_view payload, RpcEndpoint::Reply reply) {
-        tasks_.Spawn([](ClusterMetadata& self, std::string payload,
-                        RpcEndpoint::Reply reply) -> Task<void> {
-          const Status done =
-              co_await self.Propose(std::move(payload), self.env_.clock().Now() + kLeaderTimeout);
-          if (done.ok()) {
-            reply(std::string());
-          } else {
-            reply(done);
-          }
-        }(*this, std::string(payload), std::move(reply)));
+        tasks_.Spawn(
+            [](ClusterMetadata& self, std::string payload, RpcEndpoint::Reply reply) -> Task<void> {
+              const Status done =
+                  co_await self.Serve(std::move(payload), self.env_.clock().Now() + kLeaderTimeout);
+              if (done.ok()) {
+                reply(std::string());
+              } else {
+                reply(done);
+              }
+            }(*this, std::string(payload), std::move(reply)));
       });
 }
 
@@ -64,6 +66,17 @@ Status ClusterMetadata::MayWrite(const std::vector<txn::RecordChange>& changes) 
   return FailedPrecondition(
       "the cluster still writes only what the program of before its upgrade can read: `quadraft "
       "upgrade finalize` ends that");
+}
+
+Task<Status> ClusterMetadata::Serve(std::string payload, MonotonicTime deadline) {
+  auto changes = txn::DecodeRecordChanges(payload);
+  const bool is_head =
+      changes.ok() && changes->size() == 1 && changes->front().name.starts_with(kAuditHeadRecords);
+  if (is_head && shard_.leads() &&
+      replicas_.raft(shard_.group()).configuration().Members().size() >= Shards::kManyNodes) {
+    return audit_heads_.Add(std::move(changes->front()), deadline);
+  }
+  return Propose(std::move(payload), deadline);
 }
 
 Task<Status> ClusterMetadata::Propose(std::string payload, MonotonicTime deadline) {

@@ -12,6 +12,7 @@
 #include "core/env/env.h"
 #include "core/txn/records.h"
 #include "node/base/rpc.h"
+#include "node/cluster/metadata_batch.h"
 #include "node/shard/leader_call.h"
 #include "node/shard/shard.h"
 
@@ -31,6 +32,9 @@ inline constexpr std::string_view kLastBackupRecord = "backup/last";
 // The names of stored prefixes (prefixes.h) begin with this.
 inline constexpr std::string_view kPrefixRecords = "prefix/";
 
+// The names of the newest heads of the nodes' audit logs begin with this.
+inline constexpr std::string_view kAuditHeadRecords = "audit/head/";
+
 class ClusterMetadata {
  public:
   ClusterMetadata(Env& env, NodeId self, Shard& shard, replica::ReplicaHost& replicas,
@@ -48,6 +52,8 @@ class ClusterMetadata {
   }
 
  private:
+  // Makes a change that another node has forwarded.
+  Task<Status> Serve(std::string payload, MonotonicTime deadline);
   Task<Status> Propose(std::string payload, MonotonicTime deadline);
   Task<Status> Forward(NodeId leader, std::string payload, MonotonicTime deadline);
   Status MayWrite(const std::vector<txn::RecordChange>& changes) const;
@@ -58,6 +64,7 @@ class ClusterMetadata {
   replica::ReplicaHost& replicas_;
   TaskScope& tasks_;
   LeaderCalls calls_;
+  MetadataBatch audit_heads_;
 };
 
 }  // namespace quadraft::node

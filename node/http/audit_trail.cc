@@ -12,7 +12,7 @@
 namespace quadraft::node {
 namespace {
 
-constexpr std::string_view kKeyRecord = "audit/key", kHeadRecords = "audit/head/";
+constexpr std::string_view kKeyRecord = "audit/key";
 constexpr std::string_view kFormType = "application/x-www-form-urlencoded";
 constexpr Duration kKeepTimeout = seconds(10);
 
@@ -163,8 +163,8 @@ Task<Status> AuditTrail::Admit(RecordPtr record, MonotonicTime deadline) {
 std::string AuditTrail::HeadsIn(const txn::RecordTable& records) {
   std::string lines;
   const auto& all = records.records();
-  for (auto head = all.lower_bound(kHeadRecords);
-       head != all.end() && head->first.starts_with(kHeadRecords); ++head)
+  for (auto head = all.lower_bound(kAuditHeadRecords);
+       head != all.end() && head->first.starts_with(kAuditHeadRecords); ++head)
     StrAppend(&lines, head->second, "\n");
   return lines;
 }
@@ -183,13 +183,13 @@ Task<StatusOr<HeadKeeper::Kept>> AuditTrail::Read() {
   }
   const std::string* const seed = all.Find(kKeyRecord);
   if (seed == nullptr) co_return Unavailable("the cluster has no key for audit logs yet");
-  const std::string* const newest = all.Find(StrCat(kHeadRecords, self_));
+  const std::string* const newest = all.Find(StrCat(kAuditHeadRecords, self_));
   co_return Kept{*seed, newest == nullptr ? std::string() : *newest};
 }
 
 Task<Status> AuditTrail::Keep(std::string head) {
   std::vector<txn::RecordChange> changes;
-  changes.push_back({StrCat(kHeadRecords, self_), std::move(head), std::nullopt});
+  changes.push_back({StrCat(kAuditHeadRecords, self_), std::move(head), std::nullopt});
   co_return co_await records_.Change(std::move(changes), env_.clock().Now() + kKeepTimeout);
 }
 

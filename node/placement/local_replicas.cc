@@ -48,9 +48,9 @@ Status LocalReplicas::Start() {
 
 Status LocalReplicas::Follow() {
   const store::GraphState& system = parts_.shards.system().state();
-  if (!system.growth() || system.hand_over_waits() || system.records().summary() == seen_)
-    return OkStatus();
-  seen_ = system.records().summary();
+  if (!system.growth() || system.hand_over_waits()) return OkStatus();
+  const txn::RecordSummary summary = system.records().SummaryOf(placement::kRecordPrefix);
+  if (std::exchange(seen_, summary) == summary && summary.count > 0) return OkStatus();
   QR_ASSIGN_OR_RETURN(placement::Directory directory, placement::ReadDirectory(system.records()));
   if (directory.shards.empty()) return DataLoss("the cluster is elastic and has no directory");
   if (directory == parts_.shards.directory()) return OkStatus();
