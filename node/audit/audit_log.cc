@@ -104,7 +104,11 @@ void AuditLog::Write(const audit::Record& record) {
 
 Task<void> AuditLog::Flush(MonotonicTime deadline) {
   const Status durable = co_await WaitDurable(entries_queued_, deadline);
-  if (!durable.ok()) env_.Log(LogLevel::kError, StrCat("the node ends: ", Message(durable)));
+  if (durable.ok()) co_return;
+  env_.Log(LogLevel::kError,
+           StrCat("the node ends, and ", entries_queued_ - entries_durable_ + missing_.requests,
+                  " audit records that its disk has not taken are lost; with --audit-must it does "
+                  "nothing without a record"));
 }
 
 AuditLog::Stats AuditLog::stats() const {
