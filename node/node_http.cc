@@ -40,6 +40,7 @@ void Node::MakeWatchers() {
                            .certificate_ends = options_.certificate_ends,
                            .compaction = compaction_.get()};
   cluster_view_ = std::make_unique<ClusterView>(parts);
+  placement_->ForwardNodeReports([this] { return cluster_view_->Report().SerializeAsString(); });
   monitoring_ = std::make_unique<Monitoring>(
       parts, MonitoringOptions{.cluster_name = options_.cluster_name,
                                .remembers_metrics = options_.remembers_metrics,
@@ -73,7 +74,8 @@ void Node::MakeRoutes() {
       .tracer = tracer_.get(),
       .audit = audit_.get(),
       .lacks_audit = audit_ == nullptr && options_.audit.of != AuditTrailOptions::Of::kNothing,
-      .shards = shards_.get()});
+      .shards = shards_.get(),
+      .disk_guard = disk_guard_.get()});
 }
 
 void Node::AddDataHandlers() {

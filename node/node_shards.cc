@@ -85,6 +85,7 @@ void Node::FollowDirectory() {
   cross_shard_snapshots_->FollowShards();
   if (same_members_ != nullptr) same_members_->Stop();
   replicas_->BalanceLeadersByCount(false);
+  disk_guard_->HandOverPromptly();
   ConfigureStates();
   placement_->OnRecordsChanged();
 }

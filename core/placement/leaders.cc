@@ -28,6 +28,8 @@ size_t BestLeader(const Layout& layout, const Layout::Shard& shard,
   for (const size_t voter : shard.voters) {
     const Layout::Node& node = layout.nodes()[voter];
     if (!node.live() || node.state.draining) continue;
+    // Such a node would hand the leadership on at once.
+    if (node.state.disk_total_bytes > 0 && node.state.disk_free_bytes == 0) continue;
     if (best != Layout::kNone) {
       const auto rank = LeaderRank(node), best_rank = LeaderRank(layout.nodes()[best]);
       if (rank < best_rank) continue;

@@ -227,6 +227,7 @@ class Planner {
   void RelieveDisk(size_t node) {
     if (!nodes_[node].live() || !layout_.IsFull(node)) return;
     std::vector<size_t> held = nodes_[node].shards;
+    if (held.empty() && nodes_[node].leaving) return;
     std::stable_sort(held.begin(), held.end(),
                      [this](size_t a, size_t b) { return shards_[a].size > shards_[b].size; });
     for (const size_t shard : held) {

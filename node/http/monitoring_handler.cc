@@ -12,6 +12,7 @@
 #include "node/http/readiness.h"
 #include "node/http/responses.h"
 #include "node/monitor/gauges.h"
+#include "node/shard/disk_space.h"
 #include "sparql/protocol/form.h"
 
 namespace quadraft::node {
@@ -67,14 +68,6 @@ std::string SessionsJson(uint64_t open, uint64_t outcomes) {
   return sessions.Text();
 }
 
-// Such a node's reads wait for entries that it cannot write, while other nodes can serve them.
-bool IsDiskExhausted(Disk& disk) {
-  constexpr uint64_t kLeftBytesMin = 64u << 10;
-  const StatusOr<DiskSpace> space = SpaceOn(disk);
-  return space.ok() && RoomOf(*space) == DiskRoom::kNone &&
-         space->free_bytes + space->reserve_bytes < kLeftBytesMin;
-}
-
 // The names differ from those of the dataset's totals, for scripts that search the text.
 std::string LocalJson(const Shards& shards, bool reads_all) {
   const LocalHoldings holdings = HoldingsOf(shards);
@@ -126,7 +119,7 @@ void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
   std::string_view leaving;
   if (parts_.draining.on())
     leaving = "an operator drains this node: `quadraft node undrain` ends that";
-  if (parts_.shards.elastic() && IsDiskExhausted(parts_.env.disk()))
+  if (parts_.shards.elastic() && IsExhausted(SpaceOn(parts_.env.disk()).value_or(DiskSpace())))
     leaving = "the disk is full, so this node cannot follow the system group: make room on it";
   if (parts_.lifecycle.leaving) leaving = "this node is ending";
   SendResponse(writer,

@@ -71,6 +71,9 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   if (parts_.shards != nullptr && parts_.shards->has_left() && NeedsMembership(*found.path, right, request.method)) {
     return RespondError(writer, Unavailable("nothing was done: this node was decommissioned and has left the cluster; ask another node"), accept);
   }
+  if (parts_.disk_guard != nullptr && IsOnData(right) && parts_.disk_guard->DefersToOthers()) {
+    return RespondError(writer, Unavailable("nothing was done: the disk of this node is full; make room on it, or ask another node"), accept);
+  }
   if (parts_.tracer != nullptr && IsOnData(right)) TraceRequest(*parts_.tracer, found.path->pattern, request, writer);
   AuditTrail::RecordPtr record;
   if (parts_.audit != nullptr) record = parts_.audit->Begin(*found.path, request, writer);

@@ -15,6 +15,7 @@
 #include "node/http/authorizer.h"
 #include "node/http/paths.h"
 #include "node/http/request_decoder.h"
+#include "node/shard/disk_space.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
@@ -35,6 +36,7 @@ class Routes {
     bool lacks_audit = false;
     // If this is set, it tells whether the node has left its cluster.
     const Shards* shards = nullptr;
+    const DiskGuard* disk_guard = nullptr;
   };
   explicit Routes(Parts parts) : parts_(parts) {}
 

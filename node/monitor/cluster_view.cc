@@ -4,12 +4,16 @@
 #include <utility>
 
 #include "core/base/build_info.h"
+#include "core/proto/placement.pb.h"
 #include "net/http/percent.h"
 #include "node/base/json.h"
 #include "node/monitor/long_tasks.h"
 
 namespace quadraft::node {
 namespace {
+
+// This request asks the system leader for the reports of all nodes instead of its own.
+constexpr std::string_view kAllReportsRequest = "all";
 
 std::string_view Bool(bool value) { return value ? "true" : "false"; }
 
@@ -66,9 +70,12 @@ void AppendReport(const proto::NodeReport& report, uint64_t committed, bool read
 }  // namespace
 
 ClusterView::ClusterView(WatchedParts parts) : parts_(std::move(parts)), ended_(parts_.env) {
-  parts_.rpc.Handle(RpcMethod::kReport, [this](NodeId, std::string_view, RpcEndpoint::Reply reply) {
-    reply(Report().SerializeAsString());
-  });
+  parts_.rpc.Handle(RpcMethod::kReport,
+                    [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+                      if (request == kAllReportsRequest)
+                        return reply(parts_.placement.RecentNodeReports());
+                      reply(Report().SerializeAsString());
+                    });
 }
 
 proto::NodeReport ClusterView::Report() const {
@@ -118,14 +125,14 @@ proto::NodeReport ClusterView::Report() const {
 Task<ClusterView::RoundPtr> ClusterView::Poll() {
   const MonotonicTime now = parts_.env.clock().Now();
   if (last_ != nullptr && !asking_) {
-    const Duration shared_for =
-        std::max(kSharedFor, kSharedForEachNode * std::ssize(last_->answers));
+    const Duration shared_for = std::max(kSharedFor, kSharedForEachNode * last_->asked);
     if (now < last_->ended + shared_for) co_return last_;
   }
   const uint64_t seen = ended_.count();
   if (!asking_) Ask();
   // Every question ends by itself, at kAskTimeout.
-  while (asking_ && ended_.count() == seen) co_await ended_.After(seen, now + 2 * kAskTimeout);
+  while (asking_ && ended_.count() == seen)
+    co_await ended_.After(seen, parts_.env.clock().Now() + 2 * kAskTimeout);
   co_return last_;
 }
 
@@ -135,9 +142,32 @@ void ClusterView::Ask() {
   round->begun = parts_.env.clock().Now();
   const NodeId self = parts_.id;
   round->answers[self] = {.answers = true, .report = Report(), .error = {}};
-  raft::NodeSet others = parts_.replicas.raft(kSystemGroup).configuration().Members();
-  others.Erase(self);
+  const std::optional<NodeId> leader = parts_.replicas.leader(kSystemGroup);
+  if (!leader || !parts_.shards.has_many_nodes()) return AskMembers(round, {});
+  if (leader == self) return AskMembers(round, parts_.placement.RecentNodeReports());
+  parts_.rpc.Call(
+      *leader, RpcMethod::kReport, std::string(kAllReportsRequest), kAskTimeout,
+      [this, round](const StatusOr<std::string>& all) { AskMembers(round, all.value_or("")); });
+}
+
+void ClusterView::AskMembers(const RoundPtr& round, const std::string& forwarded) {
+  const raft::Configuration& members = parts_.replicas.raft(kSystemGroup).configuration();
+  proto::NodeReports all;
+  if (!all.ParseFromString(forwarded)) all.Clear();
+  for (const proto::NodeReports::Entry& entry : all.entries()) {
+    const NodeId node(entry.node());
+    proto::NodeReport report;
+    // The voters answer for themselves, because the page says whether they have a quorum.
+    if (!members.IsMember(node) || members.IsVoter(node) || !report.ParseFromString(entry.report()))
+      continue;
+    round->answers.emplace(
+        node, Answer{.answers = true, .report = std::move(report), .error = {}, .forwarded = true});
+    silent_since_.erase(node);
+  }
+  std::vector<NodeId> others = members.Members().nodes();
+  std::erase_if(others, [&round](NodeId node) { return round->answers.contains(node); });
   round->open = others.size();
+  round->asked = std::ssize(others);
   for (const NodeId node : others) {
     parts_.rpc.Call(node, RpcMethod::kReport, {}, kAskTimeout,
                     [this, round, node](StatusOr<std::string> answer) {
@@ -219,7 +249,8 @@ std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
     if (const auto& address = configuration.ContactOf(node).address; !address.empty())
       row.Add("address", address);
     if (answer.report) {
-      AppendReport(*answer.report, committed, reads_all, &row);
+      AppendReport(*answer.report, answer.forwarded ? answer.report->commit_index() : committed,
+                   reads_all, &row);
     } else if (answer.answers && node == leader) {
       row.Add("role", raft::RoleName(raft::Role::kLeader));
     }

@@ -5,7 +5,7 @@
 //
 // All members are asked at once and need not agree, so this works without a quorum, and a dead node
 // costs kAskTimeout. Only one round of requests runs at a time, however many clients ask, and its
-// answers serve all of them for kSharedFor.
+// answers serve all of them for kSharedFor. In a large cluster, the learners whose recent reports the system leader has are not asked.
 //
 // To report something new, add a field to proto::NodeReport, fill it in Report, and show it in
 // AppendReport (cluster_view.cc). Use this on the event loop only.
@@ -29,7 +29,7 @@ class ClusterView {
  public:
   static constexpr Duration kAskTimeout = seconds(1);
   static constexpr Duration kSharedFor = milliseconds(500);
-  // A large cluster shares a round for longer, so that viewers cause at most 100 calls a second.
+  // A round is shared for this long for each request, so viewers cause at most 100 calls a second.
   static constexpr Duration kSharedForEachNode = milliseconds(10);
 
   explicit ClusterView(WatchedParts parts);
@@ -38,6 +38,7 @@ class ClusterView {
   Task<void> Serve(http::Request request, http::ResponseWriter writer);
   // Returns the body of GET /cluster as that user gets it.
   Task<std::string> JsonFor(PrincipalPtr by);
+  proto::NodeReport Report() const;
 
  private:
   struct Answer {
@@ -46,19 +47,23 @@ class ClusterView {
     std::optional<proto::NodeReport> report;
     // The error for a node that does not answer.
     std::string error;
+    // The report came through the system leader, and is older than the round.
+    bool forwarded = false;
   };
   struct Round {
     // The number of requests that have no answer yet.
     size_t open = 0;
+    int64_t asked = 0;
     MonotonicTime begun, ended;
     // The answers of the members and of this node.
     std::map<NodeId, Answer> answers;
   };
   using RoundPtr = std::shared_ptr<Round>;
 
-  proto::NodeReport Report() const;
   Task<RoundPtr> Poll();
   void Ask();
+  // Takes what it can from the encoded NodeReports, and asks the other members.
+  void AskMembers(const RoundPtr& round, const std::string& forwarded);
   void OnAnswer(const RoundPtr& round, NodeId from, StatusOr<std::string> answer);
   void End(const RoundPtr& round);
   std::string Silence(NodeId node, const RoundPtr& round);

@@ -121,6 +121,26 @@ void PlacementController::OnRecordsChanged() {
   all.context.tasks.Spawn(all.journal.Run());
 }
 
+void PlacementController::ForwardNodeReports(std::function<std::string()> make) {
+  components_->reporter.ForwardNodeReports(std::move(make));
+}
+
+std::string PlacementController::RecentNodeReports() const {
+  Components& all = *components_;
+  if (!all.context.leads()) return {};
+  all.reports.FollowTerm();
+  proto::NodeReports recent;
+  for (const NodeId node : all.context.system().configuration().Members()) {
+    const proto::PlacementReport* const report = all.reports.Of(node);
+    if (report == nullptr || report->node_report().empty()) continue;
+    if (all.reports.SilenceOf(node) > 2 * all.context.options.report_interval) continue;
+    proto::NodeReports::Entry* const entry = recent.add_entries();
+    entry->set_node(node.value());
+    entry->set_report(report->node_report());
+  }
+  return recent.SerializeAsString();
+}
+
 const PlacementSummary& PlacementController::summary() const {
   return components_->reporter.summary();
 }

@@ -218,6 +218,55 @@ TEST_F(StuckNodeTest, DoesNotFloodTheSystemLogWithKeys) {
   EXPECT_LT(last_index(), before + 5);
 }
 
+// Three nodes hold all shards, and the disk of the system leader fills.
+class FillingNodeTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(cluster_.WaitUntilSettled());
+    cluster_.world().RunFor(seconds(5));
+    full_ = cluster_.leader().value_or(NodeId{});
+    other_ = NodeId(full_.value() % 3 + 1);
+  }
+  void WriteToEveryShard() {
+    for (size_t i = 0; i < cluster_.directory().shards.size(); ++i) {
+      const std::string insert =
+          StrCat("INSERT DATA { ", cluster_.SubjectIn(i), " <urn:p> ", ++written_, " }");
+      EXPECT_TRUE(Answers(cluster_.Update(other_, insert), 200, ""));
+    }
+  }
+
+  ElasticCluster cluster_{/*seed=*/6, {.nodes = 3, .joiners = 1, .shards = 3}};
+  NodeId full_, other_;
+  int written_ = 0;
+};
+
+TEST_F(FillingNodeTest, NearlyFullNodeStopsNoWriteWhileShardsSplit) {
+  cluster_.process(full_).disk().set_capacity_bytes(kReserveBytesMax * 3 / 2);
+  WriteToEveryShard();
+  for (int i = 0; i < 3; ++i) {
+    ASSERT_EQ(cluster_.Split(other_, cluster_.directory().shards.back().id).status / 100, 2);
+    ASSERT_TRUE(cluster_.WaitUntilSettled()) << cluster_.Ask(other_, "GET", "/balance").body;
+    WriteToEveryShard();
+  }
+  const replica::ReplicaHost& replicas = cluster_.node(full_)->replicas();
+  for (const GroupId group : replicas.groups()) EXPECT_FALSE(replicas.is_leader(group));
+}
+
+TEST_F(FillingNodeTest, FullNodeHandsOverRefusesClientsAndCanBeDecommissioned) {
+  cluster_.process(full_).disk().set_capacity_bytes(1000);
+  cluster_.world().RunFor(seconds(4));
+  EXPECT_NE(cluster_.leader(), full_);
+  WriteToEveryShard();
+  EXPECT_TRUE(Answers(cluster_.Update(full_, "CLEAR ALL"), 503, "the disk of this node is full"));
+  ASSERT_EQ(cluster_.Ask(other_, "POST", "/members", "add=4").status, 200);
+  cluster_.world().RunFor(seconds(3));
+  ASSERT_TRUE(
+      Answers(cluster_.Ask(other_, "POST", StrCat("/nodes/", full_, "/decommission")), 200, ""));
+  EXPECT_TRUE(cluster_.world().RunUntilTrue(
+      [this] { return !cluster_.node(other_)->shards().directory().nodes.contains(full_); },
+      seconds(60)));
+}
+
 class DepartedNodeTest : public testing::Test {
  protected:
   static constexpr NodeId kStays{1}, kLeaves{4};

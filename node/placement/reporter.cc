@@ -114,9 +114,11 @@ proto::PlacementReport PlacementReporter::Describe() {
   const DiskSpace& space = context_.disk_guard.space();
   // Updates are refused once less than two reserves are left (core/env/disk_room.h).
   const uint64_t left = space.free_bytes + space.reserve_bytes;
+  report.set_disk_exhausted(IsExhausted(space));
   report.set_disk_total_bytes(space.total_bytes);
   report.set_disk_free_bytes(left - std::min(left, 2 * ReserveFor(space.total_bytes)));
   if (!context_.shards.elastic()) return report;
+  if (node_report_ && context_.shards.has_many_nodes()) report.set_node_report(node_report_());
   std::map<GroupId, uint64_t> incoming;
   for (const placement::ShardRow& row : context_.shards.directory().shards) {
     if (row.move && row.move->to == context_.self) incoming[row.group] = row.move->id;

@@ -4,8 +4,11 @@
 #ifndef QUADRAFT_NODE_PLACEMENT_REPORTER_H_
 #define QUADRAFT_NODE_PLACEMENT_REPORTER_H_
 
+#include <functional>
 #include <map>
 #include <set>
+#include <string>
+#include <utility>
 
 #include "node/placement/context.h"
 #include "node/placement/reports.h"
@@ -26,6 +29,8 @@ class PlacementReporter {
   // Makes Run look at the directory again.
   void Wake() { wake_.Notify(); }
   proto::PlacementReport Describe();
+  // See PlacementController::ForwardNodeReports.
+  void ForwardNodeReports(std::function<std::string()> make) { node_report_ = std::move(make); }
   // On the leader, fetches a report that is newer than this call from every member that is not
   // silent. Concurrent callers share their rounds of requests, so at most one round runs.
   Task<void> Refresh();
@@ -62,6 +67,7 @@ class PlacementReporter {
   PlacementContext& context_;
   PlacementReports& reports_;
   const proto::PlacementTotals& totals_;
+  std::function<std::string()> node_report_;
   Signal wake_;
   std::map<GroupId, Rates> rates_;
   PlacementSummary summary_;

@@ -16,6 +16,11 @@ constexpr Duration kLowFor = seconds(5);                 // What a member said h
 // The others hold the same data, and may be full in a moment, too; updates that are under way do
 // not like a new leader.
 constexpr Duration kHandOverAfter = seconds(10);
+// After this time a node has heard from all others that became full together with it.
+constexpr Duration kOthersKnownAfter = 2 * kPollInterval;
+// A node that hands over promptly looks for new leaderships this often.
+constexpr Duration kPromptInterval = milliseconds(200);
+constexpr uint64_t kExhaustedBelowBytes = 64u << 10;
 // It writes what is in memory to the store, deletions too: only there can they give space back.
 constexpr Duration kFreeLogInterval = seconds(10);
 // A node sends this once when its space is back, because it may be given replicas at once. An older
@@ -61,6 +66,11 @@ void FitToDisk(Disk& disk, store::WriteAheadLog::Options* log, store::KvOptions*
   Limit(&replica->log_bytes_max, 32 * part, kWriteBufferBytesMin);
 }
 
+bool IsExhausted(const DiskSpace& space) {
+  return RoomOf(space) == DiskRoom::kNone &&
+         space.free_bytes + space.reserve_bytes < kExhaustedBelowBytes;
+}
+
 DiskGuard::DiskGuard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas,
                      RpcEndpoint& rpc)
     : env_(env), self_(self), group_(group), replicas_(replicas), rpc_(rpc) {}
@@ -101,6 +111,11 @@ void DiskGuard::Poll() {
   TellOthers();
   FreeLog(env_.clock().Now());
   HandOver();
+  for (Duration in = kPromptInterval; prompt_ && in < kPollInterval; in += kPromptInterval) {
+    env_.executor().RunAfter(in, [this, alive = std::weak_ptr<bool>(alive_)] {
+      if (!alive.expired() && read_only()) HandOver();
+    });
+  }
   PollIn(kPollInterval);
 }
 
@@ -145,10 +160,10 @@ void DiskGuard::FreeLog(MonotonicTime now) {
 // The others can go on adding data when a majority of them has room.
 void DiskGuard::HandOver() {
   const MonotonicTime now = env_.clock().Now();
-  if (now < low_from_ + kHandOverAfter) return;
+  if (now < low_from_ + (prompt_ ? kOthersKnownAfter : kHandOverAfter)) return;
   for (const GroupId group : replicas_.groups()) {
     if (!replicas_.is_leader(group)) continue;
-    low_from_ = now;
+    if (!prompt_) low_from_ = now;
     HandOver(group, now);
   }
 }
@@ -171,6 +186,15 @@ bool DiskGuard::IsLow(NodeId node, MonotonicTime now) const {
   return said != low_since_.end() && now - said->second < kLowFor;
 }
 
+bool DiskGuard::DefersToOthers() const {
+  if (!prompt_ || !IsExhausted(space_)) return false;
+  const MonotonicTime now = env_.clock().Now();
+  if (now < low_from_ + kOthersKnownAfter) return false;
+  const raft::NodeSet members = replicas_.raft(group_).configuration().Members();
+  return std::ranges::any_of(members.nodes(),
+                             [&](NodeId node) { return node != self_ && !IsLow(node, now); });
+}
+
 bool DiskGuard::AllHaveRoom() const {
   const MonotonicTime now = env_.clock().Now();
   return RoomOn(env_.disk()) == DiskRoom::kAmple &&
@@ -190,6 +214,8 @@ Status DiskGuard::CheckRoomOf(ShardId shard, const std::vector<NodeId>& voters,
     leader_is_low |= node == leader;
   }
   if (!leader_is_low && 2 * low < voters.size()) return OkStatus();
+  if (2 * low < voters.size())
+    return Unavailable("the leader of shard ", shard, " hands over, as its disk is nearly full");
   return NoSpace(StrCat("shard ", shard, " lies on nodes whose disks are nearly full: ", full));
 }
 

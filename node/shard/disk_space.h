@@ -33,6 +33,10 @@ namespace quadraft::node {
 void FitToDisk(Disk& disk, store::WriteAheadLog::Options* log, store::KvOptions* kv,
                replica::Options* replica);
 
+// Returns true if not even the log can be written. Such a node's reads wait for entries that it
+// cannot store.
+bool IsExhausted(const DiskSpace& space);
+
 class DiskGuard {
  public:
   DiskGuard(Env& env, NodeId self, GroupId group, replica::ReplicaHost& replicas, RpcEndpoint& rpc);
@@ -40,13 +44,18 @@ class DiskGuard {
   DiskGuard& operator=(const DiskGuard&) = delete;
 
   void Start();
+  // Makes a node with little space give up each leadership at once. An elastic cluster needs that,
+  // because its nodes fill at different times and its cuts keep founding groups.
+  void HandOverPromptly() { prompt_ = true; }
+  // Returns true if this node of an elastic cluster cannot write at all, while another has room.
+  bool DefersToOthers() const;
 
   // Returns OK, or a ResourceExhausted that clients get as 507 (RFC 4918, section 11.5). The
   // message says that nothing was done, and what to do.
   Status CheckRoom() const;
 
   // In an elastic cluster only the nodes of a shard decide whether it takes more data: its leader
-  // and a majority of its voters need room. That holds for every shard while AllHaveRoom.
+  // and a majority of its voters need room. That holds for every shard while AllHaveRoom. The error is Unavailable if only the leader lacks room, because it is about to hand over.
   bool AllHaveRoom() const;
   Status CheckRoomOf(ShardId shard, const std::vector<NodeId>& voters,
                      std::optional<NodeId> leader) const;
@@ -73,6 +82,7 @@ class DiskGuard {
   const GroupId group_;
   replica::ReplicaHost& replicas_;
   RpcEndpoint& rpc_;
+  bool prompt_ = false;
   DiskSpace space_;
   DiskRoom room_ = DiskRoom::kAmple;
   // When each member last reported low space.
