@@ -30,6 +30,7 @@ constexpr std::string_view kMaybeNames[] = {
     "footprint-of-few-writes", // Small write sets are hashed before the latches get them, too.
     "fragment-lost-midway",    // A fragment begins anew after some of its rows have arrived.
     "fresh-kv-log",            // An opened store writes its log to a table and begins a new one.
+    "heads-abridged",          // Prepares of an elastic cluster list three participants.
     "lookup-off-loop",         // A query that would be answered at once goes to a worker.
     "prepare-in-chunks",       // A small transaction is uploaded and kept alive like a large one.
     "proposal-refused",        // As if too many proposals were pending.
@@ -65,6 +66,7 @@ constexpr std::string_view kMaybeNames[] = {
     "tiny-snapshot-chunk",     // As little as a chunk can hold.
     "unread-shards-joined",    // A snapshot of a few shards joins those that it does not read.
     "update-evaluated-again",  // As if an update had been in conflict.
+    "writes-blindly",          // Plain data is prepared without a read of its shards.
 };
 
 constexpr std::string_view kSometimesNames[] = {
@@ -116,6 +118,7 @@ constexpr std::string_view kSometimesNames[] = {
     "terms-forgotten",
     "truncated-under-sync",
     "update-waited-for-hot-subject",
+    "updates-share-transaction",
     "vote-refused-log-behind",
     "vote-refused-voted-already",
     "vote-refused-while-repairing",

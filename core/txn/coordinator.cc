@@ -13,13 +13,27 @@ bool All(const std::vector<bool>& answered) {
   return std::find(answered.begin(), answered.end(), false) == answered.end();
 }
 
+TransactionHead HeadFor(const BucketRange& range, const TransactionHead& whole, size_t listed_max) {
+  const std::vector<BucketRange>& all = whole.participants;
+  if (all.size() <= listed_max || range == whole.anchor) return whole;
+  TransactionHead head{whole.id, whole.mode, whole.anchor, {whole.anchor}, /*abridged=*/true};
+  for (auto next = std::ranges::lower_bound(all, range); head.participants.size() < listed_max;
+       ++next) {
+    if (next == all.end()) next = all.begin();
+    if (*next != whole.anchor) head.participants.push_back(*next);
+  }
+  std::ranges::sort(head.participants);
+  return head;
+}
+
 std::vector<std::shared_ptr<const Prepare>> WithHead(std::vector<Prepare> parts,
-                                                     const TransactionHead& head) {
+                                                     const TransactionHead& head,
+                                                     size_t listed_max) {
   std::vector<std::shared_ptr<const Prepare>> shared;
   for (Prepare& part : parts) {
     QR_CHECK(part.locks != nullptr)
         << "a part of transaction " << FormatTransactionId(head.id) << " without locks";
-    part.head = head;
+    part.head = HeadFor(part.range, head, listed_max);
     shared.push_back(std::make_shared<const Prepare>(std::move(part)));
   }
   return shared;
@@ -30,6 +44,13 @@ std::vector<std::shared_ptr<const Prepare>> WithHead(std::vector<Prepare> parts,
 TransactionPlan TransactionPlan::Make(TransactionId id, CommitMode mode, BucketRange anchor,
                                       std::vector<Prepare> prepares,
                                       std::vector<Prepare> confirms) {
+  return MakeAbridged(id, mode, anchor, std::move(prepares), std::move(confirms), kParticipantsMax);
+}
+
+TransactionPlan TransactionPlan::MakeAbridged(TransactionId id, CommitMode mode, BucketRange anchor,
+                                              std::vector<Prepare> prepares,
+                                              std::vector<Prepare> confirms, size_t listed_max) {
+  if (prepares.size() > listed_max) mode = CommitMode::kByDecision;
   // Recovery commits what has all its prepares. It cannot know whether somebody who logged nothing
   // has confirmed.
   if (!confirms.empty())
@@ -41,11 +62,22 @@ TransactionPlan TransactionPlan::Make(TransactionId id, CommitMode mode, BucketR
   QR_CHECK(std::is_sorted(ranges.begin(), ranges.end())) << "participants out of order";
   QR_CHECK(std::find(ranges.begin(), ranges.end(), anchor) != ranges.end())
       << "anchor " << anchor << " is no participant";
-  return {WithHead(std::move(prepares), head), WithHead(std::move(confirms), head)};
+  return {WithHead(std::move(prepares), head, listed_max),
+          WithHead(std::move(confirms), head, listed_max)};
+}
+
+size_t TransactionPlan::AnchorPosition() const {
+  const auto anchor =
+      std::ranges::find_if(prepares, [](const auto& one) { return one->OfAnchor(); });
+  QR_CHECK(anchor != prepares.end()) << "a plan has no prepare for its anchor";
+  return static_cast<size_t>(anchor - prepares.begin());
 }
 
 Coordinator::Coordinator(TransactionPlan plan)
-    : plan_(std::move(plan)), prepared_(plan_.prepares.size()), confirmed_(plan_.confirms.size()) {}
+    : plan_(std::move(plan)),
+      anchor_(plan_.AnchorPosition()),
+      prepared_(plan_.prepares.size()),
+      confirmed_(plan_.confirms.size()) {}
 
 std::vector<ShardRequest> Coordinator::Requests() const {
   if (recovery_) return recovery_->Requests();

@@ -33,8 +33,8 @@
 namespace quadraft::txn {
 
 struct TransactionPlan {
-  // There is one prepare for each participant, in the order of the ranges. All have the same head
-  // and have their locks set.
+  // There is one prepare for each participant, in the order of the ranges. All have their locks
+  // set, and the same head unless it is abridged.
   std::vector<std::shared_ptr<const Prepare>> prepares;
   // These are for the shards that are only read and log nothing. They are not participants.
   std::vector<std::shared_ptr<const Prepare>> confirms;
@@ -43,6 +43,15 @@ struct TransactionPlan {
   // `mode` says. The anchor must be the range of one of the prepares.
   static TransactionPlan Make(TransactionId id, CommitMode mode, BucketRange anchor,
                               std::vector<Prepare> prepares, std::vector<Prepare> confirms);
+  // Like Make, but only the anchor's prepare lists more than `listed_max` participants, which must
+  // be at least two. Each other prepare lists the anchor, itself and its successors, so a
+  // participant is still known if it is lost together with the anchor.
+  static TransactionPlan MakeAbridged(TransactionId id, CommitMode mode, BucketRange anchor,
+                                      std::vector<Prepare> prepares, std::vector<Prepare> confirms,
+                                      size_t listed_max);
+
+  // Returns the position in `prepares` of the anchor, whose head is whole.
+  size_t AnchorPosition() const;
 };
 
 class Coordinator {
@@ -64,10 +73,11 @@ class Coordinator {
   void Fold(RunHash* hash) const;
 
  private:
-  const TransactionHead& head() const { return plan_.prepares.front()->head; }
+  const TransactionHead& head() const { return plan_.prepares[anchor_]->head; }
   void Commit();
 
   TransactionPlan plan_;
+  size_t anchor_;
   std::vector<bool> prepared_, confirmed_;
   // The highest timestamp of the prepares so far.
   Timestamp commit_;

@@ -81,7 +81,10 @@ void Recovery::ReceiveFromParticipant(size_t participant, const TransactionFact&
     if (!fact.decided()) return;  // A late answer of before.
     answered_[participant] = true;
     if (std::find(answered_.begin(), answered_.end(), false) != answered_.end()) return;
-    phase_ = outcome_.status == TransactionStatus::kCommitted ? Phase::kSettle : Phase::kDone;
+    // The anchor must keep a commit for the participants that an abridged head does not list.
+    const bool told_all = !head_.abridged || QR_MUTANT("abridged-head-settles");
+    phase_ = told_all && outcome_.status == TransactionStatus::kCommitted ? Phase::kSettle
+                                                                          : Phase::kDone;
   }
   if (phase_ != Phase::kAskParticipants) return;
   const bool has_prepare =
@@ -114,6 +117,7 @@ void Recovery::Know(TransactionFact outcome) {
 void Recovery::Fold(RunHash* hash) const {
   hash->Fold(static_cast<uint64_t>(phase_) | static_cast<uint64_t>(outcome_.status) << 8 |
              (commit_ ? 1 : 0) << 16);
+  for (const BucketRange& participant : head_.participants) hash->Fold(participant.begin);
   for (const bool answered : answered_) hash->Fold(answered);
   hash->Fold(commit_.value_or(Timestamp{}).value());
   hash->Fold(outcome_.timestamp.value());

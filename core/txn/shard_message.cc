@@ -22,15 +22,16 @@ bool GetTimestamp(std::string_view* in, Timestamp* timestamp) {
   return true;
 }
 
-constexpr uint8_t kCommitFlag = 1, kMayRefuseFlag = 2, kPrepareFlag = 4;
+constexpr uint8_t kCommitFlag = 1, kMayRefuseFlag = 2, kPrepareFlag = 4, kExpectsChangesFlag = 8;
 
 }  // namespace
 
 std::string EncodeShardRequest(const ShardRequest& request) {
   std::string out(1, static_cast<char>(request.kind));
-  out.push_back(static_cast<char>((request.commit ? kCommitFlag : 0) |
-                                  (request.may_refuse ? kMayRefuseFlag : 0) |
-                                  (request.prepare != nullptr ? kPrepareFlag : 0)));
+  const bool expects_changes = request.prepare != nullptr && request.prepare->expects_changes;
+  out.push_back(static_cast<char>(
+      (request.commit ? kCommitFlag : 0) | (expects_changes ? kExpectsChangesFlag : 0) |
+      (request.may_refuse ? kMayRefuseFlag : 0) | (request.prepare != nullptr ? kPrepareFlag : 0)));
   PutBucketRange(&out, request.to);
   PutTransactionId(&out, request.id);
   PutVarint(&out, request.timestamp.value());
@@ -42,7 +43,7 @@ StatusOr<ShardRequest> DecodeShardRequest(std::string_view in) {
   ShardRequest request;
   uint8_t kind = 0, flags = 0;
   if (!GetByte(&in, static_cast<uint8_t>(ShardRequest::Kind::kSettle), &kind) || kind == 0 ||
-      !GetByte(&in, kCommitFlag | kMayRefuseFlag | kPrepareFlag, &flags) ||
+      !GetByte(&in, kCommitFlag | kMayRefuseFlag | kPrepareFlag | kExpectsChangesFlag, &flags) ||
       !GetBucketRange(&in, &request.to) || !GetTransactionId(&in, &request.id) ||
       !GetTimestamp(&in, &request.timestamp)) {
     return DataLoss("request to a shard: malformed");
@@ -52,12 +53,14 @@ StatusOr<ShardRequest> DecodeShardRequest(std::string_view in) {
   request.may_refuse = (flags & kMayRefuseFlag) != 0;
   const bool needs_prepare =
       request.kind == ShardRequest::Kind::kPrepare || request.kind == ShardRequest::Kind::kConfirm;
-  if (needs_prepare != ((flags & kPrepareFlag) != 0))
+  const bool expects_changes = (flags & kExpectsChangesFlag) != 0;
+  if (needs_prepare != ((flags & kPrepareFlag) != 0) || (expects_changes && !needs_prepare))
     return DataLoss("request to a shard: its prepare does not fit its kind");
   if (needs_prepare) {
     auto prepare = std::make_shared<Prepare>();
     const bool logged = request.kind == ShardRequest::Kind::kPrepare;
     QR_RETURN_IF_ERROR(GetPrepare(&in, prepare.get(), logged));
+    prepare->expects_changes = expects_changes;
     request.prepare = std::move(prepare);
   }
   if (!in.empty()) return DataLoss("request to a shard: ", in.size(), " bytes too many");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -14,6 +15,8 @@ namespace {
 
 constexpr char kFormat = 5;  // Of a payload: see the head of transaction.h.
 enum class Kind : uint8_t { kPrepare = 1, kDecide = 2, kRefuse = 3, kForget = 4 };
+// This stands in the place of the CommitMode in an abridged head.
+constexpr char kAbridgedMode = 3;
 // Enough for the head, the reads and the session of all but unusual prepares.
 constexpr size_t kPrepareRestBytes = 16u << 10;
 
@@ -65,7 +68,7 @@ Footprint::Terms LockOf(const SessionCommand& command) {
 
 void PutHead(std::string* out, const TransactionHead& head) {
   PutTransactionId(out, head.id);
-  out->push_back(static_cast<char>(head.mode));
+  out->push_back(head.abridged ? kAbridgedMode : static_cast<char>(head.mode));
   PutBucketRange(out, head.anchor);
   PutVarint(out, head.participants.size());
   for (const BucketRange& range : head.participants) PutBucketRange(out, range);
@@ -73,7 +76,8 @@ void PutHead(std::string* out, const TransactionHead& head) {
 
 bool GetHead(std::string_view* in, TransactionHead* head) {
   if (!GetTransactionId(in, &head->id) || in->empty()) return false;
-  head->mode = static_cast<CommitMode>(in->front());
+  head->abridged = in->front() == kAbridgedMode;
+  head->mode = head->abridged ? CommitMode::kByDecision : static_cast<CommitMode>(in->front());
   if (head->mode != CommitMode::kByDecision && head->mode != CommitMode::kParallel) return false;
   in->remove_prefix(1);
   uint64_t count = 0;
@@ -129,6 +133,14 @@ StatusOr<TransactionEntry> DecodeBody(Kind kind, std::string_view* in) {
 }
 
 }  // namespace
+
+void TransactionHead::Unite(const TransactionHead& other) {
+  if (!abridged) return;
+  std::vector<BucketRange> both;
+  std::ranges::set_union(participants, other.participants, std::back_inserter(both));
+  participants = std::move(both);
+  abridged = other.abridged;
+}
 
 std::string FormatTransactionId(const TransactionId& id) {
   char digits[16];

@@ -64,6 +64,12 @@ struct TransactionHead {
   BucketRange anchor;
   // All shards that log a prepare, in ascending order.
   std::vector<BucketRange> participants;
+  // If this is true, `participants` has the anchor and only some of the others. The transaction
+  // then commits by decision, and the anchor's own prepare lists all.
+  bool abridged = false;
+
+  // Adds what another head of the same transaction says about the participants.
+  void Unite(const TransactionHead& other);
   friend bool operator==(const TransactionHead&, const TransactionHead&) = default;
 };
 
@@ -85,6 +91,9 @@ struct Prepare {
   // The locks on the writes, the reads and the session's sequence number. SetLocks computes them,
   // and so does decoding.
   std::shared_ptr<const Footprint> locks;
+  // The coordinator has not read the shard, and counts on every written quad being a change. The
+  // leader turns the prepare away if one is not. This travels in requests, and is not logged.
+  bool expects_changes = false;
   bool OfAnchor() const { return range == head.anchor; }
   // Returns DataLoss if `writes` or `session` is malformed.
   Status SetLocks();

@@ -95,13 +95,14 @@ class TornTransactionSearch {
   void Complete(const txn::TransactionId& id, const OfflineTraces& traces, Timestamp at) {
     TornTransaction torn;
     torn.committed_at = at;
-    const std::vector<BucketRange>& participants = traces.prepares.front()->head.participants;
+    txn::TransactionHead head = traces.prepares.front()->head;
+    for (const auto& prepare : traces.prepares) head.Unite(prepare->head);
     for (const ShardRemains& shard : shards_) {
       // A participant may have been split or merged since.
       const auto overlaps = [&shard](const BucketRange& range) {
         return range.Overlaps(shard.row.buckets);
       };
-      if (std::ranges::none_of(participants, overlaps)) continue;
+      if (std::ranges::none_of(head.participants, overlaps)) continue;
       const txn::TransactionStatus status = tables_.at(shard.row.id).Find(id).status;
       if (status == txn::TransactionStatus::kPrepared) {
         End(shard, txn::Decide{.id = id, .commit = true, .timestamp = at});

@@ -67,6 +67,8 @@ void TransactionJournal::NotePrepare(const raft::Entry& entry, uint32_t bucket) 
   if (added) {
     recent_.emplace_back(context_.Now(), head->id);
     note.trace.head = *std::move(head);
+  } else {
+    note.trace.head.Unite(*head);
   }
   note.trace.Note(bucket, {txn::TransactionStatus::kPrepared, {}});
   if (note.kept) return;

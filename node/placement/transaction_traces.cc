@@ -75,8 +75,11 @@ void EndLostPart(const TransactionTrace& trace, const BucketRange& lost, Timesta
     report->add_endings(txn::EncodeTransactionEntry(txn::Refuse{id}));
     return;
   }
-  // The prepared parts follow the anchor, so it commits a part without writes.
-  report->add_endings(EncodeHead(trace.head));
+  // The prepared parts follow the anchor, so it commits a part without writes. Its head must
+  // count as whole, or the commit would never be settled.
+  txn::TransactionHead head = trace.head;
+  head.abridged = false;
+  report->add_endings(EncodeHead(head));
   report->add_endings(commit);
 }
 
@@ -153,6 +156,7 @@ std::optional<Timestamp> TransactionTrace::CommittedAt() const {
 TransactionTrace& TraceOf(const txn::TransactionHead& head, TransactionTraces* traces) {
   const auto [place, added] = traces->try_emplace(head.id);
   if (added) place->second.head = head;
+  place->second.head.Unite(head);
   return place->second;
 }
 

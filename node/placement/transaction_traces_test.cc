@@ -67,6 +67,28 @@ TEST_F(TransactionTracesTest, LostAnchorLetsThePreparedPartFollowTheCommittedOne
   EXPECT_EQ(AfterEndings(), kRefused);
 }
 
+TEST_F(TransactionTracesTest, AbridgedHeadsTogetherReplaceThatOfTheLostAnchor) {
+  TransactionTraces traces;
+  placement::Directory directory;
+  directory.shards.push_back({.id = ShardId(1), .buckets = head_.anchor});
+  for (const size_t i : {1, 2}) {
+    const BucketRange own = head_.participants[i];
+    directory.shards.push_back({.id = ShardId(i + 1), .buckets = own});
+    const txn::TransactionHead head{.id = head_.id,
+                                    .anchor = head_.anchor,
+                                    .participants = {head_.anchor, own},
+                                    .abridged = true};
+    EXPECT_EQ(txn::HeadOfPrepare(EncodeHead(head)), head);
+    TraceOf(head, &traces).Note(own.begin, {i == 1 ? kCommitted : kPrepared, kCommitAt});
+  }
+  JudgeTraces(traces, directory.shards.front(), directory, &report_);
+  EXPECT_EQ(Parts(), "23/1");
+  ASSERT_EQ(AfterEndings(), kCommitted);
+  const txn::TransactionHead whole{
+      .id = head_.id, .anchor = head_.anchor, .participants = head_.participants};
+  EXPECT_EQ(txn::HeadOfPrepare(report_.endings(0)), whole);
+}
+
 TEST_F(TransactionTracesTest, CommitThatOnlyTheSurvivorHasIsTornToo) {
   Judge({kCommitted, kAborted, kRefused});
   EXPECT_EQ(Parts(), "1/23");

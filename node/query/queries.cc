@@ -290,7 +290,7 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
   if (content.view == nullptr && content.shards == nullptr) {
     const trace::Span span(resources_.tracer, traced, "read barrier");
     std::vector<txn::ReadPattern> read_set;
-    if (snapshots_.uses_read_set()) read_set = ReadSetOf(query);
+    if (snapshots_.uses_read_set()) read_set = ReadSetOf(query, snapshots_.shard_count());
     // A stream reaches its last shard only when its client has read all others.
     const bool opens_all = snapshots_.uses_read_set() && !lookup && sparql::IsStreamed(query);
     QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all));

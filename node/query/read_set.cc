@@ -1,12 +1,13 @@
 #include "node/query/read_set.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sparql/update/read_patterns.h"
 
 namespace quadraft::node {
 
-std::vector<txn::ReadPattern> ReadSetOf(const sparql::Query& query) {
+std::vector<txn::ReadPattern> ReadSetOf(const sparql::Query& query, size_t shards) {
   const bool wider =
       query.form == sparql::QueryForm::kDescribe || query.entailment != sparql::Entailment::kSimple;
   if (query.pattern == nullptr || wider) return {{}};
@@ -14,7 +15,7 @@ std::vector<txn::ReadPattern> ReadSetOf(const sparql::Query& query) {
   where.AddWhere(*query.pattern, query.dataset);
   std::vector<txn::ReadPattern> reads;
   for (txn::ReadPattern& pattern : where.Take()) {
-    if (!pattern.subject || reads.size() == kReadSetSubjectsMax) return {{}};
+    if (!pattern.subject || reads.size() == std::max(kReadSetSubjectsMax, shards)) return {{}};
     // The pattern names no graph, because the default graph may be the union of all.
     reads.push_back({.subject = std::move(pattern.subject)});
   }

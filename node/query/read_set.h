@@ -11,10 +11,11 @@
 
 namespace quadraft::node {
 
-// A read set names at most this many subjects. A request with more reads the whole dataset.
+// A read set names at most this many subjects, or one for each shard if those are more. A request
+// with more reads the whole dataset, which then costs less than one view for each subject.
 inline constexpr size_t kReadSetSubjectsMax = 64;
 
-std::vector<txn::ReadPattern> ReadSetOf(const sparql::Query& query);
+std::vector<txn::ReadPattern> ReadSetOf(const sparql::Query& query, size_t shards = 1);
 
 }  // namespace quadraft::node
 

@@ -71,6 +71,7 @@ class ReadSnapshots {
 
   // Returns false if a caller need not compute the read set, and may pass an empty one.
   bool uses_read_set() const { return shards_.stamped() || shards_.awaits_directory(); }
+  size_t shard_count() const { return shards_.size(); }
   bool has_data() const { return !shards_.system().is_witness(); }
   // Returns how many bounded reads of several shards asked no other node.
   uint64_t reused() const { return cross_shard_->reused(); }

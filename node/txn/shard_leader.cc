@@ -9,6 +9,7 @@
 #include "core/txn/decision_batch.h"
 #include "core/txn/stamp.h"
 #include "core/txn/write_set.h"
+#include "node/shard/quad_lookup.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::node {
@@ -103,7 +104,11 @@ txn::Participant::Step ShardLeader::Handle(Lead& lead, const txn::ShardRequest& 
   // Quads that it writes count as read: how many it will change was found out at its snapshot.
   const auto changed = [&](const std::vector<txn::ReadPattern>&, Timestamp after,
                            std::optional<Timestamp> up_to) {
-    return lead.recent.Touch(*request.prepare->locks, after, up_to);
+    const txn::Prepare& prepare = *request.prepare;
+    if (lead.recent.Touch(*prepare.locks, after, up_to)) return true;
+    // No other write of these quads is under way, and none begins before the transaction ends.
+    return prepare.expects_changes && !QR_MUTANT("blind-counts-not-checked") &&
+           !IsAllChanges(prepare.writes, *shard_.state().LatestView()).value_or(false);
   };
   using Kind = txn::ShardRequest::Kind;
   const bool undecided = request.kind != Kind::kConfirm && request.kind != Kind::kSettle &&

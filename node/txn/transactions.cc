@@ -21,16 +21,19 @@ Task<StatusOr<txn::ShardAnswer>> AnswerWithConflict(txn::ShardRequest request) {
   co_return txn::ShardAnswer{txn::ShardAnswer::Kind::kConflict, request.to, request.id, {}};
 }
 
-// A returning node may order a commit because of a prepare or a decision in the lost group of a
-// recovered shard. So a leader commits a transaction from before that only when its own recovery of
-// the transaction says so.
+// A returning node may order a decision, or call a commit settled, because of what the lost group of
+// a recovered shard has told it. So a leader ends a transaction from before that only when its own
+// recovery of the transaction says so.
 bool MayRestOnLostGroup(const txn::ShardRequest& request, const Shards& shards) {
-  if (request.kind != txn::ShardRequest::Kind::kDecide || !request.commit || !shards.elastic() ||
+  const bool settles = request.kind == txn::ShardRequest::Kind::kSettle;
+  if ((request.kind != txn::ShardRequest::Kind::kDecide && !settles) || !shards.elastic() ||
       request.id.snapshot >= LastRecoveryIn(shards.system().state().records())) {
     return false;
   }
   const Shard& shard = *shards.OfBucket(request.to.begin).shard;
-  return shard.is_local() && !shard.state().transactions().Find(request.id).decided();
+  if (settles || !shard.is_local()) return settles;
+  const txn::TransactionFact fact = shard.state().transactions().Find(request.id);
+  return request.commit ? !fact.decided() : fact.status == txn::TransactionStatus::kPrepared;
 }
 
 // Returns zero if the prepares are small enough to go as single requests.
@@ -120,7 +123,7 @@ Task<txn::TransactionFact> Transactions::Commit(txn::TransactionPlan plan, Monot
   const auto run = std::make_shared<Run>(env_);
   run->chunk_bytes = ChunkBytesFor(plan);
   run->progressed = env_.clock().Now();
-  txn::TransactionHead head = plan.prepares.front()->head;
+  txn::TransactionHead head = plan.prepares[plan.AnchorPosition()]->head;
   const auto machine = std::make_shared<txn::Coordinator>(std::move(plan));
   run->requests = [machine] { return machine->Requests(); };
   const auto ruled_out = std::make_shared<bool>(false);
@@ -179,6 +182,7 @@ Task<void> Transactions::Ask(RunPtr run, txn::ShardRequest request) {
   // Drive resends all other requests. A prepare is resent here, to know which copy is the first.
   for (bool first = true; first || (prepares && IsPreparing(run->requests())); first = false) {
     const uint64_t reroutes = shards_.reroutes();
+    const Timestamp recovered = LastRecoveryIn(shards_.system().state().records());
     // A leader does not log the abort of a transaction that it has not prepared. A prepare that
     // still waits there, or arrives later, would then hold its locks until a recovery. So while the
     // prepare is unanswered, an inquiry goes first, which logs a refusal.
@@ -190,7 +194,14 @@ Task<void> Transactions::Ask(RunPtr run, txn::ShardRequest request) {
     if (inquires) answer = co_await Send(run, inquiry);
     if (!inquires || (answer.ok() && Says(*answer, txn::TransactionStatus::kPrepared)))
       answer = co_await Send(run, request);
-    if (answer.ok()) {
+    // A late answer may come from the lost group of a shard that was recovered during the call.
+    const bool current = recovered == LastRecoveryIn(shards_.system().state().records()) ||
+                         QR_MUTANT("late-answer-of-lost-group");
+    // A recovered shard turns away the commit of a prepare that it has lost. The request is repeated
+    // after a pause, because a local answer would otherwise keep the event loop busy for ever.
+    const bool turned_away = answer.ok() && request.prepare == nullptr &&
+                             answer->kind == txn::ShardAnswer::Kind::kConflict;
+    if (answer.ok() && current && !turned_away) {
       // A call runs at most once. If the only copy of a prepare is too old for the shard, then the
       // shard has never prepared the transaction, and never will.
       if (prepares && first && Says(*answer, txn::TransactionStatus::kForgotten))
@@ -242,8 +253,12 @@ Task<StatusOr<txn::ShardAnswer>> Transactions::AnswerHere(txn::ShardRequest requ
 void Transactions::OnRequest(std::string_view bytes, RpcEndpoint::Reply reply) {
   auto request = txn::DecodeShardRequest(bytes);
   if (!request.ok()) return reply(request.status());
-  if (MayRestOnLostGroup(*request, shards_))
+  if (MayRestOnLostGroup(*request, shards_)) {
+    if (request->kind == txn::ShardRequest::Kind::kSettle)
+      return reply(
+          txn::EncodeShardAnswer({txn::ShardAnswer::Kind::kNoted, request->to, request->id, {}}));
     return reply(Unavailable("a shard was recovered, so this leader ends the transaction itself"));
+  }
   tasks_.Spawn(
       [](Transactions& self, txn::ShardRequest request, RpcEndpoint::Reply reply) -> Task<void> {
         const auto answer = co_await self.AnswerHere(std::move(request));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/sim_points.h"
+#include "node/auth/access.h"
 #include "node/query/dataset_work.h"
 
 namespace quadraft::node {
@@ -17,18 +18,9 @@ constexpr Duration kFirstPause = milliseconds(2);
 // several commits, because nodes that alternate abort two attempts for each one that commits.
 constexpr Duration kFirstPauseAfterTurn = milliseconds(80);
 constexpr Duration kPauseMax = milliseconds(100);
-
-// Updates with the same key are likely to conflict. It stands for one of the subjects that the
-// update names, or else for its text.
-uint64_t ContentionKeyOf(const PendingUpdate& update) {
-  uint64_t key = UINT64_MAX;
-  for (const txn::ReadPattern& read : update.read_set) {
-    if (!read.subject)
-      return Fingerprint64(update.request->update(), update.request->write_set().size());
-    key = std::min(key, Fingerprint64(read.subject->value));
-  }
-  return key;
-}
+// A group of updates ends when its evaluation has taken this long, or its writes are this large.
+constexpr Duration kGroupEvaluationMax = milliseconds(100);
+constexpr size_t kGroupBytesMax = 64u << 10;
 
 // Returns the command with which the home shard's prepare records the outcome in the session.
 std::string OutcomeOf(const proto::MutationRequest& request, const Status& status) {
@@ -57,6 +49,7 @@ proto::MutationResponse ResponseTo(const proto::MutationRequest& request, const 
 }  // namespace
 
 std::optional<proto::MutationResponse> CrossShardUpdate::KnownAnswer() {
+  if (const auto answer = turn_.answer(); answer && answer->ok()) return **answer;
   if (!known_) return std::nullopt;
   return Sessions::ResponseOf(Sessions::Decoded(update_.request->session()), *known_);
 }
@@ -64,15 +57,20 @@ std::optional<proto::MutationResponse> CrossShardUpdate::KnownAnswer() {
 Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
   // An attempt that was cut by former shards has lost no conflict.
   if (generation_ != parts_.shards.generation()) pause_ = Duration(0);
-  bool waited = false;
-  if (pause_ > Duration(0) || !parts_.hot_subjects.empty()) {
-    waited = co_await turn_.Await(ContentionKeyOf(update_), pause_ > Duration(0), update_.deadline);
-    if (waited) pause_ = Duration(0);
+  // A wrong guess of the counts is no sign of contention.
+  if (blind_) pause_ = Duration(0);
+  const bool waited = co_await turn_.Await(pause_ > Duration(0));
+  if (const auto answer = turn_.answer()) {
+    QR_CO_RETURN_IF_ERROR(answer->status());
+    co_return DatasetView();
   }
+  if (waited) pause_ = Duration(0);
   if (pause_ > Duration(0))
     co_await Sleep(parts_.env.executor(), Duration(parts_.random.Between(0, pause_.count())));
   pause_ = waited ? kFirstPauseAfterTurn : std::clamp(2 * pause_, kFirstPause, kPauseMax);
-  ReadRequest read{.read_set = update_.read_set,
+  blind_ = !waited && update_.first_snapshot == Timestamp{} && parts_.blind_writes.Allows(update_);
+  turn_.NoteFollowers();
+  ReadRequest read{.read_set = blind_ ? std::vector<txn::ReadPattern>() : update_.read_set,
                    .deadline = update_.deadline,
                    .opens_all = update_.request->has_condition()};
   auto taken = co_await parts_.snapshots.Take(std::move(read));
@@ -95,6 +93,11 @@ Task<StatusOr<UpdateAttempt::Verdict>> CrossShardUpdate::Validate(const StatusOr
 }
 
 Task<StatusOr<TouchedParts>> CrossShardUpdate::Cut(Evaluated done) {
+  if (blind_) {
+    const txn::WriteSet& writes = done.effect.writes;
+    co_return PartsWithCounts(
+        done, map_, {.inserted = writes.inserts.size(), .deleted = writes.deletes.size()});
+  }
   if (snapshot_->dataset.shards != nullptr) {
     const sparql::QueryLimits limits{.clock = &parts_.env.clock(), .deadline = update_.deadline};
     sparql::GatherOptions options =
@@ -128,6 +131,7 @@ Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(TouchedParts cut, txn::Trans
     prepare.range = range;
     prepare.reads = std::move(part.reads);
     prepare.writes = std::move(part.writes);
+    prepare.expects_changes = blind_ && !prepare.writes.empty();
     if (records) {
       prepare.session = session;
       prepare.inserted = cut.inserted;
@@ -151,24 +155,91 @@ Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(TouchedParts cut, txn::Trans
     std::sort(prepares.begin(), prepares.end(),
               [](const txn::Prepare& a, const txn::Prepare& b) { return a.range < b.range; });
   }
-  co_return txn::TransactionPlan::Make(id, txn::CommitMode::kParallel, anchor, std::move(prepares),
-                                       std::move(reads));
+  // Local reads need whole lists to hide partial commits, which only a node with all shards promises.
+  size_t listed_max =
+      parts_.shards.has_many_nodes() ? kListedParticipantsMax : txn::kParticipantsMax;
+  if (prepares.size() > 3 && parts_.shards.elastic() && SIM_MAYBE("heads-abridged")) listed_max = 3;
+  co_return txn::TransactionPlan::MakeAbridged(id, txn::CommitMode::kParallel, anchor,
+                                               std::move(prepares), std::move(reads), listed_max);
+}
+
+Task<StatusOr<UpdateGroup>> CrossShardUpdate::GroupWith(
+    Evaluated first, const std::vector<HotSubjects::WaiterPtr>& followers) {
+  const MonotonicTime until =
+      std::min(update_.deadline, parts_.env.clock().Now() + kGroupEvaluationMax);
+  std::vector<GroupMember> members;
+  for (const HotSubjects::WaiterPtr& follower : followers) {
+    const auto rights = parts_.resources.access->RightsFor(*follower->update->request);
+    if (!rights.ok()) break;
+    members.push_back({*follower->update->change.value(), *rights,
+                       parts_.evaluation.FreshBlankPrefix(), parts_.evaluation.Limits(until)});
+    if (*rights != nullptr) Narrow((*rights)->limits, parts_.env.clock(), &members.back().limits);
+  }
+  DatasetWork<UpdateGroup> evaluate = [first = std::move(first), members = std::move(members)](
+                                          const DatasetView& content, const sparql::QueryLimits&) {
+    return EvaluateGroup(first, members, content.view, kGroupBytesMax);
+  };
+  return RunOverDataset<UpdateGroup>(parts_.env, parts_.resources.metrics, snapshot_->dataset,
+                                     parts_.evaluation.Limits(until), std::move(evaluate));
+}
+
+Task<std::optional<CrossShardUpdate::Response>> CrossShardUpdate::CommitGroup(
+    const Evaluated& first) {
+  if (first.encoded.size() > kGroupBytesMax) co_return std::nullopt;
+  std::vector<HotSubjects::WaiterPtr> followers = turn_.ClaimFollowers();
+  if (followers.empty()) co_return std::nullopt;
+  const StatusOr<UpdateGroup> group = co_await GroupWith(first, followers);
+  TouchedParts cut;
+  if (group.ok()) cut = PartsWithCounts(group->together, map_, group->counts.front());
+  // No update may be refused for what another one writes.
+  const bool fits =
+      group.ok() && CheckSizes(cut).ok() && parts_.check_room(group->together.effect.writes).ok();
+  for (const size_t joined = fits ? group->counts.size() - 1 : 0; followers.size() > joined;
+       followers.pop_back())
+    followers.back()->Release();
+  if (followers.empty()) co_return std::nullopt;
+
+  SIM_SOMETIMES(true, "updates-share-transaction");
+  Response response = co_await CommitParts(std::move(cut), OkStatus());
+  for (size_t i = 0; i < followers.size(); ++i) {
+    const QuadCounts& counts = group->counts[i + 1];
+    if (response.ok()) {
+      followers[i]->answer = CountsResponse(response->log_index(), counts.inserted, counts.deleted);
+    } else if (!absl::IsAborted(response.status())) {
+      followers[i]->answer = response;
+    }
+    followers[i]->Release();
+  }
+  co_return std::optional<Response>(std::move(response));
 }
 
 Task<StatusOr<proto::MutationResponse>> CrossShardUpdate::Commit(StatusOr<Evaluated> result) {
-  const proto::MutationRequest& request = *update_.request;
-  const Status status = result.status();
   if (std::exchange(generation_, parts_.shards.generation()) != parts_.shards.generation())
     map_ = parts_.shards.map();
   TouchedParts cut;
-  if (result.ok()) {
-    QR_CO_ASSIGN_OR_RETURN(cut, co_await Cut(*std::move(result)));
-  }
+  if (!result.ok()) co_return co_await CommitParts(std::move(cut), result.status());
+  std::optional<Response> shared = co_await CommitGroup(*result);
+  if (shared) co_return *std::move(shared);
+  const size_t written =
+      result->effect.writes.inserts.size() + result->effect.writes.deletes.size();
+  QR_CO_ASSIGN_OR_RETURN(cut, co_await Cut(*std::move(result)));
+  QR_CO_RETURN_IF_ERROR(CheckSizes(cut));
+  const bool changes_all = cut.inserted + cut.deleted == written;
+  Response response = co_await CommitParts(std::move(cut), OkStatus());
+  parts_.blind_writes.NoteAttempt(update_, changes_all && response.ok());
+  co_return response;
+}
+
+Status CrossShardUpdate::CheckSizes(const TouchedParts& cut) const {
+  for (const auto& [position, part] : cut.parts)
+    QR_RETURN_IF_ERROR(CheckPartSize(part.writes, parts_.transactions.options().part_bytes_max));
+  return OkStatus();
+}
+
+Task<CrossShardUpdate::Response> CrossShardUpdate::CommitParts(TouchedParts cut, Status status) {
+  const proto::MutationRequest& request = *update_.request;
   bool writes = false;
-  for (const auto& [position, part] : cut.parts) {
-    writes |= !part.writes.empty();
-    QR_CO_RETURN_IF_ERROR(CheckPartSize(part.writes, parts_.transactions.options().part_bytes_max));
-  }
+  for (const auto& [position, part] : cut.parts) writes |= !part.writes.empty();
   // An update that changes nothing was true at the snapshot. Only a session has to record it.
   if (!writes && !InSession(request)) co_return CountsResponse(snapshot_->at.value(), 0, 0);
   if (!writes) {

@@ -5,14 +5,19 @@
 #ifndef QUADRAFT_NODE_UPDATE_CROSS_SHARD_UPDATE_H_
 #define QUADRAFT_NODE_UPDATE_CROSS_SHARD_UPDATE_H_
 
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "core/txn/coordinator.h"
 #include "node/txn/read_snapshots.h"
 #include "node/txn/transactions.h"
+#include "node/update/blind_writes.h"
 #include "node/update/hot_subjects.h"
 #include "node/update/update_attempt.h"
+#include "node/update/update_group.h"
 #include "node/update/update_parts.h"
 
 namespace quadraft::node {
@@ -21,6 +26,8 @@ class CrossShardUpdate : public UpdateAttempt {
  public:
   // Up to this many shards that are only read log a prepare, too, so that one round is enough.
   static constexpr size_t kLoggedReadsMax = 4;
+  // In a large cluster, only the anchor's prepare lists more participants than this.
+  static constexpr size_t kListedParticipantsMax = 64;
 
   struct Parts {
     Env& env;
@@ -31,12 +38,17 @@ class CrossShardUpdate : public UpdateAttempt {
     // Draws the pauses between conflicts.
     Random& random;
     HotSubjects& hot_subjects;
+    BlindWrites& blind_writes;
+    UpdateEvaluation& evaluation;
+    const QueryResources& resources;
+    // Returns an error if a disk is too full for the writes.
+    std::function<Status(const txn::WriteSet&)> check_room;
   };
   CrossShardUpdate(Parts parts, PendingUpdate& update)
-      : parts_(parts),
+      : parts_(std::move(parts)),
         update_(update),
-        map_(parts.shards.map()),
-        generation_(parts.shards.generation()) {}
+        map_(parts_.shards.map()),
+        generation_(parts_.shards.generation()) {}
 
   std::optional<proto::MutationResponse> KnownAnswer() override;
   Task<StatusOr<DatasetView>> Begin() override;
@@ -44,6 +56,15 @@ class CrossShardUpdate : public UpdateAttempt {
   Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) override;
 
  private:
+  using Response = StatusOr<proto::MutationResponse>;
+
+  Task<StatusOr<UpdateGroup>> GroupWith(Evaluated first,
+                                        const std::vector<HotSubjects::WaiterPtr>& followers);
+  // Commits the update together with those that wait behind it. Returns nullopt if none can join.
+  Task<std::optional<Response>> CommitGroup(const Evaluated& first);
+  Status CheckSizes(const TouchedParts& cut) const;
+  // `status` is the outcome for the update's session.
+  Task<Response> CommitParts(TouchedParts cut, Status status);
   Task<StatusOr<TouchedParts>> Cut(Evaluated done);
   Task<txn::TransactionPlan> PlanOf(TouchedParts cut, txn::TransactionId id, std::string session);
 
@@ -59,7 +80,9 @@ class CrossShardUpdate : public UpdateAttempt {
   std::optional<txn::SessionResult> known_;
   // The longest pause before the next Begin. It doubles with each conflict.
   Duration pause_{0};
-  HotSubjects::Turn turn_{parts_.hot_subjects};
+  // The snapshot has no shard, and the leaders check the counts (blind_writes.h).
+  bool blind_ = false;
+  HotSubjects::Turn turn_{parts_.hot_subjects, update_};
 };
 
 }  // namespace quadraft::node

@@ -141,8 +141,9 @@ Task<Status> Mutations::Route(PendingUpdate& update) {
   const auto range = std::make_shared<std::optional<BucketRange>>();
   std::optional<ShardMap> map;
   if (IsPlainWriteSet(*update.request)) map = parts_.shards.map();
-  Closure find = [read_set, range, change, map = std::move(map), families = parts_.shards.partitioner().has_families()] {
-    *read_set = ReadSetOf(*change, families);
+  Closure find = [read_set, range, change, map = std::move(map), families = parts_.shards.partitioner().has_families(),
+                  shards = parts_.shards.size()] {
+    *read_set = ReadSetOf(*change, families, shards);
     if (!map || read_set->empty() || (read_set->front().subject && !families)) return;
     if (const auto position = OnlyPositionOf(change->request->write_set(), *map)) *range = map->RangeAt(*position);
   };
@@ -233,7 +234,11 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
                                       .transactions = transactions,
                                       .remote_shards = parts_.remote_shards,
                                       .random = pause_random_,
-                                      .hot_subjects = hot_subjects_};
+                                      .hot_subjects = hot_subjects_,
+                                      .blind_writes = blind_writes_,
+                                      .evaluation = evaluation_,
+                                      .resources = parts_.resources,
+                                      .check_room = [this](const txn::WriteSet& writes) { return CheckRoom(writes); }};
   return std::make_unique<CrossShardUpdate>(parts, update);
 }
 
@@ -309,9 +314,13 @@ StatusOr<DatasetView> Mutations::Authorize(const Change& change, DatasetView dat
 // An error that is an outcome of an update in a session is committed, too.
 Status Mutations::Admit(const PendingUpdate& update, const StatusOr<Evaluated>& result) const {
   if (!result.ok()) return InSession(*update.request) && IsOutcome(result.status()) ? OkStatus() : result.status();
-  if (result->effect.writes.inserts.empty() || !parts_.resources.check_room) return OkStatus();
   if (update.route == UpdateRoute::kOneShard && QR_MUTANT("shard-update-ignores-full-disk")) return OkStatus();
-  return parts_.shards.elastic() ? CheckRoomOfShards(result->effect.writes.inserts) : parts_.resources.check_room();
+  return CheckRoom(result->effect.writes);
+}
+
+Status Mutations::CheckRoom(const txn::WriteSet& writes) const {
+  if (writes.inserts.empty() || !parts_.resources.check_room) return OkStatus();
+  return parts_.shards.elastic() ? CheckRoomOfShards(writes.inserts) : parts_.resources.check_room();
 }
 
 // An abridged update lies in one shard, so any of its quads leads to that shard.

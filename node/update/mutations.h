@@ -36,6 +36,7 @@
 #include "node/shard/disk_space.h"
 #include "node/txn/read_snapshots.h"
 #include "node/txn/transactions.h"
+#include "node/update/blind_writes.h"
 #include "node/update/hot_subjects.h"
 #include "node/update/update_attempt.h"
 #include "node/update/update_forwarding.h"
@@ -93,6 +94,7 @@ class Mutations {
   // Returns `dataset` with the rights of the update's user.
   StatusOr<DatasetView> Authorize(const Change& change, DatasetView dataset) const;
   Status Admit(const PendingUpdate& update, const StatusOr<Evaluated>& result) const;
+  Status CheckRoom(const txn::WriteSet& writes) const;
   Status CheckRoomOfShards(const std::vector<rdf::Quad>& inserts) const;
   MonotonicTime Now() const { return parts_.env.clock().Now(); }
 
@@ -101,6 +103,7 @@ class Mutations {
   UpdateForwarding forwarding_;
   Random& pause_random_;
   HotSubjects hot_subjects_{parts_.env};
+  BlindWrites blind_writes_{parts_.env.clock(), parts_.shards};
   bool triple_terms_known_ = false;
   size_t evaluating_ = 0;
 };

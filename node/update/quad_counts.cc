@@ -8,6 +8,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/functional/function_ref.h"
+#include "node/shard/quad_lookup.h"
 #include "node/update/clear_update.h"
 #include "sparql/exec/context.h"
 #include "sparql/gather/id_patterns.h"
@@ -19,47 +20,6 @@ namespace {
 
 // How many quads are looked up between two checks of the limits.
 constexpr uint64_t kQuadsBetweenChecks = 1024;
-
-StatusOr<std::optional<TermId>> IdOf(const store::ReadView& view, const rdf::Term& term) {
-  if (const auto id = store::InlineId(term)) return id;
-  return view.Find(term);
-}
-
-// Looks up many quads. It remembers the last one, because neighbours share most of their terms.
-class Lookup {
- public:
-  Lookup(const store::ReadView& view, const sparql::QueryLimits& limits)
-      : view_(view), limits_(limits) {}
-
-  StatusOr<bool> IsThere(const rdf::Quad& quad) {
-    if (++looked_up_ % kQuadsBetweenChecks == 0)
-      QR_RETURN_IF_ERROR(sparql::CheckInterrupted(limits_));
-    const rdf::Term* const terms[] = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
-    std::vector<TermId> ids(4);
-    for (size_t i = 0; i < 4; ++i) {
-      if (!known_[i] || last_[i] != *terms[i]) {
-        QR_ASSIGN_OR_RETURN(ids_[i], IdOf(view_, *terms[i]));
-        last_[i] = *terms[i];
-        known_[i] = true;
-      }
-      if (!ids_[i]) return false;
-      ids[i] = *ids_[i];
-    }
-    store::ColumnBatch batch;
-    const auto scan =
-        view_.Scan({.permutation = store::Permutation::kSpog, .prefix = std::move(ids)});
-    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
-    return rows > 0;
-  }
-
- private:
-  const store::ReadView& view_;
-  const sparql::QueryLimits& limits_;
-  uint64_t looked_up_ = 0;
-  rdf::Term last_[4];
-  std::optional<TermId> ids_[4];
-  bool known_[4] = {};
-};
 
 StatusOr<uint64_t> CountRows(const store::ReadView& view, std::vector<TermId> graph,
                              const sparql::QueryLimits& limits) {
@@ -78,7 +38,7 @@ StatusOr<uint64_t> CountCleared(const store::ReadView& view, const txn::GraphCle
                                 const sparql::QueryLimits& limits) {
   using Target = txn::GraphClear::Target;
   if (clear.target == Target::kGraph) {
-    QR_ASSIGN_OR_RETURN(const auto graph, IdOf(view, clear.graph));
+    QR_ASSIGN_OR_RETURN(const auto graph, FindTermId(view, clear.graph));
     return graph ? CountRows(view, {*graph}, limits) : StatusOr<uint64_t>(uint64_t{0});
   }
   QR_ASSIGN_OR_RETURN(const uint64_t all, CountRows(view, {}, limits));
@@ -147,8 +107,10 @@ StatusOr<QuadCounts> CountChanges(const Evaluated& evaluated, const store::ReadV
   if (evaluated.clear) {
     QR_ASSIGN_OR_RETURN(cleared, CountCleared(view, *evaluated.clear, limits));
   }
-  Lookup lookup(view, limits);
-  return Tally(evaluated, cleared, [&](size_t number) {
+  QuadLookup lookup(view);
+  return Tally(evaluated, cleared, [&](size_t number) -> StatusOr<bool> {
+    if ((number + 1) % kQuadsBetweenChecks == 0)
+      QR_RETURN_IF_ERROR(sparql::CheckInterrupted(limits));
     return lookup.IsThere(WrittenQuad(evaluated.effect.writes, number));
   });
 }

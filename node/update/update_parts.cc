@@ -18,7 +18,8 @@ namespace {
 // or are not all known beforehand.
 class LookedAtSubjects {
  public:
-  explicit LookedAtSubjects(bool with_predicates) : with_predicates_(with_predicates) {}
+  LookedAtSubjects(bool with_predicates, size_t subjects_max)
+      : with_predicates_(with_predicates), subjects_max_(subjects_max) {}
 
   bool AddChange(const Change& change) {
     const std::string& added = change.request->write_set();
@@ -36,7 +37,7 @@ class LookedAtSubjects {
     if (with_predicates_ && predicate != nullptr) named = *predicate;
     if (reads_.empty() || reads_.back().subject != *subject || reads_.back().predicate != named)
       reads_.push_back({.subject = *subject, .predicate = std::move(named)});
-    return reads_.size() <= kReadSetSubjectsMax;
+    return reads_.size() <= subjects_max_;
   }
 
   bool AddOperation(const sparql::UpdateOperation& operation) {
@@ -74,8 +75,11 @@ class LookedAtSubjects {
   }
 
   const bool with_predicates_;
+  const size_t subjects_max_;
   std::vector<txn::ReadPattern> reads_;
 };
+
+}  // namespace
 
 TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
                              QuadCounts counts) {
@@ -107,13 +111,11 @@ TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
   return out;
 }
 
-}  // namespace
-
-std::vector<txn::ReadPattern> ReadSetOf(const Change& change, bool with_predicates) {
+std::vector<txn::ReadPattern> ReadSetOf(const Change& change, bool with_predicates, size_t shards) {
   if (change.clear || change.request->has_condition()) return WholeDataset();
-  LookedAtSubjects subjects(with_predicates);
+  LookedAtSubjects subjects(with_predicates, std::max(kReadSetSubjectsMax, shards));
   if (subjects.AddChange(change)) return subjects.Take();
-  return with_predicates ? ReadSetOf(change) : WholeDataset();
+  return with_predicates ? ReadSetOf(change, false, shards) : WholeDataset();
 }
 
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,

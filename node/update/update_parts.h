@@ -44,7 +44,8 @@ struct TouchedParts {
 
 // Returns patterns that cover every quad that the evaluation of `change` reads. Their predicates
 // narrow the shards only if the partitioner has families.
-std::vector<txn::ReadPattern> ReadSetOf(const Change& change, bool with_predicates = false);
+std::vector<txn::ReadPattern> ReadSetOf(const Change& change, bool with_predicates = false,
+                                        size_t shards = 1);
 
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
                                    const store::ReadView& view);
@@ -55,6 +56,9 @@ StatusOr<TouchedParts> CutIntoTouchedParts(const Evaluated& evaluated, const Sha
 // shard does not answer in time.
 Task<StatusOr<TouchedParts>> CutOverShards(Evaluated evaluated, ShardMap shards,
                                            sparql::GatherOptions options);
+
+// The same for an update whose counts are known.
+TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards, QuadCounts counts);
 
 // Returns an error that clients get as 413 if the encoded `writes` for one shard are too long.
 Status CheckPartSize(std::string_view writes, size_t bytes_max);

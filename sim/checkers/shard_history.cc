@@ -170,10 +170,13 @@ Status ShardHistory::OnTransaction(const txn::TransactionEntry& entry,
     std::vector<std::string_view> writes;
     const Open open = std::move(found->second);
     open_.erase(found);
+    bool reads = false, in_session = false;
     for (const auto& [range, prepare] : open.prepares) {
+      reads |= !prepare.reads.empty() || prepare.head.mode == txn::CommitMode::kByDecision;
+      in_session |= !prepare.session.empty();
       if (!prepare.writes.empty()) writes.push_back(prepare.writes);
     }
-    return Commit(open.place, writes);
+    return Commit(open.place, writes, reads && !in_session);
   };
   if (const auto* prepare = std::get_if<txn::Prepare>(&entry)) {
     if (!fresh || applied.fact.status != txn::TransactionStatus::kPrepared) return OkStatus();
@@ -181,7 +184,9 @@ Status ShardHistory::OnTransaction(const txn::TransactionEntry& entry,
     Open& open = found->second;
     open.prepares.emplace(prepare->range, *prepare);
     open.timestamp = std::max(open.timestamp, prepare->timestamp);
-    const bool all = open.prepares.size() == prepare->head.participants.size();
+    const auto anchor = open.prepares.find(prepare->head.anchor);
+    const bool all = anchor != open.prepares.end() &&
+                     open.prepares.size() == anchor->second.head.participants.size();
     if (all) open.place = PlaceAt(open.timestamp);
     return all && prepare->head.mode == txn::CommitMode::kParallel ? commit(found) : OkStatus();
   }
@@ -198,7 +203,8 @@ Status ShardHistory::OnTransaction(const txn::TransactionEntry& entry,
   return commit(found);
 }
 
-Status ShardHistory::Commit(LogIndex place, const std::vector<std::string_view>& encoded) {
+Status ShardHistory::Commit(LogIndex place, const std::vector<std::string_view>& encoded,
+                            bool shareable) {
   txn::WriteSet all;
   for (const std::string_view one : encoded) {
     QR_ASSIGN_OR_RETURN(txn::WriteSet writes, Decode(one));
@@ -212,6 +218,7 @@ Status ShardHistory::Commit(LogIndex place, const std::vector<std::string_view>&
   });
   Entry& done = versions_[place];
   Do(all, &done);
+  if (shareable && done.marks.empty()) shareable_[place] = all.inserts.size() + all.deletes.size();
   return Tell(place, done);
 }
 
@@ -235,6 +242,8 @@ std::string ShardHistory::Contradiction(uint64_t place, uint64_t inserted, uint6
   for (auto it = versions_.lower_bound(LogIndex(place << kPlaceBits));
        it != versions_.end() && it->first < end; ++it) {
     if (inserted == it->second.inserted.size() && deleted == it->second.erased.size()) return "";
+    const auto shared = shareable_.find(it->first);
+    if (shared != shareable_.end() && inserted + deleted <= shared->second) return "";
     StrAppend(&there, there.empty() ? "" : "; ", it->second.inserted.size(), " inserted and ",
               it->second.erased.size(), " deleted");
   }

@@ -75,7 +75,8 @@ class ShardHistory : public Checker, public History {
   Status OnTransaction(const txn::TransactionEntry& entry,
                        const txn::TransactionTable::Applied& applied, bool fresh);
   LogIndex PlaceAt(Timestamp at) { return LogIndex((at.value() << kPlaceBits) + places_[at]++); }
-  Status Commit(LogIndex place, const std::vector<std::string_view>& writes);
+  Status Commit(LogIndex place, const std::vector<std::string_view>& writes,
+                bool shareable = false);
 
   const RaftOf raft_of_;
   // The first is the system group.
@@ -88,6 +89,9 @@ class ShardHistory : public Checker, public History {
   bool grown_ = false;
   std::map<LogIndex, Entry> versions_;
   std::map<Timestamp, uint64_t> places_;  // Given so far.
+  // The versions that several updates may share (node/update/update_group.h), with the number of
+  // quads that each writes. They read, and have neither a session nor a mark.
+  std::map<LogIndex, uint64_t> shareable_;
   std::map<txn::TransactionId, Open> open_;
 };
 

@@ -55,6 +55,8 @@ Task<void> SetWorkload::Add(Client& client) {
     StrAppend(&text, "GRAPH <urn:set:g", v % options_.graphs, "> { <", kElement, v,
               "> <urn:in> <urn:set> } ");
   }
+  // This quad is there already from the second time on, and must not be counted then.
+  if (first % 8 == 7) text += "GRAPH <urn:set:again> { <urn:set:again> <urn:again> 1 } ";
   client.Invoke("add", Value::Int(first));
   const Answer answer = co_await client.Update(text + "}");
   client.Complete(answer.outcome, Value::Int(first));

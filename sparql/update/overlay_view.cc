@@ -14,6 +14,7 @@ using Rows = OverlayView::Rows;
 
 // Sequences from here on are never the dictionary's.
 constexpr uint64_t kOverlaySequence = uint64_t{1} << (store::kIdValueBits - store::kBucketBits - 1);
+constexpr uint64_t kFirstNumberBeneath = kOverlaySequence / 2;
 
 bool IsOverlayId(TermId id) {
   const store::IdTag tag = store::TagOf(id);
@@ -161,6 +162,12 @@ class MergedScan : public store::QuadScan {
 
 }  // namespace
 
+OverlayTerms OverlayTerms::Beneath(std::shared_ptr<const store::ReadView> base) {
+  OverlayTerms terms(std::move(base));
+  terms.first_number_ = kFirstNumberBeneath;
+  return terms;
+}
+
 StatusOr<std::optional<TermId>> OverlayTerms::Find(const rdf::Term& term) const {
   // The overlay's own ids come first: the dictionary is shared, and may learn a term at any time.
   if (!ids_.empty()) {
@@ -173,7 +180,7 @@ StatusOr<std::optional<TermId>> OverlayTerms::Find(const rdf::Term& term) const 
 StatusOr<TermId> OverlayTerms::Intern(const rdf::Term& term) {
   QR_ASSIGN_OR_RETURN(const std::optional<TermId> known, Find(term));
   if (known.has_value()) return *known;
-  const TermId id = OverlayId(term.kind, terms_.size());
+  const TermId id = OverlayId(term.kind, first_number_ + terms_.size());
   terms_.push_back(term);
   ids_.emplace(rdf::EncodeTerm(term), id);
   return id;
@@ -181,7 +188,8 @@ StatusOr<TermId> OverlayTerms::Intern(const rdf::Term& term) {
 
 StatusOr<rdf::Term> OverlayTerms::Lookup(TermId id) const {
   if (!IsOverlayId(id)) return base_->Lookup(id);
-  const uint64_t number = store::IdValueOf(id) & (kOverlaySequence - 1);
+  const uint64_t number = (store::IdValueOf(id) & (kOverlaySequence - 1)) - first_number_;
+  if (number >= kFirstNumberBeneath) return base_->Lookup(id);
   if (number >= terms_.size()) return DataLoss("no term has the id ", id);
   return terms_[number];
 }

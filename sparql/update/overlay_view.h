@@ -28,6 +28,8 @@ namespace quadraft::sparql {
 class OverlayTerms {
  public:
   explicit OverlayTerms(std::shared_ptr<const store::ReadView> base) : base_(std::move(base)) {}
+  // Returns terms for a view that ordinary overlays may lie on, because their ids stay apart.
+  static OverlayTerms Beneath(std::shared_ptr<const store::ReadView> base);
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const;
   StatusOr<TermId> Intern(const rdf::Term& term);  // Find, or a new id.
   StatusOr<rdf::Term> Lookup(TermId id) const;
@@ -37,6 +39,7 @@ class OverlayTerms {
 
  private:
   const std::shared_ptr<const store::ReadView> base_;
+  uint64_t first_number_ = 0;
   std::vector<rdf::Term> terms_;                  // By number; an id holds the number.
   absl::flat_hash_map<std::string, TermId> ids_;  // By EncodeTerm; never iterated.
 };

@@ -49,6 +49,8 @@ TEST(ExplorerTest, TwoOperationsAndWhatMayGoWrong) {
   }
 }
 
+TEST(ExplorerTest, AbridgedHeads) { ExpectRight("X:C:w=abc forget=1 dead=1"); }
+
 TEST(ExplorerTest, SomeOfThreeOperations) {
   constexpr size_t kStride = 197;
   const std::vector<std::string> scopes = AllScopes(3);

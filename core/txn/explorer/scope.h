@@ -10,7 +10,8 @@
 //   W  an update of one shard
 //   R  a read of one shard's latest state
 //   S  a read of a snapshot
-//   C  a transaction whose read-only shards confirm, so that its anchor decides
+//   C  a transaction whose read-only shards confirm, so that its anchor decides; with three
+//      participants its heads are abridged
 //   P  a transaction whose read-only shards log their reads, so that it commits in parallel
 // The settings are members of Scope. Each is 0 or 1 unless its comment says otherwise.
 //

@@ -228,6 +228,11 @@ void World::DeliverFacts(Step* step, int operation) {
         std::optional<ShardAnswer> answer =
             Participant::KnownAnswer(step->shard(owner).table, request);
         if (request.kind == ShardRequest::Kind::kSettle) {
+          for (const auto& shard : step->world.shards) {
+            if (const auto open = shard->table.FindPrepared(request.id);
+                open && open->head.abridged)
+              step->Violate("the anchor may forget a commit that a participant has not applied");
+          }
           if (scope_.forget > 0) Handle(&step->Change(owner), request);
           answer = {ShardAnswer::Kind::kNoted, request.to, request.id, {}};
         }
@@ -247,6 +252,16 @@ void World::DeliverFacts(Step* step, int operation) {
   };
   ask(&OperationState::coordinator);
   ask(&OperationState::recovery);
+  // A recovery from an abridged head leaves participants out, whose leaders then begin their own.
+  for (size_t i = 0; i < step->world.shards.size(); ++i) {
+    const OperationState& state = step->operation(operation);
+    if (!state.recovery || !state.recovery->done()) break;
+    const auto left =
+        step->shard(static_cast<int>(i)).table.FindPrepared(IdOf(operation, state.grant));
+    if (left == nullptr || !left->head.abridged) continue;
+    step->ChangeOperation(operation).recovery.emplace(left->head);
+    ask(&OperationState::recovery);
+  }
   const OperationState& now = step->operation(operation);
   if (now.phase != Phase::kCommitting || !now.coordinator) return;
   const TransactionStatus outcome = now.coordinator->outcome().status;

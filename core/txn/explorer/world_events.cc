@@ -358,9 +358,9 @@ void World::StartCommit(Step* step, int operation, uint8_t map) const {
   }
   state.phase = Phase::kCommitting;
   state.map = map;
-  state.coordinator.emplace(TransactionPlan::Make(
+  state.coordinator.emplace(TransactionPlan::MakeAbridged(
       IdOf(operation, state.grant), parallel ? CommitMode::kParallel : CommitMode::kByDecision,
-      anchor, std::move(prepares), std::move(confirms)));
+      anchor, std::move(prepares), std::move(confirms), parallel ? kParticipantsMax : 2));
 }
 
 // A request may reach any shard that has ever owned the first bucket of its range.

@@ -1,0 +1,93 @@
+#include "node/update/update_group.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "node/auth/access.h"
+#include "sparql/update/overlay_view.h"
+#include "sparql/update/read_patterns.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr size_t kGroupedRequestBytesMax = 16u << 10;
+
+class GroupBuilder {
+ public:
+  explicit GroupBuilder(std::shared_ptr<const store::ReadView> base)
+      : terms_(sparql::OverlayTerms::Beneath(std::move(base))) {}
+
+  // Returns the data as the updates so far have left it.
+  std::shared_ptr<const store::ReadView> view() const {
+    if (QR_MUTANT("group-member-sees-only-the-snapshot")) return terms_.base();
+    return view_;
+  }
+  bool HasRoomFor(const Evaluated& one, size_t bytes_max) const {
+    return bytes_ + one.encoded.size() <= bytes_max &&
+           group_.together.effect.reads.size() + one.effect.reads.size() <=
+               sparql::kReadPatternsMax;
+  }
+
+  Status Add(const Evaluated& one) {
+    bytes_ += one.encoded.size();
+    QR_ASSIGN_OR_RETURN(group_.counts.emplace_back(), CountChanges(one, *view_, {}));
+    for (const rdf::Quad& quad : one.effect.writes.deletes)
+      QR_RETURN_IF_ERROR(writes_.Delete(quad));
+    for (const rdf::Quad& quad : one.effect.writes.inserts)
+      QR_RETURN_IF_ERROR(writes_.Insert(quad));
+    for (const auto* change : writes_.TakeChanged())
+      QR_RETURN_IF_ERROR(view_->Apply(*change, &terms_));
+    std::vector<txn::ReadPattern>& reads = group_.together.effect.reads;
+    for (const txn::ReadPattern& read : one.effect.reads) {
+      if (!HasPattern(reads, read)) reads.push_back(read);
+    }
+    return OkStatus();
+  }
+
+  UpdateGroup Take() {
+    group_.together.effect.writes = writes_.Take();
+    return std::move(group_);
+  }
+
+ private:
+  sparql::OverlayTerms terms_;
+  const std::shared_ptr<sparql::OverlayView> view_ = std::make_shared<sparql::OverlayView>(&terms_);
+  // HasRoomFor bounds the writes.
+  sparql::NetWrites writes_{SIZE_MAX};
+  size_t bytes_ = 0;
+  UpdateGroup group_;
+};
+
+}  // namespace
+
+// A prepare records the outcome of only one session, and a condition needs the dataset's digest.
+bool MayJoinGroup(const Change& change) {
+  const proto::MutationRequest& request = *change.request;
+  return !change.clear && !change.fetched && !request.has_session() && !request.has_condition() &&
+         request.update().size() + request.write_set().size() <= kGroupedRequestBytesMax;
+}
+
+StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<GroupMember>& members,
+                                    std::shared_ptr<const store::ReadView> view, size_t bytes_max) {
+  GroupBuilder group(std::move(view));
+  QR_RETURN_IF_ERROR(group.Add(first));
+  for (const GroupMember& member : members) {
+    DatasetView dataset{.view = group.view(), .exact = false};
+    if (member.rights != nullptr) dataset = RestrictTo(std::move(dataset), member.rights);
+    const StatusOr<Evaluated> one =
+        EvaluateChange(*member.change, dataset, member.blank_prefix, member.limits);
+    if (!one.ok() || !group.HasRoomFor(*one, bytes_max)) break;
+    QR_RETURN_IF_ERROR(group.Add(*one));
+  }
+  return group.Take();
+}
+
+bool HasPattern(const std::vector<txn::ReadPattern>& patterns, const txn::ReadPattern& pattern) {
+  return std::ranges::any_of(patterns, [&pattern](const txn::ReadPattern& one) {
+    return one.subject == pattern.subject && one.predicate == pattern.predicate &&
+           one.object == pattern.object && one.graph == pattern.graph;
+  });
+}
+
+}  // namespace quadraft::node
