@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "node/placement/recovered_replica.h"
 #include "node/placement/recovery_records.h"
@@ -78,6 +79,27 @@ void AddFactsOfStates(const Shards& shards, GroupId lost, const BucketRange& buc
   }
 }
 
+// Adds the commits of `buckets` that the replicas of other groups have logged and not applied. Such a
+// shard may have lost its majority too, and its own recovery will then apply them.
+void AddUnappliedCommits(const PlacementContext& context, GroupId lost, const BucketRange& buckets,
+                         TransactionTraces* traces) {
+  for (const Shards::Part& part : context.shards.all()) {
+    const Shard& shard = *part.shard;
+    if (!shard.is_local() || shard.group() == lost) continue;
+    TransactionTraces logged;
+    DescribeRemains(context.replicas.raft(shard.group()), shard.state(), part.buckets, &logged);
+    for (const auto& [id, one] : logged) {
+      const std::optional<Timestamp> at = one.CommittedAt();
+      if (!at || !one.Involves(buckets)) continue;
+      // The majority of an anchor may still replace its decision. Other shards only copy it.
+      if (one.head.anchor == part.buckets && context.shards.CheckMajority(part.id).ok()) continue;
+      TransactionTrace& trace = TraceOf(one.head, traces);
+      trace.Note(part.buckets.begin, {txn::TransactionStatus::kCommitted, *at});
+      if (trace.subjects.empty()) trace.subjects = one.subjects;
+    }
+  }
+}
+
 }  // namespace
 
 struct ShardRecovery::Round {
@@ -142,6 +164,8 @@ StatusOr<proto::LossAnswer> ShardRecovery::Answer(const proto::LossInquiry& inqu
   journal_.Collect(buckets, Timestamp(inquiry.from()), &traces);
   for (const GroupId other : journal_.Remembered(buckets, Timestamp(inquiry.from())))
     answer.add_remembered(other.value());
+  if (!QR_MUTANT("recovery-ignores-other-log-tails"))
+    AddUnappliedCommits(context_, group, buckets, &traces);
   AddFactsOfStates(context_.shards, group, buckets, &traces);
   complete &= EncodeTraces(traces, answer.mutable_traces());
   answer.set_truncated(!complete);
