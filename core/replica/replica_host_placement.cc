@@ -47,7 +47,9 @@ std::optional<NodeId> ReplicaHost::Successor(GroupId group, const raft::NodeSet&
     const bool silent = raft.quiesced() ? shared_.monitor.Of(peer.node) != raft::Health::kAlive
                                         : peer.last_heard + options_.raft.check_quorum_timeout_min < now;
     if (!can || silent) continue;
-    const bool near = raft.log().last_index().value() - peer.match.value() <= options_.promotion_lag_max;
+    // A group that has just woken counts a dead member as heard, and a short log makes it seem near.
+    const bool near = peer.state == raft::ProgressState::kReplicate &&
+                      raft.log().last_index().value() - peer.match.value() <= options_.promotion_lag_max;
     best = std::max(best, std::optional(std::tuple(near, shared_.monitor.PriorityOf(peer.node), peer.match, peer.node)));
   }
   if (!best) return std::nullopt;

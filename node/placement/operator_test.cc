@@ -267,6 +267,28 @@ TEST_F(FillingNodeTest, FullNodeHandsOverRefusesClientsAndCanBeDecommissioned) {
       seconds(60)));
 }
 
+TEST(MoveOfLeaderTest, PassesOverADeadVoterWithAHigherPriority) {
+  constexpr NodeId kDead{1};
+  ElasticCluster cluster(/*seed=*/1, {.shards = 1}, [kDead](NodeId id, NodeOptions* options) {
+    if (id == kDead) options->replica.raft.priority = raft::kPriorityDefault + 1;
+    options->replica.raft.quiesce_after = milliseconds(20);
+  });
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  const placement::ShardRow row = cluster.directory().shards.front();
+  ASSERT_TRUE(row.HasVoter(kDead));
+  cluster.world().RunFor(seconds(5));
+  cluster.process(kDead).Crash(sim::CrashKind::kKill);
+  cluster.world().RunFor(seconds(10));
+  const NodeId leader =
+      cluster.node(row.voters.back())->replicas().leader(row.group).value_or(NodeId{});
+  replica::ReplicaHost& replicas = cluster.node(leader)->replicas();
+  // A read wakes the group.
+  replicas.ReadBarrier(
+      row.group, [](const Status&) {}, MonotonicTime::max());
+  cluster.world().RunFor(milliseconds(1));
+  EXPECT_NE(replicas.Successor(row.group, {}).value_or(kDead), kDead);
+}
+
 class DepartedNodeTest : public testing::Test {
  protected:
   static constexpr NodeId kStays{1}, kLeaves{4};
