@@ -5,7 +5,8 @@
 //
 // All members are asked at once and need not agree, so this works without a quorum, and a dead node
 // costs kAskTimeout. Only one round of requests runs at a time, however many clients ask, and its
-// answers serve all of them for kSharedFor. In a large cluster, the learners whose recent reports the system leader has are not asked.
+// answers serve all of them for kSharedFor. In a large cluster, the learners whose recent reports
+// the system leader has are not asked.
 //
 // To report something new, add a field to proto::NodeReport, fill it in Report, and show it in
 // AppendReport (cluster_view.cc). Use this on the event loop only.

@@ -205,7 +205,8 @@ NodeId Balancer::EmptiedNode() const {
   for (const auto& entry : directory.nodes) {
     const NodeId node = entry.first;
     if (!directory.IsEmptied(node) || !context_.system().configuration().IsLearner(node)) continue;
-    // A live node stays until it has deleted its replicas, since it learns nothing afterwards. One that cannot write never gets that far.
+    // A live node stays until it has deleted its replicas, since it learns nothing afterwards. One
+    // that cannot write never gets that far.
     const bool live = reports_.LivenessOf(node) == placement::Liveness::kLive;
     if (!live || reports_.Of(node)->replicas().empty() || reports_.Of(node)->disk_exhausted())
       return node;

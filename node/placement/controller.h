@@ -92,9 +92,11 @@ class PlacementController {
   // Returns what the leader answered to this node's last report, or zeros if that was long ago.
   const PlacementSummary& summary() const;
 
-  // In a large cluster, each report to the leader carries the encoded NodeReport that `make` returns.
+  // In a large cluster, each report to the leader carries the encoded NodeReport that `make`
+  // returns.
   void ForwardNodeReports(std::function<std::string()> make);
-  // Returns those of the last two intervals as encoded NodeReports, or none if this node does not lead.
+  // Returns those of the last two intervals as encoded NodeReports, or none if this node does not
+  // lead.
   std::string RecentNodeReports() const;
 
   // Runs an operator's command at the leader of the system group, and returns its answer as JSON.

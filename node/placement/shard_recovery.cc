@@ -79,8 +79,8 @@ void AddFactsOfStates(const Shards& shards, GroupId lost, const BucketRange& buc
   }
 }
 
-// Adds the commits of `buckets` that the replicas of other groups have logged and not applied. Such a
-// shard may have lost its majority too, and its own recovery will then apply them.
+// Adds the commits of `buckets` that the replicas of other groups have logged and not applied. Such
+// a shard may have lost its majority too, and its own recovery will then apply them.
 void AddUnappliedCommits(const PlacementContext& context, GroupId lost, const BucketRange& buckets,
                          TransactionTraces* traces) {
   for (const Shards::Part& part : context.shards.all()) {

@@ -55,7 +55,8 @@ class DiskGuard {
   Status CheckRoom() const;
 
   // In an elastic cluster only the nodes of a shard decide whether it takes more data: its leader
-  // and a majority of its voters need room. That holds for every shard while AllHaveRoom. The error is Unavailable if only the leader lacks room, because it is about to hand over.
+  // and a majority of its voters need room. That holds for every shard while AllHaveRoom. The error
+  // is Unavailable if only the leader lacks room, because it is about to hand over.
   bool AllHaveRoom() const;
   Status CheckRoomOf(ShardId shard, const std::vector<NodeId>& voters,
                      std::optional<NodeId> leader) const;

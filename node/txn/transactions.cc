@@ -21,9 +21,9 @@ Task<StatusOr<txn::ShardAnswer>> AnswerWithConflict(txn::ShardRequest request) {
   co_return txn::ShardAnswer{txn::ShardAnswer::Kind::kConflict, request.to, request.id, {}};
 }
 
-// A returning node may order a decision, or call a commit settled, because of what the lost group of
-// a recovered shard has told it. So a leader ends a transaction from before that only when its own
-// recovery of the transaction says so.
+// A returning node may order a decision, or call a commit settled, because of what the lost group
+// of a recovered shard has told it. So a leader ends a transaction from before that only when its
+// own recovery of the transaction says so.
 bool MayRestOnLostGroup(const txn::ShardRequest& request, const Shards& shards) {
   const bool settles = request.kind == txn::ShardRequest::Kind::kSettle;
   if ((request.kind != txn::ShardRequest::Kind::kDecide && !settles) || !shards.elastic() ||
@@ -197,8 +197,9 @@ Task<void> Transactions::Ask(RunPtr run, txn::ShardRequest request) {
     // A late answer may come from the lost group of a shard that was recovered during the call.
     const bool current = recovered == LastRecoveryIn(shards_.system().state().records()) ||
                          QR_MUTANT("late-answer-of-lost-group");
-    // A recovered shard turns away the commit of a prepare that it has lost. The request is repeated
-    // after a pause, because a local answer would otherwise keep the event loop busy for ever.
+    // A recovered shard turns away the commit of a prepare that it has lost. The request is
+    // repeated after a pause, because a local answer would otherwise keep the event loop busy for
+    // ever.
     const bool turned_away = answer.ok() && request.prepare == nullptr &&
                              answer->kind == txn::ShardAnswer::Kind::kConflict;
     if (answer.ok() && current && !turned_away) {

@@ -155,7 +155,8 @@ Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(TouchedParts cut, txn::Trans
     std::sort(prepares.begin(), prepares.end(),
               [](const txn::Prepare& a, const txn::Prepare& b) { return a.range < b.range; });
   }
-  // Local reads need whole lists to hide partial commits, which only a node with all shards promises.
+  // Local reads need whole lists to hide partial commits, which only a node with all shards
+  // promises.
   size_t listed_max =
       parts_.shards.has_many_nodes() ? kListedParticipantsMax : txn::kParticipantsMax;
   if (prepares.size() > 3 && parts_.shards.elastic() && SIM_MAYBE("heads-abridged")) listed_max = 3;

@@ -25,7 +25,8 @@ bool IsGroupable(const PendingUpdate& update) {
   return update.change && update.change->ok() && MayJoinGroup(***update.change);
 }
 
-// A claimed update waits for as long as `first` may take. Only a user's update refreshes the accounts.
+// A claimed update waits for as long as `first` may take. Only a user's update refreshes the
+// accounts.
 bool MayFollow(const PendingUpdate& first, const PendingUpdate& next) {
   const auto is_read = [&first](const txn::ReadPattern& read) {
     return HasPattern(first.read_set, read);
@@ -81,8 +82,10 @@ Task<bool> HotSubjects::Turn::Await(bool has_conflicted) {
   // At least half of the client's time is left for the transaction itself.
   MonotonicTime until = clock.Now() + std::min(kWaitMax, (update_.deadline - clock.Now()) / 2);
   self_->update = &update_;
-  while (self_->claimed || (!self_->answer && !is_first() && clock.Now() < until))
-    co_await self_->wakeup.Until(self_->claimed ? MonotonicTime::max() : until);
+  while (self_->claimed || (!self_->answer && !is_first() && clock.Now() < until)) {
+    const MonotonicTime wakes = self_->claimed ? MonotonicTime::max() : until;
+    co_await self_->wakeup.Until(wakes);
+  }
   self_->update = nullptr;
   if (self_->answer || !is_first()) co_return was_open;
 

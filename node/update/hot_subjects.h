@@ -60,7 +60,8 @@ class HotSubjects {
     // Call this before asking for a snapshot. It notes the updates that wait now, because a later
     // one must come after commits that the snapshot may lack.
     void NoteFollowers();
-    // Claims those of them that still wait and can share the snapshot. The caller must release each.
+    // Claims those of them that still wait and can share the snapshot. The caller must release
+    // each.
     std::vector<WaiterPtr> ClaimFollowers();
 
    private:
