@@ -81,7 +81,11 @@ class CrossShardUpdateTest : public testing::TestWithParam<uint64_t> {
         nlohmann::json::parse(cluster_.Update(node_, StrCat(verb, " DATA { ", quads, " }"))->body);
     return StrCat("+", body.at("inserted").dump(), "-", body.at("deleted").dump());
   }
-  uint64_t Reads() { return cluster_.node(node_)->shards()[0].reads(); }
+  uint64_t Reads() {
+    uint64_t reads = 0;
+    for (const NodeId id : cluster_.Running()) reads += cluster_.node(id)->shards()[0].reads();
+    return reads;
+  }
 
   const NodeId node_{GetParam()};
   ElasticCluster cluster_{/*seed=*/1, {.shards = 2, .empty_node = NodeId{4}}};
@@ -120,7 +124,8 @@ TEST_P(CrossShardUpdateTest, CountsAreExactWhenABlindWriteGuessesWrongly) {
       reads = Reads();
       EXPECT_EQ(CountsOf("INSERT", Pair(StrCat(next), StrCat(next))), "+2-0");
     }
-    EXPECT_EQ(Reads(), reads);
+    // Only a node that holds the shards skips the read.
+    EXPECT_EQ(Reads() == reads, cluster_.node(node_)->shards()[0].is_local());
   };
   begin_run();
   EXPECT_EQ(CountsOf("INSERT", Pair("0", "-1")), "+1-0");
