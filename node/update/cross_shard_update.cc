@@ -159,7 +159,9 @@ Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(TouchedParts cut, txn::Trans
   // promises.
   size_t listed_max =
       parts_.shards.has_many_nodes() ? kListedParticipantsMax : txn::kParticipantsMax;
-  if (prepares.size() > 3 && parts_.shards.elastic() && SIM_MAYBE("heads-abridged")) listed_max = 3;
+  constexpr size_t kFewListed = 3;
+  if (prepares.size() > kFewListed && parts_.shards.elastic() && SIM_MAYBE("heads-abridged"))
+    listed_max = kFewListed;
   co_return txn::TransactionPlan::MakeAbridged(id, txn::CommitMode::kParallel, anchor,
                                                std::move(prepares), std::move(reads), listed_max);
 }
@@ -195,9 +197,8 @@ Task<std::optional<CrossShardUpdate::Response>> CrossShardUpdate::CommitGroup(
   // No update may be refused for what another one writes.
   const bool fits =
       group.ok() && CheckSizes(cut).ok() && parts_.check_room(group->together.effect.writes).ok();
-  for (const size_t joined = fits ? group->counts.size() - 1 : 0; followers.size() > joined;
-       followers.pop_back())
-    followers.back()->Release();
+  const size_t joined = fits ? group->counts.size() - 1 : 0;
+  for (; followers.size() > joined; followers.pop_back()) followers.back()->Release();
   if (followers.empty()) co_return std::nullopt;
 
   SIM_SOMETIMES(true, "updates-share-transaction");
