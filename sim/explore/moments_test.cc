@@ -55,6 +55,11 @@ when starts 634.052099ms 11.198367ms lost-disk 7272774565489499987
   EXPECT_EQ(PhasedRun(*tape, {}).ToEnd(), OkStatus());
 }
 
+TEST(ReplacementsTest, SpareThatLosesItsDiskBeforeItHasJoinedAllGroupsIsReplaced) {
+  const Tape tape = DrawTape({.scenario = "log", .seed = 685, .short_tape = true});
+  EXPECT_EQ(PhasedRun(tape, {}).ToEnd(), OkStatus());
+}
+
 // How many nodes lost power, and how many of them with entries that were not yet on their disks.
 class Kills : public RunObserver {
  public:
