@@ -227,7 +227,6 @@ class Planner {
   void RelieveDisk(size_t node) {
     if (!nodes_[node].live() || !layout_.IsFull(node)) return;
     std::vector<size_t> held = nodes_[node].shards;
-    if (held.empty() && nodes_[node].leaving) return;
     std::stable_sort(held.begin(), held.end(),
                      [this](size_t a, size_t b) { return shards_[a].size > shards_[b].size; });
     for (const size_t shard : held) {
@@ -236,6 +235,8 @@ class Planner {
       if (to == kNone || !Fits(shard, node, to)) continue;
       if (!Try(shard, node, to, Reason::kDisk) || !layout_.IsFull(node)) return;
     }
+    // The decommission reports what it waits for.
+    if (nodes_[node].leaving) return;
     const char* const advice = held.empty()
                                    ? "it has no shard left to give away: enlarge the disk, or "
                                      "decommission the node"

@@ -188,7 +188,7 @@ Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time
       answered = true;
       const Status open = DeadlineExceeded(
           "the outcome is unknown: the update was not committed within `timeout`, and may still "
-          "be; check that a majority of the nodes runs");
+          "be; allow more time, or check that a majority of the nodes runs");
       Respond(open, success, counted, accept, writer);
     });
   }

@@ -103,7 +103,7 @@ Status MomentFinder::TakeBack(const QuadChunk& chunk) {
   if (!by_time || first_later == UINT64_MAX || first_later > following_.index.value() ||
       chosen_.unix_ms >= wanted_.unix_ms - kUncertainAfterMs)
     return OkStatus();
-  return FailedPrecondition("`backup schedule` was not running at that time, so it is not known ",
+  return FailedPrecondition("`backup schedule` archived nothing at that time, so it is not known ",
                             "which of the updates above index ", chosen_.index,
                             " were committed by then; --to-index ", chosen_.index,
                             " restores what is certain");
