@@ -153,7 +153,9 @@ Task<StatusOr<txn::ShardAnswer>> ShardLeader::Answer(txn::ShardRequest request,
     txn::Participant::Step step = Handle(*lead, request);
     if (step.propose) Propose(lead, *std::move(step.propose), step.ticket);
     if (step.answer) {
-      if (step.answer->kind == txn::ShardAnswer::Kind::kConflict) Reserve(*lead, request);
+      if (step.answer->kind == txn::ShardAnswer::Kind::kConflict ||
+          step.answer->fact.status == txn::TransactionStatus::kRefused)
+        Reserve(*lead, request);
       if (step.confirm_leadership) QR_CO_RETURN_IF_ERROR((co_await shard_.FreshIndex()).status());
       // A follower passes a barrier too, so the node may have lost the leadership meanwhile. The
       // barrier may also have shown that other groups take the shard over.
@@ -328,11 +330,19 @@ ShardLeader::Proposal ShardLeader::BeginProposal(Lead& lead, const txn::Transact
   Proposal proposal{.number = ++lead.proposed, .ticket = ticket};
   lead.open.insert(proposal.number);
   lead.machine.Proposed(ticket, LogIndex{proposal.number});
-  if (const auto* decide = std::get_if<txn::Decide>(&entry); decide != nullptr && decide->commit) {
+  const auto* decide = std::get_if<txn::Decide>(&entry);
+  if (decide == nullptr) return proposal;
+  const auto prepare = shard_.state().transactions().FindPrepared(decide->id);
+  if (decide->commit) {
     lead.starvation_guard.Done(decide->id);
-    const auto prepare = shard_.state().transactions().FindPrepared(decide->id);
     if (prepare != nullptr) proposal.written = prepare->locks;
     proposal.at = decide->timestamp;
+  } else if (prepare != nullptr) {
+    // All participants must reserve at the same time, or another one rejects the next attempt.
+    Reserve(lead, {.kind = txn::ShardRequest::Kind::kPrepare,
+                   .to = prepare->range,
+                   .id = decide->id,
+                   .prepare = prepare});
   }
   return proposal;
 }

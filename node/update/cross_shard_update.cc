@@ -9,6 +9,7 @@
 #include "core/base/sim_points.h"
 #include "node/auth/access.h"
 #include "node/query/dataset_work.h"
+#include "node/txn/starvation_guard.h"
 
 namespace quadraft::node {
 namespace {
@@ -17,7 +18,12 @@ constexpr Duration kFirstPause = milliseconds(2);
 // An update that has waited for its turn loses only against other nodes. It then stands back for
 // several commits, because nodes that alternate abort two attempts for each one that commits.
 constexpr Duration kFirstPauseAfterTurn = milliseconds(80);
-constexpr Duration kPauseMax = milliseconds(100);
+// Pauses grow to the duration of the last attempt, within these bounds. A longer one would outlast
+// the update's reservation, and keep the shards idle while that holds others back.
+constexpr Duration kPauseLimitMin = StarvationGuard::kRoomMin / 2;
+constexpr Duration kPauseLimitMax = milliseconds(100);
+// After this many attempts, every shard that the update reads logs a prepare.
+constexpr int kConfirmedAttemptsMax = 2;
 // A group of updates ends when its evaluation has taken this long, or its writes are this large.
 constexpr Duration kGroupEvaluationMax = milliseconds(100);
 constexpr size_t kGroupBytesMax = 64u << 10;
@@ -59,6 +65,8 @@ Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
   if (generation_ != parts_.shards.generation()) pause_ = Duration(0);
   // A wrong guess of the counts is no sign of contention.
   if (blind_) pause_ = Duration(0);
+  const Duration pause_limit =
+      std::clamp<Duration>(parts_.env.clock().Now() - begun_, kPauseLimitMin, kPauseLimitMax);
   const bool waited = co_await turn_.Await(pause_ > Duration(0));
   if (const auto answer = turn_.answer()) {
     QR_CO_RETURN_IF_ERROR(answer->status());
@@ -67,7 +75,8 @@ Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
   if (waited) pause_ = Duration(0);
   if (pause_ > Duration(0))
     co_await Sleep(parts_.env.executor(), Duration(parts_.random.Between(0, pause_.count())));
-  pause_ = waited ? kFirstPauseAfterTurn : std::clamp(2 * pause_, kFirstPause, kPauseMax);
+  pause_ = waited ? kFirstPauseAfterTurn : std::clamp(2 * pause_, kFirstPause, pause_limit);
+  begun_ = parts_.env.clock().Now();
   blind_ = !waited && update_.first_snapshot == Timestamp{} && parts_.blind_writes.Allows(update_);
   turn_.NoteFollowers();
   ReadRequest read{.read_set = blind_ ? std::vector<txn::ReadPattern>() : update_.read_set,
@@ -149,7 +158,9 @@ Task<txn::TransactionPlan> CrossShardUpdate::PlanOf(TouchedParts cut, txn::Trans
     (writes ? prepares : reads).push_back(std::move(prepare));
   }
   const BucketRange anchor = prepares.front().range;
-  if (reads.size() <= kLoggedReadsMax && !SIM_MAYBE("reads-confirmed")) {
+  // A shard that only confirms makes no reservation, because it never learns of the commit.
+  const bool needs_reservations = ++attempts_ > kConfirmedAttemptsMax;
+  if ((reads.size() <= kLoggedReadsMax || needs_reservations) && !SIM_MAYBE("reads-confirmed")) {
     std::move(reads.begin(), reads.end(), std::back_inserter(prepares));
     reads.clear();
     std::sort(prepares.begin(), prepares.end(),
@@ -198,6 +209,8 @@ Task<std::optional<CrossShardUpdate::Response>> CrossShardUpdate::CommitGroup(
   const bool fits =
       group.ok() && CheckSizes(cut).ok() && parts_.check_room(group->together.effect.writes).ok();
   const size_t joined = fits ? group->counts.size() - 1 : 0;
+  // A slow or failing update would otherwise end every group that is formed before its turn.
+  if (joined < followers.size()) followers[joined]->ended_a_group = true;
   for (; followers.size() > joined; followers.pop_back()) followers.back()->Release();
   if (followers.empty()) co_return std::nullopt;
 

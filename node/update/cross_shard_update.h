@@ -80,6 +80,10 @@ class CrossShardUpdate : public UpdateAttempt {
   std::optional<txn::SessionResult> known_;
   // The longest pause before the next Begin. It doubles with each conflict.
   Duration pause_{0};
+  // When the last attempt began, after its pause.
+  MonotonicTime begun_;
+  // How many transactions have been planned for the update.
+  int attempts_ = 0;
   // The snapshot has no shard, and the leaders check the counts (blind_writes.h).
   bool blind_ = false;
   HotSubjects::Turn turn_{parts_.hot_subjects, update_};

@@ -5,6 +5,7 @@
 
 #include "core/base/sim_points.h"
 #include "node/update/update_group.h"
+#include "sparql/update/read_patterns.h"
 
 namespace quadraft::node {
 namespace {
@@ -29,7 +30,7 @@ bool IsGroupable(const PendingUpdate& update) {
 // accounts.
 bool MayFollow(const PendingUpdate& first, const PendingUpdate& next) {
   const auto is_read = [&first](const txn::ReadPattern& read) {
-    return HasPattern(first.read_set, read);
+    return sparql::HasPattern(first.read_set, read);
   };
   return IsGroupable(next) && next.deadline + HotSubjects::kWaitMax >= first.deadline &&
          next.request->has_by() == first.request->has_by() &&
@@ -106,7 +107,7 @@ void HotSubjects::Turn::NoteFollowers() {
   if (self_ == nullptr || !IsGroupable(update_)) return;
   for (const WaiterPtr& waiter : subjects_.queues_.at(key_).waiters) {
     if (followers_.size() == kClaimedMax) break;
-    if (waiter->update != nullptr) followers_.push_back(waiter);
+    if (waiter->update != nullptr && !waiter->ended_a_group) followers_.push_back(waiter);
   }
 }
 

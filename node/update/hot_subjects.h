@@ -40,6 +40,8 @@ class HotSubjects {
     // This is null unless the update waits.
     const PendingUpdate* update = nullptr;
     bool claimed = false;
+    // Such an update is not claimed again.
+    bool ended_a_group = false;
     std::optional<StatusOr<proto::MutationResponse>> answer;
   };
   using WaiterPtr = std::shared_ptr<Waiter>;

@@ -1,6 +1,5 @@
 #include "node/update/update_group.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/mutant.h"
@@ -40,7 +39,7 @@ class GroupBuilder {
       QR_RETURN_IF_ERROR(view_->Apply(*change, &terms_));
     std::vector<txn::ReadPattern>& reads = group_.together.effect.reads;
     for (const txn::ReadPattern& read : one.effect.reads) {
-      if (!HasPattern(reads, read)) reads.push_back(read);
+      if (!sparql::HasPattern(reads, read)) reads.push_back(read);
     }
     return OkStatus();
   }
@@ -81,13 +80,6 @@ StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<Gr
     QR_RETURN_IF_ERROR(group.Add(*one));
   }
   return group.Take();
-}
-
-bool HasPattern(const std::vector<txn::ReadPattern>& patterns, const txn::ReadPattern& pattern) {
-  return std::ranges::any_of(patterns, [&pattern](const txn::ReadPattern& one) {
-    return one.subject == pattern.subject && one.predicate == pattern.predicate &&
-           one.object == pattern.object && one.graph == pattern.graph;
-  });
 }
 
 }  // namespace quadraft::node

@@ -35,9 +35,6 @@ bool MayJoinGroup(const Change& change);
 StatusOr<UpdateGroup> EvaluateGroup(const Evaluated& first, const std::vector<GroupMember>& members,
                                     std::shared_ptr<const store::ReadView> view, size_t bytes_max);
 
-// Returns true if `patterns` has one that equals `pattern`.
-bool HasPattern(const std::vector<txn::ReadPattern>& patterns, const txn::ReadPattern& pattern);
-
 }  // namespace quadraft::node
 
 #endif  // QUADRAFT_NODE_UPDATE_UPDATE_GROUP_H_

@@ -17,11 +17,6 @@ std::optional<rdf::Term> TermOf(const VarOrTerm& position) {
   return term != nullptr ? std::optional<rdf::Term>(*term) : std::nullopt;
 }
 
-bool SamePattern(const txn::ReadPattern& a, const txn::ReadPattern& b) {
-  return a.subject == b.subject && a.predicate == b.predicate && a.object == b.object &&
-         a.graph == b.graph;
-}
-
 // Whether the path may have length zero: then it links every node of the graph with itself.
 bool MayBeEmpty(const Path& path) {
   switch (path.kind) {
@@ -136,6 +131,13 @@ void ReadPatterns::AddTriple(const rdf::Quad& quad) {
 
 void ReadPatterns::AddAll() { Add({}); }
 
+bool HasPattern(const std::vector<txn::ReadPattern>& patterns, const txn::ReadPattern& pattern) {
+  return std::ranges::any_of(patterns, [&pattern](const txn::ReadPattern& one) {
+    return one.subject == pattern.subject && one.predicate == pattern.predicate &&
+           one.object == pattern.object && one.graph == pattern.graph;
+  });
+}
+
 void ReadPatterns::Add(txn::ReadPattern pattern) {
   if (all_) return;
   if (pattern.graph && IsMergedNamedGraphs(*pattern.graph)) pattern.graph.reset();
@@ -145,9 +147,7 @@ void ReadPatterns::Add(txn::ReadPattern pattern) {
     patterns_.assign(1, {});
     return;
   }
-  const auto same = [&](const txn::ReadPattern& other) { return SamePattern(other, pattern); };
-  if (std::none_of(patterns_.begin(), patterns_.end(), same))
-    patterns_.push_back(std::move(pattern));
+  if (!HasPattern(patterns_, pattern)) patterns_.push_back(std::move(pattern));
 }
 
 std::vector<txn::ReadPattern> ReadPatterns::Take() {

@@ -13,6 +13,9 @@ namespace quadraft::sparql {
 // More patterns than this become one that matches every quad.
 inline constexpr size_t kReadPatternsMax = 1024;
 
+// Returns true if `patterns` has one that equals `pattern`.
+bool HasPattern(const std::vector<txn::ReadPattern>& patterns, const txn::ReadPattern& pattern);
+
 class ReadPatterns {
  public:
   // Everything below `pattern`, EXISTS and subqueries too, with `dataset` for the default and the
