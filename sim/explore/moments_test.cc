@@ -55,9 +55,12 @@ when starts 634.052099ms 11.198367ms lost-disk 7272774565489499987
   EXPECT_EQ(PhasedRun(*tape, {}).ToEnd(), OkStatus());
 }
 
-TEST(ReplacementsTest, SpareThatLosesItsDiskBeforeItHasJoinedAllGroupsIsReplaced) {
-  const Tape tape = DrawTape({.scenario = "log", .seed = 685, .short_tape = true});
-  EXPECT_EQ(PhasedRun(tape, {}).ToEnd(), OkStatus());
+TEST(ReplacementsTest, SpareThatLeadsKeepsItsDiskUntilItHasJoinedAllGroups) {
+  for (const uint64_t seed : {1539, 2383}) {
+    const Tape tape =
+        DrawTape({.scenario = "log", .seed = seed, .faults = {"lost-disk"}, .short_tape = true});
+    EXPECT_EQ(PhasedRun(tape, {}).ToEnd(), OkStatus()) << seed;
+  }
 }
 
 // How many nodes lost power, and how many of them with entries that were not yet on their disks.

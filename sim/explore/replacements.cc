@@ -1,7 +1,5 @@
 #include "sim/explore/replacements.h"
 
-#include <algorithm>
-
 namespace quadraft::sim {
 
 void Replacements::Begin(NodeId lost) {
@@ -26,11 +24,7 @@ void Replacements::Next(NodeId lost) {
 
 void Replacements::Ask(NodeId leader, NodeId lost) {
   const auto found = spares_.find(lost);
-  if (found == spares_.end()) return;
-  // A spare can lose its own disk before every group has taken it in. Its spare then replaces both.
-  NodeId spare = found->second;
-  while (spares_.contains(spare)) spare = spares_.at(spare);
-  if (!scenario_.Replace(leader, lost, spare)) return;
+  if (found == spares_.end() || !scenario_.Replace(leader, lost, found->second)) return;
   world_.After(Duration(0), [this, lost] { Finish(lost); });
 }
 
@@ -38,8 +32,6 @@ void Replacements::Ask(NodeId leader, NodeId lost) {
 void Replacements::Finish(NodeId lost) {
   const auto found = spares_.find(lost);
   if (found == spares_.end()) return;
-  // The scenario must count a spare among its servers before that spare is replaced in turn.
-  if (std::ranges::any_of(spares_, [lost](const auto& row) { return row.second == lost; })) return;
   const NodeId spare = found->second;
   spares_.erase(found);
   world_.process(lost).Retire();

@@ -1,5 +1,6 @@
 #include "sim/faults/disk_harm.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -60,7 +61,9 @@ NodeId PickVictim(FaultContext& context) {
     return context.MayBreak(node) && !context.world->process(node).retired();
   };
   const NodeId first = context.LeaderOrAny();
-  if (possible(first)) return first;
+  // A spare may lead before it has joined every group. Its replacement could not end without it.
+  const bool in_service = std::ranges::find(context.nodes, first) != context.nodes.end();
+  if (in_service && possible(first)) return first;
   std::vector<NodeId> others;
   for (const NodeId node : context.nodes) {
     if (possible(node)) others.push_back(node);
