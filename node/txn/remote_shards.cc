@@ -251,12 +251,23 @@ std::vector<NodeId> RemoteShards::ReplicasToAsk(const Reading& reading, const Ad
     PreferNearAndIdle(std::span(nodes).subspan(preferred));
   // The only replica of a new shard may be about to open here.
   if (nodes.empty() && all([](const Shard& shard) { return shard.belongs_here(); })) add(self_);
-  const MonotonicTime now = env_.clock().Now();
-  std::stable_partition(nodes.begin(), nodes.end(), [&](NodeId node) {
-    const auto avoided = avoided_until_.find(node);
-    return avoided == avoided_until_.end() || avoided->second <= now;
-  });
+  std::stable_partition(nodes.begin(), nodes.end(),
+                        [this](NodeId node) { return !avoided_until_.contains(node); });
   return nodes;
+}
+
+void RemoteShards::ProbeIfAvoided(NodeId node) {
+  const auto avoided = avoided_until_.find(node);
+  if (avoided == avoided_until_.end() || avoided->second > env_.clock().Now()) return;
+  avoided->second = env_.clock().Now() + kAvoidedFor;
+  tasks_.Spawn(Probe(node));
+}
+
+// The probe renews no reading, so it has no effect.
+Task<void> RemoteShards::Probe(NodeId node) {
+  proto::ShardRead read = ReadOfKind(proto::ShardRead::RENEW);
+  const Answer answer = co_await AskNode(node, std::move(read), kFirstAttemptTimeout);
+  if (answer.ok()) avoided_until_.erase(node);
 }
 
 void RemoteShards::PreferNearAndIdle(std::span<NodeId> nodes) const {
@@ -291,6 +302,7 @@ Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, Addressee to,
       QR_CO_RETURN_IF_ERROR(shards_.Find(ref).status());
     const uint64_t reroutes = shards_.reroutes();
     const std::vector<NodeId> nodes = ReplicasToAsk(*reading, to);
+    for (const NodeId node : nodes) ProbeIfAvoided(node);
     size_t too_old = 0, slow = 0;
     for (const NodeId node : nodes) {
       NoteUse(reading, node);

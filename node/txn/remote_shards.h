@@ -30,7 +30,7 @@ class RemoteShards {
   static constexpr Duration kRetryTimeout = seconds(5);
   // The pause after every replica has been tried.
   static constexpr Duration kRetryDelay = milliseconds(20);
-  // A node that has not answered is asked last for this long.
+  // A node that has not answered is asked last for this long, and then until it answers a probe.
   static constexpr Duration kAvoidedFor = seconds(3);
   // How often ended readings are released, and how often the others are renewed.
   static constexpr Duration kReleaseInterval = milliseconds(100), kRenewInterval = seconds(3);
@@ -99,6 +99,8 @@ class RemoteShards {
   Task<Answer> Ask(ReadingPtr reading, Addressee to, proto::ShardRead read);
   Task<Answer> AskNode(NodeId node, proto::ShardRead read, Duration timeout);
   std::vector<NodeId> ReplicasToAsk(const Reading& reading, const Addressee& to) const;
+  void ProbeIfAvoided(NodeId node);
+  Task<void> Probe(NodeId node);
   void PreferNearAndIdle(std::span<NodeId> nodes) const;
   Task<Status> AddSessions(Addressee of, Timestamp at, txn::SessionTable* all);
   void NoteUse(const ReadingPtr& reading, NodeId node);
@@ -115,6 +117,7 @@ class RemoteShards {
   ReadSignatures signatures_;
   ShardReadService service_;
   std::map<uint64_t, Lease> leases_;
+  // The nodes that are asked last, with the earliest times of their next probes.
   std::map<NodeId, MonotonicTime> avoided_until_;
   // The number of this node's questions that each node has not answered yet, unless it is zero.
   std::map<NodeId, size_t> open_questions_;
