@@ -202,7 +202,8 @@ int RestoreInto(const BackupOptions& options, const RestoreRequest& request) {
   const auto result = RestoreIntoCluster(request, *endpoints, options.scratch);
   if (!result.ok()) return ComplainOfRead(result.status());
   PrintRestored(*result);
-  std::cout << "The cluster serves this data now, with the accounts and sessions of the backup.\n";
+  std::cout << "The cluster serves this data now, with the accounts, sessions and settings of the "
+               "backup.\n";
   return 0;
 }
 
