@@ -54,6 +54,18 @@ class ShardedCluster : public SimCluster {
     }
   }
 
+  // Adds up the samples of all nodes whose line begins with `name`.
+  uint64_t Metric(std::string_view name) {
+    uint64_t sum = 0;
+    for (const NodeId node : kNodes) {
+      const std::string page = Call(node, {.method = "GET", .path = "/metrics"})->body;
+      const std::string line = StrCat("\n", name);
+      for (size_t at = page.find(line); at != page.npos; at = page.find(line, at + 1))
+        sum += std::stoull(page.substr(page.find(' ', at) + 1, 20));
+    }
+    return sum;
+  }
+
   // Returns the HTTP status, or zero if there was no response.
   static int StatusOf(const StatusOr<http::Response>& response) {
     return response.ok() ? response->status : 0;

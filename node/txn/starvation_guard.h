@@ -28,9 +28,10 @@ class StarvationGuard {
   // How many attempts must fail before an update gets a reservation.
   static constexpr int kTriesBefore = 3;
   // A reservation lasts twice as long as the last attempt took, within these bounds.
-  static constexpr Duration kRoomMin = milliseconds(50), kRoomMax = seconds(2);
-  // How long an update is remembered after its last rejection.
-  static constexpr Duration kKept = seconds(10);
+  static constexpr Duration kRoomMin = milliseconds(50), kRoomMax = seconds(10);
+  // How long an update is remembered after its last rejection. One whose attempts take longer gets
+  // no reservation, which would hold others back in vain.
+  static constexpr Duration kKept = kRoomMax;
   // The most updates that are remembered. Further ones get no reservation.
   static constexpr size_t kWaitingMax = 1024;
 

@@ -38,6 +38,18 @@ TEST(StarvationGuardTest, RoomComesWithTheThirdTimeAndEnds) {
   EXPECT_FALSE(starvation_guard.ConflictsWithReservation(Writes(1), now));
 }
 
+TEST(StarvationGuardTest, ReservationCoversTheNextAttemptOrIsNotMade) {
+  const auto reserved_after_attempts_of = [](Duration each) {
+    StarvationGuard guard;
+    Duration reserved{0};
+    for (int i = 0; i < StarvationGuard::kTriesBefore; ++i)
+      reserved = guard.TurnedAway(Try(5, 5), Reads(1), MonotonicTime{} + i * each);
+    return reserved;
+  };
+  EXPECT_EQ(reserved_after_attempts_of(seconds(4)), seconds(8));
+  EXPECT_EQ(reserved_after_attempts_of(seconds(11)), Duration(0));
+}
+
 TEST(StarvationGuardTest, OfTransactionsTheOldestGoesFirst) {
   StarvationGuard starvation_guard;
   const MonotonicTime now{};

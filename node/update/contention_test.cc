@@ -88,6 +88,19 @@ TEST_P(ContentionTest, UpdatesThatCannotShareATransactionTakeTurns) {
   EXPECT_LT(slowest_, seconds(2));
 }
 
+TEST_P(ContentionTest, DifferentUpdatesThatReadTheSamePatternTakeTurns) {
+  constexpr size_t kUpdates = 60;
+  for (size_t i = 0; i < kUpdates; ++i) {
+    const std::string text = StrCat(
+        "INSERT { <urn:ticket", i, "> <urn:n> ?n } WHERE { SELECT (COUNT(*) AS ?n) { ?s ?p ?o } }");
+    cluster_.Send(ShardedCluster::kNodes[i % ShardedCluster::kNodes.size()],
+                  SimCluster::UpdateRequest(text), [this](const auto&) { ++answers_; });
+  }
+  ASSERT_TRUE(cluster_.world().RunUntilTrue([this] { return answers_ == kUpdates; }, seconds(5)));
+  EXPECT_EQ(cluster_.Select(NodeId{1}, "SELECT (COUNT(DISTINCT ?n) AS ?c) { ?s ?p ?n }"), "60\n");
+  EXPECT_LT(cluster_.Metric("quadraft_update_conflicts_total"), 2 * kUpdates);
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, ContentionTest, testing::Values(1, 2, 3));
 
 }  // namespace

@@ -10,13 +10,34 @@
 namespace quadraft::node {
 namespace {
 
-// Updates with the same key are likely to conflict. It stands for one of the subjects that the
-// update names, or else for its text.
+uint64_t FingerprintOf(const txn::ReadPattern& read) {
+  uint64_t print = 0;
+  for (const auto* term : {&read.predicate, &read.object, &read.graph})
+    print = Fingerprint64(term->value_or(rdf::Term()).value, print + 1);
+  return print;
+}
+
+// Stands for the first pattern without a subject that the update reads, or else for its text.
+uint64_t KeyOfWideUpdate(const PendingUpdate& update) {
+  sparql::ReadPatterns where;
+  if (update.change && update.change->ok()) {
+    for (const sparql::UpdateOperation& operation : (**update.change)->update.operations) {
+      if (operation.kind == sparql::UpdateKind::kModify)
+        where.AddWhere(*operation.where, operation.dataset);
+    }
+  }
+  for (const txn::ReadPattern& read : where.Take()) {
+    if (!read.subject) return FingerprintOf(read);
+  }
+  return Fingerprint64(update.request->update(), update.request->write_set().size());
+}
+
+// Updates with the same key are likely to conflict. It stands for one of the update's subjects if
+// the update names them all.
 uint64_t ContentionKeyOf(const PendingUpdate& update) {
   uint64_t key = UINT64_MAX;
   for (const txn::ReadPattern& read : update.read_set) {
-    if (!read.subject)
-      return Fingerprint64(update.request->update(), update.request->write_set().size());
+    if (!read.subject) return KeyOfWideUpdate(update);
     key = std::min(key, Fingerprint64(read.subject->value));
   }
   return key;
@@ -56,6 +77,7 @@ HotSubjects::Turn::~Turn() {
   self_->update = nullptr;
   Queue& queue = subjects_.queues_.at(key_);
   queue.waiters.erase(place_);
+  queue.moved = subjects_.env_.clock().Now();
   if (!queue.waiters.empty()) {
     queue.waiters.front()->wakeup.Wake();
   } else if (queue.expected > 0) {
@@ -81,11 +103,13 @@ Task<bool> HotSubjects::Turn::Await(bool has_conflicted) {
 
   const Clock& clock = subjects_.env_.clock();
   // At least half of the client's time is left for the transaction itself.
-  MonotonicTime until = clock.Now() + std::min(kWaitMax, (update_.deadline - clock.Now()) / 2);
+  const MonotonicTime latest = clock.Now() + (update_.deadline - clock.Now()) / 2;
+  MonotonicTime until = std::min(latest, clock.Now() + kWaitMax);
   self_->update = &update_;
   while (self_->claimed || (!self_->answer && !is_first() && clock.Now() < until)) {
     const MonotonicTime wakes = self_->claimed ? MonotonicTime::max() : until;
     co_await self_->wakeup.Until(wakes);
+    until = std::clamp(queue.moved + kWaitMax, until, latest);
   }
   self_->update = nullptr;
   if (self_->answer || !is_first()) co_return was_open;

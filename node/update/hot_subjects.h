@@ -22,7 +22,8 @@ namespace quadraft::node {
 
 class HotSubjects {
  public:
-  // A transaction goes ahead after this time, so that a slow one holds up no other for long.
+  // A transaction goes ahead once its queue has stood still for this time, so that a slow one holds
+  // up no other for long.
   static constexpr Duration kWaitMax = seconds(1);
   // A queue stays open for this long after a group has emptied it.
   static constexpr Duration kKeptOpenFor = milliseconds(50);
@@ -84,6 +85,8 @@ class HotSubjects {
     std::list<WaiterPtr> waiters;
     // The length of the queue when a transaction last claimed others.
     size_t expected = 0;
+    // When a transaction last left the queue.
+    MonotonicTime moved;
   };
   void CloseIdleQueues();
 

@@ -54,6 +54,16 @@ std::string CauseOf(const Status& attempt) {
   return std::string(cause);
 }
 
+// The last attempt of an update that keeps losing fails at whichever step the deadline finds it in,
+// and that step's error would name the wrong cause.
+std::optional<Status> LostToOthers(const PendingUpdate& update, const Status& attempt, MonotonicTime now) {
+  constexpr int kAbortsMin = 3;
+  const bool did_nothing = absl::IsAborted(attempt) || absl::IsUnavailable(attempt);
+  if (!did_nothing || update.aborts < kAbortsMin || now < update.deadline) return std::nullopt;
+  return Aborted("nothing was done: other updates kept changing what this one reads or writes, or a shard did not answer, in ",
+                 update.aborts, " attempts; retry, or raise `timeout`");
+}
+
 // Counts one update for as long as it is set.
 class Counted {
  public:
@@ -91,6 +101,7 @@ Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, Monoton
   for (; !update.IsGivenUp(start) && start < leader_deadline; start = Now()) {
     const uint64_t reroutes = parts_.shards.reroutes();
     Response response = co_await Dispatch(update);
+    if (auto lost = LostToOthers(update, response.status(), Now())) co_return Answer(*std::move(lost), unknown);
     const bool open = InSession(*update.request) && absl::IsDeadlineExceeded(response.status());
     const bool blindly = !response.ok() && !parts_.shards.system().leads() && QR_MUTANT("forward-retried-blindly");
     if (!open && !blindly && !absl::IsUnavailable(response.status())) co_return Answer(std::move(response), unknown);
@@ -296,6 +307,7 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
       metrics.ProposalsFailed(response.status().code()).Add();
     } else if (!update.IsGivenUp(Now())) {
       metrics.update_conflicts_total.Add();
+      ++update.aborts;
       continue;
     }
     co_return response;

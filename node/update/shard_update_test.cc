@@ -87,17 +87,6 @@ class ShardUpdatesTest : public testing::Test {
     return ShardedCluster::StatusOf(cluster.Update(node, std::move(text)));
   }
   std::string Count() { return cluster.Select(NodeId{1}, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }"); }
-  // Adds up the samples of all nodes whose line begins with `name`.
-  uint64_t Metric(std::string_view name) {
-    uint64_t sum = 0;
-    for (const NodeId node : ShardedCluster::kNodes) {
-      const std::string page = cluster.Call(node, {.method = "GET", .path = "/metrics"})->body;
-      const std::string line = StrCat("\n", name);
-      for (size_t at = page.find(line); at != page.npos; at = page.find(line, at + 1))
-        sum += std::stoull(page.substr(page.find(' ', at) + 1, 20));
-    }
-    return sum;
-  }
 
   ShardedCluster cluster{/*seed=*/2, /*shards=*/3, [](NodeId, NodeOptions* options) {
                            options->transactions.part_bytes_max = kPartBytesMax;
@@ -125,22 +114,22 @@ TEST_F(ShardUpdatesTest, NearlyFullDiskRefusesInsertsAndAllowsDeletes) {
 
 TEST_F(ShardUpdatesTest, CommitsAreTimed) {
   const std::string_view name = "quadraft_raft_commit_duration_seconds_count";
-  const uint64_t before = Metric(name);
+  const uint64_t before = cluster.Metric(name);
   for (const NodeId node : ShardedCluster::kNodes)
     ASSERT_EQ(Update(node, StrCat("INSERT DATA { <urn:s> <urn:p> ", node, " }")), 200);
-  EXPECT_EQ(Metric(name) - before, ShardedCluster::kNodes.size());
+  EXPECT_EQ(cluster.Metric(name) - before, ShardedCluster::kNodes.size());
 }
 
 TEST_F(ShardUpdatesTest, FailedProposalsAreCounted) {
   const std::string_view name = "quadraft_raft_proposals_failed_total{";
-  ASSERT_EQ(Metric(name), 0u);
+  ASSERT_EQ(cluster.Metric(name), 0u);
   const NodeId leader = cluster.LeaderOf(1);
   const std::string insert = StrCat("INSERT DATA { ", cluster.SubjectIn(1), " <urn:p> 1 }");
   for (const NodeId node : ShardedCluster::kNodes) {
     if (node != leader) cluster.world().network().Cut(leader, node);
   }
   EXPECT_GE(Update(leader, insert), 503);
-  EXPECT_EQ(Metric(name), 1u);
+  EXPECT_EQ(cluster.Metric(name), 1u);
 }
 
 TEST_F(ShardUpdatesTest, TooMuchForOneShardGets413) {

@@ -52,6 +52,8 @@ struct PendingUpdate {
   ShardRef shard;
   // What an update of the route kCrossShard may read.
   std::vector<txn::ReadPattern> read_set;
+  // How many of its commits were aborted and tried again.
+  int aborts = 0;
   // The timestamp of its first snapshot, which is its age in a conflict of transactions.
   Timestamp first_snapshot;
 

@@ -190,8 +190,8 @@ Task<StatusOr<Evaluated>> UpdateEvaluation::Evaluate(ChangePtr change, DatasetVi
   // DeadlineExceeded would say that the outcome is unknown, and nothing was proposed.
   if (absl::IsDeadlineExceeded(done.status())) {
     co_return Aborted(
-        "nothing was done: the update's WHERE part did not finish in time; raise `timeout` or "
-        "narrow it");
+        "nothing was done: the update did not finish reading in time; raise `timeout`, narrow its "
+        "WHERE part, or check that its shards have a majority");
   }
   co_return done;
 }
