@@ -1,17 +1,23 @@
 #include "node/update/shard_update.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/sim_points.h"
+#include "node/txn/starvation_guard.h"
 #include "node/update/update_parts.h"
 
 namespace quadraft::node {
 namespace {
 
-// How long an update yields to starving transactions, all of them together.
-constexpr Duration kGivesWayMax = seconds(1);
 // A worker destroys the decoded quads of a write set that is longer than this.
 constexpr size_t kFreedAsideBytes = 256u << 10;
+
+// An update yields to starving transactions for as long as one reservation can last, but keeps half
+// of its time for itself.
+MonotonicTime EndOfYielding(MonotonicTime now, MonotonicTime deadline) {
+  return now + std::min<Duration>(StarvationGuard::kRoomMax, (deadline - now) / 2);
+}
 
 std::shared_ptr<const txn::Footprint> LocksOf(const Evaluated& done) {
   auto locks = done.footprint != nullptr ? done.footprint : std::make_shared<txn::Footprint>();
@@ -44,7 +50,9 @@ std::optional<ShardRef> OnlyShardOf(const Change& change,
 }
 
 ShardUpdate::ShardUpdate(Parts parts, PendingUpdate& update)
-    : parts_(parts), update_(update), gives_way_until_(parts.env.clock().Now() + kGivesWayMax) {}
+    : parts_(parts),
+      update_(update),
+      gives_way_until_(EndOfYielding(parts.env.clock().Now(), update.deadline)) {}
 
 Task<StatusOr<DatasetView>> ShardUpdate::Begin() {
   QR_CO_ASSIGN_OR_RETURN(since_, co_await parts_.leader.Begin(update_.deadline));
@@ -65,7 +73,8 @@ Task<StatusOr<UpdateAttempt::Verdict>> ShardUpdate::Validate(const StatusOr<Eval
   for (uint64_t seen = changed.count(); !parts_.leader.IsFree(*locks_, GivesWay());
        seen = changed.count()) {
     if (parts_.env.clock().Now() >= update_.deadline) co_return TooManyConflicts();
-    co_await changed.After(seen, update_.deadline);
+    const MonotonicTime wakes = GivesWay() ? gives_way_until_ : update_.deadline;
+    co_await changed.After(seen, wakes);
   }
   co_return Verdict::kConflict;
 }
