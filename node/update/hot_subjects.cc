@@ -11,10 +11,10 @@ namespace quadraft::node {
 namespace {
 
 uint64_t FingerprintOf(const txn::ReadPattern& read) {
-  uint64_t print = 0;
-  for (const auto* term : {&read.predicate, &read.object, &read.graph})
-    print = Fingerprint64(term->value_or(rdf::Term()).value, print + 1);
-  return print;
+  return rdf::QuadFingerprint({.predicate = read.predicate.value_or(rdf::Term()),
+                               .object = read.object.value_or(rdf::Term()),
+                               .graph = read.graph.value_or(rdf::Term())})
+      .low;
 }
 
 // Stands for the first pattern without a subject that the update reads, or else for its text.
