@@ -61,7 +61,7 @@ std::optional<Status> LostToOthers(const PendingUpdate& update, const Status& at
   const bool did_nothing = absl::IsAborted(attempt) || absl::IsUnavailable(attempt);
   if (!did_nothing || update.aborts < kAbortsMin || now < update.deadline) return std::nullopt;
   return Aborted("nothing was done: other updates kept changing what this one reads or writes, or a shard did not answer, in ",
-                 update.aborts, " attempts; retry, or raise `timeout`");
+                 update.aborts, " attempts (the last: ", CauseOf(attempt), "); retry, or raise `timeout`");
 }
 
 // Counts one update for as long as it is set.
