@@ -2,6 +2,8 @@
 
 import re
 
+from source import Source
+
 # (macro, file of the table, where its rows begin, pattern of a row)
 TABLES = [
     ("QR_MUTANT", "core/base/mutant_table.cc", "kPlanted[] = {", re.compile(r'^\s*\{\s*"([a-z0-9-]+)",', re.M)),
@@ -14,12 +16,36 @@ TABLES = [
 INCLUDED_ROWS = re.compile(r'^#include "([a-z_/]+\.inc)"', re.M)
 
 
+PLANTED_LIST = "third_party/planted.bzl"
+PLANTED_HEAD = '''"""The sources with a planted bug or a simulation point. `tools/lint --rewrite-planted` writes this file."""
+
+PLANTED = {
+'''
+POINT = re.compile(r"\b(QR_MUTANT|SIM_MAYBE|SIM_SOMETIMES)\(")
+INCLUDE = re.compile(r'^#include "([^"]+)"', re.M)
+
+
+def planted_list(sources: dict[str, Source]) -> str:
+    """Returns the text of planted.bzl: the sources that use a point, themselves or through a header."""
+    product = {path: source for path, source in sources.items()
+               if source.is_cpp and not source.is_test and not path.startswith("core/base/")}
+    includes = {path: set(INCLUDE.findall(source.text)) for path, source in product.items()}
+    planted: set[str] = set()
+    found = {path for path, source in product.items() if POINT.search(source.code)}
+    while found:
+        planted |= found
+        found = {path for path in product if path not in planted and includes[path] & found}
+    return PLANTED_HEAD + "".join(f'    "{path}": True,\n' for path in sorted(planted) if path.endswith(".cc")) + "}\n"
+
+
 def rows_of(table, begin, pattern):
     text = table.text[table.text.index(begin):]
     return pattern.findall(text[: text.index("};")])
 
 
 def check_tree(sources, report):
+    if PLANTED_LIST in sources and sources[PLANTED_LIST].text != planted_list(sources):
+        report("points", PLANTED_LIST, 1, "the list differs from the sources that have a point: tools/lint --rewrite-planted")
     for macro, path, begin, pattern in TABLES:
         table = sources.get(path)
         if table is None:
