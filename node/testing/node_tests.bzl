@@ -1,15 +1,33 @@
-"""Rules for tests that start nodes. Each declares two tests: NAME has one shard, NAME_sharded several."""
+"""Rules for tests that start nodes. Each declares the test in three variants.
+
+| name | cluster | tier |
+| --- | --- | --- |
+| NAME | It has one shard. | first |
+| NAME_elastic | It is elastic, and one of its nodes holds no shard. | first |
+| NAME_sharded | It is classic, with three shards. | long |
+"""
 
 load("//third_party/units:units.bzl", "cc_test", "shared_test")
 
-_SHARDED = {"QUADRAFT_TEST_SHARDS": "3"}
+_VARIANTS = {
+    "_elastic": {"QUADRAFT_TEST_SHARDS": "3", "QUADRAFT_TEST_PLACEMENT": "elastic"},
+    "_sharded": {"QUADRAFT_TEST_SHARDS": "3"},
+}
 
-def node_test(name, srcs, deps, **kwargs):
-    """A GoogleTest whose SimCluster or live node takes its number of shards from TestShards()."""
-    cc_test(name = name, srcs = srcs, deps = deps, **kwargs)
-    shared_test(name = name + "_sharded", srcs = srcs, env = _SHARDED, **kwargs)
+def _tags(suffix, tags, long):
+    return tags + (["long"] if "long" not in tags and (suffix == "_sharded" or suffix in long) else [])
 
-def node_sh_test(name, **kwargs):
-    """A shell test whose founders take their number of shards from `$shards` (tools/e2e/lib/real_nodes.sh)."""
-    native.sh_test(name = name, **kwargs)
-    native.sh_test(name = name + "_sharded", env = _SHARDED, **kwargs)
+def node_test(name, srcs, deps, tags = [], long = [], **kwargs):
+    """A GoogleTest whose SimCluster or live node takes its kind from node/testing/test_shards.h.
+
+    `long` lists the suffixes of further variants that run only in the long tier.
+    """
+    cc_test(name = name, srcs = srcs, deps = deps, tags = _tags("", tags, long), **kwargs)
+    for suffix, env in _VARIANTS.items():
+        shared_test(name = name + suffix, srcs = srcs, env = env, tags = _tags(suffix, tags, long), **kwargs)
+
+def node_sh_test(name, tags = [], long = [], **kwargs):
+    """A shell test that starts its nodes with tools/e2e/lib/real_nodes.sh. `long` is as for `node_test`."""
+    native.sh_test(name = name, tags = _tags("", tags, long), **kwargs)
+    for suffix, env in _VARIANTS.items():
+        native.sh_test(name = name + suffix, env = env, tags = _tags(suffix, tags, long), **kwargs)
