@@ -1,7 +1,44 @@
-# For tests that start processes; to be sourced. `folder` has their logs.
+# Starts and stops real nodes on loopback. A test sources this file, and sets `quadraft` to the
+# program and `folder` to a folder of its own. Node N keeps its data in $folder/dataN, and appends
+# its output to $folder/N.log.
+#
+#   trap end_processes EXIT
+#   found_cluster 3 --audit changes
+#   "$quadraft" update -e "$(url 1)" 'INSERT DATA { <urn:a> <urn:p> 1 }'
+#   stop_node 2 KILL
+#   start_node 2
+#   nodes_ready 2
+#
+# The test's variant (node/testing/node_tests.bzl) decides what `found_cluster N` founds:
+#
+#   no variable                       N nodes with one shard.
+#   QUADRAFT_TEST_SHARDS=3            N nodes of a classic cluster with three shards.
+#   QUADRAFT_TEST_PLACEMENT=elastic   N + 1 nodes of an elastic cluster. Node 1 holds no shard, and
+#                                     the other N hold min(N, 3) replicas of each.
+#
+# The further node lets every variant survive the same losses: with N = 3, any one node may stop.
+# A test therefore loops over "${nodes[@]}" instead of counting to N, and sends its requests to
+# node 1, where the elastic variant reaches every shard over the network. `$all` begins with node 1.
 
-# The number of shards that founders start with. node_sh_test (node/testing/node_tests.bzl) runs each test with 1 and with 3.
+# The number of shards that the founders start with.
 shards=${QUADRAFT_TEST_SHARDS:-1}
+# This is "yes" if the cluster is elastic, and empty otherwise.
+elastic=
+[ "${QUADRAFT_TEST_PLACEMENT:-}" != elastic ] || elastic=yes
+# The number of replicas of each shard in an elastic cluster, and the nodes that hold none.
+replicas=
+shardless=()
+kind_is_chosen=
+
+# A test whose nodes speak TLS to clients sets this to https before it plans the cluster.
+scheme=http
+# Further options with which `ready` runs curl, such as a client certificate.
+ready_options=()
+# The flags that `start_node` gives to every node. It replaces {node} by the node's number.
+cluster_flags=()
+# The founders' numbers, and the process of each running node by its number.
+nodes=()
+node_pids=()
 
 # Reports that a part of the test cannot run, because a server or a tool is missing. tools/test counts the test as skipped.
 # With CI=true the test fails instead.
@@ -16,10 +53,10 @@ skip() {
   exit 0
 }
 
-# For a test's EXIT trap: kills the processes that it started, and deletes the nodes' disk reserves.
+# For a test's EXIT trap: kills the running nodes and the given processes, and deletes the nodes' disk reserves.
 # Bazel keeps TEST_TMPDIR after a test, and the reserves of all tests together would take 35 GB.
 end_processes() { # PID...
-  kill -9 "$@" 2>/dev/null || true
+  kill -9 "$@" "${node_pids[@]}" 2>/dev/null || true
   [ -z "${TEST_TMPDIR:-}" ] || find "$TEST_TMPDIR" -type f -name reserve -delete 2>/dev/null || true
 }
 
@@ -39,15 +76,100 @@ three_places() {
   peers="1=127.0.0.1:${ports[0]},2=127.0.0.1:${ports[1]},3=127.0.0.1:${ports[2]}"
   all=http://$(http 1),http://$(http 2),http://$(http 3)
 }
-http() { echo "127.0.0.1:${ports[$(($1 + 2))]}"; }
+
+# Print where a node listens for the other nodes and for clients, and its URL.
+peer() { echo "127.0.0.1:${peer_ports[$1]}"; }
+http() { echo "127.0.0.1:${http_ports[$1]:-${ports[$1 + 2]}}"; }
+url() { echo "$scheme://$(http "$1")"; }
 
 # Waits until the node at that URL can be asked.
 ready() {
   for _ in $(seq 300); do
-    curl -fsS "$1/readyz" >/dev/null 2>&1 && return
+    curl -fsS "${ready_options[@]}" "$1/readyz" >/dev/null 2>&1 && return
     sleep 0.1
   done
   fail "$1 is not ready"
+}
+
+# Waits until the given nodes are ready, or all founders if none is given.
+nodes_ready() { # [NODE...]
+  local node
+  for node in ${*:-${nodes[*]}}; do ready "$(url "$node")"; done
+}
+
+# Chooses the kind of the following clusters, whatever the variant says. They have exactly as many
+# nodes as the test asks for. Without REPLICAS they are classic.
+choose_kind() { # SHARDS [REPLICAS [NODE_WITHOUT_SHARDS...]]
+  shards=$1 replicas=${2:-} elastic=${2:+yes} shardless=("${@:3}") kind_is_chosen=yes
+}
+
+# Chooses the founders and the addresses of nodes 1 to 9, and starts nothing. It sets `nodes`,
+# `peers` (the value of --peers), `all` (the founders' URLs, for -e) and `spare_ports` (eight ports
+# for the test's other servers). A test calls it if it needs these before the nodes start.
+plan_cluster() { # N
+  local count=$1 node free
+  if [ -n "$elastic" ] && [ -z "$kind_is_chosen" ]; then
+    replicas=$((count < 3 ? count : 3)) shardless=(1) count=$((count + 1))
+  fi
+  read -ra free < <(free_ports 26)
+  peer_ports=('' "${free[@]:0:9}") http_ports=('' "${free[@]:9:9}") spare_ports=("${free[@]:18}")
+  nodes=() peers= all=
+  for node in $(seq "$count"); do
+    nodes+=("$node")
+    peers+=${peers:+,}$node=$(peer "$node")
+    all+=${all:+,}$(url "$node")
+  done
+  is_planned=yes
+}
+
+# Starts the founders with the given flags, which become `cluster_flags`, and waits until they are
+# ready. It plans a cluster of N nodes first, unless the test has just done so.
+found_cluster() { # N [FLAG...]
+  local node
+  [ -n "${is_planned:-}" ] || plan_cluster "$1"
+  is_planned=
+  cluster_flags=("${@:2}")
+  for node in "${nodes[@]}"; do start_node "$node"; done
+  nodes_ready
+}
+
+# Prints the flags with which a founder states the kind of its cluster. The defaults are left out,
+# because the oldest released program knows none of these flags.
+kind_flags() { # NODE
+  [ "$shards" = 1 ] || echo --shards "$shards"
+  [ -z "$elastic" ] || echo --replicas "$replicas"
+  [[ " ${shardless[*]} " != *" $1 "* ]] || echo --weight 0
+}
+
+# Starts a node, for the first time or again, and does not wait for it. The node gets
+# `cluster_flags` and the given flags. A node that is no founder waits for `quadraft member add`.
+# `quadraft=PROGRAM start_node N` starts another program.
+start_node() { # NODE [FLAG...]
+  local node=$1 role flags=("${cluster_flags[@]}" "${@:2}")
+  role=(--join --listen "$(peer "$node")")
+  # shellcheck disable=SC2207 # These flags contain no spaces.
+  [[ " ${nodes[*]} " != *" $node "* ]] || role=(--peers "$peers" $(kind_flags "$node"))
+  mkdir -p "$folder"
+  "$quadraft" start --node "$node" --http "$(http "$node")" --data "$folder/data$node" "${role[@]}" \
+    "${flags[@]//\{node\}/$node}" >>"$folder/$node.log" 2>&1 &
+  node_pids[node]=$!
+}
+
+# Sends a node a signal, TERM by default, and waits until it has ended. After TERM, the test fails
+# unless the node ends with exit code 0.
+stop_node() { # NODE [SIGNAL]
+  local signal=${2:-TERM} code=0
+  kill "-$signal" "${node_pids[$1]}" || fail "node $1 was not running"
+  wait "${node_pids[$1]}" 2>/dev/null || code=$?
+  unset "node_pids[$1]"
+  [ "$signal" != TERM ] || [ "$code" = 0 ] || fail "node $1 ended with exit code $code"
+}
+
+# Kills all running nodes at once, and waits until they have ended.
+kill_nodes() {
+  kill -9 "${node_pids[@]}" 2>/dev/null || true
+  [ ${#node_pids[@]} = 0 ] || wait "${node_pids[@]}" 2>/dev/null || true
+  node_pids=()
 }
 
 fail() {
