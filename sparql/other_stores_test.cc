@@ -106,6 +106,12 @@ TEST(OtherStoresTest, ComputedPredicatesAreRefused) {
                     "bif:contains");
   ExpectUnsupported("ASK { GRAPH ?g { ?s :p+ ?o . ?o list:member ?m } }", view, "list#member");
   ExpectUnsupported("ASK { ?s geo:sfWithin 'POINT(0 0)'^^geo:wktLiteral }", view, "sfWithin");
+  for (const char* iri : {"http://www.ontotext.com/owlim/RDFRank#hasRDFRank",
+                          "http://www.ontotext.com/owlim/geo#nearby",
+                          "http://www.ontotext.com/graphdb/similarity/searchTerm",
+                          "http://qlever.cs.uni-freiburg.de/builtin-functions/has-word"}) {
+    ExpectUnsupported(StrCat("ASK { ?s <", iri, "> ?o }"), view, iri);
+  }
   EXPECT_EQ(AnswerAs("SELECT ?s { ?s geo:sfTouches ?o }", view), "?s\n");
 }
 
