@@ -1,5 +1,13 @@
 #include "sparql/functions/regex_translate.h"
 
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "core/rdf/chars.h"
+#include "sparql/functions/unicode_case.h"
+
 namespace quadraft::sparql {
 
 namespace {
@@ -10,6 +18,9 @@ constexpr std::string_view kNameStart = "_:A-Za-z\\x{C0}-\\x{D6}\\x{D8}-\\x{F6}\
                                         "\\x{2C00}-\\x{2FEF}\\x{3001}-\\x{D7FF}\\x{F900}-\\x{FDCF}"
                                         "\\x{FDF0}-\\x{FFFD}\\x{10000}-\\x{EFFFF}";
 constexpr std::string_view kNameMore = "\\-.0-9\\x{B7}\\x{300}-\\x{36F}\\x{203F}-\\x{2040}";
+
+// Each such class costs one pass over all cased characters.
+constexpr int kMixedClassesMax = 256;
 
 Status AddEscape(char c, bool in_class, std::string* out) {
   const auto add_class = [&](std::string_view ranges) {
@@ -44,10 +55,56 @@ Status AddEscape(char c, bool in_class, std::string* out) {
   }
 }
 
+// The flag x removes white space outside of character classes before the pattern is parsed.
+std::string WithoutSpace(std::string_view pattern) {
+  std::string out;
+  bool in_class = false, escaped = false;
+  for (const char c : pattern) {
+    if (!in_class && (c == ' ' || c == '\t' || c == '\n' || c == '\r')) continue;
+    out.push_back(c);
+    if (!escaped && (c == '[' || c == ']')) in_class = c == '[';
+    escaped = !escaped && c == '\\';
+  }
+  return out;
+}
+
+// Returns the characters that have another case, or are that of another character.
+const std::vector<char32_t>& CasedCharacters() {
+  static const auto& all = *[] {
+    auto* const found = new std::vector<char32_t>;
+    for (const auto ranges : {UpperCaseRanges(), LowerCaseRanges()}) {
+      for (const CaseRange& range : ranges) {
+        for (char32_t c = range.first; c <= range.last; c += range.step) {
+          found->insert(found->end(), {c, static_cast<char32_t>(static_cast<int32_t>(c) + range.distance)});
+        }
+      }
+    }
+    std::ranges::sort(*found);
+    found->erase(std::unique(found->begin(), found->end()), found->end());
+    return found;
+  }();
+  return all;
+}
+
+// Returns the cased characters that the items of a class match if case is ignored, as ranges.
+std::string CaseVariants(const std::string& items) {
+  const re2::RE2 folded(StrCat("(?i)[", items, "]"), re2::RE2::Quiet);
+  std::string ranges, character;
+  for (const char32_t c : CasedCharacters()) {
+    character.clear();
+    rdf::AppendUtf8(&character, c);
+    if (re2::RE2::FullMatch(character, folded)) StrAppend(&ranges, character, "-", character);
+  }
+  return ranges;
+}
+
+// The flag i does not apply to these escapes. The other ones match both cases of a letter or neither.
+bool KeepsCase(char escape) { return std::string_view("pPiIcC").find(escape) != std::string_view::npos; }
+
 class Translator {
  public:
-  Translator(std::string_view pattern, bool dot_all, bool skip_space)
-      : in_(pattern), dot_all_(dot_all), skip_space_(skip_space) {}
+  Translator(std::string_view pattern, bool dot_all, bool ignore_case)
+      : in_(pattern), dot_all_(dot_all), ignore_case_(ignore_case) {}
 
   StatusOr<std::string> Run() {
     while (at_ < in_.size()) QR_RETURN_IF_ERROR(Step());
@@ -62,14 +119,16 @@ class Translator {
     if (in_class_) return InClass(c);
     if (c == '[') {
       in_class_ = true;
+      class_begin_ = out_.size();
       out_.push_back(c);
       if (at_ < in_.size() && in_[at_] == '^') out_.push_back(in_[at_++]);
+      copied_to_ = out_.size();
+      folded_items_.clear();
       return OkStatus();
     }
     if (c == '(' && at_ < in_.size() && in_[at_] == '?' && in_.substr(at_, 2) != "?:") {
       return InvalidArgument("regular expression: (? is not of XPath");
     }
-    if (skip_space_ && (c == ' ' || c == '\t' || c == '\n' || c == '\r')) return OkStatus();
     if (c == '.' && !dot_all_) {
       out_ += "[^\\n\\r]";
     } else {
@@ -87,14 +146,42 @@ class Translator {
       return OkStatus();
     }
     if (c == ']') in_class_ = false;
+    if (c == ']' && !folded_items_.empty()) return EndMixedClass();
     out_.push_back(c);
+    return OkStatus();
+  }
+
+  // RE2 ignores case for all of a class or for none of it. So the class is matched with case, and gets the other cases of those
+  // items to which the flag applies.
+  Status EndMixedClass() {
+    if (++mixed_classes_ > kMixedClassesMax) {
+      return Unimplemented("regular expression: more than ", kMixedClassesMax, " character classes with a category, and the flag i");
+    }
+    folded_items_.append(out_, copied_to_);
+    out_.insert(copied_to_, CaseVariants(folded_items_));
+    out_.insert(class_begin_, "(?-i:");
+    out_ += "])";
     return OkStatus();
   }
 
   Status Escape() {
     if (at_ == in_.size()) return InvalidArgument("regular expression: '\\' at the end");
     const char c = in_[at_++];
-    if (c != 'p' && c != 'P') return AddEscape(c, in_class_, &out_);
+    const size_t begin = out_.size();
+    QR_RETURN_IF_ERROR(c == 'p' || c == 'P' ? Category(c) : AddEscape(c, in_class_, &out_));
+    if (!ignore_case_ || !KeepsCase(c)) return OkStatus();
+    if (in_class_) {
+      // A range without case takes the escape's place, so that its neighbours do not form a range.
+      StrAppend(&folded_items_, std::string_view(out_).substr(copied_to_, begin - copied_to_), "0-0");
+      copied_to_ = out_.size();
+    } else {
+      out_.insert(begin, "(?-i:");
+      out_.push_back(')');
+    }
+    return OkStatus();
+  }
+
+  Status Category(char c) {
     const size_t close = in_.find('}', at_);
     if (at_ == in_.size() || in_[at_] != '{' || close == std::string_view::npos) {
       return InvalidArgument("regular expression: \\", c, " needs {category}");
@@ -108,10 +195,14 @@ class Translator {
   }
 
   const std::string_view in_;
-  const bool dot_all_, skip_space_;
+  const bool dot_all_, ignore_case_;
   size_t at_ = 0;
   bool in_class_ = false;
   std::string out_;
+  // With the flag i, a class that has an escape which keeps its case collects its other items, up to `copied_to_` in out_.
+  std::string folded_items_;
+  size_t class_begin_ = 0, copied_to_ = 0;
+  int mixed_classes_ = 0;
 };
 
 }  // namespace
@@ -134,7 +225,8 @@ StatusOr<TranslatedRegex> TranslateXpathRegex(std::string_view pattern, std::str
     result.multi_line = false;
     return result;
   }
-  Translator translator(pattern, result.dot_matches_newline, skip_space);
+  const std::string text = skip_space ? WithoutSpace(pattern) : std::string(pattern);
+  Translator translator(text, result.dot_matches_newline, result.ignore_case);
   QR_ASSIGN_OR_RETURN(result.pattern, translator.Run());
   return result;
 }
