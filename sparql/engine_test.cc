@@ -207,7 +207,7 @@ TEST(EngineTest, RandInsideExistsIsDrawnForEachSolution) {
             "half\ntrue\n");
 }
 
-TEST(EngineTest, DecimalsLoseSurplusFractionDigitsInsteadOfOverflowing) {
+TEST(EngineTest, ResultsMayHaveMoreDigitsThanADecimalHolds) {
   const auto millionths = [](std::string_view value, std::string_view where = "") {
     return Csv(StrCat("SELECT (ROUND(", value, " * 1000000) AS ?r) {", where, "}"), Chain(1));
   };
@@ -215,7 +215,7 @@ TEST(EngineTest, DecimalsLoseSurplusFractionDigitsInsteadOfOverflowing) {
   EXPECT_EQ(millionths("(1/3) * (1/3) * (1/3)"), "r\n37037\n");
   EXPECT_EQ(millionths("(1/3) * (1/3) / 1000"), "r\n111\n");
   EXPECT_EQ(millionths("SUM((?x - 71/3) * (?x - 71/3))", "VALUES ?x { 10 20 41 }"), "r\n500666667\n");
-  EXPECT_EQ(millionths("100000000000000000000.5 * 100000000000000000000.5"), "r\n\n");
+  EXPECT_EQ(millionths("100000000000000000000.5 * 100000000000000000000.5"), "r\n10000000000000000000100000000000000000000250000\n");
 }
 
 TEST(EngineTest, ExistsAcrossManySolutions) {

@@ -118,5 +118,33 @@ TEST(DifferentialTest, QueriesAndUpdates) {
   EXPECT_GT(changed, cases);
 }
 
+// The texts must be equal, so the oracle's tolerance for rounded sums plays no part.
+TEST(DifferentialTest, LongNumbers) {
+  Random random(1, "long numbers");
+  const auto number = [&random] {
+    const auto digits = [&random] {
+      std::string text(1 + random.Below(random.OneIn(8) ? 230 : 42), '0');
+      const size_t zeros = random.OneIn(3) ? random.Below(text.size()) : 0;
+      for (size_t i = zeros; i < text.size(); ++i) text[i] = static_cast<char>('0' + random.Below(10));
+      return text;
+    };
+    return Text{random.OneIn(3) ? "-" : "", random.OneIn(3) ? "0" : digits(), random.OneIn(3) ? "" : "." + digits()}.text;
+  };
+  const auto view = sparql::MemoryView::Of({});
+  for (int i = 0; i < 300 && !HasFailure(); ++i) {
+    std::string text = "SELECT";
+    int column = 0;
+    for (const char* value : {"?a + ?b", "?a - ?b", "?a * ?b", "?a / ?b", "?a * ?b / ?b", "?a / 7", "?a < ?b", "ROUND(?a)",
+                              "FLOOR(?a)", "CEIL(?a)", "ABS(?a)", "?a * 1e0"}) {
+      StrAppend(&text, " (STR(", value, ") AS ?v", ++column, ")");
+    }
+    text += Text{" { VALUES (?a ?b) { (", number(), " ", number(), ") } }"}.text;
+    const auto answer = AskEngine(*sparql::ParseQuery(text, {}), view, {});
+    ASSERT_TRUE(answer.ok()) << ToString(answer.status()) << "\n" << text;
+    const Judgement judged = JudgeAnswer(*sparql::ParseQuery(text, {}), Dataset(), *answer, kStepsMax);
+    EXPECT_EQ(judged.verdict, Judgement::kRight) << judged.why << "\n" << text;
+  }
+}
+
 }  // namespace
 }  // namespace quadraft::sim::oracle

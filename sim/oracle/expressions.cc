@@ -145,7 +145,7 @@ std::optional<Term> Evaluator::Arithmetic(const Expression& e, const Solution& r
   if (e.kind == ExpressionKind::kSubtract) result = Subtract(*x, *y);
   if (e.kind == ExpressionKind::kMultiply) result = Multiply(*x, *y);
   if (e.kind == ExpressionKind::kDivide) result = Divide(*x, *y);
-  const bool by_zero = e.kind == ExpressionKind::kDivide && y->exact() && y->digits == 0;
+  const bool by_zero = e.kind == ExpressionKind::kDivide && y->exact() && y->digits.empty();
   if (!result && !by_zero) Beyond("a number of too many digits");
   return result ? std::optional<Term>(ToTerm(*result)) : std::nullopt;
 }

@@ -92,11 +92,13 @@ FunctionResult SubStr(const Args& a) {
       a.size() > 2 ? ParseNumber(a[2]) : Number::Integer(static_cast<__int128>(1) << 60);
   if (!start || !length) return Error();
   if (start->type != NumberType::kInteger || length->type != NumberType::kInteger) return Beyond();
+  const auto end = Add(*start, *length);
+  if (!end) return Beyond();
   // fn:substring: the characters at positions p, from 1, with start <= p < start + length.
   std::string out;
   for (size_t i = 0; i < a[0].value.size(); ++i) {
-    const auto position = static_cast<__int128>(i) + 1;
-    if (position >= start->digits && position < start->digits + length->digits)
+    const Number position = Number::Integer(i + 1);
+    if (Compare(position, *start) >= 0 && Compare(position, *end) < 0)
       out += a[0].value[i];
   }
   return Value(Like(a[0], out));
@@ -172,7 +174,7 @@ FunctionResult Rounded(const Args& a, Rounding rounding) {
 FunctionResult Abs(const Args& a) {
   const auto number = ParseNumber(a[0]);
   if (!number) return Error();
-  const bool negative = number->digits < 0 || number->real < 0;
+  const bool negative = number->negative || number->real < 0;
   return Value(ToTerm(negative ? Negate(*number) : *number));
 }
 
@@ -241,7 +243,7 @@ FunctionResult Cast(const std::string& type, const Term& from) {
     number = Number::Integer(static_cast<int64_t>(number->real));
   }
   if (target->type == NumberType::kInteger) {  // Towards zero.
-    const bool negative = number->digits < 0;
+    const bool negative = number->negative;
     number = Round(negative ? Negate(*number) : *number, Rounding::kFloor);
     if (!number) return Beyond();
     if (negative) number = Negate(*number);

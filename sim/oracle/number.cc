@@ -6,6 +6,7 @@
 #include <cmath>
 #include <limits>
 #include <string_view>
+#include <utility>
 
 #include "core/base/strings.h"
 
@@ -51,14 +52,12 @@ std::optional<Number> ParseExact(std::string_view text, bool point) {
     }
     if (c < '0' || c > '9') return std::nullopt;
     any = true;
-    if (__builtin_mul_overflow(number.digits, 10, &number.digits) ||
-        __builtin_add_overflow(number.digits, c - '0', &number.digits)) {
-      return std::nullopt;
-    }
+    number.digits.push_back(c);
     number.scale += after_point;
   }
   if (!any) return std::nullopt;
-  if (negative) number.digits = -number.digits;
+  number.digits = WithoutLeadingZeros(number.digits);
+  number.negative = negative && !number.digits.empty();
   return number;
 }
 
@@ -75,30 +74,17 @@ std::optional<double> ParseReal(std::string_view text) {
 }
 
 void Trim(Number* number) {
-  while (number->scale > 0 && number->digits % 10 == 0) {
-    number->digits /= 10;
-    --number->scale;
-  }
+  for (; number->scale > 0 && number->digits.ends_with('0'); --number->scale) number->digits.pop_back();
+  if (number->digits.empty()) *number = {.type = number->type};
 }
 
-bool ScaleUp(Number* number, int scale) {
-  for (; number->scale < scale; ++number->scale) {
-    if (__builtin_mul_overflow(number->digits, 10, &number->digits)) return false;
+// Gives both numbers the larger of their scales.
+void Align(Number* a, Number* b) {
+  const int scale = std::max(a->scale, b->scale);
+  for (Number* number : {a, b}) {
+    number->digits = TimesPowerOfTen(number->digits, scale - number->scale);
+    number->scale = scale;
   }
-  return true;
-}
-
-std::string DigitsOf(__int128 value) {
-  const bool negative = value < 0;
-  std::string text;
-  do {
-    const int digit = static_cast<int>(value % 10);
-    text.push_back(static_cast<char>('0' + (digit < 0 ? -digit : digit)));
-    value /= 10;
-  } while (value != 0);
-  if (negative) text.push_back('-');
-  std::reverse(text.begin(), text.end());
-  return text;
 }
 
 // XSD's canonical form: one digit before the point, at least one after it, no plus sign.
@@ -123,62 +109,81 @@ std::string RealText(double value, bool single) {
 
 enum class Operation : uint8_t { kAdd, kSubtract, kMultiply, kDivide };
 
-std::optional<Number> DivideExact(Number a, Number b) {
-  if (b.digits == 0) return std::nullopt;
-  if (a.digits == 0) return Number{.type = NumberType::kDecimal};
-  Number quotient{.type = NumberType::kDecimal};
-  // a/10^s / (b/10^t): bring a to scale t + as many digits as fit.
-  Trim(&a), Trim(&b);
-  int scale = b.scale + kFractionDigits;
-  while (scale > a.scale) {
-    __int128 next;
-    if (__builtin_mul_overflow(a.digits, 10, &next)) break;
-    a.digits = next;
-    ++a.scale;
-  }
-  if (a.scale < b.scale) return std::nullopt;
-  quotient.digits = a.digits / b.digits;
-  quotient.scale = a.scale - b.scale;
-  Trim(&quotient);
-  return quotient;
+// XPath leaves the precision of results open. These follow docs/functions.md.
+constexpr int kResultDigits = 100, kQuotientDigits = 34, kOperandDigits = 200, kExponentMax = 10'000;
+constexpr std::string_view kTwoToThe127 = "170141183460469231731687303715884105728";
+
+// A number that is not zero lies in [10^(magnitude - 1), 10^magnitude).
+int Magnitude(const Number& number) { return static_cast<int>(number.digits.size()) - number.scale; }
+
+// Returns the size of `a` / `b` with `places` places, which may be negative. It is cut, or rounded with ties to even.
+Number Quotient(const Number& a, const Number& b, int places, bool rounds) {
+  const int shift = places + b.scale - a.scale;
+  const Natural divisor = TimesPowerOfTen(b.digits, std::max(-shift, 0));
+  auto [digits, rest] = DivideNaturals(TimesPowerOfTen(a.digits, std::max(shift, 0)), divisor);
+  const int half = CompareNaturals(AddNaturals(rest, rest), divisor);
+  const bool odd = !digits.empty() && (digits.back() - '0') % 2 != 0;
+  if (rounds && (half > 0 || (half == 0 && odd))) digits = AddNaturals(digits, "1");
+  return {.type = NumberType::kDecimal, .digits = TimesPowerOfTen(digits, std::max(-places, 0)), .scale = std::max(places, 0)};
 }
 
-std::optional<Number> Exact(Operation operation, Number a, Number b) {
-  const NumberType type = std::max(a.type, b.type);
-  if (operation == Operation::kDivide) return DivideExact(a, b);
-  Number result{.type = type};
-  if (operation == Operation::kMultiply) {
-    Trim(&a), Trim(&b);
-    if (__builtin_mul_overflow(a.digits, b.digits, &result.digits)) return std::nullopt;
-    result.scale = a.scale + b.scale;
-  } else {
-    if (!ScaleUp(&a, b.scale) || !ScaleUp(&b, a.scale)) return std::nullopt;
-    result.scale = a.scale;
-    const bool overflow = operation == Operation::kAdd
-                              ? __builtin_add_overflow(a.digits, b.digits, &result.digits)
-                              : __builtin_sub_overflow(a.digits, b.digits, &result.digits);
-    if (overflow) return std::nullopt;
+Number RoundedTo(int digits, const Number& number) {
+  if (static_cast<int>(number.digits.size()) <= digits) return number;
+  Number rounded = Quotient(number, Number::Integer(1), digits - Magnitude(number), /*rounds=*/true);
+  rounded.type = number.type;
+  rounded.negative = number.negative;
+  return rounded;
+}
+
+bool IsShort(Number number) {
+  Trim(&number);
+  return number.scale <= 37 && CompareNaturals(number.digits, Natural(kTwoToThe127)) < (number.negative ? 1 : 0);
+}
+
+Number SizeOfQuotient(const Number& a, const Number& b, bool short_operands) {
+  if (short_operands) {
+    const Number cut = Quotient(a, b, kFractionDigits, /*rounds=*/false);
+    if (a.digits.empty() || (cut.digits.size() >= 10 && CompareNaturals(cut.digits, Natural(kTwoToThe127)) < 0)) return cut;
   }
+  const int magnitude = Magnitude(Quotient(a, b, 1 + Magnitude(b) - Magnitude(a), /*rounds=*/false));
+  const Number longest = Quotient(a, b, kResultDigits - magnitude, /*rounds=*/false);
+  const Number back{.negative = a.negative, .digits = MultiplyNaturals(longest.digits, b.digits), .scale = longest.scale + b.scale};
+  if (Compare(back, a) == 0) return longest;
+  const int digits = std::clamp(magnitude + kFractionDigits, kQuotientDigits, kResultDigits);
+  return Quotient(a, b, digits - magnitude, /*rounds=*/true);
+}
+
+Number Sum(Number a, Number b) {
+  Align(&a, &b);
+  if (CompareNaturals(a.digits, b.digits) < 0) std::swap(a, b);
+  a.type = std::max(a.type, b.type);
+  a.digits = a.negative == b.negative ? AddNaturals(a.digits, b.digits) : SubtractNaturals(a.digits, b.digits);
+  return a;
+}
+
+std::optional<Number> Exact(Operation operation, const Number& a, const Number& b) {
+  Number result;
+  if (operation == Operation::kAdd || operation == Operation::kSubtract) {
+    result = Sum(a, operation == Operation::kAdd ? b : Negate(b));
+  } else {
+    const Number x = RoundedTo(kOperandDigits, a), y = RoundedTo(kOperandDigits, b);
+    if (operation == Operation::kMultiply) {
+      result = {.type = std::max(a.type, b.type), .digits = MultiplyNaturals(x.digits, y.digits), .scale = x.scale + y.scale};
+    } else if (b.digits.empty()) {
+      return std::nullopt;
+    } else {
+      result = SizeOfQuotient(x, y, IsShort(a) && IsShort(b));
+    }
+    result.negative = a.negative != b.negative;
+  }
+  result = RoundedTo(kResultDigits, result);
   Trim(&result);
+  if (Magnitude(result) > kExponentMax || Magnitude(result) <= -kExponentMax) return std::nullopt;
   return result;
 }
 
-// XPath leaves open how a result with too many digits is truncated. This follows docs/functions.md.
-std::optional<Number> Truncated(Operation operation, Number a, Number b) {
-  const auto spare_scale = [](const Number& n) { return DigitsOf(n.digits).size() - (n.digits < 0) > 18 ? n.scale : 0; };
-  while (true) {
-    const std::optional<Number> result = Exact(operation, a, b);
-    if (result && result->scale <= 37) return result;
-    Trim(&a), Trim(&b);
-    Number& longer = spare_scale(a) >= spare_scale(b) ? a : b;
-    if (spare_scale(longer) == 0) return std::nullopt;
-    longer.digits /= 10;
-    --longer.scale;
-  }
-}
-
 std::optional<Number> Calculate(Operation operation, const Number& a, const Number& b) {
-  if (a.exact() && b.exact()) return Truncated(operation, a, b);
+  if (a.exact() && b.exact()) return Exact(operation, a, b);
   Number result{.type = std::max(a.type, b.type)};
   const double x = a.ToDouble(), y = b.ToDouble();
   switch (operation) {
@@ -204,9 +209,16 @@ std::optional<Number> Calculate(Operation operation, const Number& a, const Numb
 double Number::ToDouble() const {
   if (!exact()) return real;
   double value = 0;
-  const std::string text = StrCat(DigitsOf(digits), "e-", scale);
-  std::from_chars(text.data(), text.data() + text.size(), value);
-  return value;
+  const std::string text = StrCat("0", digits, "e-", scale);
+  const bool in_range = std::from_chars(text.data(), text.data() + text.size(), value).ec == std::errc();
+  if (!in_range && Magnitude(*this) > 0) value = std::numeric_limits<double>::infinity();
+  return negative ? -value : value;
+}
+
+Number Number::Integer(__int128 value) {
+  Number number{.negative = value < 0};
+  for (; value != 0; value /= 10) number.digits.insert(0, 1, static_cast<char>('0' + std::abs(static_cast<int>(value % 10))));
+  return number;
 }
 
 bool IsNumeric(const rdf::Term& term) { return TypeOf(term).has_value(); }
@@ -227,24 +239,24 @@ std::optional<Number> ParseNumber(const rdf::Term& term) {
 
 rdf::Term ToTerm(const Number& number) {
   switch (number.type) {
-    case NumberType::kInteger:
-      return rdf::Term::Literal(DigitsOf(number.digits), rdf::kXsdInteger);
     case NumberType::kFloat:
       return rdf::Term::Literal(RealText(number.real, true), rdf::kXsdFloat);
     case NumberType::kDouble:
       return rdf::Term::Literal(RealText(number.real, false), rdf::kXsdDouble);
+    case NumberType::kInteger:
     case NumberType::kDecimal:
       break;
   }
   Number trimmed = number;
   Trim(&trimmed);
-  std::string text = DigitsOf(trimmed.digits < 0 ? -trimmed.digits : trimmed.digits);
+  std::string text = trimmed.digits;
   const auto scale = static_cast<size_t>(trimmed.scale);
   if (text.size() <= scale) text.insert(0, scale + 1 - text.size(), '0');
   // A whole number has no point (XSD 1.1, section E.1, decimalCanonicalMap; XPath F&O,
   // section 19.1.2.2).
   if (scale > 0) text.insert(text.size() - scale, ".");
-  return rdf::Term::Literal(trimmed.digits < 0 ? "-" + text : text, rdf::kXsdDecimal);
+  return rdf::Term::Literal(trimmed.negative ? "-" + text : text,
+                            number.type == NumberType::kInteger ? rdf::kXsdInteger : rdf::kXsdDecimal);
 }
 
 std::optional<Number> Add(const Number& a, const Number& b) {
@@ -261,7 +273,7 @@ std::optional<Number> Divide(const Number& a, const Number& b) {
 }
 
 Number Negate(Number a) {
-  a.digits = -a.digits;
+  a.negative = !a.negative && !a.digits.empty();
   a.real = -a.real;
   return a;
 }
@@ -274,27 +286,21 @@ std::optional<Number> Round(const Number& a, Rounding rounding) {
                                                    : std::floor(a.real + 0.5);
     return result;
   }
-  __int128 unit = 1;
-  for (int i = 0; i < a.scale; ++i) {
-    if (__builtin_mul_overflow(unit, 10, &unit)) return std::nullopt;
-  }
-  const __int128 shift = rounding == Rounding::kFloor     ? 0
-                         : rounding == Rounding::kCeiling ? unit - 1
-                                                          : unit / 2;
-  if (__builtin_add_overflow(a.digits, shift, &result.digits)) return std::nullopt;
-  const __int128 remainder = ((result.digits % unit) + unit) % unit;
-  result.digits = (result.digits - remainder) / unit;
+  if (rounding == Rounding::kCeiling) return Negate(*Round(Negate(a), Rounding::kFloor));
+  if (rounding == Rounding::kHalfUp) result = Sum(a, {.digits = "5", .scale = 1});
+  const auto [whole, rest] = DivideNaturals(result.digits, TimesPowerOfTen("1", result.scale));
+  result.digits = result.negative && !rest.empty() ? AddNaturals(whole, "1") : whole;
   result.scale = 0;
+  Trim(&result);
   return result;
 }
 
 std::optional<int> Compare(const Number& a, const Number& b) {
   if (a.exact() && b.exact()) {
+    if (a.negative != b.negative) return a.negative ? -1 : 1;
     Number x = a, y = b;
-    Trim(&x), Trim(&y);
-    if (ScaleUp(&x, y.scale) && ScaleUp(&y, x.scale)) {
-      return x.digits < y.digits ? -1 : x.digits > y.digits ? 1 : 0;
-    }
+    Align(&x, &y);
+    return CompareNaturals(x.digits, y.digits) * (a.negative ? -1 : 1);
   }
   const double x = a.ToDouble(), y = b.ToDouble();
   if (std::isnan(x) || std::isnan(y)) return std::nullopt;

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "core/rdf/term.h"
+#include "sim/oracle/naturals.h"
 
 namespace quadraft::sim::oracle {
 
@@ -19,13 +20,14 @@ enum class NumberType : uint8_t { kInteger, kDecimal, kFloat, kDouble };  // In 
 
 struct Number {
   NumberType type = NumberType::kInteger;
-  __int128 digits = 0;  // kInteger, kDecimal: digits / 10^scale.
+  bool negative = false;  // kInteger, kDecimal: digits / 10^scale, with this sign. Zero has none.
+  Natural digits;
   int scale = 0;
   double real = 0;  // kFloat, kDouble.
 
   bool exact() const { return type <= NumberType::kDecimal; }
   double ToDouble() const;
-  static Number Integer(__int128 value) { return {.digits = value}; }
+  static Number Integer(__int128 value);
 };
 
 inline constexpr int kFractionDigits = 18;  // Of a quotient of decimals.
@@ -34,7 +36,7 @@ bool IsNumeric(const rdf::Term& term);  // A literal of a numeric datatype, also
 std::optional<Number> ParseNumber(const rdf::Term& term);
 rdf::Term ToTerm(const Number& number);  // Canonical.
 
-// nullopt: an error of the expression (division by zero) or more digits than there is room for.
+// nullopt: an error of the expression (division by zero) or a result out of range.
 std::optional<Number> Add(const Number& a, const Number& b);
 std::optional<Number> Subtract(const Number& a, const Number& b);
 std::optional<Number> Multiply(const Number& a, const Number& b);

@@ -58,7 +58,7 @@ std::optional<bool> EffectiveBoolean(const rdf::Term& term) {
   if (!IsNumeric(term)) return std::nullopt;
   const auto number = ParseNumber(term);
   if (!number) return std::nullopt;
-  if (number->exact()) return number->digits != 0;
+  if (number->exact()) return !number->digits.empty();
   return number->real != 0 && !std::isnan(number->real);
 }
 

@@ -276,7 +276,7 @@ class FoldValues : public Aggregate {
     Value value = expression_->Evaluate(batch, row);
     if (value.is_error()) {
       group.failed = folding_ != Folding::kSample;
-      return OkStatus();
+      return env_->status();
     }
     if (seen_.distinct()) {
       const TermId key[2] = {TermId(number), env_->IdOf(value)};
@@ -354,7 +354,9 @@ class FoldValues : public Aggregate {
     Fold(std::move(value), group);
     ++group->count;
     const size_t text_after = group->value.text.size();
-    return text_after > text_before ? charge_.Add(text_after - text_before) : OkStatus();
+    // Each addition to a wide sum goes over all of its digits.
+    if (group->value.is_wide() && sums() && !env_->CountWork(text_after)) return env_->status();
+    return text_after == text_before ? OkStatus() : charge_.Set(charge_.bytes() + text_after - text_before);
   }
 
   void Fold(Value value, Group* group) {

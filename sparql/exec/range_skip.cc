@@ -26,7 +26,7 @@ struct Floored {
 };
 std::optional<Floored> FlooredOf(const rdf::Term& constant) {
   const Value value = ValueFromTerm(constant);
-  if (!value.is_numeric()) return std::nullopt;
+  if (!value.is_numeric() || value.is_wide()) return std::nullopt;
   if (value.is_exact()) {
     const std::optional<int64_t> floor = Floor(value.decimal()).AsInt64();
     if (!floor) return std::nullopt;

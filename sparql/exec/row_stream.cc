@@ -13,6 +13,9 @@ namespace {
 // was right.
 constexpr std::string_view kMalformed = "a page of rows that does not end where it should";
 
+// A number begins with its scale, or with this mark if it does not fit a Decimal.
+constexpr int8_t kWideMark = -1;
+
 void PutDateTime(std::string* out, const DateTime& time) {
   PutFixed(out, time.year);
   for (const int part : {time.month, time.day, time.hour, time.minute, time.second}) {
@@ -44,9 +47,9 @@ void PutValue(std::string* out, const Value& value) {
       return;
     case ValueKind::kInteger:
     case ValueKind::kDecimal:
-      PutFixed(out, value.decimal().unscaled());
-      out->push_back(static_cast<char>(value.decimal().scale()));
-      return;
+      out->push_back(static_cast<char>(value.is_wide() ? kWideMark : value.decimal().scale()));
+      if (value.is_wide()) return PutLengthPrefixed(out, CanonicalExact(value));
+      return PutFixed(out, value.decimal().unscaled());
     case ValueKind::kFloat:
     case ValueKind::kDouble:
       return PutFixed(out, value.floating());
@@ -77,7 +80,13 @@ bool GetPayload(std::string_view* in, Value* value) {
     case ValueKind::kDecimal: {
       Int128 unscaled = 0;
       int8_t scale = 0;
-      if (!GetFixed(in, &unscaled) || !GetFixed(in, &scale)) return false;
+      if (!GetFixed(in, &scale)) return false;
+      if (scale == kWideMark) {
+        if (!GetText(in, &value->text)) return false;
+        *value = Value::ExactNumber(value->kind, std::move(value->text));
+        return true;
+      }
+      if (!GetFixed(in, &unscaled)) return false;
       value->payload = Decimal::Normalized(unscaled, scale);
       return true;
     }

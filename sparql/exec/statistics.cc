@@ -35,6 +35,7 @@ class NumberAggregate : public Aggregate {
       if (groups_[group].failed) continue;
       const Value value = argument_->Evaluate(batch, row);
       if (!value.is_numeric()) {
+        QR_RETURN_IF_ERROR(env_->status());
         groups_[group].failed = true;
         continue;
       }
@@ -82,6 +83,7 @@ class NumberAggregate : public Aggregate {
   virtual Value ResultOf(const State& state) const = 0;
 
   ExecContext* context() const { return context_; }
+  EvaluationEnvironment* env() const { return env_; }
   State& StateOf(size_t group) { return groups_[group].state; }
 
  private:
@@ -192,7 +194,7 @@ class SpreadAggregate final : public NumberAggregate<Moments> {
 //   group | nearest double | integer part (2 words) | fraction * 10^37 (2 words) | ValueKind
 //
 // The integer part and the fraction order the exact numbers that share a double, and restore them.
-// Both are zero for a float or a double.
+// Both are zero for a float or a double. A wide number has no such row.
 class SortableNumber {
  public:
   static constexpr size_t kColumns = 7;
@@ -260,9 +262,53 @@ Value MeanOfTwo(const Value& a, const Value& b) {
 }
 
 struct MedianState {
-  uint64_t count = 0;  // The sorter has this many numbers of the group.
+  uint64_t count = 0;  // The sorters have this many numbers of the group.
   bool has_nan = false;
   Value median = Value::Integer(0);  // An empty group has the median 0, as it has the average 0.
+};
+
+// Sorts rows that begin with the number of their group, and then hands them out one by one.
+class SortedGroupRows {
+ public:
+  SortedGroupRows(ExecContext* context, size_t columns, RowOrder order)
+      : context_(context), columns_(columns), sorter_(context, columns, std::move(order)) {
+    batch_.Reset(columns_);
+  }
+
+  // The caller appends rows to batch(), and calls Flush before it has more than kBatchRows.
+  Batch& batch() { return batch_; }
+  RowSorter& sorter() { return sorter_; }
+  Status Flush() {
+    if (batch_.rows > 0) QR_RETURN_IF_ERROR(sorter_.Append(batch_));
+    batch_.Reset(columns_);
+    return OkStatus();
+  }
+
+  // Ends the input, and goes to the first row.
+  Status Finish() {
+    QR_RETURN_IF_ERROR(Flush());
+    QR_RETURN_IF_ERROR(sorter_.Finish());
+    return Advance();
+  }
+  Status Advance() {
+    if (++row_ < batch_.rows) return OkStatus();
+    QR_RETURN_IF_ERROR(context_->CheckInterrupted());
+    row_ = 0;
+    batch_.Reset(columns_);
+    return sorter_.Next(&batch_);
+  }
+  size_t row() const { return row_; }
+  // Returns the group of the current row, or kNoGroup at the end.
+  uint64_t group() const { return batch_.rows == 0 ? kNoGroup : batch_.columns[0][row_].value(); }
+
+  static constexpr uint64_t kNoGroup = UINT64_MAX;
+
+ private:
+  ExecContext* const context_;
+  const size_t columns_;
+  RowSorter sorter_;
+  Batch batch_;
+  size_t row_ = 0;
 };
 
 class MedianAggregate final : public NumberAggregate<MedianState> {
@@ -270,36 +316,38 @@ class MedianAggregate final : public NumberAggregate<MedianState> {
   MedianAggregate(ExecContext* context, EvaluationEnvironment* env, bool distinct,
                   std::unique_ptr<BoundExpression> argument)
       : NumberAggregate(context, env, distinct, std::move(argument)) {
-    ResetSorter();
+    ResetSorters();
   }
 
+  // Merges the sorted narrow and wide numbers, and picks the middle ones of each group.
   Status EndInput() override {
     QR_RETURN_IF_ERROR(NumberAggregate::EndInput());
-    QR_RETURN_IF_ERROR(Flush());
-    QR_RETURN_IF_ERROR(sorter_->Finish());
+    QR_RETURN_IF_ERROR(narrow_->Finish());
+    QR_RETURN_IF_ERROR(wide_->Finish());
     uint64_t position = 0;  // This counts the rows within a group.
-    do {
-      QR_RETURN_IF_ERROR(context()->CheckInterrupted());
-      rows_.Reset(SortableNumber::kColumns);
-      QR_RETURN_IF_ERROR(sorter_->Next(&rows_));
-      for (size_t row = 0; row < rows_.rows; ++row) {
-        MedianState& state = StateOf(rows_.columns[0][row].value());
-        if (state.has_nan) {
-          // The result is known already.
-        } else if (position == (state.count - 1) / 2) {
-          state.median = SortableNumber::Read(rows_, row);
-        } else if (position == state.count / 2) {
-          state.median = MeanOfTwo(state.median, SortableNumber::Read(rows_, row));
-        }
-        if (++position == state.count) position = 0;
+    while (std::min(narrow_->group(), wide_->group()) != SortedGroupRows::kNoGroup) {
+      const bool wide = narrow_->group() == wide_->group()
+                            ? OrderCompare(CurrentWide(), CurrentNarrow()) < 0
+                            : wide_->group() < narrow_->group();
+      SortedGroupRows& rows = wide ? *wide_ : *narrow_;
+      MedianState& state = StateOf(rows.group());
+      const bool first = position == (state.count - 1) / 2;
+      if (!state.has_nan && (first || position == state.count / 2)) {
+        const Value number = wide ? CurrentWide() : CurrentNarrow();
+        state.median = first ? number : MeanOfTwo(state.median, number);
+        QR_RETURN_IF_ERROR(digits_charge_.Add(state.median.text.size()));
       }
-    } while (rows_.rows > 0);
-    ResetSorter();  // This returns its memory and its file.
+      if (!env()->status().ok()) return env()->status();
+      if (++position == state.count) position = 0;
+      QR_RETURN_IF_ERROR(rows.Advance());
+    }
+    ResetSorters();  // This returns their memory and their files.
     return OkStatus();
   }
 
   Status Clear() override {
-    ResetSorter();
+    ResetSorters();
+    QR_RETURN_IF_ERROR(digits_charge_.Set(0));
     return NumberAggregate::Clear();
   }
 
@@ -312,28 +360,36 @@ class MedianAggregate final : public NumberAggregate<MedianState> {
       return OkStatus();
     }
     ++state.count;
-    SortableNumber::Append(group, number, &rows_);
-    return rows_.rows < kBatchRows ? OkStatus() : Flush();
+    if (number.is_wide()) return TakeWide(group, number);
+    SortableNumber::Append(group, number, &narrow_->batch());
+    return narrow_->batch().rows < kBatchRows ? OkStatus() : narrow_->Flush();
   }
+
+  // The row has the id of the canonical term, because a sorter does not return its values.
+  Status TakeWide(size_t group, const Value& number) {
+    Value canonical = Value::ExactNumber(number.kind, CanonicalExact(number));
+    wide_->batch() = {.columns = {{TermId(group)}, {env()->IdOf(canonical)}}, .rows = 1};
+    QR_RETURN_IF_ERROR(env()->status());
+    QR_RETURN_IF_ERROR(wide_->sorter().MakeRoom(1));
+    wide_->sorter().AddValue(std::move(canonical));
+    return wide_->Flush();
+  }
+
+  Value CurrentNarrow() { return SortableNumber::Read(narrow_->batch(), narrow_->row()); }
+  const Value& CurrentWide() { return env()->ValueOf(wide_->batch().columns[1][wide_->row()]); }
 
   Value ResultOf(const MedianState& state) const override { return state.median; }
 
-  Status Flush() {
-    if (rows_.rows > 0) QR_RETURN_IF_ERROR(sorter_->Append(rows_));
-    rows_.Reset(SortableNumber::kColumns);
-    return OkStatus();
-  }
-
-  void ResetSorter() {
+  void ResetSorters() {
     RowOrder order;
     order.columns.resize(SortableNumber::kColumns);
     std::iota(order.columns.begin(), order.columns.end(), size_t{0});
-    sorter_.emplace(context(), SortableNumber::kColumns, std::move(order));
-    rows_.Reset(SortableNumber::kColumns);
+    narrow_.emplace(context(), SortableNumber::kColumns, std::move(order));
+    wide_.emplace(context(), 2, RowOrder{.columns = {0}, .descending = {false}});
   }
 
-  std::optional<RowSorter> sorter_;
-  Batch rows_;  // It holds at most kBatchRows rows on their way to or from the sorter.
+  std::optional<SortedGroupRows> narrow_, wide_;
+  MemoryCharge digits_charge_{context()};  // This counts the texts of wide medians.
 };
 
 }  // namespace

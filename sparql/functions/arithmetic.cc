@@ -1,6 +1,8 @@
 #include "sparql/functions/arithmetic.h"
 
 #include <algorithm>
+#include <string>
+#include <utility>
 
 #include "sparql/functions/calendar.h"
 
@@ -8,38 +10,45 @@ namespace quadraft::sparql {
 
 namespace {
 
-std::optional<Decimal> ExactResult(ExpressionKind operation, const Decimal& a, const Decimal& b) {
+// Returns nullopt if cutting the quotient after kDivisionDigits places leaves too few digits.
+std::optional<Decimal> ShortQuotient(const Decimal& a, const Decimal& b) {
+  const std::optional<Decimal> quotient = Divide(a, b);
+  if (!quotient || a.is_zero()) return quotient;
+  Int128 smallest = 1;
+  for (int scale = kShortQuotientZerosMax; scale < quotient->scale(); ++scale) smallest *= 10;
+  return quotient->unscaled() >= smallest || quotient->unscaled() <= -smallest ? quotient : std::nullopt;
+}
+
+std::optional<Decimal> NarrowResult(ExpressionKind operation, const Decimal& a, const Decimal& b) {
   switch (operation) {
     case ExpressionKind::kAdd: return Add(a, b);
     case ExpressionKind::kSubtract: return Subtract(a, b);
     case ExpressionKind::kMultiply: return Multiply(a, b);
-    default: return Divide(a, b);
+    default: return ShortQuotient(a, b);
   }
 }
 
-// Cuts the last digit off the longer fraction. An operand keeps the 18 significant digits that
-// XPath requires. Returns false if neither has a digit to spare.
-bool DropFractionDigit(Decimal* a, Decimal* b) {
-  constexpr Int128 kNineteenDigits = 1'000'000'000'000'000'000;
-  if (a->scale() < b->scale()) std::swap(a, b);
-  for (Decimal* const operand : {a, b}) {
-    if (operand->is_integer() || operand->unscaled() / kNineteenDigits == 0) continue;
-    *operand = Decimal::Normalized(operand->unscaled() / 10, operand->scale() - 1);
-    return true;
+[[gnu::noinline]] std::optional<std::string> WideResult(ExpressionKind operation, const Value& a, const Value& b) {
+  std::string left_text, right_text;
+  const DecimalText left = ExactDigitsOf(a, &left_text), right = ExactDigitsOf(b, &right_text);
+  switch (operation) {
+    case ExpressionKind::kAdd: return AddTexts(left, right);
+    case ExpressionKind::kSubtract: return AddTexts(left, right.Negated());
+    case ExpressionKind::kMultiply: return MultiplyTexts(left, right);
+    default: return DivideTexts(left, right, /*short_operands=*/!a.is_wide() && !b.is_wide());
   }
-  return false;
 }
 
-// The product of two quotients already has more digits than a decimal holds. Such a result is
-// truncated (XPath Functions and Operators, section 4.2).
 Value ExactArithmetic(ExpressionKind operation, const Value& a, const Value& b) {
-  Decimal left = a.decimal(), right = b.decimal();
-  std::optional<Decimal> result = ExactResult(operation, left, right);
-  while (!result && DropFractionDigit(&left, &right)) result = ExactResult(operation, left, right);
-  if (!result) return Value::Error();
   const bool integer = a.kind == ValueKind::kInteger && b.kind == ValueKind::kInteger &&
                        operation != ExpressionKind::kDivide;
-  return integer ? Value::Integer(*result) : Value::DecimalNumber(*result);
+  if (!a.is_wide() && !b.is_wide()) {
+    const std::optional<Decimal> result = NarrowResult(operation, a.decimal(), b.decimal());
+    if (result) return integer ? Value::Integer(*result) : Value::DecimalNumber(*result);
+  }
+  std::optional<std::string> text = WideResult(operation, a, b);
+  if (!text) return Value::Error();
+  return Value::ExactNumber(integer ? ValueKind::kInteger : ValueKind::kDecimal, *std::move(text));
 }
 
 template <typename T>
@@ -70,14 +79,20 @@ Value NegateValue(const Value& a) {
   switch (a.kind) {
     case ValueKind::kInteger:
     case ValueKind::kDecimal: {
-      const auto result = Negate(a.decimal());
-      if (!result) return Value::Error();
+      const auto result = a.is_wide() ? std::nullopt : Negate(a.decimal());
+      std::string buffer;
+      if (!result) return Value::ExactNumber(a.kind, ExactDigitsOf(a, &buffer).Negated().ToString());
       return a.kind == ValueKind::kInteger ? Value::Integer(*result) : Value::DecimalNumber(*result);
     }
     case ValueKind::kFloat: return Value::Float(-a.floating());
     case ValueKind::kDouble: return Value::Double(-a.floating());
     default: return Value::Error();
   }
+}
+
+Value RoundExact(const Value& number, int64_t places, RoundingMode mode) {
+  std::string buffer;
+  return Value::ExactNumber(number.kind, RoundText(ExactDigitsOf(number, &buffer), places, mode));
 }
 
 }  // namespace quadraft::sparql

@@ -6,13 +6,17 @@
 #include <utility>
 
 #include "core/base/strings.h"
+#include "sparql/functions/arithmetic.h"
 
 namespace quadraft::sparql {
 namespace {
 
 constexpr int64_t kDaySeconds = 86'400;
 constexpr int64_t kMonthSeconds = 2'629'746;  // On average, for an order of xsd:duration.
-constexpr size_t kNumberDigitsMax = 12;       // Of years, days and so on: none overflows 64 bits.
+
+// A field of a duration has at most so many digits. The days suffice for the difference of any two
+// dates.
+constexpr size_t kNumberDigitsMax = 12, kDayDigitsMax = 15;
 
 // A duration's seconds fit a Decimal if they have at most this many digits after the point.
 constexpr size_t kSecondFractionDigitsMax = 18;
@@ -37,7 +41,8 @@ std::optional<Decimal> TakeNumber(std::string_view* text, char unit) {
   const size_t point = digits.find('.');
   const bool whole = point == std::string_view::npos;
   if (!whole && (unit != 'S' || point == 0 || point + 1 == digits.size())) return std::nullopt;
-  if ((whole ? digits.size() : point) > kNumberDigitsMax) return std::nullopt;
+  const size_t digits_max = unit == 'D' ? kDayDigitsMax : kNumberDigitsMax;
+  if ((whole ? digits.size() : point) > digits_max) return std::nullopt;
   const auto number = Decimal::Parse(digits);
   if (number) text->remove_prefix(end + 1);
   return number;
@@ -126,12 +131,13 @@ Value DayTimeDuration(const std::optional<Decimal>& seconds) {
   if (!seconds) return Value::Error();
   std::string text = seconds->is_negative() ? "-P" : "P";
   const Decimal size = seconds->is_negative() ? Negate(*seconds).value_or(Decimal(0)) : *seconds;
-  const auto whole = Truncate(size).AsInt64();
-  const auto rest = whole ? Subtract(size, Decimal(*whole - *whole % 60)) : std::nullopt;
-  if (!rest) return Value::Error();
-  if (*whole >= kDaySeconds) StrAppend(&text, *whole / kDaySeconds, "D");
-  const int64_t hours = *whole / 3600 % 24, minutes = *whole / 60 % 60;
-  if (hours != 0 || minutes != 0 || !rest->is_zero() || *whole < kDaySeconds) text.push_back('T');
+  const Int128 whole = Truncate(size).unscaled(), days = whole / kDaySeconds;
+  const auto rest = Subtract(size, Decimal::Normalized(whole - whole % 60, 0));
+  if (!rest || Int128ToString(days).size() > kDayDigitsMax) return Value::Error();
+  if (days != 0) StrAppend(&text, Int128ToString(days), "D");
+  const auto hours = static_cast<int>(whole / 3600 % 24),
+             minutes = static_cast<int>(whole / 60 % 60);
+  if (hours != 0 || minutes != 0 || !rest->is_zero() || days == 0) text.push_back('T');
   if (hours != 0) StrAppend(&text, hours, "H");
   if (minutes != 0) StrAppend(&text, minutes, "M");
   if (!rest->is_zero() || size.is_zero()) StrAppend(&text, rest->ToString(), "S");
@@ -155,7 +161,8 @@ std::optional<DateTime> PointOf(const Value& value, const std::optional<Calendar
 }
 
 Decimal UtcOf(const DateTime& point) {
-  return Add(Decimal(point.UtcSeconds()), Decimal::Normalized(point.nanosecond, 9))
+  return Add(Decimal::Normalized(point.WideUtcSeconds(), 0),
+             Decimal::Normalized(point.nanosecond, 9))
       .value_or(Decimal(0));
 }
 
@@ -172,15 +179,18 @@ Value PointPlus(const Value& value, const DateTime& point, const CalendarValue& 
   return Literal(std::string_view(text).substr(text.find('T') + 1), "time");
 }
 
-std::optional<Decimal> NumberOf(const Value& value) {
-  if (value.is_exact()) return value.decimal();
-  return value.is_numeric() ? Decimal::FromDouble(value.floating()) : std::nullopt;
-}
-
-Value Scaled(const CalendarValue& duration, const std::optional<Decimal>& number, bool divide) {
-  if (!number || duration.kind == CalendarKind::kDuration) return Value::Error();
-  const auto scale = [&](const Decimal& size) {
-    return divide ? Divide(size, *number) : Multiply(size, *number);
+Value Scaled(const CalendarValue& duration, const Value& factor, bool divide) {
+  if (!factor.is_numeric() || duration.kind == CalendarKind::kDuration) return Value::Error();
+  const Value number = factor.is_exact() ? factor : DecimalOfDouble(factor.floating());
+  if (number.is_error()) return Value::Error();
+  const auto scale = [&](const Decimal& size) -> std::optional<Decimal> {
+    Value result = Arithmetic(divide ? ExpressionKind::kDivide : ExpressionKind::kMultiply,
+                              Value::DecimalNumber(size), number);
+    if (result.is_error()) return std::nullopt;
+    if (divide || result.is_wide()) {
+      result = RoundExact(result, kSecondFractionDigitsMax, RoundingMode::kTruncate);
+    }
+    return result.is_wide() ? std::nullopt : std::optional(result.decimal());
   };
   if (duration.kind == CalendarKind::kDayTimeDuration)
     return DayTimeDuration(scale(duration.seconds));
@@ -199,11 +209,9 @@ Value DurationArithmetic(ExpressionKind operation, const CalendarValue& a, const
     case ExpressionKind::kSubtract:
       return months ? YearMonthDuration(a.months - b.months)
                     : DayTimeDuration(Subtract(a.seconds, b.seconds));
-    case ExpressionKind::kDivide: {
-      const auto ratio =
-          months ? Divide(Decimal(a.months), Decimal(b.months)) : Divide(a.seconds, b.seconds);
-      return ratio ? Value::DecimalNumber(*ratio) : Value::Error();
-    }
+    case ExpressionKind::kDivide:
+      return Arithmetic(operation, Value::DecimalNumber(months ? a.months : a.seconds),
+                        Value::DecimalNumber(months ? b.months : b.seconds));
     default:
       return Value::Error();
   }
@@ -286,10 +294,9 @@ Value CalendarArithmetic(ExpressionKind operation, const Value& a, const Value& 
   if (left_duration && right_duration) return DurationArithmetic(operation, *left, *right);
   if (left_duration &&
       (operation == ExpressionKind::kMultiply || operation == ExpressionKind::kDivide)) {
-    return Scaled(*left, NumberOf(b), operation == ExpressionKind::kDivide);
+    return Scaled(*left, b, operation == ExpressionKind::kDivide);
   }
-  if (right_duration && operation == ExpressionKind::kMultiply)
-    return Scaled(*right, NumberOf(a), false);
+  if (right_duration && operation == ExpressionKind::kMultiply) return Scaled(*right, a, false);
   return Value::Error();
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "sparql/functions/arithmetic.h"
 #include "sparql/functions/calendar.h"
 #include "sparql/functions/families.h"
 
@@ -22,14 +23,24 @@ std::string_view Trimmed(std::string_view text) {
 Value FromString(const Value& value, std::string_view datatype, ValueKind kind) {
   Value parsed = ValueFromTerm(rdf::Term::Literal(Trimmed(value.text), datatype));
   if (parsed.kind != kind) return Value::Error();
+  if (parsed.is_wide()) {
+    Value canonical = Value::ExactNumber(kind, CanonicalExact(parsed));
+    canonical.extra = parsed.extra;
+    return canonical;
+  }
   parsed.has_text = false;  // A cast makes a value, spelled canonically.
   parsed.text.clear();
   return parsed;
 }
 
-Value Exact(const std::optional<Decimal>& value, bool integer) {
-  if (!value) return Value::Error();
-  return integer ? Value::Integer(Truncate(*value)) : Value::DecimalNumber(*value);
+// `value` is an integer, a decimal or the error value.
+Value Exact(const Value& value, bool integer) {
+  if (value.is_error()) return Value::Error();
+  if (!value.is_wide()) return integer ? Value::Integer(Truncate(value.decimal())) : Value::DecimalNumber(value.decimal());
+  if (!integer) return Value::ExactNumber(ValueKind::kDecimal, CanonicalExact(value));
+  Value whole = RoundExact(value, 0, RoundingMode::kTruncate);
+  whole.kind = ValueKind::kInteger;
+  return whole;
 }
 
 Value CastExact(const Value& value, bool integer) {
@@ -38,11 +49,11 @@ Value CastExact(const Value& value, bool integer) {
       return FromString(value, integer ? rdf::kXsdInteger : rdf::kXsdDecimal,
                         integer ? ValueKind::kInteger : ValueKind::kDecimal);
     case ValueKind::kInteger:
-    case ValueKind::kDecimal: return Exact(value.decimal(), integer);
+    case ValueKind::kDecimal: return Exact(value, integer);
     case ValueKind::kFloat:
     case ValueKind::kDouble:
-      return Exact(Decimal::FromDouble(integer ? std::trunc(value.floating()) : value.floating()), integer);
-    case ValueKind::kBoolean: return Exact(Decimal(value.boolean() ? 1 : 0), integer);
+      return Exact(DecimalOfDouble(integer ? std::trunc(value.floating()) : value.floating()), integer);
+    case ValueKind::kBoolean: return Exact(Value::Integer(value.boolean() ? 1 : 0), integer);
     default: return Value::Error();
   }
 }
@@ -60,7 +71,7 @@ Value CastFloating(const Value& value, std::string_view datatype, ValueKind kind
 Value CastDerivedInteger(const Value& value, std::string_view datatype) {
   const Value integer = CastExact(value, true);
   if (integer.is_error()) return Value::Error();
-  return FromString(Value::String(integer.decimal().ToString()), datatype, ValueKind::kInteger);
+  return FromString(Value::String(CanonicalExact(integer)), datatype, ValueKind::kInteger);
 }
 
 // Casts to a duration, a time of day or a part of a date (Functions and Operators 3.1, section
@@ -131,8 +142,14 @@ Value CastString(EvaluationEnvironment&, FunctionArguments args) {
     return Value::String(value.kind == ValueKind::kFloat ? CanonicalFloat(static_cast<float>(value.floating()))
                                                          : CanonicalDouble(value.floating()));
   }
-  if (value.is_exact()) return Value::String(value.decimal().ToString());
+  if (value.is_exact()) return Value::String(CanonicalExact(value));
   if (value.kind == ValueKind::kBoolean) return Value::String(value.boolean() ? "true" : "false");
+  if (value.kind == ValueKind::kDateTime) return Value::String(value.datetime().ToString());
+  if (value.kind == ValueKind::kDate) return Value::String(value.datetime().ToDateString());
+  if (const std::optional<CalendarValue> calendar = StrictCalendarOf(value)) {
+    const Value canonical = ValueFromCalendar(*calendar);
+    if (!canonical.is_error()) return Value::String(canonical.text);
+  }
   return Value::String(LexicalForm(value));
 }
 

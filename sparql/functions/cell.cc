@@ -8,7 +8,7 @@
 namespace quadraft::sparql {
 namespace {
 
-constexpr int64_t kCellSecondsPerDay = 86'400, kCellNanosecondsPerSecond = 1'000'000'000;
+constexpr int64_t kCellNanosecondsPerSecond = 1'000'000'000;
 
 Cell TextCell(CellKind kind, std::string_view text, std::string_view tag, TermId id) {
   if (text.size() > kCellTextBytesMax || tag.size() > kCellTextBytesMax) return {};
@@ -21,6 +21,7 @@ Cell TextCell(CellKind kind, std::string_view text, std::string_view tag, TermId
 }
 
 Cell ExactCell(const Value& value) {
+  if (value.is_wide()) return {};
   const Decimal& decimal = value.decimal();
   const auto number = static_cast<int64_t>(decimal.unscaled());
   if (number != decimal.unscaled() || decimal.scale() > kCellScaleMax) return {};
@@ -35,11 +36,9 @@ Cell TimeCell(const Value& value) {
   if (value.id == store::kNoTerm) return {};  // ValueOfCell could not make it again.
   if (value.kind == ValueKind::kDate) {
     if (time.zone_minutes) return {};
-    return {
-        .kind = CellKind::kDate, .number = time.UtcSeconds() / kCellSecondsPerDay, .id = value.id};
+    return {.kind = CellKind::kDate, .number = time.Days(), .id = value.id};
   }
-  const Int128 nanoseconds =
-      Int128{time.UtcSeconds()} * kCellNanosecondsPerSecond + time.nanosecond;
+  const Int128 nanoseconds = time.WideUtcSeconds() * kCellNanosecondsPerSecond + time.nanosecond;
   if (nanoseconds != static_cast<int64_t>(nanoseconds)) return {};
   return {.kind = time.zone_minutes ? CellKind::kZonedTime : CellKind::kLocalTime,
           .number = static_cast<int64_t>(nanoseconds),

@@ -141,7 +141,7 @@ class LoadsVariable : public ColumnStep {
       if (cells[i].kind == CellKind::kUnknown || (reads_iris_ && store::TagOf(id) == IdTag::kIri))
         LoadOther(id, i);
     }
-    if (!stored_.empty()) LoadStored();
+    if (!stored_.empty() && env_->status().ok()) LoadStored();
     return cells;
   }
   void Release() override { terms_.Clear(); }

@@ -10,7 +10,8 @@ namespace quadraft::sparql {
 namespace {
 
 constexpr int kZoneMinutesMax = 14 * 60;
-constexpr int64_t kYearMax = 999'999'999, kDaySeconds = 86'400;
+constexpr size_t kYearDigitsMax = 12;
+constexpr int64_t kYearMax = 999'999'999'999, kDaySeconds = 86'400;
 
 bool IsLeap(int64_t year) { return (year % 4 == 0 && year % 100 != 0) || year % 400 == 0; }
 
@@ -43,9 +44,9 @@ void CivilFromDays(int64_t days, DateTime* out) {
 }
 
 // The date and the time of day that so many seconds after 1970-01-01T00:00:00 are; the zone stays.
-void SetSeconds(int64_t seconds, DateTime* out) {
-  int64_t days = seconds / kDaySeconds;
-  int64_t rest = seconds % kDaySeconds;
+void SetSeconds(Int128 seconds, DateTime* out) {
+  auto days = static_cast<int64_t>(seconds / kDaySeconds);
+  auto rest = static_cast<int64_t>(seconds % kDaySeconds);
   if (rest < 0) rest += kDaySeconds, --days;
   CivilFromDays(days, out);
   out->hour = static_cast<int>(rest / 3600);
@@ -54,9 +55,10 @@ void SetSeconds(int64_t seconds, DateTime* out) {
 }
 
 // Exactly `width` digits from the front.
-bool TakeDigits(std::string_view* text, size_t width, int* value) {
+template <typename T>
+bool TakeDigits(std::string_view* text, size_t width, T* value) {
   if (text->size() < width) return false;
-  int result = 0;
+  T result = 0;
   for (size_t i = 0; i < width; ++i) {
     const char c = (*text)[i];
     if (c < '0' || c > '9') return false;
@@ -77,8 +79,8 @@ bool TakeYear(std::string_view* text, int64_t* year) {
   const bool negative = Take(text, '-');
   size_t width = 0;
   while (width < text->size() && (*text)[width] >= '0' && (*text)[width] <= '9') ++width;
-  if (width < 4 || width > 9 || (width > 4 && text->front() == '0')) return false;
-  int value = 0;
+  if (width < 4 || width > kYearDigitsMax || (width > 4 && text->front() == '0')) return false;
+  int64_t value = 0;
   TakeDigits(text, width, &value);
   *year = negative ? -value : value;
   return true;
@@ -211,10 +213,13 @@ std::string DateTime::ToString() const {
   return out + ZoneString();
 }
 
-int64_t DateTime::UtcSeconds() const {
-  return DaysFromCivil(year, month, day) * 86'400 + hour * 3600 + minute * 60 + second -
-         zone_minutes.value_or(0) * 60;
+int64_t DateTime::Days() const { return DaysFromCivil(year, month, day); }
+
+Int128 DateTime::WideUtcSeconds() const {
+  return Int128{Days()} * kDaySeconds + (hour * 3600 + minute * 60 + second - zone_minutes.value_or(0) * 60);
 }
+
+int64_t DateTime::UtcSeconds() const { return static_cast<int64_t>(WideUtcSeconds()); }
 
 std::optional<DateTime> Plus(const DateTime& start, int64_t months, const Decimal& seconds) {
   constexpr int64_t kNanos = 1'000'000'000;
@@ -226,23 +231,23 @@ std::optional<DateTime> Plus(const DateTime& start, int64_t months, const Decima
   out.month = static_cast<int>(month - out.year * 12) + 1;
   if (out.year > kYearMax || out.year < -kYearMax) return std::nullopt;
   out.day = std::min(start.day, DaysInMonth(out.year, out.month));
-  const Int128 second = DaysFromCivil(out.year, out.month, out.day) * kDaySeconds + out.hour * 3600 + out.minute * 60 + out.second;
+  const Int128 second = Int128{out.Days()} * kDaySeconds + out.hour * 3600 + out.minute * 60 + out.second;
   const Int128 sum = second * kNanos + start.nanosecond + nanoseconds->unscaled();
   const Int128 rest = (sum % kNanos + kNanos) % kNanos;
   const Int128 whole = (sum - rest) / kNanos;
   constexpr Int128 kSecondsMax = Int128{kYearMax} * 366 * kDaySeconds;
   if (whole > kSecondsMax || whole < -kSecondsMax) return std::nullopt;
-  SetSeconds(static_cast<int64_t>(whole), &out);
+  SetSeconds(whole, &out);
   out.nanosecond = static_cast<int>(rest);
   if (out.year > kYearMax || out.year < -kYearMax) return std::nullopt;
   return out;
 }
 
 std::optional<std::strong_ordering> Compare(const DateTime& a, const DateTime& b) {
-  const auto order = [](int64_t a_seconds, const DateTime& a, int64_t b_seconds, const DateTime& b) {
+  const auto order = [](Int128 a_seconds, const DateTime& a, Int128 b_seconds, const DateTime& b) {
     return a_seconds != b_seconds ? a_seconds <=> b_seconds : a.nanosecond <=> b.nanosecond;
   };
-  const int64_t left = a.UtcSeconds(), right = b.UtcSeconds();
+  const Int128 left = a.WideUtcSeconds(), right = b.WideUtcSeconds();
   if (a.zone_minutes.has_value() == b.zone_minutes.has_value()) return order(left, a, right, b);
   // The one without a zone stands for a span of 14 hours either way.
   constexpr int64_t kSpan = kZoneMinutesMax * 60;

@@ -3,7 +3,7 @@
 //   std::optional<DateTime> t = DateTime::Parse("2011-01-10T14:45:13.815-05:00");
 //   Compare(*t, other)   // nullopt: indeterminate, when only one of the two has a time zone and they are within 14 hours.
 //
-// The proleptic Gregorian calendar, years of at most 9 digits, fractions of at most 9 digits kept exactly: a lexical form
+// The proleptic Gregorian calendar, years of at most 12 digits, fractions of at most 9 digits kept exactly: a lexical form
 // beyond that is not a DateTime (and compares as an unknown literal), never a rounded one.
 #ifndef QUADRAFT_SPARQL_FUNCTIONS_DATETIME_H_
 #define QUADRAFT_SPARQL_FUNCTIONS_DATETIME_H_
@@ -34,7 +34,11 @@ struct DateTime {
   std::string ZoneString() const;    // "Z", "-05:00" or "".
 
   // Seconds since 1970-01-01T00:00:00 on the UTC time line; a missing zone counts as UTC.
+  Int128 WideUtcSeconds() const;
+  // The low 64 bits of the same, which is all of it for years of up to 11 digits.
   int64_t UtcSeconds() const;
+  // Days from 1970-01-01 to the date, whatever the time and the zone.
+  int64_t Days() const;
 };
 
 // XSD 1.1, section E.3.3: first the months, a day that the month lacks becomes its last one, then the seconds. nullopt: beyond

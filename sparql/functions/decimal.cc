@@ -210,7 +210,7 @@ Decimal RoundHalfUp(const Decimal& a) {
   const Decimal floor = Floor(a);
   // The fraction above the floor, compared with one half of the unit.
   const Int128 unit = PowerOfTen(a.scale());
-  const Int128 fraction = a.unscaled() - floor.unscaled() * unit;
+  const Int128 fraction = (a.unscaled() % unit + unit) % unit;
   return fraction * 2 >= unit ? Decimal::Normalized(floor.unscaled() + 1, 0) : floor;
 }
 

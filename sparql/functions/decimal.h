@@ -1,9 +1,9 @@
 // Exact decimal arithmetic for xsd:decimal and xsd:integer (XPath Functions and Operators, section 6).
 //
-//   std::optional<Decimal> sum = Add(a, b);   // nullopt: overflow, the expression's error (err:FOAR0002). Never a wrong value.
+//   std::optional<Decimal> sum = Add(a, b);   // nullopt: the sum does not fit. Never a wrong value.
 //
-// A value is unscaled * 10^-scale with a 128-bit unscaled part: 38 digits. XPath asks for at least 18 digits and for an error
-// beyond what an implementation holds.
+// A value is unscaled * 10^-scale with a 128-bit unscaled part: 38 digits. Longer numbers and results are left to
+// decimal_text.h.
 // Invariants: 1. 0 <= scale <= kDecimalScaleMax; 2. no trailing zero in a fraction (scale 0, or unscaled % 10 != 0), so equal
 // values have equal fields.
 #ifndef QUADRAFT_SPARQL_FUNCTIONS_DECIMAL_H_

@@ -101,6 +101,7 @@ TermId EvaluationEnvironment::IdOf(const Value& value) {
   if (value.is_exact() || value.kind == ValueKind::kBoolean) {
     if (const TermId id = InlineIdOfCell(CellOfValue(value)); id != kNoTerm) return id;
   }
+  if (!status_.ok()) return kNoTerm;
   const rdf::Term term = TermFromValue(value);
   if (!CountWork(term.value.size())) return kNoTerm;
   auto id = context_->IdOf(term);
@@ -133,6 +134,7 @@ const re2::RE2* EvaluationEnvironment::Regex(const std::string& pattern, const s
 
 StatusOr<std::unique_ptr<re2::RE2>> EvaluationEnvironment::Compile(const std::string& pattern, const std::string& flags) {
   QR_ASSIGN_OR_RETURN(const TranslatedRegex translated, TranslateXpathRegex(pattern, flags));
+  QR_RETURN_IF_ERROR(context_->CheckInterrupted());  // Every row may bring a pattern of its own.
   re2::RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(kRegexBytesMax);

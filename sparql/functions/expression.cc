@@ -238,9 +238,16 @@ Value BoundExpression::Evaluate(const Node& node, const Batch& batch, size_t row
     case ExpressionKind::kMultiply:
     case ExpressionKind::kDivide: {
       const Value left = Evaluate(*node.args[0], batch, row);
-      return Arithmetic(node.kind, left, Evaluate(*node.args[1], batch, row));
+      const Value right = Evaluate(*node.args[1], batch, row);
+      const bool wide = left.is_wide() || right.is_wide();
+      if (wide && !env_->CountWork(kCallWork + left.text.size() + right.text.size())) return Value::Error();
+      return Arithmetic(node.kind, left, right);
     }
-    case ExpressionKind::kNegate: return NegateValue(Evaluate(*node.args[0], batch, row));
+    case ExpressionKind::kNegate: {
+      const Value value = Evaluate(*node.args[0], batch, row);
+      if (value.is_wide() && !env_->CountWork(value.text.size())) return Value::Error();
+      return NegateValue(value);
+    }
     case ExpressionKind::kUnaryPlus: {
       Value value = Evaluate(*node.args[0], batch, row);
       return value.is_numeric() ? value : Value::Error();

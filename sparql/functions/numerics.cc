@@ -1,6 +1,7 @@
 // Numeric functions (section 17.4.4): the result has the argument's type, and xsd:integer for types derived from it.
 #include <cmath>
 
+#include "sparql/functions/arithmetic.h"
 #include "sparql/functions/families.h"
 
 namespace quadraft::sparql::functions {
@@ -21,13 +22,15 @@ Value Apply(const Value& value, ExactOp exact, FloatOp floating) {
 }  // namespace
 
 Value Abs(EvaluationEnvironment&, FunctionArguments args) {
-  if (args[0].is_exact() && args[0].decimal().is_negative() && !Negate(args[0].decimal())) return Value::Error();
-  return Apply(
-      args[0], [](const Decimal& d) { return d.is_negative() ? *Negate(d) : d; },
-      [](double d) { return std::fabs(d); });
+  // The nearest double of a negative number keeps its sign even if it is zero.
+  const bool wide = args[0].is_wide();
+  if (wide ? std::signbit(args[0].AsDouble()) : args[0].is_exact() && args[0].decimal().is_negative()) return NegateValue(args[0]);
+  if (wide) return Value::ExactNumber(args[0].kind, CanonicalExact(args[0]));
+  return Apply(args[0], [](const Decimal& d) { return d; }, [](double d) { return std::fabs(d); });
 }
 
 Value Round(EvaluationEnvironment&, FunctionArguments args) {
+  if (args[0].is_wide()) return RoundExact(args[0], 0, RoundingMode::kHalfCeiling);
   return Apply(args[0], RoundHalfUp, [](double d) {
     // fn:round: ties go up; floor(d + 0.5) would be wrong just below 0.5 and for large values.
     const double low = std::floor(d);
@@ -36,10 +39,12 @@ Value Round(EvaluationEnvironment&, FunctionArguments args) {
 }
 
 Value CeilOf(EvaluationEnvironment&, FunctionArguments args) {
+  if (args[0].is_wide()) return RoundExact(args[0], 0, RoundingMode::kCeiling);
   return Apply(args[0], Ceil, [](double d) { return std::ceil(d); });
 }
 
 Value FloorOf(EvaluationEnvironment&, FunctionArguments args) {
+  if (args[0].is_wide()) return RoundExact(args[0], 0, RoundingMode::kFloor);
   return Apply(args[0], Floor, [](double d) { return std::floor(d); });
 }
 

@@ -37,13 +37,37 @@ constexpr IntegerType kIntegerTypes[] = {
     {"unsignedByte", "0", "255"},
 };
 
-std::optional<Decimal> ParseInteger(std::string_view text, const IntegerType& type) {
-  if (text.find('.') != std::string_view::npos) return std::nullopt;
-  const auto value = Decimal::Parse(text);
-  if (!value) return std::nullopt;
-  if (!type.low.empty() && *value < *Decimal::Parse(type.low)) return std::nullopt;
-  if (!type.high.empty() && *value > *Decimal::Parse(type.high)) return std::nullopt;
-  return value;
+// Sets the payload to the number in value->text. Returns false if that is no xsd:decimal.
+bool ParseExact(Value* value) {
+  if (const auto narrow = Decimal::Parse(value->text)) {
+    value->payload = *narrow;
+    return true;
+  }
+  const auto digits = DecimalText::Parse(value->text);
+  if (!digits) return false;
+  value->payload = WideNumber{.nearest = digits->ToDouble(),
+                              .whole_begin = static_cast<size_t>(digits->whole.data() - value->text.data()),
+                              .whole_size = digits->whole.size(),
+                              .fraction_size = digits->fraction.size(),
+                              .negative = digits->negative};
+  return true;
+}
+
+bool IsInRange(const Value& integer, const IntegerType& type) {
+  // Every bound fits a Decimal, so a wide integer lies beyond any bound on its side of zero.
+  if (const auto* wide = std::get_if<WideNumber>(&integer.payload)) return (wide->negative ? type.low : type.high).empty();
+  return (type.low.empty() || integer.decimal() >= *Decimal::Parse(type.low)) &&
+         (type.high.empty() || integer.decimal() <= *Decimal::Parse(type.high));
+}
+
+[[gnu::noinline]] std::strong_ordering CompareWide(const Value& a, const Value& b) {
+  std::string left, right;
+  return CompareTexts(ExactDigitsOf(a, &left), ExactDigitsOf(b, &right));
+}
+
+std::strong_ordering CompareExact(const Value& a, const Value& b) {
+  const auto *left = std::get_if<Decimal>(&a.payload), *right = std::get_if<Decimal>(&b.payload);
+  return left != nullptr && right != nullptr ? *left <=> *right : CompareWide(a, b);
 }
 
 std::string_view OwnDatatype(ValueKind kind) {
@@ -106,7 +130,7 @@ double Promoted(const Value& value, ValueKind to) {
 }
 
 std::partial_ordering CompareNumbers(const Value& a, const Value& b) {
-  if (a.is_exact() && b.is_exact()) return a.decimal() <=> b.decimal();
+  if (a.is_exact() && b.is_exact()) return CompareExact(a, b);
   const ValueKind wide = std::max(a.kind, b.kind);
   return Promoted(a, wide) <=> Promoted(b, wide);
 }
@@ -167,19 +191,20 @@ int OrderClass(const Value& value) {
 // A total order of numbers: NaN first, then by value as doubles (promotions that depend on the pair would not be transitive),
 // and where an exact one meets a floating one there, by the decimal that names the double: 0.5 and 5.0e-1 are equal.
 std::strong_ordering OrderNumbers(const Value& a, const Value& b) {
-  if (a.is_exact() && b.is_exact()) return a.decimal() <=> b.decimal();  // The same, sooner.
+  if (a.is_exact() && b.is_exact()) return CompareExact(a, b);  // The same, sooner.
   const double left = a.AsDouble(), right = b.AsDouble();
   if (std::isnan(left) || std::isnan(right)) return std::isnan(right) <=> std::isnan(left);
   if (left < right) return std::strong_ordering::less;
   if (left > right) return std::strong_ordering::greater;
   if (a.is_exact() == b.is_exact()) return std::strong_ordering::equal;
-  const std::optional<Decimal> named = Decimal::FromDouble(left);
-  if (!named) return std::strong_ordering::equal;
-  return a.is_exact() ? a.decimal() <=> *named : *named <=> b.decimal();
+  // An exact number whose nearest double is infinite is still finite.
+  if (std::isinf(left)) return a.is_exact() == (left > 0) ? std::strong_ordering::less : std::strong_ordering::greater;
+  const Value named = DecimalOfDouble(left);
+  return a.is_exact() ? CompareExact(a, named) : CompareExact(named, b);
 }
 
 std::strong_ordering OrderTimes(const DateTime& a, const DateTime& b) {
-  const int64_t left = a.UtcSeconds(), right = b.UtcSeconds();
+  const Int128 left = a.WideUtcSeconds(), right = b.WideUtcSeconds();
   return left != right ? left <=> right : a.nanosecond <=> b.nanosecond;
 }
 
@@ -188,14 +213,15 @@ void ParseTyped(Value* value, const std::string& datatype) {
   const std::string_view local = std::string_view(datatype).substr(rdf::kXsd.size());
   for (const IntegerType& type : kIntegerTypes) {
     if (local != type.name) continue;
-    if (const auto parsed = ParseInteger(text, type)) {
+    if (text.find('.') == std::string::npos && ParseExact(value) && IsInRange(*value, type)) {
       value->kind = ValueKind::kInteger;
-      value->payload = *parsed;
+    } else {
+      value->payload = std::monostate();
     }
     return;
   }
   if (local == "decimal") {
-    if (const auto parsed = Decimal::Parse(text)) value->kind = ValueKind::kDecimal, value->payload = *parsed;
+    if (ParseExact(value)) value->kind = ValueKind::kDecimal;
   } else if (local == "double") {
     if (const auto parsed = ParseDouble(text)) value->kind = ValueKind::kDouble, value->payload = *parsed;
   } else if (local == "float") {
@@ -277,6 +303,16 @@ Value Value::DecimalNumber(const Decimal& value) {
   return out;
 }
 
+Value Value::ExactNumber(ValueKind kind, std::string canonical) {
+  Value out;
+  out.kind = kind;
+  out.text = std::move(canonical);
+  QR_CHECK(ParseExact(&out)) << "a computed number is malformed";
+  out.has_text = out.is_wide();
+  if (!out.has_text) out.text = std::string();
+  return out;
+}
+
 Value Value::Double(double value) {
   Value out;
   out.kind = ValueKind::kDouble;
@@ -297,7 +333,10 @@ Value Value::FromDateTime(const DateTime& value) {
   return out;
 }
 
-double Value::AsDouble() const { return is_exact() ? decimal().AsDouble() : floating(); }
+double Value::AsDouble() const {
+  if (!is_exact()) return floating();
+  return is_wide() ? std::get<WideNumber>(payload).nearest : decimal().AsDouble();
+}
 
 Value ValueFromTerm(rdf::Term term) {
   Value out;
@@ -329,7 +368,7 @@ std::string LexicalForm(const Value& value) {
   if (value.has_text) return value.text;
   switch (value.kind) {
     case ValueKind::kInteger:
-    case ValueKind::kDecimal: return value.decimal().ToString();
+    case ValueKind::kDecimal: return CanonicalExact(value);
     case ValueKind::kFloat: return CanonicalFloat(static_cast<float>(value.floating()));
     case ValueKind::kDouble: return CanonicalDouble(value.floating());
     case ValueKind::kDateTime: return value.datetime().ToString();
@@ -362,12 +401,31 @@ rdf::Term TermFromValue(const Value& value) {
   }
 }
 
+DecimalText ExactDigitsOf(const Value& value, std::string* buffer) {
+  if (!value.is_wide()) return *DecimalText::Parse(*buffer = value.decimal().ToString());
+  const WideNumber& wide = std::get<WideNumber>(value.payload);
+  const std::string_view text = value.text;
+  const size_t fraction_begin = std::min(wide.whole_begin + wide.whole_size + 1, text.size());
+  return {wide.negative, text.substr(wide.whole_begin, wide.whole_size), text.substr(fraction_begin, wide.fraction_size)};
+}
+
+std::string CanonicalExact(const Value& value) {
+  return value.is_wide() ? ExactDigitsOf(value, nullptr).ToString() : value.decimal().ToString();
+}
+
+Value DecimalOfDouble(double value) {
+  if (!std::isfinite(value)) return Value::Error();
+  char digits[400];  // The smallest double has 324 places.
+  const auto end = std::to_chars(digits, digits + sizeof(digits), value, std::chars_format::fixed);
+  return Value::ExactNumber(ValueKind::kDecimal, std::string(digits, end.ptr));
+}
+
 std::optional<bool> EffectiveBoolean(const Value& value) {
   switch (value.kind) {
     case ValueKind::kBoolean: return value.boolean();
     case ValueKind::kString: return !value.text.empty();
     case ValueKind::kInteger:
-    case ValueKind::kDecimal: return !value.decimal().is_zero();
+    case ValueKind::kDecimal: return value.is_wide() || !value.decimal().is_zero();
     case ValueKind::kFloat:
     case ValueKind::kDouble: return !std::isnan(value.floating()) && value.floating() != 0;
     default: return std::nullopt;  // Ill-typed booleans and numbers too: they were false up to SPARQL 1.1.

@@ -19,6 +19,7 @@
 #include "core/rdf/term.h"
 #include "sparql/functions/datetime.h"
 #include "sparql/functions/decimal.h"
+#include "sparql/functions/decimal_text.h"
 
 namespace quadraft::sparql {
 
@@ -39,13 +40,21 @@ enum class ValueKind : uint8_t {
   kOther,
 };
 
+// The payload of an integer or a decimal that does not fit a Decimal. Its digits stay in Value::text, where they count against a
+// query's memory and work like any other text.
+struct WideNumber {
+  double nearest;
+  size_t whole_begin, whole_size, fraction_size;  // These locate the parts of a DecimalText.
+  bool negative;
+};
+
 struct Value {
   ValueKind kind = ValueKind::kError;
   bool has_text = false;  // `text` is the lexical form; else it is the canonical one of the payload, made on demand.
   TermId id;              // When known; zero otherwise.
   std::string text;       // IRI, label, string, or lexical form; of a triple term its encoded parts (core/rdf/term.h).
   std::string extra;      // kLangString: the tag, with a base direction as in "ar--rtl". Other literals: the datatype when it is not the kind's own.
-  std::variant<std::monostate, bool, double, Decimal, DateTime> payload;
+  std::variant<std::monostate, bool, double, Decimal, DateTime, WideNumber> payload;
 
   static Value Error() { return {}; }
   static Value Iri(std::string_view iri);
@@ -57,6 +66,8 @@ struct Value {
   static Value Boolean(bool value);
   static Value Integer(const Decimal& value);
   static Value DecimalNumber(const Decimal& value);
+  // Returns the computed kInteger or kDecimal with this canonical form, which may have any length.
+  static Value ExactNumber(ValueKind kind, std::string canonical);
   static Value Float(double value);
   static Value Double(double value);
   static Value FromDateTime(const DateTime& value);
@@ -65,6 +76,8 @@ struct Value {
   bool is_literal() const { return kind >= ValueKind::kInteger; }
   bool is_numeric() const { return kind >= ValueKind::kInteger && kind <= ValueKind::kDouble; }
   bool is_exact() const { return kind == ValueKind::kInteger || kind == ValueKind::kDecimal; }
+  // An exact number is wide if and only if it does not fit a Decimal. Then it has no decimal(), and callers use ExactDigitsOf.
+  bool is_wide() const { return std::holds_alternative<WideNumber>(payload); }
   bool is_string() const { return kind == ValueKind::kString || kind == ValueKind::kLangString; }
   bool boolean() const { return std::get<bool>(payload); }
   const Decimal& decimal() const { return std::get<Decimal>(payload); }
@@ -77,6 +90,13 @@ Value ValueFromTerm(rdf::Term term);
 rdf::Term TermFromValue(const Value& value);  // Not of kError.
 std::string LexicalForm(const Value& value);  // STR(): IRIs and literals.
 std::string DatatypeOf(const Value& value);   // Literals, in full.
+
+// Returns the digits of an integer or a decimal. They point into `value` or into *buffer.
+DecimalText ExactDigitsOf(const Value& value, std::string* buffer);
+// Returns the canonical form of an integer or a decimal.
+std::string CanonicalExact(const Value& value);
+// Returns the decimal of the shortest digits that name the double, or the error value if it is not finite.
+Value DecimalOfDouble(double value);
 
 // Section 17.2.2; nullopt: type error.
 std::optional<bool> EffectiveBoolean(const Value& value);

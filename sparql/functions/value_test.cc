@@ -155,6 +155,31 @@ TEST(ArithmeticTest, PromotesAndFails) {
   EXPECT_EQ(Arithmetic(ExpressionKind::kDivide, V("1", "double"), V("0", "integer")).floating(), INFINITY);
 }
 
+TEST(ArithmeticTest, BoundsTheSizeOfResults) {
+  const Value one = V("1", "integer"), ten = V("10", "integer");
+  const Value largest = V("9" + std::string(kResultExponentMax - 1, '0'), "integer");
+  EXPECT_EQ(LexicalForm(Arithmetic(ExpressionKind::kAdd, largest, one)), largest.text) << "the sum is rounded";
+  EXPECT_TRUE(Arithmetic(ExpressionKind::kMultiply, largest, ten).is_error());
+  const Value smallest = V("0." + std::string(kResultExponentMax - 1, '0') + "1", "decimal");
+  EXPECT_EQ(LexicalForm(Arithmetic(ExpressionKind::kMultiply, smallest, one)), smallest.text);
+  EXPECT_TRUE(Arithmetic(ExpressionKind::kDivide, smallest, ten).is_error());
+  const std::string digits(200'000, '7');
+  const Value huge = V(digits + "7", "integer"), next = V(digits + "8", "integer");
+  EXPECT_EQ(ValuesCompare(huge, next), std::partial_ordering::less);
+  EXPECT_EQ(LexicalForm(Arithmetic(ExpressionKind::kSubtract, next, huge)), "1");
+  EXPECT_EQ(LexicalForm(Arithmetic(ExpressionKind::kDivide, next, huge)), "1");
+}
+
+TEST(ValueTest, SortsNumbersBeyondTheDoubles) {
+  const std::string zeros(400, '0');
+  const std::vector<Value> ascending = {V("-INF", "double"), V("-1" + zeros, "integer"), V("-0." + zeros + "1", "decimal"),
+                                        V("0", "double"), V("0." + zeros + "1", "decimal"), V("1e300", "double"),
+                                        V("1" + zeros, "integer"), V("1" + zeros + ".5", "decimal"), V("INF", "double")};
+  for (size_t i = 0; i < ascending.size(); ++i) {
+    for (size_t j = 0; j < ascending.size(); ++j) EXPECT_EQ(OrderCompare(ascending[i], ascending[j]), i <=> j) << i << " " << j;
+  }
+}
+
 TEST(UnicodeTest, CountsCutsAndMaps) {
   EXPECT_EQ(CodePointCount("naïve 食 😀"), 9u);
   EXPECT_EQ(CodePointSubstring("食べ物", 1, 1), "べ");

@@ -22,23 +22,24 @@ template <DurationField kField>
 Value FieldOfDuration(EvaluationEnvironment&, FunctionArguments args) {
   const std::optional<CalendarValue> duration = StrictCalendarOf(args[0]);
   if (!duration || !duration->is_duration()) return Value::Error();
-  const std::optional<int64_t> seconds = Truncate(duration->seconds).AsInt64();
-  if (!seconds) return Value::Error();
+  const Int128 seconds = Truncate(duration->seconds).unscaled();
+  const auto of_day = static_cast<int64_t>(seconds % kSecondsPerDay);
   switch (kField) {
     case DurationField::kYears:
       return Value::Integer(duration->months / 12);
     case DurationField::kMonths:
       return Value::Integer(duration->months % 12);
     case DurationField::kDays:
-      return Value::Integer(*seconds / kSecondsPerDay);
+      return Value::Integer(static_cast<int64_t>(seconds / kSecondsPerDay));
     case DurationField::kHours:
-      return Value::Integer(*seconds % kSecondsPerDay / kSecondsPerHour);
+      return Value::Integer(of_day / kSecondsPerHour);
     case DurationField::kMinutes:
-      return Value::Integer(*seconds % kSecondsPerHour / kSecondsPerMinute);
+      return Value::Integer(of_day % kSecondsPerHour / kSecondsPerMinute);
     case DurationField::kSeconds:
       break;
   }
-  const auto rest = Subtract(duration->seconds, *seconds - *seconds % kSecondsPerMinute);
+  const auto rest =
+      Subtract(duration->seconds, Decimal::Normalized(seconds - of_day % kSecondsPerMinute, 0));
   return rest ? Value::DecimalNumber(*rest) : Value::Error();
 }
 

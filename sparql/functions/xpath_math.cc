@@ -28,7 +28,8 @@ Value Power(EvaluationEnvironment&, FunctionArguments args) {
   const double base = args[0].AsDouble();
   const double power = std::pow(base, args[1].AsDouble());
   // An odd integer above 2^53 becomes even as a double, but it still keeps the sign of the base.
-  const bool odd = args[1].kind == ValueKind::kInteger && args[1].decimal().unscaled() % 2 != 0;
+  const bool odd =
+      args[1].kind == ValueKind::kInteger && (CanonicalExact(args[1]).back() - '0') % 2 != 0;
   return Value::Double(odd ? std::copysign(power, base) : power);
 }
 

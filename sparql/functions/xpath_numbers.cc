@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/strings.h"
+#include "sparql/functions/arithmetic.h"
 #include "sparql/functions/families.h"
 
 namespace quadraft::sparql::functions {
@@ -18,7 +18,8 @@ namespace {
 constexpr int kWholeDigitsMax = 309;
 constexpr int kFractionDigitsMax = 1074;
 
-enum class Ties : uint8_t { kTowardsPositive, kToEven };
+// No literal has this many digits, so a larger precision rounds as this one does.
+constexpr double kPrecisionMax = 1e15;
 
 // Returns the exact value of a finite double, without an exponent.
 std::string ExactDigits(double value) {
@@ -33,58 +34,28 @@ std::string ExactDigits(double value) {
   return {text.data(), end.ptr};
 }
 
-// Rounds a number of the form [-]digits[.digits] to a multiple of 10^-precision. A negative number
-// keeps its sign even if it becomes zero.
-std::string RoundDigits(std::string_view number, int64_t precision, Ties ties) {
-  const bool negative = number.starts_with('-');
-  const std::string_view sign = negative ? "-" : "";
-  std::string digits = StrCat("0", number.substr(sign.size()));  // The zero takes a carry.
-  const size_t point = std::min(digits.find('.'), digits.size());
-  digits.erase(point, 1);
-  const int64_t wanted = static_cast<int64_t>(point) + precision;
-  if (wanted <= 0) return StrCat(sign, "0");
-  const auto kept = static_cast<size_t>(wanted);
-  if (kept >= digits.size()) return std::string(number);
-
-  bool away_from_zero = digits[kept] >= '5';
-  if (digits[kept] == '5' && digits.find_first_not_of('0', kept + 1) == std::string::npos) {
-    away_from_zero = ties == Ties::kToEven ? (digits[kept - 1] - '0') % 2 != 0 : !negative;
-  }
-  std::fill(digits.begin() + wanted, digits.end(), '0');
-  if (away_from_zero) {
-    size_t at = kept - 1;
-    for (; digits[at] == '9'; --at) digits[at] = '0';
-    ++digits[at];
-  }
-  digits.insert(point, 1, '.');
-  return StrCat(sign, digits);
-}
-
 // A float or a double is rounded by its exact value, as XPath requires: 35.425e0 is slightly less
 // than 35.425, so it becomes 35.42.
-template <Ties kTies>
+template <RoundingMode kMode>
 Value RoundToPrecision(EvaluationEnvironment&, FunctionArguments args) {
   const Value& number = args[0];
   if (!number.is_numeric()) return Value::Error();
   int64_t precision = 0;
   if (args.size() > 1) {
     if (args[1].kind != ValueKind::kInteger) return Value::Error();
-    precision = static_cast<int64_t>(
-        std::clamp<Int128>(args[1].decimal().unscaled(), -kFractionDigitsMax, kFractionDigitsMax));
+    precision = static_cast<int64_t>(std::clamp(args[1].AsDouble(), -kPrecisionMax, kPrecisionMax));
   }
-  if (number.is_exact()) {
-    const auto rounded = Decimal::Parse(RoundDigits(number.decimal().ToString(), precision, kTies));
-    if (!rounded) return Value::Error();
-    return number.kind == ValueKind::kInteger ? Value::Integer(*rounded)
-                                              : Value::DecimalNumber(*rounded);
-  }
+  if (number.is_exact()) return RoundExact(number, precision, kMode);
   const bool is_float = number.kind == ValueKind::kFloat;
   std::optional<double> rounded = number.floating();
   if (std::isfinite(number.floating())) {
-    const std::string digits = RoundDigits(ExactDigits(number.floating()), precision, kTies);
+    const std::string exact = ExactDigits(number.floating());
+    const std::string digits = RoundText(*DecimalText::Parse(exact), precision, kMode);
     rounded = is_float ? std::optional<double>(ParseFloat(digits)) : ParseDouble(digits);
   }
   if (!rounded) return Value::Error();
+  // A negative number keeps its sign even if it becomes zero.
+  rounded = std::copysign(*rounded, number.floating());
   return is_float ? Value::Float(*rounded) : Value::Double(*rounded);
 }
 
@@ -113,8 +84,9 @@ std::span<const FunctionRow> XpathNumberFunctions() {
       {QR_FN("abs"), 1, 1, true, "F&O 4.4", Abs},
       {QR_FN("ceiling"), 1, 1, true, "F&O 4.4", CeilOf},
       {QR_FN("floor"), 1, 1, true, "F&O 4.4", FloorOf},
-      {QR_FN("round"), 1, 2, true, "F&O 4.4", RoundToPrecision<Ties::kTowardsPositive>},
-      {QR_FN("round-half-to-even"), 1, 2, true, "F&O 4.4", RoundToPrecision<Ties::kToEven>},
+      {QR_FN("round"), 1, 2, true, "F&O 4.4", RoundToPrecision<RoundingMode::kHalfCeiling>},
+      {QR_FN("round-half-to-even"), 1, 2, true, "F&O 4.4",
+       RoundToPrecision<RoundingMode::kHalfEven>},
       {QR_FN("number"), 1, 1, true, "F&O 4.5", NumberOrNan},
       {QR_FN("true"), 0, 0, true, "F&O 7.1", BooleanConstant<true>},
       {QR_FN("false"), 0, 0, true, "F&O 7.1", BooleanConstant<false>},
