@@ -147,6 +147,8 @@ constexpr Planted kPlanted[] = {
     {"empty-scan-not-locked",
      "an update over remote shards does not lock the patterns for which it found no quad",
      "elastic"},
+    {"exists-after-failed-read",
+     "EXISTS is checked for further rows after one of its reads has failed", "elastic"},
     {"failed-apply-counts",
      "a write that failed half way leaves the applied index in memory ahead of the store",
      "register"},

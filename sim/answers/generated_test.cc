@@ -67,7 +67,7 @@ class GeneratedTest : public testing::Test {
   void CountFeatures(const Trial::Request& request, bool not_empty) {
     Count("queries", not_empty);
     for (const char* mark : {"EXISTS", "DESCRIBE", "CONSTRUCT", "GRAPH ?g", "ENTAILMENT", "LIMIT",
-                             "ASK", "FROM", "OPTIONAL", "MINUS", "COUNT"}) {
+                             "ASK", "FROM", "OPTIONAL", "MINUS", "COUNT", "GROUP BY ("}) {
       if (request.text.find(mark) != std::string::npos) Count(StrCat("  with ", mark), not_empty);
     }
     if (HasPath(request.text)) Count("  with a property path", not_empty);
@@ -83,6 +83,7 @@ class GeneratedTest : public testing::Test {
     Trial::Request request{.text = random.OneIn(3) ? generator.OtherQuery() : generator.Query(),
                            .user = AnyUser(random)};
     if (random.OneIn(4)) request.text = oracle::StarGenerator(&random).Query();
+    if (random.OneIn(6)) request.text = generator.NestedQuery();
     if (!texts_.insert(request.text).second) return;
     if (random.OneIn(8)) {
       request.text = StrCat("ENTAILMENT <http://www.w3.org/ns/entailment/",
@@ -124,6 +125,7 @@ class GeneratedTest : public testing::Test {
         const bool dry_run = !faults && random.OneIn(6);
         trial.cluster().set_uses_sessions(faults || (!dry_run && random.OneIn(3)));
         Trial::Request update{.text = generator.Update(), .user = AnyUser(random)};
+        if (random.OneIn(6)) update.text = generator.NestedUpdate();
         update.dry_run = dry_run;
         if (random.OneIn(4)) update.node = NodeId{};
         Change(trial, update);

@@ -51,6 +51,11 @@ class Generator {
   // Returns INSERT DATA with RDFS statements about the vocabulary, and with linked blank nodes.
   std::string InsertSchemaAndBlanks();
 
+  // These have EXISTS and subqueries in filters, BIND, OPTIONAL, projections, the arguments of
+  // functions and aggregates, GROUP BY, HAVING and ORDER BY.
+  std::string NestedQuery();
+  std::string NestedUpdate();
+
  private:
   using Names = std::vector<std::string>;
 
@@ -83,6 +88,14 @@ class Generator {
   std::string Lookups();
   std::string AboutGraphs();
   std::string InAnyGraph(const std::string& triples);
+
+  // generator_nested.cc
+  std::string Exists(int depth, const Names& names);
+  std::string NestedCondition(int depth, const Names& names);
+  std::string NestedNumber(int depth, const Names& names);
+  std::string NestedElement(int depth, Names* names);
+  std::string NestedSubSelect(int depth, Names* names);
+  std::string NestedSelect(int depth, const std::string& from, Names* shown);
 
   // generator_updates.cc
   std::string Operation();

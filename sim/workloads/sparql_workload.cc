@@ -47,7 +47,8 @@ oracle::Generator SparqlWorkload::NewGenerator(Random* random) const {
 Task<void> SparqlWorkload::Operate(Client& client) {
   oracle::Generator generator = NewGenerator(&client.random());
   if (client.random().Below(10) >= static_cast<uint64_t>(options_.updates_of_ten)) {
-    co_await Query(client, generator.Query());
+    std::string text = client.random().OneIn(5) ? generator.NestedQuery() : generator.Query();
+    co_await Query(client, std::move(text));
     co_return;
   }
   size_t quads = 0;

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/check.h"
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "sparql/exec/builder.h"
 #include "sparql/exec/compatible_index.h"
@@ -88,10 +90,14 @@ class Checker : public ExistsChecker {
   }
 
   StatusOr<bool> Check(const Batch& batch, size_t row) override {
+    // Expressions keep a failure in the environment, and their callers may see it only at the end of a batch. A failed check has
+    // left its key without an answer, so no check may follow it.
+    if (!run_->env().status().ok() && !QR_MUTANT("exists-after-failed-read")) return run_->env().status();
     if (solutions_ != nullptr) return solutions_->HasCompatible(batch, row);
     for (size_t i = 0; i < columns_.size(); ++i) key_[i] = batch.columns[columns_[i]][row];
     if (!remembers_) return Probe();
     QR_ASSIGN_OR_RETURN(const KeySet::Place place, answered_->Insert(key_.data()));
+    QR_CHECK(answered_->size() == answers_.size() + (place.added ? 1 : 0)) << "EXISTS goes on after a failed read";
     if (!place.added) return static_cast<bool>(answers_[place.number]);
     const bool many =
         answers_.size() >= kExistsProbesBeforeSemiJoin || SIM_MAYBE("early-semi-join");

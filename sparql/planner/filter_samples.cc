@@ -61,6 +61,11 @@ Status SampleFilters(ExecContext* context, const QuadPattern& quad,
     if (!stored && ValueRanges().Add(*filter.expression, var)) filter.seeks_on = var;
     sample.Keep(kept);
   }
+  // A sampled value may pass a limit, or be a pattern that is not supported, although no solution
+  // has that value. Any other failure is one of a read.
+  const Status& failure = env.status();
+  if (!absl::IsResourceExhausted(failure) && !absl::IsUnimplemented(failure))
+    QR_RETURN_IF_ERROR(failure);
   return context->CheckInterrupted();
 }
 

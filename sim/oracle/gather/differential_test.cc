@@ -195,6 +195,25 @@ TEST(GatherDifferentialTest, QueriesAndUpdates) {
   EXPECT_GT(failovers, kCases);
 }
 
+// A run that lacks remote quads ends with a failed read, in the middle of any expression.
+TEST(GatherDifferentialTest, ExistsAndSubqueriesInEveryPlace) {
+  constexpr uint64_t kDatasets = 60, kQueries = 10;
+  uint64_t judged = 0, with_rows = 0;
+  for (uint64_t seed = 1; seed <= kDatasets && !HasFailure(); ++seed) {
+    SCOPED_TRACE(StrCat("seed ", seed));
+    GatherCase one(seed, 20);
+    for (uint64_t i = 0; i < kQueries; ++i) {
+      const std::optional<size_t> rows = one.JudgeQuery(one.generator().NestedQuery());
+      judged += rows.has_value();
+      with_rows += rows > 1u;
+    }
+    one.JudgeUpdate(one.generator().NestedUpdate());
+  }
+  std::cout << judged << " queries were judged, " << with_rows << " of them with several rows\n";
+  EXPECT_GT(judged, kDatasets * kQueries * 3 / 4);
+  EXPECT_GT(with_rows, judged / 4) << "the answers are too empty to show anything";
+}
+
 TEST(GatherDifferentialTest, JoinsOfStars) {
   uint64_t judged = 0, with_rows = 0, units = 0, restarts = 0;
   // QUADRAFT_ANSWERS_QUERIES=10000 makes the run long, as in sim/answers.
