@@ -27,7 +27,8 @@
 
 namespace quadraft::http {
 
-enum class ContentCoding : uint8_t { kIdentity, kGzip, kZstd };
+// kBzip2 and kXz are for local files. HTTP has no names for them, and nothing encodes them.
+enum class ContentCoding : uint8_t { kIdentity, kGzip, kZstd, kBzip2, kXz };
 
 inline constexpr std::string_view kContentCodings =
     "gzip, zstd";  // For Accept-Encoding, and to say what we know.
@@ -39,6 +40,14 @@ bool AcceptsCoding(std::string_view accept_encoding, ContentCoding coding);
 // By the file's last ending, which is cut off: "x.nt.gz" -> kGzip, "x.nt". Others stay as they are:
 // kIdentity.
 ContentCoding ContentCodingOfFile(std::string_view* name);
+// The same, but it also knows the endings ".bz2" and ".xz".
+ContentCoding ContentCodingOfLocalFile(std::string_view* name);
+// Returns the coding whose signature `content` begins with, or kIdentity. No RDF document begins
+// with one of them.
+ContentCoding ContentCodingBySignature(std::string_view content);
+
+// The largest window of the Zstandard format that the library reads, as from `zstd --long=31`.
+inline constexpr int kZstdWindowLogMax = 31;
 
 inline constexpr size_t kDecodedPieceBytes = 256u << 10;
 
@@ -63,6 +72,8 @@ class ContentDecoder {
   class Stream;
   class Gzip;
   class Zstd;
+  class Bzip2;
+  class Xz;
 
   StatusOr<std::string_view> Count(std::string_view plain);
 

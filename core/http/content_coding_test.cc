@@ -1,5 +1,7 @@
 #include "core/http/content_coding.h"
 
+#include <bzlib.h>
+#include <lzma.h>
 #include <zstd.h>
 
 #include "core/http/testing.h"
@@ -14,11 +16,26 @@ std::string Zstd(const std::string& text) {
   return out;
 }
 
+std::string Bzip2(const std::string& text) {
+  std::string out(text.size() + text.size() / 100 + 600, '\0');
+  auto size = static_cast<unsigned>(out.size());
+  QR_CHECK(BZ2_bzBuffToBuffCompress(out.data(), &size, const_cast<char*>(text.data()), static_cast<unsigned>(text.size()), 1, 0, 0) == BZ_OK);
+  return out.substr(0, size);
+}
+
+std::string Xz(const std::string& text) {
+  std::string out(lzma_stream_buffer_bound(text.size()), '\0');
+  size_t size = 0;
+  QR_CHECK(lzma_easy_buffer_encode(0, LZMA_CHECK_CRC64, nullptr, reinterpret_cast<const uint8_t*>(text.data()), text.size(),
+                                   reinterpret_cast<uint8_t*>(out.data()), &size, out.size()) == LZMA_OK);
+  return out.substr(0, size);
+}
+
 struct Coded {
   ContentCoding coding;
   std::string (*encode)(const std::string&);
 };
-constexpr Coded kAll[] = {{ContentCoding::kGzip, Gzip}, {ContentCoding::kZstd, Zstd}};
+constexpr Coded kAll[] = {{ContentCoding::kGzip, Gzip}, {ContentCoding::kZstd, Zstd}, {ContentCoding::kBzip2, Bzip2}, {ContentCoding::kXz, Xz}};
 
 TEST(ContentCodingTest, Names) {
   EXPECT_EQ(ContentCodingByName(" GZip "), ContentCoding::kGzip);
@@ -121,6 +138,51 @@ TEST(ContentCodingTest, WindowsAreBounded) {
   EXPECT_TRUE(DecodeContent(out, ContentCoding::kZstd, {}).ok());
   EXPECT_EQ(DecodeContent(out, ContentCoding::kZstd, {.zstd_window_log_max = 23}).status().code(),
             absl::StatusCode::kInvalidArgument);
+  // The message names the window even if the frame's header comes byte by byte.
+  ContentDecoder decoder(ContentCoding::kZstd, {.zstd_window_log_max = 23});
+  for (const char& byte : Zstd("first frame") + out) {
+    std::string_view bytes(&byte, 1);
+    decoder.Next(&bytes).IgnoreError();
+  }
+  const std::string message = Message(decoder.Finish());
+  EXPECT_NE(message.find("a window of 16 MiB, and the limit is 8 MiB; unpack it with `zstd -d --long=31`"), std::string::npos) << message;
+}
+
+TEST(ContentCodingTest, Bzip2AndXzAreOnlyForLocalFiles) {
+  for (const auto& [ending, coding] : {std::pair("bz2", ContentCoding::kBzip2), std::pair("XZ", ContentCoding::kXz)}) {
+    const std::string file = StrCat("x.nt.", ending);
+    std::string_view name = file;
+    EXPECT_EQ(ContentCodingOfFile(&name), ContentCoding::kIdentity);
+    EXPECT_EQ(ContentCodingOfLocalFile(&name), coding);
+    EXPECT_EQ(name, "x.nt");
+  }
+  for (const char* name : {"bzip2", "xz"}) EXPECT_EQ(ContentCodingByName(name), std::nullopt);
+}
+
+TEST(ContentCodingTest, SignaturesNameTheCoding) {
+  for (const auto& [coding, encode] : kAll) {
+    EXPECT_EQ(ContentCodingBySignature(encode("text")), coding);
+    EXPECT_EQ(ContentCodingBySignature(encode("")), coding);
+  }
+  EXPECT_EQ(ContentCodingBySignature("P*M\x18"), ContentCoding::kZstd);
+  for (const char* text : {"", "P", "BZh9", "BZh9:a BZh9:b BZh9:c .", "PREFIX : <a:>"})
+    EXPECT_EQ(ContentCodingBySignature(text), ContentCoding::kIdentity) << text;
+}
+
+TEST(ContentCodingTest, Bzip2AndXzReadEveryStreamAndNoticeEveryDamage) {
+  const std::string piece(kDecodedPieceBytes, 'x');
+  for (const auto& [coding, encode] : {kAll[2], kAll[3]}) {
+    const std::string streams = encode(piece) + encode("") + std::string(8, '\0') + encode("end");
+    EXPECT_TRUE(DecodeContent(streams, coding, {}).value_or("") == piece + "end");
+    const std::string packed = encode("some text");
+    EXPECT_FALSE(DecodeContent(packed + "trailing text", coding, {}).ok());
+    for (size_t at = 0; at < packed.size(); ++at) {
+      EXPECT_FALSE(DecodeContent(packed.substr(0, at), coding, {}).ok()) << at;
+      std::string damaged = packed;
+      damaged[at] ^= 0x40;
+      EXPECT_EQ(DecodeContent(damaged, coding, {}).value_or("some text"), "some text") << at;
+    }
+  }
 }
 
 }  // namespace
