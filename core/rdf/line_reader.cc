@@ -299,7 +299,7 @@ const char* LineReader::ReadLiteralType(const char* p, Term* term) {
   if (*p == '@') {
     const char* const tag = p + 1;
     const char* const stop = SkipTagBytes(tag, lines_.data() + lines_.size());
-    if (const char* bad = FindTagError(tag, stop)) return Fail(bad, kTagExpected);
+    if (const char* bad = FindTagError(tag, stop)) return Fail(bad, ExpectedOfTag(tag, bad));
     term->language.assign(tag, stop);
     for (char& c : term->language) {
       if (c >= 'A' && c <= 'Z') c = static_cast<char>(c | 0x20);

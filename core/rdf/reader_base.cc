@@ -116,17 +116,19 @@ Status ReaderBase::Finish() {
   return status_;
 }
 
-Status ReaderBase::ErrorAt(std::string_view text, const char* at, std::string_view found,
-                           std::string_view expected) const {
+std::string ReaderBase::PlaceOf(std::string_view text, const char* at) const {
   Position position = position_;
   position.Advance(text.substr(0, static_cast<size_t>(at - text.data())));
-  return InvalidArgument(position.ToString(), ": found ", found, ", expected ", expected);
+  return position.ToString();
+}
+
+Status ReaderBase::ErrorAt(std::string_view text, const char* at, std::string_view found,
+                           std::string_view expected) const {
+  return InvalidArgument(PlaceOf(text, at), ": found ", found, ", expected ", expected);
 }
 
 Status ReaderBase::LimitAt(std::string_view text, const char* at, std::string_view what) const {
-  Position position = position_;
-  position.Advance(text.substr(0, static_cast<size_t>(at - text.data())));
-  return ResourceExhausted(position.ToString(), ": ", what);
+  return ResourceExhausted(PlaceOf(text, at), ": ", what);
 }
 
 }  // namespace quadraft::rdf

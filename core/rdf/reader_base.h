@@ -10,6 +10,7 @@
 #ifndef QUADRAFT_CORE_RDF_READER_BASE_H_
 #define QUADRAFT_CORE_RDF_READER_BASE_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -59,6 +60,8 @@ class ReaderBase : public Reader {
                  std::string_view expected) const;
   // ResourceExhausted "line L, column C: what".
   Status LimitAt(std::string_view text, const char* at, std::string_view what) const;
+  // Returns "line L, column C" for the byte at `at`.
+  std::string PlaceOf(std::string_view text, const char* at) const;
 
   const ReaderOptions options_;
 
@@ -78,6 +81,8 @@ class ReaderBase : public Reader {
 
 std::unique_ptr<Reader> NewLineReader(bool quads, const ReaderOptions& options);
 std::unique_ptr<Reader> NewTurtleReader(bool trig, const ReaderOptions& options);
+std::unique_ptr<Reader> NewSkippingTurtleReader(bool trig, const ReaderOptions& options,
+                                                std::function<void(const std::string&)> on_bad);
 
 }  // namespace quadraft::rdf
 

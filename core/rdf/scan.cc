@@ -1,6 +1,11 @@
 #include "core/rdf/scan.h"
 
 namespace quadraft::rdf {
+namespace {
+
+constexpr size_t kPartMax = 8;
+
+}  // namespace
 
 int StartsLabel(const char* p, const char* end) {
   if (p == end) return -1;
@@ -22,7 +27,6 @@ const char* SkipNameAndDots(const char* p, const char* end) {
 }
 
 const char* FindTagError(const char* p, const char* end) {
-  constexpr size_t kPartMax = 8;
   const std::string_view tag(p, static_cast<size_t>(end - p));
   if (const size_t mark = tag.find("--"); mark != std::string_view::npos) {
     const std::string_view direction = tag.substr(mark + 2);
@@ -41,6 +45,13 @@ const char* FindTagError(const char* p, const char* end) {
     first = false;
     ++p;
   }
+}
+
+std::string_view ExpectedOfTag(const char* tag, const char* error, std::string_view otherwise) {
+  const std::string_view before(tag, static_cast<size_t>(error - tag));
+  const size_t subtag_bytes = before.size() - (before.rfind('-') + 1);
+  if (subtag_bytes < kPartMax) return otherwise;
+  return "a language tag whose subtags have at most eight characters (BCP 47)";
 }
 
 }  // namespace quadraft::rdf

@@ -38,6 +38,10 @@ inline const char* TrimDots(const char* begin, const char* end) {
 // inside [p, end), or null. No part of a tag has more than 8 characters (BCP 47, section 2.1).
 const char* FindTagError(const char* p, const char* end);
 inline constexpr std::string_view kTagExpected = "a language tag such as en-GB or ar--rtl";
+// Returns what a message names as expected at `error`, which FindTagError has found in the tag that
+// begins at `tag`. That is `otherwise`, unless a subtag is too long.
+std::string_view ExpectedOfTag(const char* tag, const char* error,
+                               std::string_view otherwise = kTagExpected);
 
 // A literal with a language has these datatypes, and no other has them (RDF 1.2 Concepts, section
 // 3.3): they are never written out.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/rdf/reader_base.h"
 
 namespace quadraft::rdf {
 namespace {
@@ -78,7 +79,9 @@ class SkippingReader : public Reader {
 
 std::unique_ptr<Reader> NewSkippingReader(Syntax syntax, const ReaderOptions& options,
                                           std::function<void(const std::string&)> on_bad) {
-  QR_CHECK(HasLines(syntax)) << "no syntax of lines: " << MediaType(syntax);
+  QR_CHECK(CanSkipErrors(syntax)) << "errors cannot be skipped in " << MediaType(syntax);
+  if (!HasLines(syntax))
+    return NewSkippingTurtleReader(syntax == Syntax::kTriG, options, std::move(on_bad));
   return std::make_unique<SkippingReader>(syntax, options, std::move(on_bad));
 }
 

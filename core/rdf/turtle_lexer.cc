@@ -246,7 +246,7 @@ Result TurtleLexer::ReadAt(const char* p, Token* token) {
   const char* const stop = SkipTagBytes(p + 1, end_);
   if (stop == end_ && !final_) return Result::kCut;
   if (const char* bad = FindTagError(p + 1, stop)) {
-    return Fail(bad, "a language tag such as en-GB or ar--rtl, or @prefix, @base or @version");
+    return Fail(bad, ExpectedOfTag(p + 1, bad, "a language tag such as en-GB or ar--rtl, or @prefix, @base or @version"));
   }
   token->text = View(p + 1, stop);
   return Done(TokenKind::kAt, stop, token);

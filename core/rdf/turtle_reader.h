@@ -21,7 +21,7 @@ namespace quadraft::rdf {
 
 inline constexpr size_t kPrefixesMax = 1u << 16;  // Of one document (ResourceExhausted).
 
-class TurtleReader final : public ReaderBase {
+class TurtleReader : public ReaderBase {
  public:
   TurtleReader(bool trig, const ReaderOptions& options)
       : ReaderBase(options), trig_(trig), base_(options.base), graph_(options.graph), frames_(1) {}
@@ -30,6 +30,8 @@ class TurtleReader final : public ReaderBase {
   StatusOr<size_t> Consume(std::string_view text, bool final) override;
 
  private:
+  friend class SkippingTurtleReader;
+
   // What a frame waits for.
   enum class State : uint8_t {
     kStatement,   // A directive, a subject or (TriG) a graph.

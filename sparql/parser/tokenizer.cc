@@ -269,8 +269,8 @@ bool Tokenizer::ScanLanguage(Token* token) {
   }
   token->kind = TokenKind::kLanguage;
   token->text = text_.substr(at_ + 1, end - at_ - 1);
-  if (rdf::FindTagError(token->text.data(), token->text.data() + token->text.size()) != nullptr) {
-    Fail(token, StrCat("found @", text_.substr(at_ + 1, end - at_ - 1), ", expected ", rdf::kTagExpected));
+  if (const char* bad = rdf::FindTagError(token->text.data(), token->text.data() + token->text.size())) {
+    Fail(token, StrCat("found @", text_.substr(at_ + 1, end - at_ - 1), ", expected ", rdf::ExpectedOfTag(token->text.data(), bad)));
   }
   at_ = end;
   return true;
