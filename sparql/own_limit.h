@@ -25,6 +25,12 @@ Status OverOwnLimit(const Pieces&... pieces) {
   return status;
 }
 
+// Marks a ResourceExhausted from a parser, whose limits depend only on the text. It returns any
+// other status unchanged.
+inline Status AsOwnLimit(const Status& status) {
+  return absl::IsResourceExhausted(status) ? OverOwnLimit(Message(status)) : status;
+}
+
 }  // namespace quadraft::sparql
 
 #endif  // QUADRAFT_SPARQL_OWN_LIMIT_H_

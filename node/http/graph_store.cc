@@ -8,6 +8,7 @@
 #include "core/rdf/syntax.h"
 #include "core/txn/write_set.h"
 #include "node/shard/content_tag.h"
+#include "sparql/own_limit.h"
 #include "sparql/parser/parser.h"
 #include "sparql/protocol/form.h"
 
@@ -93,7 +94,7 @@ StatusOr<ParsedBody> ParseBody(const sparql::GraphStoreRequest& request, const s
     });
     Status status = reader->Feed(documents[i].text);
     if (status.ok()) status = reader->Finish();
-    if (!status.ok()) return documents.size() == 1 ? status : Annotate(status, StrCat("part ", i + 1, " of the body"));
+    if (!status.ok()) return sparql::AsOwnLimit(documents.size() == 1 ? status : Annotate(status, StrCat("part ", i + 1, " of the body")));
   }
   ParsedBody parsed{.write_set = {}, .quads = 0, .empty = writes.inserts.empty(), .tag = {}};
   if (request.method == sparql::GraphStoreRequest::Method::kPut) {

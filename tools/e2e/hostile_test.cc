@@ -57,18 +57,18 @@ TEST_F(HostileTest, WhatNestsTenThousandDeep) {
   EXPECT_EQ(Query("ASK { FILTER(" + Repeat("(", kDeep) + "1" + Repeat(")", kDeep) + ") }"), 400) << last_;
   EXPECT_EQ(Query("ASK { ?s " + Repeat("(", kDeep) + "<p:p>" + Repeat(")*", kDeep) + " ?o }"), 400) << last_;
   EXPECT_EQ(Update("INSERT DATA { <s:s> <p:p> " + Repeat("(", kDeep) + Repeat(")", kDeep) + " }"), 400) << last_;
-  EXPECT_EQ(Put("text/turtle", "<s:s> <p:p> " + Repeat("(", kDeep) + Repeat(")", kDeep) + " ."), 429) << last_;
-  EXPECT_EQ(Put("text/turtle", "<s:s> <p:p> " + Repeat("[ <p:p> ", kDeep) + Repeat("]", kDeep) + " ."), 429) << last_;
-  EXPECT_EQ(Put("application/ld+json", Repeat("[", kDeep) + Repeat("]", kDeep)), 429) << last_;
+  EXPECT_EQ(Put("text/turtle", "<s:s> <p:p> " + Repeat("(", kDeep) + Repeat(")", kDeep) + " ."), 422) << last_;
+  EXPECT_EQ(Put("text/turtle", "<s:s> <p:p> " + Repeat("[ <p:p> ", kDeep) + Repeat("]", kDeep) + " ."), 422) << last_;
+  EXPECT_EQ(Put("application/ld+json", Repeat("[", kDeep) + Repeat("]", kDeep)), 422) << last_;
   const std::string head = "<r:RDF xmlns:r='http://www.w3.org/1999/02/22-rdf-syntax-ns#' xmlns:e='http://e/'>";
-  EXPECT_EQ(Put("application/rdf+xml", head + Repeat("<e:A><e:p>", kDeep) + Repeat("</e:p></e:A>", kDeep) + "</r:RDF>"), 429) << last_;
+  EXPECT_EQ(Put("application/rdf+xml", head + Repeat("<e:A><e:p>", kDeep) + Repeat("</e:p></e:A>", kDeep) + "</r:RDF>"), 422) << last_;
 }
 
 TEST_F(HostileTest, WhatStandsForMuchMore) {
   std::string laughs = "<!DOCTYPE r [<!ENTITY a0 'ha'>";
   for (int i = 1; i <= 60; ++i) StrAppend(&laughs, "<!ENTITY a", i, " '", Repeat(StrCat("&a", i - 1, ";"), 10), "'>");
   laughs += "]><r:RDF xmlns:r='http://www.w3.org/1999/02/22-rdf-syntax-ns#' xmlns:e='http://e/'><e:A><e:p>&a60;</e:p></e:A></r:RDF>";
-  EXPECT_EQ(Put("application/rdf+xml", laughs), 429) << last_;
+  EXPECT_EQ(Put("application/rdf+xml", laughs), 422) << last_;
   EXPECT_EQ(Send("PUT", "/store", "default", "text/turtle", http::Gzip(std::string(100u << 20, '\n')), "gzip"), 413) << last_;
   const std::string prefix = StrCat("PREFIX p: <http://", std::string(1 << 20, 'x'), "> ");
   EXPECT_EQ(Query(prefix + "ASK { ?s p:a ?o" + Repeat(" . ?s p:a ?o", 100'000) + " }"), 429) << last_;
