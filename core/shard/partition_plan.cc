@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "core/rdf/jsonld/json.h"
 
 namespace quadraft {
 namespace {
@@ -141,6 +142,9 @@ std::string_view PrefixOfIri(std::string_view iri, uint32_t segments) {
 
 StatusOr<PartitionPlan> ParsePartitionPlan(std::string_view text) {
   json fields = JsonOfPlanText(text);
+  // Only this second parser says where the syntax error is.
+  if (fields.is_discarded() && text.find('{') != std::string_view::npos)
+    QR_RETURN_IF_ERROR(rdf::jsonld::ParseJson(text).status());
   if (!fields.is_object())
     return InvalidArgument(
         "expected hash, prefix:SEGMENTS, predicate:FAMILIES, or a JSON object as `quadraft "

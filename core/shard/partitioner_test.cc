@@ -50,6 +50,7 @@ TEST(PartitionerTest, BadPlanIsRefusedWithItsField) {
       {"prefix:17", "segments: expected a number from 0 to 16"},
       {"predicate:1", "number of families"},
       {R"({"by": 1})", "by: expected"},
+      {"{\"by\": \"hash\",\n }", "line 2, column 2: not JSON"},
       {R"({"by": "hash", "segments": 1})", "no field \"segments\""},
       {R"({"by": "range", "splitters": ["b:", "a:"]})", "sort them"},
       {R"({"by": "range", "splitters": ["<a:>"]})", "angle brackets"},

@@ -1,10 +1,13 @@
 #include "tools/cli/partition/locality_plan.h"
 
+#include <fcntl.h>
 #include <metis.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <cstdio>
 #include <map>
 #include <string_view>
 #include <vector>
@@ -78,6 +81,30 @@ PrefixGraph GraphOfPrefixes(const PlanningInput& input, uint32_t segments,
   return graph;
 }
 
+// Discards what the process writes to standard output during its lifetime. METIS prints a complaint
+// there for each part that gets no vertex, although its result is valid, and has no switch for it.
+class SilencedOutput {
+ public:
+  SilencedOutput() : saved_(dup(STDOUT_FILENO)) {
+    std::fflush(stdout);
+    const int null = saved_ < 0 ? -1 : open("/dev/null", O_WRONLY | O_CLOEXEC);
+    if (null < 0) return;
+    dup2(null, STDOUT_FILENO);
+    close(null);
+  }
+  ~SilencedOutput() {
+    if (saved_ < 0) return;
+    std::fflush(stdout);
+    dup2(saved_, STDOUT_FILENO);
+    close(saved_);
+  }
+  SilencedOutput(const SilencedOutput&) = delete;
+  SilencedOutput& operator=(const SilencedOutput&) = delete;
+
+ private:
+  const int saved_;
+};
+
 // Recursive bisection gives related parts neighbouring numbers, so a merge of shards keeps links.
 StatusOr<std::vector<idx_t>> PartsByMetis(PrefixGraph graph, idx_t parts) {
   constexpr idx_t kImbalancePermille = 30, kAttempts = 8;
@@ -89,6 +116,7 @@ StatusOr<std::vector<idx_t>> PartsByMetis(PrefixGraph graph, idx_t parts) {
   std::vector<idx_t> part_of(graph.weights.size());
   auto vertices = static_cast<idx_t>(part_of.size());
   idx_t constraints = 1, cut = 0;
+  const SilencedOutput silenced;
   const int result = METIS_PartGraphRecursive(&vertices, &constraints, graph.first_edges.data(),
                                               graph.neighbours.data(), graph.weights.data(),
                                               nullptr, graph.edge_weights.data(), &parts, nullptr,

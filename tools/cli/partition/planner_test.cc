@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdio>
 #include <sstream>
 
 namespace quadraft::cli {
@@ -96,6 +97,35 @@ TEST_F(PartitionPlannerTest, LogsAreArraysOrLinesOfJson) {
   EXPECT_EQ(workload_.queries, 2u);
   EXPECT_EQ(workload_.skipped, 3u);
   for (const char* bad : {"", "[", "{}", "SELECT"}) EXPECT_FALSE(Read(bad).ok()) << bad;
+}
+
+TEST_F(PartitionPlannerTest, LogMayBeginWithAByteOrderMark) {
+  for (const char* log : {R"({"query": "ASK {}"})", R"( [{"query": "ASK {}"}])", "ASK {}"})
+    EXPECT_TRUE(Read(StrCat("\xEF\xBB\xBF", log)).ok()) << log;
+  EXPECT_EQ(workload_.queries, 3u);
+}
+
+TEST_F(PartitionPlannerTest, SyntaxErrorInALogHasItsPlace) {
+  const std::string json = Message(Read("\n[{\"query\": \"ASK {}\"},\n ]"));
+  EXPECT_TRUE(json.starts_with("line 3, column 2: not JSON")) << json;
+  const std::string sparql = Message(Read("\n\nASK }"));
+  EXPECT_TRUE(sparql.starts_with("line 3,")) << sparql;
+}
+
+TEST_F(PartitionPlannerTest, MetisPrintsNothingAboutEmptyParts) {
+  DataSample sample(10'000);
+  const auto add = [&sample](const rdf::Term& subject) {
+    sample.Add({subject, rdf::Term::Iri("urn:text"), rdf::Term::Literal("text"), {}});
+  };
+  for (int i = 0; i < 5000; ++i) add(rdf::Term::Blank(StrCat("b", i)));
+  for (int i = 0; i < 400; ++i) add(Page(0, i));
+  for (int site = 1; site <= 12; ++site) add(Page(site, 0));
+  sample.Finish();
+  testing::internal::CaptureStdout();
+  const Status status = PlanPartitioner({sample, workload_, 8, 1}, Kind::kLocality).status();
+  std::puts("later output");
+  EXPECT_EQ(testing::internal::GetCapturedStdout(), "later output\n");
+  EXPECT_TRUE(status.ok()) << ToString(status);
 }
 
 }  // namespace

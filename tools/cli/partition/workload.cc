@@ -1,10 +1,13 @@
 #include "tools/cli/partition/workload.h"
 
 #include <algorithm>
+#include <cctype>
 #include <iterator>
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "core/rdf/jsonld/json.h"
+#include "core/rdf/text.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/parser/parser.h"
 
@@ -69,20 +72,36 @@ void AddLoggedQuery(const nlohmann::json& entry, Workload* workload) {
   ++workload->skipped;
 }
 
+// Takes a byte order mark and white space from `in`. Returns what it has taken, without the mark.
+std::string TakeLeadingSpace(std::istream& in) {
+  std::string taken;
+  for (const char byte : rdf::kByteOrderMark) {
+    if (in.peek() != static_cast<unsigned char>(byte)) break;
+    taken.push_back(static_cast<char>(in.get()));
+  }
+  if (taken == rdf::kByteOrderMark) taken.clear();
+  while (std::isspace(in.peek()) != 0) taken.push_back(static_cast<char>(in.get()));
+  return taken;
+}
+
 }  // namespace
 
 Status Workload::Read(std::istream& in) {
-  const auto parse = [](auto& text) {
-    return nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  const auto parse = [](const std::string& json) {
+    return nlohmann::json::parse(json, nullptr, /*allow_exceptions=*/false);
   };
   const uint64_t before = queries;
-  const int first = (in >> std::ws).peek();
+  std::string text = TakeLeadingSpace(in);
+  const int first = in.peek();
   if (first == '{') {
     for (std::string line; std::getline(in >> std::ws, line);) AddLoggedQuery(parse(line), this);
-  } else if (first == '[') {
-    for (const nlohmann::json& entry : parse(in)) AddLoggedQuery(entry, this);
   } else if (in.good()) {
-    return AddQuery(std::string(std::istreambuf_iterator<char>(in), {}));
+    text.append(std::istreambuf_iterator<char>(in), {});
+    if (first != '[') return AddQuery(text);
+    const nlohmann::json entries = parse(text);
+    // Only this second parser says where the syntax error is.
+    if (entries.is_discarded()) QR_RETURN_IF_ERROR(rdf::jsonld::ParseJson(text).status());
+    for (const nlohmann::json& entry : entries) AddLoggedQuery(entry, this);
   }
   if (queries > before) return OkStatus();
   return InvalidArgument(
