@@ -55,7 +55,7 @@ void AddInputs(CLI::App* command, quadraft::cli::InputOptions* input) {
   command->add_option("--syntax", input->syntax, "nt, nq, ttl, trig, rdf, jsonld: of all files, whatever their names end with");
   command->add_option("--base", input->base, "IRI that relative ones are resolved against (default: each file's own, file:///...)");
   command->add_option("--context", input->contexts, "IRI=FILE: a context that JSON-LD files name; nothing is fetched")->take_all()->expected(1);
-  command->add_flag("--skip-bad-lines", input->skip_bad_lines, "Leave out lines of N-Triples and N-Quads that cannot be read, and say how many");
+  command->add_flag("--skip-bad-lines", input->skip_bad_lines, "Leave out lines of N-Triples and N-Quads, and statements of Turtle and TriG, that cannot be read, and say how many");
 }
 
 void AddPartition(CLI::App* app, quadraft::cli::PartitionOptions* options) {
@@ -79,7 +79,7 @@ void AddConvert(CLI::App* app, quadraft::cli::ConvertOptions* options) {
 }
 
 void AddLoad(CLI::App* app, quadraft::cli::LoadOptions* options) {
-  CLI::App* load = app->add_subcommand("load", "Load RDF files: .nt .nq .ttl .trig .rdf .jsonld, also with .gz or .zst behind it. Loading a file again adds nothing");
+  CLI::App* load = app->add_subcommand("load", "Load RDF files: .nt .nq .ttl .trig .rdf .jsonld, also with .gz, .zst, .bz2 or .xz behind it. Loading a file again from the same path adds nothing");
   AddCommon(load, &options->common);
   AddInputs(load, &options->input);
   load->add_option("--graph", options->graph, "IRI of the graph for what names none (default: the default graph)");

@@ -9,6 +9,7 @@
 
 #include "core/rdf/checked_term.h"
 #include "core/rdf/file_iri.h"
+#include "tools/cli/common/folder_walk.h"
 
 namespace quadraft::cli {
 namespace {
@@ -16,6 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr size_t kReadBytes = 1 << 20;
+constexpr size_t kShownEntriesMax = 20;
 
 // Full names, beside the endings and the media types.
 constexpr std::pair<std::string_view, rdf::Syntax> kNames[] = {
@@ -24,32 +26,6 @@ constexpr std::pair<std::string_view, rdf::Syntax> kNames[] = {
     {"turtle", rdf::Syntax::kTurtle},     {"rdfxml", rdf::Syntax::kRdfXml},
     {"rdf/xml", rdf::Syntax::kRdfXml},    {"xml", rdf::Syntax::kRdfXml},
     {"json-ld", rdf::Syntax::kJsonLd}};
-
-// The files below a folder whose names say a syntax. Hidden ones are the tools' that made them.
-Status AddFolder(const std::string& folder, Inputs* inputs) {
-  std::vector<std::string> found;
-  std::error_code error;
-  fs::recursive_directory_iterator at(folder, error);
-  for (; !error && at != fs::recursive_directory_iterator(); at.increment(error)) {
-    const std::string name = at->path().filename().string();
-    std::error_code ignored;
-    if (name.starts_with('.')) {
-      at.disable_recursion_pending();
-    } else if (at->is_regular_file(ignored)) {
-      if (SyntaxOfFile(name)) {
-        found.push_back(at->path().string());
-      } else {
-        ++inputs->others;
-      }
-    }
-  }
-  if (error) return InvalidArgument(folder, ": cannot be read: ", error.message());
-  if (found.empty())
-    return InvalidArgument(folder, ": no file below it has one of the endings ", kRdfEndings);
-  std::sort(found.begin(), found.end());
-  inputs->files.insert(inputs->files.end(), found.begin(), found.end());
-  return OkStatus();
-}
 
 Status CheckIriOption(std::string_view option, std::string_view iri) {
   const auto checked = rdf::CheckedIri(iri);
@@ -107,30 +83,47 @@ StatusOr<Inputs> Inputs::Find(const InputOptions& options) {
   if (!options.base.empty()) QR_RETURN_IF_ERROR(CheckIriOption("--base", options.base));
   inputs.options.reader.base = options.base;
   inputs.options.skip_bad_lines = options.skip_bad_lines;
-  for (const std::string& path : options.paths) {
-    std::error_code error;
-    if (path != kStandardInput && fs::is_directory(path, error)) {
-      QR_RETURN_IF_ERROR(AddFolder(path, &inputs));
-    } else {
-      inputs.files.push_back(path);
-    }
-  }
+  QR_RETURN_IF_ERROR(WalkFolders(options.paths, &inputs));
   if (std::count(inputs.files.begin(), inputs.files.end(), kStandardInput) > 1)
     return InvalidArgument("standard input (-) can be read once");
   return inputs;
 }
 
+std::string NotesOnFolders(const Inputs& inputs, std::string_view lead) {
+  std::string notes;
+  if (inputs.others > 0) {
+    StrAppend(&notes, lead, inputs.others,
+              inputs.others == 1 ? " file was left out: its ending says"
+                                 : " files were left out: their endings say",
+              " no syntax\n");
+  }
+  const size_t shown = std::min(inputs.left_out.size(), kShownEntriesMax);
+  for (size_t i = 0; i < shown; ++i) StrAppend(&notes, lead, inputs.left_out[i], "\n");
+  if (shown < inputs.left_out.size())
+    StrAppend(&notes, lead, "... and ", inputs.left_out.size() - shown, " more\n");
+  return notes;
+}
+
 Status ReadAllQuads(const Inputs& inputs, rdf::Reader::QuadHandler handler) {
+  std::cerr << NotesOnFolders(inputs, "quadraft: ");
+  bool read_any = false, left_out_any = false;
   for (size_t i = 0; i < inputs.files.size(); ++i) {
     FileOptions options = inputs.options;
     options.reader.contexts = &inputs.contexts;
     // Blank nodes of two files are never the same; of one file they keep their names.
     if (inputs.files.size() > 1) options.reader.blank_prefix = StrCat("f", i, "x");
     QR_ASSIGN_OR_RETURN(const auto file, RdfFile::Open(inputs.files[i], options));
-    file->reader().OnQuad([&handler](rdf::Quad&& quad) { return handler(std::move(quad)); });
+    file->reader().OnQuad([&](rdf::Quad&& quad) {
+      read_any = true;
+      return handler(std::move(quad));
+    });
     while (!file->done()) QR_RETURN_IF_ERROR(file->Step());
-    if (const std::string notes = file->Notes(); !notes.empty()) std::cerr << notes << "\n";
+    if (const std::string notes = file->Notes(); !notes.empty()) {
+      std::cerr << notes << "\n";
+      left_out_any = true;
+    }
   }
+  if (left_out_any && !read_any) return InvalidArgument("everything in the input was left out");
   return OkStatus();
 }
 

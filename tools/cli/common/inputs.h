@@ -21,7 +21,7 @@ struct InputOptions {
   std::string syntax;                 // "ttl"; empty: as each name ends.
   std::string base;                   // IRI; empty: each file's own.
   std::vector<std::string> contexts;  // "IRI=FILE", for JSON-LD.
-  bool skip_bad_lines = false;        // Of N-Triples and N-Quads.
+  bool skip_bad_lines = false;        // Also the statements of Turtle and TriG.
 };
 
 struct Inputs {
@@ -30,12 +30,18 @@ struct Inputs {
   size_t others = 0;    // Left out of folders: their endings say no syntax.
   FileOptions options;  // For all of them; the contexts are in `contexts`.
   FileContexts contexts;
+  // A sentence for each other entry of a folder that was left out, with the reason.
+  std::vector<std::string> left_out;
 
   // InvalidArgument names what is wrong: no such file, no such syntax, no IRI.
   static StatusOr<Inputs> Find(const InputOptions& options);
 };
 
-// Reads the files one after the other, and notes on standard error what was left out.
+// Returns lines that say which entries of the folders were left out. Each begins with `lead`.
+std::string NotesOnFolders(const Inputs& inputs, std::string_view lead);
+
+// Reads the files one after the other, and notes on standard error what was left out. Returns
+// InvalidArgument if the files have statements and all of them were left out.
 Status ReadAllQuads(const Inputs& inputs, rdf::Reader::QuadHandler handler);
 
 // file:///..., of the path as it is or from the working folder on (RFC 8089); of "-" the working

@@ -18,6 +18,10 @@ namespace {
 
 constexpr size_t kReadBytes = 256 << 10;
 
+// The signatures of archives and compressed files that must be unpacked first, with their names.
+constexpr std::pair<std::string_view, std::string_view> kForeignSignatures[] = {
+    {"PK\x03\x04", "zip"}, {"7z\xBC\xAF\x27\x1C", "7z"}, {"\x04\x22\x4D\x18", "LZ4"}, {"LZIP\x01", "lzip"}, {"\x1F\x9D", "compress (.Z)"}};
+
 }  // namespace
 
 StatusOr<FileContexts> FileContexts::Of(const std::vector<std::string>& pairs) {
@@ -49,8 +53,8 @@ Hash128 FileContexts::Digest() const {
 }
 
 RdfFile::RdfFile(std::string path, const FileOptions& options, rdf::Syntax syntax, http::ContentCoding coding)
-    : path_(std::move(path)), coding_(coding), in_(&file_) {
-  if (options.skip_bad_lines && rdf::HasLines(syntax)) {
+    : path_(std::move(path)), coding_(coding), in_(&file_), syntax_(syntax), skips_(options.skip_bad_lines) {
+  if (skips_ && rdf::CanSkipErrors(syntax)) {
     reader_ = rdf::NewSkippingReader(syntax, options.reader, [this](const std::string& what) { NoteBadLine(what); });
   } else if (syntax == rdf::Syntax::kJsonLd) {
     auto reader = std::make_unique<rdf::jsonld::JsonLdReader>(options.reader);
@@ -71,7 +75,7 @@ RdfFile::RdfFile(std::string path, const FileOptions& options, rdf::Syntax synta
 }
 
 std::optional<rdf::Syntax> SyntaxOfFile(std::string_view name) {
-  http::ContentCodingOfFile(&name);
+  http::ContentCodingOfLocalFile(&name);
   if (name.ends_with(".turtle")) return rdf::Syntax::kTurtle;
   return rdf::SyntaxByExtension(name);
 }
@@ -93,7 +97,7 @@ StatusOr<std::unique_ptr<RdfFile>> RdfFile::Open(const std::string& path, FileOp
   QR_ASSIGN_OR_RETURN(const rdf::Syntax syntax, SyntaxOfInput(path, options));
   if (options.reader.base.empty()) options.reader.base = BaseIriOf(path);
   std::string_view name = path;
-  const http::ContentCoding coding = http::ContentCodingOfFile(&name);
+  const http::ContentCoding coding = http::ContentCodingOfLocalFile(&name);
   errno = 0;
   std::unique_ptr<RdfFile> file(new RdfFile(path, options, syntax, coding));
   if (path != kStandardInput && !file->file_.is_open()) return InvalidArgument(path, ": cannot be read: ", std::strerror(errno));
@@ -107,10 +111,11 @@ Status RdfFile::Read() {
   bytes_read_ += count;
   rest_ = std::string_view(buffer_).substr(0, count);
   if (decoder_) return OkStatus();
-  // No RDF syntax begins so.
-  if (rest_.starts_with("\x1F\x8B")) coding_ = http::ContentCoding::kGzip;
-  if (rest_.starts_with("\x28\xB5\x2F\xFD")) coding_ = http::ContentCoding::kZstd;
-  decoder_ = std::make_unique<http::ContentDecoder>(coding_, http::ContentLimits());
+  for (const auto& [signature, name] : kForeignSignatures) {
+    if (rest_.starts_with(signature)) return InvalidArgument("it is packed with ", name, "; unpack it first, because only gzip, Zstandard, bzip2 and xz are read");
+  }
+  if (const auto found = http::ContentCodingBySignature(rest_); found != http::ContentCoding::kIdentity) coding_ = found;
+  decoder_ = std::make_unique<http::ContentDecoder>(coding_, http::ContentLimits{.zstd_window_log_max = http::kZstdWindowLogMax});
   return OkStatus();
 }
 
@@ -138,7 +143,7 @@ void RdfFile::NoteBadLine(std::string_view what) {
 
 std::string RdfFile::Notes() const {
   if (bad_lines_ > 0) {
-    return StrCat(path_, ": ", bad_lines_, bad_lines_ == 1 ? " bad line was left out:" : " bad lines were left out:", shown_bad_lines_,
+    return StrCat(path_, ": ", bad_lines_, rdf::HasLines(syntax_) ? " bad line" : " bad statement", bad_lines_ == 1 ? " was left out:" : "s were left out:", shown_bad_lines_,
                   bad_lines_ > kShownBadLinesMax ? "\n  ..." : "");
   }
   const std::string losses = json_ld_ == nullptr ? std::string() : json_ld_->DescribeLosses();
@@ -153,7 +158,8 @@ Status RdfFile::Step() {
 
 Status RdfFile::Explain(const Status& status) const {
   if (status.ok()) return status;
-  return Status(status.code(), Absl(StrCat(path_, ": ", status.message(), Quote(Message(status)))));
+  const std::string_view hint = skips_ && !rdf::CanSkipErrors(syntax_) ? " (--skip-bad-lines applies only to N-Triples, N-Quads, Turtle and TriG)" : "";
+  return Status(status.code(), Absl(StrCat(path_, ": ", status.message(), hint, Quote(Message(status)))));
 }
 
 // The line that a reader's "line L, column C: ..." speaks of, with a mark below the column.

@@ -24,7 +24,7 @@
 
 namespace quadraft::cli {
 
-inline constexpr std::string_view kRdfEndings = ".nt .nq .ttl .turtle .trig .rdf .owl .jsonld .brf, each also with .gz or .zst behind it";
+inline constexpr std::string_view kRdfEndings = ".nt .nq .ttl .turtle .trig .rdf .owl .jsonld .brf, each also with .gz, .zst, .bz2 or .xz behind it";
 inline constexpr std::string_view kStandardInput = "-";
 
 // By the name's endings, without those of compressed files.
@@ -45,7 +45,7 @@ class FileContexts : public rdf::ContextSource {
 struct FileOptions {
   std::optional<rdf::Syntax> syntax;  // None: as the name ends.
   rdf::ReaderOptions reader;          // An empty base: the file's own IRI.
-  bool skip_bad_lines = false;        // Of N-Triples and N-Quads (core/rdf/skipping_reader.h); the others end at a fault as always.
+  bool skip_bad_lines = false;        // Also the statements of Turtle and TriG (core/rdf/skipping_reader.h); the others end at a fault as always.
 };
 
 // Returns the syntax in which RdfFile would read `path`, without opening it. InvalidArgument: there is no such file, or nothing says its syntax.
@@ -96,6 +96,8 @@ class RdfFile {
   uint64_t bad_lines_ = 0;
   std::string shown_bad_lines_;
   bool done_ = false;
+  const rdf::Syntax syntax_;
+  const bool skips_;  // The user has asked to skip what is bad.
 };
 
 }  // namespace quadraft::cli

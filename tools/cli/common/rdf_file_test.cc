@@ -124,6 +124,42 @@ TEST(InputsTest, FoldersAreAllThatIsBelowThem) {
   EXPECT_FALSE(Inputs::Find({.paths = {"-", "-"}}).ok());
 }
 
+TEST(InputsTest, LinksAreFollowedAndEachFolderIsReadOnce) {
+  namespace fs = std::filesystem;
+  const std::string root = testing::TempDir() + "/links", data = root + "/data", elsewhere = root + "/elsewhere";
+  fs::remove_all(root);
+  for (const std::string& folder : {data + "/real", data + "/.cache", elsewhere}) fs::create_directories(folder);
+  for (const std::string& file : {data + "/real/one.nt.bz2", elsewhere + "/two.nt.xz", root + "/beside.nt"}) std::ofstream(file) << "";
+  fs::create_directory_symlink("real", data + "/alias");
+  fs::create_directory_symlink("../elsewhere", data + "/more");
+  fs::create_directory_symlink("../data", elsewhere + "/back");
+  fs::create_directory_symlink("..", data + "/up");
+  fs::create_symlink("../unmounted", data + "/disk");
+
+  const Inputs inputs = Inputs::Find({.paths = {data}}).value();
+  EXPECT_EQ(inputs.files, (std::vector{data + "/more/two.nt.xz", data + "/real/one.nt.bz2"}));
+  const std::string notes = NotesOnFolders(inputs, "");
+  for (const char* note : {"/.cache was left out: it is hidden", "/disk was left out: the link is broken", "/up was left out: it links to a folder that contains it",
+                           "/alias was left out: it is the same folder as", "/more/back was left out: it is the same folder as"})
+    EXPECT_NE(notes.find(data + note), std::string::npos) << notes;
+  EXPECT_EQ(Inputs::Find({.paths = {data, elsewhere}}).value().files, (std::vector{data + "/real/one.nt.bz2", elsewhere + "/two.nt.xz"}));
+
+  fs::create_symlink("../missing.nt", data + "/three.nt");
+  EXPECT_TRUE(Message(Inputs::Find({.paths = {data}}).status()).starts_with(data + "/three.nt: the link is broken"));
+}
+
+TEST(InputsTest, LeavingOutEverythingIsAnError) {
+  const auto read = [](const std::vector<std::string>& paths) {
+    return ReadAllQuads(Inputs::Find({.paths = paths, .skip_bad_lines = true}).value(), [](rdf::Quad&&) { return OkStatus(); });
+  };
+  const std::string bad = Write("all_bad.ttl", "oops .");
+  EXPECT_EQ(Message(read({bad})), "everything in the input was left out");
+  EXPECT_TRUE(read({bad, Write("good.ttl", "<a:s> <a:p> 1 .")}).ok());
+  EXPECT_TRUE(read({Write("comment.ttl", "# nothing")}).ok());
+  EXPECT_NE(Message(read({Write("bad.rdf", "<a")})).find("--skip-bad-lines applies only to"), std::string::npos);
+  EXPECT_NE(Message(read({Write("zip.nt", "PK\x03\x04")})).find("it is packed with zip"), std::string::npos);
+}
+
 TEST(InputsTest, EqualContentHasEqualHashes) {
   const std::string text(3 << 20, 'x');
   EXPECT_EQ(*HashOfFile(Write("h1", text)), *HashOfFile(Write("h2", text)));

@@ -7,20 +7,20 @@
 #include <algorithm>
 #include <cstdio>
 #include <iostream>
+#include <map>
 #include <memory>
-#include <thread>
 
-#include "absl/strings/str_replace.h"
 #include "core/rdf/checked_term.h"
-#include "sparql/own_limit.h"
-#include "sparql/protocol/errors.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/control_group.h"
 #include "tools/cli/common/interrupt.h"
 #include "tools/cli/common/quantity.h"
 #include "tools/cli/common/version.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/data/load_batches.h"
+#include "tools/cli/data/load_blank_nodes.h"
+#include "tools/cli/data/load_failure.h"
 #include "tools/cli/data/load_journal.h"
 #include "tools/cli/data/load_progress.h"
 #include "tools/cli/data/load_reader.h"
@@ -58,64 +58,31 @@ std::string JournalName(const LoadOptions& options, std::vector<std::string> end
   return name;
 }
 
-// Returns what must happen before a load that ended with `status` can get further.
-std::string_view RemedyForLoad(const Status& status, bool answered) {
-  constexpr std::string_view kCorrect = "correct that";
-  if (!answered) {
-    if (absl::IsUnavailable(status)) return "see with `quadraft status` that the nodes are running";
-    return absl::IsDeadlineExceeded(status) ? "raise --timeout" : kCorrect;
-  }
-  switch (sparql::HttpStatusFor(status)) {
-    case 401:
-      return "log in with QUADRAFT_TOKEN, or with QUADRAFT_USER and QUADRAFT_PASSWORD_FILE";
-    case 403:
-      return "ask an administrator for the right";
-    case 413:
-      return "lower --batch-bytes, or remove a quad that exceeds the limit by itself";
-    case 409:
-    case 429:
-    case 503:
-      return "wait until the cluster takes updates again";
-    case 500:
-      return "look for the cause in the node's log";
-    case 504:
-      return "raise --timeout";
-    case 507:
-      return "make room";
-    default:
-      return kCorrect;
-  }
-}
-
-// A node's answer speaks of one request: that nothing was done, and how to send it again. Neither
-// is true of the load, so only the cause is kept.
-int ComplainOfLoad(const Status& status, uint64_t stored) {
-  const bool answered = status.GetPayload(Absl(sparql::kHttpStatusPayload)).has_value();
-  std::string cause(Message(status));
-  if (answered) {
-    cause = absl::StrReplaceAll(cause.substr(0, cause.find('\n')), {{"nothing was done: ", ""}});
-    cause.insert(0, "a batch failed: ");
-  }
-  std::cerr << StrCat("quadraft: loading stopped after ", Thousands(stored),
-                      stored == 1 ? " quad was" : " quads were", " stored: ", cause,
-                      "\nquadraft: next: ", RemedyForLoad(status, answered),
-                      "; then repeat the load, which stores nothing twice\n");
-  return 1;
-}
+// What a pass over the files has done, for the summary of the pass that follows it.
+struct PassTotals {
+  MonotonicTime start;
+  size_t files = 0;
+  uint64_t quads = 0;
+  // The number of new quads, if the nodes have told it.
+  std::optional<uint64_t> inserted;
+};
 
 // One pass over the files.
 class Loader {
  public:
   Loader(Env& env, const LoadOptions& options, const std::vector<std::string>& endpoints,
-         std::vector<LoadFile> files, LoadReader::Options reading)
+         std::vector<LoadFile> files, LoadReader::Options reading,
+         std::optional<PassTotals> earlier = std::nullopt)
       : env_(env),
         options_(options),
         endpoints_(endpoints),
         files_(std::move(files)),
         shows_progress_(!options.quiet && isatty(STDERR_FILENO) == 1),
+        earlier_(earlier),
         start_(env.clock().Now()),
         timed_from_(start_),
         shown_(start_),
+        blank_notes_(reading.blank_nodes),
         batches_(NewBatches(options.batch_bytes, std::string())),
         reader_(files_, std::move(reading)) {
     if (!options.dry_run) sender_ = std::make_unique<LoadSender>(env, options, endpoints);
@@ -131,7 +98,9 @@ class Loader {
     std::optional<InterruptNotice> notice;
     if (sender_) {
       notice.emplace(shows_progress_ ? "\r\x1b[Kload: stopped; " : "load: stopped; ",
-                     &sender_->stored(), " quads are stored: run it again to go on\n");
+                     &sender_->stored(),
+                     progress_.bytes_total ? " quads are stored: run it again to go on\n"
+                                           : " quads are stored: run it again to go on, which stores the blank nodes of a pipe twice\n");
     }
     Status status = co_await ReadAndSend();
     if (sender_) {
@@ -144,6 +113,16 @@ class Loader {
   }
 
   std::vector<LoadFile> TakeFilesToRepeat() { return std::exchange(to_repeat_, {}); }
+
+  // A second pass reads only quads that the first has counted, so it adds only to the new ones.
+  PassTotals Totals() const {
+    const std::optional<uint64_t> inserted = sender_ ? sender_->inserted() : std::nullopt;
+    if (!earlier_) return {start_, files_.size(), QuadsDone(), inserted};
+    PassTotals totals = *earlier_;
+    totals.inserted.reset();
+    if (earlier_->inserted && inserted) totals.inserted = *earlier_->inserted + *inserted;
+    return totals;
+  }
 
  private:
   Task<void> AwaitChunk() {
@@ -162,12 +141,10 @@ class Loader {
       LoadChunk chunk = reader_.Take();
       progress_.bytes_read += chunk.bytes_read;
       progress_.quads_read += chunk.quads.inserts().size();
+      Warn(chunk.warning);
       QR_CO_RETURN_IF_ERROR(chunk.status);
-      if (!chunk.notes.empty()) {
-        lost_ = !options_.input.skip_bad_lines;
-        ClearProgress();
-        std::cerr << chunk.notes << "\n";
-      }
+      Warn(chunk.notes);
+      lost_ = lost_ || !chunk.notes.empty();
       if (sender_ && !chunk.quads.inserts().empty())
         QR_CO_RETURN_IF_ERROR(co_await Store(std::move(chunk)));
       ShowProgress();
@@ -179,6 +156,7 @@ class Loader {
   // An input that fits into one batch is one transaction, whatever shards it concerns. So the first
   // chunks are kept until they prove too many, and are then added again, sorted by shard.
   Task<Status> Store(LoadChunk chunk) {
+    DigestBlankNodes(chunk);
     Add(chunk);
     if (!is_sorted_) {
       first_chunks_.push_back(std::move(chunk));
@@ -249,7 +227,30 @@ class Loader {
     untimed_quads_ = sender_->stored();
   }
 
+  void DigestBlankNodes(const LoadChunk& chunk) {
+    BlankNodeDigest& digest = blank_digests_[chunk.file];
+    digest.prefix = chunk.blank_prefix;
+    digest.Add(chunk.quads);
+  }
+
+  // This must happen before a batch is sent, because the process may be killed at any time.
+  void RecordBlankNodes() {
+    for (const auto& [number, digest] : blank_digests_) {
+      const LoadFile& file = files_[number];
+      if (digest.quads == 0) continue;
+      if (!file.bytes) {
+        risk_ = BlankNodeRisk::kAlways;
+      } else if (!blank_notes_.Record(file.path, digest)) {
+        risk_ = std::max(risk_, BlankNodeRisk::kIfChanged);
+      }
+    }
+    // Only the last file can still grow.
+    blank_digests_.erase(blank_digests_.begin(), std::prev(blank_digests_.end()));
+  }
+
   Task<Status> Send(std::vector<LoadBatch> batches) {
+    // An input of one batch is stored as a whole or not at all, so it is never left unfinished.
+    if (is_sorted_ && !batches.empty()) RecordBlankNodes();
     for (LoadBatch& batch : batches) {
       // Without counts, a later run could not check that the batch is still there (EndJournal).
       std::function<void(bool)> record = [this, ranges = std::move(batch.ranges)](bool counted) {
@@ -265,21 +266,31 @@ class Loader {
   // sample of the skipped quads shows that. It would not show it twice, so the journal goes first.
   Task<Status> EndJournal() {
     if (journal_ != nullptr) journal_->Remove();
-    if (batches_->skipped() == 0) co_return OkStatus();
-    QR_CO_ASSIGN_OR_RETURN(const bool there,
-                           co_await sender_->WasStored(batches_->SampleOfSkipped()));
-    if (!there) to_repeat_ = resumed_;
+    std::vector<std::string> samples = batches_->SamplesOfSkipped();
+    for (std::string& sample : samples) {
+      QR_CO_ASSIGN_OR_RETURN(const bool there, co_await sender_->WasStored(std::move(sample)));
+      if (there) continue;
+      to_repeat_ = resumed_;
+      co_return OkStatus();
+    }
+    if (!batches_->samples_are_complete()) {
+      Warn("load: the earlier run had stored too many graphs to check them all; if any was dropped since, repeat the load with --no-resume");
+    }
     co_return OkStatus();
   }
 
   int Conclude(const Status& status) const {
     if (sender_ && !sender_->reached_any() && !status.ok()) return Complain(status);
-    if (!options_.quiet || options_.dry_run || !status.ok()) ShowTotal();
+    if (!status.ok()) {
+      ShowTotal({start_, files_.size(), QuadsDone(), sender_ ? sender_->inserted() : std::nullopt});
+    } else if (!options_.quiet || options_.dry_run) {
+      ShowTotal(Totals());
+    }
     if (status.ok() && lost_ && progress_.quads_read == 0)
       return Complain(InvalidArgument("nothing was loaded: everything in the input was left out"));
     if (status.ok()) return 0;
     if (!sender_) return Complain(status);
-    return ComplainOfLoad(status, sender_->stored());
+    return ComplainOfLoad(status, sender_->stored(), risk_);
   }
 
   uint64_t QuadsDone() const { return sender_ ? sender_->stored().load() : progress_.quads_read; }
@@ -290,6 +301,12 @@ class Loader {
 
   void ClearProgress() const {
     if (shows_progress_) std::fputs("\r\x1b[K", stderr);
+  }
+
+  void Warn(std::string_view text) const {
+    if (text.empty()) return;
+    ClearProgress();
+    std::cerr << text << "\n";
   }
 
   void ShowProgress() {
@@ -303,8 +320,8 @@ class Loader {
     std::fflush(stderr);
   }
 
-  void ShowTotal() const {
-    const uint64_t done = QuadsDone();
+  void ShowTotal(const PassTotals& totals) const {
+    const uint64_t done = totals.quads;
     const uint64_t skipped = batches_->skipped();
     if (skipped > 0) {
       std::cerr << StrCat("load: resumed: an earlier run had stored ", Thousands(skipped),
@@ -312,15 +329,14 @@ class Loader {
     }
     std::string line = StrCat("load: ", Thousands(done), done == 1 ? " quad " : " quads ",
                               sender_ ? "stored" : "read");
-    const std::optional<uint64_t> inserted = sender_ ? sender_->inserted() : std::nullopt;
-    if (inserted && done > 0) {
+    if (const std::optional<uint64_t> inserted = totals.inserted; inserted && done > 0) {
       StrAppend(&line, " (", Thousands(*inserted), " new, ",
                 Thousands(done - std::min(done, *inserted)), " already there)");
     }
-    const double elapsed = SecondsSince(start_);
+    const double elapsed = SecondsSince(totals.start);
     const auto rate = static_cast<uint64_t>(static_cast<double>(done - skipped) / elapsed);
     std::fprintf(stderr, "%s from %s in %.1f s (%s quads/s)\n", line.c_str(),
-                 Quantity(files_.size(), "file").c_str(), elapsed, Thousands(rate).c_str());
+                 Quantity(totals.files, "file").c_str(), elapsed, Thousands(rate).c_str());
   }
 
   Env& env_;
@@ -328,6 +344,8 @@ class Loader {
   const std::vector<std::string>& endpoints_;
   const std::vector<LoadFile> files_;
   const bool shows_progress_;
+  // This is empty in the first pass.
+  const std::optional<PassTotals> earlier_;
 
   const MonotonicTime start_;
   // The rate counts what was stored after `untimed_quads_`, since `timed_from_`.
@@ -335,8 +353,13 @@ class Loader {
   uint64_t untimed_quads_ = 0;
   MonotonicTime shown_;
   LoadProgress progress_;
-  // Part of a file was left out, which the user had not asked for.
+  // Part of a file was left out.
   bool lost_ = false;
+
+  const BlankNodeNotes blank_notes_;
+  // The digests that are still to be recorded, by the position of their file.
+  std::map<size_t, BlankNodeDigest> blank_digests_;
+  BlankNodeRisk risk_ = BlankNodeRisk::kNone;
 
   std::unique_ptr<LoadBatches> batches_;
   bool is_sorted_ = false;
@@ -365,8 +388,9 @@ Task<int> LoadInPasses(Env& env, const LoadOptions& options,
             << Quantity(again.size(), "file") << " from the beginning\n";
   LoadOptions anew = options;
   anew.no_resume = true;
+  const PassTotals totals = loader->Totals();
   loader.reset();
-  Loader second(env, anew, endpoints, std::move(again), std::move(reading));
+  Loader second(env, anew, endpoints, std::move(again), std::move(reading), totals);
   co_return co_await second.Run();
 }
 
@@ -380,23 +404,23 @@ int RunLoad(const LoadOptions& options) {
   }
   const auto inputs = Inputs::Find(options.input);
   if (!inputs.ok()) return Complain(inputs.status()), 2;
-  if (inputs->others > 0) {
-    std::cerr << "load: "
-              << Quantity(inputs->others, "file was left out: its ending says",
-                          "files were left out: their endings say")
-              << " no syntax\n";
-  }
+  std::cerr << NotesOnFolders(*inputs, "load: ");
   LoadReader::Options reading{
       .file = inputs->options,
-      .threads = std::min<size_t>(std::thread::hardware_concurrency(), kParserThreadsMax),
+      .threads = std::min<size_t>(CoreLimit(), kParserThreadsMax),
       .identifies = !options.dry_run,
       .circumstances = StrCat(VersionText(), inputs->contexts.Digest().ToHex())};
   reading.file.reader.contexts = &inputs->contexts;
   if (!options.graph.empty()) reading.file.reader.graph = rdf::Term::Iri(options.graph);
   const auto files = InspectFiles(inputs->files, reading.file);
   if (!files.ok()) return Complain(files.status()), 2;
-  return RunFlow(options.common,
+  if (const std::string folder = LoadJournal::DefaultFolder(); !folder.empty() && !options.dry_run)
+    reading.blank_nodes = BlankNodeNotes(folder + "/blank-nodes", options.graph);
+  const int code = RunFlow(options.common,
                  [&](Env& env) { return LoadInPasses(env, options, *endpoints, *files, reading); });
+  if (code != 0) return code;
+  for (const LoadFile& file : *files) reading.blank_nodes.Finish(file.path);
+  return 0;
 }
 
 }  // namespace quadraft::cli

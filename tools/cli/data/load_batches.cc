@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/hash.h"
 
 namespace quadraft::cli {
 
@@ -45,6 +46,7 @@ void LoadBatches::SetShards(std::vector<uint32_t> first_buckets) {
 void LoadBatches::BeginFile(std::optional<uint64_t> identity, std::vector<QuadRange> stored) {
   file_ = identity;
   position_ = 0;
+  sampled_graphs_.clear();
   for (OpenBatch& batch : open_) batch.range_is_open = false;
   stored_ = std::move(stored);
   std::sort(stored_.begin(), stored_.end(),
@@ -76,7 +78,7 @@ void LoadBatches::Add(const txn::WriteSetBuilder& chunk) {
     if (!stored_until_.empty() && position < stored_until_[bucket]) {
       ++skipped_;
       const bool is_edge = begins_range || position + 1 == stored_until_[bucket];
-      if (is_edge && Fits(sample_, bytes)) Copy(chunk, quad, bytes, &sample_);
+      Sample(chunk, quad, bytes, is_edge);
       continue;
     }
 
@@ -89,6 +91,25 @@ void LoadBatches::Add(const txn::WriteSetBuilder& chunk) {
       batch.ranges.push_back({.file = *file_, .buckets = map_.RangeAt(shard), .first = position});
     batch.ranges.back().end = position + 1;
   }
+}
+
+void LoadBatches::Sample(const txn::WriteSetBuilder& chunk, const Numbers& quad,
+                         size_t expanded_bytes, bool is_edge) {
+  if (!samples_are_complete()) return;
+  const bool has_new_graph = !std::exchange(known_[quad[3]].is_sampled_graph, true) &&
+                             sampled_graphs_.insert(Fingerprint64(chunk.term(quad[3]))).second;
+  if (!is_edge && !has_new_graph) return;
+  if (!Fits(sample_, expanded_bytes)) {
+    sample_bytes_ += samples_.emplace_back(sample_.quads.Encode()).size();
+    sample_ = {.serial = ++last_serial_};
+  }
+  Copy(chunk, quad, expanded_bytes, &sample_);
+}
+
+std::vector<std::string> LoadBatches::SamplesOfSkipped() const {
+  std::vector<std::string> samples = samples_;
+  if (!sample_.quads.inserts().empty()) samples.push_back(SampleOfSkipped());
+  return samples;
 }
 
 std::vector<LoadBatch> LoadBatches::TakeAll() {

@@ -18,6 +18,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "core/txn/write_set_builder.h"
 #include "node/shard/shards.h"
 #include "tools/cli/data/load_journal.h"
@@ -44,6 +45,8 @@ class LoadBatches {
   static constexpr size_t kExpandedBytesMax = 16u << 20;
   // The open batches of all shards together stay below this, however large `batch_bytes` is.
   static constexpr size_t kOpenBytesMax = 128u << 20;
+  // The samples of the skipped quads end at this encoded size.
+  static constexpr size_t kSampleBytesMax = 64u << 20;
 
   // The cluster stores each blank node label behind `blank_prefix`.
   LoadBatches(size_t batch_bytes, std::string blank_prefix,
@@ -64,8 +67,12 @@ class LoadBatches {
 
   // The number of quads that were left out.
   uint64_t skipped() const { return skipped_; }
-  // Returns a write set of the first and the last quad of each range that was left out, as far as
-  // they fit into one batch. It shows whether the cluster still has those ranges.
+  // Returns write sets of some quads that were left out: the first and the last of each range, and
+  // the first of each graph in each file. They show whether the cluster still has those.
+  std::vector<std::string> SamplesOfSkipped() const;
+  // Returns false if the samples have reached kSampleBytesMax, and so lack some of those quads.
+  bool samples_are_complete() const { return sample_bytes_ < kSampleBytesMax; }
+  // Returns the last of those write sets.
   std::string SampleOfSkipped() const { return sample_.quads.Encode(); }
 
  private:
@@ -87,11 +94,16 @@ class LoadBatches {
     uint32_t number = 0;
     // Its position under the partitioner plus one, if it has been a subject.
     uint32_t position = 0;
+    // It has been the graph of a quad that was left out.
+    bool is_sampled_graph = false;
   };
 
   uint32_t BucketOf(const txn::WriteSetBuilder& chunk, const Numbers& quad);
   // Returns true if a stored range begins at `position`.
   bool BeginStoredRanges(uint64_t position);
+  // Adds a quad that is left out to the samples, if it is an edge of a range or has a new graph.
+  void Sample(const txn::WriteSetBuilder& chunk, const Numbers& quad, size_t expanded_bytes,
+              bool is_edge);
   void CloseAll();
   bool Fits(const OpenBatch& batch, size_t expanded_bytes) const;
   void Copy(const txn::WriteSetBuilder& chunk, const Numbers& quad, size_t expanded_bytes,
@@ -111,6 +123,11 @@ class LoadBatches {
   // For each bucket, the highest end of those that have begun. It is empty if the file has none.
   std::vector<uint64_t> stored_until_;
   OpenBatch sample_;
+  // The samples that are full, and their size.
+  std::vector<std::string> samples_;
+  size_t sample_bytes_ = 0;
+  // The fingerprints of the current file's graphs that have a quad in the samples.
+  absl::flat_hash_set<uint64_t> sampled_graphs_;
   std::vector<LoadBatch> full_;
   uint64_t last_serial_ = 0;
   uint64_t skipped_ = 0;

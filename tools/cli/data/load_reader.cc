@@ -97,19 +97,24 @@ LoadReader::~LoadReader() {
 }
 
 // The prefix of a file's blank nodes is the same for the same file, so that loading it again adds
-// nothing. Its name and the graph count, too: equal content elsewhere speaks of other nodes.
-Status LoadReader::Open(Source* source) const {
+// nothing. Its path and the graph count, too: equal content elsewhere speaks of other nodes.
+Status LoadReader::Open(Source* source, std::string* warning) const {
   const LoadFile& file = files_[source->number];
   source->options = options_.file;
   rdf::ReaderOptions& reader = source->options.reader;
   if (options_.identifies && file.bytes) {
     QR_ASSIGN_OR_RETURN(const Hash128 content, HashOfFile(file.path, stopping_));
-    const std::string base = reader.base.empty() ? BaseIriOf(file.path) : reader.base;
+    std::string place = BaseIriOf(file.path);
+    if (!reader.base.empty()) StrAppend(&place, "\n", reader.base);
     const std::string all =
-        Fingerprint(StrCat(content.ToHex(), reader.graph.value, "\n", base)).ToHex();
+        Fingerprint(StrCat(content.ToHex(), reader.graph.value, "\n", place)).ToHex();
     reader.blank_prefix = StrCat(all.substr(0, kScopeDigits), "x");
+    QR_ASSIGN_OR_RETURN(BlankNodeNotes::Choice choice,
+                        options_.blank_nodes.ChoosePrefix(file.path, source->options, stopping_));
+    reader.blank_prefix = std::move(choice.prefix);
+    *warning = std::move(choice.warning);
     source->identity =
-        Fingerprint64(StrCat(all, " ", static_cast<int>(file.syntax), " ",
+        Fingerprint64(StrCat(all, " ", reader.blank_prefix, " ", static_cast<int>(file.syntax), " ",
                              source->options.skip_bad_lines, " ", options_.circumstances));
   } else if (options_.identifies) {
     reader.blank_prefix =
@@ -120,13 +125,14 @@ Status LoadReader::Open(Source* source) const {
 }
 
 Status LoadReader::Read(Source* source, Slot* slot, std::string* lines) const {
-  if (source->file == nullptr) QR_RETURN_IF_ERROR(Open(source));
+  if (source->file == nullptr) QR_RETURN_IF_ERROR(Open(source, &slot->chunk.warning));
   RdfFile* const file = source->file.get();
   const uint64_t before = file->bytes_read();
   Status status = rdf::HasLines(files_[source->number].syntax)
                       ? ReadWholeLines(file, &source->rest, lines)
                       : ParseOn(file, &slot->chunk.quads);
   slot->chunk.identity = source->identity;
+  slot->chunk.blank_prefix = source->options.reader.blank_prefix;
   slot->chunk.bytes_read = file->bytes_read() - before;
   return status;
 }

@@ -32,6 +32,7 @@
 #include "core/base/status.h"
 #include "core/txn/write_set_builder.h"
 #include "tools/cli/common/rdf_file.h"
+#include "tools/cli/data/load_blank_nodes.h"
 
 namespace quadraft::cli {
 
@@ -60,6 +61,10 @@ struct LoadChunk {
   Status status;
   // The file's last chunk says here what was left out, as RdfFile::Notes does.
   std::string notes;
+  // Each blank node label of the file stands behind this prefix.
+  std::string blank_prefix;
+  // The file's first chunk has the warning of BlankNodeNotes::ChoosePrefix here.
+  std::string warning;
 };
 
 class LoadReader {
@@ -76,6 +81,7 @@ class LoadReader {
     std::string circumstances;
     // A random number that makes the blank nodes of pipes new ones.
     uint64_t pipe_seed = 0;
+    BlankNodeNotes blank_nodes;
   };
   LoadReader(std::vector<LoadFile> files, Options options);
   // Waits for the threads, including one that is reading from a pipe.
@@ -100,7 +106,7 @@ class LoadReader {
   bool IsReady() const;
   void Complete(Slot* slot);
   // These run without the mutex, on the thread that has made `source` busy.
-  Status Open(Source* source) const;
+  Status Open(Source* source, std::string* warning) const;
   Status Read(Source* source, Slot* slot, std::string* lines) const;
 
   const std::vector<LoadFile> files_;

@@ -71,7 +71,8 @@ Task<Status> LoadSender::SendWriteSet(std::string write_set, uint64_t quads,
 
 Task<StatusOr<bool>> LoadSender::WasStored(std::string write_set) {
   bool none_was_new = false;
-  RequestPool::OnSuccess judge = [&none_was_new](const http::Response& done, bool first_try) {
+  RequestPool::OnSuccess judge = [this, &none_was_new](const http::Response& done, bool first_try) {
+    Count(done, /*quads=*/0, first_try);
     none_was_new = first_try && InsertedBy(done) == uint64_t{0};
   };
   QR_CO_RETURN_IF_ERROR(co_await Post(std::move(write_set), std::move(judge)));

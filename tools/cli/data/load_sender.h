@@ -34,8 +34,8 @@ class LoadSender {
                             std::function<void(bool counted)> on_stored);
   Task<Status> Finish() { return pool_.Finish(); }
 
-  // Stores `write_set` without counting it. Returns true if all its quads are known to have been
-  // there already.
+  // Stores `write_set`, whose quads stored() has counted before. Returns true if all of them are
+  // known to have been there already.
   Task<StatusOr<bool>> WasStored(std::string write_set);
   // Adds quads that an earlier run has stored to stored().
   void CountAsStored(uint64_t quads) { stored_ += quads; }

@@ -14,6 +14,7 @@
 #include "core/txn/write_set.h"
 #include "tools/cli/common/rdf_file.h"
 #include "tools/cli/data/load_batches.h"
+#include "tools/cli/data/load_blank_nodes.h"
 #include "tools/cli/data/load_journal.h"
 #include "tools/cli/data/load_progress.h"
 #include "tools/cli/data/load_reader.h"
@@ -49,7 +50,8 @@ class LoadReaderTest : public LoadFolderTestBase {
  protected:
   struct Outcome {
     std::vector<rdf::Quad> quads;
-    std::string error, notes;
+    std::string error, notes, warning;
+    BlankNodeDigest blank_nodes;
     size_t chunks = 0;
     std::optional<uint64_t> identity;
   };
@@ -76,6 +78,9 @@ class LoadReaderTest : public LoadFolderTestBase {
         outcome.quads.push_back(std::move(quad));
       outcome.error = Message(chunk.status);
       outcome.notes += chunk.notes;
+      outcome.warning += chunk.warning;
+      outcome.blank_nodes.prefix = chunk.blank_prefix;
+      outcome.blank_nodes.Add(chunk.quads);
       outcome.identity = chunk.identity;
       ++outcome.chunks;
     }
@@ -159,6 +164,60 @@ TEST_F(LoadReaderTest, ChangedFileHasAnotherIdentityAndOtherBlankNodes) {
   EXPECT_TRUE(first.quads == same.quads);
   EXPECT_NE(first.identity, changed.identity);
   EXPECT_NE(first.quads.at(0).subject.value, changed.quads.at(0).subject.value);
+}
+
+TEST_F(LoadReaderTest, EqualFilesHaveTheirOwnBlankNodesWithTheSameBase) {
+  const Outcome outcome = InParallel({Write("a.nt", Lines(0, 1)), Write("b.nt", Lines(0, 1))},
+                                     {.file = {.reader = {.base = "a:"}}});
+  EXPECT_NE(outcome.quads.at(0).subject.value, outcome.quads.at(1).subject.value);
+}
+
+class CorrectedFileTest : public LoadReaderTest {
+ protected:
+  Outcome Read(std::string_view text) const {
+    return InParallel({Write("a.ttl", StrCat("PREFIX : <a:> ", text))}, {.blank_nodes = notes_});
+  }
+  // Returns the prefix with which the unfinished load has sent the quads before the mistake.
+  std::string FailToLoad(std::string_view text) const {
+    const Outcome outcome = Read(StrCat(text, " mistake"));
+    EXPECT_TRUE(notes_.Record(path_, outcome.blank_nodes));
+    return outcome.blank_nodes.prefix;
+  }
+
+  const std::string path_ = folder_ + "/a.ttl";
+  const BlankNodeNotes notes_{folder_ + "/notes", ""};
+};
+
+TEST_F(CorrectedFileTest, KeepsItsBlankNodesThroughCorrectionsAndAfterwards) {
+  const std::string prefix = FailToLoad(":s :p [ :q 1 ] .");
+  EXPECT_EQ(FailToLoad(":s :p [ :q 1 ] . :s :p <<( _:b :q 2 )>> ."), prefix);
+  const std::string corrected = ":new :p 0 . :s :p [ :q 1 ] . :s :p <<( _:b :q 2 )>> . [] :q 3 .";
+  EXPECT_EQ(Read(corrected).blank_nodes.prefix, prefix);
+  EXPECT_EQ(Read(corrected).warning, "");
+  notes_.Finish(path_);
+  EXPECT_EQ(Read(corrected).blank_nodes.prefix, prefix);
+  EXPECT_NE(Read(corrected + " [] :q 4 .").blank_nodes.prefix, prefix);
+}
+
+TEST_F(CorrectedFileTest, NeverMergesItsBlankNodesWithOtherOnes) {
+  const std::string prefix = FailToLoad("[] :q 1 . [] :q 2 . :s :p <<( _:b :q 3 )>> .");
+  // A run that is interrupted earlier must not shorten the part that is compared.
+  EXPECT_EQ(Read("[] :q 1 . [] :q 2 . :s :p <<( _:b :q 3 )>> . mistake").blank_nodes.prefix,
+            prefix);
+  EXPECT_TRUE(notes_.Record(path_, {.prefix = prefix}));
+  for (const char* other : {"[] :q 0 . [] :q 1 . [] :q 2 .", "[] :q 1 .",
+                            "[] :q 1 . [] :q 2 . :s :p <<( _:c :q 3 )>> ."}) {
+    const Outcome outcome = Read(other);
+    EXPECT_NE(outcome.blank_nodes.prefix, prefix) << other;
+    EXPECT_NE(outcome.warning.find("it gets other blank nodes"), std::string::npos) << other;
+  }
+}
+
+TEST_F(CorrectedFileTest, SendsNothingIfItHasAnEarlierMistakeNow) {
+  FailToLoad("[] :q 1 . [] :q 2 .");
+  const Outcome outcome = Read("[] :q 1 . worse [] :q 2 .");
+  EXPECT_NE(outcome.error.find("a.ttl: line 1, column 25"), std::string::npos) << outcome.error;
+  EXPECT_TRUE(outcome.quads.empty());
 }
 
 // Returns quads whose objects are the numbers in [first, end). Some subjects are blank nodes.
@@ -257,6 +316,30 @@ TEST(LoadBatchesTest, EachRunSendsExactlyWhatTheEarlierOnesHaveNotStored) {
   }
   EXPECT_EQ(stored.size(), 2000u);
   EXPECT_EQ(std::set<int>(stored.begin(), stored.end()).size(), 2000u);
+}
+
+TEST(LoadBatchesTest, SamplesHaveEverySkippedGraphEvenBeyondOneBatch) {
+  constexpr int kGraphs = 100, kQuads = 10 * kGraphs;
+  LoadBatches batches(400, "");
+  batches.BeginFile(1, {{1, {0, kShardBucketCount}, 0, kQuads}});
+  for (const int first : {0, kQuads / 2 + 5}) {
+    txn::WriteSetBuilder chunk;
+    for (int i = first; i < (first == 0 ? kQuads / 2 + 5 : kQuads); ++i) {
+      chunk.Insert(
+          chunk.AddTerms({rdf::Term::Iri("a:s"), rdf::Term::Iri("a:p"),
+                          rdf::Term::Literal(StrCat(i)), rdf::Term::Iri(StrCat("a:g", i / 10))}));
+    }
+    batches.Add(chunk);
+  }
+  std::vector<int> sampled, expected;
+  for (const std::string& sample : batches.SamplesOfSkipped()) {
+    EXPECT_LT(sample.size(), 450u);
+    for (const int number : NumbersIn(sample)) sampled.push_back(number);
+  }
+  for (int i = 0; i < kQuads; i += 10) expected.push_back(i);
+  expected.push_back(kQuads - 1);
+  EXPECT_EQ(sampled, expected);
+  EXPECT_TRUE(batches.samples_are_complete());
 }
 
 class LoadJournalTest : public LoadFolderTestBase {

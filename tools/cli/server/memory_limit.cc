@@ -5,30 +5,10 @@
 
 #include <algorithm>
 #include <fstream>
-#include <sched.h>
 #include <vector>
 
 namespace quadraft::cli {
 namespace {
-
-// Returns the folders of the process's control groups that may have `controller`, of either version, and of all groups that
-// they are in. In a container the upper ones cannot be seen, and need not be.
-std::vector<std::string> ControlGroupFolders(const std::string& root, const std::string& controller) {
-  std::vector<std::string> folders;
-  std::ifstream in(root + "/proc/self/cgroup");  // "0::/path" of version 2, "7:cpu,cpuacct:/path" of version 1.
-  for (std::string line; std::getline(in, line);) {
-    const size_t controllers = line.find(':') + 1, path = line.find(':', controllers) + 1;
-    if (controllers == 0 || path == 0) continue;
-    const std::string names = line.substr(controllers, path - 1 - controllers);
-    if (!names.empty() && ("," + names + ",").find("," + controller + ",") == std::string::npos) continue;
-    const std::string tree = root + "/sys/fs/cgroup" + (names.empty() ? "" : "/" + controller);
-    for (std::string folder = line.substr(path);; folder.resize(folder.rfind('/'))) {
-      folders.push_back(tree + folder);
-      if (folder.find('/') == std::string::npos) break;
-    }
-  }
-  return folders;
-}
 
 // The default cache is a sixteenth of the memory within these bounds. The upper one keeps a node with default settings below
 // 2 GB while it loads and queries, and the system's page cache holds the compressed blocks anyway.
@@ -79,20 +59,6 @@ uint64_t MemoryLimit(const std::string& root) {
     }
   }
   return limit;
-}
-
-uint64_t CoreLimit(const std::string& root) {
-  cpu_set_t allowed;
-  int64_t cores = sched_getaffinity(0, sizeof(allowed), &allowed) == 0 ? CPU_COUNT(&allowed) : sysconf(_SC_NPROCESSORS_ONLN);
-  for (const std::string& folder : ControlGroupFolders(root, "cpu")) {
-    int64_t quota = 0, period = 0;  // A group without a quota has "max" or -1.
-    if (!(std::ifstream(folder + "/cpu.max") >> quota >> period)) {
-      std::ifstream(folder + "/cpu.cfs_quota_us") >> quota;
-      std::ifstream(folder + "/cpu.cfs_period_us") >> period;
-    }
-    if (quota > 0 && period > 0) cores = std::min(cores, (quota - 1) / period + 1);
-  }
-  return static_cast<uint64_t>(std::max<int64_t>(cores, 1));
 }
 
 uint64_t DefaultCacheBytes(uint64_t memory_limit) {

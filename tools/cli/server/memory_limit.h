@@ -8,14 +8,12 @@
 #include <cstdint>
 #include <string>
 
+#include "tools/cli/common/control_group.h"
+
 namespace quadraft::cli {
 
 // Bytes. `root`: where /proc and /sys are.
 uint64_t MemoryLimit(const std::string& root = "");
-
-// Returns how many cores this process may keep busy: those that it may run on, or the quota of its
-// control group rounded up, whichever is less.
-uint64_t CoreLimit(const std::string& root = "");
 
 // These return the sizes that a node uses unless its settings name others.
 uint64_t DefaultCacheBytes(uint64_t memory_limit);

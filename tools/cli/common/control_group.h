@@ -1,0 +1,23 @@
+// Finds the control groups of this process, and the number of cores that they let it use.
+#ifndef QUADRAFT_TOOLS_CLI_COMMON_CONTROL_GROUP_H_
+#define QUADRAFT_TOOLS_CLI_COMMON_CONTROL_GROUP_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace quadraft::cli {
+
+// Returns the folders of the process's control groups that may have `controller`, of either
+// version, and of all groups that they are in. In a container the upper ones cannot be seen, and
+// need not be. `root` is the folder that holds /proc and /sys.
+std::vector<std::string> ControlGroupFolders(const std::string& root,
+                                             const std::string& controller);
+
+// Returns how many cores this process may keep busy: those that it may run on, or the quota of its
+// control group rounded up, whichever is less.
+uint64_t CoreLimit(const std::string& root = "");
+
+}  // namespace quadraft::cli
+
+#endif  // QUADRAFT_TOOLS_CLI_COMMON_CONTROL_GROUP_H_
