@@ -111,7 +111,6 @@ enum class Operation : uint8_t { kAdd, kSubtract, kMultiply, kDivide };
 
 // XPath leaves the precision of results open. These follow docs/functions.md.
 constexpr int kResultDigits = 100, kQuotientDigits = 34, kOperandDigits = 200, kExponentMax = 10'000;
-constexpr std::string_view kTwoToThe127 = "170141183460469231731687303715884105728";
 
 // A number that is not zero lies in [10^(magnitude - 1), 10^magnitude).
 int Magnitude(const Number& number) { return static_cast<int>(number.digits.size()) - number.scale; }
@@ -135,16 +134,8 @@ Number RoundedTo(int digits, const Number& number) {
   return rounded;
 }
 
-bool IsShort(Number number) {
-  Trim(&number);
-  return number.scale <= 37 && CompareNaturals(number.digits, Natural(kTwoToThe127)) < (number.negative ? 1 : 0);
-}
-
-Number SizeOfQuotient(const Number& a, const Number& b, bool short_operands) {
-  if (short_operands) {
-    const Number cut = Quotient(a, b, kFractionDigits, /*rounds=*/false);
-    if (a.digits.empty() || (cut.digits.size() >= 10 && CompareNaturals(cut.digits, Natural(kTwoToThe127)) < 0)) return cut;
-  }
+Number SizeOfQuotient(const Number& a, const Number& b) {
+  if (a.digits.empty()) return {.type = NumberType::kDecimal};
   const int magnitude = Magnitude(Quotient(a, b, 1 + Magnitude(b) - Magnitude(a), /*rounds=*/false));
   const Number longest = Quotient(a, b, kResultDigits - magnitude, /*rounds=*/false);
   const Number back{.negative = a.negative, .digits = MultiplyNaturals(longest.digits, b.digits), .scale = longest.scale + b.scale};
@@ -172,7 +163,7 @@ std::optional<Number> Exact(Operation operation, const Number& a, const Number& 
     } else if (b.digits.empty()) {
       return std::nullopt;
     } else {
-      result = SizeOfQuotient(x, y, IsShort(a) && IsShort(b));
+      result = SizeOfQuotient(x, y);
     }
     result.negative = a.negative != b.negative;
   }

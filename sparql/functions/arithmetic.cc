@@ -10,21 +10,12 @@ namespace quadraft::sparql {
 
 namespace {
 
-// Returns nullopt if cutting the quotient after kDivisionDigits places leaves too few digits.
-std::optional<Decimal> ShortQuotient(const Decimal& a, const Decimal& b) {
-  const std::optional<Decimal> quotient = Divide(a, b);
-  if (!quotient || a.is_zero()) return quotient;
-  Int128 smallest = 1;
-  for (int scale = kShortQuotientZerosMax; scale < quotient->scale(); ++scale) smallest *= 10;
-  return quotient->unscaled() >= smallest || quotient->unscaled() <= -smallest ? quotient : std::nullopt;
-}
-
 std::optional<Decimal> NarrowResult(ExpressionKind operation, const Decimal& a, const Decimal& b) {
   switch (operation) {
     case ExpressionKind::kAdd: return Add(a, b);
     case ExpressionKind::kSubtract: return Subtract(a, b);
     case ExpressionKind::kMultiply: return Multiply(a, b);
-    default: return ShortQuotient(a, b);
+    default: return RoundedQuotient(a, b);
   }
 }
 
@@ -35,7 +26,7 @@ std::optional<Decimal> NarrowResult(ExpressionKind operation, const Decimal& a, 
     case ExpressionKind::kAdd: return AddTexts(left, right);
     case ExpressionKind::kSubtract: return AddTexts(left, right.Negated());
     case ExpressionKind::kMultiply: return MultiplyTexts(left, right);
-    default: return DivideTexts(left, right, /*short_operands=*/!a.is_wide() && !b.is_wide());
+    default: return DivideTexts(left, right);
   }
 }
 

@@ -165,30 +165,65 @@ std::optional<Decimal> Multiply(const Decimal& a, const Decimal& b) {
   return Decimal::Normalized(product, scale);
 }
 
-std::optional<Decimal> Divide(const Decimal& a, const Decimal& b) {
-  if (b.is_zero()) return std::nullopt;
-  // Schoolbook division digit by digit: the numerator never grows past 10 times the denominator.
-  const int scale = std::max(a.scale(), b.scale());
-  const auto numerator = Scaled(a.unscaled(), scale - a.scale());
-  const auto denominator = Scaled(b.unscaled(), scale - b.scale());
-  if (!numerator || !denominator) return std::nullopt;
-  const bool negative = (*numerator < 0) != (*denominator < 0);
-  const UInt128 divisor = Magnitude(*denominator);
-  const UInt128 dividend = Magnitude(*numerator);
-  UInt128 quotient = dividend / divisor;
-  UInt128 rest = dividend % divisor;
-  constexpr UInt128 kMax = ~UInt128{0} >> 1;
-  int digits = 0;
-  while (rest != 0 && digits < kDivisionDigits) {
-    if (rest > kMax / 5 || quotient > (kMax - 9) / 10) return std::nullopt;  // kMax / 5 * 10 fits unsigned.
-    rest *= 10;
-    quotient = quotient * 10 + rest / divisor;
-    rest %= divisor;
-    ++digits;
+namespace {
+
+constexpr UInt128 kMagnitudeMax = ~UInt128{0} >> 1;
+
+// A schoolbook division, digit by digit: the rest never grows past 10 times the divisor.
+struct LongDivision {
+  bool negative = false;
+  UInt128 divisor = 1, quotient = 0, rest = 0;
+  int places = 0;
+
+  // Goes on until nothing is left, or the quotient has kDivisionDigits places and is at least `least`.
+  static std::optional<LongDivision> Of(const Decimal& a, const Decimal& b, UInt128 least) {
+    if (b.is_zero()) return std::nullopt;
+    const int scale = std::max(a.scale(), b.scale());
+    const auto numerator = Scaled(a.unscaled(), scale - a.scale());
+    const auto denominator = Scaled(b.unscaled(), scale - b.scale());
+    if (!numerator || !denominator) return std::nullopt;
+    const UInt128 dividend = Magnitude(*numerator), divisor = Magnitude(*denominator);
+    LongDivision d{(*numerator < 0) != (*denominator < 0), divisor, dividend / divisor, dividend % divisor};
+    for (; d.rest != 0 && (d.places < kDivisionDigits || d.quotient < least); ++d.places) {
+      // kMagnitudeMax / 5 * 10 fits unsigned.
+      if (d.rest > kMagnitudeMax / 5 || d.quotient > (kMagnitudeMax - 9) / 10 || d.places == kDecimalScaleMax) return std::nullopt;
+      d.rest *= 10;
+      const UInt128 digit = d.rest / divisor;
+      d.quotient = d.quotient * 10 + digit;
+      d.rest -= digit * divisor;
+    }
+    return d;
   }
-  if (quotient > kMax) return std::nullopt;
-  const Int128 signed_quotient = static_cast<Int128>(quotient);
-  return Decimal::Normalized(negative ? -signed_quotient : signed_quotient, digits);
+
+  bool Terminates() const {
+    UInt128 other_factors = divisor;
+    while (other_factors % 2 == 0) other_factors /= 2;
+    while (other_factors % 5 == 0) other_factors /= 5;
+    return rest % other_factors == 0;
+  }
+
+  std::optional<Decimal> Result() const {
+    if (quotient > kMagnitudeMax) return std::nullopt;
+    const auto size = static_cast<Int128>(quotient);
+    return Decimal::Normalized(negative ? -size : size, places);
+  }
+};
+
+}  // namespace
+
+std::optional<Decimal> Divide(const Decimal& a, const Decimal& b) {
+  const std::optional<LongDivision> division = LongDivision::Of(a, b, 0);
+  return division ? division->Result() : std::nullopt;
+}
+
+std::optional<Decimal> RoundedQuotient(const Decimal& a, const Decimal& b) {
+  // The smallest number of 34 digits.
+  constexpr UInt128 kLeast = UInt128{1'000'000'000'000'000} * 1'000'000'000'000'000'000;
+  std::optional<LongDivision> division = LongDivision::Of(a, b, kLeast);
+  // A quotient that ends later has an exact result. One that never ends has no tie.
+  if (!division || (division->rest != 0 && division->Terminates())) return std::nullopt;
+  if (2 * division->rest > division->divisor) ++division->quotient;
+  return division->Result();
 }
 
 Decimal Truncate(const Decimal& a) {

@@ -55,6 +55,8 @@ std::optional<Decimal> Add(const Decimal& a, const Decimal& b);
 std::optional<Decimal> Subtract(const Decimal& a, const Decimal& b);
 std::optional<Decimal> Multiply(const Decimal& a, const Decimal& b);
 std::optional<Decimal> Divide(const Decimal& a, const Decimal& b);  // nullopt also for b = 0.
+// The quotient as DivideTexts (decimal_text.h) rounds it. Returns nullopt if only that function can compute it.
+std::optional<Decimal> RoundedQuotient(const Decimal& a, const Decimal& b);
 std::optional<Decimal> Negate(const Decimal& a);
 Decimal Floor(const Decimal& a);
 Decimal Ceil(const Decimal& a);

@@ -138,12 +138,6 @@ Scientific LongQuotient(const Scientific& a, const Scientific& b) {
   return result;
 }
 
-bool FitsWithDivisionDigits(Scientific number) {
-  number.negative = false;
-  number.exponent += kDivisionDigits;
-  return Decimal::Parse(CanonicalTextOf(number)).has_value();
-}
-
 }  // namespace
 
 std::optional<DecimalText> DecimalText::Parse(std::string_view text) {
@@ -223,15 +217,10 @@ std::optional<std::string> MultiplyTexts(const DecimalText& a, const DecimalText
   return ResultText(std::move(result));
 }
 
-std::optional<std::string> DivideTexts(const DecimalText& a, const DecimalText& b,
-                                       bool short_operands) {
+std::optional<std::string> DivideTexts(const DecimalText& a, const DecimalText& b) {
   if (b.is_zero()) return std::nullopt;
   Scientific quotient = LongQuotient(WithDigits(ScientificOf(a), kOperandDigitsMax),
                                      WithDigits(ScientificOf(b), kOperandDigitsMax));
-  if (short_operands && quotient.magnitude() > -kShortQuotientZerosMax) {
-    const Scientific cut = RoundedAt(quotient, -kDivisionDigits, RoundingMode::kTruncate);
-    if (FitsWithDivisionDigits(cut)) return CanonicalTextOf(cut);
-  }
   if (quotient.size() <= kResultDigitsMax) return ResultText(std::move(quotient));
   const int64_t digits =
       std::clamp(quotient.magnitude() + kDivisionDigits, kQuotientDigitsMin, kResultDigitsMax);

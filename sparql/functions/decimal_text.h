@@ -23,8 +23,6 @@ inline constexpr int64_t kResultDigitsMax = 100;
 inline constexpr int64_t kResultExponentMax = 10'000;
 // A quotient that does not terminate has at least this many significant digits.
 inline constexpr int64_t kQuotientDigitsMin = 34;
-// Only a quotient of at least 10^-kShortQuotientZerosMax is cut after kDivisionDigits places.
-inline constexpr int kShortQuotientZerosMax = 9;
 
 // The digits of a number. It points into the text that it was parsed from.
 struct DecimalText {
@@ -58,12 +56,7 @@ std::optional<std::string> MultiplyTexts(const DecimalText& a, const DecimalText
 // Also returns nullopt if `b` is zero. A quotient that terminates within kResultDigitsMax digits is
 // exact. Any other is rounded to kDivisionDigits places or to kQuotientDigitsMin significant
 // digits, whichever keeps more.
-//
-// `short_operands` says that both operands fit a Decimal. The quotient is then cut after
-// kDivisionDigits places as Decimal's Divide cuts it, unless it is too small to keep ten digits or
-// too large for a Decimal with that many places.
-std::optional<std::string> DivideTexts(const DecimalText& a, const DecimalText& b,
-                                       bool short_operands);
+std::optional<std::string> DivideTexts(const DecimalText& a, const DecimalText& b);
 
 }  // namespace quadraft::sparql
 

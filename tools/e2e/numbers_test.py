@@ -62,17 +62,10 @@ def canonical(number: Decimal) -> str:
     return format(number.normalize(), "f") if number else "0"
 
 
-def is_short(number: Decimal) -> bool:
-    places = len(canonical(number).partition(".")[2])
-    return places <= 37 and -(2**127) <= number.scaleb(places) < 2**127
-
-
 def quotient(a: Decimal, b: Decimal) -> str:
     if not b:
         return "unbound"
     exact = a / b
-    if is_short(a) and is_short(b) and Decimal("1e-9") <= abs(exact) < Decimal(2**127).scaleb(-18):
-        return canonical(exact.quantize(Decimal("1e-18"), decimal.ROUND_DOWN))
     if RESULT.plus(exact) == exact:
         return canonical(exact)
     digits = min(max(exact.adjusted() + 1 + 18, 34), 100)
