@@ -26,8 +26,12 @@ def node_test(name, srcs, deps, tags = [], long = [], **kwargs):
     for suffix, env in _VARIANTS.items():
         shared_test(name = name + suffix, srcs = srcs, env = env, tags = _tags(suffix, tags, long), **kwargs)
 
-def node_sh_test(name, tags = [], long = [], **kwargs):
-    """A shell test that starts its nodes with tools/e2e/lib/real_nodes.sh. `long` is as for `node_test`."""
+def node_sh_test(name, tags = [], long = [], without = [], **kwargs):
+    """A shell test that starts its nodes with tools/e2e/lib/real_nodes.sh.
+
+    `long` is as for `node_test`. `without` lists the suffixes of variants that mean nothing for this test.
+    """
     native.sh_test(name = name, tags = _tags("", tags, long), **kwargs)
     for suffix, env in _VARIANTS.items():
-        native.sh_test(name = name + suffix, env = env, tags = _tags(suffix, tags, long), **kwargs)
+        if suffix not in without:
+            native.sh_test(name = name + suffix, env = env, tags = _tags(suffix, tags, long), **kwargs)

@@ -18,9 +18,9 @@ if [ ! -d /usr/share/prometheus/alertmanager ]; then
   apart=(unshare --map-root-user --mount sh -c 'mount --bind "$0" /usr/share && exec "$@"' "$QUADRAFT_SERVERS/../share")
   "${apart[@]}" true || skip "without user namespaces, prometheus-alertmanager has to be installed"
 fi
-three_places 6
+plan_cluster 3
 export QUADRAFT_ENDPOINT=$all
-web=http://127.0.0.1:${ports[6]} starttls=${ports[7]} implicit=${ports[8]} plain=${ports[9]} silent=${ports[10]} manager=127.0.0.1:${ports[11]}
+web=http://127.0.0.1:${spare_ports[0]} starttls=${spare_ports[1]} implicit=${spare_ports[2]} plain=${spare_ports[3]} silent=${spare_ports[4]} manager=127.0.0.1:${spare_ports[5]}
 pids=()
 trap 'end_processes "${pids[@]}"' EXIT
 
@@ -39,15 +39,15 @@ refused() { # part of the error, arguments
 }
 
 "$quadraft" cert "$folder/certs" mail 127.0.0.1 >/dev/null
-python3 "$(dirname "$0")/lib/alerts/receivers.py" "$folder" "$folder"/certs/mail.{crt,key} "${ports[@]:6:5}" 2>"$folder/receivers.log" &
-pids[4]=$!
+python3 "$(dirname "$0")/lib/alerts/receivers.py" "$folder" "$folder"/certs/mail.{crt,key} "${spare_ports[@]:0:5}" 2>"$folder/receivers.log" &
+pids+=($!)
 cat >"$folder/manager.yml" <<END
 route: {receiver: web, group_by: [alertname], group_wait: 0s, group_interval: 1s}
 receivers: [{name: web, webhook_configs: [{url: '$web/alertmanager'}]}]
 END
 "${apart[@]}" prometheus-alertmanager --config.file "$folder/manager.yml" --storage.path "$folder/manager" --web.listen-address "$manager" \
   --cluster.listen-address= 2>"$folder/manager.log" &
-pids[5]=$!
+pids+=($!)
 heard ready
 soon curl -fsS "http://$manager/-/ready"
 
@@ -91,13 +91,8 @@ receivers:
   - {name: bad-login, $mail, match: '{alertname="Quads"}', user: node, password: wrong, server: '127.0.0.1:$starttls', to: d@example.org}
 END
 echo "X-Key: SECRET" >"$folder/headers"
-start() {
-  "$quadraft" start --node "$1" --peers "$peers" --http "$(http "$1")" --data "$folder/data$1" --tls-ca "$folder/certs/ca.crt" \
-    --alert-rules "$folder/rules.yml" --alert-receivers "$folder/receivers.yml" --trace-endpoint "$web" --trace-headers "$folder/headers" \
-    --trace-ppm 1000000 --shards "$shards" 2>>"$folder/$1.log" &
-  pids[$1]=$!
-}
-for node in 1 2 3; do start $node; done
+found_cluster 3 --tls-ca "$folder/certs/ca.crt" --alert-rules "$folder/rules.yml" --alert-receivers "$folder/receivers.yml" \
+  --trace-endpoint "$web" --trace-headers "$folder/headers" --trace-ppm 1000000
 soon "$quadraft" alerts silence Down 'instance=~node-.*' --for 1h --comment maintenance -o json
 silence=$(cut -d'"' -f4 "$folder/soon.log")
 refused "nor the name of a rule" alerts silence Dwon
@@ -124,7 +119,7 @@ cp "$folder/rules.yml" "$folder/good.yml"
 echo "      - {alert: Wrong, expr: 'rate(up)'}" >>"$folder/rules.yml"
 refused "rules.yml: line 10: expr: at character 8" config reload
 { cat "$folder/good.yml"; echo "      - {alert: Typo, expr: quadraft_quadz > 0}"; } >"$folder/rules.yml"
-for node in 1 2 3; do
+for node in "${nodes[@]}"; do
   [[ $("$quadraft" config reload -e "$(http $node)") == $'changed: alert-rules\n'* ]] || fail "reload"
 done
 echo "alert-rules = [\"standard\", \"$folder\"]" >"$folder/node.toml"
@@ -136,7 +131,7 @@ heard "mail grey@example.org new [FIRING] $title"
 refused "refused the login: 535" alerts test bad-login
 
 leader=$("$quadraft" alerts list | awk 'NR == 1 { print $2 }')
-kill -9 "${pids[leader]}"
+stop_node "$leader" KILL
 soon listed "^firing, silenced +Down +node-$leader "
 cat "$folder/list.log"
 [[ $("$quadraft" alerts rules) == *"no node has samples of quadraft_quadz" ]] || fail "the new rule"
@@ -149,17 +144,18 @@ if grep -E 'Down|^sms .* resolved' "$folder/heard"; then fail "that should not h
 heard "hook firing Down"
 soon listed '^dead +webhook +0 +[1-9]'
 
-second=$((leader % 3 + 1))
-kill -9 "${pids[second]}"
+# Only the live node with the lowest number remains. Afterwards all but one of the others return.
+live=("${!node_pids[@]}")
+for node in "${live[@]:1}"; do stop_node "$node" KILL; done
 heard "hook firing Alone"
 listed "stands in" || fail "the list without a quorum"
-start "$leader"
+for node in "$leader" "${live[@]:2}"; do start_node "$node"; done
 heard "hook resolved Alone"
 if grep 'pager.*Alone' "$folder/heard"; then fail "the pager is for critical alerts"; fi
 
 "$quadraft" debug zip "$folder/all.zip" >/dev/null
 python3 -m zipfile -e "$folder/all.zip" "$folder/bundle"
 grep -rq 'alert \[FIRING\] Alone' "$folder"/bundle/*/log.txt || fail "the bundle should have the logs"
-if grep -r SECRET "$folder/bundle" "$folder"/[123].log; then fail "a secret was written down"; fi
+if grep -r SECRET "$folder/bundle" "$folder"/[1-4].log; then fail "a secret was written down"; fi
 cat "$folder/heard"
 echo "alerts: ok"

@@ -19,24 +19,16 @@ class Messages(socketserver.StreamRequestHandler):
         while length := b"".join(iter(lambda: self.rfile.read(1), b" ") if self.rfile.peek(1) else []):
             with open(sys.argv[2], "ab") as out:
                 out.write(self.rfile.read(int(length)) + b"\n")
-socketserver.TCPServer(("127.0.0.1", int(sys.argv[1])), Messages).serve_forever()
+socketserver.ThreadingTCPServer(("127.0.0.1", int(sys.argv[1])), Messages).serve_forever()
 PY
-read -ra ports < <(free_ports 8)
-python3 "$folder/syslog.py" "${ports[4]}" "$folder/copies" 2>"$folder/syslog.log" &
+plan_cluster 1
+syslog_port=${spare_ports[0]}
+python3 "$folder/syslog.py" "$syslog_port" "$folder/copies" 2>"$folder/syslog.log" &
 others+=($!)
-for _ in $(seq 100); do (: </dev/tcp/127.0.0.1/"${ports[4]}") 2>/dev/null && break; sleep 0.1; done
+for _ in $(seq 100); do (: </dev/tcp/127.0.0.1/"$syslog_port") 2>/dev/null && break; sleep 0.1; done
 
-start() { # node, then its settings; sets `node`, its process id
-  "$quadraft" start --node 1 --peers "1=127.0.0.1:${ports[$(($1 * 2 - 2))]}" --http "127.0.0.1:${ports[$(($1 * 2 - 1))]}" --data "$folder/data$1" \
-    --shards "$shards" "${@:2}" >>"$folder/$1.log" 2>&1 &
-  node=$!
-  others+=("$node")
-  ready "http://127.0.0.1:${ports[$(($1 * 2 - 1))]}"
-}
-end() { kill "$node" && wait "$node" || fail "the node ended badly"; }
-first=(--auth required --audit all --audit-text --audit-sign-every 2 --audit-syslog "127.0.0.1:${ports[4]}")
-start 1 "${first[@]}"
-url=http://127.0.0.1:${ports[1]}
+found_cluster 1 --auth required --audit all --audit-text --audit-sign-every 2 --audit-syslog "127.0.0.1:$syslog_port"
+url=$(url 1)
 export QUADRAFT_ENDPOINT=$url
 
 audit() { "$quadraft" audit "$@" --data "$data"; }
@@ -97,7 +89,7 @@ for _ in $(seq 300); do
   [ -s "$folder/heads" ] && break
   sleep 0.1
 done
-end
+stop_nodes
 audit verify >"$folder/verified" || fail "audit verify of a stopped node"
 key=$(sed -n 's/^signed: .* key \([0-9a-f]*\);.*/\1/p' "$folder/verified")
 audit verify --key "$key" --heads "$folder/heads" >/dev/null || fail "audit verify --key '$key' --heads: $(cat "$folder/heads" "$folder/verified")"
@@ -124,13 +116,15 @@ bad "a cut tail" "the end was cut off" --heads "$folder/heads"
 
 # The node goes on with its log; with a cut one it says so.
 sed -i '/"event":"head"/,$d' "$log"
-start 1 "${first[@]}"
+for node in "${nodes[@]}"; do start_node "$node"; done
+nodes_ready
 recorded "r['event'] == 'broken'"
-end
+stop_nodes
 
 # Changes only, and none without a record.
-data=$folder/data2 url=http://127.0.0.1:${ports[3]}
-start 2 --audit changes --audit-must
+delete_cluster
+found_cluster 1 --audit changes --audit-must
+url=$(url 1)
 export QUADRAFT_ENDPOINT=$url
 "$quadraft" update 'INSERT DATA { <urn:s> <urn:p> 1 }' >/dev/null || fail "an update"
 audit export | grep -q '"path":"/sparql"' || fail "an update was answered before it had a record"
@@ -141,16 +135,18 @@ curl -fsS "$url/status" >/dev/null
 "$quadraft" update 'DELETE DATA { <urn:s> <urn:p> 1 }' >/dev/null
 recorded "r['rows'] == 1 and r['method'] == 'POST' and r['n'] > 2"
 if audit export | grep '"method":"GET"\|SELECT'; then fail "reads are recorded"; fi
-end
+stop_nodes
 audit verify >/dev/null || fail "audit verify of changes"
 
 # A real rsyslog with its default limit gets a long record as one message.
 unpacked=${QUADRAFT_SERVERS:-/usr/bin}/..
 [ -x "$unpacked/sbin/rsyslogd" ] || unpacked=/usr
 if [ -x "$unpacked/sbin/rsyslogd" ]; then
+  delete_cluster
+  plan_cluster 1
   cat >"$folder/rsyslog.conf" <<CONF
 module(load="imtcp")
-input(type="imtcp" address="127.0.0.1" port="${ports[5]}")
+input(type="imtcp" address="127.0.0.1" port="${spare_ports[0]}")
 template(name="line" type="string" string="%app-name% %msg%\n")
 if \$inputname == "imtcp" then action(type="omfile" file="$folder/rsyslog.out" template="line")
 CONF
@@ -158,12 +154,12 @@ CONF
   LD_LIBRARY_PATH=$libraries "$unpacked/sbin/rsyslogd" -n -f "$folder/rsyslog.conf" -i "$folder/rsyslog.pid" -M "$libraries/rsyslog" \
     >"$folder/rsyslog.log" 2>&1 &
   others+=($!)
-  start 4 --audit changes --audit-text --audit-syslog "127.0.0.1:${ports[5]}"
-  "$quadraft" update -e "127.0.0.1:${ports[7]}" "INSERT DATA { <urn:s> <urn:p> '$(printf 'long %.0s' $(seq 4000))' }" >/dev/null
+  found_cluster 1 --audit changes --audit-text --audit-syslog "127.0.0.1:${spare_ports[0]}"
+  "$quadraft" update -e "$(http 1)" "INSERT DATA { <urn:s> <urn:p> '$(printf 'long %.0s' $(seq 4000))' }" >/dev/null
   for _ in $(seq 100); do grep -qs '"line_cut_from_bytes":2[0-9]*}$' "$folder/rsyslog.out" && break; sleep 0.1; done
   grep -q '^quadraft {"n":.*long.*"line_cut_from_bytes":2[0-9]*}$' "$folder/rsyslog.out" || fail "rsyslog lacks the long record"
   if grep -v '^quadraft {"n":' "$folder/rsyslog.out"; then fail "rsyslog split a record"; fi
-  end
+  stop_nodes
 else
   skip_part "rsyslog is not there (tools/test_services fetches it)"
 fi

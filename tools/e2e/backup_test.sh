@@ -7,16 +7,10 @@ source "$(dirname "$0")/lib/real_nodes.sh"
 quadraft=$1
 folder=${TEST_TMPDIR:?}/backup
 mkdir -p "$folder"
-three_places 6
-pids=()
 others=()
-trap 'end_processes "${pids[@]}" "${others[@]}"' EXIT
+trap 'end_processes "${others[@]}"' EXIT
 
-for node in 1 2 3; do
-  "$quadraft" start --node $node --peers "$peers" --shards "$shards" --http "$(http $node)" --data "$folder/$node" 2>"$folder/$node.log" &
-  pids[node]=$!
-done
-for node in 1 2 3; do ready "http://$(http $node)"; done
+found_cluster 3
 canonical() { # URL: the same text for the same dataset, whatever its blank nodes are called
   curl -fsS "$1/store" -H 'Accept: application/n-quads' >"$folder/dump.nq"
   "$quadraft" convert "$folder/dump.nq" --to canonical | sha256sum | cut -d' ' -f1
@@ -25,13 +19,6 @@ last() { "$quadraft" backup list "$1" -o json | python3 -c 'import json, sys; pr
 refused() { # The expected message, then the arguments of `quadraft backup`.
   if "$quadraft" backup "${@:2}" >"$folder/out" 2>"$folder/error"; then fail "backup ${*:2} is not refused"; fi
   grep -q -- "$1" "$folder/error" || fail "backup ${*:2} should say '$1': $(cat "$folder/error")"
-}
-eventually() {
-  for _ in $(seq 600); do
-    "$@" && return
-    sleep 0.1
-  done
-  fail "in vain: $*"
 }
 update() { "$quadraft" update -e "$all" "$1" | python3 -c 'import json, sys; print(json.load(sys.stdin)["log_index"])'; }
 
@@ -51,8 +38,9 @@ in_session() { # URL, text
 in_session "http://$(http 1)" 'INSERT DATA { <http://e/once> <http://e/is> 1 }' >/dev/null
 
 # A full one and two of changes, while clients write.
-python3 "$(dirname "$0")/lib/real_writers.py" "$(http 1),$(http 2),$(http 3)" 4 "$folder/stop" >"$folder/outcome" &
+python3 "$(dirname "$0")/lib/real_writers.py" "${all//http:\/\//}" 4 "$folder/stop" >"$folder/outcome" &
 writers=$!
+others+=("$writers")
 "$quadraft" backup create "$folder/b" -e "$all" >/dev/null
 "$quadraft" backup create "$folder/b" -e "$all" >/dev/null
 touch "$folder/stop"
@@ -69,27 +57,23 @@ deleted=$(update 'DELETE WHERE { GRAPH <http://example.org/g1> { <http://example
 # Restored: the same dataset, the same sessions, and a cluster of its own that others can join.
 expected=$(canonical "http://$(http 1)")
 "$quadraft" backup restore "$folder/b" --data "$folder/new" --cluster-name second >"$folder/restored"
-new=127.0.0.1:${ports[6]}
-"$quadraft" start --node 1 --data "$folder/new" --peers "$peers" --listen "127.0.0.1:${ports[7]}" --http "$new" 2>"$folder/new.log" &
-others+=($!)
-ready "http://$new"
+start_alone 5 "$folder/new" --peers "$peers"
+new=$(http 5)
 [ "$(canonical "http://$new")" = "$expected" ] || fail "the restored dataset is another"
 in_session "http://$new" 'INSERT DATA { <http://e/once> <http://e/is> 1 }' | grep -q repeated || fail "an update of a session is not known as done"
-"$quadraft" start --node 2 --join --cluster-name second --data "$folder/new2" --listen "127.0.0.1:${ports[8]}" --http "127.0.0.1:${ports[9]}" 2>"$folder/new2.log" &
-others+=($!)
-"$quadraft" member add 2 "127.0.0.1:${ports[8]}" -e "http://$new" >/dev/null
+run_node 6 --node 2 --join --cluster-name second --data "$folder/new2" --listen "$(peer 6)" --http "$(http 6)"
+"$quadraft" member add 2 "$(peer 6)" -e "http://$new" >/dev/null
 "$quadraft" member promote 2 -e "http://$new" >/dev/null
-[ "$(canonical "http://127.0.0.1:${ports[9]}")" = "$expected" ] || fail "the second node has another dataset"
+[ "$(canonical "$(url 6)")" = "$expected" ] || fail "the second node has another dataset"
 
 # Backups go neither among another cluster's, nor into a node's folder, and who only looks makes no folder.
 if "$quadraft" backup create "$folder/b" -e "http://$new" 2>"$folder/error"; then fail "two clusters' backups are mixed"; fi
 grep -q 'folder of its own' "$folder/error" || fail "$(cat "$folder/error")"
-if "$quadraft" backup create "$folder/1" -e "$all" 2>"$folder/error"; then fail "a backup went into a node's folder"; fi
+if "$quadraft" backup create "$folder/data1" -e "$all" 2>"$folder/error"; then fail "a backup went into a node's folder"; fi
 if "$quadraft" backup list "$folder/mistyped" 2>"$folder/error" || [ -e "$folder/mistyped" ]; then fail "a folder that is not there was listed"; fi
 
-kill "${others[@]}"
-wait "${others[@]}" || true
-others=()
+stop_node 6
+stop_node 5
 
 # No restore writes into the folder of a stopped node, whatever number of shards it asks for.
 listing() { find "$1" -printf '%p %s %T@\n' | sort; }
@@ -158,10 +142,8 @@ if [ "$shards" != 1 ]; then
 fi
 # The refused restores have left nothing in the folder.
 "$quadraft" backup restore "$folder/s" --to-index "$before" --data "$folder/then" >"$folder/restored"
-"$quadraft" start --node 1 --data "$folder/then" --listen "127.0.0.1:${ports[7]}" --http "127.0.0.1:${ports[10]}" 2>"$folder/then.log" &
-others+=($!)
-ready "http://127.0.0.1:${ports[10]}"
-[ "$(canonical "http://127.0.0.1:${ports[10]}")" = "$wanted" ] || fail "the dataset of index $before is another: $(cat "$folder/restored")"
+start_alone 7 "$folder/then"
+[ "$(canonical "$(url 7)")" = "$wanted" ] || fail "the dataset of index $before is another: $(cat "$folder/restored")"
 
 # Killed while it is under way: the proxy holds the stream back behind the first piece, which has 16 MiB.
 # The stream is compressed, and random base64 shrinks to three quarters, so that piece takes 12 of the stream's 18 MiB.
@@ -169,11 +151,11 @@ python3 -c 'import base64, random
 for i in range(2500): print(f"<urn:large{i}> <urn:p> \"{base64.b64encode(random.Random(i).randbytes(7500)).decode()}\" .")' >"$folder/large.nt"
 "$quadraft" load "$folder/large.nt" -e "$all" --quiet 2>/dev/null
 echo "stall $((16 << 20))" >"$folder/mode"
-python3 "$(dirname "$0")/lib/cutting_proxy.py" "${ports[11]}" "${ports[3]}" "$folder/mode" >"$folder/proxy.log" 2>&1 &
+python3 "$(dirname "$0")/lib/cutting_proxy.py" "${spare_ports[0]}" "${http_ports[1]}" "$folder/mode" >"$folder/proxy.log" 2>&1 &
 others+=($!)
-ready "http://127.0.0.1:${ports[11]}"
+ready "http://127.0.0.1:${spare_ports[0]}"
 first_piece=$folder/k/000001/00000000.piece
-"$quadraft" backup create "$folder/k" -e "http://127.0.0.1:${ports[11]}" >/dev/null &
+"$quadraft" backup create "$folder/k" -e "http://127.0.0.1:${spare_ports[0]}" >/dev/null &
 killed=$!
 others+=("$killed")
 eventually test -e "$first_piece"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What people type and what they get: every case of tools/e2e/cases (its README says how they are made) on one real node.
+# What people type and what they get: every case of tools/e2e/cases (its README says how they are made) on real nodes.
 #   cases_test.sh QUADRAFT [--rewrite] [CASE...]
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -9,15 +9,16 @@ shift
 rewrite=
 [ "${1:-}" = --rewrite ] && rewrite=1 && shift
 folder=$(mktemp -d "${TEST_TMPDIR:-/tmp}/cases.XXXXXX")
-read -ra ports < <(free_ports 3)
-E=http://127.0.0.1:${ports[1]}
-MOCK=127.0.0.1:${ports[2]}
+quadraft=$Q
+plan_cluster 1
+E=$(url 1)
+MOCK=127.0.0.1:${spare_ports[0]}
 export Q E MOCK
-node= mock=
-trap 'kill -9 $node $mock 2>/dev/null || true; rm -rf "$folder"' EXIT
+mock=
+trap 'kill_nodes; end_processes $mock; rm -rf "$folder"' EXIT
 
 # The endpoint that cases ask: it answers with the file that $folder/answer links to.
-python3 - "${ports[2]}" "$folder/answer" >"$folder/mock.log" 2>&1 <<'PY' &
+python3 - "${spare_ports[0]}" "$folder/answer" >"$folder/mock.log" 2>&1 <<'PY' &
 import http.server, socketserver, sys
 # Of HTTPServer only its handler: it would ask the name service for its own name before it listens.
 class Answer(http.server.BaseHTTPRequestHandler):
@@ -33,14 +34,7 @@ socketserver.TCPServer(("127.0.0.1", int(sys.argv[1])), Answer).serve_forever()
 PY
 mock=$!
 disown
-"$Q" start --node 1 --peers "1=127.0.0.1:${ports[0]}" --http "127.0.0.1:${ports[1]}" --data "$folder/data" --service-allow "http://$MOCK/sparql" \
-  >"$folder/node.log" 2>&1 &
-node=$!
-disown
-for _ in $(seq 100); do
-  "$Q" update -e "$E" 'CLEAR ALL' >/dev/null 2>&1 && break
-  sleep 0.1
-done
+found_cluster 1 --service-allow "http://$MOCK/sparql"
 for _ in $(seq 100); do
   (exec 3<>"/dev/tcp/${MOCK/://}") 2>/dev/null && break
   sleep 0.1

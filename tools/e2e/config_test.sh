@@ -6,9 +6,8 @@ source "$(dirname "$0")/lib/real_nodes.sh"
 quadraft=$1
 folder=${TEST_TMPDIR:?}/config
 mkdir -p "$folder"
-three_places
-pids=()
-trap 'end_processes "${pids[@]}"' EXIT
+trap end_processes EXIT
+plan_cluster 3
 
 expect() { # what, found, expected
   [ "$2" = "$3" ] || fail "$1: found '$2', expected '$3'"
@@ -29,14 +28,11 @@ log-format = "json"
 log-file = "$folder/node1.json"
 shards = $shards
 TOML
+[ -z "$elastic" ] || printf 'replicas = %d\nweight = 0\n' "$replicas" >>"$folder/node1.toml"
 "$quadraft" config check "$folder/node1.toml" >/dev/null || fail "the file is good"
-QUADRAFT_QUERY_MEMORY_MB=200 QUADRAFT_SPILL_MB=300 "$quadraft" start --config "$folder/node1.toml" --query-memory-mb 250 2>"$folder/1.log" &
-pids[1]=$!
-for node in 2 3; do
-  "$quadraft" start --node $node --peers "$peers" --shards "$shards" --http "$(http $node)" --data "$folder/data$node" 2>"$folder/$node.log" &
-  pids[node]=$!
-done
-for node in 1 2 3; do ready "http://$(http $node)"; done
+QUADRAFT_QUERY_MEMORY_MB=200 QUADRAFT_SPILL_MB=300 run_node 1 --config "$folder/node1.toml" --query-memory-mb 250
+for node in "${nodes[@]:1}"; do start_node "$node"; done
+nodes_ready
 
 expect "a flag counts most" "$(value 1 query-memory-mb)" "250 --query-memory-mb"
 expect "then a variable" "$(value 1 spill-mb)" "300 QUADRAFT_SPILL_MB"
@@ -52,7 +48,7 @@ sed -i 's/"loud"/"debug"/' "$folder/node1.toml"
 expect "a reload says what waits" "$("$quadraft" config reload -e "http://$(http 1)" | tr '\n' ';')" "changed: log-level, query-timeout;waits for a restart: priority;"
 expect "the new value" "$(value 1 query-timeout)" "8 $folder/node1.toml:5"
 sed -i 's/^query-timeout = 8/query-timeout = 9/' "$folder/node1.toml"
-kill -HUP "${pids[1]}"
+kill -HUP "${node_pids[1]}"
 for _ in $(seq 50); do
   [ "$(value 1 query-timeout)" = "9 $folder/node1.toml:5" ] && break
   sleep 0.1
@@ -62,7 +58,7 @@ expect "SIGHUP does the same" "$(value 1 query-timeout)" "9 $folder/node1.toml:5
 # The log goes on in a new file when the old one was moved away; each line is JSON.
 mv "$folder/node1.json" "$folder/node1.json.1"
 sleep 1.1
-kill -HUP "${pids[1]}"
+kill -HUP "${node_pids[1]}"
 for _ in $(seq 50); do
   [ -s "$folder/node1.json" ] && break
   sleep 0.1
@@ -80,7 +76,7 @@ count() { "$quadraft" query -e "http://$(http "$1")" -o csv 'SELECT (COUNT(*) AS
 expect "the default graph is empty" "$(count 2)" 0
 "$quadraft" config set union-default-graph true -e "http://$(http 2)" >/dev/null
 "$quadraft" config set service-allow http://a/sparql http://b/sparql -e "$all" >/dev/null
-for node in 1 2 3; do
+for node in "${nodes[@]}"; do
   expect "the cluster's value on node $node" "$(count $node)" 1
   expect "a list on node $node" "$(value $node service-allow)" "['http://a/sparql', 'http://b/sparql'] cluster"
 done
@@ -88,18 +84,15 @@ if "$quadraft" config set http 1.2.3.4:5 -e "$all" 2>"$folder/error"; then fail 
 grep -q "each node's own" "$folder/error" || fail "$(cat "$folder/error")"
 if "$quadraft" config set query-timeout soon -e "$all" 2>"$folder/error"; then fail "no number"; fi
 grep -q 'expected: number of s' "$folder/error" || fail "$(cat "$folder/error")"
-kill "${pids[3]}"
-wait "${pids[3]}" || fail "node 3 did not end well"
-"$quadraft" start --node 3 --peers "$peers" --http "$(http 3)" --data "$folder/data3" 2>>"$folder/3.log" &
-pids[3]=$!
-ready "http://$(http 3)"
+stop_node 3
+run_node 3 --node 3 --peers "$peers" --http "$(http 3)" --data "$folder/data3" # The folder knows the kind of its cluster.
+nodes_ready 3
 expect "after a restart" "$(count 3)" 1
 "$quadraft" config unset union-default-graph -e "$all" >/dev/null
-for node in 1 2 3; do expect "each node's own again" "$(value $node union-default-graph)" "False default"; done
+for node in "${nodes[@]}"; do expect "each node's own again" "$(value $node union-default-graph)" "False default"; done
 
 # Clusters with different names keep apart.
-"$quadraft" start --node 2 --peers "$peers" --cluster-name other --http 127.0.0.1:0 --data "$folder/other" --bind 127.0.0.1:0 2>"$folder/other.log" &
-pids[4]=$!
+run_node 9 --node 2 --peers "$peers" --cluster-name other --http 127.0.0.1:0 --data "$folder/other" --bind 127.0.0.1:0
 for _ in $(seq 50); do
   grep -q "belongs to cluster 'other'" "$folder/node1.json" "$folder/3.log" && break
   sleep 0.1

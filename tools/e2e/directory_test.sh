@@ -28,14 +28,11 @@ admin ktadd -k "$folder/keytab" HTTP/db.test
 for user in alice carol root; do admin addprinc -pw secret "$user"; done
 
 echo read >"$folder/reader"
-read -ra ports < <(free_ports 2)
-url=http://127.0.0.1:${ports[1]}
-"$quadraft" start --node 1 --peers "1=127.0.0.1:${ports[0]}" --http "127.0.0.1:${ports[1]}" --data "$folder/data1" --auth required \
+found_cluster 1 --auth required \
   --ldap-server ldaps://127.0.0.1 --ldap-ca "$folder/certs/ca.crt" --ldap-user-base "$people" --ldap-group-base "$groups" \
-  --ldap-service-dn cn=reader,dc=example,dc=org --ldap-service-password-file "$folder/reader" --shards "$shards" \
-  --kerberos-keytab "$folder/keytab" --kerberos-realm QUAD.TEST >"$folder/1.log" 2>&1 &
-others+=($!)
-ready "$url"
+  --ldap-service-dn cn=reader,dc=example,dc=org --ldap-service-password-file "$folder/reader" \
+  --kerberos-keytab "$folder/keytab" --kerberos-realm QUAD.TEST
+url=$(url 1)
 export QUADRAFT_ENDPOINT=$url
 for _ in $(seq 100); do [ -s "$folder/data1/admin-token" ] && break; sleep 0.1; done
 echo 'correct horse' >"$folder/password"
@@ -103,7 +100,7 @@ run_directory
 expect 200 bob -u 'bob:secret of bob' "$url/whoami"
 
 # Tickets. They know no groups: those that count are the cluster's own.
-db=(--resolve "db.test:${ports[1]}:127.0.0.1" "http://db.test:${ports[1]}/sparql" "${read[@]}")
+db=(--resolve "db.test:${http_ports[1]}:127.0.0.1" "http://db.test:${http_ports[1]}/sparql" "${read[@]}")
 expect 401 "" "${db[@]}"
 grep -qi '^www-authenticate: Negotiate.$' "$folder/headers" || fail "nothing asks for a ticket"
 become alice

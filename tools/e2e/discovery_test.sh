@@ -16,56 +16,53 @@ source "$here/lib/real_nodes.sh"
 quadraft=$(readlink -f "$1")
 folder=${TEST_TMPDIR:?}/discovery
 mkdir -p "$folder"
-pids=()
 others=()
-trap 'end_processes "${pids[@]}" "${others[@]}"' EXIT
+trap 'end_processes "${others[@]}"' EXIT
 ip link set lo up
 echo "nameserver 127.0.0.1" >"$folder/resolv.conf"
 mount --bind "$folder/resolv.conf" /etc/resolv.conf
 
-hosts() { # last numbers of the three nodes' addresses
-  : >"$folder/hosts"
-  for node in 1 2 3; do echo "127.0.0.$(($1 + node)) nodes.test n$node.test" >>"$folder/hosts"; done
+plan_cluster 3
+# Node N has the address 127.0.0.(BASE + N), and each part of the test has a base of its own.
+hosts() { # BASE
+  for node in "${nodes[@]}"; do echo "127.0.0.$(($1 + node)) nodes.test n$node.test"; done >"$folder/hosts"
 }
 tls=() # Flags of all nodes.
-start() { # node, last number before its address, settings
-  "$quadraft" start --node "$1" --founders 1,2,3 --shards "$shards" --listen "127.0.0.$(($2 + $1)):7001" --http "127.0.0.$(($2 + $1)):8001" --data "$folder/${4:-data}$1" --discover "$3" "${tls[@]//NODE/$1}" 2>>"$folder/$1.log" &
-  pids[$1]=$!
+start_all() { # BASE SOURCE [PREFIX_OF_THE_FOLDERS]
+  for node in "${nodes[@]}"; do
+    # shellcheck disable=SC2046 # These flags contain no spaces.
+    run_node "$node" --node "$node" --founders "$(seq -s, ${#nodes[@]})" $(kind_flags "$node") --listen "127.0.0.$(($1 + node)):7001" \
+      --http "127.0.0.$(($1 + node)):8001" --data "$folder/${3:-data}$node" --discover "$2" "${tls[@]//NODE/$node}"
+  done
+  for node in "${nodes[@]}"; do ready "http://127.0.0.$(($1 + node)):8001"; done
 }
-stop() {
-  kill "${pids[@]}"
-  wait "${pids[@]}" || fail "the nodes did not end well"
-}
-all() { echo "http://127.0.0.$(($1 + 1)):8001,http://127.0.0.$(($1 + 2)):8001,http://127.0.0.$(($1 + 3)):8001"; }
-all_ready() { for node in 1 2 3; do ready "http://127.0.0.$(($1 + node)):8001"; done; }
 
 hosts 10
+records=()
+for node in "${nodes[@]}"; do records+=("--srv-host=_quadraft._tcp.test,n$node.test,7001"); done
 dnsmasq --keep-in-foreground --no-resolv --no-hosts --addn-hosts="$folder/hosts" --local-ttl=1 --listen-address=127.0.0.1 --bind-interfaces --user=root --pid-file= \
-  --srv-host=_quadraft._tcp.test,n1.test,7001 --srv-host=_quadraft._tcp.test,n2.test,7001 --srv-host=_quadraft._tcp.test,n3.test,7001 2>"$folder/dnsmasq.log" &
+  "${records[@]}" 2>"$folder/dnsmasq.log" &
 others+=($!)
-for node in 1 2 3; do start $node 10 dns:nodes.test:7001; done
-all_ready 10
-"$quadraft" update -e "$(all 10)" 'INSERT DATA { <http://e/a> <http://e/b> 1 }' >/dev/null
+start_all 10 dns:nodes.test:7001
+"$quadraft" update -e http://127.0.0.11:8001 'INSERT DATA { <http://e/a> <http://e/b> 1 }' >/dev/null
 
 # All come back elsewhere: what the cluster knows of them is wrong, and the names are right. From now on they talk by TLS, and believe
 # each other by their numbers.
-stop
-for node in 1 2 3; do "$quadraft" cert "$folder/certs" "n$node" "node:$node" >/dev/null; done
+stop_nodes
+for node in "${nodes[@]}"; do "$quadraft" cert "$folder/certs" "n$node" "node:$node" >/dev/null; done
 tls=(--peer-ca "$folder/certs/ca.crt" --peer-cert "$folder/certs/nNODE.crt" --peer-key "$folder/certs/nNODE.key" --peer-strict)
 hosts 20
 kill -HUP "${others[0]}"
-for node in 1 2 3; do start $node 20 srv:_quadraft._tcp.test; done
-all_ready 20
-[ "$("$quadraft" query -e "$(all 20)" -o csv 'SELECT ?o { ?s ?p ?o }' | tail -n 1 | tr -d '\r')" = 1 ] || fail "the data is gone"
-stop
+start_all 20 srv:_quadraft._tcp.test
+[ "$("$quadraft" query -e http://127.0.0.21:8001 -o csv 'SELECT ?o { ?s ?p ?o }' | tail -n 1 | tr -d '\r')" = 1 ] || fail "the data is gone"
+stop_nodes
 
 # etcd, by the script that is shipped.
 etcd --data-dir "$folder/etcd" --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 --listen-peer-urls http://127.0.0.1:2380 \
   --initial-advertise-peer-urls http://127.0.0.1:2380 --initial-cluster default=http://127.0.0.1:2380 >"$folder/etcd.log" 2>&1 &
 others+=($!)
-for node in 1 2 3; do start $node 30 "exec:$here/../discovery/etcd http://127.0.0.1:2379 test" etcd-data; done
-all_ready 30
-stop
+start_all 30 "exec:$here/../discovery/etcd http://127.0.0.1:2379 test" etcd-data
+stop_nodes
 
 # Kubernetes' list of EndpointSlices, as its API sends it.
 mkdir -p "$folder/account"

@@ -23,12 +23,12 @@ look() { # kind, program and its arguments
   checked+=" $1"
 }
 look haproxy haproxy -c -f "$folder/haproxy"
-read -ra ports < <(free_ports 4)
+plan_cluster 1
 # `nginx -t` opens the port and makes its folders, so both have to be the test's own.
 {
   echo 'events {} http { access_log off;'
   for kind in client_body proxy fastcgi uwsgi scgi; do echo "${kind}_temp_path $folder/nginx.$kind;"; done
-  sed "s/listen 8000;/listen 127.0.0.1:${ports[3]};/" "$folder/nginx"
+  sed "s/listen 8000;/listen 127.0.0.1:${spare_ports[0]};/" "$folder/nginx"
   echo '}'
 } >"$folder/nginx.conf"
 look nginx nginx -t -e "$folder/nginx.error" -g "pid $folder/nginx.pid;" -c "$folder/nginx.conf"
@@ -97,21 +97,19 @@ done
 # A node that asks for a login: `status` says so, and Prometheus gets in with its token.
 pids=()
 trap 'end_processes "${pids[@]}"' EXIT
-export QUADRAFT_ENDPOINT=http://127.0.0.1:${ports[1]}
+QUADRAFT_ENDPOINT=$(url 1)
 unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
-"$quadraft" start --node 1 --shards "$shards" --listen "127.0.0.1:${ports[0]}" --http "127.0.0.1:${ports[1]}" --data "$folder/data" --auth required 2>"$folder/node.log" &
-pids+=($!)
-ready "$QUADRAFT_ENDPOINT"
+found_cluster 1 --auth required
 ! "$quadraft" status >"$folder/status.log" 2>&1 || fail "status without a login succeeds"
 grep -q 'needs a login' "$folder/status.log" && grep -q QUADRAFT_TOKEN "$folder/status.log" && ! grep -q unreachable "$folder/status.log" || fail "status without a login"
 if have prometheus; then
-  for _ in $(seq 100); do [ -s "$folder/data/admin-token" ] && break; sleep 0.1; done
-  QUADRAFT_TOKEN=$(cat "$folder/data/admin-token") "$quadraft" token create prometheus >"$folder/it's a token" 2>"$folder/token.log" || fail "token create"
+  for _ in $(seq 100); do [ -s "$folder/data1/admin-token" ] && break; sleep 0.1; done
+  QUADRAFT_TOKEN=$(cat "$folder/data1/admin-token") "$quadraft" token create prometheus >"$folder/it's a token" 2>"$folder/token.log" || fail "token create"
   "$quadraft" gen prometheus --token-file "$folder/it's a token" | sed 's/scrape_interval: .*/scrape_interval: 1s/' >"$folder/prometheus.yml"
-  prometheus --config.file="$folder/prometheus.yml" --storage.tsdb.path="$folder/samples" --web.listen-address="127.0.0.1:${ports[2]}" 2>"$folder/scrape.log" &
+  prometheus --config.file="$folder/prometheus.yml" --storage.tsdb.path="$folder/samples" --web.listen-address="127.0.0.1:${spare_ports[1]}" 2>"$folder/scrape.log" &
   pids+=($!)
   for _ in $(seq 200); do
-    curl -fs "http://127.0.0.1:${ports[2]}/api/v1/targets" >"$folder/targets.log" && grep -qE '"health":"(up|down)"' "$folder/targets.log" && break
+    curl -fs "http://127.0.0.1:${spare_ports[1]}/api/v1/targets" >"$folder/targets.log" && grep -qE '"health":"(up|down)"' "$folder/targets.log" && break
     sleep 0.2
   done
   grep -q '"health":"up"' "$folder/targets.log" || fail "Prometheus does not scrape the node"

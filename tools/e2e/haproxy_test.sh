@@ -8,15 +8,10 @@ folder=${TEST_TMPDIR:?}/haproxy
 mkdir -p "$folder"
 PATH=$PATH:/usr/sbin:${QUADRAFT_SERVERS:+$QUADRAFT_SERVERS/../sbin}
 command -v haproxy >/dev/null || skip "haproxy is not installed"
-three_places 2
-front=127.0.0.1:${ports[6]} stats=127.0.0.1:${ports[7]}
 pids=()
 trap 'end_processes "${pids[@]}"' EXIT
-for node in 1 2 3; do
-  "$quadraft" start --node $node --peers "$peers" --shards "$shards" --http "$(http $node)" --data "$folder/data$node" 2>"$folder/$node.log" &
-  pids+=($!)
-done
-for node in 1 2 3; do ready "http://$(http $node)"; done
+found_cluster 3
+front=127.0.0.1:${spare_ports[0]} stats=127.0.0.1:${spare_ports[1]}
 {
   "$quadraft" gen haproxy -e "$all" | sed "s/bind :8000/bind $front/"
   printf 'frontend stats\n  mode http\n  bind %s\n  timeout client 5s\n  stats enable\n  stats uri /\n' "$stats"
@@ -25,9 +20,10 @@ haproxy -db -n 100 -f "$folder/haproxy.cfg" >"$folder/haproxy.log" 2>&1 &
 pids+=($!)
 ready "http://$front"
 
-python3 - "$quadraft" "$front" "$stats" "http://$(http 1)" <<'PY' || fail "a drain behind HAProxy"
+python3 - "$quadraft" "$front" "$stats" "$(url 1)" ${#nodes[@]} <<'PY' || fail "a drain behind HAProxy"
 import csv, json, subprocess, sys, time, urllib.parse, urllib.request
-quadraft, front, stats, first = sys.argv[1:]
+quadraft, front, stats, first = sys.argv[1:5]
+size = int(sys.argv[5])
 
 def servers():
     rows = csv.DictReader(urllib.request.urlopen(f"http://{stats}/;csv").read().decode().splitlines())
@@ -45,13 +41,13 @@ def command(*words):
 # Each answer has 40 MB, more than the sockets on its way hold, so it stays under way until it is read.
 digits = " ".join(f"VALUES ?{name} {{ 0 1 2 3 4 5 6 7 8 9 }}" for name in "abcd")
 query = urllib.parse.urlencode({"query": f'SELECT ?text {{ {digits} BIND("{"x" * 4000}" AS ?text) }}'}).encode()
-readers = [urllib.request.urlopen(urllib.request.Request(f"http://{front}/sparql", query, {"accept": "text/csv"})) for _ in range(3)]
+readers = [urllib.request.urlopen(urllib.request.Request(f"http://{front}/sparql", query, {"accept": "text/csv"})) for _ in range(size)]
 assert servers()["node1"]["scur"] == "1", "no answer comes from node 1"
 
 command("node", "drain")
 wait_for_first("DOWN")
 assert "drained" in command("status")
-assert {json.load(urllib.request.urlopen(f"http://{front}/status"))["node"] for _ in range(6)} == {2, 3}
+assert {json.load(urllib.request.urlopen(f"http://{front}/status"))["node"] for _ in range(2 * size)} == set(range(2, size + 1))
 for reader in readers:
     assert reader.read().count(b"\n") == 10_001
 

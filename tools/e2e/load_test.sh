@@ -1,23 +1,16 @@
 #!/bin/bash
 # `quadraft load` into a real node: batches, resuming, pipes, rights, and the fallback to N-Quads.
-#   load_test.sh QUADRAFT       with $QUADRAFT_RELEASED_WITH_SHARDS (eacbf9c)
+#   load_test.sh QUADRAFT [RELEASE]
+# It also loads into a node of RELEASE, the newest by default. Release eacbf9c needs the fallback.
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
 quadraft=$1
 folder=${TEST_TMPDIR:?}/load
 mkdir -p "$folder"
 export XDG_STATE_HOME=$folder/state
-read -ra ports < <(free_ports 4)
-pids=()
-trap 'end_processes "${pids[@]}"' EXIT
+release=${2:-newest}
+trap end_processes EXIT
 
-start() { # PROGRAM, NUMBER (0 or 1), then flags. Starts a cluster of one node and sets `url`.
-  url=http://127.0.0.1:${ports[2 * $2]}
-  "$1" start --node 1 --listen "127.0.0.1:${ports[2 * $2 + 1]}" --http "${url#http://}" \
-    --shards "$shards" --data "$folder/$2" "${@:3}" 2>"$folder/$2.log" &
-  pids+=($!)
-  ready "$url"
-}
 load() { # The expected exit code, then arguments.
   local code=0
   "$quadraft" load -e "$url" --batch-bytes 40000 "${@:2}" 2>"$folder/said" || code=$?
@@ -49,7 +42,8 @@ interrupted_load() {
   echo '<urn:s> <urn:p> <urn:o> <urn:g0> .' >"$last"
 }
 
-start "$quadraft" 0
+found_cluster 1
+url=$(url 1)
 
 # --batch-bytes counts the text. These quads would fit into one write set of that size, and then
 # none would be stored before the mistake is found.
@@ -98,25 +92,25 @@ load 0 --syntax nq <(quads first)
 said '(200 new, 9,800 already there)'
 
 quads first >"$data"
-if [ -x "${QUADRAFT_RELEASED_WITH_SHARDS:-}" ]; then
-  current=$url
-  start "$QUADRAFT_RELEASED_WITH_SHARDS" 1
-  load 0 "$data" "$last"
-  content | cmp - "$folder/expected" || fail "the released program has other quads"
-  # That node now hangs, so the batches go to the next endpoint. A small input asks for no shards.
-  kill -STOP "${pids[1]}"
-  url=$url,$current load 0 --timeout 2 --in-flight 1 "$last"
-  url=$current
-else
-  skip_part "the released program is missing; tools/test builds it with tools/released"
-fi
+# Without the release, a second node of this program still serves for the check of a node that hangs.
+find_release "$release" || released=$quadraft
+quadraft=$released start_alone 5 "$folder/other" --shards "$shards"
+url=$(url 5)
+load 0 "$data" "$last"
+content | cmp - "$folder/expected" || fail "the released program has other quads"
+# That node now hangs, so the batches go to the next endpoint. A small input asks for no shards.
+kill -STOP "${node_pids[5]}"
+url=$url,$(url 1) load 0 --timeout 2 --in-flight 1 "$last"
+stop_node 5 KILL
+url=$(url 1)
 
 # One quad of a forbidden graph, in the middle of a large batch, refuses all of it.
 clear_all
 echo a-long-enough-password >"$folder/password"
 "$quadraft" user add root --role admin --password-file "$folder/password" -e "$url" >/dev/null
-kill "${pids[0]}" && wait "${pids[0]}"
-start "$quadraft" 0 --auth required --cache-mb 0
+stop_nodes
+for node in "${nodes[@]}"; do start_node "$node" --auth required --cache-mb 0; done
+nodes_ready
 export QUADRAFT_PASSWORD_FILE=$folder/password QUADRAFT_USER=root
 "$quadraft" user add carol --role writer --password-file "$folder/password" -e "$url" >/dev/null
 "$quadraft" grant carol insert --graph urn:pay --deny -e "$url" >/dev/null

@@ -8,22 +8,18 @@ quadraft=$1
 folder=${TEST_TMPDIR:?}/login
 certs=$folder/certs
 mkdir -p "$folder"
-three_places
-url() { echo "https://$(http "$1")"; }
-pids=()
-trap 'end_processes "${pids[@]}"' EXIT
+trap end_processes EXIT
+scheme=https
+plan_cluster 3
 unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
 
 start() {
   read -ra flags < <("$quadraft" cert "$certs" "n$1" 127.0.0.1 "node:$1")
-  "$quadraft" start --node "$1" --peers "$peers" --http "$(http "$1")" --data "$folder/data$1" --auth required "${flags[@]}" \
-    --shards "$shards" --tls-client-ca "${client_ca:-$certs/ca.crt}" --tls-client-cert optional >>"$folder/$1.log" 2>&1 &
-  pids[$1]=$!
+  start_node "$1" --auth required "${flags[@]}" --tls-client-ca "${client_ca:-$certs/ca.crt}" --tls-client-cert optional
 }
-for node in 1 2 3; do start $node; done
-export QUADRAFT_TLS_CA=$certs/ca.crt CURL_CA_BUNDLE=$certs/ca.crt QUADRAFT_ENDPOINT
-QUADRAFT_ENDPOINT=$(url 1),$(url 2),$(url 3)
-for node in 1 2 3; do ready "$(url $node)"; done
+for node in "${nodes[@]}"; do start $node; done
+export QUADRAFT_TLS_CA=$certs/ca.crt CURL_CA_BUNDLE=$certs/ca.crt QUADRAFT_ENDPOINT=$all
+nodes_ready
 
 refused() { # command...: fails, and says what $says has
   if "$@" >"$folder/out" 2>&1; then fail "$* was not refused: $(cat "$folder/out")"; fi
@@ -37,7 +33,7 @@ says="QUADRAFT_TOKEN" refused "$quadraft" query 'ASK {}'
 echo 'correct horse' >"$folder/password"
 QUADRAFT_ENDPOINT=$(url 1) QUADRAFT_TOKEN=$(cat "$folder/data1/admin-token") \
   "$quadraft" user add root --role admin --password-file "$folder/password" >/dev/null || fail "the first admin"
-for node in 1 2 3; do
+for node in "${nodes[@]}"; do
   for _ in $(seq 100); do [ -e "$folder/data$node/admin-token" ] || break; sleep 0.1; done
   [ ! -e "$folder/data$node/admin-token" ] || fail "node $node keeps the first admin's token"
 done
@@ -54,10 +50,10 @@ says="lacks the right 'write'" QUADRAFT_USER=rita QUADRAFT_PASSWORD_FILE=$folder
 "$quadraft" cert "$certs" carol >/dev/null
 "$quadraft" whoami --tls-cert "$certs/carol.crt" --tls-key "$certs/carol.key" | grep -q '^carol' || fail "a certificate"
 "$quadraft" update --tls-cert "$certs/carol.crt" --tls-key "$certs/carol.key" 'INSERT DATA { <urn:s> <urn:p> 3 }' >/dev/null || fail "carol writes"
-"$quadraft" start --node 4 --join --listen "127.0.0.1:$(free_ports 1)" --http "127.0.0.1:$(free_ports 1)" --data "$folder/data4" \
-  --peers "$peers" --peer-ca "$certs/ca.crt" --peer-cert "$certs/carol.crt" --peer-key "$certs/carol.key" >"$folder/4.log" 2>&1 &&
+"$quadraft" start --node 5 --join --listen "$(peer 5)" --http "$(http 5)" --data "$folder/data5" \
+  --peers "$peers" --peer-ca "$certs/ca.crt" --peer-cert "$certs/carol.crt" --peer-key "$certs/carol.key" >"$folder/5.log" 2>&1 &&
   fail "a node began with a client's certificate"
-grep -q serverAuth "$folder/4.log" || fail "why not: $(cat "$folder/4.log")"
+grep -q serverAuth "$folder/5.log" || fail "why not: $(cat "$folder/5.log")"
 
 # Rights on graphs.
 as_root grant rita read --graph urn:pay --deny >/dev/null
@@ -124,12 +120,11 @@ fi
 
 # A right that was taken back is gone on every node, and after a restart.
 as_root token remove ci >/dev/null
-for node in 1 2 3; do says="401\|token" QUADRAFT_TOKEN=$token refused "$quadraft" query -e "$(url $node)" 'ASK {}'; done
-kill "${pids[2]}"
-wait "${pids[2]}" || true
+for node in "${nodes[@]}"; do says="401\|token" QUADRAFT_TOKEN=$token refused "$quadraft" query -e "$(url $node)" 'ASK {}'; done
+stop_node 2
 for name in root carol; do "$quadraft" cert "$folder/company" $name >/dev/null; done
 client_ca=$folder/company/ca.crt start 2
-ready "$(url 2)"
+nodes_ready 2
 says="token" QUADRAFT_TOKEN=$token refused "$quadraft" query -e "$(url 2)" 'ASK {}'
 [ ! -e "$folder/data2/admin-token" ] || fail "a restarted node lets a first admin in"
 as_root whoami -e "$(url 2)" | grep -q '^root' || fail "root on the restarted node"

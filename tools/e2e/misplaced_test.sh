@@ -9,21 +9,11 @@ quadraft=$1
 folder=${TEST_TMPDIR:?}/misplaced
 mkdir -p "$folder"
 tar -C "$folder" --no-same-owner -xzf "$here/testdata/misplaced.tar.gz"
-read -r peer web < <(free_ports 2)
-export QUADRAFT_ENDPOINT=http://127.0.0.1:$web
-places=(--listen "127.0.0.1:$peer" --http "127.0.0.1:$web")
-pid=
-trap 'end_processes $pid' EXIT
+trap end_processes EXIT
+choose_kind 3
+plan_cluster 1
+export QUADRAFT_ENDPOINT=$all
 
-start() {
-  "$quadraft" start --node 1 "${places[@]}" --data "$folder/$1" >"$folder/$1.log" 2>&1 &
-  pid=$!
-  ready "$QUADRAFT_ENDPOINT"
-}
-stop() {
-  kill "$pid"
-  wait "$pid" || fail "the node did not end well"
-}
 count() { "$quadraft" query -o csv "SELECT (COUNT(*) AS ?n) { $1 }" | tail -n 1 | tr -d '\r'; }
 # Counts the subjects <urn:w1> to <urn:w20> that a look-up finds.
 found() {
@@ -35,7 +25,7 @@ found() {
 # The node that took the first shard for the whole dataset is refused.
 "$quadraft" fsck "$folder/2" >"$folder/fsck.log" 2>&1 && fail "fsck calls a folder without its shards sound"
 grep -q 'started without --shards.*quadraft member remove 2' "$folder/fsck.log" || fail "fsck does not say what to do"
-timeout 20 "$quadraft" start --node 2 --join "${places[@]}" --data "$folder/2" >"$folder/2.log" 2>&1 && fail "node 2 started"
+timeout 20 "$quadraft" start --node 2 --join --listen "$(peer 1)" --http "$(http 1)" --data "$folder/2" >"$folder/2.log" 2>&1 && fail "node 2 started"
 grep -q 'started without --shards' "$folder/2.log" || fail "node 2 does not say why it cannot start"
 
 # The misplaced quads are in the log alone, and fsck finds them there.
@@ -43,7 +33,7 @@ grep -q 'started without --shards' "$folder/2.log" || fail "node 2 does not say 
 grep -q ': 17 quads lie in the wrong shard' "$folder/fsck.log" || fail "fsck does not count them"
 grep -qE '^<urn:w[0-9]+> +1 +[23]' "$folder/fsck.log" || fail "fsck names no subject"
 grep -q 'backup restore --shards 3' "$folder/fsck.log" || fail "fsck does not name the repair"
-start 1
+start_alone 1 "$folder/1"
 [ "$(found)" -lt 20 ] || fail "the archive has no quad that a look-up misses"
 [ "$(count '?s ?p ?o')" -gt 50 ] || fail "the archive has no quad in two shards"
 "$quadraft" backup create "$folder/backup" >"$folder/backup.log" 2>&1 || fail "backup create"
@@ -51,15 +41,15 @@ start 1
 "$quadraft" upgrade finalize >"$folder/upgrade.log" 2>&1 || fail "upgrade finalize"
 "$quadraft" backup create "$folder/backup" >"$folder/backup.log" 2>&1 || fail "backup create after the upgrade"
 grep -q 'misplaced; so this backup is full' "$folder/backup.log" || fail "the backup does not name the misplaced quads"
-stop
+stop_node 1
 
 "$quadraft" backup restore "$folder/backup" --data "$folder/new" --shards 3 >"$folder/restore.log" 2>&1 || fail "backup restore"
 "$quadraft" fsck "$folder/new" >"$folder/fsck.log" 2>&1 || fail "the restored folder is not sound"
-start new
+start_alone 1 "$folder/new"
 [ "$(count '?s ?p ?o')" = 50 ] || fail "the restore has $(count '?s ?p ?o') quads"
 [ "$(found)" = 20 ] || fail "look-ups still miss quads"
 "$quadraft" update "DELETE DATA { $(for i in $(seq 20); do echo "<urn:w$i> <urn:p> $i ."; done) }" >/dev/null
 [ "$(count '?s ?p ?o')" = 30 ] || fail "deletions still miss quads"
-stop
+stop_node 1
 "$quadraft" fsck "$folder/new" >"$folder/fsck.log" 2>&1 || fail "the repaired folder is not sound"
 echo "misplaced: ok"

@@ -12,15 +12,15 @@ fi
 folder=${TEST_TMPDIR:?}/oidc
 certs=$folder/certs
 mkdir -p "$folder"
-three_places 1
-url() { echo "https://$(http "$1")"; }
-issuer=http://127.0.0.1:${ports[6]}
+scheme=https
+plan_cluster 3
+issuer=http://127.0.0.1:${spare_ports[0]}
 pids=()
 trap 'end_processes "${pids[@]}"' EXIT
 unset QUADRAFT_TOKEN QUADRAFT_USER QUADRAFT_PASSWORD_FILE
 
 start_provider() { # the id of its key
-  node "$provider" "$modules" "${ports[6]}" "$1" "$(url 1)" "$(url 2)" "$(url 3)" >>"$folder/provider.log" 2>&1 &
+  node "$provider" "$modules" "${spare_ports[0]}" "$1" "$(url 1)" "$(url 2)" "$(url 3)" >>"$folder/provider.log" 2>&1 &
   pids[0]=$!
   for _ in $(seq 100); do curl -fsS "$issuer/jwks" 2>/dev/null | grep -q "\"$1\"" && return; sleep 0.1; done
   fail "the provider does not begin"
@@ -28,19 +28,17 @@ start_provider() { # the id of its key
 start_provider first
 
 echo 'a secret: with%signs' >"$folder/secret"
-for node in 1 2 3; do
+for node in "${nodes[@]}"; do
   scope=()
   [ $node != 3 ] || scope=(--oidc-scope openid --oidc-scope profile)
   read -ra flags < <("$quadraft" cert "$certs" "n$node" 127.0.0.1 "node:$node")
-  "$quadraft" start --node $node --peers "$peers" --http "$(http $node)" --data "$folder/data$node" --auth required "${flags[@]}" \
-    --jwt-issuer "$issuer" --jwt-audience urn:programs --jwt-audience commands --oidc-client cluster \
-    --oidc-client-secret-file "$folder/secret" --shards "$shards" "${scope[@]}" >"$folder/$node.log" 2>&1 &
-  pids[$node]=$!
+  start_node "$node" --auth required "${flags[@]}" --jwt-issuer "$issuer" --jwt-audience urn:programs --jwt-audience commands \
+    --oidc-client cluster --oidc-client-secret-file "$folder/secret" "${scope[@]}"
 done
 export QUADRAFT_TLS_CA=$certs/ca.crt CURL_CA_BUNDLE=$certs/ca.crt SSL_CERT_FILE=$certs/ca.crt XDG_CONFIG_HOME=$folder/config
 export QUADRAFT_ENDPOINT
 QUADRAFT_ENDPOINT=$(url 1)
-for node in 1 2 3; do ready "$(url $node)"; done
+nodes_ready
 for _ in $(seq 100); do [ -s "$folder/data1/admin-token" ] && break; sleep 0.1; done
 QUADRAFT_TOKEN=$(cat "$folder/data1/admin-token") "$quadraft" group add staff --role writer >/dev/null || fail "the group"
 
@@ -97,7 +95,7 @@ grep -q '`kid`' "$folder/out" || fail "the old key is still good: $(cat "$folder
 
 # This provider names the address of the device flow as Google does.
 "$quadraft" login --client commands >"$folder/device" 2>&1 &
-pids[4]=$!
+pids+=($!)
 for _ in $(seq 100); do [ -s "$folder/device" ] && break; sleep 0.1; done
 grep -q "^Open $issuer/device and enter" "$folder/device" || fail "verification_url: $(cat "$folder/device")"
 echo "oidc: ok"

@@ -6,29 +6,17 @@
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
 quadraft=$1
-released=("${QUADRAFT_RELEASED:-}" "${QUADRAFT_RELEASED_WITH_SHARDS:-}")
-for program in "${released[@]}"; do
-  [ -x "$program" ] || skip "a released program is missing; tools/test builds it with tools/released"
+releases=()
+for commit in cc73618 eacbf9c; do
+  find_release $commit || exit 0
+  releases+=("$released")
 done
 folder=${TEST_TMPDIR:?}/older
 guard=state/DO-NOT-REMOVE-this-data-needs-a-newer-quadraft.copy
 mkdir -p "$folder"
-three_places
-pids=()
-trap 'end_processes "${pids[@]}"' EXIT
+trap end_processes EXIT
 
-start() { # PROGRAM, NODE, then flags. The node's folder is $cluster/NODE.
-  "$1" start --node "$2" --peers "$peers" --http "$(http "$2")" --data "$cluster/$2" "${@:3}" >>"$folder/$2.log" 2>&1 &
-  pids[$2]=$!
-}
-await() { for node in "$@"; do ready "http://$(http "$node")"; done; }
-crash() {
-  for node in "$@"; do
-    kill -9 "${pids[node]}"
-    wait "${pids[node]}" 2>/dev/null || true
-    unset "pids[node]"
-  done
-}
+crash() { for node; do stop_node "$node" KILL; done; }
 has_the_quad() { # NODE
   "$quadraft" query -e "http://$(http "$1")" -o csv 'SELECT ?o { <urn:s> <urn:p> ?o }' | grep -q '^kept' ||
     fail "node $1 has lost its data"
@@ -39,7 +27,7 @@ files() { (cd "$1" && find . -type f ! -name quadraft.lock ! -name reserve -prin
 refused() { # What the folder is, and its path.
   local before code
   before=$(files "$2")
-  for program in "${released[@]}"; do
+  for program in "${releases[@]}"; do
     code=0
     timeout 20 "$program" start --node 1 --peers "$peers" --http "$(http 1)" --data "$2" >"$folder/said" 2>&1 || code=$?
     [ "$code" = 1 ] && grep -q -e "$guard" -e '1000000000' "$folder/said" ||
@@ -48,61 +36,57 @@ refused() { # What the folder is, and its path.
   done
 }
 
-cluster=$folder/upgraded
-for node in 1 2 3; do start "${released[1]}" "$node" --shards "$shards"; done
-await 1 2 3
+quadraft=${releases[1]} found_cluster 3
 "$quadraft" update -e "$all" 'INSERT DATA { <urn:s> <urn:p> "kept" }' >/dev/null
 crash 1 2 3
-for node in 1 2 3; do start "$quadraft" "$node"; done
-await 1 2 3
+for node in 1 2 3; do start_node "$node"; done
+nodes_ready 1 2 3
 crash 3
 if "$quadraft" upgrade finalize -e "$all" 2>"$folder/said"; then fail "the upgrade was finalized without node 3"; fi
 grep -q 'node 3 does not answer' "$folder/said" || fail "the refusal should name node 3: $(cat "$folder/said")"
-start "${released[1]}" 3
-await 3
+quadraft=${releases[1]} start_node 3
+nodes_ready 3
 has_the_quad 3
 crash 3
-start "$quadraft" 3
-await 1 2 3
+start_node 3
+nodes_ready 1 2 3
 "$quadraft" upgrade finalize -e "$all" >/dev/null
 "$quadraft" backup create "$folder/backup" -e "$all" >/dev/null 2>&1 || fail "no backup was made"
 crash 1
-refused "a finalized folder" "$cluster/1"
+refused "a finalized folder" "$folder/data1"
 
 restart_first() {
-  start "$quadraft" 1
-  await 1
+  start_node 1
+  nodes_ready 1
   has_the_quad 1
   crash 1
 }
 restart_first
-"$quadraft" fsck "$cluster/1" | grep -q 'dense layout' || fail "node 1 was not converted"
-refused "a converted folder" "$cluster/1"
+"$quadraft" fsck "$folder/data1" | grep -q 'dense layout' || fail "node 1 was not converted"
+refused "a converted folder" "$folder/data1"
 
-rm -r "${cluster:?}/1/$guard"
-"$quadraft" fsck "$cluster/1" >/dev/null || fail "a folder without its guard should be sound"
-[ ! -e "$cluster/1/$guard" ] || fail "fsck has changed the folder"
+rm -r "${folder:?}/data1/$guard"
+"$quadraft" fsck "$folder/data1" >/dev/null || fail "a folder without its guard should be sound"
+[ ! -e "$folder/data1/$guard" ] || fail "fsck has changed the folder"
 restart_first
-refused "a folder that had lost its guard" "$cluster/1"
+refused "a folder that had lost its guard" "$folder/data1"
 
-echo damaged >"$cluster/1/state/CURRENT"
-refused "a damaged folder" "$cluster/1"
+echo damaged >"$folder/data1/state/CURRENT"
+refused "a damaged folder" "$folder/data1"
 restart_first
-[ -e "$cluster/1/state-damaged/CURRENT" ] || fail "node 1 has not replaced its state"
-refused "a repaired folder with a rebuilt log" "$cluster/1"
+[ -e "$folder/data1/state-damaged/CURRENT" ] || fail "node 1 has not replaced its state"
+refused "a repaired folder with a rebuilt log" "$folder/data1"
 
 crash 2 3
-"$quadraft" recover --data "$cluster/2" --yes >"$folder/said" 2>&1 || fail "recover: $(cat "$folder/said")"
-refused "a recovered folder" "$cluster/2"
+"$quadraft" recover --data "$folder/data2" --yes >"$folder/said" 2>&1 || fail "recover: $(cat "$folder/said")"
+refused "a recovered folder" "$folder/data2"
 "$quadraft" backup restore "$folder/backup" --data "$folder/restored" >"$folder/said" 2>&1 || fail "restore: $(cat "$folder/said")"
 refused "a restored folder" "$folder/restored"
 
 # The cluster is classic with one shard, and elastic with several.
-cluster=$folder/new
-flags=()
-[ "$shards" -eq 1 ] || flags=(--replicas 3)
-for node in 1 2 3; do start "$quadraft" "$node" --shards "$shards" "${flags[@]}"; done
-await 1 2 3
+delete_cluster
+[ "$shards" -eq 1 ] || choose_kind "$shards" 3
+found_cluster 3
 crash 1 2 3
-refused "a new folder" "$cluster/1"
+refused "a new folder" "$folder/data1"
 echo "older programs: ok"

@@ -6,9 +6,8 @@ source "$(dirname "$0")/lib/real_nodes.sh"
 quadraft=$1
 folder=${TEST_TMPDIR:?}/partition
 mkdir -p "$folder"
-three_places
-pids=()
-trap 'end_processes "${pids[@]}"' EXIT
+trap end_processes EXIT
+choose_kind 3 1
 
 field() { python3 -c "import json, sys; print(json.load(sys.stdin)$1)"; }
 digest() { "$quadraft" backup list "$1" -o json | field '[-1]["digest"]'; }
@@ -43,12 +42,7 @@ if "$quadraft" partition plan "$folder/data.nt" -o "$folder/data.nt"; then fail 
 last=
 for kind in hybrid locality predicate prefix range hash; do
   "$quadraft" partition plan "$folder/data.nt" --shards 3 --by $kind --queries "$folder/query.rq" -o "$folder/plan.json"
-  for node in 1 2 3; do
-    "$quadraft" start --node $node --peers "$peers" --shards 3 --replicas 1 --partitioner "$folder/plan.json" \
-      --http "$(http $node)" --data "$folder/$kind$node" 2>"$folder/$kind$node.log" &
-    pids[node]=$!
-  done
-  for node in 1 2 3; do ready "http://$(http $node)"; done
+  found_cluster 3 --partitioner "$folder/plan.json"
   [ "$(curl -sS "http://$(http 2)/partitioner" | field '["by"]')" = $kind ] || fail "the cluster lacks the $kind partitioner"
   if [ -z "$last" ]; then
     "$quadraft" load "$folder/data.nt" --batch-bytes 65536 -e "$all" --quiet
@@ -62,9 +56,9 @@ for kind in hybrid locality predicate prefix range hash; do
   [ -z "$last" ] || [ "$(digest "$folder/$kind")" = "$(digest "$last")" ] || fail "$kind has other data"
   last=$folder/$kind
   [ "$kind" != locality ] || check_rights "http://$(http 1)"
-  for node in 1 2 3; do
-    kill -9 "${pids[node]}"
-    wait "${pids[node]}" 2>/dev/null || true
-    "$quadraft" fsck "$folder/$kind$node" >"$folder/out" || fail "fsck with $kind: $(cat "$folder/out")"
+  kill_nodes
+  for node in "${nodes[@]}"; do
+    "$quadraft" fsck "$folder/data$node" >"$folder/out" || fail "fsck with $kind: $(cat "$folder/out")"
   done
+  delete_cluster
 done

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Leaders are told to stop, one after the other, while clients write through all three nodes: no client sees an error, or is left in doubt.
+# Leaders are told to stop, one after the other, while clients write through all nodes: no client sees an error, or is left in doubt.
 #   restart_test.sh QUADRAFT [CLIENTS [RESTARTS]]
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
@@ -8,38 +8,31 @@ clients=${2:-8}
 restarts=${3:-5}
 folder=${TEST_TMPDIR:?}/restarts
 mkdir -p "$folder"
-three_places
-pids=()
 writers=
-trap 'end_processes "${pids[@]}" $writers' EXIT
+trap 'end_processes $writers' EXIT
+found_cluster 3
 
-start() {
-  "$quadraft" start --node "$1" --peers "$peers" --shards "$shards" --http "$(http "$1")" --data "$folder/$1" >>"$folder/$1.log" 2>&1 &
-  pids[$1]=$!
-}
-for node in 1 2 3; do start "$node"; done
-for node in 1 2 3; do ready "http://$(http "$node")"; done
-
-python3 "$(dirname "$0")/lib/real_writers.py" "$(http 1),$(http 2),$(http 3)" "$clients" "$folder/stop" >"$folder/outcome" &
+python3 "$(dirname "$0")/lib/real_writers.py" "${all//http:\/\//}" "$clients" "$folder/stop" >"$folder/outcome" &
 writers=$!
 
 leader_now() { "$quadraft" member list -e "$all" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["leader"])'; }
-for _ in $(seq "$restarts"); do
+shard_leader() { "$quadraft" shard list -e "$all" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)[-1]["leader"])'; }
+for round in $(seq "$restarts"); do
   sleep 0.5
-  leader=$(leader_now)
-  kill "${pids[leader]}"
-  wait "${pids[leader]}" || fail "node $leader did not end well"
-  start "$leader"
-  ready "http://$(http "$leader")"
+  # With several shards, the leader of the members and the leader of the last shard take turns.
+  if ((round % 2)); then leader=$(leader_now); else leader=$(shard_leader); fi
+  stop_node "$leader"
+  start_node "$leader"
+  nodes_ready "$leader"
 done
 
 # Out of service and back, without a stop.
 drained=$(leader_now)
-"$quadraft" node drain -e "http://$(http "$drained")" >/dev/null || fail "node $drained is not drained"
+"$quadraft" node drain -e "$(url "$drained")" >/dev/null || fail "node $drained is not drained"
 [ "$(leader_now)" -ne "$drained" ] || fail "node $drained still leads"
-if curl -fsS "http://$(http "$drained")/readyz" >/dev/null 2>&1; then fail "node $drained is ready while it is drained"; fi
-"$quadraft" node undrain -e "http://$(http "$drained")" >/dev/null
-ready "http://$(http "$drained")"
+if curl -fsS "$(url "$drained")/readyz" >/dev/null 2>&1; then fail "node $drained is ready while it is drained"; fi
+"$quadraft" node undrain -e "$(url "$drained")" >/dev/null
+ready "$(url "$drained")"
 touch "$folder/stop"
 wait "$writers"
 writers=

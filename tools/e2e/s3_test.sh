@@ -8,7 +8,8 @@ source "$here/lib/real_nodes.sh"
 quadraft=$1
 folder=${TEST_TMPDIR:?}/s3
 mkdir -p "$folder/home/.aws" "$folder/weed"
-read -r peer_port node_port mock_port tls_port proxy_port s3_port weed_ports < <(free_ports 13)
+plan_cluster 1
+read -r mock_port tls_port proxy_port s3_port weed_ports < <(free_ports 11)
 pids=()
 clean_up() {
   end_processes "${pids[@]}"
@@ -33,27 +34,17 @@ if [ -n "$weed" ]; then
   pids+=($!)
 fi
 
-node=http://127.0.0.1:$node_port
-"$quadraft" start --node 1 --peers "1=127.0.0.1:$peer_port" --shards "$shards" \
-  --http "127.0.0.1:$node_port" --data "$folder/1" 2>"$folder/1.log" &
-pids+=($!)
 "$quadraft" cert "$folder/bucket-ca" bucket 127.0.0.1 >/dev/null
 "$quadraft" cert "$folder/cluster-ca" node 127.0.0.1 >/dev/null
 python3 "$here/lib/s3_mock.py" "$mock_port" key secret >"$folder/mock.log" 2>&1 &
 pids+=($!)
 python3 "$here/lib/s3_mock.py" "$tls_port" key secret "$folder"/bucket-ca/bucket.{crt,key} 2>/dev/null &
 pids+=($!)
-ready "$node"
+found_cluster 1
+node=$(url 1)
 "$quadraft" update -e "$node" 'INSERT DATA { <urn:a> <urn:p> 1 . <urn:b> <urn:p> 2 }' >/dev/null
 
 listening() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
-eventually() {
-  for _ in $(seq 600); do
-    "$@" && return
-    sleep 0.1
-  done
-  fail "in vain: $*"
-}
 backup() { "$quadraft" backup "$@" -e "$node" --scratch "$folder" >"$folder/out" 2>"$folder/error"; }
 works() { backup "$@" || fail "backup $*: $(cat "$folder/error")"; }
 refused() { # The expected message, then the arguments.

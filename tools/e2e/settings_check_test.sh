@@ -7,10 +7,9 @@ quadraft=$(readlink -f "$1")
 folder=${TEST_TMPDIR:?}/settings
 mkdir -p "$folder"
 cd "$folder"
-: >node.log
+: >1.log
 read -r peer web other < <(free_ports 3)
-pid=
-trap 'end_processes $pid' EXIT
+trap end_processes EXIT
 
 # Writes node.toml with the given lines first, and good values for the settings that they leave out.
 settings() {
@@ -36,13 +35,9 @@ accepted() {
   "$quadraft" config check node.toml >check.log 2>&1 || fail "$1 is refused"
 }
 start() {
-  "$quadraft" start "$@" >node.log 2>&1 &
-  pid=$!
+  : >1.log
+  run_node 1 "$@"
   ready "http://127.0.0.1:$web"
-}
-stop() {
-  kill "$pid"
-  wait "$pid" || fail "the node did not end well"
 }
 
 refused 'HOST:PORT: leave the scheme' 'http = "http://127.0.0.1:8001"'
@@ -59,7 +54,7 @@ refused missing.crt 'peer-ca = "missing.crt"' 'tls-cert = "certs/n1.crt"' 'tls-k
 refused missing.crt 'tls-ca = "missing.crt"'
 refused 'one needs the other' 'tls-cert = "certs/n1.crt"'
 refused 'no folder missing' 'log-file = "missing/node.log"'
-refused 'is a file' 'data = "node.log"'
+refused 'is a file' 'data = "1.log"'
 refused 'no time' 'query-timeout = 0'
 refused 'no memory' 'query-memory-mb = 0'
 refused 'nodes 1 and 2' "peers = \"1=127.0.0.1:$peer,2=127.0.0.1:$peer\""
@@ -78,10 +73,10 @@ settings 'data = "used"'
 QUADRAFT_QUERY_TIMOUT=secret QUADRAFT_TLS_CLIENT_CA=x QUADRAFT_SLOW_QUERY=5 QUADRAFT_NODE_TLS_CA=certs/ca.crt QUADRAFT_TEST_SHARDS=1 \
   QUADRAFT_SHARED=x QUADRAFT_RELEASED=x QUADRAFT_SERVERS=x QUADRAFT_PORT=1 QUADRAFT_ENDPOINT=x QUADRAFT_TOKEN=x QUADRAFT_TLS_CA=x \
   QUADRAFT_NODES_SERVICE_HOST=x start --config node.toml
-grep -q 'QUADRAFT_QUERY_TIMOUT is no setting.*did you mean QUADRAFT_QUERY_TIMEOUT?' node.log || fail "no warning of a misspelt variable"
-grep -q 'did you mean QUADRAFT_NODE_TLS_CLIENT_CA?' node.log || fail "no warning of a variable without NODE_"
-[ "$(grep -c 'is no setting' node.log)" = 2 ] || fail "a known variable was called a misspelling"
-grep -q secret node.log && fail "the log holds a variable's value"
+grep -q 'QUADRAFT_QUERY_TIMOUT is no setting.*did you mean QUADRAFT_QUERY_TIMEOUT?' 1.log || fail "no warning of a misspelt variable"
+grep -q 'did you mean QUADRAFT_NODE_TLS_CLIENT_CA?' 1.log || fail "no warning of a variable without NODE_"
+[ "$(grep -c 'is no setting' 1.log)" = 2 ] || fail "a known variable was called a misspelling"
+grep -q secret 1.log && fail "the log holds a variable's value"
 
 # Neither a reload nor the cluster takes a value that cannot work.
 settings 'query-timeout = 0' 'data = "used"'
@@ -89,15 +84,15 @@ settings 'query-timeout = 0' 'data = "used"'
 grep -q 'node.toml:1: query-timeout' check.log || fail "the reload does not name the line"
 "$quadraft" config set query-memory-mb 0 -e "http://127.0.0.1:$web" 2>check.log && fail "the cluster took query-memory-mb = 0"
 grep -q 'no memory' check.log || fail "config set does not say why"
-stop
+stop_node 1
 
 # A node that has run with such values starts again, and its folder may be called ~.
 mkdir ./~
 mv used ./~/d
 settings 'cors-origin = "https://example.org/"' 'data = "~/d"'
 start --config node.toml
-grep -q 'warning node.toml:1: cors-origin' node.log || fail "no warning of the origin"
-stop
+grep -q 'warning node.toml:1: cors-origin' 1.log || fail "no warning of the origin"
+stop_node 1
 accepted 'data = "~/d"'
 
 "$quadraft" start --node 2 2>start.log && fail "a node of a cluster started without addresses"

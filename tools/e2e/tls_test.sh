@@ -1,5 +1,5 @@
 #!/bin/bash
-# TLS on real processes: three nodes that talk to each other and to clients by TLS alone, with certificates of `quadraft cert`. curl, which
+# TLS on real processes: nodes that talk to each other and to clients by TLS alone, with certificates of `quadraft cert`. curl, which
 # has another library for it, is one of the clients. Node 3 answers only clients with a certificate.
 #   tls_test.sh QUADRAFT
 set -euo pipefail
@@ -8,26 +8,23 @@ quadraft=$1
 folder=${TEST_TMPDIR:?}/tls
 certs=$folder/certs
 mkdir -p "$folder"
-read -ra ports < <(free_ports 7)
-peers="1=127.0.0.1:${ports[0]},2=127.0.0.1:${ports[1]},3=127.0.0.1:${ports[2]}"
-url() { echo "https://127.0.0.1:${ports[$(($1 + 2))]}"; }
-pids=()
-trap 'end_processes "${pids[@]}"' EXIT
+trap end_processes EXIT
+scheme=https
+plan_cluster 3
+invitations=127.0.0.1:${spare_ports[0]}
 
-for node in 1 2 3; do
+for node in "${nodes[@]}"; do
   "$quadraft" cert "$certs" "n$node" 127.0.0.1 "node:$node" >"$folder/flags" || fail "cert"
   read -ra flags <"$folder/flags"
   flags+=(--peer-strict)
   [ "$node" = 3 ] && flags+=(--tls-client-ca "$certs/ca.crt")
-  "$quadraft" start --node "$node" --peers "$peers" --shards "$shards" --http "127.0.0.1:${ports[$((node + 2))]}" --data "$folder/$node" "${flags[@]}" \
-    --tls-ca "$certs/ca.crt" --service-allow "$(url 2)/sparql" >"$folder/$node.log" 2>&1 &
-  pids[node]=$!
+  start_node "$node" "${flags[@]}" --tls-ca "$certs/ca.crt" --service-allow "$(url 2)/sparql"
 done
 export QUADRAFT_TLS_CA=$certs/ca.crt
-for _ in $(seq 100); do
-  "$quadraft" update -e "$(url 1)" 'INSERT DATA { <http://e/a> <http://e/p> 1 }' >/dev/null 2>&1 && break
-  sleep 0.1
-done
+"$quadraft" cert "$certs" alice >/dev/null || fail "a client's certificate"
+ready_options=(--cacert "$certs/ca.crt" --cert "$certs/alice.crt" --key "$certs/alice.key")
+nodes_ready
+"$quadraft" update -e "$(url 1)" 'INSERT DATA { <http://e/a> <http://e/p> 1 }' >/dev/null
 
 ask='SELECT ?o { SERVICE <'$(url 2)/sparql'> { <http://e/a> <http://e/p> ?o } }'
 "$quadraft" query -e "$(url 1)" -o csv "$ask" >"$folder/answer" || fail "a query that asks another server by https"
@@ -38,23 +35,22 @@ grep -q "CERTIFICATE_VERIFY_FAILED" "$folder/refused" || fail "why not: $(cat "$
 curl -sS --cacert "$certs/ca.crt" "$(url 2)/sparql?query=ASK%7B%7D" -H 'accept: text/csv' >"$folder/answer" || fail "curl"
 grep -q true "$folder/answer" || fail "the answer to curl: $(cat "$folder/answer")"
 curl -sS --cacert "$certs/ca.crt" "$(url 2)/cluster" >"$folder/cluster.log"
-[ "$(grep -c '"certificates": \[{"name": "clients", "ends": [1-9]' "$folder/cluster.log")" = 3 ] || fail "each node should say when its certificates end"
-curl -sS "http://127.0.0.1:${ports[4]}/livez" | grep -q "use https://" || fail "plain http is not told what to do"
+[ "$(grep -c '"certificates": \[{"name": "clients", "ends": [1-9]' "$folder/cluster.log")" = ${#nodes[@]} ] || fail "each node should say when its certificates end"
+curl -sS "http://$(http 2)/livez" | grep -q "use https://" || fail "plain http is not told what to do"
 
 curl -sS --cacert "$certs/ca.crt" "$(url 3)/livez" 2>"$folder/refused" && fail "node 3 answers anybody"
 grep -q "certificate required" "$folder/refused" || fail "what it says: $(cat "$folder/refused")"
-"$quadraft" cert "$certs" alice >/dev/null || fail "a client's certificate"
 curl -fsS --cacert "$certs/ca.crt" --cert "$certs/alice.crt" --key "$certs/alice.key" "$(url 3)/livez" >/dev/null || fail "alice is refused"
 "$quadraft" query -e "$(url 3)" --tls-cert "$certs/alice.crt" --tls-key "$certs/alice.key" 'ASK {}' >/dev/null || fail "alice is refused by node 3"
 
 # As `systemctl reload` does, or a terminal that is closed.
-kill -HUP "${pids[1]}"
+kill -HUP "${node_pids[1]}"
 for _ in $(seq 100); do grep -q "read anew" "$folder/1.log" && break; sleep 0.1; done
 grep -q "certificates were read anew" "$folder/1.log" || fail "SIGHUP reads no certificates"
 curl -fsS --cacert "$certs/ca.crt" "$(url 1)/livez" >/dev/null || fail "SIGHUP ended node 1"
 
 # Another machine gets its certificate for an invitation, which is good once, and can talk to the others with it.
-"$quadraft" cert invite "$certs" n4 127.0.0.1 node:4 --at "127.0.0.1:${ports[6]}" >"$folder/invitation" 2>"$folder/invite.log" &
+"$quadraft" cert invite "$certs" n5 127.0.0.1 node:5 --at "$invitations" >"$folder/invitation" 2>"$folder/invite.log" &
 inviting=$!
 until [ -s "$folder/invitation" ]; do sleep 0.05; done
 read -r _ _ _ _ invitation <"$folder/invitation"
@@ -62,21 +58,21 @@ read -r _ _ _ _ invitation <"$folder/invitation"
 grep -q "ask for another one" "$folder/refused" || fail "what it says: $(cat "$folder/refused")"
 "$quadraft" cert join "$folder/other" "$invitation" >"$folder/flags" || fail "join"
 wait "$inviting" || fail "the invitation was used: $(cat "$folder/invite.log")"
-[ ! -e "$certs/n4.key" ] || fail "the key is the other machine's"
-curl -fsS --cacert "$folder/other/ca.crt" --cert "$folder/other/n4.crt" --key "$folder/other/n4.key" "$(url 3)/livez" >/dev/null || fail "n4 is refused"
-"$quadraft" cert list "$certs" | grep -q '^n4 .*node:4.* good' || fail "the list: $("$quadraft" cert list "$certs")"
+[ ! -e "$certs/n5.key" ] || fail "the key is the other machine's"
+curl -fsS --cacert "$folder/other/ca.crt" --cert "$folder/other/n5.crt" --key "$folder/other/n5.key" "$(url 3)/livez" >/dev/null || fail "n5 is refused"
+"$quadraft" cert list "$certs" | grep -q '^n5 .*node:5.* good' || fail "the list: $("$quadraft" cert list "$certs")"
 
 # Whoever ends the wait leaves no key behind.
 mkdir "$folder/passing"
-TMPDIR=$folder/passing "$quadraft" cert invite "$certs" n5 --at "127.0.0.1:${ports[6]}" >"$folder/invitation5" 2>/dev/null &
+TMPDIR=$folder/passing "$quadraft" cert invite "$certs" n6 --at "$invitations" >"$folder/invitation6" 2>/dev/null &
 inviting=$!
-until [ -s "$folder/invitation5" ]; do sleep 0.05; done
+until [ -s "$folder/invitation6" ]; do sleep 0.05; done
 [ -n "$(ls "$folder/passing")" ] || fail "the test looks in the wrong place"
 kill "$inviting"
 wait "$inviting" && fail "nobody has used that invitation"
 [ -z "$(ls "$folder/passing")" ] || fail "left behind: $(ls "$folder/passing")"
 
 # Nobody without a certificate is heard where the nodes talk.
-curl -sS --max-time 5 --cacert "$certs/ca.crt" "https://127.0.0.1:${ports[0]}/" 2>"$folder/refused" && fail "a stranger among the nodes"
+curl -sS --max-time 5 --cacert "$certs/ca.crt" "https://$(peer 1)/" 2>"$folder/refused" && fail "a stranger among the nodes"
 grep -q "certificate required" "$folder/refused" || fail "what a stranger is told: $(cat "$folder/refused")"
 echo "TLS: ok"

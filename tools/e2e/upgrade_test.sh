@@ -1,35 +1,32 @@
 #!/bin/bash
-# Three nodes go from the released program to this one, back, and forward again, while clients write in sessions: each write is done
-# once, and none fails. Once the upgrade is finalized the new formats may be written, and the nodes convert their stores in turn.
-#   upgrade_test.sh QUADRAFT [CLIENTS]       with $QUADRAFT_RELEASED (cc73618) and $QUADRAFT_RELEASED_WITH_SHARDS (eacbf9c)
+# The nodes go from a released program to this one, back, and forward again, while clients write in
+# sessions. Each write is done once, and none fails.
+#   upgrade_test.sh QUADRAFT [--older] [CLIENTS]
+# The cluster begins with the newest release. With --older it begins with cc73618, or with eacbf9c if
+# it has several shards. Those write older formats, so the test then also checks that the new ones
+# wait for the finalization, and that the nodes convert their stores in turn.
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
 quadraft=$1
-clients=${2:-4}
-released=${QUADRAFT_RELEASED:-}
-flags=()
-if [ "$shards" -gt 1 ]; then
-  released=${QUADRAFT_RELEASED_WITH_SHARDS:-}
-  flags=(--shards "$shards")
+release=newest
+if [ "${2:-}" = --older ]; then
+  shift
+  if [ "$shards" -eq 1 ]; then release=cc73618; else release=eacbf9c; fi
 fi
-[ -x "$released" ] || skip "the released program is missing; tools/test builds it with tools/released"
+clients=${2:-4}
+find_release "$release" || exit 0
 folder=${TEST_TMPDIR:?}/upgrade
 mkdir -p "$folder"
-three_places
-pids=()
 writers=
-trap 'end_processes "${pids[@]}" $writers' EXIT
+trap 'end_processes $writers' EXIT
 
-start() { # program, node
-  "$1" start --node "$2" --peers "$peers" --http "$(http "$2")" --data "$folder/$2" "${flags[@]}" >>"$folder/$2.log" 2>&1 &
-  pids[$2]=$!
-}
-roll_to() { # program: one node after the other
-  for node in 1 2 3; do
-    kill "${pids[node]}"
-    wait "${pids[node]}" || fail "node $node did not end well"
-    start "$1" "$node"
-    ready "http://$(http "$node")"
+roll_to() { # PROGRAM [NODE...]: one node after the other, and all by default
+  local program=$1 node
+  shift
+  for node in ${*:-${nodes[*]}}; do
+    stop_node "$node"
+    quadraft=$program start_node "$node"
+    nodes_ready "$node"
   done
 }
 finalized() { "$quadraft" upgrade status -e "$all" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["finalized"])'; }
@@ -42,33 +39,51 @@ loaded() { # node: the checksum of the quads that were loaded
   "$quadraft" query -e "http://$(http "$1")" -o csv 'SELECT * { GRAPH ?g { ?s ?p ?o } }' | sort | cksum
 }
 
-for node in 1 2 3; do start "$released" "$node"; done
-for node in 1 2 3; do ready "http://$(http "$node")"; done
+# The newest release has the same formats as this program, so a cluster of both can do everything.
+upgrade_from_newest() {
+  roll_to "$quadraft" 1 2
+  "$quadraft" config set query-timeout 30 -e "$all" >/dev/null || fail "a cluster of both programs takes no setting"
+  [ -z "$elastic" ] || "$quadraft" shard split 1 -e "$all" >/dev/null || fail "a cluster of both programs splits no shard"
+  roll_to "$quadraft" "${nodes[@]:2}"
+  roll_to "$released"
+  roll_to "$quadraft"
+  [ "$(finalized)" = True ] || fail "the cluster is no longer finalized"
+  [ "$(layouts | tr ' ' '\n' | grep -cx dense)" = ${#nodes[@]} ] || fail "the layouts are $(layouts)"
+}
+
+upgrade_from_older() {
+  roll_to "$quadraft"
+  [ "$(finalized)" = False ] || fail "nobody has finalized the upgrade"
+  if [ "$shards" -eq 1 ]; then # The release with shards reads the cluster's settings.
+    if "$quadraft" config set query-timeout 30 -e "$all" 2>"$folder/error"; then fail "the released program could not read that"; fi
+    grep -q 'quadraft upgrade finalize' "$folder/error" || fail "the error should say what to do: $(cat "$folder/error")"
+  fi
+  roll_to "$released"
+  roll_to "$quadraft"
+  [ "$(layouts)" = "bucketed bucketed bucketed" ] || fail "before the finalization the layouts are $(layouts)"
+
+  "$quadraft" upgrade finalize -e "$all" >"$folder/finalize"
+  [ "$(finalized)" = True ] || fail "the upgrade is not finalized: $(cat "$folder/finalize")"
+  grep -q 'restart nodes 1, 2, 3' "$folder/finalize" || fail "the answer should say what comes next: $(cat "$folder/finalize")"
+  "$quadraft" config set query-timeout 30 -e "$all" >/dev/null || fail "the new formats are not used"
+  [ "$(layouts)" = "bucketed* bucketed* bucketed*" ] || fail "after the finalization the layouts are $(layouts)"
+  roll_to "$quadraft"
+  [ "$(layouts)" = "dense dense dense" ] || fail "after the restarts the layouts are $(layouts)"
+  for node in "${nodes[@]}"; do
+    grep -q 'has converted its store' "$folder/$node.log" || fail "node $node has not logged a conversion"
+  done
+}
+
+quadraft=$released found_cluster 3
 "$released" update -e "$all" 'INSERT DATA { <http://e/before> <http://e/is> 1 }' >/dev/null
-# With more than 8,192 quads for each shard, every node has stored runs to convert.
+# With more than 8,192 quads for each shard, every node that holds shards has stored runs.
 seq $((8400 * shards)) | awk '{ printf "<http://e/s%d> <http://e/p%d> \"text number %d\" <http://e/g%d> .\n", $1 / 4, $1 % 7, $1 % 9000, $1 % 2 }' >"$folder/data.nq"
 "$released" load -e "$all" "$folder/data.nq" >/dev/null 2>&1 || fail "the released program does not load the data"
 before=$(loaded 1)
-python3 "$(dirname "$0")/lib/real_writers.py" "$(http 1),$(http 2),$(http 3)" "$clients" "$folder/stop" sessions >"$folder/outcome" &
+python3 "$(dirname "$0")/lib/real_writers.py" "${all//http:\/\//}" "$clients" "$folder/stop" sessions >"$folder/outcome" &
 writers=$!
 
-roll_to "$quadraft"
-[ "$(finalized)" = False ] || fail "nobody has finalized the upgrade"
-if [ "$shards" -eq 1 ]; then # The release with shards reads the cluster's settings.
-  if "$quadraft" config set query-timeout 30 -e "$all" 2>"$folder/error"; then fail "the released program could not read that"; fi
-  grep -q 'quadraft upgrade finalize' "$folder/error" || fail "the error should say what to do: $(cat "$folder/error")"
-fi
-roll_to "$released"
-roll_to "$quadraft"
-[ "$(layouts)" = "bucketed bucketed bucketed" ] || fail "before the finalization the layouts are $(layouts)"
-
-"$quadraft" upgrade finalize -e "$all" >"$folder/finalize"
-[ "$(finalized)" = True ] || fail "the upgrade is not finalized: $(cat "$folder/finalize")"
-grep -q 'restart nodes 1, 2, 3' "$folder/finalize" || fail "the answer should say what comes next: $(cat "$folder/finalize")"
-"$quadraft" config set query-timeout 30 -e "$all" >/dev/null || fail "the new formats are not used"
-[ "$(layouts)" = "bucketed* bucketed* bucketed*" ] || fail "after the finalization the layouts are $(layouts)"
-roll_to "$quadraft"
-[ "$(layouts)" = "dense dense dense" ] || fail "after the restarts the layouts are $(layouts)"
+if [ "$release" = newest ]; then upgrade_from_newest; else upgrade_from_older; fi
 
 touch "$folder/stop"
 wait "$writers"
@@ -78,12 +93,10 @@ read -r done errors <"$folder/outcome"
 [ "$done" -ge 20 ] || fail "only $done writes were done beside the restarts"
 held=$("$quadraft" query -e "$all" -o csv 'SELECT (COUNT(*) AS ?n) { ?s <http://e/n> ?o }' | tail -n 1 | tr -d '\r')
 [ "$held" -eq "$done" ] || fail "$done writes acknowledged, $held there"
-for node in 1 2 3; do
-  grep -q 'has converted its store' "$folder/$node.log" || fail "node $node has not logged a conversion"
+for node in "${nodes[@]}"; do
   [ "$(loaded "$node")" = "$before" ] || fail "node $node has other quads than before the upgrade"
 done
-kill "${pids[3]}"
-wait "${pids[3]}" || fail "node 3 did not end well"
-"$quadraft" fsck "$folder/3" >"$folder/fsck" 2>&1 || fail "the converted folder is not sound: $(cat "$folder/fsck")"
+stop_node 3
+"$quadraft" fsck "$folder/data3" >"$folder/fsck" 2>&1 || fail "the upgraded folder is not sound: $(cat "$folder/fsck")"
 grep -q 'dense layout' "$folder/fsck" || fail "fsck should name the layout: $(cat "$folder/fsck")"
-echo "upgrade: ok, $done writes of $clients clients through twelve restarts, forward, back, forward and the conversion: each done once"
+echo "upgrade: ok, $done writes of $clients clients through the upgrade from $release, back and forward again: each done once"

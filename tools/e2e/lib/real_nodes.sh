@@ -36,6 +36,8 @@ scheme=http
 ready_options=()
 # The flags that `start_node` gives to every node. It replaces {node} by the node's number.
 cluster_flags=()
+# A command through which the nodes are started, such as a sandbox. It must exec its arguments.
+launcher=()
 # The founders' numbers, and the process of each running node by its number.
 nodes=()
 node_pids=()
@@ -51,6 +53,25 @@ skip_part() {
 skip() {
   skip_part "$1"
   exit 0
+}
+
+# Sets `released` to a released program: "newest", cc73618 or eacbf9c. If that is missing, it
+# reports so and returns 1. The newest one comes with the shared data, which a checkout may lack, so
+# its absence fails no test. tools/test builds the others for the long tier.
+find_release() { # RELEASE
+  case $1 in
+    newest) released=${QUADRAFT_RELEASED_NEWEST:-} ;;
+    cc73618) released=${QUADRAFT_RELEASED:-} ;;
+    eacbf9c) released=${QUADRAFT_RELEASED_WITH_SHARDS:-} ;;
+    *) fail "there is no release $1" ;;
+  esac
+  [ ! -x "$released" ] || return 0
+  if [ "$1" = newest ]; then
+    echo "UNAVAILABLE: QUADRAFT_RELEASED_NEWEST names no program; tools/test unpacks it from the shared data"
+  else
+    skip_part "release $1 is missing; tools/test --all builds it with tools/released"
+  fi
+  return 1
 }
 
 # For a test's EXIT trap: kills the running nodes and the given processes, and deletes the nodes' disk reserves.
@@ -89,6 +110,15 @@ ready() {
     sleep 0.1
   done
   fail "$1 is not ready"
+}
+
+# Repeats a command until it succeeds. The test fails after a minute.
+eventually() { # COMMAND...
+  local deadline=$((SECONDS + 60))
+  until "$@"; do
+    [ "$SECONDS" -lt "$deadline" ] || fail "this never succeeded: $*"
+    sleep 0.1
+  done
 }
 
 # Waits until the given nodes are ready, or all founders if none is given.
@@ -141,6 +171,14 @@ kind_flags() { # NODE
   [[ " ${shardless[*]} " != *" $1 "* ]] || echo --weight 0
 }
 
+# Runs `quadraft start` with exactly these flags, as the process and with the log of that node. It is
+# for tests of how a node gets its settings and addresses; the others use `start_node`.
+run_node() { # NODE FLAG...
+  mkdir -p "$folder"
+  "${launcher[@]}" "$quadraft" start "${@:2}" >>"$folder/$1.log" 2>&1 &
+  node_pids[$1]=$!
+}
+
 # Starts a node, for the first time or again, and does not wait for it. The node gets
 # `cluster_flags` and the given flags. A node that is no founder waits for `quadraft member add`.
 # `quadraft=PROGRAM start_node N` starts another program.
@@ -149,10 +187,22 @@ start_node() { # NODE [FLAG...]
   role=(--join --listen "$(peer "$node")")
   # shellcheck disable=SC2207 # These flags contain no spaces.
   [[ " ${nodes[*]} " != *" $node "* ]] || role=(--peers "$peers" $(kind_flags "$node"))
-  mkdir -p "$folder"
-  "$quadraft" start --node "$node" --http "$(http "$node")" --data "$folder/data$node" "${role[@]}" \
-    "${flags[@]//\{node\}/$node}" >>"$folder/$node.log" 2>&1 &
-  node_pids[node]=$!
+  run_node "$node" --node "$node" --http "$(http "$node")" --data "$folder/data$node" "${role[@]}" \
+    "${flags[@]//\{node\}/$node}"
+}
+
+# Starts node 1 of another cluster, such as a restored one, and waits until it is ready. It takes the
+# addresses and the log of the node PLACE, by which `url` and `stop_node` then know it.
+start_alone() { # PLACE DATA [FLAG...]
+  run_node "$1" --node 1 --data "$2" --listen "$(peer "$1")" --http "$(http "$1")" "${@:3}"
+  nodes_ready "$1"
+}
+
+# Waits until a node has ended, and returns its exit code.
+await_exit() { # NODE
+  local pid=${node_pids[$1]}
+  unset "node_pids[$1]"
+  wait "$pid" 2>/dev/null
 }
 
 # Sends a node a signal, TERM by default, and waits until it has ended. After TERM, the test fails
@@ -160,9 +210,15 @@ start_node() { # NODE [FLAG...]
 stop_node() { # NODE [SIGNAL]
   local signal=${2:-TERM} code=0
   kill "-$signal" "${node_pids[$1]}" || fail "node $1 was not running"
-  wait "${node_pids[$1]}" 2>/dev/null || code=$?
-  unset "node_pids[$1]"
+  await_exit "$1" || code=$?
   [ "$signal" != TERM ] || [ "$code" = 0 ] || fail "node $1 ended with exit code $code"
+}
+
+# Sends TERM to all running nodes at once. The test fails unless each ends with exit code 0.
+stop_nodes() {
+  local node
+  kill "${node_pids[@]}" || fail "a node was not running"
+  for node in "${!node_pids[@]}"; do await_exit "$node" || fail "node $node ended with exit code $?"; done
 }
 
 # Kills all running nodes at once, and waits until they have ended.
@@ -170,6 +226,12 @@ kill_nodes() {
   kill -9 "${node_pids[@]}" 2>/dev/null || true
   [ ${#node_pids[@]} = 0 ] || wait "${node_pids[@]}" 2>/dev/null || true
   node_pids=()
+}
+
+# Kills all running nodes and deletes their data, so that the test can found another cluster.
+delete_cluster() {
+  kill_nodes
+  rm -rf "${folder:?}"/data[1-9]
 }
 
 fail() {
