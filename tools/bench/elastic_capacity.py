@@ -16,7 +16,6 @@ The file systems are tmpfs in a mount namespace of the script's own, which needs
 
 import argparse
 import contextlib
-import hashlib
 import math
 import os
 import pathlib
@@ -26,6 +25,7 @@ import sys
 import time
 from collections.abc import Iterable
 
+from lib.digests import digest_of, exported_digest
 from real_cluster import MB, Cluster, require, run_checks, say, temporary_folder, write_random_texts
 
 SIX_NODES = (6, "--shards", "12", "--replicas", "3")
@@ -42,19 +42,6 @@ RATE_SECONDS = 4
 # The progress of a move is reported once a second, so a measured rate is only this accurate.
 RATE_TOLERANCE = 1.5
 NAMESPACE_VARIABLE = "IN_MOUNT_NAMESPACE"
-
-
-def digest_of(lines: Iterable[bytes]) -> str:
-    """Returns a digest of N-Quads without blank nodes, which does not depend on their order."""
-    total = sum(int.from_bytes(hashlib.sha256(line).digest(), "big") for line in lines)
-    return f"{total % (1 << 256):064x}"[:16]
-
-
-def exported_digest(cluster: Cluster, node: int) -> str:
-    headers = {"Accept": "application/n-quads"}
-    with cluster.request(node, "GET", "/store", headers=headers) as export:
-        require(export.status == 200, f"the export at node {node} has the status {export.status}")
-        return digest_of(export)
 
 
 def megabytes(sizes: Iterable[int]) -> str:

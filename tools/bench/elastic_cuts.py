@@ -25,7 +25,7 @@ import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
 
-from elastic_growth import FOUNDERS, GROW_PATH, LOAD_GRAPH, PROGRAM_VARIABLES, digest, unpack_archive
+from lib.releases import FOUNDERS, GROW_PATH, LOAD_GRAPH, PROGRAM_VARIABLES, digest, unpack_archive
 from real_cluster import HOST, REQUEST_SECONDS, UPDATE_HEADERS, ZONES, Cluster, Json
 from real_cluster import await_quiet, basic_login, require, run_checks, say
 

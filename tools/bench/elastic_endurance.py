@@ -20,8 +20,8 @@ import sys
 import threading
 import time
 
-from distributed_queries import STAR, load_items
-from elastic_capacity import exported_digest
+from lib.digests import exported_digest
+from lib.six_nodes import STAR, load_items
 from real_cluster import (
     CONNECTION_ERRORS,
     MB,

@@ -21,7 +21,6 @@ import argparse
 import concurrent.futures
 import contextlib
 import fcntl
-import hashlib
 import itertools
 import json
 import os
@@ -34,14 +33,13 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable
 from typing import BinaryIO
 
-from real_cluster import CONNECTION_ERRORS, HOST, QUERY_HEADERS, UPDATE_HEADERS, WAIT_SECONDS
+from lib.releases import FOUNDERS, GROW_PATH, LOAD_GRAPH, PROGRAM_VARIABLES, RecordCheck
+from lib.releases import digest, repeat_in_session, unpack_archive
+from real_cluster import CONNECTION_ERRORS, QUERY_HEADERS, UPDATE_HEADERS, WAIT_SECONDS
 from real_cluster import Answer, Cluster, Failure, basic_login, require, run_checks, say
 
-FOUNDERS = (1, 2, 3)
-PROGRAM_VARIABLES = {"cc73618": "QUADRAFT_RELEASED", "eacbf9c": "QUADRAFT_RELEASED_WITH_SHARDS"}
 ARCHIVES = ["cc73618/killed", "eacbf9c/accounts", "eacbf9c/shards-clean", "eacbf9c/shards-killed"]
 # The line that a node logs at each step. HEIR stands for the group that inherits the first shard.
 STEPS = {
@@ -52,17 +50,12 @@ STEPS = {
     "move": r"placement: move \d+ of shard \d+ .*begins",
     "removal": r"shard \d+ has left this node",
 }
-LOAD_GRAPH = "<urn:under-load>"
-GROW_PATH = "/cluster/grow?replicas=3"
 JSON_HEADERS = {"Content-Type": "application/json"}
 WRITERS = 3
 RUNS_MAX = 4
 WRITER_PAUSE_SECONDS = 0.02
 LOG_POLL_SECONDS = 0.02
 LOG_READ_BYTES = 1 << 16
-
-# Checks that a node still has the accounts and the sessions of the folders.
-RecordCheck = Callable[[int], None]
 
 
 class CrashingCluster(Cluster):
@@ -217,52 +210,6 @@ class Writers:
             require(found == acknowledged, f"node {node} has {found}, not {acknowledged}")
 
 
-def digest(cluster: Cluster, node: int) -> str:
-    """Returns a hash of the canonical dataset without the writers' graph."""
-    export = cluster.text(node, "GET", "/store", headers={"Accept": "application/n-quads"})
-    kept = (line for line in export.split("\n") if not line.endswith(f"{LOAD_GRAPH} ."))
-    dump = cluster.folder / "dump.nq"
-    dump.write_text("\n".join(kept))
-    canonical = cluster.run("convert", str(dump), "--to", "canonical") + "\n"
-    return hashlib.sha256(canonical.encode()).hexdigest()[:8]
-
-
-def repeat_in_session(cluster: Cluster, node: int, session: str, number: int, update: str) -> None:
-    headers = UPDATE_HEADERS | {"Quadraft-Session": session, "Quadraft-Sequence": str(number)}
-    answer = cluster.call(node, "POST", "/sparql", update, headers)
-    require(answer.outcome == "repeated", f"node {node} has forgotten an old update: {answer}")
-
-
-def unpack_archive(cluster: Cluster, archives: pathlib.Path, name: str) -> RecordCheck:
-    base = archives / name
-    subprocess.run(["tar", "-C", cluster.folder, "-xf", f"{base}.tar.zst"], check=True)
-    if base.with_suffix(".login").exists():
-        cluster.login = base.with_suffix(".login").read_text().strip()
-    for node in FOUNDERS:
-        cluster.flags[node] = cluster.peer_flags(FOUNDERS)
-        cluster.start(node)
-    cluster.wait_until_ready()
-
-    def check(node: int) -> None:
-        if not base.with_suffix(".answers").exists():
-            session = (base.parent / "session").read_text().strip()
-            repeat_in_session(cluster, node, session, 5, (base.parent / "update.ru").read_text())
-            return
-        # The first shard has a new group now, and the shards report their sizes with a delay.
-        requests = cluster.folder / "answers"
-        requests.write_text(base.with_suffix(".answers").read_text().replace('"group": 1, ', ""))
-        command = [archives / "answers", requests, f"http://{HOST}:{cluster.http_ports[node]}"]
-
-        def answers_alike() -> bool:
-            done = subprocess.run(command, capture_output=True, text=True, check=False)
-            require(done.returncode == 0, done.stdout + done.stderr)
-            return True
-
-        cluster.wait_for(f"node {node} answers as the release did", answers_alike)
-
-    return check
-
-
 def fill_with_release(cluster: Cluster, shards: int) -> RecordCheck:
     cluster.found(len(FOUNDERS), "--shards", str(shards))
     triples = " ".join(f"<urn:s:{number}> <urn:p> {number}, [] ." for number in range(200))
@@ -333,7 +280,7 @@ def run_once(
     variable = PROGRAM_VARIABLES[commit]
     released = os.environ.get(variable, "")
     if not released and "TEST_TMPDIR" in os.environ and os.environ.get("CI") != "true":
-        say("SKIPPED: the released program is missing; tools/test builds it with tools/released")
+        say("SKIPPED: the released program is missing; tools/test --all builds it with tools/released")
         return []
     require(os.access(released, os.X_OK), f"set {variable}=$(tools/released {commit})")
     begun = time.monotonic()

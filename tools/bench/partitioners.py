@@ -11,8 +11,8 @@ import argparse
 import contextlib
 import sys
 
-from distributed_queries import ASKED_NODE, found_without_moves
-from distributed_suites import QUIET_SECONDS_MAX, generate, measure, queries_of
+from lib.six_nodes import ASKED_NODE, found_without_moves
+from lib.suites import QUIET_SECONDS_MAX, generate, measure, queries_of
 from peers.answers import difference
 from real_cluster import Cluster, await_quiet, require, run_checks, say, temporary_folder
 

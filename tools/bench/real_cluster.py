@@ -1,4 +1,4 @@
-"""Starts clusters of real nodes on loopback, for the scripts that check elastic clusters.
+"""Starts clusters of real nodes on loopback, for the scripts of this folder.
 
     with contextlib.ExitStack() as stack:
         cluster = Cluster(stack, "bazel-bin/tools/quadraft")
@@ -96,7 +96,7 @@ def free_ports(count: int) -> list[int]:
 
 
 def temporary_folder(stack: contextlib.ExitStack) -> pathlib.Path:
-    parent = os.environ.get("TEST_TMPDIR")
+    parent = os.environ.get("TEST_TMPDIR") or os.environ.get("QUADRAFT_BENCH_DIR")
     return pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir=parent)))
 
 
@@ -208,6 +208,20 @@ class Cluster:
             self.flags[node] = [*self.peer_flags(founders), *flags]
             if "--replicas" in flags:
                 self.flags[node] += ["--zone", ZONES[(node - 1) % len(ZONES)]]
+            self.start(node)
+        self.wait_until_ready()
+
+    def found_variant(self, shards: str) -> None:
+        """Starts the smallest cluster of the test's variant (node/testing/node_tests.bzl).
+
+        That is one node, or an elastic cluster in which node 1 holds no shard and node 2 holds all.
+        """
+        if os.environ.get("QUADRAFT_TEST_PLACEMENT") != "elastic":
+            self.found(1, "--shards", shards)
+            return
+        for node, weight in ((1, "0"), (2, "100")):
+            self.flags[node] = [*self.peer_flags((1, 2)), "--shards", shards]
+            self.flags[node] += ["--replicas", "1", "--weight", weight]
             self.start(node)
         self.wait_until_ready()
 

@@ -13,29 +13,23 @@ import argparse
 import base64
 import contextlib
 import dataclasses
-import http.client
-import json
-import pathlib
 import random
 import re
 import socket
-import subprocess
 import sys
-import tempfile
 import threading
 import time
-import urllib.parse
 
-HOST = "127.0.0.1"
+from real_cluster import HOST, Cluster, Failure, require, run_checks
+
 NODES = (1, 2, 3)
 MIB = 1 << 20
 READ_BYTES = 64 << 10
 # A link may make up for this much time that the proxy lost waiting for the processor.
 CATCH_UP_SECONDS = 0.01
-READY_SECONDS = 60
 # Nodes move leaders that have led for ten seconds, and they check that every five.
 SETTLE_SECONDS = 17
-REQUEST_SECONDS = 300
+TRIPLE_HEADERS = {"Content-Type": "application/n-triples"}
 
 
 class Proxy:
@@ -77,76 +71,40 @@ class Proxy:
                     self.forwarded_bytes += len(data)
 
 
-def free_ports(count: int) -> list[int]:
-    with contextlib.ExitStack() as stack:
-        servers = [stack.enter_context(socket.create_server((HOST, 0))) for _ in range(count)]
-        return [server.getsockname()[1] for server in servers]
-
-
-class Cluster:
-    """Three nodes behind proxies. Closing `stack` stops them and removes their folders."""
+class SlowCluster(Cluster):
+    """Three nodes behind proxies."""
 
     def __init__(self, stack: contextlib.ExitStack, options: argparse.Namespace, shards: int) -> None:
-        self.folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        ports = free_ports(2 * len(NODES))
-        self.http_ports = dict(zip(NODES, ports))
+        super().__init__(stack, options.quadraft[0], len(NODES))
         self.proxies = {
             node: Proxy(port, options.mbit * 1e6 / 8, options.buffer_kib << 10)
-            for node, port in zip(NODES, ports[len(NODES) :])
+            for node, port in self.peer_ports.items()
         }
         peers = ",".join(f"{node}={HOST}:{proxy.port}" for node, proxy in self.proxies.items())
         for node, proxy in self.proxies.items():
             stack.callback(proxy.listener.close)
-            program = options.quadraft[(node - 1) % len(options.quadraft)]
-            command = [program, "start", "--node", str(node), "--shards", str(shards)]
-            command += ["--peers", peers, "--bind", f"{HOST}:{proxy.target_port}"]
-            command += ["--http", f"{HOST}:{self.http_ports[node]}"]
-            command += ["--data", str(self.folder / str(node))]
-            log = stack.enter_context(open(self.folder / f"log{node}", "wb"))
-            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-            stack.callback(process.wait)
-            stack.callback(process.kill)
-
-    def call(self, node: int, path: str, triples: bytes | None = None) -> tuple[int, str]:
-        connection = http.client.HTTPConnection(HOST, self.http_ports[node], timeout=REQUEST_SECONDS)
-        with contextlib.closing(connection):
-            if triples is None:
-                connection.request("GET", path)
-            else:
-                connection.request("POST", path, triples, {"Content-Type": "application/n-triples"})
-            response = connection.getresponse()
-            return response.status, response.read().decode()
-
-    def logs(self) -> str:
-        return "".join((self.folder / f"log{node}").read_text() for node in NODES)
+            self.program = options.quadraft[(node - 1) % len(options.quadraft)]
+            self.flags[node] = ["--shards", str(shards), "--peers", peers]
+            self.flags[node] += ["--bind", f"{HOST}:{proxy.target_port}"]
+            self.start(node)
 
     def terms(self) -> dict[tuple[int, int], int]:
         """Returns the leader of each pair of group and term that has had one."""
-        found = re.findall(r"group (\d+): node (\d+) leads term (\d+)", self.logs())
+        logs = "".join(self.log(node).read_text() for node in NODES)
+        found = re.findall(r"group (\d+): node (\d+) leads term (\d+)", logs)
         return {(int(group), int(term)): int(node) for group, node, term in found}
 
     def follower(self) -> int:
-        leader = json.loads(self.call(NODES[0], "/shards")[1])[0].get("leader")
+        leader = self.get(NODES[0], "/shards")[0].get("leader")
         return next(node for node in NODES if node != leader)
 
     def forwarded_bytes(self) -> int:
         return sum(proxy.forwarded_bytes for proxy in self.proxies.values())
 
     def count(self, node: int) -> int | None:
-        query = urllib.parse.urlencode({"query": "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }"})
-        status, body = self.call(node, f"/sparql?{query}")
-        if status != 200:
-            return None
-        return int(json.loads(body)["results"]["bindings"][0]["n"]["value"])
-
-    def wait_until_ready(self) -> None:
-        deadline = time.monotonic() + READY_SECONDS
-        while time.monotonic() < deadline:
-            with contextlib.suppress(OSError):
-                if all(self.count(node) == 0 for node in NODES):
-                    return
-            time.sleep(0.2)
-        sys.exit(f"The nodes were not ready within {READY_SECONDS} s. Their logs:\n{self.logs()}")
+        with contextlib.suppress(Failure):
+            return int(self.select(node, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }")[0][0])
+        return None
 
 
 @dataclasses.dataclass
@@ -172,19 +130,20 @@ def make_triples(options: argparse.Namespace) -> list[bytes]:
 
 def measure(options: argparse.Namespace, shards: int, lines: list[bytes]) -> Result:
     with contextlib.ExitStack() as stack:
-        cluster = Cluster(stack, options, shards)
+        cluster = SlowCluster(stack, options, shards)
         cluster.wait_until_ready()
         time.sleep(SETTLE_SECONDS)
-        node, body = cluster.follower(), b"".join(lines)
+        node, body = cluster.follower(), b"".join(lines).decode()
         terms, forwarded, begun = len(cluster.terms()), cluster.forwarded_bytes(), time.monotonic()
-        status, answer = cluster.call(node, f"/store?default&timeout={options.timeout_ms}", body)
+        path = f"/store?default&timeout={options.timeout_ms}"
+        answer = cluster.call(node, "POST", path, body, TRIPLE_HEADERS)
         seconds = time.monotonic() - begun
-        if status != 204:
-            print(answer, file=sys.stderr)
+        if answer.status != 204:
+            print(answer.text, file=sys.stderr)
         # A query waits until its node has the update, so all bytes have crossed after these.
         counts = [cluster.count(node) for node in NODES]
         return Result(
-            status=status,
+            status=answer.status,
             seconds=seconds,
             elections=len(cluster.terms()) - terms,
             forwarded_bytes=cluster.forwarded_bytes() - forwarded,
@@ -207,7 +166,7 @@ def parse_options() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def main() -> int:
+def main() -> None:
     options = parse_options()
     lines = make_triples(options)
     print(f"{options.mib} MiB in {len(lines)} triples over links of {options.mbit:g} Mbit/s")
@@ -221,8 +180,8 @@ def main() -> int:
             flush=True,
         )
         succeeded &= result.status == 204 and result.complete
-    return 0 if succeeded else 1
+    require(succeeded, "an update has failed, or a node lacks its quads")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(run_checks(main))

@@ -183,7 +183,7 @@ def main() -> None:
         data = cluster.folder / "tpch.nt"
         convert = [options.generate, "tpch", "--tables", str(folder), "--out", str(data)]
         require(subprocess.run(convert, check=False).returncode == 0, "the conversion failed")
-        cluster.found(1, "--shards", options.shards)
+        cluster.found_variant(options.shards)
         cluster.load(data)
         wrong = []
         for name, note, text, expected in cases:
