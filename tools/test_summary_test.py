@@ -10,7 +10,7 @@ import unittest
 SUMMARY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "test_summary")
 
 
-def summarize(tests, bazel_exit_code=0, ci=""):
+def summarize(tests, bazel_exit_code=0, ci="", more=()):
     """`tests` maps a label to its status and log; a status of None means that it did not build."""
     with tempfile.TemporaryDirectory() as folder:
         events = []
@@ -25,7 +25,7 @@ def summarize(tests, bazel_exit_code=0, ci=""):
             events.append({"id": {"testSummary": {"label": label}}, "testSummary": {"overallStatus": status}})
         with open(f"{folder}/events", "w") as file:
             file.writelines(json.dumps(event) + "\n" for event in events)
-        done = subprocess.run([SUMMARY, f"{folder}/events", str(bazel_exit_code)], capture_output=True, text=True, env={"CI": ci})
+        done = subprocess.run([SUMMARY, f"{folder}/events", str(bazel_exit_code), *more], capture_output=True, text=True, env={"CI": ci})
     return done.returncode, [line for line in done.stdout.splitlines() if not line.startswith("slowest")]
 
 
@@ -44,6 +44,13 @@ class SummaryTest(unittest.TestCase):
     def test_missing_server_fails_in_ci(self):
         self.assertEqual(summarize(TESTS, ci="true"), (1, ["failed: //a:server: there is no slapd", "skipped: //a:suite: no W3C tests",
                                                            "1 passed, 1 failed, 1 skipped"]))
+
+    def test_missing_release_is_skipped_also_in_ci(self):
+        self.assertEqual(summarize({"//a:upgrade": ("PASSED", "UNAVAILABLE: no release\n")}, ci="true"),
+                         (0, ["skipped: //a:upgrade: no release", "0 passed, 0 failed, 1 skipped"]))
+
+    def test_checks_outside_of_bazel_count(self):
+        self.assertEqual(summarize({}, more=["--check", "good=0", "--check", "bad=1"]), (1, ["failed: bad", "1 passed, 1 failed, 0 skipped"]))
 
     def test_failed_and_unbuilt_tests_fail(self):
         self.assertEqual(summarize({"//a:red": ("FAILED", ""), "//a:unbuilt": (None, "")}, 3),

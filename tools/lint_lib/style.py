@@ -20,9 +20,12 @@ sys.path.append(os.path.join(os.path.dirname(os.path.realpath(__file__)), "../..
 import join_sources  # noqa: E402
 
 SINCE = "cc73618"  # The first released commit.
+NEWEST_RELEASE = "3195bf9c"  # All of its files passed these checks.
+CONFIGURATION = (".clang-format", ".clang-tidy")
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 CLANG_TIDY = "clang-tidy-22"
 UNIT_SOURCES_MAX = 16
+SMALL_GROUP_SOURCES_MAX = 3
 LINE = re.compile(r'#line 1 "(.*)"')
 # A source with an entry point cannot share a unit with another one.
 CHECKED_ALONE = re.compile(rb"^(int main\(|extern \"C\" int LLVMFuzzer|BENCHMARK_MAIN)", re.MULTILINE)
@@ -47,6 +50,19 @@ def added_files(root: str) -> list[str]:
     moved = moved_files(root)
     new = set(now.stdout.splitlines()) - {moved.get(path, path) for path in old.stdout.splitlines()}
     return sorted(f for f in new if f.endswith((".h", ".cc")) and os.path.isfile(os.path.join(root, f)))
+
+
+def changed_since_release(root: str, files: list[str]) -> list[str]:
+    """Returns those of `files` that differ from the newest release, or all if the checks have changed since."""
+    def git(*arguments: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(["git", "-c", f"safe.directory={root}", "-C", root, *arguments], capture_output=True, text=True, check=False)
+
+    differing = git("diff", "--name-only", "--no-renames", NEWEST_RELEASE)
+    changed = set(differing.stdout.splitlines()) | set(git("ls-files", "--others", "--exclude-standard").stdout.splitlines())
+    same_tool = f'CLANG_TIDY = "{CLANG_TIDY}"' in git("show", f"{NEWEST_RELEASE}:tools/lint_lib/style.py").stdout
+    if differing.returncode != 0 or not same_tool or changed.intersection(CONFIGURATION):
+        return files
+    return [path for path in files if path in changed]
 
 
 def badly_formatted(root: str, files: list[str]) -> list[str]:
@@ -92,6 +108,15 @@ def is_test(path: str) -> bool:
     return path.endswith("_test.cc")
 
 
+def join_small_groups(groups: dict[tuple[str, bool], list[str]]) -> list[list[str]]:
+    """Joins the folders with few sources that lie in the same top-level folder. Tests stay apart."""
+    joined: dict[tuple[str, bool], list[str]] = {}
+    for (folder, tests), paths in groups.items():
+        small = sum(path.endswith(".cc") for path in paths) <= SMALL_GROUP_SOURCES_MAX
+        joined.setdefault((folder.split("/")[0] + "/*" if small else folder, tests), []).extend(paths)
+    return list(joined.values())
+
+
 def plan_units(root: str, files: list[str]) -> list[Unit]:
     """Groups the files of each folder, with its tests apart. Every file is in exactly one unit.
 
@@ -104,7 +129,7 @@ def plan_units(root: str, files: list[str]) -> list[Unit]:
             units.append(Unit(sources=[path]))
         else:
             groups.setdefault((os.path.dirname(path), is_test(path)), []).append(path)
-    for paths in groups.values():
+    for paths in join_small_groups(groups):
         sources = [path for path in paths if path.endswith(".cc")]
         count = max(1, math.ceil(len(sources) / UNIT_SOURCES_MAX))
         parts = [Unit(sources[i * len(sources) // count:(i + 1) * len(sources) // count]) for i in range(count)]
@@ -172,14 +197,16 @@ def tidy(root: str, files: list[str]) -> list[str]:
             return [said for said in pool.map(look, plan_units(root, files)) if said]
 
 
-def check(root: str, wanted) -> int:
+def check(root: str, wanted, only_changed: bool = False) -> int:
     """Prints what is wrong with new files for which wanted(path) holds; how many those are."""
     files = [path for path in added_files(root) if wanted(path)]
+    if only_changed:
+        files = changed_since_release(root, files)
     unformatted = badly_formatted(root, files)
     for path in unformatted:
         print(f"{path}:1: not formatted: clang-format -i {path} [format]")
     found = tidy(root, files)
     for text in found:
         print(f"{text}\nclang-tidy finds the above [tidy]")
-    print(f"style: {len(files)} files are newer than {SINCE}")
+    print(f"style: {len(files)} files are newer than {SINCE}" + (f" and were not checked in {NEWEST_RELEASE}" if only_changed else ""))
     return len(unformatted) + len(found)
