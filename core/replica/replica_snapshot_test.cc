@@ -243,5 +243,31 @@ TEST(ReplicaSnapshot, OlderMembersSendAndGetWholeSnapshots) {
   }
 }
 
+class OneLargeItem : public SnapshotReader {
+ public:
+  LogIndex index() const override { return LogIndex{9}; }
+  RaftTerm term() const override { return RaftTerm{1}; }
+  raft::AppliedConfiguration configuration() const override { return {}; }
+  StatusOr<std::string> NextChunk(size_t) override { return std::string(std::exchange(left_, 0), 'x'); }
+
+ private:
+  size_t left_ = 30u << 20;
+};
+
+TEST(ReplicaSnapshot, LargeChunkIsSentAgainOnlyAfterASlowLinkCouldHaveCarriedIt) {
+  const Options options;
+  const MonotonicTime start(seconds(1));
+  SnapshotSender sender(LogIndex{9}, RaftTerm{1}, /*stream=*/1, options, start);
+  sender.Start(std::make_unique<OneLargeItem>(), start);
+  std::vector<int64_t> sent_in_second;
+  for (MonotonicTime now = start; now < start + seconds(40); now += milliseconds(10)) {
+    ASSERT_FALSE(sender.stalled(now));
+    const auto chunk = sender.Next(now);
+    ASSERT_TRUE(chunk.ok());
+    if (chunk->has_value() && !(*chunk)->done) sent_in_second.push_back((now - start) / seconds(1));
+  }
+  EXPECT_EQ(sent_in_second, (std::vector<int64_t>{0, 30}));
+}
+
 }  // namespace
 }  // namespace quadraft::replica

@@ -18,6 +18,9 @@ constexpr int kRepliesBehindMax = 16;
 constexpr int kUnansweredChunksMax = 4;
 // A throttled stream shows that it lives this often within the receiver's idle timeout.
 constexpr int kKeepAlivesPerTimeout = 4;
+// One large item makes a chunk of its own size, which a slow link or a busy receiver may take at no
+// more than this rate. Sending it again before then would only delay it further.
+constexpr uint64_t kLargeChunkBytesPerSecondMin = 1u << 20;
 
 }  // namespace
 
@@ -80,6 +83,18 @@ StatusOr<raft::SnapshotChunk> SnapshotSender::ReadChunk() {
       .configuration = std::make_shared<const std::string>(std::move(configuration.payload))};
 }
 
+Duration SnapshotSender::TimeForLargeChunks() const {
+  uint64_t bytes = 0;
+  for (const raft::SnapshotChunk& chunk : window_) {
+    if (chunk.data->size() > kLargeChunkBytes) bytes += chunk.data->size();
+  }
+  return milliseconds(bytes * 1000 / kLargeChunkBytesPerSecondMin);
+}
+
+MonotonicTime SnapshotSender::resends_at() const {
+  return std::max(last_progress_, last_resend_) + options_.snapshot_resend_delay + TimeForLargeChunks();
+}
+
 // Time spent waiting for the throttle counts neither towards a stall nor towards a resend.
 bool SnapshotSender::Throttled(MonotonicTime now) {
   if (!pacer_.waiting()) return false;
@@ -113,7 +128,7 @@ StatusOr<std::optional<raft::SnapshotChunk>> SnapshotSender::Next(MonotonicTime 
     return Question();
   }
   if (resend_from_ == window_.size() && !window_.empty() &&
-      now >= std::max(last_progress_, last_resend_) + options_.snapshot_resend_delay) {
+      now >= resends_at()) {
     resend_from_ = 0;
     last_resend_ = now;
     SIM_SOMETIMES(true, "snapshot-resent");
@@ -155,7 +170,7 @@ bool SnapshotSender::OnReply(const raft::SnapshotReply& reply, MonotonicTime now
   if (progress) {
     last_progress_ = now;
     replies_behind_ = unanswered_ = 0;
-  } else if (now >= last_resend_ + kResendEcho) {
+  } else if (now >= last_resend_ + kResendEcho + TimeForLargeChunks()) {
     resend_from_ = 0;
     last_resend_ = now;
   }
@@ -168,7 +183,7 @@ MonotonicTime SnapshotSender::next_deadline() const {
   if (reader_ == nullptr) return std::min(next_send_, given_up);
   const bool may_read = !end_read_ && window_.size() < options_.snapshot_window_chunks;
   if (resend_from_ < window_.size() || may_read) return std::min(next_send_, next_news_);
-  return std::min(std::max(last_progress_, last_resend_) + options_.snapshot_resend_delay, given_up);
+  return std::min(resends_at(), given_up);
 }
 
 SnapshotReceiver::SnapshotReceiver(const raft::ReceivedChunk& first,

@@ -32,6 +32,8 @@ struct SnapshotOrder {
   uint64_t number = 0;
 };
 inline constexpr Duration kOrderNewsInterval = milliseconds(500);  // So often the leader hears how it goes.
+// A chunk is larger than this only if a single item is, such as a very long literal.
+inline constexpr size_t kLargeChunkBytes = 2u << 20;
 
 class SnapshotSender {
  public:
@@ -65,7 +67,9 @@ class SnapshotSender {
   Duration stall_timeout() const {
     return ordered() ? options_.snapshot_order_timeout : options_.snapshot_stall_timeout;
   }
-  MonotonicTime stalls_at() const { return std::max(last_progress_, excused_at_) + stall_timeout(); }
+  MonotonicTime stalls_at() const { return std::max(last_progress_, excused_at_) + stall_timeout() + TimeForLargeChunks(); }
+  MonotonicTime resends_at() const;
+  Duration TimeForLargeChunks() const;
   bool Throttled(MonotonicTime now);
   std::optional<raft::SnapshotChunk> KeepAlive(MonotonicTime now);
   raft::SnapshotChunk Question();
