@@ -5,14 +5,17 @@
 
 #include "core/base/default_shards.h"
 #include "core/base/mutant.h"
+#include "core/replica/identity.h"
 #include "net/http/percent.h"
 #include "node/auth/browser_login.h"
 #include "node/auth/first_admin.h"
 #include "node/auth/role_limits.h"
 #include "node/backup/increments.h"
+#include "node/cluster/cluster_identity.h"
 #include "node/cluster/compaction.h"
 #include "node/cluster/joining.h"
 #include "node/cluster/members.h"
+#include "node/cluster/newcomers.h"
 #include "node/cluster/settings_comparison.h"
 #include "node/cluster/shard_agreement.h"
 #include "node/http/handlers.h"
@@ -56,6 +59,16 @@ raft::NodeSet NodesToGreet(NodeId self, const raft::Configuration& members, cons
   return nodes;
 }
 
+// Once the founders have admitted each other, the folder says who they are. With other flags, a
+// founder whose log is still empty would found a second cluster.
+StatusOr<std::vector<NodeId>> FoundersOf(Disk& disk, const NodeOptions& options) {
+  QR_ASSIGN_OR_RETURN(const auto identity, replica::ReadIdentity(disk, options.replica.identity_path));
+  if (!identity || !identity->admitted || identity->founders.size() <= 1 || !identity->founders.contains(options.id)) return options.voters;
+  std::vector<NodeId> founders;
+  for (const auto& [node, contact] : identity->founders) founders.push_back(node);
+  return founders;
+}
+
 }  // namespace
 
 Status Node::Start() {
@@ -63,6 +76,7 @@ Status Node::Start() {
   options_.log.on_synced = [this](Duration took) { metrics_.sync_seconds.Observe(took); };
   if (options_.traces.collector) tracer_ = std::make_shared<trace::Tracer>(env_.clock(), env_.random("trace"), options_.traces.sampled_ppm);
   http_ = std::make_unique<http::HttpServer>(env_, options_.http);
+  AnnounceClusterId(env_, options_.cluster_name);
   const bool asks = options_.voters.empty() && (options_.shards == 0 || options_.placement.replicas > 0) && Storage::IsNew(env_.disk());
   return asks && !QR_MUTANT("joiner-assumes-one-shard") ? AwaitCluster() : StartMember();
 }
@@ -70,6 +84,7 @@ Status Node::Start() {
 Status Node::AwaitCluster() {
   ConnectPeers({});
   joining_ = std::make_unique<Joining>(env_, options_.id, *rpc_);
+  AnswerAsNewcomer(*rpc_, options_.replica.wire_version);
   QR_RETURN_IF_ERROR(Listen());
   env_.Log(LogLevel::kInfo, StrCat("node ", options_.id, " listens at ", http::UrlOf(http_->address()),
                                    " and waits until `quadraft member add` names it"));
@@ -186,6 +201,7 @@ Status Node::OpenReplicas() {
   options_.replica.address = options_.peer_address;
   options_.replica.on_fatal = [this](const Status& status) { Fatal(status); };
   options_.replica.on_timer = [this](Duration late) { metrics_.loop_delay_seconds.Observe(late); };
+  QR_ASSIGN_OR_RETURN(options_.voters, FoundersOf(env_.disk(), options_));
   replicas_ = std::make_unique<replica::ReplicaHost>(env_, options_.id, storage_->log(), options_.replica);
   for (const GroupId group : storage_->groups()) {
     // LocalReplicas adds the shards of an elastic cluster.
@@ -243,6 +259,7 @@ Status Node::MakeResources() {
 Status Node::MakeClusterParts() {
   snapshots_ = std::make_unique<ReadSnapshots>(env_, *shards_, cross_shard_snapshots_.get());
   metadata_ = std::make_unique<ClusterMetadata>(env_, options_.id, shards_->system(), *replicas_, *rpc_, tasks_);
+  identity_ = std::make_unique<ClusterIdentity>(env_, options_.cluster_name, shards_->system().state(), *replicas_, tasks_);
   QR_RETURN_IF_ERROR(MakeAccounts());
   // No program before the one with records knows several shards, and none before this one an elastic cluster.
   const uint32_t least = storage_->elastic() ? replica::kWireVersionElastic : shards_->several() ? replica::kWireVersionRecords : 0;
@@ -284,6 +301,8 @@ void Node::MakeServices() {
                                                             .resources = resources_,
                                                             .sessions_known = options_.sessions.known});
   members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get(), options_.peer_address);
+  newcomers_ = std::make_unique<Newcomers>(env_, options_.id, options_.replica.wire_version, *replicas_, *identity_, *rpc_, tasks_);
+  members_->CheckWith([this](const MembersRequest& request) { return newcomers_->Check(request); });
   placement_->TakeOver(*members_);
 }
 
@@ -293,6 +312,7 @@ void Node::StartBackgroundWork() {
   }
   if (options_.formats_before_upgrade < replica::kWireVersion && !storage_->is_witness()) tasks_.Spawn(upgrade_->FinalizeIfNew());
   replicas_->Start();
+  identity_->Follow();
   placement_->Start();
   comparison_->Compare();
   disk_guard_->Start();

@@ -187,6 +187,8 @@ class Node {
   std::unique_ptr<class Handlers> handlers_;
   std::unique_ptr<class Routes> routes_;
   std::unique_ptr<http::HttpServer> http_;
+  std::unique_ptr<class ClusterIdentity> identity_;
+  std::unique_ptr<class Newcomers> newcomers_;
   TaskScope tasks_;
 };
 

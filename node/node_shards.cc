@@ -1,4 +1,5 @@
 // The part of Node that wires its shards, its transactions and its placement.
+#include "node/cluster/cluster_identity.h"
 #include "node/node.h"
 #include "node/placement/local_replicas.h"
 
@@ -99,6 +100,7 @@ void Node::FollowFormats() {
   shards_->system().OnChange([this, &system, seen = system.records().summary()]() mutable {
     if (std::exchange(seen, system.records().summary()) == system.records().summary()) return;
     upgrade_->Follow();
+    identity_->Follow();
     ConfigureStates();
     placement_->OnRecordsChanged();
   });

@@ -73,6 +73,7 @@ of all: --scenario NAME (run: register; mutants: where each is hunted; else any:
         --seconds S (of faults)   --mutant NAME ...   --fault NAME ...   --set SETTING=NUMBER ...: in place of what is drawn
         --scenario cuts: the seeds take all workloads in turn, on elastic clusters whose shards split, merge and move
         --scenario recovery: a shard loses its majority under load, and an operator recovers it
+        --scenario slips: an operator adds a node of another cluster, restores an older folder, and changes flags
         --short: the seed draws a short tape, as explore does
 exit: 0 all is well, 1 a violation (or a planted bug that lives), 2 bad usage
 )";
@@ -316,7 +317,7 @@ int SwarmCommand(const Flags& flags) {
   PrintCounts("faults", total.faults);
   PrintCounts("points", total.points);
   PrintCounts("marks", total.marks);
-  const bool elastic = flags.run.scenario == kRecoveryScenario || DrawTape(ForSeed(flags.run, flags.first)).settings.IsElastic();
+  const bool elastic = !HasTape(flags.run.scenario) || DrawTape(ForSeed(flags.run, flags.first)).settings.IsElastic();
   const std::vector<std::string_view> never = NeverFired(total, elastic);
   if (flags.require_all_faults) {
     const auto kinds = std::ranges::count_if(FaultTable(), [&](const FaultRow& row) { return AppliesTo(row, elastic); });

@@ -116,6 +116,16 @@ class Network {
 
   // How many accepted streams a server may hold at a time, so that files and other nodes always find room beside them.
   virtual size_t accepted_streams_max() const { return std::numeric_limits<size_t>::max(); }
+
+  // From now on this node takes no message from a peer that has another id, and sends it none. An
+  // empty id, on either side, matches every id.
+  virtual void SetClusterId(std::string_view id) {}
+
+  // Returns why messages do not reach `peer` now, as far as the network has noticed. Unavailable
+  // means that the connection has ended and no new one is up. FailedPrecondition means that the
+  // receiver has refused it, because it is another node or belongs to another cluster. OK does not
+  // mean that messages arrive.
+  virtual Status CheckPeer(NodeId peer) const { return OkStatus(); }
 };
 inline constexpr size_t kPeerQueueBytesMax = 256u << 20;
 

@@ -21,14 +21,15 @@ uint32_t FrameChecksum(const char* header, std::string_view payload) {
 StatusOr<Hello> DecodeHello(std::string_view payload) {
   Hello hello;
   uint64_t from, to;
-  std::string_view cluster, address;
+  std::string_view cluster, address, cluster_id;
   if (!GetFixed(&payload, &from) || !GetFixed(&payload, &to) ||
       !GetLengthPrefixed(&payload, &cluster)) {
     return DataLoss("malformed hello");
   }
   // An older program says no address; what follows it belongs to later versions.
   if (!payload.empty() && !GetLengthPrefixed(&payload, &address)) return DataLoss("malformed hello");
-  return Hello{NodeId(from), NodeId(to), std::string(cluster), std::string(address)};
+  if (!payload.empty() && !GetLengthPrefixed(&payload, &cluster_id)) return DataLoss("malformed hello");
+  return Hello{NodeId(from), NodeId(to), std::string(cluster), std::string(address), std::string(cluster_id)};
 }
 
 }  // namespace
@@ -52,6 +53,7 @@ std::string EncodeHello(const Hello& hello) {
   PutFixed<uint64_t>(&payload, hello.to.value());
   PutLengthPrefixed(&payload, hello.cluster);
   PutLengthPrefixed(&payload, hello.address);
+  if (!hello.cluster_id.empty()) PutLengthPrefixed(&payload, hello.cluster_id);
   std::string out;
   AppendFrame(&out, kHelloChannel, false, payload);
   return out;

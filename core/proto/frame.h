@@ -36,7 +36,13 @@ struct Hello {
   NodeId to;
   std::string cluster;
   std::string address;  // Where `from` listens for messages; empty: not said (an older program, or it does not listen).
+  // This is empty if the sender does not know its cluster's id, or is an older program.
+  std::string cluster_id;
 };
+// A receiver that refuses a hello answers with one of these bytes before it closes the connection.
+// It sends nothing else, ever.
+inline constexpr char kRefusedOtherCluster = 'C', kRefusedOtherNode = 'N';
+
 std::string EncodeHello(const Hello& hello);  // The whole frame.
 
 // Takes bytes as they come and gives whole messages.

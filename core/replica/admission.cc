@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/base/strings.h"
+#include "core/env/replace_file.h"
 #include "core/replica/codec.h"
 
 namespace quadraft::replica {
@@ -17,14 +18,33 @@ Admission::Admission(Env& env, NodeId self, std::string path, std::string addres
       address_(std::move(address)),
       version_(version) {}
 
-Status Admission::Save() {
+std::string Admission::Directory() const {
   const size_t slash = path_.rfind('/');
-  const std::string directory = slash == std::string::npos ? "" : path_.substr(0, slash);
-  return WriteIdentity(env_.disk(), directory, path_, identity_);
+  return slash == std::string::npos ? "" : path_.substr(0, slash);
+}
+
+std::string Admission::OutdatedPath() const { return StrCat(Directory(), Directory().empty() ? "" : "/", kOutdatedFile); }
+
+std::string Admission::ReplaceAdvice() const {
+  return StrCat("so it must not go on under its number. Start a node with --join under a new number and with an empty folder, then: "
+                "quadraft member replace ", self_, " NEW HOST:PORT");
+}
+
+Status Admission::Save() { return WriteIdentity(env_.disk(), Directory(), path_, identity_); }
+
+Status Admission::MarkOutdated(NodeId by) {
+  const std::string why = StrCat("node ", by, " has seen node ", self_, " with a longer log than this one: its folder is an older copy, "
+                                 "and lacks what it had promised since, ", ReplaceAdvice());
+  // If this fails, the peers notice the same at the next start.
+  if (!path_.empty()) ReplaceFile(env_.disk(), Directory(), OutdatedPath(), why + "\n").status().IgnoreError();
+  return DataLoss(why);
 }
 
 Status Admission::Open(bool used) {
   if (path_.empty()) return OkStatus();
+  if (env_.disk().Exists(OutdatedPath())) {
+    return DataLoss(OutdatedPath(), ": the other nodes have found that this folder is an older copy, which lacks what the node had promised");
+  }
   QR_ASSIGN_OR_RETURN(std::optional<Identity> known, ReadIdentity(env_.disk(), path_));
   if (known) {
     identity_ = *std::move(known);
@@ -93,13 +113,24 @@ uint64_t Admission::DiskOf(NodeId node) const {
   return known == identity_.founders.end() ? 0 : known->second.disk;
 }
 
-void Admission::Tell(NodeId to, uint64_t known, bool ask) {
+proto::RaftBatch Admission::Introduction() const {
   proto::RaftBatch batch;
   if (version_ > kWireVersionMin) batch.set_version(version_);
   batch.set_disk(identity_.disk);
   batch.set_shards(shards_);
-  batch.mutable_introduction()->set_ask(ask);
   batch.mutable_introduction()->set_address(address_);
+  return batch;
+}
+
+void Admission::TellOutdated(NodeId to, uint64_t incarnation) {
+  proto::RaftBatch batch = Introduction();
+  batch.mutable_introduction()->set_outdated_incarnation(incarnation);
+  env_.network().Send(to, Channel::kRaft, batch.SerializeAsString());
+}
+
+void Admission::Tell(NodeId to, uint64_t known, bool ask) {
+  proto::RaftBatch batch = Introduction();
+  batch.mutable_introduction()->set_ask(ask);
   batch.mutable_introduction()->set_known_disk(known);
   env_.network().Send(to, Channel::kRaft, batch.SerializeAsString());
 }
@@ -136,9 +167,7 @@ Status Admission::OnIntroduction(NodeId from, uint64_t disk,
     SIM_SOMETIMES(true, "lost-disk-was-refused");
     return DataLoss("node ", from, " knows node ", self_,
                     " with another disk than this one: its folder was lost, emptied or exchanged, and what it had "
-                    "promised with it, so it must not go on under its number. Start a node with --join under a new "
-                    "number and with an empty folder, then: quadraft member replace ",
-                    self_, " NEW HOST:PORT");
+                    "promised with it, ", ReplaceAdvice());
   }
   if (!waiting()) {
     if (introduction.ask()) Tell(from, known);

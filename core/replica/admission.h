@@ -30,6 +30,10 @@
 
 namespace quadraft::replica {
 
+// This file lies beside the identity of a folder that the peers have found to be an older copy.
+// It keeps the node from starting, because its log would soon have grown past the evidence.
+inline constexpr std::string_view kOutdatedFile = "outdated";
+
 class Admission {
  public:
   static constexpr Duration kAskInterval = milliseconds(200);
@@ -40,7 +44,7 @@ class Admission {
   Admission(Env& env, NodeId self, std::string path, std::string address, uint32_t version);
 
   // Reads the identity, or draws one. `used`: the folder is of a node that took part before there
-  // were identities, and goes on.
+  // were identities, and goes on. DataLoss: the folder has kOutdatedFile.
   Status Open(bool used);
   // FailedPrecondition: the folder is another node's, by what it holds: its own word, or the disks that a group knows its members by. Else
   // it is this node's from now on.
@@ -65,8 +69,18 @@ class Admission {
                         uint64_t known);
   // Tells `to` by which disk it is known here.
   void Tell(NodeId to, uint64_t known, bool ask = false);
+  // Tells `to` that its life `incarnation` began with an older copy of its folder.
+  void TellOutdated(NodeId to, uint64_t incarnation);
+  // Marks the folder as an older copy, as `by` has found, and returns the error to stop with.
+  Status MarkOutdated(NodeId by);
+  // Returns true if this node has founded its cluster, or needs no admission.
+  bool admitted() const { return path_.empty() || identity_.admitted; }
 
  private:
+  std::string Directory() const;
+  std::string OutdatedPath() const;
+  std::string ReplaceAdvice() const;
+  proto::RaftBatch Introduction() const;
   Status Save();
   Status BelongsTo(std::string_view owner) const;
   Status Register(NodeId from, uint64_t disk, const std::string& address);

@@ -333,6 +333,8 @@ void Outbox::Close(NodeId to, Batch& batch) {
     batch.proto.set_incarnation(head.incarnation);
     batch.proto.set_beat_us(static_cast<uint32_t>(head.beat / microseconds(1)));
     batch.proto.set_relies(head.relies);
+    batch.proto.set_log_start(head.log_start);
+    batch.proto.set_log_position(head.log_position);
     if (version_ >= kWireVersionLease) {
       batch.proto.set_priority_plus_one(head.priority + 1);
       batch.proto.set_leads(head.leads);

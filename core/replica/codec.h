@@ -70,7 +70,7 @@ inline constexpr uint32_t kWireVersionPlaces = 13;
 inline constexpr uint32_t kWireVersionRecords = 14;
 inline constexpr uint32_t kWireVersionElastic = 15;
 inline constexpr uint32_t kWireVersion = 15;
-// Of the last program that was released: what one of it wrote, and can read.
+// The version of the first release, whose formats a cluster writes until it is finalized.
 inline constexpr uint32_t kWireVersionReleased = 12;
 // Added to the kind of an entry whose payload is compressed.
 inline constexpr uint32_t kCompressedKind = 0x80;
@@ -85,6 +85,9 @@ struct BatchHead {
   bool relies = false;  // It wants the like.
   uint32_t priority = raft::kPriorityDefault;
   uint32_t leads = 0;  // So many groups.
+  // The durable positions of the sender's log at its start and now. A receiver reads them from the
+  // batch itself (rollback_watch.h).
+  uint64_t log_start = 0, log_position = 0;
 };
 
 class Outbox {

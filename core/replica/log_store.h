@@ -92,6 +92,10 @@ class LogStore {
 
   // `done` runs on the loop, later, in order of the calls.
   virtual void Sync(absl::AnyInvocable<void(Status)> done) = 0;
+
+  // Returns a number that grows with what is durable, and that no restart or repair lowers. Zero
+  // means that the store has none, or is empty.
+  virtual uint64_t durable_position() const { return 0; }
 };
 
 }  // namespace quadraft::replica

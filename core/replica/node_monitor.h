@@ -59,6 +59,7 @@ class NodeMonitor : public raft::PeerHealth {
   // longest election timeout before they replace it as the leader of any group.
   void ExpectLongTurns(MonotonicTime until) { long_turns_until_ = until; }
 
+  uint64_t incarnation() const { return incarnation_; }
   void SetNow(MonotonicTime now) { now_ = now; }  // For Of.
   void SetLeads(uint32_t groups) { leads_ = groups; }
   raft::Health Of(NodeId node) const override;

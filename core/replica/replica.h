@@ -218,6 +218,8 @@ class Replica {
   bool MembersSpeak(uint32_t version) const;
   bool AllSpeak(uint32_t version) const { return version <= shared_.formats && MembersSpeak(version); }
 
+  // Everything that was committed before this time is applied here. It is zero before the first read.
+  MonotonicTime fresh_at() const { return fresh_at_; }
   bool caught_up() const { return caught_up_; }  // See GroupStatus::caught_up.
   void SetWithhold(raft::Raft::Withhold what) { raft_.SetWithhold(what); }
 

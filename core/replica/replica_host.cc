@@ -31,11 +31,12 @@ ReplicaHost::ReplicaHost(Env& env, NodeId self, LogStore& log, Options options)
               .monitor = NodeMonitor(options_.raft, options_.wire_version,
                                      env.random("replica/incarnation").Next() | 1),
               .outbox = Outbox(std::clamp(options_.wire_version, kWireVersionMin, kWireVersion),
-                               [this](NodeId to) { return shared_.monitor.Head(to); },
+                               [this](NodeId to) { return HeadTo(to); },
                                [this](NodeId to) { return VersionOf(to); }),
               .version_of = [this](NodeId to) { return VersionOf(to); }},
       admission_(env, self, options_.identity_path, options_.address, options_.wire_version),
-      alive_(std::make_shared<bool>(true)) {
+      alive_(std::make_shared<bool>(true)),
+      log_start_(log.durable_position()) {
   shared_.outbox.set_shards(options_.shards);
   admission_.set_shards(options_.shards);
 }
@@ -93,8 +94,29 @@ uint64_t ReplicaHost::DiskOf(NodeId node) const {
   return admission_.DiskOf(node);
 }
 
+BatchHead ReplicaHost::HeadTo(NodeId to) {
+  BatchHead head = shared_.monitor.Head(to);
+  head.log_start = log_start_;
+  head.log_position = shared_.log.durable_position();
+  return head;
+}
+
+// The batch is in scratch_.
+bool ReplicaHost::AdmitsBatch(NodeId from) {
+  if (options_.admits_peer && !options_.admits_peer(from, scratch_.disk(), scratch_.shards())) return false;
+  if (!rollbacks_.IsOutdated(from, scratch_)) return true;
+  admission_.TellOutdated(from, scratch_.incarnation());
+  return false;
+}
+
 void ReplicaHost::OnIntroduction(NodeId from) {
   const bool waited = waiting();
+  if (const uint64_t outdated = scratch_.introduction().outdated_incarnation(); outdated != 0) {
+    // Any other number means a late batch of an earlier life.
+    if (outdated != shared_.monitor.incarnation()) return;
+    shared_.Fail(admission_.MarkOutdated(from));
+    return ReportFault();
+  }
   shared_.Fail(admission_.OnIntroduction(from, scratch_.disk(), scratch_.introduction(), DiskOf(from)));
   if (!shared_.fault.ok()) return ReportFault();
   if (!waited || waiting()) return;
@@ -359,7 +381,7 @@ void ReplicaHost::OnBatch(NodeId from, std::string_view bytes) {
   bool routine = replicas_.size() > 1;
   std::optional<bool> verdict;
   const auto admitted = [&] {  // Once the batch is parsed.
-    if (!verdict) verdict = !options_.admits_peer || options_.admits_peer(from, scratch_.disk(), scratch_.shards());
+    if (!verdict) verdict = AdmitsBatch(from);
     return *verdict;
   };
   const Status status = DecodeBatch(
@@ -399,8 +421,9 @@ bool ReplicaHost::Receive(GroupId group, raft::Message message, MonotonicTime no
     return replica->raft().role() == raft::Role::kLeader;
   }
   // On a full disk both are as if they were lost on the way: their sender sends them again.
-  const bool is_chunk = std::holds_alternative<raft::SnapshotChunk>(message.body);
-  if (is_chunk && RoomOn(shared_.env.disk()) == DiskRoom::kNone) return false;
+  const auto* const chunk = std::get_if<raft::SnapshotChunk>(&message.body);
+  if (chunk != nullptr && RoomOn(shared_.env.disk()) == DiskRoom::kNone) return false;
+  if (chunk != nullptr && chunk->data != nullptr && chunk->data->size() > kLargeChunkBytes) ExpectLongTurns();
   auto* const append = std::get_if<raft::Append>(&message.body);
   if (append != nullptr && !append->entries.empty() && !room_.On(shared_.env.disk(), now)) append->entries.clear();
   const auto is_piece = [](const raft::Entry& entry) { return entry.kind == raft::EntryKind::kPiece; };

@@ -36,6 +36,7 @@
 #include "core/replica/log_store.h"
 #include "core/replica/options.h"
 #include "core/replica/replica.h"
+#include "core/replica/rollback_watch.h"
 #include "core/replica/state_machine.h"
 #include "core/replica/throttle.h"
 
@@ -171,6 +172,9 @@ class ReplicaHost {
   // when FollowedTerm returned `term` on the follower.
   std::optional<LogIndex> CommitConfirmedBy(GroupId group, NodeId follower, RaftTerm term) const;
 
+  // Returns true if ReadStale with that bound would neither wait nor ask the leader again.
+  bool IsFresh(GroupId group, Duration bound) const;
+
   // The newest wire version whose formats may be written. An older program can take the place of this one until they are.
   void AllowFormats(uint32_t version) {
     shared_.formats = version;
@@ -218,6 +222,8 @@ class ReplicaHost {
   raft::Configuration Founding(const std::vector<NodeId>& voters) const;
   uint64_t DiskOf(NodeId node) const;
   uint32_t VersionOf(NodeId node) const;
+  BatchHead HeadTo(NodeId to);
+  bool AdmitsBatch(NodeId from);
   void OnIntroduction(NodeId from);
   void AskAdmission();
   void StartSync();
@@ -309,6 +315,9 @@ class ReplicaHost {
   std::vector<NodeId> silent_, beats_;        // Of one tick of the monitor; kept for their memory.
   std::shared_ptr<bool>
       alive_;  // False once stopped: late callbacks of the world find nobody home.
+  RollbackWatch rollbacks_;
+  const uint64_t log_start_;  // The log's durable position when this life began.
+  bool has_history_ = false;  // The folder had a log or a state when it was opened.
 };
 
 }  // namespace quadraft::replica

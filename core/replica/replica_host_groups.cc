@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/mutant.h"
 #include "core/base/strings.h"
 #include "core/replica/replica_host.h"
 
@@ -37,7 +38,8 @@ Status ReplicaHost::OpenFolder(bool has_state) {
   if (folder_open_) return OkStatus();
   folder_open_ = true;
   recovered_ = shared_.log.TakeRecovered();
-  QR_RETURN_IF_ERROR(admission_.Open(!recovered_.empty() || has_state));
+  has_history_ = !recovered_.empty() || has_state;
+  QR_RETURN_IF_ERROR(admission_.Open(has_history_));
   shared_.disk = admission_.disk();
   shared_.outbox.set_disk(admission_.disk());
   return OkStatus();
@@ -66,6 +68,9 @@ Status ReplicaHost::AddGroup(GroupId group, std::vector<NodeId> voters,
   }
   QR_RETURN_IF_ERROR(PrepareToAdd(group, *state_machine));
   raft::Configuration founding;
+  // A node that has joined is no founder, whatever it is started with now.
+  if (has_history_ && !admission_.admitted() && !QR_MUTANT("flags-outrank-the-folder"))
+    voters.clear();
   if (!voters.empty()) {
     QR_RETURN_IF_ERROR(admission_.Found(voters));
     if (waiting()) {

@@ -1,4 +1,4 @@
-// ReplicaHost: confirms a leadership by a follower's request, without a round of heartbeats.
+// ReplicaHost: what can be confirmed for a read without a round of heartbeats.
 #include <optional>
 
 #include "core/base/mutant.h"
@@ -24,6 +24,12 @@ std::optional<LogIndex> ReplicaHost::CommitConfirmedBy(GroupId group, NodeId fol
   if (raft.configuration().QuorumValue(confirms) == 0 && !QR_MUTANT("pair-counts-as-quorum"))
     return std::nullopt;
   return raft.commit();
+}
+
+// Half of the bound leaves more than any drift of the clock.
+bool ReplicaHost::IsFresh(GroupId group, Duration bound) const {
+  const MonotonicTime fresh_at = At(group).fresh_at();
+  return fresh_at != MonotonicTime{} && shared_.env.clock().Now() - fresh_at <= bound / 2;
 }
 
 }  // namespace quadraft::replica

@@ -101,6 +101,8 @@ class EpollEnv : public Env, private Network {
   void Connect(std::string_view address, ConnectHandler done) override;
   bool StartTls(std::unique_ptr<Stream> plain, ConnectHandler done) override;
   size_t accepted_streams_max() const override;
+  void SetClusterId(std::string_view id) override { mesh_->SetClusterId(id); }
+  Status CheckPeer(NodeId peer) const override { return mesh_->CheckPeer(peer); }
 
   EpollOptions options_;
   const uint64_t seed_;

@@ -323,6 +323,38 @@ struct Newcomer {
   bool heard = false;
 };
 
+TEST(PeerMesh, NodeOfAnotherClusterIsRefusedAndDoesNotReplaceOurOwn) {
+  MeshFixture f;
+  f.env->network().SetClusterId("ours");
+  Newcomer own(f, 2);
+  ASSERT_TRUE(own.Answered());
+  auto stranger = *EpollEnv::Create({.node = NodeId(2),
+                                     .cluster = "c",
+                                     .peers = {{NodeId(1), f.env->peer_address()}},
+                                     .peer_listen = "127.0.0.1:0",
+                                     .log_sink = [](LogLevel, std::string_view) {}});
+  stranger->network().SetClusterId("theirs");
+  stranger->network().Send(NodeId(1), Channel::kRpc, "strange");
+  EXPECT_TRUE(own.RunBoth([&] {
+    stranger->RunOnce(Duration(0));
+    return !stranger->network().CheckPeer(NodeId(1)).ok();
+  }));
+  EXPECT_EQ(stranger->network().CheckPeer(NodeId(1)), FailedPrecondition("it belongs to another cluster"));
+  EXPECT_EQ(f.got, "from 2");
+  own.got.clear();
+  f.env->network().Send(NodeId(2), Channel::kRpc, "answer");
+  EXPECT_TRUE(own.Answered());
+}
+
+TEST(PeerMesh, NoticesThatAPeerHasEnded) {
+  MeshFixture f;
+  Newcomer peer(f, 2);
+  ASSERT_TRUE(peer.Answered());
+  EXPECT_TRUE(f.env->network().CheckPeer(NodeId(2)).ok());
+  peer.env = nullptr;
+  EXPECT_TRUE(RunUntil(*f.env, [&] { return absl::IsUnavailable(f.env->network().CheckPeer(NodeId(2))); }));
+}
+
 TEST(PeerMesh, WhoConnectsSaysWhereItListens) {
   MeshFixture f;
   Newcomer nobody_named(f, 9);

@@ -48,6 +48,8 @@ class PeerMesh::Link {
     }
   }
 
+  Status Check() const { return failing_ ? failure_ : OkStatus(); }
+
  private:
   enum class State { kIdle, kConnecting, kUp, kPausing };
 
@@ -75,13 +77,28 @@ class PeerMesh::Link {
     state_ = State::kUp;
     up_since_ = mesh_.env_.clock().Now();
     stream_ = *std::move(stream);
-    stream_->SetHandlers({.on_data = [](std::string_view) {},  // Nothing is said on the way back.
+    stream_->SetHandlers({.on_data = [this](std::string_view refusal) { OnRefusal(refusal); },
                           .on_close = [this](Status status) { OnClose(std::move(status)); },
                           .on_drain = [this] { Pump(); }});
-    stream_->Write(EncodeHello({mesh_.options_.self, peer_, mesh_.options_.cluster, mesh_.own_address_}));
+    stream_->Write(mesh_.HelloTo(peer_));
+    if (absl::IsFailedPrecondition(failure_)) {
+      // A peer that has refused this node counts as connected only once it lets the connection be.
+      timer_ = mesh_.loop_.RunAfter(kReconnectPauseMax, [this] { NoteConnected(); });
+    } else {
+      NoteConnected();
+    }
+    Pump();
+  }
+
+  void NoteConnected() {
     if (failing_) mesh_.env_.Log(LogLevel::kInfo, StrCat("peer ", peer_, " (", address_, "): connected"));
     failing_ = false;
-    Pump();
+    failure_ = OkStatus();
+  }
+
+  void OnRefusal(std::string_view bytes) {
+    if (bytes.starts_with(proto::kRefusedOtherCluster)) refusal_ = FailedPrecondition("it belongs to another cluster");
+    if (bytes.starts_with(proto::kRefusedOtherNode)) refusal_ = FailedPrecondition("the node at that address has another number");
   }
 
   void Pump() {
@@ -105,8 +122,11 @@ class PeerMesh::Link {
   }
 
   void Pause(const Status& why) {
-    if (!failing_) {  // Once per outage.
-      mesh_.env_.Log(LogLevel::kWarning, StrCat("peer ", peer_, " (", address_, "): ", Message(why)));
+    mesh_.loop_.Cancel(timer_);
+    const bool newly_refused = !refusal_.ok() && refusal_ != failure_;
+    failure_ = refusal_.ok() ? Unavailable(why.message()) : std::exchange(refusal_, OkStatus());
+    if (!failing_ || newly_refused) {  // Once per outage.
+      mesh_.env_.Log(LogLevel::kWarning, StrCat("peer ", peer_, " (", address_, "): ", Message(failure_)));
     }
     failing_ = true;
     if (mesh_.options_.tls != nullptr && mesh_.options_.tls->plain_too()) plain_ = !plain_;
@@ -130,6 +150,8 @@ class PeerMesh::Link {
   MonotonicTime up_since_;
   Duration pause_ = kReconnectPauseMin;
   bool failing_ = false;
+  // `failure_` says why the last connection failed, and `refusal_` what the peer has sent on this one.
+  Status failure_, refusal_;
   bool plain_ = false;  // The next try is without TLS: the last one with it failed, and it may be.
   bool pump_posted_ = false;
   TimerId timer_;
@@ -152,6 +174,7 @@ class PeerMesh::Inbound : public FrameReader {
   ~Inbound() override { mesh_.loop_.Cancel(timer_); }
 
   NodeId from() const { return from_; }
+  const std::string& cluster_id() const { return cluster_id_; }
   void End() {
     ended_ = true;
     mesh_.RemoveInbound(id_);
@@ -162,14 +185,22 @@ class PeerMesh::Inbound : public FrameReader {
     mesh_.loop_.Cancel(timer_);
     const MeshOptions& options = mesh_.options_;
     if (hello.cluster != options.cluster) {
+      refusal_ = proto::kRefusedOtherCluster;
       return Refuse(StrCat("it belongs to cluster '", hello.cluster, "', we to '", options.cluster, "'"));
     }
+    // This comes before Meet, or the stranger would take the place of our own node of that number.
+    if (mesh_.IsOtherCluster(hello.cluster_id)) {
+      refusal_ = proto::kRefusedOtherCluster;
+      return Refuse(StrCat("node ", hello.from, " belongs to another cluster of the same name"));
+    }
+    cluster_id_ = hello.cluster_id;
     const bool greets = hello.to == NodeId{};  // It does not know who we are: see Greet.
     if (greets && hello.from == options.self) {
       End();
       return OkStatus();
     }
     if (hello.to != options.self && !greets) {
+      refusal_ = proto::kRefusedOtherNode;
       return Refuse(StrCat("it wants node ", hello.to, ", we are ", options.self));
     }
     // Where the node is known to be, not where this one says: else a certificate for one host would do for all.
@@ -208,13 +239,20 @@ class PeerMesh::Inbound : public FrameReader {
     if (absl::IsDataLoss(status)) ++mesh_.stats_.bad_frames;
     mesh_.env_.Log(LogLevel::kWarning, StrCat("closed a peer connection from ", stream_->peer(),
                                               ": ", Message(status)));
-    End();
+    if (refusal_ == 0) return End();
+    // Closing with unread data would reset the connection, and the peer might miss the refusal.
+    ended_ = true;
+    stream_->Write(std::string(1, refusal_));
+    stream_->CloseWhenSent();
+    timer_ = mesh_.loop_.RunAfter(kHelloTimeout, [this] { End(); });
   }
 
   PeerMesh& mesh_;
   const uint64_t id_;
   std::unique_ptr<Stream> stream_;
   NodeId from_;
+  std::string cluster_id_;
+  char refusal_ = 0;
   bool ended_ = false;
   TimerId timer_;
 };
@@ -287,10 +325,28 @@ void PeerMesh::Greet(std::string_view address) {
                                    });
                                  },
                              .on_drain = [] {}});
-        stream->Write(EncodeHello({options_.self, NodeId{}, options_.cluster, own_address_}));
+        stream->Write(HelloTo(NodeId{}));
         stream->CloseWhenSent();
       },
       kPeerTuning, options_.tls);
+}
+
+std::string PeerMesh::HelloTo(NodeId peer) const {
+  return EncodeHello({options_.self, peer, options_.cluster, own_address_, cluster_id_});
+}
+
+bool PeerMesh::IsOtherCluster(std::string_view id) const { return !id.empty() && !cluster_id_.empty() && id != cluster_id_; }
+
+void PeerMesh::SetClusterId(std::string_view id) {
+  cluster_id_ = id;
+  for (auto& [number, inbound] : inbound_) {
+    if (IsOtherCluster(inbound->cluster_id())) inbound->End();
+  }
+}
+
+Status PeerMesh::CheckPeer(NodeId peer) const {
+  const auto link = links_.find(peer);
+  return link == links_.end() ? OkStatus() : link->second->Check();
 }
 
 void PeerMesh::Send(NodeId to, Channel channel, std::string payload) {

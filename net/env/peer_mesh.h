@@ -70,6 +70,10 @@ class PeerMesh {
   // found without a number. The mesh does not wait for it, and a failure is no news.
   void Greet(std::string_view address);
 
+  // These two are those of Network.
+  void SetClusterId(std::string_view id);
+  Status CheckPeer(NodeId peer) const;
+
   void Send(NodeId to, Channel channel, std::string payload);
   void OnMessage(Channel channel, Network::MessageHandler handler);
   const MeshStats& stats() const { return stats_; }
@@ -79,6 +83,8 @@ class PeerMesh {
   class Inbound;
 
   Status CheckCertificate(const Stream& stream, NodeId node, std::string_view address) const;
+  bool IsOtherCluster(std::string_view id) const;
+  std::string HelloTo(NodeId peer) const;
   bool Meet(const proto::Hello& hello);  // False: a stranger.
   void Accept(std::unique_ptr<Stream> stream);
   void RemoveInbound(uint64_t id);
@@ -97,6 +103,7 @@ class PeerMesh {
   std::set<std::shared_ptr<Stream>> greetings_;  // On their way.
   std::unique_ptr<Listener> listener_;
   std::shared_ptr<PeerMesh*> alive_;  // For posted closures: null content when gone.
+  std::string cluster_id_;
 };
 
 }  // namespace quadraft::net

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/replica/admission.h"
 #include "core/replica/identity.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/txn/oracle.h"
@@ -304,6 +305,12 @@ Task<Status> QuorumLossRecovery::LeadSystemGroup(SystemRecoveryPlan plan) {
 
 Task<Status> QuorumLossRecovery::FoundCluster() {
   QR_CO_RETURN_IF_ERROR(CheckRecoverable());
+  // An older copy may found a new cluster, to which it has promised nothing.
+  const std::string outdated = StrCat("log/", replica::kOutdatedFile);
+  if (env_.disk().Exists(outdated)) {
+    QR_CO_RETURN_IF_ERROR(env_.disk().Remove(outdated));
+    QR_CO_RETURN_IF_ERROR(env_.disk().SyncDirectory("log"));
+  }
   for (const Group& group : groups_) {
     QR_CO_RETURN_IF_ERROR(BeginLogBehindState(group));
     QR_CO_RETURN_IF_ERROR(Append(group));

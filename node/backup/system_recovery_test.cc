@@ -75,12 +75,17 @@ class SystemRecoveryTest : public testing::Test {
     env.RunUntilIdle();
     EXPECT_TRUE(led.ok()) << ToString(led);
     disk.Restore(env.sim_disk().TakeImage());
+    name_ = plan->cluster_name;
     for (const NodeId node : survivors) cluster_.process(node).Start();
     cluster_.world().RunFor(seconds(8));
     return *plan;
   }
 
-  ElasticCluster cluster_{/*seed=*/1, {.nodes = 5, .shards = 1}};
+  // A recovery gives the survivors a new name.
+  std::string name_ = "quadraft";
+  ElasticCluster cluster_{/*seed=*/1,
+                          {.nodes = 5, .shards = 1},
+                          [this](NodeId, NodeOptions* options) { options->cluster_name = name_; }};
   placement::ShardRow row_;
   // The two nodes without a replica of the shard.
   std::vector<NodeId> others_;

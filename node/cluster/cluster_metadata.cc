@@ -80,9 +80,16 @@ Task<Status> ClusterMetadata::Serve(std::string payload, MonotonicTime deadline)
 }
 
 Task<Status> ClusterMetadata::Propose(std::string payload, MonotonicTime deadline) {
-  const auto changes = txn::DecodeRecordChanges(payload);
+  auto changes = txn::DecodeRecordChanges(payload);
   if (!changes.ok()) co_return changes.status();
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
+  // A repeated finalization must not replace the cluster's id, which nodes may have adopted.
+  const auto sets_id = [](const auto& change) { return change.name == kClusterRecord; };
+  if (std::ranges::any_of(*changes, sets_id)) {
+    QR_CO_RETURN_IF_ERROR(co_await shard_.WaitForRecords(deadline));
+    if (shard_.state().records().Find(kClusterRecord) != nullptr) std::erase_if(*changes, sets_id);
+    payload = txn::EncodeRecordChanges(*changes);
+  }
   QR_CO_RETURN_IF_ERROR(MayWrite(*changes));
   // Heads of audit logs, alerts, prefixes and the directory change nobody's rights.
   const bool of_rights = std::any_of(changes->begin(), changes->end(), [](const auto& change) {

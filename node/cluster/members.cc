@@ -145,17 +145,25 @@ Status Members::SettleAddresses(MembersRequest* request) const {
   return OkStatus();
 }
 
+Status Members::CheckAreNew(const std::vector<NodeId>& nodes) const {
+  for (const NodeId node : nodes) {
+    if (!replicas_.raft(group_).configuration().IsMember(node)) continue;
+    return FailedPrecondition("node ", node, " is a member already: nothing would change; update changes its address, demote "
+                              "makes a learner of a voter");
+  }
+  return OkStatus();
+}
+
 Task<Status> Members::Run(MembersRequest request, MonotonicTime deadline) {
   if (!replicas_.is_leader(group_) && delegate_.forwards && delegate_.forwards())
     co_return co_await delegate_.forward(std::move(request.query), deadline);
   if (!replicas_.is_leader(group_)) co_return NotLeading();
   if (request.transfer_to != NodeId{}) co_return co_await Transfer(request.transfer_to, deadline);
-  for (const NodeId node : request.added) {
-    if (!replicas_.raft(group_).configuration().IsMember(node)) continue;
-    co_return FailedPrecondition("node ", node, " is a member already: nothing would change; update changes its address, demote "
-                                 "makes a learner of a voter");
-  }
+  QR_CO_RETURN_IF_ERROR(CheckAreNew(request.added));
   QR_CO_RETURN_IF_ERROR(SettleAddresses(&request));
+  if (check_) QR_CO_RETURN_IF_ERROR(co_await check_(request));
+  // Another request may have added one of them during the check.
+  QR_CO_RETURN_IF_ERROR(CheckAreNew(request.added));
   if (delegate_.applies && delegate_.applies()) co_return co_await delegate_.run(std::move(request), deadline);
   co_return co_await Change(std::move(request.change), deadline);
 }

@@ -66,10 +66,15 @@ class Members {
   };
   void SetDelegate(Delegate delegate) { delegate_ = std::move(delegate); }
 
+  // The leader makes no change that `check` refuses (newcomers.h).
+  using Check = std::function<Task<Status>(const MembersRequest&)>;
+  void CheckWith(Check check) { check_ = std::move(check); }
+
  private:
   Task<Status> Change(raft::ConfigurationChange change, MonotonicTime deadline);
   Task<Status> Transfer(NodeId to, MonotonicTime deadline);
   Status NotLeading() const;
+  Status CheckAreNew(const std::vector<NodeId>& nodes) const;
   Status SettleAddresses(MembersRequest* request) const;
 
   Env& env_;
@@ -79,6 +84,7 @@ class Members {
   SameMembers* const same_;
   const std::string address_;
   Delegate delegate_;
+  Check check_;
 };
 
 }  // namespace quadraft::node

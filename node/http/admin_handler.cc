@@ -120,6 +120,7 @@ void AdminHandler::SettingsPage(http::Request request, http::ResponseWriter writ
 
 Task<void> AdminHandler::ChangeSetting(txn::RecordChange change, std::string accept,
                                        http::ResponseWriter writer) {
+  const bool of_auth = change.name == StrCat(kSettingRecords, "auth");
   std::vector<txn::RecordChange> changes;
   changes.push_back(std::move(change));
   const Status done = co_await parts_.metadata.Change(
@@ -128,6 +129,10 @@ Task<void> AdminHandler::ChangeSetting(txn::RecordChange change, std::string acc
     RespondError(writer, done, accept);
     co_return;
   }
+  // Other nodes may serve requests without a login until their leases end. A tenth more allows for
+  // the drift of this node's clock.
+  if (of_auth && parts_.access.required() && parts_.shards.stamped())
+    co_await Sleep(parts_.env.executor(), Shard::kOpenAccessLease * 11 / 10);
   RespondJson(writer, SettingsJson(parts_.settings.InForce()));
 }
 

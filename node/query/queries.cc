@@ -244,8 +244,9 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
   if (!snapshot.ok() && (local || !snapshots_.has_data())) co_return snapshot.status();
   if (!snapshot.ok()) co_return NotFreshEnough(freshness, snapshot.status());
   if (!local && env_.clock().Now() >= limits.deadline) co_return DeadlineExceeded("the query's time was over before it could begin");
+  if (by == nullptr) QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitOpenAccess(freshness, limits.deadline));
   if (by == nullptr && resources_.access->required()) {
-    co_return Status(absl::StatusCode::kUnauthenticated, "whoever asks has to log in: who is there?");  // This node had not heard of it.
+    co_return Status(absl::StatusCode::kUnauthenticated, "this request needs a login");  // This node had not heard of it.
   }
   if (by == nullptr) co_return std::move(snapshot->dataset);
   QR_CO_RETURN_IF_ERROR(co_await snapshots_.AwaitAccounts(request({})));

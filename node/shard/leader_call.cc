@@ -41,7 +41,8 @@ void LeaderCalls::Poll(WatchedCall& call) {
   if (!call.shard->retired() || call.if_retired == IfRetired::kEnd)
     call.deposed = call.shard->leader() != call.leader;
   if (!call.deposed) return;
-  if (call.grace > Duration(0)) {
+  // A former leader whose connection has ended will not answer.
+  if (call.grace > Duration(0) && env_.network().CheckPeer(call.leader).ok()) {
     call.grace -= Shard::kLeaderPollInterval;
     return;
   }

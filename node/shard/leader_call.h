@@ -1,6 +1,6 @@
 // Sends requests to the leader of a shard from another node. A dead leader cannot report its death,
 // so a call also ends when its receiver no longer leads and has not answered within the further
-// timeout `grace`.
+// timeout `grace`. That time is not granted to a receiver whose connection has ended.
 //
 //   LeaderCalls calls(env, rpc, tasks);
 //   StatusOr<std::string> answer =
@@ -50,7 +50,7 @@ class LeaderCalls {
   // Polls the leaders of all open calls with one timer, for as long as there are any.
   Task<void> Watch();
   // Ends the call if its receiver has lost the lead for too long.
-  static void Poll(WatchedCall& call);
+  void Poll(WatchedCall& call);
 
   Env& env_;
   RpcEndpoint& rpc_;

@@ -140,6 +140,15 @@ Task<Status> Shard::Freshen(MonotonicTime deadline) {
   co_return co_await Callback<Status>([&](auto done) { ReadBarrier(std::move(done), deadline); });
 }
 
+Task<Status> Shard::FreshenAccounts(bool has_login, MonotonicTime deadline, Duration staleness) {
+  if (has_login) co_return co_await Freshen(deadline);
+  const Duration bound = std::max(staleness, kOpenAccessLease);
+  if (replicas_.IsFresh(group_, bound) || QR_MUTANT("returning-node-needs-no-login"))
+    co_return OkStatus();
+  co_return co_await Callback<Status>(
+      [&](auto done) { ReadStale(bound, std::move(done), deadline); });
+}
+
 void Shard::ExpectUpdateOf(size_t bytes) {
   if (bytes > kLongTurnBytes) replicas_.ExpectLongTurns();
 }

@@ -156,6 +156,12 @@ class Shard {
   void ReadStale(Duration bound, replica::ReadCallback done, MonotonicTime deadline);
   // The coroutine form of ReadBarrier.
   Task<Status> Freshen(MonotonicTime deadline);
+  // A request on other shards calls this on the system shard before it is authorized. With a login
+  // it is Freshen. Without one, only the setting `auth` matters, and the state may be behind by
+  // kOpenAccessLease or by `staleness`, so that a cluster without logins needs no barrier for each
+  // request. In return, the change to `auth required` is acknowledged only after that lease.
+  Task<Status> FreshenAccounts(bool has_login, MonotonicTime deadline, Duration staleness = {});
+  static constexpr Duration kOpenAccessLease = seconds(2);
   // Call this before the node handles an update of `bytes`. If that may hold up the event loop, the
   // other nodes learn that they should not take this node's silence for its death.
   void ExpectUpdateOf(size_t bytes);

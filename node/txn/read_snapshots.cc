@@ -90,6 +90,14 @@ Task<Status> ReadSnapshots::AwaitAccounts(ReadRequest request) {
   co_return co_await AwaitSystemShard(request);
 }
 
+Task<Status> ReadSnapshots::AwaitOpenAccess(Freshness freshness, MonotonicTime deadline) {
+  using sparql::Consistency;
+  if (!shards_.stamped() || freshness.consistency == Consistency::kLocal) co_return OkStatus();
+  const Duration staleness =
+      freshness.consistency == Consistency::kBounded ? freshness.bound : Duration(0);
+  co_return co_await shards_.system().FreshenAccounts(/*has_login=*/false, deadline, staleness);
+}
+
 Task<Status> ReadSnapshots::AwaitSystemShard(const ReadRequest& request) {
   const auto wakeup = request.wakeup != nullptr ? request.wakeup : std::make_shared<Wakeup>(env_);
   const auto barrier = std::make_shared<std::optional<Status>>();

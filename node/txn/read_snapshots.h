@@ -68,6 +68,8 @@ class ReadSnapshots {
   // Waits until this node's accounts are no older than the data of a snapshot that Take has
   // returned for a request with the same freshness.
   Task<Status> AwaitAccounts(ReadRequest request);
+  // The same for a reader without a login, who only needs to know whether logins are required.
+  Task<Status> AwaitOpenAccess(Freshness freshness, MonotonicTime deadline);
 
   // Returns false if a caller need not compute the read set, and may pass an empty one.
   bool uses_read_set() const { return shards_.stamped() || shards_.awaits_directory(); }

@@ -92,8 +92,8 @@ Task<StatusOr<DatasetView>> CrossShardUpdate::Begin() {
         known_, co_await parts_.remote_shards.KnownAnswer(std::move(command), snapshot_->at));
   }
   // The accounts may have changed after the data of the snapshot were written.
-  if (update_.request->has_by())
-    QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(update_.deadline));
+  QR_CO_RETURN_IF_ERROR(
+      co_await parts_.shards.system().FreshenAccounts(update_.request->has_by(), update_.deadline));
   co_return snapshot_->dataset;
 }
 

@@ -8,8 +8,8 @@
 namespace quadraft::node {
 
 Task<StatusOr<DatasetView>> SessionChange::Begin() {
-  if (update_.request->has_by())
-    QR_CO_RETURN_IF_ERROR(co_await parts_.system.Freshen(update_.deadline));
+  QR_CO_RETURN_IF_ERROR(
+      co_await parts_.system.FreshenAccounts(update_.request->has_by(), update_.deadline));
   if (update_.request->session().kind() == proto::SessionRequest::REGISTER) {
     QR_CO_ASSIGN_OR_RETURN(number_, co_await parts_.oracle.AllocateUnique(update_.deadline));
   }

@@ -56,8 +56,8 @@ ShardUpdate::ShardUpdate(Parts parts, PendingUpdate& update)
 
 Task<StatusOr<DatasetView>> ShardUpdate::Begin() {
   QR_CO_ASSIGN_OR_RETURN(since_, co_await parts_.leader.Begin(update_.deadline));
-  if (update_.request->has_by())
-    QR_CO_RETURN_IF_ERROR(co_await parts_.system.Freshen(update_.deadline));
+  QR_CO_RETURN_IF_ERROR(
+      co_await parts_.system.FreshenAccounts(update_.request->has_by(), update_.deadline));
   if (!ReadsDataset(***update_.change)) co_return DatasetView();
   if (!parts_.shard.holds_data()) co_return Unavailable("the shard has left this node");
   co_return DatasetView::Of(parts_.shard.state());

@@ -29,6 +29,8 @@ class OperatorClient {
 
   // Whether the last request was answered with 200.
   bool succeeded() const { return response_->ok() && (*response_)->status == 200; }
+  // The status of the last answer, or zero if none came.
+  int status() const { return response_->ok() ? (*response_)->status : 0; }
   // The body of the last answer, or the reason why none came.
   std::string answer() const;
 

@@ -9,6 +9,7 @@
 #include "sim/explore/phases.h"
 #include "sim/explore/recovery_run.h"
 #include "sim/explore/short_tape.h"
+#include "sim/explore/slips_run.h"
 
 namespace quadraft::sim {
 namespace {
@@ -146,7 +147,23 @@ std::string Describe(const Tape& tape) {
   return out;
 }
 
+using Script = RunReport (*)(const RunOptions&);
+
+// Returns null for a scenario with a tape.
+Script ScriptOf(std::string_view scenario) {
+  constexpr std::pair<std::string_view, Script> kScripts[] = {
+      {kRecoveryScenario, RunRecoveryScenario},
+      {kSlipsScenario, RunSlipsScenario},
+  };
+  for (const auto& [name, script] : kScripts) {
+    if (name == scenario) return script;
+  }
+  return nullptr;
+}
+
 }  // namespace
+
+bool HasTape(std::string_view scenario) { return ScriptOf(scenario) == nullptr; }
 
 RunOptions ForSeed(RunOptions options, uint64_t seed) {
   options.seed = seed;
@@ -175,9 +192,9 @@ Status CheckOptions(const RunOptions& options) {
       return InvalidArgument("no mutant '", name, "'; `quadraft-sim list` names them");
     }
   }
-  if (options.scenario == kRecoveryScenario) {
+  if (!HasTape(options.scenario)) {
     if (options.nodes == 0 && options.seconds == 0 && options.settings.empty() && options.faults.empty()) return OkStatus();
-    return InvalidArgument("the scenario recovery draws everything from its seed: leave out --nodes, --seconds, --set and --fault");
+    return InvalidArgument("the scenario ", options.scenario, " draws everything from its seed: leave out --nodes, --seconds, --set and --fault");
   }
   if (FindScenario(ForSeed(options, 1).scenario) == nullptr) {
     return InvalidArgument("no scenario '", options.scenario, "'; `quadraft-sim list` names them");
@@ -220,7 +237,7 @@ Tape DrawTape(const RunOptions& options) {
 }
 
 RunReport RunScenario(const RunOptions& options) {
-  if (options.tape == nullptr && options.scenario == kRecoveryScenario) return RunRecoveryScenario(options);
+  if (const auto run = ScriptOf(options.scenario); run != nullptr && options.tape == nullptr) return run(options);
   const Tape tape = options.tape != nullptr ? *options.tape : DrawTape(options);
   SetActiveMutants(tape.mutants);
   PhasedRun run(tape, options);

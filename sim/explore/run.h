@@ -81,6 +81,10 @@ inline constexpr std::string_view kAnyScenario = "any";
 inline constexpr std::string_view kCutsScenario = "cuts";
 // A shard loses its majority and is recovered (recovery_run.h). Such a run has no tape.
 inline constexpr std::string_view kRecoveryScenario = "recovery";
+// An operator makes ordinary mistakes (slips_run.h). Such a run has no tape either.
+inline constexpr std::string_view kSlipsScenario = "slips";
+// Returns false for a scenario that follows a script of its own, and draws all else from its seed.
+bool HasTape(std::string_view scenario);
 RunOptions ForSeed(RunOptions options, uint64_t seed);
 
 // Adds "NAME=NUMBER" to the options' settings. InvalidArgument: it has another form.

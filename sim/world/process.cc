@@ -172,6 +172,7 @@ ProcessEnv::ProcessEnv(World* world, Process* process, uint64_t incarnation)
       seed_(Fingerprint64(process->name(), world->seed() ^ (incarnation * 0x9e3779b97f4a7c15u))),
       offload_random_(seed_, "sim/offload") {
   boot_ = seconds(Random(seed_, "sim/boot").Below(1'000'000));
+  process_->cluster_id_.clear();
 }
 
 Random& ProcessEnv::random(std::string_view name) {
@@ -237,6 +238,23 @@ void ProcessEnv::SetAddress(NodeId node, std::string_view address) {
   if (alive_) addresses_[node] = address;
 }
 
+void ProcessEnv::SetClusterId(std::string_view id) {
+  if (alive_) process_->cluster_id_ = id;
+}
+
+bool ProcessEnv::IsOfOtherCluster(const Process& peer) const {
+  const std::string& own = process_->cluster_id_;
+  return !own.empty() && !peer.cluster_id_.empty() && own != peer.cluster_id_;
+}
+
+// Nothing comes back over a cut link, not even the end of a connection.
+Status ProcessEnv::CheckPeer(NodeId peer) const {
+  if (world_->FindIndex(peer) < 0 || !world_->network().Reachable(peer, process_->id())) return OkStatus();
+  const Process& other = world_->process(peer);
+  if (!other.running()) return Unavailable("the peer ended the connection");
+  return Knows(other) && IsOfOtherCluster(other) ? FailedPrecondition("it belongs to another cluster") : OkStatus();
+}
+
 bool ProcessEnv::Knows(const Process& peer) const {
   if (peer.peer_address().empty()) return true;
   const auto known = addresses_.find(peer.id());
@@ -245,6 +263,7 @@ bool ProcessEnv::Knows(const Process& peer) const {
 
 // Who connects says where it listens.
 void ProcessEnv::HandleMessage(NodeId from, Channel channel, std::string_view payload) {
+  if (IsOfOtherCluster(world_->process(from))) return;
   if (const std::string& address = world_->process(from).peer_address(); !address.empty()) {
     std::string& known = addresses_[from];
     if (known != address) known = address;

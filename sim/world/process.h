@@ -159,6 +159,8 @@ class Process {
   bool calling_watchers_ = false;
   std::vector<Watchers::node_type> ended_watchers_;
   std::deque<std::string> log_;
+  // The id that the latest life gave its network. It still counts for messages on their way.
+  std::string cluster_id_;
 };
 
 // The Env of one incarnation of a process.
@@ -187,6 +189,8 @@ class ProcessEnv : public Env, public Clock, public Executor, public Network {
   StatusOr<std::unique_ptr<Listener>> Listen(std::string_view address,
                                              AcceptHandler on_accept) override;
   void Connect(std::string_view address, ConnectHandler done) override;
+  void SetClusterId(std::string_view id) override;
+  Status CheckPeer(NodeId peer) const override;
 
   bool Knows(const Process& peer) const;
 
@@ -196,6 +200,8 @@ class ProcessEnv : public Env, public Clock, public Executor, public Network {
   void Kill() { alive_ = false; }
 
  private:
+  bool IsOfOtherCluster(const Process& peer) const;
+
   World* world_;
   Process* process_;
   bool alive_ = true;

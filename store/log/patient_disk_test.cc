@@ -8,6 +8,7 @@
 #include "core/env/read_file.h"
 #include "core/env/replace_file.h"
 #include "sim/world/world.h"
+#include "store/log/write_ahead_log.h"
 
 namespace quadraft::store {
 namespace {
@@ -157,6 +158,27 @@ TEST_F(PatientDiskTest, MemoryHasABound) {
   const std::string much(kWaitingBytesMax / 4, 'x');
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(file->Append(much).ok());
   EXPECT_TRUE(absl::IsResourceExhausted(file->Append("y")));
+}
+
+TEST_F(PatientDiskTest, LogsDurablePositionExcludesWhatWaitsForSpace) {
+  const auto log = *WriteAheadLog::Open(writer->env, "log", {.segment_bytes = 4096});
+  const auto append = [&](uint64_t index) {
+    const raft::Entry entry{RaftTerm{1}, LogIndex{index}, raft::EntryKind::kNormal,
+                            std::make_shared<const std::string>(500, 'x')};
+    ASSERT_TRUE(log->Append(GroupId{1}, {&entry, 1}).ok());
+    log->Sync([](const Status&) {});
+    world.RunFor(seconds(1));
+  };
+  append(1);
+  const uint64_t before = log->durable_position();
+  EXPECT_GT(before, 0u);
+  LeaveOnly(0);
+  // These fill more than two segments.
+  for (uint64_t index = 2; index <= 21; ++index) append(index);
+  EXPECT_EQ(log->durable_position(), before);
+  MakeRoom();
+  world.RunFor(seconds(5));
+  EXPECT_GE(log->durable_position(), before + 20);
 }
 
 }  // namespace

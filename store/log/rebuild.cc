@@ -80,8 +80,11 @@ Status RebuildLog(Env& env, const std::string& directory, const std::string& dam
   QR_ASSIGN_OR_RETURN(ReadPromisesResult promised, Promised(env, directory, damage, before));
   QR_ASSIGN_OR_RETURN(const HighWater mark, ReadHighWater(env.disk(), directory));
   const uint64_t number = std::max(newest_segment, mark.segment) + 1;
+  // The peers may know of later records than the high water does, and would take a log that ends
+  // below those for an older copy. No segment has 2^32 records, so this is above all of them.
+  const uint64_t above_all = number << 32;
   Segment segment({.number = number,
-                   .first_sequence = std::max(before.last_sequence, mark.sequence) + 1,
+                   .first_sequence = std::max({before.last_sequence, mark.sequence, above_all}) + 1,
                    .oldest_needed = number});
   std::string kept;
   for (const auto& [group, promise] : promised.promises) {

@@ -291,6 +291,7 @@ void WriteAheadLog::FinishWritten(const Status& status, const HighWater& end) {
   SIM_SOMETIMES(!status.ok(), "log-sync-failed");
   if (!status.ok()) Fail(Annotate(status, StrCat("syncing ", Path(current_))));
   if (failed_.ok()) {
+    confirmed_ = end.sequence;
     if (end.sequence > synced_) {
       synced_ = QR_MUTANT("sync-covers-later-writes") ? last_sequence_ : end.sequence;
       durable_ = end;

@@ -86,6 +86,7 @@ class WriteAheadLog : public replica::LogStore {
   }
   StatusOr<bool> RemoveBefore(uint64_t segment) override;
   void Sync(absl::AnyInvocable<void(Status)> done) override;
+  uint64_t durable_position() const override { return confirmed_; }
 
   struct Stats {
     uint64_t oldest_segment = 0, current_segment = 0;
@@ -155,6 +156,9 @@ class WriteAheadLog : public replica::LogStore {
   bool trim_again_ = false;  // More was given up while that trim record was not yet durable.
 
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  // The last sequence for which a Sync has called back. `synced_` may be ahead of the disk, because
+  // the end of a segment counts as synced while it still waits for space.
+  uint64_t confirmed_ = last_sequence_;
 };
 
 }  // namespace quadraft::store

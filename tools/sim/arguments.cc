@@ -94,7 +94,7 @@ StatusOr<Duration> ParseTime(std::string_view text) {
 StatusOr<Tape> SeedOrTape(const std::string& word, RunOptions run) {
   const StatusOr<uint64_t> seed = ParseCount(word);
   if (seed.ok()) {
-    if (run.scenario == kRecoveryScenario) return InvalidArgument("the scenario recovery has no tape: use `run` or `swarm`");
+    if (!HasTape(run.scenario)) return InvalidArgument("the scenario ", run.scenario, " has no tape: use `run` or `swarm`");
     return DrawTape(ForSeed(std::move(run), *seed));
   }
   QR_ASSIGN_OR_RETURN(const std::string text, ReadWhole(word));
