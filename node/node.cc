@@ -174,6 +174,8 @@ Status Node::OpenStorage() {
   if (founds_elastic) shards = (shards == 0 ? kDefaultElasticShards : shards) | kFoundedElastic;
   // A node that joins without asking its cluster cannot know whether an older program must follow it.
   const bool dense_if_new = !options_.voters.empty() || joins_dense_ || options_.formats_before_upgrade >= kFormatsWithDenseLayout;
+  // A store whose quads are all still in the log is empty, and would become dense without a conversion.
+  if (!options_.conversion.enabled && !Storage::IsNew(env_.disk())) options_.state.dictionary.dense_if_empty = false;
   QR_ASSIGN_OR_RETURN(storage_, Storage::Open(env_, {.id = options_.id,
                                                      .shards = shards,
                                                      .voters = options_.voters,
@@ -283,7 +285,8 @@ void Node::MakeServices() {
   }
   scrub_ = std::make_unique<Scrub>(env_, *storage_, options_.scrub, [this](const Status& damage) { Fatal(damage); });
   const auto redact = [this](MonotonicTime deadline) { return RedactRecoveryReports(shards_->system(), *metadata_, deadline); };
-  compaction_ = std::make_unique<Compaction>(LocalCompaction::Parts{env_, options_.id, *storage_, *replicas_, *shards_}, *rpc_, redact);
+  const auto forget = [this] { placement_->ForgetJournaledWrites(); };
+  compaction_ = std::make_unique<Compaction>(LocalCompaction::Parts{env_, options_.id, *storage_, *replicas_, *shards_, forget}, *rpc_, redact);
   remote_shards_->service().LimitFragments([this] { return resources_.Limits(env_, MonotonicTime::max()); });
   queries_ = std::make_unique<Queries>(env_, *snapshots_, *remote_, metrics_, resources_);
   mutations_ = std::make_unique<Mutations>(Mutations::Parts{.env = env_,

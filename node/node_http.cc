@@ -86,7 +86,8 @@ void Node::AddDataHandlers() {
        .replicas = *replicas_,
        .resources = resources_,
        .cluster_page = [this](PrincipalPtr by) { return cluster_view_->JsonFor(std::move(by)); },
-       .shards_page = [this] { return handlers_->Get<AdminHandler>().AllShardsJson(); }});
+       .shards_page = [this] { return handlers_->Get<AdminHandler>().AllShardsJson(); },
+       .nodes_page = [this] { return placement_->NodesJson(); }});
   auto& queries = handlers_->Add<QueryHandler>({.env = env_,
                                                 .tasks = tasks_,
                                                 .settings = *live_settings_,
@@ -169,6 +170,7 @@ void Node::AddOperatorHandlers() {
                                               .metadata = *metadata_,
                                               .settings = *live_settings_},
                                   .mutations = *mutations_,
+                                  .access = *access_,
                                   .leader_timeout = options_.leader_timeout});
   handlers_->Add<MonitoringHandler>({.env = env_,
                                      .tasks = tasks_,

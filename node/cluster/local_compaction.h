@@ -5,7 +5,8 @@
 //    erasure it first has the error messages in the outcomes of sessions removed, because they may
 //    quote terms.
 // 2. Each of its replicas applies the log up to the fence of its group. An erasure also waits until
-//    the replicas of shards that were split or merged are deleted.
+//    the replicas of shards that were split or merged are deleted, and then clears the transaction
+//    journal, from which a later recovery of a shard would copy subjects into its report.
 // 3. The store merges its runs and forgets unused terms (store/state/store_compaction.h).
 // 4. The log drops all segments that existed before, and LevelDB rewrites its files.
 //
@@ -40,6 +41,8 @@ class LocalCompaction {
     Storage& storage;
     replica::ReplicaHost& replicas;
     Shards& shards;
+    // Drops the copies of applied log entries that the node keeps outside of the log.
+    std::function<void()> forget_entries;
   };
   explicit LocalCompaction(const Parts& parts) : parts_(parts) {}
 

@@ -28,7 +28,7 @@ class MemberLayoutsTest : public testing::Test {
           options->replica.wire_version = id == kJoiner ? replica::kWireVersion : speaks_;
           options->replica.founding_witness = witness_;
           options->witness = id == witness_;
-          options->state.index.recent_rows_max = 64;
+          options->state.index.recent_rows_max = recent_rows_max_;
           options->conversion = {.enabled = converts_, .items_per_step = 16};
         });
     ASSERT_TRUE(cluster_->WaitForLeader());
@@ -94,6 +94,7 @@ class MemberLayoutsTest : public testing::Test {
 
   uint32_t speaks_ = replica::kWireVersion;
   bool converts_ = true;
+  size_t recent_rows_max_ = 64;
   NodeId witness_;
   std::unique_ptr<SimCluster> cluster_;
 };
@@ -178,6 +179,15 @@ TEST_F(MemberLayoutsTest, SettingSwitchesTheConversionOff) {
   Restart(kSecond);
   EXPECT_EQ(Layouts(), "rbr");
   EXPECT_EQ(Members()[1]["obstacle"], "the setting convert-storage is false");
+}
+
+TEST_F(MemberLayoutsTest, SettingAlsoHoldsForAStoreWhoseQuadsAreAllInTheLog) {
+  recent_rows_max_ = 1'000'000;
+  FoundAndRoll();
+  EXPECT_EQ(Layouts("POST"), "rrr");
+  converts_ = false;
+  Restart(kSecond);
+  EXPECT_EQ(Layouts(), "rbr");
 }
 
 TEST_F(MemberLayoutsTest, NodeWithoutRoomServesAndSaysHowMuchItNeeds) {

@@ -7,6 +7,7 @@
 
 #include "core/base/task.h"
 #include "net/http/server.h"
+#include "node/auth/access.h"
 #include "node/backup/cluster_restore.h"
 #include "node/shard/restore_mark.h"
 #include "node/update/mutations.h"
@@ -18,6 +19,7 @@ class RestoreHandler {
   struct Parts {
     ClusterRestore::Parts cluster;
     Mutations& mutations;
+    Access& access;
     // How long a request waits for a leader.
     Duration leader_timeout;
   };

@@ -1,6 +1,7 @@
 #include "node/http/system_graph.h"
 
 #include <algorithm>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <vector>
 
@@ -31,8 +32,20 @@ class SystemTriples {
 
   const std::vector<rdf::Quad>& quads() const { return quads_; }
 
-  void AddCluster(nlohmann::json page, const std::string& partitioner) {
+  // `placed` is the page /nodes. Where both pages have a member, that of /cluster counts.
+  void AddCluster(nlohmann::json page, const nlohmann::json& placed,
+                  const std::string& partitioner) {
     if (!page.is_object()) return;
+    std::map<uint64_t, nlohmann::json> placements;
+    if (placed.contains("nodes")) {
+      for (const nlohmann::json& row : placed["nodes"])
+        placements[row.value("node", uint64_t{0})] = row;
+    }
+    for (nlohmann::json& row : page["nodes"]) {
+      const auto placement = placements.find(row.value("node", uint64_t{0}));
+      if (placement != placements.end())
+        row.insert(placement->second.cbegin(), placement->second.cend());
+    }
     AddRows(page["nodes"], "Node", "node");
     page.erase("nodes");
     page.erase("node");
@@ -98,7 +111,7 @@ struct SystemGraphJob {
       return nlohmann::json::parse(page, nullptr, /*allow_exceptions=*/false);
     };
     SystemTriples triples(reads_all);
-    triples.AddCluster(parse(cluster), partitioner);
+    triples.AddCluster(parse(cluster), parse(nodes), partitioner);
     triples.AddRows(parse(shards), "Shard", "shard");
     triples.AddRows(parse(settings), "Setting", "name");
     QR_ASSIGN_OR_RETURN(view, sparql::ViewOfTriples(triples.quads()));
@@ -108,7 +121,7 @@ struct SystemGraphJob {
     return OkStatus();
   }
 
-  std::string cluster = "[]", shards = "[]", settings = "[]", partitioner;
+  std::string cluster = "[]", nodes = "[]", shards = "[]", settings = "[]", partitioner;
   bool reads_all = false;
   sparql::QueryLimits limits;
   std::shared_ptr<sparql::Query> query;
@@ -165,6 +178,11 @@ Task<Status> SystemGraph::Prepare(std::shared_ptr<sparql::Query> query,
   if (by == nullptr || access.RightsOf(*by)->graphs.Judge(auth::kRead, kSystemGraph).allowed) {
     job->cluster = co_await parts_.cluster_page(by);
     job->partitioner = parts_.shards.partitioner().plan().name();
+    // Only the leader has this page, and the graph must also be readable without a quorum.
+    if (parts_.shards.elastic() && parts_.replicas.leader(kSystemGroup)) {
+      const StatusOr<std::string> nodes = co_await parts_.nodes_page();
+      if (nodes.ok()) job->nodes = *nodes;
+    }
     job->shards = co_await parts_.shards_page();
     if (access.Check(by, auth::kOperate).ok())
       job->settings = SettingsJson(parts_.resources.rules->InForce());

@@ -1,7 +1,7 @@
 // Lets SPARQL queries ask about the cluster (docs/system-graph.md).
 //
-// The system graph is made for each query that names it, from the JSON of GET /cluster, /shards and
-// /settings. So it shows the same facts as those pages, to the same users.
+// The system graph is made for each query that names it, from the JSON of GET /cluster, /nodes,
+// /shards and /settings. So it shows the same facts as those pages, to the same users.
 #ifndef QUADRAFT_NODE_HTTP_SYSTEM_GRAPH_H_
 #define QUADRAFT_NODE_HTTP_SYSTEM_GRAPH_H_
 
@@ -25,6 +25,8 @@ class SystemGraph {
     // These return the bodies of GET /cluster and GET /shards.
     std::function<Task<std::string>(PrincipalPtr)> cluster_page;
     std::function<Task<std::string>()> shards_page;
+    // This returns the body of GET /nodes in an elastic cluster.
+    std::function<Task<StatusOr<std::string>>()> nodes_page;
   };
   explicit SystemGraph(Parts parts) : parts_(std::move(parts)) {}
 

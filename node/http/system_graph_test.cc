@@ -62,6 +62,9 @@ TEST_F(SystemGraphTest, AgreesWithTheFunctionsInEveryKindOfCluster) {
               "STR(?node))) }"),
         "9");
     EXPECT_EQ(Count("{ GRAPH ?g { ?s ?p ?o } }"), "0");
+    EXPECT_EQ(Count("FROM qr:system { ?node qr:answers true ; qr:state 'live' ; qr:zone ?zone ; "
+                    "qr:rack ?rack ; qr:weight ?weight }"),
+              StrCat(shape.replicas == 0 ? 0 : shape.nodes));
   }
 }
 

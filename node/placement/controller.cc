@@ -121,6 +121,8 @@ void PlacementController::OnRecordsChanged() {
   all.context.tasks.Spawn(all.journal.Run());
 }
 
+void PlacementController::ForgetJournaledWrites() { components_->journal.ForgetWrites(); }
+
 void PlacementController::ForwardNodeReports(std::function<std::string()> make) {
   components_->reporter.ForwardNodeReports(std::move(make));
 }
@@ -187,6 +189,12 @@ Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand com
   }
   co_return Unavailable("nothing was done: ", Message(answer.status()),
                         "; retry, and check that a majority of the nodes runs");
+}
+
+Task<StatusOr<std::string>> PlacementController::NodesJson() {
+  proto::PlacementCommand command;
+  command.set_kind(proto::PlacementCommand::NODES);
+  return Run(std::move(command), components_->context.Now() + PlacementContext::kCallTimeout);
 }
 
 Task<std::string> PlacementController::ShardsJson() {

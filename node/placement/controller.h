@@ -89,6 +89,9 @@ class PlacementController {
   // cheap, and it is how a node of a classic cluster learns that the cluster grows.
   void OnRecordsChanged();
 
+  // Drops the terms that the transaction journal holds, for an erasure.
+  void ForgetJournaledWrites();
+
   // Returns what the leader answered to this node's last report, or zeros if that was long ago.
   const PlacementSummary& summary() const;
 
@@ -105,6 +108,8 @@ class PlacementController {
   // Returns the JSON of GET /shards in an elastic cluster. If no leader answers, it has only what
   // this node knows.
   Task<std::string> ShardsJson();
+  // Returns the JSON of GET /nodes, and waits only briefly for the leader.
+  Task<StatusOr<std::string>> NodesJson();
 
  private:
   struct Components;

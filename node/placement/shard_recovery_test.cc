@@ -341,9 +341,26 @@ TEST_F(ShardRecoveryTest, ShardWithoutASurvivorComesBackEmptyOnlyOnRequest) {
   cluster().world().RunFor(kSilence);
   EXPECT_TRUE(IsRefused(Post("/shards/1/recover"), "restore a backup"));
   EXPECT_EQ(Recover("empty=true")["replicas"], json::array());
-  EXPECT_EQ(AwaitRecovery()["torn"].size(), 1u);
+  const json done = AwaitRecovery();
+  ASSERT_EQ(done["torn"].size(), 1u) << done;
+  EXPECT_EQ(done["torn"][0]["subjects"], json({there_}));
   EXPECT_TRUE(InsertInBoth(2));
   EXPECT_EQ(ValuesOf(here_), "2\n");
+}
+
+// The journals still know the update, but a later recovery must not store its subjects again.
+TEST_F(ShardRecoveryTest, ErasureRemovesTheSubjectsFromTheJournals) {
+  ASSERT_NO_FATAL_FAILURE(Found(/*replicas=*/2));
+  Post("/compact", "erase=true");
+  cluster().world().RunFor(seconds(15));
+  const json erasure = json::parse(cluster().Ask(asked_, "GET", "/compact").body);
+  ASSERT_EQ(erasure["state"], "done") << erasure;
+  Lose(voters_);
+  cluster().world().RunFor(kSilence);
+  Recover("empty=true");
+  const json done = AwaitRecovery();
+  ASSERT_EQ(done["torn"].size(), 1u) << done;
+  EXPECT_EQ(done["torn"][0]["subjects"], json::array());
 }
 
 TEST_F(ShardRecoveryTest, ThawsBothSourcesOfAMergeThatWasUnderWay) {

@@ -125,6 +125,17 @@ void TransactionJournal::Trim() {
   });
 }
 
+void TransactionJournal::ForgetWrites() {
+  // The erasure cuts the logs next, and what has not been read by then is missed.
+  if (context_.shards.elastic()) ReadLogs();
+  for (auto& [id, note] : notes_) {
+    for (const auto& payload : std::exchange(note.prepares, {})) {
+      note.bytes -= payload->size();
+      (note.kept ? kept_bytes_ : recent_bytes_) -= payload->size();
+    }
+  }
+}
+
 void TransactionJournal::Drop(const txn::TransactionId& id) {
   const TransactionTrace trace = std::move(notes_.extract(id).mapped().trace);
   const Timestamp at = trace.CommittedAt().value_or(Timestamp{});

@@ -43,6 +43,9 @@ class TransactionJournal {
   void Collect(const BucketRange& participant, Timestamp from, TransactionTraces* traces);
   // Returns the local groups of which the last Collect with these arguments has missed no commit.
   std::vector<GroupId> Remembered(const BucketRange& participant, Timestamp from) const;
+  // Drops the writes of all transactions that this node has applied, for an erasure. The journal
+  // still knows their participants and outcomes, but no longer their subjects.
+  void ForgetWrites();
 
  private:
   struct Note {
