@@ -172,6 +172,12 @@ StatusOr<PrincipalPtr> Logins::ByToken(std::string_view token) {
   const auto name = auth::NameOfToken(token);
   if (!name) return refused();
   const auth::Account* const account = access_.Find(StrCat(auth::kTokenRecords, *name));
+  if (account == nullptr && *name == "first-admin" && !access_.HasAdmin()) {
+    return Unauthenticated(
+        "the token is not known here: each node has its own first admin's token, and a new one "
+        "after each start; send it only to that node, to make an admin (`quadraft user add NAME "
+        "--role admin`)");
+  }
   if (account == nullptr || !auth::SameSecret(auth::Sha256Hex(token), account->hash))
     return refused();
   if (account->ends != 0 &&

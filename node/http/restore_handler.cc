@@ -64,6 +64,18 @@ StatusOr<std::vector<std::string>> DivideByShard(std::string writes, const Shard
   return parts;
 }
 
+// The quads are written as updates of the user. A user who cannot write them must not close the
+// cluster.
+Status CheckMayRestore(Access& access, const PrincipalPtr& by) {
+  if (by != nullptr && by->proof == kFirstAdminProof) {
+    return FailedPrecondition(
+        "nothing was done: the first admin's token cannot write data, so it cannot restore a "
+        "backup; make an admin with it (`quadraft user add NAME --role admin`), and restore as "
+        "that user");
+  }
+  return access.Check(by, auth::kWriteData);
+}
+
 }  // namespace
 
 void RestoreHandler::RestorePage(http::Request request, http::ResponseWriter writer) {
@@ -84,7 +96,10 @@ Task<StatusOr<std::string>> RestoreHandler::TakeStep(http::Request& request,
     co_return std::string();
   }
   QR_CO_ASSIGN_OR_RETURN(const RestoreStep step, DecodeRestoreStep(request.query));
-  if (step.name == "begin") co_return co_await Begin(step.content);
+  if (step.name == "begin") {
+    QR_CO_RETURN_IF_ERROR(CheckMayRestore(parts_.access, request.by));
+    co_return co_await Begin(step.content);
+  }
   Status done;
   if (step.name == "quads") {
     done = co_await WriteQuads(step.content, request, writer);
