@@ -141,6 +141,10 @@ Task<Status> Grower::Finish(uint64_t replicas) {
 }
 
 Task<Status> Grower::Found() {
+  if (context_.options.partitioner_is_unreadable) {
+    co_return FailedPrecondition("node ", context_.self, " could not read its --partitioner: ",
+                                 "restart it with the plan of the other founders");
+  }
   if (!reports_.AllReported()) co_return Unavailable("not all founders have reported yet");
   QR_CO_RETURN_IF_ERROR(CheckReady());
   placement::Directory directory = WithNodes();

@@ -19,9 +19,13 @@ struct PlacementOptions {
   Duration report_interval = seconds(1);
   // All founders must have the same partitioner. Without one, subjects are hashed.
   std::optional<Partitioner> partitioner;
+  // The operator has named a partitioner that could not be read. The node then runs with the one
+  // that its cluster has stored, but keeps a cluster without a directory from being founded.
+  bool partitioner_is_unreadable = false;
 
   // Returns zero for the hash partitioner.
   uint64_t PartitionerFingerprint() const {
+    if (partitioner_is_unreadable) return UINT64_MAX;
     return partitioner && !partitioner->is_hash() ? Fingerprint64(partitioner->encoded()) : 0;
   }
 };

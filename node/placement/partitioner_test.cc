@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 
 #include "node/testing/elastic_cluster.h"
@@ -19,6 +20,7 @@ class ClusterPartitionerTest : public testing::Test {
     const ElasticCluster::Shape shape{.nodes = 4, .shards = shards};
     cluster_ = std::make_unique<ElasticCluster>(1, shape, [this](NodeId id, NodeOptions* options) {
       options->placement.partitioner = *Partitioner::Parse(plans_[id.value() - 1]);
+      options->placement.partitioner_is_unreadable = unreadable_.contains(id.value());
       options->state.index.recent_rows_max = 64;
     });
   }
@@ -43,6 +45,8 @@ class ClusterPartitionerTest : public testing::Test {
 
   std::vector<std::string> plans_ = std::vector<std::string>(4, R"({"by": "hybrid", "families": [
       {"buckets": 8192, "predicates": ["urn:a"]}, {"buckets": 8192}]})");
+  // These nodes could not read their plans.
+  std::set<uint64_t> unreadable_;
   std::unique_ptr<ElasticCluster> cluster_;
 };
 
@@ -112,6 +116,18 @@ TEST_F(ClusterPartitionerTest, FoundersWaitUntilTheyAgree) {
   EXPECT_NE(
       cluster_->Ask(kAsked, "GET", "/partitioner").body.find(R"({"by":"prefix","segments":1})"),
       std::string::npos);
+}
+
+TEST_F(ClusterPartitionerTest, UnreadablePlanStopsOnlyTheFounding) {
+  plans_.assign(4, "hash");
+  unreadable_ = {1, 2, 3, 4};
+  Start(2);
+  EXPECT_FALSE(cluster_->WaitUntilSettled(seconds(10)));
+  unreadable_.clear();
+  RestartAll();
+  unreadable_ = {1, 2, 3, 4};
+  RestartAll();
+  InsertItems();
 }
 
 TEST_F(ClusterPartitionerTest, PlanMayBeLargerThanARecord) {

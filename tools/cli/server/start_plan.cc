@@ -79,9 +79,11 @@ StatusOr<Partitioner> PartitionerNamed(const std::string& value) {
                          "is founded, you can leave the flag out");
 }
 
-// `founders` is empty if the node joins, or if it has yet to discover them.
+// `founders` is empty if the node joins, or if it has yet to discover them. A partitioner that
+// cannot be read goes into `mistakes`, because only the founding of a cluster needs it.
 StatusOr<node::PlacementOptions> PlacementOf(const StartOptions& options,
-                                             const std::set<NodeId>& founders) {
+                                             const std::set<NodeId>& founders,
+                                             std::vector<Status>* mistakes) {
   constexpr size_t kLocalityBytesMax = 255;
   if (std::max(options.zone.size(), options.rack.size()) > kLocalityBytesMax)
     return InvalidArgument("--zone and --rack may have at most ", kLocalityBytesMax, " bytes");
@@ -103,7 +105,11 @@ StatusOr<node::PlacementOptions> PlacementOf(const StartOptions& options,
       .locality = {options.zone, options.rack, static_cast<uint32_t>(options.weight)}};
   if (options.partitioner.empty()) return placement;
   const StatusOr<Partitioner> partitioner = PartitionerNamed(options.partitioner);
-  QR_RETURN_IF_ERROR(Annotate(partitioner.status(), "--partitioner"));
+  if (!partitioner.ok()) {
+    mistakes->push_back(Annotate(partitioner.status(), "--partitioner"));
+    placement.partitioner_is_unreadable = true;
+    return placement;
+  }
   if (!partitioner->is_hash() && options.replicas == 0 && !options.join)
     return InvalidArgument(
         "--partitioner needs --replicas, because a classic cluster always hashes subjects");
@@ -374,7 +380,7 @@ StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
   plan.node.replica.raft.lease_reads = options.lease_reads;
   plan.node.replica.raft.clock_drift_ppm_max = static_cast<int64_t>(options.clock_drift_ppm);
   plan.node.shards = static_cast<uint32_t>(options.shards);
-  QR_ASSIGN_OR_RETURN(plan.node.placement, PlacementOf(options, founders));
+  QR_ASSIGN_OR_RETURN(plan.node.placement, PlacementOf(options, founders, &plan.mistakes));
   plan.node.formats_before_upgrade = replica::kWireVersionReleased;
   plan.node.conversion.enabled = options.convert_storage;
   SetResources(options, &plan);
@@ -393,7 +399,8 @@ StatusOr<StartPlan> PlanStart(const SettingsInForce& settings) {
   StatusOr<StartPlan> plan = AssemblePlan(settings);
   if (!plan.ok()) return WithOrigin(plan.status(), settings);
   QR_RETURN_IF_ERROR(CheckStartable(settings, plan->env));
-  plan->mistakes = FindMistakes(settings, plan->env);
+  for (Status& mistake : plan->mistakes) mistake = WithOrigin(mistake, settings);
+  for (const Status& mistake : FindMistakes(settings, plan->env)) plan->mistakes.push_back(mistake);
   if (!plan->mistakes.empty() && !IsUsedFolder(plan->env.data_dir)) return plan->mistakes.front();
   for (const Status& mistake : plan->mistakes) plan->warnings.push_back(Message(mistake));
   return plan;
