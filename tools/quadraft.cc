@@ -200,8 +200,8 @@ void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli:
 void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
   CLI::App* backup = app->add_subcommand("backup", "Back up a running cluster, and make a new one of a backup (docs/backups.md)");
   AddCommon(backup, &options->common);
-  backup->add_option("verb", options->verb, "create (what has changed since the last one; the first is full); list; verify; restore; schedule (goes on until SIGTERM)")
-      ->required()->check(CLI::IsMember({"create", "list", "verify", "restore", "schedule"}));
+  backup->add_option("verb", options->verb, "create (what has changed since the last one; the first is full); list; verify; restore; schedule (goes on until SIGTERM); prune (deletes old backups)")
+      ->required()->check(CLI::IsMember({"create", "list", "verify", "restore", "schedule", "prune"}));
   backup->add_option("place", options->place, "A folder, or s3://BUCKET/PREFIX (with AWS_ACCESS_KEY_ID and the like)")->required();
   backup->add_flag("--full", options->full, "create, schedule: build upon no earlier backup");
   backup->add_option("--number", options->number, "verify, restore: which backup; restore then leaves out the archived log (default: the last, with the log)");
@@ -217,9 +217,12 @@ void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
   backup->add_option("--scratch", options->scratch, "verify, and restore --into with the archived log: folder with room for the data (default: the system's for temporary files)");
   backup->add_option("--every", options->every_s, "schedule: seconds from one backup to the next")->capture_default_str()->check(Positive());
   backup->add_option("--full-every", options->full_every, "schedule: so many build upon each other, the full one included")->capture_default_str()->check(Positive());
-  backup->add_option("--keep", options->keep, "schedule: so many stay, with all that they build upon")->capture_default_str()->check(Positive());
+  backup->add_option("--keep", options->keep, "schedule, prune: so many stay, with all that they build upon (prune has no default)")->capture_default_str()->check(Positive())
+      ->each([options](const std::string&) { options->has_keep = true; });
+  backup->add_option("--before", options->before, "prune: delete the backups before this one, unless a later one builds upon them, and their archive")->check(Positive());
+  backup->add_flag("--dry-run", options->dry_run, "prune: only say what would be deleted");
   backup->add_flag("--log,!--no-log", options->log, "schedule: archive the log or increments in between, so that any moment can be restored (default: yes)");
-  backup->add_option("--output,-o", options->output, "list: table or json")
+  backup->add_option("--output,-o", options->output, "list, prune: table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }
 

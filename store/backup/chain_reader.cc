@@ -117,8 +117,13 @@ StatusOr<RestoredMoment> MomentFinder::Result() const {
   const StatusOr<Partitioner> partitioner = Partitioner::Parse(head_->partitioner);
   if (!partitioner.ok())
     return DataLoss("backup: its partitioner is malformed: ", partitioner.status().message());
-  return RestoredMoment{
-      .at = at(), .unix_ms = chosen_.unix_ms, .content = content, .partitioner = *partitioner};
+  const bool is_rough = chosen_.index.value() < at().value() && following_.index != kNewest.index &&
+                        following_.unix_ms - kUncertainAfterMs > chosen_.unix_ms;
+  return RestoredMoment{.at = at(),
+                        .unix_ms = chosen_.unix_ms,
+                        .content = content,
+                        .partitioner = *partitioner,
+                        .before_unix_ms = is_rough ? following_.unix_ms : 0};
 }
 
 ChainReader::ChainReader(const RestoredMoment& moment,

@@ -41,6 +41,9 @@ struct RestoredMoment {
   ContentSum content;
   // This is the partitioner of the cluster that was backed up.
   Partitioner partitioner;
+  // If the time of `at` is known only roughly, this is the first known time after it. It is zero
+  // otherwise.
+  int64_t before_unix_ms = 0;
 };
 
 class MomentFinder {

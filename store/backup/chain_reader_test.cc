@@ -86,6 +86,14 @@ TEST_F(IncrementTest, TimeStandsForTheLastKnownOneUnlessUpdatesMayBeMissed) {
   EXPECT_NE(Message(uncertain).find("--to-index 20"), std::string::npos);
 }
 
+TEST_F(IncrementTest, IndexBetweenDistantTimesNamesBoth) {
+  EXPECT_EQ(AtIndex(30)->unix_ms, 9000);
+  EXPECT_EQ(AtIndex(30)->before_unix_ms, 15'000);
+  EXPECT_EQ(AtIndex(20)->before_unix_ms, 0);
+  EXPECT_EQ(AtIndex(12)->before_unix_ms, 0);
+  EXPECT_EQ(AtIndex(40)->before_unix_ms, 0);
+}
+
 TEST_F(IncrementTest, CopiedBucketsAreAGap) {
   Add(BackupRecordKind::kChunk, EncodeSnapshotChunk({0, SnapshotChanges{.through = 200}}));
   EXPECT_TRUE(absl::IsFailedPrecondition(AtIndex(20).status()));

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tools/cli/admin/placement_client.h"
+#include "tools/cli/admin/plan_check.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 
@@ -18,9 +19,9 @@ constexpr std::string_view kErasedText =
     "Erased: the logs and states of these nodes no longer hold what was deleted before this "
     "command began.\n"
     "Not covered:\n"
-    "  - backups and archived logs\n"
+    "  - backups and archived logs: take one with --full, and run `quadraft backup prune`\n"
     "  - audit logs, the nodes' own output, and exported traces\n"
-    "  - the IRIs in the plan of a partitioner\n"
+    "  - the IRIs in the plan of a partitioner; any that the data has lost are listed below\n"
     "  - the disks of nodes that have left the cluster\n"
     "  - the memory of running nodes, including their lists of slow queries\n"
     "  - freed blocks and snapshots of the file system or the device\n"
@@ -63,6 +64,32 @@ void PrintCompaction(const json& report, bool erased) {
   }
 }
 
+// Adds `unused_plan_iris` to the report of a finished erasure, or else `plan_error`.
+Task<void> CheckPlan(Env& env, std::vector<std::string> endpoints, const CompactOptions& options,
+                     json* report) {
+  const StatusOr<std::vector<std::string>> unused =
+      co_await FindUnusedPlanIris(env, std::move(endpoints), seconds(options.common.timeout_s));
+  if (unused.ok()) {
+    (*report)["unused_plan_iris"] = *unused;
+  } else {
+    (*report)["plan_error"] = Message(unused.status());
+  }
+}
+
+void PrintPlanCheck(const json& report) {
+  if (report.contains("plan_error")) {
+    std::cout << "The partitioner's plan could not be compared with the data, so look at GET "
+                 "/partitioner yourself: "
+              << TextAt(report, "plan_error") << "\n";
+  }
+  const json& unused = ArrayAt(report, "unused_plan_iris");
+  if (unused.empty()) return;
+  std::cout << "NOT erased: the partitioner's plan names these IRIs, which place no quad any more. "
+               "To remove them,\nrestore a backup into a new cluster with another plan "
+               "(docs/erasure.md).\n";
+  for (const json& iri : unused) std::cout << "  " << iri.dump() << "\n";
+}
+
 // Replaces *report by the present state of the same compaction.
 Task<StatusOr<PlacementClient::Progress>> LookAtCompaction(PlacementClient& client, json* report) {
   QR_CO_ASSIGN_OR_RETURN(json now, co_await client.Get("/compact"));
@@ -83,7 +110,7 @@ Task<StatusOr<PlacementClient::Progress>> LookAtCompaction(PlacementClient& clie
 }
 
 Task<int> Compact(Env& env, std::vector<std::string> endpoints, const CompactOptions& options) {
-  PlacementClient client(env, std::move(endpoints), options.common);
+  PlacementClient client(env, endpoints, options.common);
   const std::string query = StrCat("erase=", options.erase ? "true" : "false",
                                    "&blocked-timeout=", options.blocked_timeout_s);
   StatusOr<json> report = co_await client.Send("POST", "/compact", query);
@@ -99,6 +126,8 @@ Task<int> Compact(Env& env, std::vector<std::string> endpoints, const CompactOpt
   }
   if (outcome.ok() && TextAt(*report, "state") == "failed")
     outcome = FailedPrecondition(TextAt(*report, "error"));
+  if (outcome.ok() && options.erase && !options.wait.no_wait)
+    co_await CheckPlan(env, std::move(endpoints), options, &*report);
   if (options.output == "json") std::cout << report->dump(2) << "\n";
   if (!outcome.ok()) {
     co_return Complain(FailedPrecondition(
@@ -110,6 +139,7 @@ Task<int> Compact(Env& env, std::vector<std::string> endpoints, const CompactOpt
     std::cout << "The compaction has begun; GET /compact shows how far it is.\n";
   } else {
     PrintCompaction(*report, options.erase);
+    PrintPlanCheck(*report);
   }
   co_return 0;
 }

@@ -95,6 +95,19 @@ Task<StatusOr<http::Response>> List(Env& env, const MemberOptions& options, cons
   co_return seen;
 }
 
+// Sends the request on to the leader if a follower refuses it. The refusal stands if the leader cannot be reached.
+Task<StatusOr<http::Response>> SendToLeader(Env& env, const MemberOptions& options, http::Request request, ClusterClient& client) {
+  const Duration timeout = seconds(options.common.timeout_s);
+  auto response = co_await client.Send(request, timeout);
+  if (!response.ok() || response->body.find("does not lead: ask node") == std::string::npos) co_return response;
+  const std::string leader = co_await FindLeaderAddress(env, options.common, client.endpoints());
+  if (leader.empty()) co_return response;
+  ClusterClient direct(env, {leader});
+  auto answer = co_await direct.Send(std::move(request), timeout);
+  if (absl::IsUnavailable(answer.status())) co_return response;
+  co_return answer;
+}
+
 Task<StatusOr<http::Response>> Ask(Env& env, const MemberOptions& options, std::string query, ClusterClient& client) {
   const MonotonicTime deadline = env.clock().Now() + seconds(options.common.timeout_s);
   for (int sent_elsewhere = 0; true;) {
@@ -102,7 +115,7 @@ Task<StatusOr<http::Response>> Ask(Env& env, const MemberOptions& options, std::
     request.method = "POST";
     request.path = "/members";
     request.query = query;
-    auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
+    auto response = co_await SendToLeader(env, options, std::move(request), client);
     if (!MayAskAgain(response) || env.clock().Now() + kRetryPause >= deadline) co_return response;
     // The leader is somewhere else, and was not named.
     const bool elsewhere = response.ok() && response->body.find("does not lead: ask node") != std::string::npos;

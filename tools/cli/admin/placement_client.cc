@@ -26,6 +26,20 @@ bool IsUnknownPath(const http::Response& response) {
   return response.status == 404 && response.body.find("; try /sparql") != std::string::npos;
 }
 
+Task<StatusOr<json>> FetchClusterPage(Env& env, ClientCommon common,
+                                      std::vector<std::string> endpoints) {
+  common.timeout_s = std::min(common.timeout_s, kClusterPageTimeoutS);
+  PlacementClient client(env, std::move(endpoints), common);
+  co_return co_await client.Get("/cluster");
+}
+
+// If any endpoint has TLS, all that are added must have it.
+const std::string& MostSecureOf(const std::vector<std::string>& endpoints) {
+  const auto secure = std::ranges::find_if(
+      endpoints, [](const std::string& endpoint) { return endpoint.starts_with(kTlsScheme); });
+  return secure != endpoints.end() ? *secure : endpoints.front();
+}
+
 }  // namespace
 
 Task<StatusOr<json>> PlacementClient::Send(std::string method, std::string path,
@@ -90,20 +104,20 @@ std::map<uint64_t, std::string> MemberAddresses(const std::string& endpoint, con
   return addresses;
 }
 
+Task<std::string> FindLeaderAddress(Env& env, const ClientCommon& common,
+                                    std::vector<std::string> endpoints) {
+  const StatusOr<json> cluster = co_await FetchClusterPage(env, common, endpoints);
+  if (!cluster.ok()) co_return std::string();
+  co_return MemberAddresses(MostSecureOf(endpoints), *cluster)[NumberAt(*cluster, "leader")];
+}
+
 Task<bool> AddElasticMembers(Env& env, const ClientCommon& common, std::vector<uint64_t> leaving,
                              std::vector<std::string>* endpoints) {
-  ClientCommon briefly = common;
-  briefly.timeout_s = std::min(common.timeout_s, kClusterPageTimeoutS);
-  PlacementClient client(env, *endpoints, briefly);
-  const StatusOr<json> cluster = co_await client.Get("/cluster");
+  const StatusOr<json> cluster = co_await FetchClusterPage(env, common, *endpoints);
   if (!cluster.ok() || TextAt(*cluster, "elastic") != "true") co_return false;
   const auto leaves = [&leaving](uint64_t node) { return std::ranges::count(leaving, node) > 0; };
-  // If any endpoint has TLS, all that are added must have it.
-  const auto secure = std::ranges::find_if(
-      *endpoints, [](const std::string& endpoint) { return endpoint.starts_with(kTlsScheme); });
   std::vector<std::string> staying, others;
-  for (auto& [node, address] :
-       MemberAddresses(secure != endpoints->end() ? *secure : endpoints->front(), *cluster)) {
+  for (auto& [node, address] : MemberAddresses(MostSecureOf(*endpoints), *cluster)) {
     if (!address.empty()) (leaves(node) ? others : staying).push_back(std::move(address));
   }
   if (leaves(NumberAt(*cluster, "node"))) std::swap(staying, *endpoints);

@@ -48,6 +48,11 @@ class PlacementClient {
 std::map<uint64_t, std::string> MemberAddresses(const std::string& endpoint,
                                                 const nlohmann::json& cluster);
 
+// Returns where clients reach the leader, or an empty string if that is not known. The address has
+// TLS if any of `endpoints` has.
+Task<std::string> FindLeaderAddress(Env& env, const ClientCommon& common,
+                                    std::vector<std::string> endpoints);
+
 // In an elastic cluster, adds the other members' addresses to `endpoints` and returns true. If the
 // node that answers is one of `leaving`, those of the members that stay come first.
 Task<bool> AddElasticMembers(Env& env, const ClientCommon& common, std::vector<uint64_t> leaving,

@@ -97,12 +97,14 @@ void PrintShards(const std::vector<json>& shards) {
 Task<int> List(Env& env, std::vector<std::string> endpoints, const ShardOptions& options) {
   std::map<uint64_t, json> shards;
   Status failed;
+  EndpointFailures failures;
   size_t reported = 0;
   for (const std::string& endpoint : endpoints) {
     std::vector<std::string> only(1, endpoint);
     const auto answer = co_await Get(env, std::move(only), std::string(), options);
     if (!answer.ok()) {
       failed = Annotate(answer.status(), endpoint);
+      failures.Add(endpoint, answer.status());
       continue;
     }
     // Every node of an elastic cluster lists all shards. Two such lists must not be mixed, since a
@@ -120,7 +122,7 @@ Task<int> List(Env& env, std::vector<std::string> endpoints, const ShardOptions&
       if (known.is_null() || row.contains("lag")) known = row;
     }
   }
-  if (shards.empty()) co_return Complain(failed);
+  if (shards.empty()) co_return Complain(endpoints.size() > 1 ? failures.Summary() : failed);
   if (!failed.ok()) Complain(failed);
   if (options.output == "json") {
     std::cout << json(InBucketOrder(shards)).dump(2) << "\n";
@@ -147,8 +149,10 @@ Task<int> Explain(Env& env, std::vector<std::string> endpoints, const ShardOptio
   co_return 0;
 }
 
+// Once the move is done, this adds what the cluster says of its end to `report`.
 Task<StatusOr<PlacementClient::Progress>> LookAtMove(PlacementClient& client, uint64_t id,
-                                                     uint64_t shard, const ShardOptions& options) {
+                                                     uint64_t shard, const ShardOptions& options,
+                                                     json* report) {
   using Progress = PlacementClient::Progress;
   QR_CO_ASSIGN_OR_RETURN(const json balance, co_await client.Get("/balance"));
   for (const json& move : ArrayAt(balance, "moves")) {
@@ -160,6 +164,7 @@ Task<StatusOr<PlacementClient::Progress>> LookAtMove(PlacementClient& client, ui
   for (const json& move : ArrayAt(balance, "ended")) {
     if (NumberAt(move, "id") != id) continue;
     if (TextAt(move, "outcome") != "done") co_return cancelled;
+    report->update(move);
     co_return Progress{.done = true};
   }
   // A new leader does not know the moves that its predecessor has ended.
@@ -181,14 +186,17 @@ Task<int> MoveShard(Env& env, std::vector<std::string> endpoints, uint64_t shard
   const StatusOr<json> move = co_await client.Send("POST", path, query);
   if (!move.ok()) co_return Complain(move.status());
   const uint64_t id = NumberAt(*move, "id");
+  json report = {{"shard", shard}, {"from", options.from}, {"to", options.to}};
+  if (move->is_object()) report.update(*move);
   const bool waits = !options.wait.no_wait;
   if (waits) {
-    PlacementClient::Look look = [&] { return LookAtMove(client, id, shard, options); };
+    PlacementClient::Look look = [&] { return LookAtMove(client, id, shard, options, &report); };
     const Status moved = co_await client.Await(std::move(look), seconds(options.wait.wait_s));
     if (!moved.ok()) co_return Complain(moved);
+    report["outcome"] = "done";
   }
   if (options.output == "json") {
-    std::cout << move->dump(2) << "\n";
+    std::cout << report.dump(2) << "\n";
   } else {
     std::cout << "Shard " << shard << (waits ? " has moved" : " is moving") << " from node "
               << options.from << " to node " << options.to << " (move " << id << ").\n";

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "tools/cli/backup/create.h"
+#include "tools/cli/backup/prune_command.h"
 #include "tools/cli/backup/restore.h"
 #include "tools/cli/backup/schedule.h"
 #include "tools/cli/backup/timeline.h"
@@ -65,8 +66,8 @@ ordered_json RowOf(const Backup& backup) {
 }
 
 // The end of the increments goes into the row of the last backup, as that of the log does. Each gap
-// goes into the row of the last backup before it.
-void AddIncrements(const Catalog& catalog, const std::vector<Gap>& gaps, ordered_json* rows) {
+// and each interruption goes into the row of the last backup before it.
+void AddArchive(const Catalog& catalog, const std::vector<Gap>& gaps, ordered_json* rows) {
   const auto last_row_up_to = [rows](uint64_t index) {
     ordered_json* found = nullptr;
     for (ordered_json& row : *rows) {
@@ -74,6 +75,15 @@ void AddIncrements(const Catalog& catalog, const std::vector<Gap>& gaps, ordered
     }
     return found;
   };
+  for (const auto& [name, stretch] : catalog.interruptions) {
+    ordered_json* row = last_row_up_to(stretch.from.index);
+    if (row == nullptr) row = last_row_up_to(stretch.to.index);
+    if (row == nullptr) continue;
+    (*row)["untimed"].push_back({{"from_index", stretch.from.index},
+                                 {"from_time", TimeText(stretch.from.unix_ms)},
+                                 {"to_index", stretch.to.index},
+                                 {"to_time", TimeText(stretch.to.unix_ms)}});
+  }
   for (const Gap& gap : gaps) {
     ordered_json* const row = last_row_up_to(gap.from.index.value());
     if (row == nullptr) continue;
@@ -120,7 +130,7 @@ Task<int> List(Env& env, const BackupOptions& options) {
     rows.back()["log_end_time"] = TimeText(log_end->unix_ms);
   }
   const std::vector<Gap> gaps = GapsIn(*catalog, log_end.value_or(LogEnd()));
-  AddIncrements(*catalog, gaps, &rows);
+  AddArchive(*catalog, gaps, &rows);
   if (options.output == "json") {
     std::cout << rows.dump(2) << "\n";
     co_return 0;
@@ -146,8 +156,12 @@ Task<int> List(Env& env, const BackupOptions& options) {
                                       TimeText(log_end->unix_ms))
                              : StrCat("Its end cannot be read: ", Message(log_end.status())))
             << ".\n";
+  for (const auto& [name, stretch] : catalog->interruptions)
+    std::cout << "Untimed: " << InterruptionText(stretch) << ".\n";
+  // The log of a cluster that has grown ends there, and increments follow.
   const Backup* const last = catalog->LastWhole();
-  if (log_end.ok() && last != nullptr && last->end && last->end->index > log_end->index)
+  if (log_end.ok() && last != nullptr && last->end && !last->end->by_ranges &&
+      last->end->index > log_end->index)
     std::cout << "Backup " << last->number << " is newer than the end of the log.\n";
   co_return 0;
 }
@@ -169,7 +183,19 @@ int Verify(const BackupOptions& options) {
   std::cout << "backup " << result->number << " is whole: " << result->restored.quads
             << " quads with digest " << result->restored.digest.ToHex() << " at index "
             << result->restored.index << "\n";
+  if (result->restored.index.value() > result->backup.index) {
+    std::cout << "That includes the archive after it. The backup alone has " << result->backup.quads
+              << " quads at index " << result->backup.index << ".\n";
+  }
   return 0;
+}
+
+std::string IncrementsReachText(const RestoreResult& result) {
+  if (result.increments_until_ms == 0) return {};
+  const std::string time = TimeText(result.increments_until_ms);
+  if (result.increments_before_ms == 0) return ", with the increments up to " + time;
+  return StrCat(", with the increments up to a moment between ", time, " and ",
+                TimeText(result.increments_before_ms));
 }
 
 void PrintRestored(const RestoreResult& result) {
@@ -190,10 +216,7 @@ void PrintRestored(const RestoreResult& result) {
             << (restored.last_time_ms == 0
                     ? std::string()
                     : ", with the archived log up to " + TimeText(restored.last_time_ms))
-            << (result.increments_until_ms == 0
-                    ? std::string()
-                    : ", with the increments up to " + TimeText(result.increments_until_ms))
-            << "\n";
+            << IncrementsReachText(result) << "\n";
 }
 
 int RestoreInto(const BackupOptions& options, const RestoreRequest& request) {
@@ -262,9 +285,12 @@ int Schedule(const BackupOptions& options, const std::vector<std::string>& endpo
 }  // namespace
 
 int RunBackup(const BackupOptions& options) {
+  if (options.verb != "prune" && (options.before != 0 || options.dry_run))
+    return Complain(InvalidArgument("--before and --dry-run go with backup prune only")), 2;
   if (options.verb != "restore") setpriority(PRIO_PROCESS, 0, kNice);
   if (options.verb == "verify") return Verify(options);
   if (options.verb == "restore") return Restore(options);
+  if (options.verb == "prune") return RunPrune(options);
   if (options.verb == "list")
     return RunFlow(options.common, [&](Env& env) { return List(env, options); });
   auto endpoints = ParseEndpoints(options.common.endpoint);

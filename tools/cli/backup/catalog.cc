@@ -72,12 +72,24 @@ void AddIncrementPiece(const std::string& name, uint64_t bytes, Catalog* catalog
   if (name != IncrementPieceName(id, piece, last, has_gap)) return;
   ArchivedIncrement& increment = catalog->increments[id];
   increment.bytes += bytes;
+  increment.names.push_back(name);
   // An attempt that was not acknowledged may have left another piece with this number.
   if (increment.count != 0 && piece + 1 >= increment.count) return;
   increment.pieces[piece] = name;
   if (!last) return;
   increment.count = piece + 1;
   increment.has_gap = has_gap;
+}
+
+// Ignores a name that InterruptionName does not make.
+void AddInterruption(const std::string& name, Catalog* catalog) {
+  const std::vector<absl::string_view> parts = absl::StrSplit(name, absl::ByAnyChar("/-."));
+  LogInterruption stretch;
+  if (parts.size() == 6 && absl::SimpleAtoi(parts[1], &stretch.from.index) &&
+      absl::SimpleAtoi(parts[2], &stretch.from.unix_ms) &&
+      absl::SimpleAtoi(parts[3], &stretch.to.index) &&
+      absl::SimpleAtoi(parts[4], &stretch.to.unix_ms) && name == InterruptionName(stretch))
+    catalog->interruptions[name] = stretch;
 }
 
 }  // namespace
@@ -89,6 +101,11 @@ std::string BeginName(uint64_t backup) { return Numbered("%06llu", backup) + "/b
 std::string EndName(uint64_t backup) { return Numbered("%06llu", backup) + "/end.json"; }
 std::string LogPieceName(uint64_t first_index) {
   return StrCat("log/", Numbered("%020llu", first_index), ".piece");
+}
+
+std::string InterruptionName(const LogInterruption& stretch) {
+  return StrCat("log/", Numbered("%020llu", stretch.from.index), "-", stretch.from.unix_ms, "-",
+                stretch.to.index, "-", stretch.to.unix_ms, ".untimed");
 }
 
 std::string IncrementPieceName(const IncrementId& id, uint64_t piece, bool last, bool has_gap) {
@@ -182,8 +199,7 @@ StatusOr<std::vector<const Backup*>> Catalog::ChainOf(uint64_t number) const {
   return chain;
 }
 
-Task<StatusOr<Catalog>> ReadCatalog(BackupStore& store) {
-  QR_CO_ASSIGN_OR_RETURN(const auto names, co_await store.List());
+Catalog CatalogOfNames(const std::map<std::string, uint64_t>& names) {
   Catalog catalog;
   for (const auto& [name, bytes] : names) {
     unsigned long long backup = 0, piece = 0;
@@ -198,11 +214,27 @@ Task<StatusOr<Catalog>> ReadCatalog(BackupStore& store) {
       catalog.backups[backup];
     } else {
       AddIncrementPiece(name, bytes, &catalog);
+      AddInterruption(name, &catalog);
     }
   }
+  for (auto& [number, backup] : catalog.backups) backup.number = number;
+  return catalog;
+}
+
+Task<StatusOr<Catalog>> ReadCatalog(BackupStore& store) {
+  QR_CO_ASSIGN_OR_RETURN(auto names, co_await store.List());
+  Catalog catalog = CatalogOfNames(names);
   for (auto& [number, backup] : catalog.backups) {
-    backup.number = number;
     backup.damage = co_await ReadNotes(store, names, &backup);
+    // A backup that has lost a note since the listing is being deleted, and counts as unfinished.
+    // Each round forgets one of its two notes.
+    while (absl::IsNotFound(backup.damage)) {
+      QR_CO_ASSIGN_OR_RETURN(const auto present, co_await store.List());
+      const size_t notes = names.count(BeginName(number)) + names.count(EndName(number));
+      std::erase_if(names, [&present](const auto& row) { return !present.contains(row.first); });
+      if (names.count(BeginName(number)) + names.count(EndName(number)) == notes) break;
+      backup.damage = co_await ReadNotes(store, names, &backup);
+    }
     if (!backup.damage.ok() && !absl::IsDataLoss(backup.damage)) co_return backup.damage;
   }
   co_return catalog;
@@ -224,6 +256,12 @@ Task<StatusOr<LogEnd>> ReadLogEnd(BackupStore& store, const Catalog& catalog) {
     end = {.index = time.index.value(), .unix_ms = time.unix_ms};
   }
   co_return end;
+}
+
+std::string InterruptionText(const LogInterruption& stretch) {
+  return StrCat("the log was not being archived between ", TimeText(stretch.from.unix_ms), " and ",
+                TimeText(stretch.to.unix_ms), ", so only --to-index reaches the moments between ",
+                "index ", stretch.from.index, " and index ", stretch.to.index);
 }
 
 std::string TimeText(int64_t unix_ms) {

@@ -4,6 +4,7 @@
 //   000001/begin.json  000001/00000000.piece  000001/00000001.piece  000001/end.json
 //   000002/...                       may build upon 000001: what has changed since
 //   log/00000000000000000120.piece   entries of the log, from that index on
+//   log/FROM-TIME-TO-TIME.untimed    the entries in (FROM, TO] were archived late
 //   increments/UNTIL-SINCE-TIME-0-end.piece   in a stamped cluster, the toggles in (SINCE, UNTIL]
 #ifndef QUADRAFT_TOOLS_CLI_BACKUP_CATALOG_H_
 #define QUADRAFT_TOOLS_CLI_BACKUP_CATALOG_H_
@@ -61,6 +62,8 @@ struct ArchivedIncrement {
   // The names of the pieces that are there, by number, and their size.
   std::map<uint64_t, std::string> pieces;
   uint64_t bytes = 0;
+  // These also include the pieces that failed attempts have left.
+  std::vector<std::string> names;
   // The number of pieces, or zero if the last one is missing.
   uint64_t count = 0;
   bool has_gap = false;
@@ -69,10 +72,23 @@ struct ArchivedIncrement {
   }
 };
 
+// The last archived entry and the last time that the archive knows. Both are zero without a log.
+struct LogEnd {
+  uint64_t index = 0;
+  int64_t unix_ms = 0;
+};
+// The log was not being archived between these two points, so the entries between them have no
+// times. The pieces say the same, but a listing does not read them.
+struct LogInterruption {
+  LogEnd from, to;
+};
+
 struct Catalog {
   std::map<uint64_t, Backup> backups;
   std::map<uint64_t, uint64_t> log;  // First index of each archived piece, and its size.
   std::map<IncrementId, ArchivedIncrement> increments;
+  // The key is the name of the note.
+  std::map<std::string, LogInterruption> interruptions;
 
   // Returns the newest complete increment.
   std::optional<IncrementId> LastIncrement() const;
@@ -81,13 +97,11 @@ struct Catalog {
   // Those that have to be read for this one, the full one first. DataLoss: one of them is missing.
   StatusOr<std::vector<const Backup*>> ChainOf(uint64_t number) const;
 };
+// Returns what the names of objects and their sizes say. No backup has its notes in the result.
+Catalog CatalogOfNames(const std::map<std::string, uint64_t>& names);
+// Also works while another command deletes backups.
 Task<StatusOr<Catalog>> ReadCatalog(BackupStore& store);
 
-// The last archived entry and the last time that the archive knows. Both are zero without a log.
-struct LogEnd {
-  uint64_t index = 0;
-  int64_t unix_ms = 0;
-};
 // Reads the last piece of the log. DataLoss: it is damaged.
 Task<StatusOr<LogEnd>> ReadLogEnd(BackupStore& store, const Catalog& catalog);
 
@@ -95,8 +109,12 @@ std::string PieceName(uint64_t backup, uint64_t piece);
 std::string BeginName(uint64_t backup);
 std::string EndName(uint64_t backup);
 std::string LogPieceName(uint64_t first_index);
+std::string InterruptionName(const LogInterruption& stretch);
 std::string IncrementPieceName(const IncrementId& id, uint64_t piece, bool last, bool has_gap);
 std::string EncodeBackupBegin(const std::string& cluster, uint64_t upon, uint64_t first_piece);
+
+// Returns a sentence for the operator, without a full stop.
+std::string InterruptionText(const LogInterruption& stretch);
 
 std::string TimeText(int64_t unix_ms);  // "2026-12-22T10:47:56Z".
 // Reads RFC 3339, also with a blank for the 'T' and without the seconds. A time without an offset

@@ -55,6 +55,10 @@ Task<StatusOr<std::string>> ClusterTarget::Call(std::string_view step, std::stri
 
 Task<Status> ClusterTarget::Begin(node::RestoredContent content) {
   content_ = std::move(content);
+  notice_.emplace(shows_progress_ ? "\r\x1b[Krestore: stopped after " : "restore: stopped after ",
+                  &written_,
+                  " quads; the cluster stays closed and serves no data until the same command has "
+                  "succeeded (docs/backups.md says how to give up)\n");
   const StatusOr<std::string> body = co_await Call("begin", std::string());
   if (absl::StrContains(body.status().message(), "nothing is at /restore")) {
     co_return FailedPrecondition(
@@ -108,6 +112,7 @@ Task<StatusOr<store::SnapshotEnd>> ClusterTarget::Finish() {
   for (const std::string& sessions : tables.sessions)
     QR_CO_RETURN_IF_ERROR((co_await Call("sessions", sessions)).status());
   const Status finished = (co_await Call("finish", tables.records)).status();
+  notice_.reset();
   if (finished.ok()) co_return tables.end;
   if (!absl::IsUnauthenticated(finished) && !absl::IsPermissionDenied(finished)) co_return finished;
   // The answer to the first copy may have been lost, and that copy may have changed the accounts.
@@ -122,10 +127,10 @@ void ClusterTarget::ShowProgress() {
   shown_ = now;
   const auto elapsed_ms = static_cast<uint64_t>((now - begun_) / milliseconds(1));
   // The changes of an incremental backup come on top of the final number.
-  const uint64_t total = std::max({content_.quads, written_, uint64_t{1}});
-  std::cerr << StrCat(kClearLine, "restore: ", written_, " of ", total, " quads, ",
-                      100 * written_ / total, " %  ",
-                      1000 * written_ / std::max<uint64_t>(elapsed_ms, 1), " quads/s");
+  const uint64_t written = written_, total = std::max({content_.quads, written, uint64_t{1}});
+  std::cerr << StrCat(kClearLine, "restore: ", written, " of ", total, " quads, ",
+                      100 * written / total, " %  ",
+                      1000 * written / std::max<uint64_t>(elapsed_ms, 1), " quads/s");
 }
 
 }  // namespace quadraft::cli

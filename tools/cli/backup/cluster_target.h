@@ -10,14 +10,17 @@
 #ifndef QUADRAFT_TOOLS_CLI_BACKUP_CLUSTER_TARGET_H_
 #define QUADRAFT_TOOLS_CLI_BACKUP_CLUSTER_TARGET_H_
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "node/backup/cluster_restore.h"
 #include "node/backup/restore_batches.h"
+#include "tools/cli/common/interrupt.h"
 #include "tools/cli/common/request_pool.h"
 
 namespace quadraft::cli {
@@ -54,7 +57,9 @@ class ClusterTarget {
   std::unique_ptr<node::RestoreBatches> batches_;
   // An earlier attempt has written and verified all quads.
   bool verified_ = false;
-  uint64_t written_ = 0;
+  std::atomic<uint64_t> written_ = 0;
+  // From the first request on, a signal that ends the command says that the cluster stays closed.
+  std::optional<InterruptNotice> notice_;
   MonotonicTime begun_, shown_;
   RequestPool pool_;
 };

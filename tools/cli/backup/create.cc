@@ -327,19 +327,19 @@ Task<StatusOr<BackupSources>> SourcesOf(Env& env, std::vector<std::string> endpo
                                         const Catalog& catalog) {
   BackupSources sources;
   std::vector<std::pair<int, std::string>> ranked;
-  Status last = Unavailable("no endpoint");
+  EndpointFailures failures;
   for (const std::string& endpoint : endpoints) {
     ClusterClient client(env, {endpoint});
     http::Request request{.method = "GET", .path = "/status"};
     const auto response = co_await client.Send(std::move(request), seconds(5));
     if (!response.ok()) {
-      last = response.status();
+      failures.Add(endpoint, response.status());
       continue;
     }
     const nlohmann::json status =
         nlohmann::json::parse(response->body, nullptr, /*allow_exceptions=*/false);
     if (const Status failed = ErrorOf(*response); !failed.ok() || !status.is_object()) {
-      last = failed.ok() ? DataLoss(endpoint, " is no node of QuadRaft") : failed;
+      failures.Add(endpoint, failed.ok() ? DataLoss(endpoint, " is no node of QuadRaft") : failed);
       continue;
     }
     if (status.contains("witness")) continue;
@@ -347,7 +347,7 @@ Task<StatusOr<BackupSources>> SourcesOf(Env& env, std::vector<std::string> endpo
     ranked.emplace_back(status.contains("leader") && status["leader"] == status["node"] ? 1 : 0,
                         endpoint);
   }
-  if (ranked.empty()) co_return last;
+  if (ranked.empty()) co_return failures.Summary();
   std::stable_sort(ranked.begin(), ranked.end(),
                    [](const auto& a, const auto& b) { return a.first < b.first; });
   QR_CO_RETURN_IF_ERROR(CheckOwner(catalog, sources.cluster));

@@ -19,6 +19,10 @@ namespace fs = std::filesystem;
 
 // Behind the name of a file that is being written.
 constexpr std::string_view kUnfinished = ".part";
+// A running schedule locks this file. The file itself stays, and means nothing.
+constexpr std::string_view kScheduleLockFile = "schedule.lock";
+// A listing begins anew if another command removes a folder during it.
+constexpr int kListingTriesMax = 10;
 
 Status Failed(const fs::path& path, int error) {
   const std::string text = StrCat(path.string(), ": ", std::generic_category().message(error));
@@ -40,19 +44,32 @@ Status WriteAndSync(const fs::path& path, const std::string& bytes) {
   return file ? Sync(path) : Failed(path, errno);
 }
 
+// Returns null if another process holds the lock.
+StatusOr<std::shared_ptr<void>> LockPath(const fs::path& path, int flags) {
+  const int fd = open(path.c_str(), flags | O_CLOEXEC, 0666);
+  if (fd < 0) return Failed(path, errno);
+  const std::shared_ptr<int> lock(new int(fd), [](const int* held) {
+    close(*held);
+    delete held;
+  });
+  if (flock(fd, LOCK_EX | LOCK_NB) == 0) return std::shared_ptr<void>(lock);
+  if (errno == EWOULDBLOCK) return std::shared_ptr<void>();
+  return Failed(path, errno);
+}
+
 class FolderStore : public BackupStore {
  public:
   explicit FolderStore(fs::path root) : root_(std::move(root)) {}
 
   Task<StatusOr<std::map<std::string, uint64_t>>> List() override {
-    std::map<std::string, uint64_t> names;
-    std::error_code error;
-    for (fs::recursive_directory_iterator it(root_, error), end; !error && it != end;
-         it.increment(error)) {
-      if (!it->is_regular_file(error) || it->path().extension() == kUnfinished) continue;
-      names[it->path().lexically_relative(root_).string()] = it->file_size(error);
-    }
-    if (error) co_return Failed(root_, error.value());
+    co_return ListFiles(/*partial=*/false);
+  }
+
+  Task<StatusOr<std::map<std::string, std::string>>> ListPartial() override {
+    QR_CO_ASSIGN_OR_RETURN(const auto files, ListFiles(/*partial=*/true));
+    std::map<std::string, std::string> names;
+    for (const auto& [name, bytes] : files)
+      names[name] = name.substr(0, name.size() - kUnfinished.size());
     co_return names;
   }
 
@@ -71,7 +88,6 @@ class FolderStore : public BackupStore {
     fs::create_directories(path.parent_path(), error);
     if (error) co_return Failed(path.parent_path(), error.value());
     if (Status written = WriteAndSync(part, bytes); !written.ok()) {
-      // No listing shows the file, so nothing would remove it later.
       fs::remove(part, error);
       co_return written;
     }
@@ -90,16 +106,49 @@ class FolderStore : public BackupStore {
     co_return OkStatus();
   }
 
+  Task<Status> RemoveDurably(std::string name) override {
+    const fs::path folder = (root_ / name).parent_path();
+    QR_CO_RETURN_IF_ERROR(co_await Remove(std::move(name)));
+    std::error_code error;
+    co_return Sync(fs::exists(folder, error) ? folder : root_);
+  }
+
   StatusOr<std::shared_ptr<void>> Lock() override {
-    const int fd = open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) return Failed(root_, errno);
-    std::shared_ptr<void> lock(nullptr, [fd](void*) { close(fd); });
-    if (flock(fd, LOCK_EX | LOCK_NB) == 0) return lock;
+    QR_ASSIGN_OR_RETURN(std::shared_ptr<void> lock, LockPath(root_, O_RDONLY | O_DIRECTORY));
+    if (lock != nullptr) return lock;
     return FailedPrecondition("another command takes a backup in ", root_.string(),
                               " at this moment: wait for it");
   }
 
+  StatusOr<std::shared_ptr<void>> LockSchedule() override {
+    QR_ASSIGN_OR_RETURN(std::shared_ptr<void> lock,
+                        LockPath(root_ / kScheduleLockFile, O_RDWR | O_CREAT));
+    if (lock != nullptr) return lock;
+    return FailedPrecondition("another `backup schedule` is running at ", root_.string(),
+                              ": stop it first, or name another place");
+  }
+
  private:
+  StatusOr<std::map<std::string, uint64_t>> ListFiles(bool partial) const {
+    std::error_code error;
+    for (int tries = 0; tries < kListingTriesMax; ++tries) {
+      std::map<std::string, uint64_t> names;
+      for (fs::recursive_directory_iterator it(root_, error), end; !error && it != end;
+           it.increment(error)) {
+        std::error_code gone;
+        if (!it->is_regular_file(gone) || (it->path().extension() == kUnfinished) != partial)
+          continue;
+        const uint64_t bytes = it->file_size(gone);
+        if (gone == std::errc::no_such_file_or_directory) continue;
+        if (gone) return Failed(it->path(), gone.value());
+        names[it->path().lexically_relative(root_).string()] = bytes;
+      }
+      if (!error) return names;
+      if (error != std::errc::no_such_file_or_directory) break;
+    }
+    return Failed(root_, error.value());
+  }
+
   const fs::path root_;
 };
 

@@ -18,6 +18,16 @@ constexpr Duration kTimesSilenceMax = seconds(4), kIncrementSilenceMax = seconds
 constexpr int64_t kHeldForMs =
     (node::VersionHolds::kLease - node::VersionHolds::kRenewAfter) / milliseconds(1);
 
+// The command that has stored the first piece owns the increment's name. If a later piece is there
+// already, it comes from an attempt of that command whose answer was lost, and may end elsewhere.
+Task<Status> StoreIncrementPiece(BackupStore& store, const std::string& name,
+                                 const store::IncrementMaker::Piece& piece) {
+  const Status stored = co_await store.PutNew(name, piece.bytes);
+  if (!absl::IsAlreadyExists(stored) || piece.number == 0) co_return stored;
+  QR_CO_RETURN_IF_ERROR(co_await store.Remove(name));
+  co_return co_await store.PutNew(name, piece.bytes);
+}
+
 }  // namespace
 
 void IncrementArchive::Start() {
@@ -154,10 +164,9 @@ Task<Status> IncrementArchive::StorePieces(store::IncrementMaker& maker, bool ev
                        !progress.has_gap && maker.tables_digest() == tables_digest_;
     const bool stores = even_if_empty || !empty;
     const IncrementId id{until.value(), since_.value(), progress.stream.unix_ms};
-    std::string name = IncrementPieceName(id, piece->number, progress.complete(), progress.has_gap);
-    // Only this stream has this name, so a piece is replaced only by a later attempt to store it.
-    if (stores)
-      QR_CO_RETURN_IF_ERROR(co_await store_.Put(std::move(name), std::move(piece->bytes)));
+    const std::string name =
+        IncrementPieceName(id, piece->number, progress.complete(), progress.has_gap);
+    if (stores) QR_CO_RETURN_IF_ERROR(co_await StoreIncrementPiece(store_, name, *piece));
     unfinished_ = progress;
     next_piece_ = piece->number + 1;
     if (!progress.complete()) continue;

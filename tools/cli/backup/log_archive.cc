@@ -65,16 +65,27 @@ Task<Status> LogArchive::Drain(MonotonicTime deadline) {
 
 Task<Status> LogArchive::Follow() {
   QR_CO_ASSIGN_OR_RETURN(const Catalog catalog, co_await ReadCatalog(store_));
-  QR_CO_ASSIGN_OR_RETURN(const LogEnd end, co_await ReadLogEnd(store_, catalog));
+  QR_CO_ASSIGN_OR_RETURN(LogEnd end, co_await ReadLogEnd(store_, catalog));
   if (!has_gap_) stored_through_ = std::max(stored_through_, LogIndex(end.index));
   QR_CO_ASSIGN_OR_RETURN(const BackupSources sources,
                          co_await SourcesOf(env_, endpoints_, catalog));
   const std::string& source = sources.endpoints.front();
+  // Pruning deletes a log that ends before the oldest backup, so the archive goes on at the last.
+  if (const Backup* const last = catalog.LastWhole(); last != nullptr && catalog.log.empty()) {
+    const BackupEnd note = last->end.value_or(BackupEnd());
+    if (!note.by_ranges && note.shards == 1) {
+      if (stored_through_ == LogIndex{}) stored_through_ = LogIndex(note.index);
+      end = {.index = stored_through_.value(), .unix_ms = note.unix_ms};
+    }
+  }
   // Behind a gap the archive goes on with the newest entry, and the next backup closes the gap.
   if (has_gap_ || stored_through_ == LogIndex{}) {
     QR_CO_ASSIGN_OR_RETURN(stored_through_, co_await CommitIndexOf(source));
   }
   has_gap_ = false;
+  interruption_.reset();
+  resumed_at_.reset();
+  if (end.index != 0 && LogIndex(end.index) == stored_through_) resumed_at_ = end;
   received_through_ = timed_through_ = stored_through_;
   received_.clear();
   records_.clear();
@@ -145,6 +156,11 @@ Status LogArchive::TakeRecords() {
       received_through_ = entry.index;
     }
     if (record.kind != store::BackupRecordKind::kTime) continue;
+    if (const auto from = std::exchange(resumed_at_, std::nullopt);
+        from && received_through_ > stored_through_) {
+      QR_ASSIGN_OR_RETURN(const store::BackupTime time, store::DecodeBackupTime(record.bytes));
+      interruption_ = {*from, {received_through_.value(), time.unix_ms}};
+    }
     if (records_.empty()) piece_begun_ = env_.clock().Now();
     // A piece begins with an entry: the times of an idle cluster alone are not stored.
     if (received_through_ > stored_through_) records_ += untimed_;
@@ -162,7 +178,11 @@ Task<Status> LogArchive::StorePiece() {
   stored_through_ = timed_through_;
   records_.clear();
   said_.clear();
-  co_return OkStatus();
+  const std::optional<LogInterruption> stretch = std::exchange(interruption_, std::nullopt);
+  if (!stretch) co_return OkStatus();
+  const std::string text = InterruptionText(*stretch);
+  say_(StrCat("log: ", text));
+  co_return co_await store_.PutNew(InterruptionName(*stretch), text + "\n");
 }
 
 }  // namespace quadraft::cli

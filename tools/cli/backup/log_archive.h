@@ -4,11 +4,13 @@
 #define QUADRAFT_TOOLS_CLI_BACKUP_LOG_ARCHIVE_H_
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/base/ids.h"
+#include "tools/cli/backup/catalog.h"
 #include "tools/cli/backup/store.h"
 
 namespace quadraft::cli {
@@ -47,6 +49,10 @@ class LogArchive {
   LogIndex timed_through_;   // The last entry in `records_`, or `stored_through_`.
   LogIndex stored_through_;  // The next piece begins behind this entry.
   MonotonicTime piece_begun_;
+  // Where the stored log ended when the stream began, until the stream has sent its first time.
+  std::optional<LogEnd> resumed_at_;
+  // This is noted in the store together with the next piece.
+  std::optional<LogInterruption> interruption_;
   bool has_begun_ = false, has_gap_ = false, draining_ = false, ended_ = false;
   std::string said_;  // The last error, which is not repeated.
 };

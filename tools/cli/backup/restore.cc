@@ -57,7 +57,16 @@ struct Plan {
   store::RestoredMoment moment;
   Status archive_damage;
   const BackupEnd& end() const { return *chain.back().end; }
-  int64_t increments_until_ms() const { return links.size() > chain.size() ? moment.unix_ms : 0; }
+  // Returns what is known of the result before anything is restored.
+  RestoreResult Outline() const {
+    const bool has_increments = links.size() > chain.size();
+    return {.number = number,
+            .log_left_out = log_left_out,
+            .increments_until_ms = has_increments ? moment.unix_ms : 0,
+            .archive_damage = archive_damage,
+            .increments_before_ms = has_increments ? moment.before_unix_ms : 0,
+            .backup = end()};
+  }
 };
 
 bool WantsIndex(const RestoreRequest& request) {
@@ -105,7 +114,7 @@ Task<Status> PlanIncrements(BackupStore& store, const Catalog& catalog,
       LogIndex(log_end.index) >= wanted.index || log_end.unix_ms >= wanted.unix_ms;
   if (!plan->end().by_ranges && (later.empty() || log_reaches)) co_return OkStatus();
   links.insert(links.end(), later.begin(), later.end());
-  QR_CO_ASSIGN_OR_RETURN(plan->moment, co_await FindMoment(store, links, wanted));
+  QR_CO_ASSIGN_OR_RETURN(plan->moment, co_await FindMoment(store, links, wanted, log_end));
   plan->links = std::move(links);
   plan->log.clear();
   co_return OkStatus();
@@ -309,12 +318,8 @@ StatusOr<node::Restored> ReadAndFinish(net::EpollEnv& target, const RestoreReque
 
 StatusOr<RestoreResult> FillFolder(net::EpollEnv& target, const RestoreRequest& request,
                                    const Plan& plan, const std::string& scratch) {
-  RestoreResult result;
-  result.number = plan.number;
+  RestoreResult result = plan.Outline();
   result.shards = request.shards != 0 ? request.shards : static_cast<uint32_t>(plan.end().shards);
-  result.log_left_out = plan.log_left_out;
-  result.increments_until_ms = plan.increments_until_ms();
-  result.archive_damage = plan.archive_damage;
   QR_ASSIGN_OR_RETURN(result.restored, result.shards > 1 ? ReadAndDivide(target, request, plan,
                                                                          result.shards, scratch)
                                                          : ReadAndFinish(target, request, plan));
@@ -444,11 +449,9 @@ StatusOr<RestoreResult> RestoreIntoCluster(const RestoreRequest& request,
   std::error_code error;
   if (needs_log) std::filesystem::remove_all(folder, error);
   QR_RETURN_IF_ERROR(restored.status());
-  return RestoreResult{.number = plan.number,
-                       .restored = *std::move(restored),
-                       .log_left_out = plan.log_left_out,
-                       .increments_until_ms = plan.increments_until_ms(),
-                       .archive_damage = plan.archive_damage};
+  RestoreResult result = plan.Outline();
+  result.restored = *std::move(restored);
+  return result;
 }
 
 StatusOr<RestoreResult> RestoreBackup(const RestoreRequest& request) {

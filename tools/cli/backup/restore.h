@@ -34,6 +34,11 @@ struct RestoreResult {
   int64_t increments_until_ms = 0;
   // This is an error if the restore has stopped early, because an archived increment is missing.
   Status archive_damage;
+  // If only a range is known for the time of the restored moment, it lies between
+  // `increments_until_ms` and this. It is zero otherwise.
+  int64_t increments_before_ms = 0;
+  // The closing note of the backup, which knows nothing of the archive.
+  BackupEnd backup;
 };
 
 // Runs to its end, with worlds of its own.

@@ -1,15 +1,13 @@
 #include "tools/cli/backup/schedule.h"
 
-#include <algorithm>
 #include <iostream>
-#include <iterator>
-#include <set>
 #include <utility>
 
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/backup/create.h"
 #include "tools/cli/backup/increment_archive.h"
 #include "tools/cli/backup/log_archive.h"
+#include "tools/cli/backup/prune.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -26,43 +24,10 @@ void Say(const std::string& line) {
   std::cout << line << std::endl;
 }  // At once: it may go to a log.
 
-// The newest `keep` and all that they build upon stay, and the archive since the oldest one.
 Task<Status> RemoveOld(BackupStore& store, uint64_t keep) {
-  QR_CO_ASSIGN_OR_RETURN(const Catalog catalog, co_await ReadCatalog(store));
-  std::set<uint64_t> kept;
-  uint64_t counted = 0, oldest_index = UINT64_MAX;
-  for (auto it = catalog.backups.rbegin(); it != catalog.backups.rend() && counted < keep; ++it) {
-    if (!it->second.end) continue;
-    ++counted;
-    const auto chain = catalog.ChainOf(it->first);
-    if (!chain.ok()) continue;
-    for (const Backup* const backup : *chain) {
-      kept.insert(backup->number);
-      oldest_index = std::min(oldest_index, backup->end->index);
-    }
-  }
-  if (kept.empty()) co_return OkStatus();
-  for (const auto& [number, backup] : catalog.backups) {
-    if (kept.contains(number) || number > *kept.rbegin()) continue;
-    // First: without it the rest counts for nothing.
-    QR_CO_RETURN_IF_ERROR(co_await store.Remove(EndName(number)));
-    for (const uint64_t piece : backup.pieces)
-      QR_CO_RETURN_IF_ERROR(co_await store.Remove(PieceName(number, piece)));
-    QR_CO_RETURN_IF_ERROR(co_await store.Remove(BeginName(number)));
-  }
-  // The log of a cluster that has grown serves only the backups from before that.
-  const bool needs_log = !catalog.backups.at(*kept.begin()).end.value_or(BackupEnd()).by_ranges;
-  for (auto piece = catalog.log.begin(); piece != catalog.log.end(); ++piece) {
-    const auto next = std::next(piece);
-    if (needs_log && (next == catalog.log.end() || next->first > oldest_index)) break;
-    QR_CO_RETURN_IF_ERROR(co_await store.Remove(LogPieceName(piece->first)));
-  }
-  for (const auto& [id, increment] : catalog.increments) {
-    if (id.until > oldest_index) break;
-    for (const auto& [number, name] : increment.pieces)
-      QR_CO_RETURN_IF_ERROR(co_await store.Remove(name));
-  }
-  co_return OkStatus();
+  const Retention retention{.keep = keep};
+  QR_CO_ASSIGN_OR_RETURN(const PrunePlan plan, co_await PlanPrune(store, retention));
+  co_return co_await Prune(store, plan);
 }
 
 // Whether so many build upon each other already.
@@ -73,14 +38,24 @@ bool ChainIsLong(const Catalog& catalog, uint64_t full_every) {
   return !chain.ok() || chain->size() >= full_every;
 }
 
+// `last_taken` is the number of the last backup that this schedule has taken, or zero.
 Task<Status> TakeTurn(Env& env, BackupStore& store, const BackupOptions& options,
-                      const std::vector<std::string>& endpoints, IncrementArchive& increments) {
+                      const std::vector<std::string>& endpoints, IncrementArchive& increments,
+                      uint64_t* last_taken) {
   QR_CO_ASSIGN_OR_RETURN(const Catalog catalog, co_await ReadCatalog(store));
+  // Only this shows a second schedule at a bucket, which has no locks.
+  const Backup* const last = catalog.LastWhole();
+  if (*last_taken != 0 && last != nullptr && last->number > *last_taken) {
+    *last_taken = last->number;
+    Say(StrCat("backup ", last->number, " was taken by another command; if that is a second ",
+               "schedule, stop one of the two"));
+  }
   const bool full = options.full || ChainIsLong(catalog, options.full_every);
   const StatusOr<uint64_t> created =
       co_await CreateBackup(env, store, endpoints, full, /*shows_progress=*/false);
   increments.NoteBackup();
   QR_CO_ASSIGN_OR_RETURN(const uint64_t number, created);
+  *last_taken = number;
   Say(StrCat("backup ", number, " is whole"));
   co_return Annotate(co_await RemoveOld(store, options.keep), "old backups stay");
 }
@@ -91,9 +66,10 @@ Task<void> TakeTurns(Env& env, BackupStore& store, const BackupOptions& options,
   const MonotonicTime deadline = env.clock().Now() + kArchiveBeginTimeout;
   while (options.log && !archive.has_begun() && env.clock().Now() < deadline)
     co_await Sleep(env.executor(), kStopLook);
+  uint64_t last_taken = 0;
   while (true) {
     const MonotonicTime next = env.clock().Now() + seconds(options.every_s);
-    Status done = co_await TakeTurn(env, store, options, endpoints, increments);
+    Status done = co_await TakeTurn(env, store, options, endpoints, increments, &last_taken);
     if (!done.ok()) Say(StrCat("backup: ", Message(done)));
     co_await Sleep(env.executor(), kTurnPauseMin);
     // A cluster that has just grown, was finalized or has recovered a shard gets a backup out of
@@ -115,6 +91,10 @@ Task<int> RunSchedule(Env& env, const BackupOptions& options, std::vector<std::s
                       std::function<bool()> stop_requested) {
   auto store = OpenBackupStore(env, options.place, /*make=*/true);
   if (!store.ok()) co_return Complain(store.status()), 2;
+  const StatusOr<std::shared_ptr<void>> lock = (*store)->LockSchedule();
+  if (absl::IsFailedPrecondition(lock.status())) co_return Complain(lock.status());
+  // A disk that is full now must not end the schedule, which tries again at each turn.
+  if (!lock.ok()) Say(StrCat("a second schedule is not kept out: ", Message(lock.status())));
   LogArchive archive(env, **store, endpoints, Say);
   IncrementArchive increments(env, **store, endpoints, Say);
   TaskScope archiving, turns;

@@ -34,6 +34,16 @@ class BackupStore {
     co_return co_await Put(std::move(name), std::move(bytes));
   }
   virtual Task<Status> Remove(std::string name) = 0;  // OK when there is none.
+  // Like Remove, but the object does not return after a power failure.
+  virtual Task<Status> RemoveDurably(std::string name) { return Remove(std::move(name)); }
+  // Returns the remains of writes that have not ended, which List omits, each with the name that it
+  // was meant to get. Remove deletes them.
+  virtual Task<StatusOr<std::map<std::string, std::string>>> ListPartial() {
+    co_return std::map<std::string, std::string>();
+  }
+  // No other schedule starts there as long as the result lives. Returns FailedPrecondition if one
+  // is running. A bucket cannot tell.
+  virtual StatusOr<std::shared_ptr<void>> LockSchedule() { return std::shared_ptr<void>(); }
   // Nobody else takes a backup there as long as what it returns lives. FailedPrecondition: somebody
   // does. A bucket has no locks: there PutNew stops the second command.
   virtual StatusOr<std::shared_ptr<void>> Lock() { return std::shared_ptr<void>(); }

@@ -168,7 +168,7 @@ Task<Status> ReadPiece(BackupStore& store, std::string name, uint64_t number,
 }
 
 Task<StatusOr<store::RestoredMoment>> FindMoment(BackupStore& store, const std::vector<Link>& links,
-                                                 BackupTime wanted) {
+                                                 BackupTime wanted, LogEnd log_end) {
   const Link& last = links.back();
   const bool by_index = wanted.index != MomentFinder::kNewest.index;
   if ((by_index || wanted.unix_ms != MomentFinder::kNewest.unix_ms) && !Reaches(last.end, wanted)) {
@@ -179,7 +179,12 @@ Task<StatusOr<store::RestoredMoment>> FindMoment(BackupStore& store, const std::
                                  "; `quadraft backup list` shows what can be restored, and whether "
                                  "that moment lies in a gap");
   }
-  const BackupTime previous = links.size() > 1 ? links[links.size() - 2].end : BackupTime();
+  BackupTime previous = links.size() > 1 ? links[links.size() - 2].end : BackupTime();
+  // If the cluster grew during the last link, the archived log knows a later moment than that.
+  const BackupTime logged{log_end.unix_ms, LogIndex(log_end.index)};
+  if (logged.index >= previous.index && logged.unix_ms > previous.unix_ms &&
+      logged.index <= last.end.index && !Reaches(logged, wanted))
+    previous = logged;
   if (HasGapAt(last, wanted)) {
     co_return FailedPrecondition("no moment between ", TextOf(previous), ", and ", TextOf(last.end),
                                  ", can be restored, because the cluster no longer had that ",

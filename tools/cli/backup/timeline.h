@@ -49,8 +49,9 @@ std::vector<Gap> GapsIn(const Catalog& catalog, const LogEnd& log_end);
 std::optional<Gap> UnreachableIncrements(const Catalog& catalog);
 
 // Returns FailedPrecondition if `links` do not reach `wanted`, or cannot tell what was there then.
+// `log_end` is as for GapsIn.
 Task<StatusOr<store::RestoredMoment>> FindMoment(BackupStore& store, const std::vector<Link>& links,
-                                                 store::BackupTime wanted);
+                                                 store::BackupTime wanted, LogEnd log_end = {});
 
 struct ChainSink {
   // Takes the next chunk of a snapshot of the moment.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/cord.h"
@@ -10,6 +11,51 @@
 #include "tools/cli/common/login.h"
 
 namespace quadraft::cli {
+namespace {
+
+bool IsAnswerOfNode(const Status& failure) { return failure.GetPayload(Absl(sparql::kHttpStatusPayload)).has_value(); }
+
+// Returns a refusal for which FailureOf gives `more` after the node's own advice.
+http::Response WithMoreAdvice(http::Response refusal, const std::string& more) {
+  if (more.empty()) return refusal;
+  const Failure failure = FailureOf(refusal);
+  const nlohmann::json problem = {{"detail", failure.detail}, {"next", StrCat(failure.next, failure.next.empty() ? "" : "\n", more)}};
+  refusal.body = problem.dump(-1, ' ', /*ensure_ascii=*/false, nlohmann::json::error_handler_t::replace);
+  refusal.headers.emplace(refusal.headers.begin(), "content-type", "application/problem+json");
+  return refusal;
+}
+
+}  // namespace
+
+const Status& EndpointFailures::Deciding() const {
+  const auto answered = std::find_if(failures_.rbegin(), failures_.rend(), [](const auto& row) { return IsAnswerOfNode(row.second); });
+  const Status& last = failures_.back().second;
+  return absl::IsUnavailable(last) && answered != failures_.rend() ? answered->second : last;
+}
+
+std::string EndpointFailures::OthersText() const {
+  if (failures_.empty()) return {};
+  const Status& deciding = Deciding();
+  if (IsAnswerOfNode(deciding) && !absl::IsUnavailable(deciding)) return {};
+  std::string lines;
+  for (const auto& [endpoint, failure] : failures_) {
+    if (failure.message() == deciding.message()) continue;
+    // The later lines of an answer are general advice.
+    const std::string message = Message(failure);
+    StrAppend(&lines, "\n  ", message.starts_with(endpoint) ? "" : endpoint + ": ", message.substr(0, message.find('\n')));
+  }
+  return lines.empty() ? lines : StrCat("Other endpoints:", lines);
+}
+
+Status EndpointFailures::Summary() const {
+  if (failures_.empty()) return Unavailable("no endpoint");
+  const Status& deciding = Deciding();
+  const std::string others = OthersText();
+  if (others.empty()) return deciding;
+  Status summary(deciding.code(), StrCat(Message(deciding), "\n", others));
+  deciding.ForEachPayload([&summary](auto type, const auto& value) { summary.SetPayload(type, value); });
+  return summary;
+}
 
 StatusOr<std::vector<std::string>> ParseEndpoints(std::string_view text) {
   std::vector<std::string> endpoints;
@@ -34,21 +80,26 @@ http::HttpClient& ClusterClient::Connection(size_t i) {
 }
 
 Task<StatusOr<http::Response>> ClusterClient::Send(http::Request request, Duration timeout) {
-  StatusOr<http::Response> response = Unavailable("no endpoint was tried");
+  EndpointFailures failures;
+  std::optional<http::Response> refusal;
   for (size_t tried = 0; tried < endpoints_.size(); ++tried) {
     http::SendOptions options;
     options.timeout = timeout;
     http::HttpClient& connection = Connection(current_);
-    response = co_await Callback<StatusOr<http::Response>>([&](auto done) {
+    StatusOr<http::Response> response = co_await Callback<StatusOr<http::Response>>([&](auto done) {
       connection.Send(request, std::move(options), std::move(done));
     });
     reached_any_ = reached_any_ || response.ok();
     const bool nothing_done = response.ok() ? response->status == 503 && !IsCancelled(*response) : absl::IsUnavailable(response.status());
+    if (response.ok() && !nothing_done) co_return response;
+    failures.Add(endpoints_[current_], response.ok() ? ErrorOf(*response) : response.status());
     // A node that hangs may have taken the request, so only the next request goes to another one.
     if (nothing_done || absl::IsDeadlineExceeded(response.status())) current_ = (current_ + 1) % endpoints_.size();
-    if (!nothing_done) break;
+    if (!nothing_done) co_return failures.Summary();
+    if (response.ok()) refusal = *std::move(response);
   }
-  co_return response;
+  if (!refusal) co_return failures.Summary();
+  co_return WithMoreAdvice(*std::move(refusal), failures.OthersText());
 }
 
 Failure FailureOf(const http::Response& response) {

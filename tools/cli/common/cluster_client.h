@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/task.h"
@@ -20,12 +21,31 @@ namespace quadraft::cli {
 // "http://127.0.0.1:8001,http://..." (the scheme and a trailing '/' may be left out) to addresses.
 StatusOr<std::vector<std::string>> ParseEndpoints(std::string_view text);
 
+// Collects the failures of a request that is tried at one endpoint after the other, so that a dead
+// node at the end of the list does not hide what the live ones have said.
+class EndpointFailures {
+ public:
+  void Add(std::string endpoint, Status failure) { failures_.emplace_back(std::move(endpoint), std::move(failure)); }
+
+  // Returns the failure that decides the outcome, with OthersText() appended. That is the last one, unless it is Unavailable: then
+  // it is the last answer of a node (ErrorOf), if there is any.
+  Status Summary() const;
+  // Returns lines with the failures that differ from the deciding one. It is empty if a node has taken the request and refused it.
+  std::string OthersText() const;
+
+ private:
+  const Status& Deciding() const;
+
+  std::vector<std::pair<std::string, Status>> failures_;
+};
+
 class ClusterClient {
  public:
   ClusterClient(Env& env, std::vector<std::string> endpoints);
 
   // Tries each endpoint once, from the current one on, as long as nothing was done (Unavailable, or an answer of 503 that no
-  // operator caused: IsCancelled). Other answers, of any status, come back as they are.
+  // operator caused: IsCancelled). Other answers, of any status, come back as they are. If no endpoint takes the request, the last 503
+  // comes back, and its advice ends with the failures of the other endpoints.
   Task<StatusOr<http::Response>> Send(http::Request request, Duration timeout);
 
   const std::vector<std::string>& endpoints() const { return endpoints_; }

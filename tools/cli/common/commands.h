@@ -167,7 +167,7 @@ int RunUpgrade(const UpkeepOptions& options);
 
 struct BackupOptions {
   ClientCommon common;             // Of create and schedule: the nodes.
-  std::string verb;                // create list verify restore schedule
+  std::string verb;                // create list verify restore schedule prune
   std::string place;               // A folder, or s3://BUCKET/PREFIX.
   bool full = false;               // create, schedule: upon nothing.
   uint64_t number = 0;             // restore, verify: which one; 0: the last.
@@ -184,6 +184,9 @@ struct BackupOptions {
   bool log = true;                 // schedule: archive the log, too.
   std::string output = "table";    // table json
   std::string into;                // restore: the endpoints of a running, empty elastic cluster, in place of `data`.
+  uint64_t before = 0;             // prune: the oldest backup that is wanted, or 0.
+  bool has_keep = false;           // prune: `keep` was given. Its default never deletes anything.
+  bool dry_run = false;            // prune: only report what would be deleted.
 };
 int RunBackup(const BackupOptions& options);
 

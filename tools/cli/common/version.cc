@@ -4,6 +4,7 @@
 
 #include "core/base/build_info.h"
 #include "core/base/bytes.h"
+#include "core/replica/codec.h"
 #include "core/replica/options.h"
 #include "store/log/format.h"
 #include "store/state/graph_meta.h"
@@ -25,13 +26,15 @@ std::string VersionText() {
   // Before the version of a log segment (store/FORMAT.md, section 1).
   constexpr size_t kMagicBytes = 8;
   store::GraphMeta newest;
-  newest.records.count = 1;  // A state without records is written as the format before.
+  newest.literal_bytes = 1;  // Only the newest format has this field.
   const BuildInfo& build = ThisBuild();
   return StrCat("quadraft ", build.version, "\nbuild: ", build.mode, ", ",
                 build.commit.empty() ? "without a commit's name" : StrCat("commit ", build.commit),
                 "\nmessages between nodes: version ", replica::Options().wire_version,
                 "\nlog: format ", FormatOf(store::EncodeSegmentHeader({}), kMagicBytes),
-                "\nstate: format ", FormatOf(store::EncodeGraphMeta(newest), 0));
+                "\nstate: format ", FormatOf(store::EncodeGraphMeta(newest), 0),
+                "\ncluster: formats up to ", replica::kWireVersion,
+                " (`quadraft upgrade status` shows those in use)");
 }
 
 }  // namespace quadraft::cli

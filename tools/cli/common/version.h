@@ -6,7 +6,8 @@
 
 namespace quadraft::cli {
 
-// "quadraft 0.3.0", then the commit and a line for each format: messages between nodes, log, state.
+// "quadraft 0.3.0", then the commit and a line for each format: messages between nodes, log, state,
+// and the formats that `upgrade finalize` allows.
 std::string VersionText();
 
 }  // namespace quadraft::cli

@@ -131,7 +131,7 @@ Status Explained(const StatusOr<http::Response>& response, std::string_view text
 // One request, answered in pieces, at the first endpoint that takes it.
 Task<int> Ask(Env& env, std::vector<std::string> endpoints, http::Request request, const QueryOptions& options, bool update) {
   const auto complain = [update](const Status& status) { return update ? Complain(status) : ComplainOfRead(status); };
-  Status last;
+  EndpointFailures failures;
   for (const std::string& endpoint : endpoints) {
     http::HttpClient client(env, endpoint, ClientOptionsWithLogin(endpoint));
     Output output(options, request.body);
@@ -144,14 +144,17 @@ Task<int> Ask(Env& env, std::vector<std::string> endpoints, http::Request reques
     });
     const Status written = output.Finish();
     if (response.ok()) response->body = output.error();
-    last = Explained(response, request.body, options, update);
+    Status last = Explained(response, request.body, options, update);
     if (last.ok() && !written.ok()) last = Annotate(written, "the node's answer cannot be read");
     if (last.ok() && !std::cout && !ReaderHasGone()) last = Internal("the output cannot be written");
     if (last.ok()) co_return 0;
     if (output.began()) co_return complain(Annotate(last, "the answer broke off, what was written is NOT whole"));
+    // A mistake in the text has nothing to do with the endpoints that were tried before.
+    if (response.ok() && !absl::IsUnavailable(last)) co_return complain(last);
+    failures.Add(endpoint, last);
     if (!absl::IsUnavailable(last)) break;
   }
-  co_return complain(last);
+  co_return complain(failures.Summary());
 }
 
 int RunRequest(const QueryOptions& options, bool update) {

@@ -8,6 +8,8 @@ bucket with Object Lock, it refuses a PUT without Content-MD5. It prints each er
     flaky            The first PUTs get RequestTimeout, get SlowDown, and are done without an answer.
     moved, foreign   Requests are redirected: to the bucket "moved-here", and to this server under another host name.
     elsewhere        It is in another region.
+    conditional      A PUT without If-None-Match is refused, as a bucket's policy can demand.
+    stalling         The first GET of a piece is never answered.
     unconditional    If-None-Match is not implemented.
 """
 import base64
@@ -24,6 +26,7 @@ from xml.sax.saxutils import escape
 port, key_id, secret = int(sys.argv[1]), sys.argv[2], sys.argv[3]
 objects, lock = {}, threading.Lock()
 mishaps = ["RequestTimeout", "SlowDown", "lost-answer"]
+stalled = threading.Event()
 PAGE = 3  # Names of one listing: there are always several pages.
 
 
@@ -73,6 +76,8 @@ class Handler(BaseHTTPRequestHandler):
                 return self.refuse(501, "NotImplemented", "A header implies functionality that is not implemented")
             if (bucket, key) in objects:
                 return self.refuse(412, "PreconditionFailed", "A precondition did not hold")
+        elif bucket == "conditional":
+            return self.refuse(403, "AccessDenied", "The policy demands If-None-Match")
         mishap = mishaps.pop(0) if bucket == "flaky" and mishaps else None
         if mishap in ("RequestTimeout", "SlowDown"):
             return self.refuse(400 if mishap == "RequestTimeout" else 503, mishap, "Try again")
@@ -97,6 +102,10 @@ class Handler(BaseHTTPRequestHandler):
             return self.refuse(307, "TemporaryRedirect", "Send it there", ("Location", location))
         if bucket == "elsewhere":
             return self.refuse(301, "PermanentRedirect", "Use another endpoint", ("x-amz-bucket-region", "eu-west-3"))
+        if bucket == "stalling" and self.command == "GET" and key.endswith(".piece") and not stalled.is_set():
+            stalled.set()
+            print("stalls", flush=True)
+            threading.Event().wait()
         with lock:
             if self.command == "PUT":
                 return self.put(bucket, key, body)

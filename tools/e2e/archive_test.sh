@@ -1,0 +1,125 @@
+#!/bin/bash
+# The upkeep of a backup place: pruning beside a schedule in a folder and in a bucket, what `list`
+# and `verify` say of the archive, and the advice of a restore to a time that the archive lacks.
+#   archive_test.sh QUADRAFT
+set -euo pipefail
+here=$(dirname "$0")
+source "$here/lib/real_nodes.sh"
+quadraft=$1
+folder=${TEST_TMPDIR:?}/archive
+place=$folder/place
+pids=()
+trap 'end_processes "${pids[@]}"' EXIT
+
+eventually() {
+  for _ in $(seq 600); do
+    "$@" && return
+    sleep 0.1
+  done
+  fail "in vain: $*"
+}
+backup() { "$quadraft" backup "$@" -e "$all" --scratch "$folder" >"$folder/out" 2>&1; }
+says() { grep -q -- "$1" "$folder/out" || fail "expected '$1' in: $(cat "$folder/out")"; }
+works() { backup "$@" || fail "backup $*: $(cat "$folder/out")"; }
+refused() { # The expected message, then the arguments.
+  if backup "${@:2}"; then fail "backup ${*:2} is not refused: $(cat "$folder/out")"; fi
+  says "$1"
+}
+field() { python3 -c "import json, sys; print(json.load(sys.stdin)$1)"; }
+insert() { "$quadraft" update -e "$all" "INSERT DATA { <urn:$1> <urn:p> 1 }" | field '["log_index"]'; }
+start_schedule() { # PLACE, then the number of the backup that the schedule takes first.
+  "$quadraft" backup schedule "$1" -e "$all" >"$folder/schedule.log" 2>&1 &
+  schedule=$!
+  pids+=("$schedule")
+  eventually grep -q "backup $2 is whole" "$folder/schedule.log"
+}
+stop_schedule() {
+  kill "$schedule"
+  wait "$schedule" || fail "the schedule ended with exit code $?"
+}
+
+choose_kind 1
+found_cluster 1
+eventually "$quadraft" upgrade finalize -e "$all" >/dev/null
+start_schedule "$place" 1
+refused 'another `backup schedule` is running' schedule "$place"
+insert a >/dev/null
+stop_schedule
+works verify "$place"
+says 'includes the archive after it. The backup alone has 0 quads'
+
+# An update while no schedule runs has no time.
+untimed=$(insert b)
+start_schedule "$place" 2
+works create "$place" --full
+third=$(insert c)
+stop_schedule
+grep -q "log: the log was not being archived .* and index $untimed" "$folder/schedule.log" || fail "the schedule does not mention its pause"
+works list "$place"
+says "^Untimed: .* and index $untimed"
+
+# Pruning runs beside a schedule, and also deletes what a killed command has left.
+start_schedule "$place" 4
+echo quads >"$place/000001/00000007.piece.part"
+refused 'give either --before' prune "$place"
+refused 'go with backup prune only' create "$place" --dry-run
+refused 'backup 9 cannot be restored' prune "$place" --before 9
+works prune "$place" --keep 2 --dry-run
+says '^Would delete backups 1, 2, '
+works verify "$place" --number 1
+works prune "$place" --before 3 -o json
+[ "$(field '["backups"]' <"$folder/out")" = '[1, 2]' ] || fail "prune has deleted $(cat "$folder/out")"
+[ ! -e "$place/000001" ] || fail "backup 1 has left $(ls "$place/000001")"
+insert d >/dev/null
+stop_schedule
+works restore "$place" --data "$folder/third" --number 3 --to-index "$third"
+says 'backup 3: 3 quads'
+
+# A schedule goes on at the last backup when pruning has deleted the whole log.
+works create "$place" --full
+works prune "$place" --keep 1
+[ ! -e "$place/log" ] || fail "the log before the only backup stays: $(ls "$place/log")"
+missed=$(insert e)
+insert f >/dev/null
+start_schedule "$place" 6
+logged=$(insert g)
+stop_schedule
+works restore "$place" --data "$folder/fifth" --to-index "$missed"
+says 'backup 5: 5 quads'
+
+# Only the first backup after growing has the next update. The archived log is certain up to its end.
+"$quadraft" cluster grow --replicas 1 --yes -e "$all" >/dev/null
+grown=$(insert h)
+sleep 2.1
+then=$(date -u +%Y-%m-%dT%H:%M:%S.%3N)
+insert i >/dev/null
+works create "$place"
+refused "--to-index $logged restores what is certain" restore "$place" --data "$folder/then" --to-time "$then"
+works restore "$place" --data "$folder/then" --to-index "$grown"
+says ': 8 quads.* up to a moment between'
+works list "$place"
+if grep -q 'newer than the end of the log' "$folder/out"; then fail "list misses the log of a grown cluster"; fi
+
+# This bucket refuses every write without If-None-Match.
+unset "${!AWS_@}"
+export HOME=$folder AWS_ACCESS_KEY_ID=key AWS_SECRET_ACCESS_KEY=secret AWS_ENDPOINT_URL=http://127.0.0.1:${spare_ports[0]}/gateway
+python3 "$here/lib/s3_mock.py" "${spare_ports[0]}" key secret >"$folder/mock.log" 2>&1 &
+pids+=($!)
+eventually curl -s -o /dev/null "$AWS_ENDPOINT_URL"
+bucket=s3://conditional/a
+start_schedule $bucket 1
+insert j >/dev/null
+stop_schedule
+works verify $bucket
+says 'backup 1 is whole: 10 quads'
+start_schedule $bucket 2
+works create $bucket --full
+works prune $bucket --before 2 --dry-run
+says 'They build upon backup 1'
+works prune $bucket --before 3
+says '^Deleted backups 1, 2, 0 pieces of the log and [1-9]'
+insert k >/dev/null
+stop_schedule
+works verify $bucket
+says 'backup 3 is whole: 11 quads'
+echo "archive: ok"
