@@ -10,13 +10,6 @@ folder=${TEST_TMPDIR:?}/advice
 pids=()
 trap 'end_processes "${pids[@]}"' EXIT
 
-eventually() {
-  for _ in $(seq 600); do
-    "$@" && return
-    sleep 0.1
-  done
-  fail "in vain: $*"
-}
 says() { grep -q -- "$1" "$folder/out" || fail "expected '$1' in: $(cat "$folder/out")"; }
 omits() { if grep -q -- "$1" "$folder/out"; then fail "did not expect '$1' in: $(cat "$folder/out")"; fi; }
 works() { "$quadraft" "$@" >"$folder/out" 2>&1 || fail "$*: $(cat "$folder/out")"; }

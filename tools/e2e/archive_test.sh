@@ -11,13 +11,6 @@ place=$folder/place
 pids=()
 trap 'end_processes "${pids[@]}"' EXIT
 
-eventually() {
-  for _ in $(seq 600); do
-    "$@" && return
-    sleep 0.1
-  done
-  fail "in vain: $*"
-}
 backup() { "$quadraft" backup "$@" -e "$all" --scratch "$folder" >"$folder/out" 2>&1; }
 says() { grep -q -- "$1" "$folder/out" || fail "expected '$1' in: $(cat "$folder/out")"; }
 works() { backup "$@" || fail "backup $*: $(cat "$folder/out")"; }
