@@ -7,6 +7,7 @@
 
 #include "sparql/exec/context.h"
 #include "sparql/gather/id_patterns.h"
+#include "sparql/gather/messages.h"
 #include "sparql/gather/quad_stream.h"
 #include "sparql/gather/solution_writer.h"
 #include "sparql/results/result_writer.h"
@@ -41,6 +42,13 @@ class StreamedQuery : public GatheredQuery {
       return pattern.selection.terms[kSubjectAt].has_value();
     });
     return lookups ? 0 : std::min(kUnknownCost, static_cast<double>(RowsWanted()));
+  }
+
+  std::string PlanText(const std::function<std::string(std::string_view)>& edit) override {
+    std::string text;
+    for (const SimplePattern& pattern : patterns_)
+      StrAppend(&text, "stream ", edit(PatternText(pattern.selection)), "\n");
+    return text;
   }
 
   Task<Status> Fill() override {
