@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <tuple>
 
 namespace quadraft::alerts {
 namespace {
@@ -32,19 +33,24 @@ std::map<int, const Marks*> HeldShards(const proto::AlertPollAnswer& answer) {
 }  // namespace
 
 void DigestComparison::Compare(NodeId self, const Answers& answers) {
-  std::map<NodeId, std::map<int, const Marks*>> held;
-  std::map<int, NodeId> references;
+  std::map<int, std::map<NodeId, const Marks*>> shards;
   for (const auto& [node, answer] : answers) {
-    held[node] = HeldShards(answer);
-    for (const auto& [shard, marks] : held[node]) {
-      if (node == self || !references.contains(shard)) references[shard] = node;
-    }
+    for (const auto& [shard, marks] : HeldShards(answer)) shards[shard][node] = marks;
   }
+  std::map<int, NodeId> references;
   std::set<std::pair<NodeId, int>> differing;
-  for (const auto& [node, shards] : held) {
-    for (const auto& [shard, marks] : shards) {
-      const Marks& reference = *held.at(references.at(shard)).at(shard);
-      if (Differ(reference, *marks).value_or(differing_.contains({node, shard})))
+  for (const auto& [shard, replicas] : shards) {
+    const auto rank = [&, key = shard, &all = replicas](const auto& replica) {
+      const auto disagrees = [&](const auto& other) {
+        return Differ(*replica.second, *other.second).value_or(false);
+      };
+      return std::tuple(std::ranges::count_if(all, disagrees),
+                        differing_.contains({replica.first, key}), replica.first != self);
+    };
+    const auto reference = std::ranges::min_element(replicas, {}, rank);
+    references[shard] = reference->first;
+    for (const auto& [node, marks] : replicas) {
+      if (Differ(*reference->second, *marks).value_or(differing_.contains({node, shard})))
         differing.emplace(node, shard);
     }
   }

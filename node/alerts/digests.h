@@ -15,7 +15,8 @@ namespace quadraft::alerts {
 class DigestComparison {
  public:
   // Compares the replicas of each shard with a reference, at the newest index that both have a mark
-  // of. The reference is `self` if it holds the shard, and else the holder with the lowest number.
+  // of. The reference is the replica that differs from the fewest others. Among equals it is one
+  // that did not differ before, then `self`, and then the holder with the lowest number.
   // Where there is no such index, the last result stands. Nodes without an answer are forgotten.
   // Marks that name a group are compared by that, and those of a classic cluster by their position.
   void Compare(NodeId self, const Answers& answers);
