@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/testing/sim_cluster.h"
+#include "node/testing/variants.h"
 
 namespace quadraft::node {
 namespace {
@@ -46,10 +47,12 @@ TEST(NodeTest, KillingTheLeaderLosesNoAcknowledgedWrite) {
   cluster.process(old).Start();
   cluster.world().RunFor(seconds(3));
   EXPECT_EQ(cluster.Select(old, "SELECT ?o { ?s <http://e/p> ?o } ORDER BY ?o"), "1\n2\n");
-  for (const NodeId id : kNodes) {
+  for (const NodeId id : cluster.holders()) {
     ASSERT_NE(cluster.node(id), nullptr);
-    EXPECT_EQ(cluster.node(id)->state().content_digest(), cluster.node(other)->state().content_digest());
-    EXPECT_TRUE(cluster.node(id)->state().CheckConsistency().ok());
+    const Shards& shards = cluster.node(id)->shards();
+    EXPECT_EQ(shards.quad_count(), 2u);
+    EXPECT_EQ(shards.content_digest(), cluster.node(cluster.holders().front())->shards().content_digest());
+    for (const Shards::Part& part : shards.all()) EXPECT_EQ(part.shard->state().CheckConsistency(), OkStatus());
   }
 }
 
@@ -95,7 +98,9 @@ TEST(NodeTest, WhatNobodyWaitsForIsNotDoneLater) {
   ASSERT_TRUE(cluster.WaitForLeader());
   for (const uint64_t id : {2, 3}) cluster.process(NodeId{id}).Crash(sim::CrashKind::kKill);
   cluster.world().RunFor(seconds(2));
-  const auto answer = cluster.Call(NodeId{1}, SimCluster::UpdateRequest("INSERT DATA { <http://e/a> <http://e/p> 1 }"), seconds(1));
+  // A node without the shard would pass the update on at once, and could not take it back.
+  const NodeId holder = TestIsElastic() ? kExtraFounder : NodeId{1};
+  const auto answer = cluster.Call(holder, SimCluster::UpdateRequest("INSERT DATA { <http://e/a> <http://e/p> 1 }"), seconds(1));
   EXPECT_FALSE(answer.ok());
   for (const uint64_t id : {2, 3}) cluster.process(NodeId{id}).Start();
   ASSERT_TRUE(cluster.WaitForLeader());
@@ -106,17 +111,12 @@ TEST(NodeTest, WhatNobodyWaitsForIsNotDoneLater) {
 TEST(NodeTest, ReadsMayBeBehindByABoundAndNoFurther) {
   SimCluster cluster(20);
   ASSERT_TRUE(cluster.WaitForLeader());
-  const NodeId node = cluster.follower();
+  const NodeId node = cluster.follower_with_shards();
   ASSERT_EQ(HttpStatus(cluster.Update(node, "INSERT DATA { <http://e/a> <http://e/p> 1 }")), 200);
   const std::string query = "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }", bounded = "max-staleness=2000";
   EXPECT_EQ(cluster.Select(node, query, bounded), "1\n");
-  NodeId other = *cluster.leader();
-  for (const NodeId peer : kNodes) {
-    if (peer == node) continue;
-    cluster.world().network().Cut(node, peer);
-    cluster.world().network().Cut(peer, node);
-    other = peer;
-  }
+  const NodeId other{node == NodeId{3} ? 2u : 3u};
+  cluster.Isolate(node);
   ASSERT_EQ(HttpStatus(cluster.Update(other, "INSERT DATA { <http://e/b> <http://e/p> 2 }")), 200);
   const Duration asked = cluster.world().now();
   EXPECT_EQ(cluster.Select(node, query, bounded), "1\n");
@@ -133,6 +133,21 @@ TEST(NodeTest, ReadsMayBeBehindByABoundAndNoFurther) {
   const auto metrics = cluster.Call(node, {.method = "GET", .path = "/metrics"});
   EXPECT_NE(metrics->body.find(StrCat("quadraft_raft_stale_reads_total ", stale_reads)), std::string::npos) << metrics->body;
   EXPECT_NE(metrics->body.find("quadraft_raft_lease_valid 0"), std::string::npos);
+}
+
+// docs/scaling-out.md says what each kind of read means for remote shards.
+TEST_IN(kElasticVariant, NodeTest, BoundedReadsOfRemoteShardsAreLinearizable) {
+  SimCluster cluster(20);
+  ASSERT_TRUE(cluster.WaitForLeader());
+  const std::string query = "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }", bounded = "max-staleness=60000";
+  for (int n = 1; n <= 3; ++n) {
+    ASSERT_EQ(HttpStatus(cluster.Update(NodeId{2}, StrCat("INSERT DATA { <http://e/s", n, "> <http://e/p> 1 }"))), 200);
+    EXPECT_EQ(cluster.Select(kShardlessNode, query, bounded), StrCat(n, "\n"));
+  }
+  cluster.Isolate(kShardlessNode);
+  EXPECT_EQ(cluster.Select(kShardlessNode, query, bounded).substr(0, 3), "503");
+  // This read asks silent replicas until its timeout.
+  EXPECT_EQ(cluster.Select(kShardlessNode, query, "consistency=local&timeout=2000").substr(0, 3), "504");
 }
 
 TEST(NodeTest, BadTextIsRefusedWithItsPlace) {
@@ -211,7 +226,7 @@ TEST(NodeTest, WholeDatasetGoesInAndOutAsQuads) {
 TEST(NodeTest, ANodeWhoseDiskFailsStopsAndTheOthersGoOn) {
   SimCluster cluster(8);
   ASSERT_TRUE(cluster.WaitForLeader());
-  const NodeId broken = cluster.follower();
+  const NodeId broken = cluster.follower_with_shards();
   cluster.process(broken).disk().FailNth(~0u, 1);
   ASSERT_EQ(HttpStatus(cluster.Update(*cluster.leader(), "INSERT DATA { <http://e/a> <http://e/p> 1 }")), 200);
   cluster.world().RunFor(seconds(1));
@@ -245,6 +260,12 @@ TEST(NodeTest, AnswersToUpdatesSayWhatWasDone) {
   const auto full = std::find_if(answers.begin(), answers.end(), [](const auto& answer) { return HttpStatus(answer) == 429; });
   ASSERT_NE(full, answers.end());
   expect(*full, 429, "none", "1", "pending_proposals_max");
+  if (TestIsElastic()) {
+    // A node without shards cannot tell whether the shard's leader got the update before it died.
+    for (const NodeId id : cluster.holders()) cluster.process(id).Crash();
+    expect(cluster.Update(kShardlessNode, "INSERT DATA { <http://e/a> <http://e/p> 100 }"), 504, "unknown", "", "unknown");
+    return;
+  }
   // Its followers are gone: what it takes now may be committed by them later.
   for (const NodeId id : kNodes) {
     if (id != leader) cluster.process(id).Crash();
@@ -263,10 +284,18 @@ TEST(NodeTest, MetricsAndStatusTellWhatWasDone) {
   ASSERT_TRUE(cluster.WaitForLeader());
   const NodeId leader = *cluster.leader();
   ASSERT_EQ(HttpStatus(cluster.Update(leader, "INSERT DATA { <http://e/a> <http://e/p> 1, 2 }")), 200);
-  const auto metrics = cluster.Call(leader, {.method = "GET", .path = "/metrics"});
-  ASSERT_EQ(HttpStatus(metrics), 200);
-  for (const char* line : {"\nquadraft_updates_total 1\n", "\nquadraft_store_quads 2\n", "\nquadraft_raft_is_leader 1\n"}) {
-    EXPECT_NE(metrics->body.find(line), std::string::npos) << line << metrics->body;
+  const auto expect_metric = [&](NodeId node, std::string_view line) {
+    const auto metrics = cluster.Call(node, {.method = "GET", .path = "/metrics"});
+    ASSERT_EQ(HttpStatus(metrics), 200);
+    EXPECT_NE(metrics->body.find(StrCat("\n", line, "\n")), std::string::npos) << line << metrics->body;
+  };
+  expect_metric(leader, "quadraft_updates_total 1");
+  expect_metric(leader, "quadraft_raft_is_leader 1");
+  // The metrics count a node's own replicas, while /status describes the whole dataset.
+  for (const NodeId id : kNodes) {
+    const bool holds = std::ranges::count(cluster.holders(), id) > 0;
+    cluster.world().RunFor(milliseconds(100));
+    expect_metric(id, holds ? "quadraft_store_quads 2" : "quadraft_store_quads 0");
   }
   const auto status = cluster.Call(leader, {.method = "GET", .path = "/status"});
   ASSERT_EQ(HttpStatus(status), 200);
@@ -290,7 +319,7 @@ int Change(SimCluster& cluster, const std::string& query) {
   return status;
 }
 
-TEST(NodeTest, MembersComeAndGoWhileItServes) {
+TEST_IN(kClassicVariants, NodeTest, MembersComeAndGoWhileItServes) {
   SimCluster cluster(10, 3, {}, /*joiners=*/1);
   ASSERT_TRUE(cluster.WaitForLeader());
   const NodeId first = *cluster.leader();
@@ -322,6 +351,28 @@ TEST(NodeTest, MembersComeAndGoWhileItServes) {
   EXPECT_EQ(cluster.fatal_errors(), 0);
 }
 
+// Any node takes the request, a new member needs no promotion, and a removal is a decommission.
+TEST_IN(kElasticVariant, NodeTest, ElasticMembersComeAndGoWhileItServes) {
+  SimCluster cluster(10, 3, {}, /*joiners=*/1);
+  ASSERT_TRUE(cluster.WaitForLeader());
+  const NodeId leaving = cluster.holders().front(), joiner{4};
+  ASSERT_EQ(HttpStatus(cluster.Update(kShardlessNode, "INSERT DATA { <http://e/a> <http://e/p> 1 }")), 200);
+  for (const char* wrong : {"add=x", "evict=4", ""}) EXPECT_EQ(HttpStatus(Post(cluster, cluster.follower(), wrong)), 400) << wrong;
+  EXPECT_EQ(HttpStatus(Post(cluster, cluster.follower(), "witness=4@h4:7000")), 412) << "an elastic cluster has no witnesses";
+  ASSERT_EQ(HttpStatus(Post(cluster, cluster.follower(), "add=4")), 200);
+  cluster.world().RunFor(seconds(3));
+  EXPECT_EQ(cluster.Select(joiner, "SELECT ?o { ?s ?p ?o }"), "1\n");
+  ASSERT_EQ(HttpStatus(Post(cluster, kShardlessNode, StrCat("remove=", leaving))), 200);
+  ASSERT_EQ(HttpStatus(cluster.Update(kShardlessNode, "INSERT DATA { <http://e/b> <http://e/p> 2 }")), 200);
+  cluster.world().RunFor(seconds(30));
+  EXPECT_EQ(cluster.node(joiner)->shards().quad_count(), 2u) << "it has taken over all replicas of the node that left";
+  EXPECT_EQ(cluster.Select(leaving, "ASK {}").substr(0, 3), "503");
+  const auto view = cluster.Call(joiner, {.method = "GET", .path = "/members"});
+  ASSERT_EQ(HttpStatus(view), 200);
+  EXPECT_EQ(view->body.find(StrCat("\"id\": ", leaving, ",")), std::string::npos) << view->body;
+  EXPECT_EQ(cluster.fatal_errors(), 0);
+}
+
 TEST(NodeTest, MembersHaveAddressesThatCanBeChanged) {
   SimCluster cluster(13, 3, {}, /*joiners=*/1);
   ASSERT_TRUE(cluster.WaitForLeader());
@@ -344,12 +395,14 @@ TEST(NodeTest, MembersHaveAddressesThatCanBeChanged) {
   const auto view = cluster.Call(NodeId{4}, {.method = "GET", .path = "/members"});
   ASSERT_EQ(HttpStatus(view), 200);
   EXPECT_NE(view->body.find("\"id\": 1, \"votes\": true, \"address\": \"h1:7000\""), std::string::npos) << view->body;
-  EXPECT_NE(view->body.find("\"id\": 4, \"votes\": false, \"address\": \"h4:7000\""), std::string::npos) << view->body;
+  // An elastic cluster of five nodes gives each a vote.
+  const char* const votes = TestIsElastic() ? "true" : "false";
+  EXPECT_NE(view->body.find(StrCat("\"id\": 4, \"votes\": ", votes, ", \"address\": \"h4:7000\"")), std::string::npos) << view->body;
   EXPECT_EQ(cluster.fatal_errors(), 0);
 }
 
 // Two full members and a witness: it votes, and says what it is to whoever wants data of it.
-TEST(NodeTest, AWitnessKeepsNoData) {
+TEST_IN(kClassicVariants, NodeTest, AWitnessKeepsNoData) {
   SimCluster cluster(15, 2, {}, /*joiners=*/1, [](NodeId id, NodeOptions* options) { options->witness = id == NodeId{3}; });
   const NodeId witness{3};
   ASSERT_TRUE(cluster.WaitForLeader());
@@ -383,7 +436,7 @@ TEST(NodeTest, AWitnessKeepsNoData) {
 TEST(NodeTest, ANodeThatLostItsDiskIsRefusedAndReplaced) {
   SimCluster cluster(14, 3, {}, /*joiners=*/1);
   ASSERT_TRUE(cluster.WaitForLeader());
-  const NodeId lost = cluster.follower();
+  const NodeId lost = cluster.follower_with_shards();
   ASSERT_EQ(HttpStatus(cluster.Update(*cluster.leader(), "INSERT DATA { <http://e/a> <http://e/p> 1 }")), 200);
   cluster.process(lost).Crash();
   cluster.process(lost).LoseDisk();
@@ -393,20 +446,19 @@ TEST(NodeTest, ANodeThatLostItsDiskIsRefusedAndReplaced) {
   EXPECT_FALSE(cluster.process(lost).running());
   ASSERT_EQ(Change(cluster, "add=4"), 200);
   ASSERT_EQ(Change(cluster, StrCat("promote=4&remove=", lost)), 200);
+  // An elastic cluster removes the node once it has rebuilt its replicas.
+  if (TestIsElastic()) cluster.world().RunFor(seconds(30));
   EXPECT_EQ(cluster.Select(NodeId{4}, "SELECT ?o { ?s ?p ?o }"), "1\n");
+  EXPECT_EQ(cluster.node(NodeId{4})->shards().quad_count(), 1u);
   const auto view = cluster.Call(*cluster.leader(), {.method = "GET", .path = "/members"});
-  EXPECT_EQ(view->body.find(StrCat("\"id\": ", lost)), std::string::npos) << view->body;
+  EXPECT_EQ(view->body.find(StrCat("\"id\": ", lost, ",")), std::string::npos) << view->body;
 }
 
 TEST(NodeTest, ATransferToWhoCannotTakeOverChangesNothingAndSaysSo) {
   SimCluster cluster(11);
   ASSERT_TRUE(cluster.WaitForLeader());
   const NodeId first = *cluster.leader(), away = cluster.follower();
-  for (const NodeId other : {NodeId{1}, NodeId{2}, NodeId{3}}) {
-    if (other == away) continue;
-    cluster.world().network().Cut(away, other);
-    cluster.world().network().Cut(other, away);
-  }
+  cluster.Isolate(away);
   const auto answer = Post(cluster, first, StrCat("transfer=", away));
   EXPECT_EQ(HttpStatus(answer), 409);
   EXPECT_NE(answer->body.find("leads on"), std::string::npos) << answer->body;

@@ -10,6 +10,7 @@
 #include "node/alerts/node_rules.h"
 #include "node/alerts/samples.h"
 #include "node/testing/sim_cluster.h"
+#include "node/testing/variants.h"
 #include "node/testing/web_receiver.h"
 
 namespace quadraft::alerts {
@@ -55,6 +56,7 @@ struct Watched {
                 }),
         receiver(cluster.world()) {
     EXPECT_TRUE(cluster.WaitForLeader());
+    records_at_first = cluster.node(leader())->state().records().summary().count;
   }
 
   // What the receiver hears in that time: "firing Hot node-2".
@@ -82,13 +84,16 @@ struct Watched {
       up ? network.Heal(from, to) : network.Cut(from, to);
   }
   void Isolate(NodeId node, bool isolated) {
-    for (const NodeId other : kNodes) {
-      if (other != node) Link(node, other, !isolated);
-    }
+    isolated ? cluster.Isolate(node) : cluster.Reconnect(node);
+  }
+  // Returns how many records the alerts have added to those that a new cluster has.
+  uint64_t SavedRecords(NodeId node) {
+    return cluster.node(node)->state().records().summary().count - records_at_first;
   }
   NodeId leader() { return cluster.leader().value(); }
 
   std::set<NodeId> hot;
+  uint64_t records_at_first = 0;
   node::SimCluster cluster;
   node::WebReceiver receiver;
 };
@@ -150,13 +155,13 @@ TEST(AlertsTest, NoNewLeaderTellsAgain) {
   EXPECT_EQ(w.Hear(minutes(2)), Lines()) << "the alert of a dead node is not resolved, either";
   w.cluster.process(first).Start();
   EXPECT_EQ(w.Hear(minutes(1)), Lines());
-  for (const NodeId node : kNodes) w.cluster.process(node).Crash();
+  for (const NodeId node : w.cluster.all_nodes()) w.cluster.process(node).Crash();
   EXPECT_EQ(w.Hear(seconds(5)), Lines());
-  for (const NodeId node : kNodes) w.cluster.process(node).Start();
+  for (const NodeId node : w.cluster.all_nodes()) w.cluster.process(node).Start();
   EXPECT_EQ(w.Hear(minutes(2)), Lines());
   w.hot = {};
   EXPECT_EQ(w.Hear(minutes(1)), Hot("resolved", first));
-  EXPECT_EQ(w.cluster.node(first)->state().records().summary().count, 0u);
+  EXPECT_EQ(w.SavedRecords(first), 0u);
 }
 
 TEST(AlertsTest, TheWaitGoesOnUnderANewLeader) {
@@ -172,12 +177,12 @@ TEST(AlertsTest, TheLastNodeSaysThatThereIsNoLeader) {
   for (const NodeId last : kNodes) {
     Watched w;
     EXPECT_EQ(w.Hear(seconds(15)), Lines());
-    for (const NodeId node : kNodes) {
+    for (const NodeId node : w.cluster.all_nodes()) {
       if (node != last) w.cluster.process(node).Crash();
     }
     EXPECT_EQ(w.Hear(minutes(2)), Lines{"firing NoLeader all"});
     EXPECT_EQ(w.Ask(last, "GET", "/alerts")["evaluated_by"], last.value());
-    for (const NodeId node : kNodes) {
+    for (const NodeId node : w.cluster.all_nodes()) {
       if (node != last) w.cluster.process(node).Start();
     }
     EXPECT_EQ(w.Hear(minutes(2)), Lines{"resolved NoLeader all"});
@@ -195,7 +200,7 @@ TEST(AlertsTest, ANodeThatIsCutOffResolvesNothingOfTheOthers) {
   EXPECT_EQ(w.Hear(minutes(2)), Lines{"resolved NoLeader all"});
 }
 
-TEST(AlertsTest, NothingIsSavedWhileOlderProgramsMayComeBack) {
+TEST_IN(kOneShardVariant, AlertsTest, NothingIsSavedWhileOlderProgramsMayComeBack) {
   Watched w(ConfigOf(kRules), 1, [](NodeId id, node::NodeOptions* options) {
     options->shards = 1;  // The first release has no shards.
     options->formats_before_upgrade = replica::kWireVersionReleased;
@@ -210,7 +215,7 @@ TEST(AlertsTest, NothingIsSavedWhileOlderProgramsMayComeBack) {
       w.cluster.node(w.leader())->replicas().TransferLeadership(node::kSystemGroup, next).ok());
   EXPECT_EQ(w.Hear(minutes(2)), Lines()) << "a leader that lives hands its alerts over";
   EXPECT_EQ(w.leader(), next);
-  EXPECT_EQ(w.cluster.node(next)->state().records().summary().count, 0u);
+  EXPECT_EQ(w.SavedRecords(next), 0u);
 }
 
 TEST(AlertsTest, SeveralShardsSaveWhileAMemberHasNeverBeenHeard) {
@@ -242,7 +247,7 @@ TEST(AlertsTest, SilencesOutliveTheLeaderAndEnd) {
   w.Ask(node, "DELETE", "/alerts/silences/" + id, "", 404);
   EXPECT_EQ(w.Hear(seconds(50)), Lines());
   EXPECT_EQ(w.Hear(seconds(30)), Hot("firing", node));
-  EXPECT_EQ(w.cluster.node(node)->state().records().summary().count, 1u);
+  EXPECT_EQ(w.SavedRecords(node), 1u);
 }
 
 TEST(AlertsTest, AReceiverInTroubleIsAskedSeldomAndDelaysNobody) {
@@ -370,8 +375,10 @@ TEST(AlertsTest, TheStandardRulesAreQuietUntilSomethingIsWrong) {
 }
 
 TEST(AlertsTest, RulesReadRangesAndTheRowsOfGroups) {
-  Watched w(ConfigOf(
-      R"(groups: [{name: g, rules: [{alert: Six, expr: 'sum(count_over_time(quadraft_group_term{group="1"}[50s] offset 1m)) == 18'}]}])"));
+  // Each node has six samples, and the elastic variant has four nodes.
+  Watched w(ConfigOf(StrCat(
+      R"(groups: [{name: g, rules: [{alert: Six, expr: 'sum(count_over_time(quadraft_group_term{group="1"}[50s] offset 1m)) == )",
+      node::TestIsElastic() ? 24 : 18, "'}]}]")));
   EXPECT_EQ(w.Hear(seconds(95)), Lines());
   EXPECT_EQ(w.Hear(minutes(3)), Lines{"firing Six all"});
 }
@@ -379,14 +386,17 @@ TEST(AlertsTest, RulesReadRangesAndTheRowsOfGroups) {
 TEST(AlertsTest, AReplicaWithAnotherDigestIsNamed) {
   Watched w;
   EXPECT_EQ(w.Hear(seconds(30)), Lines());
-  const NodeId odd = w.cluster.follower();
-  const store::GraphState& state = w.cluster.node(odd)->state();
+  const NodeId odd = w.cluster.follower_with_shards();
+  const store::GraphState& state = w.cluster.node(odd)->shards()[0].state();
   const_cast<store::DigestMarks&>(state.digest_marks()).Add(state.applied_index(), {1, 1});
   ASSERT_TRUE(
       w.cluster.world().RunUntilTrue([&] { return !w.receiver.taken.empty(); }, seconds(30)));
   EXPECT_PRED_FORMAT2(testing::IsSubstring, StrCat("Node ", odd, " holds other quads"),
                       w.Ask(odd, "GET", "/alerts").dump());
-  // The next entry has a true mark again.
+  // The next entry of that shard has a true mark again.
+  std::string quads;
+  for (int i = 0; i < 20; ++i) StrAppend(&quads, "<a:", i, "> <a:b> 1 . ");
+  ASSERT_EQ(w.cluster.Update(NodeId{1}, StrCat("INSERT DATA { ", quads, "}"))->status, 200);
   EXPECT_EQ(w.Hear(minutes(1)), (Lines{"firing Digests all", "resolved Digests all"}));
 }
 
@@ -429,6 +439,9 @@ TEST(AlertsTest, DigestsAreComparedAmongTheHoldersOfAShard) {
   EXPECT_EQ(differing({0, 7, 7, 8}), (std::set<std::pair<NodeId, int>>{{NodeId{4}, 0}}));
   EXPECT_EQ(comparison.ReferenceOf(0), NodeId{2});
   EXPECT_TRUE(differing({7, 7, 7, 0}).empty()) << "the odd replica has left";
+  // The majority is the reference, even if the first holder or the comparing node is the odd one.
+  EXPECT_EQ(differing({0, 8, 7, 7}), (std::set<std::pair<NodeId, int>>{{NodeId{2}, 0}}));
+  EXPECT_EQ(differing({8, 7, 7, 0}), (std::set<std::pair<NodeId, int>>{{NodeId{1}, 0}}));
 }
 
 TEST(AlertsTest, DigestsAreComparedByGroupWhileNodesDisagreeOnTheShards) {
@@ -473,7 +486,9 @@ void Strike(Watched& w, Random& random) {
 // the receiver believes what is true.
 TEST(AlertsTest, UnderRandomFaults) {
   const char* const asked = getenv("QUADRAFT_ALERT_SEEDS");
-  for (uint64_t seed = 1; seed <= (asked != nullptr ? std::stoul(asked) : 30); ++seed) {
+  // The nodes of an elastic cluster report every second, which makes its idle minutes expensive.
+  const uint64_t usual = node::TestIsElastic() ? 4 : 30;
+  for (uint64_t seed = 1; seed <= (asked != nullptr ? std::stoul(asked) : usual); ++seed) {
     SCOPED_TRACE(StrCat("seed ", seed));
     Watched w(ConfigOf(kRules), seed, [seed](NodeId, node::NodeOptions* options) {
       options->shards = seed % 4 == 0 ? 2 : 1;

@@ -13,6 +13,7 @@
 #include "node/auth/witness_logins.h"
 #include "node/http/paths.h"
 #include "node/testing/sim_cluster.h"
+#include "node/testing/variants.h"
 #include "node/testing/web_receiver.h"
 
 namespace quadraft::node {
@@ -259,7 +260,7 @@ class WitnessLoginsTest : public LoginsTest {
   WitnessLoginsTest() : LoginsTest(/*witness=*/3) {}
 };
 
-TEST_F(WitnessLoginsTest, AWitnessAsksWhoLeads) {
+TEST_F_IN(kClassicVariants, WitnessLoginsTest, AWitnessAsksWhoLeads) {
   AddUser("root", "admin");
   AddUser("rita", "reader");
   const NodeId witness{3};
@@ -305,16 +306,8 @@ TEST_F(LoginsTest, ANodeThatIsBehindAsksBeforeItJudges) {
   const std::string lost = Token("lost", R"({"user":"ann","role":"writer"})");
   ASSERT_EQ(Update("INSERT DATA { <urn:a> <urn:b> 1 }", StrCat("Bearer ", lost)).status, 200);
   const NodeId behind = cluster_.leader() == NodeId{2} ? NodeId{3} : NodeId{2};
-  const auto cut = [&](bool away) {
-    sim::SimNetwork& network = cluster_.world().network();
-    for (const NodeId other : {NodeId{1}, NodeId{2}, NodeId{3}}) {
-      if (other == behind) continue;
-      away ? network.Cut(other, behind) : network.Heal(other, behind);
-      away ? network.Cut(behind, other) : network.Heal(behind, other);
-    }
-  };
   cluster_.world().RunFor(seconds(1));
-  cut(true);
+  cluster_.Isolate(behind);
   ASSERT_EQ(Call("DELETE", "/tokens/lost", Basic("root", kPassword)).status, 204);
   const std::string given = Token("given", R"({"user":"ann","role":"writer"})");
   std::map<std::string, int> answers;
@@ -334,7 +327,7 @@ TEST_F(LoginsTest, ANodeThatIsBehindAsksBeforeItJudges) {
     }
   }
   cluster_.world().RunFor(milliseconds(100));
-  cut(false);
+  cluster_.Reconnect(behind);
   cluster_.world().RunFor(seconds(10));
   EXPECT_EQ(answers["lost reads"], 403);
   EXPECT_EQ(answers["given reads"], 200);

@@ -3,133 +3,204 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <optional>
 
 #include "node/backup/restore.h"
+#include "node/testing/backup_chain.h"
 #include "node/testing/sim_cluster.h"
+#include "node/testing/variants.h"
 #include "sim/world/scratch_env.h"
 #include "store/backup/piece_maker.h"
 
 namespace quadraft::node {
 namespace {
 
-constexpr int kSeeds = 12;
+constexpr size_t kChunkBytes = 1000;
+// With pieces of this size, a client keeps every chunk that has arrived.
+constexpr size_t kOneChunkPerPiece = 1;
+// The sender crashes right after the chunk that has this byte. A whole backup has over 30,000.
+constexpr size_t kCrashAtBytes[] = {4000, 7000, 10'000, 13'000, 16'000, 19'000};
+constexpr size_t kNoCrash = 0;
 
-class BackupsTest : public testing::TestWithParam<int> {
+class BackupsTest : public testing::Test {
  protected:
-  BackupsTest()
-      : cluster_(static_cast<uint64_t>(GetParam()), 3, {}, 0, [](NodeId, NodeOptions* options) {
-          options->state.index.recent_rows_max = 64;
-          options->state.retention = 1'000'000;
-          options->replica.snapshot_chunk_bytes = 1000;
-        }) {}
+  void FoundAndFill(uint64_t seed) {
+    cluster_ = std::make_unique<SimCluster>(seed, 3, sim::WorldOptions{}, 0,
+                                            [](NodeId, NodeOptions* options) {
+                                              options->state.index.recent_rows_max = 64;
+                                              options->state.retention = 1'000'000;
+                                              options->replica.snapshot_chunk_bytes = kChunkBytes;
+                                            });
+    ASSERT_TRUE(cluster_->WaitForLeader());
+    ASSERT_EQ(cluster_->Call(NodeId{1}, {.method = "POST", .path = "/upgrade"})->status, 200);
+    Write(0, 40);
+  }
 
   void Write(int from, int to) {
     for (int i = from; i < to; ++i) {
-      std::string text =
-          "DELETE WHERE { <http://e/s" + std::to_string(i / 2) + "> ?p ?o } ; INSERT DATA {";
+      std::string text = StrCat("DELETE WHERE { <http://e/s", i / 2, "> ?p ?o } ; INSERT DATA {");
       for (int j = 0; j < 20; ++j)
         StrAppend(&text, " <http://e/s", i, "> <http://e/p", j, "> \"", i * j,
                   " and a text of some length, so that there is more to send\" .");
-      ASSERT_EQ(cluster_.Update(cluster_.follower(), text + " }")->status, 200);
+      ASSERT_EQ(cluster_->Update(Sender(), text + " }")->status, 200);
     }
   }
 
-  // As a client does that goes on with what it has. `crash`: the node dies in the midst.
-  void TakeBackup(bool crash) {
-    for (int tries = 0; tries < 20; ++tries) {
-      const NodeId source = cluster_.follower();
-      store::PieceMaker maker(pieces_.size(), /*piece_bytes=*/2000);
-      std::optional<StatusOr<http::Response>> done;
-      http::Request request{.method = "GET",
-                            .path = "/backup",
-                            .query = StrCat("cluster=", cluster_id_, "&base=", HexEncode(base_)),
-                            .headers = {},
-                            .body = {}};
-      cluster_.Stream(
-          source, std::move(request),
-          [&](std::string_view bytes) { ASSERT_TRUE(maker.Feed(bytes).ok()); },
-          [&](StatusOr<http::Response> answer) { done = std::move(answer); });
-      const bool dies = crash && tries == 0;
-      ASSERT_TRUE(cluster_.world().RunUntilTrue(
-          [&] { return done.has_value() || (dies && maker.bytes_fed() > 6000); }, seconds(60)));
-      if (!done) {
-        cluster_.process(source).Crash();
-        cluster_.world().RunUntilTrue([&] { return done.has_value(); }, seconds(60));
-        cluster_.process(source).Start();
-        ASSERT_TRUE(cluster_.WaitForLeader());
-      }
-      while (auto piece = maker.Take()) {
-        base_ = BaseOf(piece->bytes, piece->number);
-        pieces_.push_back(std::move(piece->bytes));
-      }
-      if (maker.stream()) cluster_id_ = maker.stream()->cluster;
-      if (!maker.end()) continue;
-      resumed_ += tries;
-      end_ = *maker.end();
-      return;
+  NodeId Sender() { return TestIsElastic() ? kShardlessNode : cluster_->follower(); }
+
+  // Feeds the answer to `request` into `maker`, and returns the pieces. Unless `crash_at` is
+  // kNoCrash, the sender crashes and restarts as soon as so many bytes have arrived.
+  template <typename Maker>
+  std::vector<typename Maker::Piece> Receive(http::Request request, Maker& maker, size_t crash_at) {
+    const NodeId sender = Sender();
+    // At this rate the sender pauses after each chunk, so the crash comes before it has sent all.
+    if (crash_at != kNoCrash)
+      cluster_->node(sender)->replicas().throttle().SetRate(10 * kChunkBytes);
+    std::vector<typename Maker::Piece> pieces;
+    bool ended = false;
+    const auto feed = [&](std::string_view bytes) {
+      EXPECT_EQ(maker.Feed(bytes), OkStatus());
+      while (auto piece = maker.Take()) pieces.push_back(*std::move(piece));
+    };
+    cluster_->Stream(sender, std::move(request), feed, [&](const auto&) { ended = true; });
+    sim::World& world = cluster_->world();
+    if (crash_at != kNoCrash) {
+      EXPECT_TRUE(world.RunUntilTrue([&] { return maker.bytes_fed() >= crash_at; }, seconds(60)));
+      cluster_->process(sender).Crash();
     }
-    FAIL() << "no backup comes to its end";
-  }
-  static std::string BaseOf(std::string_view piece, uint64_t number) {
-    return store::BaseOfPiece(*store::DecodeBackupPiece(piece, number))->value_or("");
+    EXPECT_TRUE(world.RunUntilTrue([&] { return ended; }, seconds(3601)));
+    cluster_->process(sender).Start();
+    // In a classic cluster the other follower sends the rest.
+    if (TestIsElastic()) world.RunFor(seconds(2));
+    EXPECT_TRUE(cluster_->WaitForLeader());
+    return pieces;
   }
 
-  void RestoreAndCompare() {
-    sim::ScratchEnv env(7);
-    const auto restore = Restore::Begin(env, {.id = NodeId{1}, .kv = store::KvOptions::Small()});
-    ASSERT_TRUE(restore.ok()) << ToString(restore.status());
-    for (size_t i = 0; i < pieces_.size(); ++i) {
-      const std::string records = *store::DecodeBackupPiece(pieces_[i], i);
-      std::string_view in = records;
-      store::BackupRecord record;
-      while (*store::GetBackupRecord(&in, &record)) {
-        const Status added = (*restore)->Add(record);
-        ASSERT_TRUE(added.ok()) << ToString(added);
-      }
-    }
-    const store::GraphState& state = (*restore)->state();
-    EXPECT_EQ(state.quad_count(), end_->quad_count);
-    EXPECT_EQ(state.content_digest(), end_->digest);
-    const Status sound = state.CheckConsistency();
-    EXPECT_TRUE(sound.ok()) << ToString(sound);
+  void ExpectContentOfCluster(const store::GraphState& restored) {
+    const Shards& shards = cluster_->node(cluster_->holders().back())->shards();
+    EXPECT_EQ(restored.quad_count(), shards.quad_count());
+    EXPECT_EQ(restored.content_digest(), shards.content_digest());
+    EXPECT_EQ(restored.CheckConsistency(), OkStatus());
   }
 
-  SimCluster cluster_;
-  std::vector<std::string> pieces_;
-  std::string base_, cluster_id_;
-  std::optional<store::SnapshotEnd> end_;
-  int resumed_ = 0;
+  std::unique_ptr<SimCluster> cluster_;
 };
 
-TEST_P(BackupsTest, WhatIsRestoredIsWhatWasThere) {
-  ASSERT_TRUE(cluster_.WaitForLeader());
-  ASSERT_EQ(
-      cluster_
-          .Call(NodeId{1},
-                {.method = "POST", .path = "/upgrade", .query = {}, .headers = {}, .body = {}})
-          ->status,
-      200);
-  Write(0, 40);
-  TakeBackup(/*crash=*/true);
-  ASSERT_TRUE(end_);
-  EXPECT_EQ(end_->digest, cluster_.node(*cluster_.leader())->shards().content_digest());
-  // With several shards some seeds have sent the whole backup before the crash.
-  EXPECT_TRUE(resumed_ > 0 || TestShards() > 1);
-  RestoreAndCompare();
-  const size_t whole = pieces_.size();
+// GET /backup sends a copy of the state.
+class StateBackupTest : public BackupsTest {
+ protected:
+  struct Backup {
+    std::vector<std::string> pieces;
+    std::string base, cluster;
+    bool complete = false;
+  };
 
-  Write(40, 43);                          // A little more: a backup of changes upon the first.
-  if (TestShards() > 1) pieces_.clear();  // Several shards send a whole backup each time.
-  TakeBackup(/*crash=*/false);
-  if (TestShards() == 1) {
-    EXPECT_LT(pieces_.size() - whole, whole);
+  // Asks for what `backup` lacks, as a client does, and returns the size of the answer.
+  uint64_t Continue(Backup* backup, size_t crash_at) {
+    store::PieceMaker maker(backup->pieces.size(), kOneChunkPerPiece);
+    const std::string query =
+        StrCat("cluster=", backup->cluster, "&base=", HexEncode(backup->base));
+    for (auto& piece :
+         Receive({.method = "GET", .path = "/backup", .query = query}, maker, crash_at)) {
+      const std::string records = *store::DecodeBackupPiece(piece.bytes, piece.number);
+      backup->base = store::BaseOfPiece(records)->value_or("");
+      backup->pieces.push_back(std::move(piece.bytes));
+    }
+    if (maker.stream()) backup->cluster = maker.stream()->cluster;
+    backup->complete = maker.end().has_value();
+    return maker.bytes_fed();
   }
-  EXPECT_EQ(end_->digest, cluster_.node(*cluster_.leader())->shards().content_digest());
-  RestoreAndCompare();
+
+  void ExpectRestores(const Backup& backup) {
+    ASSERT_TRUE(backup.complete);
+    sim::ScratchEnv env(7);
+    const auto restore = Restore::Begin(env, {.id = NodeId{1}, .kv = store::KvOptions::Small()});
+    ASSERT_EQ(restore.status(), OkStatus());
+    for (size_t i = 0; i < backup.pieces.size(); ++i) {
+      const std::string records = *store::DecodeBackupPiece(backup.pieces[i], i);
+      for (const store::BackupRecord& record : BackupRecordsOf(records))
+        ASSERT_EQ((*restore)->Add(record), OkStatus());
+    }
+    ExpectContentOfCluster((*restore)->state());
+  }
+};
+
+TEST_F_IN(kOneShardVariant, StateBackupTest, ResumesAfterACrashAndThenSendsOnlyChanges) {
+  for (const size_t crash_at : kCrashAtBytes) {
+    SCOPED_TRACE(StrCat("crash at byte ", crash_at));
+    ASSERT_NO_FATAL_FAILURE(FoundAndFill(/*seed=*/crash_at));
+    Backup unbroken, backup;
+    const uint64_t whole_bytes = Continue(&unbroken, kNoCrash);
+    Continue(&backup, crash_at);
+    ASSERT_FALSE(backup.complete);
+    EXPECT_LT(Continue(&backup, kNoCrash), whole_bytes - crash_at / 2);
+    ExpectRestores(backup);
+
+    Write(40, 43);
+    EXPECT_LT(Continue(&backup, kNoCrash), whole_bytes / 2);
+    ExpectRestores(backup);
+  }
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, BackupsTest, testing::Range(1, 1 + kSeeds));
+// With several shards this is the older kind of backup, which is always full (docs/backups.md).
+TEST_F_IN(kShardedVariant | kElasticVariant, StateBackupTest, BeginsAnewAfterACrash) {
+  for (const size_t crash_at : kCrashAtBytes) {
+    SCOPED_TRACE(StrCat("crash at byte ", crash_at));
+    ASSERT_NO_FATAL_FAILURE(FoundAndFill(/*seed=*/crash_at));
+    Backup backup;
+    Continue(&backup, crash_at);
+    ASSERT_FALSE(backup.complete);
+    Write(40, 43);
+    Continue(&backup, kNoCrash);
+    ExpectRestores(backup);
+  }
+}
+
+// GET /backup/ranges sends the changes of each bucket since an earlier backup.
+class RangeBackupTest : public BackupsTest {
+ protected:
+  // Asks for what the last increment of `chain` lacks, and returns the size of the answer.
+  uint64_t Continue(std::vector<ReceivedIncrement>* chain, size_t crash_at) {
+    const store::BackupStream base =
+        chain->size() > 1 ? (*chain)[chain->size() - 2].progress.stream : store::BackupStream();
+    store::IncrementMaker maker({.cluster = base.cluster,
+                                 .since = Timestamp(base.index.value()),
+                                 .stored = chain->back().progress,
+                                 .piece_bytes = kOneChunkPerPiece});
+    const http::Request request{.method = "GET", .path = "/backup/ranges", .query = maker.Query()};
+    for (const auto& piece : Receive(request, maker, crash_at)) chain->back().Add(piece);
+    return maker.bytes_fed();
+  }
+
+  void ExpectRestores(const std::vector<ReceivedIncrement>& chain) {
+    ASSERT_TRUE(chain.back().progress.complete());
+    sim::ScratchEnv env(7);
+    const auto restore = RestoreBackupChain(env, chain);
+    ASSERT_EQ(restore.status(), OkStatus());
+    ASSERT_EQ((*restore)->Result().status(), OkStatus());
+    ExpectContentOfCluster((*restore)->state());
+  }
+};
+
+TEST_F_IN(kShardedVariant | kElasticVariant, RangeBackupTest,
+          ResumesAfterACrashAndThenSendsOnlyChanges) {
+  for (const size_t crash_at : kCrashAtBytes) {
+    SCOPED_TRACE(StrCat("crash at byte ", crash_at));
+    ASSERT_NO_FATAL_FAILURE(FoundAndFill(/*seed=*/crash_at));
+    std::vector<ReceivedIncrement> unbroken(1), chain(1);
+    const uint64_t whole_bytes = Continue(&unbroken, kNoCrash);
+    Continue(&chain, crash_at);
+    ASSERT_TRUE(chain.back().progress.can_resume());
+    EXPECT_LT(Continue(&chain, kNoCrash), whole_bytes - crash_at / 2);
+    ExpectRestores(chain);
+
+    Write(40, 43);
+    chain.emplace_back();
+    EXPECT_LT(Continue(&chain, kNoCrash), whole_bytes / 2);
+    ExpectRestores(chain);
+  }
+}
 
 }  // namespace
 }  // namespace quadraft::node

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "node/backup/restore.h"
+#include "node/testing/backup_chain.h"
 #include "node/testing/elastic_cluster.h"
 #include "sim/world/scratch_env.h"
 #include "store/backup/chain_reader.h"
@@ -24,11 +25,7 @@ constexpr NodeId kGateway{4};
 
 class IncrementsTest : public testing::Test {
  protected:
-  struct Link {
-    std::string records;
-    size_t stored_bytes = 0;
-    store::IncrementProgress progress;
-  };
+  using Link = ReceivedIncrement;
 
   void Found(uint32_t shards, uint32_t replicas, const Partitioner& partitioner = {}) {
     const ElasticCluster::Shape shape{
@@ -79,11 +76,8 @@ class IncrementsTest : public testing::Test {
     const http::Response response = cluster_->Ask(kGateway, "GET", "/backup/ranges", maker.Query());
     if (response.status != 200) return Internal(response.status, " ", response.body);
     QR_RETURN_IF_ERROR(maker.Feed(response.body));
-    for (auto piece = maker.Take(); piece && pieces_max-- > 0; piece = maker.Take()) {
-      link->records += *store::DecodeBackupPiece(piece->bytes, piece->number);
-      link->stored_bytes += piece->bytes.size();
-      link->progress = piece->progress;
-    }
+    for (auto piece = maker.Take(); piece && pieces_max-- > 0; piece = maker.Take())
+      link->Add(*piece);
     return OkStatus();
   }
   void Complete() { Complete(Link()); }
@@ -93,40 +87,12 @@ class IncrementsTest : public testing::Test {
     links_.push_back(std::move(link));
   }
 
-  static std::vector<store::BackupRecord> RecordsOf(std::string_view bytes) {
-    std::vector<store::BackupRecord> records;
-    for (store::BackupRecord record; *store::GetBackupRecord(&bytes, &record);)
-      records.push_back(record);
-    return records;
-  }
-
   // Restores the chain as of a timestamp in its last link, which checks the digest. Returns the
   // number of quads.
   StatusOr<uint64_t> RestoreAt(uint64_t at = UINT64_MAX) {
-    store::MomentFinder finder({}, {store::MomentFinder::kNewest.unix_ms, LogIndex(at)});
-    for (const auto& record : RecordsOf(links_.back().records))
-      QR_RETURN_IF_ERROR(finder.Add(record));
-    QR_ASSIGN_OR_RETURN(const store::RestoredMoment moment, finder.Result());
-    std::vector<std::vector<BucketRange>> copied;
-    copied.reserve(links_.size());
-    for (const Link& link : links_) copied.push_back(link.progress.copied);
-    store::ChainReader reader(moment, copied);
-    std::vector<std::string> chunks = {reader.FirstChunk()};
-    for (size_t link = 0; link < links_.size(); ++link) {
-      for (const auto& record : RecordsOf(links_[link].records))
-        chunks.push_back(*reader.Add(link, record));
-    }
-    QR_ASSIGN_OR_RETURN(const std::vector<std::string> tables, reader.LastChunks());
-    chunks.insert(chunks.end(), tables.begin(), tables.end());
-    std::erase(chunks, std::string());
-
     restore_ = nullptr;
     scratch_ = std::make_unique<sim::ScratchEnv>(7);
-    QR_ASSIGN_OR_RETURN(restore_, Restore::Begin(*scratch_, {.kv = store::KvOptions::Small()}));
-    const std::string head = store::EncodeBackupStream({LogIndex(moment.at.value()), RaftTerm{1}});
-    QR_RETURN_IF_ERROR(restore_->Add({store::BackupRecordKind::kStream, head}));
-    for (const std::string& chunk : chunks)
-      QR_RETURN_IF_ERROR(restore_->Add({store::BackupRecordKind::kChunk, chunk}));
+    QR_ASSIGN_OR_RETURN(restore_, RestoreBackupChain(*scratch_, links_, at));
     QR_ASSIGN_OR_RETURN(const Restored restored, restore_->Result());
     return restored.quads;
   }
@@ -251,7 +217,7 @@ TEST_F(IncrementsTest, EachTimeSeparatesTheUpdatesBeforeItFromThoseAfterIt) {
     const uint64_t written = Change("INSERT", i, 1);
     EXPECT_GT(written, last);
     cluster_->world().RunFor(milliseconds(500));
-    last = store::DecodeBackupTime(RecordsOf(*times).back().bytes)->index.value();
+    last = store::DecodeBackupTime(BackupRecordsOf(*times).back().bytes)->index.value();
     EXPECT_GE(last, written);
   }
 }

@@ -66,14 +66,15 @@ http::Request Ask(std::string text = "ASK {}") {
 
 TEST(TracesTest, AnUpdateIsFollowedToItsLeaderWithoutItsLiterals) {
   Traced t(0);
-  t.Send(
-      t.cluster.follower(),
-      SimCluster::UpdateRequest("INSERT { <a:a> <a:b> 'private' } WHERE { OPTIONAL { ?s ?p ?o } }"),
-      kParent);
+  t.Send(TestIsElastic() ? kShardlessNode : t.cluster.follower(),
+         SimCluster::UpdateRequest(
+             "INSERT { <a:a> <a:b> 'private' } WHERE { OPTIONAL { <a:a> ?p ?o } }"),
+         kParent);
   const std::string top = "00f067aa0ba902b7 > POST /sparql",
                     leader = top + " > forward > forwarded update";
-  EXPECT_EQ(t.Arrived(), (SpanPaths{top, top + " > forward", leader, leader + " > evaluate",
-                                    leader + " > commit"}));
+  SpanPaths expected{top, top + " > forward", leader, leader + " > evaluate", leader + " > commit"};
+  if (TestIsElastic()) expected.insert(top + " > update of one shard");
+  EXPECT_EQ(t.Arrived(), expected);
   for (const auto& [id, span] : t.spans) {
     EXPECT_EQ(span["traceId"], "4bf92f3577b34da6a3ce929d0e0e4736");
     EXPECT_EQ(span["traceState"], "a=b");

@@ -8,6 +8,7 @@
 
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/sim_cluster.h"
+#include "node/testing/variants.h"
 #include "store/testing/file_search.h"
 
 namespace quadraft::node {
@@ -85,8 +86,8 @@ class CompactionTest : public testing::Test {
     for (const store::Occurrence& found : Search(id, text)) forms.insert(found.form);
     return forms;
   }
-  void ExpectNowhere(std::string_view text, uint64_t nodes = 3) {
-    for (NodeId id{1}; id <= NodeId(nodes); id = id.Next()) {
+  void ExpectNowhere(std::string_view text) {
+    for (const NodeId id : cluster_->all_nodes()) {
       for (const store::Occurrence& found : Search(id, text))
         ADD_FAILURE() << "node " << id << " holds '" << text << "' in " << found;
     }
@@ -102,12 +103,12 @@ TEST_F(CompactionTest, ErasureRemovesDeletedTextFromEveryFile) {
   Begin();
   Load();
   const std::string all_notes = CountNotes(kFirst);
-  EXPECT_TRUE(FormsOn(kFirst, kSecret).contains("entry"));
+  EXPECT_TRUE(FormsOn(cluster_->holders().front(), kSecret).contains("entry"));
   ASSERT_EQ(Compact("")["state"], "done");
   Update(StrCat("INSERT DATA { <urn:s17> <urn:late> '", kLateSecret, "' }"));
   DeleteSecrets();
   cluster_->world().RunFor(milliseconds(200));
-  for (const NodeId id : {kFirst, kSecond, kThird}) {
+  for (const NodeId id : cluster_->holders()) {
     EXPECT_TRUE(FormsOn(id, kSecret).contains("term"));
     EXPECT_TRUE(FormsOn(id, kInlineSecret).contains("row"));
     EXPECT_TRUE(FormsOn(id, kLateSecret).contains("entry"));
@@ -120,20 +121,22 @@ TEST_F(CompactionTest, ErasureRemovesDeletedTextFromEveryFile) {
   EXPECT_EQ(Ask(kThird, "GET", "/compact"), report);
   for (const json& node : report["nodes"]) {
     // The subject, two predicates and two literals are unused.
-    EXPECT_EQ(node["terms_forgotten"], 5) << report;
+    const bool holds = !TestIsElastic() || node["node"] != kShardlessNode.value();
+    EXPECT_EQ(node["terms_forgotten"], holds ? 5 : 0) << report;
     EXPECT_GT(node["bytes_after"], 0);
   }
   for (const std::string_view text : {kSecret, kInlineSecret, kLateSecret}) ExpectNowhere(text);
 
-  for (const NodeId id : {kFirst, kSecond, kThird}) {
-    EXPECT_TRUE(FormsOn(id, kKept).contains("term"));
+  for (const NodeId id : cluster_->holders()) EXPECT_TRUE(FormsOn(id, kKept).contains("term"));
+  for (const NodeId id : cluster_->all_nodes()) {
     cluster_->process(id).Crash();
     cluster_->process(id).Start();
   }
   cluster_->world().RunFor(seconds(3));
-  for (const NodeId id : {kFirst, kSecond, kThird}) {
-    EXPECT_EQ(CountNotes(id), notes);
-    EXPECT_EQ(cluster_->node(id)->state().CheckConsistency(), OkStatus());
+  for (const NodeId id : cluster_->all_nodes()) EXPECT_EQ(CountNotes(id), notes);
+  for (const NodeId id : cluster_->holders()) {
+    for (const Shards::Part& part : cluster_->node(id)->shards().all())
+      EXPECT_EQ(part.shard->state().CheckConsistency(), OkStatus());
   }
   ExpectNowhere(kSecret);
   Load();
@@ -168,9 +171,9 @@ TEST_F(CompactionTest, QueriesAndWritesGoOnAndDoNotKeepTheText) {
 
 TEST_F(CompactionTest, ErasureCoversWitnessesAndTheOutcomesOfSessions) {
   Begin([](NodeId id, NodeOptions* options) {
-    options->replica.founding_witness = kThird;
-    options->witness = id == kThird;
-    options->placement.replicas = 0;  // An elastic cluster has no witnesses.
+    // An elastic cluster has no witnesses, so the third node is a full member there.
+    options->replica.founding_witness = TestIsElastic() ? NodeId{} : kThird;
+    options->witness = id == options->replica.founding_witness;
   });
   Load();
   Update(StrCat("INSERT DATA { GRAPH <", kSecretGraph, "> { <urn:s1> <urn:p> 1 } }"));
@@ -208,7 +211,7 @@ TEST_F(CompactionTest, UnreachableMemberFailsItUntilItIsBack) {
 TEST_F(CompactionTest, LongReaderHoldsItUpForABoundedTime) {
   Begin();
   Load();
-  auto view = cluster_->node(kSecond)->state().LatestView();
+  auto view = cluster_->node(kSecond)->shards()[0].state().LatestView();
   DeleteSecrets();
   Ask(kFirst, "POST", "/compact", "erase=true&blocked-timeout=5");
   cluster_->world().RunFor(seconds(4));
@@ -250,7 +253,7 @@ TEST_F(CompactionTest, RefusesBadParameters) {
   EXPECT_EQ(Ask(kFirst, "GET", "/compact")["state"], "none");
 }
 
-TEST_F(CompactionTest, ErasureCoversAnElasticClusterWhileAReplicaMoves) {
+TEST_F_IN(kElasticVariant, CompactionTest, ErasureCoversAnElasticClusterWhileAReplicaMoves) {
   const auto elastic = std::make_shared<ElasticCluster>(1, ElasticCluster::Shape{});
   cluster_ = elastic;
   ASSERT_TRUE(elastic->WaitUntilSettled());
@@ -269,12 +272,12 @@ TEST_F(CompactionTest, ErasureCoversAnElasticClusterWhileAReplicaMoves) {
   ASSERT_EQ(moved.status / 100, 2) << moved.body;
   Erase();
   ASSERT_TRUE(elastic->WaitUntilSettled());
-  ExpectNowhere(kSecret, 4);
-  ExpectNowhere(kInlineSecret, 4);
+  ExpectNowhere(kSecret);
+  ExpectNowhere(kInlineSecret);
   EXPECT_EQ(CountNotes(to), notes);
 }
 
-TEST_F(CompactionTest, ErasureCoversBothHalvesAndTheSourceOfASplit) {
+TEST_F_IN(kElasticVariant, CompactionTest, ErasureCoversBothHalvesAndTheSourceOfASplit) {
   const auto elastic =
       std::make_shared<ElasticCluster>(1, ElasticCluster::Shape{.nodes = 3, .shards = 1});
   cluster_ = elastic;

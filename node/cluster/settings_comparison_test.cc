@@ -8,6 +8,17 @@
 namespace quadraft::node {
 namespace {
 
+// Returns what `node` shows if all other nodes have another value of `setting`.
+std::string AllOthersDiffer(const SimCluster& cluster, NodeId node, std::string_view setting) {
+  std::string rows;
+  for (const NodeId other : cluster.all_nodes()) {
+    if (other == node) continue;
+    StrAppend(&rows, rows.empty() ? "" : ", ", R"({"node": )", other, R"(, "settings": [")",
+              setting, R"("]})");
+  }
+  return StrCat("[", rows, "]");
+}
+
 TEST(SettingsTest, DifferencesAreKnownOnBothSidesByName) {
   const auto configure = [](NodeId id, NodeOptions* options) {
     options->union_default_graph = id == NodeId{2};
@@ -22,9 +33,8 @@ TEST(SettingsTest, DifferencesAreKnownOnBothSidesByName) {
   const std::string of_two = R"({"node": 2, "settings": ["union-default-graph"]})";
   EXPECT_EQ(cluster.node(NodeId{1})->settings().Json(), StrCat("[", of_two, "]"));
   EXPECT_EQ(cluster.node(NodeId{3})->settings().Json(), StrCat("[", of_two, "]"));
-  EXPECT_EQ(
-      cluster.node(NodeId{2})->settings().Json(),
-      R"([{"node": 1, "settings": ["union-default-graph"]}, {"node": 3, "settings": ["union-default-graph"]}])");
+  EXPECT_EQ(cluster.node(NodeId{2})->settings().Json(),
+            AllOthersDiffer(cluster, NodeId{2}, "union-default-graph"));
 }
 
 TEST(SettingsTest, OwnAlertRulesAreComparedUnderTheNameOfTheirFlag) {
@@ -36,14 +46,15 @@ TEST(SettingsTest, OwnAlertRulesAreComparedUnderTheNameOfTheirFlag) {
   ASSERT_TRUE(cluster.WaitForLeader());
   cluster.world().RunFor(seconds(10));
   EXPECT_EQ(cluster.node(NodeId{1})->settings().Json(),
-            R"([{"node": 2, "settings": ["alert-rules"]}])");
+            AllOthersDiffer(cluster, NodeId{1}, "alert-rules"));
 }
 
-// The third node is a witness: it has no state in which it could see what it has passed on.
+// The third node is a witness: it has no state in which it could see what it has passed on. An
+// elastic cluster has no witnesses.
 TEST(SettingsTest, AChangeIsMadeOnceThroughAnyNode) {
   SimCluster cluster(1, 3, {}, 0, [](NodeId id, NodeOptions* options) {
-    options->replica.founding_witness = NodeId{3};
-    options->witness = id == NodeId{3};
+    options->replica.founding_witness = TestIsElastic() ? NodeId{} : NodeId{3};
+    options->witness = id == options->replica.founding_witness;
   });
   ASSERT_TRUE(cluster.WaitForLeader());
   for (const NodeId id : {NodeId{1}, NodeId{2}, NodeId{3}}) {

@@ -10,6 +10,7 @@
 #include "net/http/percent.h"
 #include "node/http/prefixes.h"
 #include "node/testing/sim_cluster.h"
+#include "node/testing/variants.h"
 
 namespace quadraft::node {
 namespace {
@@ -138,7 +139,7 @@ TEST_F(ForeignClusterTest, DeleteFromEveryGraphRespectsRights) {
   EXPECT_EQ(Call("GET", "/repositories/ds/contexts").body, "contextID\r\ne:people\r\n");
 }
 
-TEST_F(ForeignClusterTest, OlderLeaderRefusesOnlyUpdatesThatNeedTheDialect) {
+TEST_F_IN(kOneShardVariant, ForeignClusterTest, OlderLeaderRefusesOnlyUpdatesThatNeedTheDialect) {
   Begin([](NodeId, NodeOptions* options) {
     options->shards = 1;
     options->sessions.known = false;  // It then knows only the first RPC method for updates.

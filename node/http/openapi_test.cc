@@ -446,18 +446,33 @@ class OpenApiTest : public testing::Test {
     Send("POST", StrCat("/members?transfer=", cluster_.follower()), 200);
   }
 
-  void UsePlacement() {
+  // Afterwards the cluster is elastic, with two copies of each shard.
+  void KeepTwoCopies() {
+    if (TestIsElastic()) {
+      Send("POST", "/cluster/grow?replicas=2", 412);
+      Send("PUT", "/settings/replicas", 412, kPlainType, "4");
+      Send("PUT", "/settings/replicas", 200, kPlainType, "2");
+      return;
+    }
     Get("/nodes", 412);
     Send("PUT", "/settings/replicas", 412, kPlainType, "2");
     Send("POST", "/cluster/grow", 400);
     Send("POST", "/cluster/grow?replicas=4", 412);
     Send("POST", "/cluster/grow?replicas=2", 200);
+  }
+
+  void UsePlacement() {
+    KeepTwoCopies();
     cluster_.world().RunFor(seconds(20));  // Each shard drops its third copy.
     Send("POST", "/balance/pause?kind=colour", 400);
     Send("POST", "/balance/pause", 200);
     const json voters = json::parse(Get("/shards").body).at(0).at("voters");
     ASSERT_EQ(voters.size(), 2u);
-    const int from = voters[0], to = 1 + 2 + 3 - from - voters[1].get<int>();
+    const uint64_t from = voters[0];
+    NodeId to;
+    for (const NodeId id : cluster_.holders()) {
+      if (id.value() != from && voters[1] != id.value()) to = id;
+    }
     Send("POST", StrCat("/shards/1/move?from=", to, "&to=", from), 412);
     const json move =
         json::parse(Send("POST", StrCat("/shards/1/move?from=", from, "&to=", to), 200).body);
@@ -527,14 +542,15 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
 
   // These operations got only requests that fail. The first never succeeds, the second never ends,
   // and the others need shards or a browser's login, which other tests have.
-  const std::set<std::string> failing = {"postRepositoriesIdTransactions",
-                                         "getBackupLog",
-                                         "getBackupRanges",
-                                         "getBackupTimes",
-                                         "postRestore",
-                                         "deleteRestore",
-                                         "getLoginDone",
-                                         "deleteWhoamiCode"};
+  std::set<std::string> failing = {"postRepositoriesIdTransactions",
+                                   "getBackupLog",
+                                   "getBackupRanges",
+                                   "getBackupTimes",
+                                   "postRestore",
+                                   "deleteRestore",
+                                   "getLoginDone",
+                                   "deleteWhoamiCode"};
+  if (TestIsElastic()) failing.insert("postClusterGrow");
   for (const json& item : document_.at("paths")) {
     for (const json& operation : item) {
       if (!operation.contains("operationId")) continue;

@@ -8,6 +8,7 @@
 
 #include "node/shard/content_tag.h"
 #include "node/testing/sim_cluster.h"
+#include "node/testing/variants.h"
 
 namespace quadraft::node {
 namespace {
@@ -186,7 +187,7 @@ TEST_F(PreconditionsTest, ARetryInASessionIsNotRefusedForItsOwnEffect) {
 }
 
 // An older program would pass over the condition and write. No such program has several shards.
-TEST_F(PreconditionsTest, ALeaderThatKnowsNoConditionsDoesNothing) {
+TEST_F_IN(kOneShardVariant, PreconditionsTest, ALeaderThatKnowsNoConditionsDoesNothing) {
   Begin(7, [](NodeId, NodeOptions* options) {
     options->shards = 1;
     options->sessions.known = false;

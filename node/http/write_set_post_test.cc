@@ -10,6 +10,7 @@
 #include "core/rdf/syntax.h"
 #include "core/txn/write_set.h"
 #include "node/testing/sharded_cluster.h"
+#include "node/testing/variants.h"
 #include "sparql/protocol/protocol.h"
 
 namespace quadraft::node {
@@ -112,13 +113,13 @@ TEST_F(WriteSetPostTest, RefusalsChangeNothing) {
   for (int i = 1; i < 100; ++i) inflating += numbers;
   EXPECT_EQ(Call(Request(inflating)).status, 413);
 
-  for (const NodeId node : ShardedCluster::kNodes) {
+  for (const NodeId node : cluster_.all_nodes()) {
     sim::SimDisk& disk = cluster_.process(node).disk();
     disk.set_capacity_bytes(disk.used_bytes() + 1000);
   }
   cluster_.world().RunFor(seconds(3));
   EXPECT_EQ(Call(Request(Batch(0))).status, 507);
-  for (const NodeId node : ShardedCluster::kNodes)
+  for (const NodeId node : cluster_.all_nodes())
     EXPECT_EQ(cluster_.node(node)->shards().quad_count(), 0u);
 }
 
@@ -138,7 +139,8 @@ TEST_F(WriteSetPostTest, UpdateThatReadsABatchInTheLogSeesIt) {
   ASSERT_EQ(Inserted(Request(Batch(0)), leader), StrCat(kQuads));
   const txn::WriteSet batch = Batch(0);
   const auto last_index = [&] {
-    return cluster_.node(leader)->replicas().last_index(kSystemGroup);
+    Node& node = *cluster_.node(leader);
+    return node.replicas().last_index(node.shards()[0].group());
   };
   const LogIndex before = last_index();
   cluster_.Send(leader, Request(batch), [](const StatusOr<http::Response>&) {});
@@ -149,10 +151,9 @@ TEST_F(WriteSetPostTest, UpdateThatReadsABatchInTheLogSeesIt) {
   EXPECT_EQ(Count(), StrCat(2 * kQuads - 1, "\n"));
 }
 
-// Each of three senders posts its next batch as soon as the last one is stored.
-TEST_F(WriteSetPostTest, LoadDoesNotStarveAnUpdateThatReadsWhatItWrites) {
-  // With several shards such an update is a transaction, which StarvationGuard protects.
-  if (TestShards() > 1) return;
+// Each of three senders posts its next batch as soon as the last one is stored. With several shards
+// the reading update is a transaction, which update/contention_test.cc covers.
+TEST_F_IN(kOneShardVariant, WriteSetPostTest, LoadDoesNotStarveAnUpdateThatReadsWhatItWrites) {
   constexpr int kBatchesMax = 60;
   const NodeId leader = cluster_.LeaderOf(0);
   int sent = 0;

@@ -25,7 +25,8 @@ class ClusterViewTest : public testing::Test {
           options->scrub = {.every = seconds(60), .bytes_per_second_max = 1000};
           options->state.index.recent_rows_max = 64;
           options->replica.snapshot_chunk_bytes = 1000;
-          options->replica.snapshot_bytes_per_second_max = 20'000;
+          // A shard's snapshot must take several seconds, because /tasks changes once a second.
+          options->replica.snapshot_bytes_per_second_max = TestShards() == 1 ? 20'000 : 4000;
         }) {
     EXPECT_TRUE(cluster_.WaitForLeader());
   }
@@ -49,20 +50,26 @@ TEST_F(ClusterViewTest, EveryNodeShowsWhatAllSayOfThemselves) {
   ASSERT_EQ(cluster_.Update(NodeId{1}, "INSERT DATA { <urn:a> <urn:p> 1, 2 }")->status, 200);
   cluster_.world().RunFor(seconds(5));
   const NodeId leader = *cluster_.leader();
-  for (const NodeId asked : {NodeId{1}, NodeId{2}, NodeId{3}}) {
+  for (const NodeId asked : cluster_.all_nodes()) {
     const json view = Get(asked, "/cluster");
     EXPECT_EQ(view["node"], asked.value());
     EXPECT_EQ(view["leader"], leader.value());
     EXPECT_EQ(view["quorum"], true);
-    ASSERT_EQ(view["nodes"].size(), 3u) << view;
+    EXPECT_EQ(view.value("elastic", false), TestIsElastic());
+    ASSERT_EQ(view["nodes"].size(), cluster_.all_nodes().size()) << view;
     for (const json& row : view["nodes"]) {
       EXPECT_EQ(row["answers"], true) << row;
-      EXPECT_EQ(row["votes"], true) << row;
+      const bool votes = row["node"] != kExtraFounder.value();
+      EXPECT_EQ(row["votes"], votes) << row;
       EXPECT_EQ(row["role"], row["node"] == leader.value() ? "leader" : "follower") << row;
       EXPECT_EQ(row["http"], StrCat("http://node", row["node"].get<int>(), ":8000")) << row;
-      EXPECT_EQ(row["quads"], 2) << row;
       EXPECT_EQ(row["lag"], 0) << row;
-      EXPECT_EQ(row["digest"], view["nodes"][0]["digest"]) << row;
+      if (TestIsElastic()) {
+        EXPECT_EQ(row["held_quads"], row["node"] == kShardlessNode.value() ? 0 : 2) << row;
+      } else {
+        EXPECT_EQ(row["quads"], 2) << row;
+        EXPECT_EQ(row["digest"], view["nodes"][0]["digest"]) << row;
+      }
       EXPECT_EQ(row["memory_bytes"], kMemory) << row;
       EXPECT_GE(row["uptime_s"], 5) << row;
       EXPECT_EQ(row["draining"], false) << row;
@@ -167,11 +174,11 @@ TEST_F(LongTasksTest, BackupsScrubsAndSnapshotsAreShownByEveryNode) {
     EXPECT_EQ(cluster_.Call(leader, {.method = "GET", .path = "/backup/log"})->status, 501);
   }
 
-  for (const NodeId node : {NodeId{1}, NodeId{2}, NodeId{3}}) {
-    ASSERT_TRUE(cluster_.node(node)
-                    ->replicas()
-                    .CompactNow(kSystemGroup, /*keep_for_followers=*/false)
-                    .ok());
+  for (const NodeId node : cluster_.holders()) {
+    Node& holder = *cluster_.node(node);
+    ASSERT_EQ(
+        holder.replicas().CompactNow(holder.shards()[0].group(), /*keep_for_followers=*/false),
+        OkStatus());
   }
   cluster_.Send(leader, {.method = "POST", .path = "/members", .query = "add=4"},
                 [](StatusOr<http::Response>) {});
@@ -202,7 +209,7 @@ TEST_F(LongTasksTest, BackupsScrubsAndSnapshotsAreShownByEveryNode) {
 
 TEST_F(LongTasksTest, AScrubSaysHowMuchThereIs) {
   constexpr int kUpdates = 20, kQuads = 100, kTextBytes = 500;
-  const NodeId node = cluster_.follower();
+  const NodeId node = cluster_.follower_with_shards();
   for (int i = 0; i < kUpdates; ++i) {
     std::string text = "INSERT DATA {";
     for (int j = 0; j < kQuads; ++j) {

@@ -42,6 +42,12 @@ const std::set<std::string>& Quiet() {
   return names;
 }
 
+// In the elastic variant, node 1 gathers quads, and the fourth founder gives up its vote.
+bool IsQuiet(const std::string& name) {
+  const bool moves_if_elastic = name.starts_with("quadraft_gather") || name == "quadraft_raft_membership_changes_total";
+  return Quiet().contains(name) && !(TestIsElastic() && moves_if_elastic);
+}
+
 // With several shards the load does not decide whether these move. Leaders are spread over the nodes, and updates and reads
 // are refused or answered before they reach a shard's log.
 bool UndecidedWithShards(std::string_view name) {
@@ -87,7 +93,7 @@ class MetricsPageTest : public testing::Test {
         }) {}
 
   void TakePages() {
-    for (const NodeId node : kNodes) {
+    for (const NodeId node : cluster.all_nodes()) {
       if (cluster.node(node) == nullptr) continue;
       const auto page = cluster.Call(node, {.method = "GET", .path = "/metrics", .headers = {}, .body = {}}, seconds(5));
       if (page.ok() && page->status == 200) Read(page->body);
@@ -191,7 +197,7 @@ void MetricsPageTest::Sessions() {
 }
 
 void MetricsPageTest::Snapshot() {
-  const NodeId late = cluster.follower();
+  const NodeId late = cluster.follower_with_shards();
   cluster.process(late).Crash();
   for (int i = 0; i < 150; ++i) Update(*cluster.leader(), StrCat("INSERT DATA { <http://e/s", i, "> <http://e/p> \"", std::string(2000, 'x'), i, "\" }"));
   cluster.world().RunFor(seconds(2));
@@ -247,14 +253,20 @@ TEST_F(MetricsPageTest, DocumentedRowsAreThereAndMoveUnderLoad) {
   Snapshot();
   Elections();
 
+  std::ifstream file("docs/metrics.md");
+  std::stringstream docs;
+  docs << file.rdbuf();
+  const std::string elastic_docs = docs.str().substr(docs.str().find("## In an elastic cluster"));
   std::string table;
   for (const auto& [name, row] : rows) {
+    // elastic_monitoring_test.cc checks the second table in the same way.
+    if (TestIsElastic() && elastic_docs.find(StrCat("\n| `", name, "` |")) != std::string::npos) continue;
     std::string labels;
     for (const std::string& label : row.labels) StrAppend(&labels, labels.empty() ? "" : ", ", label);
     StrAppend(&table, "| `", name, "` | ", row.type, " | ", labels, " | ", row.help, " |\n");
     if (row.type == "gauge" || UndecidedWithShards(name)) continue;
     const bool moved = row.values.size() > 1;
-    EXPECT_NE(moved, Quiet().contains(name)) << name << (moved ? " moves: take it out of Quiet" : " never moved");
+    EXPECT_NE(moved, IsQuiet(name)) << name << (moved ? " moves: take it out of Quiet" : " never moved");
   }
   for (const char* name : {"quadraft_raft_proposals_pending", "quadraft_raft_peer_lag_entries", "quadraft_raft_peer_active",
                            "quadraft_raft_snapshots_sending", "quadraft_raft_snapshot_receiving", "quadraft_groups_sleeping", "quadraft_sessions_open",
@@ -264,9 +276,6 @@ TEST_F(MetricsPageTest, DocumentedRowsAreThereAndMoveUnderLoad) {
     ASSERT_TRUE(rows.contains(name)) << name;
     EXPECT_TRUE(rows[name].values.size() > 1 || UndecidedWithShards(name)) << name << " never moved";
   }
-  std::ifstream file("docs/metrics.md");
-  std::stringstream docs;
-  docs << file.rdbuf();
   EXPECT_NE(docs.str().find("\n" + table), std::string::npos) << "docs/metrics.md should have just this table:\n" << table;
 }
 

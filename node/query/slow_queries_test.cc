@@ -84,6 +84,15 @@ TEST_F(SlowQueriesPageTest, SaysWhatWasAskedAndNothingOfTheData) {
   EXPECT_EQ(Slow(), json::array());
 }
 
+// Over remote shards a single pattern is streamed, which needs no operators.
+TEST_F(SlowQueriesPageTest, SinglePatternHasAPlanWithoutItsLiteral) {
+  cluster_.Select(kNode, StrCat("SELECT * { ?s ?p 'Ada ", std::string(500, 'x'), "' }"));
+  const json query = Find("SELECT * { ?s ?p \"_\" }");
+  ASSERT_FALSE(query.is_null()) << Slow();
+  EXPECT_NE(query.value("plan", "").find("?s ?p "), std::string::npos) << query;
+  EXPECT_EQ(query.dump().find("Ada"), std::string::npos) << query;
+}
+
 TEST_F(SlowQueriesPageTest, SaysHowItEnded) {
   std::string text = "SELECT * {";  // Long enough that somebody looks at the clock.
   for (int i = 0; i < 16; ++i) StrAppend(&text, " ?s", i, " ?p", i, " ?o", i, " .");

@@ -9,7 +9,11 @@ namespace quadraft::node {
 namespace {
 
 constexpr NodeId kNode{1};
-constexpr int kRows = 6000;
+// Over remote shards each different term stays in memory (docs/distributed-queries.md). The elastic
+// variant therefore has more rows, which are made of few terms.
+const int kRows = TestIsElastic() ? 24'000 : 6000;
+const int kSubjects = TestIsElastic() ? 200 : kRows;
+const int kObjects = TestIsElastic() ? 199 : kRows;
 
 class SpillTest : public testing::Test {
  protected:
@@ -17,7 +21,7 @@ class SpillTest : public testing::Test {
     EXPECT_TRUE(cluster_.WaitForLeader());
     for (int i = 0; i < kRows;) {
       std::string text = "INSERT DATA {";
-      for (const int end = i + 1000; i < end; ++i) StrAppend(&text, " <urn:", i, "> <urn:p> \"text ", i * 7919 % kRows, "\" .");
+      for (const int end = i + 1000; i < end; ++i) StrAppend(&text, " <urn:", i % kSubjects, "> <urn:p> \"text ", i * 7919 % kObjects, "\" .");
       EXPECT_EQ(cluster_.Update(kNode, text + " }")->status, 200);
     }
     cluster_.world().RunFor(milliseconds(100));  // Every shard applies the last commit, so local reads see it.

@@ -34,16 +34,16 @@ struct FullDiskTest : testing::Test {
   }
   // Somebody else leaves so much, and takes what the node had in reserve.
   void LeaveOnly(uint64_t bytes) {
-    for (const uint64_t id : {1, 2, 3}) {
-      sim::SimDisk& disk = cluster.process(NodeId{id}).disk();
+    for (const NodeId id : cluster.all_nodes()) {
+      sim::SimDisk& disk = cluster.process(id).disk();
       disk.set_capacity_bytes(disk.used_bytes() + bytes);
     }
   }
   void MakeRoom() {
-    for (const uint64_t id : {1, 2, 3})
-      cluster.process(NodeId{id}).disk().set_capacity_bytes(sim::SimDiskOptions().capacity_bytes);
+    for (const NodeId id : cluster.all_nodes())
+      cluster.process(id).disk().set_capacity_bytes(sim::SimDiskOptions().capacity_bytes);
   }
-  uint64_t Refused(uint64_t id) { return cluster.process(NodeId{id}).disk().refused_for_space(); }
+  uint64_t Refused(NodeId id) { return cluster.process(id).disk().refused_for_space(); }
 
   SimCluster cluster;
 };
@@ -81,7 +81,7 @@ TEST_F(FullDiskTest, NoNodeEndsAndAllGoesOnWithoutARestart) {
       for (int i = first + 1; i < next; ++i) EXPECT_EQ(Count(id, i), expected) << id << " " << i;
     }
   }
-  for (const uint64_t id : {1, 2, 3}) EXPECT_GT(Refused(id), 10u);
+  for (const NodeId id : cluster.holders()) EXPECT_GT(Refused(id), 10u);
   EXPECT_EQ(cluster.fatal_errors(), 0);
 }
 

@@ -1,10 +1,12 @@
 // Whole nodes cut their logs when they are idle, or when they are asked to.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
 #include "node/testing/sim_cluster.h"
+#include "node/testing/variants.h"
 
 namespace quadraft::node {
 namespace {
@@ -26,7 +28,7 @@ class LogCutTest : public testing::Test {
           options->witness = id == witness;
         }) {
     EXPECT_TRUE(cluster_.WaitForLeader());
-    cluster_.world().RunFor(seconds(2));  // An elastic cluster needs all founders for its shards.
+    cluster_.world().RunFor(seconds(2));
   }
 
   NodeId Leader() { return cluster_.leader().value_or(NodeId{}); }
@@ -49,6 +51,11 @@ class LogCutTest : public testing::Test {
   bool WaitUntilCut(NodeId id, Duration limit = 6 * kIdleAfter) {
     return cluster_.world().RunUntilTrue([&] { return LogBytes(id) < kCutLogBytes; }, limit);
   }
+  bool WaitUntilHoldersCut(Duration limit = 6 * kIdleAfter) {
+    return std::ranges::all_of(cluster_.holders(), [&](NodeId id) {
+      return cluster_.node(id) == nullptr || WaitUntilCut(id, limit);
+    });
+  }
   void ExpectAllQuads(NodeId id) {
     EXPECT_EQ(cluster_.Select(id, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }"), StrCat(written_, "\n"));
   }
@@ -66,17 +73,18 @@ class LogCutTest : public testing::Test {
 
 TEST_F(LogCutTest, AnIdleNodeCutsItsLogOnceAndThenRests) {
   Write(NodeId{1}, 50);
-  for (const uint64_t id : {1, 2, 3}) ASSERT_TRUE(WaitUntilCut(NodeId{id})) << id;
+  for (const NodeId id : cluster_.all_nodes()) ASSERT_TRUE(WaitUntilCut(id)) << id;
   cluster_.world().RunFor(kIdleAfter);
-  const uint64_t syncs = Counters(NodeId{1}).syncs;
+  const NodeId holder = cluster_.holders().front();
+  const uint64_t syncs = Counters(holder).syncs;
   cluster_.world().RunFor(4 * kIdleAfter);
-  EXPECT_EQ(Counters(NodeId{1}).syncs, syncs);
-  for (const uint64_t id : {1, 2, 3}) cluster_.process(NodeId{id}).Crash();
-  for (const uint64_t id : {1, 2, 3}) cluster_.process(NodeId{id}).Start();
+  EXPECT_EQ(Counters(holder).syncs, syncs);
+  for (const NodeId id : cluster_.all_nodes()) cluster_.process(id).Crash();
+  for (const NodeId id : cluster_.all_nodes()) cluster_.process(id).Start();
   ASSERT_TRUE(cluster_.WaitForLeader());
-  for (const uint64_t id : {1, 2, 3}) {
-    ExpectAllQuads(NodeId{id});
-    EXPECT_EQ(Counters(NodeId{id}).snapshots_installed, 0u);
+  for (const NodeId id : cluster_.all_nodes()) {
+    ExpectAllQuads(id);
+    EXPECT_EQ(Counters(id).snapshots_installed, 0u);
   }
 }
 
@@ -85,31 +93,32 @@ TEST_F(LogCutTest, ATrickleOfWritesCausesNoCut) {
     Write(NodeId{1}, 1);
     cluster_.world().RunFor(2 * kIdleAfter);
   }
-  EXPECT_EQ(cluster_.node(NodeId{1})->storage().log().stats().current_segment, 1u);
+  for (const NodeId id : cluster_.all_nodes())
+    EXPECT_EQ(cluster_.node(id)->storage().log().stats().current_segment, 1u) << id;
 }
 
 TEST_F(LogCutTest, ALeaderKeepsWhatAnAbsentFollowerLacksForAWhile) {
-  const NodeId absent = cluster_.follower(), leader = Leader();
+  const NodeId absent = cluster_.follower_with_shards(), leader = Leader();
   cluster_.process(absent).Crash();
   cluster_.world().RunFor(seconds(1));
   Write(leader, 50);
   cluster_.world().RunFor(4 * kIdleAfter);
   Restart(absent);
-  ASSERT_TRUE(WaitUntilCut(leader));
+  ASSERT_TRUE(WaitUntilHoldersCut());
   ExpectAllQuads(absent);
   EXPECT_EQ(Counters(absent).snapshots_installed, 0u);
 
   cluster_.process(absent).Crash();
   cluster_.world().RunFor(seconds(1));
   Write(leader, 50);
-  ASSERT_TRUE(WaitUntilCut(leader, 2 * kAbsentPatience));
+  ASSERT_TRUE(WaitUntilHoldersCut(2 * kAbsentPatience));
   Restart(absent);
   ExpectAllQuads(absent);
   EXPECT_GT(Counters(absent).snapshots_installed, 0u);
 }
 
-TEST_F(LogCutTest, AnArchiveOfTheLogCanResumeAfterAPause) {
-  if (TestShards() > 1 || !TestPlacement().empty()) return;  // Such logs are not archived.
+// Only the log of a classic cluster with one shard is archived.
+TEST_F_IN(kOneShardVariant, LogCutTest, AnArchiveOfTheLogCanResumeAfterAPause) {
   const NodeId source = cluster_.follower();
   const http::Request archive{.method = "GET", .path = "/backup/log", .query = "from=1"};
   ASSERT_FALSE(cluster_.Call(source, archive, milliseconds(200)).ok()) << "the client gives up";
@@ -122,18 +131,18 @@ TEST_F(LogCutTest, AnArchiveOfTheLogCanResumeAfterAPause) {
 }
 
 TEST_F(LogCutTest, ARequestedCutDoesNotWaitForAnAbsentFollower) {
-  const NodeId absent = cluster_.follower(), leader = Leader();
+  const NodeId absent = cluster_.follower_with_shards(), leader = Leader();
   cluster_.process(absent).Crash();
   cluster_.world().RunFor(seconds(1));
   Write(leader, 10);
-  EXPECT_EQ(CutLog(leader), OkStatus());
-  EXPECT_LT(LogBytes(leader), kCutLogBytes);
+  const NodeId shard_leader = cluster_.shard_leader(0);
+  EXPECT_EQ(CutLog(shard_leader), OkStatus());
+  EXPECT_LT(LogBytes(shard_leader), kCutLogBytes);
   Restart(absent);
   ExpectAllQuads(absent);
 }
 
 TEST_F(LogCutTest, ARequestedCutFailsWhileAnEntryCannotCommit) {
-  if (TestShards() > 1 || !TestPlacement().empty()) return;  // The update needs no timestamp then.
   const NodeId leader = Leader();
   Write(leader, 1);
   for (const uint64_t id : {1, 2, 3}) {
@@ -149,11 +158,11 @@ TEST_F(LogCutTest, ARequestedCutFailsWhileAnEntryCannotCommit) {
 
 class WitnessLogCutTest : public LogCutTest {
  protected:
-  WitnessLogCutTest() : LogCutTest(TestPlacement() == "elastic" ? NodeId{} : NodeId{3}) {}
+  WitnessLogCutTest() : LogCutTest(/*witness=*/NodeId{3}) {}
 };
 
-TEST_F(WitnessLogCutTest, AWitnessCutsItsLogOnlyOnRequest) {
-  if (TestPlacement() == "elastic") return;  // An elastic cluster has no witnesses.
+// An elastic cluster has no witnesses.
+TEST_F_IN(kClassicVariants, WitnessLogCutTest, AWitnessCutsItsLogOnlyOnRequest) {
   Write(NodeId{1}, 50);
   ASSERT_TRUE(WaitUntilCut(NodeId{1}));
   cluster_.world().RunFor(4 * kIdleAfter);

@@ -58,7 +58,7 @@ class ScrubAloneTest : public ScrubTest {
 
 TEST_F(ScrubTest, DamageIsFoundAndBroughtBackByTheOthers) {
   Fill();
-  const NodeId node = cluster_.follower();
+  const NodeId node = cluster_.follower_with_shards();
   RestartProcess(node);
   cluster_.world().RunFor(seconds(5));
   DamageTables(node);
@@ -84,7 +84,7 @@ TEST_F(ScrubTest, DamageIsFoundAndBroughtBackByTheOthers) {
 // one that had read wrongly once was missed.
 TEST_F(ScrubTest, WhatIsSoundWhenReadAgainIsKept) {
   Fill();
-  const NodeId node = cluster_.follower();
+  const NodeId node = cluster_.follower_with_shards();
   cluster_.process(node).Crash(sim::CrashKind::kKill);
   sim::SimDisk& disk = cluster_.process(node).disk();
   ASSERT_TRUE(ReplaceFile(disk, "log", "log/state-suspected", "a bit flipped on its way").ok());
@@ -98,12 +98,13 @@ TEST_F(ScrubTest, WhatIsSoundWhenReadAgainIsKept) {
 
 TEST_F(ScrubAloneTest, WithoutOthersTheNodeGoesOn) {
   Fill();
-  RestartProcess(NodeId{1});
+  const NodeId only_holder = cluster_.holders().front();
+  RestartProcess(only_holder);
   cluster_.world().RunFor(seconds(5));
-  DamageTables(NodeId{1});
+  DamageTables(only_holder);
   cluster_.world().RunFor(3 * kEvery);
   EXPECT_EQ(cluster_.fatal_errors(), 0);
-  EXPECT_NE(cluster_.node(NodeId{1}), nullptr);
+  EXPECT_NE(cluster_.node(only_holder), nullptr);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "node/testing/sim_cluster.h"
+#include "node/testing/variants.h"
 
 namespace quadraft::node {
 namespace {
@@ -12,6 +13,7 @@ constexpr NodeId kNodes[] = {NodeId{1}, NodeId{2}, NodeId{3}};
 constexpr std::string_view kIncrement =
     "DELETE { <http://e/c> <http://e/v> ?o } INSERT { <http://e/c> <http://e/v> ?n } WHERE { <http://e/c> <http://e/v> ?o BIND(?o + 1 AS "
     "?n) }";
+constexpr char kAnnotated[] = "INSERT DATA { <http://e/s> <http://e/p> 1 {| <http://e/q> 2 |} }";
 
 class SessionsTest : public testing::Test {
  protected:
@@ -59,8 +61,11 @@ class SessionsTest : public testing::Test {
   std::string Counter(NodeId node = NodeId{1}) { return cluster->Select(node, "SELECT ?v { <http://e/c> <http://e/v> ?v }"); }
   void ExpectSameState() {
     cluster->world().RunFor(seconds(3));
-    for (const NodeId node : kNodes) {
-      EXPECT_EQ(cluster->node(node)->state().sessions().summary(), cluster->node(NodeId{1})->state().sessions().summary()) << node;
+    const Shards& first = cluster->node(cluster->holders().front())->shards();
+    for (const NodeId node : cluster->holders()) {
+      for (size_t i = 0; i < first.size(); ++i) {
+        EXPECT_EQ(cluster->node(node)->shards()[i].state().sessions().summary(), first[i].state().sessions().summary()) << node;
+      }
     }
   }
   std::unique_ptr<SimCluster> cluster;
@@ -184,7 +189,7 @@ TEST_F(SessionsTest, ARefusalAfterAnUnknownTrySaysUnknown) {
 TEST_F(SessionsTest, OutcomesOutliveSnapshotsAndRestarts) {
   BeginWithCounter(5, [](NodeId, NodeOptions* options) { options->replica.retained_entries_max = 20; });
   const std::string session = Register(NodeId{1});
-  const NodeId late = cluster->follower();
+  const NodeId late = cluster->follower_with_shards();
   cluster->process(late).Crash();
   std::vector<std::string> bodies;
   for (uint64_t sequence = 1; sequence <= 100; ++sequence) {
@@ -196,11 +201,11 @@ TEST_F(SessionsTest, OutcomesOutliveSnapshotsAndRestarts) {
   cluster->world().RunFor(seconds(5));
   EXPECT_GT(cluster->node(late)->replicas().counters().snapshots_installed, 0u);
   ExpectSameState();
-  for (const NodeId node : kNodes) {  // All at once, and the one with the snapshot must lead then.
+  for (const NodeId node : cluster->all_nodes()) {  // All at once, and the one with the snapshot must lead then.
     if (node != late) cluster->process(node).Crash();
   }
   cluster->process(late).Crash();
-  for (const NodeId node : kNodes) cluster->process(node).Start();
+  for (const NodeId node : cluster->all_nodes()) cluster->process(node).Start();
   cluster->world().RunFor(seconds(5));
   ASSERT_TRUE(cluster->WaitForLeader());
   if (*cluster->leader() != late) {
@@ -305,7 +310,8 @@ TEST_F(SessionsTest, WritesOfTheGraphStoreAreInSessionsToo) {
   EXPECT_EQ(Status(cluster->Call(NodeId{3}, InSession(other, session, 1))), 422);
 }
 
-TEST_F(SessionsTest, TheFirstOneWaitsUntilEveryMemberKnowsThem) {
+// Every program that can be a member of an elastic cluster knows sessions.
+TEST_F_IN(kClassicVariants, SessionsTest, TheFirstOneWaitsUntilEveryMemberKnowsThem) {
   Begin(10, [](NodeId id, NodeOptions* options) {
     options->sessions.known = id != NodeId{3};
     options->update_timeout = seconds(3);
@@ -323,22 +329,24 @@ TEST_F(SessionsTest, TheFirstOneWaitsUntilEveryMemberKnowsThem) {
   EXPECT_NE(refused->body.find("node 3 did not answer"), std::string::npos) << refused->body;
 }
 
-TEST_F(SessionsTest, TheFirstTripleTermWaitsUntilEveryMemberKnowsThem) {
-  const std::string annotated = "INSERT DATA { <http://e/s> <http://e/p> 1 {| <http://e/q> 2 |} }";
+// Every program with several shards knows triple terms.
+TEST_F_IN(kOneShardVariant, SessionsTest, TheFirstTripleTermWaitsUntilEveryMemberKnowsThem) {
   Begin(11, [](NodeId id, NodeOptions* options) {
-    options->shards = 1;  // Every program with several shards knows triple terms.
     options->sessions.known = id != NodeId{3};
   });
   while (*cluster->leader() == NodeId{3}) {
     EXPECT_TRUE(cluster->node(NodeId{3})->replicas().TransferLeadership(kSystemGroup, NodeId{1}).ok());
     cluster->world().RunFor(seconds(1));
   }
-  const auto refused = cluster->Update(NodeId{1}, annotated);
+  const auto refused = cluster->Update(NodeId{1}, kAnnotated);
   EXPECT_EQ(Status(refused), 412);
   EXPECT_NE(refused->body.find("node 3 runs a program of before triple terms"), std::string::npos) << refused->body;
   EXPECT_EQ(Status(cluster->Update(NodeId{1}, "INSERT DATA { <http://e/s> <http://e/p> 1 }")), 200);
+}
+
+TEST_F(SessionsTest, LaterTripleTermsDoNotWaitForAnAbsentMember) {
   Begin(12);
-  EXPECT_EQ(Status(cluster->Update(NodeId{1}, annotated)), 200);
+  EXPECT_EQ(Status(cluster->Update(NodeId{1}, kAnnotated)), 200);
   for (const NodeId node : kNodes) {
     EXPECT_EQ(cluster->Select(node, "SELECT ?x { <http://e/s> <http://e/p> ?o {| <http://e/q> ?x |} }"), "2\n");
   }

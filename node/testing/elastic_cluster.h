@@ -1,4 +1,5 @@
 // A SimCluster whose founders start an elastic cluster, with further nodes that wait to be added.
+// Its shape is the same in every variant of a test.
 //
 //   ElasticCluster cluster(/*seed=*/1, {.nodes = 5, .shards = 6});
 //   ASSERT_TRUE(cluster.WaitUntilSettled());
@@ -6,7 +7,6 @@
 #ifndef QUADRAFT_NODE_TESTING_ELASTIC_CLUSTER_H_
 #define QUADRAFT_NODE_TESTING_ELASTIC_CLUSTER_H_
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,14 +29,16 @@ class ElasticCluster : public SimCluster {
 
   ElasticCluster(uint64_t seed, Shape shape, Configure configure = {},
                  const sim::WorldOptions& world = {})
-      : SimCluster(seed, shape.nodes, world, shape.joiners,
-                   [shape, configure = std::move(configure)](NodeId id, NodeOptions* options) {
-                     if (!options->voters.empty()) options->shards = shape.shards;
-                     options->placement.replicas = shape.replicas;
-                     options->transactions.gather_unless_leading = false;
-                     if (id == shape.empty_node) options->placement.locality.weight = 0;
-                     if (configure) configure(id, options);
-                   }),
+      : SimCluster(
+            seed, shape.nodes, world, shape.joiners,
+            [shape, configure = std::move(configure)](NodeId id, NodeOptions* options) {
+              if (!options->voters.empty()) options->shards = shape.shards;
+              options->placement.replicas = shape.replicas;
+              options->transactions.gather_unless_leading = false;
+              if (id == shape.empty_node) options->placement.locality.weight = 0;
+              if (configure) configure(id, options);
+            },
+            /*elastic_variant=*/false),
         nodes_(shape.nodes + shape.joiners) {}
 
   // Returns the nodes that run and belong to the cluster.
@@ -88,22 +90,6 @@ class ElasticCluster : public SimCluster {
   }
 
  private:
-  bool IsSettled() {
-    const placement::Directory all = directory();
-    const auto settled = [&](const placement::ShardRow& row) {
-      bool led = false;
-      for (const NodeId id : Running()) {
-        if (!all.nodes.contains(id)) continue;
-        const replica::ReplicaHost& replicas = node(id)->replicas();
-        if (node(id)->shards().directory() != all) return false;
-        if (replicas.HasGroup(row.group) != row.HasVoter(id)) return false;
-        led |= replicas.is_leader(row.group);
-      }
-      return led && !row.move && !row.cut && row.configuration_index != LogIndex{};
-    };
-    return !all.shards.empty() && std::all_of(all.shards.begin(), all.shards.end(), settled);
-  }
-
   const int nodes_;
 };
 

@@ -1,4 +1,5 @@
 // A SimCluster of three nodes with a given number of shards, in which every group has a leader.
+// In the elastic variant of a test it also has kExtraFounder (sim_cluster.h).
 //
 //   ShardedCluster cluster(/*seed=*/1, /*shards=*/7);
 //   ASSERT_TRUE(cluster.WaitForAllLeaders());
@@ -28,8 +29,9 @@ class ShardedCluster : public SimCluster {
 
   // Runs the world until every node knows a leader of every group.
   bool WaitForAllLeaders() {
+    if (TestIsElastic() && !WaitForLeader(seconds(20))) return false;
     const auto all_known = [this] {
-      for (const NodeId id : kNodes) {
+      for (const NodeId id : all_nodes()) {
         if (node(id) == nullptr) return false;
         for (const GroupId group : node(id)->replicas().groups()) {
           if (!node(id)->replicas().leader(group)) return false;
@@ -40,9 +42,9 @@ class ShardedCluster : public SimCluster {
     return world().RunUntilTrue(all_known, seconds(20));
   }
 
-  // Returns the leader of a shard as node 1 knows it, or zero.
+  // Returns the leader of a shard as the first of its holders knows it, or zero.
   NodeId LeaderOf(size_t shard) {
-    return node(kNodes[0])->shards()[shard].leader().value_or(NodeId{});
+    return node(holders().front())->shards()[shard].leader().value_or(NodeId{});
   }
 
   // Returns an IRI in angle brackets whose quads lie in `shard`.
@@ -57,7 +59,7 @@ class ShardedCluster : public SimCluster {
   // Adds up the samples of all nodes whose line begins with `name`.
   uint64_t Metric(std::string_view name) {
     uint64_t sum = 0;
-    for (const NodeId node : kNodes) {
+    for (const NodeId node : all_nodes()) {
       const std::string page = Call(node, {.method = "GET", .path = "/metrics"})->body;
       const std::string line = StrCat("\n", name);
       for (size_t at = page.find(line); at != page.npos; at = page.find(line, at + 1))

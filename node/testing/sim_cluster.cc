@@ -3,7 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace quadraft::node {
+namespace {
+
+// The elastic variant has at most so many replicas of each shard, and voters of the system group.
+constexpr size_t kReplicas = 3;
+
+}  // namespace
 
 struct SimCluster::NodeProgram : sim::Program {
   NodeProgram(Env& env, NodeOptions options) : node(env, std::move(options)), started(node.Start()) {}
@@ -18,32 +26,48 @@ struct SimCluster::ClientProgram : sim::Program {
   uint64_t next = 1;
 };
 
-SimCluster::SimCluster(uint64_t seed, int nodes, sim::WorldOptions options, int joiners, Configure configure) : world_(seed, std::move(options)) {
+SimCluster::SimCluster(uint64_t seed, int nodes, sim::WorldOptions options, int joiners, Configure configure)
+    : SimCluster(seed, nodes, std::move(options), joiners, std::move(configure), TestIsElastic()) {}
+
+SimCluster::SimCluster(uint64_t seed, int nodes, sim::WorldOptions options, int joiners, Configure configure, bool elastic_variant)
+    : world_(seed, std::move(options)), elastic_variant_(elastic_variant) {
   for (int i = 1; i <= nodes + joiners; ++i) ids_.push_back(NodeId{static_cast<uint64_t>(i)});
+  founders_.assign(ids_.begin(), ids_.begin() + nodes);
+  if (elastic_variant_) {
+    QR_CHECK(ids_.back() < kExtraFounder) << "use ElasticCluster for so many nodes";
+    ids_.push_back(kExtraFounder);
+    founders_.push_back(kExtraFounder);
+  }
   for (const NodeId id : ids_) {
-    world_.AddProcess(id, StrCat("node", id), [this, id, nodes, configure](Env& env) {
-      NodeOptions options;
-      options.id = id;
-      for (const NodeId node : ids_) {
-        const bool founds = id.value() <= static_cast<uint64_t>(nodes) && node.value() <= static_cast<uint64_t>(nodes);
-        (founds ? options.voters : options.others).push_back(node);
-      }
-      if (!options.voters.empty() && TestShards() > 1) options.shards = TestShards();
-      options.transactions.gather_unless_leading = !TestPlacement().empty();
-      if (TestPlacement() == "elastic") options.placement.replicas = static_cast<uint32_t>(std::min(nodes, 3));
-      options.http_address = HttpAddress(id);
-      options.kv = store::KvOptions::Small();
-      options.query_helpers = std::make_shared<NoHelperThreads>(4);
-      options.eager_fast_paths = true;
-      options.on_fatal = [this, id](const Status&) {
-        ++fatal_errors_;
-        process(id).Crash(sim::CrashKind::kKill);  // As the process ends in production.
-      };
+    world_.AddProcess(id, StrCat("node", id), [this, id, configure](Env& env) {
+      NodeOptions options = OptionsOf(id);
       if (configure) configure(id, &options);
       return std::make_unique<NodeProgram>(env, std::move(options));
     }).Start();
   }
   world_.AddProcess(kClientId, "client", [](Env& env) { return std::make_unique<ClientProgram>(env); }).Start();
+}
+
+NodeOptions SimCluster::OptionsOf(NodeId id) {
+  const auto founds = [this](NodeId node) { return std::ranges::count(founders_, node) > 0; };
+  NodeOptions options;
+  options.id = id;
+  for (const NodeId node : ids_) (founds(id) && founds(node) ? options.voters : options.others).push_back(node);
+  if (founds(id) && TestShards() > 1) options.shards = TestShards();
+  options.transactions.gather_unless_leading = TestPlacement() == "gather";
+  if (elastic_variant_) {
+    options.placement.replicas = static_cast<uint32_t>(std::min(holders().size(), kReplicas));
+    if (id == kShardlessNode) options.placement.locality.weight = 0;
+  }
+  options.http_address = HttpAddress(id);
+  options.kv = store::KvOptions::Small();
+  options.query_helpers = std::make_shared<NoHelperThreads>(4);
+  options.eager_fast_paths = true;
+  options.on_fatal = [this, id](const Status&) {
+    ++fatal_errors_;
+    process(id).Crash(sim::CrashKind::kKill);  // As the process ends in production.
+  };
+  return options;
 }
 
 Node* SimCluster::node(NodeId id) {
@@ -66,7 +90,79 @@ NodeId SimCluster::follower() {
   return NodeId{};
 }
 
+std::vector<NodeId> SimCluster::holders() const {
+  std::vector<NodeId> holders = founders_;
+  if (elastic_variant_) std::erase(holders, kShardlessNode);
+  return holders;
+}
+
+NodeId SimCluster::follower_with_shards() {
+  for (const NodeId id : holders()) {
+    if (node(id) != nullptr && !node(id)->replicas().is_leader(kSystemGroup)) return id;
+  }
+  return NodeId{};
+}
+
+NodeId SimCluster::shard_leader(size_t position) {
+  for (const NodeId id : ids_) {
+    Node* const candidate = node(id);
+    if (candidate == nullptr || process(id).paused() || position >= candidate->shards().size()) continue;
+    if (candidate->shards()[position].leads()) return id;
+  }
+  return NodeId{};
+}
+
+void SimCluster::Isolate(NodeId id) {
+  for (const NodeId other : ids_) {
+    if (other == id) continue;
+    world_.network().Cut(id, other);
+    world_.network().Cut(other, id);
+  }
+}
+
+void SimCluster::Reconnect(NodeId id) {
+  for (const NodeId other : ids_) {
+    if (other == id) continue;
+    world_.network().Heal(id, other);
+    world_.network().Heal(other, id);
+  }
+}
+
+bool SimCluster::IsSettled() {
+  const std::optional<NodeId> system_leader = leader();
+  if (!system_leader) return false;
+  const placement::Directory& all = node(*system_leader)->shards().directory();
+  const auto settled = [&](const placement::ShardRow& row) {
+    bool led = false;
+    for (const NodeId id : ids_) {
+      if (node(id) == nullptr || !all.nodes.contains(id)) continue;
+      const replica::ReplicaHost& replicas = node(id)->replicas();
+      if (node(id)->shards().directory() != all) return false;
+      if (replicas.HasGroup(row.group) != row.HasVoter(id)) return false;
+      led |= replicas.is_leader(row.group);
+    }
+    return led && !row.move && !row.cut && row.configuration_index != LogIndex{};
+  };
+  return !all.shards.empty() && std::all_of(all.shards.begin(), all.shards.end(), settled);
+}
+
+// Of four founders, the last one gives up its vote.
+bool SimCluster::IsFounded() {
+  if (!IsSettled()) return false;
+  for (const NodeId id : founders_) {
+    if (node(id) == nullptr) continue;
+    QR_CHECK(id != kShardlessNode || node(id)->replicas().groups().size() == 1) << "node " << id << " holds a shard";
+    const raft::Configuration& members = node(id)->replicas().raft(kSystemGroup).configuration();
+    if (founders_.size() == kReplicas + 1 && !members.IsLearner(kExtraFounder)) return false;
+  }
+  return true;
+}
+
 bool SimCluster::WaitForLeader(Duration limit) {
+  if (elastic_variant_ && !founded_) {
+    founded_ = world_.RunUntilTrue([this] { return IsFounded(); }, limit);
+    return founded_;
+  }
   return world_.RunUntilTrue([this] { return leader().has_value(); }, limit);
 }
 

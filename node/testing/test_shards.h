@@ -1,4 +1,4 @@
-// The number of shards that the founders of a test's cluster start with.
+// The kind of cluster that a test founds, as the variants of node_tests.bzl select it.
 #ifndef QUADRAFT_NODE_TESTING_TEST_SHARDS_H_
 #define QUADRAFT_NODE_TESTING_TEST_SHARDS_H_
 
@@ -18,12 +18,14 @@ inline uint32_t TestShards() {
 // Returns QUADRAFT_TEST_PLACEMENT, which runs the tests of several shards over remote ones:
 //
 //   gather   A node treats each shard that another node leads as remote.
-//   elastic  The same, in a cluster that is founded with --replicas.
+//   elastic  The cluster is founded with --replicas, and node 1 holds no shard.
 inline std::string_view TestPlacement() {
   // lint: allow determinism: the variable selects the test's variant
   const char* placement = std::getenv("QUADRAFT_TEST_PLACEMENT");
   return placement == nullptr ? "" : placement;
 }
+
+inline bool TestIsElastic() { return TestPlacement() == "elastic"; }
 
 }  // namespace quadraft::node
 

@@ -20,6 +20,7 @@ class SmallBesideLargeTest : public testing::Test {
     // The first leader is ready once it has committed an update.
     ASSERT_EQ(Update(StrCat("INSERT DATA { ", subject_, " <urn:size> 'large' }")), 200);
   }
+  Shard& FirstShard() { return cluster_.node(leader_)->shards()[0]; }
   int Update(std::string text) {
     return ShardedCluster::StatusOf(cluster_.Update(leader_, std::move(text)));
   }
@@ -33,7 +34,7 @@ class SmallBesideLargeTest : public testing::Test {
   // Sends `text`, and runs until its first piece is in the log of the first shard.
   void BeginLarge(std::string text) {
     const auto last_index = [this] {
-      return cluster_.node(leader_)->replicas().last_index(kSystemGroup);
+      return cluster_.node(leader_)->replicas().last_index(FirstShard().group());
     };
     const LogIndex before = last_index();
     cluster_.Send(leader_, SimCluster::UpdateRequest(std::move(text)),
@@ -43,7 +44,7 @@ class SmallBesideLargeTest : public testing::Test {
     ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return last_index() > before; }, seconds(5)));
   }
   void ExpectThatASmallUpdatePasses() {
-    const auto large_quads = [this] { return cluster_.node(leader_)->state().quad_count() - 1; };
+    const auto large_quads = [this] { return FirstShard().state().quad_count() - 1; };
     EXPECT_EQ(Update(StrCat("INSERT DATA { ", subject_, " <urn:small> 1 }")), 200);
     EXPECT_EQ(large_quads(), 1u) << "the small update was applied after the large one";
     AwaitLarge();
@@ -84,7 +85,7 @@ TEST_F(SmallBesideLargeTest, SmallUpdateWaitsIfItChangesWhatTheLargeOneHasRead) 
   const std::string read = StrCat(subject_, " <urn:size> 'large'");
   BeginLarge(StrCat("INSERT { ", ManyQuads(subject_), "} WHERE { ", read, " }"));
   EXPECT_EQ(Update(StrCat("DELETE DATA { ", read, " }")), 200);
-  EXPECT_EQ(cluster_.node(leader_)->state().quad_count(), 2000u);
+  EXPECT_EQ(FirstShard().state().quad_count(), 2000u);
   AwaitLarge();
 }
 

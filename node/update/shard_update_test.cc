@@ -66,14 +66,21 @@ TEST_P(SessionGuardTest, ExpiredSessionGets410AndChangesNothing) {
 
 TEST_P(SessionGuardTest, NewSessionIsKnownToALaggingNode) {
   Register();  // The first session of a cluster needs an answer from every node.
-  const NodeId leader = cluster.LeaderOf(0);
-  const NodeId lagging{leader == NodeId{2} ? 3u : 2u};
-  cluster.world().network().Clog(leader, lagging);
-  const std::string session = Register();
-  cluster.world().After(milliseconds(20),
-                        [&] { cluster.world().network().Unclog(leader, lagging); });
-  EXPECT_EQ(ShardedCluster::StatusOf(cluster.Call(lagging, IncrementInSession(session))), 200);
-  EXPECT_EQ(Sum(), "2\n");
+  // In an elastic cluster any shard may get the session, so each node lags in turn.
+  int sum = 0;
+  for (const NodeId lagging : cluster.all_nodes()) {
+    if (lagging == cluster.LeaderOf(0)) continue;
+    sim::SimNetwork& network = cluster.world().network();
+    for (const NodeId other : cluster.all_nodes()) {
+      if (other == lagging) continue;
+      network.Clog(other, lagging);
+      cluster.world().After(milliseconds(20),
+                            [&network, other, lagging] { network.Unclog(other, lagging); });
+    }
+    const std::string session = Register();
+    EXPECT_EQ(ShardedCluster::StatusOf(cluster.Call(lagging, IncrementInSession(session))), 200);
+    EXPECT_EQ(Sum(), StrCat(sum += 2, "\n"));
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Shards, SessionGuardTest, testing::Values(1, 2, 7));
@@ -98,7 +105,7 @@ TEST_F(ShardUpdatesTest, NearlyFullDiskRefusesInsertsAndAllowsDeletes) {
   ASSERT_EQ(Update(NodeId{1}, StrCat("INSERT DATA { ", subject, " <urn:p> 1, 2 }")), 200);
   cluster.world().RunFor(seconds(1));
   // Another process takes all space except for the node's reserve.
-  for (const NodeId node : ShardedCluster::kNodes) {
+  for (const NodeId node : cluster.all_nodes()) {
     sim::SimDisk& disk = cluster.process(node).disk();
     disk.set_capacity_bytes(disk.used_bytes() + disk.reserve_bytes());
   }
@@ -125,7 +132,7 @@ TEST_F(ShardUpdatesTest, FailedProposalsAreCounted) {
   ASSERT_EQ(cluster.Metric(name), 0u);
   const NodeId leader = cluster.LeaderOf(1);
   const std::string insert = StrCat("INSERT DATA { ", cluster.SubjectIn(1), " <urn:p> 1 }");
-  for (const NodeId node : ShardedCluster::kNodes) {
+  for (const NodeId node : cluster.all_nodes()) {
     if (node != leader) cluster.world().network().Cut(leader, node);
   }
   EXPECT_GE(Update(leader, insert), 503);

@@ -1,3 +1,4 @@
+// lint: allow determinism: these are real nodes, and each needs a thread for its event loop
 #include "sparql/w3c/live_node.h"
 
 #include <unistd.h>
@@ -7,6 +8,7 @@
 #include <filesystem>
 #include <iterator>
 #include <map>
+#include <thread>
 #include <utility>
 
 #include "core/rdf/syntax.h"
@@ -24,9 +26,48 @@ constexpr Duration kCallTimeout = seconds(20);
 // Those that the suite's data is for; it names another one, too, which does not exist.
 constexpr std::string_view kEndpoints[] = {"http://example.org/sparql", "http://example1.org/sparql", "http://example2.org/sparql"};
 
+constexpr NodeId kAsked{1}, kHolder{2};
+
+StatusOr<std::unique_ptr<net::EpollEnv>> CreateEnv(NodeId id, const std::string& folder) {
+  net::EpollOptions options;
+  options.node = id;
+  options.data_dir = StrCat(folder, "/data", id);
+  options.peer_listen = "127.0.0.1:0";
+  options.offload_threads = 4;  // However few cores there are: what runs side by side is to be tried.
+  options.log_level = LogLevel::kError;
+  return net::EpollEnv::Create(std::move(options));
+}
+
+// The second founder of the elastic variant. It holds all shards, and runs on a thread of its own.
+class ShardHolder {
+ public:
+  explicit ShardHolder(std::unique_ptr<net::EpollEnv> env) : env_(std::move(env)) {}
+  ~ShardHolder() {
+    env_->Stop();
+    if (loop_.joinable()) loop_.join();
+    env_->loop().Shutdown();
+  }
+
+  // Tells this node and the one of `asked` each other's address, and starts this one.
+  Status Start(net::EpollEnv& asked, node::NodeOptions options) {
+    asked.network().SetAddress(kHolder, env_->peer_address());
+    env_->network().SetAddress(kAsked, asked.peer_address());
+    node_ = std::make_unique<node::Node>(*env_, std::move(options));
+    QR_RETURN_IF_ERROR(node_->Start());
+    loop_ = std::thread([this] { env_->Run(); });
+    return OkStatus();
+  }
+
+ private:
+  const std::unique_ptr<net::EpollEnv> env_;
+  std::unique_ptr<node::Node> node_;
+  std::thread loop_;
+};
+
 class RealNode : public LiveNode {
  public:
   ~RealNode() override {
+    holder_ = nullptr;
     if (env_ != nullptr) env_->loop().Shutdown();  // No worker may touch the node while it is destroyed.
     clients_.clear();
     node_ = nullptr;
@@ -40,28 +81,23 @@ class RealNode : public LiveNode {
     std::string folder = (std::filesystem::temp_directory_path() / "quadraft-w3c-XXXXXX").string();
     if (mkdtemp(folder.data()) == nullptr) return Unavailable("no temporary folder like ", folder);
     folder_ = folder;
-    net::EpollOptions options;
-    options.data_dir = folder + "/data";
-    options.peer_listen = "127.0.0.1:0";
-    options.offload_threads = 4;  // However few cores there are: what runs side by side is to be tried.
-    options.log_level = LogLevel::kError;
-    QR_ASSIGN_OR_RETURN(env_, net::EpollEnv::Create(std::move(options)));
+    QR_ASSIGN_OR_RETURN(env_, CreateEnv(kAsked, folder));
     endpoints_ = std::make_unique<http::HttpServer>(*env_, http::ServerOptions{});
     QR_RETURN_IF_ERROR(endpoints_->Start("127.0.0.1:0", [this](http::Request request, http::ResponseWriter writer) {
       AnswerAsEndpoint(std::move(request), std::move(writer));
     }));
-    node::NodeOptions node;
-    node.id = NodeId{1};
-    node.voters = {node.id};
-    node.http_address = "127.0.0.1:0";
-    node.shards = node::TestShards();
-    node.kv = store::KvOptions::Small();
-    for (size_t i = 0; i < std::size(kEndpoints); ++i) {
-      node.remote.service_allow.push_back(StrCat(kEndpoints[i], "=http://", endpoints_->address(), "/", i));
+    if (node::TestIsElastic()) {
+      QR_ASSIGN_OR_RETURN(auto env, CreateEnv(kHolder, folder));
+      holder_ = std::make_unique<ShardHolder>(std::move(env));
+      QR_RETURN_IF_ERROR(holder_->Start(*env_, OptionsOf(kHolder)));
     }
-    node_ = std::make_unique<node::Node>(*env_, std::move(node));
+    node_ = std::make_unique<node::Node>(*env_, OptionsOf(kAsked));
     QR_RETURN_IF_ERROR(node_->Start());
-    return Clear();  // It leads by then.
+    QR_RETURN_IF_ERROR(Clear());  // The update waits for the first leaders.
+    for (const node::Shards::Part& part : node_->shards().all()) {
+      if (part.shard->is_local() == node::TestIsElastic()) return Internal("shard ", part.id, " lies on the wrong node");
+    }
+    return OkStatus();
   }
 
   std::string address() const override { return node_->http_address(); }
@@ -82,6 +118,24 @@ class RealNode : public LiveNode {
   }
 
  private:
+  node::NodeOptions OptionsOf(NodeId id) const {
+    node::NodeOptions node;
+    node.id = id;
+    node.voters = {kAsked};
+    node.http_address = "127.0.0.1:0";
+    node.shards = node::TestShards();
+    node.kv = store::KvOptions::Small();
+    for (size_t i = 0; i < std::size(kEndpoints); ++i) {
+      node.remote.service_allow.push_back(StrCat(kEndpoints[i], "=http://", endpoints_->address(), "/", i));
+    }
+    if (node::TestIsElastic()) {
+      node.voters.push_back(kHolder);
+      node.placement.replicas = 1;
+      if (id == kAsked) node.placement.locality.weight = 0;
+    }
+    return node;
+  }
+
   // "/1" is the endpoint 1: its default graph is a named one of the node. Each request has a connection of its own, since one may
   // lead to the next.
   void AnswerAsEndpoint(http::Request request, http::ResponseWriter writer) {
@@ -104,6 +158,7 @@ class RealNode : public LiveNode {
   std::unique_ptr<net::EpollEnv> env_;
   std::unique_ptr<http::HttpServer> endpoints_;
   std::unique_ptr<node::Node> node_;
+  std::unique_ptr<ShardHolder> holder_;  // Null unless the variant is elastic.
   std::map<uint64_t, std::unique_ptr<http::HttpClient>> clients_;
   uint64_t last_client_ = 0;
 };

@@ -1,5 +1,6 @@
 // One real node on this machine: production's Env, a folder of its own, HTTP over loopback; and the endpoints that the W3C's tests
-// of SERVICE name, each a graph of that node, served by an HTTP server beside it.
+// of SERVICE name, each a graph of that node, served by an HTTP server beside it. In the elastic variant of a test
+// (node/testing/test_shards.h) that node holds no shard, and a second node holds them all.
 //
 //   QR_ASSIGN_OR_RETURN(auto node, LiveNode::Start());
 //   QR_ASSIGN_OR_RETURN(http::Response response, node->Call({.method = "GET", .path = "/sparql"}));

@@ -116,7 +116,7 @@ TEST_F(ParallelTest, ALargeGraphComesAndGoesWhole) {
     std::vector<http::Request> requests(40, count);
     requests.push_back({.method = method,
                         .path = "/store",
-                        .query = "graph=http%3A%2F%2Fe%2Fbig",
+                        .query = "graph=http%3A%2F%2Fe%2Fbig&timeout=20000",
                         .headers = {{"content-type", "application/n-triples"}},
                         .body = method == "PUT" ? std::exchange(body, "") : ""});
     const auto answers = node_->CallAll(std::move(requests));
