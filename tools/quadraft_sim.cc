@@ -38,6 +38,7 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
            --raft-trace FILE  what each Raft did, one JSON object a line, for trace-check (not beside --html or --perfetto)
   swarm    many seeds, each in a process of its own
            --seeds N (100)   --first F (1)   --jobs J (1)   --until-violation   --require-all-faults
+           --check-traces: each run's trace is also held against Raft's specification, as by trace-check
   nightly  swarm of 2000 seeds that also fails when a kind of fault never fired (--require-all-faults)
   verify   each of N seeds twice; the hashes must be equal, else the first event that differs is found and shown
            --seeds N (20)   --first F (1)   --jobs J (1)   --checkpoint-every EVENTS (1024)
@@ -58,7 +59,8 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
            --seeds N (2000): how many seeds at most   --jobs J (1)   --first F (1)
            --repeats R (1): so many hunts, over seeds that have nothing in common; medians are shown   --markdown: a table
            --file docs/mutants.md: replays the run that each row of its table names; a stale row fails
-           --file docs/mutants.md --rewrite: hunts where a row is stale, and writes the table   --cpu SECONDS (60): for each bug
+           --file docs/mutants.md --hunt: hunts where a row is stale; only a new survivor fails   --cpu SECONDS (60): for each bug
+           --file docs/mutants.md --rewrite: the same, and writes the table   --accept-survivors: it may list new ones as not killed
   trial NAME  an elastic cluster without random faults   --seed N (1)
            scale: --nodes N (100) join, get their share and serve, and then nothing moves   zone-loss: each zone is lost in turn
   scale LOAD[:RATE]...  what an elastic cluster serves if each node is one core; a line for each load (docs/scaling.md)
@@ -88,6 +90,9 @@ struct Flags {
   uint64_t cpu_seconds = 60;  // For the hunt of one bug of the table.
   bool markdown = false;
   bool require_all_faults = false;
+  bool check_traces = false;
+  bool hunt = false;
+  bool accept_survivors = false;
   std::string trace, history, raft_trace;
   SeeFiles see;
   DeterminismFlags determinism;
@@ -130,6 +135,9 @@ bool* SwitchFlag(std::string_view flag, Flags* flags) {
   if (flag == "--until-violation") return &flags->until_violation;
   if (flag == "--markdown") return &flags->markdown;
   if (flag == "--require-all-faults") return &flags->require_all_faults;
+  if (flag == "--check-traces") return &flags->check_traces;
+  if (flag == "--hunt") return &flags->hunt;
+  if (flag == "--accept-survivors") return &flags->accept_survivors;
   if (flag == "--short") return &flags->run.short_tape;
   if (flag == "--rewrite") return &flags->determinism.rewrite;
   return nullptr;
@@ -306,7 +314,8 @@ int SwarmCommand(const Flags& flags) {
                              .first = flags.first,
                              .seeds = flags.seeds > 0 ? flags.seeds : 100,
                              .jobs = flags.jobs,
-                             .violations_max = flags.until_violation ? 1 : 0};
+                             .violations_max = flags.until_violation ? 1 : 0,
+                             .judge = flags.check_traces ? RunWithBothChecks : RunScenario};
   const SwarmResult total = RunSwarm(options, [&](const SeedResult& result) {
     if (result.report.violation.empty()) return;
     const RunOptions run = ForSeed(flags.run, result.seed);
@@ -398,9 +407,10 @@ int Main(const std::vector<std::string>& args) {
   if (args[0] == "probe") return ProbeCommand(flags->run, flags->determinism);
   if (args[0] == "mutants" && !flags->determinism.file.empty()) {
     const bool rewrite = flags->determinism.rewrite;
-    const auto hunt_cpu_us = static_cast<int64_t>(rewrite ? flags->cpu_seconds * 1'000'000 : 0);
+    const auto hunt_cpu_us = static_cast<int64_t>(rewrite || flags->hunt ? flags->cpu_seconds * 1'000'000 : 0);
     return ScoreboardCommand(flags->determinism.file, rewrite,
-                             {.mutants = flags->run.mutants, .hunt_cpu_us = hunt_cpu_us, .jobs = flags->jobs});
+                             {.mutants = flags->run.mutants, .hunt_cpu_us = hunt_cpu_us, .jobs = flags->jobs,
+                              .accepts_survivors = flags->accept_survivors});
   }
   if (args[0] == "mutants") {
     return MutantsCommand({.run = flags->run,

@@ -13,6 +13,7 @@ struct Planted {
   std::string_view what;
   std::string_view scenario;
   std::string_view faults = {};  // Names, with a space between them. Of kTransactions: scopes, with a semicolon between them.
+  std::string_view test = {};    // See TestOfMutant. tools/lint checks that the test switches the bug on.
 };
 
 constexpr std::string_view kTransactions = "transactions";  // Hunted by core/txn/explorer, not by seeds.
@@ -153,7 +154,7 @@ constexpr Planted kPlanted[] = {
      "EXISTS is checked for further rows after one of its reads has failed", "elastic"},
     {"failed-apply-counts",
      "a write that failed half way leaves the applied index in memory ahead of the store",
-     "register"},
+     "register", "", "//store/state:damage_mutant_test"},
     {"fence-skips-equal",
      "a seek begins at the last block that starts with its target, although rows of it may end the block before (a classic of sparse indexes)", "register"},
     {"filter-misses-last-of-block",
@@ -217,7 +218,8 @@ constexpr Planted kPlanted[] = {
      "a node that joins without --shards takes the first shard for the whole dataset", "restore"},
     {"joint-decided-by-one",
      "of a joint configuration only the new voters are asked (Raft thesis, section 4.3)", "log"},
-    {"kv-checksum-ignored", "the checksums of LevelDB's blocks are not verified", "register"},
+    {"kv-checksum-ignored", "the checksums of LevelDB's blocks are not verified", "register", "",
+     "//store/state:damage_mutant_test"},
     {"kv-durable-without-space",
      "the log is cut up to a state that still waits for space on its disk",
      "register", "no-space compact-now kill"},
@@ -448,7 +450,8 @@ constexpr Planted kPlanted[] = {
      "a term that a writer uses again while unused terms are being collected is forgotten",
      "register"},
     {"rights-changed-while-evaluated",
-     "an update stands in the log behind the change that took its writer's right, since it was judged before it", "rights"},
+     "an update stands in the log behind the change that took its writer's right, since it was judged before it", "rights", "",
+     "//tools/sim:node_mutant_test"},
     {"rights-kept-after-a-change",
      "what somebody may do is worked out once and kept, whatever becomes of his account (etcd#13883)", "rights"},
     {"rights-of-another-login",
@@ -464,7 +467,8 @@ constexpr Planted kPlanted[] = {
      "a doubled request between nodes is done twice (exactly-once by the network alone)",
      "register"},
     {"rpc-retried-after-restart",
-     "a request is sent again to a node that restarted while it had it", "sparql", "stale-replay"},
+     "a request is sent again to a node that restarted while it had it", "sparql", "stale-replay",
+     "//tools/sim:node_mutant_test"},
     {"restored-log-starts-below-sessions",
      "a restored log begins below the numbers of the restored sessions, and new sessions take them",
      "restore"},
@@ -494,7 +498,7 @@ constexpr Planted kPlanted[] = {
      "register"},
     {"session-retry-reported-as-failed",
      "a node that sends an update on again forgets that the outcome of the first time is unknown",
-     "register", "depose"},
+     "register", "depose", "//tools/sim:node_mutant_test"},
     {"session-table-not-cut", "sessions beyond the bound are kept", "register"},
     {"shard-update-ignores-full-disk",
      "an update of one shard among several adds data although the disk is nearly full", "extremes"},
@@ -523,7 +527,8 @@ constexpr Planted kPlanted[] = {
      "a leader never hears what became of a snapshot that a follower was to send, and waits", "log"},
     {"snapshot-places-out-of-order",
      "a dense store sends its quads in the order of its own ids, so a resumed snapshot lacks some",
-     "register"},
+     "register", "",
+     "//store/state:snapshot_mutant_test"},
     {"snapshot-promises-nothing",
      "a shard writes below a timestamp that it was read at (an evaluation over any view at T: lost updates)",
      kTransactions, "X:P:w=ab S:S:r=ab;X:P:r=a:w=ab W:W:r=a:w=a"},
@@ -653,6 +658,8 @@ std::vector<std::string> Split(std::string_view rest, char separator) {
 }  // namespace
 
 std::string_view ScenarioOfMutant(std::string_view name) { return FindPlanted(name).scenario; }
+
+std::string_view TestOfMutant(std::string_view name) { return FindPlanted(name).test; }
 
 std::vector<std::string> FaultsOfMutant(std::string_view name) {
   const Planted& planted = FindPlanted(name);

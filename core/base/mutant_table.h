@@ -15,6 +15,9 @@ std::string_view ScenarioOfMutant(std::string_view name);
 std::vector<std::string> FaultsOfMutant(std::string_view name);
 // Of a bug whose scenario is "transactions": where the explorer finds it (core/txn/explorer/scope.h). Each of them is to. Of others: none.
 std::vector<std::string> ScopesOfMutant(std::string_view name);
+// Returns the label of the directed test that kills a bug which seeds find too rarely. It is empty
+// for all other bugs.
+std::string_view TestOfMutant(std::string_view name);
 
 }  // namespace quadraft
 

@@ -103,6 +103,8 @@ void PrintText(const Score& score) {
     std::cout << " by: " << killer.report.violation << "\n  "
               << ReplayCommand(ForSeed(score.run, killer.seed));
   }
+  const std::string_view test = TestOfMutant(score.row->name);
+  if (!test.empty()) std::cout << "\n  The test " << test << " kills it without a seed.";
   std::cout << "\n  " << score.row->what << std::endl;
 }
 
@@ -130,6 +132,17 @@ bool HuntAndPrint(const MutantRow& row, bool markdown) {
   return hunt.dead && hunt.innocent.empty();
 }
 
+void PrintDirectedTest(const MutantRow& row, bool markdown) {
+  const std::string_view test = TestOfMutant(row.name);
+  if (markdown) {
+    std::cout << "| " << row.name << " | " << row.what << " | " << ScenarioOfMutant(row.name)
+              << " | killed | | | " << test << " |" << std::endl;
+  } else {
+    std::cout << row.name << ": not hunted, because the test " << test << " kills it\n  "
+              << row.what << std::endl;
+  }
+}
+
 bool Wanted(const MutantRow& row, const std::vector<std::string>& names) {
   return names.empty() || std::find(names.begin(), names.end(), row.name) != names.end();
 }
@@ -148,6 +161,12 @@ int MutantsCommand(const MutantsOptions& options) {
     if (!ScopesOfMutant(row.name).empty()) {
       ++hunted;
       killed += HuntAndPrint(row, options.markdown) ? 1 : 0;
+      continue;
+    }
+    if (options.run.mutants.empty() && !TestOfMutant(row.name).empty()) {
+      ++hunted;
+      ++killed;
+      PrintDirectedTest(row, options.markdown);
       continue;
     }
     const Score score = ScoreOf(row, options);

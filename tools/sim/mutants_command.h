@@ -1,5 +1,6 @@
 // The mutation scoreboard: each planted bug is hunted with seeds, in the scenario of its row, until
 // one fails. Those of transactions over several shards go to the explorer (transaction_hunt.h).
+// A bug that a directed test kills (TestOfMutant) is hunted only if it is named.
 #ifndef QUADRAFT_TOOLS_SIM_MUTANTS_COMMAND_H_
 #define QUADRAFT_TOOLS_SIM_MUTANTS_COMMAND_H_
 

@@ -31,6 +31,8 @@ struct TableVerdict {
   std::string caught_by;
 };
 
+bool Survives(const TableVerdict& verdict) { return verdict.killed_by.starts_with(kNotKilled); }
+
 struct RecordedRow {
   std::string line;
   TableVerdict verdict;
@@ -65,6 +67,9 @@ class TableHunter {
       : options_(options), progress_(*progress), violations_(*violations) {}
 
   TableVerdict Judge(std::string_view bug, const TableVerdict& recorded) {
+    if (const std::string_view test = TestOfMutant(bug); !test.empty()) {
+      return {"directed test", StrCat("`", test, "`")};
+    }
     if (!ScopesOfMutant(bug).empty()) return Explore(bug);
     const RunOptions run{.scenario = std::string(ScenarioOfMutant(bug)),
                          .mutants = {std::string(bug)},
@@ -73,7 +78,7 @@ class TableHunter {
       if (auto kill = KillBy(*replay, RunSeedApart(*replay).report)) return *std::move(kill);
     }
     if (options_.hunt_cpu_us > 0) return Hunt(run);
-    if (recorded.killed_by.starts_with(kNotKilled)) return recorded;
+    if (Survives(recorded)) return recorded;
     return {std::string(kNotKilled), ""};
   }
 
@@ -143,11 +148,26 @@ class TableHunter {
   std::map<std::string, bool> passes_;  // Runs without a planted bug, by their command.
 };
 
-std::string TableSummary(size_t bugs, const std::vector<std::string>& alive) {
-  std::string text = StrCat("**Killed: ", bugs - alive.size(), " of ", bugs, ".**");
-  if (!alive.empty()) StrAppend(&text, " Not killed: `", absl::StrJoin(alive, "`, `"), "`.");
-  return text + "\n\n";
-}
+// Collects the rows of a table, and writes them below their summary.
+class TableText {
+ public:
+  void Add(const std::string& name, const std::string& line, const TableVerdict& verdict) {
+    ++bugs_;
+    if (Survives(verdict)) alive_.push_back(name);
+    StrAppend(&rows_, line, "\n");
+  }
+
+  std::string Between(std::string_view before, std::string_view after) const {
+    std::string summary = StrCat("**Killed: ", bugs_ - alive_.size(), " of ", bugs_, ".**");
+    if (!alive_.empty()) StrAppend(&summary, " Not killed: `", absl::StrJoin(alive_, "`, `"), "`.");
+    return StrCat(before, "\n", summary, "\n\n", kTableHead, rows_, "\n", after);
+  }
+
+ private:
+  size_t bugs_ = 0;
+  std::vector<std::string> alive_;
+  std::string rows_;
+};
 
 }  // namespace
 
@@ -168,8 +188,7 @@ StatusOr<Scoreboard> MakeScoreboard(std::string_view page, const ScoreboardOptio
   Scoreboard board;
   TableHunter hunter(options, &progress, &board.violations);
   const std::vector<std::string>& only = options.mutants;
-  std::vector<std::string> alive;
-  std::string rows;
+  TableText table, without_new_survivors;
   for (const MutantRow& bug : bugs) {
     const std::string name(bug.name);
     const RecordedRow old = recorded[name];
@@ -177,14 +196,20 @@ StatusOr<Scoreboard> MakeScoreboard(std::string_view page, const ScoreboardOptio
     const bool wanted = only.empty() || std::find(only.begin(), only.end(), name) != only.end();
     TableVerdict verdict = wanted ? hunter.Judge(name, old.verdict) : old.verdict;
     if (verdict.killed_by.empty()) verdict.killed_by = kNotKilled;
-    if (verdict.killed_by.starts_with(kNotKilled)) alive.push_back(name);
     const std::string line = FormatRow(bug, verdict);
     if (wanted && line != old.line) board.stale.push_back(name);
-    StrAppend(&rows, line, "\n");
+    table.Add(name, line, verdict);
+    if (!Survives(verdict) || Survives(old.verdict)) {
+      without_new_survivors.Add(name, line, verdict);
+      continue;
+    }
+    if (wanted) board.new_survivors.push_back(name);
+    if (!old.line.empty()) without_new_survivors.Add(name, old.line, old.verdict);
   }
   for (const auto& [name, row] : recorded) board.stale.push_back(name);
-  board.page = StrCat(page.substr(0, begin), "\n", TableSummary(bugs.size(), alive), kTableHead,
-                      rows, "\n", page.substr(end));
+  board.page = table.Between(page.substr(0, begin), page.substr(end));
+  board.page_without_new_survivors =
+      without_new_survivors.Between(page.substr(0, begin), page.substr(end));
   return board;
 }
 
@@ -193,7 +218,11 @@ int ScoreboardCommand(const std::string& path, bool rewrite, const ScoreboardOpt
   const StatusOr<Scoreboard> board =
       page.ok() ? MakeScoreboard(*page, options, std::cout) : page.status();
   Status usable = board.status();
-  if (usable.ok() && rewrite) usable = WriteWhole(path, board->page);
+  const bool hunts = rewrite || options.hunt_cpu_us > 0;
+  const bool accepts = rewrite && options.accepts_survivors;
+  if (usable.ok() && rewrite) {
+    usable = WriteWhole(path, accepts ? board->page : board->page_without_new_survivors);
+  }
   if (!usable.ok()) {
     std::cerr << "quadraft-sim: " << path << ": " << Message(usable) << '\n';
     return 2;
@@ -202,7 +231,15 @@ int ScoreboardCommand(const std::string& path, bool rewrite, const ScoreboardOpt
     std::cout << "VIOLATION without any planted bug: " << command << '\n';
   }
   for (const std::string& name : board->stale) {
-    std::cout << (rewrite ? "rewritten: " : "STALE: ") << name << '\n';
+    const bool survives = std::ranges::count(board->new_survivors, name) > 0;
+    const char* const verdict = rewrite ? "rewritten: " : "STALE: ";
+    std::cout << (survives && hunts ? "NEW SURVIVOR: " : verdict) << name << '\n';
+  }
+  if (hunts && !accepts && !board->new_survivors.empty()) {
+    std::cout << "No run killed the new survivors, and " << path << " does not list them as not "
+              << "killed. Hunt longer with --cpu SECONDS, write a directed test for each, or list "
+              << "them with --rewrite --accept-survivors.\n";
+    return 1;
   }
   const bool stale = !rewrite && board->page != *page;
   if (stale) {
@@ -211,7 +248,7 @@ int ScoreboardCommand(const std::string& path, bool rewrite, const ScoreboardOpt
   } else {
     std::cout << path << " is up to date\n";
   }
-  return stale || !board->violations.empty() ? 1 : 0;
+  return (stale && !hunts) || !board->violations.empty() ? 1 : 0;
 }
 
 }  // namespace quadraft::sim

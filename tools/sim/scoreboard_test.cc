@@ -55,6 +55,52 @@ TEST(ScoreboardTest, BugWithoutARunIsListedAsNotKilled) {
   EXPECT_NE(board.page.find("**Killed: 0 of "), std::string::npos);
 }
 
+TEST(ScoreboardTest, BugWithADirectedTestNeedsNoRun) {
+  std::ostringstream progress;
+  const auto board = MakeScoreboard(EmptyPage(), {.mutants = {"kv-checksum-ignored"}}, progress);
+  ASSERT_TRUE(board.ok()) << board.status();
+  EXPECT_NE(board->page.find("| directed test | `//store/state:damage_mutant_test` |"),
+            std::string::npos);
+  EXPECT_EQ(board->new_survivors, Names{});
+}
+
+// Holds a file with one row, whose recorded run does not kill its bug.
+class ScoreboardFileTest : public testing::Test {
+ protected:
+  void Record(std::string_view bug) {
+    bug_ = bug;
+    row_ = StrCat("| ", bug, " | a bug | log | no longer | progress |\n");
+    ASSERT_EQ(WriteWhole(path_, StrCat(kScoreboardBegin, row_, kScoreboardEnd)), OkStatus());
+  }
+  int Command(bool rewrite, int64_t hunt_cpu_us, bool accepts_survivors = false) {
+    return ScoreboardCommand(
+        path_, rewrite,
+        {.mutants = {bug_}, .hunt_cpu_us = hunt_cpu_us, .accepts_survivors = accepts_survivors});
+  }
+  bool Has(std::string_view text) { return ReadWhole(path_)->find(text) != std::string::npos; }
+
+  const std::string path_ = testing::TempDir() + "/mutants.md";
+  std::string bug_, row_;
+};
+
+TEST_F(ScoreboardFileTest, StaleRowPassesOnlyIfAHuntKillsItsBugAgain) {
+  Record(kQuickBug);
+  EXPECT_EQ(Command(/*rewrite=*/false, 0), 1);
+  EXPECT_EQ(Command(/*rewrite=*/false, kAmpleCpuUs), 0);
+  EXPECT_TRUE(Has(row_));
+}
+
+TEST_F(ScoreboardFileTest, NewSurvivorFailsUntilItIsAccepted) {
+  // Without time for a hunt, the bug survives.
+  Record(kQuickBug);
+  EXPECT_EQ(Command(/*rewrite=*/true, 0), 1);
+  EXPECT_TRUE(Has(row_));
+  EXPECT_FALSE(Has("not killed"));
+  EXPECT_EQ(Command(/*rewrite=*/true, 0, /*accepts_survivors=*/true), 0);
+  EXPECT_FALSE(Has(row_));
+  EXPECT_EQ(Command(/*rewrite=*/true, 0), 0);
+}
+
 TEST(ScoreboardTest, RowOfARemovedBugIsStale) {
   std::string page = ScoreboardOf(EmptyPage(), kAmpleCpuUs).page;
   page.insert(page.find(kScoreboardEnd), "| removed | a bug | log | seed 1 | progress |\n");

@@ -1,5 +1,6 @@
 #include "tools/sim/trace_check.h"
 
+#include <algorithm>
 #include <fstream>
 #include <map>
 #include <utility>
@@ -12,11 +13,22 @@ namespace quadraft::sim {
 namespace {
 
 // The specification knows one cluster, whose logs are empty at first.
+constexpr const char* kSettingsBeyondSpecification[] = {"log.first-index", "new-cluster"};
+
 RunOptions WithinSpecification(RunOptions options, RunObserver* trace) {
-  options.settings["log.first-index"] = 0;
-  options.settings["new-cluster"] = 0;
+  for (const char* name : kSettingsBeyondSpecification) options.settings[name] = 0;
   options.observer = trace;
   return options;
+}
+
+bool IsWithinSpecification(const RunOptions& options) {
+  if (options.scenario == kRecoveryScenario) return false;
+  const Tape tape = DrawTape(options);
+  const auto is_zero = [&values = tape.settings.values()](const char* name) {
+    const auto found = values.find(name);
+    return found == values.end() || found->second == 0;
+  };
+  return std::ranges::all_of(kSettingsBeyondSpecification, is_zero);
 }
 
 }  // namespace
@@ -35,6 +47,17 @@ TraceVerdict RunAndCheckTrace(const RunOptions& options) {
   verdict.report = RunScenario(WithinSpecification(options, &traces));
   verdict.groups = checkers.size();
   return verdict;
+}
+
+RunReport RunWithBothChecks(const RunOptions& options) {
+  if (!IsWithinSpecification(options)) return RunScenario(options);
+  TraceVerdict verdict = RunAndCheckTrace(options);
+  verdict.report.marks["traces-checked"] = 1;
+  if (verdict.report.violation.empty() && !verdict.trace.ok()) {
+    verdict.report.violation = StrCat("raft trace: ", Message(verdict.trace),
+                                      "; replay with --raft-trace FILE, and run trace-check FILE");
+  }
+  return std::move(verdict.report);
 }
 
 StatusOr<RunReport> RunAndWriteTrace(const RunOptions& options, const std::string& path) {

@@ -22,6 +22,12 @@ struct TraceVerdict {
 };
 TraceVerdict RunAndCheckTrace(const RunOptions& options);
 
+// Returns the report of the run that `options` name, in which a refused trace is a violation too.
+// The specification does not cover a log that begins at a high index, or a second cluster. Such a
+// run is not changed to fit, and only its own checkers judge it. The mark "traces-checked" is 1
+// for all other runs.
+RunReport RunWithBothChecks(const RunOptions& options);
+
 // The run with its trace written to `path`. Unavailable: it cannot be written.
 StatusOr<RunReport> RunAndWriteTrace(const RunOptions& options, const std::string& path);
 

@@ -52,6 +52,27 @@ TEST(TraceCrashTest, AcceptsADeathAtTheEndOfAnEvent) {
   }
 }
 
+TEST(BothChecksTest, RunBeyondTheSpecificationIsNotChangedToFit) {
+  for (const int64_t first_index : {0, 1 << 20}) {
+    RunOptions run = Seed("register", 1);
+    run.settings = {{"log.first-index", first_index}, {"new-cluster", 0}};
+    const RunReport report = RunWithBothChecks(run);
+    EXPECT_EQ(report.violation, "");
+    EXPECT_EQ(report.hash, RunScenario(run).hash);
+    EXPECT_EQ(report.marks.contains("traces-checked"), first_index == 0);
+  }
+}
+
+TEST(BothChecksTest, RefusedTraceFailsARunThatItsOwnCheckersPass) {
+  std::string violation;
+  for (uint64_t seed = 1; seed <= kSeeds && !violation.starts_with("raft trace: "); ++seed) {
+    RunOptions run = Seed("log", seed);
+    run.mutants = {"ack-before-sync"};
+    violation = RunWithBothChecks(run).violation;
+  }
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "raft trace: ", violation);
+}
+
 TEST(TraceFileTest, IsWhatTheCheckerSaw) {
   const char* const folder = std::getenv("TEST_TMPDIR");
   const std::string path = std::string(folder != nullptr ? folder : ".") + "/trace.ndjson";

@@ -1,0 +1,181 @@
+// Directed tests for planted bugs of a node that random faults meet too rarely. Each runs one
+// schedule without its bug and with it.
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "node/base/rpc.h"
+#include "node/testing/sim_cluster.h"
+
+namespace quadraft::node {
+namespace {
+
+template <typename Run>
+auto WithPlantedBug(std::string name, const Run& run) {
+  SetActiveMutants({std::move(name)});
+  auto result = run();
+  SetActiveMutants({});
+  return result;
+}
+
+// The server executes a request, and restarts before its answer gets through. Returns how often
+// the request was executed in the end.
+int ExecutionsOfARequestAcrossARestart() {
+  constexpr NodeId kCaller{1}, kServer{2};
+  using Program = sim::ProgramOf<RpcEndpoint>;
+  int executions = 0;
+  sim::World world(/*seed=*/1);
+  sim::Process& server = world.AddProcess(kServer, "server", [&](Env& env) {
+    auto program = std::make_unique<Program>(env, std::vector{kCaller});
+    program->value.Handle(RpcMethod::kMutate,
+                          [&](NodeId, std::string_view, RpcEndpoint::Reply reply) {
+                            ++executions;
+                            reply(std::string("done"));
+                          });
+    return program;
+  });
+  sim::Process& caller = world.AddProcess(kCaller, "caller", [&](Env& env) {
+    return std::make_unique<Program>(env, std::vector{kServer});
+  });
+  server.Start();
+  caller.Start();
+  world.RunFor(seconds(1));
+
+  world.network().Cut(kServer, kCaller);
+  static_cast<Program*>(caller.program())
+      ->value.Call(kServer, RpcMethod::kMutate, "update", seconds(10),
+                   [](const StatusOr<std::string>&) {});
+  EXPECT_TRUE(world.RunUntilTrue([&] { return executions == 1; }, seconds(1)));
+  server.Crash();
+  server.Start();
+  world.RunFor(milliseconds(10));
+  world.network().Heal(kServer, kCaller);
+  world.RunFor(seconds(11));
+  return executions;
+}
+
+TEST(NodeMutantTest, RequestIsNotSentAgainToARestartedNode) {
+  EXPECT_EQ(ExecutionsOfARequestAcrossARestart(), 1);
+  EXPECT_EQ(WithPlantedBug("rpc-retried-after-restart", ExecutionsOfARequestAcrossARestart), 2);
+}
+
+// A follower forwards an update of a session and then hears from no other node, so all its retries
+// fail. The update commits. Returns the outcome that the follower reports.
+std::string OutcomeOfACommittedUpdateWithoutAnswer() {
+  SimCluster cluster(/*seed=*/1);
+  EXPECT_TRUE(cluster.WaitForLeader());
+  const NodeId leader = cluster.leader().value(), follower = cluster.follower();
+  const auto opened = cluster.Call(follower, {.method = "POST", .path = "/sessions"});
+  http::Request update = SimCluster::UpdateRequest("INSERT DATA { <urn:s> <urn:p> 1 }");
+  update.headers.emplace_back("quadraft-session",
+                              nlohmann::json::parse(opened.value().body).value("session", ""));
+  update.headers.emplace_back("quadraft-sequence", "1");
+
+  std::optional<http::Response> answer;
+  cluster.Send(follower, std::move(update),
+               [&](StatusOr<http::Response> response) { answer = std::move(response).value(); });
+  const replica::ReplicaHost& host = cluster.node(leader)->replicas();
+  const LogIndex before = host.last_index(kSystemGroup);
+  const auto proposed = [&] { return host.last_index(kSystemGroup) > before; };
+  EXPECT_TRUE(cluster.world().RunUntilTrue(proposed, seconds(1)));
+  cluster.Isolate(follower);
+  EXPECT_TRUE(cluster.world().RunUntilTrue([&] { return answer.has_value(); }, seconds(30)));
+  EXPECT_EQ(cluster.Select(leader, "SELECT ?o { ?s ?p ?o }"), "1\n");
+  return std::string(http::Find(answer.value().headers, "quadraft-outcome"));
+}
+
+TEST(NodeMutantTest, FailedRetryKeepsTheUnknownOutcomeOfTheFirstAttempt) {
+  EXPECT_EQ(OutcomeOfACommittedUpdateWithoutAnswer(), "unknown");
+  EXPECT_EQ(
+      WithPlantedBug("session-retry-reported-as-failed", OutcomeOfACommittedUpdateWithoutAnswer),
+      "none");
+}
+
+// How the updates ended that raced with the deletion of their writer's token.
+struct RevocationRaces {
+  int before_revocation = 0;
+  int refused = 0;
+  int after_revocation = 0;
+};
+
+class RevocationRace {
+ public:
+  RevocationRace() {
+    EXPECT_TRUE(cluster_.WaitForLeader());
+    cluster_.world().RunFor(seconds(2));
+    admin_ = NewToken("admin", "admin");
+  }
+
+  // Sends an update that needs an evaluation, and deletes its token `delay` later.
+  void Run(Duration delay, RevocationRaces* races) {
+    http::Request update = SimCluster::UpdateRequest(
+        StrCat("INSERT { <urn:s> <urn:p> ", delay.count(), " } WHERE { OPTIONAL { ?s ?p 'x' } }"));
+    update.headers.emplace_back("authorization", StrCat("Bearer ", NewToken("writer", "writer")));
+    const uint64_t before = cluster_.node(kNode)->state().applied_index().value();
+    std::optional<http::Response> answer;
+    cluster_.Send(kNode, std::move(update),
+                  [&](StatusOr<http::Response> response) { answer = std::move(response).value(); });
+    cluster_.world().RunFor(delay);
+    EXPECT_EQ(AsAdmin("DELETE", "/tokens/writer", "").status, 204);
+    ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return answer.has_value(); }, seconds(5)));
+    if (answer.value().status != 200) {
+      ++races->refused;
+      return;
+    }
+    // The update and the deletion are the only two entries.
+    ASSERT_EQ(cluster_.node(kNode)->state().applied_index().value(), before + 2);
+    const bool first = nlohmann::json::parse(answer.value().body).at("log_index") == before + 1;
+    ++(first ? races->before_revocation : races->after_revocation);
+  }
+
+ private:
+  static constexpr NodeId kNode{1};
+
+  http::Response AsAdmin(std::string method, std::string path, std::string body) {
+    http::Request request{.method = std::move(method),
+                          .path = std::move(path),
+                          .headers = {{"authorization", StrCat("Bearer ", admin_)}},
+                          .body = std::move(body)};
+    return cluster_.Call(kNode, std::move(request)).value();
+  }
+  std::string NewToken(std::string_view name, std::string_view role) {
+    const http::Response made =
+        AsAdmin("PUT", StrCat("/tokens/", name), StrCat(R"({"role":")", role, "\"}"));
+    EXPECT_EQ(made.status, 201) << made.body;
+    return nlohmann::json::parse(made.body).value("token", "");
+  }
+
+  std::string admin_ = "qr_first-admin_0123";
+  SimCluster cluster_{/*seed=*/1, /*nodes=*/1, {}, 0, [first = admin_](NodeId, NodeOptions* node) {
+                        node->auth_required = true;
+                        node->logins.first_admin_token = first;
+                      }};
+};
+
+// An evaluation takes up to half a millisecond. The delays move the revocation across all of it.
+RevocationRaces RaceUpdatesWithRevocations() {
+  RevocationRace race;
+  RevocationRaces races;
+  for (Duration delay{0}; delay < milliseconds(2); delay += microseconds(10))
+    race.Run(delay, &races);
+  return races;
+}
+
+TEST(NodeMutantTest, UpdateDoesNotCommitAfterItsRightWasRevoked) {
+  const RevocationRaces races = RaceUpdatesWithRevocations();
+  EXPECT_GT(races.before_revocation, 0);
+  EXPECT_GT(races.refused, 0);
+  EXPECT_EQ(races.after_revocation, 0);
+  EXPECT_GT(
+      WithPlantedBug("rights-changed-while-evaluated", RaceUpdatesWithRevocations).after_revocation,
+      0);
+}
+
+}  // namespace
+}  // namespace quadraft::node
