@@ -1,5 +1,8 @@
 #!/usr/bin/python3
-"""Counts the instructions of one write, one point read and ten queries with Callgrind.
+"""Counts the instructions of fixed operations with Callgrind.
+
+They are one write, one point read and ten queries with one shard, and one transaction over two
+shards and four queries on a node that holds no shard.
 
     bazel test //tools/bench:instructions_test                 compares with instructions.txt
     bazel run //tools/bench:instructions_test -- --rewrite     records the present figures
@@ -60,13 +63,13 @@ def read_recorded() -> dict[str, int]:
 def compare(counts: dict[str, int], recorded: dict[str, int]) -> list[str]:
     """Prints both figures of each operation, and returns what is wrong."""
     problems = [f"{name} was not measured" for name in recorded if name not in counts]
-    print(f"{'operation':10}{'recorded':>14}{'now':>14}{'change':>9}")
+    print(f"{'operation':12}{'recorded':>14}{'now':>14}{'change':>9}")
     for name, now in counts.items():
         if name not in recorded:
             problems.append(f"{name} has no recorded figure")
             continue
         rise = now / recorded[name] - 1
-        print(f"{name:10}{recorded[name]:14,}{now:14,}{rise:+9.1%}")
+        print(f"{name:12}{recorded[name]:14,}{now:14,}{rise:+9.1%}")
         if rise > RISE_MAX:
             problems.append(f"{name} takes {rise:.1%} more instructions than are recorded")
     return problems

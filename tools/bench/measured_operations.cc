@@ -8,12 +8,14 @@
 #include <algorithm>
 #include <fstream>
 #include <memory>
+#include <span>
 #include <sstream>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "core/base/check.h"
+#include "node/testing/elastic_cluster.h"
 #include "node/testing/sim_cluster.h"
 #include "tools/bench/data/benchmarks.h"
 #include "tools/bench/load.h"
@@ -29,6 +31,11 @@ constexpr uint64_t kTriples = 20'000;
 // These queries of SP2Bench cover look-ups, stars, OPTIONAL, FILTER, UNION, negation and sorting.
 constexpr std::string_view kQueries[] = {"Q1", "Q2", "Q3a", "Q4", "Q5a",
                                          "Q6", "Q7", "Q8",  "Q9", "Q11"};
+// Over remote shards, these cover a look-up, a wide star, a join of stars and a sorted page.
+constexpr std::string_view kRemoteQueries[] = {"Q1", "Q2", "Q5a", "Q11"};
+constexpr int kTransactions = 100;
+// This node of the elastic cluster holds no shard, and gets all requests.
+constexpr NodeId kGateway{4};
 
 void BeginCounting() {
   CALLGRIND_START_INSTRUMENTATION;
@@ -83,9 +90,10 @@ void CountWritesAndReads() {
   CALLGRIND_STOP_INSTRUMENTATION;
 }
 
-void CountQueries(const QueryFile& file) {
-  node::SimCluster cluster(kSeed, 1, {}, 0, UseProductionOptions);
-  QR_CHECK(cluster.WaitForLeader());
+// Loads the data, and counts the queries in `names` on the node `asked`. Their dumps' titles begin
+// with `prefix`.
+void CountQueries(node::SimCluster& cluster, NodeId asked, const QueryFile& file,
+                  std::span<const std::string_view> names, std::string_view prefix) {
   http::Request load{.method = "POST",
                      .path = "/store",
                      .query = "default",
@@ -93,25 +101,60 @@ void CountQueries(const QueryFile& file) {
   TripleWriter triples([&load](std::string_view text) { load.body += text; });
   FindBenchmark("sp2bench")->generate(kTriples, kSeed, &triples);
   triples.Flush();
-  const auto loaded = cluster.Call(NodeId{1}, std::move(load));
+  const auto loaded = cluster.Call(asked, std::move(load));
   QR_CHECK(loaded.ok() && loaded->status == 204) << "the data was not loaded";
   cluster.world().RunFor(seconds(5));
 
   const auto ask = [&](const NamedQuery& query) {
     const auto answer = cluster.Call(
-        NodeId{1}, node::SimCluster::QueryRequest(file.prefixes + query.text, "", "text/csv"));
+        asked, node::SimCluster::QueryRequest(file.prefixes + query.text, "", "text/csv"));
     QR_CHECK(answer.ok() && answer->status == 200) << query.name << " failed";
   };
   // The first pass fills the caches.
   for (const bool counted : {false, true}) {
     for (const NamedQuery& query : file.queries) {
-      if (std::ranges::find(kQueries, query.name) == std::end(kQueries)) continue;
+      if (std::ranges::find(names, query.name) == names.end()) continue;
       if (counted) BeginCounting();
       ask(query);
-      if (counted) EndCounting(query.name, 1);
+      if (counted) EndCounting(StrCat(prefix, query.name), 1);
     }
   }
   CALLGRIND_STOP_INSTRUMENTATION;
+}
+
+void CountLocalQueries(const QueryFile& file) {
+  node::SimCluster cluster(kSeed, 1, {}, 0, UseProductionOptions);
+  QR_CHECK(cluster.WaitForLeader());
+  CountQueries(cluster, NodeId{1}, file, kQueries, "");
+}
+
+// Each update inserts one quad into each of two shards, and waits for the one before it.
+void CountTransactions(node::ElasticCluster& cluster) {
+  const std::string first = cluster.SubjectIn(0), second = cluster.SubjectIn(1);
+  const auto insert = [&](int value) {
+    const auto answer = cluster.Update(kGateway, StrCat("INSERT DATA { ", first, " <urn:p> ", value,
+                                                        " . ", second, " <urn:p> ", value, " }"));
+    QR_CHECK(answer.ok() && answer->status == 200) << "transaction " << value << " failed";
+  };
+  // The first one finds the leaders.
+  insert(0);
+  BeginCounting();
+  for (int i = 1; i <= kTransactions; ++i) insert(i);
+  EndCounting("two-shards", kTransactions);
+  CALLGRIND_STOP_INSTRUMENTATION;
+}
+
+void CountOverRemoteShards(const QueryFile& file) {
+  const auto configure = [](NodeId id, node::NodeOptions* options) {
+    UseProductionOptions(id, options);
+    // With this cache, the counted pass would send no work to the shards.
+    options->settings["fragment-cache-mb"] = {{"0"}, "--fragment-cache-mb"};
+  };
+  node::ElasticCluster cluster(kSeed, {.nodes = 4, .shards = 3, .empty_node = kGateway}, configure);
+  QR_CHECK(cluster.WaitUntilSettled());
+  cluster.world().RunFor(seconds(5));
+  CountTransactions(cluster);
+  CountQueries(cluster, kGateway, file, kRemoteQueries, "remote-");
 }
 
 }  // namespace
@@ -124,6 +167,8 @@ int main(int argc, char** argv) {
   std::stringstream text;
   text << file.rdbuf();
   quadraft::bench::CountWritesAndReads();
-  quadraft::bench::CountQueries(quadraft::bench::ReadQueryFile(text.str()));
+  const quadraft::bench::QueryFile queries = quadraft::bench::ReadQueryFile(text.str());
+  quadraft::bench::CountLocalQueries(queries);
+  quadraft::bench::CountOverRemoteShards(queries);
   return 0;
 }
