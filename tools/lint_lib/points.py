@@ -1,6 +1,7 @@
 """Names of points that only the simulator knows: those in the code are the rows of the tables, and the other way round."""
 
 import re
+from collections.abc import Callable
 
 from source import Source
 
@@ -43,7 +44,24 @@ def rows_of(table, begin, pattern):
     return pattern.findall(text[: text.index("};")])
 
 
+# A row of the table of planted bugs that ends with the label of its directed test.
+DIRECTED_TEST = re.compile(r'\{\s*"([a-z0-9-]+)",[^{}]*"//([\w/]+):(\w+)"\s*\}')
+
+
+def check_directed_tests(sources: dict[str, Source], report: Callable[[str, str, int, str], None]) -> None:
+    """The test //folder:name that a planted bug names is folder/name.cc, and it switches that bug on."""
+    for table in sources.values():
+        if not table.path.startswith("core/base/") or "mutant" not in table.path:
+            continue
+        for row in DIRECTED_TEST.finditer(table.text):
+            bug, path = row[1], f"{row[2]}/{row[3]}.cc"
+            if path not in sources or f'"{bug}"' not in sources[path].text:
+                report("points", table.path, table.text.count("\n", 0, row.start()) + 1,
+                       f"the directed test of {bug} does not switch it on: {path} is missing or does not name it")
+
+
 def check_tree(sources, report):
+    check_directed_tests(sources, report)
     if PLANTED_LIST in sources and sources[PLANTED_LIST].text != planted_list(sources):
         report("points", PLANTED_LIST, 1, "the list differs from the sources that have a point: tools/lint --rewrite-planted")
     for macro, path, begin, pattern in TABLES:
