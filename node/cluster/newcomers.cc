@@ -175,6 +175,15 @@ Task<Status> Newcomers::Check(const MembersRequest& request) {
   for (const NodeId node : request.added) addresses[node];
   for (const auto& [node, contact] : request.change.contacts) addresses[node] = contact.address;
   addresses.erase(self_);
+  // The change itself refuses another member's address, and names that member.
+  const auto& known = replicas_.raft(kSystemGroup).configuration().state().contacts;
+  std::erase_if(addresses, [&](const auto& asked) {
+    const auto has_it = [&](const auto& member) {
+      return member.first != asked.first && member.first != request.vacating &&
+             !member.second.address.empty() && member.second.address == asked.second;
+    };
+    return std::ranges::any_of(known, has_it);
+  });
   struct Round {
     explicit Round(Env& env) : answers(env) {}
     Signal answers;
