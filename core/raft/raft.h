@@ -310,6 +310,7 @@ class Raft {
   // T: the shortest silence after which we campaign, or would.
   Duration election_timeout() const;
   const Leader* leader_state() const { return std::get_if<Leader>(&state_); }
+  const Follower* follower_state() const { return std::get_if<Follower>(&state_); }
   // It leads and may answer reads by lease, when its clock says so much.
   bool LeaseHolds(MonotonicTime now) const;
   // How many campaigns its leader would rather see before ours.

@@ -473,6 +473,11 @@ GroupStatus Replica::status(MonotonicTime now) const {
                      .snapshot_received_bytes = receiver_ ? receiver_->next_offset() : 0,
                      .counters = counters_};
   status.counters.raft = raft_.counters();
+  // A voter forgets a silent leader when it campaigns. A learner never does, and would hide that the group has none.
+  constexpr Duration kLeaderReportedFor = seconds(5);
+  const raft::Follower* const follower = raft_.follower_state();
+  if (follower != nullptr && !follower->quiesced && !raft_.MayCampaign() && now > follower->last_contact + kLeaderReportedFor)
+    status.leader = NodeId{};
   for (const auto& [peer, sender] : senders_) {
     status.snapshot_sent_bytes += sender.acknowledged();
     status.snapshots.push_back({.peer = peer,

@@ -101,7 +101,7 @@ struct SnapshotStatus {
 struct GroupStatus {
   raft::Role role;
   RaftTerm term;
-  NodeId leader;  // Zero: unknown.
+  NodeId leader;  // Zero: unknown, or this node cannot campaign and has not heard its leader for seconds.
   LogIndex commit;
   LogIndex applied;
   LogIndex last;

@@ -60,11 +60,11 @@ Engine::Engine(NodeParts parts, std::shared_ptr<const Config> config)
 
 // A witness that leads does not count, because it has no records.
 std::optional<NodeId> Engine::Leader() const {
-  const node::Shard& system = parts_.shards.system();
-  const std::optional<NodeId> leader = system.leader();
-  if (leader && parts_.replicas.raft(system.group()).configuration().IsWitness(*leader))
+  // Unlike Shard::leader, the status of a learner does not name a leader that has long been silent.
+  const replica::GroupStatus status = parts_.replicas.status(parts_.shards.system().group());
+  if (status.leader == NodeId{} || status.configuration.IsWitness(status.leader))
     return std::nullopt;
-  return leader;
+  return status.leader;
 }
 
 std::optional<NodeId> Engine::evaluator() const { return Leader() ? Leader() : stand_in_; }
