@@ -135,6 +135,18 @@ constexpr StandardRule kAlerts[] = {
      "list shows which nodes are silent; start them again, or use quadraft shard recover if they "
      "are lost.",
      "scaling-out.md#dead-nodes"},
+    {"QuadraftShardsStalled", "max by (job) (quadraft_cluster_shards_stalled) > 0", "1m",
+     "critical",
+     "{{ $value }} of the shards have no leader, or too few replicas that have caught up",
+     "Updates and queries that need them wait or fail. quadraft status names them, and /tasks "
+     "shows "
+     "the snapshots that they wait for. Stop no node, and check the disks and the network.",
+     "operations.md#the-verdict"},
+    {"QuadraftClosedByRestore", "max by (job) (quadraft_cluster_restoring) == 1", "10m", "warning",
+     "A restore has closed the cluster, which serves no data",
+     "If quadraft backup restore --into is no longer running, run it again. The cluster stays "
+     "closed until that command has succeeded.",
+     "operations.md#the-verdict"},
     {"QuadraftShardsUnderReplicated", "max by (job) (quadraft_cluster_shards_under_replicated) > 0",
      "15m", "warning", "{{ $value }} of the shards have too few live replicas",
      "Another failure may stop them. quadraft balance status shows how far their rebuilding is, or "

@@ -150,7 +150,7 @@ TEST_F(LoginsTest, EveryPathMethodRoleAndWayOfLoggingIn) {
       }
     }
   }
-  EXPECT_EQ(open, 11u) << "/livez, /readyz, the greeting, the console, and logging in and out";
+  EXPECT_EQ(open, 12u) << "the three probes, the greeting, the console, and logging in and out";
   EXPECT_GT(refused, 300u);
 }
 

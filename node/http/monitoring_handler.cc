@@ -5,11 +5,11 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "core/base/build_info.h"
 #include "core/env/disk_room.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
-#include "node/http/readiness.h"
 #include "node/http/responses.h"
 #include "node/monitor/gauges.h"
 #include "node/shard/disk_space.h"
@@ -52,6 +52,18 @@ StatusOr<HistoryRequest> DecodeHistoryRequest(std::string_view query) {
     }
   }
   return request;
+}
+
+StatusOr<NodeId> DecodeNodeToStop(std::string_view query, NodeId self) {
+  QR_ASSIGN_OR_RETURN(const sparql::FormFields fields, sparql::DecodeForm(query));
+  if (fields.empty()) return self;
+  const auto& [name, value] = fields.front();
+  if (fields.size() > 1 || name != "node")
+    return InvalidArgument("/stopz takes one parameter, node=NUMBER, or none for this node");
+  uint64_t node = 0;
+  if (!absl::SimpleAtoi(value, &node) || node == 0)
+    return InvalidArgument("node=", value, ": give the number of a node, from 1");
+  return NodeId(node);
 }
 
 Task<void> SendJson(Task<StatusOr<std::string>> work, std::string accept,
@@ -122,8 +134,30 @@ void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
   if (parts_.shards.elastic() && IsExhausted(SpaceOn(parts_.env.disk()).value_or(DiskSpace())))
     leaving = "the disk is full, so this node cannot follow the system group: make room on it";
   if (parts_.lifecycle.leaving) leaving = "this node is ending";
-  SendResponse(writer,
-               Readiness(parts_.replicas, !parts_.lifecycle.failed, leaving, &parts_.shards));
+  SendResponse(writer, Readiness(parts_.replicas, !parts_.lifecycle.failed, leaving, &parts_.shards,
+                                 &startup_));
+}
+
+void MonitoringHandler::CanStop(http::Request request, http::ResponseWriter writer) {
+  const StatusOr<NodeId> node = DecodeNodeToStop(request.query, parts_.id);
+  if (!node.ok()) return RespondError(writer, node.status(), AcceptOf(request));
+  parts_.tasks.Spawn(SendCanStop(*node, std::move(writer)));
+}
+
+Task<void> MonitoringHandler::SendCanStop(NodeId node, http::ResponseWriter writer) {
+  const Status safe = co_await parts_.cluster_view.stop_check().Check(node);
+  std::string text = StrCat("node ", node, " can stop: ");
+  if (absl::IsFailedPrecondition(safe)) {
+    text = StrCat("node ", node, " cannot stop now:\n", Message(safe));
+  } else if (!safe.ok()) {
+    text = StrCat("node ", parts_.id, " cannot tell whether node ", node,
+                  " can stop: ", Message(safe));
+  } else if (parts_.replicas.raft(kSystemGroup).configuration().IsMember(node)) {
+    text += "every group keeps a majority without it";
+  } else {
+    text += "it is not a member of this cluster";
+  }
+  SendResponse(writer, TextResponse(safe.ok() ? 200 : 503, text + "\n"));
 }
 
 void MonitoringHandler::StatusJson(http::Request request, http::ResponseWriter writer) {

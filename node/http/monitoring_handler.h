@@ -12,6 +12,7 @@
 #include "net/http/server.h"
 #include "node/base/lifecycle.h"
 #include "node/cluster/settings_comparison.h"
+#include "node/http/readiness.h"
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/holdings.h"
 #include "node/monitor/monitoring.h"
@@ -44,6 +45,7 @@ class MonitoringHandler {
   void Live(http::Request request, http::ResponseWriter writer);
   void Version(http::Request request, http::ResponseWriter writer);
   void Ready(http::Request request, http::ResponseWriter writer);
+  void CanStop(http::Request request, http::ResponseWriter writer);
   void StatusJson(http::Request request, http::ResponseWriter writer);
   void ClusterPage(http::Request request, http::ResponseWriter writer);
   void MetricsText(http::Request request, http::ResponseWriter writer);
@@ -55,9 +57,11 @@ class MonitoringHandler {
   // `totals` is absent if they are not known.
   std::string StatusText(const std::optional<DatasetTotals>& totals, bool reads_all) const;
   Task<void> SendElasticStatus(bool reads_all, http::ResponseWriter writer);
+  Task<void> SendCanStop(NodeId node, http::ResponseWriter writer);
   Task<void> SendHistory(HistoryRange range, http::ResponseWriter writer);
 
   const Parts parts_;
+  StartupProgress startup_;
 };
 
 }  // namespace quadraft::node

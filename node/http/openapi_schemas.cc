@@ -95,7 +95,18 @@ constexpr Schema kSchemas[] = {
     {"SessionCounts", "The numbers of open sessions and of the outcomes that they keep.",
      "open:integer outcomes:integer"},
     {"Cluster", "The state of all members, as `node` has collected it.",
-     "node:integer leader?:integer quorum:boolean elastic?:boolean nodes:ClusterNode[]"},
+     "node:integer leader?:integer quorum:boolean elastic?:boolean health:Health "
+     "nodes:ClusterNode[]"},
+    {"Health",
+     "The verdict on the cluster. A `degraded` cluster serves all its data but lacks replicas, and "
+     "an `unavailable` one fails some or all requests. Lost shards have no live majority. Stalled "
+     "ones have no leader, or too few voters that have caught up. A cluster of 37 or more nodes "
+     "lists at most 256 under-replicated shards.",
+     "state:'well'|'degraded'|'unavailable' problems:HealthProblem[] lost_shards:integer[] "
+     "stalled_shards:integer[] under_replicated_shards:integer[]"},
+    {"HealthProblem", "One thing that is wrong, and what to do next. The worst is listed first.",
+     "kind:'no_leader'|'restoring'|'lost_shards'|'stalled_shards'|'under_replicated_shards'|"
+     "'system_voter_missing' what:string next:string"},
     {"ClusterNode",
      "One member. Most fields are absent if it does not answer; `error` says why. In an elastic "
      "cluster it has `held_quads`, those of its own replicas, in place of `quads` and `digest`.",

@@ -375,6 +375,8 @@ class OpenApiTest : public testing::Test {
     for (const char* target : {"/",
                                "/livez",
                                "/readyz",
+                               "/stopz",
+                               "/stopz?node=1",
                                "/status",
                                "/cluster",
                                "/tasks",
@@ -400,6 +402,7 @@ class OpenApiTest : public testing::Test {
     Send("POST", "/alerts/test/other", 404);
     Get("/metrics/history?seconds=0", 400);
     Get("/shards?subject=x", 400);
+    Get("/stopz?node=x", 400);
     Get("/", 303, {{"accept", "text/html"}});
     Get("/console", 308);
     Get("/console/a.js", 200, {{"accept-encoding", "gzip"}});

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <string>
 #include <string_view>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "node/placement/shard_health.h"
 
 namespace quadraft::node {
 namespace {
-
-constexpr uint64_t kReadyLagMax = 10000;  // Entries committed and not yet applied here.
 
 std::string Line(bool good, std::string_view name, std::string_view why = "") {
   return StrCat(good ? "[+]" : "[-]", name, good ? " ok" : " failed", why.empty() ? "" : ": ", why,
@@ -22,13 +24,49 @@ std::string WhatIsMissing(const replica::GroupStatus& status) {
                   " MiB so far");
   if (!status.caught_up) return "it is not known yet that this node has what the others have";
   const uint64_t lag = status.commit.value() - status.applied.value();
-  return lag > kReadyLagMax ? StrCat(lag, " entries of the log are not applied yet") : "";
+  return lag > kLagEntriesMax ? StrCat(lag, " entries of the log are not applied yet") : "";
+}
+
+// Returns an empty text if the node's replicas of shards have caught up.
+std::string WhichShardsAreMissing(const replica::ReplicaHost& replicas, const Shards& shards,
+                                  StartupProgress* progress) {
+  if (QR_MUTANT("ready-before-shards")) return "";
+  StartupProgress from_start;
+  const std::vector<ShardId> awaited =
+      (progress != nullptr ? *progress : from_start).AwaitedShards(replicas, shards);
+  if (awaited.empty()) return "";
+  return StrCat("this node has not caught up with ", NameShards(awaited),
+                "; /tasks shows the snapshots that it receives");
 }
 
 }  // namespace
 
+std::vector<ShardId> StartupProgress::AwaitedShards(const replica::ReplicaHost& replicas,
+                                                    const Shards& shards) {
+  const NodeId self = replicas.raft(kSystemGroup).self();
+  std::vector<ShardId> awaited_shards;
+  std::vector<BucketRange> remaining;
+  auto range = awaited_.begin();
+  for (const placement::ShardRow& row : shards.directory().shards) {
+    while (range != awaited_.end() && range->end <= row.buckets.begin) ++range;
+    if (range == awaited_.end()) break;
+    if (range->begin >= row.buckets.end || !row.HasVoter(self)) continue;
+    if (replicas.HasGroup(row.group) &&
+        StandingOf(replicas.status(row.group)) == Standing::kCaughtUp) {
+      continue;
+    }
+    remaining.push_back(row.buckets);
+    // The news of a lost majority may date from before this node's return.
+    if (shards.CheckMajority(row.id).ok() || replicas.leader(row.group))
+      awaited_shards.push_back(row.id);
+  }
+  awaited_ = std::move(remaining);
+  return awaited_shards;
+}
+
 http::Response Readiness(const replica::ReplicaHost& replicas, bool storage,
-                         std::string_view leaving, const Shards* shards) {
+                         std::string_view leaving, const Shards* shards,
+                         StartupProgress* progress) {
   bool has_leader = true, witness = false;
   std::string missing;
   if (shards != nullptr && shards->awaits_directory())
@@ -38,13 +76,15 @@ http::Response Readiness(const replica::ReplicaHost& replicas, bool storage,
     leaving = "this node is decommissioned, and holds no shard any more";
   }
   for (const GroupId group : replicas.groups()) {
-    // A node of an elastic cluster is ready once it can route. Others serve what it lacks.
+    // StartupProgress judges the shards of an elastic cluster.
     if (shards != nullptr && shards->elastic() && group != kSystemGroup) continue;
     const auto status = replicas.status(group);
-    has_leader &= replicas.leader(group).has_value();
+    has_leader &= status.leader != NodeId{};
     witness |= status.witness;
     if (missing.empty() && !status.witness) missing = WhatIsMissing(status);
   }
+  if (missing.empty() && shards != nullptr && shards->elastic())
+    missing = WhichShardsAreMissing(replicas, *shards, progress);
   const bool ready = has_leader && missing.empty() && storage && !witness && leaving.empty();
   std::string body = StrCat(Line(has_leader, "leader"), Line(missing.empty(), "applied", missing),
                             Line(storage, "storage"));

@@ -67,6 +67,15 @@ void AppendReport(const proto::NodeReport& report, uint64_t committed, bool read
   if (!certificates.empty()) row->AddRaw("certificates", StrCat("[", certificates, "]"));
 }
 
+// A client drives the restore, so no node knows how far it is, or whether it still runs.
+proto::LongTask RestoreTask() {
+  proto::LongTask task;
+  task.set_kind("restore");
+  task.set_what("serves no data, like all nodes, until `backup restore --into` has finished");
+  task.set_unit("quads");
+  return task;
+}
+
 }  // namespace
 
 ClusterView::ClusterView(WatchedParts parts) : parts_(std::move(parts)), ended_(parts_.env) {
@@ -142,12 +151,31 @@ void ClusterView::Ask() {
   round->begun = parts_.env.clock().Now();
   const NodeId self = parts_.id;
   round->answers[self] = {.answers = true, .report = Report(), .error = {}};
+  // AskForVerdict and AskMembers each close one.
+  round->open = 2;
+  AskForVerdict(round);
   const std::optional<NodeId> leader = parts_.replicas.leader(kSystemGroup);
   if (!leader || !parts_.shards.has_many_nodes()) return AskMembers(round, {});
   if (leader == self) return AskMembers(round, parts_.placement.RecentNodeReports());
   parts_.rpc.Call(
       *leader, RpcMethod::kReport, std::string(kAllReportsRequest), kAskTimeout,
       [this, round](const StatusOr<std::string>& all) { AskMembers(round, all.value_or("")); });
+}
+
+void ClusterView::AskForVerdict(const RoundPtr& round) {
+  std::vector<KnownGroup> system = SystemGroups(parts_.shards, parts_.replicas);
+  const raft::Configuration& members = parts_.replicas.raft(kSystemGroup).configuration();
+  if (parts_.shards.has_many_nodes() && VerdictOfReports(parts_).has_leader) {
+    round->verdict = VerdictOfReports(parts_);
+    return CloseOne(round);
+  }
+  auto judge = [this, round, system = std::move(system),
+                shards = ShardGroups(parts_.shards, parts_.replicas)](const HealthFacts& facts) {
+    round->verdict = VerdictOfSurvey(parts_, system, shards, facts);
+    CloseOne(round);
+  };
+  round->asked += std::ssize(members.Members().nodes());
+  survey_.Ask(members.Members(), std::move(judge));
 }
 
 void ClusterView::AskMembers(const RoundPtr& round, const std::string& forwarded) {
@@ -166,15 +194,15 @@ void ClusterView::AskMembers(const RoundPtr& round, const std::string& forwarded
   }
   std::vector<NodeId> others = members.Members().nodes();
   std::erase_if(others, [&round](NodeId node) { return round->answers.contains(node); });
-  round->open = others.size();
-  round->asked = std::ssize(others);
+  round->open += others.size();
+  round->asked += std::ssize(others);
   for (const NodeId node : others) {
     parts_.rpc.Call(node, RpcMethod::kReport, {}, kAskTimeout,
                     [this, round, node](StatusOr<std::string> answer) {
                       OnAnswer(round, node, std::move(answer));
                     });
   }
-  if (round->open == 0) End(round);
+  CloseOne(round);
 }
 
 void ClusterView::OnAnswer(const RoundPtr& round, NodeId from, StatusOr<std::string> answer) {
@@ -190,7 +218,7 @@ void ClusterView::OnAnswer(const RoundPtr& round, NodeId from, StatusOr<std::str
   } else {
     known.error = Message(answer.status());
   }
-  if (--round->open == 0) End(round);
+  CloseOne(round);
 }
 
 std::string ClusterView::Silence(NodeId node, const RoundPtr& round) {
@@ -203,7 +231,8 @@ std::string ClusterView::Silence(NodeId node, const RoundPtr& round) {
   return StrCat("has not answered for ", silence / seconds(1), " s");
 }
 
-void ClusterView::End(const RoundPtr& round) {
+void ClusterView::CloseOne(const RoundPtr& round) {
+  if (--round->open > 0) return;
   std::erase_if(silent_since_,
                 [&](const auto& silent) { return !round->answers.contains(silent.first); });
   round->ended = parts_.env.clock().Now();
@@ -261,12 +290,14 @@ std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
   if (leader != NodeId{}) out.Add("leader", leader.value());
   out.AddRaw("quorum", Bool(quorum));
   if (parts_.shards.elastic()) out.AddRaw("elastic", "true");
+  out.AddRaw("health", round.verdict.Json());
   out.AddRaw("nodes", StrCat("[", rows, "]"));
   return out.Text();
 }
 
 std::string ClusterView::TasksJson(const Round& round) const {
   std::string rows, unknown;
+  if (round.verdict.restoring) rows = LongTaskJson(parts_.id, RestoreTask());
   for (const auto& [node, answer] : round.answers) {
     if (!answer.report) StrAppend(&unknown, unknown.empty() ? "" : ", ", node);
     if (!answer.report) continue;

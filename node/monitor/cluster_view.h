@@ -6,7 +6,7 @@
 // All members are asked at once and need not agree, so this works without a quorum, and a dead node
 // costs kAskTimeout. Only one round of requests runs at a time, however many clients ask, and its
 // answers serve all of them for kSharedFor. In a large cluster, the learners whose recent reports
-// the system leader has are not asked.
+// the system leader has are not asked, and the verdict rests on those reports instead of a survey.
 //
 // To report something new, add a field to proto::NodeReport, fill it in Report, and show it in
 // AppendReport (cluster_view.cc). Use this on the event loop only.
@@ -22,6 +22,9 @@
 #include "core/proto/rpc.pb.h"
 #include "net/http/server.h"
 #include "node/base/signal.h"
+#include "node/monitor/health_survey.h"
+#include "node/monitor/stop_check.h"
+#include "node/monitor/verdict.h"
 #include "node/monitor/watched_parts.h"
 
 namespace quadraft::node {
@@ -40,6 +43,7 @@ class ClusterView {
   // Returns the body of GET /cluster as that user gets it.
   Task<std::string> JsonFor(PrincipalPtr by);
   proto::NodeReport Report() const;
+  StopCheck& stop_check() { return stop_check_; }
 
  private:
   struct Answer {
@@ -52,27 +56,32 @@ class ClusterView {
     bool forwarded = false;
   };
   struct Round {
-    // The number of requests that have no answer yet.
+    // The number of requests and steps that have not ended yet.
     size_t open = 0;
     int64_t asked = 0;
     MonotonicTime begun, ended;
     // The answers of the members and of this node.
     std::map<NodeId, Answer> answers;
+    Verdict verdict;
   };
   using RoundPtr = std::shared_ptr<Round>;
 
   Task<RoundPtr> Poll();
   void Ask();
+  void AskForVerdict(const RoundPtr& round);
   // Takes what it can from the encoded NodeReports, and asks the other members.
   void AskMembers(const RoundPtr& round, const std::string& forwarded);
   void OnAnswer(const RoundPtr& round, NodeId from, StatusOr<std::string> answer);
-  void End(const RoundPtr& round);
+  // Ends the round if this was its last open request or step.
+  void CloseOne(const RoundPtr& round);
   std::string Silence(NodeId node, const RoundPtr& round);
 
   std::string ClusterJson(const Round& round, bool reads_all) const;
   std::string TasksJson(const Round& round) const;
 
   const WatchedParts parts_;
+  HealthSurvey survey_{parts_};
+  StopCheck stop_check_{parts_, survey_};
   // The last complete round, or null if none has ended yet.
   RoundPtr last_;
   bool asking_ = false;

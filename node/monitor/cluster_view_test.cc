@@ -123,8 +123,8 @@ TEST_F(ClusterViewTest, ManyWhoLookShareTheAnswers) {
   }
   cluster_.world().RunFor(milliseconds(200));
   const auto metrics = cluster_.Call(asked, {.method = "GET", .path = "/metrics"});
-  EXPECT_NE(metrics->body.find("\nquadraft_rpc_calls_pending 1\n"), std::string::npos)
-      << "the question to the dead node";
+  EXPECT_NE(metrics->body.find("\nquadraft_rpc_calls_pending 2\n"), std::string::npos)
+      << "the dead node is asked once for its report, and once for its health";
   ASSERT_TRUE(cluster_.world().RunUntilTrue([&] { return answers.size() == kRequests; },
                                             ClusterView::kAskTimeout));
   const Duration begun = cluster_.world().now();

@@ -20,11 +20,14 @@ constexpr NodeId kNodeWithoutShards{5};
 class ElasticMonitoringTest : public testing::Test {
  protected:
   void Found(uint32_t replicas, const SimCluster::Configure& configure = {}) {
+    FoundEmpty(replicas, configure);
+    Insert(40);
+  }
+  void FoundEmpty(uint32_t replicas, const SimCluster::Configure& configure = {}) {
     const ElasticCluster::Shape shape{
         .nodes = 5, .shards = 6, .replicas = replicas, .empty_node = kNodeWithoutShards};
     cluster_ = std::make_unique<ElasticCluster>(1, shape, configure);
     ASSERT_TRUE(cluster_->WaitUntilSettled());
-    Insert(40);
   }
   void Insert(int count) {
     std::string quads;
@@ -40,6 +43,20 @@ class ElasticMonitoringTest : public testing::Test {
   void Post(const char* path, const char* query = "") {
     const http::Response response = cluster_->Ask(kNodeWithoutShards, "POST", path, query);
     ASSERT_EQ(response.status / 100, 2) << response.body;
+  }
+
+  // Cuts the link between the two voters of a shard for a while. Both go on reporting.
+  void StallAShard() {
+    const std::vector<placement::ShardRow> rows = cluster_->directory().shards;
+    const auto row = std::ranges::find_if(rows, [&](const placement::ShardRow& one) {
+      return one.voters.size() == 2 && !one.HasVoter(*cluster_->leader());
+    });
+    ASSERT_NE(row, rows.end());
+    sim::SimNetwork& network = cluster_->world().network();
+    for (const size_t i : {0, 1}) network.Cut(row->voters[i], row->voters[1 - i]);
+    Watch(6);
+    for (const size_t i : {0, 1}) network.Heal(row->voters[i], row->voters[1 - i]);
+    Watch(3);
   }
 
   // Reads the metrics of all nodes once a second, and checks that no counter falls.
@@ -119,7 +136,11 @@ TEST_F(ElasticMonitoringTest, StatusDescribesTheWholeDatasetOrLeavesItOut) {
 }
 
 TEST_F(ElasticMonitoringTest, DocumentedRowsAreThereAndMove) {
-  Found(/*replicas=*/3);
+  FoundEmpty(/*replicas=*/3);
+  Post("/restore", StrCat("step=begin&digest=", Hash128().ToHex()).c_str());
+  Watch(1);
+  ASSERT_EQ(cluster_->Ask(kNodeWithoutShards, "DELETE", "/restore").status, 204);
+  Insert(40);
   const auto set = [&](const char* name, const char* value) {
     const auto answer = cluster_->Call(
         kNodeWithoutShards, {.method = "PUT", .path = StrCat("/settings/", name), .body = value});
@@ -145,6 +166,7 @@ TEST_F(ElasticMonitoringTest, DocumentedRowsAreThereAndMove) {
   set("replicas", "2");
   set("dead-after", "8");
   Watch(10);
+  StallAShard();
   // The first shard loses its majority, so its move stays under way.
   const placement::ShardRow first = cluster_->directory().shards.front();
   ASSERT_EQ(first.voters.size(), 2u);

@@ -134,6 +134,7 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
   if (parts_.shards.elastic()) {
     counters_.Adjust(&out);
     AddPlacementGauges(parts_.shards, parts_.placement.summary(), &out);
+    AddVerdictGauges(VerdictOfReports(parts_), &out);
   }
   Add(&out, "quadraft_settings_differ",
       "Members whose settings differ from this node's where they must be equal.",

@@ -55,9 +55,13 @@ void AddSummary(const placement::Directory& directory, const PlacementSummary& s
            static_cast<uint64_t>(requests), out, StrCat("{bucket=\"", bucket, "\"}"));
   }
   AddRow("quadraft_cluster_shards_under_replicated",
-         "Shards with fewer live voters than `replicas`.", summary.under_replicated_shards, out);
+         "Shards with fewer than `replicas` voters that are live and not behind.",
+         summary.under_replicated_shards, out);
   AddRow("quadraft_cluster_shards_without_majority", "Shards without a live majority.",
          summary.shards_without_majority, out);
+  AddRow("quadraft_cluster_shards_stalled",
+         "Shards with a live majority that have no leader, or too few voters that have caught up.",
+         summary.health.stalled.size(), out);
   if (summary.seconds_until_full) {
     AddRow(
         "quadraft_cluster_disks_full_seconds",
@@ -74,6 +78,14 @@ void AddPlacementGauges(const Shards& shards, const PlacementSummary& summary,
   // A cluster wants at least one node, so zero means that no leader has answered. An autoscaler
   // must not act on that.
   if (summary.nodes_wanted > 0) AddSummary(shards.directory(), summary, out);
+}
+
+void AddVerdictGauges(const Verdict& verdict, std::vector<Gauge>* out) {
+  AddRow("quadraft_cluster_available",
+         "1 when the cluster serves all its data, as this node sees it.",
+         verdict.state() != Verdict::State::kUnavailable, out);
+  AddRow("quadraft_cluster_restoring", "1 while `backup restore --into` keeps the cluster closed.",
+         verdict.restoring, out);
 }
 
 void MonotonicCounters::Adjust(std::vector<Gauge>* gauges) {

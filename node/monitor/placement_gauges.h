@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/base/metrics.h"
+#include "node/monitor/verdict.h"
 #include "node/placement/controller.h"
 #include "node/shard/shards.h"
 
@@ -16,6 +17,8 @@ namespace quadraft::node {
 
 void AddPlacementGauges(const Shards& shards, const PlacementSummary& summary,
                         std::vector<Gauge>* out);
+
+void AddVerdictGauges(const Verdict& verdict, std::vector<Gauge>* out);
 
 // Keeps counters from falling. Many are sums over the local replicas, so they would fall when a
 // replica leaves, and Prometheus would take that for a restart and count the whole rest again.

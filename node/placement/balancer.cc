@@ -25,6 +25,23 @@ std::vector<NodeId> NodesOnlyIn(const std::vector<NodeId>& these,
   return rest;
 }
 
+// Every node gets the totals at every interval, so they name no more under-replicated shards.
+constexpr int kUnderReplicatedNamedMax = 256;
+
+void EncodeShardsHealth(const ShardsHealth& health, proto::PlacementTotals* totals) {
+  totals->set_under_replicated_shards(health.under_replicated_count);
+  totals->set_shards_without_majority(health.lost.size());
+  totals->clear_stopped_shards();
+  totals->clear_stalled_shards();
+  totals->clear_first_under_replicated_shards();
+  for (const ShardId shard : health.lost) totals->add_stopped_shards(shard.value());
+  for (const ShardId shard : health.stalled) totals->add_stalled_shards(shard.value());
+  for (const ShardId shard : health.under_replicated) {
+    if (totals->first_under_replicated_shards_size() == kUnderReplicatedNamedMax) break;
+    totals->add_first_under_replicated_shards(shard.value());
+  }
+}
+
 }  // namespace
 
 Task<void> Balancer::Run() {
@@ -282,18 +299,13 @@ Task<Status> Balancer::TendSystemGroup() {
 void Balancer::Summarize(const placement::Plan& plan, const placement::Observations& seen) {
   const placement::Directory& directory = context_.shards.directory();
   totals_.set_moves_waiting(plan.waits.size());
-  totals_.set_under_replicated_shards(plan.under_replicated_shards);
-  totals_.set_shards_without_majority(plan.shards_without_majority);
+  EncodeShardsHealth(reports_.JudgeAllShards(), &totals_);
   totals_.set_dead_nodes(plan.dead_nodes);
   totals_.set_shards(directory.shards.size());
-  totals_.clear_stopped_shards();
   size_t moves = plan.moves.size(), cuts = plan.cuts.size();
   for (const placement::ShardRow& row : directory.shards) {
     if (row.move) ++moves;
     if (row.cut && row.cut->upper != row.id) ++cuts;
-    const auto live =
-        std::ranges::count_if(row.voters, [&](NodeId node) { return seen.IsLive(node); });
-    if (2 * live <= std::ssize(row.voters)) totals_.add_stopped_shards(row.id.value());
   }
   totals_.set_moves_running(moves);
   totals_.set_cuts_running(cuts);

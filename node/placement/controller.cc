@@ -147,6 +147,10 @@ const PlacementSummary& PlacementController::summary() const {
   return components_->reporter.summary();
 }
 
+uint32_t PlacementController::wanted_replicas() const {
+  return components_->reports.policy().replicas;
+}
+
 Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand command,
                                                      MonotonicTime deadline) {
   using Command = proto::PlacementCommand;

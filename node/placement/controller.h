@@ -26,6 +26,7 @@
 #include "node/cluster/live_settings.h"
 #include "node/cluster/members.h"
 #include "node/placement/options.h"
+#include "node/placement/shard_health.h"
 #include "node/shard/disk_space.h"
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"
@@ -52,6 +53,7 @@ struct PlacementSummary {
   uint64_t cuts_running = 0;
   // The requests per second of each bucket that has too many for one node, and cannot be split.
   std::map<uint32_t, double> hot_buckets;
+  ShardsHealth health;
 };
 
 class PlacementController {
@@ -94,6 +96,8 @@ class PlacementController {
 
   // Returns what the leader answered to this node's last report, or zeros if that was long ago.
   const PlacementSummary& summary() const;
+  // Returns how many voters each shard of an elastic cluster should have.
+  uint32_t wanted_replicas() const;
 
   // In a large cluster, each report to the leader carries the encoded NodeReport that `make`
   // returns.

@@ -225,6 +225,13 @@ placement::Plan PlacementPages::PlanWithWaits(const placement::Observations& see
     if (shard.measuring)
       plan.waits.push_back({id, placement::Reason::kLoad, "it is new, and is being measured"});
   }
+  const HealthFacts facts = reports_.Health();
+  for (const KnownGroup& group : ShardGroups(context_.shards, context_.replicas)) {
+    for (const NodeId node : JudgeGroup(group, facts).behind) {
+      plan.waits.push_back({group.shard, placement::Reason::kCopies,
+                            StrCat("its replica on node ", node, " has not caught up")});
+    }
+  }
   for (const auto& [node, row] : directory.nodes) {
     // The cluster is not balanced while a node is silent, since that node may need a share.
     if (seen.Of(node).liveness != placement::Liveness::kSilent) continue;
@@ -299,8 +306,9 @@ std::string PlacementPages::Balance() const {
   out.Add("shards", uint64_t{directory.shards.size()});
   out.Add("nodes_wanted", plan.nodes_wanted);
   out.Add("dead_nodes", plan.dead_nodes);
-  out.Add("under_replicated_shards", plan.under_replicated_shards);
-  out.Add("shards_without_majority", plan.shards_without_majority);
+  const ShardsHealth health = reports_.JudgeAllShards();
+  out.Add("under_replicated_shards", health.under_replicated_count);
+  out.Add("shards_without_majority", uint64_t{health.lost.size()});
   out.AddRaw("paused", JsonStrings(paused));
   out.AddRaw("moves", JsonRows(moves));
   out.AddRaw("cuts", JsonRows(cuts));

@@ -26,6 +26,13 @@ constexpr int kDoubtIntervals = 2;
 // A node forgets the summary when no leader has answered for so many report intervals.
 constexpr int kSummaryKeptIntervals = 10;
 
+std::vector<ShardId> ShardIdsOf(const google::protobuf::RepeatedField<uint64_t>& ids) {
+  std::vector<ShardId> shards;
+  shards.reserve(ids.size());
+  for (const uint64_t id : ids) shards.emplace_back(id);
+  return shards;
+}
+
 }  // namespace
 
 uint64_t SlowestMemberLag(const replica::GroupStatus& status) {
@@ -64,6 +71,7 @@ void PlacementReporter::DescribeReplica(const Shard& shard, proto::ReplicaReport
   out->set_bytes(shard.state().stored_bytes());
   out->set_term_weight(shard.state().term_weight());
   out->set_term_bytes(shard.state().term_bytes());
+  EncodeReplicaHealth(group, status, out->mutable_health());
   out->set_lag(SlowestMemberLag(status));
   out->set_open_transactions(shard.state().transactions().prepared_count());
   for (const replica::SnapshotStatus& snapshot : status.snapshots) {
@@ -218,9 +226,11 @@ Task<Status> PlacementReporter::Send() {
   for (const proto::BucketRate& hot : totals.hot_buckets())
     summary_.hot_buckets[hot.begin()] = hot.per_second();
   if (totals.grows()) summary_.seconds_until_full = totals.seconds_until_full();
-  std::set<ShardId> stopped;
-  for (const uint64_t shard : totals.stopped_shards()) stopped.emplace(shard);
-  context_.shards.SetWithoutMajority(std::move(stopped));
+  summary_.health = {.lost = ShardIdsOf(totals.stopped_shards()),
+                     .stalled = ShardIdsOf(totals.stalled_shards()),
+                     .under_replicated = ShardIdsOf(totals.first_under_replicated_shards()),
+                     .under_replicated_count = totals.under_replicated_shards()};
+  context_.shards.SetWithoutMajority({summary_.health.lost.begin(), summary_.health.lost.end()});
   co_return OkStatus();
 }
 

@@ -187,6 +187,25 @@ placement::Observations PlacementReports::Observe() const {
   return seen;
 }
 
+HealthFacts PlacementReports::Health() const {
+  HealthFacts facts;
+  for (const auto& [node, received] : received_) {
+    if (IsOverdue(node)) continue;
+    NodeFacts& known = facts[node];
+    known.out_of_service = received.report.disk_exhausted();
+    for (const proto::ReplicaReport& replica : received.report.replicas()) {
+      known.older_program |= !replica.has_health();
+      if (replica.has_health())
+        known.replicas[GroupId(replica.group())] = DecodeReplicaHealth(replica.health());
+    }
+  }
+  return facts;
+}
+
+ShardsHealth PlacementReports::JudgeAllShards() const {
+  return JudgeShards(ShardGroups(context_.shards, context_.replicas), Health(), policy().replicas);
+}
+
 void PlacementReports::Remember() {
   history_.Update(context_.shards.directory(), Observe(), policy(), context_.Now());
 }

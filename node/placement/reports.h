@@ -56,6 +56,9 @@ class PlacementReports {
   bool IsOverdue(NodeId node) const { return SilenceOf(node) > Patience(); }
   placement::Liveness LivenessOf(NodeId node) const;
   placement::Observations Observe() const;
+  // Returns what the live nodes have last said about their replicas.
+  HealthFacts Health() const;
+  ShardsHealth JudgeAllShards() const;
   // Notes which shards are hot or small now, so that Observe can say for how long they have been.
   void Remember();
   placement::Policy policy() const;

@@ -188,6 +188,28 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuadraftHotBucket",bucket="77"}', value: 1}
 
+  - name: a shard that waits for a snapshot, and one that elects a leader
+    interval: 1m
+    input_series:
+      - {series: 'quadraft_cluster_shards_stalled{job="quadraft",instance="a"}', values: '0 1 0 0 1x10'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 3m, exp_samples: []}
+      - expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})'
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="QuadraftShardsStalled",severity="critical"}', value: 1}
+
+  - name: a restore that was interrupted
+    interval: 1m
+    input_series:
+      - {series: 'quadraft_cluster_restoring{job="quadraft",instance="a"}', values: '1x20 0x10'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="QuadraftClosedByRestore"}', value: 1}
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 25m, exp_samples: []}
+
   - name: an elastic cluster that has lost nodes
     interval: 1m
     input_series:

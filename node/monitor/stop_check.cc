@@ -1,0 +1,93 @@
+#include "node/monitor/stop_check.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+namespace quadraft::node {
+namespace {
+
+// A question that has waited for so many surveys' timeouts gives up.
+constexpr int kSurveysAwaitedMax = 15;
+
+std::string ObstacleLine(std::string_view groups, std::string_view why) {
+  return StrCat("\n", groups, " would have no majority: ", why);
+}
+
+}  // namespace
+
+Task<Status> StopCheck::Check(NodeId node) {
+  if (node == parts_.id && parts_.shards.has_left()) co_return OkStatus();
+  if (next_ == nullptr) next_ = std::make_shared<Batch>(parts_.env);
+  const std::shared_ptr<Batch> batch = next_;
+  if (batch->questions == kQuestionsMax)
+    co_return Unavailable(kQuestionsMax, " such questions are waiting already");
+  ++batch->questions;
+  batch->subjects.Insert(node);
+  if (!std::exchange(running_, true)) parts_.tasks.Spawn(RunBatches());
+  const Duration patience = kSurveysAwaitedMax * HealthSurvey::kTimeout;
+  co_await batch->ended.After(0, parts_.env.clock().Now() + patience);
+  if (batch->ended.count() == 0) co_return Unavailable("its survey of the nodes has not ended");
+  co_return Judge(node, *batch);
+}
+
+Task<void> StopCheck::RunBatches() {
+  while (next_ != nullptr) {
+    const std::shared_ptr<Batch> batch = std::exchange(next_, nullptr);
+    batch->groups = SystemGroups(parts_.shards, parts_.replicas);
+    for (KnownGroup& group : ShardGroups(parts_.shards, parts_.replicas))
+      batch->groups.push_back(std::move(group));
+    const raft::NodeSet nodes = NodesToAsk(*batch);
+    survey_.Ask(nodes, [batch](HealthFacts facts) {
+      batch->facts = std::move(facts);
+      batch->ended.Notify();
+    });
+    co_await batch->ended.After(0, parts_.env.clock().Now() + 2 * HealthSurvey::kTimeout);
+    const auto asked = std::max<int64_t>(1, std::ssize(nodes.nodes()));
+    co_await Sleep(parts_.env.executor(), kPauseForEachNode * asked);
+  }
+  running_ = false;
+}
+
+raft::NodeSet StopCheck::NodesToAsk(const Batch& batch) const {
+  raft::NodeSet nodes;
+  for (const KnownGroup& group : batch.groups) {
+    raft::NodeSet holders = Union(group.voters.incoming, group.voters.outgoing);
+    if (group.arriving != NodeId()) holders.Insert(group.arriving);
+    if (group.group == kSystemGroup || Intersect(holders, batch.subjects))
+      nodes = Union(nodes, holders);
+  }
+  return nodes;
+}
+
+Status StopCheck::Judge(NodeId node, const Batch& batch) const {
+  std::string obstacles;
+  std::map<std::string, std::vector<ShardId>> shards_by_reason;
+  for (const KnownGroup& group : batch.groups) {
+    const std::optional<std::string> why = WhyGroupNeeds(node, group, batch.facts);
+    if (!why) continue;
+    if (group.shard != ShardId()) {
+      shards_by_reason[*why].push_back(group.shard);
+    } else {
+      const bool system = group.group == kSystemGroup;
+      obstacles += ObstacleLine(system ? "the system group" : "the meta group", *why);
+    }
+  }
+  for (const auto& [why, shards] : shards_by_reason)
+    obstacles += ObstacleLine(NameShards(shards), why);
+
+  // A node that does not follow the system group may have an outdated list of the groups.
+  const replica::GroupStatus own = parts_.replicas.status(kSystemGroup);
+  const bool informed = StandingOf(own) == Standing::kCaughtUp && own.leader != NodeId() &&
+                        !parts_.shards.awaits_directory() && !parts_.shards.has_left() &&
+                        !JudgeGroup(batch.groups.front(), batch.facts).lost;
+  if (!informed) {
+    return Unavailable("it does not follow a leader of the system group, or has not caught up",
+                       obstacles);
+  }
+  if (obstacles.empty()) return OkStatus();
+  return FailedPrecondition(obstacles.substr(1));
+}
+
+}  // namespace quadraft::node

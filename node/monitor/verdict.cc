@@ -1,0 +1,138 @@
+#include "node/monitor/verdict.h"
+
+#include <string_view>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "node/base/json.h"
+#include "node/shard/restore_mark.h"
+
+namespace quadraft::node {
+namespace {
+
+Verdict BeginVerdict(const WatchedParts& parts, ShardsHealth shards) {
+  if (QR_MUTANT("verdict-ignores-shards")) shards = {};
+  return {.elastic = parts.shards.elastic(),
+          .has_leader = !parts.shards.awaits_directory(),
+          .restoring = !CheckNotRestoring(parts.shards.system().state().records()).ok(),
+          .shards = std::move(shards)};
+}
+
+std::string ShardListJson(const std::vector<ShardId>& shards) {
+  std::string text;
+  for (const ShardId shard : shards) StrAppend(&text, text.empty() ? "" : ", ", shard);
+  return StrCat("[", text, "]");
+}
+
+// Returns the beginning of a sentence, such as "Shard 4 has" or "2 shards (1 and 7) have".
+std::string ShardsHave(const std::vector<ShardId>& shards, uint64_t count) {
+  const std::string names = NameShards(shards, count);
+  if (shards.empty()) return StrCat(names, count == 1 ? " has" : " have");
+  const std::string numbers = names.substr(names.find(' ') + 1);
+  return count == 1 ? StrCat("Shard ", numbers, " has")
+                    : StrCat(count, " shards (", numbers, ") have");
+}
+
+class ProblemList {
+ public:
+  void Add(std::string_view kind, std::string_view what, std::string_view next) {
+    JsonObject problem;
+    problem.Add("kind", kind);
+    problem.Add("what", what);
+    problem.Add("next", next);
+    StrAppend(&rows_, rows_.empty() ? "" : ", ", problem.Text());
+  }
+  std::string Json() const { return StrCat("[", rows_, "]"); }
+
+ private:
+  std::string rows_;
+};
+
+void AddShardProblems(const Verdict& verdict, ProblemList* problems) {
+  const ShardsHealth& shards = verdict.shards;
+  if (!shards.lost.empty()) {
+    problems->Add(
+        "lost_shards",
+        StrCat(ShardsHave(shards.lost, shards.lost.size()), " no majority of live replicas."),
+        StrCat("Requests that need this data fail. Start the silent nodes again.",
+               verdict.elastic ? " If they are lost for good, use quadraft shard recover." : ""));
+  }
+  if (!shards.stalled.empty()) {
+    problems->Add("stalled_shards",
+                  StrCat(ShardsHave(shards.stalled, shards.stalled.size()),
+                         " no leader, or too few replicas that have caught up."),
+                  "Requests that need this data wait or fail. Stop no node. If this lasts, look "
+                  "for snapshots in /tasks, and check the nodes' disks and the network.");
+  }
+  if (shards.under_replicated_count > 0) {
+    problems->Add("under_replicated_shards",
+                  StrCat(ShardsHave(shards.under_replicated, shards.under_replicated_count),
+                         " too few replicas that are live and have caught up."),
+                  "Start the silent nodes again, and ask quadraft node can-stop before you stop "
+                  "another one.");
+  }
+}
+
+// The worst problem is first.
+std::string ProblemsJson(const Verdict& verdict) {
+  ProblemList problems;
+  if (!verdict.has_leader) {
+    problems.Add("no_leader", "The cluster has no leader with a majority.",
+                 "Updates and linearizable queries fail. Start the silent nodes again, and check "
+                 "the network between the nodes.");
+  }
+  if (verdict.restoring) {
+    problems.Add("restoring", "A restore has closed the cluster, which serves no data meanwhile.",
+                 "If quadraft backup restore --into is no longer running, run it again.");
+  }
+  // The shards of a classic cluster have the voters of its system group, and fail with it.
+  if (verdict.elastic || verdict.has_leader) AddShardProblems(verdict, &problems);
+  if (verdict.has_leader && verdict.system_lacks_voter &&
+      verdict.shards.under_replicated_count == 0) {
+    problems.Add("system_voter_missing", "A voter of the system group is silent or behind.",
+                 "Start it again, and ask quadraft node can-stop before you stop another node.");
+  }
+  return problems.Json();
+}
+
+}  // namespace
+
+Verdict::State Verdict::state() const {
+  if (!has_leader || restoring || !shards.lost.empty() || !shards.stalled.empty())
+    return State::kUnavailable;
+  return system_lacks_voter || shards.under_replicated_count > 0 ? State::kDegraded : State::kWell;
+}
+
+std::string Verdict::Json() const {
+  static constexpr std::string_view kStateNames[] = {"well", "degraded", "unavailable"};
+  JsonObject out;
+  out.Add("state", kStateNames[static_cast<size_t>(state())]);
+  out.AddRaw("problems", ProblemsJson(*this));
+  out.AddRaw("lost_shards", ShardListJson(shards.lost));
+  out.AddRaw("stalled_shards", ShardListJson(shards.stalled));
+  out.AddRaw("under_replicated_shards", ShardListJson(shards.under_replicated));
+  return out.Text();
+}
+
+Verdict VerdictOfSurvey(const WatchedParts& parts, const std::vector<KnownGroup>& system,
+                        const std::vector<KnownGroup>& shards, const HealthFacts& facts) {
+  const uint32_t wanted = parts.shards.elastic() ? parts.placement.wanted_replicas() : 0;
+  Verdict verdict = BeginVerdict(parts, JudgeShards(shards, facts, wanted));
+  for (const KnownGroup& group : system) {
+    const GroupHealth health = JudgeGroup(group, facts);
+    verdict.has_leader &= !health.lost && !health.stalled;
+    verdict.system_lacks_voter |= health.intact < health.voters;
+  }
+  return verdict;
+}
+
+Verdict VerdictOfReports(const WatchedParts& parts) {
+  const PlacementSummary& summary = parts.placement.summary();
+  Verdict verdict = BeginVerdict(parts, summary.health);
+  // The summary is empty if no leader has answered for a while.
+  verdict.has_leader &=
+      parts.replicas.status(kSystemGroup).leader != NodeId() && summary.nodes_wanted > 0;
+  return verdict;
+}
+
+}  // namespace quadraft::node
