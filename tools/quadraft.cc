@@ -179,14 +179,18 @@ void AddConfig(CLI::App* app, quadraft::cli::ConfigOptions* options) {
 }
 
 void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli::UpkeepOptions* upgrade) {
-  CLI::App* command = app->add_subcommand("node", "Take a node out of service before it is stopped, or back; list and decommission the nodes of an elastic cluster");
+  CLI::App* command = app->add_subcommand("node", "Ask whether a node can stop; take it out of service before it is stopped, or back; list and decommission the nodes of an elastic cluster");
   AddCommon(command, &node->common);
   command->add_option("verb", node->verb, "drain (it says that it is not ready, and hands over what it leads); undrain; list; "
+                      "can-stop NODE (exit code 1 if a shard or the system group would have no majority without it; with --wait it asks again until none would); "
                       "decommission NODE... (their replicas move away, and they leave the cluster); recommission NODE... (they stay after all)")
-      ->required()->check(CLI::IsMember({"drain", "undrain", "list", "decommission", "recommission"}));
+      ->required()->check(CLI::IsMember({"drain", "undrain", "list", "can-stop", "decommission", "recommission"}));
   command->add_option("nodes", node->nodes, "Numbers of nodes")->check(Positive());
   command->add_flag("--dry-run", node->dry_run, "decommission: only say what would move and what would block it (exit code 1 if anything does)");
   AddWait(command, "decommission", &node->wait);
+  CLI::Option* const wait = command->get_option("--wait");
+  wait->description(wait->get_description() + ". can-stop: seconds to go on asking (without this flag it asks once)");
+  command->callback([node, wait] { node->wait.no_wait |= node->verb == "can-stop" && wait->count() == 0; });
   command->add_option("--output,-o", node->output, "list, decommission, recommission: table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
   command = app->add_subcommand("upgrade", "Show which formats the cluster writes, or allow the newest");

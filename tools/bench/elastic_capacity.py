@@ -255,12 +255,18 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
-def main() -> None:
-    options = parse_options()
-    if {"disks", "space"} & set(options.checks) and NAMESPACE_VARIABLE not in os.environ:
+def enter_mount_namespace() -> None:
+    """Runs the script again in a mount namespace of its own, unless it is in one already."""
+    if NAMESPACE_VARIABLE not in os.environ:
         unshare = ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() != 0 else [])]
         environment = os.environ | {NAMESPACE_VARIABLE: "1"}
         os.execvpe("unshare", [*unshare, sys.executable, *sys.argv], environment)
+
+
+def main() -> None:
+    options = parse_options()
+    if {"disks", "space"} & set(options.checks):
+        enter_mount_namespace()
     for check in options.checks:
         with contextlib.ExitStack() as stack:
             CHECKS[check](options, temporary_folder(stack))

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "net/http/percent.h"
+#include "tools/cli/admin/placement_client.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/table.h"
@@ -44,6 +45,29 @@ void AddHoldings(const json& nodes, std::vector<std::vector<std::string>>* rows)
   }
 }
 
+// Asks the first of `nodes` that has the cluster's verdict, preferably one that knows a leader. Returns null if none has it, as with
+// older programs.
+Task<json> AskForVerdict(Env& env, const json& nodes, const std::vector<std::string>& endpoints, Duration timeout) {
+  for (const bool knows_leader : {true, false}) {
+    for (size_t i = 0; i < endpoints.size(); ++i) {
+      if (nodes[i].contains("error") || nodes[i].contains("leader") != knows_leader) continue;
+      ClusterClient client(env, std::vector<std::string>(1, endpoints[i]));
+      const auto page = co_await AskForStatusPage(client, "/cluster", timeout);
+      if (page.ok() && page->contains("health")) co_return page->at("health");
+    }
+  }
+  co_return json();
+}
+
+// The verdict goes to standard error, so that standard output remains one table.
+void PrintProblems(const json& health) {
+  const json& problems = ArrayAt(health, "problems");
+  if (problems.empty()) return;
+  std::cerr << "quadraft: the cluster is " << Printable(Cell(health, "state"), TextLayout::kLines) << "\n";
+  for (const json& problem : problems)
+    std::cerr << "quadraft: " << Printable(StrCat(Cell(problem, "what"), " ", Cell(problem, "next")), TextLayout::kLines) << "\n";
+}
+
 Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusOptions& options) {
   json nodes = json::array();
   int unreachable = 0;
@@ -68,7 +92,11 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
     node["endpoint"] = http::UrlOf(endpoint);
     nodes.push_back(std::move(node));
   }
+  const json health = co_await AskForVerdict(env, nodes, endpoints, timeout);
   if (options.output == "json") {
+    for (json& node : nodes) {
+      if (health.is_object() && !node.contains("error")) node["health"] = health;
+    }
     std::cout << nodes.dump(2) << "\n";
   } else {
     std::vector<std::vector<std::string>> rows = {
@@ -83,6 +111,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
     for (const json& node : nodes) {
       if (node.contains("error")) std::cerr << "quadraft: " << Cell(node, "endpoint") << ": " << Cell(node, "error") << "\n";
     }
+    if (health.is_object()) PrintProblems(health);
   }
   if (wants_login) Complain(Status(absl::StatusCode::kUnauthenticated, "log in to see the status"));
   co_return unreachable == 0 ? 0 : 1;

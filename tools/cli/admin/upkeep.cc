@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "tools/cli/admin/can_stop.h"
 #include "tools/cli/admin/nodes.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
@@ -166,11 +167,13 @@ Task<int> Upgrade(Env& env, std::vector<std::string> endpoints, const UpkeepOpti
 int RunNode(const UpkeepOptions& options) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
-  const bool takes_nodes = options.verb == "decommission" || options.verb == "recommission";
+  const bool takes_nodes = options.verb == "decommission" || options.verb == "recommission" ||
+                           options.verb == "can-stop";
   if (!takes_nodes && !options.nodes.empty())
     return Complain(InvalidArgument("node ", options.verb, " takes no number of a node")), 2;
   if (options.dry_run && options.verb != "decommission")
     return Complain(InvalidArgument("--dry-run goes with node decommission only")), 2;
+  if (options.verb == "can-stop") return RunCanStop(*std::move(endpoints), options);
   if (takes_nodes || options.verb == "list")
     return RunNodePlacement(*std::move(endpoints), options);
   if (endpoints->size() != 1)
