@@ -1,18 +1,16 @@
 #!/usr/bin/env bash
-# People's work with the console, in a real browser: each test/*_test.mjs on a node of its own.
+# People's work with the console, in a real browser: each test/*_test.mjs on a cluster of its own.
 #   browser_test.sh QUADRAFT QUADRAFT_SIM [PACKAGES NODE]
 # With one shard it runs every file but shards_test.mjs. With several it runs that one, and of the others the cases in which
-# the node's answers matter most. CONSOLE_FILES="query import" and CONSOLE_CASES=REGEX choose others.
+# the node's answers matter most. In the elastic variant, the node that serves the page holds no shard.
+# CONSOLE_FILES="query import" and CONSOLE_CASES=REGEX choose others.
 set -euo pipefail
 source tools/e2e/lib/real_nodes.sh
 quadraft=$PWD/$1 simulator=$PWD/$2
 [ $# -ge 4 ] || skip "the console's packages are not there (tools/setup)"
 command -v chromium >/dev/null || skip "chromium is not installed"
 packages=$3 node=$4
-folder=${TEST_TMPDIR:?}/console
-mkdir -p "$folder"
-pids=()
-trap 'end_processes "${pids[@]}"' EXIT
+trap end_processes EXIT
 
 here=$PWD/tools/console
 mapfile -t files < <(find -L "$here" -type f -name '*.mjs')
@@ -20,17 +18,15 @@ if [ "$shards" -eq 1 ]; then
   names=$(basename -s _test.mjs "$here"/test/*_test.mjs | grep -vx shards)
   cases=.
 else
-  names="shards query explore import login alerts"
+  names="shards cluster query explore import login alerts"
   # A case also runs if the name of its parent matches, and that is <root>.
-  cases='^(?!.*(<root>|phone|million rows|large file|windows|tab|link brings|licences|markup|formulas|typing|going back|one-time codes))'
+  cases='^(?!.*(<root>|phone|million rows|large file|windows|tab|link brings|licences|markup|formulas|typing|going back|one-time codes|charts|open pages))'
 fi
 for name in ${CONSOLE_FILES:-$names}; do
-  read -ra ports < <(free_ports 2)
-  "$quadraft" start --node 1 --shards "$shards" --listen "127.0.0.1:${ports[0]}" --http "127.0.0.1:${ports[1]}" --data "$folder/$name" 2>"$folder/$name.log" &
-  pids+=($!)
-  ready "http://127.0.0.1:${ports[1]}"
+  folder=${TEST_TMPDIR:?}/console/$name
+  found_cluster 1
   # shellcheck disable=SC2016
-  CONSOLE=http://127.0.0.1:${ports[1]}/console/ QUADRAFT=$quadraft QUADRAFT_SIM=$simulator SHOTS=${TEST_UNDECLARED_OUTPUTS_DIR:-$folder} \
+  CONSOLE=$(url 1)/console/ QUADRAFT=$quadraft QUADRAFT_SIM=$simulator SHOTS=${TEST_UNDECLARED_OUTPUTS_DIR:-$folder} \
     "$here/staged" "$packages" "${files[@]}" -- "$node" --test --test-concurrency=1 --test-name-pattern="${CONSOLE_CASES:-$cases}" "test/${name}_test.mjs" || fail "$name"
-  kill "${pids[-1]}"
+  kill_nodes
 done

@@ -10,7 +10,7 @@ const rowOf = (page, node) =>
 const verdict = (page) => page.getByRole("region", { name: "State of the cluster" });
 
 before(async () => {
-  nodes = await startNodes(3, ["--slow-query", "0"]);
+  nodes = await startNodes(3, ["--shards", "1", "--slow-query", "0"]);
   consoles = await Promise.all([1, 2, 3].map((node) => nodes.console(node)));
   const lines = Array.from({ length: 3000 }, (_, i) => `<urn:test:${i}> <urn:test:value> ${i} ; <urn:test:name> "Name ${i}" .`);
   const stored = await fetch(`${nodes.http(1)}/store?default`, { method: "PUT", headers: { "content-type": "text/turtle" }, body: lines.join("\n") });

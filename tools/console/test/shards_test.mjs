@@ -101,3 +101,28 @@ test("a silent node without shards is not said to cost a replica", async () => {
   await elastic.kill(empty);
   await page.getByText(`No shard lacks a replica because of that. Start or decommission node ${empty}.`).waitFor();
 });
+
+test("a cluster that a restore has closed, or that has lost a shard, is not called well", async () => {
+  const elastic = await startNodes(5, ["--shards", "1", "--replicas", "3"]);
+  const ask = async (method, path) => assert.ok((await fetch(elastic.http(1) + path, { method })).ok, path);
+  const [{ voters }] = await (await fetch(`${elastic.http(1)}/shards`)).json();
+  const page = await open("#/cluster", { at: await elastic.console(voters[0]) });
+  const verdict = page.getByRole("region", { name: "State of the cluster" });
+  const map = page.getByRole("table", { name: "Placement" });
+  await ask("POST", `/restore?step=begin&digest=${"0".repeat(32)}`);
+  await verdict.getByRole("status").getByText("A restore has closed the cluster").waitFor();
+  await ask("DELETE", "/restore");
+  await verdict.getByText("All is well").waitFor();
+
+  await elastic.kill(voters[1]);
+  await verdict.getByText("Shard 1 has too few replicas").waitFor();
+  await map.getByText("too few replicas").waitFor();
+  await map.getByText("down", { exact: true }).waitFor();
+
+  await elastic.kill(voters[2]);
+  await verdict.getByText("Shard 1 has no majority of live replicas.").waitFor();
+  await map.getByText("no majority").waitFor();
+  assert.equal(await map.getByText("down", { exact: true }).count(), 2);
+  assert.doesNotMatch(await verdict.innerText(), /works on/);
+  await accessible(page);
+});

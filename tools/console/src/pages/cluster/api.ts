@@ -27,11 +27,21 @@ export interface ClusterNode {
   certificates?: { name: string; ends: number }[];
 }
 
+// The verdict of the node (node/monitor/verdict.h). The worst problem is first.
+export interface Health {
+  state: "well" | "degraded" | "unavailable";
+  problems: { kind: string; what: string; next: string }[];
+  lost_shards: number[];
+  stalled_shards: number[];
+  under_replicated_shards: number[];
+}
+
 export interface Cluster {
   node: number; // The one that answered.
   leader?: number;
   quorum: boolean;
   elastic?: boolean;
+  health?: Health; // A node with an older program has none.
   nodes: ClusterNode[];
 }
 

@@ -20,6 +20,7 @@ const urgentDays = 3;
 export function findings(cluster: Cluster, now: number, shards: number | undefined, alerts: Alert[], placed?: Placement): Finding[] {
   const all = [
     ...quorum(cluster),
+    ...problems(cluster),
     ...(placed ? placement(placed.balance) : []),
     ...silent(cluster, placed?.nodes ?? []),
     ...different(cluster.nodes, shards),
@@ -51,12 +52,22 @@ function firing(alerts: Alert[]): Finding[] {
   return [{ level, what: names.length === 1 ? `The alert ${names[0]} fires.` : `These alerts fire: ${names.join(", ")}.` }];
 }
 
+// The node judges the cluster. This only leaves out what `quorum` and `silent` say with the numbers of the nodes.
+function problems(cluster: Cluster): Finding[] {
+  const someSilent = cluster.nodes.some((node) => !node.answers);
+  const saidElsewhere: Record<string, boolean> = {
+    no_leader: quorum(cluster).length > 0,
+    system_voter_missing: someSilent,
+    under_replicated_shards: someSilent && !cluster.elastic,
+  };
+  const mild = ["under_replicated_shards", "system_voter_missing"];
+  return (cluster.health?.problems ?? [])
+    .filter(({ kind }) => !saidElsewhere[kind])
+    .map(({ kind, what, next }): Finding => ({ level: mild.includes(kind) ? "warn" : "bad", what, next }));
+}
+
 function placement(balance: Balance): Finding[] {
   const found: Finding[] = [];
-  if (balance.shards_without_majority > 0)
-    found.push({ level: "bad", what: "Some shards have lost the majority of their replicas.", next: "What needs them fails until their nodes run again. If those are lost, use quadraft shard recover." });
-  else if (balance.under_replicated_shards > 0)
-    found.push({ level: "warn", what: "Some shards have too few live replicas.", next: "They are rebuilt on other nodes once a node counts as dead." });
   for (const { bucket, shard } of balance.hot_buckets)
     found.push({ level: "warn", what: `Bucket ${bucket} of shard ${shard} has too many requests for one node.`, next: "A bucket cannot be split. Spread its requests over more subjects." });
   if (balance.nodes_wanted > balance.nodes)
@@ -94,6 +105,7 @@ function silent(cluster: Cluster, placed: PlacedNode[]): Finding[] {
   if (gone.length === 0 || !cluster.quorum) return []; // Without a quorum the sentence about that names them.
   const { spare } = votes(cluster);
   const what = `${capital(nodes(gone))} ${gone.length === 1 ? "does" : "do"} not answer.`;
+  if (cluster.health?.state === "unavailable") return [{ level: "bad", what, next: `Start ${nodes(gone)} again, and stop no other node.` }];
   const empty = gone.every((node) => placed.some((one) => one.node === node && one.replicas === 0));
   if (empty && spare > 0) {
     const voting = cluster.nodes.some((node) => node.votes && !node.answers);

@@ -22,9 +22,16 @@ function roleOf({ leader, members, voters = members, move }: Shard, node: number
   return voters.includes(node) ? "replica" : undefined;
 }
 
+function troubleOf({ health }: Cluster, shard: number): string | undefined {
+  if (health?.lost_shards.includes(shard)) return "no majority";
+  if (health?.stalled_shards.includes(shard)) return "stalled";
+  return health?.under_replicated_shards.includes(shard) ? "too few replicas" : undefined;
+}
+
 export function ShardMap({ cluster, shards, placed }: { cluster: Cluster; shards: Shard[]; placed: PlacedNode[] | undefined }) {
   const columns = columnsOf(cluster, placed);
   const zones = [...new Set(columns.map(({ zone }) => zone))];
+  const silent = new Set(cluster.nodes.filter(({ answers }) => !answers).map(({ node }) => node));
   const rate = (perSecond: number | undefined) => count(Math.round(perSecond ?? 0));
   return (
     <section aria-labelledby="placement">
@@ -57,18 +64,20 @@ export function ShardMap({ cluster, shards, placed }: { cluster: Cluster; shards
           <tbody>
             {shards.map((shard) => {
               const known = shard.reported !== false;
+              const trouble = troubleOf(cluster, shard.shard) ?? (shard.leader === undefined && placed ? "no leader" : undefined);
               const numbers = [count(shard.quads), bytes(shard.bytes), rate(shard.reads_per_second), rate(shard.writes_per_second)];
               return (
                 <tr key={shard.shard}>
                   <th scope="row">
                     {shard.shard}
-                    {shard.leader === undefined && placed && <small class="attention">no leader</small>}
+                    {trouble && <small class="attention">{trouble}</small>}
                     {shard.cut && <small>{shard.cut.type === "split" ? "splitting" : "merging"}</small>}
                   </th>
                   <td class="number">{shard.buckets[0]}–{shard.buckets[1]}</td>
                   {numbers.map((text, i) => <td key={i} class="number">{known ? text : "–"}</td>)}
                   {columns.map(({ node }) => {
-                    const role = roleOf(shard, node);
+                    const held = roleOf(shard, node);
+                    const role = held && silent.has(node) ? "down" : held;
                     return <td key={node} class="node">{role && <span class={`holds ${role}`}>{role}</span>}</td>;
                   })}
                 </tr>

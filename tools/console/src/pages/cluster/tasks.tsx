@@ -1,4 +1,4 @@
-// Long work under way: backups, snapshots, merges.
+// Long work under way: backups, a restore, snapshots, merges.
 import { bytes, count } from "../../ui/format";
 import { usePoll } from "../../ui/poll";
 import { ask, type LongTask } from "./api";
