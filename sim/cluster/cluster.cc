@@ -137,6 +137,7 @@ class Cluster::NodeProgram : public Program {
     options.auth_required = !cluster->options_.first_admin_token.empty();
     options.logins.first_admin_token = cluster->options_.first_admin_token;
     options.on_fatal = [cluster, id](Status status) { cluster->OnStopped(id, status, /*starting=*/false); };
+    if (cluster->adjust_) cluster->adjust_(&options);
     return options;
   }
   node::Node node_;

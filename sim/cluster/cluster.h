@@ -13,6 +13,7 @@
 #ifndef QUADRAFT_SIM_CLUSTER_CLUSTER_H_
 #define QUADRAFT_SIM_CLUSTER_CLUSTER_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -84,6 +85,8 @@ class Cluster {
   void StartAll();
   // What that node starts with, from its next start on; `nodes` stays.
   void Configure(NodeId node, ClusterOptions options) { configured_[node] = std::move(options); }
+  // `adjust` has the last word on the options of every node that starts from now on.
+  void AdjustNodes(std::function<void(node::NodeOptions*)> adjust) { adjust_ = std::move(adjust); }
   // Nothing when the node runs or is about to.
   void Restart(NodeId node, Duration delay);
   // From now on the cluster is the classic one with `shards` shards in the folder of `founder`, and up to
@@ -142,6 +145,7 @@ class Cluster {
   bool refounded_ = false;
   Status violation_;
   uint64_t self_stops_ = 0;
+  std::function<void(node::NodeOptions*)> adjust_;
 };
 
 }  // namespace quadraft::sim

@@ -74,6 +74,7 @@ class ClusterScenario : public Scenario {
 
  protected:
   const Settings& settings() const { return settings_; }
+  Cluster& cluster() { return cluster_; }
   // A workload of type T, whose clients come after those before them.
   template <typename T, typename Options>
   void Add(Options options) {

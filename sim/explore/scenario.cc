@@ -34,6 +34,8 @@ const std::vector<ScenarioRow>& ScenarioTable() {
        MakeSetScenario},
       {"elastic", "as mixed, on an elastic cluster whose shards move, split and merge; some runs begin with a classic cluster and grow it", 3, 6,
        ElasticSettings, MakeElasticScenario},
+      {"upkeep", "as set, on an elastic cluster; then a rolling restart stops no shard, and the verdicts on a lost one are true", 1, 3,
+       UpkeepSettings, MakeUpkeepScenario},
       {"elastic-rights", "as rights, on such a cluster", 3, 6, ElasticRightsSettings, MakeRightsScenario},
       {"backups", "as elastic, or with classic shards, while increments are taken; restores at drawn moments equal the history", 3, 6,
        BackupsSettings, MakeBackupsScenario},

@@ -149,6 +149,9 @@ const SettingTable& BackupsSettings();
 std::unique_ptr<Scenario> MakeBackupsScenario(const ScenarioContext& context);
 const SettingTable& RestoreSettings();
 std::unique_ptr<Scenario> MakeRestoreScenario(const ScenarioContext& context);
+// upkeep_scenario.cc
+const SettingTable& UpkeepSettings();
+std::unique_ptr<Scenario> MakeUpkeepScenario(const ScenarioContext& context);
 
 }  // namespace quadraft::sim
 
