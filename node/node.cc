@@ -11,6 +11,7 @@
 #include "node/auth/first_admin.h"
 #include "node/auth/role_limits.h"
 #include "node/backup/increments.h"
+#include "node/base/detours.h"
 #include "node/cluster/cluster_identity.h"
 #include "node/cluster/compaction.h"
 #include "node/cluster/joining.h"
@@ -30,7 +31,19 @@
 
 namespace quadraft::node {
 
-Node::Node(Env& env, NodeOptions options) : env_(env), options_(std::move(options)) {}
+Node::Node(Env& env, NodeOptions options)
+    : detour_env_(MakeDetourEnv(env, options)), env_(detour_env_ != nullptr ? *detour_env_ : env), options_(std::move(options)) {}
+
+std::unique_ptr<DetourEnv> Node::MakeDetourEnv(Env& env, const NodeOptions& options) {
+  // A node that is held back to an older wire version sends nothing that such a program would not.
+  if (!options.detours || options.replica.wire_version < replica::kWireVersionElastic) return nullptr;
+  const auto members = [this]() -> const raft::Configuration* {
+    return replicas_ != nullptr && replicas_->HasGroup(kSystemGroup) ? &replicas_->raft(kSystemGroup).configuration() : nullptr;
+  };
+  Detours::Members known{.contains = [members](NodeId node) { return members() != nullptr && members()->IsMember(node); },
+                         .list = [members] { return members() != nullptr ? members()->Members().nodes() : std::vector<NodeId>(); }};
+  return std::make_unique<DetourEnv>(env, options.id, std::move(known));
+}
 
 Node::~Node() {
   if (spill_) spill_->Close();  // What is still there goes at the next start, as after a crash.

@@ -125,7 +125,10 @@ class Node {
   void AddOperatorHandlers();
   Task<void> AgreeOnShards();
   void Fatal(const Status& status);
+  std::unique_ptr<class DetourEnv> MakeDetourEnv(Env& env, const NodeOptions& options);
 
+  // This is null if the node takes no detours. Otherwise `env_` refers to it.
+  const std::unique_ptr<class DetourEnv> detour_env_;
   Env& env_;
   NodeOptions options_;
   bool started_ = false;

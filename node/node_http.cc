@@ -1,6 +1,7 @@
 // The part of Node that wires its HTTP handlers and its monitoring.
 #include <memory>
 
+#include "node/base/detours.h"
 #include "node/cluster/members.h"
 #include "node/http/handlers.h"
 #include "node/http/routes.h"
@@ -41,11 +42,15 @@ void Node::MakeWatchers() {
                            .compaction = compaction_.get()};
   cluster_view_ = std::make_unique<ClusterView>(parts);
   placement_->ForwardNodeReports([this] { return cluster_view_->Report().SerializeAsString(); });
+  const auto detours = [this] {
+    return detour_env_ == nullptr ? 0 : detour_env_->network().Relays().size();
+  };
   monitoring_ = std::make_unique<Monitoring>(
       parts, MonitoringOptions{.cluster_name = options_.cluster_name,
                                .remembers_metrics = options_.remembers_metrics,
                                .alerts = options_.alerts,
-                               .traces = options_.traces});
+                               .traces = options_.traces,
+                               .count_detours = detours});
 }
 
 void Node::MakeRoutes() {

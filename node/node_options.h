@@ -129,6 +129,9 @@ struct NodeOptions {
   // Is called once when the node cannot go on because its disk, log or state has failed. The
   // process must then end, and may be started again.
   absl::AnyInvocable<void(Status)> on_fatal;
+  // Whether messages go round a broken link (node/base/detours.h). Without that the node behaves as
+  // an older program does, which is what tests use this for.
+  bool detours = true;
 };
 
 // Returns the settings that the node has until its settings file or the cluster changes them.

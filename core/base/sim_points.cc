@@ -197,6 +197,9 @@ constexpr std::string_view kSometimesNames[] = {
     // node
     "another-window-reserved",
     "relay-shared-timestamp",
+    "detour-given-up",
+    "detour-taken",
+    "handed-over-without-timestamps",
     "disk-low",
     "evaluation-gave-way",
     "cut-attempt-abandoned",

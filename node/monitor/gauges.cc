@@ -263,6 +263,7 @@ void AddHttp(const GaugeSources& s, List* out) {
   out->Counter("quadraft_fragment_cache_evictions_total", "Entries that left the cache of fragments to make room.", s.fragment_cache.evictions);
   out->Gauge("quadraft_updates_evaluating", "Updates with a WHERE part that are evaluated or wait for it; leader only.", s.updates_evaluating);
   out->Gauge("quadraft_rpc_calls_pending", "Requests to other nodes that wait for their answer.", s.rpc_calls_pending);
+  out->Gauge("quadraft_peer_detours", "Nodes that this one reaches through a third, because the link to them is broken.", s.detours);
   out->Gauge("quadraft_http_connections_open", "Client connections.", s.http.connections_open);
   out->Counter("quadraft_http_connections_total", "Client connections taken.", s.http.connections_accepted);
   out->Counter("quadraft_http_connections_displaced_total", "Idle client connections that were closed for a new one.", s.http.connections_displaced);

@@ -38,6 +38,7 @@ struct GaugeSources {
   uint64_t spilled_bytes = 0;
   size_t updates_evaluating = 0;  // One, and those that wait for it.
   size_t rpc_calls_pending = 0;
+  size_t detours = 0;
   WallTime started;
   size_t backups_running = 0;
   Scrub::Stats scrub;

@@ -119,6 +119,7 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
       .spilled_bytes = parts_.resources.spill->used_bytes(),
       .updates_evaluating = parts_.mutations.evaluating(),
       .rpc_calls_pending = parts_.rpc.pending(),
+      .detours = options_.count_detours ? options_.count_detours() : 0,
       .started = parts_.lifecycle.started_at,
       .backups_running = parts_.backups.running(),
       .scrub = parts_.scrub.stats(),

@@ -3,6 +3,7 @@
 #ifndef QUADRAFT_NODE_MONITOR_MONITORING_H_
 #define QUADRAFT_NODE_MONITOR_MONITORING_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -20,12 +21,14 @@ struct Config;
 
 namespace quadraft::node {
 
-// The fields are those of NodeOptions.
+// All but the last of these fields are those of NodeOptions.
 struct MonitoringOptions {
   std::string cluster_name;
   bool remembers_metrics = false;
   std::shared_ptr<const alerts::Config> alerts;
   TraceOptions traces;
+  // Returns how many peers the node reaches through a relay. It may be null.
+  std::function<size_t()> count_detours;
 };
 
 class Monitoring {

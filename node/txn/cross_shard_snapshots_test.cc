@@ -77,6 +77,8 @@ class CrossShardSnapshotsTest : public testing::Test {
   // The reader leads no shard, so the others go on when it is cut off.
   static void Configure(NodeId node, NodeOptions* options) {
     options->shards = 7;
+    // The tests cut a single link to make some of the reader's shards lag.
+    options->detours = false;
     if (node == kReader) options->replica.raft.priority = 0;
   }
 

@@ -161,6 +161,7 @@ Task<void> Oracle::Ask(std::vector<Waiting> callers) {
     const Duration timeout = std::clamp(left, kRetryDelay, kQuestionTimeout);
     Task<StatusOr<Timestamp>> attempt = relay ? relay_.Ask(*relay, timeout) : AskLeader(timeout);
     const StatusOr<Timestamp> granted = co_await std::move(attempt);
+    NoteAttempt(granted.ok());
     const auto waits_on = [&](const Waiting& caller) {
       return CheckPatience(caller.deadline, granted.status()).ok();
     };
@@ -180,6 +181,40 @@ Task<void> Oracle::Ask(std::vector<Waiting> callers) {
   }
   --questions_;
   AskForWaiting();
+}
+
+void Oracle::NoteAttempt(bool granted) {
+  if (granted) return failing_since_.reset();
+  const MonotonicTime now = env_.clock().Now();
+  if (!failing_since_) failing_since_ = now;
+  if (now - *failing_since_ < kHandOverAfter || QR_MUTANT("leader-without-timestamps-stays") ||
+      QR_MUTANT("broken-link-not-bypassed")) {
+    return;
+  }
+  if (!std::exchange(handing_over_, true)) tasks_.Spawn(HandOverShards());
+}
+
+// A follower shows that it gets timestamps by relaying one. While no node gets any, nothing moves.
+Task<void> Oracle::HandOverShards() {
+  raft::NodeSet able, unable;
+  for (const GroupId group : replicas_.groups()) {
+    if (group == group_ || group == kMetaGroup) continue;
+    std::optional<NodeId> next;
+    while (failing_since_ && (next = replicas_.Successor(group, unable)) && !able.Contains(*next)) {
+      const StatusOr<Timestamp> relayed = co_await relay_.Ask(*next, 2 * kQuestionTimeout);
+      (relayed.ok() ? able : unable).Insert(*next);
+      if (!relayed.ok()) continue;
+      // The oracle may just have got a new leader, which answers this node too.
+      const StatusOr<Timestamp> own = co_await AskLeader(kQuestionTimeout);
+      if (own.ok()) failing_since_.reset();
+    }
+    if (!failing_since_ || !next || !replicas_.TransferLeadership(group, *next).ok()) continue;
+    SIM_SOMETIMES(true, "handed-over-without-timestamps");
+    env_.Log(LogLevel::kWarning,
+             StrCat("this node gets no timestamps, so it hands group ", group, " to node ", *next));
+  }
+  failing_since_.reset();
+  handing_over_ = false;
 }
 
 Task<void> Oracle::AnswerHere(Done done) { done(co_await GrantHere()); }

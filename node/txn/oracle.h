@@ -16,11 +16,15 @@
 //
 // A node sends one request for all of its waiting callers. Callers share an answer only if all of
 // them began before the request was sent. In a large cluster that request goes through a relay
-// (oracle_relay.h). Use this on the event loop only.
+// (oracle_relay.h).
+//
+// A node that gets no timestamp cannot write to the shards that it leads. If that lasts, it hands
+// each of them to a follower that does get timestamps. Use this on the event loop only.
 #ifndef QUADRAFT_NODE_TXN_ORACLE_H_
 #define QUADRAFT_NODE_TXN_ORACLE_H_
 
 #include <functional>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -66,6 +70,9 @@ class Oracle {
   // current leader.
   static constexpr Duration kQuestionTimeout = milliseconds(300);
   static constexpr Duration kRetryDelay = milliseconds(20);
+  // The node tries to hand its shards over whenever its requests have failed for this long. A detour
+  // round a broken link (node/base/detours.h) is found sooner.
+  static constexpr Duration kHandOverAfter = milliseconds(1500);
 
   // `meta` is the state of this node's replica of the meta group. The references must outlive this
   // object, and `tasks` must be destroyed before it.
@@ -125,6 +132,8 @@ class Oracle {
   Task<void> Ask(std::vector<Waiting> callers);
   std::optional<NodeId> ChooseRelay();
   Task<StatusOr<Timestamp>> AskLeader(Duration timeout);
+  void NoteAttempt(bool granted);
+  Task<void> HandOverShards();
   Task<void> AnswerHere(Done done);
   // `confirmed` says that the request itself has confirmed the leadership.
   Task<StatusOr<Timestamp>> GrantHere(bool confirmed = false);
@@ -164,6 +173,9 @@ class Oracle {
   // These may be null.
   std::function<Timestamp()> written_;
   std::function<bool()> has_left_;
+  // When the first request failed since the last timestamp or the last call of HandOverShards.
+  std::optional<MonotonicTime> failing_since_;
+  bool handing_over_ = false;
 };
 
 }  // namespace quadraft::node

@@ -16,6 +16,8 @@ namespace quadraft::node {
 namespace {
 
 constexpr Duration kRefusedProposalPause = milliseconds(2);
+// An update that waits for a timestamp notices within this time that the leadership has gone.
+constexpr Duration kLeadCheckInterval = 2 * Oracle::kQuestionTimeout;
 // Longer write sets are not counted by bucket, because a bulk load is no hot spot.
 constexpr size_t kCountedBytesMax = 16u << 10;
 // An entry with several decisions is applied in one turn of the loop, which these two bound.
@@ -247,7 +249,14 @@ Task<StatusOr<ShardLeader::Written>> ShardLeader::Write(std::shared_ptr<const tx
   const txn::Participant::Ticket ticket = lead->machine.Latch(locks);
   // After a read the leader needs a timestamp too, and the two can share a request.
   AskForGrant(lead);
-  const auto grant = co_await oracle_.AllocateTimestamp(deadline);
+  // A node that gets no timestamp hands the shard over, and the update must then go to the next
+  // leader. So the wait is divided into short ones.
+  StatusOr<Timestamp> grant;
+  MonotonicTime until;
+  do {
+    until = std::min(deadline, env_.clock().Now() + kLeadCheckInterval);
+    grant = co_await oracle_.AllocateTimestamp(until);
+  } while (!grant.ok() && lead == Current() && until < deadline && env_.clock().Now() >= until);
   std::optional<Timestamp> at;
   while (grant.ok() && lead == Current() && env_.clock().Now() < deadline) {
     const uint64_t seen = shard_.changed().count();

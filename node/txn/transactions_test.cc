@@ -71,10 +71,13 @@ class SlowCluster : public ShardedCluster {
   static constexpr size_t kMiB = 1u << 20;
   static constexpr size_t kLiteralBytes = 16u << 10;
 
-  explicit SlowCluster(uint32_t shards)
+  explicit SlowCluster(uint32_t shards, bool detours = true)
       : ShardedCluster(
             /*seed=*/3, shards,
-            [](NodeId, NodeOptions* options) { options->kv = store::KvOptions(); },
+            [detours](NodeId, NodeOptions* options) {
+              options->kv = store::KvOptions();
+              options->detours = detours;
+            },
             {.network = {
                  .base = {.delay = microseconds(300), .link_bytes_per_second = 100'000'000 / 8}}}) {
     EXPECT_TRUE(WaitForAllLeaders());
@@ -200,7 +203,8 @@ class LopsidedUpdateTest : public testing::Test {
     EXPECT_TRUE(cluster.world().RunUntilTrue(free, limit));
   }
 
-  SlowCluster cluster{/*shards=*/3};
+  // With detours, a single cut link would not keep the coordinator from a leader.
+  SlowCluster cluster{/*shards=*/3, /*detours=*/false};
   const NodeId leader = cluster.LeaderOf(0);
   size_t small_shard = 1;
   std::string small_quad;

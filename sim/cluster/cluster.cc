@@ -111,6 +111,7 @@ class Cluster::NodeProgram : public Program {
       options.placement.locality = cluster->LocalityOf(id);
     }
     options.transactions = cluster->options_.transactions;
+    options.detours = cluster->options_.detours == true;
     options.http_address = cluster->address(id);
     options.peer_address = ServerSet::PeerAddress(id);
     const auto own = cluster->configured_.find(id);
@@ -146,6 +147,7 @@ class Cluster::NodeProgram : public Program {
 
 Cluster::Cluster(World* world, ClusterOptions options)
     : world_(world), options_(options), servers_(options_.nodes, options_.spares) {
+  if (!options_.detours) options_.detours = world_->random("sim/detours").OneIn(2);
   for (const NodeId id : servers_.all()) {
     world_->AddProcess(id, StrCat("n", id), [this, id](Env& env) -> std::unique_ptr<Program> {
       if (process(id).broken() && !HarmIsNoticed(process(id).disk())) {

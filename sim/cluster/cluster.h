@@ -16,6 +16,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,6 +77,9 @@ struct ClusterOptions {
   ElasticOptions elastic;
   int spares = kSpareServers;
   LayoutOptions layouts;
+  // Whether the nodes route round broken links. By default half of the seeds do, so that the others
+  // still show Raft and the transactions a partial partition that lasts.
+  std::optional<bool> detours;
 };
 
 class Cluster {

@@ -5,6 +5,7 @@
 #include "core/base/strings.h"
 #include "core/proto/rpc.pb.h"
 #include "core/replica/codec.h"
+#include "node/base/detour_frame.h"
 
 namespace quadraft::sim {
 namespace {
@@ -97,8 +98,18 @@ std::string Shortened(std::string_view text, size_t bytes_max) {
 }
 
 MessageText DescribePayload(NodeId from, NodeId to, Channel channel, std::string_view payload) {
-  MessageText out =
-      channel == Channel::kRpc ? DescribeRpc(payload) : DescribeBatch(from, to, payload);
+  const std::optional<node::DetourFrame> frame = node::DecodeDetourFrame(payload);
+  MessageText out;
+  if (!frame) {
+    out = channel == Channel::kRpc ? DescribeRpc(payload) : DescribeBatch(from, to, payload);
+  } else if (frame->kind == node::DetourFrame::Kind::kPing) {
+    out = {MessageKind::kRpc, "ping"};
+  } else if (frame->kind == node::DetourFrame::Kind::kPong) {
+    out = {MessageKind::kRpcReply, "pong"};
+  } else {
+    out = DescribePayload(frame->origin, frame->target, channel, frame->payload);
+  }
+  if (frame) out.text = StrCat("from ", frame->origin, " for ", frame->target, ": ", out.text);
   out.text = Shortened(out.text);
   return out;
 }

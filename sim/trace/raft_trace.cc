@@ -6,6 +6,7 @@
 
 #include "core/base/hash.h"
 #include "core/replica/codec.h"
+#include "node/base/detour_frame.h"
 
 namespace quadraft::sim {
 namespace {
@@ -173,6 +174,14 @@ void RaftTrace::OnSend(uint64_t message, NodeId from, NodeId to, Channel channel
                        std::string_view payload, MessageFate fate) {
   just_sent_ = 0;
   if (channel == Channel::kRpc) return;
+  // A message that takes a detour is sent with its first hop, and received with its second.
+  bool reaches_receiver = true;
+  if (const std::optional<node::DetourFrame> frame = node::DecodeDetourFrame(payload)) {
+    reaches_receiver = to == frame->target;
+    from = frame->origin;
+    to = frame->target;
+    payload = frame->payload;
+  }
   // Who lost its disk is no replica any more: nobody takes its word, now or when it is said again.
   const uint64_t digest = Fingerprint64(payload, from.value());
   if (current_ == from && raft_of_(from) == nullptr) unheard_.insert(digest);
@@ -186,7 +195,7 @@ void RaftTrace::OnSend(uint64_t message, NodeId from, NodeId to, Channel channel
       }
     }
   }
-  if (fate != MessageFate::kSent) return;
+  if (fate != MessageFate::kSent || !reaches_receiver) return;
   under_way_[message] = {to, std::move(messages)};
   just_sent_ = message;
 }
