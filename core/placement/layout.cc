@@ -59,7 +59,7 @@ void Layout::AddShard(const ShardRow& row, const Observations& observations) {
     ++live;
     if (shard.sender == kNone || id == shard.state.leader) shard.sender = node;
   }
-  shard.has_majority = 2 * live > row.voters.size();
+  shard.has_majority = 2 * live > row.voters.size() || observations.HasLiveLeader(row.id);
   shard.all_live = live == row.voters.size();
   shard.moving = row.cut && !row.cut->cancelled;
   if (!row.move) return;

@@ -72,6 +72,12 @@ struct Observations {
     return found == shards.end() ? ShardState() : found->second;
   }
   bool IsLive(NodeId node) const { return Of(node).liveness == Liveness::kLive; }
+  // A leader steps down soon after it has lost its majority. So a shard that has one is not lost,
+  // even if its other voters are silent: only their reports may be cut off.
+  bool HasLiveLeader(ShardId shard) const {
+    const auto found = shards.find(shard);
+    return found != shards.end() && IsLive(found->second.leader);
+  }
 };
 
 struct Policy {

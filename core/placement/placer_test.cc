@@ -213,6 +213,17 @@ TEST(PlacerTest, ShardWithoutMajorityStopsNoOtherAndDeadTargetsAreCancelled) {
   EXPECT_EQ(plan.cancellations, std::vector{ShardId(3)});
 }
 
+TEST(PlacerTest, ShardWithLiveLeaderIsNotLostAlthoughItsFollowersAreSilent) {
+  Model model(9, 3);
+  const ShardRow& row = model.Row(ShardId(1));
+  for (const NodeId node : {row.voters[1], row.voters[2]})
+    model.seen.nodes[node].liveness = Liveness::kSilent;
+  model.seen.shards[row.id].leader = row.voters[0];
+  EXPECT_EQ(model.Look().shards_without_majority, 0);
+  model.seen.shards[row.id].leader = NodeId();
+  EXPECT_EQ(model.Look().shards_without_majority, 1);
+}
+
 TEST(PlacerTest, LeavesFullDisksAndAvoidsNearlyFullOnes) {
   Model model(3, 2);
   for (auto& [id, shard] : model.seen.shards) shard.bytes = 400 * kMb;

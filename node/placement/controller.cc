@@ -19,6 +19,9 @@
 namespace quadraft::node {
 namespace {
 
+// A command that only looks at an elastic cluster waits this long for the system group's leader.
+constexpr Duration kLeaderlessLookMax = seconds(3);
+
 bool OnlyReads(const proto::PlacementCommand& command) {
   using Command = proto::PlacementCommand;
   const Command::Kind kind = command.kind();
@@ -176,8 +179,13 @@ Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand com
   }
   if (!may_be_elastic && !grows) co_return NotElasticError();
   StatusOr<std::string> answer = Unavailable("the system group has no leader");
+  // A client that only looks should learn of a lost majority before its own timeout.
+  const bool looks = only_reads && !grows && context.shards.elastic();
+  const MonotonicTime impatient_from = looks ? context.Now() + kLeaderlessLookMax : deadline;
   while (context.Now() < deadline) {
     const std::optional<NodeId> leader = context.replicas.leader(kSystemGroup);
+    const bool unanswered = !leader || absl::IsDeadlineExceeded(answer.status());
+    if (unanswered && context.Now() >= impatient_from) break;
     if (leader == context.self) {
       answer = co_await components_->RunAsLeader(command);
     } else if (leader) {
@@ -192,7 +200,9 @@ Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand com
     co_await Sleep(context.env.executor(), PlacementContext::kRetryDelay);
   }
   co_return Unavailable("nothing was done: ", Message(answer.status()),
-                        "; retry, and check that a majority of the nodes runs");
+                        "; retry, and check that a majority of the voters ",
+                        raft::Describe(raft::NodeSet(context.system().configuration().voters())),
+                        " runs. If they are lost for good, see recovery.md in the manual");
 }
 
 Task<StatusOr<std::string>> PlacementController::NodesJson() {

@@ -56,10 +56,18 @@ std::optional<placement::Move> Mover::Current(ShardId shard, uint64_t id, RaftTe
 
 Task<void> Mover::Drive(ShardId shard, uint64_t id, RaftTerm term) {
   Duration pause = kPauseMin;
+  std::string milestone;
+  MonotonicTime reached = context_.Now();
   while (Current(shard, id, term)) {
     const std::string_view stage = driven_[id].stage;
     const StatusOr<bool> advanced = co_await Advance(shard, id, term);
     driven_[id].error = Message(advanced.status());
+    if (const std::optional<placement::Move> move = Current(shard, id, term)) {
+      const std::string before = std::exchange(milestone, Milestone(shard, *move));
+      if (before != milestone) reached = context_.Now();
+      if (advanced.ok() && context_.Now() - reached >= kStalledAfter)
+        driven_[id].error = WhyStalled(shard, *move);
+    }
     if (driven_[id].stage != stage) pause = kPauseMin;
     if (advanced.value_or(false)) continue;
     co_await Sleep(context_.env.executor(), pause);
@@ -67,6 +75,37 @@ Task<void> Mover::Drive(ShardId shard, uint64_t id, RaftTerm term) {
   }
   driven_.erase(id);
   context_.wake_leader.Notify();
+}
+
+std::string Mover::Milestone(ShardId shard, const placement::Move& move) {
+  const placement::ShardRow& row = *FindRow(context_.shards.directory(), shard);
+  std::string text(driven_[move.id].stage);
+  if (const proto::ReplicaReport* const target = reports_.Of(move.to, row.group)) {
+    const auto sent_ppm = static_cast<uint64_t>(1e6 * reports_.ShareSent(row, move.to));
+    StrAppend(&text, " ", target->snapshot_bytes(), " ", target->quads(), " ", sent_ppm);
+  }
+  return text;
+}
+
+std::string Mover::WhyStalled(ShardId shard, const placement::Move& move) const {
+  const std::string stalled =
+      StrCat("nothing has advanced for over ", kStalledAfter / seconds(1), " s");
+  const std::string advice = StrCat("; `quadraft balance cancel ", move.id, "` ends the move");
+  if (move.to == NodeId() || move.cancelled) return stalled;
+  if (reports_.IsOverdue(move.to)) return StrCat(stalled, ": node ", move.to, " is silent", advice);
+  const GroupId group = FindRow(context_.shards.directory(), shard)->group;
+  const proto::ReplicaReport* const target = reports_.Of(move.to, group);
+  if (target == nullptr || target->move() != move.id)
+    return StrCat(stalled, ": node ", move.to, " has not created its replica, so see its log",
+                  advice);
+  const NodeId leader = reports_.Facts().at(group).leader;
+  const proto::ReplicaReport* const leading = reports_.Of(leader, group);
+  if (leading != nullptr && target->term() < leading->term()) {
+    return StrCat(stalled, ": node ", move.to, " has not heard from node ", leader,
+                  ", which leads the shard, so check the network between them", advice);
+  }
+  return StrCat(stalled, ": the sender may be preparing the copy or be busy with others, or node ",
+                move.to, " may be cut off or short of space", advice);
 }
 
 Task<StatusOr<bool>> Mover::Advance(ShardId shard, uint64_t id, RaftTerm term) {

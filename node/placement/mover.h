@@ -20,10 +20,12 @@ class Mover {
   static constexpr size_t kEndedMax = 100;
   // While a move waits, its pauses double from the first of these to the second.
   static constexpr Duration kPauseMin = milliseconds(5), kPauseMax = milliseconds(250);
+  // A move that has not advanced for this long says what it waits for.
+  static constexpr Duration kStalledAfter = seconds(10);
 
   struct Progress {
     std::string_view stage = "starting";
-    // Why the last step failed. It is empty if it succeeded.
+    // Why the last step failed, or why the move has stalled. Otherwise it is empty.
     std::string error;
   };
   struct Ended {
@@ -46,6 +48,9 @@ class Mover {
   // Returns the move while this node leads in `term` and the move is in the shard's row.
   std::optional<placement::Move> Current(ShardId shard, uint64_t id, RaftTerm term) const;
   Task<void> Drive(ShardId shard, uint64_t id, RaftTerm term);
+  // Returns a text that changes whenever the move advances, as far as the reports show that.
+  std::string Milestone(ShardId shard, const placement::Move& move);
+  std::string WhyStalled(ShardId shard, const placement::Move& move) const;
   // Returns true if the next step can follow at once.
   Task<StatusOr<bool>> Advance(ShardId shard, uint64_t id, RaftTerm term);
   Task<Status> Finish(ShardId shard, placement::Move move, proto::GroupMembers members, bool done);

@@ -100,6 +100,29 @@ void AddUnappliedCommits(const PlacementContext& context, GroupId lost, const Bu
   }
 }
 
+// Voters that this node cannot reach may still be a majority together with a survivor, which then
+// has a leader. Only voters are asked, because other replicas never forget a leader that is gone.
+Task<Status> CheckShardHasNoLeader(PlacementContext& context, placement::ShardRow row,
+                                   proto::RecoveryReport plan) {
+  for (const proto::ReplicaRemains& replica : plan.replicas()) {
+    const NodeId node(replica.node());
+    const auto members = raft::DecodeConfiguration(replica.configuration());
+    if (!replica.may_vote() || !members.ok() || !members->IsVoter(node)) continue;
+    std::optional<NodeId> leader = context.replicas.leader(row.group);
+    if (node != context.self)
+      leader = co_await LookUpLeader(context.rpc, node, row.group, PlacementContext::kCallTimeout);
+    if (!leader) continue;
+    co_return FailedPrecondition("shard ", row.id, " has a leader, node ", *leader,
+                                 ", so it needs no recovery; nothing was changed. Nodes ",
+                                 raft::Describe(raft::NodeSet(NodesOf(plan.barred()))),
+                                 " are silent to node ", context.self,
+                                 ", which leads the cluster: check the network between them. If "
+                                 "they were lost only a moment "
+                                 "ago, try again in a few seconds");
+  }
+  co_return OkStatus();
+}
+
 }  // namespace
 
 struct ShardRecovery::Round {
@@ -227,6 +250,7 @@ Task<StatusOr<std::string>> ShardRecovery::Recover(ShardId shard, bool empty, bo
   const RecoveryRequest request{.empty = empty, .repeats = pending.has_value()};
   QR_CO_ASSIGN_OR_RETURN(proto::RecoveryReport report,
                          PlanRecovery(context_.shards.directory(), row, answers, request));
+  if (!pending) QR_CO_RETURN_IF_ERROR(co_await CheckShardHasNoLeader(context_, row, report));
   report.set_unix_s(static_cast<uint64_t>(context_.UnixSeconds()));
   QR_CO_RETURN_IF_ERROR(co_await AddTransactions(row, inquiry, &report));
   if (!context_.LeadsIn(term)) co_return Unavailable("node ", context_.self, " no longer leads");

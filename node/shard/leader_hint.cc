@@ -23,6 +23,21 @@ void AnswerLeaderLookups(RpcEndpoint& rpc, const replica::ReplicaHost& replicas)
              });
 }
 
+Task<std::optional<NodeId>> LookUpLeader(RpcEndpoint& rpc, NodeId node, GroupId group,
+                                         Duration timeout) {
+  std::string request;
+  PutVarint(&request, group.value());
+  auto call = [&](auto done) {
+    rpc.Call(node, RpcMethod::kFindLeader, std::move(request), timeout, std::move(done));
+  };
+  const auto answer = co_await Callback<StatusOr<std::string>>(std::move(call));
+  if (!answer.ok()) co_return std::nullopt;
+  std::string_view bytes = *answer;
+  uint64_t term = 0, leader = 0;
+  if (!GetVarint(&bytes, &term) || !GetVarint(&bytes, &leader)) co_return std::nullopt;
+  co_return NodeId(leader);
+}
+
 void LeaderHint::SetHolders(std::vector<NodeId> holders) {
   std::erase(holders, self_);
   holders_ = std::move(holders);

@@ -25,6 +25,10 @@ namespace quadraft::node {
 
 // Makes this node answer the lookups of other nodes. `replicas` must outlive `rpc`'s use.
 void AnswerLeaderLookups(RpcEndpoint& rpc, const replica::ReplicaHost& replicas);
+// Returns the leader of `group` as `node`, which is another node, knows it. Returns nullopt if that
+// node knows none, or has not answered within `timeout`.
+Task<std::optional<NodeId>> LookUpLeader(RpcEndpoint& rpc, NodeId node, GroupId group,
+                                         Duration timeout);
 
 class LeaderHint {
  public:
