@@ -72,8 +72,12 @@ void Shard::Retire() {
   changed_.Notify();
 }
 
-Task<bool> Shard::ConfirmLeader() {
-  std::function<bool()> needless = [this] { return retired() || !leader_is_hint(); };
+Task<bool> Shard::ConfirmLeader() { return ConfirmLeader(MonotonicTime::max()); }
+
+Task<bool> Shard::ConfirmLeader(MonotonicTime deadline) {
+  std::function<bool()> needless = [this, deadline] {
+    return retired() || !leader_is_hint() || env_.clock().Now() >= deadline;
+  };
   const bool confirmed = co_await hint_.Confirm(std::move(needless));
   co_return !retired() && (confirmed || !leader_is_hint());
 }

@@ -126,6 +126,8 @@ class Shard {
   bool leader_is_hint() const { return !(settled_ && is_local()) && !leads(); }
   // As LeaderHint::Confirm. It also returns true once leader() is no longer a hint.
   Task<bool> ConfirmLeader();
+  // The same, but it gives up soon after `deadline`.
+  Task<bool> ConfirmLeader(MonotonicTime deadline);
 
   // These count the views that this node has taken of the shard, and the entries it has proposed.
   void CountRead() { ++reads_; }

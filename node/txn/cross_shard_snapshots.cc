@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/raft/lease.h"
+#include "node/txn/awaited_shard.h"
 #include "store/index/union_view.h"
 
 namespace quadraft::node {
@@ -74,6 +75,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPatt
   // A local replica may be far behind. In an elastic cluster the others can be read instead.
   const MonotonicTime distrusts_from =
       shards_.elastic() ? env_.clock().Now() + kAttemptTimeout : MonotonicTime::max();
+  Status cause;
   while (true) {
     const MonotonicTime begun = env_.clock().Now();
     QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await oracle_.AllocateTimestamp(deadline));
@@ -98,9 +100,13 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPatt
     }
     // A timestamp that is no longer kept is replaced by a newer one.
     if (!absl::IsUnavailable(failed) && !absl::IsFailedPrecondition(failed)) co_return failed;
+    if (AwaitsLostShard(failed)) co_return failed;
     for (const ShardRef ref : asked.local) QR_CO_RETURN_IF_ERROR(shards_.CheckMajority(ref.id));
     for (const ShardRef ref : asked.remote) QR_CO_RETURN_IF_ERROR(shards_.CheckMajority(ref.id));
-    if (env_.clock().Now() >= deadline) co_return Unavailable(failed.message());
+    // An attempt that the deadline has cut short says less about the cause than the one before.
+    const bool late = env_.clock().Now() >= deadline;
+    if (!late || cause.ok() || until - begun >= kAttemptTimeout / 2) cause = std::move(failed);
+    if (late) co_return Unavailable(cause.message());
     co_await shards_.AwaitReroute(reroutes, kRetryDelay);
   }
 }

@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "node/txn/awaited_shard.h"
 
 namespace quadraft::node {
 namespace {
@@ -327,6 +328,7 @@ Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, Addressee to,
       ++reading->retries[ref.id];
       if (QR_MUTANT("retry-at-new-timestamp")) read.set_timestamp(0);
       last = std::move(answer).status();
+      if (AwaitsLostShard(last)) co_return last;
       too_old += absl::IsFailedPrecondition(last) ? 1 : 0;
       slow += absl::IsDeadlineExceeded(last) || absl::IsResourceExhausted(last) ? 1 : 0;
       // A node that still had the view would have used it.
@@ -342,7 +344,11 @@ Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, Addressee to,
     }
     const Duration patience =
         slow == nodes.size() ? kSlowRetryFactor * kRetryTimeout : kRetryTimeout;
-    if (too_old == nodes.size() || env_.clock().Now() >= begun + patience) break;
+    // A local read is for clients that prefer any answer soon. A node without a quorum has little
+    // hope of a replica that has not answered so far.
+    const bool hopeless =
+        reading->at == Timestamp{} && slow == nodes.size() && !shards_.system().leader();
+    if (too_old == nodes.size() || hopeless || env_.clock().Now() >= begun + patience) break;
     co_await shards_.AwaitReroute(reroutes, kRetryDelay);
   }
   co_return Unavailable("no replica of shard ", ref.id, " could be read (", last.message(), ")");

@@ -5,12 +5,14 @@
 
 #include "core/base/sim_points.h"
 #include "core/txn/replica_read.h"
+#include "node/txn/awaited_shard.h"
 
 namespace quadraft::node {
 namespace {
 
 // The replica may be deleted, or hand its quads to another group, during any wait.
-Task<StatusOr<ShardView>> ViewOnceApplied(Env& env, Shard& shard, LogIndex index,
+Task<StatusOr<ShardView>> ViewOnceApplied(Env& env, const Shards& shards, Shard& shard,
+                                          LogIndex index,
                                           std::shared_ptr<const txn::Footprint> locks, Timestamp at,
                                           MonotonicTime deadline) {
   if (shard.holds_data() && shard.state().applied_index() < index)
@@ -19,14 +21,20 @@ Task<StatusOr<ShardView>> ViewOnceApplied(Env& env, Shard& shard, LogIndex index
   txn::ReplicaRead read(std::move(locks), latest ? std::nullopt : std::optional(at));
   while (shard.holds_data()) {
     const store::GraphState& state = shard.state();
-    if (state.applied_index() >= index && !read.WaitsFor(state.transactions())) {
+    const bool applied = state.applied_index() >= index;
+    const auto awaited = applied ? read.WaitsFor(state.transactions()) : std::nullopt;
+    if (applied && !awaited) {
       shard.CountRead();
       if (latest) co_return ShardView::Latest(state);
       co_return ShardView::At(state, at);
     }
     SIM_SOMETIMES(true, "read-waits-for-transaction");
-    if (latest || env.clock().Now() >= deadline)
-      co_return Unavailable("a transaction over several shards is not decided in time");
+    if (latest || env.clock().Now() >= deadline) {
+      if (awaited)
+        co_return LockedByTransaction(shards, *state.transactions().FindPrepared(*awaited));
+      co_return Unavailable("the replica of shard ", shards.OfBucket(shard.buckets().begin).id,
+                            " has not applied its log in time");
+    }
     co_await shard.changed().After(shard.changed().count(), deadline);
   }
   co_return Unavailable("the shard of group ", shard.group(), " has left this node");
@@ -82,8 +90,9 @@ Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions
                          co_await transactions.read_indexes().Ask(asked, at, deadline));
   for (size_t i = 0; i < asked.size(); ++i) {
     Shard* const shard = replicas[i];
-    QR_CO_ASSIGN_OR_RETURN(views[asked[i].id],
-                           co_await ViewOnceApplied(env, *shard, indexes[i], locks, at, deadline));
+    QR_CO_ASSIGN_OR_RETURN(
+        views[asked[i].id],
+        co_await ViewOnceApplied(env, shards, *shard, indexes[i], locks, at, deadline));
   }
   co_return views;
 }

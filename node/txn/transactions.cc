@@ -161,6 +161,31 @@ Task<txn::TransactionFact> Transactions::Commit(txn::TransactionPlan plan, Monot
   co_return machine->outcome();
 }
 
+Task<Status> Transactions::CheckShardsAnswer(const txn::TransactionPlan& plan,
+                                             MonotonicTime deadline) {
+  if (QR_MUTANT("prepared-beside-lost-shard")) co_return OkStatus();
+  const MonotonicTime until = std::min(deadline, env_.clock().Now() + kRequestTimeout);
+  const Timestamp snapshot = plan.prepares.front()->head.id.snapshot;
+  while (true) {
+    std::vector<ShardRef> doubted;
+    for (const auto* parts : {&plan.prepares, &plan.confirms}) {
+      for (const auto& part : *parts) {
+        const Shards::Part& holder = shards_.OfBucket(part->range.begin);
+        if (!holder.shard->leader() || !shards_.CheckMajority(holder.id).ok())
+          doubted.push_back(holder.ref());
+      }
+    }
+    if (doubted.empty()) co_return OkStatus();
+    const uint64_t reroutes = shards_.reroutes();
+    // Only a leader that a majority confirms names a read index.
+    const auto indexes = co_await read_indexes_.Ask(doubted, snapshot, until);
+    if (indexes.ok()) co_return OkStatus();
+    for (const ShardRef shard : doubted) QR_CO_RETURN_IF_ERROR(shards_.CheckMajority(shard.id));
+    if (env_.clock().Now() >= until) co_return indexes.status();
+    co_await shards_.AwaitReroute(reroutes, kRetryDelay);
+  }
+}
+
 bool Transactions::IsCommitting() const {
   return std::any_of(committing_.begin(), committing_.end(),
                      [](const txn::Coordinator* one) { return one->halfway(); });

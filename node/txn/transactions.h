@@ -84,6 +84,12 @@ class Transactions {
   // have committed already.
   Task<txn::TransactionFact> Commit(txn::TransactionPlan plan, MonotonicTime deadline);
 
+  // Call this before Commit. A transaction whose prepare reaches a shard without a majority can be
+  // neither committed nor aborted, and keeps its locks in the other shards. So each shard of `plan`
+  // that has no known leader, or is reported to have no majority, must answer first. Returns
+  // Unavailable, naming the shard, if one does not. It waits only if there is such a shard.
+  Task<Status> CheckShardsAnswer(const txn::TransactionPlan& plan, MonotonicTime deadline);
+
   // Returns true if this node coordinates a transaction that some shard has prepared and whose
   // outcome is not known.
   bool IsCommitting() const;

@@ -9,6 +9,7 @@
 #include "core/base/sim_points.h"
 #include "node/auth/access.h"
 #include "node/query/dataset_work.h"
+#include "node/txn/awaited_shard.h"
 #include "node/txn/starvation_guard.h"
 
 namespace quadraft::node {
@@ -264,6 +265,8 @@ Task<CrossShardUpdate::Response> CrossShardUpdate::CommitParts(TouchedParts cut,
   const txn::TransactionId id = parts_.transactions.NewId(update_.first_snapshot, snapshot_->at);
   snapshot_->dataset = {};
   txn::TransactionPlan plan = co_await PlanOf(std::move(cut), id, OutcomeOf(request, status));
+  QR_CO_RETURN_IF_ERROR(co_await parts_.transactions.CheckShardsAnswer(plan, update_.deadline));
+  const std::shared_ptr<const txn::Prepare> anchor = plan.prepares[plan.AnchorPosition()];
   const txn::TransactionFact outcome =
       co_await parts_.transactions.Commit(std::move(plan), update_.deadline);
   switch (outcome.status) {
@@ -272,12 +275,14 @@ Task<CrossShardUpdate::Response> CrossShardUpdate::CommitParts(TouchedParts cut,
     case txn::TransactionStatus::kAborted:
     case txn::TransactionStatus::kRefused:
       SIM_SOMETIMES(true, "transaction-aborted");
+      QR_CO_RETURN_IF_ERROR(CheckParticipantMajorities(parts_.shards, anchor->head));
       co_return Aborted(
           "nothing was done: other updates kept changing what this one reads or writes, or a shard "
           "did not answer; retry");
     default:
-      co_return DeadlineExceeded("transaction ", txn::FormatTransactionId(id),
-                                 " was not decided in time; the outcome is unknown");
+      co_return DeadlineExceeded(
+          "transaction ", txn::FormatTransactionId(id), " was not decided in time (",
+          DescribeAwaitedShards(parts_.shards, anchor->head), "); the outcome is unknown");
   }
 }
 

@@ -44,6 +44,11 @@ StatusOr<proto::MutationResponse> Answer(StatusOr<proto::MutationResponse> respo
 
 Task<StatusOr<proto::MutationResponse>> Refuse(Status status) { co_return status; }
 
+Status WithoutLeader(const Shards& shards, ShardId shard) {
+  QR_RETURN_IF_ERROR(shards.CheckMajority(shard));
+  return Unavailable("shard ", shard, " has no leader now");
+}
+
 // Returns the message of a failed attempt without its own verdict and advice, because the error of
 // the whole update has those.
 std::string CauseOf(const Status& attempt) {
@@ -106,7 +111,8 @@ Task<Mutations::Response> Mutations::Run(proto::MutationRequest request, Monoton
     const bool blindly = !response.ok() && !parts_.shards.system().leads() && QR_MUTANT("forward-retried-blindly");
     if (!open && !blindly && !absl::IsUnavailable(response.status())) co_return Answer(std::move(response), unknown);
     unknown |= open && !QR_MUTANT("session-retry-reported-as-failed");
-    last = response.status();
+    // An attempt that the deadline has cut short says less about the cause than the one before.
+    if (last.ok() || open || Now() < update.deadline) last = response.status();
     leader_deadline += Now() - start;
     co_await parts_.shards.AwaitReroute(reroutes, Shard::kLeaderPollInterval);
   }
@@ -200,14 +206,14 @@ Task<Mutations::Response> Mutations::Dispatch(PendingUpdate& update) {
   QR_CO_ASSIGN_OR_RETURN(Shard* const shard, ShardOf(update));
   const std::shared_ptr<const void> pin = shard->Pin();
   if (update.route == UpdateRoute::kOneShard && shard->leader_is_hint()) {
-    const bool confirmed = co_await shard->ConfirmLeader();
-    if (!confirmed && !shard->leads()) co_return Unavailable("shard ", update.shard.id, " has no leader now");
+    const bool confirmed = co_await shard->ConfirmLeader(update.deadline);
+    if (!confirmed && !shard->leads()) co_return WithoutLeader(parts_.shards, update.shard.id);
   }
   const bool coordinates = update.route == UpdateRoute::kCrossShard;
   const std::optional<NodeId> executor = coordinates ? parts_.self : shard->leader();
   const bool here = executor == parts_.self;
   if (!executor || (here && shard->is_witness())) {
-    if (update.route == UpdateRoute::kOneShard) co_return Unavailable("shard ", update.shard.id, " has no leader now");
+    if (update.route == UpdateRoute::kOneShard) co_return WithoutLeader(parts_.shards, update.shard.id);
     co_return Unavailable("no leader is known");
   }
   trace::Tracer* const tracer = update.route == UpdateRoute::kSystemShard ? nullptr : parts_.resources.tracer;
@@ -236,7 +242,8 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
                                    .shard = shard,
                                    .leader = *transactions.LeaderOf(shard.group()),
                                    .evaluation = evaluation_,
-                                   .part_bytes_max = transactions.options().part_bytes_max};
+                                   .part_bytes_max = transactions.options().part_bytes_max,
+                                   .shards = &parts_.shards};
     return std::make_unique<ShardUpdate>(parts, update);
   }
   const CrossShardUpdate::Parts parts{.env = parts_.env,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/sim_points.h"
+#include "node/txn/awaited_shard.h"
 #include "node/txn/starvation_guard.h"
 #include "node/update/update_parts.h"
 
@@ -12,6 +13,8 @@ namespace {
 
 // A worker destroys the decoded quads of a write set that is longer than this.
 constexpr size_t kFreedAsideBytes = 256u << 10;
+// An update that waits for locks looks this often whether their holder can still be decided.
+constexpr Duration kLossCheckInterval = seconds(1);
 
 // An update yields to starving transactions for as long as one reservation can last, but keeps half
 // of its time for itself.
@@ -72,11 +75,23 @@ Task<StatusOr<UpdateAttempt::Verdict>> ShardUpdate::Validate(const StatusOr<Eval
   Signal& changed = parts_.shard.changed();
   for (uint64_t seen = changed.count(); !parts_.leader.IsFree(*locks_, GivesWay());
        seen = changed.count()) {
-    if (parts_.env.clock().Now() >= update_.deadline) co_return TooManyConflicts();
+    QR_CO_RETURN_IF_ERROR(CheckNoLostShardIsAwaited());
+    const MonotonicTime now = parts_.env.clock().Now();
+    if (now >= update_.deadline) co_return TooManyConflicts();
     const MonotonicTime wakes = GivesWay() ? gives_way_until_ : update_.deadline;
-    co_await changed.After(seen, wakes);
+    co_await changed.After(seen, std::min(wakes, now + kLossCheckInterval));
   }
   co_return Verdict::kConflict;
+}
+
+Status ShardUpdate::CheckNoLostShardIsAwaited() const {
+  if (parts_.shards == nullptr || !parts_.shard.holds_data()) return OkStatus();
+  const txn::TransactionTable& table = parts_.shard.state().transactions();
+  const std::optional<txn::TransactionId> holder = table.FindConflict(*locks_);
+  if (!holder) return OkStatus();
+  const std::shared_ptr<const txn::Prepare> prepare = table.FindPrepared(*holder);
+  if (CheckParticipantMajorities(*parts_.shards, prepare->head).ok()) return OkStatus();
+  return LockedByTransaction(*parts_.shards, *prepare);
 }
 
 Task<StatusOr<proto::MutationResponse>> ShardUpdate::Commit(StatusOr<Evaluated> result) {

@@ -28,6 +28,8 @@ class ShardUpdate : public UpdateAttempt {
     ShardLeader& leader;
     UpdateEvaluation& evaluation;
     size_t part_bytes_max = 0;
+    // Errors name the shard without a majority that an update waits for. This may be null.
+    const Shards* shards = nullptr;
   };
   ShardUpdate(Parts parts, PendingUpdate& update);
 
@@ -39,6 +41,9 @@ class ShardUpdate : public UpdateAttempt {
  private:
   // Returns true while the update still yields to transactions that are starving.
   bool GivesWay() const { return parts_.env.clock().Now() < gives_way_until_; }
+  // Returns Unavailable if the update's locks conflict with those of a transaction that waits for a
+  // shard without a majority.
+  Status CheckNoLostShardIsAwaited() const;
 
   const Parts parts_;
   PendingUpdate& update_;

@@ -188,10 +188,12 @@ Task<StatusOr<Evaluated>> UpdateEvaluation::Evaluate(ChangePtr change, DatasetVi
   StatusOr<Evaluated> done = co_await RunOverDataset<Evaluated>(
       env_, resources_.metrics, std::move(dataset), std::move(limits), std::move(evaluate));
   // DeadlineExceeded would say that the outcome is unknown, and nothing was proposed.
+  if (const std::optional<uint64_t> shard = sparql::AwaitedShardOf(done.status()))
+    co_return Unavailable("nothing was done: shard ", *shard, " did not answer in time");
   if (absl::IsDeadlineExceeded(done.status())) {
     co_return Aborted(
-        "nothing was done: the update did not finish reading in time; raise `timeout`, narrow its "
-        "WHERE part, or check that its shards have a majority");
+        "nothing was done: the update did not finish reading in time; raise `timeout`, or narrow "
+        "its WHERE part");
   }
   co_return done;
 }

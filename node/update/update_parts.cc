@@ -105,6 +105,7 @@ TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards,
       out.parts[i].writes = txn::EncodeClear(*evaluated.clear, out.parts[i].writes);
   }
   for (const txn::ReadPattern& pattern : evaluated.effect.reads) {
+    if (sparql::MatchesNoQuad(pattern)) continue;
     for (const size_t position : shards.PositionsOf(pattern))
       out.parts[position].reads.push_back(pattern);
   }
@@ -141,6 +142,8 @@ Task<StatusOr<TouchedParts>> CutOverShards(Evaluated evaluated, ShardMap shards,
   auto shared = std::make_shared<const Evaluated>(std::move(evaluated));
   const StatusOr<QuadCounts> counts = co_await CountChangesOnShards(shared, options);
   // DeadlineExceeded would say that the outcome is unknown, and nothing was proposed.
+  if (const std::optional<uint64_t> shard = sparql::AwaitedShardOf(counts.status()))
+    co_return Unavailable("nothing was done: shard ", *shard, " did not answer in time");
   if (absl::IsDeadlineExceeded(counts.status())) {
     co_return Unavailable("nothing was done: the shards of the update did not answer in time");
   }

@@ -1,8 +1,10 @@
 #include "sparql/gather/shard_link.h"
 
+#include <set>
 #include <utility>
 
 #include "absl/strings/cord.h"
+#include "absl/strings/numbers.h"
 #include "sparql/exec/context.h"
 #include "sparql/gather/id_patterns.h"
 
@@ -10,6 +12,16 @@ namespace quadraft::sparql {
 namespace {
 
 constexpr std::string_view kShardFailurePayload = "quadraft/shard-failure";
+constexpr std::string_view kAwaitedShardPayload = "quadraft/awaited-shard";
+
+// `awaited` has the ids of the remote shards that have not answered yet.
+Status NameAwaitedShard(const Status& interrupted, const std::set<uint64_t>& awaited) {
+  if (!absl::IsDeadlineExceeded(interrupted) || awaited.empty()) return interrupted;
+  const uint64_t id = *awaited.begin();
+  Status status = DeadlineExceeded(interrupted.message(), " while it waited for shard ", id);
+  status.SetPayload(Absl(kAwaitedShardPayload), absl::Cord(StrCat(id)));
+  return status;
+}
 
 }  // namespace
 
@@ -23,6 +35,13 @@ bool IsShardFailure(const Status& status) {
   return status.GetPayload(Absl(kShardFailurePayload)).has_value();
 }
 
+std::optional<uint64_t> AwaitedShardOf(const Status& status) {
+  const auto text = status.GetPayload(Absl(kAwaitedShardPayload));
+  uint64_t id = 0;
+  if (!text || !absl::SimpleAtoi(std::string(*text), &id)) return std::nullopt;
+  return id;
+}
+
 std::vector<size_t> ShardsOfSelection(const ShardSource& shards, const QuadSelection& selection) {
   return shards.ShardsOf(selection.terms[kSubjectAt],
                          shards.partitioner().FamilyIfKnown(selection.terms[kPredicateAt]));
@@ -32,6 +51,8 @@ std::vector<size_t> ShardsOfSelection(const ShardSource& shards, const QuadSelec
 struct ShardLink::Wave {
   std::vector<ShardMessage> pages;
   size_t open = 0;
+  // The ids of the remote shards among the open ones.
+  std::set<uint64_t> awaited;
   uint64_t remote_bytes = 0;
   Status status;
   // This is null unless Ask waits.
@@ -60,9 +81,11 @@ void ShardLink::Send(ShardMessage question, const std::shared_ptr<Wave>& wave) {
   ++wave->open;
   if (view == nullptr) {
     Report({.sent_bytes = question.bytes.size()});
+    wave->awaited.insert(options_.shards->IdOf(shard));
     options_.shards->Ask(
         shard, std::move(question.bytes),
         [arrive, wave, id = options_.shards->IdOf(shard)](StatusOr<std::string> page) {
+          wave->awaited.erase(id);
           if (!page.ok()) page = ShardFailure(id, Message(page.status()));
           if (page.ok()) wave->remote_bytes += page->size();
           arrive(std::move(page));
@@ -89,7 +112,7 @@ Task<StatusOr<std::vector<ShardMessage>>> ShardLink::Ask(std::vector<ShardMessag
     Callback<bool> woken(wait);
     co_await woken;
     options_.executor->Cancel(poll);
-    QR_CO_RETURN_IF_ERROR(CheckInterrupted(options_.limits));
+    QR_CO_RETURN_IF_ERROR(NameAwaitedShard(CheckInterrupted(options_.limits), wave->awaited));
   }
   QR_CO_RETURN_IF_ERROR(wave->status);
   Report({.bytes = wave->remote_bytes});

@@ -67,6 +67,9 @@ inline constexpr int kRestartsMax = 32;
 Status ShardFailure(uint64_t id, std::string_view why);
 // Returns true for such an error. The read may succeed if it begins anew with a new snapshot.
 bool IsShardFailure(const Status& status);
+// If a read has run past its deadline while it waited for a shard of another node, this returns the
+// id of that shard from the read's DeadlineExceeded error.
+std::optional<uint64_t> AwaitedShardOf(const Status& status);
 
 // Returns the shards that may hold quads of the selection, in ascending order.
 std::vector<size_t> ShardsOfSelection(const ShardSource& shards, const QuadSelection& selection);

@@ -138,6 +138,12 @@ bool HasPattern(const std::vector<txn::ReadPattern>& patterns, const txn::ReadPa
   });
 }
 
+bool MatchesNoQuad(const txn::ReadPattern& pattern) {
+  // The second planted bug needs a participant that the update has not read.
+  if (QR_MUTANT("literal-subject-makes-participant") || QR_MUTANT("prepared-beside-lost-shard")) return false;
+  return pattern.subject && !pattern.subject->is_iri() && !pattern.subject->is_blank();
+}
+
 void ReadPatterns::Add(txn::ReadPattern pattern) {
   if (all_) return;
   if (pattern.graph && IsMergedNamedGraphs(*pattern.graph)) pattern.graph.reset();

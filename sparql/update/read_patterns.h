@@ -16,6 +16,10 @@ inline constexpr size_t kReadPatternsMax = 1024;
 // Returns true if `patterns` has one that equals `pattern`.
 bool HasPattern(const std::vector<txn::ReadPattern>& patterns, const txn::ReadPattern& pattern);
 
+// Returns true if the pattern's subject is a literal or a triple term. No update can write such a
+// quad, so the pattern needs no lock and concerns no shard.
+bool MatchesNoQuad(const txn::ReadPattern& pattern);
+
 class ReadPatterns {
  public:
   // Everything below `pattern`, EXISTS and subqueries too, with `dataset` for the default and the

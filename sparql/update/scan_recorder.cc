@@ -33,7 +33,14 @@ std::unique_ptr<store::QuadScan> ScanRecorder::Scan(const store::ScanSpec& spec)
   for (size_t column = 0; column < spec.prefix.size(); ++column)
     ids[static_cast<size_t>(store::PermutationColumns(spec.permutation)[column])] =
         spec.prefix[column];
-  if (scans_.size() <= kReadPatternsMax) scans_.insert(ids);
+  // A join may bind the subject to a literal. Such scans must not count towards the bound either.
+  const auto reads_nothing = [&] {
+    if (ids[0] == store::kNoTerm) return false;
+    StatusOr<rdf::Term> subject = view_->Lookup(ids[0]);
+    return subject.ok() && MatchesNoQuad({.subject = *std::move(subject)});
+  };
+  if (scans_.size() <= kReadPatternsMax && !scans_.contains(ids) && !reads_nothing())
+    scans_.insert(ids);
   return view_->Scan(spec);
 }
 
