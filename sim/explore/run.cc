@@ -6,6 +6,7 @@
 
 #include "core/base/mutant.h"
 #include "sim/explore/cluster_scenario.h"
+#include "sim/explore/links_run.h"
 #include "sim/explore/phases.h"
 #include "sim/explore/recovery_run.h"
 #include "sim/explore/short_tape.h"
@@ -152,6 +153,7 @@ using Script = RunReport (*)(const RunOptions&);
 // Returns null for a scenario with a tape.
 Script ScriptOf(std::string_view scenario) {
   constexpr std::pair<std::string_view, Script> kScripts[] = {
+      {kLinksScenario, RunLinksScenario},
       {kRecoveryScenario, RunRecoveryScenario},
       {kSlipsScenario, RunSlipsScenario},
   };

@@ -81,6 +81,8 @@ inline constexpr std::string_view kAnyScenario = "any";
 inline constexpr std::string_view kCutsScenario = "cuts";
 // A shard loses its majority and is recovered (recovery_run.h). Such a run has no tape.
 inline constexpr std::string_view kRecoveryScenario = "recovery";
+// Links stay broken, or a shard stays lost (links_run.h). Such a run has no tape either.
+inline constexpr std::string_view kLinksScenario = "links";
 // An operator makes ordinary mistakes (slips_run.h). Such a run has no tape either.
 inline constexpr std::string_view kSlipsScenario = "slips";
 // Returns false for a scenario that follows a script of its own, and draws all else from its seed.
