@@ -35,6 +35,12 @@ std::map<NodeId, NodeId> Detours::Relays() const {
   return relays;
 }
 
+Status Detours::CheckPeer(NodeId peer) const {
+  const auto known = peers_.find(peer);
+  const bool relayed = known != peers_.end() && known->second.relay != NodeId{};
+  return direct_.CheckPeer(relayed ? known->second.relay : peer);
+}
+
 void Detours::Send(NodeId to, Channel channel, std::string payload) {
   Peer& peer = peers_[to];
   if (peer.relay != NodeId{} &&
@@ -143,7 +149,8 @@ void Detours::OnTimer(NodeId node, Peer& peer) {
 void Detours::Search(NodeId node, Peer& peer, const std::vector<NodeId>& relays) {
   ++peer.searches;
   peer.searched_at = env_.clock().Now();
-  if (relays.empty()) return;
+  // A node of another cluster refuses the link on purpose, and no relay may get round that.
+  if (relays.empty() || absl::IsFailedPrecondition(direct_.CheckPeer(node))) return;
   peer.awaits_pong = true;
   SendProbe(DetourFrame::Kind::kPing, node, node);
   for (const NodeId relay : relays) SendProbe(DetourFrame::Kind::kPing, node, relay);

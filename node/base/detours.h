@@ -72,7 +72,11 @@ class Detours : public Network {
 
   void Send(NodeId to, Channel channel, std::string payload) override;
   void OnMessage(Channel channel, MessageHandler handler) override;
+  // For a peer that is reached through a relay, this speaks of the link to the relay.
+  Status CheckPeer(NodeId peer) const override;
 
+  // Every other method of Network must be passed on, even one that has a default.
+  void SetClusterId(std::string_view id) override { direct_.SetClusterId(id); }
   void SetAddress(NodeId node, std::string_view address) override {
     direct_.SetAddress(node, address);
   }

@@ -173,6 +173,15 @@ TEST_F(DetoursTest, RelayServesOnlyMembers) {
   EXPECT_TRUE(done_.empty());
 }
 
+TEST_F(DetoursTest, NodeOfAnotherClusterIsNotReachedThroughARelayWithoutAnId) {
+  Start(3);
+  peer(kCaller).env.network().SetClusterId("one");
+  peer(kServer).env.network().SetClusterId("other");
+  EXPECT_FALSE(CallFor(seconds(3)));
+  EXPECT_TRUE(done_.empty());
+  EXPECT_TRUE(absl::IsFailedPrecondition(peer(kCaller).env.network().CheckPeer(kServer)));
+}
+
 TEST_F(DetoursTest, FrameFromAStrangerIsNotDelivered) {
   Start(3);
   int delivered = 0;

@@ -70,8 +70,8 @@ class Oracle {
   // current leader.
   static constexpr Duration kQuestionTimeout = milliseconds(300);
   static constexpr Duration kRetryDelay = milliseconds(20);
-  // The node tries to hand its shards over whenever its requests have failed for this long. A detour
-  // round a broken link (node/base/detours.h) is found sooner.
+  // The node tries to hand its shards over whenever its requests have failed for this long. A
+  // detour round a broken link (node/base/detours.h) is found sooner.
   static constexpr Duration kHandOverAfter = milliseconds(1500);
 
   // `meta` is the state of this node's replica of the meta group. The references must outlive this
