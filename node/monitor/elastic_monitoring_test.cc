@@ -136,7 +136,8 @@ TEST_F(ElasticMonitoringTest, StatusDescribesTheWholeDatasetOrLeavesItOut) {
 }
 
 TEST_F(ElasticMonitoringTest, DocumentedRowsAreThereAndMove) {
-  FoundEmpty(/*replicas=*/3);
+  // With detours, the one link that StallAShard cuts would stall nothing.
+  FoundEmpty(/*replicas=*/3, [](NodeId, NodeOptions* options) { options->detours = false; });
   Post("/restore", StrCat("step=begin&digest=", Hash128().ToHex()).c_str());
   Watch(1);
   ASSERT_EQ(cluster_->Ask(kNodeWithoutShards, "DELETE", "/restore").status, 204);

@@ -171,7 +171,8 @@ TEST_F(HealthTest, WitnessCountsAsAVoter) {
 }
 
 TEST_F(HealthTest, BrokenLinkToTheAskedNodeLosesNoShard) {
-  Found({.nodes = 5, .shards = 1});
+  // With detours, the asked node would hear the voters anyway.
+  Found({.nodes = 5, .shards = 1}, [](NodeId, NodeOptions* options) { options->detours = false; });
   const placement::ShardRow row = cluster_->directory().shards.front();
   NodeId asked{1};
   while (row.HasVoter(asked)) asked = asked.Next();
