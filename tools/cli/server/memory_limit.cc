@@ -34,7 +34,7 @@ uint64_t ProcessMemory() {
 
 void TuneAllocator() {
   // Each arena keeps what it once held, and by itself the library makes eight for each core.
-  mallopt(M_ARENA_MAX, static_cast<int>(std::max(4L, sysconf(_SC_NPROCESSORS_ONLN))));
+  mallopt(M_ARENA_MAX, static_cast<int>(std::max<uint64_t>(4, CoreLimit())));
   // Larger blocks come from the system one by one. By itself the library raises this to 32 MiB as soon as such a block is freed.
   mallopt(M_MMAP_THRESHOLD, 1 << 20);
   mallopt(M_TRIM_THRESHOLD, 8 << 20);
@@ -53,7 +53,8 @@ MemoryShares ShareMemory(uint64_t limit, uint64_t cache_wanted) {
 uint64_t MemoryLimit(const std::string& root) {
   uint64_t limit = static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(sysconf(_SC_PAGE_SIZE));
   for (const std::string& folder : ControlGroupFolders(root, "memory")) {
-    for (const char* file : {"/memory.max", "/memory.limit_in_bytes"}) {
+    // The kernel throttles a group above memory.high, which would delay the node's heartbeats.
+    for (const char* file : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
       uint64_t bytes = 0;
       if (std::ifstream(folder + file) >> bytes) limit = std::min(limit, bytes);  // "max" is no number.
     }
@@ -64,6 +65,8 @@ uint64_t MemoryLimit(const std::string& root) {
 uint64_t DefaultCacheBytes(uint64_t memory_limit) {
   return std::clamp(memory_limit / kDefaultCacheShare, kDefaultCacheBytesMin, kDefaultCacheBytesMax);
 }
+
+uint64_t OffloadThreads(uint64_t cores) { return std::max<uint64_t>(cores, 2) - 1; }
 
 uint64_t DefaultBackgroundWorkers(uint64_t cores) { return std::clamp<uint64_t>(cores / 2, 1, kDefaultBackgroundWorkersMax); }
 

@@ -15,6 +15,9 @@ namespace quadraft::cli {
 // Bytes. `root`: where /proc and /sys are.
 uint64_t MemoryLimit(const std::string& root = "");
 
+// Returns the size of the pool for offloaded work, which leaves one core to the event loop.
+uint64_t OffloadThreads(uint64_t cores);
+
 // These return the sizes that a node uses unless its settings name others.
 uint64_t DefaultCacheBytes(uint64_t memory_limit);
 uint64_t DefaultBackgroundWorkers(uint64_t cores);

@@ -25,6 +25,11 @@ TEST(MemoryLimitTest, TheLeastOfTheMachinesAndItsGroups) {
   EXPECT_EQ(MemoryLimit(root.string()), 1'000'000u) << "of the group around it";
   write("sys/fs/cgroup/a/b/memory.max", "500000\n");
   EXPECT_EQ(MemoryLimit(root.string()), 500'000u);
+  write("sys/fs/cgroup/a/b/memory.high", "max\n");
+  write("sys/fs/cgroup/a/memory.high", "600000\n");
+  EXPECT_EQ(MemoryLimit(root.string()), 500'000u);
+  write("sys/fs/cgroup/a/b/memory.high", "450000\n");
+  EXPECT_EQ(MemoryLimit(root.string()), 450'000u) << "the kernel throttles above memory.high";
   write("proc/self/cgroup", "7:cpu:/\n4:memory:/not/seen/here\n0::/\n");
   write("sys/fs/cgroup/memory/memory.limit_in_bytes", "400000\n");
   EXPECT_EQ(MemoryLimit(root.string()), 400'000u) << "version 1, in a container";
@@ -57,6 +62,9 @@ TEST(MemoryLimitTest, DefaultsGrowWithTheMachineUpToACap) {
   EXPECT_EQ(DefaultCacheBytes(2 * kGiB), 256 * kMiB);
   EXPECT_EQ(DefaultCacheBytes(6 * kGiB), 384 * kMiB);
   EXPECT_EQ(DefaultCacheBytes(24 * kGiB), 512 * kMiB);
+  EXPECT_EQ(OffloadThreads(1), 1u);
+  EXPECT_EQ(OffloadThreads(2), 1u);
+  EXPECT_EQ(OffloadThreads(64), 63u);
   EXPECT_EQ(DefaultBackgroundWorkers(1), 1u);
   EXPECT_EQ(DefaultBackgroundWorkers(8), 4u);
   EXPECT_EQ(DefaultBackgroundWorkers(96), 8u);

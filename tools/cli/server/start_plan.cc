@@ -238,6 +238,7 @@ void SetResources(const StartOptions& options, StartPlan* plan) {
   node.kv.background_workers = options.background_workers > 0
                                    ? options.background_workers
                                    : DefaultBackgroundWorkers(CoreLimit());
+  plan->env.offload_threads = static_cast<int>(OffloadThreads(CoreLimit()));
   const uint64_t query_threads = options.query_threads > 0 ? options.query_threads : CoreLimit();
   if (query_threads > 1) node.query_helpers = std::make_shared<net::HelperPool>(query_threads);
 }
