@@ -22,7 +22,7 @@ namespace quadraft::http {
 
 struct CodingChoice {
   ContentCoding coding = ContentCoding::kIdentity;
-  // This is true if the request has Accept-Encoding, so that the response needs Vary.
+  // This is true if the request has Accept-Encoding.
   bool negotiated = false;
   // This is true if the client refuses `identity`, so that even a short body must have the coding.
   bool required = false;

@@ -210,6 +210,11 @@ class BinaryReader : public Reader {
     for (Term* term : {&quad->subject, &quad->predicate, &quad->object, &quad->graph}) {
       QR_ASSIGN_OR_RETURN(*term, ReadValue(cursor, 0));
     }
+    if (quad->subject.is_triple()) {
+      return InvalidArgument(
+          "found a triple as the subject, but RDF 1.2 allows triple terms only as objects; "
+          "describe a reifier that has the triple as its rdf:reifies");
+    }
     if (!quad->subject.is_iri() && !quad->subject.is_blank()) {
       return InvalidArgument("expected an IRI or a blank node as the subject");
     }

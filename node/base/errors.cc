@@ -13,7 +13,9 @@ http::Response ErrorResponse(const Status& status, std::string_view accept) {
                           .body = std::move(body.text)};
   std::string allowed = sparql::AllowedMethods(status);
   if (!allowed.empty()) response.headers.emplace_back("allow", std::move(allowed));
-  if (response.status == 503 || response.status == 429) response.headers.emplace_back("retry-after", "1");
+  // A read that ran out of time is 503 at RDF4J's paths, and would run out of time again.
+  const bool transient = (response.status == 503 && !absl::IsDeadlineExceeded(status)) || response.status == 429;
+  if (transient) response.headers.emplace_back("retry-after", "1");
   return response;
 }
 

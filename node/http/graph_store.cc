@@ -5,6 +5,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "core/rdf/chars.h"
+#include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
 #include "core/txn/write_set.h"
 #include "node/shard/content_tag.h"
@@ -19,7 +20,7 @@ constexpr size_t kBlankScopeBytesMax = 64;
 constexpr size_t kBytesPerQuad = 64;  // Of a body, about.
 
 // Takes `prefix` off the blank nodes that the document has labelled. Those that its reader has
-// numbered (core/rdf/syntax.h) keep it, so that they are new nodes.
+// numbered (core/rdf/syntax.h) keep it, so that they are new nodes. A label is read as answers show it.
 void RestoreBlankLabels(std::string_view prefix, rdf::Syntax syntax, rdf::Quad* quad) {
   constexpr std::string_view kNumbered = "anon";
   const bool numbers = syntax != rdf::Syntax::kNTriples && syntax != rdf::Syntax::kNQuads;
@@ -27,7 +28,7 @@ void RestoreBlankLabels(std::string_view prefix, rdf::Syntax syntax, rdf::Quad* 
     rdf::RenameBlanks(term, [&](std::string_view label) {
       const std::string_view own = label.substr(prefix.size());
       const bool numbered = numbers && own.size() > kNumbered.size() && own.starts_with(kNumbered) && rdf::IsAsciiDigit(own[kNumbered.size()]);
-      return std::string(numbered ? label : own);
+      return numbered ? std::string(label) : rdf::StoredLabel(own);
     });
   }
 }
@@ -84,8 +85,10 @@ StatusOr<ParsedBody> ParseBody(const sparql::GraphStoreRequest& request, const s
     auto reader = rdf::NewReader(documents[i].syntax, options);
     reader->OnQuad([&](rdf::Quad&& quad) -> Status {
       if (!request.whole_dataset && request.rules.any_syntax) quad.graph = request.graph;
-      QR_RETURN_IF_ERROR(sparql::TranslateGraphName(request.rules.vendor, sparql::GraphUse::kInsert, &quad.graph).status());
       if (request.rules.keep_blank_labels) RestoreBlankLabels(options.blank_prefix, documents[i].syntax, &quad);
+      for (const rdf::Term& context : request.rules.contexts) writes.inserts.push_back({quad.subject, quad.predicate, quad.object, context});
+      if (!request.rules.contexts.empty()) return OkStatus();
+      QR_RETURN_IF_ERROR(sparql::TranslateGraphName(request.rules.vendor, sparql::GraphUse::kInsert, &quad.graph).status());
       if (!request.whole_dataset && quad.graph != request.graph) {
         return InvalidArgument("the body names a graph of its own; leave ?default and ?graph away to write quads");
       }

@@ -13,6 +13,7 @@
 #include "node/shard/session_http.h"
 #include "sparql/own_limit.h"
 #include "sparql/protocol/errors.h"
+#include "sparql/protocol/vendor_errors.h"
 #include "sparql/results/result_writer.h"
 
 namespace quadraft::node {
@@ -30,6 +31,8 @@ uint64_t RequestFingerprint(const sparql::GraphStoreRequest& request, std::strin
       StrCat("store ", static_cast<int>(request.method), " ", static_cast<int>(request.syntax), " ",
              request.whole_dataset, " ", scope, " ", request.graph.value);
   if (request.write_set) head += " write set";
+  for (const rdf::Term& context : request.rules.contexts)
+    StrAppend(&head, " context ", rdf::TermFingerprint(context).ToHex());
   if (!request.conditions.empty()) StrAppend(&head, " if ", FingerprintOf(request.conditions));
   return Fingerprint64(body, Fingerprint64(head));
 }
@@ -138,10 +141,7 @@ std::optional<http::Response> AnswerByTag(const sparql::GraphStoreRequest& reque
         known == sparql::kAnyTag && tag.exists ? etag : StrCat("\"", known, "\"");
     // An uncompressed copy is also current for a client that accepts compression.
     if (held != etag && held != EntityTagOf(tag, format, http::ContentCoding::kIdentity)) continue;
-    http::Response unchanged{.status = 304, .headers = {{"etag", held}}};
-    if (request.options.coding.negotiated)
-      unchanged.headers.emplace_back("vary", "accept-encoding");
-    return unchanged;
+    return http::Response{.status = 304, .headers = {{"etag", held}, {"vary", "accept-encoding"}}};
   }
   return std::nullopt;
 }
@@ -189,6 +189,7 @@ Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http:
     co_return;
   }
   QueryRequest run = parts_.query_handler.NewQuery(format->format, request.options);
+  run.vendor = request.rules.vendor;
   // The tag and the answer are of one moment.
   run.by = std::move(request.by);
   Queries::DatasetUse<TaggedContent> with_tag = [&](DatasetView content) {
@@ -197,7 +198,7 @@ Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http:
   auto read = co_await parts_.queries.ReadAndUse<TaggedContent>(
       run.freshness, run.deadline, run.by, /*opens_all=*/true, std::move(with_tag));
   if (!read.ok()) {
-    RespondError(writer, read.status(), request.accept);
+    RespondError(writer, sparql::AsReadError(run.vendor, read.status()), request.accept);
     co_return;
   }
   run.view = std::move(read->content.view);
@@ -271,7 +272,8 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
     };
     co_await RunOffloaded(parts_.env.executor(), std::move(parse));
     if (!work->parsed.ok()) {
-      RespondError(writer, work->parsed.status(), request.accept);
+      RespondError(writer, sparql::AsMalformedData(request.rules.vendor, work->parsed.status()),
+                   request.accept);
       co_return;
     }
     // No graph came to be (Graph Store Protocol, section 5.5).

@@ -54,14 +54,15 @@ inline constexpr Operation kFusekiPost =
 inline constexpr Operation kRdf4jQuery =
     OnGet("Runs a SPARQL query, by default on the union of all graphs.")
         .With("query @query @rdf4j")
-        .Returns("QueryResult @read");
+        .Returns("QueryResult @rdf4j-read");
 inline constexpr Operation kRdf4jQueryOrUpdate =
     OnPost("Runs a SPARQL query or update on the union of all graphs.")
         .With("@query @update @rdf4j @write")
         .Takes("Sparql")
         .Returns("QueryOrUpdateResult @read @written");
-inline constexpr Operation kReadStatements =
-    OnGet("Returns the statements that match a pattern.").With("@pattern").Returns("Graph @read");
+inline constexpr Operation kReadStatements = OnGet("Returns the statements that match a pattern.")
+                                                 .With("@pattern")
+                                                 .Returns("Graph @rdf4j-read");
 inline constexpr Operation kReplaceStatements =
     OnPut("Replaces the statements of one graph, or of all graphs, with the body.")
         .With("context baseURI preserveNodeId timeout.rdf4j @write")

@@ -9,12 +9,12 @@
 #include "node/base/errors.h"
 #include "node/http/fuseki.h"
 #include "node/http/paths.h"
-#include "node/http/rdf4j.h"
 #include "node/http/responses.h"
 #include "node/shard/content_tag.h"
 #include "sparql/gather/id_patterns.h"
 #include "sparql/gather/shard_counts.h"
 #include "sparql/protocol/errors.h"
+#include "sparql/protocol/vendor_errors.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::node {
@@ -22,6 +22,21 @@ namespace {
 
 // Every version from 12 on is spoken alike here: later ones changed transactions only.
 constexpr std::string_view kRdf4jProtocol = "12";
+
+// Returns what all reads at RDF4J's paths take from their request. The caller adds the text.
+sparql::ProtocolRequest Rdf4jRead(const http::Request& request) {
+  sparql::ProtocolRequest read;
+  read.accept = AcceptOf(request);
+  read.by = request.by;
+  read.dialect.vendor = sparql::Vendor::kRdf4j;
+  read.options.coding = http::NegotiateCoding(request.headers);
+  return read;
+}
+
+void FailRdf4jRead(http::ResponseWriter& writer, const Status& status,
+                   const http::Request& request) {
+  RespondError(writer, sparql::AsReadError(sparql::Vendor::kRdf4j, status), AcceptOf(request));
+}
 
 std::string PrefixesQuery(const StoredPrefixes::Table& prefixes) {
   std::string text = "SELECT ?prefix ?namespace { VALUES (?prefix ?namespace) {";
@@ -105,9 +120,7 @@ void OtherStoresHandler::Rdf4jRepositories(http::Request request, http::Response
   const std::string url = sparql::RequestUrl(request);
   const std::string uri =
       url.empty() ? std::string("UNDEF") : StrCat("<", url, "/", kRepository, ">");
-  sparql::ProtocolRequest query;
-  query.accept = AcceptOf(request);
-  query.by = request.by;
+  sparql::ProtocolRequest query = Rdf4jRead(request);
   query.text = StrCat(
       "SELECT ?uri ?id ?title ?readable ?writable { VALUES (?uri ?id ?title ?readable ?writable) { "
       "(",
@@ -116,12 +129,9 @@ void OtherStoresHandler::Rdf4jRepositories(http::Request request, http::Response
 }
 
 void OtherStoresHandler::Rdf4jList(http::Request request, http::ResponseWriter writer) {
-  sparql::ProtocolRequest query;
-  query.accept = AcceptOf(request);
-  query.by = request.by;
+  sparql::ProtocolRequest query = Rdf4jRead(request);
   if (const Status known = CheckRepository(request.path); !known.ok())
     return RespondError(writer, known, query.accept);
-  query.options.coding = http::NegotiateCoding(request.headers);
   query.text = "SELECT ?contextID { GRAPH ?contextID {} }";
   parts_.query_handler.Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
 }
@@ -168,12 +178,9 @@ Task<void> OtherStoresHandler::ServeNamespaces(std::optional<std::string> prefix
   }
   const auto table = co_await prefixes.Read(deadline);
   if (!table.ok()) {
-    RespondError(writer, table.status(), AcceptOf(request));
+    FailRdf4jRead(writer, table.status(), request);
   } else if (!prefix) {
-    sparql::ProtocolRequest query;
-    query.accept = AcceptOf(request);
-    query.by = request.by;
-    query.options.coding = http::NegotiateCoding(request.headers);
+    sparql::ProtocolRequest query = Rdf4jRead(request);
     query.text = PrefixesQuery(*table);
     parts_.query_handler.Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
   } else if (const auto found = table->find(name); found != table->end()) {
@@ -191,7 +198,7 @@ void OtherStoresHandler::Rdf4jRepository(http::Request request, http::ResponseWr
     return RespondError(writer, known, accept);
   sparql::Dialect dialect{
       .vendor = sparql::Vendor::kRdf4j, .union_default_graph = true, .bindings = {}};
-  auto translated = SparqlFromRdf4j(std::move(request), &dialect.bindings);
+  auto translated = SparqlFromRdf4j(std::move(request), &dialect.bindings, &dialect.window);
   if (!translated.ok()) return RespondError(writer, translated.status(), accept);
   parts_.sparql_handler.SparqlAs(*std::move(translated), std::move(dialect), std::move(writer));
 }
@@ -211,32 +218,52 @@ void OtherStoresHandler::Rdf4jStatements(http::Request request, http::ResponseWr
     if (!write.ok()) return RespondError(writer, write.status(), accept);
     return parts_.store_handler.StoreAs(std::move(write->request), write->rules, std::move(writer));
   }
-  const auto pattern = DecodeStatementPattern(request.query);
+  auto pattern = DecodeStatementPattern(request.query);
   if (!pattern.ok()) return RespondError(writer, pattern.status(), accept);
-  if (request.method == "DELETE") {
-    request.method = "POST";
-    request.path = "/sparql";
-    request.query = StrCat("timeout=", pattern->timeout_ms.value_or(0));
-    std::erase_if(request.headers,
-                  [](const auto& header) { return header.first == "content-type"; });
-    request.headers.emplace_back("content-type", "application/sparql-update");
-    request.body = DeleteText(*pattern);
-    return parts_.sparql_handler.Sparql(std::move(request), std::move(writer));
-  }
-  const auto format = sparql::NegotiateFormat(sparql::QueryForm::kConstruct, accept);
-  const sparql::ResultFormat form = format.value_or(sparql::Agreed()).format;
-  const bool quads = form == sparql::ResultFormat::kNQuads || form == sparql::ResultFormat::kTriG ||
-                     form == sparql::ResultFormat::kJsonLd;
-  auto query = StatementsQuery(*pattern, quads);
-  if (!query.ok()) return RespondError(writer, query.status(), accept);
-  sparql::ProtocolRequest read;
-  read.accept = accept;
-  read.by = request.by;
-  read.options.timeout_ms = pattern->timeout_ms;
-  read.options.coding = http::NegotiateCoding(request.headers);
+  if (request.method == "DELETE")
+    return DeleteStatements(*pattern, std::move(request), std::move(writer));
+  parts_.tasks.Spawn(ExportStatements(*std::move(pattern), std::move(request), std::move(writer)));
+}
+
+void OtherStoresHandler::DeleteStatements(const StatementPattern& pattern, http::Request request,
+                                          http::ResponseWriter writer) {
+  request.method = "POST";
+  request.path = "/sparql";
+  request.query = StrCat("timeout=", pattern.timeout_ms.value_or(0));
+  std::erase_if(request.headers, [](const auto& header) { return header.first == "content-type"; });
+  request.headers.emplace_back("content-type", "application/sparql-update");
+  sparql::Dialect dialect;
+  request.body = DeleteText(pattern, &dialect.bindings);
+  parts_.sparql_handler.SparqlAs(std::move(request), std::move(dialect), std::move(writer));
+}
+
+Task<void> OtherStoresHandler::ExportStatements(StatementPattern pattern, http::Request request,
+                                                http::ResponseWriter writer) {
+  using sparql::ResultFormat;
+  sparql::ProtocolRequest read = Rdf4jRead(request);
+  read.options.timeout_ms = pattern.timeout_ms;
   read.text = StrCat("GET ", request.path, "?", request.query);
+  const auto agreed = sparql::NegotiateFormat(sparql::QueryForm::kConstruct, read.accept);
+  const ResultFormat format = agreed.value_or(sparql::Agreed()).format;
+  const bool quads = format == ResultFormat::kNQuads || format == ResultFormat::kTriG ||
+                     format == ResultFormat::kJsonLd;
+  auto query = StatementsQuery(pattern, quads);
+  if (!query.ok()) co_return FailRdf4jRead(writer, query.status(), request);
+  std::string preamble;
+  if (format == ResultFormat::kTurtle || format == ResultFormat::kTriG) {
+    const Clock& clock = parts_.env.clock();
+    const MonotonicTime start = clock.Now();
+    const auto prefixes =
+        co_await parts_.prefixes.Read(DeadlineOf(clock, read.options, parts_.leader_timeout));
+    if (!prefixes.ok()) co_return FailRdf4jRead(writer, prefixes.status(), request);
+    preamble = PrefixDeclarations(*prefixes);
+    if (read.options.timeout_ms) {
+      const int64_t spent_ms = (clock.Now() - start) / milliseconds(1);
+      read.options.timeout_ms = std::max<int64_t>(*read.options.timeout_ms - spent_ms, 1);
+    }
+  }
   parts_.query_handler.Answer(*std::move(query), std::move(read), request.method == "HEAD",
-                              std::move(writer));
+                              std::move(writer), std::move(preamble));
 }
 
 void OtherStoresHandler::Rdf4jGraphs(http::Request request, http::ResponseWriter writer) {
@@ -269,7 +296,7 @@ Task<void> OtherStoresHandler::CountQuads(std::vector<rdf::Term> graphs, Monoton
   if (count.ok()) {
     SendResponse(writer, TextResponse(200, StrCat(*count)));
   } else {
-    RespondError(writer, count.status(), AcceptOf(request));
+    FailRdf4jRead(writer, count.status(), request);
   }
 }
 

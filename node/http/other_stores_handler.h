@@ -12,6 +12,7 @@
 #include "net/http/server.h"
 #include "node/http/graph_store_handler.h"
 #include "node/http/prefixes.h"
+#include "node/http/rdf4j.h"
 #include "node/http/sparql_handler.h"
 
 namespace quadraft::node {
@@ -46,6 +47,10 @@ class OtherStoresHandler {
  private:
   Task<void> ServeNamespaces(std::optional<std::string> prefix, http::Request request,
                              http::ResponseWriter writer);
+  void DeleteStatements(const StatementPattern& pattern, http::Request request,
+                        http::ResponseWriter writer);
+  Task<void> ExportStatements(StatementPattern pattern, http::Request request,
+                              http::ResponseWriter writer);
   Task<void> CountQuads(std::vector<rdf::Term> graphs, MonotonicTime deadline,
                         http::Request request, http::ResponseWriter writer);
 

@@ -9,6 +9,7 @@
 #include "node/http/responses.h"
 #include "sparql/federation/federation.h"
 #include "sparql/parser/parser.h"
+#include "sparql/protocol/vendor_errors.h"
 #include "sparql/results/result_writer.h"
 
 namespace quadraft::node {
@@ -33,16 +34,17 @@ void QueryHandler::Query(sparql::ProtocolRequest request, std::string base, bool
   options.base = std::move(base);
   options.dataset = std::move(request.dataset);
   auto query = sparql::ParseQuery(request.text, options);
-  if (!query.ok()) return RespondError(writer, query.status(), request.accept);
   request.dialect.union_default_graph =
       request.options.union_default_graph.value_or(parts_.settings.Now().union_default_graph);
-  if (const Status applied = sparql::ApplyDialect(request.dialect, &*query); !applied.ok())
-    return RespondError(writer, applied, request.accept);
+  const Status read = query.ok() ? sparql::ApplyDialect(request.dialect, &*query) : query.status();
+  if (!read.ok())
+    return RespondError(writer, sparql::AsMalformedQuery(request.dialect.vendor, read),
+                        request.accept);
   Answer(*std::move(query), std::move(request), head_only, std::move(writer));
 }
 
 void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only,
-                          http::ResponseWriter writer) {
+                          http::ResponseWriter writer, std::string preamble) {
   if (parts_.audited) writer.notes().graphs = GraphsIn(query);
   const auto format = sparql::NegotiateFormat(query.form, request.accept);
   if (!format.ok()) return RespondError(writer, format.status(), request.accept);
@@ -54,6 +56,8 @@ void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, 
   }
   QueryRequest run = NewQuery(format->format, request.options);
   run.head_only = head_only;
+  run.vendor = request.dialect.vendor;
+  run.preamble = std::move(preamble);
   run.by = std::move(request.by);
   run.accept = std::move(request.accept);
   run.text = std::move(request.text);

@@ -33,9 +33,9 @@ class QueryHandler {
   // Parses the request's text, in which relative IRIs are resolved against `base`, and answers it.
   void Query(sparql::ProtocolRequest request, std::string base, bool head_only,
              http::ResponseWriter writer);
-  // Answers a query that is parsed already.
+  // Answers a query that is parsed already. The answer begins with `preamble`.
   void Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only,
-              http::ResponseWriter writer);
+              http::ResponseWriter writer, std::string preamble = {});
   // Returns a request with the deadline and the freshness that `options` or the node's settings
   // give.
   QueryRequest NewQuery(sparql::ResultFormat format, const sparql::RequestOptions& options) const;

@@ -4,9 +4,12 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/check.h"
+#include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
 #include "net/http/percent.h"
 #include "sparql/parser/parser.h"
+#include "sparql/protocol/errors.h"
 #include "sparql/protocol/form.h"
 #include "sparql/protocol/negotiate.h"
 
@@ -22,7 +25,7 @@ constexpr std::pair<std::string_view, std::string_view> kOldTypes[] = {
 };
 constexpr std::string_view kFormType = "application/x-www-form-urlencoded";
 
-// "<http://e/a>", "\"x\"@en": a term as N-Triples has it.
+// Parses a term in the syntax of N-Triples. A blank node's label is read as answers show it.
 StatusOr<rdf::Term> ParseTerm(std::string_view name, std::string_view text) {
   std::vector<rdf::Quad> quads;
   const auto reader = rdf::NewReader(rdf::Syntax::kNTriples, {});
@@ -34,26 +37,19 @@ StatusOr<rdf::Term> ParseTerm(std::string_view name, std::string_view text) {
   if (status.ok()) status = reader->Finish();
   if (!status.ok() || quads.size() != 1) {
     return InvalidArgument("the parameter ", name, " is '", text,
-                           "', expected a term as in N-Triples: <IRI> or \"text\"");
+                           "', expected a term as in N-Triples: <IRI>, _:label or \"text\"");
   }
-  bool has_blank = false;  // It may be inside a triple term.
-  rdf::RenameBlanks(&quads[0].object, [&has_blank](std::string_view label) {
-    has_blank = true;
-    return std::string(label);
-  });
-  if (has_blank) {
-    return Unimplemented(
-        "the parameter ", name,
-        " is a blank node, which has no name outside of the answer that it came in");
-  }
+  rdf::RenameBlanks(&quads[0].object,
+                    [](std::string_view label) { return rdf::StoredLabel(label); });
   return std::move(quads[0].object);
 }
 
 StatusOr<rdf::Term> ParseContext(std::string_view text) {
   if (text == "null") return rdf::Term::DefaultGraph();
   QR_ASSIGN_OR_RETURN(rdf::Term graph, ParseTerm("context", text));
-  if (!graph.is_iri())
-    return InvalidArgument("the parameter context is '", text, "', expected <IRI> or null");
+  if (!graph.is_iri() && !graph.is_blank())
+    return InvalidArgument("the parameter context is '", text,
+                           "', expected <IRI>, _:label or null");
   QR_RETURN_IF_ERROR(
       sparql::TranslateGraphName(sparql::Vendor::kRdf4j, sparql::GraphUse::kRead, &graph).status());
   return graph;
@@ -92,9 +88,35 @@ void AddField(std::string_view name, std::string_view value, std::string* encode
             http::PercentEncode(value));
 }
 
-// Fields of a URL or a form, in our own words. *base: of the text's relative IRIs.
+// Reads the parameter `distinct`, `offset` or `limit`. As in RDF4J, a number that is not positive
+// asks for nothing.
+Status AddToWindow(std::string_view name, std::string_view text, sparql::ResultWindow* window) {
+  if (name == "distinct") {
+    window->distinct = text == "true" || text == "1";
+    if (window->distinct) return OkStatus();
+    return InvalidArgument("the parameter distinct is '", text, "', expected true or false");
+  }
+  int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size())
+    return InvalidArgument("the parameter ", name, " is '", text, "', expected a whole number");
+  if (number <= 0) return OkStatus();
+  const uint64_t known = name == "limit" ? window->limit.value_or(0) : window->offset;
+  const auto rows = static_cast<uint64_t>(number);
+  if (known != 0 && known != rows)
+    return InvalidArgument("the parameter ", name, " has two different values, expected one");
+  if (name == "limit") {
+    window->limit = rows;
+  } else {
+    window->offset = rows;
+  }
+  return OkStatus();
+}
+
+// Translates the fields of a URL or a form, and sets *base to the base of the text's relative IRIs.
 StatusOr<sparql::FormFields> TranslateFields(std::string_view encoded, std::string* base,
-                                             sparql::Bindings* bindings) {
+                                             sparql::Bindings* bindings,
+                                             sparql::ResultWindow* window) {
   QR_ASSIGN_OR_RETURN(sparql::FormFields fields, sparql::DecodeForm(encoded));
   sparql::FormFields out;
   for (auto& [name, value] : fields) {
@@ -114,6 +136,10 @@ StatusOr<sparql::FormFields> TranslateFields(std::string_view encoded, std::stri
       value = sparql::kRdf4jNil;
     const bool changes = name == "distinct" || name == "limit" || name == "offset";
     if (changes && !IsSaid(value)) continue;
+    if (changes && window != nullptr) {
+      QR_RETURN_IF_ERROR(AddToWindow(name, value, window));
+      continue;
+    }
     if (changes || name == "queryLn" || name == "insert-graph-uri" || name == "remove-graph-uri" ||
         name.starts_with('$')) {
       return Unimplemented("the parameter ", name, "=", value,
@@ -139,32 +165,93 @@ std::string Encode(const sparql::FormFields& fields, std::string_view prologue) 
   return encoded;
 }
 
-// A variable, or the term in its place.
-std::string Slot(const std::optional<rdf::Term>& term, std::string_view variable) {
-  if (!term) return std::string(variable);
+// Checks a write to contexts that the Graph Store Protocol cannot name.
+Status CheckCopies(const http::Request& request, const std::vector<rdf::Term>& contexts) {
+  if (request.method == "PUT") {
+    return Unimplemented(
+        "nothing was done: PUT replaces one context that is an IRI or null; use DELETE and POST "
+        "for several contexts or a blank node");
+  }
+  for (rdf::Term context : contexts) {
+    QR_RETURN_IF_ERROR(
+        sparql::TranslateGraphName(sparql::Vendor::kRdf4j, sparql::GraphUse::kInsert, &context)
+            .status());
+  }
+  if (contexts.size() == 1 || request.body.size() <= kCopiedBodyBytesMax / contexts.size())
+    return OkStatus();
+  return sparql::WithHttpStatus(
+      ResourceExhausted("the body has more than ", kCopiedBodyBytesMax >> 20,
+                        " MiB when it is counted once for each of its ", contexts.size(),
+                        " contexts"),
+      413);
+}
+
+// Returns the term as SPARQL text. A term with a blank node becomes a variable of `blank_nodes`.
+std::string TermText(const rdf::Term& term, sparql::Bindings* blank_nodes) {
+  if (sparql::HoldsBlankNode(term)) {
+    QR_CHECK(blank_nodes != nullptr) << "a pattern with a blank node needs bindings";
+    const std::string name = StrCat("node", blank_nodes->size());
+    blank_nodes->emplace(name, term);
+    return StrCat("?", name);
+  }
   std::string text;
-  rdf::AppendNTerm(&text, *term);
+  rdf::AppendNTerm(&text, term);
   return text;
 }
 
-std::string Triple(const StatementPattern& pattern) {
-  return StrCat(Slot(pattern.subject, "?s"), " ", Slot(pattern.predicate, "?p"), " ",
-                Slot(pattern.object, "?o"));
+// Returns the clause that gives `variable` the value for which TermText has returned `text`.
+std::string Assignment(std::string_view variable, std::string_view text) {
+  if (text.starts_with('?')) return StrCat("BIND(", text, " AS ", variable, ") ");
+  return StrCat("VALUES ", variable, " { ", text, " } ");
 }
 
-// The pattern in `graph` ("" or "GRAPH ?g"), with its variables named by `names` and bound also
-// where a term is given.
-std::string Branch(const StatementPattern& pattern, std::string_view graph,
-                   std::string_view names) {
-  std::string values, triple;
+// A triple pattern, and the clauses that bind its variables where it has terms in their places.
+struct TripleText {
+  std::string triple;
+  std::string assignments;
+};
+
+// `names` has the one-letter names of the three variables.
+TripleText TripleTextOf(const StatementPattern& pattern, std::string_view names,
+                        sparql::Bindings* blank_nodes) {
+  TripleText text;
   const std::optional<rdf::Term>* parts[] = {&pattern.subject, &pattern.predicate, &pattern.object};
   for (size_t i = 0; i < 3; ++i) {
-    const std::string variable = StrCat("?", names.substr(i, 1)), slot = Slot(*parts[i], variable);
-    if (*parts[i]) StrAppend(&values, "VALUES ", variable, " { ", slot, " } ");
-    StrAppend(&triple, slot, " ");
+    const std::string variable = StrCat("?", names.substr(i, 1));
+    const std::string slot = *parts[i] ? TermText(**parts[i], blank_nodes) : variable;
+    if (*parts[i]) text.assignments += Assignment(variable, slot);
+    StrAppend(&text.triple, i == 0 ? "" : " ", slot);
   }
-  return StrCat("{ ", values, graph, graph.empty() ? "" : " { ", triple, graph.empty() ? "" : "} ",
-                "}");
+  return text;
+}
+
+// Returns the alternatives of a UNION that binds ?s, ?p and ?o to the matches in the default graph,
+// and ?a, ?b, ?c and ?g to those in named graphs.
+std::vector<std::string> StatementBranches(const StatementPattern& pattern,
+                                           sparql::Bindings* blank_nodes) {
+  std::vector<std::string> branches;
+  const auto is_default = [](const rdf::Term& context) { return context.is_default_graph(); };
+  if (pattern.contexts.empty() || std::ranges::any_of(pattern.contexts, is_default)) {
+    const TripleText unnamed = TripleTextOf(pattern, "spo", blank_nodes);
+    branches.push_back(StrCat("{ ", unnamed.assignments, unnamed.triple, " }"));
+  }
+  const TripleText named = TripleTextOf(pattern, "abc", blank_nodes);
+  const auto in = [&named](std::string_view graph) {
+    return StrCat("{ ", named.assignments, "GRAPH ", graph, " { ", named.triple, " } }");
+  };
+  std::string iris;
+  for (const rdf::Term& context : pattern.contexts) {
+    if (is_default(context)) continue;
+    const std::string graph = TermText(context, blank_nodes);
+    if (context.is_iri()) {
+      StrAppend(&iris, iris.empty() ? "" : " ", graph);
+    } else {
+      branches.push_back(StrCat("{ ", in(graph), " ", Assignment("?g", graph), "}"));
+    }
+  }
+  if (pattern.contexts.empty()) branches.push_back(in("?g"));
+  if (!iris.empty()) branches.push_back(StrCat("{ ", Assignment("?g", iris), in("?g"), " }"));
+  return branches;
 }
 
 }  // namespace
@@ -192,14 +279,16 @@ void UseRegisteredTypes(http::Headers* headers) {
   }
 }
 
-StatusOr<http::Request> SparqlFromRdf4j(http::Request request, sparql::Bindings* bindings) {
+StatusOr<http::Request> SparqlFromRdf4j(http::Request request, sparql::Bindings* bindings,
+                                        sparql::ResultWindow* window) {
   const std::string type = sparql::MediaTypeOf(http::Find(request.headers, "content-type"));
   const bool form = request.method == "POST" && type == kFormType;
   std::string base;
-  QR_ASSIGN_OR_RETURN(sparql::FormFields url, TranslateFields(request.query, &base, bindings));
+  QR_ASSIGN_OR_RETURN(sparql::FormFields url,
+                      TranslateFields(request.query, &base, bindings, window));
   sparql::FormFields body;
   if (form) {
-    QR_ASSIGN_OR_RETURN(body, TranslateFields(request.body, &base, bindings));
+    QR_ASSIGN_OR_RETURN(body, TranslateFields(request.body, &base, bindings, window));
   }
   std::erase_if(url, [&](const auto& field) {
     const bool direct = !form && field.first == "query" && field.second == request.body;
@@ -225,7 +314,7 @@ StatusOr<Rdf4jWrite> WriteFromRdf4j(http::Request request) {
   Rdf4jWrite write{.request = {},
                    .rules = {.any_syntax = true, .base = {}, .vendor = sparql::Vendor::kRdf4j}};
   std::string query;
-  bool named = false;
+  std::vector<rdf::Term> contexts;
   for (const auto& [name, value] : fields) {
     if (name == "preserveNodeId") {
       write.rules.keep_blank_labels = IsSaid(value);
@@ -234,18 +323,21 @@ StatusOr<Rdf4jWrite> WriteFromRdf4j(http::Request request) {
     } else if (name == "timeout") {
       AddField(name, Milliseconds(value), &query);
     } else if (name == "context") {
-      QR_ASSIGN_OR_RETURN(const rdf::Term graph, ParseContext(value));
-      if (named)
-        return Unimplemented("nothing was done: a body goes to one context; send it once for each");
-      named = true;
-      AddField(graph.is_iri() ? "graph" : "default", graph.value, &query);
+      QR_ASSIGN_OR_RETURN(contexts.emplace_back(), ParseContext(value));
     } else {
       return InvalidArgument("nothing was done: ", request.method,
                              " of statements has no parameter '", name,
                              "'; it takes context, baseURI and timeout");
     }
   }
-  if (!named && request.method == "PUT") AddField("all", "", &query);
+  if (contexts.size() == 1 && !contexts[0].is_blank()) {
+    AddField(contexts[0].is_iri() ? "graph" : "default", contexts[0].value, &query);
+  } else if (!contexts.empty()) {
+    QR_RETURN_IF_ERROR(CheckCopies(request, contexts));
+    write.rules.contexts = std::move(contexts);
+  } else if (request.method == "PUT") {
+    AddField("all", "", &query);
+  }
   request.path = sparql::kGraphStorePath;
   request.query = std::move(query);
   write.request = std::move(request);
@@ -275,18 +367,18 @@ StatusOr<StatementPattern> DecodeStatementPattern(std::string_view query) {
   return pattern;
 }
 
-std::string DeleteText(const StatementPattern& pattern) {
+std::string DeleteText(const StatementPattern& pattern, sparql::Bindings* blank_nodes) {
   const bool whole = !pattern.subject && !pattern.predicate && !pattern.object;
   if (whole && pattern.contexts.empty()) return "CLEAR SILENT ALL";
-  const std::string triple = Triple(pattern);
+  const std::string triple = TripleTextOf(pattern, "spo", blank_nodes).triple;
   if (pattern.contexts.empty())
     return StrCat("DELETE WHERE { ", triple, " } ; DELETE WHERE { GRAPH ?g { ", triple, " } }");
   std::string text;
   for (const rdf::Term& context : pattern.contexts) {
-    const std::string graph = StrCat("GRAPH ", Slot(context, ""));
     const bool unnamed = context.is_default_graph();
+    const std::string graph = unnamed ? "" : StrCat("GRAPH ", TermText(context, blank_nodes));
     StrAppend(&text, text.empty() ? "" : " ; ");
-    if (whole) {
+    if (whole && !context.is_blank()) {
       StrAppend(&text, "CLEAR SILENT ", unnamed ? "DEFAULT" : graph);
     } else {
       StrAppend(&text, "DELETE WHERE { ", unnamed ? triple : StrCat(graph, " { ", triple, " }"),
@@ -299,29 +391,30 @@ std::string DeleteText(const StatementPattern& pattern) {
 StatusOr<sparql::Query> StatementsQuery(const StatementPattern& pattern, bool quads) {
   // As in GraphQuery: each template fits the solutions of one branch, since the other's variables
   // are unbound there.
-  std::string named, where;
-  const auto is_default = [](const rdf::Term& context) { return context.is_default_graph(); };
-  if (pattern.contexts.empty() ||
-      std::any_of(pattern.contexts.begin(), pattern.contexts.end(), is_default)) {
-    where = Branch(pattern, "", "spo");
-  }
-  for (const rdf::Term& context : pattern.contexts) {
-    if (!is_default(context)) StrAppend(&named, Slot(context, ""), " ");
-  }
-  if (pattern.contexts.empty() || !named.empty()) {
-    StrAppend(&where, where.empty() ? "" : " UNION ",
-              named.empty() ? "" : StrCat("{ VALUES ?g { ", named, "} "),
-              Branch(pattern, "GRAPH ?g", "abc"), named.empty() ? "" : " }");
-  }
+  sparql::Bindings blank_nodes;
+  std::string where;
+  for (const std::string& branch : StatementBranches(pattern, &blank_nodes))
+    StrAppend(&where, where.empty() ? "" : " UNION ", branch);
   QR_ASSIGN_OR_RETURN(
       sparql::Query query,
       sparql::ParseQuery(StrCat("CONSTRUCT { ?s ?p ?o . ?a ?b ?c } WHERE { ", where, " }"), {}));
+  QR_RETURN_IF_ERROR(sparql::BindVariables(blank_nodes, &query));
   const auto graph = std::find(query.variables.begin(), query.variables.end(), "g");
   if (quads && graph != query.variables.end()) {
     query.construct.at(1).graph =
         sparql::Var{static_cast<uint32_t>(graph - query.variables.begin())};
   }
   return query;
+}
+
+std::string PrefixDeclarations(const std::map<std::string, std::string>& prefixes) {
+  std::string text;
+  for (const auto& [prefix, iri] : prefixes) {
+    StrAppend(&text, "@prefix ", prefix, ": ");
+    rdf::AppendNTerm(&text, rdf::Term::Iri(iri));
+    text += " .\n";
+  }
+  return text;
 }
 
 }  // namespace quadraft::node

@@ -9,6 +9,8 @@
 #ifndef QUADRAFT_NODE_HTTP_RDF4J_H_
 #define QUADRAFT_NODE_HTTP_RDF4J_H_
 
+#include <cstddef>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,9 +36,12 @@ void UseRegisteredTypes(http::Headers* headers);
 
 // Translates a query or an update into a request for /sparql. A parameter that is both in the URL
 // and in the body, as graphdb.js sends a query, counts once. The `$name` parameters go to
-// `bindings`, and are refused if that is null.
-StatusOr<http::Request> SparqlFromRdf4j(http::Request request,
-                                        sparql::Bindings* bindings = nullptr);
+// `bindings`, and `distinct`, `offset` and `limit` to `window`. They are refused if that is null.
+StatusOr<http::Request> SparqlFromRdf4j(http::Request request, sparql::Bindings* bindings = nullptr,
+                                        sparql::ResultWindow* window = nullptr);
+
+// A body that goes to several contexts counts once for each, and may have this many bytes in all.
+inline constexpr size_t kCopiedBodyBytesMax = size_t{64} << 20;
 
 // A request for /store that adds (POST) or replaces (PUT) RDF, with the Graph Store rules to apply.
 struct Rdf4jWrite {
@@ -45,7 +50,7 @@ struct Rdf4jWrite {
 };
 StatusOr<Rdf4jWrite> WriteFromRdf4j(http::Request request);
 
-// Selects statements by their terms.
+// Selects statements by their terms. A blank node has the label under which it is stored.
 struct StatementPattern {
   std::optional<rdf::Term> subject, predicate, object;
   // A statement may be in any of these graphs, or in any graph at all if the list is empty.
@@ -57,9 +62,13 @@ struct StatementPattern {
 // have, or for a malformed term.
 StatusOr<StatementPattern> DecodeStatementPattern(std::string_view query);
 // Returns the update that deletes the matching statements. An empty pattern deletes everything.
-std::string DeleteText(const StatementPattern& pattern);
+// SPARQL cannot name a stored blank node, so the text has a variable for each. The update must run
+// with the values that this function adds to `blank_nodes`, which is required for such a pattern.
+std::string DeleteText(const StatementPattern& pattern, sparql::Bindings* blank_nodes = nullptr);
 // Returns the CONSTRUCT query for the matching statements, with their graphs if `quads` is true.
 StatusOr<sparql::Query> StatementsQuery(const StatementPattern& pattern, bool quads);
+// Returns the text that declares `prefixes` at the start of a Turtle or TriG document.
+std::string PrefixDeclarations(const std::map<std::string, std::string>& prefixes);
 
 }  // namespace quadraft::node
 

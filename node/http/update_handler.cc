@@ -15,6 +15,7 @@
 #include "node/update/update_counts.h"
 #include "node/update/update_dialect.h"
 #include "node/update/update_text.h"
+#include "sparql/protocol/vendor_errors.h"
 
 namespace quadraft::node {
 namespace {
@@ -123,7 +124,9 @@ Task<void> UpdateHandler::Update(sparql::ProtocolRequest decoded, http::Request 
 void UpdateHandler::Submit(UpdateText& text, const http::Request& request,
                            http::ResponseWriter writer) {
   std::string accept = AcceptOf(request);
-  if (!text.status.ok()) return RespondError(writer, text.status, accept);
+  if (!text.status.ok())
+    return RespondError(writer, sparql::AsMalformedQuery(text.request.dialect.vendor, text.status),
+                        accept);
   writer.notes().graphs = std::move(text.graphs);
   auto session = DecodeSessionHeaders(request.headers);
   if (!session.ok()) return RespondError(writer, session.status(), accept);

@@ -18,7 +18,8 @@ void AnswerEncoder::Encode(std::string* piece, bool last) {
 
 void AnswerEncoder::AddHeaders(http::Headers* headers) const {
   if (compressed_) headers->emplace_back("content-encoding", ContentCodingName(choice_.coding));
-  if (choice_.negotiated) headers->emplace_back("vary", "accept-encoding");
+  // A request without Accept-Encoding needs this, too (RFC 9110, section 12.5.5).
+  headers->emplace_back("vary", "accept-encoding");
 }
 
 void AnswerEncoder::Release() {

@@ -40,7 +40,7 @@ class AnswerEncoder {
   }
   // Replaces the next piece of the answer by the bytes to send.
   void Encode(std::string* piece, bool last);
-  // Adds Content-Encoding and Vary where they apply.
+  // Adds Vary, and Content-Encoding if the answer is compressed.
   void AddHeaders(http::Headers* headers) const;
 
  private:

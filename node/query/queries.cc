@@ -15,6 +15,7 @@
 #include "sparql/federation/federation.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/gather/gathered_query.h"
+#include "sparql/protocol/vendor_errors.h"
 
 namespace quadraft::node {
 namespace {
@@ -28,8 +29,11 @@ constexpr size_t kFreedOnLoopBytes = 1u << 20;
 constexpr Duration kRestsAfter = seconds(1);           // Of waiting for its client.
 constexpr Duration kShardsTimeout = seconds(5);        // For a shard of several that cannot answer.
 constexpr Duration kMemoryPause = milliseconds(50);    // Between looks whether there is room for a piece.
-constexpr std::string_view kMoreTime =
-    "Nothing was changed. Give the query more time (`timeout` in milliseconds, or the node's --query-timeout), or ask for less.";
+
+std::string MoreTimeAdvice(sparql::Vendor vendor) {
+  return StrCat("Nothing was changed. Give the query more time (`timeout` in ", vendor == sparql::Vendor::kRdf4j ? "seconds" : "milliseconds",
+                ", or the node's --query-timeout), or ask for less.");
+}
 
 Status NotFreshEnough(const Freshness& freshness, const Status& why) {
   if (freshness.consistency == sparql::Consistency::kBounded) {
@@ -182,9 +186,9 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
       status = sparql::WithAdvice(std::move(status), StrCat("Nothing was changed. The roles of ", request.by->name, " allow ", allowed,
                                                             " s for a query: ask for less, or an administrator for more."));
     } else if (absl::IsDeadlineExceeded(status)) {
-      status = sparql::WithAdvice(std::move(status), kMoreTime);
+      status = sparql::WithAdvice(std::move(status), MoreTimeAdvice(request.vendor));
     }
-    RespondError(writer, status, request.accept);
+    RespondError(writer, sparql::AsReadError(request.vendor, std::move(status)), request.accept);
   }
 }
 
@@ -333,13 +337,13 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   a.step->cancelled = a.running.cancelled;
   size_t piece_bytes = kPieceBytes;
   for (int snapshots = 1;; ++snapshots) {
+    a.step->piece = a.request.preamble;
     QR_CO_RETURN_IF_ERROR(co_await Evaluate(query, lookup, &piece_bytes, a));
     // The answer must belong to the caller's dataset, if it gave one.
     if (a.step->piece.ok() || a.request.gathered || !BeginsAnew(a.step->piece.status(), snapshots, a.limits.deadline)) break;
     a.turn.End();
     Closure close = [step = a.step] { step->Close(); };
     co_await RunOffloaded(env_.executor(), std::move(close));
-    a.step->piece = std::string();
     a.running.progress->rows = 0;
     a.running.progress->scan_rows_expected = a.running.progress->scan_rows_done = 0;
   }

@@ -49,6 +49,10 @@ struct QueryRequest {
   http::CodingChoice coding;
   // This is set only for a query that asks where subjects lie.
   std::shared_ptr<const sparql::PlaceOfSubject> places;
+  // This decides the form of errors (sparql/protocol/vendor_errors.h).
+  sparql::Vendor vendor = sparql::Vendor::kNone;
+  // The answer begins with this text, such as the prefix declarations of a Turtle document.
+  std::string preamble;
 };
 
 class Queries {

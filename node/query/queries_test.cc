@@ -109,7 +109,9 @@ TEST_F(QueriesTest, CompressesAllButShortAnswers) {
     const http::Response answer = Decoded(SimCluster::QueryRequest(text, "", "text/csv"), accepted);
     EXPECT_EQ(http::Find(answer.headers, "content-encoding"), coding);
     EXPECT_EQ(http::Find(answer.headers, "vary"), "accept-encoding, accept");
-    EXPECT_TRUE(answer.body == Ask(text).value_or(http::Response()).body);
+    const http::Response plain = Ask(text).value_or(http::Response());
+    EXPECT_EQ(http::Find(plain.headers, "vary"), "accept-encoding, accept");
+    EXPECT_TRUE(answer.body == plain.body);
   }
 }
 
@@ -148,7 +150,7 @@ TEST(AnswerEncoderTest, CompressesOnlyWhileThePoolHasRoom) {
     EXPECT_EQ(plain, "a row");
     http::Headers headers;
     second.AddHeaders(&headers);
-    EXPECT_TRUE(headers.empty());
+    EXPECT_EQ(headers, (http::Headers{{"vary", "accept-encoding"}}));
   }
   EXPECT_EQ(pool->used_bytes(), 0u);
 }

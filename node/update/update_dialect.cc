@@ -3,6 +3,13 @@
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
+namespace {
+
+// This bit is added to the vendor's number if a binding holds a blank node. An older leader would
+// write a new node for it, and now refuses the update because it does not know the number.
+constexpr uint32_t kBindsBlankNodes = 0x100;
+
+}  // namespace
 
 proto::Dialect EncodeDialect(const sparql::Dialect& dialect) {
   proto::Dialect encoded;
@@ -12,16 +19,18 @@ proto::Dialect EncodeDialect(const sparql::Dialect& dialect) {
     proto::Dialect::Binding* const binding = encoded.add_bindings();
     binding->set_name(name);
     binding->set_term(rdf::EncodeTerm(value));
+    if (sparql::HoldsBlankNode(value)) encoded.set_vendor(encoded.vendor() | kBindsBlankNodes);
   }
   return encoded;
 }
 
 StatusOr<sparql::Dialect> DecodeDialect(const proto::Dialect& encoded) {
-  if (encoded.vendor() > static_cast<uint32_t>(sparql::Vendor::kFuseki)) {
+  const uint32_t vendor = encoded.vendor() & ~kBindsBlankNodes;
+  if (vendor > static_cast<uint32_t>(sparql::Vendor::kFuseki)) {
     return Unimplemented("the leader's program does not know the dialect ", encoded.vendor());
   }
   sparql::Dialect dialect;
-  dialect.vendor = static_cast<sparql::Vendor>(encoded.vendor());
+  dialect.vendor = static_cast<sparql::Vendor>(vendor);
   dialect.union_default_graph = encoded.union_default_graph();
   for (const proto::Dialect::Binding& binding : encoded.bindings()) {
     QR_ASSIGN_OR_RETURN(dialect.bindings[binding.name()], rdf::DecodeTerm(binding.term()));

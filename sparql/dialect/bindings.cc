@@ -1,12 +1,14 @@
 #include "sparql/dialect/bindings.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/dialect/visit.h"
 
@@ -27,10 +29,35 @@ void JoinWithRow(std::vector<Var> variables, std::vector<std::optional<rdf::Term
   *pattern = std::move(join);
 }
 
+// Extends each solution of `*pattern` by a constant, below the pattern's solution modifiers.
+void AssignConstant(Var variable, rdf::Term value, std::unique_ptr<Pattern>* pattern) {
+  while ((*pattern)->kind == PatternKind::kSlice || (*pattern)->kind == PatternKind::kOrderBy) {
+    pattern = (*pattern)->children.data();
+  }
+  auto extend = std::make_unique<Pattern>();
+  extend->kind = PatternKind::kExtend;
+  extend->variable = variable;
+  extend->condition = std::make_unique<Expression>();
+  extend->condition->kind = ExpressionKind::kTerm;
+  extend->condition->term = std::move(value);
+  extend->children.push_back(std::move(*pattern));
+  *pattern = std::move(extend);
+}
+
+// Calls `visit` for the positions of a triple pattern or template, and of its triple terms.
+template <typename Triple>
+void ForEachPosition(Triple* triple, absl::FunctionRef<void(VarOrTerm*)> visit) {
+  for (VarOrTerm* part : {&triple->subject, &triple->predicate, &triple->object}) visit(part);
+  for (TripleTermPattern& term : triple->terms) {
+    for (VarOrTerm* part : {&term.subject, &term.predicate, &term.object}) visit(part);
+  }
+}
+
 // What one request has used of the limits in bindings.h.
 struct BindingCosts {
   size_t bytes = 0;
   size_t minus_operators = 0;
+  size_t blank_nodes = 0;
 };
 
 // Substitutes in one query or one update operation. Afterwards no triple pattern or expression
@@ -55,10 +82,12 @@ class Binder {
     });
   }
 
-  void BindTemplates(std::vector<QuadTemplate>* templates) {
+  // `where` is the pattern whose solutions fill the templates. It must be bound already.
+  void BindTemplates(std::vector<QuadTemplate>* templates, std::unique_ptr<Pattern>* where) {
+    const auto bind = [&](VarOrTerm* position) { BindTemplatePosition(position, where); };
     for (QuadTemplate& quad : *templates) {
-      BindTriple(&quad);
-      BindPosition(&quad.graph);
+      ForEachPosition(&quad, bind);
+      bind(&quad.graph);
     }
   }
 
@@ -98,21 +127,35 @@ class Binder {
     return std::nullopt;
   }
 
-  template <typename Triple>
-  void BindTriple(Triple* triple) {
-    for (VarOrTerm* part : {&triple->subject, &triple->predicate, &triple->object}) {
-      BindPosition(part);
+  Var NewVariable() {
+    const Var variable{static_cast<uint32_t>(names_->size())};
+    names_->push_back(StrCat(".bound", variable.index));
+    values_.push_back(nullptr);
+    return variable;
+  }
+
+  // A blank node that is written in a template is a new node in each solution. Such a value
+  // therefore comes from a new variable, to which `where` assigns it.
+  void BindTemplatePosition(VarOrTerm* position, std::unique_ptr<Pattern>* where) {
+    const Var* const variable = std::get_if<Var>(position);
+    if (variable == nullptr || !IsBound(*variable)) return;
+    if (!HoldsBlankNode(*values_[variable->index])) return BindPosition(position);
+    if (!stand_ins_.contains(*variable)) {
+      if (++costs_->blank_nodes > kBoundBlankNodesMax) {
+        return status_.Update(InvalidArgument("templates use more than ", kBoundBlankNodesMax,
+                                              " bound blank nodes; split the request"));
+      }
+      stand_ins_[*variable] = NewVariable();
+      AssignConstant(stand_ins_[*variable], CopyOfValue(*variable).value_or(rdf::Term()), where);
     }
-    for (TripleTermPattern& term : triple->terms) {
-      for (VarOrTerm* part : {&term.subject, &term.predicate, &term.object}) BindPosition(part);
-    }
+    *position = stand_ins_[*variable];
   }
 
   void BindNode(Pattern* pattern) {
     for (TriplePattern& triple : pattern->triples) {
       // A path leaves the predicate at its default, which is the first variable.
       if (triple.path != nullptr) triple.predicate = rdf::Term();
-      BindTriple(&triple);
+      ForEachPosition(&triple, [this](VarOrTerm* position) { BindPosition(position); });
     }
     for (Expression* expression : OwnExpressions(pattern)) CollectLeaf(expression);
     ReplaceLeaves();
@@ -175,9 +218,7 @@ class Binder {
       return status_.Update(InvalidArgument("more than ", kBoundMinusMax,
                                             " MINUS operators use a bound variable; use VALUES"));
     }
-    const Var shared{static_cast<uint32_t>(names_->size())};
-    names_->push_back(StrCat(".bound", shared.index));
-    values_.push_back(nullptr);
+    const Var shared = NewVariable();
     for (auto& side : minus->children) {
       JoinWithRow({shared}, {rdf::Term::Literal("true", rdf::kXsdBoolean)}, &side);
     }
@@ -196,17 +237,25 @@ class Binder {
   BindingCosts* const costs_;
   std::vector<const rdf::Term*> values_;  // By variable; null when it is not bound.
   std::vector<Expression*> leaves_;
+  // The variable that carries the value of a bound variable into the templates.
+  std::map<Var, Var> stand_ins_;
   Status status_;
 };
 
 }  // namespace
+
+bool HoldsBlankNode(const rdf::Term& term) {
+  if (!term.is_triple()) return term.is_blank();
+  const rdf::TripleParts parts = term.Parts();
+  return parts.subject.is_blank() || HoldsBlankNode(parts.object);
+}
 
 Status BindVariables(const Bindings& bindings, Query* query) {
   if (bindings.empty()) return OkStatus();
   BindingCosts costs;
   Binder binder(bindings, &query->variables, &costs);
   binder.BindPattern(query->pattern.get());
-  binder.BindTemplates(&query->construct);
+  binder.BindTemplates(&query->construct, &query->pattern);
   for (VarOrTerm& resource : query->describe) binder.BindPosition(&resource);
   if (query->form == QueryForm::kSelect) binder.RestoreProjection(query);
   return binder.status();
@@ -218,8 +267,8 @@ Status BindVariables(const Bindings& bindings, Update* update) {
   for (UpdateOperation& operation : update->operations) {
     Binder binder(bindings, &operation.variables, &costs);
     binder.BindPattern(operation.where.get());
-    binder.BindTemplates(&operation.deletes);
-    binder.BindTemplates(&operation.inserts);
+    binder.BindTemplates(&operation.deletes, &operation.where);
+    binder.BindTemplates(&operation.inserts, &operation.where);
     QR_RETURN_IF_ERROR(binder.status());
   }
   return OkStatus();

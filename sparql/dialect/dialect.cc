@@ -104,6 +104,7 @@ bool DeleteFromEveryGraph(UpdateOperation* operation) {
 Status ApplyDialect(const Dialect& dialect, Query* query) {
   query->dataset.union_default_graph = dialect.union_default_graph;
   QR_RETURN_IF_ERROR(BindVariables(dialect.bindings, query));
+  QR_RETURN_IF_ERROR(ApplyResultWindow(dialect.window, query));
   if (dialect.vendor == Vendor::kNone) return OkStatus();
   NameTranslator translator(dialect.vendor);
   translator.TranslateWhere(query->pattern.get(), &query->dataset);
@@ -122,6 +123,11 @@ Status ApplyDialect(const Dialect& dialect, Query* query) {
 }
 
 StatusOr<bool> ApplyDialect(const Dialect& dialect, Update* update) {
+  if (dialect.window != ResultWindow()) {
+    return Unimplemented(
+        "the parameters distinct, limit and offset are not supported for an update; use a subquery "
+        "in its WHERE");
+  }
   QR_RETURN_IF_ERROR(BindVariables(dialect.bindings, update));
   bool changed = !dialect.bindings.empty();
   NameTranslator translator(dialect.vendor);

@@ -14,6 +14,7 @@
 #include "sparql/algebra/algebra.h"
 #include "sparql/dialect/bindings.h"
 #include "sparql/dialect/graph_names.h"
+#include "sparql/dialect/result_window.h"
 
 namespace quadraft::sparql {
 
@@ -24,9 +25,12 @@ struct Dialect {
   // Patterns outside GRAPH match the merge of all graphs, unless the request has a dataset.
   bool union_default_graph = false;
   Bindings bindings;
+  // An update must leave this as it is.
+  ResultWindow window = {};
 };
 
-// Both return the errors of bindings.h and graph_names.h, and leave the tree unusable then.
+// Both return the errors of bindings.h, graph_names.h and result_window.h, and leave the tree
+// unusable then.
 Status ApplyDialect(const Dialect& dialect, Query* query);
 // Returns false when the update means the same in standard SPARQL.
 StatusOr<bool> ApplyDialect(const Dialect& dialect, Update* update);

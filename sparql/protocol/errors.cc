@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::string_view kAllowPayload = "quadraft/http-allow";
 constexpr std::string_view kAdvicePayload = "quadraft/what-next";
+constexpr std::string_view kLabelPayload = "quadraft/label";
 
 struct Row {
   absl::StatusCode code;
@@ -41,11 +42,6 @@ constexpr Row kRows[] = {
      "A query may be sent again. Whether an update was done is not known: look before sending it "
      "again; in a session, just send it again with its sequence."},
 };
-
-Status WithHttpStatus(Status status, int http_status) {
-  status.SetPayload(Absl(kHttpStatusPayload), absl::Cord(Absl(StrCat(http_status))));
-  return status;
-}
 
 std::string Payload(const Status& status, std::string_view name) {
   const auto payload = status.GetPayload(Absl(name));
@@ -158,9 +154,21 @@ Status WithAdvice(Status status, std::string_view what_next) {
   return status;
 }
 
+Status WithHttpStatus(Status status, int http_status) {
+  status.SetPayload(Absl(kHttpStatusPayload), absl::Cord(Absl(StrCat(http_status))));
+  return status;
+}
+
+Status WithLabel(Status status, std::string_view label) {
+  status.SetPayload(Absl(kLabelPayload), absl::Cord(Absl(label)));
+  return status;
+}
+
 std::string AllowedMethods(const Status& status) { return Payload(status, kAllowPayload); }
 
 Body ErrorBody(const Status& status, std::string_view accept) {
+  if (const std::string label = Payload(status, kLabelPayload); !label.empty())
+    return {"text/plain; charset=utf-8", StrCat(label, ": ", status.message(), "\n")};
   const int http_status = HttpStatusFor(status);
   const Row* row = FindRow(status);
   const std::string advice = Payload(status, kAdvicePayload);

@@ -31,6 +31,10 @@ Status UnprocessableContent(std::string_view why);                              
 Status BadGateway(std::string_view why);
 // The same status, with other words for what to do next than its code has.
 Status WithAdvice(Status status, std::string_view what_next);
+// Returns the same status, with another HTTP status than its code has.
+Status WithHttpStatus(Status status, int http_status);
+// Returns the same status, whose body is then "LABEL: message" in plain text for every Accept.
+Status WithLabel(Status status, std::string_view label);
 // The methods that MethodNotAllowed named, for the Allow header; empty for any other status.
 std::string AllowedMethods(const Status& status);
 

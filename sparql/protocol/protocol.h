@@ -87,6 +87,8 @@ struct GraphStoreRules {
   std::string base;  // Of relative IRIs; empty: the graph's name.
   Vendor vendor = Vendor::kNone;  // Decides which graph names are special.
   bool keep_blank_labels = false;  // A label in the body names the store's own blank node, not a new one.
+  // If this is not empty, a POST to the whole dataset adds each triple of the body to all of these graphs.
+  std::vector<rdf::Term> contexts;
 };
 
 struct GraphStoreRequest {

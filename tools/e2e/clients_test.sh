@@ -1,5 +1,5 @@
 #!/bin/bash
-# Three real nodes answer the clients of RDF4J and Fuseki: requests by curl, RDF4J's Java library and
+# Real nodes answer the clients of RDF4J and Fuseki: requests by curl, RDF4J's Java client and
 # rdflib's RDF4JStore. Stored prefixes reach the audit log and survive a backup.
 #   clients_test.sh QUADRAFT
 set -euo pipefail
@@ -8,22 +8,13 @@ quadraft=$1
 clients=$(dirname "$0")/lib/clients
 folder=${TEST_TMPDIR:?}/clients
 mkdir -p "$folder"
-three_places 2
-pids=()
-trap 'end_processes "${pids[@]}"' EXIT
+trap end_processes EXIT
 
-for node in 1 2 3; do
-  "$quadraft" start --node $node --peers "$peers" --http "$(http $node)" --data "$folder/$node" \
-    --shards "$shards" --audit changes 2>"$folder/$node.log" &
-  pids+=($!)
-done
-for node in 1 2 3; do ready "http://$(http $node)"; done
-url=http://$(http 2)
+found_cluster 3 --audit changes
+url=$(url 1)
 # Prefixes need the newest formats, which a new cluster allows by itself only before it has data.
-for _ in $(seq 100); do
-  curl -s "$url/upgrade" | grep -q '"finalized": true' && break
-  sleep 0.1
-done
+is_finalized() { curl -s "$url/upgrade" | grep '"finalized": true' >/dev/null; }
+eventually is_finalized
 prefix='PREFIX : <http://example/>'
 
 expect() { [ "$2" = "$3" ] || fail "$1: expected '$3', got '$2'"; }
@@ -67,6 +58,13 @@ expect "format=xml in a form" "$(type_of -d format=xml -d 'query=ASK{}' | cut -d
 expect "a format that does not fit" "$(type_of -d format=csv -d 'query=CONSTRUCT{}{}' | cut -d';' -f1)" text/turtle
 expect transactions "$(status -X POST "$url/repositories/ds/transactions")" 501
 
+# npm's graphdb sends a window in the form, and repeats it in the URL.
+reset ':a :n 1, 2, 3 . :b :n 1, 2, 3'
+window='distinct=true&offset=1&limit=1'
+expect "a window" "$(curl -s "$url/repositories/ds?$window" -H 'Accept: text/csv' -d "$window" \
+  --data-urlencode 'query=SELECT ?n { ?s ?p ?n } ORDER BY ?n' | tr -d '\r' | paste -sd' ')" "n 2"
+reset 'GRAPH :g { :b :name "green apple" }'
+
 # JSON that yields no triples leaves the graph alone.
 echo '{"id": "http://example/a", "name": "new name"}' >"$folder/plain.json"
 echo '{"@context": {"@vocab": "http://example/"}, "@id": "http://example/a b", "name": "x"}' >"$folder/space.jsonld"
@@ -89,12 +87,20 @@ for path in '/sparql?query=SELECT*%7B?s?p?o%7DORDER%20BY?o' '/store?default' $st
   done
 done
 
-if [ -e /usr/share/java/rdf4j-rio-binary.jar ] && command -v javac >/dev/null; then
+rdf4j_client=${QUADRAFT_SERVERS:-}/../share/rdf4j-client
+if [ -d "$rdf4j_client" ]; then
   reset ''
-  jars=$(printf '%s:' /usr/share/java/{rdf4j-*[a-z],slf4j-api,slf4j-nop,commons-io,commons-text,commons-lang3,commons-codec,guava,jaxb-api,jackson-core}.jar)
-  java -XX:TieredStopAtLevel=1 -cp "$jars" "$clients/Rdf4jRequests.java" "$url/repositories/ds" || fail "RDF4J's library"
+  jars=$(printf '%s:' /usr/share/java/{rdf4j-*[a-z],httpclient,httpcore,commons-logging,slf4j-api,slf4j-nop,commons-io,commons-text,commons-lang3,commons-codec,guava,jaxb-api,jackson-{annotations,core,databind},jsonld-java}.jar)
+  jars+=$rdf4j_client:$folder
+  javac -J-XX:TieredStopAtLevel=1 -cp "$jars" -d "$folder" "$clients/Rdf4jClient.java"
+  rdf4j() { java -XX:TieredStopAtLevel=1 -cp "$jars" Rdf4jClient "$url" "$1" || fail "RDF4J's client: $1"; }
+  rdf4j calls
+  reset ":a :p $(seq -s, 1000)"
+  "$quadraft" config set query-timeout 1 -e "$url" >/dev/null
+  rdf4j timeout
+  "$quadraft" config set query-timeout 60 -e "$url" >/dev/null
 else
-  skip_part "RDF4J's Java library (librdf4j-java) is not installed"
+  skip_part "RDF4J's Java client is not installed"
 fi
 
 if [ -x "${QUADRAFT_SERVERS:-}/rdfpipe" ]; then
@@ -109,9 +115,6 @@ fi
 expect "a prefix" "$(status -X PUT "$url/repositories/ds/namespaces/kept" -H 'Content-Type: text/plain' -d urn:kept:)" 204
 "$quadraft" backup create "$folder/backup" -e "$all" >/dev/null
 "$quadraft" backup restore "$folder/backup" --data "$folder/restored" --cluster-name second >/dev/null
-restored=127.0.0.1:${ports[6]}
-"$quadraft" start --node 1 --data "$folder/restored" --listen "127.0.0.1:${ports[7]}" --http "$restored" 2>"$folder/restored.log" &
-pids+=($!)
-ready "http://$restored"
-expect "the restored prefix" "$(curl -s "http://$restored/repositories/ds/namespaces/kept")" urn:kept:
-grep -rq /repositories/ds/namespaces/kept "$folder/2/audit" || fail "the audit log has no record of the prefix"
+start_alone 9 "$folder/restored"
+expect "the restored prefix" "$(curl -s "$(url 9)/repositories/ds/namespaces/kept")" urn:kept:
+grep -rq /repositories/ds/namespaces/kept "$folder/data1/audit" || fail "the audit log has no record of the prefix"
