@@ -273,6 +273,8 @@ void AddGenerate(CLI::App* app, quadraft::cli::GenerateOptions* options) {
       ->capture_default_str()->check(CLI::Range(1, 1024));
   generate->add_option("--replicas", options->replicas, "kubernetes: how many nodes hold each shard. Scaling the StatefulSet then adds and decommissions nodes")->check(CLI::Range(1, 7));
   generate->add_flag("--zones", options->zones, "kubernetes: spread the pods, and the replicas of each shard, over the zones of the machines");
+  generate->add_flag("--keep-size", options->keep_size, "kubernetes: leave out the size of the StatefulSet, so that applying the manifests again does not scale the cluster");
+  generate->add_option("--pods", options->pods, "kubernetes: the size of the StatefulSet, if the cluster no longer has the --nodes that founded it")->check(CLI::Range(1, 999));
   generate->add_option("--token-file", options->token_file, "prometheus: the file from which Prometheus reads its token, for nodes that ask for a login");
   generate->add_option("--program", options->program, "systemd: the absolute path of the program that the unit starts")->envname("QUADRAFT_PROGRAM")->capture_default_str();
   generate->add_option("--docs", options->docs, "URL of the manual's folder, for links of alerts")->capture_default_str();

@@ -14,6 +14,11 @@ for kind in systemd haproxy nginx prometheus grafana kubernetes bash zsh fish ma
   "$quadraft" gen $kind >"$folder/$kind" || fail "gen $kind"
   [ -s "$folder/$kind" ] || fail "gen $kind prints nothing"
 done
+for flags in '--pods 4 --keep-size' '--pods 2 --replicas 3'; do
+  # shellcheck disable=SC2086 # These are several words.
+  ! "$quadraft" gen kubernetes $flags >/dev/null 2>"$folder/refusal" && grep -q -- --pods "$folder/refusal" ||
+    fail "gen kubernetes does not refuse $flags"
+done
 diff -u docs/commands.md "$folder/markdown" ||
   fail "docs/commands.md is out of date. Regenerate it: bazel run //tools:quadraft -- gen markdown >docs/commands.md"
 have() { command -v "$1" >/dev/null || { skip_part "$1 is not installed"; return 1; }; }

@@ -212,6 +212,8 @@ struct GenerateOptions {
   std::string program = "/usr/bin/quadraft";  // The path that the systemd unit starts.
   uint32_t replicas = 0;           // If this is not zero, a StatefulSet founds an elastic cluster.
   bool zones = false;              // Its pods take the zones of their machines.
+  bool keep_size = false;          // The StatefulSet has no size, so that applying it keeps the current one.
+  uint16_t pods = 0;               // If this is not zero, it is the StatefulSet's size in place of `nodes`.
 };
 // `about_commands`: of the program's own command line, for the last five kinds.
 int RunGenerate(const GenerateOptions& options, const std::function<std::string(std::string_view kind)>& about_commands);

@@ -13,7 +13,8 @@ namespace {
 constexpr std::string_view kKubernetes =
     R"yaml(# QuadRaft on Kubernetes: @NODES@ nodes, each with a disk of its own. kubectl apply -f FILE
 # The nodes find each other by the names of their pods, which stay the same when a pod moves.
-# docs/kubernetes.md says how to add a node and how to replace a disk.
+# docs/kubernetes.md says how to add a node and how to replace a disk. Read it before you apply
+# these manifests to a cluster that has been scaled: they may change its size.
 apiVersion: v1
 kind: Service
 metadata:
@@ -52,15 +53,47 @@ kind: ConfigMap
 metadata:
   name: quadraft-numbers
   labels: {app: quadraft}
-@OBJECTS@---
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: quadraft
+---
+# A pod that stops reads the StatefulSet, to tell a restart from a scale-down or a full stop.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: quadraft
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets, statefulsets/scale]
+    resourceNames: [quadraft]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: quadraft
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: quadraft}
+subjects:
+  - {kind: ServiceAccount, name: quadraft}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: quadraft-scripts
+  labels: {app: quadraft}
+data:
+  pod: |
+    @SCRIPT@
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: quadraft
 spec:
   serviceName: quadraft-nodes
-  replicas: @NODES@
-  podManagementPolicy: Parallel # The founders wait for each other.
+@SIZE@  podManagementPolicy: Parallel # The founders wait for each other.
   selector:
     matchLabels: {app: quadraft}
   template:
@@ -71,6 +104,7 @@ spec:
         prometheus.io/port: "8001"
     spec:
       enableServiceLinks: false # Their variables, such as QUADRAFT_PORT, would look like settings.
+      serviceAccountName: quadraft
 @POD@      securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001}
       affinity:
         podAntiAffinity:
@@ -83,7 +117,15 @@ spec:
       containers:
         - name: quadraft
           image: @IMAGE@
-@COMMAND@          envFrom:
+@COMMAND@          lifecycle:
+            preStop:
+              exec:
+                command: ["/bin/sh", "-c", "/bin/sh /scripts/pod stop >/proc/1/fd/2 2>&1"]
+          env:
+            - {name: QUADRAFT_DATA, value: /data}
+            # A pod waits this many seconds at most until the others have a majority without it.
+            - {name: POD_STOP_WAIT, value: "@STOP_WAIT@"}
+@VARIABLES@          envFrom:
             - configMapRef: {name: quadraft-numbers}
           ports:
             - {name: peers, containerPort: 7001}
@@ -92,12 +134,14 @@ spec:
             httpGet: {path: /livez, port: http}
             periodSeconds: 5
             failureThreshold: 360
-@PROBE@          livenessProbe:
+            terminationGracePeriodSeconds: 90
+          livenessProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-@PROBE@          readinessProbe:
+            terminationGracePeriodSeconds: 90 # A node that hangs gets less time than its pod.
+          readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 2
           securityContext:
@@ -109,7 +153,11 @@ spec:
             limits: {memory: 4Gi}
           volumeMounts:
             - {name: data, mountPath: /data}
-@VOLUMES@  volumeClaimTemplates:
+            - {name: scripts, mountPath: /scripts}
+      volumes:
+        - name: scripts
+          configMap: {name: quadraft-scripts}
+  volumeClaimTemplates:
     - metadata:
         name: data
       spec:
@@ -118,8 +166,14 @@ spec:
           requests: {storage: 20Gi}
 )yaml";
 
+// A group with fewer voters than this never has a majority without one of them.
+constexpr uint64_t kSpareVotersMin = 3;
+// The grace periods below allow for this wait of the preStop hook.
+constexpr int kStopWaitSeconds = 600;
+
 constexpr std::string_view kClassicPod =
-    "      terminationGracePeriodSeconds: 90 # More than stop-delay and stop-grace together.\n";
+    "      terminationGracePeriodSeconds: 750 # More than POD_STOP_WAIT, stop-delay and "
+    "stop-grace.\n";
 
 constexpr std::string_view kClassicCommand =
     R"yaml(          command: ["/bin/sh", "-c"]
@@ -149,47 +203,10 @@ constexpr std::string_view kClassicCommand =
               fi
               exec quadraft start --node "$number" "$@" --advertise "$HOSTNAME.quadraft-nodes:7001" \
                 --listen 0.0.0.0:7001 --http 0.0.0.0:8001 --stop-delay 5 --stop-grace 60
-          env:
-            - {name: QUADRAFT_DATA, value: /data}
 )yaml";
 
-constexpr std::string_view kElasticObjects = R"yaml(---
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: quadraft
----
-# A pod that stops reads the StatefulSet, to tell a scale-down from a restart.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: quadraft
-rules:
-  - apiGroups: [apps]
-    resources: [statefulsets, statefulsets/scale]
-    resourceNames: [quadraft]
-    verbs: [get]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: quadraft
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: quadraft}
-subjects:
-  - {kind: ServiceAccount, name: quadraft}
----
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: quadraft-scripts
-  labels: {app: quadraft}
-data:
-  pod: |
-    @SCRIPT@
-)yaml";
-
-constexpr std::string_view kElasticPod = R"yaml(      serviceAccountName: quadraft
-      terminationGracePeriodSeconds: 21600 # A pod that is scaled away hands over its replicas first.
+constexpr std::string_view kElasticPod =
+    R"yaml(      terminationGracePeriodSeconds: 21600 # A pod that is scaled away hands over its replicas first.
 )yaml";
 
 constexpr std::string_view kSpreadOverZones = R"yaml(      topologySpreadConstraints:
@@ -202,12 +219,6 @@ constexpr std::string_view kSpreadOverZones = R"yaml(      topologySpreadConstra
 
 constexpr std::string_view kElasticCommand =
     R"yaml(          command: ["/bin/sh", "/scripts/pod", "start"]
-          lifecycle:
-            preStop:
-              exec:
-                command: ["/bin/sh", "-c", "/bin/sh /scripts/pod stop >/proc/1/fd/2 2>&1"]
-          env:
-            - {name: QUADRAFT_DATA, value: /data}
 )yaml";
 
 constexpr std::string_view kZoneVariables = R"yaml(            - name: POD_ZONE
@@ -218,35 +229,18 @@ constexpr std::string_view kZoneVariables = R"yaml(            - name: POD_ZONE
                 fieldRef: {fieldPath: spec.nodeName}
 )yaml";
 
-// A container that fails a probe is not waited for as long as one that is scaled away.
-constexpr std::string_view kElasticProbe = "            terminationGracePeriodSeconds: 90\n";
-
-constexpr std::string_view kElasticVolumes =
-    R"yaml(            - {name: scripts, mountPath: /scripts}
-      volumes:
-        - name: scripts
-          configMap: {name: quadraft-scripts}
-)yaml";
-
-std::string ClassicTemplate() {
-  return absl::StrReplaceAll(std::string(kKubernetes), {{"@OBJECTS@", ""},
-                                                        {"@POD@", std::string(kClassicPod)},
-                                                        {"@COMMAND@", std::string(kClassicCommand)},
-                                                        {"@PROBE@", ""},
-                                                        {"@VOLUMES@", ""}});
-}
-
-std::string ElasticTemplate(bool zones) {
-  std::string script(ElasticPodScript());
+std::string ManifestTemplate(const GenerateOptions& options) {
+  const bool elastic = options.replicas != 0;
+  std::string script(elastic ? ElasticPodScript() : ClassicPodScript());
   script.pop_back();
   script = absl::StrReplaceAll(script, {{"\n\n", "\n\n    "}, {"\n", "\n    "}});
   return absl::StrReplaceAll(
       std::string(kKubernetes),
-      {{"@OBJECTS@", absl::StrReplaceAll(std::string(kElasticObjects), {{"@SCRIPT@", script}})},
-       {"@POD@", StrCat(kElasticPod, zones ? kSpreadOverZones : "")},
-       {"@COMMAND@", StrCat(kElasticCommand, zones ? kZoneVariables : "")},
-       {"@PROBE@", std::string(kElasticProbe)},
-       {"@VOLUMES@", std::string(kElasticVolumes)}});
+      {{"@SCRIPT@", script},
+       {"@POD@",
+        StrCat(elastic ? kElasticPod : kClassicPod, options.zones ? kSpreadOverZones : "")},
+       {"@COMMAND@", std::string(elastic ? kElasticCommand : kClassicCommand)},
+       {"@VARIABLES@", std::string(options.zones ? kZoneVariables : "")}});
 }
 
 }  // namespace
@@ -257,6 +251,12 @@ Status CheckKubernetesOptions(const GenerateOptions& options) {
   if (options.replicas > options.nodes) {
     return InvalidArgument("--replicas ", options.replicas, " needs as many nodes, and --nodes is ",
                            options.nodes);
+  }
+  if (options.keep_size && options.pods != 0)
+    return InvalidArgument("--keep-size and --pods contradict each other: give one of them");
+  if (options.replicas != 0 && options.pods != 0 && options.pods < options.nodes) {
+    return InvalidArgument("--pods ", options.pods, " would stop founders: an elastic cluster has ",
+                           "at least as many pods as --nodes, which is ", options.nodes);
   }
   return OkStatus();
 }
@@ -269,9 +269,13 @@ std::string KubernetesManifests(const GenerateOptions& options) {
   }
   const std::string image =
       options.image.empty() ? StrCat("quadraft:", ThisBuild().version) : options.image;
+  const uint64_t pods = options.pods != 0 ? options.pods : options.nodes;
+  const bool can_spare_a_node = options.replicas == 0 || options.replicas >= kSpareVotersMin;
   return absl::StrReplaceAll(
-      options.replicas == 0 ? ClassicTemplate() : ElasticTemplate(options.zones),
+      ManifestTemplate(options),
       {{"@NODES@", StrCat(options.nodes)},
+       {"@SIZE@", options.keep_size ? "" : StrCat("  replicas: ", pods, "\n")},
+       {"@STOP_WAIT@", StrCat(can_spare_a_node ? kStopWaitSeconds : 0)},
        {"@SHARDS@", StrCat(options.shards)},
        {"@REPLICAS@", StrCat(options.replicas)},
        {"@ZONES@", options.zones ? "yes" : "no"},
