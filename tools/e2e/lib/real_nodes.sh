@@ -91,16 +91,9 @@ print(*[s.getsockname()[1] for s in held])
 PY
 }
 
-# Where three nodes are: `peers`, http NODE, and `all` for clients. `ports` has so many more behind the sixth.
-three_places() {
-  read -ra ports < <(free_ports $((6 + ${1:-0})))
-  peers="1=127.0.0.1:${ports[0]},2=127.0.0.1:${ports[1]},3=127.0.0.1:${ports[2]}"
-  all=http://$(http 1),http://$(http 2),http://$(http 3)
-}
-
 # Print where a node listens for the other nodes and for clients, and its URL.
 peer() { echo "127.0.0.1:${peer_ports[$1]}"; }
-http() { echo "127.0.0.1:${http_ports[$1]:-${ports[$1 + 2]}}"; }
+http() { echo "127.0.0.1:${http_ports[$1]}"; }
 url() { echo "$scheme://$(http "$1")"; }
 
 # Waits until the node at that URL can be asked.
