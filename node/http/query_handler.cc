@@ -8,6 +8,7 @@
 #include "node/base/traces.h"
 #include "node/http/responses.h"
 #include "sparql/federation/federation.h"
+#include "sparql/own_limit.h"
 #include "sparql/parser/parser.h"
 #include "sparql/protocol/vendor_errors.h"
 #include "sparql/results/result_writer.h"
@@ -36,7 +37,8 @@ void QueryHandler::Query(sparql::ProtocolRequest request, std::string base, bool
   auto query = sparql::ParseQuery(request.text, options);
   request.dialect.union_default_graph =
       request.options.union_default_graph.value_or(parts_.settings.Now().union_default_graph);
-  const Status read = query.ok() ? sparql::ApplyDialect(request.dialect, &*query) : query.status();
+  const Status read = query.ok() ? sparql::ApplyDialect(request.dialect, &*query)
+                                 : sparql::AsOwnLimit(query.status());
   if (!read.ok())
     return RespondError(writer, sparql::AsMalformedQuery(request.dialect.vendor, read),
                         request.accept);

@@ -11,6 +11,7 @@
 #include "node/query/remote_content.h"
 #include "sparql/federation/documents.h"
 #include "sparql/federation/refusal.h"
+#include "sparql/own_limit.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
@@ -287,7 +288,7 @@ Task<Status> Remote::Prepare(std::shared_ptr<sparql::Update> update, sparql::Que
   for (size_t i = 0; i < update->operations.size(); ++i) {
     sparql::UpdateOperation& operation = update->operations[i];
     if (operation.kind == sparql::UpdateKind::kLoad) {
-      if (++loads > kLoadsMax) co_return ResourceExhausted("an update loads at most ", kLoadsMax, " documents; send it in parts");
+      if (++loads > kLoadsMax) co_return sparql::OverOwnLimit("an update loads at most ", kLoadsMax, " documents; send it in parts");
       const Status loaded = co_await Load(update, i, limits.deadline, &bytes_left, parent);
       if (!loaded.ok() && !operation.silent) co_return loaded;
       if (!loaded.ok()) sparql::TakeNothing(&operation);
@@ -348,6 +349,7 @@ Task<Status> Remote::Load(std::shared_ptr<sparql::Update> update, size_t number,
   struct Work {
     http::Response document;
     size_t bytes = 0;  // Unpacked.
+    bool too_large = false;
     Status status;
   };
   auto work = std::make_shared<Work>();
@@ -355,16 +357,17 @@ Task<Status> Remote::Load(std::shared_ptr<sparql::Update> update, size_t number,
   Closure parse = [work, update, number, bytes_max = *bytes_left] {
     work->status = UnpackDocument(update->operations[number].source.value, &work->document, bytes_max);
     work->bytes = work->document.body.size();
-    if (!work->status.ok() || work->bytes > bytes_max) return;
+    work->too_large = work->bytes > bytes_max || absl::IsResourceExhausted(work->status);
+    if (!work->status.ok() || work->too_large) return;
     work->status = sparql::TakeDocument(http::Find(work->document.headers, "content-type"), work->document.body, number,
                                         &update->operations[number]);
   };
   co_await RunOffloaded(env_.executor(), std::move(parse));
-  if (work->bytes > *bytes_left || absl::IsResourceExhausted(work->status)) {
-    co_return ResourceExhausted(what, ": the documents of an update may have ", options_.answer_bytes_max, " bytes; use `quadraft load`");
+  if (work->too_large) {
+    co_return sparql::OverOwnLimit(what, ": the documents of an update may have ", options_.answer_bytes_max, " bytes; use `quadraft load`");
   }
   *bytes_left -= work->bytes;
-  co_return Annotate(work->status, what);
+  co_return sparql::AsOwnLimit(Annotate(work->status, what));
 }
 
 }  // namespace quadraft::node

@@ -101,6 +101,12 @@ TEST_F(RemoteTest, UpdatesAskAndLoadInOneTransaction) {
   EXPECT_EQ(HttpStatus(cluster_.Update(NodeId{1}, "LOAD <http://elsewhere/a.ttl>")), 403);
 }
 
+TEST_F(RemoteTest, UpdateWithTooManyDocumentsIsNotToldToRetry) {
+  std::string loads = "LOAD <file:///a.ttl>";
+  for (int i = 0; i < 64; ++i) loads += "; LOAD <file:///a.ttl>";
+  EXPECT_EQ(HttpStatus(cluster_.Update(NodeId{1}, loads)), 422);
+}
+
 // Linked data: the name of a thing leads to a document about it.
 TEST_F(RemoteTest, DocumentsAreFollowedWhereTheyWent) {
   cluster_.world().AddProcess(NodeId{500}, "web", [](Env& env) { return std::make_unique<Web>(env); }).Start();

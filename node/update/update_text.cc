@@ -8,6 +8,7 @@
 #include "node/update/update_dialect.h"
 #include "sparql/engine.h"
 #include "sparql/federation/federation.h"
+#include "sparql/own_limit.h"
 #include "sparql/parser/parser.h"
 
 namespace quadraft::node {
@@ -68,7 +69,7 @@ void UpdateText::Read() {
     options.base = base = url;
     parsed = sparql::ParseUpdate(request.text, options);
   }
-  const StatusOr<bool> changed = parsed.ok() ? sparql::ApplyDialect(request.dialect, &*parsed) : parsed.status();
+  const StatusOr<bool> changed = parsed.ok() ? sparql::ApplyDialect(request.dialect, &*parsed) : sparql::AsOwnLimit(parsed.status());
   status = changed.status();
   if (!status.ok()) return;
   needs_dialect = *changed;

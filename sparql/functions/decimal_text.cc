@@ -219,12 +219,12 @@ std::optional<std::string> MultiplyTexts(const DecimalText& a, const DecimalText
 
 std::optional<std::string> DivideTexts(const DecimalText& a, const DecimalText& b) {
   if (b.is_zero()) return std::nullopt;
-  Scientific quotient = LongQuotient(WithDigits(ScientificOf(a), kOperandDigitsMax),
-                                     WithDigits(ScientificOf(b), kOperandDigitsMax));
-  if (quotient.size() <= kResultDigitsMax) return ResultText(std::move(quotient));
+  const Scientific quotient = LongQuotient(WithDigits(ScientificOf(a), kOperandDigitsMax),
+                                           WithDigits(ScientificOf(b), kOperandDigitsMax));
+  if (quotient.size() <= kResultDigitsMax) return ResultText(quotient);
   const int64_t digits =
       std::clamp(quotient.magnitude() + kDivisionDigits, kQuotientDigitsMin, kResultDigitsMax);
-  return ResultText(WithDigits(std::move(quotient), digits));
+  return ResultText(WithDigits(quotient, digits));
 }
 
 }  // namespace quadraft::sparql

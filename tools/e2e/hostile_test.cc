@@ -71,7 +71,7 @@ TEST_F(HostileTest, WhatStandsForMuchMore) {
   EXPECT_EQ(Put("application/rdf+xml", laughs), 422) << last_;
   EXPECT_EQ(Send("PUT", "/store", "default", "text/turtle", http::Gzip(std::string(100u << 20, '\n')), "gzip"), 413) << last_;
   const std::string prefix = StrCat("PREFIX p: <http://", std::string(1 << 20, 'x'), "> ");
-  EXPECT_EQ(Query(prefix + "ASK { ?s p:a ?o" + Repeat(" . ?s p:a ?o", 100'000) + " }"), 429) << last_;
+  EXPECT_EQ(Query(prefix + "ASK { ?s p:a ?o" + Repeat(" . ?s p:a ?o", 100'000) + " }"), 422) << last_;
   const std::string many(100, 'a');
   std::string replaced = "'a'";
   for (int i = 0; i < 8; ++i) replaced = StrCat("REPLACE(", replaced, ", 'a', '", many, "')");
