@@ -243,7 +243,8 @@ std::unique_ptr<UpdateAttempt> Mutations::NewAttempt(PendingUpdate& update, Shar
                                    .leader = *transactions.LeaderOf(shard.group()),
                                    .evaluation = evaluation_,
                                    .part_bytes_max = transactions.options().part_bytes_max,
-                                   .shards = &parts_.shards};
+                                   .shards = &parts_.shards,
+                                   .oracle = &parts_.oracle};
     return std::make_unique<ShardUpdate>(parts, update);
   }
   const CrossShardUpdate::Parts parts{.env = parts_.env,

@@ -15,6 +15,8 @@ namespace {
 constexpr size_t kFreedAsideBytes = 256u << 10;
 // An update that waits for locks looks this often whether their holder can still be decided.
 constexpr Duration kLossCheckInterval = seconds(1);
+// An update that waits for the system group looks this often whether this node still leads.
+constexpr Duration kLeadershipCheckInterval = 2 * Oracle::kQuestionTimeout;
 
 // An update yields to starving transactions for as long as one reservation can last, but keeps half
 // of its time for itself.
@@ -59,11 +61,30 @@ ShardUpdate::ShardUpdate(Parts parts, PendingUpdate& update)
 
 Task<StatusOr<DatasetView>> ShardUpdate::Begin() {
   QR_CO_ASSIGN_OR_RETURN(since_, co_await parts_.leader.Begin(update_.deadline));
-  QR_CO_RETURN_IF_ERROR(
-      co_await parts_.system.FreshenAccounts(update_.request->has_by(), update_.deadline));
+  const MonotonicTime until =
+      std::min(update_.deadline, parts_.env.clock().Now() + kLeadershipCheckInterval);
+  Status fresh = co_await parts_.system.FreshenAccounts(update_.request->has_by(), until);
+  if (!fresh.ok() && until < update_.deadline && parts_.env.clock().Now() >= until)
+    fresh = co_await AwaitSystemGroup();
+  QR_CO_RETURN_IF_ERROR(fresh);
   if (!ReadsDataset(***update_.change)) co_return DatasetView();
   if (!parts_.shard.holds_data()) co_return Unavailable("the shard has left this node");
   co_return DatasetView::Of(parts_.shard.state());
+}
+
+// The oracle hands the node's shards over only when requests for timestamps fail. So a leader that
+// is cut off from the system group has to ask for one, or it would keep the shard.
+Task<Status> ShardUpdate::AwaitSystemGroup() {
+  while (parts_.oracle != nullptr && parts_.env.clock().Now() < update_.deadline) {
+    const MonotonicTime until =
+        std::min(update_.deadline, parts_.env.clock().Now() + kLeadershipCheckInterval);
+    const StatusOr<Timestamp> granted = co_await parts_.oracle->AllocateTimestamp(until);
+    if (!parts_.shard.leads())
+      co_return Unavailable("nothing was done: this node has handed the shard over");
+    if (granted.ok()) break;
+    if (parts_.env.clock().Now() < until || until == update_.deadline) co_return granted.status();
+  }
+  co_return co_await parts_.system.FreshenAccounts(update_.request->has_by(), update_.deadline);
 }
 
 Task<StatusOr<UpdateAttempt::Verdict>> ShardUpdate::Validate(const StatusOr<Evaluated>& result) {

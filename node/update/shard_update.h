@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "node/txn/oracle.h"
 #include "node/txn/shard_leader.h"
 #include "node/update/update_attempt.h"
 
@@ -30,6 +31,8 @@ class ShardUpdate : public UpdateAttempt {
     size_t part_bytes_max = 0;
     // Errors name the shard without a majority that an update waits for. This may be null.
     const Shards* shards = nullptr;
+    // It is asked while the system group does not answer. This may be null.
+    Oracle* oracle = nullptr;
   };
   ShardUpdate(Parts parts, PendingUpdate& update);
 
@@ -39,6 +42,9 @@ class ShardUpdate : public UpdateAttempt {
   Task<StatusOr<proto::MutationResponse>> Commit(StatusOr<Evaluated> result) override;
 
  private:
+  // Waits until the accounts are fresh, after a first attempt has run out of time. Returns
+  // Unavailable if this node hands the shard over meanwhile.
+  Task<Status> AwaitSystemGroup();
   // Returns true while the update still yields to transactions that are starving.
   bool GivesWay() const { return parts_.env.clock().Now() < gives_way_until_; }
   // Returns Unavailable if the update's locks conflict with those of a transaction that waits for a
