@@ -401,7 +401,8 @@ std::vector<Gauge> Gauges(const GaugeSources& s) {
   std::vector<replica::GroupStatus> groups = each_group;
   if (s.shards.elastic()) LeaveOutMoves(s.shards, s.replicas.groups(), &groups);
   replica::GroupStatus sum = Sum(groups);
-  sum.counters.stale_reads += s.snapshots_reused;
+  // With several shards, the groups' own count has only renewals of Shard::kOpenAccessLease.
+  if (s.shards.stamped()) sum.counters.stale_reads = s.snapshots_reused;
   const store::StateStats state = StatsOf(s.shards);
   uint64_t apply_lag = 0;
   for (const replica::GroupStatus& group : groups)
