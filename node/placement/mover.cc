@@ -88,8 +88,7 @@ std::string Mover::Milestone(ShardId shard, const placement::Move& move) {
 }
 
 std::string Mover::WhyStalled(ShardId shard, const placement::Move& move) const {
-  const std::string stalled =
-      StrCat("nothing has advanced for over ", kStalledAfter / seconds(1), " s");
+  std::string stalled = StrCat("nothing has advanced for over ", kStalledAfter / seconds(1), " s");
   const std::string advice = StrCat("; `quadraft balance cancel ", move.id, "` ends the move");
   if (move.to == NodeId() || move.cancelled) return stalled;
   if (reports_.IsOverdue(move.to)) return StrCat(stalled, ": node ", move.to, " is silent", advice);

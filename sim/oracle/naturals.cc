@@ -65,7 +65,8 @@ Natural MultiplyNaturals(const Natural& a, const Natural& b) {
 NaturalQuotient DivideNaturals(const Natural& a, const Natural& b) {
   Natural quotient, rest;
   for (const char next : a) {
-    rest = WithoutLeadingZeros(rest + next);
+    rest.push_back(next);
+    rest = WithoutLeadingZeros(rest);
     char digit = '0';
     for (; CompareNaturals(rest, b) >= 0; ++digit) rest = SubtractNaturals(rest, b);
     quotient.push_back(digit);

@@ -25,8 +25,8 @@ constexpr uint64_t kEachReadMax = 150;
 constexpr std::string_view kOtherQueries[] = {
     "SELECT ?d { ?b <urn:q:p0> ?d } ORDER BY (EXISTS { ?c <urn:q:p0> ?c . ?c <urn:q:p1> ?b })",
     "SELECT (MEDIAN(IF(EXISTS { ?s ?q ?s }, 1, STRLEN(STR(?s)))) AS ?m) { ?s ?p ?o }",
-    "SELECT ?p (STDEV(DISTINCT STRLEN(STR(?o))) AS ?d) (SAMPLE(STR(?s)) AS ?x) "
-    "(GROUP_CONCAT(DISTINCT ?o) AS ?t) { ?s ?p ?o } GROUP BY ?p",
+    ("SELECT ?p (STDEV(DISTINCT STRLEN(STR(?o))) AS ?d) (SAMPLE(STR(?s)) AS ?x) "
+     "(GROUP_CONCAT(DISTINCT ?o) AS ?t) { ?s ?p ?o } GROUP BY ?p"),
     "SELECT ?o { ?s ?p ?o } ORDER BY ?o DESC(EXISTS { ?o ?q ?r }) LIMIT 2",
     "SELECT * { ?s <urn:q:p0> ?o . ?t <urn:q:p1> ?v FILTER(STR(?o) = STR(?v)) }",
     "SELECT * { ?s <urn:q:p0> ?o FILTER(STRLEN(STR(?o)) > 3) ?s <urn:q:p1> ?v }",
