@@ -182,7 +182,8 @@ Task<Status> Newcomers::Check(const MembersRequest& request) {
       return member.first != asked.first && member.first != request.vacating &&
              !member.second.address.empty() && member.second.address == asked.second;
     };
-    return std::ranges::any_of(known, has_it);
+    return std::ranges::any_of(known, has_it) ||
+           std::ranges::any_of(request.change.contacts, has_it);
   });
   struct Round {
     explicit Round(Env& env) : answers(env) {}
