@@ -49,6 +49,10 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual(summarize({"//a:upgrade": ("PASSED", "UNAVAILABLE: no release\n")}, ci="true"),
                          (0, ["skipped: //a:upgrade: no release", "0 passed, 0 failed, 1 skipped"]))
 
+    def test_status_code_in_a_log_line_is_no_skip(self):
+        self.assertEqual(summarize({"//a:disk": ("PASSED", "n1 E the log has failed: UNAVAILABLE: input/output error\n")}),
+                         (0, ["1 passed, 0 failed, 0 skipped"]))
+
     def test_checks_outside_of_bazel_count(self):
         self.assertEqual(summarize({}, more=["--check", "good=0", "--check", "bad=1"]), (1, ["failed: bad", "1 passed, 1 failed, 0 skipped"]))
 
