@@ -179,6 +179,30 @@ Task<StatusOr<PrunePlan>> PlanPrune(BackupStore& store, Retention retention) {
   co_return plan;
 }
 
+Task<Status> CheckFirstWantedBackup(BackupStore& store, const PrunePlan& plan) {
+  if (plan.backups.empty()) co_return OkStatus();
+  QR_CO_ASSIGN_OR_RETURN(const Catalog catalog, co_await ReadCatalog(store));
+  // The plan has found the backup whole. If a part is gone now, another command is deleting it, and
+  // with it all that this plan deletes.
+  const auto chain = catalog.ChainOf(plan.first_wanted);
+  if (!chain.ok()) co_return OkStatus();
+  for (const Backup* const backup : *chain) {
+    const BackupEnd end = backup->end.value_or(BackupEnd());
+    for (uint64_t piece = end.first_piece; piece < end.pieces; ++piece) {
+      const std::string name = PieceName(backup->number, piece);
+      const StatusOr<std::string> bytes = co_await store.Get(name);
+      if (absl::IsNotFound(bytes.status())) co_return OkStatus();
+      QR_CO_RETURN_IF_ERROR(bytes.status());
+      const Status intact = store::DecodeBackupPiece(*bytes, piece).status();
+      if (intact.ok()) continue;
+      co_return FailedPrecondition("nothing was deleted, because backup ", plan.first_wanted,
+                                   " cannot be restored: ", name, ": ", Message(intact),
+                                   "; take a full backup, or keep an older one");
+    }
+  }
+  co_return OkStatus();
+}
+
 Task<Status> Prune(BackupStore& store, const PrunePlan& plan) {
   // A backup without its closing note counts as unfinished. The newest one loses its note first, so
   // that no whole backup ever lacks its base.

@@ -57,6 +57,11 @@ struct PrunePlan {
 // Changes nothing. Returns FailedPrecondition unless the first wanted backup can be restored.
 Task<StatusOr<PrunePlan>> PlanPrune(BackupStore& store, Retention retention);
 
+// Reads the first wanted backup and its bases, if the plan deletes any backup. Returns
+// FailedPrecondition if a piece is damaged. A schedule leaves this out, because it would read whole
+// backups in every turn.
+Task<Status> CheckFirstWantedBackup(BackupStore& store, const PrunePlan& plan);
+
 // After a failure or a crash at any point, every backup that is listed as whole can still be
 // restored, and the same retention finishes the work.
 Task<Status> Prune(BackupStore& store, const PrunePlan& plan);

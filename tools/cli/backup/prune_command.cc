@@ -52,6 +52,8 @@ Task<int> PrunePlace(Env& env, const BackupOptions& options) {
   const Retention retention{.before = options.before, .keep = options.keep};
   const StatusOr<PrunePlan> plan = co_await PlanPrune(**store, retention);
   if (!plan.ok()) co_return ComplainOfRead(plan.status());
+  const Status intact = co_await CheckFirstWantedBackup(**store, *plan);
+  if (!intact.ok()) co_return ComplainOfRead(intact);
   if (!options.dry_run) {
     const Status pruned = co_await Prune(**store, *plan);
     if (!pruned.ok()) {

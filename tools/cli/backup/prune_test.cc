@@ -61,7 +61,7 @@ class PruneTest : public testing::Test {
 
   void AddBackup(uint64_t number, uint64_t upon, uint64_t index, bool by_ranges = false) {
     store_.objects[BeginName(number)] = EncodeBackupBegin("c", upon, 0);
-    store_.objects[PieceName(number, 0)] = "quads";
+    store_.objects[PieceName(number, 0)] = store::EncodeBackupPiece(0, "quads");
     store_.objects[EndName(number)] =
         EncodeBackupEnd({.upon = upon, .pieces = 1, .index = index, .by_ranges = by_ranges});
   }
@@ -103,6 +103,22 @@ class PruneTest : public testing::Test {
 
   MemoryBackupStore store_;
 };
+
+TEST_F(PruneTest, DamagedPieceOfTheFirstWantedBackupOrItsBaseIsFound) {
+  AddBackup(1, 0, 10);
+  AddBackup(2, 0, 20);
+  AddBackup(3, 2, 30);
+  const PrunePlan plan = *ResultOf(PlanPrune(store_, {.keep = 1}));
+  EXPECT_TRUE(ResultOf(CheckFirstWantedBackup(store_, plan)).ok());
+  for (const uint64_t damaged : {2, 3}) {
+    const std::string name = PieceName(damaged, 0);
+    const std::string piece = std::exchange(store_.objects[name], "");
+    const Status refusal = ResultOf(CheckFirstWantedBackup(store_, plan));
+    EXPECT_TRUE(absl::IsFailedPrecondition(refusal)) << refusal;
+    EXPECT_NE(Message(refusal).find(name), std::string::npos) << refusal;
+    store_.objects[name] = piece;
+  }
+}
 
 TEST_F(PruneTest, KeepsWhatAWantedBackupBuildsUpon) {
   AddBackup(1, 0, 10);
