@@ -78,6 +78,8 @@ for _ in first second; do
   if wait "${node_pids[3]}"; then fail "a node on an older copy ended with exit code 0"; fi
   grep -q "quadraft member replace 3" "$folder/3.log" || fail "the refusal gives no advice"
 done
+if "$quadraft" fsck "$folder/data3" >"$folder/said" 2>&1; then fail "fsck calls an older copy sound"; fi
+grep -q "it is an older copy" "$folder/said" || fail "$(cat "$folder/said")"
 insert "$(url 1)" 4
 
 rm -r "$folder/data3"

@@ -8,6 +8,7 @@
 #include "core/env/overlay_env.h"
 #include "core/env/replace_file.h"
 #include "core/rdf/syntax.h"
+#include "core/replica/admission.h"
 #include "net/env/epoll_env.h"
 #include "node/backup/misplaced_quads.h"
 #include "node/backup/quorum_loss_recovery.h"
@@ -119,6 +120,14 @@ Task<int> Check(Env& env, const FolderOptions& options) {
   }
   if (const int code = ReportPlacement(env, (*survivor)->id(), options.data); code != 0)
     co_return code;
+  if (env.disk().Exists(StrCat("log/", replica::kOutdatedFile))) {
+    std::cerr << "quadraft: " << options.data
+              << ": its files are intact, but the other nodes have found that it is an older copy, "
+                 "so the node does not start on it\n"
+              << "quadraft: next: put the node's own folder back, or run `quadraft member replace "
+              << (*survivor)->id() << " NEW HOST:PORT`\n";
+    co_return 1;
+  }
   std::cout << options.data << " is sound: the folder of node " << (*survivor)->id() << ", "
             << (*survivor)->quads() << " quads in its state, and " << EntriesBehind(**survivor)
             << " entries of the log behind it\n";

@@ -139,9 +139,11 @@ Task<int> Explain(Env& env, std::vector<std::string> endpoints, const ShardOptio
   if (options.output == "json") {
     std::cout << answer->dump(2) << "\n";
   } else {
+    const std::string leader = Cell(*answer, "leader");
     std::cout << (*answer)["subject"].get<std::string>() << " has bucket "
               << Cell(*answer, "bucket") << ", which is in shard " << Cell(*answer, "shard")
-              << ", led by node " << Cell(*answer, "leader") << "\n";
+              << (leader == "-" ? ", whose leader is not known" : ", led by node " + leader)
+              << "\n";
     if (answer->contains("shards"))
       std::cout << "That holds for its rdf:type. With all predicates, its shards are "
                 << (*answer)["shards"].dump() << ".\n";
