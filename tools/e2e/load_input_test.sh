@@ -33,7 +33,7 @@ observations() { # Prints Turtle with a mistake at its end. The comments spread 
 observations >obs.ttl
 load 1 obs.ttl
 said 'loading stopped after [1-9]'
-said 'then repeat the load, which stores nothing twice'
+said 'then repeat the load, which stores nothing twice if the file keeps its path'
 sed -i '$s/,$/./' obs.ttl
 load 0 obs.ttl
 has 8001 '?o :result ?r'

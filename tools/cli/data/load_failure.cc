@@ -55,7 +55,7 @@ std::string_view ConsequenceOf(BlankNodeRisk risk) {
              "are then stored twice. To avoid that, first clear the graphs of this load, if they "
              "hold nothing else";
   }
-  return ", which stores nothing twice";
+  return ", which stores nothing twice if the file keeps its path";
 }
 
 }  // namespace
