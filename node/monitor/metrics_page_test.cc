@@ -55,6 +55,8 @@ bool UndecidedWithShards(std::string_view name) {
       "quadraft_raft_leaders_moved_total",     "quadraft_raft_snapshots_ordered_total", "quadraft_raft_proposals_unknown_total",
       "quadraft_raft_reads_failed_total",      "quadraft_session_deduplicated_total",
       "quadraft_session_refused_total",        "quadraft_raft_proposals_pending",
+      // A group may hold an election while a restarted voter still allows for the leases that it has forgotten.
+      "quadraft_raft_commits_held_off_total",
   };
   return TestShards() > 1 && names.contains(name);
 }
