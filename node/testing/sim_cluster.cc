@@ -146,7 +146,7 @@ bool SimCluster::IsSettled() {
   return !all.shards.empty() && std::all_of(all.shards.begin(), all.shards.end(), settled);
 }
 
-// Of four founders, the last one gives up its vote.
+// In a cluster with four founders, the last founder gives up its vote.
 bool SimCluster::IsFounded() {
   if (!IsSettled()) return false;
   for (const NodeId id : founders_) {
