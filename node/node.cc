@@ -276,7 +276,7 @@ Status Node::MakeClusterParts() {
   metadata_ = std::make_unique<ClusterMetadata>(env_, options_.id, shards_->system(), *replicas_, *rpc_, tasks_);
   identity_ = std::make_unique<ClusterIdentity>(env_, options_.cluster_name, shards_->system().state(), *replicas_, tasks_);
   QR_RETURN_IF_ERROR(MakeAccounts());
-  // No program before the one with records knows several shards, and none before this one an elastic cluster.
+  // No program before the one with records knows several shards, and none before wire version 15 an elastic cluster.
   const uint32_t least = storage_->elastic() ? replica::kWireVersionElastic : shards_->several() ? replica::kWireVersionRecords : 0;
   upgrade_ = std::make_unique<Upgrade>(env_, options_.id, *shards_, *replicas_, *metadata_, std::max(least, options_.formats_before_upgrade));
   layouts_ = std::make_unique<MemberLayouts>(env_, options_.id, *storage_, *conversion_, *replicas_, *rpc_);

@@ -181,6 +181,7 @@ class ReplicaHost {
     shared_.outbox.set_formats(version);
   }
   uint32_t formats() const { return std::min(shared_.formats, options_.wire_version); }
+  uint32_t wire_version() const { return options_.wire_version; }
   uint32_t Speaks(NodeId node) const { return VersionOf(node); }  // 0: nothing was heard of it yet.
   // A founder with a new folder, whom the others do not know yet: it takes no part.
   bool waiting() const { return admission_.waiting(); }

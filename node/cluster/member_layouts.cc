@@ -18,6 +18,7 @@ std::string EncodeMemberLayout(const MemberLayout& layout) {
   PutVarint(&bytes, static_cast<uint64_t>(layout.kind));
   PutVarint(&bytes, layout.converts ? 1 : 0);
   PutLengthPrefixed(&bytes, layout.obstacle);
+  PutVarint(&bytes, layout.speaks);
   return bytes;
 }
 
@@ -32,9 +33,13 @@ MemberLayout MemberLayoutOf(const StatusOr<std::string>& answer) {
       !GetVarint(&in, &converts) || !GetLengthPrefixed(&in, &obstacle)) {
     return {};
   }
+  // The answer of release 3195bf9c ends here.
+  uint64_t speaks = kFormatsWithDenseLayout;
+  if (!in.empty() && !GetVarint(&in, &speaks)) return {};
   return {.kind = static_cast<Kind>(kind),
           .converts = converts != 0,
-          .obstacle = std::string(obstacle)};
+          .obstacle = std::string(obstacle),
+          .speaks = speaks};
 }
 
 struct LayoutRound {
@@ -73,11 +78,13 @@ void MemberLayouts::NoteFinalized() {
 
 MemberLayout MemberLayouts::Own() const {
   using Kind = MemberLayout::Kind;
-  if (storage_.is_witness()) return {.kind = Kind::kNone};
-  if (storage_.is_dense()) return {.kind = Kind::kDense};
+  const uint64_t speaks = replicas_.wire_version();
+  if (storage_.is_witness()) return {.kind = Kind::kNone, .speaks = speaks};
+  if (storage_.is_dense()) return {.kind = Kind::kDense, .speaks = speaks};
   return {.kind = Kind::kBucketed,
           .converts = conversion_.enabled(),
-          .obstacle = conversion_.obstacle()};
+          .obstacle = conversion_.obstacle(),
+          .speaks = speaks};
 }
 
 Task<MemberLayouts::Answers> MemberLayouts::Ask() {

@@ -32,6 +32,9 @@ struct MemberLayout {
   bool converts = false;
   // See StorageConversion::obstacle.
   std::string obstacle;
+  // The wire version of the member's program. It is zero if the member does not answer, or if its
+  // program is too old to know the question.
+  uint64_t speaks = 0;
 };
 
 class MemberLayouts {

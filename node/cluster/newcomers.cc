@@ -158,6 +158,9 @@ Task<Status> Newcomers::Ask(NodeId node, std::string address, bool added) {
   std::string question = Question(added);
   const auto answer = co_await Call(node, RpcMethod::kMayJoin, std::move(question));
   Status verdict = answer.status();
+  // Every program above wire version 15 knows the question.
+  if (absl::IsUnimplemented(verdict) && replicas_.formats() > replica::kWireVersionElastic)
+    verdict = ProgramTooOld();
   if (absl::IsUnimplemented(verdict) && added) verdict = co_await AskOlderProgram(node);
   if (absl::IsDeadlineExceeded(verdict)) {
     const Status refusal = network.CheckPeer(node);

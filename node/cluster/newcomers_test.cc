@@ -75,10 +75,24 @@ class NewcomersTest : public testing::Test {
     return member ? "" : response->body;
   }
 
-  SimCluster cluster_{/*seed=*/1};
+  // The cluster then writes the formats of release 3195bf9c.
+  void UndoFinalization() {
+    speaks_ = replica::kWireVersionElastic;
+    for (const NodeId id : cluster_.all_nodes()) {
+      cluster_.process(id).Crash();
+      cluster_.process(id).Start();
+    }
+    SetUp();
+  }
+
+  uint32_t speaks_ = replica::kWireVersion;
+  SimCluster cluster_{/*seed=*/1, 3, sim::WorldOptions{}, 0, [this](NodeId, NodeOptions* options) {
+                        options->replica.wire_version = speaks_;
+                      }};
 };
 
 TEST_F(NewcomersTest, ProgramWithoutTheClustersFormatsIsRefused) {
+  UndoFinalization();
   StartOlderProgram(/*knows_shards=*/false, /*applied=*/0);
   EXPECT_PRED_FORMAT2(testing::IsSubstring, "too old to read what this cluster writes", Add());
 }
@@ -89,11 +103,18 @@ TEST_F(NewcomersTest, NodeThatIsHeldBackToAnOlderVersionIsRefused) {
 }
 
 TEST_F(NewcomersTest, PreviousReleaseIsAddedWithAnEmptyLog) {
+  UndoFinalization();
   StartOlderProgram(/*knows_shards=*/true, /*applied=*/0);
   EXPECT_EQ(Add(), "");
 }
 
+TEST_F(NewcomersTest, PreviousReleaseIsRefusedAfterTheFinalization) {
+  StartOlderProgram(/*knows_shards=*/true, /*applied=*/0);
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "too old to read what this cluster writes", Add());
+}
+
 TEST_F(NewcomersTest, PreviousReleaseIsRefusedWithData) {
+  UndoFinalization();
   StartOlderProgram(/*knows_shards=*/true, /*applied=*/5);
   EXPECT_PRED_FORMAT2(testing::IsSubstring, "it has data", Add());
 }

@@ -1,11 +1,13 @@
 #include "node/cluster/upgrade.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "core/base/build_info.h"
 #include "core/replica/codec.h"
 #include "node/base/json.h"
+#include "node/shard/format_guard.h"
 
 namespace quadraft::node {
 namespace {
@@ -20,8 +22,8 @@ constexpr LogIndex kFoundingEntriesMax{64};
 // A request to a member that has just restarted may be lost with the old connection.
 constexpr int kRollCallsMax = 2;
 
-// This program either converts a bucketed store or says why it does not.
-bool RunsOlderProgram(const MemberLayout& layout) {
+// A program that knows the dense layout either converts a bucketed store or says why it does not.
+bool KnowsOnlyBucketedLayout(const MemberLayout& layout) {
   return layout.kind == MemberLayout::Kind::kBucketed && !layout.converts &&
          layout.obstacle.empty();
 }
@@ -35,7 +37,7 @@ Status CheckAllRunThisProgram(const MemberLayouts::Answers& layouts) {
                                 "it with the new one, or remove it by `quadraft member remove ",
                                 node, "`, and finalize again");
     }
-    if (RunsOlderProgram(layout)) {
+    if (layout.speaks < replica::kWireVersion) {
       return FailedPrecondition("node ", node,
                                 " runs an older program: upgrade it, and finalize again");
     }
@@ -58,7 +60,7 @@ void AddLayout(const MemberLayout& layout, bool finalized, JsonObject* row) {
   row->Add("layout", layout.kind == Kind::kNone ? "none" : stored);
   row->AddRaw("needs_restart", finalized && layout.converts ? "true" : "false");
   if (!layout.obstacle.empty()) row->Add("obstacle", layout.obstacle);
-  if (finalized && RunsOlderProgram(layout))
+  if (finalized && KnowsOnlyBucketedLayout(layout))
     row->Add("obstacle", "it runs an older program, which must be replaced at once");
 }
 
@@ -85,6 +87,15 @@ void Upgrade::Follow() {
   // The record may be in the log alone, which the next start reads only after it has converted.
   if (layouts_ != nullptr && replicas_.formats() >= kFormatsWithDenseLayout)
     layouts_->NoteFinalized();
+  if (!Said() || replicas_.formats() <= guarded_) return;
+  // A node with a full disk must keep running, so it tries again at the next change of a record.
+  const Status guarded = GuardFormats(env_.disk(), replicas_.formats());
+  if (guarded.ok()) guarded_ = replicas_.formats();
+  if (guarded.ok() || std::exchange(has_warned_, true)) return;
+  env_.Log(LogLevel::kWarning,
+           StrCat("the folder could not be marked as finalized, so take care not to start an older "
+                  "program on it: ",
+                  Message(guarded)));
 }
 
 Task<void> Upgrade::FinalizeIfNew() {
@@ -151,10 +162,10 @@ std::string Upgrade::JsonWith(const MemberLayouts::Answers& layouts) const {
     // Zero means that nothing was heard yet. Followers do not hear each other, so what this node
     // last heard may be stale. The member's answer corrects it, and so does the finalization, for
     // which every member knew these formats.
-    if (RunsOlderProgram(layout)) {
+    if (layout.speaks != 0) {
+      speaks = static_cast<uint32_t>(layout.speaks);
+    } else if (KnowsOnlyBucketedLayout(layout)) {
       if (speaks >= kFormatsWithDenseLayout) speaks = 0;
-    } else if (layout.kind != MemberLayout::Kind::kUnknown) {
-      if (formats >= kFormatsWithDenseLayout) speaks = std::max(speaks, kFormatsWithDenseLayout);
     } else if (speaks != 0 && Said()) {
       speaks = std::max(speaks, formats);
     }

@@ -40,8 +40,8 @@ class Upgrade {
 
   // Returns JSON of this form:
   //
-  //   {"program": "0.3.0", "commit": "...", "formats": 12, "newest": 15, "finalized": false,
-  //    "members": [{"node": 1, "speaks": 15}]}
+  //   {"program": "0.3.0", "commit": "...", "formats": 12, "newest": 16, "finalized": false,
+  //    "members": [{"node": 1, "speaks": 16}]}
   std::string Json() const { return JsonWith({}); }
   // Asks the members for their layouts, and returns the same JSON with "layout", "needs_restart"
   // and "obstacle" for each member that has answered.
@@ -64,6 +64,9 @@ class Upgrade {
   ClusterMetadata& records_;
   const uint32_t before_;
   MemberLayouts* layouts_ = nullptr;
+  // The folder needs no further guard (node/shard/format_guard.h) up to these formats.
+  uint32_t guarded_ = kFormatsWithDenseLayout;
+  bool has_warned_ = false;
 };
 
 }  // namespace quadraft::node

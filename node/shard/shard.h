@@ -176,6 +176,7 @@ class Shard {
   void RefuseProposals(bool on) { refuses_proposals_ = on; }
   // Returns the wire version whose formats the cluster writes.
   uint32_t formats() const { return replicas_.formats(); }
+  uint32_t wire_version() const { return replicas_.wire_version(); }
   bool refuses_proposals() const { return refuses_proposals_; }
   // Returns kWhenReady for a large proposal, which smaller ones may then pass on its way into the
   // log. Its proposer must keep them away from what it has read and what it writes.

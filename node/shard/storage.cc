@@ -6,6 +6,8 @@
 #include "core/base/mutant.h"
 #include "core/env/replace_file.h"
 #include "core/raft/configuration.h"
+#include "core/replica/codec.h"
+#include "node/shard/format_guard.h"
 #include "store/kv/layout.h"
 #include "store/log/durable_directory.h"
 
@@ -22,19 +24,6 @@ std::string WitnessFile(GroupId group) {
   return group == GroupId{1} ? "log/witness" : StrCat("log/witness-", group);
 }
 
-// Older programs take a dense store for a damaged one, and give up its data. Their first step in
-// `state/` is to remove whatever has a name that ends in ".copy". That fails for this folder,
-// because it is not empty, so they exit with its name in their error (store/FORMAT.md).
-constexpr std::string_view kGuardName = "DO-NOT-REMOVE-this-data-needs-a-newer-quadraft.copy";
-
-// The guard is durable once this returns OK.
-Status GuardAgainstOlderPrograms(Disk& disk) {
-  const std::string folder = StrCat(kStateFolder, "/", kGuardName), file = StrCat(folder, "/dense");
-  if (disk.Exists(file)) return OkStatus();
-  QR_RETURN_IF_ERROR(store::CreateDirectoryDurably(disk, folder));
-  return ReplaceFile(disk, folder, file, "").status();
-}
-
 // The mark must not be a valid number file. A misdirected write could otherwise put it in the place
 // of `log/shards` or `log/elastic`, where it would pass for a number of shards.
 Status WriteDenseMark(Disk& disk) {
@@ -45,6 +34,7 @@ Status WriteDenseMark(Disk& disk) {
 }  // namespace
 
 StatusOr<std::unique_ptr<Storage>> Storage::Open(Env& env, Options options) {
+  QR_RETURN_IF_ERROR(CheckGuardedFormats(env.disk(), replica::kWireVersion));
   std::unique_ptr<Storage> storage(new Storage(env, std::move(options)));
   QR_RETURN_IF_ERROR(storage->ChooseLayout());
   QR_RETURN_IF_ERROR(storage->FindShards());
@@ -84,7 +74,7 @@ Status Storage::ChooseLayout() {
 Status Storage::AllowDense() {
   if (marked_dense_ || options_.held_back) return OkStatus();
   if (!env_.disk().Exists(kDenseFile)) QR_RETURN_IF_ERROR(WriteDenseMark(env_.disk()));
-  QR_RETURN_IF_ERROR(GuardAgainstOlderPrograms(env_.disk()));
+  QR_RETURN_IF_ERROR(GuardDenseLayout(env_.disk()));
   marked_dense_ = true;
   return OkStatus();
 }
@@ -94,7 +84,7 @@ Status Storage::FindLayout() {
   dense_ = layout == store::Layout::kDense;
   if (!dense_ || marked_dense_) return OkStatus();
   // A dense store needs the guard even if the folder has lost its mark, or the node is held back.
-  const Status guarded = GuardAgainstOlderPrograms(env_.disk());
+  const Status guarded = GuardDenseLayout(env_.disk());
   return absl::IsResourceExhausted(guarded) ? OkStatus() : guarded;
 }
 
@@ -306,7 +296,8 @@ uint64_t Storage::FileBytes() const {
   for (const std::string_view folder : {kLogFolder, kStateFolder, kDamagedFolder}) {
     // LevelDB may remove a file at any moment.
     for (const std::string& name : env_.disk().List(folder).value_or(std::vector<std::string>())) {
-      if (name != kGuardName) bytes += env_.disk().FileSize(StrCat(folder, "/", name)).value_or(0);
+      if (!IsFormatGuard(name))
+        bytes += env_.disk().FileSize(StrCat(folder, "/", name)).value_or(0);
     }
   }
   return bytes;
@@ -446,7 +437,7 @@ Status Storage::ReplaceStates(const Status& damage) {
   QR_RETURN_IF_ERROR(RemoveDamagedState());
   QR_ASSIGN_OR_RETURN(const auto names, env_.disk().List(kStateFolder));
   for (const std::string& name : names) {
-    if (name == kGuardName) continue;
+    if (IsFormatGuard(name)) continue;
     QR_RETURN_IF_ERROR(
         env_.disk().Rename(StrCat(kStateFolder, "/", name), StrCat(kDamagedFolder, "/", name)));
   }

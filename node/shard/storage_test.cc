@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "core/env/replace_file.h"
+#include "core/replica/codec.h"
 #include "core/txn/write_set.h"
+#include "node/shard/format_guard.h"
 #include "store/testing/memory_env.h"
 
 namespace quadraft::node {
@@ -100,6 +102,18 @@ TEST_F(StorageTest, DenseFolderAlwaysHasItsGuard) {
     EXPECT_TRUE(storage_->is_dense());
     EXPECT_TRUE(disk.Exists(guard)) << loses_mark;
   }
+}
+
+TEST_F(StorageTest, FolderOfNewerFormatsIsRefused) {
+  Open();
+  Write("one", true);
+  ASSERT_EQ(GuardFormats(env_.disk(), replica::kWireVersion), OkStatus());
+  Open();
+  EXPECT_EQ(storage_->state(kGroup).quad_count(), 1u);
+  ASSERT_EQ(GuardFormats(env_.disk(), replica::kWireVersion + 1), OkStatus());
+  const Status opened = Storage::Open(env_, {.id = NodeId{1}, .voters = {NodeId{1}}}).status();
+  EXPECT_TRUE(absl::IsFailedPrecondition(opened));
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "start the newer program again", ToString(opened));
 }
 
 TEST_F(StorageTest, ElasticMarkWithTheContentOfAnotherFileIsDamage) {

@@ -246,7 +246,8 @@ Status CutTornTails(Env& env, const std::string& directory) {
   bool tables = false;
   for (const std::string& name : names) {
     // The writing of such a copy was cut short. Other names with this suffix are not the store's.
-    if (name.ends_with(kCopySuffix) && (name.ends_with(".log.copy") || name.starts_with("MANIFEST-"))) {
+    const bool is_numbered = name.find_first_not_of("0123456789") > 0;
+    if (name.ends_with(kCopySuffix) && ((is_numbered && name.ends_with(".log.copy")) || name.starts_with("MANIFEST-"))) {
       QR_RETURN_IF_ERROR(disk.Remove(StrCat(directory, "/", name)));
       continue;
     }

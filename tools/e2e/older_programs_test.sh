@@ -30,7 +30,7 @@ refused() { # What the folder is, and its path.
   for program in "${releases[@]}"; do
     code=0
     timeout 20 "$program" start --node 1 --peers "$peers" --http "$(http 1)" --data "$2" >"$folder/said" 2>&1 || code=$?
-    [ "$code" = 1 ] && grep -q -e "$guard" -e '1000000000' "$folder/said" ||
+    [ "$code" = 1 ] && grep -q -e "${guard%.copy}" -e '1000000000' "$folder/said" ||
       fail "$program on $1 ended with $code: $(cat "$folder/said")"
     [ "$(files "$2")" = "$before" ] || fail "$program has changed $1"
   done
@@ -65,7 +65,7 @@ restart_first
 "$quadraft" fsck "$folder/data1" | grep -q 'dense layout' || fail "node 1 was not converted"
 refused "a converted folder" "$folder/data1"
 
-rm -r "${folder:?}/data1/$guard"
+rm -r "${folder:?}/data1/${guard%.copy}"*
 "$quadraft" fsck "$folder/data1" >/dev/null || fail "a folder without its guard should be sound"
 [ ! -e "$folder/data1/$guard" ] || fail "fsck has changed the folder"
 restart_first

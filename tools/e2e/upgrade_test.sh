@@ -3,8 +3,8 @@
 # sessions. Each write is done once, and none fails.
 #   upgrade_test.sh QUADRAFT [--older] [CLIENTS]
 # The cluster begins with the newest release. With --older it begins with cc73618, or with eacbf9c if
-# it has several shards. Those write older formats, so the test then also checks that the new ones
-# wait for the finalization, and that the nodes convert their stores in turn.
+# it has several shards. Those have the bucketed layout, so the test then also checks that the nodes
+# convert their stores in turn after the finalization.
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
 quadraft=$1
@@ -39,15 +39,40 @@ loaded() { # node: the checksum of the quads that were loaded
   "$quadraft" query -e "http://$(http "$1")" -o csv 'SELECT * { GRAPH ?g { ?s ?p ?o } }' | sort | cksum
 }
 
-# The newest release has the same formats as this program, so a cluster of both can do everything.
+# The newest release does not take these literals for numbers. In the elastic variant, node 1 holds
+# no shard, so it must not leave the filter to the replicas that still run that release.
+filters_wide_numbers() {
+  local found
+  found=$("$quadraft" query -e "$(url 1)" -o csv 'SELECT (COUNT(*) AS ?n) { ?s <http://e/wide> ?o FILTER(?o > 1) }' | tail -n 1 | tr -d '\r')
+  [ "$found" = 100 ] || fail "a cluster of both programs finds $found of 100 wide numbers"
+}
+
+# A cluster of both programs can do everything that the newest release can.
 upgrade_from_newest() {
-  roll_to "$quadraft" 1 2
+  local code=0
+  "$released" update -e "$all" "INSERT DATA { $(seq 100 | awk '{ printf "<http://e/w%d> <http://e/wide> %d%060d . ", $1, $1, 0 }') }" >/dev/null
+  roll_to "$quadraft" 1
+  filters_wide_numbers
+  roll_to "$quadraft" 2
+  filters_wide_numbers
+  "$quadraft" upgrade status -e "$(url 1)" | grep -Eq '^3 +15 ' || fail "the status does not show the program of node 3"
+  if "$quadraft" upgrade finalize -e "$(url 1)" 2>"$folder/error"; then fail "a cluster of both programs was finalized"; fi
+  grep -q 'node 3 runs an older program' "$folder/error" || fail "the refusal should name node 3: $(cat "$folder/error")"
   "$quadraft" config set query-timeout 30 -e "$all" >/dev/null || fail "a cluster of both programs takes no setting"
   [ -z "$elastic" ] || "$quadraft" shard split 1 -e "$all" >/dev/null || fail "a cluster of both programs splits no shard"
   roll_to "$quadraft" "${nodes[@]:2}"
   roll_to "$released"
   roll_to "$quadraft"
-  [ "$(finalized)" = True ] || fail "the cluster is no longer finalized"
+  [ "$(finalized)" = False ] || fail "the cluster has finalized the upgrade by itself"
+  "$quadraft" upgrade finalize -e "$(url 3)" >/dev/null
+  [ "$(finalized)" = True ] || fail "the upgrade is not finalized"
+  stop_node 3
+  quadraft=$released start_node 3
+  eventually grep -q needs-a-newer-quadraft "$folder/3.log"
+  await_exit 3 || code=$?
+  [ "$code" = 1 ] || fail "the release ended with $code on a finalized folder"
+  start_node 3
+  nodes_ready 3
   [ "$(layouts | tr ' ' '\n' | grep -cx dense)" = ${#nodes[@]} ] || fail "the layouts are $(layouts)"
 }
 
