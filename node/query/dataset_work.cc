@@ -4,8 +4,10 @@ namespace quadraft::node {
 
 sparql::GatherOptions GatherOptionsOf(Env& env, Metrics* metrics, const DatasetView& dataset,
                                       sparql::QueryLimits limits) {
-  sparql::GatherOptions options{
-      .executor = &env.executor(), .shards = dataset.shards, .limits = std::move(limits)};
+  sparql::GatherOptions options{.executor = &env.executor(),
+                                .shards = dataset.shards,
+                                .limits = std::move(limits),
+                                .pushes = dataset.allows_fragments};
   if (dataset.rights != nullptr && !dataset.rights->graphs.Everywhere(auth::kRead)) {
     options.grants = dataset.rights->graphs.grants();
   }

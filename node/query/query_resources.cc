@@ -25,7 +25,7 @@ sparql::QueryLimits QueryResources::Limits(Env& env, MonotonicTime deadline) con
 }
 
 void QueryResources::ConfigureFragments(sparql::GatherOptions* options) const {
-  options->pushes = rules->Switch("query-pushdown");
+  options->pushes = options->pushes && rules->Switch("query-pushdown");
   if (fragment_cache == nullptr) return;
   const size_t cache_bytes = rules->Number("fragment-cache-mb") << 20;
   fragment_cache->SetBytesMax(cache_bytes);

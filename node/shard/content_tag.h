@@ -48,6 +48,8 @@ struct DatasetView {
   std::shared_ptr<sparql::ShardSource> shards = nullptr;
   // The counts of sessions and of their outcomes, in an exact view of a stamped cluster.
   uint64_t sessions = 0, outcomes = 0;
+  // If this is false, a replica behind `shards` runs an older program, and may only send quads.
+  bool allows_fragments = true;
   static DatasetView Of(const store::GraphState& state) {
     return {state.LatestView(), state.content_digest(), state.quad_count()};
   }

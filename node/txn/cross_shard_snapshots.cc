@@ -134,6 +134,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
     ShardViews views, std::vector<ShardRef> remote, Timestamp at,
     const std::vector<txn::ReadPattern>& reads, bool opens_all) {
   SIM_SOMETIMES(true, "read-of-remote-shards");
+  opens_all |= remote_.may_have_older_replicas();
   ShardSummary sum{.exact = opens_all, .written = opens_all ? Timestamp{} : at};
   std::vector<ShardView> local;
   auto next_remote = remote.begin();
@@ -157,6 +158,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
   }
   const Timestamp newest = at == Timestamp{} ? sum.written : at;
   DatasetView content = Described(sum, newest);
+  content.allows_fragments = !RemoteShards::HasOlderReplica(*reading);
   content.shards = remote_.SourceOf(reading, std::move(local), sum.written);
   co_return ReadSnapshot{.at = newest, .dataset = std::move(content)};
 }

@@ -5,7 +5,9 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/replica/codec.h"
 #include "node/txn/awaited_shard.h"
+#include "sparql/fragment/protocol.h"
 
 namespace quadraft::node {
 namespace {
@@ -17,6 +19,13 @@ constexpr Duration kWithoutMajorityTimeout = milliseconds(250);
 // A follower must ask its leader before it answers, so it is preferred only if it has about this
 // many open questions fewer.
 constexpr size_t kBusierByQuestions = 4;
+
+// Raise this with every change to the value of an expression or an aggregate.
+constexpr uint32_t kWireVersionOfFragments = replica::kWireVersionWideNumbers;
+
+bool IsFromOlderProgram(const proto::ShardReadAnswer& answer) {
+  return answer.wire_version() < kWireVersionOfFragments;
+}
 
 proto::ShardRead ReadOfKind(proto::ShardRead::Kind kind) {
   proto::ShardRead read;
@@ -52,6 +61,7 @@ struct RemoteShards::Reading {
   std::map<ShardId, uint64_t> retries;
   // This is set while the source exists, if there is one. Open requests end once it has expired.
   std::optional<std::weak_ptr<const void>> source;
+  bool has_older_replica = false;
 
   bool abandoned() const { return source && source->expired(); }
 };
@@ -136,6 +146,12 @@ RemoteShards::ReadingPtr RemoteShards::Begin(Timestamp at,
   return reading;
 }
 
+bool RemoteShards::may_have_older_replicas() const {
+  return shards_.system().formats() < kWireVersionOfFragments;
+}
+
+bool RemoteShards::HasOlderReplica(const Reading& reading) { return reading.has_older_replica; }
+
 std::shared_ptr<sparql::ShardSource> RemoteShards::SourceOf(ReadingPtr reading,
                                                             std::vector<ShardView> local,
                                                             Timestamp written) {
@@ -155,7 +171,8 @@ Task<StatusOr<ShardSummary>> RemoteShards::OpenAll(ReadingPtr reading,
   for (const ShardRef shard : shards) QR_CO_RETURN_IF_ERROR(shards_.Find(shard).status());
   const auto opening = std::make_shared<Opening>();
   opening->missing = shards.size();
-  const auto add = [opening](const Answer& answer) {
+  const auto add = [opening, reading](const Answer& answer) {
+    if (answer.ok()) reading->has_older_replica |= IsFromOlderProgram(*answer);
     if (answer.ok()) opening->sum.Add(SummaryIn(*answer));
     opening->status.Update(answer.status());
     if (--opening->missing == 0) opening->done(true);
@@ -370,6 +387,11 @@ Task<RemoteShards::Answer> RemoteShards::AskNode(NodeId node, proto::ShardRead r
   proto::ShardReadAnswer answer;
   if (!answer.ParseFromString(*bytes))
     co_return DataLoss("the answer of node ", node, " could not be decoded");
+  // A retry may reach an older replica although the one that opened the shard was upgraded.
+  if (IsFromOlderProgram(answer) && read.kind() == proto::ShardRead::QUESTION &&
+      sparql::IsFragmentRequest(read.body())) {
+    co_return FailedPrecondition("node ", node, " runs an older program: upgrade it");
+  }
   co_return answer;
 }
 

@@ -60,6 +60,12 @@ class RemoteShards {
   // them is split or merged first.
   Task<StatusOr<ShardSummary>> OpenAll(ReadingPtr reading, std::vector<ShardRef> shards);
 
+  // An older program evaluates some expressions differently, so the reader accepts only its quads
+  // and never its rows. Until the upgrade is finalized, a reader therefore opens its shards first,
+  // and plans without fragments if such a program has answered.
+  bool may_have_older_replicas() const;
+  static bool HasOlderReplica(const Reading& reading);
+
   // `local` has one element for each part of the reading, which has no view if the part is
   // read through `reading`. The reading and its fragments end with the source.
   std::shared_ptr<sparql::ShardSource> SourceOf(ReadingPtr reading, std::vector<ShardView> local,

@@ -138,6 +138,7 @@ Task<void> ShardReadService::Reply(NodeId from, proto::ShardRead read, RpcEndpoi
 Task<StatusOr<proto::ShardReadAnswer>> ShardReadService::Answer(NodeId from,
                                                                 proto::ShardRead read) {
   proto::ShardReadAnswer answer;
+  answer.set_wire_version(shards_.system().wire_version());
   if (read.kind() == proto::ShardRead::RENEW) {
     Renew(from, read);
     co_return answer;
