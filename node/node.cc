@@ -24,6 +24,7 @@
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
 #include "node/placement/local_replicas.h"
+#include "node/placement/plan_redaction.h"
 #include "node/placement/recovery_records.h"
 #include "node/shutdown.h"
 #include "sparql/exec/memory_pool.h"
@@ -80,6 +81,12 @@ StatusOr<std::vector<NodeId>> FoundersOf(Disk& disk, const NodeOptions& options)
   std::vector<NodeId> founders;
   for (const auto& [node, contact] : identity->founders) founders.push_back(node);
   return founders;
+}
+
+Task<StatusOr<bool>> RedactMetadata(const Shard& system, ClusterMetadata& metadata, MonotonicTime deadline) {
+  QR_CO_ASSIGN_OR_RETURN(const bool reports, co_await RedactRecoveryReports(system, metadata, deadline));
+  QR_CO_ASSIGN_OR_RETURN(const bool plan, co_await RedactPartitionPlan(system, metadata, deadline));
+  co_return reports || plan;
 }
 
 }  // namespace
@@ -297,9 +304,10 @@ void Node::MakeServices() {
     ConfigureStates();
   }
   scrub_ = std::make_unique<Scrub>(env_, *storage_, options_.scrub, [this](const Status& damage) { Fatal(damage); });
-  const auto redact = [this](MonotonicTime deadline) { return RedactRecoveryReports(shards_->system(), *metadata_, deadline); };
+  const auto redact = [this](MonotonicTime deadline) { return RedactMetadata(shards_->system(), *metadata_, deadline); };
   const auto forget = [this] { placement_->ForgetJournaledWrites(); };
-  compaction_ = std::make_unique<Compaction>(LocalCompaction::Parts{env_, options_.id, *storage_, *replicas_, *shards_, forget}, *rpc_, redact);
+  const auto renew = [this] { return AdoptPartitionPlan(*storage_, *shards_); };
+  compaction_ = std::make_unique<Compaction>(LocalCompaction::Parts{env_, options_.id, *storage_, *replicas_, *shards_, forget, renew}, *rpc_, redact);
   remote_shards_->service().LimitFragments([this] { return resources_.Limits(env_, MonotonicTime::max()); });
   queries_ = std::make_unique<Queries>(env_, *snapshots_, *remote_, metrics_, resources_);
   mutations_ = std::make_unique<Mutations>(Mutations::Parts{.env = env_,

@@ -74,7 +74,7 @@ Status Node::MakePlacement() {
 void Node::FollowDirectory() {
   const store::GraphState& system = shards_->system().state();
   if (const auto asked = std::exchange(options_.placement.partitioner, std::nullopt);
-      asked && *asked != shards_->partitioner()) {
+      asked && !asked->PlacesLike(shards_->partitioner())) {
     env_.Log(LogLevel::kWarning,
              "--partitioner has no effect, because the cluster was founded with another one: "
              "restore a backup into a new cluster to change it");

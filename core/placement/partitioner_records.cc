@@ -33,4 +33,16 @@ StatusOr<Partitioner> ReadPartitioner(const txn::RecordTable& records) {
   return DataLoss("the cluster's partitioner is malformed: ", partitioner.status().message());
 }
 
+StatusOr<std::vector<txn::RecordChange>> ChangesToRedactPartitioner(
+    const txn::RecordTable& records) {
+  QR_ASSIGN_OR_RETURN(const Partitioner stored, ReadPartitioner(records));
+  const Partitioner redacted = stored.Redacted();
+  if (redacted == stored) return std::vector<txn::RecordChange>();
+  std::vector<txn::RecordChange> changes = RecordsOfPartitioner(redacted);
+  // Long IRIs take more records than their digests.
+  while (records.Find(PartitionerRecord(changes.size())) != nullptr)
+    changes.push_back({PartitionerRecord(changes.size()), std::nullopt});
+  return changes;
+}
+
 }  // namespace quadraft::placement

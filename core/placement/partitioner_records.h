@@ -1,5 +1,5 @@
 // Stores the partitioner of an elastic cluster in records of its system group. They are written
-// with the first directory, and never change. The hash partitioner has none.
+// with the first directory, and only an erasure changes them. The hash partitioner has none.
 #ifndef QUADRAFT_CORE_PLACEMENT_PARTITIONER_RECORDS_H_
 #define QUADRAFT_CORE_PLACEMENT_PARTITIONER_RECORDS_H_
 
@@ -14,6 +14,10 @@ std::vector<txn::RecordChange> RecordsOfPartitioner(const Partitioner& partition
 
 // Returns DataLoss if the records are malformed.
 StatusOr<Partitioner> ReadPartitioner(const txn::RecordTable& records);
+
+// Returns the changes that replace the stored plan by its redacted form, or none if they are equal.
+StatusOr<std::vector<txn::RecordChange>> ChangesToRedactPartitioner(
+    const txn::RecordTable& records);
 
 }  // namespace quadraft::placement
 

@@ -1,10 +1,13 @@
 #include "core/shard/partition_plan.h"
 
+#include <openssl/sha.h>
+
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "core/rdf/jsonld/json.h"
 
@@ -16,6 +19,7 @@ using PlanKind = PartitionPlan::Kind;
 
 // A plan nests no deeper than this, and deeper input could exhaust the stack.
 constexpr int kPlanDepthMax = 8;
+constexpr size_t kPlanDigestBytes = 16;
 
 StatusOr<uint32_t> NumberIn(const json& value, std::string_view field, uint32_t least,
                             uint32_t most) {
@@ -115,6 +119,25 @@ Status ReadFamilies(json list, PartitionPlan* plan) {
   return CheckFamilies(*plan);
 }
 
+// An IRI that an operator has added to a redacted plan would silently match nothing.
+Status ReadRedacted(const json& flag, PartitionPlan* plan) {
+  if (!flag.is_null() && !flag.is_boolean())
+    return InvalidArgument("redacted: expected true or false");
+  plan->redacted = flag == true;
+  if (!plan->redacted) return OkStatus();
+  const auto check = [](std::string_view key) {
+    if (key.size() == 2 * kPlanDigestBytes && key.find_first_not_of("0123456789abcdef") == key.npos)
+      return OkStatus();
+    return InvalidArgument("a redacted plan has only digests: write \"", DigestOfPlanKey(key),
+                           "\" for \"", key, "\"");
+  };
+  for (const auto& [prefix, buckets] : plan->prefixes) QR_RETURN_IF_ERROR(check(prefix));
+  for (const PartitionPlan::Family& family : plan->families) {
+    for (const std::string& predicate : family.predicates) QR_RETURN_IF_ERROR(check(predicate));
+  }
+  return OkStatus();
+}
+
 json JsonOfPlanText(std::string_view text) {
   uint64_t number = 0;
   const bool has_number = absl::SimpleAtoi(Absl(text.substr(text.find(':') + 1)), &number);
@@ -129,6 +152,12 @@ json JsonOfPlanText(std::string_view text) {
 }
 
 }  // namespace
+
+std::string DigestOfPlanKey(std::string_view iri) {
+  uint8_t digest[SHA256_DIGEST_LENGTH];
+  SHA256(reinterpret_cast<const uint8_t*>(iri.data()), iri.size(), digest);
+  return absl::BytesToHexString({reinterpret_cast<const char*>(digest), kPlanDigestBytes});
+}
 
 std::string_view PrefixOfIri(std::string_view iri, uint32_t segments) {
   size_t end = iri.find(':');
@@ -165,6 +194,8 @@ StatusOr<PartitionPlan> ParsePartitionPlan(std::string_view text) {
     QR_RETURN_IF_ERROR(ReadPrefixes(TakeField(&fields, "prefixes"), &plan));
   if (plan.kind == PlanKind::kPredicate || plan.kind == PlanKind::kHybrid)
     QR_RETURN_IF_ERROR(ReadFamilies(TakeField(&fields, "families"), &plan));
+  if (plan.kind == PlanKind::kLocality || plan.kind == PlanKind::kHybrid)
+    QR_RETURN_IF_ERROR(ReadRedacted(TakeField(&fields, "redacted"), &plan));
   if (!fields.empty())
     return InvalidArgument("a ", *name, " partitioner has no field \"", fields.begin().key(), "\"");
   return plan;
@@ -183,6 +214,7 @@ std::string EncodePartitionPlan(const PartitionPlan& plan) {
     if (!family.predicates.empty()) item["predicates"] = family.predicates;
     fields["families"].push_back(std::move(item));
   }
+  if (plan.redacted) fields["redacted"] = true;
   return fields.dump(-1, ' ', /*ensure_ascii=*/false, json::error_handler_t::replace);
 }
 

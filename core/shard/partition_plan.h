@@ -21,6 +21,8 @@ struct PartitionPlan {
   static constexpr uint32_t kSegmentsMax = 16, kFamiliesMax = 64;
   // This limits the output of EncodePartitionPlan.
   static constexpr size_t kBytesMax = 1u << 20;
+  // A digest takes 35 bytes in a list, and nearly all keys of a full plan take at least 5.
+  static constexpr size_t kRedactedBytesMax = 8 * kBytesMax;
 
   // The predicates that no family names are hashed into the families that name none.
   struct Family {
@@ -39,7 +41,12 @@ struct PartitionPlan {
   std::map<std::string, BucketRange, std::less<>> prefixes;
   // For kPredicate and kHybrid, the families take the buckets in this order.
   std::vector<Family> families;
+  // For kLocality and kHybrid, the prefixes and the predicates are results of DigestOfPlanKey.
+  bool redacted = false;
 };
+
+// Returns the first half of the SHA-256 of a prefix or a predicate, as 32 hexadecimal digits.
+std::string DigestOfPlanKey(std::string_view iri);
 
 // Returns one of `parts` ranges of about equal size, as the shards of a new cluster have them.
 constexpr BucketRange EvenBucketRange(uint64_t part, uint64_t parts) {

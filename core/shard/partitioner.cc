@@ -23,8 +23,14 @@ struct Partitioner::Rules {
   std::map<std::string_view, uint32_t> named;
   std::vector<uint32_t> unnamed_families;
 
+  template <typename Table>
+  typename Table::const_iterator Find(const Table& table, std::string_view iri) const {
+    return plan.redacted ? table.find(DigestOfPlanKey(iri)) : table.find(iri);
+  }
+
   uint32_t FamilyOfIri(std::string_view iri) const {
-    if (const auto found = named.find(iri); found != named.end()) return found->second;
+    const auto found = Find(named, iri);
+    if (found != named.end()) return found->second;
     return unnamed_families[Fingerprint(iri).low % unnamed_families.size()];
   }
 };
@@ -36,9 +42,11 @@ StatusOr<Partitioner> Partitioner::Parse(std::string_view text) {
   QR_ASSIGN_OR_RETURN(rules->plan, ParsePartitionPlan(text));
   if (rules->plan.kind == PartitionPlan::Kind::kHash) return partitioner;
   rules->encoded = EncodePartitionPlan(rules->plan);
-  if (rules->encoded.size() > PartitionPlan::kBytesMax) {
+  const size_t bytes_max =
+      rules->plan.redacted ? PartitionPlan::kRedactedBytesMax : PartitionPlan::kBytesMax;
+  if (rules->encoded.size() > bytes_max) {
     return InvalidArgument("the plan has ", rules->encoded.size(), " bytes, and the limit is ",
-                           PartitionPlan::kBytesMax, "; list fewer IRIs");
+                           bytes_max, "; list fewer IRIs");
   }
   uint32_t begin = 0;
   for (const PartitionPlan::Family& family : rules->plan.families) {
@@ -57,6 +65,20 @@ Partitioner Partitioner::WithFingerprint(FingerprintOf fingerprint) const {
   Partitioner changed = *this;
   if (is_hash()) changed.fingerprint_ = fingerprint;
   return changed;
+}
+
+Partitioner Partitioner::Redacted() const {
+  if (is_hash() || plan().redacted || (plan().prefixes.empty() && rules_->named.empty()))
+    return *this;
+  PartitionPlan redacted = plan();
+  redacted.redacted = true;
+  redacted.prefixes.clear();
+  for (const auto& [prefix, buckets] : plan().prefixes)
+    redacted.prefixes[DigestOfPlanKey(prefix)] = buckets;
+  for (PartitionPlan::Family& family : redacted.families) {
+    for (std::string& predicate : family.predicates) predicate = DigestOfPlanKey(predicate);
+  }
+  return Parse(EncodePartitionPlan(redacted)).value();
 }
 
 std::string_view Partitioner::encoded() const {
@@ -81,7 +103,7 @@ uint32_t Partitioner::PositionOfEncoded(std::string_view subject) const {
   }
   const std::string_view prefix = PrefixOfIri(iri, plan.segments);
   if (plan.kind == PartitionPlan::Kind::kPrefix) return PositionOfHash(Fingerprint(prefix));
-  const auto listed = plan.prefixes.find(prefix);
+  const auto listed = rules_->Find(plan.prefixes, prefix);
   return listed == plan.prefixes.end() ? hashed : ScaleInto(listed->second, hashed);
 }
 

@@ -44,9 +44,30 @@ TEST(PartitionerTest, EveryPatternThatMatchesAQuadCoversItsBucket) {
   }
 }
 
+TEST(PartitionerTest, RedactedPlanPlacesQuadsAlikeAndNamesNoPrefixOrPredicate) {
+  // This is the first example of FIPS 180.
+  EXPECT_EQ(DigestOfPlanKey("abc"), "ba7816bf8f01cfea414140de5dae2223");
+  for (size_t kind = 0; kind < kPartitionerKinds; ++kind) {
+    const Partitioner plain = ExamplePartitioner(kind), redacted = plain.Redacted();
+    EXPECT_EQ(redacted.encoded().find("urn:") == std::string::npos, plain.plan().splitters.empty());
+    EXPECT_EQ(redacted.Redacted(), redacted);
+    EXPECT_TRUE(plain.PlacesLike(redacted));
+    EXPECT_FALSE(redacted.PlacesLike(ExamplePartitioner((kind + 1) % kPartitionerKinds)));
+    for (int i = 0; i < 100; ++i) {
+      const Term subject = Term::Iri(StrCat(i % 2 == 0 ? "urn:q:s" : "urn:unlisted:s", i)),
+                 predicate = Term::Iri(StrCat("urn:q:p", i % 3));
+      EXPECT_EQ(redacted.BucketOf(subject, predicate), plain.BucketOf(subject, predicate));
+    }
+  }
+}
+
 TEST(PartitionerTest, BadPlanIsRefusedWithItsField) {
   const std::pair<std::string, std::string_view> cases[] = {
       {"prefix:", "expected hash"},
+      {R"({"by": "locality", "segments": 0, "redacted": true, "prefixes": {"urn:a": [0, 1]}})",
+       "a redacted plan has only digests"},
+      {R"({"by": "locality", "segments": 0, "redacted": 1, "prefixes": {}})",
+       "redacted: expected true or false"},
       {"prefix:17", "segments: expected a number from 0 to 16"},
       {"predicate:1", "number of families"},
       {R"({"by": 1})", "by: expected"},

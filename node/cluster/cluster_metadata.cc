@@ -64,8 +64,8 @@ Status ClusterMetadata::MayWrite(const std::vector<txn::RecordChange>& changes) 
   }
   if (says_formats || replicas_.AllSpeak(shard_.group(), kNeeded)) return OkStatus();
   return FailedPrecondition(
-      "the cluster still writes only what the program of before its upgrade can read: `quadraft "
-      "upgrade finalize` ends that");
+      "the cluster still writes only what the previous program can read: run `quadraft upgrade "
+      "finalize` first");
 }
 
 Task<Status> ClusterMetadata::Serve(std::string payload, MonotonicTime deadline) {

@@ -99,6 +99,83 @@ class CompactionTest : public testing::Test {
   std::shared_ptr<SimCluster> cluster_;
 };
 
+class PlanErasureTest : public CompactionTest {
+ protected:
+  static constexpr std::string_view kPerson = "urn:patient-seventeen";
+
+  // The plan takes three records because of its long prefixes, and its redacted form takes one.
+  static PartitionPlan LocalityPlan() {
+    PartitionPlan plan{.kind = PartitionPlan::Kind::kLocality};
+    for (int i = 0; i < 200; ++i) {
+      plan.prefixes[StrCat("urn:s", i)] = {0, 1};
+      plan.prefixes[StrCat("urn:", std::string(400, 'a'), i)] = {1, 2};
+    }
+    plan.prefixes[std::string(kPerson)] = {9000, 9001};
+    return plan;
+  }
+
+  void Found(const PartitionPlan& plan, uint32_t speaks = replica::kWireVersion) {
+    const auto configure = [text = EncodePartitionPlan(plan), speaks](NodeId,
+                                                                      NodeOptions* options) {
+      options->placement.partitioner = *Partitioner::Parse(text);
+      options->replica.wire_version = speaks;
+    };
+    const ElasticCluster::Shape shape{.shards = 2, .empty_node = kFirst};
+    cluster_ = elastic_ = nullptr;
+    cluster_ = elastic_ = std::make_shared<ElasticCluster>(1, shape, configure);
+    ASSERT_TRUE(elastic_->WaitUntilSettled());
+    Load();
+    ASSERT_FALSE(Search(kFirst, kPerson).empty());
+  }
+  void RestartAll() {
+    for (const NodeId id : cluster_->all_nodes())
+      cluster_->process(id).Crash(sim::CrashKind::kPower);
+    for (const NodeId id : cluster_->all_nodes()) cluster_->process(id).Start();
+    ASSERT_TRUE(elastic_->WaitUntilSettled());
+  }
+  void ExpectRedacted() {
+    ExpectNowhere(kPerson);
+    for (const NodeId id : cluster_->all_nodes()) {
+      EXPECT_EQ(Ask(id, "GET", "/partitioner")["redacted"], true);
+      EXPECT_EQ(CountNotes(id), "200\n");
+      EXPECT_EQ(cluster_->Select(id, "SELECT ?o { <urn:s18> <urn:note> ?o }"), StrCat(kKept, "\n"));
+    }
+  }
+
+  std::shared_ptr<ElasticCluster> elastic_;
+};
+
+TEST_F_IN(kElasticVariant, PlanErasureTest, PrefixesAndPredicatesLeaveEveryFileForGood) {
+  const PartitionPlan hybrid{.kind = PartitionPlan::Kind::kHybrid,
+                             .families = {{8192, {"urn:note", std::string(kPerson)}}, {8192, {}}}};
+  for (const PartitionPlan& plan : {LocalityPlan(), hybrid}) {
+    Found(plan);
+    Erase();
+    ExpectRedacted();
+    ASSERT_EQ(elastic_->Split(kFirst, ShardId(1)).status, 200);
+    // The nodes still have the original plan in their options.
+    RestartAll();
+    ExpectRedacted();
+  }
+}
+
+TEST_F_IN(kElasticVariant, PlanErasureTest, ErasureThatACrashHasEndedCanBeRepeated) {
+  for (const int crash_ms : {20, 220, 300, 500}) {
+    Found(LocalityPlan());
+    Ask(kFirst, "POST", "/compact", "erase=true");
+    cluster_->world().RunFor(milliseconds(crash_ms));
+    RestartAll();
+    Erase();
+    ExpectRedacted();
+  }
+}
+
+TEST_F_IN(kElasticVariant, PlanErasureTest, PlanStaysReadableForThePreviousRelease) {
+  Found(LocalityPlan(), replica::kWireVersionElastic);
+  Erase();
+  EXPECT_EQ(Ask(kSecond, "GET", "/partitioner").dump(), EncodePartitionPlan(LocalityPlan()));
+}
+
 TEST_F(CompactionTest, ErasureRemovesDeletedTextFromEveryFile) {
   Begin();
   Load();

@@ -190,7 +190,10 @@ Task<void> LocalCompaction::Run(Fences fences) {
 Task<Status> LocalCompaction::RunSteps(const Fences& fences) {
   Step catch_up = [&] { return CatchUp(fences); };
   QR_CO_RETURN_IF_ERROR(co_await Drive(std::move(catch_up)));
-  if (erase_) parts_.forget_entries();
+  if (erase_) {
+    parts_.forget_entries();
+    QR_CO_RETURN_IF_ERROR(parts_.renew_copies());
+  }
   if (!parts_.storage.is_witness()) {
     store::StoreCompaction compaction(parts_.storage.kv(), erase_);
     Step advance = [&] { return compaction.Advance(); };

@@ -6,7 +6,8 @@
 //    quote terms.
 // 2. Each of its replicas applies the log up to the fence of its group. An erasure also waits until
 //    the replicas of shards that were split or merged are deleted, and then clears the transaction
-//    journal, from which a later recovery of a shard would copy subjects into its report.
+//    journal, from which a later recovery of a shard would copy subjects into its report. It also
+//    gives the store the redacted partition plan.
 // 3. The store merges its runs and forgets unused terms (store/state/store_compaction.h).
 // 4. The log drops all segments that existed before, and LevelDB rewrites its files.
 //
@@ -43,6 +44,8 @@ class LocalCompaction {
     Shards& shards;
     // Drops the copies of applied log entries that the node keeps outside of the log.
     std::function<void()> forget_entries;
+    // Replaces the copies of the cluster metadata that the node keeps outside of its records.
+    std::function<Status()> renew_copies;
   };
   explicit LocalCompaction(const Parts& parts) : parts_(parts) {}
 

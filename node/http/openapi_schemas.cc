@@ -71,7 +71,7 @@ constexpr Schema kSchemas[] = {
      "subject:string bucket:integer shard:integer leader?:integer shards?:integer[]"},
     {"Partitioner", "The rules by which quads get their buckets.",
      "by:'hash'|'prefix'|'range'|'locality'|'predicate'|'hybrid' segments?:integer "
-     "splitters?:string[] prefixes?:integer[]{} families?:PredicateFamily[]"},
+     "splitters?:string[] prefixes?:integer[]{} families?:PredicateFamily[] redacted?:boolean"},
     {"PredicateFamily", "Predicates that share a range of buckets.",
      "buckets:integer predicates?:string[]"},
     {"Status",

@@ -9,7 +9,7 @@
 #include "core/base/sim_points.h"
 #include "core/env/executor.h"
 #include "core/placement/cuts.h"
-#include "core/placement/partitioner_records.h"
+#include "node/placement/plan_redaction.h"
 #include "node/placement/recovered_replica.h"
 #include "node/placement/recovery_records.h"
 #include "store/state/state_cut.h"
@@ -54,11 +54,8 @@ Status LocalReplicas::Follow() {
   QR_ASSIGN_OR_RETURN(placement::Directory directory, placement::ReadDirectory(system.records()));
   if (directory.shards.empty()) return DataLoss("the cluster is elastic and has no directory");
   if (directory == parts_.shards.directory()) return OkStatus();
-  if (!parts_.shards.elastic()) {
-    QR_ASSIGN_OR_RETURN(const Partitioner partitioner,
-                        placement::ReadPartitioner(system.records()));
-    QR_RETURN_IF_ERROR(parts_.storage.state(kSystemGroup).SetPartitioner(partitioner));
-  }
+  if (!parts_.shards.elastic())
+    QR_RETURN_IF_ERROR(AdoptPartitionPlan(parts_.storage, parts_.shards));
   parts_.shards.Follow(std::move(directory), parts_.make_shard);
   parts_.followed();
   ReconcileSoon();

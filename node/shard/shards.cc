@@ -116,6 +116,12 @@ void Shards::Regroup(const std::vector<placement::ShardRow>& rows, const MakeSha
   ++generation_;
 }
 
+void Shards::FollowPartitioner() {
+  const Partitioner& stored = system_->state().partitioner();
+  if (stored != partitioner() && stored.PlacesLike(partitioner()))
+    map_ = ShardMap(BeginsOf(parts_), stored);
+}
+
 void Shards::FreeRetired() {
   if (retired_.size() <= kRetiredKept) return;
   const auto unused = [](const std::unique_ptr<Shard>& shard) {

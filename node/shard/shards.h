@@ -111,6 +111,8 @@ class Shards {
   // of the parts. A shard whose group the directory lacks is retired, and keeps its replica.
   using MakeShard = std::function<std::unique_ptr<Shard>(GroupId)>;
   void Follow(placement::Directory directory, const MakeShard& make_shard);
+  // Takes the redacted plan from the store, so that answers and backups have that one too.
+  void FollowPartitioner();
   // Returns the object of a present or a retired group, or null.
   Shard* OfGroup(GroupId group) const;
   // Returns the retired shards that are not freed yet, the oldest first.

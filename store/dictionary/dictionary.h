@@ -57,9 +57,9 @@ class Dictionary {
   StatusOr<uint32_t> BucketOfQuad(const IdQuad& quad, BucketMemo* memo) const {
     return memo->Of(quad[0], quad[1], [this](TermId subject, TermId predicate) { return BucketOfQuad(subject, predicate); });
   }
-  const Partitioner& partitioner() const { return is_partitioned_ ? partitioner_ : hashing_; }
+  const Partitioner& partitioner() const { return is_redacted_ ? redacted_ : is_partitioned_ ? partitioner_ : hashing_; }
   // Stores the partitioner, because shared runs are read before a restarted node knows its cluster. Call it on the event loop,
-  // before the store gets any quad. Returns DataLoss if the store has another one.
+  // before the store gets any quad. Later it only replaces the plan by its redacted form, and returns DataLoss for another one.
   Status SetPartitioner(const Partitioner& partitioner);
 
   Layout layout() const { return layout_; }
@@ -122,9 +122,9 @@ class Dictionary {
   const std::unique_ptr<KvStore> kv_;
   const Options options_;
   const Partitioner hashing_ = Partitioner().WithFingerprint(options_.fingerprint);
-  // This is written once, before the flag is set.
-  Partitioner partitioner_;
-  std::atomic<bool> is_partitioned_ = false;
+  // Workers read these, so each is written once, before its flag is set.
+  Partitioner partitioner_, redacted_;
+  std::atomic<bool> is_partitioned_ = false, is_redacted_ = false;
   const uint64_t blocks_from_;
   const Layout layout_;
   const int block_bits_;

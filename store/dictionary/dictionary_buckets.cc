@@ -37,13 +37,21 @@ Status Dictionary::LoadPartitioner() {
 
 // The store keeps its writes in order, so no quad can become durable before this one.
 Status Dictionary::SetPartitioner(const Partitioner& partitioner) {
-  if (partitioner == partitioner_) return OkStatus();
-  if (is_partitioned_) return DataLoss("the store has another partitioner than its cluster");
+  if (partitioner == this->partitioner()) return OkStatus();
+  if (is_partitioned_ && !partitioner.PlacesLike(partitioner_))
+    return DataLoss("the store has another partitioner than its cluster");
+  // After a crash, the node replays records from before the redaction.
+  if (is_partitioned_ && !partitioner.plan().redacted) return OkStatus();
   KvBatch batch;
   batch.Put(kPartitionerKey, partitioner.encoded());
   QR_RETURN_IF_ERROR(kv_->Write(&batch, /*sync=*/false));
-  partitioner_ = partitioner;
-  is_partitioned_ = true;
+  if (is_partitioned_) {
+    redacted_ = partitioner;
+    is_redacted_ = true;
+  } else {
+    partitioner_ = partitioner;
+    is_partitioned_ = true;
+  }
   return OkStatus();
 }
 
