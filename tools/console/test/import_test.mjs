@@ -101,7 +101,7 @@ test("a large file goes in parts, can be stopped, and goes on", async () => {
   await page.getByText(/of 70\.\d MB/).waitFor();
   await shot(page, "import-running");
   await page.getByRole("button", { name: "Stop" }).click();
-  await page.getByText(/Of large\.nt the first .* are stored/).waitFor();
+  await page.getByText(/The first .* of large\.nt are stored/).waitFor();
   await shot(page, "import-stopped");
   await accessible(page);
   await upload(-1);

@@ -36,8 +36,8 @@ async function beginAnew(page, seed, nodes = 3) {
 test("a killed leader has a successor, and all of it is taken back", async () => {
   const page = await open("#/simulator", { at });
   await page.getByRole("heading", { name: "Things to try" }).waitFor();
-  await page.getByRole("heading", { name: "Nobody leads." }).waitFor();
-  await press(page, "Until somebody leads");
+  await page.getByRole("heading", { name: "No node leads." }).waitFor();
+  await press(page, "Until a node leads");
   const first = await leaderOf(page);
   await shot(page, "simulator");
   await accessible(page);
@@ -56,7 +56,7 @@ test("a killed leader has a successor, and all of it is taken back", async () =>
 
   await press(page, "Step back");
   await story(page).getByRole("listitem").filter({ hasText: "ms pass" }).waitFor({ state: "detached" });
-  await story(page).getByRole("button", { name: "Time passes until somebody leads" }).click();
+  await story(page).getByRole("button", { name: "Time passes until a node leads" }).click();
   await nodeOf(page, first).getByText("leads, term").waitFor();
   assert.equal(await hashOf(page), elected);
   await page.reload();
@@ -84,7 +84,7 @@ test("each press is taken back by itself", async () => {
 test("a leader that is cut off commits nothing, and the others elect another one", async () => {
   const page = await open("#/simulator", { at });
   await beginAnew(page, 11);
-  await press(page, "Until somebody leads");
+  await press(page, "Until a node leads");
   const first = await leaderOf(page);
   const others = [1, 2, 3].filter((node) => node !== first);
   // By keyboard.
@@ -109,7 +109,7 @@ test("a leader that is cut off commits nothing, and the others elect another one
 test("what the query page writes is committed here, and a link shows others the same moment", async () => {
   const page = await open("#/simulator", { at });
   await beginAnew(page, 5);
-  await press(page, "Until somebody leads");
+  await press(page, "Until a node leads");
   const leader = await leaderOf(page);
   const committed = async () => Number((await nodeOf(page, leader).innerText()).match(/commit ([\d,]+)/)[1].replaceAll(",", ""));
   const before = await committed();
@@ -138,7 +138,7 @@ test("what the query page writes is committed here, and a link shows others the 
 test("a node's state is looked at, and what the server refuses is said", async () => {
   const page = await open("#/simulator", { at });
   await beginAnew(page, 5);
-  await press(page, "Until somebody leads");
+  await press(page, "Until a node leads");
   const leader = await leaderOf(page);
   const hash = await hashOf(page);
   await doTo(page, leader, "Look at its state");

@@ -19,7 +19,7 @@ export default function AccountPage() {
       <div class="account">
         <h1>Account</h1>
         <Notice>
-          Nobody has to log in here: everybody who reaches this node may do everything. <code>quadraft start --auth required</code> changes that.
+          This node requires no login: every client that reaches it has full access. <code>quadraft start --auth required</code> changes that.
         </Notice>
       </div>
     );

@@ -6,7 +6,7 @@ const rights: { right: Right; what: string; role: string }[] = [
   { right: "read", what: "Read all data", role: "reader" },
   { right: "write", what: "Change all data", role: "writer" },
   { right: "operate", what: "Run the cluster: members, settings, queries of others", role: "operator" },
-  { right: "admin", what: "Say who may do what", role: "admin" },
+  { right: "admin", what: "Manage accounts and rights", role: "admin" },
 ];
 
 export function Rights({ me }: { me: WhoAmI }) {

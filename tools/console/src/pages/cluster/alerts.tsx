@@ -106,7 +106,7 @@ function Silences({ silences, act }: { silences: Silence[]; act: Act }) {
 }
 
 function Receivers({ receivers, act }: { receivers: Receiver[]; act: Act }) {
-  if (receivers.length === 0) return <p class="soft">Nobody is told of alerts. The setting <code>alert-receivers</code> names a file that says who is.</p>;
+  if (receivers.length === 0) return <p class="soft">No alert notifications are sent. The setting <code>alert-receivers</code> names a file that lists the receivers.</p>;
   const columns = [{ title: "Receiver" }, { title: "Delivered", number: true }, { title: "Failed", number: true }, { title: "Test", hidden: true }];
   return (
     <Table label="Receivers" columns={columns}>

@@ -34,7 +34,7 @@ export function findings(cluster: Cluster, now: number, shards: number | undefin
 }
 
 export function allIsWell(cluster: Cluster, shards = 1): string {
-  if (cluster.nodes.length === 1) return "All is well. This node is the only one, so nobody else has its data.";
+  if (cluster.nodes.length === 1) return "All is well. This node is the only one, so no other node has its data.";
   // The voters of the system group do not say how many nodes may fail there.
   if (cluster.elastic && cluster.nodes.some((node) => !node.answers)) return "All is well: every node that holds shards answers.";
   if (cluster.elastic) return `All is well: all ${cluster.nodes.length} nodes answer.`;
@@ -139,7 +139,7 @@ function disk({ node, disk: its }: ClusterNode): Finding[] {
   if (its?.read_only)
     return [{ level: "bad", what: `The disk of node ${node} is full: what adds data is refused.`, next: "Make room on it; nothing needs a restart then." }];
   if (its?.free_bytes === undefined || !its.total_bytes || its.free_bytes >= its.total_bytes * diskShareMin) return [];
-  return [{ level: "warn", what: `The disk of node ${node} is nearly full.`, next: `Of ${bytes(its.total_bytes)} less than a tenth is free.` }];
+  return [{ level: "warn", what: `The disk of node ${node} is nearly full.`, next: `Less than a tenth of ${bytes(its.total_bytes)} is free.` }];
 }
 
 // A cluster's certificates are mostly made together, so those that end on one day are one finding.
@@ -167,7 +167,7 @@ function state({ node, lag, draining, answers }: ClusterNode): Finding[] {
       what: `Node ${node} is more than ${count(lagMax)} entries behind.`,
       next: "It catches up by itself. If it does not, its disk or processor is too slow for the writes.",
     });
-  if (draining) found.push({ level: "note", what: `Node ${node} is out of service, as somebody asked it to be.` });
+  if (draining) found.push({ level: "note", what: `Node ${node} is out of service, because an operator drained it.` });
   return found;
 }
 

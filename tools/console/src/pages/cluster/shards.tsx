@@ -24,7 +24,7 @@ export function Shards({ shards }: { shards: Shard[] }) {
           </Row>
         ))}
       </Table>
-      <p class="soft">As this node sees them. Sizes are estimates, without the log and what was written last. How far the slowest follower is behind is known of the shards that it leads.</p>
+      <p class="soft">This is the view of this node. Sizes are estimates, without the log and what was written last. The lag of the slowest follower is known only for the shards that this node leads.</p>
     </section>
   );
 }

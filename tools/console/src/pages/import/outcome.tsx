@@ -55,7 +55,7 @@ function soFar(run: Run): string {
   const part = run.stored[run.at];
   const said = [
     whole.length > 0 && `${whole.length > 3 ? `${count(whole.length)} documents are` : `${whole.join(", ")} ${whole.length === 1 ? "is" : "are"}`} stored as a whole.`,
-    part?.bytes && `Of ${run.plan.items[run.at]!.name} the first ${bytes(part.bytes)} (${count(part.lines)} lines) are stored.`,
+    part?.bytes && `The first ${bytes(part.bytes)} (${count(part.lines)} lines) of ${run.plan.items[run.at]!.name} are stored.`,
     Number.isNaN(insertedBy(run)) ? "What was added stays." : `${quads(insertedBy(run))} were added. They stay.`,
   ];
   return said.filter(Boolean).join(" ");

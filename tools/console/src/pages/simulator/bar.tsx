@@ -27,7 +27,7 @@ export function Bar({ world }: { world: World }) {
       <span class="group">
         {steps.map(([action, name]) => <button key={action} onClick={() => void act(action)}>{name}</button>)}
       </span>
-      <button onClick={elect}>Until somebody leads</button>
+      <button onClick={elect}>Until a node leads</button>
       <button aria-disabled={first} onClick={() => (pause(), first || void back())}>Step back</button>
       <Menu label="Begin anew">{(close) => <Beginning world={world} close={close} />}</Menu>
     </div>

@@ -27,7 +27,7 @@ const ofNodes: Record<string, string> = {
 function sentenceOf(action: string): Omit<Sentence, "actions"> {
   const [verb = "", first = "", second = "", ...rest] = action.split(" ");
   if (verb === "run") return { text: `${count(Number(first))} ms pass` };
-  if (verb === "elect") return { text: "Time passes until somebody leads" };
+  if (verb === "elect") return { text: "Time passes until a node leads" };
   if (verb === "cut" || verb === "heal") return { text: `The link between nodes ${[first, second].sort().join(" and ")} is ${verb === "cut" ? "cut" : "healed"}` };
   if (verb === "ask") return requestOf(first, second, rest);
   return verb in ofNodes ? { text: `Node ${first} ${ofNodes[verb]}` } : { text: action };

@@ -22,5 +22,5 @@ export const many = (number: number, what: string) => `${count(number)} ${what}$
 export function headline(world: World): string {
   const leader = leaderOf(world);
   if (leader) return `Node ${leader.node} leads in term ${leader.term}.`;
-  return world.nodes.some(({ state }) => state === "up") ? "Nobody leads." : "No node runs.";
+  return world.nodes.some(({ state }) => state === "up") ? "No node leads." : "No node runs.";
 }

@@ -25,7 +25,7 @@ export function Tips() {
     <section class="tips" aria-labelledby="s-tips">
       <h2 id="s-tips">Things to try</h2>
       <ul>
-        <li><b>Kill the leader.</b> Let time pass until somebody leads, click on that node and kill it. Press play: who follows, and in which term?</li>
+        <li><b>Kill the leader.</b> Let time pass until a node leads, click on that node and kill it. Press play: who follows, and in which term?</li>
         <li><b>Cut the leader off, then write through it.</b> Its menu has both. Is the entry committed, and what is left of it after healing?</li>
       </ul>
       <button onClick={close}>Got it</button>
