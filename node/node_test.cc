@@ -461,7 +461,7 @@ TEST(NodeTest, ATransferToWhoCannotTakeOverChangesNothingAndSaysSo) {
   cluster.Isolate(away);
   const auto answer = Post(cluster, first, StrCat("transfer=", away));
   EXPECT_EQ(HttpStatus(answer), 409);
-  EXPECT_NE(answer->body.find("leads on"), std::string::npos) << answer->body;
+  EXPECT_NE(answer->body.find("is still the leader"), std::string::npos) << answer->body;
   EXPECT_EQ(cluster.leader(), first);
   EXPECT_EQ(HttpStatus(cluster.Update(first, "INSERT DATA { <http://e/a> <http://e/p> 1 }")), 200);
 }

@@ -40,8 +40,8 @@ void AddCommon(CLI::App* command, ClientCommon* common) {
   command->add_option("--timeout", common->timeout_s, "Seconds to wait for one answer")->capture_default_str();
   command->add_option("--tls-ca", common->tls_ca, "For https: PEM file of the authority that signed the nodes' certificates (default: the system's)")
       ->envname("QUADRAFT_TLS_CA");
-  command->add_option("--tls-cert", common->tls_cert, "PEM file: the certificate to show where nodes ask for one")->envname("QUADRAFT_TLS_CERT");
-  command->add_option("--tls-key", common->tls_key, "PEM file: its key")->envname("QUADRAFT_TLS_KEY");
+  command->add_option("--tls-cert", common->tls_cert, "PEM file with the client certificate, for nodes that require one")->envname("QUADRAFT_TLS_CERT");
+  command->add_option("--tls-key", common->tls_key, "PEM file with the private key of --tls-cert")->envname("QUADRAFT_TLS_KEY");
 }
 
 void AddWait(CLI::App* command, const std::string& verbs, quadraft::cli::WaitOptions* wait) {
@@ -51,8 +51,8 @@ void AddWait(CLI::App* command, const std::string& verbs, quadraft::cli::WaitOpt
 }
 
 void AddInputs(CLI::App* command, quadraft::cli::InputOptions* input) {
-  command->add_option("files", input->paths, "Files, folders with all that is below them, or - for standard input")->required();
-  command->add_option("--syntax", input->syntax, "nt, nq, ttl, trig, rdf, jsonld: of all files, whatever their names end with");
+  command->add_option("files", input->paths, "Files, folders (read recursively), or - for standard input")->required();
+  command->add_option("--syntax", input->syntax, "The syntax of all files, regardless of their extensions: nt, nq, ttl, trig, rdf or jsonld");
   command->add_option("--base", input->base, "IRI that relative ones are resolved against (default: each file's own, file:///...)");
   command->add_option("--context", input->contexts, "IRI=FILE: a context that JSON-LD files name; nothing is fetched")->take_all()->expected(1);
   command->add_flag("--skip-bad-lines", input->skip_bad_lines, "Leave out lines of N-Triples and N-Quads, and statements of Turtle and TriG, that cannot be read, and say how many");
@@ -79,14 +79,14 @@ void AddConvert(CLI::App* app, quadraft::cli::ConvertOptions* options) {
 }
 
 void AddLoad(CLI::App* app, quadraft::cli::LoadOptions* options) {
-  CLI::App* load = app->add_subcommand("load", "Load RDF files: .nt .nq .ttl .trig .rdf .jsonld, also with .gz, .zst, .bz2 or .xz behind it. Loading a file again from the same path adds nothing");
+  CLI::App* load = app->add_subcommand("load", "Load RDF files: .nt .nq .ttl .trig .rdf .jsonld, optionally compressed as .gz, .zst, .bz2 or .xz. Loading a file again from the same path adds nothing");
   AddCommon(load, &options->common);
   AddInputs(load, &options->input);
-  load->add_option("--graph", options->graph, "IRI of the graph for what names none (default: the default graph)");
+  load->add_option("--graph", options->graph, "IRI of the graph for statements that name no graph (default: the default graph)");
   options->batch_bytes = 0;  // The loader chooses the size unless the flag is given.
   load->add_option("--batch-bytes", options->batch_bytes, "Size of one transaction, counted as N-Quads (default: up to 65,536 quads)")
       ->check(CLI::Range(uint64_t{1} << 10, uint64_t{8} << 20));
-  load->add_option("--in-flight", options->in_flight, "Transactions under way at once")->capture_default_str()->check(CLI::Range(1, 64));
+  load->add_option("--in-flight", options->in_flight, "The number of concurrent transactions")->capture_default_str()->check(CLI::Range(1, 64));
   load->add_flag("--dry-run", options->dry_run, "Only read the files and count");
   load->add_flag("--no-resume", options->no_resume, "Send everything, even what an interrupted run of this command has stored");
   load->add_flag("--quiet", options->quiet, "Print neither progress nor a summary, only warnings and errors");
@@ -100,34 +100,36 @@ void AddStatus(CLI::App* app, quadraft::cli::StatusOptions* options) {
 }
 
 void AddMember(CLI::App* app, quadraft::cli::MemberOptions* options) {
-  CLI::App* member = app->add_subcommand("member", "Show or change who belongs to the cluster");
+  CLI::App* member = app->add_subcommand("member", "Show or change the members of the cluster");
   AddCommon(member, &options->common);
-  member->add_option("verb", options->verb, "list; add NODE HOST:PORT (as a learner); promote NODE (to a voter, once it has caught up: "
-                     "waited for); update NODE HOST:PORT (it has moved); demote NODE; remove NODE; replace OLD NEW HOST:PORT (add, "
-                     "promote when caught up and remove, for a node that lost its disk); transfer NODE (it leads)")
+  member->add_option("verb", options->verb, "list; add NODE HOST:PORT (as a learner); promote NODE (to a voter, after waiting for it to catch up); update "
+                     "NODE HOST:PORT (change its address); demote NODE; remove NODE; replace OLD NEW HOST:PORT (add, promote when "
+                     "caught up and remove, for a node that lost its disk); transfer NODE (make it the leader)")
       ->required()->check(CLI::IsMember({"list", "add", "update", "promote", "demote", "remove", "replace", "transfer"}));
-  member->add_option("nodes", options->words, "Numbers of nodes, and addresses behind them; several nodes are changed as one");
-  member->add_flag("--witness", options->witness, "With add: it keeps the log and no data, and votes at once when it has the log");
+  member->add_option("nodes", options->words, "Node numbers, each followed by its address where needed; several nodes are changed in one step");
+  member->add_flag("--witness", options->witness, "With add: add a witness, which keeps the log but no data, and votes as soon as it has the log");
   AddWait(member, "remove, replace in an elastic cluster", &options->wait);
   member->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
-  member->footer("A new node is started first: quadraft start --node 4 --join --listen HOST:PORT ..., with an empty folder.");
+  member->footer("Start a new node first: quadraft start --node 4 --join --listen HOST:PORT ..., with an empty folder.");
 }
 
 void AddCert(CLI::App* app, quadraft::cli::CertOptions* options) {
-  CLI::App* cert = app->add_subcommand("cert", "Make or renew a certificate for TLS: FOLDER/NAME.crt and NAME.key, signed by FOLDER/ca.crt, which is made at the first need; list or revoke those of a folder, or invite a new machine");
-  cert->add_option("folder", options->folder, "Keep it where only you can read: who has ca.key can make certificates")->required();
-  cert->add_option("name", options->name, "Of the node or of the client")->required();
+  CLI::App* cert = app->add_subcommand("cert", "Make or renew a certificate for TLS: FOLDER/NAME.crt and NAME.key, signed by FOLDER/ca.crt, which is created on first use; list or revoke the certificates of a folder, or invite a new machine");
+  cert->add_option("folder", options->folder, "The folder of the certificates. Keep it private, because ca.key can sign new certificates")->required();
+  cert->add_option("name", options->name, "The name of the node or client")->required();
   cert->add_option("hosts", options->hosts, "Names and addresses at which the node is reached, and node:3 for the node of that number; none for a client");
-  cert->add_option("--days", options->days, "How long it is good")->capture_default_str()->check(CLI::Range(1, 3650));
+  cert->add_option("--days", options->days, "The number of days for which the certificate is valid")->capture_default_str()->check(CLI::Range(1, 3650));
   cert->add_option("--at", options->at, "invite: HOST:PORT at which the new machine reaches this one");
-  cert->add_option("--minutes", options->minutes, "invite: how long it waits")->capture_default_str()->check(CLI::Range(1, 24 * 60));
+  cert->add_option("--minutes", options->minutes, "invite: how long to wait for the new machine")->capture_default_str()->check(CLI::Range(1, 24 * 60));
   cert->add_flag("--replaced", options->replaced, "revoke: only the certificates that a newer one of that name has replaced");
   cert->add_option("--output,-o", options->output, "list: table or json")->capture_default_str()->check(CLI::IsMember({"table", "json"}));
-  cert->footer("quadraft cert list FOLDER: the certificates that FOLDER's authority has signed, and when they end.\n"
-               "quadraft cert revoke FOLDER NAME: they go into FOLDER/crl.pem, for --tls-crl and --peer-crl.\n"
-               "quadraft cert invite FOLDER NAME HOSTS... --at HOST:PORT: prints what the new machine runs to get its certificate; its key stays there.\n"
-               "(A folder of such a name: ./list)");
+  cert->footer("quadraft cert list FOLDER: the certificates that FOLDER's authority has signed, and when they expire.\n"
+               "quadraft cert revoke FOLDER NAME: adds the certificates of NAME to FOLDER/crl.pem, for --tls-crl and "
+               "--peer-crl.\n"
+               "quadraft cert invite FOLDER NAME HOSTS... --at HOST:PORT: prints what the new machine runs to get its "
+               "certificate; its key stays there.\n"
+               "(If a folder has the name of a verb, write it as ./list)");
   cert->final_callback([options] { FindCertVerb(options); });
 }
 
@@ -135,14 +137,14 @@ void AddQueries(CLI::App* app, quadraft::cli::QueriesOptions* options) {
   CLI::App* queries = app->add_subcommand("queries", "Show the queries that run on a node (or on several), or cancel one");
   AddCommon(queries, &options->common);
   queries->add_option("verb", options->verb, "list; cancel ID")->check(CLI::IsMember({"list", "cancel"}));
-  queries->add_option("id", options->id, "Which one");
+  queries->add_option("id", options->id, "The ID of the query to cancel");
   queries->add_flag("--slow", options->slow, "list: the slowest of the last hour, without their literals (-o json has their plans)");
   queries->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }
 
 void AddDebug(CLI::App* app, quadraft::cli::BundleOptions* options) {
-  CLI::App* debug = app->add_subcommand("debug", "Gather what somebody who looks for a fault wants to see of all nodes of --endpoint");
+  CLI::App* debug = app->add_subcommand("debug", "Collect diagnostics from all nodes of --endpoint");
   AddCommon(debug, &options->common);
   debug->add_option("verb", options->verb, "zip (status, metrics, logs, alerts, members, settings, slow queries and the like, without data and secrets)")
       ->required()->check(CLI::IsMember({"zip"}));
@@ -154,7 +156,7 @@ void AddShard(CLI::App* app, quadraft::cli::ShardOptions* options) {
   AddCommon(shard, &options->common);
   shard->add_option("verb", options->verb, "list; explain IRI; move SHARD --from NODE --to NODE; split SHARD [--at BUCKET]; merge SHARD SHARD; recover SHARD, which has lost its majority (the last four in an elastic cluster)")
       ->check(CLI::IsMember({"list", "explain", "move", "split", "merge", "recover"}));
-  shard->add_option("subject", options->subject, "Which subject, or which shard");
+  shard->add_option("subject", options->subject, "The IRI of the subject, or the number of the shard");
   shard->add_option("--from", options->from, "move: the node that gives its replica away")->check(Positive());
   shard->add_option("--to", options->to, "move: the node that gets it")->check(Positive());
   shard->add_option("other", options->other, "merge: the other shard, whose buckets are next to those of the first")->check(Positive());
@@ -170,10 +172,10 @@ void AddShard(CLI::App* app, quadraft::cli::ShardOptions* options) {
 void AddConfig(CLI::App* app, quadraft::cli::ConfigOptions* options) {
   CLI::App* config = app->add_subcommand("config", "Show, check or change settings");
   AddCommon(config, &options->common);
-  config->add_option("verb", options->verb, "show; explain NAME; check FILE (of quadraft start --config); set NAME VALUE... (for all nodes); "
-                     "unset NAME (each node's own counts again); reload (a node reads its file anew)")
+  config->add_option("verb", options->verb, "show; explain NAME; check FILE (of quadraft start --config); set NAME VALUE... (for all nodes); unset NAME "
+                     "(each node uses its own value again); reload (a node rereads its settings file)")
       ->check(CLI::IsMember({"show", "explain", "check", "set", "unset", "reload"}));
-  config->add_option("words", options->words, "What the verb needs");
+  config->add_option("words", options->words, "The arguments of the verb");
   config->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }
@@ -181,9 +183,10 @@ void AddConfig(CLI::App* app, quadraft::cli::ConfigOptions* options) {
 void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli::UpkeepOptions* upgrade) {
   CLI::App* command = app->add_subcommand("node", "Ask whether a node can stop; take it out of service before it is stopped, or back; list and decommission the nodes of an elastic cluster");
   AddCommon(command, &node->common);
-  command->add_option("verb", node->verb, "drain (it says that it is not ready, and hands over what it leads); undrain; list; "
-                      "can-stop NODE (exit code 1 if a shard or the system group would have no majority without it; with --wait it asks again until none would); "
-                      "decommission NODE... (their replicas move away, and they leave the cluster); recommission NODE... (they stay after all)")
+  command->add_option("verb", node->verb, "drain (the node reports that it is not ready, and transfers its leaderships); undrain; list; can-stop NODE "
+                      "(exit code 1 if a shard or the system group would have no majority without it; with --wait it asks again until "
+                      "none would); decommission NODE... (their replicas move away, and they leave the cluster); recommission NODE... "
+                      "(cancel their decommissioning)")
       ->required()->check(CLI::IsMember({"drain", "undrain", "list", "can-stop", "decommission", "recommission"}));
   command->add_option("nodes", node->nodes, "Numbers of nodes")->check(Positive());
   command->add_flag("--dry-run", node->dry_run, "decommission: only say what would move and what would block it (exit code 1 if anything does)");
@@ -195,33 +198,33 @@ void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli:
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
   command = app->add_subcommand("upgrade", "Show which formats the cluster writes, or allow the newest");
   AddCommon(command, &upgrade->common);
-  command->add_option("verb", upgrade->verb, "status; finalize (the program of before cannot come back then)")
+  command->add_option("verb", upgrade->verb, "status; finalize (after which the previous release can no longer run)")
       ->required()->check(CLI::IsMember({"status", "finalize"}));
   command->add_option("--output,-o", upgrade->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }
 
 void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
-  CLI::App* backup = app->add_subcommand("backup", "Back up a running cluster, and make a new one of a backup (docs/backups.md)");
+  CLI::App* backup = app->add_subcommand("backup", "Back up a running cluster, or restore a new cluster from a backup (docs/backups.md)");
   AddCommon(backup, &options->common);
   backup->add_option("verb", options->verb, "create (what has changed since the last one; the first is full); list; verify; restore; schedule (goes on until SIGTERM); prune (deletes old backups)")
       ->required()->check(CLI::IsMember({"create", "list", "verify", "restore", "schedule", "prune"}));
   backup->add_option("place", options->place, "A folder, or s3://BUCKET/PREFIX (with AWS_ACCESS_KEY_ID and the like)")->required();
-  backup->add_flag("--full", options->full, "create, schedule: build upon no earlier backup");
+  backup->add_flag("--full", options->full, "create, schedule: take a full backup instead of an incremental one");
   backup->add_option("--number", options->number, "verify, restore: which backup; restore then leaves out the archived log (default: the last, with the log)");
-  backup->add_option("--data", options->data, "restore: folder of the new node, which is empty or not there yet");
-  backup->add_option("--node", options->node, "restore: its number")->capture_default_str()->check(Positive());
-  backup->add_option("--shards", options->shards, "restore: into how many parts the new cluster's data is cut (default: as many as the old one's)")->check(CLI::Range(1, 1024));
-  backup->add_option("--cluster-name", options->cluster_name, "restore: of the new cluster (default: one is made)");
+  backup->add_option("--data", options->data, "restore: folder of the new node, which must be empty or not exist");
+  backup->add_option("--node", options->node, "restore: the number of the new node")->capture_default_str()->check(Positive());
+  backup->add_option("--shards", options->shards, "restore: the number of shards of the new cluster (default: that of the old cluster)")->check(CLI::Range(1, 1024));
+  backup->add_option("--cluster-name", options->cluster_name, "restore: the name of the new cluster (default: a generated name)");
   backup->add_option("--into", options->into, "restore: fill the running, empty elastic cluster at these URLs instead of a folder")
       ->excludes("--data", "--node", "--shards", "--cluster-name");
-  backup->add_option("--to-time", options->to_time, "restore: as it was then: 2026-12-22T10:47:56Z, or with an offset such as +01:00; needs the log or the increments that schedule archives")
+  backup->add_option("--to-time", options->to_time, "restore: the point in time to restore: 2026-12-22T10:47:56Z, or with an offset such as +01:00; needs the log or the increments that schedule archives")
       ->check([](const std::string& text) { return std::string(text.empty() ? "the value is empty; without this flag the newest moment is restored" : ""); });
   backup->add_option("--to-index", options->to_index, "restore: up to the update with that log_index")->excludes("--to-time")->check(Positive());
-  backup->add_option("--scratch", options->scratch, "verify, and restore --into with the archived log: folder with room for the data (default: the system's for temporary files)");
+  backup->add_option("--scratch", options->scratch, "verify, and restore --into with the archived log: folder with room for the data (default: the system's temporary folder)");
   backup->add_option("--every", options->every_s, "schedule: seconds from one backup to the next")->capture_default_str()->check(Positive());
-  backup->add_option("--full-every", options->full_every, "schedule: so many build upon each other, the full one included")->capture_default_str()->check(Positive());
-  backup->add_option("--keep", options->keep, "schedule, prune: so many stay, with all that they build upon (prune has no default)")->capture_default_str()->check(Positive())
+  backup->add_option("--full-every", options->full_every, "schedule: the length of a chain of backups, including the full one")->capture_default_str()->check(Positive());
+  backup->add_option("--keep", options->keep, "schedule, prune: the number of backups to keep, along with those that they depend on (prune has no default)")->capture_default_str()->check(Positive())
       ->each([options](const std::string&) { options->has_keep = true; });
   backup->add_option("--before", options->before, "prune: delete the backups before this one, unless a later one builds upon them, and their archive")->check(Positive());
   backup->add_flag("--dry-run", options->dry_run, "prune: only say what would be deleted");
@@ -232,30 +235,30 @@ void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
 
 void AddAudit(CLI::App* app, quadraft::cli::AuditOptions* options) {
   CLI::App* audit = app->add_subcommand("audit", "Read the audit log in a node's folder, whether the node runs or not");
-  audit->add_option("verb", options->verb, "show; verify (exit code 1 and the first bad record when somebody changed it); export")
+  audit->add_option("verb", options->verb, "show; verify (exit code 1 and the first bad record if the log was altered); export")
       ->required()->check(CLI::IsMember({"show", "verify", "export"}));
   audit->add_option("--data", options->data, "The folder that the node's --data named")->required();
-  audit->add_option("--user", options->user, "show, export: only what this user asked for");
-  audit->add_option("--since", options->since, "show, export: from then on, in UTC: 2026-12-22 or 2026-12-22T10:47");
+  audit->add_option("--user", options->user, "show, export: only the requests of this user");
+  audit->add_option("--since", options->since, "show, export: start at this time, in UTC: 2026-12-22 or 2026-12-22T10:47");
   audit->add_option("--until", options->until, "show, export: up to the end of that day, minute or second");
   audit->add_option("--outcome", options->outcome, "show, export: ok, refused, failed, or a status such as 403");
-  audit->add_flag("--follow,-f", options->follow, "show: go on with what is written meanwhile");
-  audit->add_option("--key", options->keys, "verify: the cluster's public key; what is signed with another one is bad, and so is what should be signed and is not")
+  audit->add_flag("--follow,-f", options->follow, "show: keep printing new records as they are written");
+  audit->add_option("--key", options->keys, "verify: the cluster's public key; a signature by another key, or a missing signature, fails the check")
       ->take_all()->expected(1)->allow_extra_args(false);
-  audit->add_option("--heads", options->heads, "verify: file with signed heads from elsewhere (the cluster, syslog, the webhook), one a line: they show whether the end was cut off");
+  audit->add_option("--heads", options->heads, "verify: file with signed heads from elsewhere (the cluster, syslog, the webhook), one per line: they show whether the end was cut off");
   audit->add_option("--output,-o", options->output, "show: table (default) or json; export: json (default) or csv")
       ->check(CLI::IsMember({"table", "json", "csv"}));
 }
 
 void AddFolder(CLI::App* app, quadraft::cli::FolderOptions* fsck, quadraft::cli::FolderOptions* recover) {
-  CLI::App* command = app->add_subcommand("fsck", "Read everything in the folder of a stopped node and see whether it is sound; nothing is changed");
-  command->add_option("data", fsck->data, "The folder that --data named")->required();
-  command->add_option("--node", fsck->node, "Whose it is, where the folder does not say that");
-  command = app->add_subcommand("recover", "Make a new cluster of one stopped node, when the majority of its cluster is lost for good");
-  command->add_option("--data", recover->data, "Its folder")->required();
-  command->add_option("--node", recover->node, "Whose it is, where the folder does not say that");
-  CLI::Option* name = command->add_option("--cluster-name", recover->cluster_name, "Of the new cluster (default: one is made)");
-  CLI::Option* yes = command->add_flag("--yes", recover->yes, "Do it; without this it only says what the node has, and what may be missing");
+  CLI::App* command = app->add_subcommand("fsck", "Check the integrity of a stopped node's data folder, without changing it");
+  command->add_option("data", fsck->data, "The node's data folder")->required();
+  command->add_option("--node", fsck->node, "The node's number, if the folder does not record it");
+  command = app->add_subcommand("recover", "Create a new cluster from one stopped node, when the majority of its cluster is permanently lost");
+  command->add_option("--data", recover->data, "The node's data folder")->required();
+  command->add_option("--node", recover->node, "The node's number, if the folder does not record it");
+  CLI::Option* name = command->add_option("--cluster-name", recover->cluster_name, "The name of the new cluster (default: a generated name)");
+  CLI::Option* yes = command->add_flag("--yes", recover->yes, "Carry out the recovery; without this flag, only report what the node has and what may be missing");
   CLI::Option* with = command->add_option("--with", recover->with, "In an elastic cluster: go on together with the other survivors. It takes the reports of all survivors, this one included")
       ->excludes(name);
   command->add_option("--report", recover->report, "In an elastic cluster: only write a report on the folder to this file, for --with (docs/recovery.md)")
@@ -263,12 +266,12 @@ void AddFolder(CLI::App* app, quadraft::cli::FolderOptions* fsck, quadraft::cli:
 }
 
 void AddGenerate(CLI::App* app, quadraft::cli::GenerateOptions* options) {
-  CLI::App* generate = app->add_subcommand("gen", "Print a configuration for what stands around a cluster, a completion or the man page");
+  CLI::App* generate = app->add_subcommand("gen", "Print a configuration for deployment or monitoring, a shell completion or the man page");
   generate->add_option("kind", options->kind, "systemd, haproxy, nginx, kubernetes; prometheus, alerts, grafana; bash, zsh, fish; man, markdown (the reference of the commands)")
       ->required()->check(CLI::IsMember({"systemd", "haproxy", "nginx", "prometheus", "alerts", "grafana", "kubernetes", "bash", "zsh", "fish", "man", "markdown"}));
-  generate->add_option("--endpoint,-e", options->endpoint, "Of the nodes, comma-separated")->envname("QUADRAFT_ENDPOINT")->capture_default_str();
-  generate->add_option("--nodes", options->nodes, "Of the StatefulSet")->capture_default_str()->check(CLI::Range(1, 7));
-  generate->add_option("--image", options->image, "That its pods run");
+  generate->add_option("--endpoint,-e", options->endpoint, "The URLs of the nodes, comma-separated")->envname("QUADRAFT_ENDPOINT")->capture_default_str();
+  generate->add_option("--nodes", options->nodes, "The number of nodes in the StatefulSet")->capture_default_str()->check(CLI::Range(1, 7));
+  generate->add_option("--image", options->image, "The container image that the pods run");
   generate->add_option("--shards", options->shards, "kubernetes: the number of shards of the new cluster (with --replicas they split and merge later)")
       ->capture_default_str()->check(CLI::Range(1, 1024));
   generate->add_option("--replicas", options->replicas, "kubernetes: how many nodes hold each shard. Scaling the StatefulSet then adds and decommissions nodes")->check(CLI::Range(1, 7));
@@ -283,7 +286,7 @@ void AddGenerate(CLI::App* app, quadraft::cli::GenerateOptions* options) {
 void AddQueryOptions(CLI::App* command, quadraft::cli::QueryOptions* options, const char* what) {
   AddCommon(command, &options->common);
   command->add_option("text", options->text, what);
-  command->add_option("--file,-f", options->file, "Read it from a file; - is standard input");
+  command->add_option("--file,-f", options->file, "Read the text from a file; - is standard input");
 }
 
 void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
@@ -294,7 +297,7 @@ void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
   query_command->add_option("--consistency", query->consistency, "linearizable or local")
       ->capture_default_str()->check(CLI::IsMember({"linearizable", "local"}));
   query_command->add_option("--max-staleness-ms", query->max_staleness_ms,
-                            "The answer may be so far behind: any node that knows that it is not further gives it at once")
+                            "How stale the answer may be; any node that knows it is within this bound answers at once")
       ->check(CLI::Range(1, 86'400'000))->excludes("--consistency");
   query_command->add_flag("--union-default-graph", query->union_default_graph, "Patterns outside GRAPH match in all graphs, not in the default graph alone");
   query_command->add_flag("--explain", query->explain, "Run it and show its plan: rows expected and rows seen, and the time in each operator (-o json for programs, html or svg for a picture)");
@@ -412,7 +415,7 @@ int main(int argc, char** argv) {
   CLI::App app{"QuadRaft: a distributed RDF store that speaks SPARQL"};
   app.require_subcommand(1);
   app.set_version_flag("--version", quadraft::cli::VersionText);
-  app.footer("Exit codes: 0 done; 1 the cluster or the data said no; 2 used wrongly.\n"
+  app.footer("Exit codes: 0 success; 1 an error from the cluster or in the data; 2 invalid usage.\n"
              "Example: quadraft query -e http://127.0.0.1:8001 'SELECT * { ?s ?p ?o } LIMIT 10'");
   AllOptions all;
   AddCommands(&app, &all);

@@ -34,30 +34,30 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
            --log LEVEL    print the nodes' log lines: debug, info, warning, error
            --trace FILE   one line per event
            --html FILE    a timeline to look at, one self-contained page   --perfetto FILE   for ui.perfetto.dev
-           --history FILE what the clients saw, for `quadraft check`; of several workloads: FILE.NAME each
-           --raft-trace FILE  what each Raft did, one JSON object a line, for trace-check (not beside --html or --perfetto)
+           --history FILE what the clients saw, for `quadraft check`; several workloads write one FILE.NAME each
+           --raft-trace FILE  what each Raft did, one JSON object a line, for trace-check (not with --html or --perfetto)
   swarm    many seeds, each in a process of its own
            --seeds N (100)   --first F (1)   --jobs J (1)   --until-violation   --require-all-faults
-           --check-traces: each run's trace is also held against Raft's specification, as by trace-check
+           --check-traces: each run's trace is also checked against Raft's specification, as by trace-check
   nightly  swarm of 2000 seeds that also fails when a kind of fault never fired (--require-all-faults)
   verify   each of N seeds twice; the hashes must be equal, else the first event that differs is found and shown
            --seeds N (20)   --first F (1)   --jobs J (1)   --checkpoint-every EVENTS (1024)
            --plant clock@EVENT|address@EVENT   nondeterminism on purpose, to see that it is found
-  golden   the hashes of --file FILE, again   --rewrite: writes what the runs gave
+  golden   checks the hashes in --file FILE   --rewrite: writes the new hashes
   probe    one run on behalf of verify   --window FIRST:LAST   --out FILE
   replay SEED|TAPE  one run again, to its end or to any step of it; the nodes at the stop are printed
            --until EVENT|TIME   --break-on INVARIANT|any   --log LEVEL   --record FILE: its tape, each operation listed
-           --html FILE   --perfetto FILE: as of run
-  shrink SEED|TAPE  a failing run made small; the result is a scenario file
+           --html FILE   --perfetto FILE: as for run
+  shrink SEED|TAPE  minimizes a failing run; the result is a scenario file
            --out FILE   --jobs J (1)   --time SECONDS (270)
   explore  a search: many short runs full of faults, until a violation
            --scenario NAME (where the planted bug is hunted, or log)   --seed N (1)   --jobs J (1)   --cpu SECONDS (60)   --out FILE: the tape that fails
            --compare --mutant NAME ... --trials N (5): CPU time to each planted bug, beside random seeds; --svg FILE
-  trace-check FILE  a trace of run --raft-trace, held against Raft's specification; the first line that it does not allow
-  trace-check --seeds N   the same of N runs, as they go   --first F (1)   --jobs J (1)   --until-violation
+  trace-check FILE  a trace of run --raft-trace, checked against Raft's specification; prints the first line that it does not allow
+  trace-check --seeds N   checks N runs while they execute   --first F (1)   --jobs J (1)   --until-violation
   mutants  the mutation scoreboard: each planted bug (or those named by --mutant), until a seed finds it
            --seeds N (2000): how many seeds at most   --jobs J (1)   --first F (1)
-           --repeats R (1): so many hunts, over seeds that have nothing in common; medians are shown   --markdown: a table
+           --repeats R (1): the number of hunts, over disjoint seeds; medians are shown   --markdown: a table
            --file docs/mutants.md: replays the run that each row of its table names; a stale row fails
            --file docs/mutants.md --hunt: hunts where a row is stale; only a new survivor fails   --cpu SECONDS (60): for each bug
            --file docs/mutants.md --rewrite: the same, and writes the table   --accept-survivors: it may list new ones as not killed
@@ -68,16 +68,16 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
            RATE: requests a second for each data node; without it the clients saturate the cluster
            --nodes N (12): data nodes, a multiple of 3   --shards-per-node N (1)   --no-relays   --seed N (1)
            --costs FILE (sim/scale/costs.txt)   --warm-up-ms N (200)   --measure-ms N (2000)
-  serve    a small cluster to steer by hand, as a page: run, kill, cut, ask it, take steps back, share what was done
+  serve    a small cluster to steer by hand, as a page: run, kill, cut, query, undo steps, share the run
            --port N (8090)   --seed N (1)   --nodes N (3)   --mutant NAME ...
   list     scenarios, faults, invariants, planted bugs, and the points and marks in the code
-of all: --scenario NAME (run: register; mutants: where each is hunted; else any: each second seed is log)   --seed N   --nodes N
-        --seconds S (of faults)   --mutant NAME ...   --fault NAME ...   --set SETTING=NUMBER ...: in place of what is drawn
+of all: --scenario NAME (run: register; mutants: where each is hunted; else any: every other seed is log)   --seed N   --nodes N
+        --seconds S (of faults)   --mutant NAME ...   --fault NAME ...   --set SETTING=NUMBER ...: overrides the random choice
         --scenario cuts: the seeds take all workloads in turn, on elastic clusters whose shards split, merge and move
         --scenario recovery: a shard loses its majority under load, and an operator recovers it
         --scenario slips: an operator adds a node of another cluster, restores an older folder, and changes flags
         --short: the seed draws a short tape, as explore does
-exit: 0 all is well, 1 a violation (or a planted bug that lives), 2 bad usage
+exit: 0 success, 1 a violation (or a planted bug that survives), 2 bad usage
 )";
 
 struct Flags {
@@ -101,7 +101,7 @@ struct Flags {
 Status ParseNumber(std::string_view flag, std::string_view text, uint64_t max, uint64_t* out) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *out);
   if (error != std::errc() || end != text.data() + text.size() || *out > max) {
-    return InvalidArgument(flag, " wants a number up to ", max, ", not '", text, "'");
+    return InvalidArgument(flag, " expects a number up to ", max, ", not '", text, "'");
   }
   return OkStatus();
 }
@@ -114,7 +114,7 @@ Status ParseLevel(std::string_view text, LogLevel* level) {
       return OkStatus();
     }
   }
-  return InvalidArgument("--log wants debug, info, warning or error, not '", text, "'");
+  return InvalidArgument("--log expects debug, info, warning or error, not '", text, "'");
 }
 
 // Where the value of a flag that takes any text goes; null: it is no such flag.
@@ -159,7 +159,7 @@ StatusOr<Flags> ParseFlags(const std::vector<std::string>& args) {
     } else if (i + 1 < args.size()) {
       value = args[++i];
     } else {
-      return InvalidArgument("'", flag, "' is no flag, or lacks its value");
+      return InvalidArgument("'", flag, "' is not a flag, or lacks its value");
     }
     uint64_t number = 0;
     if (flag == "--scenario") {
@@ -180,7 +180,7 @@ StatusOr<Flags> ParseFlags(const std::vector<std::string>& args) {
     } else if (flag == "--checkpoint-every") {
       QR_RETURN_IF_ERROR(
           ParseNumber(flag, value, uint64_t{1} << 32, &flags.determinism.checkpoint_every));
-      if (flags.determinism.checkpoint_every == 0) return InvalidArgument(flag, " wants 1 or more");
+      if (flags.determinism.checkpoint_every == 0) return InvalidArgument(flag, " expects 1 or more");
     } else if (flag == "--log") {
       QR_RETURN_IF_ERROR(ParseLevel(value, &flags.run.log_level));
       flags.run.print_logs = true;
@@ -207,7 +207,7 @@ StatusOr<Flags> ParseFlags(const std::vector<std::string>& args) {
   }
   QR_RETURN_IF_ERROR(CheckOptions(flags.run));
   if (!flags.raft_trace.empty() && flags.see.any()) {
-    return InvalidArgument("--raft-trace stands alone: one at a time watches a run");
+    return InvalidArgument("--raft-trace cannot be combined with --html or --perfetto");
   }
   return flags;
 }

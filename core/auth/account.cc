@@ -59,7 +59,7 @@ std::string Account::Encode() const {
 
 StatusOr<Account> Account::Decode(std::string_view text) {
   json object = json::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (!object.is_object()) return DataLoss("an account is no JSON object");
+  if (!object.is_object()) return DataLoss("an account is not a JSON object");
   Account account;
   account.role = TakeText(&object, "role");
   for (const std::string& grant : TakeTexts(&object, "grants")) {

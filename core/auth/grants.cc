@@ -34,7 +34,7 @@ StatusOr<uint8_t> ParseActions(std::string_view names) {
     const auto* const found = std::find_if(kActions.begin(), kActions.end(),
                                            [&](const auto& row) { return row.second == name; });
     if (found == kActions.end())
-      return InvalidArgument("'", name, "' is no right on data: read, insert, delete or manage");
+      return InvalidArgument("'", name, "' is not a right on data: read, insert, delete or manage");
     actions |= found->first;
     names.remove_prefix(std::min(end + 1, names.size()));
   }
@@ -86,8 +86,8 @@ StatusOr<Grant> Grant::Parse(std::string_view text) {
                            scope, "'");
   grant.scope = found->first;
   if (HasIri(grant.scope) == text.empty())
-    return InvalidArgument(
-        text.empty() ? "the IRI is missing behind " : "nothing may stand behind ", scope);
+    return InvalidArgument(text.empty() ? "the IRI is missing after " : "nothing may follow ",
+                           scope);
   grant.iri = text;
   return grant;
 }

@@ -30,7 +30,7 @@ TEST(GrantsTest, WrongTextsSayWhatIsExpected) {
   EXPECT_NE(error("allow look dataset").find("'look'"), std::string::npos);
   EXPECT_NE(error("allow  dataset").find("at least one"), std::string::npos);
   EXPECT_NE(error("allow read graph").find("IRI is missing"), std::string::npos);
-  EXPECT_NE(error("allow read dataset urn:g").find("nothing may stand"), std::string::npos);
+  EXPECT_NE(error("allow read dataset urn:g").find("nothing may follow"), std::string::npos);
   EXPECT_NE(error("allow read everything").find("'everything'"), std::string::npos);
 }
 

@@ -57,7 +57,7 @@ StatusOr<bssl::UniquePtr<EVP_PKEY>> ReadRsa(const Json& jwk) {
   }
   bssl::UniquePtr<EVP_PKEY> key(EVP_PKEY_new());
   if (RSA_check_key(rsa.get()) != 1 || EVP_PKEY_set1_RSA(key.get(), rsa.get()) != 1)
-    return InvalidArgument("its `n` and `e` are no RSA key");
+    return InvalidArgument("its `n` and `e` are not an RSA key");
   return key;
 }
 
@@ -70,7 +70,7 @@ StatusOr<bssl::UniquePtr<EVP_PKEY>> ReadCurve(const Json& jwk, int curve, size_t
   if (EC_KEY_set_public_key_affine_coordinates(point.get(), ToNumber(x).get(), ToNumber(y).get()) !=
           1 ||
       EVP_PKEY_set1_EC_KEY(key.get(), point.get()) != 1)
-    return InvalidArgument("its `x` and `y` are no point on the curve");
+    return InvalidArgument("its `x` and `y` are not a point on the curve");
   return key;
 }
 
@@ -106,7 +106,7 @@ StatusOr<bssl::UniquePtr<EVP_PKEY>> ReadPublicKey(const Json& jwk, KeyType type)
     case KeyType::kEd25519:
       return ReadEd25519(jwk);
   }
-  return Internal("a type of key without a reader");
+  return Internal("the key type is not supported");
 }
 
 StatusOr<VerificationKey> ReadKey(const Json& jwk) {
@@ -119,7 +119,7 @@ StatusOr<VerificationKey> ReadKey(const Json& jwk) {
   const auto operations = jwk.find("key_ops");
   if (operations != jwk.end() &&
       std::find(operations->begin(), operations->end(), "verify") == operations->end())
-    return InvalidArgument("its `key_ops` have no verify");
+    return InvalidArgument("its `key_ops` do not include verify");
   QR_ASSIGN_OR_RETURN(bssl::UniquePtr<EVP_PKEY> read, ReadPublicKey(jwk, key.type));
   key.key = std::shared_ptr<EVP_PKEY>(std::move(read));
   return key;

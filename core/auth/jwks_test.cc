@@ -61,9 +61,9 @@ TEST(KeySetTest, AKeyThatCannotBeUsedIsSkippedAndTheOthersServe) {
       {StrCat(curve, R"(,"use":true)"), "`use` is not a text"},
       {StrCat(curve, R"(,"key_ops":["sign"])"), "`key_ops`"},
       {StrCat(curve, R"(,"key_ops":{})"), "`key_ops`"},
-      {moved, "no point on the curve"},
+      {moved, "not a point on the curve"},
       {StrCat(rsa, R"(,"e":"AQAB=")"), "`e` has to be base64url"},
-      {StrCat(rsa, R"(,"e":"AQ")"), "no RSA key"},
+      {StrCat(rsa, R"(,"e":"AQ")"), "not an RSA key"},
       {rsa, "`e` has to be base64url"},
       {R"("kty":"RSA","n":"AQAB","e":"AQAB")", "2048 to 8192 bits, not 17"},
       {StrCat(R"("kty":"RSA","e":"AQAB","n":")", std::string(1400, 'w'), "\""), "not 8400"}};

@@ -166,7 +166,7 @@ StatusOr<WallTime> CheckTimes(const Json& claims, WallTime now) {
   for (const std::string_view name : {"nbf", "iat"}) {
     QR_ASSIGN_OR_RETURN(const std::optional<WallTime> from, TimeClaim(claims, name));
     if (from && from->unix_us > now.unix_us + leeway_us)
-      return InvalidArgument("the token is not good yet, but only in ",
+      return InvalidArgument("the token is not valid yet, but only in ",
                              (from->unix_us - now.unix_us) / 1'000'000, " seconds (`", name, "`)");
   }
   return *expires;

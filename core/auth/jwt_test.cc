@@ -307,7 +307,7 @@ TEST_F(JwtTest, ATokenBeginsWithSomeLeeway) {
     const std::string token = Token(With(kClaims, name, StrCat(kNowS)));
     EXPECT_TRUE(VerifyAt(kNowS - leeway_s, token).ok()) << name;
     EXPECT_THAT(Message(VerifyAt(kNowS - leeway_s - 1, token).status()),
-                HasSubstr(StrCat("not good yet, but only in 61 seconds (`", name, "`)")));
+                HasSubstr(StrCat("not valid yet, but only in 61 seconds (`", name, "`)")));
     EXPECT_THAT(RefusalOf(name, "\"now\""), HasSubstr("has to be a time"));
   }
 }

@@ -59,7 +59,7 @@ StatusOr<Limits> Limits::Decode(std::string_view text) {
     const auto* const field = std::find_if(std::begin(kFields), std::end(kFields),
                                            [&](const LimitField& one) { return one.name == name; });
     if (field == std::end(kFields))
-      return InvalidArgument("'", name, "' is no limit; there are ", NamesInWords());
+      return InvalidArgument("'", name, "' is not a limit; the limits are ", NamesInWords());
     if (!value.is_number_unsigned() || value.get<uint64_t>() > field->max)
       return InvalidArgument(name, " is a whole number up to ", field->max, "; 0 is no limit");
     limits.*field->value = value.get<uint64_t>();

@@ -28,7 +28,7 @@ TEST(LimitsTest, AreKeptAsText) {
 
 TEST(LimitsTest, SayWhatIsWrongWithThem) {
   EXPECT_EQ(Limits::Decode(R"({"row":1})").status().message(),
-            "'row' is no limit; there are queries, rows, memory_mb, seconds");
+            "'row' is not a limit; the limits are queries, rows, memory_mb, seconds");
   EXPECT_EQ(Limits::Decode(R"({"queries":-1})").status().message(),
             "queries is a whole number up to 1000000; 0 is no limit");
   EXPECT_FALSE(Limits::Decode("4").ok());

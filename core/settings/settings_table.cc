@@ -18,72 +18,73 @@ constexpr Setting kPlaces[] = {
      .max = ~uint64_t{0},
      .says = "This node's number, from 1."},
     {.name = "peers",
-     .says = "Where the nodes talk to each other: 1=HOST:PORT,2=HOST:PORT,... The founders name "
-             "each other; what the cluster knows later counts more."},
+     .says = "The addresses for traffic between nodes: 1=HOST:PORT,2=HOST:PORT,... The founders "
+             "list each other. Addresses that the cluster records later take precedence."},
     {.name = "listen",
-     .says = "HOST:PORT at which the other nodes reach this one (default: as peers says). With "
-             "advertise it is only what is listened at."},
+     .says = "The HOST:PORT at which other nodes reach this one (default: its entry in peers). "
+             "With advertise, it is only the address to listen on."},
     {.name = "advertise",
-     .says = "HOST:PORT that the others are told, where it is another than what this node listens "
-             "at. A name stays one: whoever connects looks it up anew."},
+     .says = "The HOST:PORT that other nodes use, if it differs from the address that this node "
+             "listens on. A host name is resolved at each connection."},
     {.name = "bind",
-     .says =
-         "HOST:PORT to listen at for the other nodes, where listen says how they reach this one."},
+     .says = "The HOST:PORT to listen on for other nodes, if it differs from listen, the address "
+             "that they use."},
     {.name = "pin-peers",
      .type = kSwitch,
      .standard = "false",
-     .says =
-         "Reach nodes as peers says, whatever the cluster says (proxies, translated addresses)."},
+     .says = "Use the addresses in peers even if the cluster records others (for proxies and "
+             "address translation)."},
     {.name = "http", .says = "HOST:PORT for SPARQL, Graph Store, health and metrics."},
     {.name = "data", .says = "Folder of this node's data."},
     {.name = "discover",
      .type = kList,
      .says = "Where to look for the other nodes: dns:NAME:PORT (all its addresses), srv:NAME (SRV "
-             "records), exec:PROGRAM (prints HOST:PORT a line); see discovery.md."},
+             "records), exec:PROGRAM (prints one HOST:PORT per line); see discovery.md."},
     {.name = "cluster-name",
      .standard = "quadraft",
-     .says = "Nodes of a cluster with another name are refused; the same on all nodes."},
+     .says = "The cluster's name, which must be the same on all nodes. Nodes with another cluster "
+             "name are refused."},
 };
 
 constexpr Setting kTls[] = {
     {.name = "tls-cert",
-     .says =
-         "PEM file: this node's certificate; http speaks https then (`quadraft cert` makes one)."},
-    {.name = "tls-key", .says = "PEM file: its key."},
+     .says = "PEM file with this node's certificate (`quadraft cert` creates one). With it, the "
+             "http address serves HTTPS."},
+    {.name = "tls-key", .says = "PEM file with the private key of tls-cert."},
     {.name = "tls-client-ca",
-     .says = "PEM file: only clients with a certificate that this authority signed are answered."},
+     .says = "PEM file of a certificate authority. The node serves only clients with a certificate "
+             "that it signed."},
     {.name = "tls-client-cert",
      .standard = "required",
      .choices = "required, optional",
-     .says = "With tls-client-ca; optional: clients without a certificate are answered, too, and "
-             "log in otherwise."},
+     .says = "Whether tls-client-ca requires a certificate. With optional, clients without one are "
+             "also served, and log in another way."},
     {.name = "tls-crl",
-     .says = "PEM file: revocation lists of tls-client-ca; clients whose certificate is in one are "
-             "refused (`quadraft cert revoke` makes one)."},
+     .says = "PEM file with the revocation lists of tls-client-ca (`quadraft cert revoke` creates "
+             "one). Clients with a revoked certificate are refused."},
     {.name = "peer-ca",
-     .says = "PEM file: the nodes talk by TLS, and believe only certificates that this authority "
-             "signed; the same on all nodes."},
+     .says = "PEM file of a certificate authority, the same on all nodes. With it, the nodes use "
+             "TLS between them and trust only certificates that it signed."},
     {.name = "peer-cert",
-     .says = "PEM file: the certificate that this node shows to the other nodes, for servers and "
-             "clients (default: tls-cert)."},
-    {.name = "peer-key", .says = "PEM file: its key."},
+     .says = "PEM file with the certificate that this node presents to other nodes, as both server "
+             "and client (default: tls-cert)."},
+    {.name = "peer-key", .says = "PEM file with the private key of peer-cert."},
     {.name = "peer-crl",
-     .says =
-         "PEM file: revocation lists of peer-ca; nodes whose certificate is in one are refused; "
-         "the same on all nodes."},
+     .says = "PEM file with the revocation lists of peer-ca, the same on all nodes. Nodes with a "
+             "revoked certificate are refused."},
     {.name = "peer-strict",
      .type = kSwitch,
      .standard = "false",
-     .says = "With peer-ca: a certificate speaks only for the node whose number (node:3) or host "
-             "it names; one that names numbers always does."},
+     .says = "With peer-ca, accept a certificate only from the node whose number (node:3) or host "
+             "it names. A certificate that names numbers is always checked this way."},
     {.name = "peer-plain-too",
      .type = kSwitch,
      .standard = "false",
-     .says = "With peer-ca, while a cluster goes over to TLS: nodes that do not speak it yet are "
-             "talked to, too."},
+     .says = "With peer-ca, also talk to nodes that do not use TLS yet. Use it while a cluster "
+             "migrates to TLS."},
     {.name = "tls-ca",
-     .says = "PEM file: the authorities that SERVICE and LOAD believe at https addresses (default: "
-             "the system's)."},
+     .says = "PEM file with the certificate authorities that SERVICE and LOAD trust for HTTPS "
+             "(default: the system's)."},
 };
 
 constexpr Setting kResources[] = {
@@ -121,8 +122,8 @@ constexpr Setting kResources[] = {
      .standard = "0",
      .unit = "MB",
      .max = kMegabytesMax,
-     .says = "Memory that all queries together may take (0: made from what this machine has or its "
-             "control group allows)."},
+     .says = "Memory that all queries together may use (0: derived from the memory of this machine "
+             "or the limit of its control group)."},
     {.name = "query-spill-mb",
      .type = kNumber,
      .standard = "4096",
@@ -130,7 +131,8 @@ constexpr Setting kResources[] = {
      .max = kMegabytesMax,
      .of_cluster = true,
      .while_running = true,
-     .says = "Disk that one query may take for what its memory does not hold; 0: none."},
+     .says =
+         "Disk space that one query may use for data that does not fit in its memory; 0: none."},
     {.name = "query-pushdown",
      .type = kSwitch,
      .standard = "true",
@@ -144,13 +146,13 @@ constexpr Setting kResources[] = {
      .max = kMegabytesMax,
      .of_cluster = true,
      .while_running = true,
-     .says = "Memory in which a node keeps what shards have answered to its queries; 0: none."},
+     .says = "Memory in which a node caches the shards' answers to its queries; 0: none."},
     {.name = "spill-mb",
      .type = kNumber,
      .standard = "16384",
      .unit = "MB",
      .max = kMegabytesMax,
-     .says = "Disk that all queries together may take."},
+     .says = "Disk space that all queries together may use."},
     {.name = "retention",
      .type = kNumber,
      .standard = "10000",
@@ -159,8 +161,8 @@ constexpr Setting kResources[] = {
      .max = 1'000'000'000,
      .of_cluster = true,
      .while_running = true,
-     .says = "For how many updates deleted quads are kept on disk: a backup of changes is possible "
-             "as long as the last one is not further back."},
+     .says = "The number of updates for which deleted quads stay on disk. An incremental backup is "
+             "possible if the last backup is at most this many updates old."},
     {.name = "convert-storage",
      .type = kSwitch,
      .standard = "true",
@@ -171,15 +173,15 @@ constexpr Setting kResources[] = {
      .standard = "7",
      .unit = "days",
      .max = 365,
-     .says = "Everything on the disk is read once in so long, to find what the disk has damaged "
-             "while others still have it; 0: never."},
+     .says = "How often the node reads all its data, to find disk corruption while other nodes "
+             "still have a good copy; 0: never."},
     {.name = "scrub-mb",
      .type = kNumber,
      .standard = "4",
      .unit = "MB a second",
      .min = 1,
      .max = 4096,
-     .says = "How fast that goes."},
+     .says = "How fast the scrub reads the disk."},
     {.name = "query-timeout",
      .type = kNumber,
      .standard = "60",
@@ -187,8 +189,8 @@ constexpr Setting kResources[] = {
      .max = 1'000'000'000,
      .of_cluster = true,
      .while_running = true,
-     .says = "Time for a query, unless the request says otherwise, and for finding out what an "
-             "update is to do."},
+     .says = "The time limit for a query, unless the request sets its own, and for evaluating an "
+             "update."},
     {.name = "max-queries",
      .type = kNumber,
      .standard = "512",
@@ -204,31 +206,31 @@ constexpr Setting kResources[] = {
      .max = 1'000'000'000,
      .of_cluster = true,
      .while_running = true,
-     .says = "Queries and updates that take so long or longer are kept for an hour, the slowest "
-             "hundred: `quadraft queries --slow`."},
+     .says = "Queries and updates that take at least this long count as slow. The slowest hundred "
+             "are kept for an hour; see `quadraft queries --slow`."},
 };
 
 constexpr Setting kLeading[] = {
-    {.name = "founders", .says = "Which of the peers found the cluster: 1,2,3 (default: all)."},
+    {.name = "founders",
+     .says = "The peers that are founders of the cluster, such as 1,2,3 (default: all)."},
     {.name = "shards",
      .type = kNumber,
      .standard = "0",
      .max = 1024,
-     .says =
-         "Into how many parts a new cluster's data is cut, each with a leader of its own; the "
-         "same on all founders, while a node that joins learns it from the cluster "
-         "(0: as the data says, and one of a new cluster). An elastic cluster changes it later."},
+     .says = "The number of shards of a new cluster, each with its own leader. It must be the same "
+             "on all founders; a joining node learns it from the cluster (0: the number in the "
+             "data folder, or one for a new cluster). An elastic cluster changes it later."},
     {.name = "priority",
      .type = kNumber,
      .standard = "100",
      .max = 1000,
-     .says = "How much this node is to lead; 0: only when nobody else can."},
+     .says = "This node's priority for leadership. With 0, it leads only if no other node can."},
     {.name = "lease-reads",
      .type = kSwitch,
      .standard = "false",
-     .says = "As the leader, answer linearizable reads without asking the others: right only while "
-             "no node's monotonic clock is off by more than clock-drift-ppm, and no hypervisor "
-             "stops a machine without its clock's noticing."},
+     .says = "Let the leader answer linearizable reads without contacting other nodes. This is "
+             "correct only if no node's monotonic clock drifts by more than clock-drift-ppm, and "
+             "no hypervisor pauses a machine together with its clock."},
     {.name = "clock-drift-ppm",
      .type = kNumber,
      .standard = "100000",
@@ -239,17 +241,18 @@ constexpr Setting kLeading[] = {
     {.name = "join",
      .type = kSwitch,
      .standard = "false",
-     .says = "Not a founder: the node waits until `quadraft member add` names it."},
+     .says = "Join an existing cluster instead of founding one. The node waits until `quadraft "
+             "member add` names it."},
     {.name = "witness",
      .type = kSwitch,
      .standard = "false",
-     .says = "With join and an empty folder: it keeps the log and no data, votes, and answers no "
-             "queries."},
+     .says = "With join and an empty folder, run as a witness, which keeps the log and votes, but "
+             "holds no data and answers no queries."},
     {.name = "founding-witness",
      .type = kNumber,
      .standard = "0",
      .max = ~uint64_t{0},
-     .says = "Which of the founders is a witness, as with witness; the same on all (0: none)."},
+     .says = "The founder that is a witness (0: none). It must be the same on all founders."},
 };
 
 constexpr Setting kPlacement[] = {
@@ -331,24 +334,26 @@ constexpr Setting kOtherServers[] = {
      .type = kList,
      .of_cluster = true,
      .while_running = true,
-     .says = "SPARQL endpoints that SERVICE may ask, by their IRIs. IRI=http://HOST:PORT/PATH: "
-             "asked there instead. The same on all nodes."},
+     .says = "The IRIs of the SPARQL endpoints that SERVICE may query. IRI=http://HOST:PORT/PATH "
+             "sends the requests to that URL instead. It must be the same on all nodes."},
     {.name = "load-allow",
      .type = kList,
      .of_cluster = true,
      .while_running = true,
-     .says = "Documents that LOAD may fetch, or with a '/' at the end all below; else like "
-             "service-allow."},
+     .says = "The documents that LOAD may fetch. An IRI that ends in '/' allows everything below "
+             "it. Otherwise it works like service-allow."},
     {.name = "remote-logins",
-     .says = "File with what SERVICE and LOAD show to other servers, a line for each: URL basic "
-             "NAME:PASSWORD, or URL bearer TOKEN; a URL that ends in '/' counts for all below."},
+     .says = "File with the credentials that SERVICE and LOAD send to other servers, one per line: "
+             "URL basic NAME:PASSWORD, or URL bearer TOKEN. A URL that ends in '/' covers "
+             "everything below it."},
     {.name = "load-folder",
      .says = "Folder whose files LOAD <file:///...> may read, on whichever node leads."},
     {.name = "cors-origin",
      .standard = "none",
      .of_cluster = true,
      .while_running = true,
-     .says = "Origins whose pages may read answers in a browser, comma-separated; *: all; none."},
+     .says = "Origins whose pages may read answers in a browser, comma-separated. Use * to allow "
+             "all origins, or none to allow no origin."},
     {.name = "union-default-graph",
      .type = kSwitch,
      .standard = "false",
@@ -370,24 +375,24 @@ constexpr Setting kLog[] = {
      .standard = "info",
      .choices = "debug, info, warning, error",
      .while_running = true,
-     .says = "What is worth a line of the log."},
+     .says = "The lowest severity that is logged."},
     {.name = "log-format",
      .standard = "text",
      .choices = "text, json",
      .while_running = true,
-     .says = "Lines for people, or a JSON object each."},
+     .says = "Whether each log line is plain text or a JSON object."},
     {.name = "log-file",
      .while_running = true,
      .says = "File that the log goes to, instead of standard error. When it is moved away, a new "
-             "one is begun."},
+             "one is created."},
     {.name = "stop-delay",
      .type = kNumber,
      .standard = "0",
      .unit = "s",
      .max = 3600,
      .while_running = true,
-     .says = "How long a node that was told to stop says that it is not ready and goes on serving, "
-             "so that balancers send clients elsewhere."},
+     .says = "How long a stopping node keeps serving while it reports that it is not ready, so "
+             "that load balancers send clients elsewhere."},
     {.name = "stop-grace",
      .type = kNumber,
      .standard = "60",
@@ -395,7 +400,7 @@ constexpr Setting kLog[] = {
      .min = 1,
      .max = 86'400,
      .while_running = true,
-     .says = "How long after that requests under way may take to end."},
+     .says = "How long running requests may take to finish after stop-delay."},
 };
 
 constexpr Setting kAccess[] = {
@@ -404,28 +409,29 @@ constexpr Setting kAccess[] = {
      .choices = "none, required",
      .of_cluster = true,
      .while_running = true,
-     .says = "required: whoever asks for more than a node's health has to log in, and needs the "
-             "right; see security.md."},
+     .says = "With required, every request except a health check needs a login and the matching "
+             "right. See security.md."},
     {.name = "insecure",
      .type = kSwitch,
      .standard = "false",
-     .says = "Everybody who reaches this node may do everything, and that is meant: it does not "
-             "warn of it."},
+     .says = "Suppress the warning that every client that reaches this node has full access."},
 };
 
 constexpr Setting kLogins[] = {
     {.name = "jwt-issuer",
-     .says = "Identity provider whose tokens log people and programs in, as the iss of its "
-             "tokens says."},
+     .says = "The identity provider whose tokens log users and programs in, as named in their iss "
+             "claim."},
     {.name = "jwt-audience",
      .type = kList,
-     .says = "What aud of its tokens has to name: one of these."},
-    {.name = "jwt-keys", .says = "URL of its keys (JWKS); default: as its OpenID document says."},
+     .says = "The accepted audiences. A token's aud claim must name one of them."},
+    {.name = "jwt-keys",
+     .says = "The URL of the identity provider's keys (JWKS); default: the URL in its OpenID "
+             "document."},
     {.name = "jwt-algorithms",
      .type = kList,
-     .says = "Signatures that are believed: RS256, ES256, ...; default: all that are safe."},
+     .says = "The accepted signature algorithms: RS256, ES256, ...; default: all that are safe."},
     {.name = "jwt-name", .standard = "sub", .says = "The claim that names the user."},
-    {.name = "jwt-groups", .standard = "groups", .says = "The claim that lists his groups."},
+    {.name = "jwt-groups", .standard = "groups", .says = "The claim that lists the user's groups."},
     {.name = "oidc-client",
      .says = "The client id under which the identity provider knows this cluster: people log in "
              "there, with a browser or `quadraft login`."},
@@ -437,34 +443,42 @@ constexpr Setting kLogins[] = {
              "groups that the provider lists."},
     {.name = "ldap-server",
      .type = kList,
-     .says = "Directories that know people's passwords, asked in turn: ldaps://HOST, or "
-             "ldap://HOST, which begins with StartTLS."},
+     .says = "The LDAP servers that check passwords, tried in turn: ldaps://HOST, or ldap://HOST, "
+             "which uses StartTLS."},
     {.name = "ldap-ca",
-     .says = "PEM file: whose signatures are believed of them (default: the system's "
-             "authorities)."},
+     .says = "PEM file with the certificate authorities to trust for LDAP servers (default: the "
+             "system's)."},
     {.name = "ldap-plain",
      .type = kSwitch,
      .standard = "false",
-     .says = "ldap:// without TLS: passwords go in the clear."},
+     .says = "Use ldap:// without TLS, which sends passwords unencrypted."},
     {.name = "ldap-user-dn",
-     .says = "The entry of a user: uid={user},ou=people,dc=example,dc=org. Else it is searched "
-             "for."},
-    {.name = "ldap-user-base", .says = "Where to search for it."},
-    {.name = "ldap-user-filter", .standard = "(uid={user})", .says = "By which filter."},
+     .says = "The DN of a user's entry, such as uid={user},ou=people,dc=example,dc=org. Without "
+             "it, the node searches for the entry."},
+    {.name = "ldap-user-base", .says = "The base DN of the search for a user's entry."},
+    {.name = "ldap-user-filter",
+     .standard = "(uid={user})",
+     .says = "The filter that finds a user's entry."},
     {.name = "ldap-user-attribute",
      .standard = "uid",
-     .says = "The attribute with the name by which grants know the user."},
-    {.name = "ldap-service-dn", .says = "The account that searches; default: nobody."},
-    {.name = "ldap-service-password-file", .says = "File whose first line is its password."},
-    {.name = "ldap-group-base", .says = "Where the groups are; default: nobody has any."},
+     .says = "The attribute that holds the user name to which grants refer."},
+    {.name = "ldap-service-dn",
+     .says = "The account that searches the directory (default: searches are anonymous)."},
+    {.name = "ldap-service-password-file",
+     .says = "File whose first line is the password of ldap-service-dn."},
+    {.name = "ldap-group-base",
+     .says = "The base DN of the search for groups (default: users have no groups)."},
     {.name = "ldap-group-filter",
      .standard = "(member={dn})",
-     .says = "Which of them are the user's."},
-    {.name = "ldap-group-attribute", .standard = "cn", .says = "The attribute with their names."},
+     .says = "The filter that finds a user's groups."},
+    {.name = "ldap-group-attribute",
+     .standard = "cn",
+     .says = "The attribute that holds a group's name."},
     {.name = "kerberos-keytab",
-     .says = "File with the keys of this service: tickets of Kerberos log people in."},
+     .says =
+         "File with the keys of this service. With it, users can log in with Kerberos tickets."},
     {.name = "kerberos-service",
-     .says = "HTTP/HOST@REALM; default: any that the file has keys for."},
+     .says = "The service principal, HTTP/HOST@REALM (default: any principal in the keytab)."},
     {.name = "kerberos-realm",
      .type = kList,
      .says = "Realms whose users go by their short names."},
@@ -474,8 +488,8 @@ constexpr Setting kAudit[] = {
     {.name = "audit",
      .standard = "none",
      .choices = "none, changes, all",
-     .says = "What the audit log has a record of: changes of data, rights, members and "
-             "settings; or reads as well. See audit.md."},
+     .says = "What the audit log records: changes of data, rights, members and settings; or reads "
+             "as well. See audit.md."},
     {.name = "audit-text",
      .type = kSwitch,
      .standard = "false",
@@ -486,12 +500,12 @@ constexpr Setting kAudit[] = {
      .unit = "days",
      .min = 1,
      .max = 3650,
-     .says = "For how long its files are kept."},
+     .says = "How long the files of the audit log are kept."},
     {.name = "audit-must",
      .type = kSwitch,
      .standard = "false",
-     .says = "Nothing is answered that has no record on the disk yet; when there is no room "
-             "for one, it is refused."},
+     .says = "Answer a request only after its audit record is on disk, and refuse the request if "
+             "there is no room for the record."},
     {.name = "audit-sign-every",
      .type = kNumber,
      .standard = "60",
@@ -510,23 +524,25 @@ constexpr Setting kAudit[] = {
      .max = 2097152,
      .says = "The longest message that the syslog server takes. Longer records are shortened in "
              "the copy."},
-    {.name = "audit-webhook", .says = "URL that gets copies by POST, several in a JSON array."},
+    {.name = "audit-webhook",
+     .says = "The URL that receives copies of the records by POST, batched in a JSON array."},
 };
 
 constexpr Setting kWatching[] = {
     {.name = "alert-rules",
      .type = kList,
      .while_running = true,
-     .says = "Files of alerting rules in Prometheus' form, instead of the built-in ones; "
-             "`standard` among them keeps those. See alerts.md."},
+     .says = "Files of alerting rules in Prometheus format, which replace the built-in rules "
+             "unless the list includes `standard`. See alerts.md."},
     {.name = "alert-receivers",
      .while_running = true,
-     .says = "File that says who is told of alerts. Without it they are only logged and shown."},
-    {.name = "trace-endpoint",
      .says =
-         "URL that takes traces by OTLP over HTTP; without a path, at /v1/traces. See traces.md."},
+         "File that lists the receivers of alerts. Without it, alerts are only logged and shown."},
+    {.name = "trace-endpoint",
+     .says = "The URL that receives traces by OTLP over HTTP. Its path defaults to /v1/traces. See "
+             "traces.md."},
     {.name = "trace-headers",
-     .says = "File with headers for that URL, such as its key: a line NAME: VALUE for each."},
+     .says = "File with headers for trace-endpoint, such as an API key, one NAME: VALUE per line."},
     {.name = "trace-ppm",
      .type = kNumber,
      .standard = "10000",
@@ -538,8 +554,8 @@ constexpr Setting kWatching[] = {
 constexpr SettingGroup kTable[] = {
     {"Places", kPlaces},
     {"TLS", kTls},
-    {"Who may do what", kAccess},
-    {"Logging in by others", kLogins},
+    {"Access control", kAccess},
+    {"External logins", kLogins},
     {"Audit", kAudit},
     {"Alerts and traces", kWatching},
     {"Resources", kResources},

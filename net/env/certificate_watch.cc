@@ -26,7 +26,7 @@ void CertificateWatch::Reload(const Watched& watched) {
   TlsContext& context = *watched.context;
   if (const Status status = context.Reload(); !status.ok()) {
     env_.Log(LogLevel::kError,
-             StrCat("TLS goes on with the certificates that it had: ", Message(status)));
+             StrCat("TLS keeps using the previous certificates: ", Message(status)));
   }
   const TlsFiles& files = context.files();
   WarnOfEnd(files.certificate, context.own_end(),
@@ -38,12 +38,12 @@ void CertificateWatch::Reload(const Watched& watched) {
   const std::shared_ptr<Revocations>& revocations = context.revocations();
   if (revocations == nullptr) return;
   if (const Status status = revocations->Read(); !status.ok()) {
-    env_.Log(LogLevel::kError, StrCat("the revocation lists that were read before go on counting: ",
-                                      Message(status)));
+    env_.Log(LogLevel::kError,
+             StrCat("the revocation lists that were read before stay in force: ", Message(status)));
   }
   if (const std::string names = revocations->Overdue(); !names.empty()) {
     Warn(revocations->path(), StrCat("the revocation list ", revocations->path(), " of ", names,
-                                     " has expired; it goes on counting until a new one is there"));
+                                     " has expired; it stays in force until it is replaced"));
   }
   if (const size_t ended = revocations->EndRevoked(); ended > 0) {
     env_.Log(LogLevel::kWarning, StrCat(ended,

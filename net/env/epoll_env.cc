@@ -56,7 +56,7 @@ StatusOr<std::unique_ptr<EpollEnv>> EpollEnv::Create(EpollOptions options) {
   } else {
     if (env->descriptors_.limit < kDescriptorsWanted) {
       env->Log(LogLevel::kWarning, StrCat("this process may have ", env->descriptors_.limit, " descriptors (ulimit -n, LimitNOFILE): at most ",
-                                          env->descriptors_.clients_max, " clients at a time, as files need the others; ", kDescriptorsWanted, " are good"));
+                                          env->descriptors_.clients_max, " clients at a time, as files need the others; ", kDescriptorsWanted, " are recommended"));
     }
     QR_ASSIGN_OR_RETURN(env->disk_, FileDisk::Open(env->options_.data_dir, env->loop_));
   }

@@ -206,9 +206,9 @@ class PeerMesh::Inbound : public FrameReader {
     // Where the node is known to be, not where this one says: else a certificate for one host would do for all.
     const auto known = options.peers.find(hello.from);
     const Status speaks = mesh_.CheckCertificate(*stream_, hello.from, known == options.peers.end() ? hello.address : known->second);
-    if (!speaks.ok()) return Refuse(StrCat("it says to be node ", hello.from, ", but ", speaks.message()));
+    if (!speaks.ok()) return Refuse(StrCat("it claims to be node ", hello.from, ", but ", speaks.message()));
     if (hello.from == options.self || hello.from == NodeId{} || !mesh_.Meet(hello)) {
-      return Refuse(StrCat("it says to be node ", hello.from, ", which we do not know"));
+      return Refuse(StrCat("it claims to be node ", hello.from, ", which we do not know"));
     }
     if (greets) {  // It was told of, and says no more.
       End();
@@ -294,7 +294,7 @@ Status PeerMesh::CheckCertificate(const Stream& stream, NodeId node, std::string
   X509* const certificate = CertificateOf(stream);
   if (certificate == nullptr) return OkStatus();  // Without TLS, or while a cluster goes over to it.
   if (const std::string missing = MissingUsage(certificate, true, true); !missing.empty()) {
-    return Status(absl::StatusCode::kPermissionDenied, Absl(StrCat("its certificate is a client's and no node's: ", missing)));
+    return Status(absl::StatusCode::kPermissionDenied, Absl(StrCat("its certificate is for a client, not a node: ", missing)));
   }
   const auto parts = ParseHostPort(address);
   return CheckSpeaksFor(certificate, node, parts.ok() ? parts->host : "", options_.strict_certificates);

@@ -114,7 +114,7 @@ StatusOr<Url> ParseUrl(std::string_view text) {
   }
   if (authority.substr(0, colon).empty()) return InvalidArgument("no host in ", text);
   if (!std::all_of(authority.begin(), authority.end(), absl::ascii_isascii)) {
-    return InvalidArgument("a host's name beyond ASCII is written in its ASCII form (xn--...): ", text);
+    return InvalidArgument("a non-ASCII host name must be written in its ASCII form (xn--...): ", text);
   }
   Url url;
   if (colon == authority.npos) {

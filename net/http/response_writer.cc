@@ -60,7 +60,7 @@ ResponseWriter::~ResponseWriter() {
 }
 
 void ResponseWriter::AlsoSend(Headers headers) {
-  QR_CHECK(exchange_->state == Exchange::State::kWaiting) << "the head is out already";
+  QR_CHECK(exchange_->state == Exchange::State::kWaiting) << "the response head was already sent";
   exchange_->more_headers = std::move(headers);
 }
 

@@ -35,8 +35,7 @@ StatusOr<GssCredentials> ReadKeytab(const KerberosOptions& options) {
     const OM_uint32 major =
         gss_import_name(&minor, &text, GssConst(GSS_KRB5_NT_PRINCIPAL_NAME), &service.value);
     if (GSS_ERROR(major)) {
-      return Unavailable("'", options.service,
-                         "' is no name of a service: ", Explain(major, minor));
+      return Unavailable("'", options.service, "' is not a service name: ", Explain(major, minor));
     }
   }
   const std::string replays = "file2:" + options.replay_file;
@@ -90,7 +89,7 @@ StatusOr<KerberosLogin::Accepted> KerberosLogin::Accept(std::string_view token) 
     return Refuse(StrCat("the Kerberos ticket is refused: ", Explain(major, minor)));
   }
   if (major != GSS_S_COMPLETE) {
-    return Refuse("the client wants a second round of Negotiate, and there is one only");
+    return Refuse("the client wants a second round of Negotiate, and only one is supported");
   }
 
   GssBuffer name;

@@ -35,7 +35,8 @@ StatusOr<Url> ParseServer(const std::string& server) {
   if (error != LDAP_URL_SUCCESS || (scheme != "ldap" && scheme != "ldaps") ||
       url->lud_host == nullptr || *url->lud_host == '\0' || server.find(' ') != server.npos) {
     return InvalidArgument(
-        "'", server, "' is no directory server: ldaps://HOST[:PORT] or ldap://HOST[:PORT] is");
+        "'", server,
+        "' is not a directory server: expected ldaps://HOST[:PORT] or ldap://HOST[:PORT]");
   }
   return url;
 }
@@ -80,7 +81,8 @@ Status CheckLdapDn(const std::string& dn) {
   const int code = ldap_str2dn(dn.c_str(), &parsed, LDAP_DN_FORMAT_LDAPV3);
   ldap_dnfree(parsed);
   if (code == LDAP_SUCCESS) return OkStatus();
-  return InvalidArgument("'", dn, "' is no name of an entry; uid=x,ou=people,dc=example,dc=org is");
+  return InvalidArgument("'", dn,
+                         "' is not a DN; expected one like uid=x,ou=people,dc=example,dc=org");
 }
 
 Status CheckLdapFilter(const std::string& filter) {
@@ -95,8 +97,9 @@ Status CheckLdapFilter(const std::string& filter) {
                                    nullptr, nullptr, 0, &message);
   ldap_unbind_ext(ldap, nullptr, nullptr);
   if (code != LDAP_FILTER_ERROR) return OkStatus();
-  return InvalidArgument("'", filter,
-                         "' is no filter of LDAP; (&(objectClass=person)(uid={user})) is one");
+  return InvalidArgument(
+      "'", filter,
+      "' is not an LDAP filter; expected one like (&(objectClass=person)(uid={user}))");
 }
 
 // lber's table of functions. They say 0 at the end of the stream, and set errno with -1.

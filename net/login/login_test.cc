@@ -50,7 +50,7 @@ TEST(LdapOptions, MistakesAreNamedBeforeAnybodyLogsIn) {
   says("ldap-servers", [](LdapOptions* options) { options->servers.clear(); });
   for (const std::string server :
        {"", "ldap.example.org", "https://e", "ldap://", "ldapi://%2Frun", "ldap://a ldap://b"}) {
-    says("is no directory server", [&](LdapOptions* options) { options->servers = {server}; });
+    says("is not a directory server", [&](LdapOptions* options) { options->servers = {server}; });
   }
   says("ldap-user-base", [](LdapOptions* options) { options->user_dn = ""; });
   says("ldap-user-base", [](LdapOptions* options) { options->user_base = "dc=e"; });

@@ -59,13 +59,13 @@ StatusOr<SpnegoOffer> ReadOffer(std::string_view bytes) {
       !CBS_get_optional_asn1(&fields, nullptr, nullptr, Field(1)) ||
       !CBS_get_optional_asn1(&fields, &inner, &has_token, Field(2)) ||
       (has_token != 0 && !CBS_get_asn1(&inner, &token, CBS_ASN1_OCTETSTRING))) {
-    return Refuse("the token is garbled: it is no first message of SPNEGO");
+    return Refuse("the token is garbled: it is not a first message of SPNEGO");
   }
   const std::string_view choice = View(first);
   if ((choice != kKerberos && choice != kKerberosOfWindows) || has_token == 0) {
     return Refuse(
-        "the client's first choice is no Kerberos ticket, and there is one round only: it has none "
-        "for this service");
+        "the client's first choice is not a Kerberos ticket, and only one round is supported: it "
+        "has none for this service");
   }
   if (MechanismOf(View(token), &rest) != kKerberos) {
     return Refuse("the token is garbled: there is no Kerberos in it");

@@ -201,7 +201,7 @@ StatusOr<std::string> AnswerRequest(const Identity& authority, const std::string
   const bssl::UniquePtr<EVP_PKEY> key(asked == nullptr ? nullptr : X509_REQ_get_pubkey(asked.get()));
   if (key == nullptr || X509_REQ_verify(asked.get(), key.get()) != 1) {
     ERR_clear_error();
-    return InvalidArgument("this is no request for a certificate that its key has signed");
+    return InvalidArgument("this is not a certificate request signed by its own key");
   }
   return Sign(authority, key.get(), name, hosts, days, usages);
 }

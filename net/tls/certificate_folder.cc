@@ -76,10 +76,10 @@ StatusOr<TlsFiles> KeepCertificate(const std::string& folder, std::string_view n
 }
 
 Status KeepAuthority(const std::string& folder, const std::string& authority) {
-  if (CertificatesIn(authority).empty()) return InvalidArgument("this is no certificate of an authority");
+  if (CertificatesIn(authority).empty()) return InvalidArgument("this is not the certificate of an authority");
   QR_RETURN_IF_ERROR(MakeFolder(folder));
   const std::string path = folder + "/ca.crt", there = ReadText(path);
-  if (!there.empty() && there != authority) return InvalidArgument(path, " is of another authority: take another folder");
+  if (!there.empty() && there != authority) return InvalidArgument(path, " belongs to another authority: use another folder");
   return there.empty() ? ReplaceFile(path, authority, kForAll) : OkStatus();
 }
 

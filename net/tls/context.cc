@@ -100,7 +100,7 @@ StatusOr<bssl::UniquePtr<SSL_CTX>> TlsContext::Make() const {
   if (!files_.certificate.empty()) QR_RETURN_IF_ERROR(UseCertificate(made.get(), files_));
   const std::string missing = for_peers() ? MissingUsage(SSL_CTX_get0_certificate(made.get()), true, true) : "";
   if (!missing.empty()) {
-    return InvalidArgument("the certificate ", files_.certificate, " will not do between nodes, which connect to each other: ", missing,
+    return InvalidArgument("the certificate ", files_.certificate, " cannot be used between nodes, which connect to each other: ", missing,
                            "; --peer-cert and --peer-key take another one for them");
   }
   if (!files_.authorities.empty()) {

@@ -175,7 +175,7 @@ Status Config::SetReceivers(std::string_view text) {
   QR_ASSIGN_OR_RETURN(const Yaml file, Yaml::Parse(text));
   QR_RETURN_IF_ERROR(file.CheckKeys({"receivers"}));
   if (file["receivers"].absent())
-    return file.Error("'receivers' is missing; 'receivers: []' says that nobody is told");
+    return file.Error("'receivers' is missing; 'receivers: []' turns notifications off");
   QR_ASSIGN_OR_RETURN(const auto entries, file["receivers"].List());
   receivers.clear();
   receivers_summary.clear();

@@ -92,8 +92,9 @@ std::vector<std::string> WarningsOf(const Engine& engine) {
     warnings.push_back(StrCat("Node ", engine.parts().self,
                               " reaches no leader and stands in; silences cannot be changed."));
   if (!engine.saving().ok())
-    warnings.push_back(StrCat("A new leader may tell people again, because alerts are not saved: ",
-                              engine.saving().message(), "."));
+    warnings.push_back(
+        StrCat("A new leader may repeat notifications, because alerts are not saved: ",
+               engine.saving().message(), "."));
   if (const size_t lost = engine.last_round().without_room; lost > 0)
     warnings.push_back(StrCat(lost, " further alerts are left out, because there may be ",
                               kAlertsMax, "; aggregate them in their rules."));
@@ -122,7 +123,7 @@ StatusOr<Silence> SilenceAskedFor(const http::Request& request, int64_t now_ms) 
   }
   const StatusOr<int64_t> lasts_ms = promql::ParseDuration(node::TextIn(said, "for"));
   if (!lasts_ms.ok()) return Annotate(lasts_ms.status(), "for");
-  if (*lasts_ms == 0) return InvalidArgument("for: a silence lasts longer than 0");
+  if (*lasts_ms == 0) return InvalidArgument("for: a silence must last longer than 0");
   return Silence::Make(node::TextIn(said, "match"), now_ms + *lasts_ms,
                        request.by != nullptr ? request.by->name : "",
                        node::TextIn(said, "comment"));

@@ -286,9 +286,9 @@ Task<void> AuditLog::SignHeads() {
       co_await CompareWithNewest(*newest);
       if (!stats_.broken) head_n_ = newest->n;
     } else {
-      env_.Log(LogLevel::kError, StrCat("what the cluster keeps of this node's audit log is not "
-                                        "to be read: ",
-                                        Message(newest.status())));
+      env_.Log(LogLevel::kError,
+               StrCat("what the cluster keeps of this node's audit log cannot be read: ",
+                      Message(newest.status())));
     }
   }
   while (true) {
@@ -308,7 +308,7 @@ Task<HeadKeeper::Kept> AuditLog::AskKeeper() {
     key_ = *std::move(key);
   } else {
     env_.Log(LogLevel::kError,
-             StrCat("nobody signs this node's audit log: ", Message(key.status())));
+             StrCat("this node's audit log is not being signed: ", Message(key.status())));
   }
   co_return *std::move(kept);
 }
@@ -338,7 +338,7 @@ Task<void> AuditLog::CompareWithNewest(audit::Head newest) {
   if (!report.bad) co_return;
   stats_.broken = true;
   env_.Log(LogLevel::kError,
-           StrCat("somebody or something changed the audit log of this node while it was stopped: ",
+           StrCat("the audit log of this node was altered while the node was stopped: ",
                   report.bad->Text(), ". `quadraft audit verify` shows more"));
   QueueEvent(audit::kBrokenEvent, report.bad->Text(), "known", newest.n);
 }

@@ -106,8 +106,8 @@ StatusOr<Access::RightsPtr> Access::RightsFor(const proto::MutationRequest& requ
   if (!request.has_by()) {
     if (!required() || QR_MUTANT("update-without-its-principal")) return RightsPtr();
     return Denied(
-        "nothing was done: the node that passed this update on did not say who sends it; its "
-        "setting `auth` is another one than here");
+        "nothing was done: the node that forwarded this update did not identify its user; its "
+        "setting `auth` differs from this node's");
   }
   const auth::Principal by = DecodeBy(request.by());
   RightsPtr rights = RightsOf(by);

@@ -220,7 +220,8 @@ Task<StatusOr<http::Response>> Accounts::Put(http::Request request, std::string 
     if (wanted.days) to.ends = now + *wanted.days * kDaySeconds;
     if (is_token) to.hash = auth::Sha256Hex(token);
     if (needs_password && to.role == "admin" && to.password.empty())
-      return Status(InvalidArgument("the first admin needs a password: nobody could log in"));
+      return Status(
+          InvalidArgument("the first admin needs a password: otherwise no user could log in"));
     made->second = to;
     return OkStatus();
   };
@@ -244,14 +245,15 @@ Task<StatusOr<http::Response>> Accounts::ChangeGrants(http::Request request, std
   const Access::RightsPtr rights = request.by == nullptr ? nullptr : access_.RightsOf(*request.by);
   if (rights != nullptr && !MayGive(*rights, grant))
     co_return Annotate(Refusal(*request.by, *rights, auth::kAdmin),
-                       "only admins, and those who manage a graph, say who may do what there");
+                       "only admins and the managers of a graph may change its grants");
   // Of a name that no graph can have a denial would protect nothing.
   const bool is_name =
       grant.iri.empty() || (rdf::IsAbsoluteIri(grant.iri) &&
                             std::all_of(grant.iri.begin(), grant.iri.end(), rdf::IsIriByte));
   if (!take && !is_name)
-    co_return InvalidArgument("'", grant.iri,
-                              "' is no absolute IRI, as names of graphs are: http://example.org/x");
+    co_return InvalidArgument(
+        "'", grant.iri,
+        "' is not an absolute IRI, which a graph name must be: http://example.org/x");
   std::string whose = record;  // "user alice"
   std::replace(whose.begin(), whose.begin() + static_cast<ptrdiff_t>(whose.find('/') + 1), '/',
                ' ');
@@ -261,8 +263,8 @@ Task<StatusOr<http::Response>> Accounts::ChangeGrants(http::Request request, std
   AccountRecords::Edit change = [=](std::optional<auth::Account>* account) {
     if (!account->has_value())
       return Status(NotFound("there is no ", whose,
-                             ". Who logs in by a directory or a ticket needs one here as well for "
-                             "grants of his own"));
+                             ". A user who logs in through a directory or with a ticket also needs "
+                             "an account here to get individual grants"));
     if (!(*account)->user.empty())
       return Status(FailedPrecondition(whose, " speaks for user ", (*account)->user,
                                        ", whose grants count: change those"));
@@ -286,7 +288,7 @@ Task<StatusOr<http::Response>> Accounts::ChangeGrants(http::Request request, std
 
 Task<StatusOr<http::Response>> Accounts::SetOwnPassword(http::Request request) {
   if (request.by == nullptr || request.by->proof != "password")
-    co_return FailedPrecondition("only who has logged in with a password can change it so");
+    co_return FailedPrecondition("changing the password this way needs a login with a password");
   QR_CO_ASSIGN_OR_RETURN(Wanted wanted, DecodeWanted(request.body, auth::kUserRecords));
   if (!wanted.password || wanted.role || wanted.groups || wanted.without_code)
     co_return InvalidArgument("expected {\"password\": \"...\"} and nothing else");
@@ -304,7 +306,7 @@ Task<StatusOr<http::Response>> Accounts::SetOwnPassword(http::Request request) {
   QR_CO_ASSIGN_OR_RETURN(const std::string kept,
                          co_await logins_.Hash(*std::move(wanted.password)));
   AccountRecords::Edit set = [kept](std::optional<auth::Account>* account) {
-    if (!account->has_value()) return Status(NotFound("this user is there no more"));
+    if (!account->has_value()) return Status(NotFound("this user no longer exists"));
     (*account)->password = kept;
     return OkStatus();
   };

@@ -220,11 +220,11 @@ Task<StatusOr<http::Response>> BrowserLogin::Finish(http::Request request, std::
                               kLoginAge / std::chrono::minutes(1),
                               " minutes, or began in another browser: begin again at /login");
   if (const std::string error = FieldOf(fields, "error"); !error.empty())
-    co_return Refused(StrCat("the identity provider has logged nobody in: ", WordOf(error)));
+    co_return Refused(StrCat("the identity provider did not log the user in: ", WordOf(error)));
   // RFC 9207: a provider that says who it is must be the one that was asked.
   const std::string from = FieldOf(fields, "iss");
   if (!from.empty() && from != logins_.issuer().options().issuer)
-    co_return Refused("this answer is another identity provider's");
+    co_return Refused("this answer comes from another identity provider");
   QR_CO_ASSIGN_OR_RETURN(std::string redirect, RedirectOf(request));
   QR_CO_ASSIGN_OR_RETURN(const auth::Claims claims,
                          co_await Redeem(FieldOf(fields, "code"), std::move(redirect), state));
@@ -301,7 +301,7 @@ StatusOr<std::string> BrowserLogin::SealSession(auth::Principal by) {
   sealed = seal(MarkOfGroupNames(accounts_.all()));
   if (sealed.size() <= kSessionBytesMax) return sealed;
   return Refused(
-      "the names of this user's groups do not fit into a cookie: the provider has to tell fewer");
+      "the names of this user's groups do not fit into a cookie: the provider has to send fewer");
 }
 
 std::string BrowserLogin::MarkOf(const std::string& user) const {
@@ -343,7 +343,7 @@ StatusOr<PrincipalPtr> BrowserLogin::Identify(const http::Request& request) cons
   if (!reads && !auth::SameSecret(http::Find(request.headers, kCsrfHeader), CsrfToken(request)))
     return Refused(StrCat("nothing was done: in a browser's session ", request.method,
                           " needs the header ", kCsrfHeader,
-                          " with the `csrf` that GET /whoami tells"));
+                          " with the `csrf` that GET /whoami returns"));
   return std::make_shared<const auth::Principal>(*std::move(by));
 }
 

@@ -127,7 +127,7 @@ Task<StatusOr<PrincipalPtr>> Logins::ByCredentials(const http::Request& request,
   if (!shown.empty())
     co_return Unauthenticated("Authorization has a scheme that is not known here");
   if (PrincipalPtr by = ByCertificate(request.certificate_names)) co_return by;
-  co_return Unauthenticated("who is there? Nobody has logged in");
+  co_return Unauthenticated("this request needs a login");
 }
 
 std::string Logins::ClaimedName(const http::Request& request) {
@@ -160,12 +160,12 @@ Task<StatusOr<PrincipalPtr>> Logins::ByTicket(std::string token, http::Headers* 
 
 StatusOr<PrincipalPtr> Logins::ByToken(std::string_view token) {
   const auto refused = [] {
-    return Unauthenticated("the token is not known here, has ended, or was taken back");
+    return Unauthenticated("the token is unknown, has expired, or was revoked");
   };
   if (!options_.first_admin_token.empty() && auth::SameSecret(token, options_.first_admin_token)) {
     if (access_.HasAdmin())
       return Unauthenticated(
-          "the first admin's token is good until there is an admin: log in as one");
+          "the first admin's token is valid only until there is an admin: log in as one");
     return std::make_shared<const auth::Principal>(
         auth::Principal{.name = "first-admin", .proof = std::string(kFirstAdminProof)});
   }
@@ -257,8 +257,8 @@ Task<StatusOr<PrincipalPtr>> Logins::Compare(std::string user, std::string passw
 // names servers and entries.
 Status Logins::Said(const Status& status) {
   if (absl::IsUnauthenticated(status)) return status;
-  env_.Log(LogLevel::kError, StrCat("a login could not be judged: ", ForLoginLog(status)));
-  return Unavailable("who that is cannot be asked now: the node's log says why");
+  env_.Log(LogLevel::kError, StrCat("a login could not be verified: ", ForLoginLog(status)));
+  return Unavailable("the login cannot be verified now: the node's log says why");
 }
 
 Task<StatusOr<std::string>> Logins::Hash(std::string password) {
@@ -273,7 +273,7 @@ Task<StatusOr<std::string>> Logins::Hash(std::string password) {
 Task<Status> Logins::Aside(Closure work) {
   if (waiting_ >= kHashingWaitMax)
     co_return ResourceExhausted("more than ", kHashingWaitMax,
-                                " logins with a password wait to be looked at; retry later");
+                                " logins with a password wait to be checked; retry later");
   ++waiting_;
   const MonotonicTime until = env_.clock().Now() + kTurnTimeout;
   while (hashing_ >= kHashingMax && env_.clock().Now() < until)
@@ -291,7 +291,7 @@ Status Logins::MayTry(const std::string& place) const {
   const auto found = failed_.find(place);
   const MonotonicTime now = env_.clock().Now();
   if (found == failed_.end() || now >= found->second.wait_until) return OkStatus();
-  return ResourceExhausted("too many wrong passwords for this name: the next one is looked at in ",
+  return ResourceExhausted("too many wrong passwords for this name: the next one is checked in ",
                            (found->second.wait_until - now) / seconds(1) + 1, " s");
 }
 

@@ -368,7 +368,7 @@ TEST_F(OneNodeIsOpenTest, WhatItPassesOnForNobodyIsNotDone) {
   const auto refused = cluster_.Call(kOpen, std::move(update));
   ASSERT_TRUE(refused.ok());
   EXPECT_EQ(refused->status, 403);
-  EXPECT_NE(refused->body.find("did not say who sends it"), std::string::npos) << refused->body;
+  EXPECT_NE(refused->body.find("did not identify its user"), std::string::npos) << refused->body;
   EXPECT_EQ(Select("SELECT ?o { ?s ?p ?o }", Basic("root", kPassword)), "o\r\n");
 }
 

@@ -50,7 +50,7 @@ Task<StatusOr<http::Response>> OneTimeCodes::Answer(http::Request request) {
   if (request.method == "POST") co_return co_await Begin(by->name, std::move(request.body));
   QR_CO_ASSIGN_OR_RETURN(const http::FormFields fields, http::ParseForm(request.query));
   if (fields.size() != 1 || fields.front().first != "code")
-    co_return InvalidArgument("expected ?code= with a present one-time code");
+    co_return InvalidArgument("expected ?code= with a current one-time code");
   QR_CO_RETURN_IF_ERROR(co_await Use(by->name, fields.front().second));
   AccountRecords::Edit end = [](std::optional<auth::Account>* account) {
     if (account->has_value()) (*account)->code_secret.clear();
@@ -77,8 +77,8 @@ Task<StatusOr<http::Response>> OneTimeCodes::Begin(std::string user, std::string
   const auto step = auth::MatchTotp(*secret, code, env_.clock().WallNow());
   if (!step)
     co_return InvalidArgument(
-        "the code does not belong to this secret: look whether the phone's clock is right, and "
-        "send the present code");
+        "the code does not belong to this secret: check that the phone's clock is right, and send "
+        "the current code");
   const std::string kept = auth::EncodeBase32(*secret);
   AccountRecords::Edit set = [kept, step = *step](std::optional<auth::Account>* account) {
     if (!account->has_value())

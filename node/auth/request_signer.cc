@@ -81,8 +81,9 @@ Status RequestSigner::Check(const proto::MutationRequest& request) const {
   if (key != nullptr &&
       auth::SameSecret(request.by().signature(), auth::HmacSha256(*key, SignedText(request))))
     return OkStatus();
-  return Status(absl::StatusCode::kPermissionDenied,
-                "nothing was done: no node of this cluster has signed who sends this update");
+  return Status(
+      absl::StatusCode::kPermissionDenied,
+      "nothing was done: no node of this cluster has signed the identity of this update's user");
 }
 
 }  // namespace quadraft::node

@@ -116,7 +116,7 @@ StatusOr<BackupRequest> DecodeBackupRequest(std::string_view query) {
       uint64_t from = 0;
       const auto parsed = std::from_chars(value.data(), value.data() + value.size(), from);
       if (parsed.ec != std::errc() || parsed.ptr != value.data() + value.size() || from == 0)
-        return InvalidArgument("from: \"", value, "\" is no index of the log");
+        return InvalidArgument("from: \"", value, "\" is not a log index");
       request.from = LogIndex(from);
     } else if (name == "since" || name == "until" || name == "bucket") {
       QR_RETURN_IF_ERROR(DecodeRangeParameter(name, value, &request));

@@ -27,9 +27,9 @@ StatusOr<NodeId> OwnerOf(Disk& disk) {
     for (const auto& [node, contact] : identity->founders) {
       if (contact.disk == identity->disk) return node;
     }
-    return InvalidArgument("the folder does not say which node's it is: say --node NUMBER");
+    return InvalidArgument("the folder does not record its node's number: pass --node NUMBER");
   }
-  return NotFound("this is no folder of a node: there is no log/identity in it");
+  return NotFound("this is not a node's data folder: there is no log/identity in it");
 }
 
 }  // namespace

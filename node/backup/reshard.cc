@@ -105,7 +105,7 @@ Status FoundMap(uint32_t shards, LogIndex restored, replica::StateMachine* meta)
 Status CheckFolderIsUnused(Disk& disk) {
   if (!disk.Exists("log") && !disk.Exists("state")) return OkStatus();
   return FailedPrecondition(
-      "the folder is a node's already: name one that is empty, or not there yet");
+      "the folder already belongs to a node: name one that is empty or does not exist");
 }
 
 LogIndex RestoredLogStart(const store::GraphState& restored) {

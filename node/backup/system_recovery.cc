@@ -64,7 +64,7 @@ Status CheckSurvivors(const SurvivorReports& reports, const proto::SurvivorRepor
                              " are of different clusters");
     }
     if (!members.IsMember(node)) {
-      return InvalidArgument("node ", node, " is no member of the cluster according to node ",
+      return InvalidArgument("node ", node, " is not a member of the cluster according to node ",
                              best.node(), ": leave its report out");
     }
     if (report.system().may_vote()) voting.insert(node);

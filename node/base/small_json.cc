@@ -11,7 +11,7 @@ StatusOr<nlohmann::json> ReadSmallObject(std::string_view body) {
                            kSmallJsonBytesMax);
   if (body.empty()) return nlohmann::json::object();
   auto object = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
-  if (!object.is_object()) return InvalidArgument("the body is no JSON object");
+  if (!object.is_object()) return InvalidArgument("the body is not a JSON object");
   return object;
 }
 

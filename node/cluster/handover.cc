@@ -17,7 +17,7 @@ Task<void> HandOver(Env& env, replica::ReplicaHost& replicas, GroupId group, Mon
       if (!next) {
         const bool alone = replicas.raft(group).IsOnlyVoter();
         if (!alone)
-          env.Log(LogLevel::kWarning, "no other node can lead now: this one ends as the leader");
+          env.Log(LogLevel::kWarning, "no other node can lead now: this one stops as the leader");
         co_return;
       }
       asked.Insert(*next);

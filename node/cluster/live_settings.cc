@@ -76,16 +76,16 @@ void LiveSettings::Refresh() {
       values_[setting.name] = own == settings_.end() ? StandardValue(setting) : own->second.value;
     }
   }
-  ForEachSetting(
-      state_.records(), [this](const Setting& setting, const StatusOr<SettingValue>& value) {
-        const bool good = value.ok() && CheckSetting(setting, *value).ok() &&
-                          CheckRule(setting.name, *value).ok();
-        if (!good)
-          return env_.Log(LogLevel::kError, StrCat("the cluster's value of ", setting.name,
-                                                   " cannot be read: this node's own counts"));
-        SetRule(setting.name, *value, &effective_);
-        values_[setting.name] = *value;
-      });
+  ForEachSetting(state_.records(), [this](const Setting& setting,
+                                          const StatusOr<SettingValue>& value) {
+    const bool good =
+        value.ok() && CheckSetting(setting, *value).ok() && CheckRule(setting.name, *value).ok();
+    if (!good)
+      return env_.Log(LogLevel::kError, StrCat("the cluster's value of ", setting.name,
+                                               " cannot be read: this node uses its own value"));
+    SetRule(setting.name, *value, &effective_);
+    values_[setting.name] = *value;
+  });
   services_ = sparql::AllowList::Parse(effective_.service_allow).value_or(sparql::AllowList());
   documents_ = sparql::AllowList::Parse(effective_.load_allow).value_or(sparql::AllowList());
   changed_(effective_);

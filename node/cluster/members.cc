@@ -89,7 +89,7 @@ StatusOr<MembersRequest> DecodeMembersRequest(std::string_view query) {
   }
   if (fields.empty()) return InvalidArgument("nothing is asked for: ", kVerbs, ", each =NODE");
   if (request.transfer_to != NodeId{} && fields.size() > 1) {
-    return InvalidArgument("transfer is asked for alone");
+    return InvalidArgument("transfer cannot be combined with other changes");
   }
   if (request.vacating != NodeId{} && request.added.empty()) return InvalidArgument("vacate goes with add or witness");
   return request;
@@ -199,7 +199,7 @@ Task<Status> Members::Transfer(NodeId to, MonotonicTime deadline) {
   while (replicas_.leader(group_) != to) {
     // Until it has given up we lead and take no proposals; then nothing has changed.
     if (replicas_.is_leader(group_) && replicas_.raft(group_).leader_state()->transferee == NodeId{}) {
-      co_return Aborted("node ", to, " did not take over in time: node ", self_, " leads on");
+      co_return Aborted("node ", to, " did not take over in time: node ", self_, " is still the leader");
     }
     if (env_.clock().Now() >= deadline) co_return DeadlineExceeded("node ", to, " has not taken over yet");
     co_await Sleep(env_.executor(), kLook);

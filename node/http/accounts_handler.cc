@@ -13,7 +13,7 @@ namespace quadraft::node {
 void AccountsHandler::LoginPage(http::Request request, http::ResponseWriter writer) {
   if (parts_.witness) {
     const Status refused =
-        Unavailable("this node is a witness, which logs nobody in: ask another node");
+        Unavailable("this node is a witness, which cannot log users in: ask another node");
     return RespondError(writer, refused, http::Find(request.headers, "accept"));
   }
   parts_.tasks.Spawn([](BrowserLogin& login, Counter& refused, http::Request request,

@@ -90,7 +90,7 @@ StatusOr<ParsedBody> ParseBody(const sparql::GraphStoreRequest& request, const s
       if (!request.rules.contexts.empty()) return OkStatus();
       QR_RETURN_IF_ERROR(sparql::TranslateGraphName(request.rules.vendor, sparql::GraphUse::kInsert, &quad.graph).status());
       if (!request.whole_dataset && quad.graph != request.graph) {
-        return InvalidArgument("the body names a graph of its own; leave ?default and ?graph away to write quads");
+        return InvalidArgument("the body names a graph of its own; omit ?default and ?graph to write quads");
       }
       writes.inserts.push_back(std::move(quad));
       return OkStatus();

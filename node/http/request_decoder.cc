@@ -39,7 +39,7 @@ Task<void> RequestDecoder::Decode(Executor& executor, http::Request request, htt
     co_return;
   }
   if (under_way_ >= kRequestsDecodedMax) {
-    RespondError(writer, Unavailable(kRequestsDecodedMax, " compressed requests are being undone already"), accept);
+    RespondError(writer, Unavailable(kRequestsDecodedMax, " compressed requests are being decompressed already"), accept);
     co_return;
   }
   auto work = std::make_shared<Work>();

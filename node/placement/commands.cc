@@ -15,7 +15,8 @@ namespace quadraft::node {
 namespace {
 
 Status UnknownNodeError(NodeId node) {
-  return NotFound("node ", node, " is no member of the cluster: `quadraft node list` shows them");
+  return NotFound("node ", node,
+                  " is not a member of the cluster: `quadraft node list` shows them");
 }
 
 // Marks the node, unless too few would remain for the copies of a shard.

@@ -105,7 +105,7 @@ void AdoptMembers(const proto::GroupMembers& members, placement::ShardRow* row) 
 
 Status NotMemberError(NodeId node) {
   return FailedPrecondition("node ", node,
-                            " is no member of the cluster any more: ask another node");
+                            " is not a member of the cluster any more: ask another node");
 }
 
 placement::Locality LocalityOf(const proto::PlacementReport& report) {

@@ -95,7 +95,7 @@ TEST(PlacementOperatorTest, NodesThatLeaveTogetherAreJudgedAndMarkedTogether) {
   };
   EXPECT_TRUE(Answers(ask("dry-run=true&with=2&with=3"), 200, "only 1 nodes would remain"));
   EXPECT_TRUE(Answers(ask("with=2&with=3"), 412, "only 1 nodes would remain"));
-  EXPECT_TRUE(Answers(ask("with=9"), 404, "node 9 is no member"));
+  EXPECT_TRUE(Answers(ask("with=9"), 404, "node 9 is not a member"));
   EXPECT_EQ(placement::CountHolders(cluster.directory()), 4u);
   EXPECT_TRUE(Answers(ask("with=3"), 200, "\"decommissioning\": true"));
   EXPECT_EQ(placement::CountHolders(cluster.directory()), 2u);
@@ -203,7 +203,7 @@ class StuckNodeTest : public testing::Test {
 TEST_F(StuckNodeTest, IsNotReadyAndPassesOnNoCommand) {
   EXPECT_TRUE(Answers(cluster_.Ask(kStuck, "GET", "/readyz"), 503, "the disk is full"));
   EXPECT_TRUE(Answers(AsRoot(kStuck, {.method = "POST", .path = "/balance/pause"}), 503,
-                      "cannot be known now"));
+                      "cannot be checked now"));
   EXPECT_TRUE(cluster_.directory().paused.empty());
 }
 
@@ -349,7 +349,7 @@ TEST_F(DepartedNodeTest, IsRefusedByTheOtherNodes) {
   Decommission();
   cluster_.world().RunFor(milliseconds(200));
   cluster_.node(kLeaves)->shards().SetLeft(false);
-  EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "POST", "/balance/pause"), 412, "is no member"));
+  EXPECT_TRUE(Answers(cluster_.Ask(kLeaves, "POST", "/balance/pause"), 412, "is not a member"));
   EXPECT_TRUE(cluster_.directory().paused.empty());
   cluster_.node(kLeaves)->shards().SetLeft(false);
   const http::Request local =

@@ -115,7 +115,7 @@ Status CheckCondition(const proto::Condition& condition, const DatasetView& cont
   if (!none_match.empty() && sparql::AnyMatches(none_match, now.text, now.exists)) {
     return FailedPrecondition(
         "nothing was done: If-None-Match does not hold, ", what,
-        none_match.front() == sparql::kAnyTag ? " is there already" : " is as it names it");
+        none_match.front() == sparql::kAnyTag ? " is there already" : " has a matching ETag");
   }
   return OkStatus();
 }

@@ -77,8 +77,7 @@ void Scrub::OnDamage(const Status& damage) {
   const auto mended = storage_.SuspectStates(damage);
   if (mended.ok() && *mended)
     return end_(Annotate(
-        damage,
-        "the disk has damaged the state; the next start has the other nodes bring it back"));
+        damage, "the disk has damaged the state; the next start restores it from the other nodes"));
   env_.Log(
       LogLevel::kError,
       StrCat("the disk has damaged the state, and the other nodes are too few to bring it back: ",

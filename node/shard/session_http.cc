@@ -24,7 +24,7 @@ std::optional<uint64_t> Number(std::string_view text) {
 
 StatusOr<txn::SessionId> DecodeSessionId(std::string_view text) {
   const auto id = txn::ParseSessionId(text);
-  if (!id) return InvalidArgument("'", text, "' is no session: expected what POST /sessions answers, like 17-0123456789abcdef");
+  if (!id) return InvalidArgument("'", text, "' is not a session: expected what POST /sessions answers, like 17-0123456789abcdef");
   return *id;
 }
 
@@ -69,11 +69,10 @@ Status SessionError(const proto::MutationResponse& response) {
   switch (static_cast<SessionVerdict>(response.session_verdict())) {
     case SessionVerdict::kUnknownSession:
       return sparql::Gone(
-          "the session is not known: it expired, was closed, or had to make room. This request did nothing; whether an earlier copy "
-          "of it was done is not known: look, then register a new session (POST /sessions)");
+          "the session is not known: it expired, was closed, or had to make room. This request did nothing; whether an earlier copy of it was done is not known: check the data, then register a new session (POST /sessions)");
     case SessionVerdict::kSequenceTooOld:
       return sparql::Gone(StrCat("the session keeps outcomes from sequence ", response.kept_from(),
-                                 " on. This request did nothing; whether an earlier copy of it was done is not known: look"));
+                                 " on. This request did nothing; whether an earlier copy of it was done is not known: check the data"));
     case SessionVerdict::kWindowFull:
       return ResourceExhausted("the session keeps outcomes from sequence ", response.kept_from(), " on, ", txn::kSessionWindow,
                                " at most: wait for the answers of earlier updates and say so in Quadraft-Acknowledged");

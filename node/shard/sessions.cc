@@ -142,7 +142,7 @@ Task<Status> Sessions::CheckMembers(PayloadFormat format, MonotonicTime deadline
     const bool older = absl::IsUnimplemented(answer.status()) ||
                        (answer.ok() && (!description.ParseFromString(*answer) || description.payload_format() < needed));
     if (older) {
-      co_return FailedPrecondition("node ", node, " runs a program of before ", NameOf(format), ": upgrade it first");
+      co_return FailedPrecondition("node ", node, " runs a release that predates ", NameOf(format), ": upgrade it first");
     }
     if (!answer.ok()) {
       SIM_SOMETIMES(true, "session-gate-closed");

@@ -251,7 +251,7 @@ TEST_F(SessionsTest, MisuseIsRefusedAndSaysWhy) {
   expect(with({{"quadraft-sequence", "1"}}), 400, "need Quadraft-Session");
   expect(with({{"quadraft-session", session}}), 400, "Quadraft-Sequence: expected a number");
   expect(with({{"quadraft-session", session}, {"quadraft-sequence", "0"}}), 400, "expected a number");
-  expect(with({{"quadraft-session", "nonsense"}, {"quadraft-sequence", "1"}}), 400, "is no session");
+  expect(with({{"quadraft-session", "nonsense"}, {"quadraft-sequence", "1"}}), 400, "is not a session");
   expect(with({{"quadraft-session", session}, {"quadraft-sequence", "3"}, {"quadraft-acknowledged", "3"}}), 400, "below");
   expect(Update(NodeId{2}, "1-0123456789abcdef", 1), 410, "not known");
 
@@ -322,7 +322,7 @@ TEST_F_IN(kClassicVariants, SessionsTest, TheFirstOneWaitsUntilEveryMemberKnowsT
   }
   auto refused = TryRegister(NodeId{1});
   EXPECT_EQ(Status(refused), 412);
-  EXPECT_NE(refused->body.find("node 3 runs a program of before sessions"), std::string::npos) << refused->body;
+  EXPECT_NE(refused->body.find("node 3 runs a release that predates sessions"), std::string::npos) << refused->body;
   cluster->process(NodeId{3}).Crash();
   refused = TryRegister(NodeId{2});
   EXPECT_EQ(Status(refused), 503);
@@ -340,7 +340,7 @@ TEST_F_IN(kOneShardVariant, SessionsTest, TheFirstTripleTermWaitsUntilEveryMembe
   }
   const auto refused = cluster->Update(NodeId{1}, kAnnotated);
   EXPECT_EQ(Status(refused), 412);
-  EXPECT_NE(refused->body.find("node 3 runs a program of before triple terms"), std::string::npos) << refused->body;
+  EXPECT_NE(refused->body.find("node 3 runs a release that predates triple terms"), std::string::npos) << refused->body;
   EXPECT_EQ(Status(cluster->Update(NodeId{1}, "INSERT DATA { <http://e/s> <http://e/p> 1 }")), 200);
 }
 

@@ -160,7 +160,7 @@ void Shard::ExpectUpdateOf(size_t bytes) {
 Task<Status> Shard::WaitForRecords(MonotonicTime deadline) {
   while (record_changes_open_ > 0) {
     if (env_.clock().Now() >= deadline)
-      co_return Unavailable("nothing was done: who may write is being changed");
+      co_return Unavailable("nothing was done: write permissions are being changed");
     co_await Sleep(env_.executor(), kRecordsPause);
   }
   co_return OkStatus();

@@ -143,7 +143,7 @@ Status Storage::FindClassicShards() {
       return FailedPrecondition("the data of node ", options_.id, " is of a cluster with ", *found,
                                 *found == 1 ? " shard" : " shards",
                                 ", which --shards=", options_.shards,
-                                " does not change: leave it away");
+                                " does not change: omit the flag");
     }
     if (*found != 0) shards = *found;
   }

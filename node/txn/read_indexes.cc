@@ -176,7 +176,7 @@ void ReadIndexes::OnRequest(NodeId from, std::string_view bytes, bool has_terms,
     asked.push_back({ref ? (*shards.Find(*ref))->group() : GroupId{}, RaftTerm(term)});
   }
   if (!good || asked.empty())
-    return reply(DataLoss("the question for a promise could not be decoded"));
+    return reply(DataLoss("the request for a promise could not be decoded"));
   AnswerHere(from, asked, Timestamp(snapshot), parts_.env.clock().Now() + kRequestTimeout,
              [reply = std::move(reply)](const std::vector<LogIndex>& indexes) mutable {
                std::string answer;

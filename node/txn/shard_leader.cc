@@ -167,7 +167,7 @@ Task<StatusOr<txn::ShardAnswer>> ShardLeader::Answer(txn::ShardRequest request,
     if (env_.clock().Now() >= deadline) {
       if (request.kind == txn::ShardRequest::Kind::kPrepare) lead->machine.GiveUp(request.id);
       shard_.changed().Notify();
-      co_return Unavailable("others are in the way of transaction ",
+      co_return Unavailable("other transactions conflict with transaction ",
                             txn::FormatTransactionId(request.id));
     }
     AskForGrant(lead);
@@ -195,7 +195,7 @@ Task<StatusOr<LogIndex>> ShardLeader::CloseTimestamp(Timestamp snapshot, Monoton
          ((!lead->open.empty() && *lead->open.begin() <= last) ||
           !lead->machine.HasEndedBefore(ticket) || shard_.state().applied_index() < *confirmed)) {
     if (env_.clock().Now() >= deadline)
-      co_return Unavailable("writes of before are not applied in time");
+      co_return Unavailable("earlier writes were not applied in time");
     co_await shard_.changed().After(shard_.changed().count(), deadline);
   }
   if (lead != Current()) co_return NotLeading();

@@ -45,7 +45,7 @@ StatusOr<Evaluated> Together(StatusOr<sparql::UpdateEffect> effect, const Change
   if (const std::string& added = change.request->write_set(); !added.empty()) {
     QR_ASSIGN_OR_RETURN(txn::WriteSet more, txn::DecodeWriteSet(added));
     if (!more.deletes.empty())
-      return InvalidArgument("a write set behind an update can only insert");
+      return InvalidArgument("a write set after an update can only insert");
     writes.inserts.insert(writes.inserts.end(), std::make_move_iterator(more.inserts.begin()),
                           std::make_move_iterator(more.inserts.end()));
   }

@@ -78,7 +78,7 @@ stop_node 5
 # No restore writes into the folder of a stopped node, whatever number of shards it asks for.
 listing() { find "$1" -printf '%p %s %T@\n' | sort; }
 untouched=$(listing "$folder/new2")
-for count in 1 3; do refused "a node's already" restore "$folder/b" --data "$folder/new2" --node 2 --shards $count; done
+for count in 1 3; do refused "already belongs to a node" restore "$folder/b" --data "$folder/new2" --node 2 --shards $count; done
 [ "$(listing "$folder/new2")" = "$untouched" ] || fail "a refused restore changed a node's folder"
 
 # Two at once: one of them may be refused, and none overwrites the other's.
@@ -129,7 +129,7 @@ refused "$archive at index" restore "$folder/s" --data "$folder/then" --to-index
 refused "$archive at .*20" restore "$folder/s" --data "$folder/then" --to-time 2999-01-01T00:00Z
 refused "$no_archive" restore "$folder/b" --data "$folder/then" --to-time 2999-01-01T00:00Z
 refused 'later than what was asked for' restore "$folder/s" --data "$folder/then" --number 1 --to-index 1
-refused 'is no time' restore "$folder/s" --data "$folder/then" --to-time 2026-02-31T10:00Z
+refused 'is not a time' restore "$folder/s" --data "$folder/then" --to-time 2026-02-31T10:00Z
 refused 'the value is empty' restore "$folder/s" --data "$folder/then" --to-time ''
 for index in '' 0 -1; do refused 'not a number above 0' restore "$folder/s" --data "$folder/then" --to-index "$index"; done
 if [ "$shards" != 1 ]; then

@@ -44,7 +44,7 @@ member list -o json | python3 -c 'import json, sys; view = json.load(sys.stdin);
 
 member promote 5 2>"$folder/refused" && fail "a stranger was promoted"
 why="is no learner: add it as one first"
-[ -z "$elastic" ] || why="is no member of the cluster"
+[ -z "$elastic" ] || why="is not a member of the cluster"
 grep -q "$why" "$folder/refused" || fail "why not: $(cat "$folder/refused")"
 member add 5 "$(peer 1)" 2>"$folder/refused" && fail "two nodes at one address"
 grep -q "is that of node" "$folder/refused" || fail "why not: $(cat "$folder/refused")"

@@ -45,8 +45,8 @@ curl -fsS --cacert "$certs/ca.crt" --cert "$certs/alice.crt" --key "$certs/alice
 
 # As `systemctl reload` does, or a terminal that is closed.
 kill -HUP "${node_pids[1]}"
-for _ in $(seq 100); do grep -q "read anew" "$folder/1.log" && break; sleep 0.1; done
-grep -q "certificates were read anew" "$folder/1.log" || fail "SIGHUP reads no certificates"
+for _ in $(seq 100); do grep -q "reloaded" "$folder/1.log" && break; sleep 0.1; done
+grep -q "certificates were reloaded" "$folder/1.log" || fail "SIGHUP reads no certificates"
 curl -fsS --cacert "$certs/ca.crt" "$(url 1)/livez" >/dev/null || fail "SIGHUP ended node 1"
 
 # Another machine gets its certificate for an invitation, which is good once, and can talk to the others with it.

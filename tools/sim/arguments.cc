@@ -39,7 +39,7 @@ StatusOr<uint64_t> Arguments::Number(std::string_view flag, uint64_t otherwise, 
   if (!text) return otherwise;
   const StatusOr<uint64_t> number = ParseCount(*text);
   if (!number.ok() || *number > max) {
-    return InvalidArgument(flag, " wants a number up to ", max, ", not '", *text, "'");
+    return InvalidArgument(flag, " expects a number up to ", max, ", not '", *text, "'");
   }
   return *number;
 }
@@ -87,7 +87,7 @@ StatusOr<uint64_t> ParseCount(std::string_view text) {
 StatusOr<Duration> ParseTime(std::string_view text) {
   const StatusOr<Tape> tape =
       ParseTape(StrCat("quadraft-tape 1\nscenario log\nsafety ", text, "\n"));
-  if (!tape.ok()) return InvalidArgument("'", text, "' is no time like 1.25s or 300ms");
+  if (!tape.ok()) return InvalidArgument("'", text, "' is not a time like 1.25s or 300ms");
   return tape->safety_end;
 }
 

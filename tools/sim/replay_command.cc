@@ -26,7 +26,7 @@ Status ParseLevel(std::string_view text, LogLevel* level) {
       return OkStatus();
     }
   }
-  return InvalidArgument("--log wants debug, info, warning or error, not '", text, "'");
+  return InvalidArgument("--log expects debug, info, warning or error, not '", text, "'");
 }
 
 StatusOr<Replay> Parse(Arguments args) {

@@ -70,7 +70,8 @@ void PrintList(const Json& list) {
     receivers.push_back({Shown(receiver, "name"), Shown(receiver, "kind"),
                          receiver["delivered"].dump(), receiver["failed"].dump(),
                          Shown(receiver, "error")});
-  PrintPart(receivers, "Nobody is told: --alert-receivers names receivers (docs/alerts.md).\n");
+  PrintPart(receivers,
+            "No notifications are sent: --alert-receivers names receivers (docs/alerts.md).\n");
 }
 
 void PrintRules(const Json& list) {
@@ -139,7 +140,7 @@ class AlertsCommand {
     QR_CO_RETURN_IF_ERROR(ErrorOf(response));
     Json answer = Json::parse(response.body, nullptr, /*allow_exceptions=*/false);
     if (!answer.is_object())
-      co_return DataLoss("the answer to ", path, " is not that of a node of QuadRaft");
+      co_return DataLoss("the answer to ", path, " is not from a QuadRaft node");
     co_return StatusOr<Json>(absl::in_place, std::move(answer));
   }
 
@@ -176,7 +177,7 @@ class AlertsCommand {
     const StatusOr<Json> made = co_await Ask(
         "POST", "/alerts/silences", asked.dump(-1, ' ', false, Json::error_handler_t::replace));
     if (!made.ok()) co_return Complain(made.status());
-    Say(*made, StrCat("silence ", Shown(*made, "id"), ": nobody is told of ", *match, " until ",
+    Say(*made, StrCat("silence ", Shown(*made, "id"), ": no notifications for ", *match, " until ",
                       TimeIn(*made, "ends")));
     co_return 0;
   }
@@ -229,9 +230,11 @@ int RunAlerts(const AlertsOptions& options) {
   if (named && (options.verb == "list" || options.verb == "rules"))
     return refuse("it takes no names");
   if (!named && options.verb == "silence")
-    return refuse("say what: quadraft alerts silence QuadraftNodeDown instance=node-2 --for 2h");
+    return refuse(
+        "name the alerts to silence: quadraft alerts silence QuadraftNodeDown instance=node-2 "
+        "--for 2h");
   if (!named && options.verb == "unsilence")
-    return refuse("say which; `quadraft alerts list` shows their ids");
+    return refuse("name the silences to end; `quadraft alerts list` shows their ids");
   return RunFlow(options.common, [&options](Env& env) { return Run(env, options); });
 }
 

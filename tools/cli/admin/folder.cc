@@ -114,8 +114,8 @@ Task<int> Check(Env& env, const FolderOptions& options) {
   }
   if (const Status sound = (*survivor)->Check(); !sound.ok()) {
     Complain(Annotate(sound, options.data));
-    std::cerr << "quadraft: next: where the other nodes run, start this one: it fetches what is "
-                 "damaged from them; else restore a backup\n";
+    std::cerr << "quadraft: next: if the other nodes are running, start this one: it fetches the "
+                 "damaged data from them; otherwise restore a backup\n";
     co_return 1;
   }
   if (const int code = ReportPlacement(env, (*survivor)->id(), options.data); code != 0)

@@ -29,7 +29,7 @@ StatusOr<std::vector<Place>> Places(const std::vector<std::string>& words) {
     if (number) {
       places.push_back({.node = word});
     } else if (places.empty() || !places.back().address.empty()) {
-      return InvalidArgument("\"", word, "\": which node? its number comes first");
+      return InvalidArgument("\"", word, "\": the node's number must come first");
     } else {
       places.back().address = word;
     }
@@ -46,7 +46,7 @@ StatusOr<std::vector<std::string>> Requests(const MemberOptions& options) {
     if (!places.empty()) return InvalidArgument("member list takes no node");
     return std::vector<std::string>();
   }
-  if (places.empty()) return InvalidArgument("member ", verb, ": which node? its number is missing");
+  if (places.empty()) return InvalidArgument("member ", verb, ": the node's number is missing");
   if (verb == "replace") {
     const bool right = places.size() == 2 && places[0].address.empty() && !places[1].address.empty();
     if (!right) return InvalidArgument("member replace: expected OLD NEW HOST:PORT");
@@ -58,11 +58,11 @@ StatusOr<std::vector<std::string>> Requests(const MemberOptions& options) {
     if (!right) return InvalidArgument("--witness: expected member add NODE HOST:PORT --witness");
     return std::vector<std::string>{StrCat("witness=", places[0].node, "@", places[0].address), StrCat("promote=", places[0].node)};
   }
-  if (verb == "transfer" && places.size() > 1) return InvalidArgument("member transfer: one node can lead");
+  if (verb == "transfer" && places.size() > 1) return InvalidArgument("member transfer: only one node can lead");
   std::string query;
   for (const auto& [node, address] : places) {
     if (verb == "update" && address.empty()) return InvalidArgument("member update: node ", node, " has no HOST:PORT");
-    if (!wants_address && !address.empty()) return InvalidArgument("member ", verb, ": ", address, " is no number of a node");
+    if (!wants_address && !address.empty()) return InvalidArgument("member ", verb, ": ", address, " is not a node number");
     StrAppend(&query, query.empty() ? "" : "&", verb, "=", node, address.empty() ? "" : "@", address);
   }
   return std::vector<std::string>{query};
@@ -193,7 +193,7 @@ Task<int> Member(Env& env, std::vector<std::string> endpoints, std::vector<std::
   if (!response.ok()) co_return Complain(response.status());
   if (response->status / 100 != 2) co_return Complain(ErrorOf(*response));
   const json view = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
-  if (!view.is_object() || !view.contains("members")) co_return Complain(Internal("the answer is no view of members: ", response->body));
+  if (!view.is_object() || !view.contains("members")) co_return Complain(Internal("the answer is not a list of members: ", response->body));
   if (options.output == "json") {
     std::cout << view.dump(2) << "\n";
   } else {

@@ -102,9 +102,9 @@ int RunQueries(const QueriesOptions& options) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
   if (options.verb == "list") return RunFlow(options.common, [&](Env& env) { return List(env, *endpoints, options); });
-  if (options.slow) return Complain(InvalidArgument("--slow goes with list: what has ended cannot be cancelled")), 2;
+  if (options.slow) return Complain(InvalidArgument("--slow applies only to list: a finished query cannot be cancelled")), 2;
   if (options.id == 0) return Complain(InvalidArgument("cancel needs the ID that `quadraft queries` shows")), 2;
-  if (endpoints->size() != 1) return Complain(InvalidArgument("IDs are a node's own: name the one node in --endpoint")), 2;
+  if (endpoints->size() != 1) return Complain(InvalidArgument("query IDs are local to a node: name exactly one node in --endpoint")), 2;
   return RunFlow(options.common, [&](Env& env) { return Cancel(env, *endpoints, options); });
 }
 

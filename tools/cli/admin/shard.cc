@@ -29,7 +29,7 @@ Task<StatusOr<json>> Get(Env& env, std::vector<std::string> endpoints, std::stri
   auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
   if (!response.ok()) co_return response.status();
   if (response->status == 404)
-    co_return Unimplemented("the node runs a program of before shards: upgrade it");
+    co_return Unimplemented("the node runs a release that predates shards: upgrade it");
   QR_CO_RETURN_IF_ERROR(ErrorOf(*response));
   json answer = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
   if (answer.is_discarded()) co_return DataLoss("the answer is not JSON");
@@ -233,7 +233,7 @@ int RunShard(const ShardOptions& options) {
   if (options.verb == "list")
     return RunFlow(options.common, [&](Env& env) { return List(env, *endpoints, options); });
   if (options.subject.empty())
-    return Complain(InvalidArgument("shard explain: of which subject? its IRI is missing")), 2;
+    return Complain(InvalidArgument("shard explain: the subject's IRI is missing")), 2;
   return RunFlow(options.common, [&](Env& env) { return Explain(env, *endpoints, options); });
 }
 

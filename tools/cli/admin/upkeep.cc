@@ -29,7 +29,7 @@ Task<StatusOr<json>> Ask(ClusterClient& client, std::string method, std::string 
   if (!response.ok()) co_return response.status();
   if (const Status failed = ErrorOf(*response); !failed.ok()) co_return failed;
   json answer = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
-  if (!answer.is_object()) co_return DataLoss("the answer is no JSON object");
+  if (!answer.is_object()) co_return DataLoss("the answer is not a JSON object");
   co_return answer;
 }
 
@@ -108,7 +108,7 @@ void PrintUpgrade(const json& state, const UpkeepOptions& options) {
   std::cout << "The cluster writes formats " << state["formats"] << ", and this program knows "
             << state["newest"] << ".\n";
   if (state["finalized"] == true) return PrintConversions(state);
-  std::cout << "The program of before can come back until `quadraft upgrade finalize`, which "
+  std::cout << "You can roll back to the previous release until `quadraft upgrade finalize`, which "
                "needs all nodes to run the new one.\n";
   const std::string dense =
       MembersWith(state, [](const json& member) { return LayoutOf(member) == "dense"; });
@@ -177,7 +177,7 @@ int RunNode(const UpkeepOptions& options) {
   if (takes_nodes || options.verb == "list")
     return RunNodePlacement(*std::move(endpoints), options);
   if (endpoints->size() != 1)
-    return Complain(InvalidArgument("name the one node in --endpoint")), 2;
+    return Complain(InvalidArgument("name exactly one node in --endpoint")), 2;
   return RunFlow(options.common, [&](Env& env) { return Drain(env, *endpoints, options); });
 }
 

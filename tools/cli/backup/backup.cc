@@ -247,7 +247,7 @@ int Restore(const BackupOptions& options) {
     const auto unix_ms = ParseTimeText(options.to_time);
     if (!unix_ms)
       return Complain(InvalidArgument("--to-time: \"", options.to_time,
-                                      "\" is no time like 2026-12-22T10:47:56Z or "
+                                      "\" is not a time like 2026-12-22T10:47:56Z or "
                                       "2026-12-22T11:47:56+01:00")),
              2;
     request.into.until_unix_ms = *unix_ms;

@@ -35,7 +35,7 @@ std::string Numbered(const char* form, uint64_t number) {
 
 StatusOr<ordered_json> ParseNote(std::string_view text) {
   ordered_json note = ordered_json::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (!note.is_object()) return DataLoss("the note is no JSON object");
+  if (!note.is_object()) return DataLoss("the note is not a JSON object");
   if (const int format = Field(note, "format", 0); format != kNoteFormat)
     return Unimplemented("the note has format ", format, ", and this program knows ", kNoteFormat);
   return note;

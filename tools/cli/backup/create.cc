@@ -77,7 +77,7 @@ Status CheckOwner(const Catalog& catalog, const std::string& cluster) {
   for (const auto& [number, backup] : catalog.backups) {
     const std::string& owner = backup.end ? backup.end->cluster : backup.begun_cluster;
     if (owner.empty() || cluster.empty() || owner == cluster) continue;
-    return FailedPrecondition("backup ", number, " there is of the cluster ", owner,
+    return FailedPrecondition("backup ", number, " there belongs to the cluster ", owner,
                               ", and this one is ", cluster,
                               ": give each cluster a folder of its own");
   }
@@ -339,7 +339,7 @@ Task<StatusOr<BackupSources>> SourcesOf(Env& env, std::vector<std::string> endpo
     const nlohmann::json status =
         nlohmann::json::parse(response->body, nullptr, /*allow_exceptions=*/false);
     if (const Status failed = ErrorOf(*response); !failed.ok() || !status.is_object()) {
-      failures.Add(endpoint, failed.ok() ? DataLoss(endpoint, " is no node of QuadRaft") : failed);
+      failures.Add(endpoint, failed.ok() ? DataLoss(endpoint, " is not a QuadRaft node") : failed);
       continue;
     }
     if (status.contains("witness")) continue;

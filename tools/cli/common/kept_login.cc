@@ -65,7 +65,7 @@ std::string KeptTokenFor(std::string_view endpoint) {
 Status ForgetLogin() {
   const std::filesystem::path place = Place();
   if (place.empty() || (unlink(place.c_str()) != 0 && errno == ENOENT))
-    return NotFound("nobody has logged in with `quadraft login`");
+    return NotFound("there is no saved login from `quadraft login`");
   if (std::filesystem::exists(place)) return Unavailable(place.string(), " cannot be removed");
   return OkStatus();
 }

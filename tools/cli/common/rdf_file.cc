@@ -88,7 +88,7 @@ StatusOr<rdf::Syntax> SyntaxOfInput(const std::string& path, const FileOptions& 
   const auto syntax = options.syntax ? options.syntax : SyntaxOfFile(path);
   if (!syntax) {
     return InvalidArgument(path == kStandardInput ? std::string("standard input") : path,
-                           ": nothing says its syntax: name it, as in --syntax ttl; endings that say one are ", kRdfEndings);
+                           ": its syntax is unknown: name it, as in --syntax ttl; the known extensions are ", kRdfEndings);
   }
   return *syntax;
 }

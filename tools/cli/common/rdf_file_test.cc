@@ -58,7 +58,7 @@ TEST(RdfFileTest, ErrorsNameTheFileAndShowTheLine) {
   EXPECT_TRUE(message.ends_with("\n  <http://e/s> oops\n               ^")) << message;
   EXPECT_NE(Message(ReadAll(WriteGzip("bad.nt.gz", "oops")).status).find("bad.nt.gz: line 1, column 1"), std::string::npos);
   EXPECT_NE(Message(ReadAll(Write("cut.nt.gz", "\x1F\x8B")).status).find("cut off"), std::string::npos);
-  EXPECT_NE(Message(ReadAll(Write("a.txt", "")).status).find("nothing says its syntax"), std::string::npos);
+  EXPECT_NE(Message(ReadAll(Write("a.txt", "")).status).find("its syntax is unknown"), std::string::npos);
   EXPECT_EQ(Message(ReadAll("/nowhere/a.nt").status), "/nowhere/a.nt: no such file");
 }
 

@@ -14,7 +14,7 @@ namespace {
 
 std::string_view NextStep(const Status& status, bool reads) {
   if (absl::StrContains(status.message(), "CERTIFICATE_VERIFY_FAILED")) {
-    return "--tls-ca FILE (or QUADRAFT_TLS_CA) names the authority to believe; `quadraft cert` makes a certificate for other hosts";
+    return "--tls-ca FILE (or QUADRAFT_TLS_CA) names the authority to trust; `quadraft cert` makes a certificate for other hosts";
   }
   switch (status.code()) {
     case absl::StatusCode::kUnauthenticated:
@@ -24,7 +24,7 @@ std::string_view NextStep(const Status& status, bool reads) {
       if (status.GetPayload(Absl(sparql::kHttpStatusPayload)).has_value()) return {};
       return "is the cluster running? `quadraft status` shows the nodes; --endpoint may name several";
     case absl::StatusCode::kDeadlineExceeded:
-      return reads ? "raise --timeout, or ask for less" : "raise --timeout; after an update, look whether it happened before doing it again";
+      return reads ? "raise --timeout, or ask for less" : "raise --timeout; after an update, check whether it happened before doing it again";
     default:
       return {};
   }

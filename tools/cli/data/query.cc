@@ -148,7 +148,7 @@ Task<int> Ask(Env& env, std::vector<std::string> endpoints, http::Request reques
     if (last.ok() && !written.ok()) last = Annotate(written, "the node's answer cannot be read");
     if (last.ok() && !std::cout && !ReaderHasGone()) last = Internal("the output cannot be written");
     if (last.ok()) co_return 0;
-    if (output.began()) co_return complain(Annotate(last, "the answer broke off, what was written is NOT whole"));
+    if (output.began()) co_return complain(Annotate(last, "the answer broke off, so the output is INCOMPLETE"));
     // A mistake in the text has nothing to do with the endpoints that were tried before.
     if (response.ok() && !absl::IsUnavailable(last)) co_return complain(last);
     failures.Add(endpoint, last);

@@ -181,8 +181,9 @@ std::string Man(const CLI::App& app) {
     if (const std::string& more = command->get_footer(); !more.empty())
       StrAppend(&out, ".PP\n", ForTroff(more), "\n");
   }
-  return StrCat(out,
-                ".SH EXIT STATUS\n0 done; 1 the cluster or the data said no; 2 used wrongly.\n");
+  return StrCat(
+      out,
+      ".SH EXIT STATUS\n0 success; 1 an error from the cluster or in the data; 2 invalid usage.\n");
 }
 
 constexpr std::string_view kMarkdownHead = R"(# Commands

@@ -68,7 +68,7 @@ Status CheckPlanFile(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   text.resize(static_cast<size_t>(file.read(text.data(), std::ssize(text)).gcount()));
   if (Partitioner::Parse(text).ok()) return OkStatus();
-  return InvalidArgument("-o ", path, ": this file exists and is no plan; name another one");
+  return InvalidArgument("-o ", path, ": this file exists and is not a plan; name another one");
 }
 
 Status PlanFromFiles(const PartitionOptions& options) {

@@ -268,30 +268,30 @@ void AddAccount(CLI::App* app, const AddCommonOptions& common, AccountOptions* o
                          "remove NAME"))
       ->required()
       ->check(CLI::IsMember(verbs));
-  sub->add_option("name", options->name, "Of the " + command);
+  sub->add_option("name", options->name, "The name of the " + command);
   sub->add_option("--role", options->role, RolesInWords())->check(CLI::IsMember(RoleNames()));
   sub->add_option("--output,-o", options->output, "list: table or json")
       ->capture_default_str()
       ->check(CLI::IsMember({"table", "json"}));
   if (command == "user") {
-    sub->add_option(
-        "--password-file", options->password_file,
-        "Its first line is the password; - is standard input. Without one the user logs "
-        "in by a directory, a ticket, a certificate or a token");
-    sub->add_option(
-           "--group", options->groups,
-           "A group that the user belongs to; several times for several. change: instead of "
-           "the groups that there were, \"\" for none")
+    sub->add_option("--password-file", options->password_file,
+                    "File whose first line is the password; - is standard input. Without one the "
+                    "user logs in by a directory, a ticket, a certificate or a token");
+    sub->add_option("--group", options->groups,
+                    "A group that the user belongs to; repeat the flag for several. With change, "
+                    "these replace the user's groups, and \"\" removes all")
         ->take_all()
         ->expected(1);
     sub->add_flag(
         "--no-code", options->no_code,
-        "change: no one-time code is asked for any more, for somebody who has lost his phone");
+        "change: stop requiring one-time codes, for example after the user has lost the phone");
   }
   if (command == "token") {
-    sub->add_option("--days", options->days, "It ends after so many (default: never)");
-    sub->add_option("--user", options->user,
-                    "It speaks for this user, as far as --role goes (default: for itself)");
+    sub->add_option("--days", options->days,
+                    "The number of days after which the token expires (default: never)");
+    sub->add_option(
+        "--user", options->user,
+        "The token acts as this user, limited by --role (default: it has its own identity)");
   }
   SetExample(sub, command == "user" ? "user add alice --role reader --password-file alice.password"
                   : command == "group" ? "group add staff --role reader"
@@ -303,14 +303,17 @@ void AddGrant(CLI::App* app, const AddCommonOptions& common, AccountOptions* opt
   CLI::App* const sub = app->add_subcommand(command, says);
   sub->parse_complete_callback([options, command] { options->command = command; });
   common(sub, &options->common);
-  sub->add_option("name", options->name, "The user, or what --to says")->required();
+  sub->add_option("name", options->name,
+                  "The name of the user, or of the group or token if --to selects one")
+      ->required();
   sub->add_option(
          "rights", options->actions,
          "read, insert, delete, manage (all three, and giving them to others), comma-separated")
       ->required();
-  CLI::Option_group* const where = sub->add_option_group("where", "On which data");
+  CLI::Option_group* const where =
+      sub->add_option_group("where", "The data that the rights apply to");
   where->add_option("--graph", options->graph, "The graph with this IRI");
-  where->add_option("--prefix", options->prefix, "All graphs whose IRIs begin so");
+  where->add_option("--prefix", options->prefix, "All graphs whose IRIs begin with this prefix");
   where->add_flag("--default", options->default_graph, "The default graph");
   where->add_flag("--all", options->all, "Every graph");
   where->require_option(1);
@@ -328,8 +331,9 @@ void AddGrant(CLI::App* app, const AddCommonOptions& common, AccountOptions* opt
 void AddAccounts(CLI::App* app, const AddCommonOptions& common, AccountOptions* options) {
   AddAccount(app, common, options, "user", "Show or change who may log in");
   AddAccount(app, common, options, "group", "Show or change what the members of groups may do");
-  AddAccount(app, common, options, "token", "Show, make or take back the tokens of programs");
-  AddGrant(app, common, options, "grant", "Give somebody a right on a graph, or on all");
+  AddAccount(app, common, options, "token", "Show, create or revoke tokens for programs");
+  AddGrant(app, common, options, "grant",
+           "Give a user, group or token a right on one graph or on all graphs");
   AddGrant(app, common, options, "revoke", "Take back what `grant` gave");
   AddCheck(app, common, options);
   CLI::App* const who =
@@ -348,12 +352,13 @@ int RunAccounts(const AccountOptions& options) {
            2;
   if (!options.user.empty() && options.role.empty())
     return Complain(InvalidArgument("--user needs --role: the token may do what ", options.user,
-                                    " may, as far as that role goes")),
+                                    " may, limited by that role")),
            2;
   const bool says_nothing = options.role.empty() && options.groups.empty() &&
                             options.password_file.empty() && !options.no_code;
   if (options.verb == "change" && says_nothing)
-    return Complain(InvalidArgument(options.command, " change: say what (--help)")), 2;
+    return Complain(InvalidArgument(options.command, " change: name what to change (see --help)")),
+           2;
   return RunFlow(options.common, [&options](Env& env) {
     if (options.command == "whoami") return WhoAmI(env, options);
     if (options.command == "auth") return CheckRights(env, options);

@@ -128,7 +128,7 @@ struct Wanted {
       auto time = ReadTime(*text);
       if (!time)
         return InvalidArgument(name, ": \"", *text,
-                               "\" is no time; expected 2026-12-22 or 2026-12-22T10:47:56Z");
+                               "\" is not a time; expected 2026-12-22 or 2026-12-22T10:47:56Z");
       *into = *std::move(time);
     }
     QR_RETURN_IF_ERROR(wanted.ReadOutcome(options.outcome));
@@ -284,7 +284,7 @@ int Show(const AuditOptions& options, const path& folder, std::ostream& out, std
   }
   if (unread > 0)
     errors << "quadraft: " << unread
-           << " lines are no records; `quadraft audit verify` says more\n";
+           << " lines are not records; `quadraft audit verify` says more\n";
   return 0;
 }
 
@@ -323,9 +323,9 @@ int Verify(const AuditOptions& options, const path& folder, std::ostream& out,
   for (const std::string& key : options.keys) {
     if (key.size() != audit::kKeyDigits ||
         key.find_first_not_of("0123456789abcdef") != std::string::npos)
-      return ReportError(errors,
-                         StrCat("--key: \"", audit::Harmless(key), "\" is no public key: it has ",
-                                audit::kKeyDigits, " hexadecimal digits"));
+      return ReportError(
+          errors, StrCat("--key: \"", audit::Harmless(key), "\" is not a public key: expected ",
+                         audit::kKeyDigits, " hexadecimal digits"));
   }
   auto heads = ReadHeads(options.heads);
   if (!heads.ok()) return ReportError(errors, Message(heads.status()));
@@ -347,12 +347,12 @@ int Verify(const AuditOptions& options, const path& folder, std::ostream& out,
   out << "whole: " << Count(report.records, "record") << " in " << Count(names->size(), "file")
       << ", to record " << report.end.n << "\n";
   if (report.heads == 0) {
-    out << "No record is signed yet, so this only says that the log fits itself.\n";
+    out << "No record is signed yet, so this only shows that the log is self-consistent.\n";
   } else {
     out << "signed: " << Count(report.heads, "head") << ", with the key " << report.key << "; "
         << Count(report.since_head, "record") << " behind the last one\n";
     if (options.keys.empty())
-      out << "Say --key to insist on the cluster's own, and --heads to see whether the end was cut "
+      out << "Pass --key to require the cluster's key, and --heads to see whether the end was cut "
              "off.\n";
   }
   if (report.unrecorded > 0)

@@ -219,7 +219,7 @@ TEST_F(AuditCommandTest, WrongUse) {
   };
   const std::string folder = options.data;
   fails({.data = folder + "/none"}, "there is no audit log in ");
-  fails({.data = folder, .since = "yesterday"}, "--since: \"yesterday\" is no time");
+  fails({.data = folder, .since = "yesterday"}, "--since: \"yesterday\" is not a time");
   fails({.data = folder, .until = "2026-02-30"}, "--until: ");
   fails({.data = folder, .until = "2026-02-20T1"}, "--until: ");
   fails({.data = folder, .outcome = "bad"}, "--outcome: ");

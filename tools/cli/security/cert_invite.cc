@@ -88,7 +88,7 @@ class Inviting {
       return Refuse(404, StrCat("expected POST ", kPath, ", as `quadraft cert join` sends it"));
     const json said = json::parse(request.body, nullptr, /*allow_exceptions=*/false);
     if (done_ || !auth::SameSecret(node::TextIn(said, "secret"), secret_))
-      return Refuse(403, "this invitation is not good, or was used already: ask for another one");
+      return Refuse(403, "this invitation is not valid, or was used already: ask for another one");
     auto certificate = net::IssueFor(options_.folder, node::TextIn(said, "request"), options_.name,
                                      options_.hosts, options_.days);
     if (!certificate.ok()) return Refuse(400, Message(certificate.status()));
@@ -112,7 +112,7 @@ int Fail(const Status& status) {
 // The certificate that this program shows while it waits.
 StatusOr<net::TlsFiles> MakeOwn(const net::Identity& authority, const std::string& address,
                                 const std::string& folder) {
-  if (folder.empty()) return Unavailable("cannot make a folder for passing files");
+  if (folder.empty()) return Unavailable("cannot make a folder for temporary files");
   QR_ASSIGN_OR_RETURN(const http::Url url, http::ParseUrl(StrCat("https://", address)));
   std::string host = url.address.substr(url.address.find("//") + 2);
   host.resize(host.rfind(':'));
@@ -190,7 +190,7 @@ int RunCertInvite(const CertOptions& options) {
     std::printf("quadraft cert join certs %s\n", invitation.Text().c_str());
     std::fflush(stdout);
     std::fprintf(stderr,
-                 "quadraft: run that on the machine of %s within %d minutes; it is good once\n",
+                 "quadraft: run that on the machine of %s within %d minutes; it can be used once\n",
                  options.name.c_str(), options.minutes);
     (*env)->executor().RunAfter(std::chrono::minutes(options.minutes), [&env] { (*env)->Stop(); });
     const auto watch =
@@ -199,7 +199,7 @@ int RunCertInvite(const CertOptions& options) {
     done = inviting.done();
   }
   if (!done)
-    return Fail(Status(absl::StatusCode::kDeadlineExceeded, "nobody has used the invitation"));
+    return Fail(Status(absl::StatusCode::kDeadlineExceeded, "the invitation was not used"));
   std::fprintf(stderr, "quadraft: %s has its certificate\n", options.name.c_str());
   return 0;
 }

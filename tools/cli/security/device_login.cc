@@ -66,7 +66,8 @@ Task<StatusOr<json>> AskProvider(Env& env, std::string to, const http::FormField
 
 Status RefusedBy(const json& answer) {
   const std::string error = TextOf(answer, "error"), why = TextOf(answer, "error_description");
-  std::string text = StrCat("the identity provider says no: ", error, why.empty() ? "" : ", ", why);
+  std::string text =
+      StrCat("the identity provider refused the login: ", error, why.empty() ? "" : ", ", why);
   if (error == "invalid_client" || error == "unauthorized_client")
     StrAppend(&text,
               "\nthe client has to be one without a secret that may use the device flow; --client "
@@ -96,16 +97,15 @@ Task<StatusOr<std::string>> AwaitToken(Env& env, const json& provider, const jso
     if (error == "expired_token") break;
     if (error != "authorization_pending" && error != "slow_down") co_return RefusedBy(*answer);
   }
-  co_return DeadlineExceeded(
-      "nobody has entered the code in time: `quadraft login` shows a new one");
+  co_return DeadlineExceeded("the code was not entered in time: `quadraft login` shows a new one");
 }
 
 Task<StatusOr<std::string>> LogInAtProvider(Env& env, const json& provider) {
   const std::string endpoint = TextOf(provider, "device_authorization_endpoint");
   if (endpoint.empty())
-    co_return Unimplemented(TextOf(provider, "issuer"),
-                            " has no device flow: a token of the cluster's logs the commands in "
-                            "(`quadraft token create`)");
+    co_return Unimplemented(
+        TextOf(provider, "issuer"),
+        " has no device flow: log in with a token issued by the cluster (`quadraft token create`)");
   const http::FormFields form = {{"client_id", TextOf(provider, "client")},
                                  {"scope", TextOf(provider, "scope")}};
   QR_CO_ASSIGN_OR_RETURN(const json begun, co_await AskProvider(env, endpoint, form));
@@ -144,8 +144,8 @@ int RunLogin(const DeviceLoginOptions& options) {
   const auto said = LoginHeaders();
   if (!said.ok()) return Complain(said.status()), 2;
   if (!said->empty())
-    return Complain(FailedPrecondition("QUADRAFT_TOKEN or QUADRAFT_USER is set, and goes before "
-                                       "what `quadraft login` keeps: unset it first")),
+    return Complain(FailedPrecondition("QUADRAFT_TOKEN or QUADRAFT_USER is set, and overrides the "
+                                       "token that `quadraft login` saves: unset it first")),
            2;
   const auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
@@ -173,7 +173,7 @@ int RunLogin(const DeviceLoginOptions& options) {
     if (absl::IsUnauthenticated(me.status())) ForgetLogin().IgnoreError();
     if (!me.ok()) co_return ComplainOfRead(me.status());
     const std::string name = TextOf(*me, "name");
-    std::cout << (name.empty() ? "logged in, though nobody has to here"
+    std::cout << (name.empty() ? "logged in, though this cluster does not require it"
                                : StrCat("logged in as ", name))
               << "\n";
     co_return 0;

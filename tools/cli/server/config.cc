@@ -32,7 +32,7 @@ Task<StatusOr<json>> Ask(Env& env, const ConfigOptions& options, std::string met
   if (const Status failed = ErrorOf(*response); !failed.ok()) co_return failed;
   json answer = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
   if (answer.is_discarded())
-    co_return DataLoss("the answer is no JSON: ", response->body.substr(0, 80));
+    co_return DataLoss("the answer is not JSON: ", response->body.substr(0, 80));
   co_return answer;
 }
 
@@ -147,7 +147,7 @@ Status CheckWords(const ConfigOptions& options) {
   if ((verb == "explain" || verb == "unset") && words != 1)
     return InvalidArgument("config ", verb, ": expected one NAME of a setting");
   if (verb == "set" && words < 1)
-    return InvalidArgument("config set: expected NAME VALUE; of a list any number of values");
+    return InvalidArgument("config set: expected NAME VALUE; a list takes any number of values");
   if (verb != "explain" && verb != "set" && verb != "unset") return OkStatus();
   if (FindSetting(options.words.front()) != nullptr) return OkStatus();
   const std::string_view near = NearestSetting(options.words.front());

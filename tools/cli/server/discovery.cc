@@ -149,7 +149,7 @@ StatusOr<std::vector<std::string>> RunProgram(const std::string& command, NodeId
     rest.remove_prefix(std::min(end + 1, rest.size()));
     if (found.empty()) continue;
     QR_RETURN_IF_ERROR(
-        Annotate(raft::CheckAddress(found), "it printed a line that is no HOST:PORT"));
+        Annotate(raft::CheckAddress(found), "it printed a line that is not HOST:PORT"));
     addresses.push_back(found);
   }
   return addresses;

@@ -31,7 +31,7 @@ StatusOr<std::string> ReadBelow(const std::string& folder, const std::string& pa
 StatusOr<std::function<StatusOr<std::string>(const std::string& path, size_t bytes_max)>> LoadFolder(const std::string& folder) {
   std::error_code error;
   const std::filesystem::path real = std::filesystem::canonical(folder, error);
-  if (error || !std::filesystem::is_directory(real, error)) return InvalidArgument("--load-folder: ", folder, " is no folder");
+  if (error || !std::filesystem::is_directory(real, error)) return InvalidArgument("--load-folder: ", folder, " is not a folder");
   const std::string prefix = real == real.root_path() ? real.string() : real.string() + "/";
   return [prefix](const std::string& path, size_t bytes_max) { return ReadBelow(prefix, path, bytes_max); };
 }

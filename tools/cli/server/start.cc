@@ -80,7 +80,7 @@ StatusOr<std::string> Running::Reload() {
   settings_ = std::move(next);
   env_->ReadCertificates();
   const nlohmann::ordered_json report = {{"changed", changed}, {"need_restart", at_start}};
-  env_->Log(LogLevel::kInfo, StrCat("settings and certificates were read anew: ", report.dump()));
+  env_->Log(LogLevel::kInfo, StrCat("settings and certificates were reloaded: ", report.dump()));
   return report.dump();
 }
 
@@ -151,7 +151,7 @@ int Running::Run(SignalWatch& signals) {
   plan->node.logins.on_first_admin = [this, &first_admin](bool good) {
     const Status shown = first_admin.Show(good);
     if (!shown.ok()) return env_->Log(LogLevel::kError, StrCat("the first admin's token: ", Message(shown)));
-    if (good) env_->Log(LogLevel::kWarning, StrCat("nobody can log in yet: with the token in ", first_admin.path(), " make an admin (`quadraft user add NAME --role admin`, docs/security.md)"));
+    if (good) env_->Log(LogLevel::kWarning, StrCat("no user can log in yet: with the token in ", first_admin.path(), " make an admin (`quadraft user add NAME --role admin`, docs/security.md)"));
   };
   // A unit with a start timeout gets another minute with each report.
   plan->node.conversion.on_progress = [](const std::string& text) { TellServiceManager(StrCat("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=", text)); };

@@ -40,9 +40,8 @@ void AddStart(CLI::App* app, SettingSources* sources) {
   CLI::App* const start =
       app->add_subcommand("start", "Run one node until it is told to stop (SIGTERM, SIGINT)");
   start
-      ->add_option(
-          "--config", sources->file,
-          "Settings file; flags and variables count more than what it says (docs/settings.md)")
+      ->add_option("--config", sources->file,
+                   "Settings file; flags and environment variables override it (docs/settings.md)")
       ->envname("QUADRAFT_CONFIG");
   const auto all = std::make_shared<std::deque<Said>>();
   for (const SettingGroup& group : SettingsTable()) {

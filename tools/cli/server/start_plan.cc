@@ -122,10 +122,11 @@ StatusOr<std::set<NodeId>> Founders(const StartOptions& options,
                                     const std::map<NodeId, std::string>& peers) {
   std::set<NodeId> founders;
   if (options.join && !options.founders.empty())
-    return InvalidArgument("--join and --founders: a node that joins founds nothing");
+    return InvalidArgument("--join and --founders: a node that joins cannot be a founder");
   if (options.witness && !options.join)
     return InvalidArgument(
-        "--witness without --join: of founders --founding-witness says it, on all of them");
+        "--witness without --join: to make a founder a witness, pass --founding-witness to all "
+        "founders");
   if (options.join) return founders;
   if (options.founders.empty()) {
     for (const auto& [id, address] : peers) founders.insert(id);
@@ -136,7 +137,7 @@ StatusOr<std::set<NodeId>> Founders(const StartOptions& options,
     const bool number =
         parsed.ec == std::errc() && parsed.ptr == one.data() + one.size() && id != 0;
     if (!number || (!peers.contains(NodeId{id}) && options.discover.empty())) {
-      return InvalidArgument("--founders: \"", one, "\" is none of --peers");
+      return InvalidArgument("--founders: \"", one, "\" is not in --peers");
     }
     founders.insert(NodeId{id});
   }
@@ -154,11 +155,12 @@ StatusOr<net::TlsOptions> TlsOf(const StartOptions& options) {
     return InvalidArgument("--peer-cert and --peer-key: one needs the other");
   if (options.tls_cert.empty() && !options.tls_client_ca.empty()) {
     return InvalidArgument(
-        "--tls-client-ca needs --tls-cert: who asks for a certificate shows one");
+        "--tls-client-ca needs --tls-cert: a node that requires certificates must present its own");
   }
   if (options.tls_cert.empty() && options.peer_cert.empty() && !options.peer_ca.empty()) {
     return InvalidArgument(
-        "--peer-ca needs --peer-cert or --tls-cert: who asks for a certificate shows one");
+        "--peer-ca needs --peer-cert or --tls-cert: a node that requires certificates must present "
+        "its own");
   }
   if (options.tls_client_ca.empty() && !options.tls_crl.empty())
     return InvalidArgument("--tls-crl needs --tls-client-ca, the authority whose list it is");
@@ -226,7 +228,7 @@ void SetResources(const StartOptions& options, StartPlan* plan) {
   if (shares.cache < options.cache_mb << 20) {
     plan->warnings.push_back(
         StrCat("--cache-mb ", options.cache_mb,
-               " is more than a quarter of the memory that there is: the cache gets ",
+               " is more than a quarter of the available memory: the cache gets ",
                shares.cache >> 20, " MB"));
   }
   node.http.bodies_bytes_max = shares.request_bodies;
@@ -310,7 +312,7 @@ void WarnOfOpenDoors(const StartOptions& options, StartPlan* plan) {
     plan->warnings.push_back(
         StrCat("ANYBODY who reaches ", options.http,
                " may read, change and delete all data and run the cluster: --auth required changes "
-               "that (docs/security.md); --insecure says that it is meant"));
+               "that (docs/security.md); --insecure suppresses this warning"));
   }
   if (options.auth == "required" && options.tls_cert.empty() && !IsLoopback(options.http)) {
     plan->warnings.push_back(
@@ -373,7 +375,7 @@ StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
   plan.node.http_address = StrCat(options.tls_cert.empty() ? "" : kTlsScheme, options.http);
   const NodeId witness{options.founding_witness};
   if (witness != NodeId{} && !founders.contains(witness)) {
-    return InvalidArgument("--founding-witness: node ", witness, " is none of the founders");
+    return InvalidArgument("--founding-witness: node ", witness, " is not one of the founders");
   }
   plan.node.replica.founding_witness = witness;
   plan.node.witness = options.witness || witness == self;
