@@ -109,12 +109,13 @@ void Engine::Answer(const proto::AlertPoll& poll, node::RpcEndpoint::Reply reply
   answer.set_evaluates(evaluates());
   answer.set_witness(parts_.shards.system().is_witness());
   for (size_t i = 0; i < parts_.shards.size() && !answer.witness(); ++i) {
-    // A classic cluster names its shards by their positions in the answer.
-    if (parts_.shards.elastic() && !parts_.shards[i].holds_data()) continue;
+    const std::optional<GroupId> group = parts_.shards.WireGroupOf(parts_.shards[i]);
+    // A shard that is named by its position needs an entry even if this node lacks its data.
+    if (group && !parts_.shards[i].holds_data()) continue;
     auto* const marks = answer.add_shards();
     if (!parts_.shards[i].holds_data()) continue;
     AddMarks(parts_.shards[i].state(), marks);
-    if (parts_.shards.elastic()) marks->set_group(parts_.shards[i].group().value());
+    if (group) marks->set_group(group->value());
   }
   if (role_ == Role::kNone) {
     for (const auto& [id, alert] : board_.alerts()) answer.add_unsaved(alert.Encode());

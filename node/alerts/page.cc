@@ -102,8 +102,8 @@ std::vector<std::string> WarningsOf(const Engine& engine) {
   for (const auto& [node, shard] : engine.digests().differing()) {
     // The shard is not found if this node's directory differs from the one of the answers.
     for (size_t i = 0; i < shards.size(); ++i) {
-      const int key =
-          shards.elastic() ? DigestComparison::KeyOf(shards[i].group()) : static_cast<int>(i);
+      const std::optional<GroupId> group = shards.WireGroupOf(shards[i]);
+      const int key = group ? DigestComparison::KeyOf(*group) : static_cast<int>(i);
       if (key != shard) continue;
       warnings.push_back(StrCat("Node ", node, " holds other quads than node ",
                                 engine.digests().ReferenceOf(shard), " in shard ",

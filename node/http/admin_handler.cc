@@ -2,42 +2,17 @@
 
 #include <utility>
 
-#include "absl/strings/numbers.h"
-#include "core/placement/placer.h"
 #include "node/base/errors.h"
 #include "node/http/responses.h"
 #include "node/http/settings_page.h"
 #include "node/http/shards_page.h"
+#include "node/placement/replicas_setting.h"
 #include "sparql/protocol/form.h"
 
 namespace quadraft::node {
 namespace {
 
 constexpr std::string_view kSettingPrefix = "/settings/";
-
-// `change` has passed the checks of the settings table.
-Status CheckReplicasChange(const Shards& shards, const txn::RecordChange& change) {
-  if (!shards.elastic()) {
-    if (!change.value) return OkStatus();
-    return FailedPrecondition(
-        "this cluster is not elastic, so every node holds everything: `quadraft cluster grow "
-        "--replicas N` changes that, and sets the number of copies");
-  }
-  if (!change.value) {
-    return FailedPrecondition(
-        "an elastic cluster always has a number of copies, so `replicas` cannot be unset: "
-        "`quadraft config set replicas N` changes it");
-  }
-  QR_ASSIGN_OR_RETURN(const SettingValue value, DecodeSettingValue(*change.value));
-  uint64_t wanted = 0;
-  if (value.size() != 1 || !absl::SimpleAtoi(value.front(), &wanted))
-    return InvalidArgument("replicas: expected one number");
-  const size_t holders = placement::CountHolders(shards.directory());
-  if (wanted >= 1 && wanted <= holders) return OkStatus();
-  return FailedPrecondition("an elastic cluster needs a number of copies from 1 to the ", holders,
-                            " nodes that may hold shards",
-                            wanted == 0 ? "" : ": add nodes first to have more");
-}
 
 }  // namespace
 
@@ -89,7 +64,7 @@ void AdminHandler::PartitionerPage(http::Request request, http::ResponseWriter w
 }
 
 Task<std::string> AdminHandler::AllShardsJson() {
-  if (parts_.placement != nullptr && (parts_.shards.elastic() || parts_.shards.awaits_directory()))
+  if (parts_.placement != nullptr && parts_.shards.coverage() != Shards::Coverage::kWholeDataset)
     co_return co_await parts_.placement->ShardsJson();
   co_return ShardsJson(parts_.shards, parts_.replicas);
 }
@@ -131,8 +106,9 @@ Task<void> AdminHandler::ChangeSetting(txn::RecordChange change, std::string acc
   }
   // Other nodes may serve requests without a login until their leases end. A tenth more allows for
   // the drift of this node's clock.
-  if (of_auth && parts_.access.required() && parts_.shards.stamped())
-    co_await Sleep(parts_.env.executor(), Shard::kOpenAccessLease * 11 / 10);
+  const std::optional<Duration> lease = parts_.shards.open_access_lease();
+  if (of_auth && parts_.access.required() && lease)
+    co_await Sleep(parts_.env.executor(), *lease * 11 / 10);
   RespondJson(writer, SettingsJson(parts_.settings.InForce()));
 }
 

@@ -7,12 +7,10 @@
 
 #include "absl/strings/numbers.h"
 #include "core/base/build_info.h"
-#include "core/env/disk_room.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
 #include "node/http/responses.h"
 #include "node/monitor/gauges.h"
-#include "node/shard/disk_space.h"
 #include "sparql/protocol/form.h"
 
 namespace quadraft::node {
@@ -131,7 +129,7 @@ void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
   std::string_view leaving;
   if (parts_.draining.on())
     leaving = "an operator drains this node: `quadraft node undrain` ends that";
-  if (parts_.shards.elastic() && IsExhausted(SpaceOn(parts_.env.disk()).value_or(DiskSpace())))
+  if (parts_.shards.LacksRoomForDirectory())
     leaving = "the disk is full, so this node cannot follow the system group: make room on it";
   if (parts_.lifecycle.leaving) leaving = "this node is ending";
   SendResponse(writer, Readiness(parts_.replicas, !parts_.lifecycle.failed, leaving, &parts_.shards,
@@ -165,7 +163,7 @@ void MonitoringHandler::StatusJson(http::Request request, http::ResponseWriter w
   const bool reads_all = parts_.access.CheckReadsAll(request.by).ok();
   Closure respond = [this, reads_all, writer = std::move(writer)]() mutable {
     const Shards& shards = parts_.shards;
-    if (shards.elastic() || shards.awaits_directory())
+    if (shards.coverage() != Shards::Coverage::kWholeDataset)
       return parts_.tasks.Spawn(SendElasticStatus(reads_all, std::move(writer)));
     const LocalHoldings local = HoldingsOf(shards);
     const DatasetTotals totals{shards.quad_count(), shards.content_digest(), local.sessions,
@@ -173,14 +171,14 @@ void MonitoringHandler::StatusJson(http::Request request, http::ResponseWriter w
     RespondJson(writer, StatusText(totals, reads_all));
   };
   // The totals of an elastic cluster are a snapshot read, which waits for such updates itself.
-  if (parts_.shards.elastic() || !reads_all) return respond();
+  if (parts_.shards.coverage() == Shards::Coverage::kAssignedShards || !reads_all) return respond();
   parts_.tasks.Spawn(AfterPreparedUpdates(parts_.env, parts_.shards, std::move(respond)));
 }
 
 Task<void> MonitoringHandler::SendElasticStatus(bool reads_all, http::ResponseWriter writer) {
   std::optional<DatasetTotals> totals;
   // Without a leader there is no timestamp, and the operator should not wait for the rest.
-  if (parts_.shards.elastic() && parts_.replicas.leader(kSystemGroup))
+  if (KnowsDirectoryLeader(parts_.shards, parts_.replicas))
     totals = co_await TotalsOfDataset(parts_.env, parts_.snapshots, parts_.tasks);
   RespondJson(writer, StatusText(totals, reads_all));
 }
@@ -204,7 +202,8 @@ std::string MonitoringHandler::StatusText(const std::optional<DatasetTotals>& to
     body.Add("quads", totals->quads);
     body.Add("digest", totals->digest.ToHex());
   }
-  if (parts_.shards.elastic()) body.AddRaw("local", LocalJson(parts_.shards, reads_all));
+  if (parts_.shards.coverage() == Shards::Coverage::kAssignedShards)
+    body.AddRaw("local", LocalJson(parts_.shards, reads_all));
   body.AddRaw("groups", GroupsJson(parts_.replicas));
   body.Add("version", ThisBuild().version);
   if (!ThisBuild().commit.empty()) body.Add("commit", ThisBuild().commit);

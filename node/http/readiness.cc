@@ -30,7 +30,8 @@ std::string WhatIsMissing(const replica::GroupStatus& status) {
 // Returns an empty text if the node's replicas of shards have caught up.
 std::string WhichShardsAreMissing(const replica::ReplicaHost& replicas, const Shards& shards,
                                   StartupProgress* progress) {
-  if (QR_MUTANT("ready-before-shards")) return "";
+  // A directory without rows would make `progress` forget the buckets that it still awaits.
+  if (shards.directory().shards.empty() || QR_MUTANT("ready-before-shards")) return "";
   StartupProgress from_start;
   const std::vector<ShardId> awaited =
       (progress != nullptr ? *progress : from_start).AwaitedShards(replicas, shards);
@@ -76,14 +77,14 @@ http::Response Readiness(const replica::ReplicaHost& replicas, bool storage,
     leaving = "this node is decommissioned, and holds no shard any more";
   }
   for (const GroupId group : replicas.groups()) {
-    // StartupProgress judges the shards of an elastic cluster.
-    if (shards != nullptr && shards->elastic() && group != kSystemGroup) continue;
+    // StartupProgress judges the replicas that come and go.
+    if (shards != nullptr && !shards->IsPermanent(group)) continue;
     const auto status = replicas.status(group);
     has_leader &= status.leader != NodeId{};
     witness |= status.witness;
     if (missing.empty() && !status.witness) missing = WhatIsMissing(status);
   }
-  if (missing.empty() && shards != nullptr && shards->elastic())
+  if (missing.empty() && shards != nullptr)
     missing = WhichShardsAreMissing(replicas, *shards, progress);
   const bool ready = has_leader && missing.empty() && storage && !witness && leaving.empty();
   std::string body = StrCat(Line(has_leader, "leader"), Line(missing.empty(), "applied", missing),

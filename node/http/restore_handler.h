@@ -9,7 +9,6 @@
 #include "net/http/server.h"
 #include "node/auth/access.h"
 #include "node/backup/cluster_restore.h"
-#include "node/shard/restore_mark.h"
 #include "node/update/mutations.h"
 
 namespace quadraft::node {
@@ -28,10 +27,7 @@ class RestoreHandler {
   void RestorePage(http::Request request, http::ResponseWriter writer);
 
   // Returns Unavailable while a restore keeps the cluster from serving data.
-  Status CheckServesData() const {
-    const Shards& shards = parts_.cluster.shards;
-    return shards.elastic() ? CheckNotRestoring(shards.system().state().records()) : OkStatus();
-  }
+  Status CheckServesData() const { return parts_.cluster.shards.CheckServesData(); }
 
  private:
   Task<void> Answer(http::Request request, http::ResponseWriter writer);

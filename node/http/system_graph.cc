@@ -146,13 +146,7 @@ std::shared_ptr<const sparql::PlaceOfSubject> SystemGraph::Places() const {
   std::vector<sparql::SubjectPlace> places(shards.size());
   for (size_t i = 0; i < places.size(); ++i) {
     places[i].shard = shards.part(i).id.value();
-    if (shards.elastic()) {
-      places[i].nodes = shards.directory().shards[i].voters;
-    } else if (shards[i].is_local()) {
-      const raft::Configuration& members = parts_.replicas.raft(shards[i].group()).configuration();
-      places[i].nodes = members.voters();
-      std::erase_if(places[i].nodes, [&members](NodeId node) { return members.IsWitness(node); });
-    }
+    places[i].nodes = NodesHolding(shards, parts_.replicas, i);
   }
   return std::make_shared<const sparql::PlaceOfSubject>(
       [map = shards.map(), places = std::move(places)](const rdf::Term& term) {
@@ -179,7 +173,7 @@ Task<Status> SystemGraph::Prepare(std::shared_ptr<sparql::Query> query,
     job->cluster = co_await parts_.cluster_page(by);
     job->partitioner = parts_.shards.partitioner().plan().name();
     // Only the leader has this page, and the graph must also be readable without a quorum.
-    if (parts_.shards.elastic() && parts_.replicas.leader(kSystemGroup)) {
+    if (KnowsDirectoryLeader(parts_.shards, parts_.replicas)) {
       const StatusOr<std::string> nodes = co_await parts_.nodes_page();
       if (nodes.ok()) job->nodes = *nodes;
     }

@@ -103,7 +103,7 @@ proto::NodeReport ClusterView::Report() const {
   report.set_applied_index(status.applied.value());
   if (!status.witness) {
     report.set_quads(parts_.shards.quad_count());
-    if (!parts_.shards.elastic() && !parts_.shards.awaits_directory())
+    if (parts_.shards.coverage() == Shards::Coverage::kWholeDataset)
       report.set_digest(parts_.shards.content_digest().ToHex());
   }
   if (const DiskSpace& disk = parts_.disk_guard.space(); disk.total_bytes > 0) {
@@ -289,7 +289,7 @@ std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
   out.Add("node", parts_.id.value());
   if (leader != NodeId{}) out.Add("leader", leader.value());
   out.AddRaw("quorum", Bool(quorum));
-  if (parts_.shards.elastic()) out.AddRaw("elastic", "true");
+  if (parts_.placement.places_shards()) out.AddRaw("elastic", "true");
   out.AddRaw("health", round.verdict.Json());
   out.AddRaw("nodes", StrCat("[", rows, "]"));
   return out.Text();

@@ -334,7 +334,7 @@ void LeaveOutMoves(const Shards& shards, const std::vector<GroupId>& ids, std::v
     if (part.shard->is_current()) current.insert(part.shard->group());
   }
   for (size_t i = 0; i < ids.size(); ++i) {
-    if (ids[i] == kSystemGroup) continue;
+    if (shards.IsPermanent(ids[i])) continue;
     replica::GroupStatus& group = (*groups)[i];
     group.removed = false;
     if (!current.contains(ids[i])) group.leader = groups->front().leader;
@@ -399,10 +399,10 @@ replica::GroupStatus Sum(const std::vector<replica::GroupStatus>& groups) {
 std::vector<Gauge> Gauges(const GaugeSources& s) {
   const std::vector<replica::GroupStatus> each_group = Statuses(s.replicas);
   std::vector<replica::GroupStatus> groups = each_group;
-  if (s.shards.elastic()) LeaveOutMoves(s.shards, s.replicas.groups(), &groups);
+  LeaveOutMoves(s.shards, s.replicas.groups(), &groups);
   replica::GroupStatus sum = Sum(groups);
   // With several shards, the groups' own count has only renewals of Shard::kOpenAccessLease.
-  if (s.shards.stamped()) sum.counters.stale_reads = s.snapshots_reused;
+  if (s.shards.open_access_lease()) sum.counters.stale_reads = s.snapshots_reused;
   const store::StateStats state = StatsOf(s.shards);
   uint64_t apply_lag = 0;
   for (const replica::GroupStatus& group : groups)

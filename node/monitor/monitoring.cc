@@ -132,7 +132,7 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
       .fragment_cache = parts_.resources.fragment_cache->stats(),
       .fragments_running = parts_.resources.served_fragments()};
   std::vector<Gauge> out = Gauges(sources);
-  if (parts_.shards.elastic()) {
+  if (parts_.placement.places_shards()) {
     counters_.Adjust(&out);
     AddPlacementGauges(parts_.shards, parts_.placement.summary(), &out);
     AddVerdictGauges(VerdictOfReports(parts_), &out);

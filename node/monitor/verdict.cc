@@ -12,7 +12,7 @@ namespace {
 
 Verdict BeginVerdict(const WatchedParts& parts, ShardsHealth shards) {
   if (QR_MUTANT("verdict-ignores-shards")) shards = {};
-  return {.elastic = parts.shards.elastic(),
+  return {.elastic = parts.placement.places_shards(),
           .has_leader = !parts.shards.awaits_directory(),
           .restoring = !CheckNotRestoring(parts.shards.system().state().records()).ok(),
           .shards = std::move(shards)};
@@ -116,7 +116,7 @@ std::string Verdict::Json() const {
 
 Verdict VerdictOfSurvey(const WatchedParts& parts, const std::vector<KnownGroup>& system,
                         const std::vector<KnownGroup>& shards, const HealthFacts& facts) {
-  const uint32_t wanted = parts.shards.elastic() ? parts.placement.wanted_replicas() : 0;
+  const uint32_t wanted = parts.placement.wanted_replicas();
   Verdict verdict = BeginVerdict(parts, JudgeShards(shards, facts, wanted));
   for (const KnownGroup& group : system) {
     const GroupHealth health = JudgeGroup(group, facts);

@@ -146,12 +146,14 @@ std::string PlacementController::RecentNodeReports() const {
   return recent.SerializeAsString();
 }
 
+bool PlacementController::places_shards() const { return components_->context.shards.elastic(); }
+
 const PlacementSummary& PlacementController::summary() const {
   return components_->reporter.summary();
 }
 
 uint32_t PlacementController::wanted_replicas() const {
-  return components_->reports.policy().replicas;
+  return places_shards() ? components_->reports.policy().replicas : 0;
 }
 
 Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand command,

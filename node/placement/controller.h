@@ -94,9 +94,12 @@ class PlacementController {
   // Drops the terms that the transaction journal holds, for an erasure.
   void ForgetJournaledWrites();
 
+  // Returns true once the controllers decide where the shards lie. It is meant for the pages and
+  // metrics that report on placement, and tools/lint counts it like Shards::elastic.
+  bool places_shards() const;
   // Returns what the leader answered to this node's last report, or zeros if that was long ago.
   const PlacementSummary& summary() const;
-  // Returns how many voters each shard of an elastic cluster should have.
+  // Returns how many voters each shard should have, or zero if the operator chooses the voters.
   uint32_t wanted_replicas() const;
 
   // In a large cluster, each report to the leader carries the encoded NodeReport that `make`

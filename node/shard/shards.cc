@@ -4,7 +4,10 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/env/disk_room.h"
 #include "core/txn/cut.h"
+#include "node/shard/disk_space.h"
+#include "node/shard/restore_mark.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::node {
@@ -162,9 +165,31 @@ bool HasCaughtUp(const Shards& shards, const replica::ReplicaHost& replicas) {
                              [&](GroupId group) { return replicas.status(group).caught_up; });
 }
 
+std::vector<NodeId> NodesHolding(const Shards& shards, const replica::ReplicaHost& replicas,
+                                 size_t position) {
+  if (shards.elastic()) return shards.directory().shards[position].voters;
+  if (!shards[position].is_local()) return {};
+  const raft::Configuration& members = replicas.raft(shards[position].group()).configuration();
+  std::vector<NodeId> nodes = members.voters();
+  std::erase_if(nodes, [&members](NodeId node) { return members.IsWitness(node); });
+  return nodes;
+}
+
+bool KnowsDirectoryLeader(const Shards& shards, const replica::ReplicaHost& replicas) {
+  return shards.elastic() && replicas.leader(kSystemGroup).has_value();
+}
+
 uint64_t KeyWithHomeIn(BucketRange buckets, uint64_t key) {
   const uint64_t drawn = key % kShardBucketCount;
   return key - drawn + buckets.begin + drawn % (buckets.end - buckets.begin);
+}
+
+bool Shards::LacksRoomForDirectory() const {
+  return elastic() && IsExhausted(SpaceOn(system_->env().disk()).value_or(DiskSpace()));
+}
+
+Status Shards::CheckServesData() const {
+  return elastic() ? CheckNotRestoring(system_->state().records()) : OkStatus();
 }
 
 Status Shards::CheckMajority(ShardId shard) const {
@@ -209,6 +234,11 @@ Status Shards::WireNumberError(uint64_t number) const {
   }
   if (elastic()) return Unavailable("the cluster has become elastic");
   return DataLoss("the request names a shard that the cluster does not have; nothing was done");
+}
+
+Shards::Coverage Shards::coverage() const {
+  if (elastic()) return Coverage::kAssignedShards;
+  return awaits_directory() ? Coverage::kUnknown : Coverage::kWholeDataset;
 }
 
 uint64_t Shards::quad_count() const {

@@ -141,6 +141,14 @@ class Shards {
     return !elastic() && (awaits_directory_ || system_->state().growth());
   }
 
+  // Returns true if this node keeps its replica of `group` for as long as it is a member. Other
+  // replicas come and go as shards move, split and merge.
+  bool IsPermanent(GroupId group) const { return group == kSystemGroup || !elastic(); }
+  // Returns true if this node has a directory, and its disk is too full to log changes to it.
+  bool LacksRoomForDirectory() const;
+  // Returns Unavailable while a restore keeps the cluster from serving data.
+  Status CheckServesData() const;
+
   // The next four hold what the leader of the system group last answered to this node's report.
   // CheckMajority returns Unavailable for a shard that has too few live replicas. That may be out
   // of date, so use it only to give up after an attempt has failed.
@@ -152,6 +160,11 @@ class Shards {
 
   // Returns true if timestamps come from the oracle, and false if they are log indexes.
   bool stamped() const { return several() || elastic(); }
+  // Returns how long a node may rely on its knowledge that no login is required. Returns nullopt if
+  // there is no such lease, because the read barrier for the data also covers the accounts.
+  std::optional<Duration> open_access_lease() const {
+    return stamped() ? std::optional(Shard::kOpenAccessLease) : std::nullopt;
+  }
 
   size_t size() const { return parts_.size(); }
   bool several() const { return parts_.size() > 1; }
@@ -189,6 +202,10 @@ class Shards {
   // only the directories of the two nodes may differ, and otherwise DataLoss.
   Status WireNumberError(uint64_t number) const;
   std::optional<ShardRef> FromWireNumber(uint64_t number) const;
+  // Returns the group by which messages name a shard, or nullopt if they name it by its position.
+  std::optional<GroupId> WireGroupOf(const Shard& shard) const {
+    return elastic() ? std::optional(shard.group()) : std::nullopt;
+  }
 
   // These visit the shards in the order of their buckets. A position must not be kept or sent.
   Shard& operator[](size_t position) const { return *parts_[position].shard; }
@@ -198,6 +215,16 @@ class Shards {
   // The released name of system().
   Shard& first() const { return system(); }
 
+  // Says how much of the dataset the local replicas stand for.
+  enum class Coverage {
+    // Every member has a replica of every shard, so the sums below describe the dataset.
+    kWholeDataset,
+    // This node has the shards that the directory assigns to it, which may be all or none.
+    kAssignedShards,
+    // This node is waiting for the directory.
+    kUnknown,
+  };
+  Coverage coverage() const;
   // Sums over the local replicas, which may have applied their logs up to different timestamps.
   uint64_t quad_count() const;
   Hash128 content_digest() const;
@@ -228,6 +255,14 @@ class Shards {
 // started. In an elastic cluster only the system group counts, because a reader there uses only
 // those local replicas that have caught up.
 bool HasCaughtUp(const Shards& shards, const replica::ReplicaHost& replicas);
+
+// Returns the voters that hold the quads of the shard at `position`, which excludes witnesses. The
+// result is empty if this node does not know them.
+std::vector<NodeId> NodesHolding(const Shards& shards, const replica::ReplicaHost& replicas,
+                                 size_t position);
+
+// Returns true if this node has a directory, and knows the leader of the group that keeps it.
+bool KnowsDirectoryLeader(const Shards& shards, const replica::ReplicaHost& replicas);
 
 // Returns a session's random `key`, changed so that the session's home is in `buckets`.
 uint64_t KeyWithHomeIn(BucketRange buckets, uint64_t key);
