@@ -79,7 +79,6 @@ class RemoteShards {
   // Returns the sessions of all shards, with at least the outcomes up to `at`.
   Task<StatusOr<txn::SessionTable>> Sessions(Timestamp at);
 
-  size_t served_readings() const { return service_.readings(); }
   ShardReadService& service() { return service_; }
 
  private:
