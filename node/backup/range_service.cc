@@ -60,13 +60,13 @@ struct RangeService::Reading {
   // The chunks of sessions that are still to be sent.
   std::vector<std::string> sessions;
   uint32_t through;
-  // Only the loop uses these three.
+  // Only the loop uses these two.
   uint64_t next_sequence = 0;
   bool busy = false;
-  MonotonicTime used;
 };
 
-RangeService::RangeService(Parts parts) : parts_(parts) {
+RangeService::RangeService(Parts parts)
+    : parts_(parts), readings_(parts.env, parts.tasks, {.reads_max = kReadingsMax}) {
   parts_.rpc.Handle(RpcMethod::kReadRange,
                     [this](NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
                       proto::RangeRead read;
@@ -108,7 +108,7 @@ Task<void> RangeService::Reply(NodeId from, proto::RangeRead read, RpcEndpoint::
 }
 
 Task<StatusOr<proto::RangeReadAnswer>> RangeService::Answer(NodeId from, proto::RangeRead read) {
-  const Key key(from, read.reading());
+  const RemoteReadKey key(from, read.reading());
   if (read.sequence() != 0) co_return co_await Continue(key, std::move(read));
   if (read.bucket() >= kShardBucketCount || read.since() >= read.until())
     co_return InvalidArgument("the read of a range names no bucket or no interval");
@@ -164,8 +164,8 @@ Task<StatusOr<proto::RangeReadAnswer>> RangeService::Sum(const store::GraphState
   co_return answer;
 }
 
-Status RangeService::Open(Key key, const proto::RangeRead& read, const store::GraphState& state,
-                          BucketRange buckets) {
+Status RangeService::Open(RemoteReadKey key, const proto::RangeRead& read,
+                          const store::GraphState& state, BucketRange buckets) {
   const Timestamp since(read.since()), until(read.until());
   QR_ASSIGN_OR_RETURN(store::VersionSource source,
                       state.VersionsBetween(since == Timestamp() ? until : since, until));
@@ -173,22 +173,19 @@ Status RangeService::Open(Key key, const proto::RangeRead& read, const store::Gr
       .buckets = buckets, .from = read.bucket(), .since = since, .until = until};
   auto reading = std::make_shared<Reading>(std::move(source), request);
   QR_ASSIGN_OR_RETURN(reading->sessions, SessionChunksAt(state.sessions(), until));
-  if (readings_.size() >= kReadingsMax) {
-    const auto used = [](const auto& row) { return row.second->used; };
-    readings_.erase(std::ranges::min_element(readings_, {}, used));
-  }
-  readings_[key] = std::move(reading);
-  if (!std::exchange(drops_idle_, true)) parts_.tasks.Spawn(DropIdleReadings());
+  if (readings_.full()) readings_.DropLeastRecentlyUsed();
+  readings_.Open(key).state = std::move(reading);
   return OkStatus();
 }
 
-Task<StatusOr<proto::RangeReadAnswer>> RangeService::Continue(Key key, proto::RangeRead read) {
-  const auto found = readings_.find(key);
-  const std::shared_ptr<Reading> reading = found == readings_.end() ? nullptr : found->second;
+Task<StatusOr<proto::RangeReadAnswer>> RangeService::Continue(RemoteReadKey key,
+                                                              proto::RangeRead read) {
+  const auto* const found = readings_.Find(key);
+  const std::shared_ptr<Reading> reading = found == nullptr ? nullptr : found->state;
   if (reading == nullptr || reading->busy || reading->next_sequence != read.sequence())
     co_return Unavailable("node ", parts_.self, " has given up this reading of a range");
   reading->busy = true;
-  reading->used = parts_.env.clock().Now();
+  readings_.Renew(key);
   const BucketRange buckets = reading->request.buckets;
   const auto answer = std::make_shared<proto::RangeReadAnswer>(AnswerAbout(buckets));
   const auto status = std::make_shared<Status>();
@@ -197,18 +194,9 @@ Task<StatusOr<proto::RangeReadAnswer>> RangeService::Continue(Key key, proto::Ra
   co_await RunOffloaded(parts_.env.executor(), std::move(work));
   reading->busy = false;
   ++reading->next_sequence;
-  if (!status->ok() || answer->through() == buckets.end) readings_.erase(key);
+  if (!status->ok() || answer->through() == buckets.end) readings_.Drop(key);
   QR_CO_RETURN_IF_ERROR(*status);
   co_return std::move(*answer);
-}
-
-Task<void> RangeService::DropIdleReadings() {
-  while (!readings_.empty()) {
-    co_await Sleep(parts_.env.executor(), kIdleMax);
-    const MonotonicTime now = parts_.env.clock().Now();
-    std::erase_if(readings_, [now](const auto& row) { return row.second->used + kIdleMax <= now; });
-  }
-  drops_idle_ = false;
 }
 
 }  // namespace quadraft::node

@@ -8,13 +8,13 @@
 #ifndef QUADRAFT_NODE_BACKUP_RANGE_SERVICE_H_
 #define QUADRAFT_NODE_BACKUP_RANGE_SERVICE_H_
 
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "core/proto/rpc.pb.h"
 #include "node/base/rpc.h"
+#include "node/txn/remote_reads.h"
 #include "node/txn/shard_read_service.h"
 
 namespace quadraft::node {
@@ -22,9 +22,9 @@ namespace quadraft::node {
 class RangeService {
  public:
   // How long the promise and the prepared transactions may take.
-  static constexpr Duration kOpenTimeout = milliseconds(900);
+  static constexpr Duration kOpenTimeout = kRemoteReadOpenTimeout;
   // A reading is dropped after one to two of these without a request.
-  static constexpr Duration kIdleMax = seconds(15);
+  static constexpr Duration kIdleMax = kRemoteReadIdleMax;
   // Each reading sorts in memory of its own. A further one replaces the least recently used.
   static constexpr size_t kReadingsMax = 8;
   static constexpr size_t kChunkBytesMax = 1u << 20;
@@ -50,7 +50,6 @@ class RangeService {
 
  private:
   struct Reading;
-  using Key = std::pair<NodeId, uint64_t>;
 
   Task<void> Reply(NodeId from, proto::RangeRead read, RpcEndpoint::Reply reply);
   Task<StatusOr<proto::RangeReadAnswer>> Answer(NodeId from, proto::RangeRead read);
@@ -58,15 +57,12 @@ class RangeService {
   Task<Status> AwaitWrites(ShardRef shard, Timestamp until);
   Task<StatusOr<proto::RangeReadAnswer>> Sum(const store::GraphState& state, BucketRange buckets,
                                              Timestamp at);
-  Status Open(Key key, const proto::RangeRead& read, const store::GraphState& state,
+  Status Open(RemoteReadKey key, const proto::RangeRead& read, const store::GraphState& state,
               BucketRange buckets);
-  Task<StatusOr<proto::RangeReadAnswer>> Continue(Key key, proto::RangeRead read);
-  Task<void> DropIdleReadings();
+  Task<StatusOr<proto::RangeReadAnswer>> Continue(RemoteReadKey key, proto::RangeRead read);
 
   const Parts parts_;
-  std::map<Key, std::shared_ptr<Reading>> readings_;
-  // DropIdleReadings is running.
-  bool drops_idle_ = false;
+  RemoteReads<std::shared_ptr<Reading>> readings_;
 };
 
 }  // namespace quadraft::node

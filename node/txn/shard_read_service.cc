@@ -80,7 +80,11 @@ ShardReadService::ShardReadService(Env& env, NodeId self, Shards& shards,
       transactions_(transactions),
       tasks_(tasks),
       signatures_(signatures),
-      random_(env.random("read/reader")) {
+      random_(env.random("read/reader")),
+      readings_(env, tasks,
+                {.reads_max = kReadingsMax,
+                 .sweep_interval = [this] { return SweepInterval(); },
+                 .on_drop = [this](OpenShards& dropped) { Close(dropped); }}) {
   rpc.Handle(RpcMethod::kReadShard,
              [this](NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
                proto::ShardRead read;
@@ -91,24 +95,26 @@ ShardReadService::ShardReadService(Env& env, NodeId self, Shards& shards,
 }
 
 ShardReadService::~ShardReadService() {
-  for (const auto& [key, reading] : readings_) {
-    for (const auto& [buckets, open] : reading.shards) open->reader.Cancel();
+  for (const auto& [key, reading] : readings_.entries()) {
+    for (const auto& [buckets, open] : reading.state) open->reader.Cancel();
   }
 }
 
 size_t ShardReadService::running_fragments() const {
   size_t running = busy_readers_;
-  for (const auto& [key, reading] : readings_) {
-    for (const auto& [buckets, open] : reading.shards)
+  for (const auto& [key, reading] : readings_.entries()) {
+    for (const auto& [buckets, open] : reading.state)
       running += !open->busy && open->reader.has_fragment();
   }
   return running;
 }
 
-void ShardReadService::Drop(const Key& key) {
-  auto dropped = readings_.extract(key);
-  if (dropped.empty()) return;
-  for (auto& [buckets, open] : dropped.mapped().shards) {
+Duration ShardReadService::SweepInterval() const {
+  return shards_.has_many_nodes() ? kBriefIdleMax / 4 : kIdleMax;
+}
+
+void ShardReadService::Close(OpenShards& dropped) {
+  for (auto& [buckets, open] : dropped) {
     open->reader.Cancel();
     // A paused fragment may have large tables and files to free.
     if (!open->busy && open->reader.has_fragment())
@@ -156,36 +162,29 @@ Task<StatusOr<proto::ShardReadAnswer>> ShardReadService::Answer(NodeId from,
 }
 
 void ShardReadService::Renew(NodeId from, const proto::ShardRead& read) {
-  for (const uint64_t reading : read.released()) Drop({from, reading});
-  for (const uint64_t reading : read.renewed()) {
-    const auto found = readings_.find({from, reading});
-    if (found != readings_.end()) found->second.used = env_.clock().Now();
-  }
+  for (const uint64_t reading : read.released()) readings_.Drop({from, reading});
+  for (const uint64_t reading : read.renewed()) readings_.Renew({from, reading});
 }
 
 Task<StatusOr<ShardReadService::OpenShardPtr>> ShardReadService::Open(
     NodeId from, const proto::ShardRead& read) {
-  const Key key(from, read.reading());
+  const RemoteReadKey key(from, read.reading());
   const BucketRange shard{read.first_bucket(), read.end_bucket()};
   if (shard.begin >= shard.end || shard.end > kShardBucketCount)
     co_return DataLoss("the read of shard ", read.shard(), " names no range of buckets");
-  if (const auto found = readings_.find(key); found != readings_.end()) {
-    found->second.used = env_.clock().Now();
-    const auto open = found->second.shards.find(shard);
-    if (open != found->second.shards.end()) co_return open->second;
-  } else if (readings_.size() >= kReadingsMax) {
+  if (const auto* const found = readings_.Renew(key)) {
+    const auto open = found->state.find(shard);
+    if (open != found->state.end()) co_return open->second;
+  } else if (readings_.full()) {
     co_return Unavailable("node ", self_, " serves ", kReadingsMax, " reads of other nodes");
   }
   QR_CO_ASSIGN_OR_RETURN(ShardView view, co_await ViewFor(read, shard));
   const auto open = std::make_shared<OpenShard>(env_, std::move(view), random_.Next());
   // A reading without a number has only this request.
   if (read.reading() == 0) co_return open;
-  Reading& reading = readings_[key];
-  reading.used = env_.clock().Now();
+  auto& reading = readings_.Open(key);
   if (shards_.has_many_nodes() && !read.subjects().empty()) reading.idle_max = kBriefIdleMax;
-  const OpenShardPtr first = reading.shards.try_emplace(shard, open).first->second;
-  if (!std::exchange(drops_idle_, true)) tasks_.Spawn(DropIdleReadings());
-  co_return first;
+  co_return reading.state.try_emplace(shard, open).first->second;
 }
 
 Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read,
@@ -286,19 +285,6 @@ Status ShardReadService::AddSessions(const proto::ShardRead& read,
     answer->add_sessions(std::move(encoded));
   }
   return OkStatus();
-}
-
-Task<void> ShardReadService::DropIdleReadings() {
-  while (!readings_.empty()) {
-    const Duration pause = shards_.has_many_nodes() ? kBriefIdleMax / 4 : kIdleMax;
-    co_await Sleep(env_.executor(), pause);
-    const MonotonicTime now = env_.clock().Now();
-    for (auto it = readings_.begin(); it != readings_.end();) {
-      const auto& [key, reading] = *it++;
-      if (reading.used + reading.idle_max <= now) Drop(Key(key));
-    }
-  }
-  drops_idle_ = false;
 }
 
 }  // namespace quadraft::node

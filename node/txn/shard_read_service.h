@@ -15,6 +15,7 @@
 
 #include "core/proto/rpc.pb.h"
 #include "node/base/rpc.h"
+#include "node/txn/remote_reads.h"
 #include "node/txn/shard_views.h"
 #include "sparql/engine.h"
 
@@ -34,12 +35,12 @@ std::string SignedTextOf(const proto::ShardRead& read);
 class ShardReadService {
  public:
   // How long opening a view may take.
-  static constexpr Duration kOpenTimeout = milliseconds(900);
+  static constexpr Duration kOpenTimeout = kRemoteReadOpenTimeout;
   // A question that takes longer gets an empty answer, and its sender repeats it while the work
   // goes on. So the sender can tell a long fragment from a dead replica.
   static constexpr Duration kAnswerWaitMax = milliseconds(400);
   // A reading is dropped after one to two of these without a request.
-  static constexpr Duration kIdleMax = seconds(15);
+  static constexpr Duration kIdleMax = kRemoteReadIdleMax;
   // In a large cluster, this applies to a reading of named subjects instead. Its reader does not
   // release it, since that would take as many messages as the read itself.
   static constexpr Duration kBriefIdleMax = seconds(1);
@@ -73,12 +74,7 @@ class ShardReadService {
  private:
   struct OpenShard;
   using OpenShardPtr = std::shared_ptr<OpenShard>;
-  struct Reading {
-    std::map<BucketRange, OpenShardPtr> shards;
-    MonotonicTime used;
-    Duration idle_max = kIdleMax;
-  };
-  using Key = std::pair<NodeId, uint64_t>;
+  using OpenShards = std::map<BucketRange, OpenShardPtr>;
 
   Task<void> Reply(NodeId from, proto::ShardRead read, RpcEndpoint::Reply reply);
 
@@ -86,9 +82,10 @@ class ShardReadService {
   Task<StatusOr<ShardView>> ViewFor(const proto::ShardRead& read, BucketRange buckets);
   Task<StatusOr<std::string>> AskReader(OpenShardPtr open, std::string question);
   Task<void> RunReader(OpenShardPtr open, std::string question);
-  void Drop(const Key& key);
+  // Ends the fragments of a reading that was dropped.
+  void Close(OpenShards& dropped);
+  Duration SweepInterval() const;
   Status AddSessions(const proto::ShardRead& read, proto::ShardReadAnswer* answer) const;
-  Task<void> DropIdleReadings();
 
   Env& env_;
   const NodeId self_;
@@ -97,12 +94,10 @@ class ShardReadService {
   TaskScope& tasks_;
   const ReadSignatures& signatures_;
   Random& random_;
-  std::map<Key, Reading> readings_;
+  RemoteReads<OpenShards> readings_;
   std::function<sparql::QueryLimits()> limits_;
   // The number of calls of RunReader that are running.
   size_t busy_readers_ = 0;
-  // DropIdleReadings is running.
-  bool drops_idle_ = false;
 };
 
 }  // namespace quadraft::node
