@@ -70,21 +70,43 @@ QUADRAFT_USER=root QUADRAFT_PASSWORD_FILE=$folder/password works query -e "$all"
 forget_cluster
 
 plan=$folder/plan.json
-erases_all_but_gone() { # The plan, which names both urn:gone and urn:kept or http://localhost.
+erases() { # The plan, which names both urn:gone and urn:kept.
   echo "$1" >"$plan"
   found_cluster 1 --partitioner "$plan"
   works update -e "$all" 'INSERT DATA { <urn:gone> <urn:gone> 1 .
     GRAPH <urn:g> { <urn:kept> <urn:kept> 1 . <http://localhost/a/b> <urn:p> 1 } }'
   works update -e "$all" 'DELETE DATA { <urn:gone> <urn:gone> 1 }'
   works compact --erase -e "$all"
-  says '^NOT erased'
-  [ "$(grep '^  "' "$folder/out")" = '  "urn:gone"' ] || fail "the unused IRIs of $1: $(cat "$folder/out")"
 }
-erases_all_but_gone '{"by": "range", "splitters": ["urn:gone", "urn:kept"]}'
-forget_cluster
-erases_all_but_gone '{"by": "hybrid", "families": [{"buckets": 8192}, {"buckets": 8192, "predicates": ["urn:gone", "urn:kept"]}]}'
-forget_cluster
-erases_all_but_gone '{"by": "locality", "segments": 1, "prefixes": {"urn:gone": [0, 9], "urn:kept": [10, 19], "http://localhost/a": [9000, 9009]}}'
+lists_gone() {
+  says '^NOT erased'
+  [ "$(grep '^  "' "$folder/out")" = '  "urn:gone"' ] || fail "the unused IRIs of $(cat "$plan"): $(cat "$folder/out")"
+}
+is_redacted() {
+  omits 'NOT erased'
+  curl -fsS "$(url 1)/partitioner" | grep '"redacted"' | grep -qv urn: || fail "the plan is not redacted"
+}
+erases '{"by": "range", "splitters": ["urn:gone", "urn:h ", "urn:kept"]}'
+lists_gone
+for text in '{"by": "hybrid", "families": [{"buckets": 8192}, {"buckets": 8192, "predicates": ["urn:gone", "urn:kept"]}]}' \
+  '{"by": "locality", "segments": 1, "prefixes": {"urn:gone": [0, 9], "urn:kept": [10, 19], "http://localhost/a": [9000, 9009]}}'; do
+  # A cluster that the newest release has founded keeps its plan until the finalization.
+  if find_release newest; then
+    forget_cluster
+    quadraft=$released erases "$text"
+    stop_nodes
+    for node in "${nodes[@]}"; do start_node "$node"; done
+    nodes_ready
+    works compact --erase -e "$all"
+    lists_gone
+    works upgrade finalize -e "$all"
+    works compact --erase -e "$all"
+    is_redacted
+  fi
+  forget_cluster
+  erases "$text"
+  is_redacted
+done
 
 # Only a new folder needs the plan's file.
 stop_node 1 KILL

@@ -21,7 +21,7 @@ constexpr std::string_view kErasedText =
     "Not covered:\n"
     "  - backups and archived logs: take one with --full, and run `quadraft backup prune`\n"
     "  - audit logs, the nodes' own output, and exported traces\n"
-    "  - the IRIs in the plan of a partitioner; any that the data has lost are listed below\n"
+    "  - the file that --partitioner names, and the splitters of a range partitioner\n"
     "  - the disks of nodes that have left the cluster\n"
     "  - the memory of running nodes, including their lists of slow queries\n"
     "  - freed blocks and snapshots of the file system or the device\n"
@@ -84,9 +84,11 @@ void PrintPlanCheck(const json& report) {
   }
   const json& unused = ArrayAt(report, "unused_plan_iris");
   if (unused.empty()) return;
-  std::cout << "NOT erased: the partitioner's plan names these IRIs, which place no quad any more. "
-               "To remove them,\nrestore a backup into a new cluster with another plan "
-               "(docs/erasure.md).\n";
+  std::cout
+      << "NOT erased: the partitioner's plan names these IRIs, which place no quad any more. "
+         "To remove\nprefixes or predicates, run `quadraft upgrade finalize` and erase again. To "
+         "remove splitters, restore\na backup into a new cluster with another plan "
+         "(docs/erasure.md).\n";
   for (const json& iri : unused) std::cout << "  " << iri.dump() << "\n";
 }
 

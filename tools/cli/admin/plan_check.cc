@@ -13,7 +13,10 @@ namespace quadraft::cli {
 namespace {
 
 std::set<std::string> IrisOfPlan(const PartitionPlan& plan) {
+  if (plan.redacted) return {};
   std::set<std::string> iris(plan.splitters.begin(), plan.splitters.end());
+  // `partition plan` ends a splitter with a space if it is only the beginning of IRIs.
+  std::erase_if(iris, [](const std::string& splitter) { return splitter.ends_with(' '); });
   for (const auto& [prefix, buckets] : plan.prefixes) iris.insert(prefix);
   for (const PartitionPlan::Family& family : plan.families)
     iris.insert(family.predicates.begin(), family.predicates.end());

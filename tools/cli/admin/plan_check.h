@@ -1,5 +1,6 @@
 // Finds the IRIs that the plan of a cluster's partitioner still names although no quad needs them.
-// An erasure cannot remove those (docs/erasure.md), so `compact --erase` reports them.
+// An erasure cannot remove splitters, and redacts other plans only after an upgrade is finalized
+// (docs/erasure.md), so `compact --erase` reports what is left.
 #ifndef QUADRAFT_TOOLS_CLI_ADMIN_PLAN_CHECK_H_
 #define QUADRAFT_TOOLS_CLI_ADMIN_PLAN_CHECK_H_
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,24 @@ double StarCut(const PlanningInput& input, const Partitioner& partitioner) {
   return cut.value();
 }
 
+// Returns a splitter between the two neighbours that differ earliest, or the empty text if all of
+// the ascending `iris` are equal. An erasure cannot remove a splitter, so it has only the beginning
+// that all of them share, and one more character. A final space marks it as no subject's IRI.
+std::string ShortestSplitter(std::span<const std::string_view> iris) {
+  const std::string_view first = iris.front();
+  if (first == iris.back()) return "";
+  const size_t shared = std::ranges::mismatch(first, iris.back()).in1 - first.begin();
+  const auto is_below = [&](std::string_view iri) {
+    return iri.starts_with(first.substr(0, shared + 1));
+  };
+  const std::string_view iri =
+      shared == first.size() ? first : *std::ranges::partition_point(iris, is_below);
+  // A splitter must not end within a character of UTF-8.
+  size_t bytes = std::min({iri.size(), shared + 1, kSplitterBytesMax});
+  while (bytes < iri.size() && (iri[bytes] & 0xc0) == 0x80) ++bytes;
+  return StrCat(iri.substr(0, bytes), bytes < iri.size() ? " " : "");
+}
+
 StatusOr<PartitionPlan> RangePlan(const PlanningInput& input) {
   std::vector<std::string_view> iris;
   for (const DataSample::Quad& quad : input.sample.quads()) {
@@ -52,15 +71,16 @@ StatusOr<PartitionPlan> RangePlan(const PlanningInput& input) {
   }
   PartitionPlan plan{.kind = PartitionerKind::kRange};
   const size_t ranges = std::min(kRangesPerShard * input.shards, kRangesMax);
-  for (size_t i = 1; i < ranges && !iris.empty(); ++i) {
-    const std::string_view iri = iris[i * iris.size() / ranges];
-    // A long IRI is shortened, but not within a character of UTF-8.
-    size_t bytes = std::min(iri.size(), kSplitterBytesMax);
-    while (bytes < iri.size() && (iri[bytes] & 0xc0) == 0x80) ++bytes;
-    if (plan.splitters.empty() || plan.splitters.back() < iri.substr(0, bytes))
-      plan.splitters.emplace_back(iri.substr(0, bytes));
+  if (iris.empty()) return FailedPrecondition("no subject is an IRI");
+  // A border may shift by half a range, which changes the size of a shard by at most 3 %.
+  const auto middle_of = [&](size_t range) { return (2 * range + 1) * iris.size() / (2 * ranges); };
+  for (size_t i = 1; i < ranges; ++i) {
+    std::string splitter = ShortestSplitter({&iris[middle_of(i - 1)], &iris[middle_of(i)] + 1});
+    if (!splitter.empty() && (plan.splitters.empty() || plan.splitters.back() < splitter))
+      plan.splitters.push_back(std::move(splitter));
   }
-  if (plan.splitters.empty()) return FailedPrecondition("no subject is an IRI");
+  // One subject has nearly all quads, but a plan needs a splitter.
+  if (plan.splitters.empty()) plan.splitters.push_back(StrCat(iris.front().substr(0, 1), " "));
   return plan;
 }
 

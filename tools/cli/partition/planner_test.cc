@@ -54,6 +54,23 @@ TEST_F(PartitionPlannerTest, HashCutsThreeQuartersOfTheLinksAndNoStar) {
     EXPECT_LT(Plan(kind).balance, 1.15) << Plan(kind).partitioner.plan().name();
 }
 
+TEST_F(PartitionPlannerTest, SplittersRevealOnlyTheBeginningsOfNames) {
+  DataSample people(5000);
+  constexpr std::string_view kPerson = "urn:person:";
+  for (int i = 0; i < 4000; ++i) {
+    const rdf::Term person = rdf::Term::Iri(StrCat(kPerson, Fingerprint(StrCat(i)).ToHex()));
+    people.Add({person, rdf::Term::Iri("urn:text"), rdf::Term::Literal("text"), {}});
+  }
+  people.Finish();
+  const PlannedPartitioner planned = PlanPartitioner({people, workload_, 4}, Kind::kRange).value();
+  EXPECT_LT(planned.balance, 1.05);
+  EXPECT_EQ(planned.partitioner.plan().splitters.size(), 127u);
+  for (const std::string& splitter : planned.partitioner.plan().splitters) {
+    EXPECT_TRUE(splitter.ends_with(' ')) << splitter;
+    EXPECT_LE(splitter.size(), kPerson.size() + 4) << splitter;
+  }
+}
+
 TEST_F(PartitionPlannerTest, LocalityKeepsTheLinksThatTheQueriesFollow) {
   const PlanningInput by_site{sample_, workload_, 4, 1};
   EXPECT_NEAR(PlanPartitioner(by_site, Kind::kLocality).value().link_cut, 0.5, 0.1);
