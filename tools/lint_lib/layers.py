@@ -51,11 +51,59 @@ CLI_ROOMS = {
     "data": ["common"],
     "backup": ["common"],
     "gen": ["common"],
+    "partition": ["common"],
     "admin": ["common", "backup"],
     "security": ["common", "server"],
 }
 for room, below in CLI_ROOMS.items():
     LAYERS[f"tools/cli/{room}"] = ["core", "store", "sparql", "node", "net", "tools/console"] + [f"tools/cli/{one}" for one in [room, *below]]
+
+# Each folder of store/ may use core and the listed folders of store/.
+STORE_ROOMS = {
+    "read": [],
+    "log": [],
+    "kv": ["log"],
+    "runs": ["read", "kv"],
+    "dictionary": ["read", "kv", "runs"],
+    "index": ["read", "kv", "runs", "dictionary"],
+    "state": ["read", "kv", "runs", "dictionary", "index"],
+    "backup": ["read", "state"],
+}
+for room, below in STORE_ROOMS.items():
+    LAYERS[f"store/{room}"] = ["core"] + [f"store/{one}" for one in [room, *below]]
+
+# Each folder of sparql/ may use core, store/read and the listed folders of sparql/.
+SPARQL_ROOMS = {
+    "algebra": [],
+    "parser": ["algebra"],
+    "dialect": ["algebra"],
+    "results": ["algebra"],
+    "protocol": ["algebra", "dialect", "results"],
+    "functions": ["algebra"],
+    "planner": ["algebra", "functions"],
+    "exec": ["algebra", "results", "functions", "planner"],
+    "update": ["algebra", "exec"],
+    "entailment": ["algebra", "functions", "exec", "update"],
+    "federation": ["algebra", "results", "protocol", "planner", "exec", "update"],
+    "fragment": ["algebra", "functions", "planner", "exec"],
+    "gather": ["algebra", "results", "exec", "fragment"],
+}
+for room, below in SPARQL_ROOMS.items():
+    LAYERS[f"sparql/{room}"] = ["core", "store/read"] + [f"sparql/{one}" for one in [room, *below]]
+
+# These rows may also use single headers of a folder above them, and the targets that have those headers.
+ENGINE_INTERFACE = ["sparql/engine.h", "sparql/own_limit.h", "//sparql:engine_interface"]
+EXEC_CONTEXT = ["sparql/exec/context.h", "//sparql/exec:context"]
+UPWARD_USES = {
+    "sparql/parser": ["sparql/entailment/regimes.h", "//sparql/entailment:regimes"],
+    "sparql/functions": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/batch.h", "sparql/exec/id_cache.h"],
+    "sparql/planner": [*EXEC_CONTEXT, "sparql/exec/solution_table.h"],
+}
+for room in ("results", "protocol", "exec", "update", "entailment", "federation", "fragment", "gather"):
+    UPWARD_USES[f"sparql/{room}"] = ENGINE_INTERFACE
+
+# The tests of a room in these folders run a whole node, store or engine, so they may use all of its rooms.
+TESTED_AS_A_WHOLE = ("node", "store", "sparql")
 
 # Tests (and targets that are testonly) may moreover use these, and testonly targets of other rooms.
 TESTS_MAY_USE = ["sim/world"]
@@ -72,20 +120,20 @@ def row_of(folder):
     return max(rows, key=len) if rows else None
 
 
-def may_use(folder, used, is_test):
-    """Whether files in `folder` may use those in `used`."""
+def may_use(folder: str, used: str, is_test: bool, item: str) -> bool:
+    """Returns whether files in `folder` may use `item`, which is a header or a label in the folder `used`."""
     row = row_of(folder)
-    if row is None or fits(used, "third_party"):
+    if row is None or fits(used, "third_party") or item in UPWARD_USES.get(row, ()):
         return True
     allowed = LAYERS[row] + (TESTS_MAY_USE if is_test else [])
-    if is_test and fits(folder, "node"):
-        allowed = allowed + ["node"]  # The tests of a room start whole nodes.
+    if is_test:
+        allowed += [whole for whole in TESTED_AS_A_WHOLE if fits(folder, whole)]
     return any(fits(used, prefix) for prefix in allowed)
 
 
 def refusal(folder, used):
     row = row_of(folder)
-    return f"{folder} may not use {used}: {row}/ may depend on {', '.join(LAYERS[row])} only"
+    return f"{folder} may not use {used}: {row}/ may depend on {', '.join(LAYERS[row] + UPWARD_USES.get(row, []))} only"
 
 
 class Target:
@@ -93,7 +141,7 @@ class Target:
         self.package, self.kind, self.name, self.line = package, kind, name, line
         self.deps = []  # (label as package and name, line)
         self.hdrs = []
-        self.testonly = kind.endswith("_test")
+        self.testonly = kind.endswith("_test") or kind == "fuzz_target"
 
 
 def strings_in(node):
@@ -163,7 +211,7 @@ def check_build(source, workspace, report):
         return
     for target in targets:
         for label, line in target.deps:
-            if may_use(target.package, label[0], target.testonly):
+            if may_use(target.package, label[0], target.testonly, f"//{label[0]}:{label[1]}"):
                 continue
             if target.testonly and workspace.is_testonly(label):
                 continue
@@ -175,14 +223,14 @@ def check_includes(source, workspace, report):
         return
     folder = source.path.rpartition("/")[0]
     header = source.path[:-3] + ".h" if source.is_cc else source.path
-    is_test = source.is_test or header in workspace.testonly_headers
+    is_test = source.is_test or header.endswith("_testing.h") or header in workspace.testonly_headers
     for number, line in enumerate(source.lines, 1):
         match = INCLUDE.match(line)
         if not match or match.group(1).split("/")[0] not in ROOMS:
             continue
         used = match.group(1)
         used_folder = used.rpartition("/")[0]
-        if may_use(folder, used_folder, is_test):
+        if may_use(folder, used_folder, is_test, used):
             continue
         if is_test and used in workspace.testonly_headers:
             continue
