@@ -17,15 +17,14 @@ The file systems are tmpfs in a mount namespace of the script's own, which needs
 import argparse
 import contextlib
 import math
-import os
 import pathlib
 import random
-import subprocess
 import sys
 import time
 from collections.abc import Iterable
 
 from lib.digests import digest_of, exported_digest
+from lib.small_disks import enter_mount_namespace, found_on_small_disks
 from real_cluster import MB, Cluster, require, run_checks, say, temporary_folder, write_random_texts
 
 SIX_NODES = (6, "--shards", "12", "--replicas", "3")
@@ -41,25 +40,10 @@ RATES_MB = (1, 3)
 RATE_SECONDS = 4
 # The progress of a move is reported once a second, so a measured rate is only this accurate.
 RATE_TOLERANCE = 1.5
-NAMESPACE_VARIABLE = "IN_MOUNT_NAMESPACE"
 
 
 def megabytes(sizes: Iterable[int]) -> str:
     return " ".join(f"{size / MB:.0f}" for size in sizes) + " MB"
-
-
-def found_on_small_disks(
-    stack: contextlib.ExitStack, program: str, disk_mb: int, size: int, *flags: str
-) -> Cluster:
-    cluster = Cluster(stack, program)
-    for node in range(1, size + 1):
-        folder = cluster.data(node)
-        folder.mkdir()
-        mount = ["mount", "-t", "tmpfs", "-o", f"size={disk_mb}m", "tmpfs", str(folder)]
-        subprocess.run(mount, check=True)
-        stack.callback(subprocess.run, ["umount", "--lazy", str(folder)], check=True)
-    cluster.found(size, *flags)
-    return cluster
 
 
 def query_every_node(cluster: Cluster, quads: int) -> None:
@@ -253,14 +237,6 @@ def parse_options() -> argparse.Namespace:
     for check in set(options.checks) - set(CHECKS):
         parser.error(f"there is no check {check}; choose from {', '.join(CHECKS)}")
     return options
-
-
-def enter_mount_namespace() -> None:
-    """Runs the script again in a mount namespace of its own, unless it is in one already."""
-    if NAMESPACE_VARIABLE not in os.environ:
-        unshare = ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() != 0 else [])]
-        environment = os.environ | {NAMESPACE_VARIABLE: "1"}
-        os.execvpe("unshare", [*unshare, sys.executable, *sys.argv], environment)
 
 
 def main() -> None:

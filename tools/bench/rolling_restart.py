@@ -21,7 +21,7 @@ import sys
 import threading
 import time
 
-from elastic_capacity import enter_mount_namespace, found_on_small_disks
+from lib.small_disks import enter_mount_namespace, found_on_small_disks
 from real_cluster import (
     CONNECTION_ERRORS,
     UPDATE_HEADERS,
