@@ -1,19 +1,22 @@
 """clang-format and clang-tidy for the C++ files that are younger than the first release.
 
 Older files are left as they are: a pass over all of them would hide every change behind it. clang-tidy checks
-the sources of a folder as one unit, and a clean unit is remembered in ~/.cache by its content and that of all
+the sources of a folder as one unit, and a clean file is remembered in ~/.cache by its content and that of all
 that it includes.
 """
 
 import concurrent.futures
+import functools
 import hashlib
 import math
 import os
+import pathlib
 import pwd
 import re
 import subprocess
 import sys
 import tempfile
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 sys.path.append(os.path.join(os.path.dirname(os.path.realpath(__file__)), "../../third_party/units"))
@@ -24,7 +27,9 @@ NEWEST_RELEASE = "3195bf9c"  # All of its files passed these checks.
 CONFIGURATION = (".clang-format", ".clang-tidy")
 INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 CLANG_TIDY = "clang-tidy-22"
-UNIT_SOURCES_MAX = 16
+UNIT_SOURCES_MAX = 32
+# The rooms of these packages include the same expensive headers, so they share their units.
+PACKAGES_WITH_ROOMS = ("node/", "tools/cli/")
 SMALL_GROUP_SOURCES_MAX = 3
 LINE = re.compile(r'#line 1 "(.*)"')
 # A source with an entry point cannot share a unit with another one.
@@ -82,17 +87,15 @@ def read(path: str) -> bytes:
         return b""
 
 
-def closure(root: str, paths: list[str]) -> list[str]:
-    """`paths` and every file of the tree that they include, directly or not."""
+def closure(paths: list[str], includes_of: Callable[[str], list[str]]) -> list[str]:
+    """`paths` and every file that they include, directly or not."""
     seen: set[str] = set()
     waiting = list(paths)
     while waiting:
         one = waiting.pop()
-        text = read(os.path.join(root, one)).decode("utf-8", "replace")
-        if one in seen or not text:
-            continue
-        seen.add(one)
-        waiting += INCLUDE.findall(text)
+        if one not in seen:
+            seen.add(one)
+            waiting += includes_of(one)
     return sorted(seen)
 
 
@@ -128,7 +131,8 @@ def plan_units(root: str, files: list[str]) -> list[Unit]:
         if CHECKED_ALONE.search(read(os.path.join(root, path))) or (path.endswith(".h") and USING.search(read(os.path.join(root, path)))):
             units.append(Unit(sources=[path]))
         else:
-            groups.setdefault((os.path.dirname(path), is_test(path)), []).append(path)
+            folder = next(filter(path.startswith, PACKAGES_WITH_ROOMS), os.path.dirname(path))
+            groups.setdefault((folder, is_test(path)), []).append(path)
     for paths in join_small_groups(groups):
         sources = [path for path in paths if path.endswith(".cc")]
         count = max(1, math.ceil(len(sources) / UNIT_SOURCES_MAX))
@@ -167,6 +171,20 @@ def tidy(root: str, files: list[str]) -> list[str]:
     protos = sorted(f"core/proto/{name}" for name in os.listdir(os.path.join(root, "core/proto")) if name.endswith(".proto"))
     common = hashlib.sha256(version + read(config) + b"".join(read(os.path.join(root, p)) for p in protos))
 
+    includes_of = functools.cache(lambda path: INCLUDE.findall(read(os.path.join(root, path)).decode("utf-8", "replace")))
+    digest_of = functools.cache(lambda path: hashlib.sha256(path.encode() + b"\0" + read(os.path.join(root, path))).digest())
+
+    # A header is checked again with its source, which may instantiate its templates.
+    def clean_mark(path: str) -> str:
+        key = common.copy()
+        key.update(path.encode())
+        for one in closure([path, os.path.splitext(path)[0] + ".cc"], includes_of):
+            key.update(digest_of(one))
+        return os.path.join(cache, key.hexdigest())
+
+    marks = {path: clean_mark(path) for path in files}
+    unchecked = [path for path in files if not os.path.exists(marks[path])]
+
     with tempfile.TemporaryDirectory() as generated:
         subprocess.run(["protoc", f"--cpp_out={generated}", *protos], cwd=root, check=True)
         flags = ["-x", "c++", "-std=c++20", "-w", f"-I{root}", "-isystem", generated]
@@ -175,26 +193,20 @@ def tidy(root: str, files: list[str]) -> list[str]:
 
         def look(unit: Unit) -> str:
             text = text_of(root, unit)
-            key = common.copy()
-            key.update(text.encode())
-            for one in closure(root, unit.sources + unit.headers):
-                key.update(one.encode() + b"\0" + read(os.path.join(root, one)))
-            clean = os.path.join(cache, key.hexdigest())
-            if os.path.exists(clean):
-                return ""
-            path = os.path.join(generated, key.hexdigest() + ".cc")
+            path = os.path.join(generated, hashlib.sha256(text.encode()).hexdigest() + ".cc")
             with open(path, "w", encoding="utf-8") as file:
                 file.write(text)
             headers = "|".join(re.escape(os.path.join(root, header)) for header in unit.headers)
             command = [CLANG_TIDY, "--quiet", f"--config-file={config}", f"--header-filter=^({headers or '/'})$", path, "--", *flags]
             done = subprocess.run(command, cwd=root, capture_output=True, text=True, check=False)
             if done.returncode == 0:
-                with open(clean, "w", encoding="utf-8"):
-                    return ""
+                for one in unit.sources + unit.headers:
+                    pathlib.Path(marks[one]).touch()
+                return ""
             return with_original_places(done.stdout, path, text).replace(root + "/", "").strip() or done.stderr.strip()
 
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            return [said for said in pool.map(look, plan_units(root, files)) if said]
+            return [said for said in pool.map(look, plan_units(root, unchecked)) if said]
 
 
 def check(root: str, wanted, only_changed: bool = False) -> int:
