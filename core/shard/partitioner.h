@@ -35,8 +35,8 @@ class Partitioner {
   // The hash partitioner must agree with the dictionary, whose fingerprints collide in some tests.
   Partitioner WithFingerprint(FingerprintOf fingerprint) const;
 
-  // Returns a partitioner that gives every quad the same bucket, and whose plan has digests in place
-  // of prefixes and predicates. Splitters stay, because digests have no order.
+  // Returns a partitioner that gives every quad the same bucket, and whose plan has digests in
+  // place of prefixes and predicates. Splitters stay, because digests have no order.
   Partitioner Redacted() const;
   // Returns true if the two differ at most in being redacted.
   bool PlacesLike(const Partitioner& other) const {
