@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "store/index/union_view.h"
+#include "store/read/forwarding_view.h"
 
 namespace quadraft::node {
 namespace {
@@ -67,35 +68,18 @@ class ClippedScan : public store::QuadScan {
   store::BucketMemo memo_;
 };
 
-class ClippedView : public store::ReadView {
+// The view has no column scans, because they may omit the columns that decide a row's bucket. The
+// characteristic sets of the whole shard remain useful, since the planner reads only their ratios.
+class ClippedView : public store::RowScanView {
  public:
   ClippedView(ViewPtr view, BucketRange buckets, Partitioner partitioner)
-      : view_(std::move(view)), buckets_(buckets), partitioner_(std::move(partitioner)) {}
+      : RowScanView(std::move(view)), buckets_(buckets), partitioner_(std::move(partitioner)) {}
 
-  Timestamp timestamp() const override { return view_->timestamp(); }
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
-    return std::make_unique<ClippedScan>(view_, spec, buckets_, partitioner_);
+    return std::make_unique<ClippedScan>(base(), spec, buckets_, partitioner_);
   }
-  StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
-    return view_->EstimateRows(spec);
-  }
-  StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override {
-    return view_->EstimateDistinct(spec);
-  }
-  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
-    return view_->Find(term);
-  }
-  StatusOr<rdf::Term> Lookup(TermId id) const override { return view_->Lookup(id); }
-  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
-    return view_->LookupAll(ids, out);
-  }
-  StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
-    return view_->BucketOfSubject(id);
-  }
-  bool HasOrder(store::Permutation order) const override { return view_->HasOrder(order); }
 
  private:
-  const ViewPtr view_;
   const BucketRange buckets_;
   const Partitioner partitioner_;
 };

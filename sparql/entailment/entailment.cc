@@ -12,6 +12,7 @@
 #include "sparql/entailment/meanings.h"
 #include "sparql/entailment/regimes.h"
 #include "sparql/update/overlay_view.h"
+#include "store/read/forwarding_view.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -72,49 +73,38 @@ rdf::Term NameOf(std::string_view name) {
 constexpr size_t kBytesPerAddedQuad = (1 + store::kPermutationCount) * sizeof(OverlayView::Key);
 
 // The terms of a store without its quads.
-class TermsOfView : public store::ReadView {
+class TermsOfView : public store::RowScanView {
  public:
-  explicit TermsOfView(std::shared_ptr<const store::ReadView> base) : base_(std::move(base)) {}
-  Timestamp timestamp() const override { return base_->timestamp(); }
+  explicit TermsOfView(std::shared_ptr<const store::ReadView> base) : RowScanView(std::move(base)) {}
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec&) const override { return std::make_unique<NoQuads>(); }
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec&) const override { return 0; }
   StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec&) const override { return std::optional<uint64_t>(); }
-  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override { return base_->Find(term); }
-  StatusOr<rdf::Term> Lookup(TermId id) const override { return base_->Lookup(id); }
-  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
-    return base_->LookupAll(ids, out);
+  bool is_gathered() const override { return false; }
+  // The sets of the base describe quads that this view does not have.
+  StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId) const override {
+    return std::shared_ptr<const store::CharacteristicSets>();
   }
-  StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return base_->BucketOfSubject(id); }
 
  private:
   struct NoQuads : store::QuadScan {
     StatusOr<size_t> Next(store::ColumnBatch*) override { return 0; }
     Status SeekTo(const std::vector<TermId>&) override { return OkStatus(); }
   };
-  const std::shared_ptr<const store::ReadView> base_;
 };
 
 // Holds the ids of terms that the store lacks, which the view needs.
-class EntailedView : public store::ReadView {
+class EntailedView : public store::ForwardingView {
  public:
-  explicit EntailedView(std::shared_ptr<const store::ReadView> base) : terms_(std::move(base)) {}
-  OverlayTerms* terms() { return &terms_; }
-  void Add(const std::vector<OverlayView::Key>& quads) { view_ = OverlayView::WithAdded(&terms_, quads); }
+  EntailedView(std::shared_ptr<const OverlayTerms> terms, const std::vector<OverlayView::Key>& added)
+      : ForwardingView(OverlayView::WithAdded(terms.get(), added)), terms_(std::move(terms)) {}
 
-  Timestamp timestamp() const override { return view_->timestamp(); }
-  std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override { return view_->Scan(spec); }
-  StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override { return view_->EstimateRows(spec); }
-  StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override { return view_->EstimateDistinct(spec); }
-  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override { return terms_.Find(term); }
-  StatusOr<rdf::Term> Lookup(TermId id) const override { return terms_.Lookup(id); }
-  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
-    return terms_.LookupAll(ids, out);
+  // The sets of the stored quads lack the entailed types and predicates.
+  StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId) const override {
+    return std::shared_ptr<const store::CharacteristicSets>();
   }
-  StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return terms_.BucketOfSubject(id); }
 
  private:
-  OverlayTerms terms_;
-  std::shared_ptr<const OverlayView> view_;
+  const std::shared_ptr<const OverlayTerms> terms_;
 };
 
 class Maker {
@@ -128,8 +118,8 @@ class Maker {
         replaces_(!recognized.empty() || regime == Entailment::kOwlDirect),
         about_graph_(about_graph),
         context_(view, limits),
-        out_(std::make_shared<EntailedView>(replaces_ ? std::make_shared<TermsOfView>(view) : view)),
-        meanings_(out_->terms(), &context_, std::move(recognized), about_graph && regime != Entailment::kSimple) {}
+        terms_(std::make_shared<OverlayTerms>(replaces_ ? std::make_shared<TermsOfView>(view) : view)),
+        meanings_(terms_.get(), &context_, std::move(recognized), about_graph && regime != Entailment::kSimple) {}
 
   StatusOr<std::shared_ptr<const store::ReadView>> Make(Query* query) {
     if (regime_ == Entailment::kOwlDirect) QR_RETURN_IF_ERROR(expressions_.TakeFrom(query));
@@ -139,8 +129,7 @@ class Maker {
     QR_ASSIGN_OR_RETURN(const std::vector<TermId> graphs, Graphs(query->dataset));
     for (const TermId graph : graphs) QR_RETURN_IF_ERROR(AddGraph(graph));
     if (replaces_) QR_RETURN_IF_ERROR(UseMeanings(query));
-    out_->Add(added_);
-    return std::shared_ptr<const store::ReadView>(out_);
+    return std::shared_ptr<const store::ReadView>(std::make_shared<EntailedView>(terms_, added_));
   }
 
  private:
@@ -151,7 +140,7 @@ class Maker {
   bool HasSchema() const { return regime_ == Entailment::kRdfs || regime_ == Entailment::kDatatypes; }
 
   StatusOr<TermId> Id(std::string_view name) {
-    QR_ASSIGN_OR_RETURN(const TermId id, out_->terms()->Intern(NameOf(name)));
+    QR_ASSIGN_OR_RETURN(const TermId id, terms_->Intern(NameOf(name)));
     if (name.starts_with("q:")) internal_.insert(id);
     return meanings_.Of(id);
   }
@@ -193,7 +182,7 @@ class Maker {
   }
 
   Status InternExpressions() {
-    OverlayTerms* const terms = out_->terms();
+    OverlayTerms* const terms = terms_.get();
     for (const auto& definition : expressions_.definitions()) {
       Closure::Triple& triple = definitions_.emplace_back();
       for (size_t i = 0; i < triple.size(); ++i) {
@@ -217,7 +206,7 @@ class Maker {
     QR_ASSIGN_OR_RETURN(const TermId resource, Id("rdfs:Resource"));
     return VisitConstants(query, [&](rdf::Term* term) -> Status {
       if (!term->is_iri()) return OkStatus();
-      QR_ASSIGN_OR_RETURN(const TermId id, out_->terms()->Intern(*term));
+      QR_ASSIGN_OR_RETURN(const TermId id, terms_->Intern(*term));
       definitions_.push_back({id, type_, resource});
       return OkStatus();
     });
@@ -227,12 +216,12 @@ class Maker {
   Status UseMeanings(Query* query) {
     return VisitConstants(query, [this](rdf::Term* term) -> Status {
       if (!term->is_literal() && !term->is_triple()) return OkStatus();
-      QR_ASSIGN_OR_RETURN(const TermId id, out_->terms()->Intern(*term));
+      QR_ASSIGN_OR_RETURN(const TermId id, terms_->Intern(*term));
       const auto meaning = meanings_.Of(id);
       if (IsInconsistency(meaning.status())) return OkStatus();
       QR_RETURN_IF_ERROR(meaning.status());
       if (*meaning == id) return OkStatus();
-      QR_ASSIGN_OR_RETURN(*term, out_->terms()->Lookup(*meaning));
+      QR_ASSIGN_OR_RETURN(*term, terms_->Lookup(*meaning));
       return OkStatus();
     });
   }
@@ -262,7 +251,7 @@ class Maker {
       }
       for (const auto* named : {&dataset.default_graphs, &dataset.named_graphs}) {
         for (const rdf::Term& graph : *named) {
-          QR_ASSIGN_OR_RETURN(graphs.emplace_back(), out_->terms()->Intern(graph));
+          QR_ASSIGN_OR_RETURN(graphs.emplace_back(), terms_->Intern(graph));
         }
       }
       std::sort(graphs.begin(), graphs.end());
@@ -337,7 +326,7 @@ class Maker {
     if (!HasSchema() && regime_ != Entailment::kOwlDirect) return PredicateUse();
     const auto [place, fresh] = uses_.try_emplace(predicate);
     if (fresh) {
-      QR_ASSIGN_OR_RETURN(const rdf::Term term, out_->terms()->Lookup(predicate));
+      QR_ASSIGN_OR_RETURN(const rdf::Term term, terms_->Lookup(predicate));
       place->second.is_membership = HasSchema() && std::string_view(term.value).starts_with(StrCat(kRdf, "_"));
       place->second.describes = regime_ == Entailment::kOwlDirect && DescribesExpression(term.value);
     }
@@ -348,7 +337,7 @@ class Maker {
   const Entailment regime_;
   const bool replaces_, about_graph_;
   ExecContext context_;
-  const std::shared_ptr<EntailedView> out_;
+  const std::shared_ptr<OverlayTerms> terms_;
   Meanings meanings_;
   ClassExpressions expressions_;  // Of the query.
   RuleSet rules_;

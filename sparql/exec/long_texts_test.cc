@@ -10,6 +10,7 @@
 #include "sparql/exec/memory_pool.h"
 #include "sparql/parser/parser.h"
 #include "sparql/testing/memory_view.h"
+#include "store/read/forwarding_view.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -35,31 +36,19 @@ const std::shared_ptr<const MemoryView>& Texts() {
   return *kView;
 }
 
-class ViewThatCounts : public store::ReadView {
+class ViewThatCounts : public store::RowScanView {
  public:
-  explicit ViewThatCounts(std::shared_ptr<const MemoryView> view) : view_(std::move(view)) {}
-  Timestamp timestamp() const override { return view_->timestamp(); }
-  std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
-    return view_->Scan(spec);
-  }
-  StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
-    return view_->EstimateRows(spec);
-  }
-  StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override {
-    return view_->EstimateDistinct(spec);
-  }
-  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
-    return view_->Find(term);
-  }
+  explicit ViewThatCounts(std::shared_ptr<const MemoryView> view) : RowScanView(std::move(view)) {}
   StatusOr<rdf::Term> Lookup(TermId id) const override {
-    auto term = view_->Lookup(id);
+    auto term = base()->Lookup(id);
     texts_read += term.ok() && term->value.size() >= kTextBytes;
     return term;
   }
+  // The default calls Lookup, which counts.
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
+    return ReadView::LookupAll(ids, out);  // NOLINT(bugprone-parent-virtual-call)
+  }
   mutable size_t texts_read = 0;
-
- private:
-  const std::shared_ptr<const MemoryView> view_;
 };
 
 // A nanosecond passes at each look; `cancels_at` sets the flag in passing.

@@ -12,6 +12,7 @@
 #include "sparql/exec/solutions.h"
 #include "sparql/testing/memory_view.h"
 #include "sparql/testing/spill_disk.h"
+#include "store/read/forwarding_view.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -345,30 +346,24 @@ class Generator {
 };
 
 // The same quads, and estimates that are wrong by up to a million times: whatever the planner chooses must be right.
-class MisleadingView : public store::ReadView {
+class MisleadingView : public store::RowScanView {
  public:
   MisleadingView(std::shared_ptr<const MemoryView> base, uint64_t seed)
-      : base_(std::move(base)), random_(seed, "estimates"), all_larger_(random_.OneIn(3) ? 8 + random_.Below(12) : 0) {}
-  Timestamp timestamp() const override { return base_->timestamp(); }
-  std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override { return base_->Scan(spec); }
+      : RowScanView(std::move(base)), random_(seed, "estimates"), all_larger_(random_.OneIn(3) ? 8 + random_.Below(12) : 0) {}
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
-    QR_ASSIGN_OR_RETURN(const uint64_t rows, base_->EstimateRows(spec));
+    QR_ASSIGN_OR_RETURN(const uint64_t rows, base()->EstimateRows(spec));
     if (all_larger_ > 0) return rows << all_larger_;
     return random_.OneIn(2) ? rows : rows << random_.Below(20);
   }
   StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec&) const override {
     return random_.OneIn(3) ? std::optional<uint64_t>() : std::optional<uint64_t>(uint64_t{1} << random_.Below(20));
   }
-  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override { return base_->Find(term); }
-  StatusOr<rdf::Term> Lookup(TermId id) const override { return base_->Lookup(id); }
-  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
-    return base_->LookupAll(ids, out);
+  // True sets would correct the wrong estimates.
+  StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId) const override {
+    return std::shared_ptr<const store::CharacteristicSets>();
   }
-  StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return base_->BucketOfSubject(id); }
-  bool HasOrder(store::Permutation order) const override { return base_->HasOrder(order); }
 
  private:
-  const std::shared_ptr<const MemoryView> base_;
   mutable Random random_;
   const uint64_t all_larger_;  // By so many bits; 0: each estimate is wrong in its own way.
 };

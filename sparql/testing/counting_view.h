@@ -8,46 +8,40 @@
 #include <utility>
 #include <vector>
 
-#include "store/read/read_view.h"
+#include "store/read/forwarding_view.h"
 
 namespace quadraft::sparql {
 
-class CountingView : public store::ReadView {
+class CountingView : public store::RowScanView {
  public:
-  explicit CountingView(std::shared_ptr<const store::ReadView> base) : base_(std::move(base)) {}
+  explicit CountingView(std::shared_ptr<const store::ReadView> base)
+      : RowScanView(std::move(base)) {}
   // Rows that were read, scans that were opened, and ids that were looked up.
   uint64_t count() const { return count_; }
   // Terms whose ids were searched for.
   uint64_t finds() const { return finds_; }
 
-  Timestamp timestamp() const override { return base_->timestamp(); }
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
     ++count_;
-    return std::make_unique<CountingScan>(base_->Scan(spec), &count_);
-  }
-  StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
-    return base_->EstimateRows(spec);
-  }
-  StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override {
-    return base_->EstimateDistinct(spec);
+    return std::make_unique<CountingScan>(base()->Scan(spec), &count_);
   }
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     ++finds_;
-    return base_->Find(term);
+    return base()->Find(term);
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override {
     ++count_;
-    return base_->Lookup(id);
+    return base()->Lookup(id);
   }
   Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
-    QR_RETURN_IF_ERROR(base_->LookupAll(ids, out));
+    QR_RETURN_IF_ERROR(base()->LookupAll(ids, out));
     for (const std::string_view term : out->terms) count_ += term.empty() ? 0 : 1;
     return OkStatus();
   }
-  StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
-    return base_->BucketOfSubject(id);
+  // The base would read rows for its sets that are not counted.
+  StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId) const override {
+    return std::shared_ptr<const store::CharacteristicSets>();
   }
-  bool HasOrder(store::Permutation order) const override { return base_->HasOrder(order); }
 
  private:
   class CountingScan : public store::QuadScan {
@@ -66,7 +60,6 @@ class CountingView : public store::ReadView {
     uint64_t* const count_;
   };
 
-  const std::shared_ptr<const store::ReadView> base_;
   mutable uint64_t count_ = 0, finds_ = 0;
 };
 

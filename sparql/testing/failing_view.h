@@ -12,12 +12,12 @@
 #include <utility>
 #include <vector>
 
-#include "store/read/read_view.h"
+#include "store/read/forwarding_view.h"
 
 namespace quadraft::sparql {
 
 // Only one thread may use the view, whatever is_thread_safe says.
-class FailingView : public store::ReadView {
+class FailingView : public store::ForwardingView {
  public:
   // Every call of the view or of a scan that returns a status is a read. The first has number 1.
   struct Reads {
@@ -28,59 +28,51 @@ class FailingView : public store::ReadView {
     Status Next() { return ++count == fail_at ? failure : OkStatus(); }
   };
 
-  FailingView(std::shared_ptr<const store::ReadView> base, std::shared_ptr<Reads> reads)
-      : base_(std::move(base)), reads_(std::move(reads)) {
-    for (const ReadView* part : base_->Parts()) {
+  FailingView(std::shared_ptr<const store::ReadView> view, std::shared_ptr<Reads> reads)
+      : ForwardingView(std::move(view)), reads_(std::move(reads)) {
+    for (const ReadView* part : base()->Parts()) {
       parts_.push_back(
-          std::make_unique<FailingView>(std::shared_ptr<const ReadView>(base_, part), reads_));
+          std::make_unique<FailingView>(std::shared_ptr<const ReadView>(base(), part), reads_));
     }
   }
 
-  Timestamp timestamp() const override { return base_->timestamp(); }
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
-    return std::make_unique<FailingScan>(base_->Scan(spec), reads_.get());
+    return std::make_unique<FailingScan>(base()->Scan(spec), reads_.get());
   }
   std::unique_ptr<store::QuadScan> ScanColumns(const store::ScanSpec& spec,
                                                const store::ColumnNeed& need) const override {
-    std::unique_ptr<store::QuadScan> scan = base_->ScanColumns(spec, need);
+    std::unique_ptr<store::QuadScan> scan = base()->ScanColumns(spec, need);
     if (scan == nullptr) return nullptr;
     return std::make_unique<FailingScan>(std::move(scan), reads_.get());
   }
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
     QR_RETURN_IF_ERROR(reads_->Next());
-    return base_->EstimateRows(spec);
+    return base()->EstimateRows(spec);
   }
   StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override {
     QR_RETURN_IF_ERROR(reads_->Next());
-    return base_->EstimateDistinct(spec);
+    return base()->EstimateDistinct(spec);
   }
   StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId graph) const override {
     QR_RETURN_IF_ERROR(reads_->Next());
-    return base_->SetsOf(graph);
+    return base()->SetsOf(graph);
   }
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     QR_RETURN_IF_ERROR(reads_->Next());
-    return base_->Find(term);
+    return base()->Find(term);
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override {
     QR_RETURN_IF_ERROR(reads_->Next());
-    return base_->Lookup(id);
+    return base()->Lookup(id);
   }
   Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
     QR_RETURN_IF_ERROR(reads_->Next());
-    return base_->LookupAll(ids, out);
+    return base()->LookupAll(ids, out);
   }
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
     QR_RETURN_IF_ERROR(reads_->Next());
-    return base_->BucketOfSubject(id);
+    return base()->BucketOfSubject(id);
   }
-  bool is_gathered() const override { return base_->is_gathered(); }
-  bool HasOrder(store::Permutation order) const override { return base_->HasOrder(order); }
-  bool has_column_scans() const override { return base_->has_column_scans(); }
-  std::vector<TermId> SampleKeys(const store::ScanSpec& spec, size_t count) const override {
-    return base_->SampleKeys(spec, count);
-  }
-  bool is_thread_safe() const override { return base_->is_thread_safe(); }
   std::vector<const ReadView*> Parts() const override {
     std::vector<const ReadView*> parts;
     parts.reserve(parts_.size());
@@ -107,7 +99,6 @@ class FailingView : public store::ReadView {
     Reads* const reads_;
   };
 
-  const std::shared_ptr<const store::ReadView> base_;
   const std::shared_ptr<Reads> reads_;
   std::vector<std::unique_ptr<FailingView>> parts_;
 };

@@ -6,6 +6,7 @@
 #include "sparql/gather/id_patterns.h"
 #include "sparql/gather/shard_link.h"
 #include "sparql/testing/memory_view.h"
+#include "store/read/forwarding_view.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -60,40 +61,46 @@ std::shared_ptr<const MemoryView> SaltedView(std::vector<rdf::Quad> quads,
 }
 
 // One shard's part of a view. The view's names end in a salt, which gives them other ids.
-class ReplicaView : public store::ReadView {
+class ReplicaView : public store::RowScanView {
  public:
   // `all` has the quads of `parts` shards, and `own` are those of this one.
   ReplicaView(std::shared_ptr<const MemoryView> all, size_t parts, std::string salt,
               const std::vector<rdf::Quad>& own)
-      : all_(std::move(all)), parts_(parts), salt_(std::move(salt)) {
+      : RowScanView(std::move(all)), parts_(parts), salt_(std::move(salt)) {
     const auto id_of = [this](const rdf::Term& term) {
-      return all_->Find(Salted(term, salt_))->value_or(TermId());
+      return base()->Find(Salted(term, salt_))->value_or(TermId());
     };
     for (const rdf::Quad& quad : own) own_.emplace(id_of(quad.subject), id_of(quad.predicate));
   }
 
-  Timestamp timestamp() const override { return all_->timestamp(); }
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
-    return parts_ == 1 ? all_->Scan(spec) : std::make_unique<OwnRowsScan>(*all_, spec, &own_);
+    return parts_ == 1 ? base()->Scan(spec) : std::make_unique<OwnRowsScan>(*base(), spec, &own_);
   }
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
-    QR_ASSIGN_OR_RETURN(const uint64_t rows, all_->EstimateRows(spec));
+    QR_ASSIGN_OR_RETURN(const uint64_t rows, base()->EstimateRows(spec));
     return PatternOfScan(spec)[kSubjectAt] != store::kNoTerm ? rows : rows / parts_;
   }
-  StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override {
-    return all_->EstimateDistinct(spec);
-  }
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
-    return all_->Find(Salted(term, salt_));
+    return base()->Find(Salted(term, salt_));
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override {
-    QR_ASSIGN_OR_RETURN(rdf::Term term, all_->Lookup(id));
+    QR_ASSIGN_OR_RETURN(rdf::Term term, base()->Lookup(id));
     if (term.is_iri() || term.is_blank()) term.value.resize(term.value.size() - salt_.size());
     return term;
   }
+  // The defaults of these two call Lookup, which removes the salt.
+  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
+    return ReadView::LookupAll(ids, out);  // NOLINT(bugprone-parent-virtual-call)
+  }
+  StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
+    return ReadView::BucketOfSubject(id);  // NOLINT(bugprone-parent-virtual-call)
+  }
+  // The base would not recognize a salted rdf:type.
+  StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId) const override {
+    return std::shared_ptr<const store::CharacteristicSets>();
+  }
 
  private:
-  const std::shared_ptr<const MemoryView> all_;
   const size_t parts_;
   const std::string salt_;
   SubjectsAndPredicates own_;

@@ -21,7 +21,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "sparql/update/net_writes.h"
-#include "store/read/read_view.h"
+#include "store/read/forwarding_view.h"
 
 namespace quadraft::sparql {
 
@@ -44,7 +44,7 @@ class OverlayTerms {
   absl::flat_hash_map<std::string, TermId> ids_;  // By EncodeTerm; never iterated.
 };
 
-class OverlayView : public store::ReadView {
+class OverlayView : public store::RowScanView {
  public:
   using Key = std::array<TermId, 4>;
   using Rows = absl::btree_set<Key>;
@@ -55,7 +55,7 @@ class OverlayView : public store::ReadView {
   };
 
   // A view without changes. `terms` must outlive it.
-  explicit OverlayView(const OverlayTerms* terms) : terms_(terms) {}
+  explicit OverlayView(const OverlayTerms* terms) : RowScanView(terms->base()), terms_(terms) {}
   // `terms` must outlive the view. `changes` are read now and not kept.
   static StatusOr<std::shared_ptr<const OverlayView>> Make(
       OverlayTerms* terms, const std::vector<NetWrites::Entry>& changes);
@@ -67,15 +67,8 @@ class OverlayView : public store::ReadView {
   // are those that the view was made with. No scan of the view may be open.
   Status Apply(const NetWrites::Entry& change, OverlayTerms* terms);
 
-  Timestamp timestamp() const override { return terms_->base()->timestamp(); }
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override;
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override;
-  // The base's.
-  StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override {
-    return terms_->base()->EstimateDistinct(spec);
-  }
-  StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId graph) const override { return terms_->base()->SetsOf(graph); }
-  bool is_gathered() const override { return terms_->base()->is_gathered(); }
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
     return terms_->Find(term);
   }
@@ -84,6 +77,8 @@ class OverlayView : public store::ReadView {
     return terms_->LookupAll(ids, out);
   }
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return terms_->BucketOfSubject(id); }
+  // The changes are kept only in the orders that every view has.
+  bool HasOrder(store::Permutation order) const override { return static_cast<int>(order) < store::kPermutationCount; }
 
  private:
   // The size of a range of more than kExactCountRows rows, and changes_ when it was counted.

@@ -27,8 +27,8 @@ std::optional<txn::ReadPattern> Overlap(const txn::ReadPattern& a, const txn::Re
 
 std::unique_ptr<store::QuadScan> ScanRecorder::Scan(const store::ScanSpec& spec) const {
   store::ColumnBatch rows;
-  if (QR_MUTANT("empty-scan-not-locked") && view_->Scan(spec)->Next(&rows).value_or(0) == 0)
-    return view_->Scan(spec);
+  if (QR_MUTANT("empty-scan-not-locked") && base()->Scan(spec)->Next(&rows).value_or(0) == 0)
+    return base()->Scan(spec);
   std::array<TermId, 4> ids;
   for (size_t column = 0; column < spec.prefix.size(); ++column)
     ids[static_cast<size_t>(store::PermutationColumns(spec.permutation)[column])] =
@@ -36,12 +36,12 @@ std::unique_ptr<store::QuadScan> ScanRecorder::Scan(const store::ScanSpec& spec)
   // A join may bind the subject to a literal. Such scans must not count towards the bound either.
   const auto reads_nothing = [&] {
     if (ids[0] == store::kNoTerm) return false;
-    StatusOr<rdf::Term> subject = view_->Lookup(ids[0]);
+    StatusOr<rdf::Term> subject = base()->Lookup(ids[0]);
     return subject.ok() && MatchesNoQuad({.subject = *std::move(subject)});
   };
   if (scans_.size() <= kReadPatternsMax && !scans_.contains(ids) && !reads_nothing())
     scans_.insert(ids);
-  return view_->Scan(spec);
+  return base()->Scan(spec);
 }
 
 // A change outside the scans leaves this evaluation as it is, and one outside `reads` leaves any.
@@ -52,7 +52,7 @@ std::vector<txn::ReadPattern> ScanRecorder::Narrow(std::vector<txn::ReadPattern>
     txn::ReadPattern scan;
     for (size_t i = 0; i < ids.size(); ++i) {
       if (ids[i] == store::kNoTerm) continue;
-      StatusOr<rdf::Term> term = view_->Lookup(ids[i]);
+      StatusOr<rdf::Term> term = base()->Lookup(ids[i]);
       if (!term.ok()) return reads;
       scan.*kLockedPositions[i] = *std::move(term);
     }

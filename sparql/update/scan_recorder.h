@@ -11,13 +11,15 @@
 #include <vector>
 
 #include "core/txn/write_set.h"
-#include "store/read/read_view.h"
+#include "store/read/forwarding_view.h"
 
 namespace quadraft::sparql {
 
-class ScanRecorder : public store::ReadView {
+class ScanRecorder : public store::RowScanView {
  public:
-  explicit ScanRecorder(std::shared_ptr<const store::ReadView> view) : view_(std::move(view)) {}
+  // `view` must be a gathered view.
+  explicit ScanRecorder(std::shared_ptr<const store::ReadView> view)
+      : RowScanView(std::move(view)) {}
 
   // Returns patterns for the quads that match both one of `reads` and one of the scans so far. If
   // that takes more than kReadPatternsMax patterns, it returns `reads`.
@@ -25,30 +27,7 @@ class ScanRecorder : public store::ReadView {
 
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override;
 
-  Timestamp timestamp() const override { return view_->timestamp(); }
-  bool is_gathered() const override { return true; }
-  StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
-    return view_->EstimateRows(spec);
-  }
-  StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override {
-    return view_->EstimateDistinct(spec);
-  }
-  StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId graph) const override {
-    return view_->SetsOf(graph);
-  }
-  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override {
-    return view_->Find(term);
-  }
-  StatusOr<rdf::Term> Lookup(TermId id) const override { return view_->Lookup(id); }
-  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
-    return view_->LookupAll(ids, out);
-  }
-  StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
-    return view_->BucketOfSubject(id);
-  }
-
  private:
-  const std::shared_ptr<const store::ReadView> view_;
   // The ids of subject, predicate, object and graph, with kNoTerm for any. It stops growing just
   // above kReadPatternsMax.
   mutable std::set<std::array<TermId, 4>> scans_;

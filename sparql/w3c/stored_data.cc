@@ -4,32 +4,35 @@
 #include <utility>
 
 #include "core/base/strings.h"
+#include "store/read/forwarding_view.h"
 
 namespace quadraft::sparql::w3c {
 namespace {
 
 constexpr size_t kEntries = 5;
 
-class MisledView : public store::ReadView {
- public:
-  MisledView(std::shared_ptr<const StoredData> data, std::shared_ptr<const store::ReadView> view) : data_(std::move(data)), view_(std::move(view)) {}
+// Returns a pointer to `view` that keeps `data` alive until the view has been released.
+std::shared_ptr<const store::ReadView> WithOwner(std::shared_ptr<const StoredData> data, std::shared_ptr<const store::ReadView> view) {
+  const auto both = std::make_shared<std::pair<decltype(data), decltype(view)>>(std::move(data), std::move(view));
+  return {both, both->second.get()};
+}
 
-  Timestamp timestamp() const override { return view_->timestamp(); }
-  std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override { return view_->Scan(spec); }
-  StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const override { return view_->Find(term); }
-  StatusOr<rdf::Term> Lookup(TermId id) const override { return view_->Lookup(id); }
-  Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
-    return view_->LookupAll(ids, out);
-  }
-  StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return view_->BucketOfSubject(id); }
-  bool HasOrder(store::Permutation order) const override { return view_->HasOrder(order); }
+class MisledView : public store::RowScanView {
+ public:
+  MisledView(std::shared_ptr<const StoredData> data, std::shared_ptr<const store::ReadView> view)
+      : RowScanView(WithOwner(std::move(data), std::move(view))) {}
+
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
-    QR_ASSIGN_OR_RETURN(const uint64_t rows, view_->EstimateRows(spec));
+    QR_ASSIGN_OR_RETURN(const uint64_t rows, base()->EstimateRows(spec));
     if (rows == 0) return rows;
     return store::kExactCountRows + (HashOf(spec) >> 44);  // Up to a million more.
   }
   StatusOr<std::optional<uint64_t>> EstimateDistinct(const store::ScanSpec& spec) const override {
     return std::optional<uint64_t>(1 + (HashOf(spec) * 0x9e3779b97f4a7c15 >> 44));
+  }
+  // True sets would correct the wrong estimates.
+  StatusOr<std::shared_ptr<const store::CharacteristicSets>> SetsOf(TermId) const override {
+    return std::shared_ptr<const store::CharacteristicSets>();
   }
 
  private:
@@ -38,9 +41,6 @@ class MisledView : public store::ReadView {
     for (const TermId id : spec.prefix) hash = (hash ^ id.value()) * 0x9e3779b97f4a7c15;
     return hash;
   }
-
-  const std::shared_ptr<const StoredData> data_;
-  const std::shared_ptr<const store::ReadView> view_;
 };
 
 // A quad that is not in the data: in a graph of its own, or beside the others.
