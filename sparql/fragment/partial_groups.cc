@@ -4,25 +4,18 @@
 #include <optional>
 #include <utility>
 
+#include "sparql/algebra/aggregates.h"
 #include "sparql/fragment/locality.h"
 
 namespace quadraft::sparql {
 namespace {
 
-bool PicksOneValue(const Expression& aggregate) {
-  return aggregate.function == "MIN" || aggregate.function == "MAX" ||
-         aggregate.function == "SAMPLE";
-}
-
 bool CanMergeAggregate(const Partitioner& partitioner, const Expression& aggregate,
                        const std::optional<StarCenter>& center) {
   if (!RunsAtShard(partitioner, aggregate, center)) return false;
-  if (PicksOneValue(aggregate)) return true;
-  const std::string& name = aggregate.function;
-  if (!aggregate.distinct)
-    return name == "COUNT" || name == "SUM" || name == "AVG" || name == "GROUP_CONCAT";
-  // No two shards have the same center.
-  return name == "COUNT" && !aggregate.args.empty() &&
+  if (TraitsOfAggregate(aggregate).merges_across_shards) return true;
+  // No two shards have the same center, so their counts of distinct centers add up.
+  return aggregate.function == "COUNT" && !aggregate.args.empty() &&
          aggregate.args[0]->kind == ExpressionKind::kVariable && center &&
          center->subject == VarOrTerm(aggregate.args[0]->variable);
 }
@@ -92,7 +85,7 @@ Pattern* SplitGroup(Pattern* group, std::vector<std::string>* variables) {
 
 bool IgnoresDuplicates(const Pattern& group) {
   return std::ranges::all_of(group.aggregates, [](const auto& named) {
-    return named.second->distinct || PicksOneValue(*named.second);
+    return named.second->distinct || TraitsOfAggregate(*named.second).picks_one_value;
   });
 }
 

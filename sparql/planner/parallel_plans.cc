@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "sparql/algebra/aggregates.h"
 #include "sparql/planner/plan_nodes.h"
 
 namespace quadraft::sparql {
@@ -91,11 +92,8 @@ std::optional<double> SharedCost(const Plan& plan) {
 }
 
 bool CanMerge(const PlannedAggregate& aggregate) {
-  const Expression& expression = *aggregate.expression;
-  if (aggregate.role == Role::kCountRows) return true;
-  const std::string& name = expression.function;
-  if (name == "MIN" || name == "MAX" || name == "SAMPLE") return true;
-  return !expression.distinct && (name == "COUNT" || name == "SUM" || name == "AVG");
+  return aggregate.role == Role::kCountRows ||
+         TraitsOfAggregate(*aggregate.expression).merges_across_threads;
 }
 
 class Parallelizer {
