@@ -13,7 +13,7 @@ namespace {
 // A scan of fewer rows has too few fences to say where the work of a join lies.
 constexpr double kSampledRowsMin = 16'000;
 // No term has this id or a higher one.
-constexpr TermId kLastCut{UINT64_MAX - 1};
+constexpr TermId kLastBoundary{UINT64_MAX - 1};
 
 class TableSlice : public Operator {
  public:
@@ -72,8 +72,8 @@ StatusOr<std::unique_ptr<Morsels>> Morsels::Prepare(QueryRun* run, const Plan& p
   if (morsels->all_by_subject_ && !ordered) morsels->shards_ = run->context().view().Parts();
   const size_t slices = (plan.morsels - 1) / std::max<size_t>(1, morsels->shards_.size()) + 1;
   for (Tied& tied : morsels->tied_) {
-    tied.cuts = morsels->CutsOf(*tied.top, slices);
-    morsels->slices_ = std::max(morsels->slices_, tied.cuts.size() + 1);
+    tied.boundaries = morsels->BoundariesOf(*tied.top, slices);
+    morsels->slices_ = std::max(morsels->slices_, tied.boundaries.size() + 1);
   }
   return morsels;
 }
@@ -135,28 +135,29 @@ StatusOr<bool> Morsels::EvaluateShared(const Plan& plan, const Plan& input) {
   return true;
 }
 
-std::vector<TermId> Morsels::CutsOf(const Plan& top, size_t slices) const {
+std::vector<TermId> Morsels::BoundariesOf(const Plan& top, size_t slices) const {
   const Plan* const leaf = LeadingLeaf(top);
-  std::vector<TermId> cuts;
+  std::vector<TermId> boundaries;
   if (leaf != nullptr && leaf->kind == PlanKind::kScan) {
-    cuts = run_->context().view().SampleKeys(SpecFor(leaf->quad, leaf->permutation), slices - 1);
+    boundaries =
+        run_->context().view().SampleKeys(SpecFor(leaf->quad, leaf->permutation), slices - 1);
   } else if (leaf != nullptr) {
     const auto& keys =
         TableOf(*leaf)->rows.column(static_cast<size_t>(ColumnOf(leaf->vars, leaf->order[0])));
     for (size_t i = 1; i < slices && !keys.empty(); ++i)
-      cuts.push_back(keys[i * keys.size() / slices]);
+      boundaries.push_back(keys[i * keys.size() / slices]);
   }
-  cuts.erase(std::unique(cuts.begin(), cuts.end()), cuts.end());
-  return cuts;
+  boundaries.erase(std::unique(boundaries.begin(), boundaries.end()), boundaries.end());
+  return boundaries;
 }
 
 ScanPart Morsels::PartOf(const Plan& leaf, size_t morsel) const {
-  const std::vector<TermId>& cuts = tied_[leaves_.at(&leaf)].cuts;
+  const std::vector<TermId>& boundaries = tied_[leaves_.at(&leaf)].boundaries;
   const size_t slice = morsel % slices_;
   ScanPart part{.view = shards_.empty() ? nullptr : shards_[morsel / slices_]};
-  if (slice > cuts.size()) return {part.view, kLastCut, kLastCut};
-  if (slice > 0) part.begin = cuts[slice - 1];
-  if (slice < cuts.size()) part.end = cuts[slice];
+  if (slice > boundaries.size()) return {part.view, kLastBoundary, kLastBoundary};
+  if (slice > 0) part.begin = boundaries[slice - 1];
+  if (slice < boundaries.size()) part.end = boundaries[slice];
   return part;
 }
 

@@ -37,10 +37,10 @@ class Morsels {
   const JoinTable* TableOf(const Plan& join) const { return tables_.at(&join).get(); }
 
  private:
-  // Leaves that meet in merge joins, and so are cut at the same keys.
+  // Leaves that meet in merge joins, and so are divided at the same keys.
   struct Tied {
     const Plan* top = nullptr;
-    std::vector<TermId> cuts;
+    std::vector<TermId> boundaries;
   };
 
   Morsels(QueryRun* run, PlanMeasures* measures) : run_(run), measures_(measures) {}
@@ -49,7 +49,7 @@ class Morsels {
   StatusOr<bool> Collect(const Plan& plan, size_t tied);
   StatusOr<bool> EvaluateShared(const Plan& plan, const Plan& input);
   StatusOr<bool> ReadInto(const Plan& input, RowTable* table);
-  std::vector<TermId> CutsOf(const Plan& top, size_t slices) const;
+  std::vector<TermId> BoundariesOf(const Plan& top, size_t slices) const;
 
   QueryRun* const run_;
   PlanMeasures* const measures_;

@@ -135,9 +135,9 @@ class QueryInStages : public GatheredQuery, public std::enable_shared_from_this<
 
 // Cuts a query into stages at the first call of Fill, on a worker, and then stands for the query
 // that runs them.
-class UncutQuery : public GatheredQuery, public std::enable_shared_from_this<UncutQuery> {
+class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this<UnplannedQuery> {
  public:
-  UncutQuery(Query query, std::shared_ptr<Gatherer> gatherer, AnswerForm form)
+  UnplannedQuery(Query query, std::shared_ptr<Gatherer> gatherer, AnswerForm form)
       : query_(std::move(query)), gatherer_(std::move(gatherer)), form_(form) {}
 
   // It plans with the estimates that are at hand, so call it before Fill.
@@ -147,22 +147,22 @@ class UncutQuery : public GatheredQuery, public std::enable_shared_from_this<Unc
   }
 
   Task<Status> Fill() override {
-    if (!cut_.ok()) {
-      Closure cut = [self = shared_from_this()] { self->cut_ = self->Cut(); };
+    if (!planned_.ok()) {
+      Closure cut = [self = shared_from_this()] { self->planned_ = self->Cut(); };
       co_await RunOffloaded(*gatherer_->options().executor, std::move(cut));
-      QR_CO_RETURN_IF_ERROR(cut_.status());
+      QR_CO_RETURN_IF_ERROR(planned_.status());
     }
-    co_return co_await (*cut_)->Fill();
+    co_return co_await (*planned_)->Fill();
   }
 
-  std::string_view content_type() const override { return (*cut_)->content_type(); }
+  std::string_view content_type() const override { return (*planned_)->content_type(); }
   StatusOr<std::string> NextPiece(size_t bytes_target) override {
-    return (*cut_)->NextPiece(bytes_target);
+    return (*planned_)->NextPiece(bytes_target);
   }
-  void Rest() override { (*cut_)->Rest(); }
-  bool done() const override { return cut_.ok() && (*cut_)->done(); }
+  void Rest() override { (*planned_)->Rest(); }
+  bool done() const override { return planned_.ok() && (*planned_)->done(); }
   std::string PlanText(const std::function<std::string(std::string_view)>& edit) override {
-    return cut_.ok() ? (*cut_)->PlanText(edit) : std::string();
+    return planned_.ok() ? (*planned_)->PlanText(edit) : std::string();
   }
 
  private:
@@ -178,7 +178,7 @@ class UncutQuery : public GatheredQuery, public std::enable_shared_from_this<Unc
   Query query_;
   const std::shared_ptr<Gatherer> gatherer_;
   const AnswerForm form_;
-  StatusOr<std::shared_ptr<GatheredQuery>> cut_;
+  StatusOr<std::shared_ptr<GatheredQuery>> planned_;
 };
 
 // A fragment sends subjects in a tenth of the bytes of their quads. Other listings may be far
@@ -209,7 +209,7 @@ StatusOr<std::shared_ptr<GatheredQuery>> StartGathered(Query query,
   if (patterns && !explain) {
     return StartStreamed(std::move(query), *std::move(patterns), gatherer->options(), format);
   }
-  return std::shared_ptr<GatheredQuery>(std::make_shared<UncutQuery>(
+  return std::shared_ptr<GatheredQuery>(std::make_shared<UnplannedQuery>(
       std::move(query), std::move(gatherer), AnswerForm{format, explain}));
 }
 

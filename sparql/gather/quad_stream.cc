@@ -10,9 +10,9 @@
 
 namespace quadraft::sparql {
 
-class QuadStream::Reading {
+class QuadStream::StreamState {
  public:
-  Reading(const GatherOptions& options, QuadSelection selection, uint64_t page_rows_max)
+  StreamState(const GatherOptions& options, QuadSelection selection, uint64_t page_rows_max)
       : question_{.grants = options.grants}, context_(nullptr, BudgetOf(options.limits)) {
     for (const size_t shard : ShardsOfSelection(*options.shards, selection)) {
       shards_.push_back({.number = shard,
@@ -125,16 +125,16 @@ class QuadStream::Reading {
 
 QuadStream::QuadStream(GatherOptions options, QuadSelection selection, uint64_t page_rows_max)
     : link_(std::move(options)),
-      reading_(std::make_shared<Reading>(link_.options(), std::move(selection), page_rows_max)) {}
+      state_(std::make_shared<StreamState>(link_.options(), std::move(selection), page_rows_max)) {}
 
 Task<StatusOr<std::vector<rdf::Quad>>> QuadStream::Next() {
   const auto quads = std::make_shared<StatusOr<std::vector<rdf::Quad>>>(std::vector<rdf::Quad>());
-  while (!reading_->ended() && (*quads)->empty()) {
-    const bool local = reading_->at_local_shard();
-    std::vector<ShardMessage> questions = reading_->Questions();
+  while (!state_->ended() && (*quads)->empty()) {
+    const bool local = state_->at_local_shard();
+    std::vector<ShardMessage> questions = state_->Questions();
     QR_CO_ASSIGN_OR_RETURN(auto pages, co_await link_.Ask(std::move(questions)));
-    reading_->SetPages(std::move(pages));
-    Closure take = [quads, reading = reading_] { *quads = reading->TakePage(); };
+    state_->SetPages(std::move(pages));
+    Closure take = [quads, state = state_] { *quads = state->TakePage(); };
     co_await RunOffloaded(*link_.options().executor, std::move(take));
     QR_CO_RETURN_IF_ERROR(quads->status());
     if (!local) link_.Report({.quads = (*quads)->size()});

@@ -38,11 +38,11 @@ class QuadStream {
   Task<StatusOr<std::vector<rdf::Quad>>> Next();
 
  private:
-  class Reading;
+  class StreamState;
 
   ShardLink link_;
   // Workers share this.
-  const std::shared_ptr<Reading> reading_;
+  const std::shared_ptr<StreamState> state_;
 };
 
 }  // namespace quadraft::sparql
