@@ -9,12 +9,12 @@
 #include "node/base/traces.h"
 #include "node/query/answer_encoder.h"
 #include "node/query/read_set.h"
+#include "sparql/algebra/clone.h"
 #include "sparql/algebra/lookup.h"
+#include "sparql/distributed/gathered_query.h"
 #include "sparql/exec/context.h"
 #include "sparql/exec/memory_pool.h"
 #include "sparql/federation/federation.h"
-#include "sparql/algebra/clone.h"
-#include "sparql/gather/gathered_query.h"
 #include "sparql/protocol/vendor_errors.h"
 
 namespace quadraft::node {

@@ -1,5 +1,5 @@
 // Solutions that were computed before a query was planned, such as the rows that shards have sent
-// (sparql/gather). A pattern of the kind kValues can hold one in place of its terms.
+// (sparql/distributed). A pattern of the kind kValues can hold one in place of its terms.
 //
 // The ids are those of the query's view. A table does not change while a query reads it.
 #ifndef QUADRAFT_SPARQL_EXEC_SOLUTION_TABLE_H_

@@ -5,7 +5,7 @@
 //
 // The stages form a tree, which says whose values may restrict whom. A stage that is given KEYS for
 // a variable may leave out its solutions with other values there, because the residual query would
-// discard them. No data is read here; sparql/gather orders the stages and runs them.
+// discard them. No data is read here; sparql/distributed orders the stages and runs them.
 #ifndef QUADRAFT_SPARQL_FRAGMENT_STAGES_H_
 #define QUADRAFT_SPARQL_FRAGMENT_STAGES_H_
 

@@ -17,7 +17,7 @@
 #include "core/base/check.h"
 #include "core/env/random.h"
 #include "sim/world/manual_executor.h"
-#include "sparql/gather/gathered_query.h"
+#include "sparql/distributed/gathered_query.h"
 #include "sparql/gather/shard_link.h"
 
 namespace quadraft::sparql {

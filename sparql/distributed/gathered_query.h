@@ -8,9 +8,9 @@
 //
 // A query that only lists single patterns streams (simple_patterns.h). Any other has the shards
 // run its fragments first (pushdown.h). If the rest of it still reads quads, that runs in rounds
-// (gatherer.h), and its answer waits in memory and in the spill space until a run counts.
-#ifndef QUADRAFT_SPARQL_GATHER_GATHERED_QUERY_H_
-#define QUADRAFT_SPARQL_GATHER_GATHERED_QUERY_H_
+// (sparql/gather/gatherer.h), and its answer waits in memory and in the spill space until a run counts.
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_GATHERED_QUERY_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_GATHERED_QUERY_H_
 
 #include <memory>
 #include <optional>
@@ -40,4 +40,4 @@ StatusOr<std::shared_ptr<GatheredQuery>> StartGathered(
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_GATHER_GATHERED_QUERY_H_
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_GATHERED_QUERY_H_

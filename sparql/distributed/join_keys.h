@@ -1,12 +1,12 @@
 // Turns the values that earlier stages have found into the keys of a later one.
-#ifndef QUADRAFT_SPARQL_GATHER_JOIN_KEYS_H_
-#define QUADRAFT_SPARQL_GATHER_JOIN_KEYS_H_
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_JOIN_KEYS_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_JOIN_KEYS_H_
 
 #include <string>
 #include <vector>
 
-#include "sparql/gather/exchange.h"
-#include "sparql/gather/stage_order.h"
+#include "sparql/distributed/exchange.h"
+#include "sparql/distributed/stage_order.h"
 
 namespace quadraft::sparql {
 
@@ -46,4 +46,4 @@ std::string KeysText(const StageRun& run, const KeyChoice& choice,
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_GATHER_JOIN_KEYS_H_
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_JOIN_KEYS_H_

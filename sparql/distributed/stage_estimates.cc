@@ -1,4 +1,4 @@
-#include "sparql/gather/stage_estimates.h"
+#include "sparql/distributed/stage_estimates.h"
 
 #include <algorithm>
 

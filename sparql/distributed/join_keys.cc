@@ -1,4 +1,4 @@
-#include "sparql/gather/join_keys.h"
+#include "sparql/distributed/join_keys.h"
 
 #include <algorithm>
 #include <map>

@@ -1,15 +1,15 @@
-#include "sparql/gather/streamed_query.h"
+#include "sparql/distributed/streamed_query.h"
 
 #include <algorithm>
 #include <deque>
 #include <string>
 #include <utility>
 
+#include "sparql/distributed/solution_writer.h"
 #include "sparql/exec/context.h"
 #include "sparql/gather/id_patterns.h"
 #include "sparql/gather/messages.h"
 #include "sparql/gather/quad_stream.h"
-#include "sparql/gather/solution_writer.h"
 #include "sparql/results/result_writer.h"
 
 namespace quadraft::sparql {

@@ -1,16 +1,16 @@
-#include "sparql/gather/gathered_query.h"
+#include "sparql/distributed/gathered_query.h"
 
 #include <string>
 #include <utility>
 
 #include "core/base/sim_points.h"
 #include "sparql/algebra/clone.h"
+#include "sparql/distributed/pushdown.h"
+#include "sparql/distributed/simple_patterns.h"
+#include "sparql/distributed/streamed_fragment.h"
+#include "sparql/distributed/streamed_query.h"
 #include "sparql/exec/context.h"
 #include "sparql/gather/page_store.h"
-#include "sparql/gather/pushdown.h"
-#include "sparql/gather/simple_patterns.h"
-#include "sparql/gather/streamed_fragment.h"
-#include "sparql/gather/streamed_query.h"
 
 namespace quadraft::sparql {
 namespace {

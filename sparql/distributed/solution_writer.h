@@ -1,7 +1,7 @@
 // Writes the answer of a SELECT or CONSTRUCT query from solutions that come as terms. Unlike the
 // engine it gives them no ids, so its memory does not grow with the answer.
-#ifndef QUADRAFT_SPARQL_GATHER_SOLUTION_WRITER_H_
-#define QUADRAFT_SPARQL_GATHER_SOLUTION_WRITER_H_
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_SOLUTION_WRITER_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_SOLUTION_WRITER_H_
 
 #include <memory>
 #include <span>
@@ -54,4 +54,4 @@ class SolutionWriter {
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_GATHER_SOLUTION_WRITER_H_
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_SOLUTION_WRITER_H_

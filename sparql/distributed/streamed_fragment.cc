@@ -1,4 +1,4 @@
-#include "sparql/gather/streamed_fragment.h"
+#include "sparql/distributed/streamed_fragment.h"
 
 #include <algorithm>
 #include <deque>
@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
+#include "sparql/distributed/pushdown.h"
+#include "sparql/distributed/solution_writer.h"
 #include "sparql/fragment/summary.h"
 #include "sparql/gather/gathered_data.h"
-#include "sparql/gather/pushdown.h"
-#include "sparql/gather/solution_writer.h"
 
 namespace quadraft::sparql {
 namespace {

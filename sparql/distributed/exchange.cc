@@ -1,4 +1,4 @@
-#include "sparql/gather/exchange.h"
+#include "sparql/distributed/exchange.h"
 
 #include <algorithm>
 #include <utility>

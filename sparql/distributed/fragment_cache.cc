@@ -1,4 +1,4 @@
-#include "sparql/gather/fragment_cache.h"
+#include "sparql/distributed/fragment_cache.h"
 
 #include <iterator>
 

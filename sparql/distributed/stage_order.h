@@ -4,16 +4,16 @@
 // the others. Keys travel as a list or as a Bloom filter, or not at all, whichever moves the fewest
 // bytes. Estimates cost a round trip, so they are asked for only when no choice is obvious. They
 // never decide an answer.
-#ifndef QUADRAFT_SPARQL_GATHER_STAGE_ORDER_H_
-#define QUADRAFT_SPARQL_GATHER_STAGE_ORDER_H_
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_STAGE_ORDER_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_STAGE_ORDER_H_
 
 #include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
+#include "sparql/distributed/stage_table.h"
 #include "sparql/fragment/stages.h"
-#include "sparql/gather/stage_table.h"
 
 namespace quadraft::sparql {
 
@@ -67,4 +67,4 @@ KeyChoice ChooseKeys(const StageRun& run, size_t shards, bool eager);
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_GATHER_STAGE_ORDER_H_
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_STAGE_ORDER_H_

@@ -1,4 +1,4 @@
-#include "sparql/gather/simple_patterns.h"
+#include "sparql/distributed/simple_patterns.h"
 
 #include <algorithm>
 #include <set>
@@ -6,8 +6,8 @@
 
 #include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/graph_sets.h"
+#include "sparql/distributed/solution_writer.h"
 #include "sparql/gather/id_patterns.h"
-#include "sparql/gather/solution_writer.h"
 
 namespace quadraft::sparql {
 namespace {

@@ -1,4 +1,4 @@
-#include "sparql/gather/stage_table.h"
+#include "sparql/distributed/stage_table.h"
 
 #include <algorithm>
 #include <bit>

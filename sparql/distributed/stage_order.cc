@@ -1,4 +1,4 @@
-#include "sparql/gather/stage_order.h"
+#include "sparql/distributed/stage_order.h"
 
 #include <algorithm>
 #include <limits>

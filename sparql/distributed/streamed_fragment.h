@@ -1,12 +1,12 @@
 // Writes the answer of a query straight from the units of its only fragment. A unit is dropped once
 // it is written, so the answer may be larger than memory and spill space.
-#ifndef QUADRAFT_SPARQL_GATHER_STREAMED_FRAGMENT_H_
-#define QUADRAFT_SPARQL_GATHER_STREAMED_FRAGMENT_H_
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_STREAMED_FRAGMENT_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_STREAMED_FRAGMENT_H_
 
 #include <memory>
 
+#include "sparql/distributed/gathered_query.h"
 #include "sparql/fragment/stages.h"
-#include "sparql/gather/gathered_query.h"
 
 namespace quadraft::sparql {
 
@@ -19,4 +19,4 @@ StatusOr<std::shared_ptr<GatheredQuery>> StartStreamedFragment(Query residual, S
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_GATHER_STREAMED_FRAGMENT_H_
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_STREAMED_FRAGMENT_H_

@@ -3,14 +3,14 @@
 //
 // The order of the rows does not depend on OFFSET and LIMIT, so successive pages of unchanged data
 // fit together. That is not so in a run over a partly fetched scan, whose rows ascend by id.
-#ifndef QUADRAFT_SPARQL_GATHER_STREAMED_QUERY_H_
-#define QUADRAFT_SPARQL_GATHER_STREAMED_QUERY_H_
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_STREAMED_QUERY_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_STREAMED_QUERY_H_
 
 #include <memory>
 #include <vector>
 
-#include "sparql/gather/gathered_query.h"
-#include "sparql/gather/simple_patterns.h"
+#include "sparql/distributed/gathered_query.h"
+#include "sparql/distributed/simple_patterns.h"
 
 namespace quadraft::sparql {
 
@@ -24,4 +24,4 @@ StatusOr<std::shared_ptr<GatheredQuery>> StartStreamed(Query query,
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_GATHER_STREAMED_QUERY_H_
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_STREAMED_QUERY_H_

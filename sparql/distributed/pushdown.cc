@@ -1,14 +1,14 @@
-#include "sparql/gather/pushdown.h"
+#include "sparql/distributed/pushdown.h"
 
 #include <algorithm>
 #include <utility>
 
+#include "sparql/distributed/join_keys.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/fragment/locality.h"
 #include "sparql/fragment/summary.h"
 #include "sparql/gather/gathered_data.h"
 #include "sparql/gather/gathered_view.h"
-#include "sparql/gather/join_keys.h"
 
 namespace quadraft::sparql {
 namespace {

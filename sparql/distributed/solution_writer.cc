@@ -1,4 +1,4 @@
-#include "sparql/gather/solution_writer.h"
+#include "sparql/distributed/solution_writer.h"
 
 #include <algorithm>
 

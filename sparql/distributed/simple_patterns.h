@@ -1,7 +1,7 @@
 // Recognizes the queries that shards can answer without the engine: those that only list the
 // matches of single quad patterns. They stream, and need neither memory nor spill space for that.
-#ifndef QUADRAFT_SPARQL_GATHER_SIMPLE_PATTERNS_H_
-#define QUADRAFT_SPARQL_GATHER_SIMPLE_PATTERNS_H_
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_SIMPLE_PATTERNS_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_SIMPLE_PATTERNS_H_
 
 #include <array>
 #include <optional>
@@ -25,4 +25,4 @@ std::optional<std::vector<SimplePattern>> StreamedPatterns(const Query& query);
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_GATHER_SIMPLE_PATTERNS_H_
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_SIMPLE_PATTERNS_H_

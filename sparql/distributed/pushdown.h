@@ -4,8 +4,8 @@
 //   const auto pushdown = std::make_shared<Pushdown>(std::move(query), std::move(root), gatherer);
 //   QR_CO_RETURN_IF_ERROR(co_await pushdown->Run());
 //   StartQuery(CloneQuery(pushdown->residual()), ...);
-#ifndef QUADRAFT_SPARQL_GATHER_PUSHDOWN_H_
-#define QUADRAFT_SPARQL_GATHER_PUSHDOWN_H_
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_PUSHDOWN_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_PUSHDOWN_H_
 
 #include <memory>
 #include <optional>
@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "core/base/task.h"
-#include "sparql/gather/exchange.h"
+#include "sparql/distributed/exchange.h"
+#include "sparql/distributed/stage_estimates.h"
+#include "sparql/distributed/stage_order.h"
 #include "sparql/gather/gatherer.h"
-#include "sparql/gather/stage_estimates.h"
-#include "sparql/gather/stage_order.h"
 
 namespace quadraft::sparql {
 
@@ -72,4 +72,4 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_GATHER_PUSHDOWN_H_
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_PUSHDOWN_H_

@@ -1,7 +1,7 @@
 // The rows of one stage of a query (sparql/fragment/stages.h), as ids. They spill when memory is
 // short.
-#ifndef QUADRAFT_SPARQL_GATHER_STAGE_TABLE_H_
-#define QUADRAFT_SPARQL_GATHER_STAGE_TABLE_H_
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_STAGE_TABLE_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_STAGE_TABLE_H_
 
 #include <cstdint>
 #include <optional>
@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "sparql/distributed/exchange.h"
 #include "sparql/exec/explain.h"
 #include "sparql/exec/solution_table.h"
 #include "sparql/fragment/row_page.h"
-#include "sparql/gather/exchange.h"
 #include "sparql/gather/gathered_terms.h"
 
 namespace quadraft::sparql {
@@ -77,4 +77,4 @@ ReportedOperator ReportOfUnit(const Exchange::Unit& unit);
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_GATHER_STAGE_TABLE_H_
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_STAGE_TABLE_H_
