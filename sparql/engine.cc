@@ -451,18 +451,11 @@ class RunningExplain : public RunningQuery {
  public:
   RunningExplain(Query query, ExplainForm form) : query_(std::move(query)), form_(form) {}
 
-  std::string_view content_type() const override {
-    switch (form_) {
-      case ExplainForm::kText: return "text/plain; charset=utf-8";
-      case ExplainForm::kJson: return "application/json";
-      case ExplainForm::kSvg: return "image/svg+xml";
-      case ExplainForm::kHtml: return "text/html; charset=utf-8";
-    }
-    return {};
-  }
+  std::string_view content_type() const override { return ContentTypeOfPlan(form_); }
   bool done() const override { return done_; }
   double cost() const override { return estimate_only_ ? 0 : solutions_->cost(); }
   std::string PlanText(const std::function<std::string(std::string_view)>& edit) override { return solutions_->PlanText(edit); }
+  void Describe(ReportedOperator* parent) override { solutions_->Describe(parent); }
 
   Status Open(std::shared_ptr<const store::ReadView> view, QueryLimits limits) {
     if (query_.pattern == nullptr) return InvalidArgument("DESCRIBE without WHERE has no plan to explain");

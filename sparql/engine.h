@@ -25,6 +25,7 @@ namespace quadraft::sparql {
 
 class MemoryPool;
 class SpillSpace;
+struct ReportedOperator;
 
 enum class ResultFormat : uint8_t { kJson, kXml, kCsv, kTsv, kNTriples, kNQuads, kTurtle, kTriG, kRdfXml, kJsonLd };
 
@@ -107,6 +108,9 @@ class RunningQuery {
   // planner expected much of the query; it is then that measuring costs next to nothing. Looks up terms, as a step does. Empty: there is none.
   // `edit` makes of an operator's details, whose constants are written as in SPARQL, what is to be shown.
   virtual std::string PlanText(const std::function<std::string(std::string_view)>& edit) { return {}; }
+  // Once a query that is being explained is done, this adds its operators below `parent` and gives
+  // `parent` the figures of its solutions. It looks up terms, as a step does.
+  virtual void Describe(ReportedOperator* parent) {}
 };
 
 // Plans and opens; cheap but for queries under an entailment regime, which first see what follows from the data. Unimplemented: well formed but not supported by this version. InvalidArgument: the format does not

@@ -5,6 +5,7 @@
 
 #include "core/base/sim_points.h"
 #include "sparql/algebra/clone.h"
+#include "sparql/distributed/explained_query.h"
 #include "sparql/distributed/pushdown.h"
 #include "sparql/distributed/simple_patterns.h"
 #include "sparql/distributed/streamed_fragment.h"
@@ -24,6 +25,10 @@ constexpr size_t kAnswerShare = 8;
 struct AnswerForm {
   ResultFormat format;
   std::optional<ExplainForm> explain;
+
+  bool IsEstimate(const GatherOptions& options) const {
+    return explain && options.limits.estimate_only;
+  }
 
   StatusOr<std::unique_ptr<RunningQuery>> Start(const Query& query, const GatherRun& run) const {
     if (explain) return StartExplain(CloneQuery(query), run.view, *explain, run.limits);
@@ -46,6 +51,9 @@ class QueryInStages : public GatheredQuery, public std::enable_shared_from_this<
   bool done() const override { return done_; }
   std::string PlanText(const std::function<std::string(std::string_view)>& edit) override {
     return running_ == nullptr ? std::string() : running_->PlanText(edit);
+  }
+  void Describe(ReportedOperator* parent) override {
+    if (running_ != nullptr) running_->Describe(parent);
   }
   void Rest() override {
     if (running_ != nullptr) running_->Rest();
@@ -133,12 +141,99 @@ class QueryInStages : public GatheredQuery, public std::enable_shared_from_this<
   bool done_ = false;
 };
 
-// Cuts a query into stages at the first call of Fill, on a worker, and then stands for the query
-// that runs them.
+// A stream of quads has no planner, so its estimate is that of the same query in stages.
+class EstimatedStream : public QueryInStages {
+ public:
+  EstimatedStream(Query residual, Stage root, std::vector<SimplePattern> patterns,
+                  std::shared_ptr<Gatherer> gatherer, AnswerForm form)
+      : QueryInStages(std::move(residual), std::move(root), std::move(gatherer), form),
+        patterns_(std::move(patterns)) {}
+
+  void Describe(ReportedOperator* parent) override {
+    QueryInStages::Describe(parent);
+    DescribeStream(patterns_, parent);
+  }
+
+ private:
+  const std::vector<SimplePattern> patterns_;
+};
+
+// A fragment sends subjects in a tenth of the bytes of their quads. Other listings may be far
+// larger, and a stream of quads needs no spill space.
+bool ListsOnlySubjects(const std::vector<SimplePattern>& patterns) {
+  if (patterns.size() != 1) return false;
+  const auto& [subject, predicate, object, graph] = patterns.front().selection.terms;
+  return !subject && predicate && object;
+}
+
+using StreamablePatterns = std::optional<std::vector<SimplePattern>>;
+
+// Returns the patterns of a query for which a stream of quads is possible and worthwhile. With
+// OFFSET or LIMIT it always is worthwhile, because the pages of a stream fit together.
+StreamablePatterns PatternsToStream(const Query& query, const GatherOptions& options) {
+  StreamablePatterns patterns = StreamedPatterns(query);
+  if (patterns && query.pattern->kind != PatternKind::kSlice &&
+      ((options.pushes && ListsOnlySubjects(*patterns)) || SIM_MAYBE("single-pattern-as-fragment")))
+    patterns.reset();
+  return patterns;
+}
+
+Stage TakeStages(const GatherOptions& options, Query* query) {
+  if (!options.pushes || SIM_MAYBE("query-without-fragments")) return {};
+  return CutIntoStages(options.shards->partitioner(), query);
+}
+
+enum class RemoteMethod : uint8_t { kQuadStream, kStreamedFragment, kFragmentTables, kRounds };
+// EXPLAIN shows these names, which are in the order of RemoteMethod.
+constexpr const char* kRemoteMethodNames[] = {"as a stream of quads", "as a streamed fragment",
+                                              "over tables of fragments", "in rounds"};
+
+// Chooses how a query runs, whether or not it is explained. Unless quads are streamed, it moves the
+// stages to *root and leaves the residual query. The first method that fits is taken, because each
+// holds less than the next: some pages, the rows of some shards, all rows, and quads as well.
+RemoteMethod ChooseMethod(const StreamablePatterns& patterns, const GatherOptions& options,
+                          Query* query, Stage* root) {
+  if (patterns) return RemoteMethod::kQuadStream;
+  *root = TakeStages(options, query);
+  if (StreamsFromFragment(*query, *root)) return RemoteMethod::kStreamedFragment;
+  return ReadsOnlyFragments(*query, *root) ? RemoteMethod::kFragmentTables : RemoteMethod::kRounds;
+}
+
+StatusOr<std::shared_ptr<GatheredQuery>> PlanAndStart(Query query, StreamablePatterns patterns,
+                                                      const std::shared_ptr<Gatherer>& gatherer,
+                                                      AnswerForm form) {
+  const GatherOptions& options = gatherer->options();
+  const bool estimates = form.IsEstimate(options);
+  Stage root;
+  const RemoteMethod method = ChooseMethod(patterns, options, &query, &root);
+  std::shared_ptr<GatheredQuery> running;
+  if (method == RemoteMethod::kQuadStream && estimates) {
+    root = TakeStages(options, &query);
+    running = std::make_shared<EstimatedStream>(std::move(query), std::move(root),
+                                                *std::move(patterns), gatherer, form);
+  } else if (method == RemoteMethod::kQuadStream) {
+    QR_ASSIGN_OR_RETURN(
+        running, StartStreamed(std::move(query), *std::move(patterns), options, form.format));
+  } else if (method == RemoteMethod::kStreamedFragment && !estimates) {
+    QR_ASSIGN_OR_RETURN(running, StartStreamedFragment(std::move(query), std::move(root), gatherer,
+                                                       form.format, form.explain.has_value()));
+  } else {
+    running = std::make_shared<QueryInStages>(std::move(query), std::move(root), gatherer, form);
+  }
+  if (!form.explain) return running;
+  return ExplainGathered(std::move(running), kRemoteMethodNames[static_cast<size_t>(method)],
+                         options, *form.explain);
+}
+
+// Plans a query at the first call of Fill, on a worker, and then stands for the query that runs.
 class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this<UnplannedQuery> {
  public:
-  UnplannedQuery(Query query, std::shared_ptr<Gatherer> gatherer, AnswerForm form)
-      : query_(std::move(query)), gatherer_(std::move(gatherer)), form_(form) {}
+  UnplannedQuery(Query query, StreamablePatterns patterns, std::shared_ptr<Gatherer> gatherer,
+                 AnswerForm form)
+      : query_(std::move(query)),
+        patterns_(std::move(patterns)),
+        gatherer_(std::move(gatherer)),
+        form_(form) {}
 
   // It plans with the estimates that are at hand, so call it before Fill.
   double cost() const override {
@@ -148,8 +243,11 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
 
   Task<Status> Fill() override {
     if (!planned_.ok()) {
-      Closure cut = [self = shared_from_this()] { self->planned_ = self->Cut(); };
-      co_await RunOffloaded(*gatherer_->options().executor, std::move(cut));
+      Closure plan = [self = shared_from_this()] {
+        self->planned_ = PlanAndStart(std::move(self->query_), std::move(self->patterns_),
+                                      self->gatherer_, self->form_);
+      };
+      co_await RunOffloaded(*gatherer_->options().executor, std::move(plan));
       QR_CO_RETURN_IF_ERROR(planned_.status());
     }
     co_return co_await (*planned_)->Fill();
@@ -166,28 +264,12 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   }
 
  private:
-  StatusOr<std::shared_ptr<GatheredQuery>> Cut() {
-    const bool pushes = gatherer_->options().pushes && !SIM_MAYBE("query-without-fragments");
-    Stage root =
-        pushes ? CutIntoStages(gatherer_->options().shards->partitioner(), &query_) : Stage();
-    if (!form_.explain && StreamsFromFragment(query_, root))
-      return StartStreamedFragment(std::move(query_), std::move(root), gatherer_, form_.format);
-    return std::make_shared<QueryInStages>(std::move(query_), std::move(root), gatherer_, form_);
-  }
-
   Query query_;
+  StreamablePatterns patterns_;
   const std::shared_ptr<Gatherer> gatherer_;
   const AnswerForm form_;
   StatusOr<std::shared_ptr<GatheredQuery>> planned_;
 };
-
-// A fragment sends subjects in a tenth of the bytes of their quads. Other listings may be far
-// larger, and a stream of quads needs no spill space.
-bool ListsOnlySubjects(const std::vector<SimplePattern>& patterns) {
-  if (patterns.size() != 1) return false;
-  const auto& [subject, predicate, object, graph] = patterns.front().selection.terms;
-  return !subject && predicate && object;
-}
 
 }  // namespace
 
@@ -201,16 +283,16 @@ StatusOr<std::shared_ptr<GatheredQuery>> StartGathered(Query query,
                                                        std::shared_ptr<Gatherer> gatherer,
                                                        ResultFormat format,
                                                        std::optional<ExplainForm> explain) {
-  std::optional<std::vector<SimplePattern>> patterns = StreamedPatterns(query);
-  if (patterns && query.pattern->kind != PatternKind::kSlice &&
-      ((gatherer->options().pushes && ListsOnlySubjects(*patterns)) ||
-       SIM_MAYBE("single-pattern-as-fragment")))
-    patterns.reset();
-  if (patterns && !explain) {
-    return StartStreamed(std::move(query), *std::move(patterns), gatherer->options(), format);
-  }
+  // An explained stream discards its answer, and the caller's format need not fit the query.
+  if (explain)
+    format = query.form == QueryForm::kSelect ? ResultFormat::kJson : ResultFormat::kNQuads;
+  const AnswerForm form{format, explain};
+  StreamablePatterns patterns = PatternsToStream(query, gatherer->options());
+  // Only the search for stages takes long enough to need a worker.
+  if (patterns && !form.IsEstimate(gatherer->options()))
+    return PlanAndStart(std::move(query), std::move(patterns), gatherer, form);
   return std::shared_ptr<GatheredQuery>(std::make_shared<UnplannedQuery>(
-      std::move(query), std::move(gatherer), AnswerForm{format, explain}));
+      std::move(query), std::move(patterns), std::move(gatherer), form));
 }
 
 }  // namespace quadraft::sparql

@@ -8,7 +8,8 @@
 //
 // A query that only lists single patterns streams (simple_patterns.h). Any other has the shards
 // run its fragments first (pushdown.h). If the rest of it still reads quads, that runs in rounds
-// (sparql/gather/gatherer.h), and its answer waits in memory and in the spill space until a run counts.
+// (sparql/gather/gatherer.h), and its answer waits in memory and in the spill space until a run
+// counts.
 #ifndef QUADRAFT_SPARQL_DISTRIBUTED_GATHERED_QUERY_H_
 #define QUADRAFT_SPARQL_DISTRIBUTED_GATHERED_QUERY_H_
 
@@ -32,8 +33,8 @@ class GatheredQuery : public RunningQuery {
 // Returns true if the answer streams, so that its shards may be read long after its start.
 bool IsStreamed(const Query& query);
 
-// With `explain`, the answer is the plan of the run that counts, as with StartExplain. The errors
-// of StartQuery come from here or from Fill.
+// With `explain`, the query runs in the same way, and the answer is its plan (explained_query.h).
+// The errors of StartQuery come from here or from Fill.
 StatusOr<std::shared_ptr<GatheredQuery>> StartGathered(
     Query query, std::shared_ptr<Gatherer> gatherer, ResultFormat format,
     std::optional<ExplainForm> explain = std::nullopt);

@@ -34,6 +34,11 @@ Fragment TakeFragment(const Query& query, const GatherOptions& options, Stage* s
   return fragment;
 }
 
+bool ReadsOnlyFragments(const Query& residual, const Stage& root) {
+  return root.kind != Stage::Kind::kNone && residual.form != QueryForm::kDescribe &&
+         !ReadsQuads(*residual.pattern) && !HasPath(root);
+}
+
 Pushdown::Pushdown(Query residual, Stage root, std::shared_ptr<Gatherer> gatherer, bool explains)
     : gatherer_(std::move(gatherer)),
       options_(gatherer_->options()),
@@ -43,8 +48,7 @@ Pushdown::Pushdown(Query residual, Stage root, std::shared_ptr<Gatherer> gathere
       root_(&stages_),
       terms_(&gatherer_->data().terms) {
   if (explains) options_.cache = nullptr;
-  if (stages_.kind != Stage::Kind::kNone && residual_.form != QueryForm::kDescribe &&
-      !ReadsQuads(*residual_.pattern) && !HasPath(stages_)) {
+  if (ReadsOnlyFragments(residual_, stages_)) {
     terms_ = &own_terms_.emplace(nullptr, budget_, &gatherer_->data().pages);
   }
 }

@@ -23,6 +23,9 @@ namespace quadraft::sparql {
 // Takes the pattern out of a stage of `query`, and returns its fragment without keys.
 Fragment TakeFragment(const Query& query, const GatherOptions& options, Stage* stage);
 
+// Returns true if the fragments supply all that the query reads, so that it gathers no quads.
+bool ReadsOnlyFragments(const Query& residual, const Stage& root);
+
 class Pushdown : public std::enable_shared_from_this<Pushdown> {
  public:
   // `root` may have the kind kNone. With `explains`, no cache is used, so that the plan shows the

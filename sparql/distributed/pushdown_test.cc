@@ -174,6 +174,64 @@ TEST_F(PushdownTest, ManyKeysForAnObjectTravelAsABloomFilter) {
   EXPECT_NE(plan.find("shard 8 on node 0, moved "), std::string::npos) << plan;
 }
 
+TEST_F(PushdownTest, ExplainNamesAndRunsTheMethodOfTheQuery) {
+  struct Case {
+    const char *query, *method, *step;
+    int rows;
+  };
+  Load(100);
+  for (const auto& [query, method, step, rows] : std::vector<Case>{
+           {"SELECT * { ?i :price ?p }", "as a stream of quads", "  stream {", 100},
+           {"SELECT * { ?i :price ?p } OFFSET 2 LIMIT 3", "as a stream of quads", "  stream {", 3},
+           {"SELECT * { ?i :kind :kind0 }", "as a streamed fragment", "  fragment [?i]", 20},
+           {"SELECT * { ?i :kind ?k ; :price ?p } LIMIT 3", "as a streamed fragment",
+            "  fragment [", 3},
+           {"SELECT * { ?i :price ?p } ORDER BY ?p", "over tables of fragments", "  fragment [",
+            100},
+           {"SELECT * { :item9 :parent+ ?j }", "in rounds", "path", 4}}) {
+    SCOPED_TRACE(query);
+    options_.limits.estimate_only = false;
+    EXPECT_EQ(CountRows(query), rows);
+    const GatherCounts plain = moved_;
+    const std::string plan = Ask(query, ExplainForm::kText);
+    EXPECT_TRUE(plan.starts_with(StrCat("distributed ", method, "  rows ", rows, " "))) << plan;
+    EXPECT_NE(plan.find(step), std::string::npos) << plan;
+    EXPECT_EQ(moved_.quads, plain.quads);
+    EXPECT_EQ(moved_.rows, plain.rows);
+    EXPECT_EQ(moved_.units, plain.units);
+
+    options_.limits.estimate_only = true;
+    const std::string estimate = Ask(query, ExplainForm::kText);
+    EXPECT_TRUE(estimate.starts_with(StrCat("distributed ", method, "  rows expected ")))
+        << estimate;
+    EXPECT_NE(estimate.find(step), std::string::npos) << estimate;
+    EXPECT_EQ(moved_.quads + moved_.rows, 0u);
+  }
+}
+
+TEST_F(PushdownTest, ExplainedStreamBypassesTheCacheAndCountsNoRows) {
+  Load(100);
+  options_.cache = std::make_shared<FragmentCache>();
+  options_.cache->SetBytesMax(1 << 20);
+  const char* const text = "SELECT * { ?i :kind ?k ; :price ?p }";
+  EXPECT_EQ(CountRows(text), 100);
+  const auto progress = std::make_shared<QueryProgress>();
+  options_.owner = progress;
+  options_.limits.progress = progress.get();
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, R"("shard": 4)", Ask(text, ExplainForm::kJson));
+  EXPECT_EQ(moved_.rows, 100u);
+  EXPECT_EQ(progress->rows.load(), 0u);
+}
+
+TEST_F(PushdownTest, ExplainedStreamIgnoresTheFormatAndReportsFailures) {
+  Load(10);
+  const char* const text = "CONSTRUCT WHERE { ?i :price ?p }";
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "quads  rows 10 ", Ask(text, ExplainForm::kText));
+  shards_->Break(DeadlineExceeded("no replica answers"));
+  Ask(text, ExplainForm::kText);
+  EXPECT_TRUE(IsShardFailure(status_)) << ToString(status_);
+}
+
 TEST_F(PushdownTest, LargeAnswerStreamsInLittleMemoryAcrossFailovers) {
   Load(10'000, {.shards = 24, .local = 1, .fails_one_in = 9});
   const auto pool = std::make_shared<MemoryPool>(size_t{1} << 30);

@@ -21,8 +21,9 @@ class StreamedFragment : public GatheredQuery,
                          public std::enable_shared_from_this<StreamedFragment> {
  public:
   StreamedFragment(Query residual, Stage stage, std::shared_ptr<Gatherer> gatherer,
-                   ResultFormat format)
+                   ResultFormat format, bool explains)
       : gatherer_(std::move(gatherer)),
+        explained_(explains ? std::make_unique<Explained>(gatherer_->options()) : nullptr),
         query_(std::move(residual)),
         format_(format),
         columns_(stage.slot->value_variables),
@@ -44,6 +45,17 @@ class StreamedFragment : public GatheredQuery,
   bool done() const override { return done_; }
   std::string PlanText(const std::function<std::string(std::string_view)>& edit) override {
     return StrCat("fragment ", edit(summary_), "\n");
+  }
+  void Describe(ReportedOperator* parent) override {
+    if (!explained_) return;
+    ReportedOperator fragment{.name = "fragment", .details = "[", .children = explained_->units};
+    for (size_t i = 0; i < columns_.size(); ++i)
+      StrAppend(&fragment.details, i == 0 ? "?" : " ?", query_.variables[columns_[i].index]);
+    StrAppend(&fragment.details, "] ", summary_);
+    for (const ReportedOperator& unit : fragment.children) fragment.rows += unit.rows;
+    fragment.expected_rows = fragment.rows;
+    parent->children.push_back(std::move(fragment));
+    parent->expected_rows = parent->rows = query_.pattern->limit.value_or(kAllRows) - to_take_;
   }
 
   Task<Status> Fill() override {
@@ -73,13 +85,23 @@ class StreamedFragment : public GatheredQuery,
   }
 
  private:
-  const GatherOptions& options() const { return gatherer_->options(); }
+  struct Explained {
+    explicit Explained(GatherOptions given) : options(std::move(given)) { options.cache = nullptr; }
+
+    GatherOptions options;
+    std::vector<ReportedOperator> units;
+  };
+
+  const GatherOptions& options() const {
+    return explained_ ? explained_->options : gatherer_->options();
+  }
   bool WantsMore() const { return to_fetch_ > 0 && to_take_ > 0 && !exchange_.ended(); }
   bool HasRows() const { return to_take_ > 0 && (next_row_ < page_.rows() || !units_.empty()); }
 
   Status Take(const std::vector<ShardMessage>& replies) {
     QR_RETURN_IF_ERROR(exchange_.TakeReplies(replies, &counts_));
     while (std::optional<Exchange::Unit> unit = exchange_.TakeUnit()) {
+      if (explained_) explained_->units.push_back(ReportOfUnit(*unit));
       to_fetch_ -= std::min(to_fetch_, unit->rows);
       waiting_bytes_ += unit->page_bytes;
       if (unit->pages->size() > 0) units_.push_back(std::move(unit->pages));
@@ -115,6 +137,8 @@ class StreamedFragment : public GatheredQuery,
   }
 
   const std::shared_ptr<Gatherer> gatherer_;
+  // This is null unless the query is being explained.
+  const std::unique_ptr<Explained> explained_;
   const Query query_;
   const ResultFormat format_;
   const std::vector<Var> columns_;
@@ -150,9 +174,9 @@ bool StreamsFromFragment(const Query& residual, const Stage& root) {
 
 StatusOr<std::shared_ptr<GatheredQuery>> StartStreamedFragment(Query residual, Stage root,
                                                                std::shared_ptr<Gatherer> gatherer,
-                                                               ResultFormat format) {
+                                                               ResultFormat format, bool explains) {
   auto streamed = std::make_shared<StreamedFragment>(std::move(residual), std::move(root),
-                                                     std::move(gatherer), format);
+                                                     std::move(gatherer), format, explains);
   QR_RETURN_IF_ERROR(streamed->Open());
   return std::shared_ptr<GatheredQuery>(std::move(streamed));
 }

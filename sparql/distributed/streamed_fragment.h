@@ -13,9 +13,11 @@ namespace quadraft::sparql {
 // Returns true if the residual query applies nothing but OFFSET and LIMIT to the rows of `root`.
 bool StreamsFromFragment(const Query& residual, const Stage& root);
 
+// With `explains`, the query records the work of each shard and, like Pushdown, uses no cache.
 StatusOr<std::shared_ptr<GatheredQuery>> StartStreamedFragment(Query residual, Stage root,
                                                                std::shared_ptr<Gatherer> gatherer,
-                                                               ResultFormat format);
+                                                               ResultFormat format,
+                                                               bool explains = false);
 
 }  // namespace quadraft::sparql
 

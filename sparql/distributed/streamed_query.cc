@@ -7,6 +7,7 @@
 
 #include "sparql/distributed/solution_writer.h"
 #include "sparql/exec/context.h"
+#include "sparql/exec/explain.h"
 #include "sparql/gather/id_patterns.h"
 #include "sparql/gather/messages.h"
 #include "sparql/gather/quad_stream.h"
@@ -49,6 +50,10 @@ class StreamedQuery : public GatheredQuery {
     for (const SimplePattern& pattern : patterns_)
       StrAppend(&text, "stream ", edit(PatternText(pattern.selection)), "\n");
     return text;
+  }
+  void Describe(ReportedOperator* parent) override {
+    parent->expected_rows = parent->rows = solutions_;
+    DescribeStream(patterns_, parent);
   }
 
   Task<Status> Fill() override {
@@ -100,6 +105,7 @@ class StreamedQuery : public GatheredQuery {
     if (taken == 0) return;
     if (to_take_ != kAllRows) to_take_ -= taken;
     waiting_ += taken;
+    solutions_ += taken;
     quads.resize(skipped + taken);
     pages_.push_back({reading_, std::move(quads), skipped});
     if (to_take_ > 0) return;
@@ -131,12 +137,24 @@ class StreamedQuery : public GatheredQuery {
   // The pages that are not written yet, and the number of quads that are left in them.
   std::deque<Page> pages_;
   size_t waiting_ = 0;
+  // The number of quads so far that lay between OFFSET and LIMIT.
+  uint64_t solutions_ = 0;
 
   std::vector<SolutionWriter::Binding> solution_;
   bool done_ = false;
 };
 
 }  // namespace
+
+void DescribeStream(const std::vector<SimplePattern>& patterns, ReportedOperator* parent) {
+  parent->children.clear();
+  ReportedOperator stream = *parent;
+  stream.name = "stream";
+  stream.details.clear();
+  for (const SimplePattern& pattern : patterns)
+    StrAppend(&stream.details, stream.details.empty() ? "" : " ", PatternText(pattern.selection));
+  parent->children.push_back(std::move(stream));
+}
 
 StatusOr<std::shared_ptr<GatheredQuery>> StartStreamed(Query query,
                                                        std::vector<SimplePattern> patterns,

@@ -17,6 +17,9 @@ namespace quadraft::sparql {
 // Fill fetches until it has this many quads, so that a short answer comes in one piece.
 inline constexpr size_t kFilledQuads = 256;
 
+// Makes the stream of `patterns` the only operator below `parent`, with the figures of `parent`.
+void DescribeStream(const std::vector<SimplePattern>& patterns, ReportedOperator* parent);
+
 // `patterns` are the StreamedPatterns of `query`.
 StatusOr<std::shared_ptr<GatheredQuery>> StartStreamed(Query query,
                                                        std::vector<SimplePattern> patterns,

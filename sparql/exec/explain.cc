@@ -136,7 +136,28 @@ Status MeasuredOperator::Produce(Batch* out) {
 
 std::string ReportPlan(const Plan& plan, const std::vector<std::string>& variables, const PlanMeasures& measures,
                        ExecContext* context, ExplainForm form) {
-  const ReportedOperator root = ReportOf(plan, variables, measures, context);
+  return FormatPlan(ReportOf(plan, variables, measures, context), form);
+}
+
+void DescribePlan(const Plan& plan, const std::vector<std::string>& variables, const PlanMeasures& measures,
+                  ExecContext* context, ReportedOperator* parent) {
+  const ReportedOperator& top = parent->children.emplace_back(ReportOf(plan, variables, measures, context));
+  parent->rows = top.rows;
+  parent->expected_rows = top.expected_rows;
+  parent->expected_cost = top.expected_cost;
+}
+
+std::string_view ContentTypeOfPlan(ExplainForm form) {
+  switch (form) {
+    case ExplainForm::kText: return "text/plain; charset=utf-8";
+    case ExplainForm::kJson: return "application/json";
+    case ExplainForm::kSvg: return "image/svg+xml";
+    case ExplainForm::kHtml: return "text/html; charset=utf-8";
+  }
+  return {};
+}
+
+std::string FormatPlan(const ReportedOperator& root, ExplainForm form) {
   std::string out;
   switch (form) {
     case ExplainForm::kText: root.estimated ? AppendExpected(root, 0, &out) : AppendText(root, 0, &out); return out;

@@ -91,6 +91,13 @@ std::vector<Var> VariablesOfAnswer(const Query& query);
 std::string ReportPlan(const Plan& plan, const std::vector<std::string>& variables, const PlanMeasures& measures,
                        ExecContext* context, ExplainForm form);
 
+// Adds the same report below `parent`, which takes over its rows and its cost.
+void DescribePlan(const Plan& plan, const std::vector<std::string>& variables, const PlanMeasures& measures,
+                  ExecContext* context, ReportedOperator* parent);
+
+std::string FormatPlan(const ReportedOperator& root, ExplainForm form);
+std::string_view ContentTypeOfPlan(ExplainForm form);
+
 // The plan as text for a log: `edit` makes of each operator's details what is to be shown. `measures`: null when the operators were not
 // measured; then only what was expected of them is in it.
 std::string PlanForLog(const Plan& plan, const std::vector<std::string>& variables, const PlanMeasures* measures, ExecContext* context,

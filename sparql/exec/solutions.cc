@@ -112,6 +112,7 @@ class PatternSolutions : public Solutions {
   double cost() const override { return std::max(plan_->cost, ScannedRows(*plan_, context_.view())); }
   std::string Explain() const override { return PrintPlan(*plan_, variables_); }
   std::string Report(ExplainForm form) override { return ReportPlan(*plan_, variables_, measures_, &context_, form); }
+  void Describe(ReportedOperator* parent) override { DescribePlan(*plan_, variables_, measures_, &context_, parent); }
   std::string PlanText(const std::function<std::string(std::string_view)>& edit) override {
     return PlanForLog(*plan_, variables_, measured_ ? &measures_ : nullptr, &context_, edit);
   }

@@ -51,6 +51,8 @@ class Solutions {
   virtual std::string Explain() const = 0;
   // The plan with what its operators did so far, when the limits said `measure`.
   virtual std::string Report(ExplainForm form) = 0;
+  // Does the work of RunningQuery::Describe.
+  virtual void Describe(ReportedOperator* parent) {}
   // As RunningQuery::PlanText.
   virtual std::string PlanText(const std::function<std::string(std::string_view)>& edit) = 0;
 

@@ -1,0 +1,20 @@
+// EXPLAIN for a query over remote shards. It runs the query, discards the answer, and reports the
+// query's operators below a root named "distributed", whose time includes the waits for shards.
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_EXPLAINED_QUERY_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_EXPLAINED_QUERY_H_
+
+#include <memory>
+#include <string>
+
+#include "sparql/distributed/gathered_query.h"
+
+namespace quadraft::sparql {
+
+// `query` must not have been filled yet. `method` becomes the details of the root.
+std::shared_ptr<GatheredQuery> ExplainGathered(std::shared_ptr<GatheredQuery> query,
+                                               std::string method, GatherOptions options,
+                                               ExplainForm form);
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_EXPLAINED_QUERY_H_
