@@ -87,6 +87,7 @@ SPARQL_ROOMS = {
     "federation": ["algebra", "results", "protocol", "planner", "exec", "update"],
     "fragment": ["algebra", "functions", "planner", "exec"],
     "gather": ["algebra", "results", "exec", "fragment"],
+    "distributed": ["algebra", "results", "exec", "fragment", "gather"],
 }
 for room, below in SPARQL_ROOMS.items():
     LAYERS[f"sparql/{room}"] = ["core", "store/read"] + [f"sparql/{one}" for one in [room, *below]]
@@ -99,7 +100,7 @@ UPWARD_USES = {
     "sparql/functions": [*ENGINE_INTERFACE, *EXEC_CONTEXT, "sparql/exec/batch.h", "sparql/exec/id_cache.h"],
     "sparql/planner": [*EXEC_CONTEXT, "sparql/exec/solution_table.h"],
 }
-for room in ("results", "protocol", "exec", "update", "entailment", "federation", "fragment", "gather"):
+for room in ("results", "protocol", "exec", "update", "entailment", "federation", "fragment", "gather", "distributed"):
     UPWARD_USES[f"sparql/{room}"] = ENGINE_INTERFACE
 
 # The tests of a room in these folders run a whole node, store or engine, so they may use all of its rooms.
