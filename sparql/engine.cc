@@ -505,6 +505,10 @@ StatusOr<std::unique_ptr<RunningQuery>> StartAs(Query query, std::shared_ptr<con
 
 StatusOr<std::unique_ptr<RunningQuery>> StartExplain(Query query, std::shared_ptr<const store::ReadView> view, ExplainForm form,
                                                      const QueryLimits& limits) {
+  // An estimate must stay cheap, so it does not compute the closure.
+  if (query.entailment != Entailment::kSimple && !limits.estimate_only) {
+    QR_ASSIGN_OR_RETURN(view, Entail(std::move(view), &query, limits));
+  }
   auto running = std::make_unique<RunningExplain>(std::move(query), form);
   QR_RETURN_IF_ERROR(running->Open(std::move(view), limits));
   return std::unique_ptr<RunningQuery>(std::move(running));

@@ -49,6 +49,18 @@ TEST(EntailmentTest, ClassesAndPropertiesThroughSeveralSteps) {
   EXPECT_EQ(Csv(kData, "SELECT ?x { ?x a :c }", Entailment::kSimple), "x\n");
 }
 
+TEST(EntailmentTest, ExplainCountsTheEntailedRows) {
+  const auto quads = ParseRdf(StrCat(kPrefixes, ":a rdfs:subClassOf :b . :x a :a . :y a :a ."), "x.trig", "http://e/", {}, "");
+  ParseOptions options;
+  options.entailment = Entailment::kRdfs;
+  Query query = ParseQuery(StrCat(kPrefixes, "SELECT ?x { ?x a :b }"), options).value();
+  const auto running = StartExplain(std::move(query), MemoryView::Of(*quads), ExplainForm::kJson, {}).value();
+  std::string plan;
+  while (!running->done()) plan += running->NextPiece(4096).value();
+  std::erase(plan, ' ');
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "\"rows\":2,", plan);
+}
+
 TEST(EntailmentTest, TheSchemaMayFollowFromTheData) {
   // What is below subClassOf is subClassOf, and a subproperty without a name still hands on its range.
   EXPECT_EQ(Csv(":below rdfs:subPropertyOf rdfs:subClassOf . :x a :a . :a :below :b .", "SELECT ?x { ?x a :b }"), "x\nhttp://e/x\n");
