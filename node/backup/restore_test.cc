@@ -8,8 +8,8 @@
 
 #include "core/env/read_file.h"
 #include "core/env/replace_file.h"
-#include "node/backup/quorum_loss_recovery.h"
 #include "node/backup/reshard.h"
+#include "node/recovery/quorum_loss_recovery.h"
 #include "node/testing/sim_cluster.h"
 #include "sim/world/scratch_env.h"
 #include "store/index/union_view.h"

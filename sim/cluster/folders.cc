@@ -6,9 +6,9 @@
 
 #include "core/base/task.h"
 #include "core/replica/identity.h"
-#include "node/backup/quorum_loss_recovery.h"
 #include "node/backup/reshard.h"
 #include "node/backup/restore.h"
+#include "node/recovery/quorum_loss_recovery.h"
 #include "node/shard/storage.h"
 #include "sim/cluster/server_set.h"
 #include "sim/world/scratch_env.h"

@@ -36,6 +36,7 @@ NODE_ROOMS = {
     "auth": ["base", "shard", "cluster"],
     "alerts": ["base", "shard", "cluster"],
     "backup": ["base", "shard", "cluster", "txn", "placement"],
+    "recovery": ["base", "shard", "cluster", "txn", "placement", "backup"],
     "query": ["base", "shard", "cluster", "txn", "auth"],
     "update": ["base", "shard", "cluster", "txn", "auth", "query"],
     "monitor": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update"],

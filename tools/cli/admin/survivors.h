@@ -1,11 +1,11 @@
 // quadraft recover --report and --with: the survivors of an elastic cluster go on together after
-// the system group has lost its majority (node/backup/system_recovery.h).
+// the system group has lost its majority (node/recovery/system_recovery.h).
 #ifndef QUADRAFT_TOOLS_CLI_ADMIN_SURVIVORS_H_
 #define QUADRAFT_TOOLS_CLI_ADMIN_SURVIVORS_H_
 
 #include "core/base/task.h"
 #include "core/env/env.h"
-#include "node/backup/quorum_loss_recovery.h"
+#include "node/recovery/quorum_loss_recovery.h"
 #include "tools/cli/common/commands.h"
 
 namespace quadraft::cli {

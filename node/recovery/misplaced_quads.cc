@@ -1,4 +1,4 @@
-#include "node/backup/misplaced_quads.h"
+#include "node/recovery/misplaced_quads.h"
 
 #include <algorithm>
 #include <memory>
@@ -7,8 +7,8 @@
 
 #include "core/env/overlay_env.h"
 #include "core/placement/partitioner_records.h"
-#include "node/backup/elastic_folder.h"
 #include "node/cluster/shard_agreement.h"
+#include "node/recovery/elastic_folder.h"
 #include "node/shard/piece_joiner.h"
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"

@@ -3,8 +3,8 @@
 // Each shard has a log of its own, so a node that was catching up may have a transaction's commit
 // in one shard and nothing of it in another. That is harmless while the other nodes exist. When the
 // node becomes a cluster by itself (quorum_loss_recovery.h), the missing parts are lost for good.
-#ifndef QUADRAFT_NODE_BACKUP_TORN_TRANSACTIONS_H_
-#define QUADRAFT_NODE_BACKUP_TORN_TRANSACTIONS_H_
+#ifndef QUADRAFT_NODE_RECOVERY_TORN_TRANSACTIONS_H_
+#define QUADRAFT_NODE_RECOVERY_TORN_TRANSACTIONS_H_
 
 #include <cstddef>
 #include <map>
@@ -59,4 +59,4 @@ TransactionDamage FindTornTransactions(std::span<const ShardRemains> shards);
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_BACKUP_TORN_TRANSACTIONS_H_
+#endif  // QUADRAFT_NODE_RECOVERY_TORN_TRANSACTIONS_H_

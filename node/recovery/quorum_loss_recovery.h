@@ -10,8 +10,8 @@
 // as committed from then on.
 //
 // The survivors of an elastic cluster can also go on together (system_recovery.h).
-#ifndef QUADRAFT_NODE_BACKUP_QUORUM_LOSS_RECOVERY_H_
-#define QUADRAFT_NODE_BACKUP_QUORUM_LOSS_RECOVERY_H_
+#ifndef QUADRAFT_NODE_RECOVERY_QUORUM_LOSS_RECOVERY_H_
+#define QUADRAFT_NODE_RECOVERY_QUORUM_LOSS_RECOVERY_H_
 
 #include <map>
 #include <memory>
@@ -22,9 +22,9 @@
 #include "core/base/task.h"
 #include "core/env/env.h"
 #include "core/raft/configuration.h"
-#include "node/backup/elastic_folder.h"
-#include "node/backup/system_recovery.h"
-#include "node/backup/torn_transactions.h"
+#include "node/recovery/elastic_folder.h"
+#include "node/recovery/system_recovery.h"
+#include "node/recovery/torn_transactions.h"
 #include "node/shard/storage.h"
 
 namespace quadraft::node {
@@ -102,4 +102,4 @@ class QuorumLossRecovery {
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_BACKUP_QUORUM_LOSS_RECOVERY_H_
+#endif  // QUADRAFT_NODE_RECOVERY_QUORUM_LOSS_RECOVERY_H_

@@ -1,4 +1,4 @@
-#include "node/backup/quorum_loss_recovery.h"
+#include "node/recovery/quorum_loss_recovery.h"
 
 #include <algorithm>
 #include <optional>

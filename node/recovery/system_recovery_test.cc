@@ -1,4 +1,4 @@
-#include "node/backup/system_recovery.h"
+#include "node/recovery/system_recovery.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/backup/quorum_loss_recovery.h"
+#include "node/recovery/quorum_loss_recovery.h"
 #include "node/testing/elastic_cluster.h"
 #include "sim/world/scratch_env.h"
 

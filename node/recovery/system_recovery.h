@@ -13,8 +13,8 @@
 // their members from the nodes' reports, and `shard recover` brings back those without a majority.
 //
 // All survivors take a new cluster name, which keeps the lost nodes from ever reaching them.
-#ifndef QUADRAFT_NODE_BACKUP_SYSTEM_RECOVERY_H_
-#define QUADRAFT_NODE_BACKUP_SYSTEM_RECOVERY_H_
+#ifndef QUADRAFT_NODE_RECOVERY_SYSTEM_RECOVERY_H_
+#define QUADRAFT_NODE_RECOVERY_SYSTEM_RECOVERY_H_
 
 #include <cstdint>
 #include <set>
@@ -67,4 +67,4 @@ StatusOr<proto::SurvivorReport> DecodeSurvivorReport(std::string_view bytes);
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_BACKUP_SYSTEM_RECOVERY_H_
+#endif  // QUADRAFT_NODE_RECOVERY_SYSTEM_RECOVERY_H_

@@ -1,4 +1,4 @@
-#include "node/backup/torn_transactions.h"
+#include "node/recovery/torn_transactions.h"
 
 #include <algorithm>
 #include <limits>

@@ -1,4 +1,4 @@
-#include "node/backup/system_recovery.h"
+#include "node/recovery/system_recovery.h"
 
 #include <algorithm>
 #include <map>

@@ -1,7 +1,7 @@
 // What the folder of a stopped node says about an elastic cluster, for `quadraft fsck` and
 // `quadraft recover`.
-#ifndef QUADRAFT_NODE_BACKUP_ELASTIC_FOLDER_H_
-#define QUADRAFT_NODE_BACKUP_ELASTIC_FOLDER_H_
+#ifndef QUADRAFT_NODE_RECOVERY_ELASTIC_FOLDER_H_
+#define QUADRAFT_NODE_RECOVERY_ELASTIC_FOLDER_H_
 
 #include <map>
 #include <vector>
@@ -29,4 +29,4 @@ StatusOr<FolderShards> ReadFolderShards(const Storage& storage,
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_BACKUP_ELASTIC_FOLDER_H_
+#endif  // QUADRAFT_NODE_RECOVERY_ELASTIC_FOLDER_H_

@@ -1,4 +1,4 @@
-#include "node/backup/elastic_folder.h"
+#include "node/recovery/elastic_folder.h"
 
 #include "node/shard/piece_joiner.h"
 #include "node/shard/shards.h"

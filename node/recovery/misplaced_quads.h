@@ -4,8 +4,8 @@
 //
 //   QR_ASSIGN_OR_RETURN(const Placement placement, CheckPlacement(env, NodeId{1}));
 //   if (placement.misplaced > 0) ...
-#ifndef QUADRAFT_NODE_BACKUP_MISPLACED_QUADS_H_
-#define QUADRAFT_NODE_BACKUP_MISPLACED_QUADS_H_
+#ifndef QUADRAFT_NODE_RECOVERY_MISPLACED_QUADS_H_
+#define QUADRAFT_NODE_RECOVERY_MISPLACED_QUADS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -39,4 +39,4 @@ StatusOr<Placement> CheckPlacement(Env& env, NodeId id);
 
 }  // namespace quadraft::node
 
-#endif  // QUADRAFT_NODE_BACKUP_MISPLACED_QUADS_H_
+#endif  // QUADRAFT_NODE_RECOVERY_MISPLACED_QUADS_H_
