@@ -200,7 +200,7 @@ Task<Status> LocalCompaction::RunSteps(const Fences& fences) {
     QR_CO_RETURN_IF_ERROR(co_await Drive(std::move(advance)));
     status_.set_terms_forgotten(compaction.terms_forgotten());
   }
-  QR_CO_RETURN_IF_ERROR(co_await CutLog());
+  QR_CO_RETURN_IF_ERROR(co_await TruncateLog());
   QR_CO_RETURN_IF_ERROR(co_await RewriteFiles());
   co_return erase_ ? parts_.storage.RemoveDamagedState() : OkStatus();
 }
@@ -253,7 +253,7 @@ void LocalCompaction::Show(const store::CompactionProgress& progress) {
   status_.set_unit(progress.unit);
 }
 
-Task<Status> LocalCompaction::CutLog() {
+Task<Status> LocalCompaction::TruncateLog() {
   Show({.step = "cuts the log"});
   const auto cut = [this](Callback<Status>::Done done) {
     parts_.replicas.CutLog(blocked_timeout_ + replica::ReplicaHost::kCutGrace, std::move(done));

@@ -75,7 +75,7 @@ class LocalCompaction {
   Task<Status> Drive(Step step);
   store::CompactionProgress CatchUp(const Fences& fences) const;
   void Show(const store::CompactionProgress& progress);
-  Task<Status> CutLog();
+  Task<Status> TruncateLog();
   Task<Status> RewriteFiles();
 
   const Parts parts_;

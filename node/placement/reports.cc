@@ -94,7 +94,7 @@ bool PlacementReports::AllReported() const {
 }
 
 bool PlacementReports::Complete() const {
-  return context_.Now() > leading_since_ + Patience() || AllReported();
+  return context_.Now() > leading_since_ + SilenceLimit() || AllReported();
 }
 
 Duration PlacementReports::SilenceOf(NodeId node) const {
@@ -107,7 +107,8 @@ Duration PlacementReports::SilenceOf(NodeId node) const {
 placement::Liveness PlacementReports::LivenessOf(NodeId node) const {
   using placement::Liveness;
   const Duration silence = SilenceOf(node);
-  if (silence <= Patience()) return received_.contains(node) ? Liveness::kLive : Liveness::kSilent;
+  if (silence <= SilenceLimit())
+    return received_.contains(node) ? Liveness::kLive : Liveness::kSilent;
   const Duration dead_after = seconds(static_cast<int64_t>(context_.settings.Number("dead-after")));
   return silence > dead_after ? Liveness::kDead : Liveness::kSilent;
 }

@@ -53,7 +53,7 @@ class PlacementReports {
   bool Complete() const;
   Duration SilenceOf(NodeId node) const;
   // Returns true if the node has had the time for kMissedReportsMax reports, and has sent none.
-  bool IsOverdue(NodeId node) const { return SilenceOf(node) > Patience(); }
+  bool IsOverdue(NodeId node) const { return SilenceOf(node) > SilenceLimit(); }
   placement::Liveness LivenessOf(NodeId node) const;
   placement::Observations Observe() const;
   // Returns what the live nodes have last said about their replicas.
@@ -70,7 +70,7 @@ class PlacementReports {
   };
   ShardMeasures MeasuresOf(const placement::ShardRow& row, const ShardFacts& facts) const;
   void AddAccesses(const placement::ShardRow& row, placement::ShardState* state) const;
-  Duration Patience() const { return kMissedReportsMax * context_.options.report_interval; }
+  Duration SilenceLimit() const { return kMissedReportsMax * context_.options.report_interval; }
 
   PlacementContext& context_;
   RaftTerm term_;

@@ -25,23 +25,23 @@ Task<void> TransactionJournal::Run() {
 }
 
 void TransactionJournal::ReadLogs() {
-  std::map<GroupId, Reading> readings;
+  std::map<GroupId, LogPosition> log_positions;
   for (const Shards::Part& part : context_.shards.all()) {
     if (!part.shard->is_local()) continue;
     const GroupId group = part.shard->group();
-    ReadLog(part, &(readings[group] = readings_[group]));
+    ReadLog(part, &(log_positions[group] = log_positions_[group]));
   }
-  readings_ = std::move(readings);
+  log_positions_ = std::move(log_positions);
 }
 
-void TransactionJournal::ReadLog(const Shards::Part& part, Reading* reading) {
+void TransactionJournal::ReadLog(const Shards::Part& part, LogPosition* log_position) {
   const raft::Log& log = context_.replicas.raft(part.shard->group()).log();
   const store::GraphState& state = part.shard->state();
   const LogIndex last = std::min(state.applied_index(), log.last_index());
-  LogIndex& index = reading->up_to;
+  LogIndex& index = log_position->up_to;
   if (index < log.snapshot_index()) {
     index = log.snapshot_index();
-    reading->missed = state.newest();
+    log_position->missed = state.newest();
   }
   // Only the first piece of a long proposal says what it is.
   bool in_pieces = index > log.snapshot_index() && index <= last &&
@@ -150,10 +150,10 @@ std::vector<GroupId> TransactionJournal::Remembered(const BucketRange& participa
   const auto dropped = dropped_.find(participant);
   // The commit at `from` itself is the survivor's last one.
   if (dropped != dropped_.end() && dropped->second > from) return groups;
-  for (const auto& [group, reading] : readings_) {
+  for (const auto& [group, log_position] : log_positions_) {
     // A replica that lags has not seen all commits yet.
     const bool current = context_.replicas.status(group).caught_up;
-    if (current && (!reading.missed || *reading.missed < from)) groups.push_back(group);
+    if (current && (!log_position.missed || *log_position.missed < from)) groups.push_back(group);
   }
   return groups;
 }

@@ -56,14 +56,14 @@ class TransactionJournal {
     bool kept = false;
   };
 
-  struct Reading {
+  struct LogPosition {
     LogIndex up_to;
     // Commits at or below this timestamp may have left the log before they were read.
     std::optional<Timestamp> missed;
   };
 
   void ReadLogs();
-  void ReadLog(const Shards::Part& part, Reading* reading);
+  void ReadLog(const Shards::Part& part, LogPosition* log_position);
   void NotePrepare(const raft::Entry& entry, uint32_t bucket);
   void NoteDecision(const txn::Decide& decision, uint32_t bucket);
   void Trim();
@@ -71,7 +71,7 @@ class TransactionJournal {
 
   PlacementContext& context_;
   const PlacementSummary& summary_;
-  std::map<GroupId, Reading> readings_;
+  std::map<GroupId, LogPosition> log_positions_;
   // The newest commit among the dropped notes, for each present shard that took part in one.
   std::map<BucketRange, Timestamp> dropped_;
   std::map<txn::TransactionId, Note> notes_;

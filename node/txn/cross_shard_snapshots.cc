@@ -151,7 +151,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
     sum.Add(one.summary);
     local.push_back(std::move(one));
   }
-  const RemoteShards::ReadingPtr reading = remote_.Begin(at, reads, positions);
+  const RemoteShards::RemoteReadPtr reading = remote_.Begin(at, reads, positions);
   if (opens_all) {
     QR_CO_ASSIGN_OR_RETURN(const ShardSummary more, co_await remote_.OpenAll(reading, remote));
     sum.Add(more);

@@ -74,7 +74,7 @@ void Oracle::MoveTo(GroupId system, const txn::RecordTable& records, Timestamp f
   floor_ = floor;
 }
 
-Status Oracle::CheckPatience(MonotonicTime deadline, const Status& last_error) const {
+Status Oracle::CheckDeadline(MonotonicTime deadline, const Status& last_error) const {
   if (has_left_ != nullptr && has_left_())
     return Unavailable("this node was decommissioned and has left the cluster; ask another node");
   if (env_.clock().Now() < deadline) return OkStatus();
@@ -85,7 +85,7 @@ Task<StatusOr<Timestamp>> Oracle::AllocateUnique(MonotonicTime deadline) {
   while (true) {
     const StatusOr<Timestamp> granted = co_await AskLeader(kQuestionTimeout);
     if (granted.ok()) co_return granted;
-    QR_CO_RETURN_IF_ERROR(CheckPatience(deadline, granted.status()));
+    QR_CO_RETURN_IF_ERROR(CheckDeadline(deadline, granted.status()));
     co_await Sleep(env_.executor(), kRetryDelay);
   }
 }
@@ -163,7 +163,7 @@ Task<void> Oracle::Ask(std::vector<Waiting> callers) {
     const StatusOr<Timestamp> granted = co_await std::move(attempt);
     NoteAttempt(granted.ok());
     const auto waits_on = [&](const Waiting& caller) {
-      return CheckPatience(caller.deadline, granted.status()).ok();
+      return CheckDeadline(caller.deadline, granted.status()).ok();
     };
     const auto gone =
         granted.ok() ? callers.begin() : std::partition(callers.begin(), callers.end(), waits_on);
@@ -174,7 +174,7 @@ Task<void> Oracle::Ask(std::vector<Waiting> callers) {
       if (granted.ok()) {
         caller.done(granted);
       } else {
-        caller.done(CheckPatience(MonotonicTime::min(), granted.status()));
+        caller.done(CheckDeadline(MonotonicTime::min(), granted.status()));
       }
     }
     if (!callers.empty()) co_await Sleep(env_.executor(), kRetryDelay);

@@ -126,7 +126,7 @@ class Oracle {
   };
 
   // Returns the error for a caller that has got no timestamp, or OK if it is to go on waiting.
-  Status CheckPatience(MonotonicTime deadline, const Status& last_error) const;
+  Status CheckDeadline(MonotonicTime deadline, const Status& last_error) const;
   void AskForWaiting();
   Task<void> AskSoon();
   Task<void> Ask(std::vector<Waiting> callers);

@@ -44,7 +44,7 @@ ShardSummary SummaryIn(const proto::ShardReadAnswer& answer) {
 
 }  // namespace
 
-struct RemoteShards::Reading {
+struct RemoteShards::RemoteRead {
   // The replicas keep nothing for a reading whose number is zero.
   uint64_t number = 0;
   Timestamp at;
@@ -68,7 +68,8 @@ struct RemoteShards::Reading {
 
 class RemoteShards::Source : public sparql::ShardSource {
  public:
-  Source(RemoteShards& remote, ReadingPtr reading, std::vector<ShardView> local, Timestamp written)
+  Source(RemoteShards& remote, RemoteReadPtr reading, std::vector<ShardView> local,
+         Timestamp written)
       : remote_(remote),
         reading_(std::move(reading)),
         map_(reading_->map.value()),
@@ -112,7 +113,7 @@ class RemoteShards::Source : public sparql::ShardSource {
 
  private:
   RemoteShards& remote_;
-  const ReadingPtr reading_;
+  const RemoteReadPtr reading_;
   const ShardMap& map_;
   const std::vector<ShardView> local_;
   const Timestamp written_;
@@ -128,10 +129,10 @@ RemoteShards::RemoteShards(Env& env, NodeId self, Shards& shards, Transactions& 
       random_(env.random("read/reading")),
       service_(env, self, shards, transactions, rpc, tasks, signatures_) {}
 
-RemoteShards::ReadingPtr RemoteShards::Begin(Timestamp at,
-                                             const std::vector<txn::ReadPattern>& read_set,
-                                             const std::vector<size_t>& positions) {
-  auto reading = std::make_shared<Reading>(Reading{
+RemoteShards::RemoteReadPtr RemoteShards::Begin(Timestamp at,
+                                                const std::vector<txn::ReadPattern>& read_set,
+                                                const std::vector<size_t>& positions) {
+  auto reading = std::make_shared<RemoteRead>(RemoteRead{
       .number = random_.Next() | 1, .at = at, .map = shards_.map(), .positions = positions});
   reading->refs.reserve(positions.size());
   for (const size_t position : positions) reading->refs.push_back(shards_.part(position).ref());
@@ -150,9 +151,9 @@ bool RemoteShards::may_have_older_replicas() const {
   return shards_.system().formats() < kWireVersionOfFragments;
 }
 
-bool RemoteShards::HasOlderReplica(const Reading& reading) { return reading.has_older_replica; }
+bool RemoteShards::HasOlderReplica(const RemoteRead& reading) { return reading.has_older_replica; }
 
-std::shared_ptr<sparql::ShardSource> RemoteShards::SourceOf(ReadingPtr reading,
+std::shared_ptr<sparql::ShardSource> RemoteShards::SourceOf(RemoteReadPtr reading,
                                                             std::vector<ShardView> local,
                                                             Timestamp written) {
   auto source = std::make_shared<Source>(*this, reading, std::move(local), written);
@@ -160,7 +161,7 @@ std::shared_ptr<sparql::ShardSource> RemoteShards::SourceOf(ReadingPtr reading,
   return source;
 }
 
-Task<StatusOr<ShardSummary>> RemoteShards::OpenAll(ReadingPtr reading,
+Task<StatusOr<ShardSummary>> RemoteShards::OpenAll(RemoteReadPtr reading,
                                                    std::vector<ShardRef> shards) {
   struct Opening {
     ShardSummary sum;
@@ -193,7 +194,7 @@ Task<StatusOr<std::optional<txn::SessionResult>>> RemoteShards::KnownAnswer(
     txn::SessionCommand update, Timestamp at) {
   proto::ShardRead read = ReadOfKind(proto::ShardRead::SESSION_ANSWER);
   read.set_body(txn::EncodeSessionCommand(update));
-  const auto once = std::make_shared<Reading>(Reading{.at = at});
+  const auto once = std::make_shared<RemoteRead>(RemoteRead{.at = at});
   const Addressee home = Addressee::Of(shards_.HomeOf(update.session));
   QR_CO_ASSIGN_OR_RETURN(const auto answer, co_await Ask(once, home, std::move(read)));
   std::optional<txn::SessionResult> known;
@@ -217,7 +218,7 @@ Task<StatusOr<txn::SessionTable>> RemoteShards::Sessions(Timestamp at) {
 }
 
 Task<Status> RemoteShards::AddSessions(Addressee of, Timestamp at, txn::SessionTable* all) {
-  const auto once = std::make_shared<Reading>(Reading{.at = at});
+  const auto once = std::make_shared<RemoteRead>(RemoteRead{.at = at});
   proto::ShardRead read = ReadOfKind(proto::ShardRead::SESSIONS);
   do {
     QR_CO_ASSIGN_OR_RETURN(const auto answer, co_await Ask(once, of, read));
@@ -232,7 +233,7 @@ Task<Status> RemoteShards::AddSessions(Addressee of, Timestamp at, txn::SessionT
 }
 
 // Ask may end without a wait, and `done` must not run inside the call that asked.
-Task<void> RemoteShards::Deliver(ReadingPtr reading, Addressee to, proto::ShardRead read,
+Task<void> RemoteShards::Deliver(RemoteReadPtr reading, Addressee to, proto::ShardRead read,
                                  absl::AnyInvocable<void(Answer)> done) {
   Answer answer = co_await Ask(std::move(reading), to, std::move(read));
   co_await Sleep(env_.executor(), Duration(0));
@@ -241,7 +242,8 @@ Task<void> RemoteShards::Deliver(ReadingPtr reading, Addressee to, proto::ShardR
 
 // The node that has the view open comes first, then this one, and then the leader, which need not
 // ask another node before it opens a view.
-std::vector<NodeId> RemoteShards::ReplicasToAsk(const Reading& reading, const Addressee& to) const {
+std::vector<NodeId> RemoteShards::ReplicasToAsk(const RemoteRead& reading,
+                                                const Addressee& to) const {
   std::vector<NodeId> nodes;
   const auto add = [&nodes](NodeId node) {
     if (std::find(nodes.begin(), nodes.end(), node) == nodes.end()) nodes.push_back(node);
@@ -300,7 +302,7 @@ void RemoteShards::PreferNearAndIdle(std::span<NodeId> nodes) const {
   });
 }
 
-Task<RemoteShards::Answer> RemoteShards::Ask(ReadingPtr reading, Addressee to,
+Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to,
                                              proto::ShardRead read) {
   const ShardRef ref = to.ref;
   MonotonicTime begun = env_.clock().Now();
@@ -395,7 +397,7 @@ Task<RemoteShards::Answer> RemoteShards::AskNode(NodeId node, proto::ShardRead r
   co_return answer;
 }
 
-void RemoteShards::NoteUse(const ReadingPtr& reading, NodeId node) {
+void RemoteShards::NoteUse(const RemoteReadPtr& reading, NodeId node) {
   if (reading->number == 0) return;
   const auto [lease, fresh] = leases_.try_emplace(reading->number);
   if (fresh) {
@@ -414,7 +416,7 @@ Task<void> RemoteShards::KeepLeases() {
     std::map<NodeId, proto::ShardRead> messages;
     for (auto it = leases_.begin(); it != leases_.end();) {
       auto& [number, lease] = *it;
-      if (const ReadingPtr reading = lease.reading.lock();
+      if (const RemoteReadPtr reading = lease.reading.lock();
           reading == nullptr || reading->abandoned()) {
         if (lease.brief) lease.nodes.clear();
         for (const NodeId node : lease.nodes) messages[node].add_released(number);

@@ -37,8 +37,11 @@ class RemoteShards {
 
   // One reader's snapshot. The replicas keep its views while any pointer to it exists, and the last
   // pointer may be dropped on any thread.
-  struct Reading;
-  using ReadingPtr = std::shared_ptr<Reading>;
+  struct RemoteRead;
+  using RemoteReadPtr = std::shared_ptr<RemoteRead>;
+  // These are the names of release 3195bf9c.
+  using Reading = RemoteRead;
+  using ReadingPtr = RemoteReadPtr;
 
   // Sessions begins anew at most this often because shards split or merge.
   static constexpr int kSessionsAttemptsMax = 16;
@@ -53,22 +56,22 @@ class RemoteShards {
   // Begins a reading of what `read_set` matches. At timestamp zero, each replica serves what it
   // has. The reading has one part for each of `positions`, which ascend from zero. A part reaches
   // up to the next position, and must be a single shard if it is read.
-  ReadingPtr Begin(Timestamp at, const std::vector<txn::ReadPattern>& read_set,
-                   const std::vector<size_t>& positions);
+  RemoteReadPtr Begin(Timestamp at, const std::vector<txn::ReadPattern>& read_set,
+                      const std::vector<size_t>& positions);
 
   // Opens the shards at once, and returns the sum of their summaries. Returns Unavailable if one of
   // them is split or merged first.
-  Task<StatusOr<ShardSummary>> OpenAll(ReadingPtr reading, std::vector<ShardRef> shards);
+  Task<StatusOr<ShardSummary>> OpenAll(RemoteReadPtr reading, std::vector<ShardRef> shards);
 
   // An older program evaluates some expressions differently, so the reader accepts only its quads
   // and never its rows. Until the upgrade is finalized, a reader therefore opens its shards first,
   // and plans without fragments if such a program has answered.
   bool may_have_older_replicas() const;
-  static bool HasOlderReplica(const Reading& reading);
+  static bool HasOlderReplica(const RemoteRead& reading);
 
   // `local` has one element for each part of the reading, which has no view if the part is
   // read through `reading`. The reading and its fragments end with the source.
-  std::shared_ptr<sparql::ShardSource> SourceOf(ReadingPtr reading, std::vector<ShardView> local,
+  std::shared_ptr<sparql::ShardSource> SourceOf(RemoteReadPtr reading, std::vector<ShardView> local,
                                                 Timestamp written);
 
   // Returns the answer that the session of `update` has for it, once every transaction that may
@@ -85,7 +88,7 @@ class RemoteShards {
   class Source;
   // What this node has to release and to renew for one reading.
   struct Lease {
-    std::weak_ptr<Reading> reading;
+    std::weak_ptr<RemoteRead> reading;
     std::set<NodeId> nodes;
     MonotonicTime renewed;
     // The replicas drop the reading by themselves (ShardReadService::kBriefIdleMax).
@@ -101,15 +104,15 @@ class RemoteShards {
   };
 
   // Returns Unavailable if no replica answered.
-  Task<Answer> Ask(ReadingPtr reading, Addressee to, proto::ShardRead read);
+  Task<Answer> Ask(RemoteReadPtr reading, Addressee to, proto::ShardRead read);
   Task<Answer> AskNode(NodeId node, proto::ShardRead read, Duration timeout);
-  std::vector<NodeId> ReplicasToAsk(const Reading& reading, const Addressee& to) const;
+  std::vector<NodeId> ReplicasToAsk(const RemoteRead& reading, const Addressee& to) const;
   void ProbeIfAvoided(NodeId node);
   Task<void> Probe(NodeId node);
   void PreferNearAndIdle(std::span<NodeId> nodes) const;
   Task<Status> AddSessions(Addressee of, Timestamp at, txn::SessionTable* all);
-  void NoteUse(const ReadingPtr& reading, NodeId node);
-  Task<void> Deliver(ReadingPtr reading, Addressee to, proto::ShardRead read,
+  void NoteUse(const RemoteReadPtr& reading, NodeId node);
+  Task<void> Deliver(RemoteReadPtr reading, Addressee to, proto::ShardRead read,
                      absl::AnyInvocable<void(Answer)> done);
   Task<void> KeepLeases();
 

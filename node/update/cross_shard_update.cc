@@ -112,14 +112,14 @@ Task<StatusOr<TouchedParts>> CrossShardUpdate::Cut(Evaluated done) {
     const sparql::QueryLimits limits{.clock = &parts_.env.clock(), .deadline = update_.deadline};
     sparql::GatherOptions options =
         GatherOptionsOf(parts_.env, nullptr, snapshot_->dataset, limits);
-    co_return co_await CutOverShards(std::move(done), map_, std::move(options));
+    co_return co_await DivideAmongRemoteShards(std::move(done), map_, std::move(options));
   }
   if (IsShortData(***update_.change))
-    co_return CutIntoTouchedParts(done, map_, *snapshot_->dataset.view);
+    co_return DivideAmongShards(done, map_, *snapshot_->dataset.view);
   const auto cut = std::make_shared<StatusOr<TouchedParts>>();
   Closure work = [cut, done = std::move(done), map = map_,
                   view = snapshot_->dataset.view]() mutable {
-    *cut = CutIntoTouchedParts(std::exchange(done, {}), map, *view);
+    *cut = DivideAmongShards(std::exchange(done, {}), map, *view);
   };
   co_await RunOffloaded(parts_.env.executor(), std::move(work));
   co_return std::move(*cut);

@@ -121,7 +121,7 @@ std::vector<txn::ReadPattern> ReadSetOf(const Change& change, bool with_predicat
 
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
                                    const store::ReadView& view) {
-  QR_ASSIGN_OR_RETURN(TouchedParts touched, CutIntoTouchedParts(evaluated, shards, view));
+  QR_ASSIGN_OR_RETURN(TouchedParts touched, DivideAmongShards(evaluated, shards, view));
   UpdateParts all{.parts = std::vector<UpdateParts::Part>(shards.size()),
                   .inserted = touched.inserted,
                   .deleted = touched.deleted,
@@ -130,15 +130,15 @@ StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& s
   return all;
 }
 
-StatusOr<TouchedParts> CutIntoTouchedParts(const Evaluated& evaluated, const ShardMap& shards,
-                                           const store::ReadView& view) {
+StatusOr<TouchedParts> DivideAmongShards(const Evaluated& evaluated, const ShardMap& shards,
+                                         const store::ReadView& view) {
   QR_ASSIGN_OR_RETURN(const QuadCounts counts,
                       CountChanges(evaluated, view, sparql::QueryLimits()));
   return PartsWithCounts(evaluated, shards, counts);
 }
 
-Task<StatusOr<TouchedParts>> CutOverShards(Evaluated evaluated, ShardMap shards,
-                                           sparql::GatherOptions options) {
+Task<StatusOr<TouchedParts>> DivideAmongRemoteShards(Evaluated evaluated, ShardMap shards,
+                                                     sparql::GatherOptions options) {
   auto shared = std::make_shared<const Evaluated>(std::move(evaluated));
   const StatusOr<QuadCounts> counts = co_await CountChangesOnShards(shared, options);
   // DeadlineExceeded would say that the outcome is unknown, and nothing was proposed.

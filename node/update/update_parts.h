@@ -3,7 +3,7 @@
 //   // Before the evaluation, to find the shards that the update needs:
 //   std::vector<txn::ReadPattern> read_set = ReadSetOf(change);
 //   // After it, on a worker if the update is large:
-//   StatusOr<TouchedParts> parts = CutIntoTouchedParts(evaluated, shards, view);
+//   StatusOr<TouchedParts> parts = DivideAmongShards(evaluated, shards, view);
 #ifndef QUADRAFT_NODE_UPDATE_UPDATE_PARTS_H_
 #define QUADRAFT_NODE_UPDATE_UPDATE_PARTS_H_
 
@@ -50,18 +50,22 @@ std::vector<txn::ReadPattern> ReadSetOf(const Change& change, bool with_predicat
 StatusOr<UpdateParts> CutIntoParts(const Evaluated& evaluated, const ShardMap& shards,
                                    const store::ReadView& view);
 // The same without the shards that the update does not touch.
-StatusOr<TouchedParts> CutIntoTouchedParts(const Evaluated& evaluated, const ShardMap& shards,
-                                           const store::ReadView& view);
+StatusOr<TouchedParts> DivideAmongShards(const Evaluated& evaluated, const ShardMap& shards,
+                                         const store::ReadView& view);
 // The same for a dataset with remote shards. Call it on the event loop. It returns Unavailable if a
 // shard does not answer in time.
-Task<StatusOr<TouchedParts>> CutOverShards(Evaluated evaluated, ShardMap shards,
-                                           sparql::GatherOptions options);
+Task<StatusOr<TouchedParts>> DivideAmongRemoteShards(Evaluated evaluated, ShardMap shards,
+                                                     sparql::GatherOptions options);
 
 // The same for an update whose counts are known.
 TouchedParts PartsWithCounts(const Evaluated& evaluated, const ShardMap& shards, QuadCounts counts);
 
 // Returns an error that clients get as 413 if the encoded `writes` for one shard are too long.
 Status CheckPartSize(std::string_view writes, size_t bytes_max);
+
+// These are the names of release 3195bf9c.
+inline constexpr auto& CutIntoTouchedParts = DivideAmongShards;
+inline constexpr auto& CutOverShards = DivideAmongRemoteShards;
 
 }  // namespace quadraft::node
 
