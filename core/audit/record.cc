@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "core/auth/secrets.h"
+#include "core/base/escape.h"
 #include "core/base/strings.h"
 #include "core/rdf/chars.h"
 #include "core/rdf/text.h"
@@ -30,36 +31,9 @@ std::string Cut(std::string_view text, size_t bytes_max) {
   return StrCat(Beginning(text, bytes_max - kCutMark.size()), kCutMark);
 }
 
-void AppendUnicodeEscape(std::string* out, uint32_t unit) {
-  constexpr std::string_view kHex = "0123456789abcdef";
-  *out += "\\u";
-  for (int shift = 12; shift >= 0; shift -= 4) out->push_back(kHex[unit >> shift & 15]);
-}
-
 void AppendAscii(std::string* out, char c) {
-  switch (c) {
-    case '"':
-      *out += "\\\"";
-      break;
-    case '\\':
-      *out += "\\\\";
-      break;
-    case '\n':
-      *out += "\\n";
-      break;
-    case '\r':
-      *out += "\\r";
-      break;
-    case '\t':
-      *out += "\\t";
-      break;
-    default:
-      if (c >= 0x20 && c != 0x7F) {
-        out->push_back(c);
-      } else {
-        AppendUnicodeEscape(out, static_cast<uint8_t>(c));
-      }
-  }
+  if (c >= 0x20 && c != 0x7F && c != '"' && c != '\\') return out->push_back(c);
+  AppendBackslashEscape(out, static_cast<unsigned char>(c), EscapeStyle::kLowerCase);
 }
 
 void AppendEscaped(std::string* out, std::string_view text) {
@@ -80,10 +54,10 @@ void AppendEscaped(std::string* out, std::string_view text) {
     if (rdf::Visible(bytes) == bytes) {
       *out += bytes;
     } else if (c <= 0xFFFF) {
-      AppendUnicodeEscape(out, c);
+      AppendUnicodeEscape(out, c, EscapeStyle::kLowerCase);
     } else {  // As a pair of surrogates.
-      AppendUnicodeEscape(out, 0xD800 + ((c - 0x10000) >> 10));
-      AppendUnicodeEscape(out, 0xDC00 + ((c - 0x10000) & 0x3FF));
+      AppendUnicodeEscape(out, 0xD800 + ((c - 0x10000) >> 10), EscapeStyle::kLowerCase);
+      AppendUnicodeEscape(out, 0xDC00 + ((c - 0x10000) & 0x3FF), EscapeStyle::kLowerCase);
     }
     p += length;
   }

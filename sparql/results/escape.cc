@@ -2,12 +2,11 @@
 
 #include <array>
 
+#include "core/base/escape.h"
 #include "core/rdf/xml_text.h"
 
 namespace quadraft::sparql {
 namespace {
-
-constexpr std::string_view kHex = "0123456789ABCDEF";
 
 // A flag per byte: whether a format must look at it.
 using ByteSet = std::array<bool, 256>;
@@ -47,41 +46,6 @@ void AppendEscaped(std::string* out, std::string_view text, const ByteSet& speci
     if (clean == text.size()) return;
     escape(static_cast<unsigned char>(text[clean]));
     text.remove_prefix(clean + 1);
-  }
-}
-
-void AppendUnicodeEscape(std::string* out, unsigned char c) {
-  *out += "\\u00";
-  out->push_back(kHex[c >> 4]);
-  out->push_back(kHex[c & 15]);
-}
-
-// The escapes that JSON, N-Triples and Turtle share.
-void AppendBackslashEscape(std::string* out, unsigned char c) {
-  switch (c) {
-    case '"':
-      *out += "\\\"";
-      break;
-    case '\\':
-      *out += "\\\\";
-      break;
-    case '\n':
-      *out += "\\n";
-      break;
-    case '\r':
-      *out += "\\r";
-      break;
-    case '\t':
-      *out += "\\t";
-      break;
-    case '\b':
-      *out += "\\b";
-      break;
-    case '\f':
-      *out += "\\f";
-      break;
-    default:
-      AppendUnicodeEscape(out, c);
   }
 }
 
