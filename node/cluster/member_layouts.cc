@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/task_group.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
@@ -44,9 +45,7 @@ MemberLayout MemberLayoutOf(const StatusOr<std::string>& answer) {
 
 struct LayoutRound {
   MemberLayouts::Answers answers;
-  // The number of requests that have no answer yet.
-  size_t open = 0;
-  absl::AnyInvocable<void(bool)> ended;
+  TaskGroup requests;
 };
 
 }  // namespace
@@ -95,17 +94,15 @@ Task<MemberLayouts::Answers> MemberLayouts::Ask() {
   round->answers[self_] = Own();
   raft::NodeSet others = replicas_.raft(kSystemGroup).configuration().Members();
   others.Erase(self_);
-  round->open = others.size();
-  if (round->open == 0) co_return round->answers;
+  round->requests.Add(others.size());
   for (const NodeId node : others) {
     rpc_.Call(node, RpcMethod::kLayout, std::string(finalized ? kLayoutRequestFinalized : ""),
               kAskTimeout, [round, node](const StatusOr<std::string>& answer) {
                 round->answers[node] = MemberLayoutOf(answer);
-                if (--round->open == 0) round->ended(true);
+                round->requests.Finish();
               });
   }
-  auto wait = [&round](auto done) { round->ended = std::move(done); };
-  co_await Callback<bool>(std::move(wait));
+  co_await round->requests.Wait();
   co_return round->answers;
 }
 

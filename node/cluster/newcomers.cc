@@ -2,14 +2,13 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <set>
 #include <utility>
 
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
 #include "core/replica/codec.h"
-#include "node/base/signal.h"
+#include "node/base/parallel_steps.h"
 #include "node/shard/shards.h"
 
 namespace quadraft::node {
@@ -188,23 +187,10 @@ Task<Status> Newcomers::Check(const MembersRequest& request) {
     return std::ranges::any_of(known, has_it) ||
            std::ranges::any_of(request.change.contacts, has_it);
   });
-  struct Round {
-    explicit Round(Env& env) : answers(env) {}
-    Signal answers;
-    Status verdict;
-  };
-  const auto round = std::make_shared<Round>(env_);
-  const auto collect = [](Task<Status> asking, std::shared_ptr<Round> round) -> Task<void> {
-    const Status verdict = co_await std::move(asking);
-    round->verdict.Update(verdict);
-    round->answers.Notify();
-  };
+  ParallelSteps questions(env_, tasks_);
   for (const auto& [node, address] : addresses)
-    tasks_.Spawn(collect(Ask(node, address, std::ranges::count(request.added, node) > 0), round));
-  // Each question ends by its own timeout.
-  while (round->answers.count() < addresses.size())
-    co_await round->answers.After(round->answers.count(), env_.clock().Now() + kAskTimeout);
-  co_return round->verdict;
+    questions.Add(Ask(node, address, std::ranges::count(request.added, node) > 0));
+  co_return co_await questions.AwaitAll(kAskTimeout);
 }
 
 }  // namespace quadraft::node

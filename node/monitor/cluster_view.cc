@@ -152,7 +152,7 @@ void ClusterView::Ask() {
   const NodeId self = parts_.id;
   round->answers[self] = {.answers = true, .report = Report(), .error = {}};
   // AskForVerdict and AskMembers each close one.
-  round->open = 2;
+  round->open.Add(2);
   AskForVerdict(round);
   const std::optional<NodeId> leader = parts_.replicas.leader(kSystemGroup);
   if (!leader || !parts_.shards.has_many_nodes()) return AskMembers(round, {});
@@ -194,7 +194,7 @@ void ClusterView::AskMembers(const RoundPtr& round, const std::string& forwarded
   }
   std::vector<NodeId> others = members.Members().nodes();
   std::erase_if(others, [&round](NodeId node) { return round->answers.contains(node); });
-  round->open += others.size();
+  round->open.Add(others.size());
   round->asked += std::ssize(others);
   for (const NodeId node : others) {
     parts_.rpc.Call(node, RpcMethod::kReport, {}, kAskTimeout,
@@ -232,7 +232,7 @@ std::string ClusterView::Silence(NodeId node, const RoundPtr& round) {
 }
 
 void ClusterView::CloseOne(const RoundPtr& round) {
-  if (--round->open > 0) return;
+  if (!round->open.Finish()) return;
   std::erase_if(silent_since_,
                 [&](const auto& silent) { return !round->answers.contains(silent.first); });
   round->ended = parts_.env.clock().Now();

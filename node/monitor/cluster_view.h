@@ -19,6 +19,7 @@
 #include <string>
 
 #include "core/base/task.h"
+#include "core/base/task_group.h"
 #include "core/proto/rpc.pb.h"
 #include "net/http/server.h"
 #include "node/base/signal.h"
@@ -56,8 +57,8 @@ class ClusterView {
     bool forwarded = false;
   };
   struct Round {
-    // The number of requests and steps that have not ended yet.
-    size_t open = 0;
+    // The requests and steps that have not ended yet.
+    TaskGroup open;
     int64_t asked = 0;
     MonotonicTime begun, ended;
     // The answers of the members and of this node.

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/task_group.h"
 #include "core/proto/placement.pb.h"
 
 namespace quadraft::node {
@@ -10,7 +11,7 @@ namespace {
 
 struct PendingSurvey {
   HealthFacts facts;
-  size_t open = 0;
+  TaskGroup requests;
   absl::AnyInvocable<void(HealthFacts)> done;
 };
 
@@ -47,13 +48,13 @@ void HealthSurvey::Ask(const raft::NodeSet& nodes, absl::AnyInvocable<void(Healt
   raft::NodeSet others = nodes;
   others.Erase(parts_.id);
   if (others.empty()) return done(std::move(survey->facts));
-  survey->open = others.size();
+  survey->requests.Add(others.size());
   survey->done = std::move(done);
   for (const NodeId node : others) {
     parts_.rpc.Call(node, RpcMethod::kHealth, {}, kTimeout,
                     [survey, node](const StatusOr<std::string>& answer) {
                       AddAnswer(node, answer, &survey->facts);
-                      if (--survey->open == 0) survey->done(std::move(survey->facts));
+                      if (survey->requests.Finish()) survey->done(std::move(survey->facts));
                     });
   }
 }

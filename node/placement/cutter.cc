@@ -8,50 +8,13 @@
 #include "core/base/sim_points.h"
 #include "core/env/executor.h"
 #include "core/placement/placer.h"
+#include "node/base/parallel_steps.h"
 
 namespace quadraft::node {
 namespace {
 
 using placement::ShardRow;
 using StepRequest = proto::ReplicaStep;
-
-// Runs several steps at once.
-class Steps {
- public:
-  explicit Steps(PlacementContext& context)
-      : context_(context), state_(std::make_shared<State>(context.env)) {}
-
-  void Add(Task<StatusOr<proto::ReplicaStepReply>> step) {
-    ++state_->missing;
-    context_.tasks.Spawn(Run(state_, std::move(step)));
-  }
-  // Returns the first error as soon as there is one. The other steps then end by themselves.
-  Task<Status> Await(MonotonicTime deadline) {
-    while (state_->missing > 0 && state_->status.ok()) {
-      if (context_.Now() >= deadline) co_return Unavailable("a voter has not answered in time");
-      co_await state_->ended.After(state_->ended.count(), deadline);
-    }
-    co_return state_->status;
-  }
-
- private:
-  struct State {
-    explicit State(Env& env) : ended(env) {}
-    size_t missing = 0;
-    Status status;
-    Signal ended;
-  };
-  static Task<void> Run(std::shared_ptr<State> state,
-                        Task<StatusOr<proto::ReplicaStepReply>> step) {
-    const StatusOr<proto::ReplicaStepReply> reply = co_await std::move(step);
-    state->status.Update(reply.status());
-    --state->missing;
-    state->ended.Notify();
-  }
-
-  PlacementContext& context_;
-  const std::shared_ptr<State> state_;
-};
 
 StepRequest RequestOf(StepRequest::Kind kind, const ShardRow& source, const placement::Cut& cut) {
   StepRequest request;
@@ -164,7 +127,7 @@ class Cutter::Driver {
       progress_.share = reply.share_counted();
       if (!reply.ready()) co_return false;
     }
-    Steps steps(context_);
+    ParallelSteps steps(context_.env, context_.tasks);
     for (const ShardRow& source : sources_) {
       for (const NodeId voter : source.voters)
         steps.Add(cutter_.steps_.SendTo(voter, RequestOf(StepRequest::FOLD, source, cut_)));
@@ -180,7 +143,7 @@ class Cutter::Driver {
   // Returns OK once every voter holds every source durably and frozen.
   Task<Status> FreezeSources() {
     const MonotonicTime deadline = context_.Now() + kFreezeTimeout;
-    Steps steps(context_);
+    ParallelSteps steps(context_.env, context_.tasks);
     // A transaction that is prepared in one source may need a refusal in the other one's log.
     if (sources_.size() > 1) {
       for (const ShardRow& source : sources_)
@@ -239,7 +202,7 @@ class Cutter::Driver {
   // One source without a leader must not keep the other frozen, so both are asked at once.
   Task<StatusOr<bool>> Thaw() {
     progress_.stage = "thawing";
-    Steps steps(context_);
+    ParallelSteps steps(context_.env, context_.tasks);
     for (const ShardRow& source : sources_)
       steps.Add(cutter_.steps_.Send(source.id, RequestOf(StepRequest::THAW, source, cut_)));
     QR_CO_RETURN_IF_ERROR(co_await steps.Await(context_.Now() + kStalledMax));

@@ -281,10 +281,10 @@ StatusOr<std::string> PlacementReporter::Receive(NodeId from, std::string_view r
 
 Task<void> PlacementReporter::Refresh() {
   // A round that is running may have asked a node before the caller's last write.
-  const uint64_t wanted = refreshed_.count() + (awaited_reports_ > 0 ? 2 : 1);
+  const uint64_t wanted = refreshed_.count() + (awaited_reports_.pending() > 0 ? 2 : 1);
   while (refreshed_.count() < wanted) {
     const uint64_t seen = refreshed_.count();
-    if (awaited_reports_ == 0) BeginRefresh();
+    if (awaited_reports_.pending() == 0) BeginRefresh();
     co_await refreshed_.After(seen, context_.Now() + kRefreshTimeout);
   }
 }
@@ -294,7 +294,7 @@ void PlacementReporter::BeginRefresh() {
   for (const NodeId node : context_.system().configuration().Members()) {
     if (node != context_.self && !reports_.IsOverdue(node)) asked.push_back(node);
   }
-  awaited_reports_ = asked.size();
+  awaited_reports_.Add(asked.size());
   for (const NodeId node : asked) context_.tasks.Spawn(FetchReport(node));
 }
 
@@ -306,7 +306,7 @@ Task<void> PlacementReporter::FetchReport(NodeId node) {
     report = co_await context_.AskForReport(node, kRefreshTimeout);
   }
   if (report.ok() && context_.leads()) reports_.Put(node, *std::move(report));
-  if (--awaited_reports_ == 0) refreshed_.Notify();
+  if (awaited_reports_.Finish()) refreshed_.Notify();
 }
 
 }  // namespace quadraft::node

@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/task_group.h"
 #include "node/placement/context.h"
 #include "node/placement/reports.h"
 
@@ -75,8 +76,8 @@ class PlacementReporter {
   size_t doubts_ = 0;
   // The count of this signal is the number of rounds of Refresh that have ended.
   Signal refreshed_;
-  // The reports that the running round still awaits. It is zero if no round runs.
-  size_t awaited_reports_ = 0;
+  // The reports that the running round still awaits. None is pending if no round runs.
+  TaskGroup awaited_reports_;
 };
 
 // Returns how many entries the slowest other member lacks. Only a leader knows that.

@@ -8,6 +8,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "node/base/parallel_steps.h"
 #include "node/placement/recovered_replica.h"
 #include "node/placement/recovery_records.h"
 
@@ -125,14 +126,6 @@ Task<Status> CheckShardHasNoLeader(PlacementContext& context, placement::ShardRo
 
 }  // namespace
 
-struct ShardRecovery::Round {
-  explicit Round(Env& env) : answered(env) {}
-  LossAnswers answers;
-  Status status;
-  size_t awaited = 0;
-  Signal answered;
-};
-
 ShardRecovery::ShardRecovery(PlacementContext& context, PlacementReports& reports,
                              TransactionJournal& journal)
     : context_(context), reports_(reports), journal_(journal) {
@@ -195,40 +188,33 @@ StatusOr<proto::LossAnswer> ShardRecovery::Answer(const proto::LossInquiry& inqu
   return answer;
 }
 
-Task<void> ShardRecovery::Ask(NodeId node, std::string request, std::shared_ptr<Round> round) {
+Task<Status> ShardRecovery::Ask(NodeId node, std::string request,
+                                std::shared_ptr<LossAnswers> answers) {
   const StatusOr<std::string> bytes =
       co_await context_.Call(node, RpcMethod::kLossInquiry, std::move(request));
   StatusOr<proto::LossAnswer> answer =
       bytes.ok() ? ParsePlacementMessage<proto::LossAnswer>(*bytes) : bytes.status();
-  if (answer.ok()) {
-    round->answers.emplace(node, *std::move(answer));
-  } else {
-    round->status.Update(
-        Unavailable("node ", node, " has not been silent for long enough to ",
-                    "count as lost, but gave no answer: ", Message(answer.status())));
+  if (!answer.ok()) {
+    co_return Unavailable("node ", node, " has not been silent for long enough to ",
+                          "count as lost, but gave no answer: ", Message(answer.status()));
   }
-  --round->awaited;
-  round->answered.Notify();
+  answers->emplace(node, *std::move(answer));
+  co_return OkStatus();
 }
 
 Task<StatusOr<LossAnswers>> ShardRecovery::AskLiveNodes(proto::LossInquiry inquiry) {
-  const auto round = std::make_shared<Round>(context_.env);
-  QR_CO_ASSIGN_OR_RETURN(round->answers[context_.self], Answer(inquiry));
+  const auto answers = std::make_shared<LossAnswers>();
+  QR_CO_ASSIGN_OR_RETURN((*answers)[context_.self], Answer(inquiry));
   const std::string request = inquiry.SerializeAsString();
+  ParallelSteps questions(context_.env, context_.tasks);
   for (const NodeId node : context_.system().configuration().Members()) {
     if (node == context_.self || reports_.IsOverdue(node)) continue;
-    ++round->awaited;
-    context_.tasks.Spawn(Ask(node, request, round));
+    questions.Add(Ask(node, request, answers));
   }
-  // Each call ends by its own timeout.
-  while (round->awaited > 0) {
-    const MonotonicTime deadline = context_.Now() + PlacementContext::kCallTimeout;
-    co_await round->answered.After(round->answered.count(), deadline);
-  }
-  QR_CO_RETURN_IF_ERROR(round->status);
+  QR_CO_RETURN_IF_ERROR(co_await questions.AwaitAll(PlacementContext::kCallTimeout));
   // A deposed leader gets no reports, and would take every node for lost.
   if (!context_.leads()) co_return Unavailable("node ", context_.self, " no longer leads");
-  co_return std::move(round->answers);
+  co_return std::move(*answers);
 }
 
 Task<StatusOr<std::string>> ShardRecovery::Recover(ShardId shard, bool empty, bool dry_run) {

@@ -38,15 +38,13 @@ class ShardRecovery {
   static Status ClassicClusterError();
 
  private:
-  struct Round;
-
   Task<StatusOr<std::string>> Recover(ShardId shard, bool empty, bool dry_run);
   // Describes the shard's last recovery, or returns NotFound.
   Task<StatusOr<std::string>> Describe(ShardId shard);
   StatusOr<proto::LossAnswer> Answer(const proto::LossInquiry& inquiry);
   // Returns Unavailable if a node neither answers nor has been silent for long.
   Task<StatusOr<LossAnswers>> AskLiveNodes(proto::LossInquiry inquiry);
-  Task<void> Ask(NodeId node, std::string request, std::shared_ptr<Round> round);
+  Task<Status> Ask(NodeId node, std::string request, std::shared_ptr<LossAnswers> answers);
   Task<Status> AddTransactions(placement::ShardRow row, proto::LossInquiry inquiry,
                                proto::RecoveryReport* report);
   Task<Status> Decide(placement::ShardRow row, GroupId source, const proto::RecoveryReport* report);

@@ -6,6 +6,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
+#include "core/base/task_group.h"
 
 namespace quadraft::node {
 namespace {
@@ -28,9 +29,12 @@ std::vector<LogIndex> DecodePromisedIndexes(std::string_view answer) {
 
 // The answer of this node for several shards.
 struct ClosedShards {
+  ClosedShards(size_t shards, absl::AnyInvocable<void(std::vector<LogIndex>)> reply)
+      : indexes(shards), done(std::move(reply)) {}
+
   std::vector<LogIndex> indexes;
-  size_t missing = 0;
   absl::AnyInvocable<void(std::vector<LogIndex>)> done;
+  TaskGroup closings;
 };
 
 // `leader` is null for a shard that has gone.
@@ -41,7 +45,7 @@ Task<void> CloseShard(ShardLeader* leader, Timestamp snapshot, MonotonicTime dea
     const StatusOr<LogIndex> index = co_await leader->CloseTimestamp(snapshot, deadline, confirmed);
     all->indexes[position] = index.value_or(LogIndex{});
   }
-  if (--all->missing == 0) all->done(std::move(all->indexes));
+  if (all->closings.Finish()) all->done(std::move(all->indexes));
 }
 
 }  // namespace
@@ -56,12 +60,11 @@ struct ReadIndexes::Reader {
   void Set(size_t position, LogIndex index) {
     if (answers[position].index) return;
     answers[position].index = index;
-    if (--missing == 0) done(true);
+    questions.Finish();
   }
 
   std::vector<Answer> answers;
-  size_t missing = 0;
-  Callback<bool>::Done done;
+  TaskGroup questions;
 };
 
 ReadIndexes::ReadIndexes(Parts parts, std::function<ShardLeader*(GroupId)> leader_of)
@@ -93,7 +96,7 @@ Task<StatusOr<std::vector<LogIndex>>> ReadIndexes::Ask(std::vector<ShardRef> sha
       if (!alive.expired()) SendWaiting();
     });
   }
-  reader->missing = shards.size();
+  reader->questions.Add(shards.size());
   for (size_t i = 0; i < shards.size(); ++i) {
     Request& request = waiting_[{reader->answers[i].leader, snapshot != Timestamp{}}];
     request.snapshot = std::max(request.snapshot, snapshot);
@@ -103,8 +106,7 @@ Task<StatusOr<std::vector<LogIndex>>> ReadIndexes::Ask(std::vector<ShardRef> sha
     group = (*parts_.shards.Find(shards[i]))->group();
     wanted.push_back({reader, i});
   }
-  auto wait = [&reader](Callback<bool>::Done done) { reader->done = std::move(done); };
-  co_await Callback<bool>(std::move(wait));
+  co_await reader->questions.Wait();
   Status status;
   for (size_t i = 0; i < shards.size(); ++i) {
     if (indexes.emplace_back(*reader->answers[i].index) != LogIndex{}) continue;
@@ -187,8 +189,9 @@ void ReadIndexes::OnRequest(NodeId from, std::string_view bytes, bool has_terms,
 
 void ReadIndexes::AnswerHere(NodeId from, const std::vector<AskedShard>& shards, Timestamp snapshot,
                              MonotonicTime deadline, Done done) {
-  const auto all = std::make_shared<ClosedShards>(
-      ClosedShards{std::vector<LogIndex>(shards.size()), shards.size(), std::move(done)});
+  const auto all = std::make_shared<ClosedShards>(shards.size(), std::move(done));
+  // A shard may close without a wait, so all are counted before the first one starts.
+  all->closings.Add(shards.size());
   for (size_t i = 0; i < shards.size(); ++i) {
     const auto confirmed =
         parts_.replicas.CommitConfirmedBy(shards[i].group, from, shards[i].followed);

@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/base/task_group.h"
 #include "core/replica/codec.h"
 #include "node/txn/awaited_shard.h"
 #include "sparql/fragment/protocol.h"
@@ -165,28 +166,22 @@ Task<StatusOr<ShardSummary>> RemoteShards::OpenAll(RemoteReadPtr reading,
                                                    std::vector<ShardRef> shards) {
   struct Opening {
     ShardSummary sum;
-    Status status;
-    size_t missing = 0;
-    Callback<bool>::Done done;
+    TaskGroup requests;
   };
   for (const ShardRef shard : shards) QR_CO_RETURN_IF_ERROR(shards_.Find(shard).status());
   const auto opening = std::make_shared<Opening>();
-  opening->missing = shards.size();
+  opening->requests.Add(shards.size());
   const auto add = [opening, reading](const Answer& answer) {
     if (answer.ok()) reading->has_older_replica |= IsFromOlderProgram(*answer);
     if (answer.ok()) opening->sum.Add(SummaryIn(*answer));
-    opening->status.Update(answer.status());
-    if (--opening->missing == 0) opening->done(true);
+    opening->requests.Finish(answer.status());
   };
-  auto start = [&](Callback<bool>::Done done) {
-    opening->done = std::move(done);
-    for (const ShardRef shard : shards) {
-      const Addressee to{shard, shards_.BucketsOf(shard)};
-      tasks_.Spawn(Deliver(reading, to, ReadOfKind(proto::ShardRead::OPEN), add));
-    }
-  };
-  if (!shards.empty()) co_await Callback<bool>(std::move(start));
-  QR_CO_RETURN_IF_ERROR(opening->status);
+  for (const ShardRef shard : shards) {
+    const Addressee to{shard, shards_.BucketsOf(shard)};
+    tasks_.Spawn(Deliver(reading, to, ReadOfKind(proto::ShardRead::OPEN), add));
+  }
+  co_await opening->requests.Wait();
+  QR_CO_RETURN_IF_ERROR(opening->requests.status());
   co_return opening->sum;
 }
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/numbers.h"
+#include "core/base/task_group.h"
 #include "sparql/exec/context.h"
 #include "sparql/gather/id_patterns.h"
 
@@ -50,11 +51,10 @@ std::vector<size_t> ShardsOfSelection(const ShardSource& shards, const QuadSelec
 // The questions of one call of Ask. Their callbacks share it, because they may come after an error.
 struct ShardLink::Wave {
   std::vector<ShardMessage> pages;
-  size_t open = 0;
+  TaskGroup open;
   // The ids of the remote shards among the open ones.
   std::set<uint64_t> awaited;
   uint64_t remote_bytes = 0;
-  Status status;
   // This is null unless Ask waits.
   Callback<bool>::Done resume;
 
@@ -72,13 +72,13 @@ void ShardLink::Send(ShardMessage question, const std::shared_ptr<Wave>& wave) {
   auto view = options_.shards->LocalView(shard);
   Executor& executor = *options_.executor;
   auto arrive = [wave, &executor, number = wave->pages.size()](StatusOr<std::string> page) {
-    wave->status.Update(page.status());
-    if (page.ok()) wave->pages[number].bytes = *std::move(page);
+    if (page.ok()) wave->pages[number].bytes = std::move(*page);
+    wave->open.Finish(page.status());
     // The waiting coroutine may destroy the source, so it must not resume inside a call of it.
-    if (--wave->open == 0 || !wave->status.ok()) executor.Post([wave] { wave->Resume(); });
+    if (wave->open.is_decided()) executor.Post([wave] { wave->Resume(); });
   };
   wave->pages.push_back({shard, {}});
-  ++wave->open;
+  wave->open.Add();
   if (view == nullptr) {
     Report({.sent_bytes = question.bytes.size()});
     wave->awaited.insert(options_.shards->IdOf(shard));
@@ -106,7 +106,7 @@ Task<StatusOr<std::vector<ShardMessage>>> ShardLink::Ask(std::vector<ShardMessag
   QR_CO_RETURN_IF_ERROR(CheckInterrupted(options_.limits));
   const auto wave = std::make_shared<Wave>();
   for (ShardMessage& question : questions) Send(std::move(question), wave);
-  while (wave->open > 0 && wave->status.ok()) {
+  while (!wave->open.is_decided()) {
     const TimerId poll = options_.executor->RunAfter(kInterruptPoll, [wave] { wave->Resume(); });
     const auto wait = [&wave](Callback<bool>::Done done) { wave->resume = std::move(done); };
     Callback<bool> woken(wait);
@@ -114,7 +114,7 @@ Task<StatusOr<std::vector<ShardMessage>>> ShardLink::Ask(std::vector<ShardMessag
     options_.executor->Cancel(poll);
     QR_CO_RETURN_IF_ERROR(NameAwaitedShard(CheckInterrupted(options_.limits), wave->awaited));
   }
-  QR_CO_RETURN_IF_ERROR(wave->status);
+  QR_CO_RETURN_IF_ERROR(wave->open.status());
   Report({.bytes = wave->remote_bytes});
   for (ShardMessage& page : wave->pages) page.route = options_.shards->LastRoute(page.shard);
   co_return std::move(wave->pages);
