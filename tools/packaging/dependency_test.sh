@@ -29,16 +29,17 @@ cat >"$folder/app/app.cc" <<'CC'
 int main() { std::cout << quadraft::raft::Describe(quadraft::raft::Configuration({quadraft::NodeId{1}, quadraft::NodeId{2}})) << "\n"; }
 CC
 cd "$folder/app"
-run() { bazel --output_user_root="$folder/bazel" --host_jvm_args=-Xmx1g "$@"; }
+# The server lives too briefly to gain from Java's optimising compiler, which doubles the processor time of the analysis.
+run() { bazel --output_user_root="$folder/bazel" --host_jvm_args=-Xmx1g --host_jvm_args=-XX:TieredStopAtLevel=1 "$@"; }
 trap 'run shutdown >/dev/null 2>&1 || true; chmod -R u+w "$folder/bazel" 2>/dev/null || true; rm -rf "$folder/bazel"' EXIT
 run build --disk_cache="$HOME/.cache/quadraft-dependency" //:app @quadraft//sim/world >"$folder/log" 2>&1 || { tail -n 30 "$folder/log"; exit 1; }
 [ "$(bazel-bin/app)" = "voters=(1 2)" ] || { echo "the program says $(bazel-bin/app)"; exit 1; }
 
-# The labels are analysed here, and `tools/test` builds them: building them a second time would take twenty minutes.
+# The labels are analysed here, and `tools/test` builds them: building them a second time would take an hour of processor time.
 mapfile -t labels < <(sed 's|^|@quadraft|' "$root/third_party/released/labels")
 mkdir released
 # These headers belonged to tests or to private libraries, so no other workspace could include them.
-private='jepsen/linear/differential.h|sparql/w3c/clusters.h|store/log/log_testing.h|store/state/graph_state_testing.h|store/testing/.*'
+private='jepsen/linear/differential.h|sim/answers/trial.h|store/log/log_testing.h|store/state/graph_state_testing.h|store/testing/.*'
 for release in cc73618 eacbf9c 3195bf9c; do git -C "$root" ls-tree -r --name-only $release; done | grep '\.h$' | grep -vxE "$private" | sort -u | sed 's/.*/#include "&"/' >released/headers.cc
 run query "kind(cc_library, set(${labels[*]}))" 2>"$folder/log" >"$folder/libraries" || { tail -n 30 "$folder/log"; exit 1; }
 cat >released/BUILD.bazel <<BUILD
