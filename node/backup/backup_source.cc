@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "sparql/gather/quad_stream.h"
-#include "store/state/view_snapshot.h"
+#include "store/backup/view_snapshot.h"
 
 namespace quadraft::node {
 namespace {

@@ -9,7 +9,7 @@
 #include "core/base/sim_points.h"
 #include "node/backup/portable_records.h"
 #include "node/shard/restore_mark.h"
-#include "store/state/view_snapshot.h"
+#include "store/backup/view_snapshot.h"
 
 namespace quadraft::node {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "core/base/mutant.h"
 #include "core/txn/session_cut.h"
+#include "store/backup/view_snapshot.h"
 #include "store/state/range_reader.h"
-#include "store/state/view_snapshot.h"
 
 namespace quadraft::node {
 namespace {

@@ -12,9 +12,9 @@
 #include "node/cluster/cluster_metadata.h"
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"
+#include "store/backup/view_snapshot.h"
 #include "store/state/snapshot_chunk.h"
 #include "store/state/snapshot_chunk_builder.h"
-#include "store/state/view_snapshot.h"
 
 namespace quadraft::node {
 namespace {

@@ -5,8 +5,8 @@
 #include "node/backup/portable_records.h"
 #include "node/backup/reshard.h"
 #include "node/cluster/cluster_metadata.h"
+#include "store/backup/view_snapshot.h"
 #include "store/state/snapshot_chunk.h"
-#include "store/state/view_snapshot.h"
 
 namespace quadraft::node {
 

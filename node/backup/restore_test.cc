@@ -12,8 +12,8 @@
 #include "node/recovery/quorum_loss_recovery.h"
 #include "node/testing/sim_cluster.h"
 #include "sim/world/scratch_env.h"
+#include "store/backup/view_snapshot.h"
 #include "store/index/union_view.h"
-#include "store/state/view_snapshot.h"
 
 namespace quadraft::node {
 namespace {

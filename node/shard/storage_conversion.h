@@ -1,4 +1,4 @@
-// Converts a node's store to the dense layout (store/state/conversion.h) while the node starts.
+// Converts a node's store to the dense layout (store/conversion/conversion.h) while the node starts.
 // This happens at the first start after the upgrade was finalized.
 //
 //   StorageConversion conversion(env, self, storage, options);
@@ -17,7 +17,7 @@
 #include "core/env/env.h"
 #include "core/http/message.h"
 #include "node/shard/storage.h"
-#include "store/state/conversion.h"
+#include "store/conversion/conversion.h"
 
 namespace quadraft::node {
 

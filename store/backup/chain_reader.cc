@@ -8,7 +8,7 @@
 #include "core/base/bytes.h"
 #include "core/txn/session_cut.h"
 #include "core/txn/write_set_builder.h"
-#include "store/state/view_snapshot.h"
+#include "store/backup/view_snapshot.h"
 
 namespace quadraft::store {
 namespace {

@@ -70,7 +70,7 @@ class Dictionary {
 
  private:
   friend class DictionaryWriter;
-  friend class TermConversion;  // It reads both layouts of one store (store/state/conversion.h).
+  friend class TermConversion;  // It reads both layouts of one store (store/conversion/conversion.h).
   friend class TermSweep;
   // What the store says of it (key 'n').
   struct Extent {

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "store/conversion/conversion.h"
 #include "store/runs/shared_runs.h"
-#include "store/state/conversion.h"
 #include "store/state/range_counter.h"
 #include "store/state/replica_testing.h"
 #include "store/state/state_cut.h"

@@ -11,7 +11,7 @@
 #include "core/env/replace_file.h"
 #include "net/env/epoll_env.h"
 #include "node/backup/reshard.h"
-#include "store/state/view_snapshot.h"
+#include "store/backup/view_snapshot.h"
 #include "tools/cli/backup/cluster_target.h"
 #include "tools/cli/backup/target_folder.h"
 #include "tools/cli/backup/timeline.h"

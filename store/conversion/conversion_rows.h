@@ -1,6 +1,6 @@
 // The part of a conversion (conversion.h) that copies one group into a new, dense space.
-#ifndef QUADRAFT_STORE_STATE_CONVERSION_ROWS_H_
-#define QUADRAFT_STORE_STATE_CONVERSION_ROWS_H_
+#ifndef QUADRAFT_STORE_CONVERSION_CONVERSION_ROWS_H_
+#define QUADRAFT_STORE_CONVERSION_CONVERSION_ROWS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -88,4 +88,4 @@ class GroupConversion {
 
 }  // namespace quadraft::store
 
-#endif  // QUADRAFT_STORE_STATE_CONVERSION_ROWS_H_
+#endif  // QUADRAFT_STORE_CONVERSION_CONVERSION_ROWS_H_

@@ -1,5 +1,5 @@
 // The conversion of a bucketed store keeps everything, and survives a crash at any point.
-#include "store/state/conversion.h"
+#include "store/conversion/conversion.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "store/state/conversion_terms.h"
+#include "store/conversion/conversion_terms.h"
 
 #include <algorithm>
 #include <string_view>

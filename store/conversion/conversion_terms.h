@@ -1,6 +1,6 @@
 // The part of a conversion (conversion.h) that writes the dense dictionary beside the old one.
-#ifndef QUADRAFT_STORE_STATE_CONVERSION_TERMS_H_
-#define QUADRAFT_STORE_STATE_CONVERSION_TERMS_H_
+#ifndef QUADRAFT_STORE_CONVERSION_CONVERSION_TERMS_H_
+#define QUADRAFT_STORE_CONVERSION_CONVERSION_TERMS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "store/conversion/conversion_rows.h"
 #include "store/dictionary/dictionary.h"
 #include "store/runs/run_store.h"
 #include "store/runs/sweeper.h"
-#include "store/state/conversion_rows.h"
 
 namespace quadraft::store {
 
@@ -58,4 +58,4 @@ class TermConversion {
 
 }  // namespace quadraft::store
 
-#endif  // QUADRAFT_STORE_STATE_CONVERSION_TERMS_H_
+#endif  // QUADRAFT_STORE_CONVERSION_CONVERSION_TERMS_H_

@@ -1,7 +1,7 @@
 // A view read out as snapshot chunks: every quad that it has, whichever shards it spans. For
 // backups of clusters with several shards, whose states are each at a moment of their own.
-#ifndef QUADRAFT_STORE_STATE_VIEW_SNAPSHOT_H_
-#define QUADRAFT_STORE_STATE_VIEW_SNAPSHOT_H_
+#ifndef QUADRAFT_STORE_BACKUP_VIEW_SNAPSHOT_H_
+#define QUADRAFT_STORE_BACKUP_VIEW_SNAPSHOT_H_
 
 #include <memory>
 #include <optional>
@@ -77,4 +77,4 @@ std::vector<std::string> EncodeTableChunks(const txn::SessionTable& sessions,
 
 }  // namespace quadraft::store
 
-#endif  // QUADRAFT_STORE_STATE_VIEW_SNAPSHOT_H_
+#endif  // QUADRAFT_STORE_BACKUP_VIEW_SNAPSHOT_H_

@@ -1,4 +1,4 @@
-#include "store/state/conversion_rows.h"
+#include "store/conversion/conversion_rows.h"
 
 #include <algorithm>
 #include <array>

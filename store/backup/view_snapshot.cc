@@ -1,4 +1,4 @@
-#include "store/state/view_snapshot.h"
+#include "store/backup/view_snapshot.h"
 
 #include <algorithm>
 #include <array>

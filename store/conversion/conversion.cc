@@ -1,4 +1,4 @@
-#include "store/state/conversion.h"
+#include "store/conversion/conversion.h"
 
 #include <algorithm>
 #include <map>
@@ -9,12 +9,12 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/env/disk_room.h"
+#include "store/conversion/conversion_rows.h"
+#include "store/conversion/conversion_terms.h"
 #include "store/kv/layout.h"
 #include "store/runs/reclaimer.h"
 #include "store/runs/shared_runs.h"
 #include "store/runs/sweeper.h"
-#include "store/state/conversion_rows.h"
-#include "store/state/conversion_terms.h"
 #include "store/state/graph_meta.h"
 #include "store/state/graph_state.h"
 

@@ -19,8 +19,8 @@
 // of this object leaves the old state, and the next GraphState::Open removes the rest.
 //
 // No GraphState of the store may be open while this object exists. Use it on the event loop only.
-#ifndef QUADRAFT_STORE_STATE_CONVERSION_H_
-#define QUADRAFT_STORE_STATE_CONVERSION_H_
+#ifndef QUADRAFT_STORE_CONVERSION_CONVERSION_H_
+#define QUADRAFT_STORE_CONVERSION_CONVERSION_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -76,4 +76,4 @@ class Conversion {
 
 }  // namespace quadraft::store
 
-#endif  // QUADRAFT_STORE_STATE_CONVERSION_H_
+#endif  // QUADRAFT_STORE_CONVERSION_CONVERSION_H_
