@@ -26,10 +26,10 @@ constexpr size_t kEntriesBytes = 1u << 20;                 // Of entries that ar
 constexpr Duration kLogPollInterval = milliseconds(50);    // For new entries.
 constexpr Duration kPiecesPollInterval = milliseconds(2);  // For the end of a long proposal.
 constexpr int64_t kTimeEveryMs = 1000;  // A time goes with the entries at least so often.
-// SendTimes closes a moment this often, unless that takes more than a tenth of the time.
-constexpr Duration kMomentInterval = milliseconds(200);
-// After this long without a moment, the client should ask another node.
-constexpr Duration kMomentTimeout = seconds(2);
+// SendTimes closes a timestamp this often, unless that takes more than a tenth of the time.
+constexpr Duration kCloseInterval = milliseconds(200);
+// After this long without a closed timestamp, the client should ask another node.
+constexpr Duration kCloseTimeout = seconds(2);
 constexpr size_t kSmallChunkBytes = 16u << 10;
 constexpr LogIndex kNeedsNoLog{UINT64_MAX};
 constexpr std::string_view kMediaType = "application/vnd.quadraft.backup";
@@ -313,13 +313,13 @@ Task<void> Backups::SendTimes(std::string accept, http::ResponseWriter writer) {
   while (co_await WaitForClient(writer)) {
     if (ends_log_streams_) co_return writer.Finish().IgnoreError();
     const MonotonicTime begun = env_.clock().Now();
-    const auto time = co_await increments_->CloseMoment(begun + kMomentTimeout);
+    const auto time = co_await increments_->CloseTimestamp(begun + kCloseTimeout);
     if (!time.ok()) co_return writer.Abort(time.status().ToString());
     std::string bytes = Record(BackupRecordKind::kTime, store::EncodeBackupTime(*time));
     place.Count(bytes.size());
     writer.Write(std::move(bytes)).IgnoreError();
     const Duration pause = kPausesPerReading * (env_.clock().Now() - begun);
-    co_await Sleep(env_.executor(), std::clamp(pause, kMomentInterval, kPauseMax));
+    co_await Sleep(env_.executor(), std::clamp(pause, kCloseInterval, kPauseMax));
   }
 }
 
@@ -347,7 +347,7 @@ bool Backups::MayCutLog(GroupId group, LogIndex point, Duration waited) const {
   const auto needs = [point](const Sending* sending) { return sending->next <= point; };
   if (std::any_of(sending_.begin(), sending_.end(), needs)) return false;
   const bool has_backups = shards_.system().state().records().Find(kLastBackupRecord) != nullptr;
-  return waited >= kArchivePatience || !(was_asked_ || has_backups);
+  return waited >= kArchiveRetention || !(was_asked_ || has_backups);
 }
 
 std::string Backups::NewEntries(LogIndex* next) const {

@@ -104,7 +104,9 @@ class Backups {
   };
   // A node that is idle keeps its log this long if it may be archived, so that an archiving client
   // can restart, or change to this node, without a gap.
-  static constexpr Duration kArchivePatience = seconds(3600);
+  static constexpr Duration kArchiveRetention = seconds(3600);
+  // This is its released name.
+  static constexpr Duration kArchivePatience = kArchiveRetention;
   // Implements replica::Options::may_cut_log.
   bool MayCutLog(GroupId group, LogIndex point, Duration waited) const;
   // Returns the running transfers, oldest first.

@@ -122,7 +122,7 @@ class Increments::Reader : public BackupSource {
 
   // Begins a reading on some replica. Returns NotFound if those that answer lack the versions.
   Task<Answer> AskAny(proto::RangeRead read) {
-    const MonotonicTime deadline = now() + kPatience;
+    const MonotonicTime deadline = now() + kShardTimeout;
     Status last = Unavailable("no node holds it");
     while (true) {
       const std::vector<NodeId> nodes = ReplicasOf(read.bucket());
@@ -209,7 +209,7 @@ Increments::Increments(const Parts& parts)
       holds_(env_, shards_.system().state().records(), parts.metadata, parts.reads.tasks,
              parts.hold_expired) {}
 
-Task<StatusOr<store::BackupTime>> Increments::CloseMoment(MonotonicTime deadline) {
+Task<StatusOr<store::BackupTime>> Increments::CloseTimestamp(MonotonicTime deadline) {
   while (true) {
     QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await oracle_.AllocateTimestamp(deadline));
     std::vector<ShardRef> all;
@@ -227,7 +227,7 @@ Task<StatusOr<store::BackupTime>> Increments::CloseMoment(MonotonicTime deadline
 }
 
 Task<StatusOr<txn::RecordTable>> Increments::PortableRecords() {
-  QR_CO_RETURN_IF_ERROR(co_await shards_.system().Freshen(env_.clock().Now() + kPatience));
+  QR_CO_RETURN_IF_ERROR(co_await shards_.system().Freshen(env_.clock().Now() + kShardTimeout));
   txn::RecordTable records = shards_.system().state().records();
   QR_CO_RETURN_IF_ERROR(CheckNotRestoring(records));
   if (const auto removals = RemovalsOfUnportable(records); !removals.empty())
@@ -237,10 +237,10 @@ Task<StatusOr<txn::RecordTable>> Increments::PortableRecords() {
 
 Task<StatusOr<Increments::Stream>> Increments::Open(Request request) {
   QR_CO_ASSIGN_OR_RETURN(const store::BackupTime time,
-                         co_await CloseMoment(env_.clock().Now() + kPatience));
+                         co_await CloseTimestamp(env_.clock().Now() + kShardTimeout));
   const Timestamp now(time.index.value());
   QR_CO_ASSIGN_OR_RETURN(const txn::RecordTable records, co_await PortableRecords());
-  // A promise of a timestamp that the oracle has not given yet would hide later writes from reads.
+  // Closing a timestamp that the oracle has not given yet would hide later writes from reads.
   if (request.until > now)
     co_return InvalidArgument("until: the cluster has not reached timestamp ", request.until);
   // What was read before a shard was recovered may have updates that the shard has lost.

@@ -26,7 +26,9 @@ namespace quadraft::node {
 class Increments {
  public:
   // A backup gives up after this long without an answer from the replicas of a shard.
-  static constexpr Duration kPatience = seconds(30);
+  static constexpr Duration kShardTimeout = seconds(30);
+  // This is its released name.
+  static constexpr Duration kPatience = kShardTimeout;
 
   // The references must outlive this object, and the tasks must be destroyed before it.
   struct Parts {
@@ -59,7 +61,11 @@ class Increments {
 
   // Returns a timestamp and a time. Every update that was acknowledged before the call has at most
   // that timestamp, and every update that begins after the time has a higher one.
-  Task<StatusOr<store::BackupTime>> CloseMoment(MonotonicTime deadline);
+  Task<StatusOr<store::BackupTime>> CloseTimestamp(MonotonicTime deadline);
+  // This is its released name.
+  Task<StatusOr<store::BackupTime>> CloseMoment(MonotonicTime deadline) {
+    return CloseTimestamp(deadline);
+  }
 
   // Returns the lowest timestamp whose versions this node's replicas must keep for backups.
   std::optional<Timestamp> HeldFrom() { return holds_.Oldest(); }

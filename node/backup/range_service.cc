@@ -35,8 +35,8 @@ StatusOr<std::vector<std::string>> SessionChunksAt(const txn::SessionTable& tabl
 }  // namespace
 
 // A worker shares this, because it may still read when the reading is dropped.
-struct RangeService::Reading {
-  Reading(store::VersionSource source, const store::RangeReader::Request& asked)
+struct RangeService::RangeRead {
+  RangeRead(store::VersionSource source, const store::RangeReader::Request& asked)
       : request(asked), reader(std::move(source), asked), through(asked.from) {}
 
   Status Next(size_t bytes, proto::RangeReadAnswer* answer) {
@@ -171,7 +171,7 @@ Status RangeService::Open(RemoteReadKey key, const proto::RangeRead& read,
                       state.VersionsBetween(since == Timestamp() ? until : since, until));
   const store::RangeReader::Request request{
       .buckets = buckets, .from = read.bucket(), .since = since, .until = until};
-  auto reading = std::make_shared<Reading>(std::move(source), request);
+  auto reading = std::make_shared<RangeRead>(std::move(source), request);
   QR_ASSIGN_OR_RETURN(reading->sessions, SessionChunksAt(state.sessions(), until));
   if (readings_.full()) readings_.DropLeastRecentlyUsed();
   readings_.Open(key).state = std::move(reading);
@@ -181,7 +181,7 @@ Status RangeService::Open(RemoteReadKey key, const proto::RangeRead& read,
 Task<StatusOr<proto::RangeReadAnswer>> RangeService::Continue(RemoteReadKey key,
                                                               proto::RangeRead read) {
   const auto* const found = readings_.Find(key);
-  const std::shared_ptr<Reading> reading = found == nullptr ? nullptr : found->state;
+  const std::shared_ptr<RangeRead> reading = found == nullptr ? nullptr : found->state;
   if (reading == nullptr || reading->busy || reading->next_sequence != read.sequence())
     co_return Unavailable("node ", parts_.self, " has given up this reading of a range");
   reading->busy = true;

@@ -1,7 +1,7 @@
 // Reads ranges of buckets for backups, from this node's replicas and from those of other nodes.
 //
 // A reading goes from one bucket to the end of the shard that has it. Its first request takes the
-// same steps as any read at the timestamp: the leader promises it, and the replica waits for the
+// same steps as any read at the timestamp: the leader closes it, and the replica waits for the
 // prepared transactions. The replica then keeps its rows, sends the shard's sessions, and sends the
 // quads in the order of their buckets (store/state/range_reader.h). After any failure the caller
 // begins a new reading at the first bucket that it lacks. Use this on the event loop only.
@@ -21,7 +21,7 @@ namespace quadraft::node {
 
 class RangeService {
  public:
-  // How long the promise and the prepared transactions may take.
+  // How long closing the timestamp and the prepared transactions may take.
   static constexpr Duration kOpenTimeout = kRemoteReadOpenTimeout;
   // A reading is dropped after one to two of these without a request.
   static constexpr Duration kIdleMax = kRemoteReadIdleMax;
@@ -49,7 +49,7 @@ class RangeService {
   Task<StatusOr<proto::RangeReadAnswer>> Ask(NodeId node, proto::RangeRead read, Duration timeout);
 
  private:
-  struct Reading;
+  struct RangeRead;
 
   Task<void> Reply(NodeId from, proto::RangeRead read, RpcEndpoint::Reply reply);
   Task<StatusOr<proto::RangeReadAnswer>> Answer(NodeId from, proto::RangeRead read);
@@ -62,7 +62,7 @@ class RangeService {
   Task<StatusOr<proto::RangeReadAnswer>> Continue(RemoteReadKey key, proto::RangeRead read);
 
   const Parts parts_;
-  RemoteReads<std::shared_ptr<Reading>> readings_;
+  RemoteReads<std::shared_ptr<RangeRead>> readings_;
 };
 
 }  // namespace quadraft::node
