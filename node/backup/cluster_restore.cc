@@ -9,6 +9,7 @@
 #include "core/txn/session_table.h"
 #include "node/backup/portable_records.h"
 #include "node/shard/restore_mark.h"
+#include "node/shard/side_table_proposal.h"
 #include "node/txn/oracle.h"
 
 namespace quadraft::node {
@@ -35,6 +36,12 @@ StatusOr<txn::SessionId> IdOfEncoded(std::string_view encoded) {
       number > ClusterRestore::kIndexMax)
     return DataLoss("session ", number, ": the number is too high");
   return txn::SessionId{LogIndex(number), key};
+}
+
+bool IsImport(std::string_view payload) {
+  if (txn::IsSessionImport(payload)) return true;
+  const StatusOr<store::TableEntry> entry = store::DecodeTableEntry(payload);
+  return entry.ok() && entry->kind == store::TableEntry::Kind::kImport;
 }
 
 }  // namespace
@@ -163,6 +170,7 @@ Task<Status> ClusterRestore::Verify(RestoredContent content) {
 
 Task<Status> ClusterRestore::ImportSessions(RestoredContent content, std::string sessions) {
   QR_CO_RETURN_IF_ERROR(co_await Expect(std::move(content), Phase::kVerified));
+  if (store::IsTableEntry(sessions)) co_return co_await ImportKeyedRows(std::move(sessions));
   const StatusOr<txn::SessionImport> decoded = txn::DecodeSessionImport(sessions);
   if (!decoded.ok()) co_return Malformed(decoded.status());
   const Shards& shards = parts_.shards;
@@ -179,23 +187,40 @@ Task<Status> ClusterRestore::ImportSessions(RestoredContent content, std::string
   QR_CO_RETURN_IF_ERROR(co_await Change(std::move(changes)));
   for (const auto& [home, some] : by_home) {
     std::string payload = txn::EncodeSessionImport(some, decoded->source_clock_ms);
-    QR_CO_RETURN_IF_ERROR(co_await SendSessions(home, std::move(payload)));
+    QR_CO_RETURN_IF_ERROR(co_await SendImport(home, std::move(payload)));
+  }
+  co_return OkStatus();
+}
+
+Task<Status> ClusterRestore::ImportKeyedRows(std::string body) {
+  const StatusOr<store::TableEntry> entry = store::DecodeTableEntry(body);
+  if (!entry.ok()) co_return Malformed(entry.status());
+  if (entry->kind != store::TableEntry::Kind::kImport)
+    co_return InvalidArgument("the body: it is not an import of rows");
+  std::map<ShardRef, std::vector<std::string>> by_home;
+  for (const store::KeyedRow& row : entry->rows) {
+    by_home[parts_.shards.OfBucket(row.id.bucket).ref()].push_back(
+        store::EncodeKeyedRow(entry->table, row.id, row.value));
+  }
+  for (const auto& [home, some] : by_home) {
+    std::string payload = store::EncodeTableImport(entry->table, some);
+    QR_CO_RETURN_IF_ERROR(co_await SendImport(home, std::move(payload)));
   }
   co_return OkStatus();
 }
 
 // If the shard has been cut meanwhile, the client repeats the step, which finds the new homes.
-Task<Status> ClusterRestore::SendSessions(ShardRef ref, std::string sessions) {
+Task<Status> ClusterRestore::SendImport(ShardRef ref, std::string payload) {
   QR_CO_ASSIGN_OR_RETURN(Shard* const found, parts_.shards.Find(ref));
   Shard& shard = *found;
   if (shard.leader_is_hint()) co_await shard.ConfirmLeader();
-  if (shard.leads()) co_return co_await ProposeSessions(ref, std::move(sessions));
+  if (shard.leads()) co_return co_await ProposeImport(ref, std::move(payload));
   const std::optional<NodeId> leader = shard.leader();
   if (!leader) co_return Unavailable("shard ", ref.id, " has no leader now");
   std::string request;
   PutVarint(&request, ref.id.value());
   PutVarint(&request, ref.epoch);
-  request += sessions;
+  request += payload;
   const auto answer = co_await calls_.Call(shard, *leader, RpcMethod::kImportSessions,
                                            std::move(request), kStepTimeout, Duration(0));
   if (!answer.ok()) shard.DoubtLeader();
@@ -205,25 +230,23 @@ Task<Status> ClusterRestore::SendSessions(ShardRef ref, std::string sessions) {
 Task<void> ClusterRestore::AnswerImport(std::string request, RpcEndpoint::Reply reply) {
   std::string_view in = request;
   uint64_t id = 0, epoch = 0;
-  if (!GetVarint(&in, &id) || !GetVarint(&in, &epoch) || !txn::IsSessionImport(in))
+  if (!GetVarint(&in, &id) || !GetVarint(&in, &epoch) || !IsImport(in))
     co_return reply(DataLoss("the import of sessions could not be decoded"));
   const ShardRef ref{ShardId(id), epoch};
-  const Status proposed = co_await ProposeSessions(ref, std::string(in));
+  const Status proposed = co_await ProposeImport(ref, std::string(in));
   if (!proposed.ok()) co_return reply(proposed);
   reply(std::string());
 }
 
 // The leader looks at the mark itself, since a delayed request must not revive a closed session.
-Task<Status> ClusterRestore::ProposeSessions(ShardRef ref, std::string sessions) {
+Task<Status> ClusterRestore::ProposeImport(ShardRef ref, std::string payload) {
   QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(Deadline()));
   const std::string* const mark = records().Find(kRestoringRecord);
   if (mark == nullptr || !mark->ends_with(kVerifiedSuffix))
     co_return FailedPrecondition("no restore is importing sessions into this cluster");
   QR_CO_ASSIGN_OR_RETURN(Shard* const shard, parts_.shards.Find(ref));
   QR_CO_RETURN_IF_ERROR(co_await shard->WaitUntilReady(Deadline()));
-  auto propose = [&](auto done) { shard->Propose(std::move(sessions), std::move(done)); };
-  const auto applied = co_await Callback<StatusOr<replica::ProposalResult>>(std::move(propose));
-  co_return applied.status();
+  co_return co_await ProposeToSideTable(*shard, std::move(payload));
 }
 
 // The running nodes sign their requests and audit logs with keys of their own cluster.

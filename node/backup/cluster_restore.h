@@ -6,6 +6,7 @@
 // 3. Verify compares the cluster's count and digest with the backup's. No quad is taken afterwards.
 // 4. ImportSessions brings each session to its home shard. An outcome must never describe data that
 //    the cluster lacks, so this comes after Verify, and the restore can no longer be cancelled.
+//    The rows of keyed tables reach their shards in the same step.
 // 5. Finish writes the accounts and the other records, and removes the mark. It is a single entry
 //    and the last one, because the restored accounts may lock the client out.
 //
@@ -66,7 +67,7 @@ class ClusterRestore {
   Task<StatusOr<bool>> Begin(RestoredContent content);
   Task<Status> CheckTakesQuads(RestoredContent content);
   Task<Status> Verify(RestoredContent content);
-  // `sessions` is the output of txn::EncodeSessionImport.
+  // `sessions` is the output of txn::EncodeSessionImport or of store::EncodeTableImport.
   Task<Status> ImportSessions(RestoredContent content, std::string sessions);
   // `records` is the output of txn::EncodeRecordChanges. They replace the cluster's records of the
   // same names. Those that describe the old cluster's nodes are skipped.
@@ -88,8 +89,9 @@ class ClusterRestore {
   txn::RecordChange MarkAs(std::optional<std::string> value) const;
   Task<Status> Change(std::vector<txn::RecordChange> changes);
   bool IsRestored(std::string_view record) const;
-  Task<Status> SendSessions(ShardRef ref, std::string sessions);
-  Task<Status> ProposeSessions(ShardRef ref, std::string sessions);
+  Task<Status> ImportKeyedRows(std::string body);
+  Task<Status> SendImport(ShardRef ref, std::string payload);
+  Task<Status> ProposeImport(ShardRef ref, std::string payload);
   Task<void> AnswerImport(std::string request, RpcEndpoint::Reply reply);
   const txn::RecordTable& records() const { return parts_.shards.system().state().records(); }
   MonotonicTime Deadline() const { return parts_.env.clock().Now() + kStepTimeout; }

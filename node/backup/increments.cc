@@ -226,20 +226,21 @@ Task<StatusOr<store::BackupTime>> Increments::CloseTimestamp(MonotonicTime deadl
   }
 }
 
-Task<StatusOr<txn::RecordTable>> Increments::PortableRecords() {
+Task<StatusOr<store::SideTables>> Increments::PortableTables() {
   QR_CO_RETURN_IF_ERROR(co_await shards_.system().Freshen(env_.clock().Now() + kShardTimeout));
-  txn::RecordTable records = shards_.system().state().records();
+  store::SideTables tables = shards_.system().state().tables().OwnedBy(store::TableOwner::kGroup);
+  txn::RecordTable& records = tables.records();
   QR_CO_RETURN_IF_ERROR(CheckNotRestoring(records));
   if (const auto removals = RemovalsOfUnportable(records); !removals.empty())
     QR_CO_RETURN_IF_ERROR(records.Apply(removals));
-  co_return records;
+  co_return tables;
 }
 
 Task<StatusOr<Increments::Stream>> Increments::Open(Request request) {
   QR_CO_ASSIGN_OR_RETURN(const store::BackupTime time,
                          co_await CloseTimestamp(env_.clock().Now() + kShardTimeout));
   const Timestamp now(time.index.value());
-  QR_CO_ASSIGN_OR_RETURN(const txn::RecordTable records, co_await PortableRecords());
+  QR_CO_ASSIGN_OR_RETURN(const store::SideTables tables, co_await PortableTables());
   // Closing a timestamp that the oracle has not given yet would hide later writes from reads.
   if (request.until > now)
     co_return InvalidArgument("until: the cluster has not reached timestamp ", request.until);
@@ -256,7 +257,7 @@ Task<StatusOr<Increments::Stream>> Increments::Open(Request request) {
   const StatusOr<store::IncrementHead> head = co_await reader->CountShards();
   if (!head.ok()) co_return Unavailable(head.status().message());
   uint64_t number = 0;
-  reader->BeginWith(store::EncodeTableChunks(txn::SessionTable(), records, &number));
+  reader->BeginWith(store::EncodeTableChunks(tables, &number));
   co_return Stream{.time = time, .head = *head, .chunks = reader};
 }
 

@@ -73,7 +73,7 @@ class Increments {
  private:
   class Reader;
 
-  Task<StatusOr<txn::RecordTable>> PortableRecords();
+  Task<StatusOr<store::SideTables>> PortableTables();
 
   Env& env_;
   const NodeId self_;

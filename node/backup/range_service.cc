@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "core/base/mutant.h"
-#include "core/txn/session_cut.h"
 #include "store/backup/view_snapshot.h"
 #include "store/state/range_reader.h"
 
@@ -23,15 +22,6 @@ proto::RangeReadAnswer AnswerAbout(BucketRange buckets) {
   return answer;
 }
 
-// The shards have clocks of their own, so each session is sent with its remaining time.
-StatusOr<std::vector<std::string>> SessionChunksAt(const txn::SessionTable& table, Timestamp at) {
-  QR_ASSIGN_OR_RETURN(const txn::SessionTable cut, txn::SessionsAsOf(table, at));
-  txn::SessionTable without_clock;
-  QR_RETURN_IF_ERROR(without_clock.Merge(cut));
-  uint64_t number = 0;
-  return store::EncodeTableChunks(without_clock, txn::RecordTable(), &number);
-}
-
 }  // namespace
 
 // A worker shares this, because it may still read when the reading is dropped.
@@ -40,9 +30,9 @@ struct RangeService::RangeRead {
       : request(asked), reader(std::move(source), asked), through(asked.from) {}
 
   Status Next(size_t bytes, proto::RangeReadAnswer* answer) {
-    if (!sessions.empty()) {
-      answer->set_chunk(std::move(sessions.back()));
-      sessions.pop_back();
+    if (!tables.empty()) {
+      answer->set_chunk(std::move(tables.back()));
+      tables.pop_back();
     } else {
       QR_ASSIGN_OR_RETURN(std::string bytes_read, reader.NextChunk(bytes));
       QR_ASSIGN_OR_RETURN(const auto parsed, store::ParseQuadChunk(bytes_read));
@@ -57,8 +47,8 @@ struct RangeService::RangeRead {
 
   const store::RangeReader::Request request;
   store::RangeReader reader;
-  // The chunks of sessions that are still to be sent.
-  std::vector<std::string> sessions;
+  // The chunks of side tables that are still to be sent.
+  std::vector<std::string> tables;
   uint32_t through;
   // Only the loop uses these two.
   uint64_t next_sequence = 0;
@@ -172,7 +162,7 @@ Status RangeService::Open(RemoteReadKey key, const proto::RangeRead& read,
   const store::RangeReader::Request request{
       .buckets = buckets, .from = read.bucket(), .since = since, .until = until};
   auto reading = std::make_shared<RangeRead>(std::move(source), request);
-  QR_ASSIGN_OR_RETURN(reading->sessions, SessionChunksAt(state.sessions(), until));
+  QR_ASSIGN_OR_RETURN(reading->tables, store::EncodeShardTables(state.tables(), until));
   if (readings_.full()) readings_.DropLeastRecentlyUsed();
   readings_.Open(key).state = std::move(reading);
   return OkStatus();

@@ -2,7 +2,7 @@
 //
 // A reading goes from one bucket to the end of the shard that has it. Its first request takes the
 // same steps as any read at the timestamp: the leader closes it, and the replica waits for the
-// prepared transactions. The replica then keeps its rows, sends the shard's sessions, and sends the
+// prepared transactions. The replica then keeps its rows, sends the shard's tables, and sends the
 // quads in the order of their buckets (store/state/range_reader.h). After any failure the caller
 // begins a new reading at the first bucket that it lacks. Use this on the event loop only.
 #ifndef QUADRAFT_NODE_BACKUP_RANGE_SERVICE_H_

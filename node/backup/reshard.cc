@@ -40,18 +40,16 @@ class Part {
     QR_RETURN_IF_ERROR(quads_.Add({.ids = ids}));
     return quads_.bytes() < chunk_bytes_ ? OkStatus() : Flush();
   }
-  Status Finish(const txn::SessionTable& sessions, const txn::RecordTable& records) {
+  Status Finish(const store::SideTables& whole, BucketRange buckets) {
     QR_RETURN_IF_ERROR(Flush());
-    for (const std::string& chunk : store::EncodeTableChunks(sessions, records, &number_))
+    store::SideTables tables = whole.Emptied();
+    for (store::SideTable* const table : tables.all()) table->TakeRestoredPart(whole, buckets);
+    store::GraphMeta meta{
+        .applied_index = index_, .applied_term = kTerm, .quad_count = count_, .digest = digest_};
+    // A stamped state gives this timestamp to the quads of a snapshot without versions.
+    meta.transactions.last = Timestamp{1};
+    for (const std::string& chunk : store::EncodeSnapshotTail(tables, meta, &number_))
       QR_RETURN_IF_ERROR(writer_->AddChunk(chunk));
-    store::SnapshotEnd end{.index = index_,
-                           .term = kTerm,
-                           .quad_count = count_,
-                           .digest = digest_,
-                           .sessions = sessions.summary(),
-                           .records = records.summary()};
-    end.transactions.last = Timestamp{1};
-    QR_RETURN_IF_ERROR(writer_->AddChunk(store::EncodeSnapshotChunk({number_++, end})));
     return writer_->Commit();
   }
 
@@ -148,7 +146,7 @@ Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& 
                                     .witness = false,
                                     .log = {},
                                     .kv = options.kv,
-                                    .state = {}});
+                                    .state = {.keyed_tables = from.tables().kinds()}});
   if (!opened.ok()) co_return opened.status();
   Storage& storage = **opened;
   const LogIndex start = RestoredLogStart(from);
@@ -170,13 +168,13 @@ Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& 
     QR_CO_RETURN_IF_ERROR(Distribute(*view, batch, map, &parts));
     co_await Sleep(env.executor(), Duration(0));  // The store has work of its own to do in between.
   }
-  txn::RecordTable records = from.records();
+  store::SideTables tables = from.tables();
+  txn::RecordTable& records = tables.records();
   std::vector<txn::RecordChange> changes = RemovalsOfUnportable(records);
   changes.push_back({std::string(kClusterRecord), options.cluster});
   QR_CO_RETURN_IF_ERROR(records.Apply(changes));
-  QR_CO_RETURN_IF_ERROR(parts.front().Finish(from.sessions(), records));
-  for (size_t i = 1; i < parts.size(); ++i)
-    QR_CO_RETURN_IF_ERROR(parts[i].Finish(txn::SessionTable(), txn::RecordTable()));
+  for (size_t i = 0; i < parts.size(); ++i)
+    QR_CO_RETURN_IF_ERROR(parts[i].Finish(tables, storage.shards()[i].buckets));
   QR_CO_RETURN_IF_ERROR(
       FoundMap(options.shards, from.applied_index(), &storage.Machine(meta::MetaData::kMetaGroup)));
   for (const GroupId group : storage.groups()) {

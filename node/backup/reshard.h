@@ -25,7 +25,7 @@ struct ReshardOptions {
   std::string cluster;
 };
 
-// Writes the folder, including the sessions and the cluster metadata. The node is the only member
+// Writes the folder, including all side tables. The node is the only member
 // of its cluster. Returns FailedPrecondition if the folder belongs to a node already. Other errors
 // come from the disk.
 Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& from);

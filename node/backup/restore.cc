@@ -13,10 +13,12 @@ namespace quadraft::node {
 StatusOr<std::unique_ptr<Restore>> Restore::Begin(Env& env, const RestoreOptions& options) {
   QR_RETURN_IF_ERROR(CheckFolderIsUnused(env.disk()));
   std::unique_ptr<Restore> restore(new Restore(env, options));
-  QR_ASSIGN_OR_RETURN(
-      restore->storage_,
-      Storage::Open(env,
-                    {.id = options.id, .shards = 1, .voters = {options.id}, .kv = options.kv}));
+  QR_ASSIGN_OR_RETURN(restore->storage_,
+                      Storage::Open(env, {.id = options.id,
+                                          .shards = 1,
+                                          .voters = {options.id},
+                                          .kv = options.kv,
+                                          .state = {.keyed_tables = options.keyed_tables}}));
   return restore;
 }
 
@@ -135,15 +137,12 @@ Status Restore::SkipTo(LogIndex index) {
   store::SnapshotStart start;
   start.base.push_back({.from = 0, .version = state.applied_index()});
   QR_RETURN_IF_ERROR(writer->AddChunk(store::EncodeSnapshotChunk({number++, std::move(start)})));
-  for (const auto& chunk : store::EncodeTableChunks(state.sessions(), state.records(), &number))
+  const store::GraphMeta meta{.applied_index = index,
+                              .applied_term = state.applied_term(),
+                              .quad_count = state.quad_count(),
+                              .digest = state.content_digest()};
+  for (const std::string& chunk : store::EncodeSnapshotTail(state.tables(), meta, &number))
     QR_RETURN_IF_ERROR(writer->AddChunk(chunk));
-  const store::SnapshotEnd end{.index = index,
-                               .term = state.applied_term(),
-                               .quad_count = state.quad_count(),
-                               .digest = state.content_digest(),
-                               .sessions = state.sessions().summary(),
-                               .records = state.records().summary()};
-  QR_RETURN_IF_ERROR(writer->AddChunk(store::EncodeSnapshotChunk({number, end})));
   return writer->Commit();
 }
 

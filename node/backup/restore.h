@@ -31,6 +31,8 @@ struct RestoreOptions {
   int64_t until_unix_ms = std::numeric_limits<int64_t>::max();
   // Whether to stop where entries are missing in the archived log, instead of failing there.
   bool stop_at_gap = false;
+  // A backup with any other keyed table is refused with FailedPrecondition.
+  store::KeyedTableKinds keyed_tables = store::kProductTables;
 };
 
 struct Restored {

@@ -25,6 +25,9 @@ Status RestoreBatches::Add(std::string_view chunk) {
     sessions_.push_back(std::move(sessions->encoded));
   } else if (const auto* const records = std::get_if<store::SnapshotRecords>(&decoded.content)) {
     for (const std::string& record : records->encoded) QR_RETURN_IF_ERROR(records_.Restore(record));
+  } else if (const auto* const rows = std::get_if<store::SnapshotTableRows>(&decoded.content)) {
+    for (const std::string& row : rows->encoded) keyed_.Add(rows->table, 1, Fingerprint(row));
+    keyed_imports_.push_back(store::EncodeTableImport(rows->table, rows->encoded));
   } else if (const auto* const end = std::get_if<store::SnapshotEnd>(&decoded.content)) {
     return CompleteTables(*end);
   }
@@ -66,11 +69,15 @@ void RestoreBatches::Close(OpenBatch& batch) {
 void RestoreBatches::EndStream() {
   for (OpenBatch& batch : open_) Close(batch);
   sessions_.clear();
+  keyed_imports_.clear();
+  keyed_ = {};
   records_ = txn::RecordTable();
 }
 
 Status RestoreBatches::CompleteTables(const store::SnapshotEnd& end) {
-  Tables tables{.end = end};
+  if (keyed_ != end.keyed)
+    return DataLoss("backup: its keyed tables are not those that its end describes");
+  Tables tables{.end = end, .sessions = keyed_imports_};
   uint64_t sessions = 0;
   for (const std::vector<std::string>& some : sessions_) {
     sessions += some.size();

@@ -40,7 +40,8 @@ class RestoreBatches {
   // The rest of the state, as the last complete stream has it.
   struct Tables {
     store::SnapshotEnd end;
-    // The bodies for ClusterRestore::ImportSessions and Finish.
+    // The bodies for ClusterRestore::ImportSessions and Finish. The former include the rows of
+    // keyed tables, which only the cluster has to know.
     std::vector<std::string> sessions;
     std::string records;
   };
@@ -75,6 +76,8 @@ class RestoreBatches {
   // The tables of the current stream so far. The sessions stay divided as their chunks were.
   std::vector<std::vector<std::string>> sessions_;
   txn::RecordTable records_;
+  std::vector<std::string> keyed_imports_;
+  store::KeyedSummary keyed_;
   std::optional<Tables> tables_;
 };
 

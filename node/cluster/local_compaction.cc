@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/env/disk_room.h"
+#include "node/shard/side_table_proposal.h"
 #include "store/kv/layout.h"
 #include "store/kv/table_merger.h"
 
@@ -36,17 +37,15 @@ store::CompactionProgress RewrittenOf(const store::TableList& before, const stor
   return progress;
 }
 
-Task<Status> RemoveSessionMessages(Shard& shard) {
-  txn::SessionCommand command;
-  command.kind = txn::SessionCommand::Kind::kRemoveMessages;
-  const auto propose = [&](Callback<Status>::Done done) {
-    shard.Propose(
-        txn::EncodeSessionCommand(command),
-        [done = std::move(done)](const StatusOr<replica::ProposalResult>& result) mutable {
-          done(result.status());
-        });
-  };
-  co_return co_await Callback<Status>(propose);
+// All entries are made before the first wait, during which the replica may leave the node.
+Task<Status> RedactSideTables(Shard& shard) {
+  std::vector<std::string> entries;
+  for (const store::SideTable* const table : shard.state().tables().all()) {
+    if (auto entry = table->RedactionEntry()) entries.push_back(*std::move(entry));
+  }
+  for (std::string& entry : entries)
+    QR_CO_RETURN_IF_ERROR(co_await ProposeToSideTable(shard, std::move(entry)));
+  co_return OkStatus();
 }
 
 }  // namespace
@@ -147,8 +146,7 @@ Task<void> LocalCompaction::Fence(Shard& shard) {
     status = co_await AwaitTransactions(shard);
     if (!status.ok()) co_return Fail(status);
   }
-  if (status.ok() && shard.leads() && erase_ && shard.state().sessions().HasMessages())
-    status = co_await RemoveSessionMessages(shard);
+  if (status.ok() && shard.leads() && erase_) status = co_await RedactSideTables(shard);
   if (!status.ok() || !shard.leads()) {
     fenced_.erase(shard.group());
     co_return;

@@ -1,4 +1,4 @@
-// Converts a node's store to the dense layout (store/conversion/conversion.h) while the node starts.
+// Converts a node's store to the dense layout (store/conversion/conversion.h) at start-up.
 // This happens at the first start after the upgrade was finalized.
 //
 //   StorageConversion conversion(env, self, storage, options);

@@ -38,7 +38,8 @@ inline std::vector<store::BackupRecord> BackupRecordsOf(std::string_view bytes) 
 
 // Restores `chain` onto the disk of `env`, as of the timestamp `at` in its last increment.
 inline StatusOr<std::unique_ptr<Restore>> RestoreBackupChain(
-    Env& env, const std::vector<ReceivedIncrement>& chain, uint64_t at = UINT64_MAX) {
+    Env& env, const std::vector<ReceivedIncrement>& chain, uint64_t at = UINT64_MAX,
+    store::KeyedTableKinds keyed_tables = store::kProductTables) {
   store::MomentFinder finder({}, {store::MomentFinder::kNewest.unix_ms, LogIndex(at)});
   for (const auto& record : BackupRecordsOf(chain.back().records))
     QR_RETURN_IF_ERROR(finder.Add(record));
@@ -46,17 +47,19 @@ inline StatusOr<std::unique_ptr<Restore>> RestoreBackupChain(
   std::vector<std::vector<BucketRange>> copied;
   copied.reserve(chain.size());
   for (const ReceivedIncrement& link : chain) copied.push_back(link.progress.copied);
-  store::ChainReader reader(moment, copied);
+  store::ChainReader reader(moment, copied, &Fingerprint, keyed_tables);
   std::vector<std::string> chunks = {reader.FirstChunk()};
   for (size_t link = 0; link < chain.size(); ++link) {
-    for (const auto& record : BackupRecordsOf(chain[link].records))
-      chunks.push_back(*reader.Add(link, record));
+    for (const auto& record : BackupRecordsOf(chain[link].records)) {
+      QR_ASSIGN_OR_RETURN(chunks.emplace_back(), reader.Add(link, record));
+    }
   }
   QR_ASSIGN_OR_RETURN(const std::vector<std::string> tables, reader.LastChunks());
   chunks.insert(chunks.end(), tables.begin(), tables.end());
   std::erase(chunks, std::string());
 
-  QR_ASSIGN_OR_RETURN(auto restore, Restore::Begin(env, {.kv = store::KvOptions::Small()}));
+  QR_ASSIGN_OR_RETURN(auto restore, Restore::Begin(env, {.kv = store::KvOptions::Small(),
+                                                         .keyed_tables = keyed_tables}));
   const std::string head = store::EncodeBackupStream({LogIndex(moment.at.value()), RaftTerm{1}});
   QR_RETURN_IF_ERROR(restore->Add({store::BackupRecordKind::kStream, head}));
   for (const std::string& chunk : chunks)

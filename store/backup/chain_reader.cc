@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <span>
-#include <variant>
 
 #include "core/base/bytes.h"
-#include "core/txn/session_cut.h"
 #include "core/txn/write_set_builder.h"
 #include "store/backup/view_snapshot.h"
 
@@ -128,10 +126,11 @@ StatusOr<RestoredMoment> MomentFinder::Result() const {
 
 ChainReader::ChainReader(const RestoredMoment& moment,
                          const std::vector<std::vector<BucketRange>>& copied,
-                         FingerprintOf fingerprint)
+                         FingerprintOf fingerprint, KeyedTableKinds keyed_tables)
     : moment_(moment),
       partitioner_(moment.partitioner.WithFingerprint(fingerprint)),
-      copied_by_(kShardBucketCount) {
+      copied_by_(kShardBucketCount),
+      tables_(keyed_tables) {
   for (size_t link = 0; link < copied.size(); ++link) {
     for (const BucketRange& range : copied[link]) {
       std::fill(copied_by_.begin() + range.begin, copied_by_.begin() + range.end, link);
@@ -148,8 +147,7 @@ StatusOr<std::string> ChainReader::Add(size_t link, const BackupRecord& record) 
   if (record.kind == BackupRecordKind::kStream) {
     QR_ASSIGN_OR_RETURN(const BackupStream stream, DecodeBackupStream(record.bytes));
     passes_moment_ = stream.index.value() > moment_.at.value();
-    sessions_.clear();
-    if (!passes_moment_) records_ = txn::RecordTable();
+    tables_ = passes_moment_ ? tables_.OwnedBy(TableOwner::kGroup) : tables_.Emptied();
   }
   if (record.kind != BackupRecordKind::kChunk) return std::string();
   QR_ASSIGN_OR_RETURN(const std::optional<QuadChunk> quads, ParseQuadChunk(record.bytes));
@@ -183,33 +181,23 @@ StatusOr<std::string> ChainReader::AddQuads(size_t link, const QuadChunk& chunk)
 
 Status ChainReader::AddTable(std::string_view chunk) {
   QR_ASSIGN_OR_RETURN(SnapshotChunk decoded, DecodeSnapshotChunk(chunk));
-  if (auto* const sessions = std::get_if<SnapshotSessions>(&decoded.content)) {
-    // A shard's sessions come again whenever its reading is resumed. The first copy is the nearest
-    // to the moment.
-    for (std::string& encoded : sessions->encoded) {
-      QR_ASSIGN_OR_RETURN(const LogIndex number, txn::SessionTable::NumberOf(encoded));
-      sessions_.try_emplace(number, std::move(encoded));
-    }
-  }
-  const auto* const records = std::get_if<SnapshotRecords>(&decoded.content);
-  if (records == nullptr || passes_moment_) return OkStatus();
-  for (const std::string& encoded : records->encoded) QR_RETURN_IF_ERROR(records_.Restore(encoded));
+  const std::optional<SnapshotTableRows> rows = TableRowsOf(std::move(decoded));
+  if (!rows) return OkStatus();
+  QR_ASSIGN_OR_RETURN(SideTable* const table, tables_.Find(rows->table));
+  const SideTable::Traits traits = table->traits();
+  if (!traits.in_backups || (passes_moment_ && traits.owner == TableOwner::kGroup))
+    return OkStatus();
+  for (const std::string& row : rows->encoded) QR_RETURN_IF_ERROR(table->RestoreFromBackup(row));
   return OkStatus();
 }
 
 StatusOr<std::vector<std::string>> ChainReader::LastChunks() {
-  txn::SessionTable all;
-  for (const auto& [number, encoded] : sessions_) QR_RETURN_IF_ERROR(all.Restore(encoded));
-  QR_ASSIGN_OR_RETURN(const txn::SessionTable sessions, txn::SessionsAsOf(all, moment_.at));
-  std::vector<std::string> chunks = EncodeTableChunks(sessions, records_, &next_number_);
-  const SnapshotEnd end{.index = LogIndex(moment_.at.value()),
-                        .term = RaftTerm{1},
-                        .quad_count = moment_.content.quads,
-                        .digest = moment_.content.digest,
-                        .sessions = sessions.summary(),
-                        .records = records_.summary()};
-  chunks.push_back(EncodeSnapshotChunk({next_number_++, end}));
-  return chunks;
+  QR_RETURN_IF_ERROR(tables_.RewindTo(moment_.at));
+  const GraphMeta meta{.applied_index = LogIndex(moment_.at.value()),
+                       .applied_term = RaftTerm{1},
+                       .quad_count = moment_.content.quads,
+                       .digest = moment_.content.digest};
+  return EncodeSnapshotTail(tables_, meta, &next_number_);
 }
 
 }  // namespace quadraft::store

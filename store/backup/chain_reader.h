@@ -30,6 +30,7 @@
 #include "core/shard/partitioner.h"
 #include "store/backup/record.h"
 #include "store/state/content_history.h"
+#include "store/state/side_tables.h"
 #include "store/state/snapshot_chunk.h"
 
 namespace quadraft::store {
@@ -89,11 +90,13 @@ class ChainReader {
   // `copied` has IncrementProgress::copied for each link, and may be empty for the first one.
   // `fingerprint` is that of the cluster's dictionaries.
   ChainReader(const RestoredMoment& moment, const std::vector<std::vector<BucketRange>>& copied,
-              FingerprintOf fingerprint = &Fingerprint);
+              FingerprintOf fingerprint = &Fingerprint,
+              KeyedTableKinds keyed_tables = kProductTables);
 
   std::string FirstChunk();
   // Returns the chunk that takes the record's place, or an empty string. The quads after a kStream
-  // record may repeat earlier ones, and then replace them.
+  // record may repeat earlier ones, and then replace them. Returns FailedPrecondition for the rows
+  // of an unknown side table.
   StatusOr<std::string> Add(size_t link, const BackupRecord& record);
   StatusOr<std::vector<std::string>> LastChunks();
 
@@ -109,9 +112,9 @@ class ChainReader {
   uint64_t next_number_ = 0;
   // The stream at hand ends after the moment.
   bool passes_moment_ = false;
-  // The sessions of the stream at hand, and the records of the last stream before the moment.
-  std::map<LogIndex, std::string> sessions_;
-  txn::RecordTable records_;
+  // The shards' tables come from the stream at hand, and are rewound in the end. The system group's
+  // have no timestamps, so they come from the last stream before the moment.
+  SideTables tables_;
 };
 
 }  // namespace quadraft::store

@@ -122,13 +122,12 @@ Status IncrementMaker::NoteChunk(std::string_view chunk, IncrementProgress* prog
     has_quads_ |= !empty;
     return NoteQuads(*quads, empty, progress);
   }
-  QR_ASSIGN_OR_RETURN(const SnapshotChunk table, DecodeSnapshotChunk(chunk));
-  const auto* const sessions = std::get_if<SnapshotSessions>(&table.content);
-  const auto* const records = std::get_if<SnapshotRecords>(&table.content);
-  if (sessions == nullptr && records == nullptr)
+  // The rows are stored as they come, so this program need not know their table.
+  QR_ASSIGN_OR_RETURN(SnapshotChunk decoded, DecodeSnapshotChunk(chunk));
+  const std::optional<SnapshotTableRows> rows = TableRowsOf(std::move(decoded));
+  if (!rows || rows->table == kTransactionTableId)
     return DataLoss("backup: an increment has a chunk without quads, sessions or records");
-  for (const std::string& row : sessions != nullptr ? sessions->encoded : records->encoded)
-    tables_digest_.Add(Fingerprint(row));
+  for (const std::string& row : rows->encoded) tables_digest_.Add(Fingerprint(row));
   return OkStatus();
 }
 

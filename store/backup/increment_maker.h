@@ -80,7 +80,7 @@ class IncrementMaker {
   const std::optional<IncrementProgress>& progress() const { return progress_; }
   bool complete() const { return progress_ && progress_->complete(); }
   uint64_t bytes_fed() const { return bytes_fed_; }
-  // These two describe what this object was fed. The second covers sessions and records.
+  // These two describe what this object was fed. The second covers the side tables.
   bool has_quads() const { return has_quads_; }
   const Hash128& tables_digest() const { return tables_digest_; }
 

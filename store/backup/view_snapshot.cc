@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/txn/session_cut.h"
 #include "store/state/snapshot_chunk.h"
 #include "store/state/snapshot_chunk_builder.h"
 
@@ -14,19 +13,6 @@ namespace quadraft::store {
 namespace {
 
 constexpr size_t kTableChunkBytes = 1u << 20;
-
-template <typename Content>
-void AppendTableChunks(std::vector<std::string> rows, uint64_t* next_number,
-                       std::vector<std::string>* chunks) {
-  for (size_t row = 0; row < rows.size();) {
-    Content content;
-    for (size_t bytes = 0; row < rows.size() && bytes < kTableChunkBytes; ++row) {
-      bytes += rows[row].size();
-      content.encoded.push_back(std::move(rows[row]));
-    }
-    chunks->push_back(EncodeSnapshotChunk({(*next_number)++, std::move(content)}));
-  }
-}
 
 class ViewReader : public replica::SnapshotReader {
  public:
@@ -99,7 +85,11 @@ class ViewReader : public replica::SnapshotReader {
 
 SnapshotEncoder::SnapshotEncoder(Timestamp at, txn::SessionTable sessions, txn::RecordTable records,
                                  std::optional<ContentSum> expected)
-    : at_(at), sessions_(std::move(sessions)), records_(std::move(records)), expected_(expected) {}
+    : SnapshotEncoder(at, SideTables(std::move(sessions), std::move(records)), expected) {}
+
+SnapshotEncoder::SnapshotEncoder(Timestamp at, SideTables tables,
+                                 std::optional<ContentSum> expected)
+    : at_(at), tables_(std::move(tables)), expected_(expected) {}
 
 std::string SnapshotEncoder::EncodeQuads(std::vector<rdf::Quad> quads) {
   for (const rdf::Quad& quad : quads) encoded_.digest.Add(rdf::QuadFingerprint(quad));
@@ -129,15 +119,12 @@ Status SnapshotEncoder::EncodeTail() {
                     " were read at timestamp ", at_, ", and the shards have ", expected_->quads,
                     " with ", expected_->digest.ToHex(), "; check the nodes with `quadraft fsck`");
   }
-  QR_ASSIGN_OR_RETURN(const txn::SessionTable sessions, txn::SessionsAsOf(sessions_, at_));
-  tail_ = EncodeTableChunks(sessions, records_, &next_number_);
-  const SnapshotEnd end{.index = LogIndex(at_.value()),
-                        .term = RaftTerm{1},
-                        .quad_count = encoded_.quads,
-                        .digest = encoded_.digest,
-                        .sessions = sessions.summary(),
-                        .records = records_.summary()};
-  tail_.push_back(EncodeSnapshotChunk({next_number_++, end}));
+  QR_RETURN_IF_ERROR(tables_.RewindTo(at_));
+  const GraphMeta meta{.applied_index = LogIndex(at_.value()),
+                       .applied_term = RaftTerm{1},
+                       .quad_count = encoded_.quads,
+                       .digest = encoded_.digest};
+  tail_ = EncodeSnapshotTail(tables_, meta, &next_number_);
   return OkStatus();
 }
 
@@ -160,13 +147,44 @@ std::unique_ptr<replica::SnapshotReader> ReadViewAsSnapshot(std::shared_ptr<cons
 
 std::vector<std::string> EncodeTableChunks(const txn::SessionTable& sessions,
                                            const txn::RecordTable& records, uint64_t* next_number) {
-  std::vector<std::string> session_rows, record_rows, chunks;
-  for (const LogIndex number : sessions.Numbers()) session_rows.push_back(sessions.Encode(number));
-  for (const auto& record : records.records())
-    record_rows.push_back(txn::RecordTable::Encode(record));
-  AppendTableChunks<SnapshotSessions>(std::move(session_rows), next_number, &chunks);
-  AppendTableChunks<SnapshotRecords>(std::move(record_rows), next_number, &chunks);
+  return EncodeTableChunks(SideTables(sessions, records), next_number);
+}
+
+std::vector<std::string> EncodeTableChunks(const SideTables& tables, uint64_t* next_number) {
+  std::vector<std::string> chunks;
+  for (const SideTable* const table : tables.all()) {
+    if (!table->traits().in_backups) continue;
+    TableCursor cursor = table->Rows();
+    while (true) {
+      SnapshotTableRows rows = NextTableRows(cursor, kTableChunkBytes);
+      if (rows.encoded.empty()) break;
+      chunks.push_back(EncodeSnapshotChunk({(*next_number)++, std::move(rows)}));
+    }
+  }
   return chunks;
+}
+
+std::vector<std::string> EncodeSnapshotTail(const SideTables& tables, GraphMeta meta,
+                                            uint64_t* next_number) {
+  std::vector<std::string> chunks = EncodeTableChunks(tables, next_number);
+  meta.keyed = {};
+  for (const SideTable* const table : tables.all()) {
+    if (table->traits().in_backups) table->Summarize(&meta);
+  }
+  chunks.push_back(EncodeSnapshotChunk({(*next_number)++, SnapshotEndOf(meta)}));
+  return chunks;
+}
+
+StatusOr<std::vector<std::string>> EncodeShardTables(const SideTables& tables, Timestamp at) {
+  SideTables sent = tables.Emptied();
+  for (SideTable* const table : sent.all()) {
+    if (!table->traits().in_backups || table->traits().owner != TableOwner::kBuckets) continue;
+    table->TakeCopy(tables);
+    QR_RETURN_IF_ERROR(table->RewindTo(at));
+    QR_RETURN_IF_ERROR(table->DropClocks());
+  }
+  uint64_t number = 0;
+  return EncodeTableChunks(sent, &number);
 }
 
 }  // namespace quadraft::store

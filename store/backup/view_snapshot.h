@@ -14,6 +14,7 @@
 #include "core/txn/session_table.h"
 #include "store/read/read_view.h"
 #include "store/state/content_history.h"
+#include "store/state/side_tables.h"
 
 namespace quadraft::store {
 
@@ -38,6 +39,9 @@ class SnapshotEncoder {
   // quads come to, if they know.
   SnapshotEncoder(Timestamp at, txn::SessionTable sessions, txn::RecordTable records,
                   std::optional<ContentSum> expected = std::nullopt);
+  // Does the same with all side tables, which are rewound to `at`.
+  SnapshotEncoder(Timestamp at, SideTables tables,
+                  std::optional<ContentSum> expected = std::nullopt);
 
   Timestamp at() const { return at_; }
   uint64_t quads() const { return encoded_.quads; }
@@ -56,8 +60,7 @@ class SnapshotEncoder {
   Status EncodeTail();
 
   Timestamp at_;
-  txn::SessionTable sessions_;
-  txn::RecordTable records_;
+  SideTables tables_;
   std::optional<ContentSum> expected_;
   ContentSum encoded_;
   uint64_t next_number_ = 0;
@@ -70,10 +73,19 @@ class SnapshotEncoder {
 std::unique_ptr<replica::SnapshotReader> ReadViewAsSnapshot(std::shared_ptr<const ReadView> view,
                                                             SnapshotEncoder encoder);
 
-// Encodes the tables as snapshot chunks of bounded size. The chunks are numbered from
-// `*next_number`, which is advanced past them.
+// Encodes the tables that belong in a backup as snapshot chunks of bounded size. The chunks are
+// numbered from `*next_number`, which is advanced past them.
+std::vector<std::string> EncodeTableChunks(const SideTables& tables, uint64_t* next_number);
 std::vector<std::string> EncodeTableChunks(const txn::SessionTable& sessions,
                                            const txn::RecordTable& records, uint64_t* next_number);
+
+// Returns those chunks and the last one of a snapshot. `meta` gives that its index, its term, and
+// the count and the digest of the quads.
+std::vector<std::string> EncodeSnapshotTail(const SideTables& tables, GraphMeta meta,
+                                            uint64_t* next_number);
+
+// Returns the chunks that the tables of one shard contribute to an increment that ends at `at`.
+StatusOr<std::vector<std::string>> EncodeShardTables(const SideTables& tables, Timestamp at);
 
 }  // namespace quadraft::store
 

@@ -8,18 +8,26 @@
 #include "core/base/mutant.h"
 #include "store/read/read_view.h"
 #include "store/runs/run_cursor.h"
+#include "store/state/keyed_table.h"
 #include "store/state/quad_sums.h"
 
 namespace quadraft::store {
 namespace {
 
-// The keys of these kinds hold terms and no ids, so they are copied as they are.
-constexpr std::array<char, 3> kSideTableKinds = {kSessionKind, kTransactionKind, kRecordKind};
 constexpr size_t kCopiedTableBytesMax = 4u << 20;  // In one step.
 // The terms of so many quads are looked up together.
 constexpr size_t kCheckedQuadsTogether = 1024;
 
 TermId DenseIdOf(TermId id) { return HasSequence(id) ? MakeTermId(TagOf(id), SequenceOf(id)) : id; }
+
+// These keys hold terms and no ids, so they are copied as they are.
+std::vector<std::string> SideTablePrefixes(const GraphMeta& meta) {
+  std::vector<std::string> prefixes = {SpacePrefix(kSessionKind, meta.space),
+                                       SpacePrefix(kTransactionKind, meta.space),
+                                       SpacePrefix(kRecordKind, meta.space)};
+  if (meta.keyed.count > 0) prefixes.push_back(KeyedTablesPrefix(meta.space));
+  return prefixes;
+}
 
 }  // namespace
 
@@ -146,9 +154,10 @@ Status GroupConversion::CompareContent() const {
 }
 
 StatusOr<bool> GroupConversion::CopyTables(size_t keys_max) {
-  for (; table_ < kSideTableKinds.size(); ++table_) {
-    const char kind = kSideTableKinds[table_];
-    const std::string from = SpacePrefix(kind, old_.space), to = SpacePrefix(kind, meta_.space);
+  const std::vector<std::string> sources = SideTablePrefixes(old_),
+                                 copies = SideTablePrefixes(meta_);
+  for (; table_ < sources.size(); ++table_) {
+    const std::string &from = sources[table_], &to = copies[table_];
     KvBatch batch;
     const auto it = kv_.NewIterator(/*fill_cache=*/false);
     for (it->Seek(from + table_from_); it->Valid() && it->key().starts_with(from); it->Next()) {
@@ -163,7 +172,7 @@ StatusOr<bool> GroupConversion::CopyTables(size_t keys_max) {
     }
     QR_RETURN_IF_ERROR(it->status());
     QR_RETURN_IF_ERROR(kv_.Write(&batch, /*sync=*/false));
-    QR_RETURN_IF_ERROR(CompareTable(kind));
+    QR_RETURN_IF_ERROR(CompareTable(to));
     table_from_.clear();
     table_sum_ = {};
   }
@@ -171,15 +180,14 @@ StatusOr<bool> GroupConversion::CopyTables(size_t keys_max) {
 }
 
 // GraphState::Open has compared the original with its digest, and holds it in memory as a whole.
-Status GroupConversion::CompareTable(char kind) const {
-  const std::string prefix = SpacePrefix(kind, meta_.space);
+Status GroupConversion::CompareTable(const std::string& prefix) const {
   ItemSum sum;
   const auto it = kv_.NewIterator(/*fill_cache=*/false);
   for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix); it->Next())
     sum.AddBytes(it->value(), Fingerprint64(it->key().substr(prefix.size())));
   QR_RETURN_IF_ERROR(it->status());
   if (sum == table_sum_) return OkStatus();
-  return DataLoss("state: ", table_sum_.count, " keys of kind ", std::string(1, kind),
+  return DataLoss("state: ", table_sum_.count, " keys of kind ", prefix.substr(0, 1),
                   " were written, and ", sum.count, " others were read back");
 }
 

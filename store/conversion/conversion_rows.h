@@ -67,7 +67,7 @@ class GroupConversion {
   Status AddToContent(std::span<const TermId> ids);
   Status CompareContent() const;
   StatusOr<bool> CopyTables(size_t keys_max);
-  Status CompareTable(char kind) const;
+  Status CompareTable(const std::string& prefix) const;
 
   KvStore& kv_;
   const Dictionary& terms_;

@@ -161,14 +161,11 @@ Status GraphState::MoveInto(Ahead* ahead) {
   GraphMeta meta = meta_;
   meta.space = ahead->fresh->space();
   meta.horizon = newest();  // It has no older versions.
-  meta.sessions = sessions_.summary();
-  meta.transactions = transactions_.summary();
-  meta.records = records_.summary();
-  std::vector<RetiredSpace> retired = std::exchange(retired_, {});
-  RetireSpace(ahead->writing.at, &retired);
+  tables_.Summarize(&meta);
+  std::vector<RetiredSpace> retired = retention_.TakeRetiredWithPresent(ahead->writing.at);
   KvBatch batch;
-  QR_RETURN_IF_ERROR(InstallSpace(meta, std::move(ahead->fresh), {sessions_, transactions_, records_}, &batch, /*in_log=*/true));
-  retired_ = std::move(retired);
+  QR_RETURN_IF_ERROR(InstallSpace(meta, std::move(ahead->fresh), tables_, &batch, /*in_log=*/true));
+  retention_.SetRetired(std::move(retired));
   return OkStatus();
 }
 
@@ -180,13 +177,13 @@ void GraphState::ForgetEarly() {
 
 StatusOr<bool> GraphState::WorkEarly(const raft::Entry& entry) {
   if (entry.payload != early_payload_) ForgetEarly();
-  if (entry.payload_bytes() == 0 || RefusesWrites()) return true;
+  if (entry.payload_bytes() == 0 || hand_over_.RefusesWrites()) return true;
   early_payload_ = entry.payload;
   if (ahead_ != nullptr) return false;  // The next entry first.
   if (early_ == nullptr) {
     std::string_view writes = *entry.payload;
     const Timestamp at = TakeTimestamp(entry, &writes);
-    if (txn::IsTransactionEntry(writes) || txn::IsRecordChanges(writes) || txn::IsSessionImport(writes)) return true;
+    if (txn::IsTransactionEntry(writes) || txn::IsRecordChanges(writes) || txn::IsSessionImport(writes) || IsTableEntry(writes)) return true;
     if (txn::IsSessionCommand(writes) && !txn::DecodeSessionCommand(writes, &writes).ok()) return true;
     if (writes.empty() || txn::IsClear(writes) || early_begun_ == kEarlyBegunMax) return true;  // Worked out in its turn.
     ++early_begun_;
@@ -217,19 +214,19 @@ Status GraphState::WriteInOrder(QuadWriter* writer) {
 
 // Nothing: the entry changes no quads, or is one whose answer is known.
 std::optional<GraphState::Writing> GraphState::WritingOf(const raft::Entry& entry) const {
-  if (!entry.is_proposal() || entry.payload_bytes() == 0 || RefusesWrites()) return std::nullopt;
+  if (!entry.is_proposal() || entry.payload_bytes() == 0 || hand_over_.RefusesWrites()) return std::nullopt;
   if (txn::IsTransactionEntry(*entry.payload)) {
     const auto decision = txn::DecisionOf(*entry.payload);
-    const auto prepare = decision && decision->commit ? transactions_.FindPrepared(decision->id) : nullptr;
+    const auto prepare = decision && decision->commit ? tables_.transactions().FindPrepared(decision->id) : nullptr;
     if (prepare == nullptr || prepare->writes.empty()) return std::nullopt;
     return Writing{.at = decision->timestamp, .encoded = prepare->writes, .owner = prepare};
   }
   Writing writing{.at = {}, .encoded = *entry.payload, .owner = nullptr};
   writing.at = TakeTimestamp(entry, &writing.encoded);
-  if (txn::IsRecordChanges(writing.encoded) || txn::IsSessionImport(writing.encoded)) return std::nullopt;
+  if (txn::IsRecordChanges(writing.encoded) || txn::IsSessionImport(writing.encoded) || IsTableEntry(writing.encoded)) return std::nullopt;
   if (!txn::IsSessionCommand(writing.encoded)) return writing;
   const auto command = txn::DecodeSessionCommand(writing.encoded, &writing.encoded);
-  if (!command.ok() || writing.encoded.empty() || sessions_.KnownAnswer(*command, meta_.applied_index)) return std::nullopt;
+  if (!command.ok() || writing.encoded.empty() || tables_.sessions().KnownAnswer(*command, meta_.applied_index)) return std::nullopt;
   return writing;
 }
 
@@ -313,8 +310,11 @@ StatusOr<ApplyResult> GraphState::ApplyWrites(const raft::Entry& entry, const Wr
   QR_RETURN_IF_ERROR(*fatal);
   if (!applier.malformed().ok()) return Annotate(applier.malformed(), StrCat("entry ", entry.index));
   if (options_.stamped) {
-    if (writing.at <= newest_before_entry_) NoteLateWrite(writing.at);
-    transactions_.Wrote(writing.at);
+    if (writing.at <= newest_before_entry_) {
+      no_late_write_after_ = meta_.applied_index;
+      retention_.NoteLateWrite(writing.at);
+    }
+    tables_.transactions().Wrote(writing.at);
     history_.Add(writing.at, before, {meta_.digest, meta_.quad_count});
   }
   const QuadWriter& wrote = known ? ahead_->writer : *writer;

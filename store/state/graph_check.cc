@@ -140,8 +140,8 @@ Status GraphState::CheckOwnConsistency() const {
         [&](Permutation permutation) { return RunCursor(*run, *snapshot, permutation, {}); },
         run->packed ? kOrderCount : kPermutationCount, StrCat("run ", run->id, " of space ", run->space), applied));
   }
-  QR_RETURN_IF_ERROR(CheckSessions(sessions_));
-  QR_RETURN_IF_ERROR(CheckTransactions(transactions_));
+  QR_RETURN_IF_ERROR(CheckSessions(tables_.sessions()));
+  QR_RETURN_IF_ERROR(CheckTransactions(tables_.transactions()));
   return CheckContent(*runs, *snapshot, *terms_->dictionary(), meta_, applied, index_->blocks());
 }
 

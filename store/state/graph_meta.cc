@@ -6,7 +6,8 @@
 namespace quadraft::store {
 namespace {
 
-constexpr uint32_t kFormatOfDense = 7;
+constexpr uint32_t kFormatWithKeyedTables = 8;
+constexpr uint32_t kFormatOfDense = 7;  // The same without their summary.
 constexpr uint32_t kFormat = 6;  // The same without the bytes of literals.
 constexpr uint32_t kFormatWithoutRecords = 5;  // The same without the last part.
 constexpr uint32_t kFormatWithoutTransactions = 4;  // Without the last two.
@@ -15,6 +16,7 @@ constexpr uint32_t kFormatWithoutRuns = 2;  // The same record; the quads are ke
 constexpr uint32_t kFormatWithoutConfiguration = 1;
 
 uint32_t FormatOf(const GraphMeta& meta) {
+  if (meta.keyed != KeyedSummary{}) return kFormatWithKeyedTables;
   if (meta.literal_bytes != 0) return kFormatOfDense;
   if (meta.records != txn::RecordSummary{}) return kFormat;
   if (meta.transactions != txn::TransactionSummary{}) return kFormatWithoutRecords;
@@ -47,7 +49,8 @@ std::string EncodeGraphMeta(const GraphMeta& meta) {
   }
   if (format < kFormat) return out;
   for (const uint64_t number : {meta.records.count, meta.records.digest.high, meta.records.digest.low}) PutFixed<uint64_t>(&out, number);
-  if (format == kFormatOfDense) PutFixed<uint64_t>(&out, meta.literal_bytes);
+  if (format >= kFormatOfDense) PutFixed<uint64_t>(&out, meta.literal_bytes);
+  if (format >= kFormatWithKeyedTables) PutKeyedSummary(&out, meta.keyed);
   return out;
 }
 
@@ -55,9 +58,9 @@ StatusOr<GraphMeta> DecodeGraphMeta(std::string_view bytes) {
   uint32_t format = 0, space = 0;
   uint64_t index = 0, term = 0, quads = 0, high = 0, low = 0, horizon = 0, configuration = 0;
   std::string_view payload;
-  if (!GetFixed(&bytes, &format) || format < kFormatWithoutConfiguration || format > kFormatOfDense)
+  if (!GetFixed(&bytes, &format) || format < kFormatWithoutConfiguration || format > kFormatWithKeyedTables)
     return DataLoss("group state: format ", format, "; this program knows ", kFormatWithoutConfiguration,
-                    " to ", kFormatOfDense);
+                    " to ", kFormatWithKeyedTables);
   if (!GetFixed(&bytes, &space) || !GetFixed(&bytes, &index) || !GetFixed(&bytes, &term) ||
       !GetFixed(&bytes, &quads) || !GetFixed(&bytes, &high) || !GetFixed(&bytes, &low) ||
       !GetFixed(&bytes, &horizon)) {
@@ -84,7 +87,9 @@ StatusOr<GraphMeta> DecodeGraphMeta(std::string_view bytes) {
   if (format >= kFormat && (!GetFixed(&bytes, &records.count) || !GetFixed(&bytes, &records.digest.high) || !GetFixed(&bytes, &records.digest.low)))
     return DataLoss("group state: malformed");
   uint64_t literal_bytes = 0;
-  if ((format == kFormatOfDense && !GetFixed(&bytes, &literal_bytes)) || !bytes.empty()) return DataLoss("group state: malformed");
+  if (format >= kFormatOfDense && !GetFixed(&bytes, &literal_bytes)) return DataLoss("group state: malformed");
+  KeyedSummary keyed;
+  if ((format >= kFormatWithKeyedTables && !GetKeyedSummary(&bytes, &keyed)) || !bytes.empty()) return DataLoss("group state: malformed");
   return GraphMeta{LogIndex(index),
                    RaftTerm(term),
                    quads,
@@ -97,7 +102,8 @@ StatusOr<GraphMeta> DecodeGraphMeta(std::string_view bytes) {
                    records,
                    /*open_pieces=*/{},
                    /*has_runs=*/format >= kFormatWithoutSessions,
-                   literal_bytes};
+                   literal_bytes,
+                   keyed};
 }
 
 void PutGraphMeta(GroupId group, const GraphMeta& meta, KvBatch* batch) {

@@ -1,7 +1,4 @@
-// The records in GraphState (core/txn/records.h): applying what the log says of them, keeping them
-// in the store.
-//
-// They lie in the space, a key each, and go there with the fold of what was applied with them.
+// Applies the entries that change records (core/txn/records.h) and keyed tables (keyed_table.h).
 #include <string>
 #include <utility>
 
@@ -14,39 +11,34 @@ StatusOr<std::string> GraphState::ApplyRecords(const raft::Entry& entry, std::st
   auto decoded = txn::DecodeRecordChanges(changes);
   if (!decoded.ok()) return Annotate(decoded.status(), StrCat("entry ", entry.index));
   for (const txn::RecordChange& change : *decoded) {
-    if (change.name == kCutRecord) return ApplyCut(*decoded);
+    if (change.name != kCutRecord) continue;
+    QR_RETURN_IF_ERROR(hand_over_.ApplyCut(*decoded, &tables_));
+    if (frozen()) ForgetEarly();
+    return EncodeApplyResult({});
   }
   for (const txn::RecordChange& change : *decoded) {
-    if (change.name == kGrownRecord) return ApplyGrow(entry, *std::move(decoded), fatal);
+    if (change.name != kGrownRecord) continue;
+    QR_ASSIGN_OR_RETURN(HandOver::GrowPlan plan, hand_over_.PlanGrow(*std::move(decoded), tables_));
+    QR_RETURN_IF_ERROR(*fatal = Grow(plan.heir, std::move(plan.kept)));
+    return EncodeApplyResult({});
   }
-  QR_RETURN_IF_ERROR(records_.Apply(*decoded));
+  QR_RETURN_IF_ERROR(tables_.records().Apply(*decoded));
   return EncodeApplyResult({});
 }
 
-Status GraphState::LoadRecords() {
-  const std::string prefix = SpacePrefix(kRecordKind, meta_.space);
-  const auto it = kv_.NewIterator(false);
-  for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix); it->Next())
-    QR_RETURN_IF_ERROR(records_.Restore(it->value()));
-  QR_RETURN_IF_ERROR(it->status());
-  records_.TakeChanged();
-  if (const txn::RecordSummary& found = records_.summary(); found != meta_.records) {
-    return DataLoss("state: ", found.count, " records with digest ", found.digest.ToHex(),
-                    ", expected ", meta_.records.count, " with ", meta_.records.digest.ToHex());
-  }
-  return OkStatus();
-}
-
-void GraphState::PutRecords(KvBatch* batch) {
-  for (const std::string& name : records_.TakeChanged()) {
-    const auto found = records_.records().find(name);
-    if (found == records_.records().end()) {
-      batch->Delete(RecordKey(meta_.space, name));
-    } else {
-      batch->Put(RecordKey(meta_.space, name), txn::RecordTable::Encode(*found));
-    }
-  }
-  meta_.records = records_.summary();
+// An unknown table stops the replica before the entry. Skipping it would let this replica differ
+// from those that know the table, whereas the log keeps it for a program that does.
+StatusOr<std::string> GraphState::ApplyToTable(const raft::Entry& entry, const Writing& writing,
+                                               Status* fatal) {
+  const StatusOr<TableEntry> decoded = DecodeTableEntry(writing.encoded);
+  if (!decoded.ok()) return Annotate(decoded.status(), StrCat("entry ", entry.index));
+  QR_RETURN_IF_ERROR(*fatal = tables_.CheckKnown(decoded->table));
+  const bool has_stamp = writing.encoded.size() < entry.payload_bytes();
+  if (decoded->kind == TableEntry::Kind::kCommand && options_.stamped && !has_stamp)
+    return Unavailable(
+        "nothing was done: a command for a side table needs a timestamp in this cluster");
+  QR_RETURN_IF_ERROR(tables_.keyed(decoded->table)->Apply(*decoded, writing.at));
+  return EncodeApplyResult({});
 }
 
 }  // namespace quadraft::store

@@ -65,7 +65,7 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
   Status Add(std::string_view bytes) {
     QR_ASSIGN_OR_RETURN(const std::optional<QuadChunk> quads, ParseQuadChunk(bytes));
     if (quads) return AddQuads(*quads);
-    QR_ASSIGN_OR_RETURN(const SnapshotChunk chunk, DecodeSnapshotChunk(bytes));
+    QR_ASSIGN_OR_RETURN(SnapshotChunk chunk, DecodeSnapshotChunk(bytes));
     QR_RETURN_IF_ERROR(TakeNumber(chunk.number));
     if (const auto* start = std::get_if<SnapshotStart>(&chunk.content)) {
       if (chunk.number != 0) return DataLoss("snapshot: chunk ", chunk.number, " begins anew");
@@ -74,14 +74,14 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     QR_RETURN_IF_ERROR(NeedStaging());
     if (const auto* end = std::get_if<SnapshotEnd>(&chunk.content)) {
       end_ = *end;
-      tables_.sessions.SetClock(end->sessions.clock_ms);
-      tables_.transactions.SetTimes(end->transactions.last, end->transactions.oldest_grant);
+      for (SideTable* const table : tables_.all()) table->RestoreClocks(*end);
       return OkStatus();
     }
-    if (const auto* sessions = std::get_if<SnapshotSessions>(&chunk.content)) return Restore(sessions->encoded, &tables_.sessions);
-    if (const auto* transactions = std::get_if<SnapshotTransactions>(&chunk.content))
-      return Restore(transactions->encoded, &tables_.transactions);
-    return Restore(std::get<SnapshotRecords>(chunk.content).encoded, &tables_.records);
+    const std::optional<SnapshotTableRows> rows = TableRowsOf(std::move(chunk));
+    QR_CHECK(rows.has_value()) << "every other kind of chunk is handled above";
+    QR_ASSIGN_OR_RETURN(SideTable* const table, tables_.Find(rows->table));
+    for (const std::string& row : rows->encoded) QR_RETURN_IF_ERROR(table->Restore(row));
+    return OkStatus();
   }
 
   Status TakeNumber(uint64_t number) {
@@ -152,12 +152,6 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     return Timestamp(index_.value() + (QR_MUTANT("snapshot-seen-too-late") ? 1 : 0));
   }
 
-  template <typename Table>
-  static Status Restore(const std::vector<std::string>& records, Table* table) {
-    for (const std::string& encoded : records) QR_RETURN_IF_ERROR(table->Restore(encoded));
-    return OkStatus();
-  }
-
   // Entries were applied that it does not know, or another stream began.
   Status StillOfUse() const {
     if (staging_ != nullptr && state_.staging_ == staging_) return OkStatus();
@@ -169,16 +163,13 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     GraphMeta meta = staging_->meta;
     meta.applied_index = index_;
     meta.applied_term = term_;
-    meta.sessions = tables_.sessions.summary();
-    meta.transactions = tables_.transactions.summary();
-    meta.records = tables_.records.summary();
+    tables_.Summarize(&meta);
     return meta;
   }
 
   Status Check() const {
     if (!end_) return DataLoss("snapshot: the last chunk is missing");
-    const GraphMeta meta = MetaNow();
-    const SnapshotEnd found{meta.applied_index, meta.applied_term, meta.quad_count, meta.digest, meta.sessions, meta.transactions, meta.records};
+    const SnapshotEnd found = SnapshotEndOf(MetaNow());
     // The whole snapshot that follows a failed check would hide these planted bugs.
     const bool unchecked = QR_MUTANT("snapshot-forgets-removals") || QR_MUTANT("base-is-last-not-resolved");
     if (found != *end_ && !unchecked) {
@@ -186,9 +177,10 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
                       " at ", found.index, "/", found.term, ", expected ", end_->quad_count,
                       " with ", end_->digest.ToHex(), " at ", end_->index, "/", end_->term, "; ", found.sessions.count,
                       " sessions, expected ", end_->sessions.count, "; ", found.transactions.count, " transactions, expected ",
-                      end_->transactions.count, "; ", found.records.count, " records, expected ", end_->records.count);
+                      end_->transactions.count, "; ", found.records.count, " records, expected ", end_->records.count,
+                      "; ", found.keyed.count, " rows of keyed tables, expected ", end_->keyed.count);
     }
-    return CutRecordIn(tables_.records).status();
+    return CutRecordIn(tables_.records()).status();
   }
 
   GraphState& state_;
@@ -196,7 +188,7 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
   const RaftTerm term_;
   const raft::AppliedConfiguration configuration_;
   std::shared_ptr<SnapshotStaging> staging_;  // The state's, as long as it is of use.
-  GraphState::SideTables tables_;
+  SideTables tables_ = state_.tables().Emptied();
   std::optional<SnapshotStart::Sender> sender_;  // It is set if the snapshot is timestamped.
   Place through_ = 0;
   uint64_t next_number_ = 0;
@@ -294,7 +286,7 @@ Status GraphState::ResumeStaging(SnapshotStaging staging) {
 
 // The record of how far it is goes with the rows.
 Status GraphState::MaybeFoldStaged() {
-  NoteDroppedRows();
+  budget_.NoteDroppedRows();
   const bool some = staging_->index->recent_rows() > 0;
   // A large snapshot is stored in runs of the size of a bulk load's, which need fewer merges.
   const bool fills_bulk_run = layout() == Layout::kDense && staging_->index->stored_rows() >= kBulkRunRows &&
@@ -315,7 +307,7 @@ Status GraphState::DropStaging() {
   if (staging->on_state) staging->index->GiveUp(&batch);
   QR_RETURN_IF_ERROR(kv_.Write(&batch, false));
   if (staging->on_state) {
-    NoteDroppedRows(staging->index->stored_rows() + staging->index->recent_rows());
+    budget_.NoteDroppedRows(staging->index->stored_rows() + staging->index->recent_rows());
     staging->index->SweepAll();
   } else {
     Sweep(std::move(staging->index));
@@ -325,7 +317,7 @@ Status GraphState::DropStaging() {
 
 void GraphState::Sweep(std::unique_ptr<QuadIndex> index) {
   const SpaceId space = index->space();
-  NoteDroppedRows(RowCountOf(*index->runs()));
+  budget_.NoteDroppedRows(RowCountOf(*index->runs()));
   index.reset();
   sweeper_.Add(space);
 }
@@ -348,14 +340,8 @@ Status GraphState::Install(const GraphMeta& meta, SideTables tables) {
   KvBatch nothing;
   failed_ = FoldWith(*staging->index, &nothing);
   QR_RETURN_IF_ERROR(failed_);
-  for (const LogIndex number : sessions_.Numbers()) {
-    if (tables.sessions.Encode(number).empty()) batch.Delete(SessionKey(meta.space, number));
-  }
-  for (const auto& [name, value] : records_.records()) {
-    if (tables.records.Find(name) == nullptr) batch.Delete(RecordKey(meta.space, name));
-  }
-  DeleteTransactionsNotIn(tables.transactions, &batch);
-  PutAll(tables, meta.space, &batch);
+  tables_.DeleteAllBut(tables, meta.space, &batch);
+  tables.PutAll(meta.space, &batch);
   PutGraphMeta(group_, meta, &batch);
   failed_ = index_->Adopt(staging->index.get(), &batch);
   return Installed(meta, std::move(tables));
@@ -366,7 +352,7 @@ Status GraphState::InstallSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex
   const SpaceId old = meta_.space;
   batch->Put(OldSpaceKey(group_, old), {});
   // This goes into the store first, so that no crash loses the count.
-  NoteDroppedRows(RowCountOf(*index_->runs()));
+  budget_.NoteDroppedRows(RowCountOf(*index_->runs()));
   QR_RETURN_IF_ERROR(SwitchSpace(meta, std::move(index), std::move(tables), batch, in_log));
   sweeper_.Add(QR_MUTANT("sweeps-the-new-space") ? meta.space : old);
   return OkStatus();
@@ -376,7 +362,7 @@ Status GraphState::SwitchSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex>
                                bool in_log) {
   batch->Delete(OldSpaceKey(group_, meta.space));
   PutGraphMeta(group_, meta, batch);
-  PutAll(tables, meta.space, batch);
+  tables.PutAll(meta.space, batch);
   failed_ = FoldWith(*index, batch);
   QR_RETURN_IF_ERROR(failed_);
   fold_.reset();  // What it wrote is swept with its space.
@@ -398,20 +384,13 @@ Status GraphState::Installed(const GraphMeta& meta, SideTables tables, bool in_l
 void GraphState::TakeState(const GraphMeta& meta, SideTables tables) {
   meta_ = meta;
   stored_index_ = meta.applied_index;
-  tables.sessions.InheritCounters(sessions_);
-  sessions_ = std::move(tables.sessions);
-  sessions_.TakeChanged();  // They are in the store.
-  transactions_ = std::move(tables.transactions);
-  transactions_.TakeChanged();
-  records_ = std::move(tables.records);
-  records_.TakeChanged();
+  tables_.Install(std::move(tables));
   digest_marks_.Clear();
   history_.Reset(newest());
   no_late_write_after_ = meta.applied_index;
-  retired_.clear();
-  bequests_.clear();
-  ReadGrowth();
-  cut_ = CutRecordIn(records_).value_or(CutRecord());  // The record was checked when it came.
+  retention_.DropRetired();
+  hand_over_.DropBequests();
+  hand_over_.Read(tables_.records()).IgnoreError();  // The records were checked when they came.
 }
 
 }  // namespace quadraft::store

@@ -13,6 +13,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "store/state/graph_state.h"
+#include "store/state/range_reader.h"
 #include "store/state/snapshot_reader.h"
 
 namespace quadraft::store {
@@ -28,7 +29,8 @@ BaseParts GraphState::OwnBase(bool timestamped) const {
   BasePart all{.from = 0, .version = meta_.applied_index};
   if (timestamped) {
     const bool takes_last = QR_MUTANT("base-is-last-not-resolved");
-    all.times = {.resolved = takes_last ? newest() : transactions_.resolved(), .last = newest()};
+    all.times = {.resolved = takes_last ? newest() : tables_.transactions().resolved(),
+                 .last = newest()};
   }
   return {all};
 }
@@ -44,7 +46,7 @@ Timestamp GraphState::ChangesSince(const BasePart& part) const {
 // Returns `base` if a snapshot can build upon it and that is worth it, and NoBase() otherwise.
 StatusOr<BaseParts> GraphState::UsableBase(BaseParts base, const SnapshotSource& source) const {
   // A grown state has no quads, and no rows that would tell the receiver to drop its own.
-  const bool can_tell = !growth_ && options_.stamped == source.timestamped.has_value();
+  const bool can_tell = !growth() && options_.stamped == source.timestamped.has_value();
   for (const BasePart& part : base) {
     const LogIndex index = std::max(part.version, part.begun);
     if (index > meta_.applied_index) {
@@ -66,14 +68,11 @@ StatusOr<BaseParts> GraphState::UsableBase(BaseParts base, const SnapshotSource&
 
 SnapshotSource GraphState::SourceNow(std::shared_ptr<StateStats> stats) const {
   SnapshotSource source{.meta = meta_,
-                        .sessions = sessions_,
-                        .transactions = transactions_.records(),
-                        .records = records_,
                         .runs = index_->runs(),
                         .snapshot = kv_.Snapshot(),
                         .dictionary = terms_->dictionary(),
                         .stats = std::move(stats)};
-  source.meta.transactions = transactions_.summary();
+  tables_.CopyTo(&source);
   source.dense = source.dictionary->layout() == Layout::kDense;
   source.sort = {.memory_bytes = options_.snapshot_sort_bytes,
                  .disk = &kv_.env().disk(),
@@ -112,6 +111,23 @@ StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::ReadOut(
   QR_ASSIGN_OR_RETURN(BaseParts parts,
                       UsableBase(DecodeSnapshotBase(base).value_or(NoBase()), source));
   return ReadSnapshot(std::move(source), std::move(parts));
+}
+
+StatusOr<VersionSource> GraphState::VersionsBetween(Timestamp from, Timestamp to) const {
+  QR_RETURN_IF_ERROR(failed_);
+  SnapshotSource now = SourceNow(stats_);
+  VersionSource source{.dictionary = std::move(now.dictionary),
+                       .latest = {meta_.digest, meta_.quad_count},
+                       .sort = now.sort,
+                       .work_per_chunk = now.work_per_chunk};
+  const Timestamp next = retention_.AddRetiredBetween(from, to, &source);
+  if (next > to) return source;
+  if (next < horizon()) {
+    return FailedPrecondition("timestamp ", from, " is older than what is kept, from ", horizon(),
+                              " on");
+  }
+  source.spaces.push_back({std::move(now.runs), std::move(now.snapshot), kEndOfTime});
+  return source;
 }
 
 }  // namespace quadraft::store

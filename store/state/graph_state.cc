@@ -19,7 +19,6 @@ namespace quadraft::store {
 namespace {
 
 constexpr size_t kEarlyFoldRows = 16;  // In the simulator; fewer are not worth a run.
-constexpr uint64_t kFewGonePart = 8;  // Few rows are of quads that went: an eighth of those that are there.
 constexpr size_t kFoldsBehindMax = 4;  // What may gather in memory while a fold is under way, in folds; then each row
 constexpr size_t kFoldPace = 2;        // that comes has so many of the fold's written: half as many more may gather.
 constexpr Duration kFoldPause = milliseconds(1);  // Between slices, so that requests come in between.
@@ -47,10 +46,31 @@ GraphState::GraphState(KvStore& kv, GroupId group, const Options& options,
     : kv_(kv),
       group_(group),
       options_(options),
-      retention_(options.retention),
       terms_(std::move(terms)),
+      tables_(options.keyed_tables),
       reclaimer_(kv),
-      sweeper_(kv, group, [this] { reclaimer_.Look(); }) {}
+      sweeper_(kv, group, [this] { reclaimer_.Look(); }),
+      budget_({.kv = kv,
+               .group = group,
+               .terms = terms_,
+               .index = index_,
+               .meta = meta_,
+               .recent_rows_max = options.index.recent_rows_max,
+               .can_fold = [this] { return !fold_ && failed_.ok(); },
+               .start_fold = [this] { StartFold(); }}),
+      hand_over_(kv, group, meta_, failed_),
+      retention_({.kv = kv,
+                  .index = index_,
+                  .meta = meta_,
+                  .failed = failed_,
+                  .newest = [this] { return newest(); },
+                  .rows_dropped = [this] { budget_.NoteDroppedRows(); }},
+                 options.retention, options.retention_of_few) {}
+
+GraphState::~GraphState() {
+  DetachCounters();
+  budget_.Leave(this);
+}
 
 StatusOr<std::unique_ptr<GraphState>> GraphState::Open(KvStore& kv, GroupId group,
                                                        const Options& options) {
@@ -60,6 +80,8 @@ StatusOr<std::unique_ptr<GraphState>> GraphState::Open(KvStore& kv, GroupId grou
   QR_ASSIGN_OR_RETURN(state->shared_runs_, kv.Shared<SharedRuns>(share_runs));
   QR_ASSIGN_OR_RETURN(std::optional<GraphMeta> stored, ReadGraphMeta(kv, group));
   if (stored) {
+    // This comes before anything of the group is swept or written.
+    QR_RETURN_IF_ERROR(Annotate(state->tables_.CheckKnown(stored->keyed), StrCat("group ", group)));
     state->meta_ = *std::move(stored);
     state->stored_index_ = state->meta_.applied_index;
   } else {
@@ -75,15 +97,13 @@ StatusOr<std::unique_ptr<GraphState>> GraphState::Open(KvStore& kv, GroupId grou
   QR_ASSIGN_OR_RETURN(state->index_, state->OpenIndex(state->meta_.space));
   if (staging) QR_RETURN_IF_ERROR(state->ResumeStaging(*std::move(staging)));
   QR_ASSIGN_OR_RETURN(state->meta_.open_pieces, ReadOpenPieces(kv, group));
-  QR_RETURN_IF_ERROR(state->LoadSessions());
-  QR_RETURN_IF_ERROR(state->LoadTransactions());
-  QR_RETURN_IF_ERROR(state->LoadRecords());
+  QR_RETURN_IF_ERROR(state->tables_.Load(kv, state->meta_, options.stamped));
+  state->tables_.Summarize(&state->meta_);  // A table may have corrected its count.
   if (!state->meta_.has_runs) QR_RETURN_IF_ERROR(state->TakeOver());
   state->history_.Reset(state->newest());
   state->no_late_write_after_ = state->meta_.applied_index;
-  state->ReadGrowth();
-  QR_ASSIGN_OR_RETURN(state->cut_, CutRecordIn(state->records_));
-  QR_RETURN_IF_ERROR(state->JoinBudget());
+  QR_RETURN_IF_ERROR(state->hand_over_.Read(state->records()));
+  QR_RETURN_IF_ERROR(state->budget_.Join(state.get()));
   state->TakeBequest();
   state->reclaimer_.Look();
   return state;
@@ -96,7 +116,7 @@ StatusOr<std::unique_ptr<QuadIndex>> GraphState::OpenIndex(SpaceId space) {
   return QuadIndex::Open(kv_, group_, space, options,
                          [this](SpaceId of, RunId run) {
                            sweeper_.AddRun(of, run);
-                           NoteDroppedRows();
+                           budget_.NoteDroppedRows();
                          });
 }
 
@@ -121,7 +141,7 @@ Status GraphState::TakeOver() {
   QR_RETURN_IF_ERROR(add());
   kv_.env().Log(LogLevel::kInfo, StrCat("state: group ", group_, " is kept in runs now"));
   KvBatch install;
-  return InstallSpace(meta, std::move(index), SideTables(), &install);
+  return InstallSpace(meta, std::move(index), tables_.Emptied(), &install);
 }
 
 StatusOr<SpaceId> GraphState::AllocateSpace(KvBatch* batch) { return AllocateSpaceIn(kv_, batch); }
@@ -144,11 +164,14 @@ StatusOr<std::string> GraphState::ApplyOne(const raft::Entry& entry, LogIndex fi
   const auto stamp = txn::TakeStamp(&writing.encoded);
   if (stamp) writing.at = *stamp;
   if (txn::IsRecordChanges(writing.encoded)) return ApplyRecords(entry, writing.encoded, fatal);
-  if (RefusesWrites()) return RefusalOfWrites();
-  newest_before_entry_ = transactions_.summary().last;
-  if (txn::IsTransactionEntry(*entry.payload)) return ApplyTransaction(entry, writer, fatal);
-  if (txn::IsSessionImport(writing.encoded)) return ImportSessions(entry, writing.encoded);
-  if (txn::IsSessionCommand(writing.encoded)) return ApplySession(entry, writing, first, writer, fatal);
+  if (hand_over_.RefusesWrites()) return hand_over_.RefusalOfWrites();
+  newest_before_entry_ = tables_.transactions().summary().last;
+  if (!writing.encoded.starts_with(txn::kWriteSetFormat)) {  // The most frequent kinds of entry take the fewest tests.
+    if (txn::IsSessionCommand(writing.encoded)) return ApplySession(entry, writing, first, writer, fatal);
+    if (txn::IsTransactionEntry(*entry.payload)) return ApplyTransaction(entry, writer, fatal);
+    if (txn::IsSessionImport(writing.encoded)) return ImportSessions(entry, writing.encoded);
+    if (IsTableEntry(writing.encoded)) return ApplyToTable(entry, writing, fatal);
+  }
   QR_ASSIGN_OR_RETURN(const ApplyResult result, ApplyWrites(entry, writing, writer, fatal));
   return EncodeApplyResult(result);
 }
@@ -165,7 +188,7 @@ StatusOr<std::vector<StatusOr<std::string>>> GraphState::Apply(
   const bool together = entries.front().kind == raft::EntryKind::kPiece;
   for (size_t i = 0; i < entries.size(); ++i) {
     Status fatal = index_->failed();
-    const bool may_grow = MayGrow(entries[i]);
+    const bool may_grow = hand_over_.MayGrow(entries[i]);
     if (fatal.ok() && may_grow) {  // Grow hands over what is in the store.
       fatal = WriteInOrder(&*writer);
       if (fatal.ok()) written = meta_;
@@ -200,27 +223,16 @@ StatusOr<std::vector<StatusOr<std::string>>> GraphState::Apply(
   QR_RETURN_IF_ERROR(failed_);
   if (moving) QR_RETURN_IF_ERROR(failed_ = MoveInto(done.get()));
   digest_marks_.Add(meta_.applied_index, meta_.digest);
-  FoldForBudget();
+  budget_.FoldIfExceeded();
   NotifyChange();
   return results;
 }
 
 void GraphState::NotifyChange() {
-  if (SIM_MAYBE("eager-term-collection")) NoteDroppedRows();
-  WatchVersions();
+  if (SIM_MAYBE("eager-term-collection")) budget_.NoteDroppedRows();
+  retention_.Watch();
   if (!counters_.empty()) StartCounters();
-  if (on_change_ && !hand_over_waits_) on_change_();
-}
-
-Timestamp GraphState::Droppable() const {
-  const uint64_t applied = newest().value();
-  // What was deleted is to give its space back, not to wait for who might ask for it.
-  if (RoomOn(kv_.env().disk()) != DiskRoom::kAmple) return Timestamp(applied);
-  const uint64_t live = meta_.quad_count;
-  const bool few = index_->stored_rows() <= live + live / kFewGonePart;
-  const uint64_t kept = few ? std::max(retention_, options_.retention_of_few) : retention_;
-  const Timestamp by_count = std::min(Timestamp(applied - std::min(applied, kept)), held_.value_or(newest()));
-  return versions_.enabled() ? std::min(by_count, versions_.oldest_needed()) : by_count;
+  if (on_change_ && !hand_over_.waits()) on_change_();
 }
 
 Status GraphState::MaybeFold(size_t new_rows) {
@@ -255,9 +267,7 @@ Status GraphState::FoldWith(QuadIndex& index, KvBatch* more) {
 KvBatch GraphState::Record() {
   KvBatch batch;
   meta_.horizon = horizon();  // A merge that left no run left none of its own.
-  PutSessions(&batch);
-  PutTransactions(&batch);
-  PutRecords(&batch);
+  tables_.PutChanges(&meta_, &batch);
   PutGraphMeta(group_, meta_, &batch);
   return batch;
 }
@@ -266,6 +276,11 @@ Status GraphState::BeginFold() {
   fold_ = FoldTask{
       .index = meta_.applied_index, .rows = index_->recent_rows(), .record = Record(), .terms_end = terms_->next_sequence()};
   return index_->BeginFold();
+}
+
+void GraphState::StartFold() {
+  failed_ = Annotate(BeginFold(), StrCat("group ", group_));
+  if (failed_.ok()) ScheduleFold();
 }
 
 void GraphState::ScheduleFold() {
@@ -318,9 +333,9 @@ StateStats GraphState::stats() const {
   stats.stored_runs = index_->runs()->stored.size();
   stats.rows_merged = index_->rows_merged();
   stats.rows_owed = index_->rows_owed();
-  stats.terms_forgotten = collector_->forgotten();
+  stats.terms_forgotten = budget_.collector().forgotten();
   stats.dead_bytes = reclaimer_.dead_bytes();
-  if (ReportsSharedCache()) stats.quad_blocks = blocks_->counts();
+  if (budget_.ReportsSharedCache()) stats.quad_blocks = budget_.blocks()->counts();
   stats.term_blocks = terms_->dictionary()->cache_counts();
   return stats;
 }
@@ -354,7 +369,10 @@ StatusOr<std::shared_ptr<const ReadView>> GraphState::ViewAt(Timestamp timestamp
     return Unavailable("timestamp ", timestamp, " is not applied yet, only ", meta_.applied_index);
   }
   if (const Timestamp from = horizon(); timestamp < from) {
-    if (auto retired = RetiredViewAt(timestamp)) return retired;
+    if (const RetiredSpace* const space = retention_.RetiredAt(timestamp)) {
+      return std::shared_ptr<const ReadView>(std::make_shared<IndexView>(
+          space->snapshot, terms_->dictionary(), budget_.blocks(), budget_.sets(), IndexView::Place{space->runs, timestamp, space->rows}));
+    }
     return FailedPrecondition("timestamp ", timestamp, " is older than what is kept, from ", from,
                               " on");
   }
@@ -363,7 +381,7 @@ StatusOr<std::shared_ptr<const ReadView>> GraphState::ViewAt(Timestamp timestamp
 
 std::shared_ptr<const ReadView> GraphState::ViewOf(Timestamp timestamp) const {
   return std::make_shared<IndexView>(
-      kv_.Snapshot(), terms_->dictionary(), blocks_, sets_,
+      kv_.Snapshot(), terms_->dictionary(), budget_.blocks(), budget_.sets(),
       IndexView::Place{index_->runs(), timestamp, meta_.quad_count});
 }
 

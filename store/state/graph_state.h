@@ -19,7 +19,7 @@
 // permutations hold the same quads and versions; 4. a view once taken never changes; 5. every error
 // of the store is final: Apply then returns it for ever; 6. an update of a session changes quads once, and its outcome is in the
 // state, in folds and in snapshots exactly where its quads are; 7. so is what the log says of transactions over several shards, and
-// 8. so are the records; 9. a state that has grown (graph_growth.cc) holds nothing but records; 10. no entry changes
+// 8. so are the other side tables; 9. a state that has grown (graph_growth.cc) holds nothing but records; 10. no entry changes
 // the quads, sessions or transactions of a frozen state (cut_record.h).
 #ifndef QUADRAFT_STORE_STATE_GRAPH_STATE_H_
 #define QUADRAFT_STORE_STATE_GRAPH_STATE_H_
@@ -49,8 +49,13 @@
 #include "store/state/digest_marks.h"
 #include "store/state/graph_meta.h"
 #include "store/runs/sweeper.h"
+#include "store/state/hand_over.h"
+#include "store/state/side_tables.h"
 #include "store/state/snapshot_staging.h"
+#include "store/state/state_roles.h"
+#include "store/state/store_budget.h"
 #include "store/state/version_history.h"
+#include "store/state/version_retention.h"
 
 namespace quadraft::store {
 
@@ -62,18 +67,6 @@ struct SnapshotSource;
 struct SnapshotStart;
 struct VersionSource;
 
-// The entry that creates this record is called Grow. It hands the state's quads, sessions and
-// transactions to another group, the heir, and leaves only the records. The proposer's value is the
-// heir's number in decimal, or "0" for no heir. The state stores "<heir> <index of the entry>".
-inline constexpr std::string_view kGrownRecord = "placement/grown";
-
-struct Growth {
-  LogIndex index;  // The index of Grow, at which the heir's state begins.
-  GroupId heir;    // Zero if there is none.
-  friend bool operator==(const Growth&, const Growth&) = default;
-};
-
-inline constexpr size_t kRetiredSpacesMax = 16;  // A state keeps so many replaced spaces for their versions.
 inline constexpr size_t kTakenOverAtOnce = 4096;  // Changes of an older format that are added together.
 
 struct ApplyResult {
@@ -98,7 +91,7 @@ struct StateStats {
   CacheCounts quad_blocks, term_blocks;  // The second: of the dictionary, which all states of a store share.
 };
 
-class GraphState : public replica::StateMachine {
+class GraphState : public replica::StateMachine, private CollectedState, private CompactedState, private CountedState {
  public:
   struct Options {
     uint64_t retention = 10'000;    // Views this many indexes back can still be taken.
@@ -115,6 +108,8 @@ class GraphState : public replica::StateMachine {
     Dictionary::Options dictionary;
     // The sender of a snapshot sorts this many bytes in memory, and the rest by way of the disk.
     size_t snapshot_sort_bytes = 16u << 20;
+    // All states of a store have the same ones. Meeting any other keyed table is FailedPrecondition, and changes nothing.
+    KeyedTableKinds keyed_tables = kProductTables;
   };
   // `kv` outlives the state. Several groups may share one store; each has one GraphState.
   static StatusOr<std::unique_ptr<GraphState>> Open(KvStore& kv, GroupId group,
@@ -123,17 +118,19 @@ class GraphState : public replica::StateMachine {
   // Returns the groups that have a state in `kv`, in ascending order. Cleared states are included.
   static StatusOr<std::vector<GroupId>> GroupsIn(const KvStore& kv);
 
+  GroupId group() const { return group_; }
+
   using Growth = store::Growth;
   // Is set once Grow was applied, or skipped by a snapshot. From then on an entry that would change
   // quads, sessions or transactions has the result Unavailable. The heir has a state in the store
   // only if this replica applied Grow itself. It is opened as a stamped state, and not before Grow.
-  std::optional<Growth> growth() const { return growth_; }
+  std::optional<Growth> growth() const { return hand_over_.growth(); }
   // Is true while the write of Grow waits for space on a full disk. OnChange is silent until the
   // write is durable, and the heir must not be opened before.
-  bool hand_over_waits() const { return hand_over_waits_; }
+  bool hand_over_waits() const { return hand_over_.waits(); }
   // Is set from Freeze until Thaw (cut_record.h). Meanwhile an entry that would change quads,
   // sessions or transactions has the result Unavailable.
-  const std::optional<Frozen>& frozen() const { return cut_.frozen; }
+  const std::optional<Frozen>& frozen() const { return hand_over_.frozen(); }
 
   // Durably makes this an empty state at index zero, which can take a snapshot or a log. Views stay
   // valid. The old space is swept in the background while the state is open, or after the next
@@ -173,7 +170,7 @@ class GraphState : public replica::StateMachine {
 
   // The highest timestamp of what is applied.
   Timestamp newest() const {
-    return options_.stamped ? transactions_.summary().last : Timestamp(meta_.applied_index.value());
+    return options_.stamped ? tables_.transactions().summary().last : Timestamp(meta_.applied_index.value());
   }
   // At newest(): all that is applied. Holds the store open; may be handed to an Offload worker.
   std::shared_ptr<const ReadView> LatestView() const;
@@ -187,30 +184,31 @@ class GraphState : public replica::StateMachine {
   // Returns the digest and count of ViewAt(timestamp) in a stamped state, or nullopt if they are no longer known.
   std::optional<ContentSum> ContentAt(Timestamp timestamp) const { return history_.At(timestamp, {meta_.digest, meta_.quad_count}); }
   // Once failed(), they may be ahead of applied_index().
-  const txn::SessionTable& sessions() const { return sessions_; }
-  const txn::TransactionTable& transactions() const { return transactions_; }
-  const txn::RecordTable& records() const { return records_; }
+  const SideTables& tables() const { return tables_; }
+  const txn::SessionTable& sessions() const { return tables_.sessions(); }
+  const txn::TransactionTable& transactions() const { return tables_.transactions(); }
+  const txn::RecordTable& records() const { return tables_.records(); }
   // `changed` is called whenever entries were applied, or a snapshot was installed, from inside of that: it may only take note.
   void OnChange(absl::AnyInvocable<void()> changed) { on_change_ = std::move(changed); }
   // `committed` is called while the commit of a transaction is applied, with its timestamp. It may only read transaction tables.
   using CommitObserver = absl::AnyInvocable<void(const txn::TransactionHead&, Timestamp)>;
   void OnCommit(CommitObserver committed) { on_commit_ = std::move(committed); }
   // Options::retention from now on. What is dropped already does not come back.
-  void SetRetention(uint64_t retention) { retention_ = retention; }
+  void SetRetention(uint64_t retention) { retention_.KeepCount(retention); }
   // Also keeps the versions for every timestamp that was newest() within the last `history`, unless
   // the disk is nearly full. Nothing is dropped during the first `history`. Zero turns this off.
-  void KeepVersionsFor(Duration history);
+  void KeepVersionsFor(Duration history) { retention_.KeepFor(history); }
   // Also keeps the versions from `held` on, unless the disk is nearly full or they are erased.
-  void HoldVersionsFrom(std::optional<Timestamp> held);
+  void HoldVersionsFrom(std::optional<Timestamp> held) { retention_.HoldFrom(held); }
   // Returns the rows for range_reader.h, or FailedPrecondition if some of those versions are gone.
   StatusOr<VersionSource> VersionsBetween(Timestamp from, Timestamp to) const;
   // Returns the bytes that the quads take on disk, with recent rows at the size that they will have
   // there, plus term_bytes().
-  uint64_t stored_bytes() const;
+  uint64_t stored_bytes() const { return budget_.stored_bytes(); }
   // Returns the state's share of the dictionary, which the open states divide by their term_weight().
-  uint64_t term_bytes() const;
+  uint64_t term_bytes() const { return budget_.term_bytes(); }
   // Estimates the encoded bytes of the terms that the quads use. It is equal on all replicas with one layout.
-  uint64_t term_weight() const;
+  uint64_t term_weight() const { return budget_.term_weight(); }
   Layout layout() const { return terms_->dictionary()->layout(); }
   // All states of a store have one partitioner, which its dictionary keeps.
   const Partitioner& partitioner() const { return terms_->dictionary()->partitioner(); }
@@ -225,20 +223,15 @@ class GraphState : public replica::StateMachine {
   // The same without the dictionary, which all states of a node share.
   Status CheckOwnConsistency() const;
 
+  // Only the store's background jobs use these (state_roles.h).
+  CollectedState& for_collector() { return *this; }
+  CompactedState& for_compaction() { return *this; }
+  CountedState& for_counters() { return *this; }
+
  private:
   friend class GraphSnapshotWriter;
-  friend class RangeCounter;
   friend class StateCut;
-  friend class StoreCompaction;
-  friend class TermCollector;
   struct Ahead;  // graph_ahead.cc
-  struct Budget;  // graph_budget.cc
-  // What is kept beside the quads, with them in the store and in snapshots.
-  struct SideTables {
-    txn::SessionTable sessions;
-    txn::TransactionTable transactions;
-    txn::RecordTable records;
-  };
   // What an entry writes to the quads.
   struct Writing {
     Timestamp at;
@@ -252,25 +245,6 @@ class GraphState : public replica::StateMachine {
     uint64_t terms_end;  // Terms before this sequence are used by its rows.
     bool terms_stored = false;
   };
-  // A space that MoveInto replaced. It still serves views in [from, until].
-  struct RetiredSpace {
-    std::shared_ptr<const RunSet> runs;
-    std::shared_ptr<const KvSnapshot> snapshot;
-    uint64_t rows = 0;
-    Timestamp from, until;
-    MonotonicTime expires;
-  };
-  // What the source of a cut has only in memory, and keeps for a target until that is opened.
-  struct Bequest {
-    SpaceId space = 0;  // The target's.
-    std::vector<RetiredSpace> retired;
-    ContentHistory content;
-    Duration versions_kept{};
-  };
-  struct MeasuredBytes {
-    uint64_t bytes = 0;
-    std::optional<MonotonicTime> at;
-  };
   GraphState(KvStore& kv, GroupId group, const Options& options,
              std::shared_ptr<DictionaryWriter> terms);
 
@@ -282,44 +256,25 @@ class GraphState : public replica::StateMachine {
   StatusOr<std::string> ApplyOne(const raft::Entry& entry, LogIndex first, QuadWriter* writer, Status* fatal);
   void NotifyChange();
   // graph_growth.cc
-  bool MayGrow(const raft::Entry& entry) const;
-  StatusOr<std::string> ApplyGrow(const raft::Entry& entry, std::vector<txn::RecordChange> changes, Status* fatal);
-  Status HandOver(GroupId heir, txn::RecordTable records);
+  Status Grow(GroupId heir, SideTables tables);
   StatusOr<bool> MakeWayFor(GroupId heir, KvBatch* batch) const;
   Status PutHeir(GroupId heir, KvBatch* batch);
-  void AwaitHandOver();
-  void ReadGrowth();
   StatusOr<std::unique_ptr<QuadIndex>> AbandonWork();
-  // graph_freeze.cc
-  StatusOr<std::string> ApplyCut(const std::vector<txn::RecordChange>& changes);
-  Status CheckFreeze(const Frozen& wanted) const;
-  bool RefusesWrites() const;  // It is frozen or has grown.
-  Status RefusalOfWrites() const;
   // state_cut.cc
   void TakeBequest();
-  // range_counter.cc
+  // graph_upkeep.cc
+  QuadIndex& quad_index() override { return *index_; }
+  RunSet OwnAndStagedRuns() const override;
+  const VersionRetention& retention() const override { return retention_; }
+  void DropEarlyWork() override { early_ = nullptr; }
+  Status PrepareCompaction(bool erase) override;
+  void AddCounter(RangeCounter* counter) override;
+  void RemoveCounter(RangeCounter* counter) override;
+  Rows RowsToCount() const override;
   void StartCounters();
   void RestartCounters();
   void ReportToCounters(const BucketChanges& changes, bool from_empty);
   void DetachCounters();
-  // graph_versions.cc
-  void WatchVersions();
-  void ReviewVersions();
-  void RetireSpace(Timestamp cleared_at, std::vector<RetiredSpace>* retired) const;
-  void NoteLateWrite(Timestamp at);
-  std::shared_ptr<const ReadView> RetiredViewAt(Timestamp timestamp) const;
-  // graph_backup.cc
-  void ForgetExpiredSpaces();
-  // graph_terms.cc
-  RunSet OwnAndStagedRuns() const;
-  uint64_t RetiredRows() const;
-  void NoteDroppedRows(uint64_t more = 0);  // `more` are those of a space that was given up.
-  // graph_budget.cc
-  Status JoinBudget();
-  void LeaveBudget();
-  bool IsOpen(GroupId group) const;
-  bool ReportsSharedCache() const;
-  void FoldForBudget();
 
   // graph_ahead.cc
   StatusOr<bool> MovesTheRest(const txn::GraphClear& clear) const;
@@ -338,18 +293,12 @@ class GraphState : public replica::StateMachine {
   // graph_sessions.cc
   StatusOr<std::string> ApplySession(const raft::Entry& entry, const Writing& command, LogIndex first, QuadWriter* writer, Status* fatal);
   StatusOr<std::string> ImportSessions(const raft::Entry& entry, std::string_view payload);
-  Status LoadSessions();
-  void PutSessions(KvBatch* batch);
   // graph_transactions.cc
   StatusOr<std::string> ApplyTransaction(const raft::Entry& entry, QuadWriter* writer, Status* fatal);
   Status ApplyStep(const raft::Entry& entry, txn::TransactionEntry step, QuadWriter* writer, Status* fatal);
-  Status LoadTransactions();
-  void PutTransactions(KvBatch* batch);
-  void DeleteTransactionsNotIn(const txn::TransactionTable& kept, KvBatch* batch) const;
   // graph_records.cc
   StatusOr<std::string> ApplyRecords(const raft::Entry& entry, std::string_view changes, Status* fatal);
-  Status LoadRecords();
-  void PutRecords(KvBatch* batch);
+  StatusOr<std::string> ApplyToTable(const raft::Entry& entry, const Writing& writing, Status* fatal);
   KvBatch Record();  // What a fold says of the state as it is.
   Status MaybeFold(size_t new_rows);
   bool IsBehind(size_t rows) const;  // With so many that no fold has written.
@@ -357,12 +306,13 @@ class GraphState : public replica::StateMachine {
   // A fold goes on in slices, kFoldPause apart, while entries are applied.
   Status BeginFold();
   void ScheduleFold();
+  void StartFold();  // Does both, and an error fails the state.
   Status FoldSlice();
   Status FoldNow();  // What was applied until now, at once.
   Status FoldWith(QuadIndex& index, KvBatch* more);
-  Timestamp Droppable() const;
+  Timestamp Droppable() const { return retention_.Droppable(newest()); }
   // graph_snapshot_source.cc
-  bool UsesTimestampedSnapshots() const { return options_.stamped && timestamped_snapshots_ && !growth_; }
+  bool UsesTimestampedSnapshots() const { return options_.stamped && timestamped_snapshots_ && !growth(); }
   BaseParts OwnBase(bool timestamped) const;
   Timestamp ChangesSince(const BasePart& part) const;
   StatusOr<BaseParts> UsableBase(BaseParts base, const SnapshotSource& source) const;
@@ -385,22 +335,18 @@ class GraphState : public replica::StateMachine {
   Status SwitchSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex> index, SideTables tables, KvBatch* batch, bool in_log);
   Status Installed(const GraphMeta& meta, SideTables tables, bool in_log = false);
   void TakeState(const GraphMeta& meta, SideTables tables);  // In memory, once index_ has its rows.
-  static void PutAll(const SideTables& tables, SpaceId space, KvBatch* batch);
   Timestamp TimestampOf(LogIndex index, const txn::TransactionSummary& transactions) const {
     return options_.stamped ? transactions.last : Timestamp(index.value());
   }
-  Timestamp horizon() const { return std::max(meta_.horizon, index_->horizon()); }
+  Timestamp horizon() const { return retention_.horizon(); }
   std::shared_ptr<const ReadView> ViewOf(Timestamp timestamp) const;
 
   KvStore& kv_;
   const GroupId group_;
   const Options options_;
-  uint64_t retention_;
   const std::shared_ptr<DictionaryWriter> terms_;
-  GraphMeta meta_;  // But for its sessions, transactions and records, which are set when it is written.
-  txn::SessionTable sessions_;
-  txn::TransactionTable transactions_;
-  txn::RecordTable records_;
+  GraphMeta meta_;  // But for the summaries of its side tables, which are set when it is written.
+  SideTables tables_;
   DigestMarks digest_marks_;
   ContentHistory history_;
   absl::AnyInvocable<void()> on_change_;
@@ -414,10 +360,7 @@ class GraphState : public replica::StateMachine {
   Sweeper sweeper_;
   std::shared_ptr<SharedRuns> shared_runs_;  // All states of the store have the same one.
   std::unique_ptr<QuadIndex> index_;  // Of meta_.space.
-  std::shared_ptr<TermCollector> collector_;
-  std::shared_ptr<Budget> budget_;      // All states of the store share this,
-  std::shared_ptr<BlockCache> blocks_;  // and its cache of blocks.
-  std::shared_ptr<SetCache> sets_ = std::make_shared<SetCache>();
+  StoreBudget budget_;
   std::shared_ptr<Ahead> ahead_;              // The next entry, when it is a large one.
   std::shared_ptr<Ahead> early_;              // One without a place in the log.
   std::shared_ptr<const std::string> early_payload_;
@@ -428,17 +371,9 @@ class GraphState : public replica::StateMachine {
   // A late write has a timestamp of at most newest(). No entry behind this index has made one.
   LogIndex no_late_write_after_;
   Timestamp newest_before_entry_;  // It is valid while an entry is applied to a stamped state.
-  std::optional<Growth> growth_;
-  bool hand_over_waits_ = false;
-  CutRecord cut_;  // It is decoded from records_.
   std::vector<RangeCounter*> counters_;
-  std::map<GroupId, Bequest> bequests_;
-  VersionHistory versions_;
-  std::optional<Timestamp> held_;
-  std::vector<RetiredSpace> retired_;  // The oldest is first.
-  bool versions_watched_ = false;      // A call of ReviewVersions is scheduled.
-  std::optional<MonotonicTime> dead_rows_reviewed_;
-  mutable std::map<std::pair<SpaceId, RunId>, MeasuredBytes> run_bytes_;
+  HandOver hand_over_;
+  VersionRetention retention_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -66,12 +66,11 @@ struct RangeCounter::Pass {
 
 RangeCounter::RangeCounter(GraphState& state, uint32_t first_bucket)
     : state_(&state), first_bucket_(first_bucket) {
-  state.counters_.push_back(this);
-  state.StartCounters();
+  state.for_counters().AddCounter(this);
 }
 
 RangeCounter::~RangeCounter() {
-  if (state_ != nullptr) std::erase(state_->counters_, this);
+  if (state_ != nullptr) state_->for_counters().RemoveCounter(this);
 }
 
 const Status& RangeCounter::status() const { return status_.ok() ? state_->failed() : status_; }
@@ -93,10 +92,11 @@ void RangeCounter::StartIfWaiting() {
   waiting_ = false;
   sum_ = {};
   pass_ = std::make_unique<Pass>();
-  pass_->runs = state_->index_->runs();
-  pass_->snapshot = state_->kv_.Snapshot();
-  pass_->terms = state_->terms_->dictionary();
-  pass_->work = BackgroundWork::Of(state_->kv_);
+  const CountedState::Rows rows = state_->for_counters().RowsToCount();
+  pass_->runs = rows.runs;
+  pass_->snapshot = rows.kv.Snapshot();
+  pass_->terms = rows.terms;
+  pass_->work = BackgroundWork::Of(rows.kv);
   for (const auto& run : pass_->runs->recent) pass_->rows += run->size();
   for (const auto& run : pass_->runs->stored) pass_->rows += run->whole().rows;
   CountSlice();
@@ -136,33 +136,13 @@ void RangeCounter::FollowFromEmpty() {
 }
 
 void RangeCounter::Detach() {
-  Fail(Unavailable("the replica of group ", state_->group_, " is closed on this node"));
+  Fail(Unavailable("the replica of group ", state_->group(), " is closed on this node"));
   state_ = nullptr;
 }
 
 void RangeCounter::Fail(const Status& status) {
   status_.Update(status);
   pass_.reset();
-}
-
-void GraphState::StartCounters() {
-  if (!PrepareWorkForCounters()) return;
-  for (RangeCounter* const counter : counters_) counter->StartIfWaiting();
-}
-
-void GraphState::RestartCounters() {
-  for (RangeCounter* const counter : counters_) counter->BeginAnew();
-}
-
-void GraphState::ReportToCounters(const BucketChanges& changes, bool from_empty) {
-  for (RangeCounter* const counter : counters_) {
-    if (from_empty) counter->FollowFromEmpty();
-    counter->Follow(changes);
-  }
-}
-
-void GraphState::DetachCounters() {
-  for (RangeCounter* const counter : std::exchange(counters_, {})) counter->Detach();
 }
 
 }  // namespace quadraft::store

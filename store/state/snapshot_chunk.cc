@@ -25,14 +25,18 @@ constexpr char kRecords = 9;
 constexpr char kEndWithRecords = 10;  // As kEndWithTransactions, and more.
 constexpr char kTimestampedStart = 11;
 constexpr char kVersions = 12;
+constexpr char kKeyedRows = 13;
+constexpr char kEndWithKeyedTables = 14;  // As kEndWithRecords, and more.
+static_assert(kSessions == kSessionTableId && kTransactions == kTransactionTableId && kRecords == kRecordTableId);
 
 // Each has what those before it have.
-constexpr char kEnds[] = {kEnd, kEndWithSessions, kEndWithTransactions, kEndWithRecords};
+constexpr char kEnds[] = {kEnd, kEndWithSessions, kEndWithTransactions, kEndWithRecords, kEndWithKeyedTables};
 
 bool IsEnd(char kind) { return std::find(std::begin(kEnds), std::end(kEnds), kind) != std::end(kEnds); }
 
 // Older programs know the shorter ones only.
 char KindOf(const SnapshotEnd& end) {
+  if (end.keyed != KeyedSummary{}) return kEndWithKeyedTables;
   if (end.records != txn::RecordSummary{}) return kEndWithRecords;
   if (end.transactions != txn::TransactionSummary{}) return kEndWithTransactions;
   return end.sessions != txn::SessionSummary{} ? kEndWithSessions : kEnd;
@@ -63,10 +67,11 @@ StatusOr<SnapshotEnd> DecodeEnd(std::string_view body, char kind) {
     return DataLoss("snapshot chunk: malformed end");
   }
   if (with_transactions && !GetTransactions(&body, &end.transactions)) return DataLoss("snapshot chunk: malformed end");
-  if (kind == kEndWithRecords && (!GetVarint(&body, &end.records.count) || !GetFixed(&body, &end.records.digest.high) ||
+  if (kind >= kEndWithRecords && (!GetVarint(&body, &end.records.count) || !GetFixed(&body, &end.records.digest.high) ||
                                   !GetFixed(&body, &end.records.digest.low))) {
     return DataLoss("snapshot chunk: malformed end");
   }
+  if (kind >= kEndWithKeyedTables && !GetKeyedSummary(&body, &end.keyed)) return DataLoss("snapshot chunk: malformed end");
   if (!body.empty()) return DataLoss("snapshot chunk: malformed end");
   end.index = LogIndex(index);
   end.term = RaftTerm(term);
@@ -83,9 +88,10 @@ StatusOr<std::vector<std::string>> DecodeRecords(std::string_view body) {
   return records;
 }
 
-void PutRecords(std::string* out, char kind, uint64_t number, const std::vector<std::string>& records) {
-  out->push_back(kind);
+void PutRecords(std::string* out, SideTableId table, uint64_t number, const std::vector<std::string>& records) {
+  out->push_back(IsKeyedTableId(table) ? kKeyedRows : static_cast<char>(table));
   PutVarint(out, number);
+  if (IsKeyedTableId(table)) PutFixed<SideTableId>(out, table);
   for (const std::string& encoded : records) PutLengthPrefixed(out, encoded);
 }
 
@@ -109,6 +115,7 @@ void PutEnd(std::string* out, uint64_t number, const SnapshotEnd& end) {
   PutVarint(out, end.records.count);
   PutFixed<uint64_t>(out, end.records.digest.high);
   PutFixed<uint64_t>(out, end.records.digest.low);
+  if (kind >= kEndWithKeyedTables) PutKeyedSummary(out, end.keyed);
 }
 
 void PutStart(std::string* out, uint64_t number, const SnapshotStart& start) {
@@ -262,6 +269,8 @@ std::string EncodeSnapshotChunk(const SnapshotChunk& chunk) {
     PutRecords(&out, kTransactions, chunk.number, transactions->encoded);
   } else if (const auto* records = std::get_if<SnapshotRecords>(&chunk.content)) {
     PutRecords(&out, kRecords, chunk.number, records->encoded);
+  } else if (const auto* rows = std::get_if<SnapshotTableRows>(&chunk.content)) {
+    PutRecords(&out, rows->table, chunk.number, rows->encoded);
   } else {
     PutEnd(&out, chunk.number, std::get<SnapshotEnd>(chunk.content));
   }
@@ -288,6 +297,14 @@ StatusOr<SnapshotChunk> DecodeSnapshotChunk(std::string_view bytes) {
     }
     return chunk;
   }
+  if (kind == kKeyedRows) {
+    std::string_view body = frame.body;
+    SnapshotTableRows rows;
+    if (!GetFixed(&body, &rows.table) || !IsKeyedTableId(rows.table)) return DataLoss("snapshot chunk: malformed table");
+    QR_ASSIGN_OR_RETURN(rows.encoded, DecodeRecords(body));
+    chunk.content = std::move(rows);
+    return chunk;
+  }
   if (kind == kStart) {
     auto base = DecodeSnapshotBase(frame.body);
     if (!base.ok()) return DataLoss(base.status().message());
@@ -297,6 +314,14 @@ StatusOr<SnapshotChunk> DecodeSnapshotChunk(std::string_view bytes) {
   if (kind != kTimestampedStart) return DataLoss("snapshot chunk: kind ", static_cast<int>(kind));
   QR_ASSIGN_OR_RETURN(chunk.content, DecodeTimestampedStart(frame.body));
   return chunk;
+}
+
+std::optional<SnapshotTableRows> TableRowsOf(SnapshotChunk chunk) {
+  if (auto* rows = std::get_if<SnapshotSessions>(&chunk.content)) return SnapshotTableRows{kSessionTableId, std::move(rows->encoded)};
+  if (auto* rows = std::get_if<SnapshotTransactions>(&chunk.content)) return SnapshotTableRows{kTransactionTableId, std::move(rows->encoded)};
+  if (auto* rows = std::get_if<SnapshotRecords>(&chunk.content)) return SnapshotTableRows{kRecordTableId, std::move(rows->encoded)};
+  if (auto* rows = std::get_if<SnapshotTableRows>(&chunk.content)) return std::move(*rows);
+  return std::nullopt;
 }
 
 StatusOr<ChunkOutline> OutlineOf(std::string_view chunk) {

@@ -18,6 +18,7 @@
 #include "core/txn/session.h"
 #include "core/txn/transaction_table.h"
 #include "core/txn/write_set.h"
+#include "store/state/side_table_id.h"
 #include "store/state/snapshot_base.h"
 
 namespace quadraft::store {
@@ -68,6 +69,12 @@ struct SnapshotRecords {
   std::vector<std::string> encoded;  // txn::RecordTable::Encode.
 };
 
+// Some rows of any side table. Those of a core table are encoded, and so decoded, as one of the three kinds above.
+struct SnapshotTableRows {
+  SideTableId table = 0;
+  std::vector<std::string> encoded;
+};
+
 // The last chunk: what the others must have come to.
 struct SnapshotEnd {
   LogIndex index;
@@ -77,6 +84,7 @@ struct SnapshotEnd {
   txn::SessionSummary sessions;
   txn::TransactionSummary transactions;
   txn::RecordSummary records;
+  KeyedSummary keyed = {};
   friend bool operator==(const SnapshotEnd&, const SnapshotEnd&) = default;
 };
 
@@ -84,11 +92,13 @@ struct SnapshotChunk {
   uint64_t number = 0;  // From 0, without gaps.
   // Quads alone: for who said nothing.
   std::variant<std::vector<rdf::Quad>, SnapshotStart, SnapshotChanges, SnapshotSessions, SnapshotTransactions, SnapshotRecords,
-               SnapshotEnd, SnapshotVersions> content;
+               SnapshotEnd, SnapshotVersions, SnapshotTableRows> content;
 };
 
 std::string EncodeSnapshotChunk(const SnapshotChunk& chunk);
 StatusOr<SnapshotChunk> DecodeSnapshotChunk(std::string_view bytes);  // DataLoss: checksum or form.
+// Returns the rows of whichever side table the chunk belongs to, or nullopt for another kind of chunk.
+std::optional<SnapshotTableRows> TableRowsOf(SnapshotChunk chunk);
 
 // A chunk of quads whose write set stays encoded. This is the form in which senders and receivers
 // handle it; the alternatives of SnapshotChunk hold the same quads decoded.

@@ -23,9 +23,7 @@ class Reader : public replica::SnapshotReader {
         for_older_(!base),
         parts_(base ? *std::move(base) : NoBase()),
         quads_(TermsOf(*source_.dictionary)),
-        session_numbers_(source_.sessions.Numbers()),
-        next_transaction_(source_.transactions.begin()),
-        next_record_(source_.records.records().begin()) {}
+        tables_(TableCursorsOf(source_)) {}
 
   LogIndex index() const override { return source_.meta.applied_index; }
   RaftTerm term() const override { return source_.meta.applied_term; }
@@ -51,13 +49,12 @@ class Reader : public replica::SnapshotReader {
       QR_ASSIGN_OR_RETURN(std::string chunk, NextQuads(std::max<size_t>(bytes_target, 1)));
       if (!chunk.empty()) return chunk;
     }
-    if (next_session_ < session_numbers_.size()) return Encode(NextSessions(bytes_target));
-    if (next_transaction_ != source_.transactions.end()) return Encode(NextTransactions(bytes_target));
-    if (next_record_ != source_.records.records().end()) return Encode(NextRecords(bytes_target));
+    for (; table_ < tables_.size(); ++table_) {
+      SnapshotTableRows rows = NextTableRows(tables_[table_], bytes_target);
+      if (!rows.encoded.empty()) return Encode(std::move(rows));
+    }
     ended_ = true;
-    const GraphMeta& meta = source_.meta;
-    return Encode(SnapshotEnd{meta.applied_index, meta.applied_term, meta.quad_count, meta.digest,
-                              source_.sessions.summary(), meta.transactions, source_.records.summary()});
+    return Encode(SnapshotEndOf(source_));
   }
   std::string Encode(decltype(SnapshotChunk::content) content) {
     return EncodeSnapshotChunk({next_number_++, std::move(content)});
@@ -92,45 +89,14 @@ class Reader : public replica::SnapshotReader {
             .ordered = !for_older_};
   }
 
-  SnapshotSessions NextSessions(size_t bytes_target) {
-    SnapshotSessions some;
-    size_t bytes = 0;
-    for (; next_session_ < session_numbers_.size() && (bytes < bytes_target || bytes == 0); ++next_session_) {
-      some.encoded.push_back(source_.sessions.Encode(session_numbers_[next_session_]));
-      bytes += some.encoded.back().size();
-    }
-    return some;
-  }
-
-  SnapshotTransactions NextTransactions(size_t bytes_target) {
-    SnapshotTransactions some;
-    for (size_t bytes = 0; next_transaction_ != source_.transactions.end() && (bytes < bytes_target || bytes == 0); ++next_transaction_) {
-      some.encoded.push_back(txn::TransactionTable::Encode(next_transaction_->first, *next_transaction_->second));
-      bytes += some.encoded.back().size();
-    }
-    return some;
-  }
-
-  SnapshotRecords NextRecords(size_t bytes_target) {
-    SnapshotRecords some;
-    const auto end = source_.records.records().end();
-    for (size_t bytes = 0; next_record_ != end && (bytes < bytes_target || bytes == 0); ++next_record_) {
-      some.encoded.push_back(txn::RecordTable::Encode(*next_record_));
-      bytes += some.encoded.back().size();
-    }
-    return some;
-  }
-
   const SnapshotSource source_;
   const bool for_older_;
   const BaseParts parts_;
   size_t part_ = 0;                // The one that is being read,
   std::unique_ptr<PartReader> reader_;  // by this, once begun.
   ChunkBuilder quads_;
-  const std::vector<LogIndex> session_numbers_;
-  size_t next_session_ = 0;
-  txn::TransactionTable::Records::const_iterator next_transaction_;
-  txn::RecordTable::Records::const_iterator next_record_;
+  std::vector<TableCursor> tables_;
+  size_t table_ = 0;  // The one that is being read.
   uint64_t next_number_ = 0;
   bool ended_ = false;
 };

@@ -13,6 +13,7 @@
 #include "store/kv/kv_store.h"
 #include "store/runs/run.h"
 #include "store/state/graph_meta.h"
+#include "store/state/keyed_table.h"
 #include "store/state/snapshot_base.h"
 #include "store/state/snapshot_chunk.h"
 #include "store/state/snapshot_sorter.h"
@@ -41,6 +42,7 @@ struct SnapshotSource {
   // A chunk ends after this much work (ReadBudget), even if it only says how far the sender is.
   // That takes 5 to 10 ms, and the loop has other things to do.
   uint64_t work_per_chunk = 128u << 10;
+  std::vector<KeyedTable> keyed = {};  // Their summary is in `meta`.
 };
 // Whether so much has changed since then that all there is comes cheaper. By a sample.
 StatusOr<bool> MostHasChanged(const SnapshotSource& source, LogIndex since);

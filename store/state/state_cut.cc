@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "core/base/sim_points.h"
-#include "core/txn/cut.h"
 #include "store/runs/shared_runs.h"
 #include "store/state/graph_state.h"
 #include "store/state/term_collector.h"
@@ -116,12 +115,11 @@ class StateCut {
   Status Copy(GroupId target);
 
  private:
-  using RetiredSpace = GraphState::RetiredSpace;
   struct Plan {
     GroupId group;
     std::vector<SourcePart> parts;
-    GraphState::SideTables tables;
-    GraphState::Bequest bequest;
+    SideTables tables;
+    Bequest bequest;
   };
 
   bool splits() const { return sources_.size() == 1; }
@@ -161,10 +159,8 @@ Status StateCut::Copy(GroupId target) {
   QR_RETURN_IF_ERROR(first_.failed());
   QR_RETURN_IF_ERROR(MakeWayFor(target));
   const GraphMeta& meta = first_.meta_;
-  Plan plan{.group = target};
+  Plan plan{.group = target, .tables = first_.tables().OwnedBy(TableOwner::kBuckets)};
   plan.parts.push_back({&first_, kAllBuckets, {meta.quad_count, meta.digest, meta.literal_bytes}});
-  plan.tables.sessions = first_.sessions();
-  plan.tables.transactions = first_.transactions();
   plan.bequest.content = first_.history_;
   std::vector<Plan> plans;
   plans.push_back(std::move(plan));
@@ -180,7 +176,7 @@ Status StateCut::Write(std::vector<Plan> plans) {
   }
   for (Plan& plan : plans) QR_RETURN_IF_ERROR(PutTarget(&plan));
   QR_RETURN_IF_ERROR(kv_.Write(&batch_, /*sync=*/false));
-  for (Plan& plan : plans) first_.bequests_[plan.group] = std::move(plan.bequest);
+  for (Plan& plan : plans) first_.hand_over_.Bequeath(plan.group, std::move(plan.bequest));
   return OkStatus();
 }
 
@@ -209,7 +205,7 @@ Status StateCut::MakeWayFor(GroupId group) {
     return AlreadyExists("group ", group, " cannot be the target of a cut, because it has a state ",
                          "at index ", there->applied_index);
   }
-  if (first_.IsOpen(group)) {
+  if (first_.budget_.IsOpen(group)) {
     return FailedPrecondition("group ", group,
                               " cannot be the target of a cut, because its state is open");
   }
@@ -224,11 +220,10 @@ StatusOr<StateCut::Plan> StateCut::PlanHalf(const CutTarget& target) const {
     part.sum = {first_.quad_count(), first_.content_digest(), first_.meta_.literal_bytes};
     part.sum.Subtract(frozen_.upper);
   }
-  Plan plan{.group = target.group, .parts = {part}};
-  QR_ASSIGN_OR_RETURN(plan.tables.sessions,
-                      txn::PartOf(first_.sessions(), target.buckets, grown_at_));
-  QR_ASSIGN_OR_RETURN(plan.tables.transactions, txn::PartOf(first_.transactions(), target.buckets));
-  for (const RetiredSpace& whole : first_.retired_) {
+  Plan plan{.group = target.group, .parts = {part}, .tables = first_.tables().Emptied()};
+  for (SideTable* const table : plan.tables.all())
+    QR_RETURN_IF_ERROR(table->TakeHalf(first_.tables(), {target.buckets, part.buckets, grown_at_}));
+  for (const RetiredSpace& whole : first_.retention_.retired()) {
     RetiredSpace half{.from = whole.from, .until = whole.until, .expires = whole.expires};
     QR_RETURN_IF_ERROR(AddToRetired(part, whole, &half));
     plan.bequest.retired.push_back(std::move(half));
@@ -240,15 +235,14 @@ StatusOr<StateCut::Plan> StateCut::PlanHalf(const CutTarget& target) const {
 
 StatusOr<StateCut::Plan> StateCut::PlanUnion(const CutTarget& target) const {
   const GraphState &lower = first_, &upper = *sources_.back().state;
-  Plan plan{.group = target.group};
+  Plan plan{.group = target.group, .tables = first_.tables().Emptied()};
   for (const CutSource& source : sources_) {
     const GraphMeta& meta = source.state->meta_;
     plan.parts.push_back(
         {source.state, kAllBuckets, {meta.quad_count, meta.digest, meta.literal_bytes}});
   }
-  QR_ASSIGN_OR_RETURN(plan.tables.sessions, txn::Unite(lower.sessions(), upper.sessions()));
-  QR_ASSIGN_OR_RETURN(plan.tables.transactions,
-                      txn::Unite(lower.transactions(), upper.transactions()));
+  for (SideTable* const table : plan.tables.all())
+    QR_RETURN_IF_ERROR(table->TakeUnion(lower.tables(), upper.tables()));
   QR_ASSIGN_OR_RETURN(plan.bequest.retired, RetiredOfUnion(plan.parts));
   plan.bequest.content = lower.history_;
   plan.bequest.content.Unite(upper.history_);
@@ -257,10 +251,10 @@ StatusOr<StateCut::Plan> StateCut::PlanUnion(const CutTarget& target) const {
 
 // A view below the union's horizon reads a retired space of one source, together with the space
 // that the other source had at that timestamp.
-StatusOr<std::vector<StateCut::RetiredSpace>> StateCut::RetiredOfUnion(
+StatusOr<std::vector<RetiredSpace>> StateCut::RetiredOfUnion(
     const std::vector<SourcePart>& parts) const {
   const auto spaces_of = [this](const GraphState& state) {
-    std::vector<RetiredSpace> spaces = state.retired_;
+    std::vector<RetiredSpace> spaces = state.retention_.retired();
     spaces.push_back({.runs = state.index_->runs(),
                       .snapshot = kv_.Snapshot(),
                       .rows = state.quad_count(),
@@ -320,12 +314,11 @@ Status StateCut::PutTarget(Plan* plan) {
   meta.quad_count = sum.quads;
   meta.digest = sum.digest;
   meta.literal_bytes = first_.layout() == Layout::kDense ? sum.literal_bytes : 0;
-  meta.sessions = plan->tables.sessions.summary();
-  meta.transactions = plan->tables.transactions.summary();
-  GraphState::PutAll(plan->tables, meta.space, &batch_);
+  plan->tables.Summarize(&meta);
+  plan->tables.PutAll(meta.space, &batch_);
   PutGraphMeta(plan->group, meta, &batch_);
   plan->bequest.space = meta.space;
-  plan->bequest.versions_kept = first_.versions_.length();
+  plan->bequest.versions_kept = first_.retention_.history();
   return OkStatus();
 }
 
@@ -372,13 +365,12 @@ Status CopyState(GraphState& source, GroupId target) {
 }
 
 void GraphState::TakeBequest() {
-  for (GraphState* const source : collector_->states()) {
-    auto left = source->bequests_.extract(group_);
-    if (left.empty() || left.mapped().space != meta_.space) continue;
-    Bequest& bequest = left.mapped();
-    history_ = std::move(bequest.content);
-    retired_ = std::move(bequest.retired);
-    KeepVersionsFor(bequest.versions_kept);
+  for (GraphState* const source : budget_.collector().states()) {
+    std::optional<Bequest> bequest = source->hand_over_.TakeBequest(group_, meta_.space);
+    if (!bequest) continue;
+    history_ = std::move(bequest->content);
+    retention_.SetRetired(std::move(bequest->retired));
+    retention_.KeepFor(bequest->versions_kept);
   }
 }
 

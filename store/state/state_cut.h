@@ -40,8 +40,8 @@ struct CutTarget {
 // Writes the states of `targets` in one batch, without a sync. The sources stay intact and open.
 // A split may name only one of its halves. The two sources of a merge may come in either order.
 //
-// A target is at index 1 and term 1, and has an empty configuration and no records. Its sessions
-// and transactions are those of core/txn/cut.h, to which `grown_at` is passed.
+// A target is at index 1 and term 1, and has an empty configuration and no records. Its side
+// tables come from SideTable::TakeHalf, to which `grown_at` is passed, or SideTable::TakeUnion.
 //
 // Nothing is written after one of the following errors. Any other error is the store's.
 // - InvalidArgument: the numbers or ranges of sources and targets do not make a split or a merge.

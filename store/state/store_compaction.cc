@@ -58,45 +58,32 @@ StatusOr<CompactionProgress> StoreCompaction::AdvanceStage() {
   GraphState* const state = NextState();
   if (state == nullptr) return CompactionProgress{.finished = true};
   QR_ASSIGN_OR_RETURN(CompactionProgress progress, MergeState(*state));
-  if (std::exchange(progress.finished, false)) done_.insert(state->group_);
+  if (std::exchange(progress.finished, false)) done_.insert(state->group());
   return progress;
 }
 
 GraphState* StoreCompaction::NextState() const {
   for (GraphState* const state : collector_->states()) {
-    if (!done_.contains(state->group_)) return state;
+    if (!done_.contains(state->group())) return state;
   }
   return nullptr;
 }
 
 StatusOr<CompactionProgress> StoreCompaction::MergeState(GraphState& state) {
   QR_RETURN_IF_ERROR(state.failed());
-  std::string step = StrCat("merges the runs of group ", state.group_);
+  std::string step = StrCat("merges the runs of group ", state.group());
+  CompactedState& compacted = state.for_compaction();
   // A snapshot or a large drop may have replaced the space.
-  if (merge_ && merge_->space != state.index_->space()) merge_.reset();
+  if (merge_ && merge_->space != compacted.quad_index().space()) merge_.reset();
   if (!merge_) {
-    QR_RETURN_IF_ERROR(PrepareState(state));
-    const QuadIndex& index = *state.index_;
+    QR_RETURN_IF_ERROR(compacted.PrepareCompaction(erase_));
+    const QuadIndex& index = compacted.quad_index();
     // A shared run also has the rows of other buckets, which may have been deleted since.
     if (!state.shares_runs() && index.runs()->stored.size() <= 1 &&
         index.stored_rows() == state.quad_count())
       return CompactionProgress{.finished = true, .step = std::move(step)};
   }
-  return MergeAll(state.index_->stored(), std::move(step));
-}
-
-Status StoreCompaction::PrepareState(GraphState& state) const {
-  state.early_ = nullptr;
-  // A retired space holds a snapshot of the store, which would keep every old value in its files.
-  state.retired_.clear();
-  state.bequests_.clear();
-  if (erase_) {
-    state.failed_ = state.DropStaging();
-    QR_RETURN_IF_ERROR(state.failed_);
-  }
-  QR_RETURN_IF_ERROR(state.Store(state.applied_index()));
-  state.index_->AllowDropBefore(erase_ ? state.newest() : state.Droppable(), state.quad_count());
-  return OkStatus();
+  return MergeAll(compacted.quad_index().stored(), std::move(step));
 }
 
 StatusOr<CompactionProgress> StoreCompaction::MergeAll(RunStore& runs, std::string step) {
@@ -158,7 +145,7 @@ StatusOr<CompactionProgress> StoreCompaction::ForgetTerms() {
 // A sweeper works in order, so one moment without work suffices for each.
 CompactionProgress StoreCompaction::AwaitOldRuns() {
   for (const GraphState* const state : collector_->states()) {
-    if (!state->sweeps()) done_.insert(state->group_);
+    if (!state->sweeps()) done_.insert(state->group());
   }
   return {.finished = NextState() == nullptr && !collector_->terms().sweeps(),
           .step = "deletes the old runs"};

@@ -64,7 +64,6 @@ class StoreCompaction {
   // Returns the first open state that the stage is not done with, or null.
   GraphState* NextState() const;
   StatusOr<CompactionProgress> MergeState(GraphState& state);
-  Status PrepareState(GraphState& state) const;
   StatusOr<CompactionProgress> MergeAll(RunStore& runs, std::string step);
   StatusOr<CompactionProgress> ForgetTerms();
   CompactionProgress AwaitOldRuns();

@@ -138,9 +138,9 @@ void TermCollector::StoreDroppedRows() {
 bool TermCollector::IsDue() const {
   if (dropped_rows_ < kDroppedRowsMin) return false;
   uint64_t rows = 0, dropped = dropped_rows_;
-  for (const GraphState* const state : states_) {
-    rows += RowCountOf(*state->index_->runs());
-    dropped -= std::min(dropped, state->RetiredRows());
+  for (GraphState* const state : states_) {
+    rows += RowCountOf(*state->for_collector().quad_index().runs());
+    dropped -= std::min(dropped, state->for_collector().retention().RetiredRows());
   }
   return dropped >= std::max(kDroppedRowsMin, rows / kRowsPerDroppedRow);
 }
@@ -156,8 +156,10 @@ void TermCollector::ScheduleRound() {
     if (round_ != nullptr || !(eager || IsDue())) return;
     // The little data of a simulated run would rarely be merged, so hardly any term would die.
     for (GraphState* const state : states_) {
-      if (!eager || state->index_->merging() || !SIM_MAYBE("eager-term-collection")) continue;
-      if (state->Store(state->applied_index()).ok()) state->index_->MergeAll();
+      if (!eager || state->for_collector().quad_index().merging() ||
+          !SIM_MAYBE("eager-term-collection"))
+        continue;
+      if (state->Store(state->applied_index()).ok()) state->for_collector().quad_index().MergeAll();
     }
     BeginRound();
   };
@@ -196,14 +198,14 @@ void TermCollector::AwaitHolders(Step next) {
 }
 
 Status TermCollector::DropEarlyWork() {
-  for (GraphState* const state : states_) state->early_ = nullptr;
+  for (GraphState* const state : states_) state->for_collector().DropEarlyWork();
   return OkStatus();
 }
 
 Status TermCollector::TakeRuns() {
   QR_ASSIGN_OR_RETURN(const std::vector<GroupId> groups, GraphState::GroupsIn(*kv_));
   for (const GroupId group : groups) {
-    if (states_.empty() || !states_.front()->IsOpen(group))
+    if (std::ranges::find(states_, group, &GraphState::group) == states_.end())
       return Unavailable("group ", group, " is not open, so its terms are not known");
   }
   round_->progress = {.phase = Phase::kMarking};
@@ -214,11 +216,13 @@ Status TermCollector::TakeRuns() {
         std::make_unique<RunMarker>(std::move(runs), std::move(snapshot), round_->sweep.marks()));
   };
   const std::shared_ptr<const KvSnapshot> snapshot = kv_->Snapshot();
-  for (const GraphState* const state : states_) {
+  for (GraphState* const state : states_) {
     QR_RETURN_IF_ERROR(state->failed());
-    add(state->OwnAndStagedRuns(), snapshot);
-    for (const GraphState::RetiredSpace& space : state->retired_) add(*space.runs, space.snapshot);
-    round_->settled_rows -= std::min(round_->settled_rows, state->RetiredRows());
+    add(state->for_collector().OwnAndStagedRuns(), snapshot);
+    for (const RetiredSpace& space : state->for_collector().retention().retired())
+      add(*space.runs, space.snapshot);
+    round_->settled_rows -=
+        std::min(round_->settled_rows, state->for_collector().retention().RetiredRows());
   }
   return MarkSlice();
 }

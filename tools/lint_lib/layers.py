@@ -69,6 +69,7 @@ STORE_ROOMS = {
     "index": ["read", "kv", "runs", "dictionary"],
     "state": ["read", "kv", "runs", "dictionary", "index"],
     "backup": ["read", "state"],
+    "conversion": ["read", "kv", "runs", "dictionary", "state"],
 }
 for room, below in STORE_ROOMS.items():
     LAYERS[f"store/{room}"] = ["core"] + [f"store/{one}" for one in [room, *below]]

@@ -396,7 +396,8 @@ Task<StatusOr<node::Restored>> SendAssembled(Restoration& restoration, ClusterTa
   QR_CO_RETURN_IF_ERROR(co_await target.Begin(std::move(content)));
   const store::GraphState& state = restoration.restore().state();
   const auto reader = store::ReadViewAsSnapshot(
-      state.LatestView(), Timestamp(restored.index.value()), state.sessions(), state.records());
+      state.LatestView(),
+      store::SnapshotEncoder(Timestamp(restored.index.value()), state.tables()));
   while (true) {
     QR_CO_ASSIGN_OR_RETURN(const std::string chunk, reader->NextChunk(kSentChunkBytes));
     if (chunk.empty()) break;

@@ -1,13 +1,8 @@
-// What the states of one store share, so that many replicas on a node take little more memory than
-// a few, and what each of them takes on disk.
-//
-// There is one cache of blocks. Recent rows and characteristic sets are limited for each state, and
-// all states together get kFullBudgets times those limits.
+#include "store/state/store_budget.h"
+
 #include <algorithm>
-#include <utility>
 #include <vector>
 
-#include "store/state/graph_state.h"
 #include "store/state/term_collector.h"
 
 namespace quadraft::store {
@@ -63,116 +58,112 @@ uint64_t MeasureDictionary(const KvStore& kv) {
 
 }  // namespace
 
-struct GraphState::Budget {
+struct StoreBudget::Budget {
   void DivideSetCaches() const {
-    for (GraphState* const state : states) {
+    for (StoreBudget* const state : states) {
       const size_t share = kFullBudgets * kCachedSetGraphs / states.size();
       state->sets_->SetLimit(std::clamp(share, kCachedSetGraphsMin, kCachedSetGraphs));
     }
   }
 
-  std::vector<GraphState*> states;  // In the order in which they were opened.
+  std::vector<StoreBudget*> states;  // In the order in which they were opened.
   std::shared_ptr<BlockCache> blocks;
   MeasuredBytes dictionary;
   // The sum of the states' term weights when the dictionary was measured.
   uint64_t measured_weight = 0;
 };
 
-Status GraphState::JoinBudget() {
+Status StoreBudget::Join(GraphState* state) {
   const auto make = [this]() -> StatusOr<std::shared_ptr<Budget>> {
-    return std::make_shared<Budget>(Budget{.blocks = std::make_shared<BlockCache>(kv_.cache())});
+    return std::make_shared<Budget>(
+        Budget{.blocks = std::make_shared<BlockCache>(parts_.kv.cache())});
   };
-  QR_ASSIGN_OR_RETURN(budget_, kv_.Shared<Budget>(make));
+  QR_ASSIGN_OR_RETURN(budget_, parts_.kv.Shared<Budget>(make));
   blocks_ = budget_->blocks;
   budget_->states.push_back(this);
   budget_->DivideSetCaches();
-  QR_ASSIGN_OR_RETURN(collector_, TermCollector::Of(kv_, terms_));
-  collector_->Join(this);
+  QR_ASSIGN_OR_RETURN(collector_, TermCollector::Of(parts_.kv, parts_.terms));
+  collector_->Join(state);
   return OkStatus();
 }
 
-GraphState::~GraphState() {
-  DetachCounters();
-  LeaveBudget();
-}
-
-void GraphState::LeaveBudget() {
-  if (collector_ != nullptr) collector_->Leave(this);
+void StoreBudget::Leave(GraphState* state) {
+  if (collector_ != nullptr) collector_->Leave(state);
   if (budget_ == nullptr) return;
   std::erase(budget_->states, this);
   budget_->DivideSetCaches();
 }
 
-bool GraphState::IsOpen(GroupId group) const {
-  return std::ranges::any_of(budget_->states,
-                             [group](const GraphState* state) { return state->group_ == group; });
+bool StoreBudget::IsOpen(GroupId group) const {
+  return std::ranges::any_of(
+      budget_->states, [group](const StoreBudget* state) { return state->parts_.group == group; });
 }
 
-bool GraphState::ReportsSharedCache() const {
+bool StoreBudget::ReportsSharedCache() const {
   return !budget_->states.empty() && budget_->states.front() == this;
 }
 
 // The state with the most recent rows folds, which need not be the one that has just written. Rows
 // that are being folded do not count, because they are about to leave memory.
-void GraphState::FoldForBudget() {
+void StoreBudget::FoldIfExceeded() {
   if (budget_->states.size() <= kFullBudgets) return;
   size_t rows = 0, most = 0;
-  GraphState* largest = nullptr;
-  for (GraphState* const state : budget_->states) {
-    const size_t own = state->index_->recent_rows();
+  StoreBudget* largest = nullptr;
+  for (StoreBudget* const state : budget_->states) {
+    const size_t own = state->parts_.index->recent_rows();
     rows += own;
-    if (own <= most || state->fold_ || !state->failed_.ok()) continue;
+    if (own <= most || !state->parts_.can_fold()) continue;
     most = own;
     largest = state;
   }
   const size_t rows_for_each = rows / kFullBudgets;
   // While the large states are folding, a fold of a small one would only add a tiny run.
-  if (largest == nullptr || rows_for_each < options_.index.recent_rows_max ||
+  if (largest == nullptr || rows_for_each < parts_.recent_rows_max ||
       2 * most < rows / budget_->states.size()) {
     return;
   }
-  if (const Status begun = largest->BeginFold(); !begun.ok()) {
-    largest->failed_ = Annotate(begun, StrCat("group ", largest->group_));
-    return;
-  }
-  largest->ScheduleFold();
+  largest->parts_.start_fold();
 }
 
-uint64_t GraphState::stored_bytes() const {
-  const MonotonicTime now = kv_.env().clock().Now();
-  const std::shared_ptr<const RunSet> runs = index_->runs();
+uint64_t StoreBudget::stored_bytes() const {
+  const MonotonicTime now = parts_.kv.env().clock().Now();
+  const std::shared_ptr<const RunSet> runs = parts_.index->runs();
   uint64_t bytes = term_bytes();
   for (const auto& run : runs->recent)
-    bytes += UnmeasuredBytes(run->size(), layout() == Layout::kDense);
+    bytes += UnmeasuredBytes(run->size(), parts_.terms->dictionary()->layout() == Layout::kDense);
   auto known = std::exchange(run_bytes_, {});
   for (const auto& run : runs->stored) {
     const std::pair key(run->space, run->id);
     MeasuredBytes measured = known[key];
-    if (!IsRecent(measured.at, now)) measured = {MeasureRun(kv_, *run), now};
+    if (!IsRecent(measured.at, now)) measured = {MeasureRun(parts_.kv, *run), now};
     run_bytes_.emplace(key, measured);
     bytes += measured.bytes;
   }
   return bytes;
 }
 
-uint64_t GraphState::term_weight() const {
-  return meta_.literal_bytes + meta_.quad_count * kIriBytesPerQuad;
+uint64_t StoreBudget::term_weight() const {
+  return parts_.meta.literal_bytes + parts_.meta.quad_count * kIriBytesPerQuad;
 }
 
 // Terms that are in no table yet count with their uncompressed size.
-uint64_t GraphState::term_bytes() const {
-  if (meta_.quad_count == 0) return 0;
-  const MonotonicTime now = kv_.env().clock().Now();
+uint64_t StoreBudget::term_bytes() const {
+  if (parts_.meta.quad_count == 0) return 0;
+  const MonotonicTime now = parts_.kv.env().clock().Now();
   MeasuredBytes& dictionary = budget_->dictionary;
   uint64_t all = 0;
-  for (const GraphState* const state : budget_->states) all += state->term_weight();
+  for (const StoreBudget* const state : budget_->states) all += state->term_weight();
   uint64_t& measured = budget_->measured_weight;
   if (!IsRecent(dictionary.at, now) || all > measured + measured / kMeasuredGrowthPart) {
-    dictionary = {MeasureDictionary(kv_) + terms_->recent_bytes(), now};
+    dictionary = {MeasureDictionary(parts_.kv) + parts_.terms->recent_bytes(), now};
     measured = all;
   }
   const double share = static_cast<double>(term_weight()) / static_cast<double>(all);
   return static_cast<uint64_t>(share * static_cast<double>(dictionary.bytes));
+}
+
+void StoreBudget::NoteDroppedRows(uint64_t more) {
+  if (collector_ != nullptr) collector_->NoteDroppedRows(more + parts_.index->TakeDroppedRows());
 }
 
 }  // namespace quadraft::store
