@@ -16,7 +16,7 @@ python3 - "$root/README.md" "$folder/app" "file://$root" "$commit" <<'PY'
 import re, sys
 readme, app, remote, commit = sys.argv[1:]
 text = open(readme).read()
-for name, block in re.findall(r"```\n# (WORKSPACE|\.bazelrc|BUILD\.bazel)\n(.*?)```", text, re.S):
+for name, block in re.findall(r"```\w*\n# (WORKSPACE|\.bazelrc|BUILD\.bazel)\n(.*?)```", text, re.S):
     block = re.sub(r'remote = "[^"]*"', f'remote = "{remote}"', block)
     block = re.sub(r'commit = "[^"]*"', f'commit = "{commit}"', block)
     open(f"{app}/{name}", "w").write(block)
