@@ -33,7 +33,8 @@ TEST(EtcdInteraction, AllPublishedFiles) {
   size_t detours = 0, by_result = 0, results = 0;
   std::set<std::string> paths;
   std::string ours =
-      "# What our machine does where it differs from etcd's on purpose (docs/etcd_scenarios.md).\n";
+      "# What our machine does where it differs from etcd's on purpose "
+      "(docs/testing/etcd_scenarios.md).\n";
   for (const DataDrivenFile& file : ReadDataDrivenFiles(folder + "testdata")) {
     const EtcdReport report = RunEtcdScenario(file);
     EXPECT_TRUE(report.problems.empty()) << report.problems;

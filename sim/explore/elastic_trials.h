@@ -1,5 +1,5 @@
-// Fixed trials of an elastic cluster, without random faults (docs/simulator.md). Each returns one
-// line with what it has measured, or the first thing that was wrong.
+// Fixed trials of an elastic cluster, without random faults (docs/testing/simulator.md). Each
+// returns one line with what it has measured, or the first thing that was wrong.
 #ifndef QUADRAFT_SIM_EXPLORE_ELASTIC_TRIALS_H_
 #define QUADRAFT_SIM_EXPLORE_ELASTIC_TRIALS_H_
 

@@ -1,5 +1,6 @@
-// The scenario `links` (docs/simulator.md). Five nodes suffer a failure that never heals, while a
-// client writes to every shard through every node. The run has no tape. The seed draws one of:
+// The scenario `links` (docs/testing/simulator.md). Five nodes suffer a failure that never heals,
+// while a client writes to every shard through every node. The run has no tape. The seed draws one
+// of:
 //
 // - Up to three links break, each in one direction or in both. The cluster may be a classic one.
 // - The link between the oracle and a shard's leader breaks, and the nodes take no detours.

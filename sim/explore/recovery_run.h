@@ -1,6 +1,7 @@
-// The scenario `recovery` (docs/simulator.md). An elastic cluster loses the majority of a shard
-// while clients write to several shards at once, and an operator recovers it. Acknowledged updates
-// may be lost then, so the checkers of the other scenarios do not apply, and the run has no tape.
+// The scenario `recovery` (docs/testing/simulator.md). An elastic cluster loses the majority of a
+// shard while clients write to several shards at once, and an operator recovers it. Acknowledged
+// updates may be lost then, so the checkers of the other scenarios do not apply, and the run has no
+// tape.
 //
 // The seed draws the number of copies, how far the survivors lag, a move or a cut under way,
 // a crash during the recovery, and whether the lost nodes return. These must hold at the end:

@@ -1,5 +1,5 @@
-// The scenario `slips` (docs/simulator.md). An operator makes ordinary mistakes, one after the
-// other, with a cluster of a drawn kind. The nodes are started with flags and folders that the
+// The scenario `slips` (docs/testing/simulator.md). An operator makes ordinary mistakes, one after
+// the other, with a cluster of a drawn kind. The nodes are started with flags and folders that the
 // other scenarios never give them, so the run has no tape.
 //
 // | slip | what must hold |

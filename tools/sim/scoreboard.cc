@@ -115,7 +115,7 @@ class TableHunter {
   }
 
   // Seeds and short tapes take turns. Short tapes get two thirds of the CPU time, because they find
-  // most of the rare bugs sooner (docs/explore.md).
+  // most of the rare bugs sooner (docs/testing/explore.md).
   TableVerdict Hunt(const RunOptions& run) {
     struct Source {
       uint64_t tried = 0;

@@ -1,5 +1,5 @@
 // etcd's published interaction tests against our machine, with what is known of where they part.
-// docs/etcd_scenarios.md gives the reasons for each row of the tables in etcd_scenarios.cc.
+// docs/testing/etcd_scenarios.md gives the reasons for each row of the tables in etcd_scenarios.cc.
 //
 //   for (const DataDrivenFile& file : ReadDataDrivenFiles(EtcdFolder() + "testdata")) {
 //     EXPECT_EQ(RunEtcdScenario(file).problems, "");

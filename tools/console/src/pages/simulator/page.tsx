@@ -1,4 +1,4 @@
-// A cluster in simulated time: what it does, what was done to it, and the buttons that steer it (docs/simulator.md).
+// A cluster in simulated time: what it does, what was done to it, and the buttons that steer it (docs/testing/simulator.md).
 import { useEffect } from "preact/hooks";
 import { linkTo, place } from "../../router";
 import { messageOf, Notice } from "../../ui/notice";
