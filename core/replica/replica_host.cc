@@ -103,6 +103,9 @@ BatchHead ReplicaHost::HeadTo(NodeId to) {
 
 // The batch is in scratch_.
 bool ReplicaHost::AdmitsBatch(NodeId from) {
+  // `admits_peer` may refuse an older program, so it must see that a peer has changed its program.
+  const uint32_t version = std::max(scratch_.version(), kWireVersionMin), known = VersionOf(from);
+  if (options_.admits_peer && version != known && (known != 0 || version < formats())) peer_versions_[from] = version;
   if (options_.admits_peer && !options_.admits_peer(from, scratch_.disk(), scratch_.shards())) return false;
   if (!rollbacks_.IsOutdated(from, scratch_)) return true;
   admission_.TellOutdated(from, scratch_.incarnation());

@@ -48,15 +48,17 @@ class NewcomersTest : public testing::Test {
   }
 
   void StartNode(const std::vector<NodeId>& founders, uint32_t speaks = replica::kWireVersion) {
-    const auto make = [=](Env& env) {
+    newcomer_speaks_ = speaks;
+    const auto make = [this, founders](Env& env) {
       NodeOptions options;
       options.id = kNewcomer;
       options.voters = founders;
-      options.replica.wire_version = speaks;
+      options.replica.wire_version = newcomer_speaks_;
       options.http_address = "newcomer:8000";
       options.kv = store::KvOptions::Small();
       auto program = std::make_unique<sim::ProgramOf<Node>>(env, std::move(options));
       EXPECT_TRUE(program->value.Start().ok());
+      newcomer_ = &program->value;
       return program;
     };
     cluster_.world().AddProcess(kNewcomer, "newcomer", make).Start();
@@ -85,7 +87,8 @@ class NewcomersTest : public testing::Test {
     SetUp();
   }
 
-  uint32_t speaks_ = replica::kWireVersion;
+  uint32_t speaks_ = replica::kWireVersion, newcomer_speaks_ = replica::kWireVersion;
+  Node* newcomer_ = nullptr;
   SimCluster cluster_{/*seed=*/1, 3, sim::WorldOptions{}, 0, [this](NodeId, NodeOptions* options) {
                         options->replica.wire_version = speaks_;
                       }};
@@ -127,6 +130,21 @@ TEST_F(NewcomersTest, FounderThatWaitsForOthersIsRefused) {
 TEST_F(NewcomersTest, ClusterWithoutAnIdIsToldApartByItsDisks) {
   StartNode({kNewcomer});
   EXPECT_PRED_FORMAT2(testing::IsSubstring, "whose data it would lose", Add());
+}
+
+TEST_F(NewcomersTest, OlderProgramThatStartsAfterItWasAddedGetsNoEntriesUntilItIsUpgraded) {
+  ASSERT_EQ(cluster_.Call(*cluster_.leader(), {.method = "POST", .path = "/upgrade"})->status, 200);
+  ASSERT_EQ(Add(), "");
+  const auto has_entries = [this] {
+    cluster_.world().RunFor(seconds(5));
+    return newcomer_->replicas().last_index(kSystemGroup) != LogIndex{};
+  };
+  StartNode({}, replica::kWireVersionElastic);
+  EXPECT_FALSE(has_entries());
+  newcomer_speaks_ = replica::kWireVersion;
+  cluster_.world().process(kNewcomer).Crash();
+  cluster_.world().process(kNewcomer).Start();
+  EXPECT_TRUE(has_entries());
 }
 
 TEST_F(NewcomersTest, AddressWhereNothingAnswersYetIsAdded) { EXPECT_EQ(Add(), ""); }

@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/txn/stamp.h"
 #include "core/txn/transaction.h"
+#include "node/cluster/upgrade.h"
 
 namespace quadraft::node {
 namespace {
@@ -63,7 +64,17 @@ std::string ReplaceNodeAdvice(NodeId node) {
   return StrCat("remove it with `quadraft member remove ", node,
                 "`, and let it join again with an empty folder. If it has been the leader, look "
                 "for quads in the wrong shard with `quadraft fsck` on another node's folder "
-                "(docs/shards.md)");
+                "(docs/upgrading.md)");
+}
+
+// `member add` cannot ask a node that is started later, so its messages are checked too. Release
+// 3195bf9c tolerated older members after its finalization, and an upgrade must not drop them.
+bool MissesFinalizedFormats(const replica::ReplicaHost& replicas, const Storage& storage,
+                            NodeId peer) {
+  const uint32_t speaks = replicas.Speaks(peer);
+  if (speaks == 0 || speaks >= replicas.formats() || storage.is_witness()) return false;
+  return Upgrade::FormatsIn(storage.state(meta::MetaData::kFirstGroup), 0) >
+         replica::kWireVersionElastic;
 }
 
 }  // namespace
@@ -186,18 +197,19 @@ Status ShardAgreement::CheckFolder(const store::GraphState& first) const {
 
 bool ShardAgreement::Admits(NodeId peer, uint64_t disk, uint32_t shards) {
   const uint32_t own = storage_.founding_number();
-  if (shards == own || (shards != 0 && HasDirectory()) || QR_MUTANT("joiner-assumes-one-shard")) {
+  const bool too_old = MissesFinalizedFormats(replicas_, storage_, peer);
+  if (!too_old &&
+      (shards == own || (shards != 0 && HasDirectory()) || QR_MUTANT("joiner-assumes-one-shard"))) {
     peers_.erase(peer);
     return true;
   }
   Peer& known = peers_[peer];
-  if (HasDirectory()) {
-    // Only programs that know no elastic cluster leave the number out.
+  // Only programs that know no elastic cluster leave the number out.
+  if (too_old || HasDirectory()) {
     if (std::exchange(known.ask_from, MonotonicTime::max()) != MonotonicTime::max()) {
-      env_.Log(LogLevel::kError,
-               StrCat("node ", peer,
-                      " runs a program that is too old for an "
-                      "elastic cluster, so its messages are ignored: upgrade it"));
+      env_.Log(LogLevel::kError, StrCat("node ", peer, " runs a program that is too old for ",
+                                        too_old ? "the cluster's formats" : "an elastic cluster",
+                                        ", so its messages are ignored: upgrade it"));
     }
     return false;
   }
