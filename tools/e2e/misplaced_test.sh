@@ -1,5 +1,5 @@
 #!/bin/bash
-# Repairs a cluster in which a node without --shards has led, as docs/shards.md describes it. testdata/make_misplaced made the folders
+# Repairs a cluster in which a node without --shards has led, as docs/upgrading.md describes it. testdata/make_misplaced made the folders
 # with a released program.
 #   misplaced_test.sh QUADRAFT
 set -euo pipefail

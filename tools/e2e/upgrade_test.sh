@@ -55,9 +55,13 @@ upgrade_from_newest() {
   filters_wide_numbers
   roll_to "$quadraft" 2
   filters_wide_numbers
-  "$quadraft" upgrade status -e "$(url 1)" | grep -Eq '^3 +15 ' || fail "the status does not show the program of node 3"
+  "$quadraft" upgrade status -e "$(url 1)" >"$folder/status"
+  if grep -q 'cannot open' "$folder/status"; then fail "the status denies the rollback"; fi
+  grep -Eq '^3 +15 ' "$folder/status" || fail "the status does not show the program of node 3"
   if "$quadraft" upgrade finalize -e "$(url 1)" 2>"$folder/error"; then fail "a cluster of both programs was finalized"; fi
   grep -q 'node 3 runs an older program' "$folder/error" || fail "the refusal should name node 3: $(cat "$folder/error")"
+  if "$quadraft" upgrade finalize -e "$(url 3)" 2>"$folder/error"; then fail "the older node has finalized the upgrade"; fi
+  grep -q 'runs an older program' "$folder/error" || fail "the older node's refusal: $(cat "$folder/error")"
   "$quadraft" config set query-timeout 30 -e "$all" >/dev/null || fail "a cluster of both programs takes no setting"
   [ -z "$elastic" ] || "$quadraft" shard split 1 -e "$all" >/dev/null || fail "a cluster of both programs splits no shard"
   roll_to "$quadraft" "${nodes[@]:2}"

@@ -99,7 +99,7 @@ int ReportPlacement(Env& env, NodeId id, const std::string& data) {
             << node::Placement::kExamplesMax << " of their subjects\n"
             << "quadraft: next: all nodes have the same fault. Run `quadraft backup create`, then "
                "`quadraft backup restore --shards "
-            << placement->shards << "` into a new cluster (docs/shards.md)\n";
+            << placement->shards << "` into a new cluster (docs/upgrading.md)\n";
   return 1;
 }
 

@@ -53,7 +53,7 @@ Task<StatusOr<json>> PlacementClient::Send(std::string method, std::string path,
   if (IsUnknownPath(response)) {
     co_return InvalidArgument(
         "the node runs a program that is too old for this command (it has no ", path,
-        "): upgrade the nodes as docs/operations.md describes");
+        "): upgrade the nodes as docs/upgrading.md describes");
   }
   QR_CO_RETURN_IF_ERROR(ErrorOf(response));
   json answer = json::parse(response.body, nullptr, /*allow_exceptions=*/false);

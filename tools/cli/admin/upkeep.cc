@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "node/shard/folder_layout.h"
 #include "tools/cli/admin/can_stop.h"
 #include "tools/cli/admin/nodes.h"
 #include "tools/cli/common/cluster_client.h"
@@ -91,7 +92,21 @@ void PrintConversions(const json& state) {
               << ". A node converts its store to the dense layout as it starts, and does not serve "
                  "meanwhile. So restart one at a time, and only while all others are ready.\n";
   }
-  if (restarts.empty() && silent.empty()) std::cout << "Nothing is left to do.\n";
+  const std::string older = MembersWith(state, [&state](const json& member) {
+    return member["speaks"] != 0 && member["speaks"] < state["formats"];
+  });
+  if (!older.empty())
+    std::cout << "Next: upgrade " << older << ", whose program is too old for these formats.\n";
+  if (restarts.empty() && silent.empty() && older.empty()) std::cout << "Nothing is left to do.\n";
+}
+
+// An older program calls the cluster finalized as soon as it writes the formats that it knows.
+Status CheckAnsweredByNewestProgram(const json& state) {
+  const std::string newer = MembersWith(
+      state, [&state](const json& member) { return member["speaks"] > state["newest"]; });
+  if (newer.empty()) return OkStatus();
+  return FailedPrecondition("the node that answered runs an older program than ", newer,
+                            ": upgrade all nodes, and then finalize");
 }
 
 void PrintUpgrade(const json& state, const UpkeepOptions& options) {
@@ -107,12 +122,16 @@ void PrintUpgrade(const json& state, const UpkeepOptions& options) {
   PrintTable(std::cout, rows);
   std::cout << "The cluster writes formats " << state["formats"] << ", and this program knows "
             << state["newest"] << ".\n";
+  if (const Status newest = CheckAnsweredByNewestProgram(state); !newest.ok()) {
+    std::cout << "The upgrade is not complete, because " << Message(newest) << ".\n";
+    return;
+  }
   if (state["finalized"] == true) return PrintConversions(state);
   std::cout << "You can roll back to the previous release until `quadraft upgrade finalize`, which "
                "needs all nodes to run the new one.\n";
   const std::string dense =
       MembersWith(state, [](const json& member) { return LayoutOf(member) == "dense"; });
-  if (!dense.empty())
+  if (!dense.empty() && state["formats"] < node::kFormatsWithDenseLayout)
     std::cout << "It cannot open the dense store that this program has created on " << dense
               << ".\n";
 }
@@ -154,6 +173,10 @@ Task<int> Upgrade(Env& env, std::vector<std::string> endpoints, const UpkeepOpti
     if ((*of_leader)["newest"] == (*state)["newest"]) {
       for (const char* const key : {"formats", "finalized"}) (*state)[key] = (*of_leader)[key];
     }
+  }
+  if (const Status newest = CheckAnsweredByNewestProgram(*state); !newest.ok()) {
+    if (options.verb == "finalize") co_return Complain(newest);
+    (*state)["finalized"] = false;
   }
   PrintUpgrade(*state, options);
   const bool all_answer =

@@ -63,7 +63,7 @@ Task<Status> ClusterTarget::Begin(node::RestoredContent content) {
   if (absl::StrContains(body.status().message(), "nothing is at /restore")) {
     co_return FailedPrecondition(
         "the cluster runs a program that is too old for --into: upgrade its nodes as "
-        "docs/operations.md describes, or restore into a folder with --data");
+        "docs/upgrading.md describes, or restore into a folder with --data");
   }
   QR_CO_RETURN_IF_ERROR(body.status());
   const auto answer = nlohmann::json::parse(*body, nullptr, /*allow_exceptions=*/false);
