@@ -252,7 +252,7 @@ void AddAudit(CLI::App* app, quadraft::cli::AuditOptions* options) {
 
 void AddFolder(CLI::App* app, quadraft::cli::FolderOptions* fsck, quadraft::cli::FolderOptions* recover) {
   CLI::App* command = app->add_subcommand("fsck", "Check the integrity of a stopped node's data folder, without changing it");
-  command->add_option("data", fsck->data, "The node's data folder")->required();
+  command->add_option("data", fsck->data, "The node's data folder, as given to `start --data`")->required();
   command->add_option("--node", fsck->node, "The node's number, if the folder does not record it");
   command = app->add_subcommand("recover", "Create a new cluster from one stopped node, when the majority of its cluster is permanently lost");
   command->add_option("--data", recover->data, "The node's data folder")->required();
