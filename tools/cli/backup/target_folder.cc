@@ -24,7 +24,8 @@ Status TargetFolder::Check() const {
   const bool has_foreign_data = (has("log") || has("state")) && !has("restoring");
   if (!has_identity && !has_foreign_data) return OkStatus();
   return FailedPrecondition(
-      path_.string(), ": the folder is a node's already: name one that is empty, or not there yet");
+      path_.string(),
+      ": the folder already belongs to a node: name one that is empty or does not exist");
 }
 
 Status TargetFolder::Begin() const {
