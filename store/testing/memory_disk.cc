@@ -1,6 +1,7 @@
 #include "store/testing/memory_disk.h"
 
 #include <algorithm>
+#include <atomic>
 
 namespace quadraft::store {
 namespace {
@@ -78,8 +79,9 @@ void MemoryDisk::SetFault(uint64_t first, uint64_t last) {
 }
 
 Status MemoryDisk::Check() {
-  ++calls_;
-  if (calls_ < fault_first_ || calls_ > fault_last_) return OkStatus();
+  // The helper threads of a query may read at the same time.
+  const auto call = ++std::atomic_ref(calls_);
+  if (call < fault_first_ || call > fault_last_) return OkStatus();
   fault_hit_ = true;
   return Unavailable("injected I/O error");
 }
