@@ -1,5 +1,6 @@
 #include "sim/workloads/sparql_workload.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sparql/parser/parser.h"
@@ -150,6 +151,7 @@ void SparqlWorkload::JudgeMiss(const std::string& text, LogIndex low, LogIndex h
 }
 
 Status SparqlWorkload::OnEntry(LogIndex index, const History::Entry& entry) {
+  std::vector<std::string> texts;
   for (const uint64_t mark : entry.marks) {
     const auto found = updates_.find(mark);
     if (found == updates_.end()) continue;  // Another workload's.
@@ -161,27 +163,42 @@ Status SparqlWorkload::OnEntry(LogIndex index, const History::Entry& entry) {
     update.entry = index;
     if (update.refused)
       return Internal("refused write happened: entry ", index, " is of ", update.text);
-    const auto parsed = sparql::ParseUpdate(update.text, {});
-    if (!parsed.ok()) return Internal("effects: entry ", index, " is of ", update.text);
-    const oracle::Dataset after = OwnData(committed().DataAt(index));
-    oracle::Dataset before = after;
-    committed().Undo(index, &before);
-    const auto expected = oracle::Apply(*parsed, before, "o", kStepsMax);
-    if (absl::IsUnimplemented(expected.status())) {
-      ++beyond_;
-      continue;
-    }
-    ++judged_;
-    if (!expected.ok()) {
-      return Internal("effects: entry ", index, " should have been refused (",
-                      Message(expected.status()), "): ", update.text);
-    }
-    if (SameData(*expected, after)) continue;
-    return Internal("effects: entry ", index, " left ", after.size(), " quads of ", before.size(),
-                    " (inserted ", entry.inserted.size(), ", deleted ", entry.erased.size(),
-                    "), the oracle ", expected->size(), ": ", update.text);
+    texts.push_back(update.text);
   }
-  return OkStatus();
+  if (texts.empty()) return OkStatus();
+  const oracle::Dataset after = OwnData(committed().DataAt(index));
+  oracle::Dataset before = after;
+  committed().Undo(index, &before);
+  // Concurrent updates of hot subjects may share an entry, which does not record their order. Each
+  // client has at most a few open updates, so there are few orders to try.
+  std::sort(texts.begin(), texts.end());
+  Status mismatch;
+  do {
+    StatusOr<oracle::Dataset> expected = before;
+    std::string applied;
+    for (size_t i = 0; i < texts.size() && expected.ok(); ++i) {
+      const auto parsed = sparql::ParseUpdate(texts[i], {});
+      if (!parsed.ok()) return Internal("effects: entry ", index, " is of ", texts[i]);
+      StrAppend(&applied, i == 0 ? "" : " ; ", texts[i]);
+      expected = oracle::Apply(*parsed, *expected, std::string(i + 1, 'o'), kStepsMax);
+    }
+    if (absl::IsUnimplemented(expected.status())) {
+      beyond_ += texts.size();
+      return OkStatus();
+    }
+    if (!expected.ok()) {
+      mismatch = Internal("effects: entry ", index, " should have been refused (",
+                          Message(expected.status()), "): ", applied);
+    } else if (SameData(*expected, after)) {
+      mismatch = OkStatus();
+    } else {
+      mismatch = Internal("effects: entry ", index, " left ", after.size(), " quads of ",
+                          before.size(), " (inserted ", entry.inserted.size(), ", deleted ",
+                          entry.erased.size(), "), the oracle ", expected->size(), ": ", applied);
+    }
+  } while (!mismatch.ok() && std::next_permutation(texts.begin(), texts.end()));
+  judged_ += texts.size();
+  return mismatch;
 }
 
 Task<void> SparqlWorkload::FinalReads(Client& client) {
