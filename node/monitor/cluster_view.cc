@@ -289,7 +289,7 @@ std::string ClusterView::ClusterJson(const Round& round, bool reads_all) const {
   out.Add("node", parts_.id.value());
   if (leader != NodeId{}) out.Add("leader", leader.value());
   out.AddRaw("quorum", Bool(quorum));
-  if (parts_.placement.places_shards()) out.AddRaw("elastic", "true");
+  parts_.placement.DescribeIn(&out);
   out.AddRaw("health", round.verdict.Json());
   out.AddRaw("nodes", StrCat("[", rows, "]"));
   return out.Text();

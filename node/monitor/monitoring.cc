@@ -132,9 +132,9 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
       .fragment_cache = parts_.resources.fragment_cache->stats(),
       .fragments_running = parts_.resources.served_fragments()};
   std::vector<Gauge> out = Gauges(sources);
-  if (parts_.placement.places_shards()) {
+  if (const PlacementSummary* const summary = parts_.placement.reported_summary()) {
     counters_.Adjust(&out);
-    AddPlacementGauges(parts_.shards, parts_.placement.summary(), &out);
+    AddPlacementGauges(parts_.shards, *summary, &out);
     AddVerdictGauges(VerdictOfReports(parts_), &out);
   }
   Add(&out, "quadraft_settings_differ",

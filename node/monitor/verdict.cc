@@ -12,7 +12,7 @@ namespace {
 
 Verdict BeginVerdict(const WatchedParts& parts, ShardsHealth shards) {
   if (QR_MUTANT("verdict-ignores-shards")) shards = {};
-  return {.elastic = parts.placement.places_shards(),
+  return {.shares_voters = parts.placement.wanted_replicas() == 0,
           .has_leader = !parts.shards.awaits_directory(),
           .restoring = !CheckNotRestoring(parts.shards.system().state().records()).ok(),
           .shards = std::move(shards)};
@@ -55,7 +55,8 @@ void AddShardProblems(const Verdict& verdict, ProblemList* problems) {
         "lost_shards",
         StrCat(ShardsHave(shards.lost, shards.lost.size()), " no majority of live replicas."),
         StrCat("Requests that need this data fail. Start the silent nodes again.",
-               verdict.elastic ? " If they are lost for good, use quadraft shard recover." : ""));
+               verdict.shares_voters ? ""
+                                     : " If they are lost for good, use quadraft shard recover."));
   }
   if (!shards.stalled.empty()) {
     problems->Add("stalled_shards",
@@ -85,8 +86,7 @@ std::string ProblemsJson(const Verdict& verdict) {
     problems.Add("restoring", "A restore has closed the cluster, which serves no data meanwhile.",
                  "If quadraft backup restore --into is no longer running, run it again.");
   }
-  // The shards of a classic cluster have the voters of its system group, and fail with it.
-  if (verdict.elastic || verdict.has_leader) AddShardProblems(verdict, &problems);
+  if (!verdict.shares_voters || verdict.has_leader) AddShardProblems(verdict, &problems);
   if (verdict.has_leader && verdict.system_lacks_voter &&
       verdict.shards.under_replicated_count == 0) {
     problems.Add("system_voter_missing", "A voter of the system group is silent or behind.",

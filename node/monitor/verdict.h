@@ -23,7 +23,8 @@ struct Verdict {
     kUnavailable,
   };
 
-  bool elastic = false;
+  // The shards have the voters of the system group, so they are lost and recovered with it.
+  bool shares_voters = false;
   // The system group and the meta group, if there is one, have a leader with a majority.
   bool has_leader = false;
   // A voter of one of these groups is silent or behind.

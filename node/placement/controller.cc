@@ -146,14 +146,20 @@ std::string PlacementController::RecentNodeReports() const {
   return recent.SerializeAsString();
 }
 
-bool PlacementController::places_shards() const { return components_->context.shards.elastic(); }
+void PlacementController::DescribeIn(JsonObject* cluster) const {
+  if (components_->context.shards.elastic()) cluster->AddRaw("elastic", "true");
+}
 
 const PlacementSummary& PlacementController::summary() const {
   return components_->reporter.summary();
 }
 
+const PlacementSummary* PlacementController::reported_summary() const {
+  return components_->context.shards.elastic() ? &summary() : nullptr;
+}
+
 uint32_t PlacementController::wanted_replicas() const {
-  return places_shards() ? components_->reports.policy().replicas : 0;
+  return components_->context.shards.elastic() ? components_->reports.policy().replicas : 0;
 }
 
 Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand command,

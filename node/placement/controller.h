@@ -20,6 +20,7 @@
 #include "core/base/task.h"
 #include "core/env/env.h"
 #include "core/replica/replica_host.h"
+#include "node/base/json.h"
 #include "node/base/rpc.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/draining.h"
@@ -94,12 +95,13 @@ class PlacementController {
   // Drops the terms that the transaction journal holds, for an erasure.
   void ForgetJournaledWrites();
 
-  // Returns true once the controllers decide where the shards lie. It is meant for the pages and
-  // metrics that report on placement, and tools/lint counts it like Shards::elastic.
-  bool places_shards() const;
+  // Adds the members that concern placement to the answer of GET /cluster.
+  void DescribeIn(JsonObject* cluster) const;
   // Returns what the leader answered to this node's last report, or zeros if that was long ago.
   const PlacementSummary& summary() const;
-  // Returns how many voters each shard should have, or zero if the operator chooses the voters.
+  // Returns the same for the metrics, or null if this node sends no reports.
+  const PlacementSummary* reported_summary() const;
+  // Returns how many voters each shard should have, or zero if it has those of the system group.
   uint32_t wanted_replicas() const;
 
   // In a large cluster, each report to the leader carries the encoded NodeReport that `make`

@@ -14,8 +14,8 @@ from source import Source
 
 RECORD = "tools/lint_lib/kind_questions.txt"
 
-# The last two are the forms that Storage and PlacementController have of the first two.
-QUESTIONS = ("several", "elastic", "stamped", "has_several", "places_shards")
+# The last one is the form that Storage has of the first.
+QUESTIONS = ("several", "elastic", "stamped", "has_several")
 # A declaration or a definition is followed by `const`, and is not a call.
 CALL = re.compile(rf"\b(?:{'|'.join(QUESTIONS)})\s*\(\s*\)(?!\s*const\b)")
 ROW = re.compile(r"(node(?:/\w+)?)\s+([0-9]+)")
