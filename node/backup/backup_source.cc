@@ -82,10 +82,15 @@ std::unique_ptr<BackupSource> BackupSource::Of(Executor& executor,
 std::unique_ptr<BackupSource> BackupSource::Of(Executor& executor, const ReadSnapshot& snapshot,
                                                txn::SessionTable sessions,
                                                txn::RecordTable records) {
+  return Of(executor, snapshot, store::SideTables(std::move(sessions), std::move(records)));
+}
+
+std::unique_ptr<BackupSource> BackupSource::Of(Executor& executor, const ReadSnapshot& snapshot,
+                                               store::SideTables tables) {
   const DatasetView& dataset = snapshot.dataset;
   std::optional<store::ContentSum> expected;
   if (dataset.exact) expected = {.digest = dataset.digest, .quads = dataset.quads};
-  store::SnapshotEncoder encoder(snapshot.at, std::move(sessions), std::move(records), expected);
+  store::SnapshotEncoder encoder(snapshot.at, std::move(tables), expected);
   if (dataset.shards == nullptr)
     return Of(executor, store::ReadViewAsSnapshot(dataset.view, std::move(encoder)));
   return std::make_unique<GatheredBackupSource>(executor, dataset, std::move(encoder));

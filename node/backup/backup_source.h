@@ -11,6 +11,7 @@
 #include "core/txn/records.h"
 #include "core/txn/session_table.h"
 #include "node/txn/cross_shard_snapshots.h"
+#include "store/state/side_tables.h"
 
 namespace quadraft::node {
 
@@ -22,6 +23,9 @@ class BackupSource {
                                           std::shared_ptr<replica::SnapshotReader> reader);
   // Reads all shards at the timestamp of `snapshot`, with memory that does not grow with them. The
   // last chunks fail with DataLoss if the quads differ from the snapshot's exact digest.
+  static std::unique_ptr<BackupSource> Of(Executor& executor, const ReadSnapshot& snapshot,
+                                          store::SideTables tables);
+  // Does the same for a cluster without keyed tables.
   static std::unique_ptr<BackupSource> Of(Executor& executor, const ReadSnapshot& snapshot,
                                           txn::SessionTable sessions, txn::RecordTable records);
 

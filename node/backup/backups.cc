@@ -13,7 +13,6 @@
 #include "node/backup/portable_records.h"
 #include "node/base/errors.h"
 #include "node/cluster/cluster_metadata.h"
-#include "node/shard/side_table_proposal.h"
 #include "node/txn/remote_shards.h"
 #include "sparql/protocol/form.h"
 #include "store/backup/record.h"
@@ -181,21 +180,17 @@ Task<StatusOr<Backups::Source>> Backups::OpenShards(ReadSnapshot snapshot, Monot
   Shard& system = shards_.system();
   // The snapshot has not waited for the system group of an elastic cluster, which is no shard.
   if (shards_.elastic()) QR_CO_RETURN_IF_ERROR(co_await system.Freshen(deadline));
-  // This kind of backup does not gather keyed tables, and must not silently lack them. A cluster
-  // that may have such rows also has increments.
-  if (!system.state().tables().kinds().empty() && replicas_.formats() >= kWireVersionKeyedTables)
-    co_return Unimplemented("this cluster has side tables that only GET /backup/ranges carries");
   txn::RecordTable records = system.state().records();
   if (const auto removals = RemovalsOfUnportable(records); !removals.empty())
     QR_CO_RETURN_IF_ERROR(records.Apply(removals));
-  txn::SessionTable sessions;
+  store::SideTables tables = system.state().tables().Emptied();
   if (remote_shards_ == nullptr) {
-    sessions = system.state().sessions();
+    tables = system.state().tables();
   } else if (!QR_MUTANT("backup-of-shards-without-sessions")) {
-    QR_CO_ASSIGN_OR_RETURN(sessions, co_await remote_shards_->Sessions(snapshot.at));
+    QR_CO_ASSIGN_OR_RETURN(tables, co_await remote_shards_->Tables(snapshot.at));
   }
-  co_return Source(
-      BackupSource::Of(env_.executor(), snapshot, std::move(sessions), std::move(records)));
+  tables.records() = std::move(records);
+  co_return Source(BackupSource::Of(env_.executor(), snapshot, std::move(tables)));
 }
 
 Status Backups::CheckRoom() const {

@@ -222,13 +222,32 @@ TEST_F(ClusterSideTablesTest, IsRestoredIntoFoldersAndClustersAsOfAnyMoment) {
   Write(kLow, "third");
   Write(kHigh - 1, "fourth");
   BackUp();
-  EXPECT_NE(cluster_->Ask(kNode, "GET", "/backup").body.find("only GET /backup/ranges"),
-            std::string::npos);
   ExpectRestoredAt(UINT64_MAX);
   notes_ = earlier_notes;
   ExpectRestoredAt(earlier);
   sim::ScratchEnv without_table(9);
   EXPECT_TRUE(absl::IsFailedPrecondition(RestoreBackupChain(without_table, chain_).status()));
+}
+
+TEST_F(ClusterSideTablesTest, TravelsInTheWholeBackupOfSeveralShards) {
+  for (const uint32_t replicas : {0, 3}) {
+    SCOPED_TRACE(replicas);
+    Found(/*shards=*/2, replicas);
+    // The rows of the first shard need two pages.
+    constexpr size_t kNoteBytes = store::kKeyedRowBytesMax * 3 / 4;
+    for (uint32_t i = 0; i < ShardReadService::kSessionPageBytes / kNoteBytes + 3; ++i)
+      Write(kLow + i, std::string(kNoteBytes, static_cast<char>('a' + i)));
+    Write(kHigh, "high");
+    const http::Response backup = cluster_->Ask(kNode, "GET", "/backup");
+    ASSERT_EQ(backup.status, 200) << backup.body;
+    sim::ScratchEnv folder(7);
+    const auto restore = Restore::Begin(
+        folder, {.kv = store::KvOptions::Small(), .keyed_tables = store::kTablesWithNotes});
+    ASSERT_EQ(restore.status(), OkStatus());
+    for (const store::BackupRecord& record : BackupRecordsOf(backup.body))
+      ASSERT_EQ((*restore)->Add(record), OkStatus());
+    EXPECT_TRUE(store::NotesIn((*restore)->state()) == notes_);
+  }
 }
 
 TEST_F(ClusterSideTablesTest, UnknownTableDoesNotReachTheLog) {

@@ -7,6 +7,7 @@
 #include "core/base/sim_points.h"
 #include "core/base/task_group.h"
 #include "core/replica/codec.h"
+#include "node/shard/side_table_proposal.h"
 #include "node/txn/awaited_shard.h"
 #include "sparql/fragment/protocol.h"
 
@@ -199,14 +200,21 @@ Task<StatusOr<std::optional<txn::SessionResult>>> RemoteShards::KnownAnswer(
 }
 
 Task<StatusOr<txn::SessionTable>> RemoteShards::Sessions(Timestamp at) {
+  QR_CO_ASSIGN_OR_RETURN(store::SideTables tables, co_await Tables(at));
+  co_return std::move(tables.sessions());
+}
+
+Task<StatusOr<store::SideTables>> RemoteShards::Tables(Timestamp at) {
   for (int attempt = 1;; ++attempt) {
     const uint64_t generation = shards_.generation();
     std::vector<Addressee> homes;
     for (const Shards::Part& part : shards_.all()) homes.push_back(Addressee::Of(part));
-    txn::SessionTable all;
+    store::SideTables all = shards_.system().state().tables().Emptied();
     Status status;
-    for (size_t i = 0; i < homes.size() && status.ok(); ++i)
-      status = co_await AddSessions(homes[i], at, &all);
+    for (size_t i = 0; i < homes.size() && status.ok(); ++i) {
+      status = co_await AddSessions(homes[i], at, &all.sessions());
+      if (status.ok()) status = co_await AddKeyedRows(homes[i], at, &all);
+    }
     if (status.ok()) co_return all;
     if (shards_.generation() == generation || attempt == kSessionsAttemptsMax) co_return status;
   }
@@ -224,6 +232,25 @@ Task<Status> RemoteShards::AddSessions(Addressee of, Timestamp at, txn::SessionT
     QR_CO_RETURN_IF_ERROR(all->Merge(page));
     read.set_next_session(answer.next_session());
   } while (read.next_session() != 0);
+  co_return OkStatus();
+}
+
+Task<Status> RemoteShards::AddKeyedRows(Addressee of, Timestamp at, store::SideTables* all) {
+  // No such row can exist yet, and an older program would refuse the request.
+  if (shards_.system().formats() < kWireVersionKeyedTables) co_return OkStatus();
+  const auto once = std::make_shared<RemoteRead>(RemoteRead{.at = at});
+  proto::ShardRead read = ReadOfKind(proto::ShardRead::KEYED_ROWS);
+  for (const store::KeyedTableKind& kind : all->kinds()) {
+    const std::string table(1, static_cast<char>(kind.id));
+    read.set_body(table);
+    while (true) {
+      QR_CO_ASSIGN_OR_RETURN(const auto answer, co_await Ask(once, of, read));
+      if (answer.keyed_rows().empty()) break;
+      for (const std::string& row : answer.keyed_rows())
+        QR_CO_RETURN_IF_ERROR(all->keyed(kind.id)->RestoreFromBackup(row));
+      read.set_body(table + *answer.keyed_rows().rbegin());
+    }
+  }
   co_return OkStatus();
 }
 

@@ -43,7 +43,7 @@ class RemoteShards {
   using Reading = RemoteRead;
   using ReadingPtr = RemoteReadPtr;
 
-  // Sessions begins anew at most this often because shards split or merge.
+  // Tables starts over at most this often because shards split or merge.
   static constexpr int kSessionsAttemptsMax = 16;
 
   // The references must outlive this object, and `tasks` must be destroyed before it.
@@ -79,7 +79,9 @@ class RemoteShards {
   Task<StatusOr<std::optional<txn::SessionResult>>> KnownAnswer(txn::SessionCommand update,
                                                                 Timestamp at);
 
-  // Returns the sessions of all shards, with at least the outcomes up to `at`.
+  // Returns the side tables of all shards that a backup holds, with at least the writes up to `at`.
+  Task<StatusOr<store::SideTables>> Tables(Timestamp at);
+  // Returns only the sessions among them.
   Task<StatusOr<txn::SessionTable>> Sessions(Timestamp at);
 
   ShardReadService& service() { return service_; }
@@ -111,6 +113,7 @@ class RemoteShards {
   Task<void> Probe(NodeId node);
   void PreferNearAndIdle(std::span<NodeId> nodes) const;
   Task<Status> AddSessions(Addressee of, Timestamp at, txn::SessionTable* all);
+  Task<Status> AddKeyedRows(Addressee of, Timestamp at, store::SideTables* all);
   void NoteUse(const RemoteReadPtr& reading, NodeId node);
   Task<void> Deliver(RemoteReadPtr reading, Addressee to, proto::ShardRead read,
                      absl::AnyInvocable<void(Answer)> done);

@@ -45,6 +45,28 @@ void SetSummary(const ShardSummary& summary, proto::ShardReadAnswer* answer) {
   answer->set_outcome_count(summary.outcomes);
 }
 
+// The table may change between two pages. That is harmless, because each value holds its history,
+// and the reader rewinds all rows to its timestamp.
+Status AddKeyedPage(const store::SideTables& tables, std::string_view request,
+                    proto::ShardReadAnswer* answer) {
+  if (request.empty()) return DataLoss("the read of keyed rows names no table");
+  const auto id = static_cast<store::SideTableId>(request.front());
+  const store::KeyedTable* const table = tables.keyed(id);
+  if (table == nullptr) return FailedPrecondition("this program has no keyed table ", int{id});
+  auto row = table->rows().begin();
+  if (request.size() > 1) {
+    QR_ASSIGN_OR_RETURN(const store::KeyedRow last, store::DecodeKeyedRow(id, request.substr(1)));
+    row = table->rows().upper_bound(last.id);
+  }
+  size_t bytes = 0;
+  for (; row != table->rows().end() && bytes < ShardReadService::kSessionPageBytes; ++row) {
+    std::string encoded = store::EncodeKeyedRow(id, row->first, row->second);
+    bytes += encoded.size();
+    answer->add_keyed_rows(std::move(encoded));
+  }
+  return OkStatus();
+}
+
 }  // namespace
 
 // A worker shares this, because it may still answer when the reading is dropped.
@@ -156,7 +178,7 @@ Task<StatusOr<proto::ShardReadAnswer>> ShardReadService::Answer(NodeId from,
     std::string question = std::move(*read.mutable_body());
     QR_CO_ASSIGN_OR_RETURN(*answer.mutable_body(), co_await AskReader(open, std::move(question)));
   } else {
-    QR_CO_RETURN_IF_ERROR(AddSessions(read, &answer));
+    QR_CO_RETURN_IF_ERROR(ReadSideTable(read, &answer));
   }
   co_return answer;
 }
@@ -258,8 +280,8 @@ Task<void> ShardReadService::RunReader(OpenShardPtr open, std::string question) 
 }
 
 // The open view shows that this replica has applied every outcome up to the timestamp.
-Status ShardReadService::AddSessions(const proto::ShardRead& read,
-                                     proto::ShardReadAnswer* answer) const {
+Status ShardReadService::ReadSideTable(const proto::ShardRead& read,
+                                       proto::ShardReadAnswer* answer) const {
   QR_ASSIGN_OR_RETURN(Shard* const shard, shards_.Find({ShardId(read.shard()), read.epoch()}));
   if (!shard->is_current()) return Unavailable("shard ", read.shard(), " has left node ", self_);
   if (read.kind() == proto::ShardRead::SESSION_ANSWER) {
@@ -268,6 +290,8 @@ Status ShardReadService::AddSessions(const proto::ShardRead& read,
     if (known) answer->set_body(txn::EncodeSessionResult(*known));
     return OkStatus();
   }
+  if (read.kind() == proto::ShardRead::KEYED_ROWS)
+    return AddKeyedPage(shard->state().tables(), read.body(), answer);
   if (read.kind() != proto::ShardRead::SESSIONS)
     return Unimplemented("node ", self_, " knows no read of kind ", static_cast<int>(read.kind()),
                          "; upgrade it");

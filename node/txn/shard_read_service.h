@@ -46,7 +46,7 @@ class ShardReadService {
   static constexpr Duration kBriefIdleMax = seconds(1);
   // The most readings that a node keeps. Further ones are sent to another replica.
   static constexpr size_t kReadingsMax = 65'536;
-  // One answer holds about this much of a shard's sessions.
+  // One answer holds about this much of a shard's sessions, or of one of its keyed tables.
   static constexpr size_t kSessionPageBytes = 256u << 10;
 
   // The references must outlive this object, and `tasks` must be destroyed before it.
@@ -85,7 +85,7 @@ class ShardReadService {
   // Ends the fragments of a reading that was dropped.
   void Close(OpenShards& dropped);
   Duration SweepInterval() const;
-  Status AddSessions(const proto::ShardRead& read, proto::ShardReadAnswer* answer) const;
+  Status ReadSideTable(const proto::ShardRead& read, proto::ShardReadAnswer* answer) const;
 
   Env& env_;
   const NodeId self_;
