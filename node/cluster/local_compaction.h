@@ -43,9 +43,9 @@ class LocalCompaction {
     replica::ReplicaHost& replicas;
     Shards& shards;
     // Drops the copies of applied log entries that the node keeps outside of the log.
-    std::function<void()> forget_entries;
+    std::function<void()> forget_entries = [] {};
     // Replaces the copies of the cluster metadata that the node keeps outside of its records.
-    std::function<Status()> renew_copies;
+    std::function<Status()> renew_copies = [] { return OkStatus(); };
   };
   explicit LocalCompaction(const Parts& parts) : parts_(parts) {}
 
