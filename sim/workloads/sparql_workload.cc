@@ -14,6 +14,8 @@ using oracle::Judgement;
 
 constexpr std::string_view kPrefix = "urn:q:";
 constexpr int kFinalQueries = 12;
+// Five updates have 120 orders. The updates of an entry with more count as beyond the oracle.
+constexpr size_t kSharedUpdatesMax = 5;
 
 }  // namespace
 
@@ -165,12 +167,14 @@ Status SparqlWorkload::OnEntry(LogIndex index, const History::Entry& entry) {
       return Internal("refused write happened: entry ", index, " is of ", update.text);
     texts.push_back(update.text);
   }
-  if (texts.empty()) return OkStatus();
+  if (texts.empty() || texts.size() > kSharedUpdatesMax) {
+    beyond_ += texts.size();
+    return OkStatus();
+  }
   const oracle::Dataset after = OwnData(committed().DataAt(index));
   oracle::Dataset before = after;
   committed().Undo(index, &before);
-  // Concurrent updates of hot subjects may share an entry, which does not record their order. Each
-  // client has at most a few open updates, so there are few orders to try.
+  // Concurrent updates of hot subjects may share an entry, which does not record their order.
   std::sort(texts.begin(), texts.end());
   Status mismatch;
   do {
