@@ -15,7 +15,7 @@
 // changes nothing but the applied index, on every replica.
 //
 // Invariants: 1. quads, digest, count and applied index change together, in the store by one batch of a
-// fold; 2. the digest is the sum of rdf::QuadFingerprint over the quads that are there; 3. all six
+// fold; 2. the digest is the sum of rdf::QuadFingerprint over the quads that are there; 3. all stored
 // permutations hold the same quads and versions; 4. a view once taken never changes; 5. every error
 // of the store is final: Apply then returns it for ever; 6. an update of a session changes quads once, and its outcome is in the
 // state, in folds and in snapshots exactly where its quads are; 7. so is what the log says of transactions over several shards, and
