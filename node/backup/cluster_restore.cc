@@ -20,6 +20,12 @@ constexpr std::string_view kRestoredRecord = "placement/restored";
 constexpr std::string_view kVerifiedSuffix = ", verified";
 constexpr std::string_view kHowToCancel =
     "DELETE /restore cancels it, and DROP ALL then removes its quads (docs/backups.md)";
+// The oracle reserves timestamps for many requests at once, so it seldom wins twice in a row.
+constexpr int kRaiseAttemptsMax = 8;
+
+Status ChangedMeanwhile() {
+  return Unavailable("the cluster's metadata has changed during this step; repeat it");
+}
 
 std::string MarkOf(const RestoredContent& content) {
   return StrCat(content.quads, " quads with digest ", content.digest, " at index ", content.index);
@@ -105,13 +111,6 @@ Task<Status> ClusterRestore::CheckEmpty() {
                                "cluster, or empty this one with DROP ALL");
 }
 
-txn::RecordChange ClusterRestore::TimestampsAbove(uint64_t floor) const {
-  // The new value always differs, so that the oracle gives up the window that it has.
-  const uint64_t reserved = std::max(floor, ReservedTimestampIn(records()).value()) + 1;
-  return {std::string(kTimestampsRecord), StrCat(reserved),
-          records().FingerprintOf(kTimestampsRecord)};
-}
-
 txn::RecordChange ClusterRestore::MarkAs(std::optional<std::string> value) const {
   return {std::string(kRestoringRecord), std::move(value),
           records().FingerprintOf(kRestoringRecord)};
@@ -119,8 +118,26 @@ txn::RecordChange ClusterRestore::MarkAs(std::optional<std::string> value) const
 
 Task<Status> ClusterRestore::Change(std::vector<txn::RecordChange> changes) {
   const Status changed = co_await parts_.metadata.Change(std::move(changes), Deadline());
-  if (!absl::IsAborted(changed)) co_return changed;
-  co_return Unavailable("the cluster's metadata has changed during this step; repeat it");
+  co_return absl::IsAborted(changed) ? ChangedMeanwhile() : changed;
+}
+
+// The oracle writes the same record, and the step's own read may have made it do so. This node may
+// not have applied that entry yet, and then catches up and tries again.
+Task<Status> ClusterRestore::ChangeAndRaiseTimestamps(std::vector<txn::RecordChange> changes,
+                                                      uint64_t floor) {
+  const MonotonicTime deadline = Deadline();
+  changes.emplace_back();
+  for (int attempt = 0; attempt < kRaiseAttemptsMax; ++attempt) {
+    // The new value always differs, so that the oracle gives up the window that it has.
+    const uint64_t reserved = std::max(floor, ReservedTimestampIn(records()).value()) + 1;
+    const auto replaced = records().FingerprintOf(kTimestampsRecord);
+    changes.back() = {std::string(kTimestampsRecord), StrCat(reserved), replaced};
+    const Status changed = co_await parts_.metadata.Change(changes, deadline);
+    if (!absl::IsAborted(changed)) co_return changed;
+    QR_CO_RETURN_IF_ERROR(co_await parts_.shards.system().Freshen(deadline));
+    if (records().FingerprintOf(kTimestampsRecord) == replaced) break;
+  }
+  co_return ChangedMeanwhile();
 }
 
 // The first check keeps a cluster that is in use from being closed even for a moment. The second
@@ -140,8 +157,7 @@ Task<StatusOr<bool>> ClusterRestore::Begin(RestoredContent content) {
     co_return Annotate(empty, "this backup has been restored here already");
   QR_CO_RETURN_IF_ERROR(empty);
   changes.push_back({std::string(kRestoredRecord), std::nullopt});
-  changes.push_back(TimestampsAbove(content.index));
-  QR_CO_RETURN_IF_ERROR(co_await Change(std::move(changes)));
+  QR_CO_RETURN_IF_ERROR(co_await ChangeAndRaiseTimestamps(std::move(changes), content.index));
   empty = co_await CheckEmpty();
   if (absl::IsFailedPrecondition(empty)) QR_CO_RETURN_IF_ERROR(co_await Cancel());
   QR_CO_RETURN_IF_ERROR(empty);
@@ -183,8 +199,8 @@ Task<Status> ClusterRestore::ImportSessions(RestoredContent content, std::string
     by_home[shards.HomeOf(*id).ref()].emplace_back(encoded);
   }
   // New sessions take timestamps as their numbers.
-  std::vector<txn::RecordChange> changes = {TimestampsAbove(highest.value())};
-  QR_CO_RETURN_IF_ERROR(co_await Change(std::move(changes)));
+  std::vector<txn::RecordChange> no_others;
+  QR_CO_RETURN_IF_ERROR(co_await ChangeAndRaiseTimestamps(std::move(no_others), highest.value()));
   for (const auto& [home, some] : by_home) {
     std::string payload = txn::EncodeSessionImport(some, decoded->source_clock_ms);
     QR_CO_RETURN_IF_ERROR(co_await SendImport(home, std::move(payload)));

@@ -83,11 +83,11 @@ class ClusterRestore {
   Task<Status> Expect(RestoredContent content, Phase expected);
   Task<Status> CheckEmpty();
   Task<StatusOr<DatasetView>> ReadDataset();
-  // Returns the change that makes all later timestamps higher than `floor`.
-  txn::RecordChange TimestampsAbove(uint64_t floor) const;
   // Returns the change that sets the mark, or removes it, unless it has changed in the meantime.
   txn::RecordChange MarkAs(std::optional<std::string> value) const;
   Task<Status> Change(std::vector<txn::RecordChange> changes);
+  // Does what Change does, and in the same entry makes all later timestamps higher than `floor`.
+  Task<Status> ChangeAndRaiseTimestamps(std::vector<txn::RecordChange> changes, uint64_t floor);
   bool IsRestored(std::string_view record) const;
   Task<Status> ImportKeyedRows(std::string body);
   Task<Status> SendImport(ShardRef ref, std::string payload);

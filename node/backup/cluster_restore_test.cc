@@ -10,6 +10,7 @@
 #include "core/http/content_coding.h"
 #include "node/backup/restore_batches.h"
 #include "node/testing/elastic_cluster.h"
+#include "node/txn/oracle.h"
 #include "store/backup/record.h"
 
 namespace quadraft::node {
@@ -169,6 +170,19 @@ TEST_F(ClusterRestoreTest, RefusesDataAndAnotherBackupUntilCancelled) {
   EXPECT_EQ(Step(fresh, "begin"), 412);
   EXPECT_EQ(fresh.Ask(kFirstNode, "DELETE", "/restore").status, 204);
   EXPECT_EQ(Step(fresh, "begin"), 200);
+}
+
+// The step's own read makes the oracle reserve its first timestamps.
+TEST(RestoreBeginningTest, SucceedsAtOnceOnANodeThatAppliesTheReservationLate) {
+  ElasticCluster cluster(5, {.nodes = 3, .shards = 1});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  const NodeId slow = cluster.follower();
+  ASSERT_EQ(ReservedTimestampIn(cluster.node(slow)->shards().system().state().records()),
+            Timestamp());
+  cluster.process(slow).disk().set_slowness(200);
+  const http::Response response =
+      cluster.Ask(slow, "POST", "/restore", StrCat("step=begin&digest=", Hash128().ToHex()));
+  EXPECT_EQ(response.status, 200) << response.body;
 }
 
 TEST(GrownClusterBackupTest, TheArchivedLogEndsBeforeTheClusterGrows) {

@@ -9,6 +9,11 @@ import { newFolder, startNodes } from "./nodes.mjs";
 const quads = 30_000; // With a kilobyte each, more than the buffers of a connection hold.
 let nodes, at;
 
+async function ask(cluster, method, path) {
+  const response = await fetch(cluster.http(1) + path, { method });
+  assert.ok(response.ok, `${method} ${path}: ${response.status} ${await response.text()}`);
+}
+
 before(async () => {
   const certs = await newFolder();
   execFileSync(process.env.QUADRAFT, ["cert", certs, "nodes", "127.0.0.1", "--days", "10"]);
@@ -61,7 +66,6 @@ test("a task that knows only what remains says that", async () => {
 test("an elastic cluster shows where its shards lie, and why a move waits", async () => {
   const zone = "<b>north</b>";
   const elastic = await startNodes(4, ["--shards", "6", "--replicas", "3", "--zone", zone]);
-  const ask = async (method, path) => assert.ok((await fetch(elastic.http(1) + path, { method })).ok, path);
   const page = await open("#/cluster", { at: await elastic.console(1), height: 1100 });
   const map = page.getByRole("table", { name: "Placement" });
   await map.getByRole("columnheader", { name: `Zone ${zone}` }).waitFor();
@@ -69,8 +73,8 @@ test("an elastic cluster shows where its shards lie, and why a move waits", asyn
   await map.getByText("leader", { exact: true }).nth(5).waitFor();
   assert.equal(await map.getByText("replica", { exact: true }).count(), 12);
 
-  await ask("POST", "/balance/pause?kind=decommission");
-  await ask("POST", "/nodes/4/decommission");
+  await ask(elastic, "POST", "/balance/pause?kind=decommission");
+  await ask(elastic, "POST", "/nodes/4/decommission");
   await page.getByRole("table", { name: "Moves that wait" }).getByText(/paused/).waitFor();
   await map.getByRole("columnheader", { name: /Node 4.*decommissioning/ }).waitFor();
   await shot(page, "cluster-placement");
@@ -78,7 +82,7 @@ test("an elastic cluster shows where its shards lie, and why a move waits", asyn
   await page.setViewportSize({ width: 360, height: 740 });
   assert.equal(await page.evaluate(() => document.getElementById("main").scrollWidth), 360);
 
-  await ask("POST", "/balance/resume");
+  await ask(elastic, "POST", "/balance/resume");
   await map.getByRole("columnheader", { name: /Node 4/ }).waitFor({ state: "detached", timeout: 30_000 });
   await page.getByText("Nothing moves or waits.").waitFor();
 
@@ -89,7 +93,7 @@ test("an elastic cluster shows where its shards lie, and why a move waits", asyn
   });
   await page.getByRole("table", { name: "Splits and merges under way" }).getByText("split at bucket 1000").waitFor();
   await page.unrouteAll({ behavior: "wait" });
-  await ask("POST", "/shards/1/split?at=1000");
+  await ask(elastic, "POST", "/shards/1/split?at=1000");
   await map.getByText("0–999", { exact: true }).waitFor();
 });
 
@@ -104,14 +108,13 @@ test("a silent node without shards is not said to cost a replica", async () => {
 
 test("a cluster that a restore has closed, or that has lost a shard, is not called well", async () => {
   const elastic = await startNodes(5, ["--shards", "1", "--replicas", "3"]);
-  const ask = async (method, path) => assert.ok((await fetch(elastic.http(1) + path, { method })).ok, path);
   const [{ voters }] = await (await fetch(`${elastic.http(1)}/shards`)).json();
   const page = await open("#/cluster", { at: await elastic.console(voters[0]) });
   const verdict = page.getByRole("region", { name: "State of the cluster" });
   const map = page.getByRole("table", { name: "Placement" });
-  await ask("POST", `/restore?step=begin&digest=${"0".repeat(32)}`);
+  await ask(elastic, "POST", `/restore?step=begin&digest=${"0".repeat(32)}`);
   await verdict.getByRole("status").getByText("A restore has closed the cluster").waitFor();
-  await ask("DELETE", "/restore");
+  await ask(elastic, "DELETE", "/restore");
   await verdict.getByText("All is well").waitFor();
 
   await elastic.kill(voters[1]);
