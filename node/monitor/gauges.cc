@@ -50,9 +50,9 @@ void AddPlaces(const replica::GroupStatus& s, uint64_t apply_lag, List* out) {
   out->Gauge("quadraft_raft_apply_lag_entries", "Entries that are committed and not applied here yet.", apply_lag);
   out->Gauge("quadraft_raft_retained_entries", "Entries held in memory.", s.retained_entries);
   out->Gauge("quadraft_raft_retained_bytes", "Bytes of entries held in memory.", s.retained_bytes);
-  out->Gauge("quadraft_raft_voters", "Members that vote, by this node's log.", s.configuration.voters().size());
+  out->Gauge("quadraft_raft_voters", "Voting members, according to this node's log.", s.configuration.voters().size());
   out->Gauge("quadraft_raft_learners", "Members that do not vote.", s.configuration.state().learners.size());
-  out->Gauge("quadraft_raft_repairing", "1 while damaged entries are not there again: the node has no vote.", s.repairing);
+  out->Gauge("quadraft_raft_repairing", "1 while this node fetches damaged log entries again and cannot vote.", s.repairing);
   out->Gauge("quadraft_raft_witness", "1 when this node is a witness: it keeps the log and no data.", s.witness);
   out->Gauge("quadraft_raft_removed", "1 when another node says that this one was removed.", s.removed);
 }
@@ -64,13 +64,13 @@ void AddElections(const raft::Counters& raft, List* out) {
   out->Counter("quadraft_raft_step_downs_total", "Times this node stopped leading.", raft.step_downs);
   out->Counter("quadraft_raft_transfers_total", "Transfers of leadership begun here.", raft.transfers);
   out->Counter("quadraft_raft_membership_changes_total", "Changes of members proposed here.", raft.changes);
-  out->Counter("quadraft_raft_appends_rejected_total", "Appends of leaders that did not fit this node's log.", raft.rejected_appends);
-  out->Counter("quadraft_raft_messages_invalid_total", "Messages of peers that no honest peer sends; dropped.", raft.invalid_messages);
+  out->Counter("quadraft_raft_appends_rejected_total", "Append requests rejected because they did not match this node's log.", raft.rejected_appends);
+  out->Counter("quadraft_raft_messages_invalid_total", "Messages from peers that were dropped because they violate the Raft protocol.", raft.invalid_messages);
 }
 
 void AddWork(const replica::GroupStatus& s, List* out) {
   const replica::GroupCounters& c = s.counters;
-  out->Counter("quadraft_raft_proposals_total", "Proposals taken.", c.proposals);
+  out->Counter("quadraft_raft_proposals_total", "Proposals accepted.", c.proposals);
   out->Counter("quadraft_raft_proposals_applied_total", "Proposals answered after applying.", c.proposals_applied);
   out->Counter("quadraft_raft_proposals_refused_total", "Proposals refused; nothing was done.", c.proposals_refused);
   out->Counter("quadraft_raft_proposals_unknown_total", "Proposals whose outcome is unknown.", c.proposals_unknown);
@@ -81,12 +81,12 @@ void AddWork(const replica::GroupStatus& s, List* out) {
   out->Counter("quadraft_raft_appended_entries_total", "Entries written to the log.", c.appended_entries);
   out->Counter("quadraft_raft_appended_bytes_total", "Bytes of entries written to the log.", c.appended_bytes);
   out->Counter("quadraft_raft_applied_entries_total", "Entries applied to the state.", c.applied_entries);
-  out->Counter("quadraft_raft_compactions_total", "Times that the log was cut behind what the state has durably.", c.compactions);
+  out->Counter("quadraft_raft_compactions_total", "Times that the log was compacted by dropping entries that are durably applied.", c.compactions);
 }
 
 void AddLeases(const replica::GroupStatus& s, const replica::HostCounters& host, List* out) {
   const raft::Counters& raft = s.counters.raft;
-  out->Counter("quadraft_raft_stale_reads_total", "Bounded reads answered at once, of what this node knew to be fresh enough.", s.counters.stale_reads);
+  out->Counter("quadraft_raft_stale_reads_total", "Bounded-staleness reads answered at once because the local data was fresh enough.", s.counters.stale_reads);
   out->Counter("quadraft_raft_lease_reads_total", "Reads that this node answered as the leader by lease.", raft.lease_reads);
   out->Counter("quadraft_raft_quorum_reads_total", "Reads that this node answered as the leader once a quorum had confirmed it.", raft.quorum_reads);
   out->Gauge("quadraft_raft_lease_valid", "1 when this node leads and its lease holds.", s.lease);
@@ -111,7 +111,7 @@ void AddPeers(const std::vector<replica::GroupStatus>& groups, List* out) {
   for (const auto& [node, peer] : worst)
     out->Gauge("quadraft_raft_peer_lag_entries", "Entries of the leader's log that a follower is not known to hold; leader only.", peer.first, Label("peer", node.value()));
   for (const auto& [node, peer] : worst)
-    out->Gauge("quadraft_raft_peer_silent_seconds", "Since a follower was last heard; leader only.", Seconds(peer.second), Label("peer", node.value()));
+    out->Gauge("quadraft_raft_peer_silent_seconds", "Time since the last message from a follower; leader only.", Seconds(peer.second), Label("peer", node.value()));
   for (const auto& [node, peer] : worst)
     out->Gauge("quadraft_raft_peer_active", "1 when a follower was heard within a second; leader only.", peer.second <= kActiveWithin, Label("peer", node.value()));
 }
@@ -124,17 +124,17 @@ void AddRoundTrips(const std::vector<replica::GroupStatus>& groups, List* out) {
     }
   }
   for (const auto& [node, time] : longest)
-    out->Gauge("quadraft_raft_peer_round_trip_seconds", "From a heartbeat to a follower's answer, on average of late; leader only.", Seconds(time), Label("peer", node.value()));
+    out->Gauge("quadraft_raft_peer_round_trip_seconds", "Recent average time from a heartbeat to the follower's reply; leader only.", Seconds(time), Label("peer", node.value()));
 }
 
 // Names and meanings of process_* are those that Prometheus' client libraries have.
 void AddMachine(const MachineStats& s, List* out) {
   out->Counter("process_cpu_seconds_total", "User and system time that the process took.", Seconds(s.cpu));
-  out->Gauge("process_resident_memory_bytes", "Memory that the process has.", s.resident_bytes);
-  out->Gauge("process_virtual_memory_bytes", "Addresses that it has taken.", s.virtual_bytes);
-  out->Gauge("process_open_fds", "Descriptors that it has open.", s.descriptors_open);
-  out->Gauge("process_max_fds", "Descriptors that it may have open.", s.descriptors_max);
-  out->Gauge("process_start_time_seconds", "When it began, since 1970.", static_cast<double>(s.process_started.unix_us) / 1e6);
+  out->Gauge("process_resident_memory_bytes", "Resident memory of the process.", s.resident_bytes);
+  out->Gauge("process_virtual_memory_bytes", "Virtual memory of the process.", s.virtual_bytes);
+  out->Gauge("process_open_fds", "File descriptors that the process has open.", s.descriptors_open);
+  out->Gauge("process_max_fds", "The most file descriptors that the process may have open.", s.descriptors_max);
+  out->Gauge("process_start_time_seconds", "When the process started, in Unix seconds.", static_cast<double>(s.process_started.unix_us) / 1e6);
   out->Gauge("quadraft_memory_limit_bytes", "Memory of the machine, or of the node's control group if that is less.", s.memory_limit_bytes);
   const auto each = [&](std::string_view name, std::string_view help, uint64_t MachineStats::Traffic::*bytes) {
     size_t shown = 0;
@@ -144,14 +144,14 @@ void AddMachine(const MachineStats& s, List* out) {
   };
   each("quadraft_peer_sent_bytes_total", "Bytes sent to another node.", &MachineStats::Traffic::sent_bytes);
   each("quadraft_peer_received_bytes_total", "Bytes that came from another node.", &MachineStats::Traffic::received_bytes);
-  out->Counter("quadraft_tls_handshakes_total", "TLS connections begun, with clients and other nodes.", s.tls_handshakes);
-  out->Counter("quadraft_tls_handshakes_failed_total", "TLS connections that did not come about.", s.tls_handshakes_failed);
-  out->Counter("quadraft_tls_handshake_busy_seconds_total", "Time that the node's loop spent on beginning TLS connections.", Seconds(s.tls_handshake_time));
+  out->Counter("quadraft_tls_handshakes_total", "TLS handshakes with clients and other nodes.", s.tls_handshakes);
+  out->Counter("quadraft_tls_handshakes_failed_total", "TLS handshakes that failed.", s.tls_handshakes_failed);
+  out->Counter("quadraft_tls_handshake_busy_seconds_total", "Time that the node's loop spent on TLS handshakes.", Seconds(s.tls_handshake_time));
 }
 
 void AddCaches(const store::StateStats& state, const store::KvStats& kv, List* out) {
   constexpr std::string_view kHits = "quadraft_cache_hits_total", kHitsHelp = "Blocks that were found in memory, by cache: parsed blocks of quads and of terms, and LevelDB's.";
-  constexpr std::string_view kMisses = "quadraft_cache_misses_total", kMissesHelp = "Blocks that were not.";
+  constexpr std::string_view kMisses = "quadraft_cache_misses_total", kMissesHelp = "Blocks that were not found in memory, by cache.";
   const std::pair<std::string_view, store::CacheCounts> caches[] = {{"quads", state.quad_blocks}, {"terms", state.term_blocks}, {"leveldb", kv.cache}};
   for (const auto& [name, counts] : caches) out->Counter(kHits, kHitsHelp, counts.hits, Label("cache", name));
   for (const auto& [name, counts] : caches) out->Counter(kMisses, kMissesHelp, counts.misses, Label("cache", name));
@@ -160,31 +160,31 @@ void AddCaches(const store::StateStats& state, const store::KvStats& kv, List* o
 void AddHost(const replica::ReplicaHost& host, List* out) {
   const replica::HostCounters& c = host.counters();
   out->Gauge("quadraft_groups", "Raft groups of this node.", host.groups().size());
-  out->Gauge("quadraft_groups_sleeping", "Groups with nothing to do, which cost nothing.", host.sleeping_groups());
+  out->Gauge("quadraft_groups_sleeping", "Raft groups that sleep because they are idle.", host.sleeping_groups());
   out->Counter("quadraft_groups_woken_total", "Sleeping groups woken on account of another node.", c.groups_woken);
-  out->Counter("quadraft_peer_silences_total", "Times that another node was taken for dead by whose groups sleep.", c.nodes_silent);
+  out->Counter("quadraft_peer_silences_total", "Times that the failure detector for sleeping groups considered another node dead.", c.nodes_silent);
   out->Counter("quadraft_peer_batches_received_total", "Batches of Raft messages from other nodes.", c.batches_received);
-  out->Counter("quadraft_peer_batches_invalid_total", "Of these, not to be decoded, or with unknown parts.", c.batches_invalid);
-  out->Counter("quadraft_peer_batches_other_version_total", "Of these, from a node that speaks another version.", c.batches_of_other_version);
-  out->Counter("quadraft_peer_messages_received_total", "Raft messages in them.", c.messages_received);
+  out->Counter("quadraft_peer_batches_invalid_total", "Received batches of Raft messages that could not be decoded or had unknown parts.", c.batches_invalid);
+  out->Counter("quadraft_peer_batches_other_version_total", "Batches of Raft messages from nodes with a different protocol version.", c.batches_of_other_version);
+  out->Counter("quadraft_peer_messages_received_total", "Raft messages received from other nodes.", c.messages_received);
   out->Counter("quadraft_peer_messages_unknown_group_total", "Raft messages for a group that this node does not have.", c.messages_unknown_group);
 }
 
 void AddSnapshots(const replica::GroupStatus& s, const replica::HostCounters& host, const store::StateStats& state,
                   List* out) {
   out->Gauge("quadraft_raft_snapshots_sending", "Snapshot streams to others under way.", s.snapshots_sending);
-  out->Gauge("quadraft_raft_snapshot_sent_bytes", "Of those, what their receivers hold.", s.snapshot_sent_bytes);
+  out->Gauge("quadraft_raft_snapshot_sent_bytes", "Bytes delivered of the snapshots that this node is sending.", s.snapshot_sent_bytes);
   out->Gauge("quadraft_raft_snapshots_ordered", "Snapshot streams that followers send for this leader.", s.snapshots_ordered);
-  out->Gauge("quadraft_raft_snapshot_ordered_bytes", "Of those, what their receivers hold, as was said last.",
+  out->Gauge("quadraft_raft_snapshot_ordered_bytes", "Bytes delivered of the snapshots that followers are sending for this leader, as last reported.",
              s.snapshot_ordered_bytes);
   out->Gauge("quadraft_raft_snapshot_receiving", "1 while a snapshot is coming in.", s.snapshot_receiving);
-  out->Gauge("quadraft_raft_snapshot_received_bytes", "Of that one, what is staged.", s.snapshot_received_bytes);
-  out->Counter("quadraft_raft_snapshots_ordered_total", "Snapshots that followers were to send for this leader.", host.snapshots_ordered);
+  out->Gauge("quadraft_raft_snapshot_received_bytes", "Bytes staged of the snapshot that this node is receiving.", s.snapshot_received_bytes);
+  out->Counter("quadraft_raft_snapshots_ordered_total", "Snapshots that this leader asked followers to send.", host.snapshots_ordered);
   out->Counter("quadraft_raft_snapshots_sent_total", "Snapshots streamed to the end.", host.snapshots_sent);
   out->Counter("quadraft_raft_snapshots_abandoned_total", "Snapshots whose stream was given up.", host.snapshots_abandoned);
   out->Counter("quadraft_raft_snapshots_installed_total", "Snapshots received and installed.", host.snapshots_installed);
   out->Counter("quadraft_snapshot_read_bytes_total", "Bytes of snapshots read out to be sent.", state.snapshot_bytes_read);
-  out->Counter("quadraft_snapshot_staged_bytes_total", "Bytes of snapshots taken in, installed or not.", state.snapshot_bytes_staged);
+  out->Counter("quadraft_snapshot_staged_bytes_total", "Bytes of snapshots received, whether or not they were installed.", state.snapshot_bytes_staged);
 }
 
 void AddLog(const GaugeSources& s, List* out) {
@@ -192,7 +192,7 @@ void AddLog(const GaugeSources& s, List* out) {
   out->Gauge("quadraft_log_segment", "Number of the current segment.", s.log.current_segment);
   out->Gauge("quadraft_log_oldest_segment", "Number of the oldest segment kept.", s.log.oldest_segment);
   out->Gauge("quadraft_log_size_bytes", "Size of the log on disk.", s.log.bytes);
-  out->Counter("quadraft_log_records_total", "Records written since the log is there.", s.log.last_sequence);
+  out->Counter("quadraft_log_records_total", "Records written since the log was created.", s.log.last_sequence);
   out->Gauge("quadraft_log_unsynced_records", "Records written and not durable yet.", s.log.last_sequence - s.log.synced_sequence);
 }
 
@@ -203,21 +203,21 @@ void AddStore(const GaugeSources& s, const store::StateStats& state, List* out) 
     out->Gauge("quadraft_store_layout", "1, with the layout of the store: bucketed until an upgrade has converted it, or dense.", uint64_t{1},
                Label("layout", *layout == store::Layout::kDense ? "dense" : "bucketed"));
   }
-  out->Gauge("quadraft_store_recent_rows", "Rows in memory that the next fold writes.", state.recent_rows);
+  out->Gauge("quadraft_store_recent_rows", "Rows in memory that the next flush writes to the store.", state.recent_rows);
   out->Gauge("quadraft_store_runs", "Runs of rows in the store.", state.stored_runs);
-  out->Counter("quadraft_store_merged_rows_total", "Rows that merges of runs went over, in all stored orders; from 0 again after a snapshot.", state.rows_merged);
+  out->Counter("quadraft_store_merged_rows_total", "Rows processed by merges of runs, in all permutations; a snapshot resets it to 0.", state.rows_merged);
   out->Gauge("quadraft_store_merge_backlog_rows", "Rows by which merges are behind the writes; they catch up or writes wait.", state.rows_owed);
-  out->Counter("quadraft_store_folds_total", "Folds of recent rows into the store.", state.folds);
+  out->Counter("quadraft_store_folds_total", "Flushes of recent rows from memory to the store.", state.folds);
   for (size_t level = 0; level < kv.files.size(); ++level)
     out->Gauge("quadraft_kv_files", "Files of LevelDB, by level.", kv.files[level], Label("level", level));
-  out->Gauge("quadraft_disk_free_bytes", "Free on the data's disk, without the reserve.", s.disk.free_bytes);
+  out->Gauge("quadraft_disk_free_bytes", "Free space on the data disk, not counting the reserve.", s.disk.free_bytes);
   out->Gauge("quadraft_disk_total_bytes", "Size of the data's disk.", s.disk.total_bytes);
-  out->Gauge("quadraft_disk_reserve_bytes", "Held by this node for when the disk is full.", s.disk.reserve_bytes);
+  out->Gauge("quadraft_disk_reserve_bytes", "Space that this node reserves for use when the disk is full.", s.disk.reserve_bytes);
   out->Gauge("quadraft_disk_read_only", "1 while inserts are refused for lack of space.", s.disk_read_only);
-  out->Gauge("quadraft_store_dead_bytes", "On disk, of deleted quads, and not given back yet.", state.dead_bytes);
+  out->Gauge("quadraft_store_dead_bytes", "Disk space of deleted quads that has not been reclaimed yet.", state.dead_bytes);
   out->Counter("quadraft_store_forgotten_terms_total", "Terms that the dictionary has forgotten because no quad used them.", state.terms_forgotten);
-  out->Gauge("quadraft_kv_size_bytes", "Of LevelDB's files, about.", kv.size_bytes);
-  out->Gauge("quadraft_kv_memory_bytes", "Of LevelDB's write buffers and block cache, about.", kv.memory_bytes);
+  out->Gauge("quadraft_kv_size_bytes", "Approximate size of LevelDB's files.", kv.size_bytes);
+  out->Gauge("quadraft_kv_memory_bytes", "Approximate memory of LevelDB's write buffers and block cache.", kv.memory_bytes);
   AddCaches(state, kv, out);
 }
 
@@ -234,7 +234,7 @@ void AddShards(const Shards& shards, List* out) {
   each("quadraft_shard_quads", "Quads in the shard.", [](const State& s) { return s.quad_count(); });
   each("quadraft_shard_transactions_open", "Updates over several shards that hold locks in this one.",
        [](const State& s) { return s.transactions().prepared_count(); });
-  each("quadraft_shard_transactions_kept", "Such updates of which the shard knows what became of them.",
+  each("quadraft_shard_transactions_kept", "Updates over several shards whose outcome this shard still keeps.",
        [](const State& s) { return s.transactions().summary().count; });
 }
 
@@ -242,20 +242,20 @@ void AddSessions(const Shards& shards, List* out) {
   const LocalHoldings local = HoldingsOf(shards);
   const txn::SessionCounters& c = local.session_counters;
   out->Gauge("quadraft_sessions_open", "Exactly-once sessions of clients.", local.sessions);
-  out->Gauge("quadraft_session_outcomes", "Outcomes of updates that are kept for them.", local.outcomes);
+  out->Gauge("quadraft_session_outcomes", "Outcomes of updates that are kept for open sessions.", local.outcomes);
   out->Counter("quadraft_sessions_registered_total", "Sessions registered, as applied by this node.", c.registered);
   constexpr std::string_view kEnded = "quadraft_sessions_ended_total", kHelp = "Sessions that ended, as applied by this node.";
   out->Counter(kEnded, kHelp, c.closed, Label("reason", "closed"));
   out->Counter(kEnded, kHelp, c.evicted, Label("reason", "evicted"));
   out->Counter(kEnded, kHelp, c.expired, Label("reason", "expired"));
   out->Counter("quadraft_session_deduplicated_total", "Entries that held a copy of an update that was done before.", c.deduplicated);
-  out->Counter("quadraft_session_refused_total", "Entries of an unknown session, or with a sequence that is not to be done.", c.refused);
+  out->Counter("quadraft_session_refused_total", "Entries refused because of an unknown session or an invalid sequence number.", c.refused);
 }
 
 void AddHttp(const GaugeSources& s, List* out) {
   out->Gauge("quadraft_queries_running", "Queries under way.", s.queries_running);
   out->Gauge("quadraft_queries_memory_bytes", "Memory that queries take for intermediate results.", s.query_memory_bytes);
-  out->Gauge("quadraft_queries_spilled_bytes", "Disk that queries take for what their memory does not hold.", s.spilled_bytes);
+  out->Gauge("quadraft_queries_spilled_bytes", "Disk space that queries use for data that does not fit in their memory.", s.spilled_bytes);
   out->Gauge("quadraft_fragments_running", "Fragments and reads of other nodes' queries that hold a worker or memory here.", s.fragments_running);
   out->Gauge("quadraft_fragment_cache_bytes", "Memory that the cached rows and estimates of fragments take.", s.fragment_cache.bytes);
   out->Counter("quadraft_fragment_cache_hits_total", "Times that a shard confirmed cached rows or estimates.", s.fragment_cache.hits);
@@ -265,23 +265,23 @@ void AddHttp(const GaugeSources& s, List* out) {
   out->Gauge("quadraft_rpc_calls_pending", "Requests to other nodes that wait for their answer.", s.rpc_calls_pending);
   out->Gauge("quadraft_peer_detours", "Nodes that this one reaches through a third, because the link to them is broken.", s.detours);
   out->Gauge("quadraft_http_connections_open", "Client connections.", s.http.connections_open);
-  out->Counter("quadraft_http_connections_total", "Client connections taken.", s.http.connections_accepted);
+  out->Counter("quadraft_http_connections_total", "Client connections accepted.", s.http.connections_accepted);
   out->Counter("quadraft_http_connections_displaced_total", "Idle client connections that were closed for a new one.", s.http.connections_displaced);
-  out->Counter("quadraft_http_connections_refused_total", "Client connections over the bound.", s.http.connections_refused);
+  out->Counter("quadraft_http_connections_refused_total", "Client connections refused because of the connection limit.", s.http.connections_refused);
   out->Counter("quadraft_http_requests_total", "Requests handed to this node.", s.http.requests);
-  out->Counter("quadraft_http_rejected_total", "Requests refused before they were understood.", s.http.rejected);
-  out->Counter("quadraft_http_clients_gone_total", "Clients that left before their answer was whole.", s.http.clients_gone);
+  out->Counter("quadraft_http_rejected_total", "Requests that the HTTP server rejected before it had fully parsed them.", s.http.rejected);
+  out->Counter("quadraft_http_clients_gone_total", "Clients that disconnected before their response was complete.", s.http.clients_gone);
   out->Gauge("quadraft_backups_running", "Backups and archives of the log that are being read from this node.", s.backups_running);
-  out->Counter("quadraft_scrub_read_bytes_total", "Read to see whether the disk has damaged anything.", s.scrub.bytes_read);
-  out->Counter("quadraft_scrub_rounds_total", "Times that all was read so.", s.scrub.rounds);
-  out->Counter("quadraft_scrub_damages_total", "Times that damage was found so.", s.scrub.damages);
+  out->Counter("quadraft_scrub_read_bytes_total", "Bytes that the scrub has read to check for disk corruption.", s.scrub.bytes_read);
+  out->Counter("quadraft_scrub_rounds_total", "Complete passes of the scrub over the stored data.", s.scrub.rounds);
+  out->Counter("quadraft_scrub_damages_total", "Times that the scrub found corrupted data.", s.scrub.damages);
   for (const auto& [certificate, end] : s.certificate_ends)
-    out->Gauge("quadraft_certificate_ends_timestamp_seconds", "When a certificate in use ends, since 1970; of several in one file the first.",
+    out->Gauge("quadraft_certificate_ends_timestamp_seconds", "When a certificate in use expires, in Unix seconds; the earliest if its file has several.",
                static_cast<double>(end), Label("certificate", certificate));
   const BuildInfo& build = ThisBuild();
   out->Gauge("quadraft_build_info", "Always 1; the labels say which program this is.", 1,
              StrCat("{version=\"", build.version, "\",commit=\"", build.commit, "\",mode=\"", build.mode, "\"}"));
-  out->Gauge("quadraft_start_time_seconds", "When this node started, since 1970.", static_cast<double>(s.started.unix_us) / 1e6);
+  out->Gauge("quadraft_start_time_seconds", "When this node started, in Unix seconds.", static_cast<double>(s.started.unix_us) / 1e6);
 }
 
 // Rows of one name stand together: a name at a time, over all groups.

@@ -37,7 +37,7 @@ void AddAlerts(const alerts::Engine& engine, std::vector<Gauge>* out) {
     for (const auto& [outcome, count] :
          {std::pair("delivered", stats.delivered), std::pair("failed", stats.failed)}) {
       Add(out, "quadraft_alert_messages_total",
-          "Attempts of this node to tell a receiver of alerts.", count,
+          "Attempts of this node to send a notification to an alert receiver.", count,
           StrCat("{receiver=\"", receiver.name, "\",outcome=\"", outcome, "\"}"));
     }
   }
@@ -52,7 +52,8 @@ void AddAlerts(const alerts::Engine& engine, std::vector<Gauge>* out) {
       std::count_if(findings.begin(), findings.end(),
                     [](const auto& found) { return !found.ok(); }));
   Add(out, "quadraft_digests_differ",
-      "Replicas with other quads than another at the same index; on the node that evaluates the "
+      "Replicas whose quads differ from another replica's at the same index; on the node that "
+      "evaluates the "
       "rules.",
       engine.digests().differing().size());
 }
@@ -61,7 +62,7 @@ void AddTraces(const trace::Tracer::Stats& stats, std::vector<Gauge>* out) {
   for (const auto& [outcome, count] :
        {std::pair("sent", stats.sent), std::pair("lost", stats.lost)})
     Add(out, "quadraft_trace_spans_total",
-        "Spans that the collector took, and those that were lost.", count,
+        "Spans that the collector accepted, and those that were lost.", count,
         StrCat("{outcome=\"", outcome, "\"}"));
 }
 
@@ -144,7 +145,8 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
       parts_.shards.system().state().records().Find(kLastBackupRecord);
   if (uint64_t unix_s = 0; backup != nullptr && absl::SimpleAtoi(*backup, &unix_s))
     Add(&out, "quadraft_backup_last_timestamp_seconds",
-        "When the last backup of the cluster was stored, since 1970; missing before the first.",
+        "When the last backup of the cluster was stored, in Unix seconds; missing before the "
+        "first.",
         unix_s);
   if (alerts_ != nullptr) AddAlerts(*alerts_, &out);
   if (parts_.resources.tracer != nullptr) AddTraces(parts_.resources.tracer->stats(), &out);

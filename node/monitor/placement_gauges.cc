@@ -50,9 +50,10 @@ void AddSummary(const placement::Directory& directory, const PlacementSummary& s
          summary.cuts_running, out);
   AddRow("quadraft_cluster_shards", "Shards of the dataset.", summary.shards, out);
   for (const auto& [bucket, requests] : summary.hot_buckets) {
-    AddRow("quadraft_cluster_hot_bucket_requests",
-           "Requests a second to a bucket that has too many for one node; missing without one.",
-           static_cast<uint64_t>(requests), out, StrCat("{bucket=\"", bucket, "\"}"));
+    AddRow(
+        "quadraft_cluster_hot_bucket_requests",
+        "Requests per second to a bucket that is too busy for one node; missing if there is none.",
+        static_cast<uint64_t>(requests), out, StrCat("{bucket=\"", bucket, "\"}"));
   }
   AddRow("quadraft_cluster_shards_under_replicated",
          "Shards with fewer than `replicas` voters that are live and not behind.",
