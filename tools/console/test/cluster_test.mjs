@@ -159,7 +159,7 @@ test("a dead leader's successor is there after the next poll, and without a quor
   await accessible(page);
 
   await nodes.start(third);
-  await verdict(page).getByText("The cluster works on").waitFor();
+  await verdict(page).getByText("The cluster still works").waitFor();
 
   // The page outlives the node that serves it, and names those that know more.
   await nodes.kill(second);
@@ -168,5 +168,5 @@ test("a dead leader's successor is there after the next poll, and without a quor
   await shot(page, "cluster-silent");
   await accessible(page);
   await nodes.start(second);
-  await verdict(page).getByText("The cluster works on").waitFor();
+  await verdict(page).getByText("The cluster still works").waitFor();
 });

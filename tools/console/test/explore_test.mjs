@@ -53,7 +53,7 @@ test("one goes from a graph to a class, to a resource, and to what points to it"
 
 test("a resource is shown with all that hangs on it", async () => {
   const page = await open(iri("ada"));
-  const says = page.getByRole("region", { name: "What it says" });
+  const says = page.getByRole("region", { name: "Its properties" });
   await says.getByText("London").waitFor();
   assert.deepEqual(await says.getByRole("list", { name: "List" }).getByRole("listitem").allInnerTexts(), ["study", "library"]);
   assert.equal(await page.locator("b").count(), 0, "text from data is no markup");
@@ -72,7 +72,7 @@ test("a resource is shown with all that hangs on it", async () => {
 
 test("triple terms, graphs and unknown IRIs have pages, too", async () => {
   const page = await open(iri("claim"));
-  await page.getByRole("region", { name: "What it says" }).getByText("<<(").waitFor();
+  await page.getByRole("region", { name: "Its properties" }).getByText("<<(").waitFor();
   await page.goto(`${base}#/explore?iri=${encodeURIComponent(graph)}`);
   await page.getByRole("link", { name: /The graph of this name/ }).click();
   await page.getByRole("heading", { level: 1, name: graph }).waitFor();

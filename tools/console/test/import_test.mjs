@@ -36,7 +36,7 @@ test("a file with an error is mended and imported, and its graph explored", asyn
   await shot(page, "import-error");
   await accessible(page);
 
-  await problem.getByRole("button", { name: "Mend it here" }).click();
+  await problem.getByRole("button", { name: "Fix it here" }).click();
   const text = page.getByRole("textbox", { name: "Text" });
   await text.fill((await text.inputValue()).replace(":d :e\n", ":d :e :x .\n"));
   await page.getByRole("button", { name: "Import" }).click();
@@ -51,10 +51,10 @@ test("replacing asks first, and says what will be gone", async () => {
   await fetch(store(graph), { method: "PUT", headers: { "content-type": "text/turtle" }, body: "<http://a> <http://b> 1, 2, 3 ." });
   const page = await open(`#/import?graph=${encodeURIComponent(graph)}`);
   await page.locator('input[type="file"]').setInputFiles([file("a.nt", "<http://a> <http://b> <http://c> .\n"), file("b.nt", "<http://a> <http://b> <http://d> .\n")]);
-  await page.getByLabel("Goes: replace it").check();
+  await page.getByLabel("Delete and replace it").check();
   await page.getByRole("button", { name: "Replace…" }).click();
   const dialog = page.getByRole("dialog");
-  await dialog.getByText("3 quads will be gone").waitFor();
+  await dialog.getByText("3 quads will be deleted").waitFor();
   await shot(page, "import-replace");
   await accessible(page);
   await page.keyboard.press("Enter"); // A key that is pressed once too often keeps the data.

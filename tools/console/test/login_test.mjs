@@ -142,13 +142,13 @@ test("a password is changed, and the old one is good no more", async () => {
   const page = await open("#/account", { at });
   await logIn(page, "rita");
   const change = async (first, second, old = password) => {
-    await page.getByLabel("Present password").fill(old);
+    await page.getByLabel("Current password").fill(old);
     await page.getByLabel("New password").fill(first);
-    await page.getByLabel("Once more").fill(second);
+    await page.getByLabel("Repeat it").fill(second);
     await page.getByRole("button", { name: "Change password" }).click();
   };
   await change("another horse", "another house");
-  await page.getByText("This is not the same").waitFor();
+  await page.getByText("The passwords do not match").waitFor();
   await change("short", "short");
   await page.getByText(/has 8 to \d+ bytes/).waitFor();
   await change("another horse", "another horse", "wrong horse");

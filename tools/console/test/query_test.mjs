@@ -145,7 +145,7 @@ test("a long query is cancelled, here and on the node", async () => {
   await runs(true);
   await shot(page, "query-running");
   await button(page, "Cancel").click();
-  await page.getByText("Cancelled before anything came").waitFor();
+  await page.getByText("Cancelled before any result arrived").waitFor();
   await runs(false);
   await button(page, "Run").waitFor();
 });

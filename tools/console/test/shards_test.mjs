@@ -33,7 +33,7 @@ test("shards are listed, and a certificate that ends soon is pointed out", async
   assert.equal(await shards.count(), 3);
   await page.waitForFunction(() => [...document.body.innerText.matchAll(/leads (\d) of 3 shards/g)].reduce((sum, [, led]) => sum + Number(led), 0) === 3);
   await page.getByRole("columnheader", { name: "Certificates end" }).waitFor();
-  await page.getByText(/^On nodes 1, 2 and 3 the certificate for nodes ends on/).waitFor();
+  await page.getByText(/^On nodes 1, 2 and 3 the certificate for nodes expires on/).waitFor();
   await accessible(page);
 });
 
@@ -126,6 +126,6 @@ test("a cluster that a restore has closed, or that has lost a shard, is not call
   await verdict.getByText("Shard 1 has no majority of live replicas.").waitFor();
   await map.getByText("no majority").waitFor();
   assert.equal(await map.getByText("down", { exact: true }).count(), 2);
-  assert.doesNotMatch(await verdict.innerText(), /works on/);
+  assert.doesNotMatch(await verdict.innerText(), /still works/);
   await accessible(page);
 });

@@ -26,7 +26,7 @@ async function doTo(page, node, name) {
 }
 
 async function beginAnew(page, seed, nodes = 3) {
-  await press(page, "Begin anew");
+  await press(page, "New run");
   await page.getByRole("spinbutton", { name: "Seed" }).fill(String(seed));
   await page.getByRole("spinbutton", { name: "Nodes" }).fill(String(nodes));
   await press(page, "Begin");
@@ -142,7 +142,7 @@ test("a node's state is looked at, and what the server refuses is said", async (
   const leader = await leaderOf(page);
   const hash = await hashOf(page);
   await doTo(page, leader, "Look at its state");
-  const state = page.getByRole("dialog", { name: `What node ${leader} says of itself` });
+  const state = page.getByRole("dialog", { name: `Status of node ${leader}` });
   await state.getByText("commit index").waitFor();
   await shot(page, "simulator-state");
   await accessible(page);

@@ -18,7 +18,7 @@ export function Password({ name }: { name: string }) {
     const password = first.current!.value;
     setDone(false);
     if (password !== second.current!.value) {
-      setError({ second: "This is not the same as above." });
+      setError({ second: "The passwords do not match." });
       return second.current!.focus();
     }
     setBusy(true);
@@ -40,9 +40,9 @@ export function Password({ name }: { name: string }) {
       <h2 id="your-password">Password</h2>
       <form class="card" method="post" onSubmit={(event) => void change(event)}>
         <input type="text" name="user" autocomplete="username" value={name} readOnly hidden /> {/* For password managers. */}
-        <Field name="password" label="Present password" input={old} autocomplete="current-password" error={error.old} />
+        <Field name="password" label="Current password" input={old} autocomplete="current-password" error={error.old} />
         <Field name="new-password" label="New password" hint="At least 8 characters." input={first} autocomplete="new-password" error={error.first} />
-        <Field name="again" label="Once more" input={second} autocomplete="new-password" error={error.second} />
+        <Field name="again" label="Repeat it" input={second} autocomplete="new-password" error={error.second} />
         <button aria-disabled={busy}>{busy ? "Changing…" : "Change password"}</button>
         {done && <Notice kind="good">The password is changed. Sessions elsewhere that began with the old one have ended.</Notice>}
       </form>

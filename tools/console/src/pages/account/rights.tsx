@@ -2,7 +2,7 @@
 import type { Right, WhoAmI } from "../../api/session";
 
 const rights: { right: Right; what: string; role: string }[] = [
-  { right: "see", what: "See how the cluster is", role: "none" },
+  { right: "see", what: "See the cluster's status", role: "none" },
   { right: "read", what: "Read all data", role: "reader" },
   { right: "write", what: "Change all data", role: "writer" },
   { right: "operate", what: "Run the cluster: members, settings, queries of others", role: "operator" },

@@ -26,7 +26,7 @@ export function forCluster(cluster: Cluster): Command[] {
   return [
     { what: "List the members", text: `quadraft ${cluster.elastic ? "node" : "member"} list -e ${e}` },
     { what: `Start a new node ${next}, on its own machine`, text: `quadraft start --node ${next} --join --listen HOST:PORT --http HOST:PORT --data FOLDER` },
-    { what: `Then take it in`, text: `quadraft member add ${next} HOST:PORT -e ${e}`, note },
+    { what: `Then add it to the cluster`, text: `quadraft member add ${next} HOST:PORT -e ${e}`, note },
   ];
 }
 
@@ -34,7 +34,7 @@ export function forNode(one: ClusterNode, cluster: Cluster): Command[] {
   const { node } = one;
   const e = endpoints(cluster);
   const all: (Command | false)[] = [
-    !cluster.elastic && one.votes === false && { what: "Give it a vote", text: `quadraft member promote ${node} -e ${e}`, note: "Once it is not behind any more." },
+    !cluster.elastic && one.votes === false && { what: "Give it a vote", text: `quadraft member promote ${node} -e ${e}`, note: "Do this once it has caught up." },
     one.answers && !!one.votes && !one.witness && node !== cluster.leader && { what: "Let it lead", text: `quadraft member transfer ${node} -e ${e}` },
     one.answers && !one.draining && {
       what: "Take it out of service, before it is stopped",

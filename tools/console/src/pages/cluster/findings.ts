@@ -89,7 +89,7 @@ function quorum(cluster: Cluster): Finding[] {
     return [{
       level: "bad",
       what: "No node leads at the moment.",
-      next: "The nodes elect one within a second. If this stays, they do not reach each other: look at the network between them.",
+      next: "The nodes elect one within a second. If this persists, they cannot reach each other: look at the network between them.",
     }];
   const gone = cluster.nodes.filter((node) => node.votes && !node.answers).map((node) => node.node);
   const missing = needed - answering;
@@ -113,8 +113,8 @@ function silent(cluster: Cluster, placed: PlacedNode[]): Finding[] {
   }
   if (cluster.elastic && spare > 0) return [{ level: "warn", what, next: `Start ${nodes(gone)} again, and stop no other node until the shards have all their replicas.` }];
   return [spare > 0
-    ? { level: "warn", what, next: `The cluster works on, and another node may fail. Start ${nodes(gone)} again.` }
-    : { level: "bad", what, next: `The cluster works on, but no other voting node may fail now. Start ${nodes(gone)} again.` }];
+    ? { level: "warn", what, next: `The cluster still works, and another node may fail. Start ${nodes(gone)} again.` }
+    : { level: "bad", what, next: `The cluster still works, but no other voting node may fail now. Start ${nodes(gone)} again.` }];
 }
 
 // Of one shard, the data is the same wherever the same entry was the last one applied.
@@ -137,7 +137,7 @@ function different(all: ClusterNode[], shards: number | undefined): Finding[] {
 
 function disk({ node, disk: its }: ClusterNode): Finding[] {
   if (its?.read_only)
-    return [{ level: "bad", what: `The disk of node ${node} is full: what adds data is refused.`, next: "Make room on it; nothing needs a restart then." }];
+    return [{ level: "bad", what: `The disk of node ${node} is full: updates that add data are refused.`, next: "Make room on it; nothing needs a restart then." }];
   if (its?.free_bytes === undefined || !its.total_bytes || its.free_bytes >= its.total_bytes * diskShareMin) return [];
   return [{ level: "warn", what: `The disk of node ${node} is nearly full.`, next: `Less than a tenth of ${bytes(its.total_bytes)} is free.` }];
 }
@@ -147,7 +147,7 @@ function certificates(members: ClusterNode[], now: number): Finding[] {
   const alike = new Map<string, { ends: number; holders: number[] }>();
   for (const { node, certificates: its = [] } of members) {
     for (const { name, ends } of its.filter((one) => one.ends < now + renewDays * daySeconds)) {
-      const fate = `for ${name} ${ends < now ? "ended" : "ends"} on ${day(ends)}`;
+      const fate = `for ${name} ${ends < now ? "expired" : "expires"} on ${day(ends)}`;
       const known = alike.get(fate);
       alike.set(fate, { ends: Math.min(ends, known?.ends ?? ends), holders: [...(known?.holders ?? []), node] });
     }
@@ -155,7 +155,7 @@ function certificates(members: ClusterNode[], now: number): Finding[] {
   return [...alike].map(([fate, { ends, holders }]) => ({
     level: ends < now + urgentDays * daySeconds ? "bad" : "warn",
     what: `On ${nodes(holders)} the certificate ${fate}.`,
-    next: "Write a new one in its place; the node takes it within half a minute.",
+    next: "Replace the file with a new certificate; the node loads it within half a minute.",
   }));
 }
 

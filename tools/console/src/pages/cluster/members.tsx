@@ -13,7 +13,7 @@ export function Members({ cluster }: { cluster: Cluster }) {
     <section aria-labelledby="members">
       <h2 id="members">Change the members</h2>
       <p class="soft">
-        Run these in a shell. What stands in capitals is yours to fill in.
+        Run these in a shell. Replace the words in capitals with your own values.
         {!cluster.quorum && " Without a quorum the members cannot be changed: start the missing nodes first."}
         {who.value?.rights && !who.value.rights.includes("operate") && " You lack the right operate, which they need."}
       </p>

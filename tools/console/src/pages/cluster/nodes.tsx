@@ -88,7 +88,7 @@ function stateOf(one: ClusterNode, cluster: Cluster, shards: Shard[]) {
     : cluster.elastic && cluster.leader !== undefined ? "leads no shard"
     : one.node === cluster.leader ? <strong>leads</strong>
     : one.witness ? "witness"
-    : one.votes === false ? "learns, without a vote"
+    : one.votes === false ? "learner, without a vote"
     : one.role === "candidate" ? "wants to lead"
     : cluster.leader === undefined ? "waits for a leader"
     : "follows";
@@ -109,7 +109,7 @@ function Details({ one }: { one: ClusterNode }) {
     ["Quads in its replicas", one.held_quads === undefined ? undefined : count(one.held_quads)],
     ["Digest of its data", one.digest && <code>{one.digest}</code>],
     ["Disk", disk?.total_bytes === undefined ? undefined : `${bytes(disk.free_bytes ?? 0)} of ${bytes(disk.total_bytes)} free`],
-    ...(one.certificates ?? []).map(({ name, ends }): [string, unknown] => [`Certificate for ${name} ends`, day(ends)]),
+    ...(one.certificates ?? []).map(({ name, ends }): [string, unknown] => [`Certificate for ${name} expires`, day(ends)]),
   ];
   return (
     <dl class="facts">

@@ -35,7 +35,7 @@ export function ShardMap({ cluster, shards, placed }: { cluster: Cluster; shards
   const rate = (perSecond: number | undefined) => count(Math.round(perSecond ?? 0));
   return (
     <section aria-labelledby="placement">
-      <h2 id="placement">Where the shards lie</h2>
+      <h2 id="placement">Shard placement</h2>
       <div class="map" role="region" aria-label="Shards by nodes" tabIndex={0}>
         <table aria-label="Placement">
           <thead>

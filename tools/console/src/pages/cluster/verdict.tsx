@@ -15,7 +15,7 @@ export interface Seen {
 export function Verdict({ seen, shards, alerts, placement }: { seen: Polled<Seen>; shards: number | undefined; alerts: Alert[]; placement: Placement | undefined }) {
   const { value, error } = seen;
   if (!value && !error) return <p class="waiting" role="status">Asking the node…</p>;
-  if (!value) return <Said first={{ level: "bad", what: "How the cluster is cannot be said.", next: messageOf(error) }} />;
+  if (!value) return <Said first={{ level: "bad", what: "The state of the cluster is unknown.", next: messageOf(error) }} />;
   if (error) return <Silent seen={value} error={error} />;
   const found = findings(value.cluster, value.at, shards, alerts, placement);
   const first = found[0];
@@ -52,10 +52,10 @@ function Silent({ seen, error }: { seen: Seen; error: unknown }) {
   return (
     <section class="verdict bad" aria-label="State of the cluster">
       <div role="status">
-        <p class="first">{gone ? `Node ${cluster.node}, which serves this page, does not answer.` : "This node cannot say how the cluster is."}</p>
+        <p class="first">{gone ? `Node ${cluster.node}, which serves this page, does not answer.` : "This node cannot report the state of the cluster."}</p>
         <p>
-          {gone ? "" : `${messageOf(error)} `}What stands below was so at {clock(at)}.
-          {others.length > 0 && <> See how it is now at {others.map(({ node, address }, i) => <>{i > 0 && " or "}<a key={node} href={address}>node {node}</a></>)}.</>}
+          {gone ? "" : `${messageOf(error)} `}This page shows the state as of {clock(at)}.
+          {others.length > 0 && <> See the current state at {others.map(({ node, address }, i) => <>{i > 0 && " or "}<a key={node} href={address}>node {node}</a></>)}.</>}
         </p>
       </div>
     </section>

@@ -56,7 +56,7 @@ export function ClassPage({ iri, graph }: { iri: string; graph: Scope }) {
       <h1><Name iri={iri} /></h1>
       <p class="row facts">
         <span>{all === undefined ? "\u00a0" : `${count(all)} ${all === 1 ? "instance" : "instances"}`}</span>
-        <a href={linkTo("explore", { iri })}>What is said of the class itself</a>
+        <a href={linkTo("explore", { iri })}>Statements about the class itself</a>
         <a href={linkTo("query", { query: `SELECT ?instance ${pattern.where} LIMIT 100` })}>Ask as a query</a>
         {graph !== undefined && <a href={linkTo("explore", params({ class: iri }))}>In all graphs</a>}
       </p>
@@ -70,7 +70,7 @@ export function ClassPage({ iri, graph }: { iri: string; graph: Scope }) {
           <Rest pages={instances} what="instances" />
         </section>
         <section class="card" aria-label="Predicates of its instances">
-          <h2>What is said of them</h2>
+          <h2>Their predicates</h2>
           {all !== undefined && all > sampleSize && <p class="soft small">Counted among {count(sampleSize)} of the {count(all)} instances.</p>}
           {uses.rows.length > 0 && (
             <table class="uses">

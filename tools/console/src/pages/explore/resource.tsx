@@ -55,11 +55,11 @@ export function ResourcePage({ iri }: { iri: string }) {
       {description && <p class="description" lang={description["xml:lang"]}>{description.value}</p>}
       {oneGraph && (
         <p class="soft small">
-          All of it stands in {graphs[0] ? <>the graph <Name iri={graphs[0]} to={linkTo("explore", { graph: graphs[0] })} /></> : "the default graph"}.
+          All these statements are in {graphs[0] ? <>the graph <Name iri={graphs[0]} to={linkTo("explore", { graph: graphs[0] })} /></> : "the default graph"}.
         </p>
       )}
       {complete && graphs.length === 0 && <p>Nothing is stored about this IRI, and nothing points to it.</p>}
-      <Side title="What it says" pages={out}>
+      <Side title="Its properties" pages={out}>
         <Groups iri={iri} direction="out" first={out} blanks={blanks.rows[0]} oneGraph={oneGraph} />
         {blanks.state === "failed" && <Rest pages={blanks} what="contents of blank nodes" />}
       </Side>

@@ -22,9 +22,9 @@ export function Confirm({ target, onYes, onNo }: { target: Target; onYes: () => 
     <dialog ref={dialog} class="confirm" aria-labelledby="confirm-title" onClose={onNo}>
       <h2 id="confirm-title">Replace {what}?</h2>
       <p>
-        {quads === undefined ? "All that is in it will be gone."
-          : quads === 0 ? "It is empty, so nothing will be gone."
-          : `${count(quads)} ${quads === 1 ? "quad" : "quads"} will be gone.`}
+        {quads === undefined ? "All its data will be deleted."
+          : quads === 0 ? "It is empty, so nothing will be deleted."
+          : `${count(quads)} ${quads === 1 ? "quad" : "quads"} will be deleted.`}
       </p>
       <Rest pages={size} what="size" />
       <p class="row buttons">

@@ -22,7 +22,7 @@ export async function* partsOf(content: ReadableStream<Uint8Array<ArrayBuffer>>,
       const all = joined(held, size);
       const end = done ? size : all.lastIndexOf(10) + 1;
       if (end > 0) yield { bytes: all.subarray(0, end), lines: lineEnds(all, end) };
-      else if (size > lineBytesMax) throw new Error("A line of this file is longer than 64 MiB, which no request may be.");
+      else if (size > lineBytesMax) throw new Error("A line of this file is longer than 64 MiB, the limit for one request.");
       if (done) return;
       wanted = end > 0 ? partBytes : 2 * size; // So that a long line is not looked through again and again.
       held = [all.subarray(end)];

@@ -39,7 +39,7 @@ export function Problem({ error, item, linesBefore, onEdit }: { error: unknown; 
           ))}
         </pre>
       )}
-      {at && onEdit && <button onClick={() => onEdit(at)}>Mend it here</button>}
+      {at && onEdit && <button onClick={() => onEdit(at)}>Fix it here</button>}
     </div>
   );
 }

@@ -47,9 +47,9 @@ export function TargetChoice({ said, kind, graph, replace, onChange }: Props) {
         )}
       </fieldset>
       <fieldset>
-        <legend>What is there already</legend>
-        <label class="choice"><input type="radio" name="replace" checked={!replace} onChange={() => onChange({ replace: false })} />Stays: add to it</label>
-        <label class="choice"><input type="radio" name="replace" checked={replace} onChange={() => onChange({ replace: true })} />Goes: replace it</label>
+        <legend>Existing data</legend>
+        <label class="choice"><input type="radio" name="replace" checked={!replace} onChange={() => onChange({ replace: false })} />Keep it and add to it</label>
+        <label class="choice"><input type="radio" name="replace" checked={replace} onChange={() => onChange({ replace: true })} />Delete and replace it</label>
       </fieldset>
     </div>
   );

@@ -64,7 +64,7 @@ LIMIT 50`,
   },
   {
     name: "A picture",
-    about: "How do some classes hang together?",
+    about: "How are some of the classes related?",
     text: `PREFIX rdfs: <http://www.w3.org/2000/01/rdf-schema#>
 CONSTRUCT { ?class rdfs:subClassOf ?wider } {
   { ?class rdfs:subClassOf ?wider }

@@ -21,7 +21,7 @@ export function HistoryList({ choose }: { choose: (text: string) => void }) {
       ))}
       {found.length === 0 && <p class="soft">{history.value.length ? "Nothing has all these words." : "What you run is listed here, in this browser only."}</p>}
       {found.length > shownMax && <p class="soft">{found.length - shownMax} more: search to find them.</p>}
-      {history.value.length > 0 && <button class="quiet" onClick={clearHistory}>Forget all</button>}
+      {history.value.length > 0 && <button class="quiet" onClick={clearHistory}>Clear all</button>}
     </div>
   );
 }

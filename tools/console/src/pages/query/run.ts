@@ -132,7 +132,7 @@ async function ask(run: Run, signal: AbortSignal): Promise<void> {
   const reader = response.body!.getReader();
   for (;;) {
     const { done, value } = await reader.read().catch(() => {
-      throw new Error("The node ended the answer before it was whole: its time was over, a limit was met, or the connection broke.");
+      throw new Error("The node ended the answer before it was complete: the query timed out, a limit was reached, or the connection broke.");
     });
     if (done) break;
     rows.append(value);

@@ -17,12 +17,12 @@ export function actionsFor({ node, state }: SimNode, world: World): Action[] {
   const down = state === "down";
   const runs = state !== "down";
   const actions: (Action | false)[] = [
-    down && simple("start", "Start", "With the data that its disk has."),
+    down && simple("start", "Start", "It starts with the data on its disk."),
     state === "paused" && simple("resume", "Resume", "It goes on as if no time had passed."),
-    runs && simple("kill", "Kill", "As by kill -9: what it wrote to its disk stays."),
-    runs && simple("power", "Power failure", "What its disk had not synced is lost, too."),
+    runs && simple("kill", "Kill", "Like kill -9. Data that it wrote to disk is kept."),
+    runs && simple("power", "Power failure", "It stops and loses the writes that were not synced."),
     state === "up" && simple("pause", "Pause", "It does nothing, and notices nothing."),
-    cut.length < others.length && { name: "Cut it off", about: "From all other nodes. Clients still reach it.", run: all("cut", others.filter((one) => !cut.includes(one))) },
+    cut.length < others.length && { name: "Cut it off", about: "It loses its links to all other nodes. Clients still reach it.", run: all("cut", others.filter((one) => !cut.includes(one))) },
     cut.length > 0 && { name: "Heal its links", about: "It hears all other nodes again.", run: all("heal", cut) },
     state === "up" && { name: "Write through it", about: "A client sends it a small update and waits for the answer.", run: () => void write(node, world) },
   ];

@@ -29,7 +29,7 @@ export function Bar({ world }: { world: World }) {
       </span>
       <button onClick={elect}>Until a node leads</button>
       <button aria-disabled={first} onClick={() => (pause(), first || void back())}>Step back</button>
-      <Menu label="Begin anew">{(close) => <Beginning world={world} close={close} />}</Menu>
+      <Menu label="New run">{(close) => <Beginning world={world} close={close} />}</Menu>
     </div>
   );
 }

@@ -7,7 +7,7 @@ export function Log({ lines }: { lines: World["log"] }) {
   const tail = useTail<HTMLDivElement>([lines]);
   return (
     <section class="list" aria-labelledby="s-log">
-      <h2 id="s-log">What the nodes say</h2>
+      <h2 id="s-log">Node logs</h2>
       <div class="box" role="group" aria-labelledby="s-log" tabIndex={0} {...tail}>
         {lines.length === 0 && <p class="soft">Nothing yet.</p>}
         <ol class="log">

@@ -13,7 +13,7 @@ export function NodeState({ node, close }: { node: number; close: () => void }) 
   return (
     <dialog ref={dialog} class="state" aria-labelledby="s-state" onClose={close}>
       <header class="row">
-        <h2 id="s-state">What node {node} says of itself</h2>
+        <h2 id="s-state">Status of node {node}</h2>
         <button onClick={() => dialog.current!.close()}>Close</button>
       </header>
       {answer.error ? <Notice kind="error">{messageOf(answer.error)}</Notice> : !answer.facts ? <p class="waiting" role="status">Loading…</p> : (

@@ -93,7 +93,7 @@ function NodeButton({ one, world, look }: { one: SimNode; world: World; look: ()
             {actionsFor(one, world).map(({ name, about, run }) => (
               <button key={name} class="q-item" onClick={() => (close(), run())}>{name}<small>{about}</small></button>
             ))}
-            {state === "up" && <button class="q-item" onClick={() => (close(), look())}>Look at its state<small>What it says of itself. Looking changes nothing.</small></button>}
+            {state === "up" && <button class="q-item" onClick={() => (close(), look())}>Look at its state<small>Shows its status without affecting the run.</small></button>}
           </>
         )}
       </Menu>

@@ -5,16 +5,16 @@ import type { SimNode } from "./world";
 const numbers: [keyof SimNode, string, string][] = [
   ["term", "Term", "The newest term that it has heard of"],
   ["last", "Last entry", "The end of its log"],
-  ["commit", "Committed", "Up to this entry it knows that nothing will be undone"],
-  ["applied", "Applied", "Up to this entry its data has the changes"],
-  ["snapshot", "Log begins after", "What came before is in its data alone"],
+  ["commit", "Committed", "The last entry that it knows to be committed"],
+  ["applied", "Applied", "The last entry that it has applied to its data"],
+  ["snapshot", "Log begins after", "Entries up to this one were compacted out of the log"],
   ["proposals", "Waiting", "Changes of clients that wait to be committed"],
 ];
 
 export function Rafts({ nodes }: { nodes: SimNode[] }) {
   return (
     <section aria-labelledby="s-rafts">
-      <h2 id="s-rafts">What each Raft knows</h2>
+      <h2 id="s-rafts">Raft state of each node</h2>
       <div class="scrolls" role="group" aria-labelledby="s-rafts" tabIndex={0}>
         <table>
           <thead>

@@ -44,7 +44,7 @@ export function syntaxErrors(state: EditorState): Diagnostic[] {
         from: text ? node.from : Math.max(0, from - 1),
         to: text ? node.to : from,
         severity: "warning",
-        message: text ? `“${text}” is not expected here.` : "Something is missing behind this.",
+        message: text ? `“${text}” is not expected here.` : "Something is missing after this.",
       });
     },
   });

@@ -38,7 +38,7 @@ async function save(run: Run, format: Format, name: string, signal: AbortSignal,
   for (;;) {
     const { done, value } = await reader.read().catch(() => {
       if (signal.aborted) signal.throwIfAborted();
-      throw new Error("The answer broke off before it was whole, so no file was made.");
+      throw new Error("The answer broke off before it was complete, so no file was saved.");
     });
     if (value) open.push(value);
     size += value?.length ?? 0;
@@ -63,7 +63,7 @@ export function Download({ run, name }: { run: Run; name: string }) {
   const begin = async (format: Format, close: () => void) => {
     close();
     const abort = new AbortController();
-    setState({ abort, text: "The node is asked…" });
+    setState({ abort, text: "Waiting for the node…" });
     try {
       await save(run, format, name, abort.signal, (count) => setState({ abort, text: bytes(count) }));
       setState({ text: "" });

@@ -32,7 +32,7 @@ export function Empty({ run, runInAll }: { run: Run; runInAll: () => void }) {
       {known?.inNamed && !all && (
         <>
           <p>
-            {known.inDefault ? "A part of the data" : "All data"} is in named graphs. A pattern outside GRAPH does not look there, unless all graphs are asked as one.
+            {known.inDefault ? "A part of the data" : "All data"} is in named graphs. A pattern outside GRAPH does not look there, unless “All graphs as one” is on.
           </p>
           <p><button class="main" onClick={runInAll}>Run it in all graphs</button></p>
         </>

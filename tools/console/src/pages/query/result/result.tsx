@@ -35,7 +35,7 @@ export function Result({ tab, run, runInAll, show }: Props) {
   }
   if (run.form === "update") return <Updated run={run} />;
   const rows = run.rows;
-  if (!rows) return <Waiting>{run.phase === "cancelled" ? "Cancelled before anything came." : `Running… ${duration(run.ms)}`}</Waiting>;
+  if (!rows) return <Waiting>{run.phase === "cancelled" ? "Cancelled before any result arrived." : `Running… ${duration(run.ms)}`}</Waiting>;
   const whole = run.phase === "done";
   const view = wanted && (wanted !== "graph" || run.triples) ? wanted : run.triples ? "graph" : "table";
   const views: [View, string][] = [["table", "Table"], ["text", run.triples ? "Turtle" : "Text"]];
@@ -55,13 +55,13 @@ export function Result({ tab, run, runInAll, show }: Props) {
           {run.phase !== "running" && <Download run={run} name={tab.name} />}
         </span>
       </div>
-      {run.phase === "broken" && <Notice kind="error"><strong>This answer is not whole.</strong> {run.message}</Notice>}
-      {run.phase === "cancelled" && <Notice>Cancelled. This is what had come until then, and not the whole answer.</Notice>}
+      {run.phase === "broken" && <Notice kind="error"><strong>This answer is incomplete.</strong> {run.message}</Notice>}
+      {run.phase === "cancelled" && <Notice>Cancelled. These are only the results that had arrived by then.</Notice>}
       {run.answer !== undefined && <p class="q-answer">{run.answer ? "Yes, the data have a match for this pattern." : "No, nothing in the data matches this pattern."}</p>}
       {run.answer === undefined && run.seen === 0 && whole && <Empty run={run} runInAll={runInAll} />}
       {run.answer === undefined && run.seen > 0 && view === "table" && <Table key={run.text} run={run} />}
       {run.answer === undefined && run.seen > 0 && view === "text" && <AnswerText run={run} />}
-      {run.answer === undefined && run.seen > 0 && view === "graph" && (run.phase === "running" ? <p class="q-line soft">The picture is drawn when all has come.</p> : <Graph run={run} />)}
+      {run.answer === undefined && run.seen > 0 && view === "graph" && (run.phase === "running" ? <p class="q-line soft">The picture is drawn when the answer is complete.</p> : <Graph run={run} />)}
     </section>
   );
 }
@@ -91,7 +91,7 @@ function Confirm({ tab, run }: { tab: Tab; run: Run }) {
     <section class="q-confirm" aria-label="Confirm the update">
       <p role="status">
         {!changes && "This is an update: it changes the data. This node cannot tell beforehand how much."}
-        {nothing && "This update would change nothing: the data are so already, or no pattern matches."}
+        {nothing && "This update would change nothing: its changes are already in place, or no pattern matches."}
         {changes && !nothing && (
           <>
             This update would {changes.inserted > 0 && <>add <strong>{quads(changes.inserted)}</strong></>}
@@ -102,7 +102,7 @@ function Confirm({ tab, run }: { tab: Tab; run: Run }) {
       </p>
       {changes?.warning && <Notice kind="error">{changes.warning}</Notice>}
       <p class="row">
-        <button class="main" onClick={() => void confirm(tab.id, run)}>{nothing ? "Run it all the same" : "Change the data"}</button>
+        <button class="main" onClick={() => void confirm(tab.id, run)}>{nothing ? "Run it anyway" : "Change the data"}</button>
         <button onClick={() => forget(tab.id)}>Cancel</button>
       </p>
     </section>
