@@ -30,53 +30,53 @@ namespace quadraft::sim {
 namespace {
 
 constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
-  run      one seed; the last line is seed=N events=... sim_seconds=... wall_seconds=... hash=... verdict=ok|VIOLATION
+  run      runs one seed; the last line is seed=N events=... sim_seconds=... wall_seconds=... hash=... verdict=ok|VIOLATION
            --log LEVEL    print the nodes' log lines: debug, info, warning, error
            --trace FILE   one line per event
-           --html FILE    a timeline to look at, one self-contained page   --perfetto FILE   for ui.perfetto.dev
+           --html FILE    a timeline as a self-contained page   --perfetto FILE   for ui.perfetto.dev
            --history FILE what the clients saw, for `quadraft check`; several workloads write one FILE.NAME each
            --raft-trace FILE  what each Raft did, one JSON object a line, for trace-check (not with --html or --perfetto)
-  swarm    many seeds, each in a process of its own
+  swarm    runs many seeds, each in a process of its own
            --seeds N (100)   --first F (1)   --jobs J (1)   --until-violation   --require-all-faults
            --check-traces: each run's trace is also checked against Raft's specification, as by trace-check
-  nightly  swarm of 2000 seeds that also fails when a kind of fault never fired (--require-all-faults)
-  verify   each of N seeds twice; the hashes must be equal, else the first event that differs is found and shown
+  nightly  runs a swarm of 2000 seeds, and also fails when a kind of fault never fired (--require-all-faults)
+  verify   runs each of N seeds twice; if the hashes differ, it shows the first event that differs
            --seeds N (20)   --first F (1)   --jobs J (1)   --checkpoint-every EVENTS (1024)
-           --plant clock@EVENT|address@EVENT   nondeterminism on purpose, to see that it is found
+           --plant clock@EVENT|address@EVENT   injects nondeterminism, to test that it is detected
   golden   checks the hashes in --file FILE   --rewrite: writes the new hashes
-  probe    one run on behalf of verify   --window FIRST:LAST   --out FILE
-  replay SEED|TAPE  one run again, to its end or to any step of it; the nodes at the stop are printed
-           --until EVENT|TIME   --break-on INVARIANT|any   --log LEVEL   --record FILE: its tape, each operation listed
+  probe    performs one run for verify   --window FIRST:LAST   --out FILE
+  replay SEED|TAPE  repeats a run to its end or to a given step, and prints the state of the nodes there
+           --until EVENT|TIME   --break-on INVARIANT|any   --log LEVEL   --record FILE: writes the run's tape (a scenario file) with every operation
            --html FILE   --perfetto FILE: as for run
   shrink SEED|TAPE  minimizes a failing run; the result is a scenario file
            --out FILE   --jobs J (1)   --time SECONDS (270)
-  explore  a search: many short runs full of faults, until a violation
-           --scenario NAME (where the planted bug is hunted, or log)   --seed N (1)   --jobs J (1)   --cpu SECONDS (60)   --out FILE: the tape that fails
-           --compare --mutant NAME ... --trials N (5): CPU time to each planted bug, beside random seeds; --svg FILE
-  trace-check FILE  a trace of run --raft-trace, checked against Raft's specification; prints the first line that it does not allow
+  explore  tries many short runs with many faults until it finds a violation
+           --scenario NAME (the planted bug's own scenario, or log)   --seed N (1)   --jobs J (1)   --cpu SECONDS (60)   --out FILE: the tape that fails
+           --compare --mutant NAME ... --trials N (5): compares the CPU time to find each planted bug with that of random seeds; --svg FILE
+  trace-check FILE  checks a trace from run --raft-trace against Raft's specification; prints the first line that it does not allow
   trace-check --seeds N   checks N runs while they execute   --first F (1)   --jobs J (1)   --until-violation
-  mutants  the mutation scoreboard: each planted bug (or those named by --mutant), until a seed finds it
+  mutants  tries seeds on each planted bug (or those named by --mutant) until one finds it
            --seeds N (2000): how many seeds at most   --jobs J (1)   --first F (1)
-           --repeats R (1): the number of hunts, over disjoint seeds; medians are shown   --markdown: a table
+           --repeats R (1): the number of searches, over disjoint seeds; medians are shown   --markdown: a table
            --file docs/mutants.md: replays the run that each row of its table names; a stale row fails
-           --file docs/mutants.md --hunt: hunts where a row is stale; only a new survivor fails   --cpu SECONDS (60): for each bug
-           --file docs/mutants.md --rewrite: the same, and writes the table   --accept-survivors: it may list new ones as not killed
-  trial NAME  an elastic cluster without random faults   --seed N (1)
+           --file docs/mutants.md --hunt: searches again for stale rows; fails only if a bug newly survives   --cpu SECONDS (60): for each bug
+           --file docs/mutants.md --rewrite: the same, and writes the table   --accept-survivors: lists new survivors as not killed
+  trial NAME  runs an elastic cluster without random faults   --seed N (1)
            scale: --nodes N (100) join, get their share and serve, and then nothing moves   zone-loss: each zone is lost in turn
-  scale LOAD[:RATE]...  what an elastic cluster serves if each node is one core; a line for each load (docs/scaling.md)
+  scale LOAD[:RATE]...  measures an elastic cluster with one core per node, and prints a line for each load (docs/scaling.md)
            LOAD: idle, read, write, long-write, two-shards, sessions or sessions-in-one-shard
            RATE: requests a second for each data node; without it the clients saturate the cluster
            --nodes N (12): data nodes, a multiple of 3   --shards-per-node N (1)   --no-relays   --seed N (1)
            --costs FILE (sim/scale/costs.txt)   --warm-up-ms N (200)   --measure-ms N (2000)
-  serve    a small cluster to steer by hand, as a page: run, kill, cut, query, undo steps, share the run
+  serve    serves a web page that controls a small cluster: run, kill nodes, cut links, query, undo steps, share the run
            --port N (8090)   --seed N (1)   --nodes N (3)   --mutant NAME ...
-  list     scenarios, faults, invariants, planted bugs, and the points and marks in the code
-of all: --scenario NAME (run: register; mutants: where each is hunted; else any: every other seed is log)   --seed N   --nodes N
-        --seconds S (of faults)   --mutant NAME ...   --fault NAME ...   --set SETTING=NUMBER ...: overrides the random choice
+  list     lists the scenarios, faults, invariants, planted bugs, and the points and marks in the code
+of all: --scenario NAME (default: register for run, each bug's own for mutants, otherwise any, which uses log for every second seed)   --seed N   --nodes N
+        --seconds S (how long faults are injected)   --mutant NAME ...   --fault NAME ...   --set SETTING=NUMBER ...: overrides the random choice
         --scenario cuts: the seeds take all workloads in turn, on elastic clusters whose shards split, merge and move
         --scenario recovery: a shard loses its majority under load, and an operator recovers it
         --scenario slips: an operator adds a node of another cluster, restores an older folder, and changes flags
-        --short: the seed draws a short tape, as explore does
+        --short: generates a short run from the seed, as explore does
 exit: 0 success, 1 a violation (or a planted bug that survives), 2 bad usage
 )";
 

@@ -180,7 +180,7 @@ Status AddSetting(std::string_view assignment, RunOptions* options) {
   int64_t value = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
   if (error != std::errc() || end != digits.data() + digits.size()) {
-    return InvalidArgument("--set wants NAME=NUMBER, as in the first line that `run` prints, not '", assignment, "'");
+    return InvalidArgument("--set expects NAME=NUMBER, as in the first line that `run` prints, not '", assignment, "'");
   }
   options->settings[std::string(assignment.substr(0, equals))] = value;
   return OkStatus();

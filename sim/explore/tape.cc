@@ -221,7 +221,7 @@ class Parser {
     QR_ASSIGN_OR_RETURN(const std::string_view name, line.Word("what a node does"));
     const auto found = std::find(std::begin(kMomentNames), std::end(kMomentNames), name);
     if (found == std::end(kMomentNames))
-      return line.WrongWord("no fault waits for '", name, "'; sim/explore/moment.h says for what");
+      return line.WrongWord("no fault waits for '", name, "'; sim/explore/moment.h lists the valid names");
     QR_ASSIGN_OR_RETURN(FaultEntry entry, Entry(line));
     tape_->awaited.push_back({static_cast<Moment>(found - std::begin(kMomentNames)), entry});
     return OkStatus();
@@ -268,7 +268,7 @@ class Parser {
       if (outsider.node.value() < 1 || outsider.node.value() > nodes ||
           std::find(seen.begin(), seen.end(), outsider.node) != seen.end()) {
         return InvalidArgument("line ", number_, ", column 1: outsider ", outsider.node,
-                               " is no node, or named twice");
+                               " is not a node, or is named twice");
       }
       seen.push_back(outsider.node);
     }

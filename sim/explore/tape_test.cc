@@ -95,7 +95,7 @@ TEST(TapeTest, ErrorsSayLineAndColumn) {
       {head + "op 1s 0 read 1\n", "line 3, column 1: 'operations listed' must come before"},
       {head + "outsider 2 gone\n", "line 3, column 12: an outsider is down"},
       {head + "outsider 2 down\noutsider 3 down\n", "2 outsiders leave no majority of 3"},
-      {head + "outsider 9 down\n", "outsider 9 is no node"},
+      {head + "outsider 9 down\n", "outsider 9 is not a node"},
   };
   for (const auto& [text, message] : kCases) {
     const StatusOr<Tape> tape = ParseTape(text);

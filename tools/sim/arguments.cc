@@ -79,7 +79,7 @@ StatusOr<uint64_t> ParseCount(std::string_view text) {
   uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || end != text.data() + text.size()) {
-    return InvalidArgument("'", text, "' is no number");
+    return InvalidArgument("'", text, "' is not a number");
   }
   return number;
 }

@@ -58,7 +58,7 @@ int ProbeCommand(const RunOptions& run, const DeterminismFlags& flags) {
     plant = *std::move(parsed);
   }
   std::ofstream out(flags.out, std::ios::trunc);
-  if (!out) return BadUsage("probe wants --out FILE that can be written");
+  if (!out) return BadUsage("probe needs a writable --out FILE");
   out << EncodeProbe(RunProbe(run, options, plant));
   out.close();
   return out ? 0 : 2;
@@ -77,7 +77,7 @@ int GoldenCommand(const DeterminismFlags& flags) {
     if (runs[i] == (*wanted)[i]) continue;
     ++different;
     std::cout << runs[i].scenario << " seed " << runs[i].seed << ": " << (*wanted)[i].hash
-              << " after " << (*wanted)[i].events << " events is wanted, got " << runs[i].hash
+              << " after " << (*wanted)[i].events << " events was expected, got " << runs[i].hash
               << " after " << runs[i].events << '\n';
   }
   if (different > 0 && !flags.rewrite) {

@@ -32,7 +32,7 @@ StatusOr<ExploreFlags> Parse(Arguments args) {
       scenario.value_or(mutants.empty() ? "log" : std::string(ScenarioOfMutant(mutants[0])));
   QR_RETURN_IF_ERROR(CheckOptions(flags.options.run));
   if (FindScenario(flags.options.run.scenario) == nullptr) {
-    return InvalidArgument("explore wants one scenario, not ", flags.options.run.scenario);
+    return InvalidArgument("explore needs one scenario, not ", flags.options.run.scenario);
   }
   QR_ASSIGN_OR_RETURN(flags.options.seed, args.Number("--seed", 1, 1u << 30));
   QR_ASSIGN_OR_RETURN(const uint64_t jobs, args.Number("--jobs", 1, 16));
@@ -47,7 +47,7 @@ StatusOr<ExploreFlags> Parse(Arguments args) {
   if (svg) flags.compared.svg = *svg;
   QR_RETURN_IF_ERROR(args.Done());
   if (flags.compare && flags.options.run.mutants.empty()) {
-    return InvalidArgument("--compare wants at least one --mutant");
+    return InvalidArgument("--compare needs at least one --mutant");
   }
   return flags;
 }

@@ -34,7 +34,7 @@ StatusOr<std::vector<GoldenRun>> ParseGolden(std::string_view text) {
     }
     runs.push_back(std::move(run));
   }
-  if (runs.empty()) return InvalidArgument("no run in it");
+  if (runs.empty()) return InvalidArgument("the file lists no runs");
   return runs;
 }
 

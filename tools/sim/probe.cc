@@ -123,7 +123,7 @@ StatusOr<ProbeReport> DecodeProbe(std::string_view text) {
     } else {
       good = false;
     }
-    if (!good) return InvalidArgument("no line of a probe: ", line);
+    if (!good) return InvalidArgument("the probe's output has a malformed line: ", line);
   }
   if (!ended) return InvalidArgument("the probe ended early");
   return report;

@@ -56,7 +56,7 @@ StatusOr<Replay> Parse(Arguments args) {
   replay.see.html = html.value_or("");
   replay.see.perfetto = perfetto.value_or("");
   const std::optional<std::string> what = args.Word();
-  if (!what) return InvalidArgument("replay wants a seed or a tape file");
+  if (!what) return InvalidArgument("replay needs a seed or a tape file");
   QR_RETURN_IF_ERROR(args.Done());
   QR_ASSIGN_OR_RETURN(Tape tape, SeedOrTape(*what, run));
   // For who reads the page; the run itself follows the tape.

@@ -176,7 +176,7 @@ StatusOr<Scoreboard> MakeScoreboard(std::string_view page, const ScoreboardOptio
   const size_t marker = page.find(kScoreboardBegin);
   const size_t end = page.find(kScoreboardEnd);
   if (end == std::string_view::npos || marker > end) {
-    return InvalidArgument("there is no table; it stands between these two lines:\n",
+    return InvalidArgument("there is no table; it belongs between these two lines:\n",
                            kScoreboardBegin, kScoreboardEnd);
   }
   const size_t begin = marker + kScoreboardBegin.size();
@@ -243,7 +243,7 @@ int ScoreboardCommand(const std::string& path, bool rewrite, const ScoreboardOpt
   }
   const bool stale = !rewrite && board->page != *page;
   if (stale) {
-    std::cout << path << " is not what the runs give. To bring it up to date, run: quadraft-sim "
+    std::cout << path << " does not match the runs. To bring it up to date, run: quadraft-sim "
               << "mutants --file " << path << " --rewrite --jobs 2\n";
   } else {
     std::cout << path << " is up to date\n";

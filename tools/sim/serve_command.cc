@@ -109,12 +109,12 @@ class Theatre {
           R"(expected {"do": "run 100"}, {"back": 1} or {"seed": 7, "nodes": 3, "script": []})");
     std::vector<std::string> script;
     for (const json& action : said.value("script", json::array())) {
-      if (!action.is_string()) return InvalidArgument("a script is a list of texts");
+      if (!action.is_string()) return InvalidArgument("a script must be a list of strings");
       script.push_back(action);
     }
     const json nodes = said.value("nodes", json(3u));
     if (!nodes.is_number_unsigned() || nodes > json(uint64_t{Stage::kNodesMax}))
-      return InvalidArgument("nodes is a number up to ", Stage::kNodesMax);
+      return InvalidArgument("nodes must be a number up to ", Stage::kNodesMax);
     return stage_.Begin({.seed = said["seed"], .nodes = static_cast<int>(nodes.get<uint32_t>())},
                         script);
   }
@@ -148,7 +148,7 @@ StatusOr<Flags> Parse(std::vector<std::string> args) {
   QR_ASSIGN_OR_RETURN(flags.nodes, arguments.Number("--nodes", 3, Stage::kNodesMax));
   QR_ASSIGN_OR_RETURN(flags.mutants, arguments.Texts("--mutant"));
   QR_RETURN_IF_ERROR(arguments.Done());
-  if (flags.nodes == 0) return InvalidArgument("--nodes wants at least 1");
+  if (flags.nodes == 0) return InvalidArgument("--nodes must be at least 1");
   return flags;
 }
 

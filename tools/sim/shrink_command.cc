@@ -37,7 +37,7 @@ StatusOr<ShrinkFlags> Parse(Arguments args) {
   flags.jobs = static_cast<int>(std::max<uint64_t>(1, jobs));
   QR_ASSIGN_OR_RETURN(flags.seconds, args.Number("--time", flags.seconds, 1'000'000));
   const std::optional<std::string> what = args.Word();
-  if (!what) return InvalidArgument("shrink wants a seed or a tape file");
+  if (!what) return InvalidArgument("shrink needs a seed or a tape file");
   flags.what = *what;
   QR_RETURN_IF_ERROR(args.Done());
   return flags;

@@ -54,12 +54,13 @@ Status CheckWords(std::string_view action) {
   const auto verb = std::find_if(std::begin(kVerbs), std::end(kVerbs),
                                  [name](const Verb& one) { return one.name == name; });
   if (verb == std::end(kVerbs))
-    return InvalidArgument("'", name,
-                           "': there are run MS, step N, elect, kill N, power N, start N, pause N, "
-                           "resume N, cut A B, heal A B, ask");
+    return InvalidArgument(
+        "'", name,
+        "' is not one of run MS, step N, elect, kill N, power N, start N, pause N, "
+        "resume N, cut A B, heal A B, ask");
   if (std::count(action.begin(), action.end(), ' ') != verb->words)
     return InvalidArgument("'", action, "': ", name, " takes ", verb->words,
-                           " more words, each after one blank");
+                           " arguments, separated by single spaces");
   return OkStatus();
 }
 
@@ -74,7 +75,7 @@ std::string Packed(const StatusOr<http::Response>& answer) {
 
 StatusOr<http::Response> Unpacked(std::string bytes) {
   const size_t end = bytes.find('\n');
-  if (end == std::string::npos) return Unavailable("the copied world ended without an answer");
+  if (end == std::string::npos) return Unavailable("the forked simulation ended without an answer");
   const ordered_json head = ordered_json::parse(bytes.substr(0, end));
   if (head.contains("error")) return Unavailable(head["error"].get<std::string>());
   http::Response answer{.status = head["status"], .body = bytes.substr(end + 1)};
@@ -100,7 +101,7 @@ struct Stage::Words {
     uint64_t number = 0;
     const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
     if (error != std::errc() || end != word.data() + word.size() || number == 0 || number > max)
-      return InvalidArgument("'", word, "' is no number from 1 to ", max);
+      return InvalidArgument("'", word, "' is not a number from 1 to ", max);
     return number;
   }
   StatusOr<std::string> Text() {
@@ -161,7 +162,7 @@ StatusOr<NodeId> Stage::NodeIn(Words* words) const {
 
 Status Stage::Do(std::string_view action) {
   if (script_.size() == kScriptMax)
-    return ResourceExhausted("the script has ", kScriptMax, " actions; begin anew");
+    return ResourceExhausted("the script has ", kScriptMax, " actions; start a new run");
   QR_RETURN_IF_ERROR(CheckWords(action));
   auto links = std::exchange(watcher_->links, {});
   if (Status done = Act(Words{action}); !done.ok()) {
@@ -273,7 +274,7 @@ StatusOr<http::Response> Stage::Ask(NodeId node, const http::Request& request) {
 
 StatusOr<http::Response> Stage::Look(NodeId node, const http::Request& request) {
   int ends[2];
-  if (pipe(ends) != 0) return Unavailable("no pipe for the copied world");
+  if (pipe(ends) != 0) return Unavailable("cannot create a pipe to the forked simulation");
   const pid_t copy = fork();
   if (copy == 0) {
     close(ends[0]);
@@ -293,7 +294,7 @@ Status Stage::Begin(Beginning beginning, const std::vector<std::string>& script)
     return InvalidArgument("a cluster here has 1 to ", kNodesMax, " nodes");
   if (beginning.seed > kSeedMax)
     return InvalidArgument("a seed here is at most ", kSeedMax,
-                           ": browsers know no larger whole numbers");
+                           ": browsers cannot represent larger integers");
   Reset(beginning);
   for (const std::string& action : script) {
     const Status done = Do(action);

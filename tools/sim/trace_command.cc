@@ -33,7 +33,7 @@ StatusOr<TraceFlags> Parse(Arguments args) {
   flags.file = args.Word();
   QR_RETURN_IF_ERROR(args.Done());
   if (flags.file.has_value() == (flags.swarm.seeds > 0)) {
-    return InvalidArgument("trace-check wants a file, or --seeds");
+    return InvalidArgument("trace-check needs a file, or --seeds");
   }
   return flags;
 }

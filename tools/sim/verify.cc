@@ -153,7 +153,7 @@ void Bisect(const VerifyOptions& options, Window window, VerifyResult* result) {
     }
   }
   StrAppend(&result->text, "not found in ", result->pairs,
-            " pairs of runs: it does not come back every time\n");
+            " pairs of runs: the difference does not occur every time\n");
 }
 
 VerifyResult Judge(const VerifyOptions& options, const Pair& pair) {
