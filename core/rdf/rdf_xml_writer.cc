@@ -117,7 +117,7 @@ Status RdfXmlWriter::AppendText(std::string_view text, XmlPlace place) {
   const size_t at = AppendXmlText(out_, text, place);
   if (at == std::string_view::npos) return OkStatus();
   return InvalidArgument("a text holds ", DescribeCharacter(text.data() + at, text.data() + text.size()),
-                         ", which XML does not have: ", kOthers);
+                         ", which XML does not allow: ", kOthers);
 }
 
 }  // namespace quadraft::rdf

@@ -244,10 +244,10 @@ class Maker {
   // The default graph first: it is there even when it is empty.
   StatusOr<std::vector<TermId>> Graphs(const Dataset& dataset) {
     std::vector<TermId> graphs;
-    if (dataset.MergesAll()) return Unimplemented("entailment over a default graph that is the merge of all graphs; name one with FROM");
+    if (dataset.MergesAll()) return Unimplemented("entailment over a default graph that is the merge of all graphs is not supported; name one with FROM");
     if (dataset.set) {
       if (dataset.default_graphs.size() > 1) {
-        return Unimplemented("entailment over a default graph that FROM merges of several");
+        return Unimplemented("entailment over a default graph that merges several FROM graphs is not supported");
       }
       for (const auto* named : {&dataset.default_graphs, &dataset.named_graphs}) {
         for (const rdf::Term& graph : *named) {

@@ -72,7 +72,7 @@ TEST(EntailmentTest, EachGraphByItself) {
   constexpr std::string_view kData = ":a rdfs:subClassOf :b . :g { :x a :a } :h { :y a :a . :a rdfs:subClassOf :b }";
   EXPECT_EQ(Csv(kData, "SELECT ?g ?x { GRAPH ?g { ?x a :b } }"), "g,x\nhttp://e/h,http://e/y\n");
   EXPECT_EQ(Csv(kData, "SELECT ?x FROM :h { ?x a :b }"), "x\nhttp://e/y\n");
-  EXPECT_NE(Csv(kData, "SELECT ?x FROM :h FROM :g { ?x a :b }").find("merges of several"), std::string::npos);
+  EXPECT_NE(Csv(kData, "SELECT ?x FROM :h FROM :g { ?x a :b }").find("merges several FROM graphs"), std::string::npos);
 }
 
 TEST(EntailmentTest, TheQueryMaySaySo) {
@@ -96,7 +96,7 @@ TEST(DatatypeEntailmentTest, ContradictionsAreErrors) {
       {":a :p \"x\"^^xsd:integer .", "\"x\"^^<http://www.w3.org/2001/XMLSchema#integer> is ill-typed"},
       {":p rdfs:range xsd:string . :a :p 1 .", "it follows that \"1\"^^<http://www.w3.org/2001/XMLSchema#integer> "},
       {":x a xsd:string , xsd:date .", "no value is in all its datatypes"},
-      {"xsd:decimal rdfs:subClassOf xsd:integer .", "which cannot be"},
+      {"xsd:decimal rdfs:subClassOf xsd:integer .", "which is a contradiction"},
       {":x a xsd:nonNegativeInteger , xsd:negativeInteger .", "no value is in all its datatypes"}};
   for (const auto& [data, message] : kCases) {
     const std::string answer = Csv(data, "ASK {}", Entailment::kDatatypes);

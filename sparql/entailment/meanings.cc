@@ -101,7 +101,7 @@ Status Meanings::OnTriple(const Closure::Triple& triple, Closure* closure) {
   if (predicate != names_.same || subject == object || IsNode(subject) || IsNode(object)) return OkStatus();
   QR_ASSIGN_OR_RETURN(const auto one, ValueOf(subject));
   QR_ASSIGN_OR_RETURN(const auto other, ValueOf(object));
-  return one && other ? OnContradiction("two values are one", triple) : OkStatus();
+  return one && other ? OnContradiction("two different values are equal", triple) : OkStatus();
 }
 
 Status Meanings::OnMention(TermId id, Closure* closure) {
@@ -117,7 +117,7 @@ Status Meanings::OnMention(TermId id, Closure* closure) {
 }
 
 Status Meanings::OnType(TermId thing, const Datatype& datatype, const Closure::Triple& triple, Closure* closure) {
-  if (datatypes_.contains(thing)) return OnContradiction("a datatype is no value", triple);
+  if (datatypes_.contains(thing)) return OnContradiction("a datatype is not a value", triple);
   QR_ASSIGN_OR_RETURN(const auto value, ValueOf(thing));
   if (value) return HasValue(datatype, *value) ? OkStatus() : OnContradiction("a literal has a value of its own datatype", triple);
   const auto [range, fresh] = ranges_.try_emplace(thing, datatype);
@@ -155,7 +155,7 @@ StatusOr<std::string> Meanings::TextOf(const Closure::Triple& triple) const {
 
 Status Meanings::OnContradiction(std::string_view rule, const Closure::Triple& last) {
   QR_ASSIGN_OR_RETURN(const std::string text, TextOf(last));
-  return Inconsistent("it follows that ", text, ", which cannot be (", rule, ")");
+  return Inconsistent("it follows that ", text, ", which is a contradiction (", rule, ")");
 }
 
 }  // namespace quadraft::sparql

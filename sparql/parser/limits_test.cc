@@ -59,7 +59,7 @@ TEST(ParserNestingTest, ChainsAreNoNesting) {
   for (const std::string& text : chains(kChainMax + 2)) {
     const Status status = ParseQuery(text, {}).status();
     ASSERT_FALSE(status.ok()) << text.substr(0, 50);
-    EXPECT_NE(Message(status).find(" one behind the other, expected less"), std::string::npos) << Message(status);
+    EXPECT_NE(Message(status).find(" in a row, expected fewer"), std::string::npos) << Message(status);
   }
 }
 

@@ -55,14 +55,14 @@ Status Parser::Deepen() {
 
 Status Parser::Lengthen() {
   if (++links_ <= kChainMax) return OkStatus();
-  return ErrorAt(token_.begin, StrCat("found more than ", kChainMax, " patterns, expressions or operators one behind the other, ",
-                                      "expected less: send the query in parts, or put what is alike into VALUES"));
+  return ErrorAt(token_.begin, StrCat("found more than ", kChainMax, " patterns, expressions or operators in a row, ",
+                                      "expected fewer: send the query in parts, or combine similar parts with VALUES"));
 }
 
 Status Parser::Spend(size_t bytes) {
   if (bytes > term_bytes_left_) {
     return ResourceExhausted(source_->Where(token_.begin),
-                             ": the terms of this text unfold to more than ", kTermBytesMax,
+                             ": the terms of this text expand to more than ", kTermBytesMax,
                              " bytes and ", kTermBytesPerTextByteMax,
                              " times its length: shorten the prefixes or send it in parts");
   }

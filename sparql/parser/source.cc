@@ -43,7 +43,7 @@ StatusOr<Source> Source::Make(std::string_view original, bool replace_escapes) {
     }
     if (!rdf::IsScalarValue(c)) {
       return InvalidArgument(
-          rdf::LineAndColumn(original, at), ": found a codepoint escape of no character ('",
+          rdf::LineAndColumn(original, at), ": found a codepoint escape that is not a character ('",
           original.substr(at, 2 + digits), "'), expected a Unicode scalar value");
     }
     source.replaced_.append(original, copied, at - copied);

@@ -312,7 +312,7 @@ void Tokenizer::ScanString(Token* token) {
     }
     if (!is_long && (c == '\n' || c == '\r')) {
       return Fail(token, StrCat("found the end of the line in a string, expected ", close,
-                                " (strings of many lines stand in ", triple, ")"));
+                                " (multi-line strings are enclosed in ", triple, ")"));
     }
     size_t end = at_ + 1;
     while (end < text_.size() && !MayEndPlainText(text_[end])) ++end;

@@ -74,7 +74,7 @@ StatusOr<VarOrTerm> Parser::MakeTripleTerm(const TriplePattern& triple, TripleCo
       return VarOrTerm(std::move(term));
     }
     if (IsData(context)) {
-      return ErrorAt(at, StrCat("found a triple term that is no triple, expected an IRI or a blank node as its ",
+      return ErrorAt(at, StrCat("found a triple term that is not a valid triple, expected an IRI or a blank node as its ",
                                 "subject, and not more than ", rdf::kTripleDepthMax, " inside each other"));
     }
   }
@@ -151,7 +151,7 @@ StatusOr<VarOrTerm> Parser::ParseReifier(TripleContext context) {
 
 Status Parser::ParseAnnotations(const TriplePattern& triple, TripleContext context,
                                 std::vector<TriplePattern>* out) {
-  if (triple.path != nullptr) return Unexpected("no annotation of a property path: it is no triple");
+  if (triple.path != nullptr) return Unexpected("no annotation of a property path: it is not a triple");
   // `out` grows, and `triple` lies in it.
   TriplePattern annotated;
   annotated.subject = triple.subject;

@@ -30,7 +30,7 @@ constexpr Row kRows[] = {
     {absl::StatusCode::kResourceExhausted, 429,
      "Nothing was changed. Send it again in a moment, ask for less, or raise the limit that is named."},
     {absl::StatusCode::kResourceExhausted, 422,
-     "Nothing was changed. It would end so again: ask for less, or raise the limit that is named."},
+     "Nothing was changed. A retry would fail in the same way: ask for less, or raise the limit that is named."},
     {absl::StatusCode::kResourceExhausted, 413,
      "Nothing was changed. Split the update into several smaller ones."},
     {absl::StatusCode::kResourceExhausted, 507, ""},

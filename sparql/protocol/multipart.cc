@@ -14,7 +14,7 @@ Status TakeHeaders(std::string_view* text, BodyPart* part) {
   while (true) {
     const size_t end = text->find(kLineEnd);
     if (end == std::string_view::npos) {
-      return InvalidArgument("a part of the body has no blank line behind its headers");
+      return InvalidArgument("a part of the body has no blank line after its headers");
     }
     const std::string_view line = text->substr(0, end);
     text->remove_prefix(end + kLineEnd.size());
@@ -43,7 +43,7 @@ StatusOr<std::vector<BodyPart>> SplitMultipart(std::string_view body, std::strin
   while (!body.starts_with("--")) {
     const size_t line = body.find(kLineEnd);
     if (line == std::string_view::npos || body.substr(0, line).find_first_not_of(" \t") != std::string_view::npos) {
-      return InvalidArgument("more text behind a boundary of the body, on its line");
+      return InvalidArgument("a boundary of the body is followed by more text on its line");
     }
     // The line end stays: a body that is empty ends with it and the next boundary.
     body.remove_prefix(line);

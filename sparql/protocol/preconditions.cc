@@ -80,14 +80,15 @@ StatusOr<Preconditions> DecodePreconditions(const http::Request& request) {
     } else if (name == kRange && !IsRead(request)) {
       return InvalidArgument(
           "nothing was done: Content-Range ", value,
-          " says that the body is a part, and a part is not written here; send all of it");
+          " asks for a partial write, which is not supported; send the whole document");
     }
     unmodified |= name == kUnmodified;
   }
   // If-Match goes before it (section 13.2.2).
   if (unmodified && conditions.match.empty() && !IsRead(request)) {
     return FailedPrecondition(
-        "nothing was done: no dates of changes are kept that If-Unmodified-Since could be compared "
+        "nothing was done: no modification times are kept that If-Unmodified-Since could be "
+        "compared "
         "with; "
         "send the ETag of a GET as If-Match");
   }

@@ -276,7 +276,7 @@ Status DecodeTarget(const http::Request& request, GraphStoreRequest* decoded) {
     QR_RETURN_IF_ERROR(CheckParameter(reads ? RequestKind::kGraphRead : RequestKind::kGraphWrite, name));
     QR_RETURN_IF_ERROR(DecodeOption(name, value, &own_fields).status());
     if ((name == "default" || name == "all") && !value.empty() && value != "true") {
-      return InvalidArgument("the parameter ", name, " is '", value, "': it is said by being there, without a value");
+      return InvalidArgument("the parameter ", name, " is '", value, "', expected it without a value");
     }
     targets += name == "default" || name == "graph" || name == "all" ? 1 : 0;
     all |= name == "all";

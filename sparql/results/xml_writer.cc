@@ -17,7 +17,7 @@ Status AppendExactXmlText(std::string* out, std::string_view text) {
   const size_t at = rdf::AppendXmlText(out, text, rdf::XmlPlace::kAttribute);
   if (at == std::string_view::npos) return OkStatus();
   return InvalidArgument("a text holds ", rdf::DescribeCharacter(text.data() + at, text.data() + text.size()),
-                         ", which XML does not have: ask for application/sparql-results+json or text/tab-separated-values");
+                         ", which XML does not allow: ask for application/sparql-results+json or text/tab-separated-values");
 }
 
 Status AppendTermElement(std::string* out, const rdf::TermView& term) {
