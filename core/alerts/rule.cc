@@ -92,8 +92,8 @@ Findings Find(const Rule& rule, const promql::Database& database, int64_t now_ms
               const Labels& external) {
   QR_ASSIGN_OR_RETURN(const promql::Vector samples, promql::Evaluate(rule.expr, database, now_ms));
   if (samples.size() > rule.limit)
-    return ResourceExhausted("it gives ", samples.size(), " alerts, and may give ", rule.limit,
-                             "; aggregate them");
+    return ResourceExhausted("it produces ", samples.size(), " alerts, and the limit is ",
+                             rule.limit, "; aggregate them");
   std::vector<Finding> findings;
   std::set<std::string> seen;
   for (const promql::Sample& sample : samples) {
@@ -103,7 +103,7 @@ Findings Find(const Rule& rule, const promql::Database& database, int64_t now_ms
       return ResourceExhausted("an alert's labels and annotations have more than ", kAlertBytesMax,
                                " bytes");
     if (!seen.insert(labels).second)
-      return InvalidArgument("it gives several alerts with the labels ", labels);
+      return InvalidArgument("it produces several alerts with the labels ", labels);
   }
   return findings;
 }

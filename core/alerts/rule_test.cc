@@ -26,7 +26,7 @@ TEST(RuleTest, WrongExpressions) {
       {"up[5m]", "the result must be a vector"},
       {"up[5m] > 1", "> does not take a range"},
       {"max_over_time(sum(up)[5m])", "write [5m:]"},
-      {"holt_winters(up[5m], 1, 1)", "no function holt_winters"},
+      {"holt_winters(up[5m], 1, 1)", "do not support the function holt_winters"},
       {"up @ 5", "the @ modifier"},
       {"up offset -5m", "above zero"},
       {"{job=\"a\"}", "the name of a metric"},
@@ -42,12 +42,12 @@ TEST(RuleTest, WrongExpressions) {
 TEST(RuleTest, WrongFiles) {
   const std::pair<std::string, const char*> cases[] = {
       {"", "'groups' is missing"},
-      {"groups: [", "this is no YAML"},
+      {"groups: [", "this is not valid YAML"},
       {"groups: 3", "line 1: groups: expected a list"},
       {"groups: &a [*a]", "nested too deeply"},
       {FileWith("up") + "---\n" + FileWith("up"), "several documents"},
       {FileWith("up", "fro: 5m"), "line 6: fro: there is no such key"},
-      {FileWith("up", "for: 5 minutes"), "line 6: for: \"5 minutes\" is no duration"},
+      {FileWith("up", "for: 5 minutes"), "line 6: for: \"5 minutes\" is not a duration"},
       {FileWith("up", "for: 999999999y"), "a hundred years"},
       {FileWith("up", "expr: down"), "twice"},
       {FileWith("up", "record: x"), "no recording rules"},
@@ -78,7 +78,7 @@ TEST(RuleTest, FailsInsteadOfGuessing) {
   const auto error = [&](const std::string& file) {
     return Find(ParseRules(file).value()[0], database, 0, {}).status();
   };
-  ExpectError(error(FileWith("up")), "it gives 1001 alerts");
+  ExpectError(error(FileWith("up")), "it produces 1001 alerts");
   ExpectError(error(FileWith("up + on () up")), "several series on one side");
   ExpectError(error(FileWith("topk(2, up)", "labels: {n: same}")),
               "several alerts with the labels");

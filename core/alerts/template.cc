@@ -26,7 +26,7 @@ std::string TextOf(const Value& value) {
 
 StatusOr<double> NumberOf(const Value& value) {
   if (double number = 0; absl::SimpleAtod(TextOf(value), &number)) return number;
-  return InvalidArgument(promql::Quoted(TextOf(value)), " is no number");
+  return InvalidArgument(promql::Quoted(TextOf(value)), " is not a number");
 }
 
 bool IsTrue(const Value& value) {

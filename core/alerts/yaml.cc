@@ -34,7 +34,7 @@ Status Copy(const YAML::Node& node, int depth, size_t* bytes, Yaml* out) {
       if (!entry.first.IsScalar())
         return child.Error("expected a key; a text that begins with '{' needs quotes");
       child.key = entry.first.Scalar();
-      if (!keys.insert(child.key).second) return child.Error("this key stands here twice");
+      if (!keys.insert(child.key).second) return child.Error("this key appears twice");
     }
     QR_RETURN_IF_ERROR(
         Copy(node.IsMap() ? entry.second : YAML::Node(entry), depth + 1, bytes, &child));
@@ -65,7 +65,7 @@ StatusOr<Yaml> Yaml::Parse(std::string_view text) {
     return root;
   } catch (const YAML::Exception& wrong) {
     return InvalidArgument("line ", wrong.mark.line + 1, ", column ", wrong.mark.column + 1,
-                           ": this is no YAML: ", wrong.msg);
+                           ": this is not valid YAML: ", wrong.msg);
   }
 }
 
@@ -83,7 +83,8 @@ StatusOr<std::string> Yaml::Text() const {
 }
 
 StatusOr<std::span<const Yaml>> Yaml::List() const {
-  if (!absent() && kind != Kind::kList) return Error("expected a list, each entry behind '- '");
+  if (!absent() && kind != Kind::kList)
+    return Error("expected a list, with '- ' before each entry");
   return std::span(children);
 }
 

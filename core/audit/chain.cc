@@ -122,7 +122,7 @@ std::string HeadMembers(const ChainEnd& end, WallTime time, NodeId node, const S
 
 StatusOr<Head> Head::Parse(std::string_view line) {
   const auto link = ReadLink(line);
-  if (!link || link->event != kHeadEvent) return DataLoss("this is no head of an audit log");
+  if (!link || link->event != kHeadEvent) return DataLoss("this is not a head of an audit log");
   const json object = json::parse(line, nullptr, /*allow_exceptions=*/false);
   if (!object.is_object() || !object.contains("node") || !object["node"].is_number_unsigned())
     return DataLoss("this head names no node");

@@ -138,19 +138,19 @@ TEST_F(ChainTest, AWholeLog) {
 TEST_F(ChainTest, AChangedRecord) {
   std::string& line = files[1].lines[6];
   line.replace(line.find("u6"), 2, "u7");
-  ExpectBad("2:7: record 15 was changed: its hash is not");
+  ExpectBad("2:7: record 15 was changed: its hash does not match");
 }
 
 TEST_F(ChainTest, AChangedRecordWithANewHash) {
   files[1].lines[6] = Forge(files[1].lines[6], "u6", "u7");
-  ExpectBad("2:7: record 15 was changed, and its hash made anew");
+  ExpectBad("2:7: record 15 was changed, and its hash recomputed");
   files[1].lines[6] = heads[0];
-  ExpectBad("2:7: record 5 stands behind record 14");
+  ExpectBad("2:7: record 5 comes after record 14");
 }
 
 TEST_F(ChainTest, TheLastRecordOfAFile) {
   files[0].lines[7] = Forge(files[0].lines[7], "u7", "u8");
-  ExpectBad("1:8: record 8 was changed, and its hash made anew");
+  ExpectBad("1:8: record 8 was changed, and its hash recomputed");
 }
 
 TEST_F(ChainTest, AMissingRecord) {
@@ -170,12 +170,12 @@ TEST_F(ChainTest, RecordsOutOfOrder) {
   ExpectBad("2:6: the records are out of order: record 14 comes later, in ");
   std::swap(files[1].lines[5], files[1].lines[6]);
   std::swap(files[0].lines, files[1].lines);
-  ExpectBad("2:1: record 1 stands behind record 16");
+  ExpectBad("2:1: record 1 comes after record 16");
 }
 
 TEST_F(ChainTest, ARepeatedRecord) {
   files[1].lines.insert(files[1].lines.begin() + 6, files[1].lines[5]);
-  ExpectBad("2:7: record 14 stands behind record 14");
+  ExpectBad("2:7: record 14 comes after record 14");
 }
 
 TEST_F(ChainTest, ATailThatWasCut) {
@@ -201,8 +201,7 @@ TEST_F(ChainTest, ALogThatWasWrittenAnew) {
   }
   EXPECT_EQ(other.Bad(), "") << "it fits itself";
   other.ExpectBad("1:5: this head is signed with the key ", {.keys = {Key().public_key()}});
-  other.ExpectBad("3:5: the log was written anew: the cluster knows record 21",
-                  {.known = {newest}});
+  other.ExpectBad("3:5: the log was rewritten: the cluster knows record 21", {.known = {newest}});
   Head of_another = newest;
   of_another.node = NodeId(2);
   EXPECT_EQ(other.Bad({.known = {of_another}}), "");

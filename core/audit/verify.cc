@@ -94,7 +94,7 @@ void Verifier::OnUnread(std::string_view line, bool finished) {
   if (report_.records == 0 && options_.first > 1) return;  // It may be an earlier one.
   const uint64_t n = report_.end.n + 1;
   if (finished && IsWritable(line))
-    return Blame(at_, StrCat("record ", n, " was changed: its hash is not that of what it says"));
+    return Blame(at_, StrCat("record ", n, " was changed: its hash does not match its content"));
   report_.torn = at_;
   report_.torn->what = StrCat("record ", n, " was not written to its end");
 }
@@ -104,13 +104,13 @@ void Verifier::OnRecord(std::string_view line, const Link& link) {
   if (report_.records == 0) {
     OnFirst(line, link);
   } else if (link.n <= end.n) {
-    return Blame(at_, StrCat("record ", link.n, " stands behind record ", end.n));
+    return Blame(at_, StrCat("record ", link.n, " comes after record ", end.n));
   } else if (link.n > end.n + 1) {
     gap_ = {.from = end.n + 1, .to = link.n - 1, .at = at_};
     return;
   } else if (link.prev != end.hash) {
-    return Blame(before_, StrCat("record ", end.n, " was changed, and its hash made anew: record ",
-                                 link.n, " has another one of it"));
+    return Blame(before_, StrCat("record ", end.n, " was changed, and its hash recomputed: record ",
+                                 link.n, " has a different hash for it"));
   }
   if (report_.bad) return;
   CompareWithKnown(link);
@@ -129,7 +129,7 @@ void Verifier::OnRecord(std::string_view line, const Link& link) {
 
 void Verifier::OnFirst(std::string_view line, const Link& link) {
   const json object = json::parse(line, nullptr, /*allow_exceptions=*/false);
-  if (!object.is_object()) return Blame(at_, "this is no record of an audit log");
+  if (!object.is_object()) return Blame(at_, "this is not a record of an audit log");
   node_ = NodeId(NumberOf(object, "node"));
   if (link.n == 1 && link.prev != ChainEnd().hash)
     return Blame(at_, "record 1 names a record before it, and there can be none");
@@ -151,7 +151,7 @@ void Verifier::OnHead(std::string_view line) {
 
 void Verifier::OnEvent(std::string_view line, const Link& link) {
   const json object = json::parse(line, nullptr, /*allow_exceptions=*/false);
-  if (!object.is_object()) return Blame(at_, "this is no record of an audit log");
+  if (!object.is_object()) return Blame(at_, "this is not a record of an audit log");
   if (link.event == kMissingEvent) {
     report_.unrecorded += NumberOf(object, "requests");
   } else if (link.event == kMendedEvent) {
@@ -167,8 +167,8 @@ void Verifier::OnEvent(std::string_view line, const Link& link) {
 void Verifier::CompareWithKnown(const Link& link) {
   for (const Head& head : options_.known) {
     if (head.node == node_ && head.n == link.n && head.hash != link.hash)
-      Blame(at_, StrCat("the log was written anew: the cluster knows record ", head.n,
-                        ", signed at ", head.time, ", by another hash"));
+      Blame(at_, StrCat("the log was rewritten: the cluster knows record ", head.n, ", signed at ",
+                        head.time, ", by another hash"));
   }
 }
 

@@ -178,8 +178,9 @@ Status CheckParties(const Claims& claims, const Expected& expected) {
   const std::vector<std::string> audiences = claims.Texts("aud");
   if (std::find_first_of(audiences.begin(), audiences.end(), expected.audiences.begin(),
                          expected.audiences.end()) == audiences.end())
-    return InvalidArgument("the token is meant for others: its audience (`aud`) has none of ",
-                           Join(expected.audiences));
+    return InvalidArgument(
+        "the token is meant for another service: its audience (`aud`) has none of ",
+        Join(expected.audiences));
   return OkStatus();
 }
 

@@ -19,7 +19,7 @@ std::optional<std::string> Compress(std::string_view bytes) {
 StatusOr<std::string> Decompress(std::string_view bytes, size_t bytes_max) {
   size_t size = 0;
   if (!snappy::GetUncompressedLength(bytes.data(), bytes.size(), &size)) {
-    return DataLoss(bytes.size(), " compressed bytes do not say how many they were");
+    return DataLoss(bytes.size(), " compressed bytes do not record their uncompressed size");
   }
   if (size > bytes_max) {
     return DataLoss(bytes.size(), " compressed bytes claim to be ", size, "; the limit is ",

@@ -216,7 +216,7 @@ StatusOr<Vector> LabelReplace(Call& call) {
   const std::vector<Expr>& arguments = call.expr.operands;
   const std::string &to = arguments[1].text, &from = arguments[3].text;
   if (!IsLabelName(to))
-    return InvalidArgument("label_replace: ", Quoted(to), " is no name of a label");
+    return InvalidArgument("label_replace: ", Quoted(to), " is not a label name");
   QR_ASSIGN_OR_RETURN(const auto pattern, CompilePattern(arguments[4].text));
   std::vector<re2::StringPiece> groups(pattern->NumberOfCapturingGroups() + 1);
   for (Sample& sample : call.samples) {

@@ -221,7 +221,7 @@ class ExprParser {
     const Function* const function = FindFunction(name);
     if (function == nullptr)
       return in_.Error(
-          StrCat("nodes evaluate no function ", name, "; they have ", FunctionNames()));
+          StrCat("nodes do not support the function ", name, "; they support ", FunctionNames()));
     Expr expr{.kind = Expr::Kind::kCall, .type = function->gives, .function = function};
     QR_ASSIGN_OR_RETURN(expr.operands, Arguments(name, function->takes));
     return expr;
@@ -289,7 +289,8 @@ StatusOr<int64_t> ParseDuration(std::string_view text) {
     rest = behind.substr(unit.size());
   }
   if (text.empty() || !rest.empty())
-    return InvalidArgument(Quoted(text), " is no duration: expected one like 30s, 5m, 1h30m or 7d");
+    return InvalidArgument(Quoted(text),
+                           " is not a duration: expected one like 30s, 5m, 1h30m or 7d");
   return total_ms;
 }
 

@@ -26,14 +26,14 @@ Status CheckSizes(const ConfigurationState& state) {
 }
 
 Status CheckMember(const ConfigurationState& state, NodeId node) {
-  if (node == NodeId{}) return InvalidArgument("node 0 is no node");
+  if (node == NodeId{}) return InvalidArgument("node 0 is not a valid node");
   const auto& [incoming, outgoing] = state.voters;
   if (state.learners.Contains(node) && state.voters.Contains(node)) {
-    return InvalidArgument("node ", node, " is a learner and votes");
+    return InvalidArgument("node ", node, " is both a learner and a voter");
   }
   if (!state.learners_next.Contains(node)) return OkStatus();
   if (!outgoing.Contains(node) || incoming.Contains(node)) {
-    return InvalidArgument("node ", node, " is to become a learner and is no leaving voter");
+    return InvalidArgument("node ", node, " is to become a learner but is not an outgoing voter");
   }
   return OkStatus();
 }
@@ -41,7 +41,7 @@ Status CheckMember(const ConfigurationState& state, NodeId node) {
 Status CheckWitnesses(const ConfigurationState& state) {
   for (const NodeId node : state.witnesses) {
     if (!state.voters.Contains(node) && !state.learners.Contains(node)) {
-      return InvalidArgument("node ", node, " is no member and a witness");
+      return InvalidArgument("node ", node, " is a witness but not a member");
     }
   }
   for (const NodeSet* voters : {&state.voters.incoming, &state.voters.outgoing}) {
@@ -61,7 +61,7 @@ Status CheckContacts(const ConfigurationState& state) {
   std::map<uint64_t, NodeId> disks;
   for (const auto& [node, contact] : state.contacts) {
     if (!state.voters.Contains(node) && !state.learners.Contains(node)) {
-      return InvalidArgument("node ", node, " is no member and has an address");
+      return InvalidArgument("node ", node, " has an address but is not a member");
     }
     if (contact.empty()) return InvalidArgument("node ", node, " has an empty contact");
     if (!contact.address.empty()) {
@@ -124,7 +124,7 @@ Status CheckAddress(std::string_view address) {
   if (six) host = host.substr(1, host.size() - 2);
   const bool plain = std::all_of(host.begin(), host.end(),
                                  [six](char c) { return IsHostByte(c) || (six && c == ':'); });
-  if (host.empty() || !plain) return bad("its host is no name and no number");
+  if (host.empty() || !plain) return bad("its host is neither a host name nor an IP address");
   return OkStatus();
 }
 

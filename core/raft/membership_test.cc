@@ -250,15 +250,15 @@ TEST(Configuration, RefusesWhatCannotBe) {
   };
   EXPECT_EQ(refusal(State({}, {1}, {}, {})), "no incoming voters");
   EXPECT_EQ(refusal(State({}, {}, {1}, {})), "no incoming voters");
-  EXPECT_EQ(refusal(State({0, 1}, {}, {}, {})), "node 0 is no node");
-  EXPECT_EQ(refusal(State({1, 2}, {}, {2}, {})), "node 2 is a learner and votes");
-  EXPECT_EQ(refusal(State({1}, {2}, {2}, {})), "node 2 is a learner and votes");
+  EXPECT_EQ(refusal(State({0, 1}, {}, {}, {})), "node 0 is not a valid node");
+  EXPECT_EQ(refusal(State({1, 2}, {}, {2}, {})), "node 2 is both a learner and a voter");
+  EXPECT_EQ(refusal(State({1}, {2}, {2}, {})), "node 2 is both a learner and a voter");
   EXPECT_EQ(refusal(State({1}, {2}, {}, {3})),
-            "node 3 is to become a learner and is no leaving voter");
+            "node 3 is to become a learner but is not an outgoing voter");
   EXPECT_EQ(refusal(State({1, 2}, {2}, {}, {2})),
-            "node 2 is to become a learner and is no leaving voter");
+            "node 2 is to become a learner but is not an outgoing voter");
   EXPECT_EQ(refusal(State({1}, {}, {}, {2})),
-            "node 2 is to become a learner and is no leaving voter");
+            "node 2 is to become a learner but is not an outgoing voter");
   EXPECT_EQ(refusal(State({1}, {}, {}, {}, true)),
             "auto_leave in a configuration that is not joint");
   std::vector<uint64_t> many;
@@ -291,7 +291,7 @@ TEST(Contacts, WhatCannotBeIsRefused) {
     EXPECT_TRUE(absl::IsInvalidArgument(restored.status()));
     return Message(restored.status());
   };
-  EXPECT_EQ(refusal({{NodeId{4}, {.address = "h:1"}}}), "node 4 is no member and has an address");
+  EXPECT_EQ(refusal({{NodeId{4}, {.address = "h:1"}}}), "node 4 has an address but is not a member");
   EXPECT_EQ(refusal({{NodeId{1}, {}}}), "node 1 has an empty contact");
   EXPECT_EQ(refusal({{NodeId{1}, {.address = "h"}}}), "\"h\" is no HOST:PORT: there is no port");
   EXPECT_EQ(refusal({{NodeId{1}, {.address = "h:1"}}, {NodeId{3}, {.address = "h:1"}}}),

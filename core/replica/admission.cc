@@ -43,7 +43,7 @@ Status Admission::MarkOutdated(NodeId by) {
 Status Admission::Open(bool used) {
   if (path_.empty()) return OkStatus();
   if (env_.disk().Exists(OutdatedPath())) {
-    return DataLoss(OutdatedPath(), ": the other nodes have found that this folder is an older copy, which lacks what the node had promised");
+    return DataLoss(OutdatedPath(), ": the other nodes have found that this folder is an older copy, which lacks entries that the node had acknowledged");
   }
   QR_ASSIGN_OR_RETURN(std::optional<Identity> known, ReadIdentity(env_.disk(), path_));
   if (known) {
@@ -56,8 +56,7 @@ Status Admission::Open(bool used) {
 }
 
 Status Admission::BelongsTo(std::string_view owner) const {
-  return FailedPrecondition("this folder belongs to ", owner, ", and not to node ", self_, ": start that node with it, or this one with the folder "
-                            "that is its own (a new node: with an empty one)");
+  return FailedPrecondition("this folder belongs to ", owner, ", and not to node ", self_, ": start each node with its own folder, and a new node with an empty one");
 }
 
 Status Admission::CheckOwner(const raft::Configuration& members) {
@@ -145,7 +144,7 @@ void Admission::Ask() {
   const MonotonicTime now = env_.clock().Now();
   if (missing.empty() || now < told_ + kTellInterval) return;
   if (told_ != MonotonicTime()) {
-    env_.Log(LogLevel::kInfo, StrCat("a new folder: takes part once all founders know it; no word yet from node ", missing));
+    env_.Log(LogLevel::kInfo, StrCat("this node has a new folder and takes part once all founders know it; waiting for node ", missing));
   }
   told_ = now;
 }
@@ -166,8 +165,7 @@ Status Admission::OnIntroduction(NodeId from, uint64_t disk,
   if (introduction.known_disk() != 0 && introduction.known_disk() != identity_.disk) {
     SIM_SOMETIMES(true, "lost-disk-was-refused");
     return DataLoss("node ", from, " knows node ", self_,
-                    " with another disk than this one: its folder was lost, emptied or exchanged, and what it had "
-                    "promised with it, ", ReplaceAdvice());
+                    " with another disk than this one: its folder was lost, emptied or exchanged, along with its votes and acknowledged entries, ", ReplaceAdvice());
   }
   if (!waiting()) {
     if (introduction.ask()) Tell(from, known);

@@ -121,7 +121,7 @@ void ReplicaHost::PlaceLeaders() {
     if (to == NodeId{} || !replica->TransferLeadership(to).ok()) continue;
     SIM_SOMETIMES(true, "leader-moved-to-a-better-place");
     shared_.env.Log(LogLevel::kInfo,
-                    StrCat("group ", replica->group(), ": node ", to, " is to lead, the better place"));
+                    StrCat("group ", replica->group(), ": node ", to, " is better placed, so leadership is transferred to it"));
     replica->settled_since = now;  // If it fails, not at once again.
     ++shared_.counters.leaders_moved;
     ++moved;

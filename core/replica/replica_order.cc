@@ -43,7 +43,7 @@ bool Replica::OrderSnapshot(NodeId peer, MonotonicTime now) {
   if (by == NodeId{}) return false;
   SIM_SOMETIMES(true, "snapshot-ordered");
   shared_.env.Log(LogLevel::kInfo,
-                  StrCat("group ", group_, ": node ", by, " is to send node ", peer, " a snapshot"));
+                  StrCat("group ", group_, ": node ", by, " is asked to send node ", peer, " a snapshot"));
   ++shared_.counters.snapshots_ordered;
   const LogIndex at = OldestUsefulSnapshot(peer);
   orders_[peer] = {.by = by, .number = next_stream_++, .index = at, .heard = now, .said = now};

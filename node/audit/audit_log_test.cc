@@ -405,7 +405,7 @@ TEST_F(TamperTest, ALogThatWasWrittenAnewIsNotForgotten) {
     StrAppend(&text, audit::NextLine(&end, audit::Members(record).text()), "\n");
   }
   Replace(text);
-  ExpectBroken("the log was written anew");
+  ExpectBroken("the log was rewritten");
 }
 
 TEST_F(TamperTest, ALogThatWasRemovedIsNotForgotten) {

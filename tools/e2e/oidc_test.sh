@@ -48,7 +48,7 @@ old=$(robot)
 QUADRAFT_TOKEN=$old "$quadraft" whoami | grep -q '^robot' || fail "an access token"
 other=$(curl -fsS -u robot:robot "$issuer/token" -d grant_type=client_credentials -d resource=urn:others | sed 's/.*"access_token":"\([^"]*\)".*/\1/')
 QUADRAFT_TOKEN=$other "$quadraft" whoami >"$folder/out" 2>&1 && fail "a token for others logs in"
-grep -q 'meant for others' "$folder/out" || fail "why not: $(cat "$folder/out")"
+grep -q 'meant for another service' "$folder/out" || fail "why not: $(cat "$folder/out")"
 
 # The scopes are those that the provider lists, unless the operator names them.
 [[ $(curl -fsS "$(url 1)/login/provider") == *'"scope":"openid groups"'* ]] || fail "the provider's scopes"

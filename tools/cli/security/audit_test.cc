@@ -208,7 +208,7 @@ TEST_F(AuditCommandTest, VerifyTakesAKeyAndHeadsFromElsewhere) {
   fs::remove(file);
   EXPECT_NE(Run(1).find("the end was cut off"), std::string::npos);
   std::ofstream(options.heads) << "no head\n";
-  EXPECT_NE(Run(2).find("heads:1: this is no head"), std::string::npos);
+  EXPECT_NE(Run(2).find("heads:1: this is not a head"), std::string::npos);
 }
 
 TEST_F(AuditCommandTest, WrongUse) {
