@@ -167,9 +167,9 @@ Status Node::StartMember() {
 Status Node::WithRepairAdvice(const Status& started) const {
   if (!absl::IsDataLoss(started)) return started;
   return Annotate(started, StrCat("the disk of node ", options_.id,
-                                  " is damaged, and it must not go on with it. Where other nodes hold the data: "
+                                  " is damaged, so the node must not run on it. If other nodes hold the data, "
                                   "start a node with --join, a new number and an empty folder, then: quadraft member replace ",
-                                  options_.id, " NEW HOST:PORT. Where none does: restore a backup. What was found"));
+                                  options_.id, " NEW HOST:PORT. Otherwise restore a backup. The damage"));
 }
 
 void Node::OpenSpillSpace() {

@@ -82,7 +82,7 @@ Status IncrementMaker::Add(const BackupRecord& record) {
   IncrementProgress& progress = *progress_;
   if (progress.complete()) return DataLoss("backup: the stream goes on after its last bucket");
   if (record.kind != BackupRecordKind::kChunk)
-    return DataLoss("backup: the stream has a record that is no chunk after its head");
+    return DataLoss("backup: the stream has a record that is not a chunk after its head");
   QR_RETURN_IF_ERROR(NoteChunk(record.bytes, &progress));
   PutBackupRecord(&records_, record);
   if (records_.size() < options_.piece_bytes && !progress.complete()) return OkStatus();

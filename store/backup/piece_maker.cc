@@ -21,7 +21,7 @@ Status PieceMaker::Feed(std::string_view bytes) {
 }
 
 Status PieceMaker::Add(const BackupRecord& record) {
-  if (end_) return DataLoss("backup: the stream goes on behind its end");
+  if (end_) return DataLoss("backup: the stream continues after its end");
   if (!stream_ && record.kind != BackupRecordKind::kStream)
     return DataLoss("backup: the stream has no head");
   PutBackupRecord(&records_, record);

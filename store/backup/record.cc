@@ -171,7 +171,7 @@ StatusOr<std::string> DecodeBackupPiece(std::string_view piece, uint64_t number)
   const std::string_view whole = piece;
   uint64_t found = 0, length = 0;
   Hash128 sum;
-  if (!piece.starts_with(kMagic)) return DataLoss("this is no piece of a backup");
+  if (!piece.starts_with(kMagic)) return DataLoss("this is not a piece of a backup");
   piece.remove_prefix(kMagic.size());
   if (piece.size() < 4) return DataLoss("a piece of a backup is cut short");
   const char format = piece[0], encryption = piece[1], compression = piece[2];
@@ -182,7 +182,7 @@ StatusOr<std::string> DecodeBackupPiece(std::string_view piece, uint64_t number)
   if (!GetFixed(&piece, &sum.high) || !GetFixed(&piece, &sum.low))
     return DataLoss("a piece of a backup is cut short");
   if (FingerprintOf(head, piece) != sum)
-    return DataLoss("a piece of a backup is damaged: its fingerprint is another");
+    return DataLoss("a piece of a backup is damaged: its fingerprint does not match");
   if ((format != kFormat && format != kIncrementFormat) || encryption != kNotEncrypted ||
       compression != kZstd) {
     return Unimplemented("a piece of a backup has format ", static_cast<int>(format),

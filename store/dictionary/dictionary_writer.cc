@@ -255,7 +255,7 @@ Status DictionaryWriter::CheckTerm(TermId id, const Hash128& fingerprint, bool w
   // The index of a dense store names only the sequence number.
   if (dictionary_->layout() == Layout::kBucketed && dictionary_->MakeId(TagOfEncoded(*bytes), own, SequenceOf(id)) != id)
     return DataLoss("dictionary: id ", id, ": wrong bits");
-  if (SequenceOf(id) >= stored_) return DataLoss("dictionary: id ", id, " was never given");
+  if (SequenceOf(id) >= stored_) return DataLoss("dictionary: id ", id, " was never assigned");
   return OkStatus();
 }
 
@@ -272,7 +272,7 @@ StatusOr<uint64_t> DictionaryWriter::CheckRuns() const {
     const TermId id(merge.ids()[1]);
     const bool dense = dictionary_->layout() == Layout::kDense;
     if (dense && merge.toggles().size() == 2) continue;  // Its term was forgotten.
-    if (merge.toggles().size() != 1) return DataLoss("dictionary: id ", id, " stands in two runs");
+    if (merge.toggles().size() != 1) return DataLoss("dictionary: id ", id, " appears in two runs");
     if (merge.ids()[0] != last_key) same_key.clear();
     last_key = merge.ids()[0];
     std::string bytes;
@@ -281,7 +281,7 @@ StatusOr<uint64_t> DictionaryWriter::CheckRuns() const {
     QR_ASSIGN_OR_RETURN(const auto findable, dictionary_->FindInRuns(dictionary_->options_.fingerprint(bytes), bytes));
     if (!findable) return DataLoss("dictionary: id ", id, ": a filter hides its term");
     if (SequenceOf(id) < dictionary_->blocks_from_)
-      return DataLoss("dictionary: id ", id, " is of before blocks and stands in a run");
+      return DataLoss("dictionary: id ", id, " predates term blocks but appears in a run");
     if (std::find(same_key.begin(), same_key.end(), bytes) != same_key.end())
       return DataLoss("dictionary: id ", id, ": its term has another id");
     same_key.push_back(std::move(bytes));

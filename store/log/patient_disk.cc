@@ -204,10 +204,10 @@ void PatientDisk::GoOn() {
       env_.Log(
           LogLevel::kWarning,
           StrCat("no space is left on the disk: ", waiting_bytes_ >> 10,
-                 " KB wait in memory until there is, ",
+                 " KB of writes wait in memory for free space, ",
                  calls_.front().file ? calls_.front().file->path : calls_.front().path, " first"));
     } else if (calls_.empty() && std::exchange(no_space_, false)) {
-      env_.Log(LogLevel::kInfo, "what waited for space on the disk is written");
+      env_.Log(LogLevel::kInfo, "the writes that waited for disk space are complete");
     }
   }
   if (next != Next::kNothing) {

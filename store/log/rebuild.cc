@@ -21,10 +21,10 @@ StatusOr<ReadPromisesResult> Promised(Env& env, const std::string& directory,
   QR_ASSIGN_OR_RETURN(ReadPromisesResult read, ReadPromises(env.disk(), directory));
   const std::string path = StrCat(directory, "/", kPromisesName);
   if (!read.found) {
-    return DataLoss(damage, "; what this node had promised is not known either: no file ", path);
+    return DataLoss(damage, "; this node's term and vote are not known either: no file ", path);
   }
   if (!read.damage.empty()) {
-    return DataLoss(damage, "; what this node had promised is not known either: ", path, ": ",
+    return DataLoss(damage, "; this node's term and vote are not known either: ", path, ": ",
                     read.damage);
   }
   for (const auto& [group, state] : before.groups) {
@@ -116,7 +116,7 @@ Status RebuildLog(Env& env, const std::string& directory, const std::string& dam
               state.snapshot_index.value() + state.entries.size());
   }
   env.Log(LogLevel::kError,
-          StrCat("damaged: ", damage, ". Kept is what stands before: ", kept,
+          StrCat("damaged: ", damage, ". The log before the damage is kept: ", kept,
                  ". The rest is fetched from the other nodes; until then this one has no vote"));
   SIM_SOMETIMES(true, "damaged-log-rebuilt");
   const std::string path = StrCat(directory, "/", SegmentName(number));

@@ -263,7 +263,7 @@ void WriteAheadLog::StartSync() {
   promises_.Sync([this, alive = std::weak_ptr<bool>(alive_),
                   finish = std::move(finish)](Status status) mutable {
     if (alive.expired()) return;
-    if (!status.ok()) Fail(Annotate(status, "noting a promise"));
+    if (!status.ok()) Fail(Annotate(status, "saving the term and vote"));
     SyncSegment(std::move(finish));
   });
 }
@@ -331,7 +331,7 @@ void WriteAheadLog::NoteHighWater() {
     if (alive.expired()) return;
     note_under_way_ = false;
     if (!status.ok()) {
-      Fail(Annotate(status, "noting the high water"));
+      Fail(Annotate(status, "saving the high-water mark"));
       return;
     }
     noted_ = sequence;

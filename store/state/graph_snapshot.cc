@@ -255,7 +255,7 @@ StatusOr<std::shared_ptr<SnapshotStaging>> GraphState::StageUpon(const SnapshotS
   }
   if (staging_ != nullptr || base != OwnBase(timestamped) ||
       index <= meta_.applied_index) {
-    return Aborted("snapshot: it builds upon what is not here any more");
+    return Aborted("snapshot: it builds upon a state that this node no longer has");
   }
   SIM_SOMETIMES(true, "snapshot-of-changes");
   // After a restart the state is where the changes begin.

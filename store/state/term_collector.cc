@@ -290,7 +290,8 @@ void TermCollector::EndRound(const Status& outcome) {
   forgotten_ += forgotten;
   outcome_ = outcome;
   if (!outcome.ok()) {
-    kv_->env().Log(LogLevel::kWarning, StrCat("state: unused terms stay: ", Message(outcome)));
+    kv_->env().Log(LogLevel::kWarning,
+                   StrCat("state: unused terms could not be removed: ", Message(outcome)));
     return;
   }
   if (forgotten > 0) {
