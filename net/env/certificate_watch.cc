@@ -30,10 +30,11 @@ void CertificateWatch::Reload(const Watched& watched) {
   }
   const TlsFiles& files = context.files();
   WarnOfEnd(files.certificate, context.own_end(),
-            "write a new one in its place, and it is taken within half a minute");
+            "replace the file with a new certificate, which the node loads within half a minute");
   if (watched.use.empty()) return;
   WarnOfEnd(files.authorities, context.authorities_end(),
-            "what it signed is refused then; add a new authority to the file, have it sign new "
+            "after that, the certificates that it signed are refused; add a new authority to the "
+            "file, have it sign new "
             "certificates, and take the old one out");
   const std::shared_ptr<Revocations>& revocations = context.revocations();
   if (revocations == nullptr) return;

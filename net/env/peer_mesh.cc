@@ -186,7 +186,7 @@ class PeerMesh::Inbound : public FrameReader {
     const MeshOptions& options = mesh_.options_;
     if (hello.cluster != options.cluster) {
       refusal_ = proto::kRefusedOtherCluster;
-      return Refuse(StrCat("it belongs to cluster '", hello.cluster, "', we to '", options.cluster, "'"));
+      return Refuse(StrCat("it belongs to cluster '", hello.cluster, "', but this node belongs to '", options.cluster, "'"));
     }
     // This comes before Meet, or the stranger would take the place of our own node of that number.
     if (mesh_.IsOtherCluster(hello.cluster_id)) {
@@ -201,7 +201,7 @@ class PeerMesh::Inbound : public FrameReader {
     }
     if (hello.to != options.self && !greets) {
       refusal_ = proto::kRefusedOtherNode;
-      return Refuse(StrCat("it wants node ", hello.to, ", we are ", options.self));
+      return Refuse(StrCat("it wants node ", hello.to, ", but this is node ", options.self));
     }
     // Where the node is known to be, not where this one says: else a certificate for one host would do for all.
     const auto known = options.peers.find(hello.from);

@@ -134,7 +134,7 @@ class Handshake : public std::enable_shared_from_this<Handshake> {
       uint8_t first[kFirstBytes] = {};
       const ssize_t seen = recv(socket_.get(), first, sizeof(first), MSG_PEEK);
       if (seen < 0 && errno == EAGAIN) return;
-      if (seen < kFirstBytes) return End(Unavailable("neither TLS nor a message"));  // It ended: fewer wake nobody.
+      if (seen < kFirstBytes) return End(Unavailable("the peer sent neither a TLS handshake nor a valid message"));  // It ended: fewer wake nobody.
       plain_too_ = false;
       WaitFor(1);
       // A record of a handshake, version 3.x (RFC 8446, section 5.1). The third byte of our frames' length is zero.

@@ -123,7 +123,7 @@ class Core : public ConnectionHost, public std::enable_shared_from_this<Core> {
     stats_.connections_open = connections_.size();
     if (refuse) {
       refused_.insert(id);
-      client.connection->Refuse(503, "too many connections at once; try again, or another node");
+      client.connection->Refuse(503, "too many connections at once; try again, or use another node");
     } else {
       client.connection->Start();
     }

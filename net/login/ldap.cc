@@ -41,7 +41,7 @@ Status CheckOptions(const LdapOptions& options) {
     QR_RETURN_IF_ERROR(Annotate(CheckLdapServer(server), "ldap-servers"));
   }
   if (options.user_dn.empty() == options.user_base.empty()) {
-    return InvalidArgument("either ldap-user-dn or ldap-user-base says where users are");
+    return InvalidArgument("set either ldap-user-dn or ldap-user-base, but not both");
   }
   if (!options.user_dn.empty()) {
     if (!Has(options.user_dn, kUser)) return InvalidArgument("ldap-user-dn lacks {user}");
@@ -56,7 +56,7 @@ Status CheckOptions(const LdapOptions& options) {
   QR_RETURN_IF_ERROR(
       Annotate(CheckLdapFilter(FillFilter(options.group_filter, "x", "x")), "ldap-group-filter"));
   if (options.service_dn.empty() != options.service_password.empty()) {
-    return InvalidArgument("ldap-service-dn and its password need each other");
+    return InvalidArgument("ldap-service-dn and its password must be set together");
   }
   return OkStatus();
 }
@@ -121,7 +121,7 @@ StatusOr<auth::Principal> LdapLogin::Check(const std::string& user,
     StrAppend(&failures, "; ", server, ": ", by.status().message());
   }
   if (!answered) rests_until_ = std::chrono::steady_clock::now() + options_.rest;
-  return Unavailable("the directory cannot say who ", user, " is", failures);
+  return Unavailable("the directory could not look up the user ", user, failures);
 }
 
 Status LdapLogin::BindService(LdapConnection* connection) const {

@@ -90,7 +90,7 @@ Status CheckLdapFilter(const std::string& filter) {
   // socket.
   LDAP* ldap = nullptr;
   if (ldap_initialize(&ldap, "ldapi://%2F") != LDAP_SUCCESS) {
-    return Internal("libldap does not start");
+    return Internal("libldap could not be initialized");
   }
   int message = 0;
   const int code = ldap_search_ext(ldap, "", LDAP_SCOPE_BASE, filter.c_str(), nullptr, 0, nullptr,
@@ -168,7 +168,7 @@ StatusOr<std::unique_ptr<LdapConnection>> LdapConnection::Open(const std::string
 
   if (ldap_init_fd(made->socket_.get(), LDAP_PROTO_EXT, server.c_str(), &made->ldap_) !=
       LDAP_SUCCESS) {
-    return Unavailable("libldap does not start");
+    return Unavailable("libldap could not be initialized");
   }
   Sockbuf* buffer = nullptr;
   ldap_get_option(made->ldap_, LDAP_OPT_SOCKBUF, &buffer);
@@ -254,7 +254,7 @@ Status LdapConnection::StartTls() {
   ldap_memfree(name);
   ber_bvfree(data);
   if (code == LDAP_SUCCESS) return OkStatus();
-  return Annotate(Explain(code), "StartTLS, without which only ldap-plain sends passwords");
+  return Annotate(Explain(code), "StartTLS failed, and is required unless ldap-plain is set");
 }
 
 Status LdapConnection::Begin() {

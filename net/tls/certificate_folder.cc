@@ -45,7 +45,7 @@ StatusOr<Identity> AuthorityOf(const std::string& folder) {
   const TlsFiles ca = {.certificate = folder + "/ca.crt", .key = folder + "/ca.key"};
   Identity authority = {ReadText(ca.certificate), ReadText(ca.key)};
   if (authority.certificate.empty() != authority.key.empty()) {
-    return InvalidArgument("of ", ca.certificate, " and ", ca.key, " only one is there: bring the other back, or take another folder");
+    return InvalidArgument("only one of ", ca.certificate, " and ", ca.key, " exists: restore the other, or use another folder");
   }
   if (authority.certificate.empty()) {
     QR_ASSIGN_OR_RETURN(authority, MakeAuthority("quadraft", kAuthorityDays));

@@ -101,7 +101,7 @@ StatusOr<bssl::UniquePtr<SSL_CTX>> TlsContext::Make() const {
   const std::string missing = for_peers() ? MissingUsage(SSL_CTX_get0_certificate(made.get()), true, true) : "";
   if (!missing.empty()) {
     return InvalidArgument("the certificate ", files_.certificate, " cannot be used between nodes, which connect to each other: ", missing,
-                           "; --peer-cert and --peer-key take another one for them");
+                           "; set a separate one with --peer-cert and --peer-key");
   }
   if (!files_.authorities.empty()) {
     QR_RETURN_IF_ERROR(Believe(made.get(), files_.authorities));

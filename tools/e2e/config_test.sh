@@ -97,5 +97,5 @@ for _ in $(seq 50); do
   grep -q "belongs to cluster 'other'" "$folder/node1.json" "$folder/3.log" && break
   sleep 0.1
 done
-grep -q "belongs to cluster 'other', we to 'quadraft'" "$folder/node1.json" "$folder/3.log" || fail "a node of another cluster was not refused"
+grep -q "belongs to cluster 'other', but this node belongs to 'quadraft'" "$folder/node1.json" "$folder/3.log" || fail "a node of another cluster was not refused"
 echo "config: ok"
