@@ -73,9 +73,9 @@ settings 'data = "used"'
 QUADRAFT_QUERY_TIMOUT=secret QUADRAFT_TLS_CLIENT_CA=x QUADRAFT_SLOW_QUERY=5 QUADRAFT_NODE_TLS_CA=certs/ca.crt QUADRAFT_TEST_SHARDS=1 \
   QUADRAFT_SHARED=x QUADRAFT_RELEASED=x QUADRAFT_SERVERS=x QUADRAFT_PORT=1 QUADRAFT_ENDPOINT=x QUADRAFT_TOKEN=x QUADRAFT_TLS_CA=x \
   QUADRAFT_NODES_SERVICE_HOST=x start --config node.toml
-grep -q 'QUADRAFT_QUERY_TIMOUT is no setting.*did you mean QUADRAFT_QUERY_TIMEOUT?' 1.log || fail "no warning of a misspelt variable"
+grep -q 'QUADRAFT_QUERY_TIMOUT is not a setting.*did you mean QUADRAFT_QUERY_TIMEOUT?' 1.log || fail "no warning of a misspelt variable"
 grep -q 'did you mean QUADRAFT_NODE_TLS_CLIENT_CA?' 1.log || fail "no warning of a variable without NODE_"
-[ "$(grep -c 'is no setting' 1.log)" = 2 ] || fail "a known variable was called a misspelling"
+[ "$(grep -c 'is not a setting' 1.log)" = 2 ] || fail "a known variable was called a misspelling"
 grep -q secret 1.log && fail "the log holds a variable's value"
 
 # Neither a reload nor the cluster takes a value that cannot work.

@@ -154,7 +154,7 @@ class AlertsCommand {
       for (const Json& receiver : ListIn(list, "receivers"))
         StrAppend(&names, " ", Shown(receiver, "name"));
       co_return Complain(
-          InvalidArgument("alerts test: say which receivers are to get a message; there are:",
+          InvalidArgument("alerts test: name the receivers to test; the receivers are:",
                           names.empty() ? " none" : names)),
           2;
     }
@@ -213,7 +213,7 @@ void AddAlerts(CLI::App* app, const AddCommonOptions& common, AlertsOptions* opt
                   "list; rules; test RECEIVER...; silence [RULE] [LABEL=VALUE]...; unsilence ID...")
       ->capture_default_str()
       ->check(CLI::IsMember({"list", "rules", "test", "silence", "unsilence"}));
-  sub->add_option("names", options->names, "What the verb takes");
+  sub->add_option("names", options->names, "The arguments of the verb");
   sub->add_option("--for", options->lasts, "silence: for how long, such as 30m, 2h or 7d")
       ->capture_default_str();
   sub->add_option("--comment", options->comment, "silence: why");

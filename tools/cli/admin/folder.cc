@@ -36,7 +36,7 @@ uint64_t EntriesBehind(const QuorumLossRecovery& survivor) {
 int RunOnFolder(const std::string& data, absl::AnyInvocable<Task<int>(Env&)> flow) {
   std::error_code error;
   if (!std::filesystem::is_directory(data, error))
-    return Complain(InvalidArgument(data, " is no folder")), 2;
+    return Complain(InvalidArgument(data, " is not a folder")), 2;
   net::EpollOptions options;
   options.data_dir = data;
   options.log_level = LogLevel::kError;
@@ -190,7 +190,7 @@ Task<int> Recover(Env& env, const FolderOptions& options) {
       !written.ok())
     co_return Complain(written.status());
   std::cout << "It is a cluster by itself now, with the name " << name
-            << ": the nodes of the old one are refused. Start it, then add others:\n"
+            << ": the nodes of the old one are refused. Start it, then add more nodes:\n"
             << "  quadraft start --node " << id << " --data " << options.data << " ...\n"
             << "  quadraft start --node NEW --join --cluster-name " << name << " ...\n";
   co_return 0;

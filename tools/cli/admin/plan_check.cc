@@ -76,7 +76,7 @@ Task<StatusOr<std::vector<std::string>>> FindUnusedPlanIris(Env& env,
   QR_CO_ASSIGN_OR_RETURN(const std::string body,
                          co_await FetchBody(client, std::move(query), timeout));
   const auto answer = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
-  if (!answer.contains("results")) co_return DataLoss("the answer is no result of a query");
+  if (!answer.contains("results")) co_return DataLoss("the answer is not a query result");
   for (const nlohmann::json& row : ArrayAt(answer["results"], "bindings")) {
     if (row.contains("key")) iris.erase(TextAt(row["key"], "value"));
   }

@@ -203,7 +203,7 @@ void PrintRestored(const RestoreResult& result) {
   if (restored.behind_gap != LogIndex{}) {
     std::cerr << "quadraft: the entries " << restored.index.Next() << " to "
               << restored.behind_gap.Previous()
-              << " were never archived, so the archived log behind them is left out\n";
+              << " were never archived, so the archived log after them is left out\n";
   } else if (!result.archive_damage.ok()) {
     std::cerr << "quadraft: " << Message(result.archive_damage) << "\n";
   } else if (result.log_left_out) {
@@ -262,7 +262,7 @@ int Restore(const BackupOptions& options) {
   if (!result.ok()) return ComplainOfRead(result.status());
   PrintRestored(*result);
   std::cout << "It is a new cluster with the name " << result->cluster_name
-            << " and one node. Begin it, then add others (docs/backups.md):\n"
+            << " and one node. Start this node, then add more nodes (docs/backups.md):\n"
             << "  quadraft start --node " << options.node << " --data " << options.data
             << " --listen HOST:PORT --http HOST:PORT\n"
             << "  quadraft start --node " << options.node + 1 << " --join --cluster-name "

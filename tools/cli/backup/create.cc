@@ -200,7 +200,7 @@ class Creation {
   Status BeginAnew(const Status& why) {
     plan_.stored.reset();
     if (++restarts_ <= kRestartsMax)
-      return Unavailable("the backup must begin anew (", Message(why), ")");
+      return Unavailable("the backup must start over (", Message(why), ")");
     return FailedPrecondition(
         "the nodes drop old versions before a backup has read them, as they do when a disk is "
         "nearly full or during an erasure (",

@@ -251,7 +251,7 @@ class Restoration {
       const std::string end =
           restored.index == LogIndex(plan_.end().index) &&
                   restored.last_time_ms < plan_.end().unix_ms
-              ? StrCat("no log is archived behind backup ", plan_.number, " of index ")
+              ? StrCat("no log is archived after backup ", plan_.number, " of index ")
               : std::string("the archived log ends at index ");
       return FailedPrecondition(end, restored.index, ", and ", request_.into.until,
                                 " was asked for with --to-index", kNext);
@@ -259,12 +259,11 @@ class Restoration {
     const int64_t known_ms = std::max(restored.last_time_ms, plan_.end().unix_ms);
     if (!WantsTime(request_) || !restored.log_ended || known_ms >= request_.into.until_unix_ms)
       return OkStatus();
-    return FailedPrecondition(
-        restored.last_time_ms < known_ms
-            ? StrCat("no log is archived behind backup ", plan_.number, " of ")
-            : std::string("the archived log ends at "),
-        TimeText(known_ms), ", and ", TimeText(request_.into.until_unix_ms),
-        " was asked for with --to-time", kNext);
+    return FailedPrecondition(restored.last_time_ms < known_ms
+                                  ? StrCat("no log is archived after backup ", plan_.number, " of ")
+                                  : std::string("the archived log ends at "),
+                              TimeText(known_ms), ", and ", TimeText(request_.into.until_unix_ms),
+                              " was asked for with --to-time", kNext);
   }
 
   void ShowProgress() {

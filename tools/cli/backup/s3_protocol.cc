@@ -91,7 +91,7 @@ StatusOr<http::Url> LocateS3Bucket(std::string_view endpoint, std::string_view b
   if (numeric ||
       bucket.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-") != bucket.npos) {
     return InvalidArgument("s3: ", bucket, ".", host,
-                           " is no host name: use the addressing style \"path\"");
+                           " is not a host name: use the addressing style \"path\"");
   }
   url.address.insert(url.address.starts_with(kTlsScheme) ? kTlsScheme.size() : 0,
                      StrCat(bucket, "."));

@@ -94,7 +94,8 @@ Task<int> RunSchedule(Env& env, const BackupOptions& options, std::vector<std::s
   const StatusOr<std::shared_ptr<void>> lock = (*store)->LockSchedule();
   if (absl::IsFailedPrecondition(lock.status())) co_return Complain(lock.status());
   // A disk that is full now must not end the schedule, which tries again at each turn.
-  if (!lock.ok()) Say(StrCat("a second schedule is not kept out: ", Message(lock.status())));
+  if (!lock.ok())
+    Say(StrCat("cannot prevent a second schedule from running: ", Message(lock.status())));
   LogArchive archive(env, **store, endpoints, Say);
   IncrementArchive increments(env, **store, endpoints, Say);
   TaskScope archiving, turns;

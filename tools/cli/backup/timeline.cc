@@ -71,7 +71,7 @@ Task<StatusOr<std::vector<BucketRange>>> CopiedBy(BackupStore& store, const Link
   const auto records = store::DecodeBackupPiece(bytes, link.first_piece + link.pieces.size() - 1);
   if (!records.ok()) co_return Annotate(records.status(), link.pieces.back());
   QR_CO_ASSIGN_OR_RETURN(const auto progress, store::ProgressOfPiece(*records));
-  if (!progress) co_return DataLoss(link.pieces.back(), " is no piece of an increment");
+  if (!progress) co_return DataLoss(link.pieces.back(), " is not a piece of an increment");
   co_return progress->copied;
 }
 

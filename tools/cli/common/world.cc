@@ -18,7 +18,7 @@ std::string_view NextStep(const Status& status, bool reads) {
   }
   switch (status.code()) {
     case absl::StatusCode::kUnauthenticated:
-      return "QUADRAFT_TOKEN, or QUADRAFT_USER with QUADRAFT_PASSWORD_FILE, log the commands in; `quadraft login` does where there is an identity provider";
+      return "to log in, set QUADRAFT_TOKEN, or QUADRAFT_USER with QUADRAFT_PASSWORD_FILE; if there is an identity provider, run `quadraft login`";
     case absl::StatusCode::kUnavailable:
       // A node that has answered is running, and has given its own advice.
       if (status.GetPayload(Absl(sparql::kHttpStatusPayload)).has_value()) return {};

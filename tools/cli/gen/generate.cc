@@ -91,7 +91,7 @@ StatusOr<std::vector<Endpoint>> EndpointsOf(const std::string& text) {
 
 std::string Haproxy(const std::vector<Endpoint>& endpoints) {
   std::string out =
-      "# Sends clients to the nodes that are ready. Put it behind your defaults; `haproxy -c -f "
+      "# Sends clients to the nodes that are ready. Put it after your defaults; `haproxy -c -f "
       "FILE` checks it.\n"
       "frontend quadraft\n  mode http\n  bind :8000\n  timeout client 75s\n  default_backend "
       "quadraft_nodes\n\n"
@@ -101,7 +101,7 @@ std::string Haproxy(const std::vector<Endpoint>& endpoints) {
       "  # A node that is drained fails the check while it finishes its requests, so do not add\n"
       "  # `on-marked-down shutdown-sessions`.\n"
       "  default-server inter 1s fall 2 rise 1\n"
-      "  # What a node has not begun is safe to send to another one.\n"
+      "  # A request that a node has not started is safe to send to another one.\n"
       "  option redispatch\n  retries 3\n  retry-on conn-failure 503\n";
   for (size_t i = 0; i < endpoints.size(); ++i) {
     StrAppend(&out, "  server node", i + 1, " ", endpoints[i].address, " check",
@@ -114,19 +114,20 @@ std::string Nginx(const std::vector<Endpoint>& endpoints) {
   std::string servers;
   for (const Endpoint& endpoint : endpoints)
     StrAppend(&servers, "  server ", endpoint.address, " max_fails=1 fail_timeout=2s;\n");
-  return StrCat(
-      "# For the http block; `nginx -t` checks it.\nupstream quadraft {\n  least_conn;\n", servers,
-      "  keepalive 64;\n}\nserver {\n  listen 8000;\n  location / {\n    proxy_pass ",
-      endpoints.front().tls ? "https" : "http",
-      "://quadraft;\n"
-      "    proxy_http_version 1.1;\n"
-      "    proxy_set_header Connection \"\";\n"
-      "    proxy_set_header Host $http_host;  # Names of graphs below /store/ are made of it.\n"
-      "    proxy_next_upstream error timeout http_503;\n"
-      "    proxy_buffering off;\n"
-      "    proxy_read_timeout 75s;  # More than the setting query-timeout.\n"
-      "    client_max_body_size 64m;\n"
-      "  }\n}\n");
+  return StrCat("# For the http block; `nginx -t` checks it.\nupstream quadraft {\n  least_conn;\n",
+                servers,
+                "  keepalive 64;\n}\nserver {\n  listen 8000;\n  location / {\n    proxy_pass ",
+                endpoints.front().tls ? "https" : "http",
+                "://quadraft;\n"
+                "    proxy_http_version 1.1;\n"
+                "    proxy_set_header Connection \"\";\n"
+                "    proxy_set_header Host $http_host;  # Names of graphs below /store/ are "
+                "derived from it.\n"
+                "    proxy_next_upstream error timeout http_503;\n"
+                "    proxy_buffering off;\n"
+                "    proxy_read_timeout 75s;  # More than the setting query-timeout.\n"
+                "    client_max_body_size 64m;\n"
+                "  }\n}\n");
 }
 
 std::string PrometheusCredentials(const std::string& token_file) {

@@ -362,7 +362,8 @@ int Verify(const AuditOptions& options, const path& folder, std::ostream& out,
     out << "mended: " << Count(report.mended, "record") << " that a crash had cut short\n";
   if (report.torn)
     out << report.torn->Text()
-        << ": the node writes it now, or crashed then; its next start mends that.\n";
+        << ": the node is still writing it, or crashed while writing it and repairs it at its next "
+           "start.\n";
   return 0;
 }
 

@@ -151,7 +151,7 @@ int Running::Run(SignalWatch& signals) {
   plan->node.logins.on_first_admin = [this, &first_admin](bool good) {
     const Status shown = first_admin.Show(good);
     if (!shown.ok()) return env_->Log(LogLevel::kError, StrCat("the first admin's token: ", Message(shown)));
-    if (good) env_->Log(LogLevel::kWarning, StrCat("no user can log in yet: with the token in ", first_admin.path(), " make an admin (`quadraft user add NAME --role admin`, docs/security.md)"));
+    if (good) env_->Log(LogLevel::kWarning, StrCat("no user can log in yet: use the token in ", first_admin.path(), " to create an admin (`quadraft user add NAME --role admin`, docs/security.md)"));
   };
   // A unit with a start timeout gets another minute with each report.
   plan->node.conversion.on_progress = [](const std::string& text) { TellServiceManager(StrCat("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=", text)); };

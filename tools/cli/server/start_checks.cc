@@ -196,7 +196,7 @@ std::vector<std::string> FindUnknownVariables(const char* const* environment) {
     if (name.starts_with("node-tls-")) name.erase(0, name.find('-') + 1);
     const Setting* const nearest = FindSetting(NearestSetting(name));
     if (nearest != nullptr && EnvironmentName(*nearest) == variable) continue;
-    warnings.push_back(StrCat(variable, " is no setting and is ignored; ",
+    warnings.push_back(StrCat(variable, " is not a setting and is ignored; ",
                               nearest == nullptr
                                   ? std::string("docs/settings.md lists the settings")
                                   : StrCat("did you mean ", EnvironmentName(*nearest), "?")));

@@ -71,7 +71,8 @@ StatusOr<Partitioner> PartitionerNamed(const std::string& value) {
   file.read(text.data(), std::ssize(text));
   text.resize(static_cast<size_t>(file.gcount()));
   if (text.size() > kFileBytesMax)
-    return InvalidArgument(value, " has more than ", kFileBytesMax, " bytes, so it is no plan");
+    return InvalidArgument(value, " has more than ", kFileBytesMax,
+                           " bytes, so it cannot be a plan");
   if (!text.empty()) return Partitioner::Parse(text);
   return InvalidArgument("the file ", value,
                          " is missing, unreadable or empty; name a file from `quadraft partition "
@@ -310,13 +311,13 @@ void WarnOfOpenDoors(const StartOptions& options, StartPlan* plan) {
                     (options.tls_client_ca.empty() || options.tls_client_cert == "optional");
   if (open && !options.insecure && !IsLoopback(options.http)) {
     plan->warnings.push_back(
-        StrCat("ANYBODY who reaches ", options.http,
-               " may read, change and delete all data and run the cluster: --auth required changes "
-               "that (docs/security.md); --insecure suppresses this warning"));
+        StrCat("no login is required, so every client that reaches ", options.http,
+               " may read, change and delete all data and administer the cluster: use --auth "
+               "required (docs/security.md); --insecure suppresses this warning"));
   }
   if (options.auth == "required" && options.tls_cert.empty() && !IsLoopback(options.http)) {
     plan->warnings.push_back(
-        "passwords and tokens come in the clear: --tls-cert and --tls-key change that");
+        "passwords and tokens are sent unencrypted: set --tls-cert and --tls-key to use TLS");
   }
 }
 
@@ -368,8 +369,8 @@ StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
   if (!options.tls_cert.empty() && options.peer_ca.empty() &&
       plan.node.voters.size() + plan.node.others.size() > 1) {
     plan.warnings.push_back(
-        "clients are answered by TLS, but the nodes talk to each other in the clear: --peer-ca "
-        "changes that");
+        "clients use TLS, but the traffic between nodes is unencrypted: set --peer-ca to encrypt "
+        "it");
   }
   plan.node.id = self;
   plan.node.http_address = StrCat(options.tls_cert.empty() ? "" : kTlsScheme, options.http);
