@@ -251,8 +251,8 @@ StatusOr<std::string_view> ContentDecoder::Count(std::string_view plain) {
   decoded_bytes_ += plain.size();
   if (decoded_bytes_ <= limits_.bytes_max) return plain;
   return status_ =
-             ResourceExhausted("the compressed content stands for more than ", limits_.bytes_max,
-                               " bytes, which is all that is taken at once: send it in parts");
+             ResourceExhausted("the compressed content expands to more than ", limits_.bytes_max,
+                               " bytes, which is the limit for one request: send it in parts");
 }
 
 StatusOr<std::string_view> ContentDecoder::Next(std::string_view* bytes) {

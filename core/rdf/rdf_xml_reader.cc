@@ -177,7 +177,7 @@ Status RdfXmlReader::StartRoot() {
   const Attributes& a = attributes_;
   if (a.id || a.about || a.node_id || a.resource || a.datatype || a.parse_type ||
       a.has_properties()) {
-    return ErrorHere("an attribute of rdf:RDF that says something", "it on a node");
+    return ErrorHere("an attribute of rdf:RDF that describes a resource", "it on a node");
   }
   top().kind = Kind::kNodes;
   return OkStatus();
@@ -200,13 +200,13 @@ Status RdfXmlReader::StartNode() {
   }
   if (around().kind == Kind::kProperty) {
     if (!IsSpace(text_))
-      return ErrorHere("an element behind text",
+      return ErrorHere("an element after text",
                        "the end of the property, or rdf:parseType=\"Literal\"");
     if (!around().datatype.empty())
       return ErrorHere("an element", "text, as there is an rdf:datatype");
   }
   if (around().kind == Kind::kTriple && ++around().items > 1)
-    return ErrorHere("a second node", "the end of the triple term: one node says it");
+    return ErrorHere("a second node", "the end of the triple term, which has only one node");
   Frame& frame = top();
   frame.kind = Kind::kNode;
   if (a.about) {
@@ -311,7 +311,7 @@ Status RdfXmlReader::StartParseType() {
   const Attributes& a = attributes_;
   Frame& frame = top();
   if (a.resource || a.node_id || a.datatype || a.has_properties()) {
-    return ErrorHere("rdf:parseType beside an attribute that says something",
+    return ErrorHere("rdf:parseType together with an attribute that describes the object",
                      "rdf:ID or rdf:annotation at most");
   }
   if (*a.parse_type == "Resource") {
@@ -390,7 +390,7 @@ StatusOr<std::string> RdfXmlReader::TakeId(std::string_view id) {
   QR_ASSIGN_OR_RETURN(Term term, Resolve(StrCat("#", id)));
   if (ids_.size() < kRdfXmlIdsMax && !ids_.insert(Fingerprint(term.value)).second) {
     return ErrorHere(StrCat("rdf:ID ", DescribeText(id), " again"),
-                     "another one: it names one thing");
+                     "another one: each rdf:ID must be unique");
   }
   return std::move(term.value);
 }

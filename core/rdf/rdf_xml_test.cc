@@ -81,7 +81,7 @@ TEST(RdfXmlTest, NothingComesFromOutside) {
   const std::pair<std::string, std::string_view> cases[] = {
       {Document("<e:a><e:p>&x;</e:p></e:a>",
                 "<!DOCTYPE a [<!ENTITY x SYSTEM \"file:///etc/passwd\">]>"),
-       "stands elsewhere"},
+       "an external entity at"},
       {Document("<e:a><e:p>&x;</e:p></e:a>", "<!DOCTYPE a SYSTEM \"http://h/a.dtd\">"),
        "declared outside"},
       {Document("<e:a e:p=\"&x;\"/>", "<!DOCTYPE a SYSTEM \"http://h/a.dtd\">"),

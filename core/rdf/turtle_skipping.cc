@@ -167,7 +167,7 @@ class SkippingTurtleReader final : public TurtleReader {
 
   // Takes a token of a bad statement, and ends the skipping if the statement ends there.
   Status Discard(const Token& token) {
-    constexpr std::string_view kUnbalanced = "a brace without its partner";
+    constexpr std::string_view kUnbalanced = "an unmatched brace";
     if (token.kind == TokenKind::kEnd) {
       if (in_graph_ || in_bad_graph_) return Refuse(kUnbalanced);
       EndSkipping(token.begin);

@@ -109,7 +109,7 @@ struct XmlDocument::Callbacks {
                      const XML_Char*) {
     XmlDocument& document = Of(XML_GetUserData(parser));
     document.Take(document.ErrorHere(
-        StrCat("an entity that stands elsewhere, at '", system_id == nullptr ? "" : system_id, "'"),
+        StrCat("an external entity at '", system_id == nullptr ? "" : system_id, "'"),
         "its text: nothing is fetched"));
     return XML_STATUS_ERROR;
   }

@@ -105,7 +105,7 @@ StatusOr<Url> ParseUrl(std::string_view text) {
   const std::string_view authority = rest.substr(0, authority_end);
   rest.remove_prefix(authority_end);
   if (authority.find('@') != authority.npos) {
-    return InvalidArgument("no user information in a URL: ", text);
+    return InvalidArgument("a URL must not contain user information: ", text);
   }
   const size_t bracket = authority.rfind(']');
   size_t colon = authority.rfind(':');

@@ -23,15 +23,15 @@ QR_COUNTER(fragment_rows_total, "quadraft_fragment_rows_total", "",
 QR_COUNTER(fragment_units_total, "quadraft_fragment_units_total", "",
            "Runs of a fragment on one shard that have ended for the queries of this node.")
 QR_COUNTER(fragment_restarts_total, "quadraft_fragment_restarts_total", "",
-           "Times that a fragment began anew on a shard, because its replica was lost.")
+           "Times that a fragment restarted on a shard, because its replica was lost.")
 QR_COUNTER(updates_total, "quadraft_updates_total", "",
            "Updates and Graph Store writes received from clients.")
 QR_COUNTER(update_errors_total, "quadraft_update_errors_total", "",
            "Updates that ended in an error or an unknown outcome.")
 QR_COUNTER(update_conflicts_total, "quadraft_update_conflicts_total", "",
-           "Evaluations of updates done again because of a conflicting write.")
+           "Evaluations of updates that were repeated because of a conflicting write.")
 QR_COUNTER(updates_forwarded_total, "quadraft_updates_forwarded_total", "",
-           "Updates sent on to the leader.")
+           "Updates forwarded to the leader.")
 QR_COUNTER(dry_runs_total, "quadraft_update_dry_runs_total", "",
            "Updates that clients asked to have evaluated without a commit.")
 QR_COUNTER(quads_inserted_total, "quadraft_quads_inserted_total", "",
@@ -40,7 +40,7 @@ QR_COUNTER(quads_deleted_total, "quadraft_quads_deleted_total", "",
            "Quads that updates of this node's clients removed.")
 
 QR_COUNTER(outcomes_done, "quadraft_update_outcomes_total", R"({outcome="done"})",
-           "Updates by what their answer says that was done (docs/sessions.md).")
+           "Updates by the outcome that their answer reported (docs/sessions.md).")
 QR_COUNTER(outcomes_repeated, "quadraft_update_outcomes_total", R"({outcome="repeated"})", "")
 QR_COUNTER(outcomes_none, "quadraft_update_outcomes_total", R"({outcome="none"})", "")
 QR_COUNTER(outcomes_unknown, "quadraft_update_outcomes_total", R"({outcome="unknown"})", "")
@@ -51,20 +51,19 @@ QR_COUNTER(reads_bounded, "quadraft_reads_total", R"({kind="bounded"})", "")
 QR_COUNTER(reads_local, "quadraft_reads_total", R"({kind="local"})", "")
 
 QR_COUNTER(failed_not_leader, "quadraft_raft_proposals_failed_total", R"({reason="not_leader"})",
-           "Proposals of updates that were not applied, by why.")
+           "Proposals of updates that were not applied, by reason.")
 QR_COUNTER(failed_overload, "quadraft_raft_proposals_failed_total", R"({reason="overload"})", "")
 QR_COUNTER(failed_too_large, "quadraft_raft_proposals_failed_total", R"({reason="too_large"})", "")
 QR_COUNTER(failed_unknown, "quadraft_raft_proposals_failed_total", R"({reason="unknown"})", "")
 QR_COUNTER(failed_other, "quadraft_raft_proposals_failed_total", R"({reason="other"})", "")
 
 QR_HISTOGRAM(query_seconds, "quadraft_query_duration_seconds",
-             "From the request to the last byte handed to the connection.")
+             "Time from a query's request until its last byte is handed to the connection.")
 QR_HISTOGRAM(query_wait_seconds, "quadraft_query_wait_duration_seconds",
-             "How long queries waited for their turn, of those that had to.")
-QR_HISTOGRAM(update_seconds, "quadraft_update_duration_seconds", "From the request to the answer.")
+             "Time in the admission queue, for the queries that had to wait.")
+QR_HISTOGRAM(update_seconds, "quadraft_update_duration_seconds", "Time to answer an update.")
 QR_HISTOGRAM(commit_seconds, "quadraft_raft_commit_duration_seconds",
-             "From an update's proposal by this leader to its being committed and applied here.")
-QR_HISTOGRAM(sync_seconds, "quadraft_log_sync_duration_seconds", "Of each sync of the log.")
+             "Time from this leader's proposal of an update until it has applied the update.")
+QR_HISTOGRAM(sync_seconds, "quadraft_log_sync_duration_seconds", "Time of each sync of the log.")
 QR_HISTOGRAM(loop_delay_seconds, "quadraft_loop_delay_seconds",
-             "How late Raft's timers came: so long the node's loop was busy, or the processor "
-             "elsewhere.")
+             "Delay of Raft's timers, caused by a busy event loop or a busy processor.")

@@ -77,7 +77,7 @@ TEST_F(FormatsTest, CompressedRequests) {
   const http::Response bomb =
       Store("PUT", "default", {{"content-type", "text/turtle"}, {"content-encoding", "gzip"}}, Gzip(std::string(65u << 20, ' ')));
   EXPECT_EQ(bomb.status, 413);
-  EXPECT_NE(bomb.body.find("stands for more than 67108864 bytes"), std::string::npos) << bomb.body;
+  EXPECT_NE(bomb.body.find("expands to more than 67108864 bytes"), std::string::npos) << bomb.body;
 }
 
 }  // namespace

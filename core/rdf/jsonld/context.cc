@@ -83,7 +83,7 @@ Status ContextProcessor::Charge(size_t terms) {
   terms_ += terms;
   if (terms_ <= kContextTermsMax) return OkStatus();
   return ResourceExhausted("the document's contexts define more than ", kContextTermsMax,
-                           " terms, counted where each holds: use fewer, larger contexts");
+                           " terms, counted in every scope where they apply: use fewer, larger contexts");
 }
 
 // What a copy of the context costs, in terms.
@@ -165,7 +165,7 @@ StatusOr<std::shared_ptr<Context>> ContextProcessor::ProcessRemote(std::shared_p
     return result;
   if (remotes.size() >= kRemoteContextsMax) {
     return InvalidArgument("context overflow: more than ", kRemoteContextsMax,
-                           " contexts loaded one through the other, at last ", iri);
+                           " contexts load each other in a chain, ending with ", iri);
   }
   QR_ASSIGN_OR_RETURN(const Json* loaded, Load(iri));
   Remotes further = remotes;
@@ -195,7 +195,7 @@ StatusOr<const Json*> ContextProcessor::Load(const std::string& iri) {
   const Json* const context =
       found->second.is_object() ? Member(found->second, "@context") : nullptr;
   if (context == nullptr)
-    return InvalidArgument("invalid remote context: ", iri, " is no object with an @context");
+    return InvalidArgument("invalid remote context: ", iri, " is not an object with an @context");
   return context;
 }
 
@@ -206,7 +206,7 @@ StatusOr<const Json*> ContextProcessor::Import(const Json& context, const std::s
   QR_ASSIGN_OR_RETURN(const Json* imported, Load(iri));
   if (!imported->is_object())
     return InvalidArgument("invalid remote context: the @context of ", iri,
-                           ", which is imported, is no object");
+                           ", which is imported, is not an object");
   if (imported->contains("@import"))
     return InvalidArgument("invalid context entry: ", iri,
                            ", which is imported, has an @import itself");

@@ -212,7 +212,7 @@ Status Expander::ExpandNests(Node* node, const Json& element,
       for (auto it = nested.begin(); fits && it != nested.end(); ++it)
         fits = node->active->Expand(it.key(), {.vocab = true}) != "@value";
       if (!fits)
-        return AtStep(InvalidArgument("invalid @nest value: expected an object that is no value"),
+        return AtStep(InvalidArgument("invalid @nest value: expected an object that is not a value object"),
                       key);
       const Status status = ExpandMembers(node, nested);
       if (!status.ok()) return AtStep(status, key);
@@ -283,11 +283,11 @@ Status Expander::CheckValueObject(const Json& result) const {
                            ", which needs the @type @json");
   if (has_language && !value.is_string())
     return InvalidArgument("invalid language-tagged value: ", DescribeText(value.dump()),
-                           " is no text");
+                           " is not a string");
   if (type != nullptr &&
       (!type->is_string() || !IsAbsoluteIri(type->get_ref<const std::string&>()) ||
        FindForbiddenInIri(type->get_ref<const std::string&>()) != std::string::npos)) {
-    return InvalidArgument("invalid typed value: @type ", DescribeText(type->dump()), " is no IRI");
+    return InvalidArgument("invalid typed value: @type ", DescribeText(type->dump()), " is not an IRI");
   }
   return OkStatus();
 }

@@ -71,7 +71,7 @@ Status Expander::AddIndex(const Node& node, const TermDefinition& definition,
   const bool plain = definition.Has(kIndexContainer) && definition.index.empty();
   if (!plain && (IsValueObject(*item) || IsListObject(*item))) {
     return InvalidArgument("invalid value object: ", DescribeText(item->dump()),
-                           " in a map whose names say something of nodes");
+                           " in a map whose keys describe nodes");
   }
   if (definition.Has(kIndexContainer) && !definition.index.empty()) {
     const auto property = node.active->Expand(definition.index, {.vocab = true});

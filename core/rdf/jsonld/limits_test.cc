@@ -62,7 +62,7 @@ TEST(JsonLdLimitsTest, ContextsThatGrow) {
   std::string chain = "{\"@context\":{\"t0\":\"http://e/0\"";
   for (int i = 1; i < 10'000; ++i)
     StrAppend(&chain, ",\"a", 10'000 + i, "\":\"a", 10'001 + i, "\"");
-  ExpectError(chain + ",\"a20000\":\"t0\"}}", kExhausted, "terms defined each by the next");
+  ExpectError(chain + ",\"a20000\":\"t0\"}}", kExhausted, "terms depend on each other in a chain");
   // A thousand terms taken over by each of many inner contexts.
   std::string many = "{\"@context\":{\"t\":\"http://e/t\"";
   for (int i = 0; i < 1000; ++i) StrAppend(&many, ",\"a", i, "\":\"http://e/", i, "\"");

@@ -35,7 +35,7 @@ std::string JsonLdReader::DescribeLosses() const {
   }
   if (left_out_ == 0) return {};
   return StrCat(left_out_, left_out_ == 1 ? " triple was" : " triples were",
-                " left out, as JSON-LD has it: an IRI in them is relative or none, or a language tag is none");
+                " left out, as JSON-LD requires: an IRI is relative or invalid, or a language tag is invalid");
 }
 
 Status JsonLdReader::Read() {

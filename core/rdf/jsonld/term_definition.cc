@@ -73,7 +73,7 @@ Status ContextProcessor::Define(Building* building, const std::string& term) {
   if (term.empty()) return InvalidArgument("invalid term definition: a term without a name");
   if (building->depth >= kTermChainMax) {
     return ResourceExhausted("more than ", kTermChainMax,
-                             " terms defined each by the next, at last ", Name(term));
+                             " terms depend on each other in a chain, ending with ", Name(term));
   }
   QR_RETURN_IF_ERROR(Charge(1));
   const Json& value = building->local[term];
@@ -171,7 +171,7 @@ Status ContextProcessor::DefineAsId(Building* building, const std::string& term,
   QR_ASSIGN_OR_RETURN(definition->iri, ExpandWhileBuilding(building, id, {.vocab = true}));
   const auto& iri = definition->iri;
   if (!iri || (!IsKeyword(*iri) && !IsAbsoluteIri(*iri) && !IsBlankId(*iri))) {
-    return InvalidArgument("invalid IRI mapping: ", DescribeText(id), " of the term ", Name(term), " is no IRI");
+    return InvalidArgument("invalid IRI mapping: ", DescribeText(id), " of the term ", Name(term), " is not an IRI");
   }
   if (*iri == "@context") return InvalidArgument("invalid keyword alias: ", Name(term), " for @context");
   if (LooksLikeIri(term)) {
@@ -223,7 +223,7 @@ Status ContextProcessor::DefineReverse(Building* building, const Json& value,
   if (*ignored) return OkStatus();
   QR_ASSIGN_OR_RETURN(definition->iri, ExpandWhileBuilding(building, text, {.vocab = true}));
   if (!definition->iri || (!IsAbsoluteIri(*definition->iri) && !IsBlankId(*definition->iri))) {
-    return InvalidArgument("invalid IRI mapping: @reverse ", DescribeText(text), " is no IRI");
+    return InvalidArgument("invalid IRI mapping: @reverse ", DescribeText(text), " is not an IRI");
   }
   if (const Json* const container = Member(value, "@container");
       container != nullptr && !container->is_null()) {
@@ -272,7 +272,7 @@ Status ContextProcessor::DefineDetails(Building* building, const std::string& te
         const auto iri,
         ExpandWhileBuilding(building, index->get_ref<const std::string&>(), {.vocab = true}));
     if (!iri || !IsAbsoluteIri(*iri))
-      return InvalidArgument("invalid term definition: @index of ", Name(term), " is no IRI");
+      return InvalidArgument("invalid term definition: @index of ", Name(term), " is not an IRI");
     definition->index = index->get<std::string>();
   }
   if (const Json* const context = Member(value, "@context")) {

@@ -15,7 +15,7 @@ StatusOr<std::string> ReadBelow(const std::string& folder, const std::string& pa
   if (error || !real.string().starts_with(folder)) {
     return Status(absl::StatusCode::kPermissionDenied, Absl(StrCat("there is no file ", path, " below ", folder, ", which --load-folder allows")));
   }
-  if (!std::filesystem::is_regular_file(real, error)) return InvalidArgument(path, " is no file");
+  if (!std::filesystem::is_regular_file(real, error)) return InvalidArgument(path, " is not a file");
   const uintmax_t size = std::filesystem::file_size(real, error);
   if (!error && size > bytes_max) {
     return ResourceExhausted(path, " has ", size, " bytes, an update may load ", bytes_max, "; use `quadraft load`");
