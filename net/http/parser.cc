@@ -233,7 +233,7 @@ int MessageParser::OnHeaderEnd() {
   Headers& headers = message_.headers;
   auto& [name, value] = headers.back();
   value.erase(value.find_last_not_of(" \t") + 1);  // llhttp passes over those in front only.
-  if (name == "set-cookie") return kGoOn;  // Its values have commas of their own (RFC 9110, section 5.3).
+  if (std::string_view(name) == "set-cookie") return kGoOn;  // Its values have commas of their own (RFC 9110, section 5.3).
   const auto first = std::find_if(headers.begin(), headers.end(), [&name = name](const auto& header) { return header.first == name; });
   if (&*first == &headers.back()) return kGoOn;
   if (kind_ == kRequest && name == "host") return Fail(400, "one Host header is needed");

@@ -26,7 +26,7 @@ StatusOr<rdf::Term> GraphIri(std::string_view parameter, const std::string& valu
   return rdf::Term::Iri(value);
 }
 
-StatusOr<int64_t> DecodeMilliseconds(const std::string& name, const std::string& value) {
+StatusOr<int64_t> DecodeMilliseconds(std::string_view name, const std::string& value) {
   int64_t ms = 0;
   const auto parsed = std::from_chars(value.data(), value.data() + value.size(), ms);
   if (parsed.ec != std::errc() || parsed.ptr != value.data() + value.size() || ms < 1 ||
@@ -48,7 +48,7 @@ struct OwnFields {
 };
 
 // True when the field was one of our own.
-StatusOr<bool> DecodeOption(const std::string& name, const std::string& value, OwnFields* fields) {
+StatusOr<bool> DecodeOption(std::string_view name, const std::string& value, OwnFields* fields) {
   if (name == "timeout") {
     if (value.empty() || value == "0") return true;  // Not said.
     QR_ASSIGN_OR_RETURN(fields->timeout_ms, DecodeMilliseconds(name, value));
