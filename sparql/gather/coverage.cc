@@ -1,7 +1,6 @@
 #include "sparql/gather/coverage.h"
 
 #include <algorithm>
-#include <set>
 
 #include "core/base/mutant.h"
 #include "sparql/gather/id_patterns.h"
@@ -14,8 +13,8 @@ constexpr uint32_t kShapes = 16;
 constexpr size_t kBytesPerEntry = 96;
 // The misses of a run may take this part of the memory, and a whole predicate the other.
 constexpr size_t kMissesShare = 8, kPredicateShare = 4;
-// What a fetched quad takes with its terms and permutations, roughly.
-constexpr size_t kBytesPerFetchedQuad = 256;
+// With FastPaths::eager, the short paths of tests also fetch whole predicates.
+constexpr int kEagerRoundsPerPredicate = 4;
 // The first part of a pattern has this many rows of all shards, and at least the other of each.
 constexpr uint64_t kFirstPartRows = 2 * store::kBatchRows, kFirstPartRowsMin = 16;
 
@@ -33,12 +32,18 @@ IdQuad InShape(IdQuad pattern, uint32_t shape) {
   return pattern;
 }
 
+IdQuad WholePredicateOf(const IdQuad& pattern) {
+  return InShape(pattern, 1u << kPredicateAt | 1u << kGraphAt);
+}
+
 }  // namespace
 
 Coverage::Coverage(ExecContext* context, size_t remote_shards)
     : remote_shards_(remote_shards),
       memory_bytes_max_(context->limits().memory_bytes_max),
       estimate_only_(context->limits().estimate_only),
+      rounds_per_predicate_(context->limits().fast_paths.eager ? kEagerRoundsPerPredicate
+                                                               : kRoundsPerPredicate),
       charge_(context),
       round_charge_(context),
       misses_max_(kFirstMissesMax) {}
@@ -54,9 +59,18 @@ bool Coverage::Has(const IdQuad& pattern) const {
 
 void Coverage::BeginRun() {
   misses_.clear();
-  rows_since_miss_ = 0;
-  lacks_estimates_ = false;
+  rows_of_run_ = rows_since_miss_ = 0;
+  is_level_ = lacks_estimates_ = false;
   round_charge_.Set(0).IgnoreError();
+}
+
+void Coverage::BeginLevel() {
+  BeginRun();
+  is_level_ = true;
+}
+
+size_t Coverage::RequestsFor(const IdQuad& pattern) const {
+  return pattern[kSubjectAt] != store::kNoTerm ? 1 : remote_shards_;
 }
 
 void Coverage::Note(ShardOperation operation, const IdQuad& pattern, uint64_t rows) {
@@ -72,6 +86,7 @@ bool Coverage::missed() const {
 }
 
 Status Coverage::CountRows(size_t rows) {
+  rows_of_run_ += rows;
   if (!missed()) return OkStatus();
   rows_since_miss_ += rows;
   // A plan that was made without its estimates might ask for far too much.
@@ -83,33 +98,50 @@ Status Coverage::CountRows(size_t rows) {
 }
 
 uint64_t Coverage::NextPartRows(const IdQuad& pattern, uint64_t rows) const {
-  if (rows == kAllRows) return kAllRows;
+  if (rows == kAllRows || is_level_) return rows;
   if (const auto part = parts_.find(pattern); part != parts_.end()) {
     const uint64_t last = part->second.rows_max;
     return last > kAllRows / kPartGrowth ? kAllRows : last * kPartGrowth;
   }
   if (rows < store::kBatchRows) return std::max<uint64_t>(rows, 1);
-  const size_t shards = pattern[kSubjectAt] != store::kNoTerm ? 1 : remote_shards_;
-  return std::max(kFirstPartRowsMin, kFirstPartRows / shards);
+  return std::max(kFirstPartRowsMin, kFirstPartRows / RequestsFor(pattern));
 }
 
-// A path would otherwise take one round for each of its steps. The predicate is fetched in growing
-// parts, so that a wrong estimate costs no more than the memory that is set aside for it.
-Status Coverage::Widen(const std::function<uint64_t(const IdQuad&)>& estimate) {
-  std::set<IdQuad> predicates;
+// A path would otherwise take one round for each of its steps. The shards get a limit on their
+// rows, so that a wrong estimate costs no more than the memory that is set aside for the predicate.
+StatusOr<std::vector<Miss>> Coverage::Widen(
+    const std::function<uint64_t(const IdQuad&)>& estimate) {
+  std::map<IdQuad, uint64_t> requests;
   for (const auto& [key, rows] : misses_) {
-    const IdQuad wide = InShape(key.second, 1u << kPredicateAt | 1u << kGraphAt);
-    if (key.first == ShardOperation::kQuads && wide != key.second) predicates.insert(wide);
+    const IdQuad wide = WholePredicateOf(key.second);
+    if (key.first == ShardOperation::kQuads && wide != key.second)
+      requests[wide] += RequestsFor(key.second);
   }
   const uint64_t fitting = memory_bytes_max_ / kPredicateShare / kBytesPerFetchedQuad;
-  for (const IdQuad& wide : predicates) {
-    int& rounds = lookup_rounds_[wide];
-    if (rounds++ == 0) QR_RETURN_IF_ERROR(charge_.Add(kBytesPerEntry));
-    if (rounds < kRoundsPerPredicate || estimate(wide) > fitting) continue;
-    if (NextPartRows(wide, store::kBatchRows) > fitting / remote_shards_) continue;
-    misses_.try_emplace({ShardOperation::kQuads, wide}, store::kBatchRows);
+  std::vector<Miss> whole;
+  for (const auto& [wide, count] : requests) {
+    Lookups& lookups = lookups_[wide];
+    if (lookups.cost == 0) QR_RETURN_IF_ERROR(charge_.Add(kBytesPerEntry));
+    lookups.cost += kQuadsPerRound + count;
+    if (!is_level_) ++lookups.runs;
+    const int64_t rounds =
+        is_level_ ? static_cast<int64_t>(lookups.cost / kQuadsPerRound) : lookups.runs;
+    // The estimate travels with the lookups of the round before.
+    if (rounds + 1 < rounds_per_predicate_) continue;
+    const uint64_t expected = estimate(wide);
+    if (!std::exchange(lookups.estimated, true)) {
+      if (expected == 0) misses_.try_emplace({ShardOperation::kEstimate, wide}, kAllRows);
+      continue;
+    }
+    if (expected > fitting || (is_level_ && expected > lookups.cost)) continue;
+    if (misses_.contains({ShardOperation::kQuads, wide}) || IsPartOfAnotherMiss(wide)) continue;
+    const uint64_t allowed = std::min(fitting, kPartGrowth * std::max(expected, lookups.cost));
+    const Rests* const rests = RestsOf(wide);
+    const uint64_t rows = (allowed - std::min(allowed, lookups.fetched)) /
+                          (rests == nullptr ? remote_shards_ : rests->size());
+    if (rows >= kFirstPartRowsMin) whole.push_back({ShardOperation::kQuads, wide, rows});
   }
-  return OkStatus();
+  return whole;
 }
 
 bool Coverage::IsPartOfAnotherMiss(const IdQuad& pattern) const {
@@ -124,9 +156,14 @@ bool Coverage::IsPartOfAnotherMiss(const IdQuad& pattern) const {
 
 StatusOr<std::vector<Miss>> Coverage::TakeMisses(
     const std::function<uint64_t(const IdQuad&)>& estimate) {
-  QR_RETURN_IF_ERROR(Widen(estimate));
+  QR_ASSIGN_OR_RETURN(std::vector<Miss> misses, Widen(estimate));
+  // A search asks again for the lookups that the predicate turns out not to cover.
+  if (is_level_ && !misses.empty()) {
+    absl::erase_if(misses_, [&misses](const auto& one) {
+      return std::ranges::count(misses, WholePredicateOf(one.first.second), &Miss::pattern) > 0;
+    });
+  }
   QR_RETURN_IF_ERROR(round_charge_.Set(misses_.size() * kBytesPerEntry));
-  std::vector<Miss> misses;
   for (const auto& [key, rows] : misses_) {
     const auto& [operation, pattern] = key;
     if (operation != ShardOperation::kQuads) {
@@ -157,6 +194,11 @@ Status Coverage::SetRest(const Miss& miss, size_t shard, const std::optional<Sha
     part->second.rests.erase(shard);
   }
   return OkStatus();
+}
+
+void Coverage::CountFetched(const Miss& miss, uint64_t quads) {
+  if (const auto whole = lookups_.find(miss.pattern); whole != lookups_.end())
+    whole->second.fetched += quads;
 }
 
 Status Coverage::Settle(const Miss& miss) {

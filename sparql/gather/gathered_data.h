@@ -50,7 +50,7 @@ struct GatheredData {
   GatheredTerms terms;
   GatheredQuads quads;
   Coverage coverage;
-  // What remote shards have estimated, scaled to all of them, unless has_local_sample().
+  // What remote shards have estimated, scaled to all of them.
   std::map<IdQuad, uint64_t> estimates;
   // The number of rounds that have fetched estimates.
   int estimate_rounds = 0;

@@ -40,6 +40,15 @@ uint64_t GuessRows(const IdQuad& pattern) {
   return predicate ? 100'000 : 1'000'000;
 }
 
+// Returns the local shard that has all rows of a scan with a subject, or null.
+StatusOr<const store::ReadView*> LocalOwner(const GatheredData& data, const store::ScanSpec& spec) {
+  const IdQuad pattern = PatternOfScan(spec);
+  if (pattern[kSubjectAt] == kNoTerm || data.local.empty()) return nullptr;
+  QR_ASSIGN_OR_RETURN(const std::vector<size_t> shards, data.ShardsOf(pattern));
+  const auto local = shards.size() == 1 ? data.local.find(shards.front()) : data.local.end();
+  return local == data.local.end() ? nullptr : local->second.get();
+}
+
 // A scan that needs remote quads. It notes the miss when it turns out that they are not there.
 class WatchedScan : public store::QuadScan {
  public:
@@ -121,7 +130,7 @@ class GatheredView : public store::ReadView {
     if (!MayMatch(spec) || IsTakenForAbsent(spec)) {
       return store::MergeScans({}, 4 - spec.prefix.size());
     }
-    const StatusOr<const store::ReadView*> owner = LocalOwner(spec);
+    const StatusOr<const store::ReadView*> owner = LocalOwner(*data_, spec);
     if (!owner.ok()) return std::make_unique<WatchedScan>(owner.status(), spec, &data_->coverage);
     if (*owner != nullptr) return (*owner)->Scan(spec);
     return std::make_unique<WatchedScan>(RowsAtHand(spec), spec, &data_->coverage);
@@ -129,7 +138,7 @@ class GatheredView : public store::ReadView {
 
   StatusOr<uint64_t> EstimateRows(const store::ScanSpec& spec) const override {
     if (!MayMatch(spec)) return uint64_t{0};
-    QR_ASSIGN_OR_RETURN(const store::ReadView* const owner, LocalOwner(spec));
+    QR_ASSIGN_OR_RETURN(const store::ReadView* const owner, LocalOwner(*data_, spec));
     if (owner != nullptr) return owner->EstimateRows(spec);
     const IdQuad pattern = PatternOfScan(spec);
     // To ask would take as long as to fetch the rows.
@@ -166,15 +175,6 @@ class GatheredView : public store::ReadView {
   }
 
  private:
-  // Returns the local shard that has all rows of a scan with a subject, or null.
-  StatusOr<const store::ReadView*> LocalOwner(const store::ScanSpec& spec) const {
-    const IdQuad pattern = PatternOfScan(spec);
-    if (pattern[kSubjectAt] == kNoTerm || data_->local.empty()) return nullptr;
-    QR_ASSIGN_OR_RETURN(const std::vector<size_t> shards, data_->ShardsOf(pattern));
-    const auto local = shards.size() == 1 ? data_->local.find(shards.front()) : data_->local.end();
-    return local == data_->local.end() ? nullptr : local->second.get();
-  }
-
   StatusOr<std::unique_ptr<store::QuadScan>> RowsAtHand(const store::ScanSpec& spec) const {
     const IdQuad pattern = PatternOfScan(spec);
     StatusOr<std::unique_ptr<store::QuadScan>> fetched = data_->quads.Scan(spec);
@@ -233,6 +233,14 @@ class TermsView : public store::ReadView {
 };
 
 }  // namespace
+
+StatusOr<bool> IsAtHand(const GatheredData& data, const IdQuad& pattern) {
+  if (data.coverage.Has(pattern)) return true;
+  const store::ScanSpec spec = ScanOfPattern(pattern);
+  if (!MayMatch(spec)) return true;
+  QR_ASSIGN_OR_RETURN(const store::ReadView* const owner, LocalOwner(data, spec));
+  return owner != nullptr;
+}
 
 std::shared_ptr<const store::ReadView> NewTermsView(std::shared_ptr<const GatheredTerms> terms,
                                                     Timestamp timestamp) {

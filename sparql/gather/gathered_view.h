@@ -21,6 +21,9 @@ namespace quadraft::sparql {
 std::shared_ptr<const store::ReadView> NewGatheredView(
     std::shared_ptr<GatheredData> data, const std::optional<std::vector<auth::Grant>>& grants);
 
+// Returns true if a scan of the pattern in such a view cannot miss.
+StatusOr<bool> IsAtHand(const GatheredData& data, const IdQuad& pattern);
+
 // Returns a view for a query that reads only tables with the ids of `terms`. Its scans fail.
 std::shared_ptr<const store::ReadView> NewTermsView(std::shared_ptr<const GatheredTerms> terms,
                                                     Timestamp timestamp);

@@ -4,6 +4,8 @@
 #include <map>
 #include <vector>
 
+#include "sparql/exec/explain.h"
+#include "sparql/gather/frontier.h"
 #include "sparql/gather/gathered_data.h"
 #include "sparql/gather/gathered_view.h"
 #include "sparql/gather/id_patterns.h"
@@ -13,10 +15,16 @@
 namespace quadraft::sparql {
 namespace {
 
-// Fetches the misses of one run.
+// Fetches the misses of one run, or of one level of a frontier.
 class MissBatch : public RequestBatch {
  public:
-  explicit MissBatch(std::shared_ptr<GatheredData> data) : data_(std::move(data)) {}
+  // `frontier` may be null.
+  MissBatch(std::shared_ptr<GatheredData> data, std::shared_ptr<Frontier> frontier)
+      : data_(std::move(data)), frontier_(std::move(frontier)) {}
+
+  uint64_t fetched() const { return fetched_; }
+  // Returns true if the frontier has noted the misses of another round.
+  bool has_next_level() const { return has_next_level_; }
 
  private:
   StatusOr<std::vector<size_t>> ShardsOf(const Miss& miss) {
@@ -47,7 +55,8 @@ class MissBatch : public RequestBatch {
 
   Status Plan() override {
     const auto estimate = [this](const IdQuad& pattern) {
-      return data_->EstimateFromLocal(ScanOfPattern(pattern)).value_or(0);
+      const auto known = data_->estimates.find(pattern);
+      return known == data_->estimates.end() ? 0 : known->second;
     };
     QR_ASSIGN_OR_RETURN(misses_, data_->coverage.TakeMisses(estimate));
     for (uint32_t number = 0; number < misses_.size(); ++number) {
@@ -93,6 +102,8 @@ class MissBatch : public RequestBatch {
       data_->estimates[miss.pattern] += rows * all / sampled;
     }
     if (miss.operation != ShardOperation::kQuads) return OkStatus();
+    fetched_ += rows;
+    data_->coverage.CountFetched(miss, rows);
     return data_->NamePattern(data_->coverage.SetRest(miss, shard, rest), miss.pattern);
   }
 
@@ -101,11 +112,17 @@ class MissBatch : public RequestBatch {
     for (const Miss& miss : misses_) {
       QR_RETURN_IF_ERROR(data_->NamePattern(data_->coverage.Settle(miss), miss.pattern));
     }
+    if (frontier_ != nullptr) {
+      QR_ASSIGN_OR_RETURN(has_next_level_, frontier_->Advance(misses_, fetched_));
+    }
     // The last reference to the batch may go while a worker is at the next run.
     return charge_.Set(0);
   }
 
   const std::shared_ptr<GatheredData> data_;
+  const std::shared_ptr<Frontier> frontier_;
+  uint64_t fetched_ = 0;
+  bool has_next_level_ = false;
   MemoryCharge charge_{&data_->budget};
   std::vector<Miss> misses_;
   // For each estimate, this has how many remote shards are asked, and for how many they stand.
@@ -118,6 +135,20 @@ Gatherer::Gatherer(GatherOptions options)
     : link_(std::move(options)), data_(std::make_shared<GatheredData>(link_.options())) {}
 
 std::shared_ptr<ExecContext> Gatherer::budget() const { return {data_, &data_->budget}; }
+
+void Gatherer::FollowClosuresOf(const Pattern& pattern) {
+  std::vector<ClosureStep> steps = ClosureStepsOf(pattern);
+  frontier_ = steps.empty() ? nullptr : std::make_shared<Frontier>(data_, std::move(steps));
+}
+
+void Gatherer::DescribeFrontier(ReportedOperator* parent) const {
+  if (frontier_rounds_ == 0) return;
+  parent->children.push_back(
+      {.name = "frontier",
+       .details = StrCat("of closures, rounds ", frontier_rounds_, ", runs ", runs_),
+       .expected_rows = frontier_quads_,
+       .rows = frontier_quads_});
+}
 
 GatherRun Gatherer::BeginRun() {
   data_->coverage.BeginRun();
@@ -144,20 +175,28 @@ void Gatherer::ShowProgress() const {
 }
 
 Task<StatusOr<bool>> Gatherer::EndRun() {
+  ++runs_;
   if (!data_->coverage.missed()) co_return true;
   // The rows of a run that does not count are no progress.
   if (options().limits.progress != nullptr) options().limits.progress->rows = 0;
-  if (data_->coverage.rounds() >= kRoundsMax) {
-    co_return OverOwnLimit("the query has fetched quads from other nodes in ", kRoundsMax,
-                           " rounds and needs more; shorten its paths, or raise --query-memory-mb "
-                           "so that their predicates fit into memory");
+  for (bool is_level = false;; is_level = true) {
+    if (data_->coverage.rounds() >= kRoundsMax) {
+      co_return OverOwnLimit(
+          "the query has fetched quads from other nodes in ", kRoundsMax,
+          " rounds and needs more; shorten its paths, or raise --query-memory-mb "
+          "so that their predicates fit into memory");
+    }
+    link_.Report({.rounds = 1});
+    const auto batch = std::make_shared<MissBatch>(data_, frontier_);
+    const Status fetched = co_await RequestBatch::Run(batch, link_);
+    ShowProgress();
+    QR_CO_RETURN_IF_ERROR(fetched);
+    if (is_level) {
+      ++frontier_rounds_;
+      frontier_quads_ += batch->fetched();
+    }
+    if (!batch->has_next_level()) co_return false;
   }
-  link_.Report({.rounds = 1});
-  const auto batch = std::make_shared<MissBatch>(data_);
-  const Status fetched = co_await RequestBatch::Run(batch, link_);
-  ShowProgress();
-  QR_CO_RETURN_IF_ERROR(fetched);
-  co_return false;
 }
 
 Task<Status> Gatherer::Evaluate(Work work) {

@@ -23,7 +23,10 @@
 namespace quadraft::sparql {
 
 class ExecContext;
+class Frontier;
 struct GatheredData;
+struct Pattern;
+struct ReportedOperator;
 
 // What one run works with. It may be handed to a worker.
 struct GatherRun {
@@ -44,6 +47,12 @@ class Gatherer {
   explicit Gatherer(GatherOptions options);
 
   const GatherOptions& options() const { return link_.options(); }
+
+  // Announces the pattern that the runs evaluate, so that its closures are fetched by their
+  // frontier (frontier.h). Otherwise each level takes a run. A worker may call it between runs.
+  void FollowClosuresOf(const Pattern& pattern);
+  // Adds a line to a plan if a frontier has fetched any level.
+  void DescribeFrontier(ReportedOperator* parent) const;
 
   // Repeats `work` until a run counts, and returns the status of that run. It may be called again
   // after a success, and keeps what it has fetched.
@@ -68,6 +77,9 @@ class Gatherer {
  private:
   ShardLink link_;
   const std::shared_ptr<GatheredData> data_;
+  // This is null unless there are closures.
+  std::shared_ptr<Frontier> frontier_;
+  uint64_t runs_ = 0, frontier_rounds_ = 0, frontier_quads_ = 0;
 };
 
 }  // namespace quadraft::sparql
