@@ -142,6 +142,21 @@ Status Exchange::Restart(Pending* pending) const {
   return OkStatus();
 }
 
+std::pair<size_t, uint64_t> Exchange::LongestOpenUnit() const {
+  std::pair<size_t, uint64_t> longest;
+  for (const Pending& pending : pending_) {
+    if (!pending.complete && pending.unit.rows > longest.second)
+      longest = {pending.shard, pending.unit.rows};
+  }
+  return longest;
+}
+
+void Exchange::Rewind(size_t shard) {
+  Pending& pending = *std::ranges::find(pending_, shard, &Pending::shard);
+  pending.next_page = 0;
+  pending.unit = {.time = pending.unit.time, .report = pending.unit.report};
+}
+
 Status Exchange::Remember(const Pending& pending, const Hash128& version) const {
   if (!options_.cache->HasRoomFor(pending.unit.page_bytes)) return OkStatus();
   FragmentCache::Entry entry{.version = version, .rows = pending.unit.rows};

@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sparql/distributed/fragment_cache.h"
@@ -63,6 +64,11 @@ class Exchange {
   // Returns the next unit if it is complete. Those of local shards come first, and the order does
   // not depend on the replies.
   std::optional<Unit> TakeUnit();
+
+  // Returns the shard and the rows of the longest incomplete unit. Without one, the rows are 0.
+  std::pair<size_t, uint64_t> LongestOpenUnit() const;
+  // Drops the rows of a shard's incomplete unit, which begins anew with the next questions.
+  void Rewind(size_t shard);
 
  private:
   struct Pending {

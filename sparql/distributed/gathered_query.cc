@@ -54,6 +54,8 @@ class QueryInStages : public GatheredQuery, public std::enable_shared_from_this<
   }
   void Describe(ReportedOperator* parent) override {
     if (running_ != nullptr) running_->Describe(parent);
+    pushdown_->DescribeSamples(parent);
+    gatherer_->DescribeFrontier(parent);
   }
   void Rest() override {
     if (running_ != nullptr) running_->Rest();
@@ -204,6 +206,7 @@ StatusOr<std::shared_ptr<GatheredQuery>> PlanAndStart(Query query, StreamablePat
                                                       AnswerForm form) {
   const GatherOptions& options = gatherer->options();
   const bool estimates = form.IsEstimate(options);
+  if (query.pattern != nullptr) gatherer->FollowClosuresOf(*query.pattern);
   Stage root;
   const RemoteMethod method = ChooseMethod(patterns, options, &query, &root);
   std::shared_ptr<GatheredQuery> running;

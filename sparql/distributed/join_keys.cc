@@ -106,6 +106,7 @@ StatusOr<FragmentTargets> JoinKeys::Attach(const StageRun& run, KeyChoice choice
 
 std::string KeysText(const StageRun& run, const KeyChoice& choice,
                      const std::vector<std::string>& variables) {
+  if (run.stage->subjects && run.stage->subjects->empty()) return ", sent to no shard";
   std::string text = run.stage->links.empty() ? "" : ", rows that link to other shards";
   const auto add = [&](std::string_view form, size_t column) {
     const Var variable = run.columns()[column];

@@ -17,6 +17,13 @@ bool HasPath(const Stage& stage) {
   return stage.kind == Stage::Kind::kPath || std::ranges::any_of(stage.children, HasPath);
 }
 
+// A planner that took all values to be equally frequent would join the parts of a split star first,
+// and so make the product that the split has avoided.
+Status MeasureSkewOfTables(const StageRun& run) {
+  for (const StageRun& child : run.children) QR_RETURN_IF_ERROR(MeasureSkewOfTables(child));
+  return run.table == nullptr ? OkStatus() : run.table->MeasureSkew();
+}
+
 Fragment FragmentWith(OwnedPattern pattern, const Query& query, const GatherOptions& options) {
   return {.variables = query.variables,
           .dataset = query.dataset,
@@ -58,6 +65,10 @@ std::shared_ptr<const store::ReadView> Pushdown::ViewWithoutQuads() const {
   return NewTermsView({shared_from_this(), terms_}, options_.shards->timestamp());
 }
 
+void Pushdown::DescribeSamples(ReportedOperator* parent) const {
+  parent->children.insert(parent->children.end(), samples_.begin(), samples_.end());
+}
+
 Task<Status> Pushdown::Run() {
   if (stages_.kind == Stage::Kind::kNone) co_return OkStatus();
   while (true) {
@@ -85,17 +96,18 @@ Task<Status> Pushdown::Run() {
 
 Status Pushdown::Advance() {
   while (true) {
-    if (exchange_) QR_RETURN_IF_ERROR(TakeUnits());
+    if (exchange_) QR_RETURN_IF_ERROR(IsSampling() ? TakeSample() : TakeUnits());
     if (exchange_) {
-      messages_ = exchange_->Questions();
+      messages_ = IsSampling() ? check_->Questions() : exchange_->Questions();
       return OkStatus();
     }
+    check_ = nullptr;
     if (current_ != nullptr) QR_RETURN_IF_ERROR(current_->table->Finish());
     NextStage next{.needs_estimates =
                        options_.limits.estimate_only && !UnestimatedStages(&root_).empty()};
     if (!next.needs_estimates) next = FindNextStage(&root_);
     current_ = next.run;
-    if (root_.done) return OkStatus();
+    if (root_.done) return has_split_ ? MeasureSkewOfTables(root_) : OkStatus();
     if (next.needs_estimates) {
       AskForEstimates();
       continue;
@@ -123,6 +135,19 @@ Status Pushdown::TakeUnits() {
     enough = rows >= current_->stage->enough_rows.value_or(kAllRows);
   }
   if (enough || exchange_->ended()) exchange_.reset();
+  if (exchange_ && check_ != nullptr) check_->Watch(&*exchange_);
+  return OkStatus();
+}
+
+Status Pushdown::TakeSample() {
+  QR_RETURN_IF_ERROR(check_->TakeReplies(std::exchange(messages_, {})));
+  if (check_->sampling()) return OkStatus();
+  samples_.push_back(check_->Report(summary_));
+  if (!check_->multiplies()) return OkStatus();
+  exchange_.reset();
+  check_->Split(residual_.pattern.get());
+  has_split_ = true;
+  current_ = nullptr;
   return OkStatus();
 }
 
@@ -149,8 +174,12 @@ Status Pushdown::Begin(StageRun* run) {
   } else if (!is_path) {
     NewTable(run);
     Fragment fragment = TakeFragment(residual_, options_, &stage);
-    QR_ASSIGN_OR_RETURN(const FragmentTargets targets, keys.Attach(*run, choice, &fragment));
+    QR_ASSIGN_OR_RETURN(FragmentTargets targets, keys.Attach(*run, choice, &fragment));
     exchange_.emplace(options_, budget_, fragment, targets, stage.enough_rows.has_value());
+    if (stage.divisible) {
+      check_ = std::make_unique<StarCheck>(options_, budget_, &root_, run, std::move(fragment),
+                                           std::move(targets));
+    }
   } else if (choice.listed) {
     const Var variable = run->columns()[*choice.listed];
     QR_ASSIGN_OR_RETURN(std::vector<rdf::Term> starts, keys.TermsOf(run->keys.at(variable)));
@@ -183,7 +212,7 @@ Status Pushdown::CopyValues(StageRun* run) {
   return OkStatus();
 }
 
-// Each level of the path misses the next one, which a round then fetches.
+// The gatherer fetches the edges that a run misses, and those behind them (gather/frontier.h).
 Status Pushdown::EvaluatePath(const GatherRun& gathered) {
   NewTable(current_);
   QR_ASSIGN_OR_RETURN(

@@ -16,6 +16,7 @@
 #include "sparql/distributed/exchange.h"
 #include "sparql/distributed/stage_estimates.h"
 #include "sparql/distributed/stage_order.h"
+#include "sparql/distributed/star_check.h"
 #include "sparql/gather/gatherer.h"
 
 namespace quadraft::sparql {
@@ -40,12 +41,16 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   // If the residual query reads no quads, this returns the view that it must run over. Otherwise it
   // returns null, and the query runs in the gatherer's rounds.
   std::shared_ptr<const store::ReadView> ViewWithoutQuads() const;
+  // Adds a line to a plan for each sample of a star (star_check.h).
+  void DescribeSamples(ReportedOperator* parent) const;
 
  private:
   // Takes the replies in messages_, and goes on until it has questions there, or has come to a path
   // or to the end. It and the methods below run on a worker.
   Status Advance();
   Status TakeUnits();
+  Status TakeSample();
+  bool IsSampling() const { return check_ != nullptr && check_->sampling(); }
   void AskForEstimates();
   Status Begin(StageRun* run);
   void NewTable(StageRun* run);
@@ -68,6 +73,10 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   std::unique_ptr<StageEstimates> estimates_;
   std::string summary_, keys_text_;
   std::optional<Exchange> exchange_;
+  // This is null unless the exchange is that of a divisible stage.
+  std::unique_ptr<StarCheck> check_;
+  std::vector<ReportedOperator> samples_;
+  bool has_split_ = false;
   std::vector<ShardMessage> messages_;
   GatherCounts counts_;
   Status status_;

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstring>
 
+#include "core/base/hash.h"
 #include "sparql/exec/explain_picture.h"
 
 namespace quadraft::sparql {
@@ -13,6 +14,8 @@ namespace {
 // A table spills when it takes this part of the query's memory.
 constexpr size_t kTableShare = 8;
 constexpr size_t kSampledValuesMax = 512;
+// With this many counters, the size of a self-join has a standard error of about 2 %.
+constexpr size_t kSkewCounters = 4096;
 
 }  // namespace
 
@@ -107,12 +110,35 @@ Status StageTable::ReadBatch(size_t number, Batch* batch) const {
   return OkStatus();
 }
 
+// Each value adds 1 or -1 to one counter. The sum of their squares estimates that of the values'
+// frequencies (the sketch of Alon, Matias and Szegedy).
+Status StageTable::MeasureSkew() {
+  Batch batch;
+  for (size_t column = 0; column < columns_.size(); ++column) {
+    std::vector<double> counters(kSkewCounters);
+    for (size_t number = 0; number < batch_count(); ++number) {
+      QR_RETURN_IF_ERROR(budget_->CheckInterrupted());
+      QR_RETURN_IF_ERROR(ReadBatch(number, &batch));
+      for (const TermId& id : batch.columns[column]) {
+        const uint64_t hash = Fingerprint64({reinterpret_cast<const char*>(&id), sizeof(id)});
+        counters[hash / 2 % kSkewCounters] += hash % 2 == 0 ? 1 : -1;
+      }
+    }
+    double pairs = 0;
+    for (const double counter : counters) pairs += counter * counter;
+    const double values = ExpectedRows() * ExpectedRows() / std::max(1.0, pairs);
+    columns_[column].effective_values = std::min(DistinctValues(column), values);
+  }
+  return OkStatus();
+}
+
 double StageTable::ExpectedRows() const {
   return pretended_ ? pretended_->rows : static_cast<double>(rows_);
 }
 
 double StageTable::DistinctValues(size_t column) const {
   const Column& values = columns_[column];
+  if (values.effective_values) return *values.effective_values;
   const double sampled = std::ldexp(static_cast<double>(values.sample.size()), values.level);
   return std::min(ExpectedRows(), pretended_ ? pretended_->distinct[column] : sampled);
 }

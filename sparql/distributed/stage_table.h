@@ -34,6 +34,9 @@ class StageTable : public SolutionTable {
   Status AddUnit(const Exchange::Unit& unit, GatheredTerms* terms);
   Status AddBatch(const Batch& batch);
   Status Finish();
+  // Reads the finished table. DistinctValues then returns how many equally frequent values
+  // would give a join of the column with itself its true size, which is far fewer under skew.
+  Status MeasureSkew();
   // Makes an empty table stand for these rows, in a plan that will not run.
   void Pretend(StageEstimate estimate) { pretended_ = std::move(estimate); }
 
@@ -56,6 +59,8 @@ class StageTable : public SolutionTable {
     // The hashes of the values that begin with `level` zeros (Gibbons, "Distinct Sampling", 2001).
     absl::flat_hash_set<uint64_t> sample;
     int level = 0;
+    // MeasureSkew sets this.
+    std::optional<double> effective_values;
   };
 
   Status AddPage(const RowPage& page, GatheredTerms* terms);

@@ -202,11 +202,11 @@ class StageCutter {
     }
   }
 
- private:
   Stage CutFragment(Pattern* pattern, const Demand& demand, const Pattern* order = nullptr) const {
     return CutInto(RoutedLike(partitioner_, *pattern), pattern, demand, order);
   }
 
+ private:
   static Stage CutInto(Stage stage, Pattern* pattern, const Demand& demand, const Pattern* order) {
     // Duplicates come mostly from variables that a projection drops.
     const Pattern* input = pattern;
@@ -216,6 +216,8 @@ class StageCutter {
     // Rows that may go to disk need a column.
     if (columns.empty() && demand.duplicates && !visible.empty()) columns = {visible.front()};
     MoveIntoStage(pattern, columns, &stage);
+    stage.divisible = order == nullptr;
+    stage.counts_duplicates = demand.duplicates;
     if (order != nullptr) {
       stage.pattern = NewPattern(PatternKind::kOrderBy, std::move(stage.pattern));
       for (const OrderKey& key : order->order)
@@ -234,6 +236,7 @@ class StageCutter {
     stage->pattern = NewPattern(PatternKind::kSlice, std::move(stage->pattern));
     stage->pattern->limit = stage->enough_rows = rows;
     stage->takes.clear();
+    stage->divisible = false;
   }
 
   // Each shard applies DISTINCT, ORDER BY and LIMIT first. The residual query applies them again.
@@ -320,7 +323,6 @@ class StageCutter {
     Stage both = NewStage(StageKind::kUnion, *within), rest = NewStage(StageKind::kJoin, *within);
     Stage local = NewStage(StageKind::kFragment, *within);
     local.center = RoutedLike(partitioner_, *hub).center;
-    both.children.push_back(CutInto(std::move(local), within.get(), demand, nullptr));
 
     Demand of_stars = demand;
     of_stars.variables = Union(demand.variables, SharedVariables(join.stars));
@@ -334,6 +336,7 @@ class StageCutter {
     }
     rest.children.front().links = join.links;
     both.children.push_back(std::move(rest));
+    both.children.push_back(CutInto(std::move(local), within.get(), demand, nullptr));
     *hub = std::move(*NewPattern(PatternKind::kUnion, std::move(within), std::move(across)));
     return both;
   }
@@ -414,6 +417,12 @@ Stage CutIntoStages(const Partitioner& partitioner, Query* query) {
   query->pattern = std::move(residual);
   query->variables = std::move(variables);
   return root;
+}
+
+Stage CutStar(const Partitioner& partitioner, Pattern* star, VarSet columns,
+              bool counts_duplicates) {
+  return StageCutter(partitioner, /*variables=*/nullptr)
+      .CutFragment(star, {.variables = std::move(columns), .duplicates = counts_duplicates});
 }
 
 void JoinWithKeys(Var variable, std::vector<rdf::Term> keys, OwnedPattern* pattern) {

@@ -58,14 +58,24 @@ struct Stage {
   // If this is set, only the shards of this family of predicates are asked.
   std::optional<uint32_t> family;
   // If there are any, a shard sends only the rows in which one of them is no subject of its own.
+  // Such a stage is the first child of a join. That is the first child of a union, whose second
+  // child is the fragment that finds the other solutions (local_joins.h).
   VarSet links;
   // Any so many rows are enough for the query. With `distinct_rows`, they must all differ.
   std::optional<uint64_t> enough_rows;
   bool distinct_rows = false;
+  // The fragment only projects its solutions, so a star in it may be split (star_branches.h).
+  bool divisible = false;
+  // It matters to the residual query how often a row comes.
+  bool counts_duplicates = true;
 };
 
 // If the result has the kind kNone, the query is unchanged. The stages point into its pattern.
 Stage CutIntoStages(const Partitioner& partitioner, Query* query);
+
+// Moves a star into a fragment, and leaves its slot, which has those of `columns` that it binds.
+Stage CutStar(const Partitioner& partitioner, Pattern* star, VarSet columns,
+              bool counts_duplicates);
 
 // Joins a stage's pattern with keys for one of the variables that it takes.
 void JoinWithKeys(Var variable, std::vector<rdf::Term> keys, OwnedPattern* pattern);

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <iostream>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,47 @@ constexpr std::string_view kFixedQueries[] = {
     "DESCRIBE <urn:q:s1> ?o { <urn:q:s2> ?p ?o }",
 };
 
+// In these templates, `@` stands for the next smaller part of the query and `#` for a digit.
+constexpr std::string_view kQueryForms[] = {
+    "SELECT * { @ }",
+    "SELECT ?b { @ }",
+    "SELECT DISTINCT ?b ?c { @ }",
+    "SELECT (COUNT(*) AS ?n) { @ }",
+    "SELECT ?c (COUNT(DISTINCT ?b) AS ?n) { @ } GROUP BY ?c",
+    "SELECT * FROM :g0 FROM :g1 FROM NAMED :g0 { @ }",
+};
+constexpr std::string_view kPlaces[] = {
+    "@ ?b ?q ?c",
+    "{ @ } ?b :p# ?x, ?y",
+    "?x :p# ?a { @ }",
+    "@ OPTIONAL { ?b :p# ?c }",
+    "@ FILTER NOT EXISTS { ?b :p# ?c }",
+    "?b :p# ?x OPTIONAL { @ }",
+    "?b :p# ?c MINUS { @ }",
+    "?b ?q ?c FILTER EXISTS { @ }",
+    "?b :p# ?x FILTER NOT EXISTS { @ FILTER(!sameTerm(?c, ?x)) }",
+    "GRAPH ?g { @ } ?b :p# ?x",
+    "{ @ ?c :p# ?x } UNION { ?a :p# ?b }",
+    "?a :p# ?b { SELECT ?b ?c { @ ?c :p# ?x } }",
+};
+constexpr std::string_view kStars[] = {
+    "?a :p# ?b ; :p# ?c .",
+    "?a :p# ?b, ?c ; :p# ?d .",
+    "?a ?p ?b ; :p# ?c, :s# .",
+    ":s# :p#|:p2 ?b, ?c .",
+    "?a :p# ?b, ?c FILTER(!sameTerm(?b, ?c) && isIRI(?b))",
+    "?a :p# ?b, ?c, ?d FILTER(!sameTerm(?d, ?c))",
+    "?a :p# ?b, ?c FILTER(sameTerm(?b, ?c) || BOUND(?x))",
+    "?a :p# ?b, ?c FILTER NOT EXISTS { ?a :p2 ?c }",
+    "VALUES (?a ?d) { (:s0 1) (:s1 2) (UNDEF 3) } ?a :p# ?b, ?c .",
+    "{ ?a :p# ?d OPTIONAL { ?a :p2 ?c } } ?a :p# ?b .",
+    "?a :p# ?b GRAPH ?h { ?a :p# ?c, ?d }",
+};
+constexpr std::string_view kClosures[] = {
+    ":s# (:p0|:p1)+ ?b .",  "?b (:p#|:p2)* :s# .",         "?b :p#+ ?c .",
+    ":s# (:p#/^:p#)+ ?c .", ":s# (:p#?/:p#*/^:p2?)+ ?b .", "?b (!(:p#|^:p#))+ :s# .",
+};
+
 class GatherCase {
  public:
   GatherCase(uint64_t seed, int quads_min) : random_(seed, "gather"), generator_({}, &random_) {
@@ -85,6 +127,30 @@ class GatherCase {
   const sparql::MemoryShards& shards() const { return *shards_; }
 
   std::string StarQuery() { return StarGenerator(&random_).Query(); }
+
+  // Returns a query in which a star with several objects, or a closure, has a random place.
+  std::string QueryAround(std::span<const std::string_view> patterns) {
+    const auto pick = [this](std::span<const std::string_view> all) {
+      return all[random_.Below(all.size())];
+    };
+    std::string text(pick(kQueryForms));
+    text.replace(text.find('@'), 1, pick(kPlaces));
+    text.replace(text.find('@'), 1, pick(patterns));
+    for (char& letter : text) {
+      if (letter == '#') letter = static_cast<char>('0' + random_.Below(2));
+    }
+    return "PREFIX : <urn:q:> " + text;
+  }
+
+  // Makes a few rows enough to split a star and to follow a frontier.
+  void ForceStrategies() { options_.limits.fast_paths.eager = true; }
+
+  bool PlanHas(const std::string& text, std::string_view line) {
+    const auto plan = shards_->Answer(Parse(text), options_, sparql::ResultFormat::kJson,
+                                      sparql::ExplainForm::kText);
+    EXPECT_TRUE(plan.ok()) << ToString(plan.status()) << "\n" << text;
+    return plan.ok() && plan->find(line) != std::string::npos;
+  }
 
   // Judges the local, the gathered and the pushed answer. Returns the number of rows, or nullopt if
   // the oracle cannot judge the query.
@@ -213,6 +279,31 @@ TEST(GatherDifferentialTest, ExistsAndSubqueriesInEveryPlace) {
   EXPECT_GT(judged, kDatasets * kQueries * 3 / 4);
   EXPECT_GT(with_rows, judged / 4) << "the answers are too empty to show anything";
 }
+
+// The plans must show that the strategy, whose line in a plan is `line`, has really run.
+void JudgeStrategy(std::span<const std::string_view> patterns, std::string_view line) {
+  constexpr uint64_t kDatasets = 60, kQueries = 20;
+  uint64_t judged = 0, used = 0;
+  for (uint64_t seed = 1; seed <= kDatasets && !testing::Test::HasFailure(); ++seed) {
+    SCOPED_TRACE(StrCat("seed ", seed));
+    GatherCase one(seed, 50);
+    one.ForceStrategies();
+    for (uint64_t i = 0; i < kQueries; ++i) {
+      const std::string text = one.QueryAround(patterns);
+      const std::optional<size_t> rows = one.JudgeQuery(text);
+      judged += rows.has_value();
+      used += rows > 0u && one.PlanHas(text, line);
+    }
+  }
+  std::cout << judged << " queries were judged, " << used << " of them with rows and a " << line
+            << "\n";
+  EXPECT_GT(judged, kDatasets * kQueries * 3 / 4);
+  EXPECT_GT(used, judged / 5);
+}
+
+TEST(GatherDifferentialTest, SplitStarsInEveryPlace) { JudgeStrategy(kStars, "split star"); }
+
+TEST(GatherDifferentialTest, FrontiersInEveryPlace) { JudgeStrategy(kClosures, "frontier"); }
 
 TEST(GatherDifferentialTest, JoinsOfStars) {
   uint64_t judged = 0, with_rows = 0, units = 0, restarts = 0;
