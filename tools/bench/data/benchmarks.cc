@@ -1,6 +1,7 @@
 #include "tools/bench/data/benchmarks.h"
 
 #include "tools/bench/data/bsbm.h"
+#include "tools/bench/data/knowledge.h"
 #include "tools/bench/data/lubm.h"
 #include "tools/bench/data/sp2bench.h"
 #include "tools/bench/data/sparqloscope.h"
@@ -21,6 +22,7 @@ constexpr Benchmark kBenchmarks[] = {
     {"bsbm", "products, offers and reviews", GenerateBsbm, BsbmParameters},
     {"tpch", "orders, parts and suppliers in the shape of TPC-H", GenerateTpch, TpchParameters},
     {"watdiv", "users and what they like, of no regular shape", GenerateWatdiv, WatdivParameters},
+    {"knowledge", "a knowledge graph, as N-Quads", GenerateKnowledge, KnowledgeParameters},
 };
 
 }  // namespace

@@ -22,6 +22,7 @@ void TripleWriter::Begin(std::string_view subject, std::string_view predicate) {
 }
 
 void TripleWriter::End() {
+  if (!graph_.empty()) Node(graph_);
   buffer_.append(".\n");
   ++triples_;
   if (buffer_.size() >= kBufferBytes) Flush();

@@ -28,6 +28,9 @@ class TripleWriter {
   void Integer(std::string_view subject, std::string_view predicate, int64_t value);
   void Typed(std::string_view subject, std::string_view predicate, std::string_view text, std::string_view datatype);
   void Tagged(std::string_view subject, std::string_view predicate, std::string_view text, std::string_view language);
+  // Puts the following triples into this graph, which makes the output N-Quads. An empty name
+  // stands for the default graph.
+  void SetGraph(std::string_view graph) { graph_ = graph; }
   void Flush();  // Before the end: what is still held goes to the sink.
 
   uint64_t triples() const { return triples_; }
@@ -39,6 +42,7 @@ class TripleWriter {
 
   const Sink sink_;
   std::string buffer_;
+  std::string graph_;
   uint64_t triples_ = 0;
 };
 

@@ -1,6 +1,7 @@
-"""Generates the data and the queries of a published benchmark, and measures what a query costs."""
+"""Generates the data and the queries of a benchmark, and measures what a query costs."""
 
 import argparse
+import math
 import pathlib
 import shutil
 import subprocess
@@ -8,7 +9,7 @@ import time
 import typing
 
 from lib.six_nodes import ASKED_NODE, moved_bytes
-from real_cluster import QUERY_HEADERS, Cluster, require
+from real_cluster import QUERY_HEADERS, Cluster, Failure, cpu_seconds
 
 QUIET_SECONDS_MAX = 60
 
@@ -16,6 +17,8 @@ QUIET_SECONDS_MAX = 60
 class Cost(typing.NamedTuple):
     milliseconds: float
     kilobytes: float
+    # The share of the processor time that the busiest node used.
+    busiest_share: float = 1.0
 
 
 def generate(options: argparse.Namespace, suite: str, *flags: str) -> str:
@@ -29,18 +32,26 @@ def queries_of(options: argparse.Namespace, suite: str) -> dict[str, str]:
     return {name: f"{prefixes}\n{body}" for name, body in (part.split("\n", 1) for part in parts)}
 
 
-def measure(cluster: Cluster, query: str, seconds: float) -> Cost:
-    """Leaves the answer in the cluster's folder. A first run warms up, unless it takes long."""
+def measure(cluster: Cluster, query: str, seconds: float, timeout: float = 0) -> Cost:
+    """Leaves the answer in the cluster's folder. A first run warms up, unless it takes long.
+
+    `timeout` limits each run, in seconds. With 0, the node's own limit applies.
+    """
+    path = f"/sparql?timeout={math.ceil(timeout * 1000)}"
     for warming in (True, False):
         moved, runs = moved_bytes(cluster, ASKED_NODE), 0
-        begun, used = time.monotonic(), cluster.cpu_seconds()
+        begun, before = time.monotonic(), cpu_seconds(cluster.pids())
         while runs == 0 or (not warming and time.monotonic() < begun + seconds):
-            with cluster.request(ASKED_NODE, "POST", "/sparql", query, QUERY_HEADERS) as answer:
-                require(answer.status == 200, f"{answer.status} for {query}")
+            with cluster.request(ASKED_NODE, "POST", path, query, QUERY_HEADERS) as answer:
+                if answer.status != 200:
+                    failure = Failure(answer.read().decode().strip() or answer.status)
+                    failure.add_note(query)
+                    raise failure
                 with open(cluster.folder / "answer.csv", "wb") as file:
                     shutil.copyfileobj(answer, file)
             runs += 1
-        used = cluster.cpu_seconds() - used
+        used = [after - before[pid] for pid, after in cpu_seconds(before).items()]
         if time.monotonic() > begun + 1:
             break
-    return Cost(1000 * used / runs, (moved_bytes(cluster, ASKED_NODE) - moved) / runs / 1000)
+    moved = moved_bytes(cluster, ASKED_NODE) - moved
+    return Cost(1000 * sum(used) / runs, moved / runs / 1000, max(used) / sum(used))

@@ -1,9 +1,9 @@
-"""Compares two stores' answers to a SELECT query, which are files in SPARQL's CSV format.
+"""Compares two stores' answers to a SELECT query, which are files of CSV or TSV.
 
 Rows are compared as multisets, numbers by value, and blank nodes only as being blank. Where SPARQL
 leaves a choice, every choice is accepted: the rows of a LIMIT without ORDER BY, the rows that tie
-at the ends of a sorted slice, and the value of SAMPLE. CSV has no datatypes or language tags, so
-those are not compared.
+at the ends of a sorted slice, and the value of SAMPLE. CSV and Virtuoso's TSV have no datatypes or
+language tags, so those are not compared.
 """
 
 import collections
@@ -32,6 +32,8 @@ DIRECTED_VARIABLE = re.compile(r"\b(?:ASC|DESC)\s*\(\s*([?$]\w+)\s*\)", re.I)
 STRINGS_IRIS_AND_COMMENTS = re.compile(
     r'''"""[\s\S]*?"""|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|<[^<>\s"{}]*>|#.*'''
 )
+ESCAPE = re.compile(r"\\(u[0-9A-Fa-f]{4}|U[0-9A-Fa-f]{8}|.)")
+CONTROL_CHARACTERS = {"t": "\t", "n": "\n", "r": "\r", "b": "\b", "f": "\f"}
 
 Row = tuple[str, ...]
 
@@ -98,6 +100,20 @@ def sort_key(row: Row) -> tuple[list[str], list[float]]:
     return texts, [float(cell) for cell, text in zip(cells, texts) if cell != text]
 
 
+def unescaped(escape: re.Match[str]) -> str:
+    code = escape[1]
+    return chr(int(code[1:], 16)) if len(code) > 1 else CONTROL_CHARACTERS.get(code, code)
+
+
+def text_of(term: str) -> str:
+    """Returns a term in Turtle's syntax without its brackets, quotes, datatype and language."""
+    if term.startswith("<"):
+        term = term[1:-1]
+    elif term.startswith('"'):
+        term = term[1 : term.rfind('"')]
+    return ESCAPE.sub(unescaped, term) if "\\" in term else term
+
+
 class Table:
     """An answer in a file. It is read again for each pass, because it may not fit in memory."""
 
@@ -114,8 +130,16 @@ class Table:
             self.digest += hash(row)
 
     def records(self) -> Iterator[list[str]]:
+        """Yields the names of the variables and then each row, with the cells that CSV has."""
         with open(self.path, newline="", encoding="utf-8", errors="backslashreplace") as file:
-            yield from csv.reader(file)
+            header = file.readline()
+            if header.startswith("?"):
+                yield [name[1:] for name in header.split()]
+                for line in file:
+                    yield [text_of(term) for term in line.rstrip("\r\n").split("\t")]
+            else:  # Virtuoso's TSV is CSV with tabs in place of commas.
+                file.seek(0)
+                yield from csv.reader(file, delimiter="\t" if "\t" in header else ",")
 
     def rows(self) -> Iterator[Row]:
         """Yields the rows with the cells in the order of `self.columns`."""

@@ -7,7 +7,7 @@
 In the outdated file, a random tenth of the triples has a placeholder IRI in place of one term. The
 updates replace those triples by the true ones, in random order. The node then has the same triples
 as a store that loaded `data`, so their answers and times can be compared. An update cannot name a
-blank node, but it can find the triple by its placeholder.
+blank node, but it can find the triple by its placeholder. Named graphs are not changed.
 """
 
 import array
@@ -29,6 +29,10 @@ def terms_of(line: bytes) -> list[bytes]:
     return line.removesuffix(b" .\n").split(b" ", 2)
 
 
+def names_graph(line: bytes) -> bool:
+    return b" <" in terms_of(line)[2].rpartition(b'"')[2]
+
+
 def placeholder(offset: int) -> bytes:
     return b"<urn:outdated:%d>" % offset
 
@@ -48,7 +52,7 @@ class Changes:
         offset = 0
         with open(data, "rb") as source, open(outdated, "wb") as target:
             for line in source:
-                if self.random.random() < CHANGED_SHARE:
+                if self.random.random() < CHANGED_SHARE and not names_graph(line):
                     terms = terms_of(line)
                     place = next(i for i in (2, 0, 1) if not terms[i].startswith(b"_:"))
                     terms[place] = placeholder(offset)

@@ -51,6 +51,13 @@ class AnswersTest(FolderTest):
                              ("1.2346E6", "1.23457e+06"), ("_:x", "x"), ("false", "1")):
             self.assertIsNotNone(self.difference(f"a {ours}", f"a {theirs}"), ours)
 
+    def test_both_kinds_of_tsv_are_read_like_csv(self) -> None:
+        ours = '?a\t?b <urn:x>\t"q\\"\\t\\\\n\\u0041"@en \t"2.50"^^<urn:t> _:x\t'
+        tabs = '"a"\t"b" "urn:x"\t"q""\t\\nA" \t2.5 "nodeID://b1"\t'
+        self.assertIsNone(self.difference(ours, tabs))
+        self.assertIsNone(self.difference(ours, 'a,b urn:x,"q""\t\\nA" ,2.5 _:y,'))
+        self.assertEqual(self.difference('?a "x,y"@en', '"a" "x,z"'), "?a = x,y against ?a = x,z")
+
     def test_rounding_may_change_the_order_of_rows(self) -> None:
         self.assertIsNone(self.difference("a,b 1.0000001,9 1.0000002,8", "a,b 1.0,8 1.0,9"))
 
@@ -100,6 +107,29 @@ class ReportTest(FolderTest):
                      "| suite | Peer | 2 of 5 | 0.50 | 1 | 2.00 (slow) |"):
             self.assertIn(line, output.getvalue().splitlines())
         self.assertTrue(table.fine)
+
+    def test_second_mean_omits_large_answers(self) -> None:
+        large = " ".join("x" * (report.SMALL_ANSWER_ROWS_MAX + 1))
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            table = report.Report("suite", [report.Peer("Peer", math.inf, must_agree=False)])
+            for name, rows, ms in (("small", "x", 16), ("large", large, 1)):
+                table.add(name, PLAIN, self.result("o", rows, ms), [self.result("t", rows, 8)])
+            table.finish()
+        every, _, small = output.getvalue().partition("up to 1,000 rows")
+        self.assertIn("| suite | Peer | 2 of 2 | 0.50 |", every)
+        self.assertIn("| suite | Peer | 1 of 1 | 2.00 |", small)
+
+    def test_spellings_are_compared_with_their_original(self) -> None:
+        cases = [("q", "x", 8), ("q~fast", "x", 2), ("q~wrong", "y", 1), ("r~alone", "x", 1)]
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            table = report.Report("suite", [])
+            for name, rows, ms in cases:
+                table.add(name, PLAIN, self.result("o", rows, ms), [])
+            table.finish()
+        self.assertIn("| q~fast | 8.0 | 2.0 | 4.00 |", output.getvalue())
+        self.assertIn("`q~wrong`: the answer differs from that to `q`", output.getvalue())
+        self.assertEqual(list(table.spellings), ["q~fast"])
+        self.assertFalse(table.fine)
 
     def test_our_failure_and_a_difference_between_builds_fail_the_run(self) -> None:
         for ours in (None, "y"):

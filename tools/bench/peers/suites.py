@@ -18,7 +18,10 @@ SUITES = {
     "watdiv": [HERE / "watdiv.txt"],
     "sparqloscope": [SHARED / "data/sparqloscope/dblp.benchmark.tsv"],
     "tpch": [HERE / "tpch.txt"],
+    "knowledge": [HERE / "knowledge.txt"],
 }
+# The data of these suites has named graphs.
+QUAD_SUITES = ("knowledge",)
 # These suites run unless --only names others.
 PLAIN_SUITES = ("lubm", "sp2bench", "bsbm", "watdiv")
 REPORT_SUITES = ("sparqloscope", "lubm", "sp2bench", "tpch")
@@ -29,6 +32,11 @@ Chosen = dict[pathlib.Path, list[str]]
 
 class SelectionError(Exception):
     """The options name no query, or a file that is missing."""
+
+
+def data_name(suite: str) -> str:
+    """Returns a name for the file of data, from whose ending the loaders take the syntax."""
+    return suite + (".nq" if suite in QUAD_SUITES else ".nt")
 
 
 def title(suite: str, path: pathlib.Path) -> str:

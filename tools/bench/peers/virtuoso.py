@@ -68,11 +68,11 @@ def check_installed() -> None:
 
 
 def parts_for_loaders(data: pathlib.Path) -> list[pathlib.Path]:
-    """Returns two halves of an N-Triples file, which stay beside it for the next call.
+    """Returns two halves of an N-Triples or N-Quads file, which stay beside it for the next call.
 
     A blank node's label holds only within one file, so a file with blank nodes stays whole.
     """
-    halves = [data.with_suffix(f".half{number}.nt") for number in (1, 2)]
+    halves = [data.with_suffix(f".half{number}{data.suffix}") for number in (1, 2)]
     if all(half.exists() for half in halves):
         return halves
     with open(data, "rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as text:
@@ -90,6 +90,7 @@ def query_body(query: str) -> str:
     """Returns the form to post to /sparql. This version takes no query as a request's body.
 
     It also tells "a"^^xsd:string from "a", although they are one term, and the data has the latter.
+    The form names the default graph, which would otherwise be the union of all graphs.
     """
     query = query.replace('"^^xsd:string', '"')
     return urllib.parse.urlencode({"query": query, "default-graph-uri": GRAPH})
