@@ -19,7 +19,7 @@ bool IsCallOf(const Expression& expression, std::string_view name, size_t args) 
 
 // Whether `=` holds for the same term only, and is never an error that another comparison could hide.
 bool IsNameOrString(const rdf::Term& term) {
-  return term.kind == rdf::TermKind::kIri || (term.kind == rdf::TermKind::kLiteral && term.datatype.empty() && term.language.empty());
+  return term.kind == rdf::TermKind::kIri || (term.kind == rdf::TermKind::kLiteral && term.datatype.empty());
 }
 
 // Adds the constants of `expression` to *listed, when it is such a list for the same variable.

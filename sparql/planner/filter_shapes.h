@@ -29,7 +29,7 @@ struct PinnedVar {
   Var var;
   const Expression* constant;
 };
-// `?a = constant`, when only the constant itself is equal to it: an IRI or a plain string.
+// `?a = constant`, when only the constant itself is equal to it: an IRI, or a string with or without a language.
 std::optional<PinnedVar> PinnedBy(const Expression& expression);
 
 struct ListedVar {
