@@ -9,6 +9,10 @@ namespace quadraft::sparql {
 namespace {
 
 constexpr int64_t kCellNanosecondsPerSecond = 1'000'000'000;
+// A time without a zone stands for any moment up to 14 hours before or after that time in UTC.
+constexpr int64_t kZoneSpanNanoseconds = kCellNanosecondsPerSecond * 14 * 3600;
+// An id holds the length of such a string, and below it the bytes (store/read/term_id.h).
+constexpr size_t kInlineTextBytesMax = 7;
 
 Cell TextCell(CellKind kind, std::string_view text, std::string_view tag, TermId id) {
   if (text.size() > kCellTextBytesMax || tag.size() > kCellTextBytesMax) return {};
@@ -31,27 +35,32 @@ Cell ExactCell(const Value& value) {
           .id = value.id};
 }
 
-Cell TimeCell(const Value& value) {
-  const DateTime& time = value.datetime();
-  if (value.id == store::kNoTerm) return {};  // ValueOfCell could not make it again.
-  if (value.kind == ValueKind::kDate) {
+Cell TimeCell(ValueKind kind, const DateTime& time, TermId id) {
+  if (id == store::kNoTerm) return {};  // ValueOfCell could not make it again.
+  if (kind == ValueKind::kDate) {
     if (time.zone_minutes) return {};
-    return {.kind = CellKind::kDate, .number = time.Days(), .id = value.id};
+    return {.kind = CellKind::kDate, .number = time.Days(), .id = id};
   }
   const Int128 nanoseconds = time.WideUtcSeconds() * kCellNanosecondsPerSecond + time.nanosecond;
   if (nanoseconds != static_cast<int64_t>(nanoseconds)) return {};
   return {.kind = time.zone_minutes ? CellKind::kZonedTime : CellKind::kLocalTime,
+          .tag_size = static_cast<uint32_t>(time.zone_minutes.value_or(0)),
           .number = static_cast<int64_t>(nanoseconds),
-          .id = value.id};
+          .id = id};
 }
 
-double AsDouble(const Cell& cell) {
-  if (cell.kind == CellKind::kDouble) return cell.floating();
-  return cell.scale == 0 ? static_cast<double>(cell.number) : cell.decimal().AsDouble();
+// Exactly one of the two times has a zone.
+Cell CompareMixedTimes(ExpressionKind comparison, const Cell& a, const Cell& b) {
+  const Int128 distance = Int128{a.number} - b.number;
+  if (distance >= -kZoneSpanNanoseconds && distance <= kZoneSpanNanoseconds) return ErrorCell();
+  return BooleanCell(Compares(comparison, a.number, b.number));
 }
 
-bool IsTime(const Cell& cell) {
-  return cell.kind == CellKind::kLocalTime || cell.kind == CellKind::kZonedTime;
+TermId InlineIdOfText(std::string_view text) {
+  if (text.size() > kInlineTextBytesMax) return store::kNoTerm;
+  uint64_t bits = text.size();
+  for (const char c : text) bits = bits << 8 | static_cast<uint8_t>(c);
+  return store::MakeTermId(store::IdTag::kString, bits << 8 * (kInlineTextBytesMax - text.size()));
 }
 
 Value NumberOf(const Cell& cell) {
@@ -67,6 +76,10 @@ Cell CellOfTerm(const rdf::TermView& term, TermId id) {
   if (!term.is_literal() || term.value.size() > kCellTextBytesMax) return {};
   if (!term.language.empty()) return TextCell(CellKind::kLangString, term.value, term.language, id);
   if (term.datatype.empty()) return TextCell(CellKind::kString, term.value, {}, id);
+  if (term.datatype == rdf::kXsdDateTime) {
+    const std::optional<DateTime> time = DateTime::Parse(term.value);
+    return time ? TimeCell(ValueKind::kDateTime, *time, id) : Cell();
+  }
   Value value = ValueFromTerm(term.ToTerm());
   value.id = id;
   return value.is_string() ? Cell() : CellOfValue(value);
@@ -93,7 +106,7 @@ Cell CellOfValue(const Value& value) {
       return {.kind = CellKind::kBoolean, .number = value.boolean(), .id = value.id};
     case ValueKind::kDate:
     case ValueKind::kDateTime:
-      return TimeCell(value);
+      return TimeCell(value.kind, value.datetime(), value.id);
     default:
       return {};
   }
@@ -113,6 +126,7 @@ TermId InlineIdOfCell(const Cell& cell) {
       number < store::kInlineBias)
     return store::MakeTermId(store::IdTag::kInteger,
                              static_cast<uint64_t>(number + store::kInlineBias));
+  if (cell.kind == CellKind::kString) return InlineIdOfText(cell.text());
   if (cell.kind != CellKind::kDecimal) return store::kNoTerm;
   uint64_t scale = cell.scale;
   for (; scale > 0 && number % 10 == 0; --scale) number /= 10;
@@ -120,6 +134,11 @@ TermId InlineIdOfCell(const Cell& cell) {
   if (!fits || scale > store::kInlineDecimalScaleMax) return store::kNoTerm;
   const auto digits = static_cast<uint64_t>(number + store::kInlineDecimalBias);
   return store::MakeTermId(store::IdTag::kDecimal, scale << store::kInlineDecimalBits | digits);
+}
+
+double DoubleOfCell(const Cell& cell) {
+  if (cell.kind == CellKind::kDouble) return cell.floating();
+  return cell.scale == 0 ? static_cast<double>(cell.number) : cell.decimal().AsDouble();
 }
 
 Cell TruthOfCell(const Cell& cell) {
@@ -134,14 +153,15 @@ Cell CompareOtherCells(ExpressionKind comparison, const Cell& a, const Cell& b) 
   if (a.kind == CellKind::kError || b.kind == CellKind::kError) return ErrorCell();
   if (a.kind == CellKind::kUnknown || b.kind == CellKind::kUnknown) return {};
   if (a.is_numeric() && b.is_numeric())
-    return BooleanCell(Compares(comparison, AsDouble(a), AsDouble(b)));
+    return BooleanCell(Compares(comparison, DoubleOfCell(a), DoubleOfCell(b)));
   const bool orders =
       comparison != ExpressionKind::kEqual && comparison != ExpressionKind::kNotEqual;
   const auto by_equality = [&](bool equal) {
     return orders ? ErrorCell() : BooleanCell(equal == (comparison == ExpressionKind::kEqual));
   };
   if (a.is_name() || b.is_name()) return by_equality(a.id == b.id);
-  if (a.kind != b.kind) return IsTime(a) && IsTime(b) ? Cell() : by_equality(false);
+  if (a.kind != b.kind)
+    return a.is_time() && b.is_time() ? CompareMixedTimes(comparison, a, b) : by_equality(false);
   if (a.kind == CellKind::kLangString)
     return by_equality(a.text() == b.text() && a.tag() == b.tag());
   if (a.kind == CellKind::kString) return BooleanCell(Compares(comparison, a.text(), b.text()));
@@ -153,7 +173,7 @@ Cell OtherCellArithmetic(ExpressionKind operation, const Cell& a, const Cell& b)
   if (!a.is_numeric() || !b.is_numeric()) return {};
   if (a.is_exact() && b.is_exact())
     return CellOfValue(Arithmetic(operation, NumberOf(a), NumberOf(b)));
-  const double left = AsDouble(a), right = AsDouble(b);
+  const double left = DoubleOfCell(a), right = DoubleOfCell(b);
   if (operation == ExpressionKind::kAdd) return DoubleCell(left + right);
   if (operation == ExpressionKind::kSubtract) return DoubleCell(left - right);
   return DoubleCell(operation == ExpressionKind::kMultiply ? left * right : left / right);

@@ -51,8 +51,8 @@ struct Cell {
   CellKind kind = CellKind::kUnknown;
   uint8_t scale = 0;
   uint16_t text_size = 0;
-  uint32_t tag_size = 0;
-  int64_t number = 0;  // A double has its bits here, and a kLangString the address of its tag.
+  uint32_t tag_size = 0;  // A kZonedTime has the bits of its zone_minutes() here.
+  int64_t number = 0;     // A double has its bits here, and a kLangString the address of its tag.
   const char* text_data = nullptr;
   // This is the term's id if the cell was read from one. A computed value is spelled canonically.
   TermId id;
@@ -62,6 +62,8 @@ struct Cell {
   bool is_name() const { return kind == CellKind::kName || kind == CellKind::kIri; }
   bool is_string() const { return kind >= CellKind::kString; }
   bool has_text() const { return kind >= CellKind::kIri; }
+  bool is_time() const { return kind == CellKind::kLocalTime || kind == CellKind::kZonedTime; }
+  int32_t zone_minutes() const { return static_cast<int32_t>(tag_size); }
   double floating() const { return std::bit_cast<double>(number); }
   Decimal decimal() const { return Decimal::Normalized(number, scale); }
   std::string_view text() const { return {text_data, text_size}; }
@@ -112,8 +114,11 @@ Cell CellOfTerm(const rdf::TermView& term, TermId id);
 Cell CellOfValue(const Value& value);
 // The cell is a computed one: it has no id, and is not kUnknown.
 Value ValueOfCell(const Cell& cell);
-// Returns the id of a computed boolean, integer or decimal if it needs no dictionary, or kNoTerm.
+// Returns the id of a computed boolean, integer, decimal or string if it needs no dictionary, or
+// kNoTerm.
 TermId InlineIdOfCell(const Cell& cell);
+// Returns the double that is nearest to a numeric cell.
+double DoubleOfCell(const Cell& cell);
 
 // These return a boolean, an error or kUnknown. `comparison` is kEqual up to kGreaterEqual.
 Cell TruthOfCell(const Cell& cell);

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstring>
 
+#include "sparql/functions/families.h"
 #include "sparql/functions/unicode.h"
 
 namespace quadraft::sparql {
@@ -83,6 +84,11 @@ Cell LanguageOf(const Cell& a) {
   return StringCell(a.tag().substr(0, a.tag().find("--")));
 }
 
+Cell MatchesLanguage(const Cell& tag, const Cell& range) {
+  if (tag.kind != CellKind::kString || range.kind != CellKind::kString) return ErrorCell();
+  return BooleanCell(functions::TagMatchesRange(tag.text(), range.text()));
+}
+
 Cell IsNumber(const Cell& a) { return BooleanCell(a.is_numeric()); }
 
 Cell Absolute(const Cell& a) {
@@ -107,24 +113,61 @@ Cell Rounded(const Cell& a) {
   return {.kind = a.kind, .number = floor + (up ? 1 : 0)};
 }
 
+// Returns the minutes since 1970 that a clock in the time's own zone shows.
+std::chrono::minutes LocalMinutes(const Cell& time) {
+  // std::chrono::floor would overflow in the first minute that a cell can hold.
+  constexpr int64_t kMinuteNanoseconds = 60'000'000'000;
+  const int64_t utc =
+      time.number / kMinuteNanoseconds - (time.number % kMinuteNanoseconds < 0 ? 1 : 0);
+  return std::chrono::minutes(utc + time.zone_minutes());
+}
+
+// Returns the number of whole `Part`s since the last full `Whole`, such as the hours of the day.
+template <typename Part, typename Whole>
+Cell PartOfTime(const Cell& a) {
+  if (!a.is_time()) return {};
+  const std::chrono::minutes local = LocalMinutes(a);
+  return IntegerCell(std::chrono::floor<Part>(local - std::chrono::floor<Whole>(local)).count());
+}
+
 enum class DatePart : uint8_t { kYear, kMonth, kDay };
 
-// Only an inline date is sure to lie in the years that the standard library knows.
+// Only a time and an inline date are sure to lie in the years that the standard library knows.
 template <DatePart kPart>
 Cell PartOfDate(const Cell& a) {
-  if (store::TagOf(a.id) != store::IdTag::kDate) return {};
-  const std::chrono::year_month_day date{std::chrono::sys_days(std::chrono::days(a.number))};
+  if (!a.is_time() && store::TagOf(a.id) != store::IdTag::kDate) return {};
+  const std::chrono::days days = a.is_time()
+                                     ? std::chrono::floor<std::chrono::days>(LocalMinutes(a))
+                                     : std::chrono::days(a.number);
+  const std::chrono::year_month_day date{std::chrono::sys_days(days)};
   if (kPart == DatePart::kYear) return IntegerCell(static_cast<int>(date.year()));
   return IntegerCell(kPart == DatePart::kMonth ? static_cast<unsigned>(date.month())
                                                : static_cast<unsigned>(date.day()));
 }
 
+// The casts leave a string that does not parse to the general evaluator, which trims white space.
+Cell ParsedExact(CellKind kind, std::string_view text) {
+  const std::optional<Decimal> parsed = Decimal::Parse(text);
+  if (!parsed) return {};
+  if (kind == CellKind::kDecimal) return CellOfValue(Value::DecimalNumber(*parsed));
+  return text.find('.') == std::string_view::npos ? CellOfValue(Value::Integer(*parsed)) : Cell();
+}
+
+Cell ToDouble(const Cell& a) {
+  if (a.is_numeric()) return DoubleCell(DoubleOfCell(a));
+  if (a.kind != CellKind::kString) return {};
+  const std::optional<double> parsed = ParseDouble(a.text());
+  return parsed ? DoubleCell(*parsed) : Cell();
+}
+
 Cell ToInteger(const Cell& a) {
+  if (a.kind == CellKind::kString) return ParsedExact(CellKind::kInteger, a.text());
   if (!a.is_exact() && a.kind != CellKind::kBoolean) return {};
   return IntegerCell(a.scale == 0 ? a.number : a.number / kPowersOfTen[a.scale]);
 }
 
 Cell ToDecimal(const Cell& a) {
+  if (a.kind == CellKind::kString) return ParsedExact(CellKind::kDecimal, a.text());
   if (!a.is_exact() && a.kind != CellKind::kBoolean) return {};
   return {.kind = CellKind::kDecimal, .scale = a.scale, .number = a.number};
 }
@@ -146,6 +189,7 @@ constexpr CellKernelRow kCellKernels[] = {
     {"SUBSTR", 3, ApplyToCells<PartOfText, 0, 1, 2>},
     {"STR", 1, ApplyToCells<PlainTextOf, 0>},
     {"LANG", 1, ApplyToCells<LanguageOf, 0>},
+    {"LANGMATCHES", 2, ApplyToCells<MatchesLanguage, 0, 1>},
     {"ISNUMERIC", 1, ApplyToCells<IsNumber, 0>},
     {"ABS", 1, ApplyToCells<Absolute, 0>},
     {"FLOOR", 1, ApplyToCells<Rounded<Rounding::kDown>, 0>},
@@ -154,6 +198,9 @@ constexpr CellKernelRow kCellKernels[] = {
     {"YEAR", 1, ApplyToCells<PartOfDate<DatePart::kYear>, 0>},
     {"MONTH", 1, ApplyToCells<PartOfDate<DatePart::kMonth>, 0>},
     {"DAY", 1, ApplyToCells<PartOfDate<DatePart::kDay>, 0>},
+    {"HOURS", 1, ApplyToCells<PartOfTime<std::chrono::hours, std::chrono::days>, 0>},
+    {"MINUTES", 1, ApplyToCells<PartOfTime<std::chrono::minutes, std::chrono::hours>, 0>},
+    {rdf::kXsdDouble, 1, ApplyToCells<ToDouble, 0>},
     {rdf::kXsdInteger, 1, ApplyToCells<ToInteger, 0>},
     {rdf::kXsdDecimal, 1, ApplyToCells<ToDecimal, 0>},
 };

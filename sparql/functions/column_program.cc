@@ -104,6 +104,28 @@ class ColumnCompiler {
     for (const auto& arg : node.args) AddColumns(*arg, columns);
   }
 
+  // Returns true for casts, sums and differences of short constants and NOW(). None of these can
+  // end the query, so they may be evaluated even where the general evaluator would skip them.
+  static bool IsFoldable(const Node& node) {
+    if (node.kind == ExpressionKind::kTerm) return node.constant.text.size() <= kCellTextBytesMax;
+    const std::string_view name = node.function == nullptr ? "" : node.function->name;
+    const bool folds = node.kind == ExpressionKind::kAdd ||
+                       node.kind == ExpressionKind::kSubtract || name == "NOW" ||
+                       name.starts_with(rdf::kXsd);
+    return folds &&
+           std::ranges::all_of(node.args, [](const auto& arg) { return IsFoldable(*arg); });
+  }
+
+  // Returns null unless the node is a constant time or date, such as xsd:dateTime("...").
+  StepPtr CompileConstantTime(const Node& node) {
+    if (!IsFoldable(node)) return nullptr;
+    Value value = expression_.Evaluate(node, Batch(), 0);
+    if (value.kind != ValueKind::kDateTime && value.kind != ValueKind::kDate) return nullptr;
+    value.id = env_->IdOf(value);
+    const Cell cell = CellOfValue(value);
+    return cell.kind == CellKind::kUnknown ? nullptr : ConstantStep(cell);
+  }
+
   // The largest parts that read one variable are evaluated once for each of its terms.
   StepPtr Compile(const Node& node, Place place) {
     ++program_->steps_;
@@ -134,6 +156,7 @@ class ColumnCompiler {
                       &program_->term_bytes_max_);
     }
     if (TestsOnlyTheId(node)) return CompileIdTest(node);
+    if (StepPtr time = CompileConstantTime(node)) return time;
     if (node.function != nullptr && node.function->name == "REGEX")
       return CompileRegex(node, place);
     const bool is_list = node.kind == ExpressionKind::kIn || node.kind == ExpressionKind::kNotIn;
@@ -311,9 +334,14 @@ Status ColumnProgram::Evaluate(
   return OkStatus();
 }
 
+TermId ColumnProgram::IdOfComputed(const Cell& cell, TermId input) const {
+  if (input == kNoTerm) return expression_.env_->IdOf(ValueOfCell(cell));
+  if (const TermId* const known = expression_.ids_.Find(input)) return *known;
+  return expression_.ids_.Put(input, expression_.env_->IdOf(ValueOfCell(cell)));
+}
+
 void ColumnProgram::EvaluateIds(const Batch& batch, std::vector<TermId>* ids) {
   ids->resize(batch.rows);
-  EvaluationEnvironment& env = *expression_.env_;
   const auto take = [&](size_t first, std::span<const Cell> cells) {
     for (size_t i = 0; i < cells.size(); ++i) {
       const Cell& cell = cells[i];
@@ -321,7 +349,7 @@ void ColumnProgram::EvaluateIds(const Batch& batch, std::vector<TermId>* ids) {
       if (cell.kind == CellKind::kUnknown) {
         id = expression_.EvaluateId(batch, first + i);
       } else if (id == kNoTerm && cell.kind != CellKind::kError) {
-        id = env.IdOf(ValueOfCell(cell));
+        id = IdOfComputed(cell, expression_.RememberedBy(batch, first + i));
       }
       (*ids)[first + i] = id;
     }

@@ -63,6 +63,9 @@ class ColumnProgram {
                           std::vector<uint32_t>* rows);
   std::span<const Cell> RunChunk(const Batch& batch, std::span<const uint32_t> rows);
   void EndBatch(size_t rows, size_t unknown_rows);
+  // Asks the dictionary for a result, once for each `input` that alone decides it. That is kNoTerm
+  // if there is no such term.
+  TermId IdOfComputed(const Cell& cell, TermId input) const;
 
   const BoundExpression& expression_;
   StepPtr root_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <utility>
 
 #include "store/read/read_view.h"
@@ -205,7 +206,14 @@ class Remembers : public ColumnStep {
     const TermId* const ids = batch.columns[column_].data();
     uint32_t tags = 0;
     for (const uint32_t row : rows) tags |= 1u << static_cast<int>(store::TagOf(ids[row]));
-    if (inner_ != nullptr && (tags & costly_tags_) == 0) return inner_->Run(batch, rows);
+    if (inner_ != nullptr && (tags & costly_tags_) == 0) {
+      const Cell* const cells = inner_->Run(batch, rows);
+      // The first and the last cell are a sample. Ids that need the general evaluator are costly.
+      if (general_ == nullptr || rows.empty() || cells[0].kind != CellKind::kUnknown ||
+          cells[rows.size() - 1].kind != CellKind::kUnknown)
+        return cells;
+      costly_tags_ |= 1u << static_cast<int>(store::TagOf(ids[rows[0]]));
+    }
 
     if (cells_.size() < rows.size()) cells_.resize(rows.size());
     slots_.resize(kMemoSlots);
@@ -238,7 +246,11 @@ class Remembers : public ColumnStep {
     Cell cell;
   };
 
-  Slot& SlotOf(TermId id) { return slots_[(id.value() * 0x9e3779b97f4a7c15u >> 32) % kMemoSlots]; }
+  // Only the highest bits of the product depend on all bits of the id, and short strings and
+  // doubles differ only in high ones.
+  Slot& SlotOf(TermId id) {
+    return slots_[id.value() * 0x9e3779b97f4a7c15u >> std::countl_zero(kMemoSlots - 1)];
+  }
 
   void ComputeMissed(const Batch& batch) {
     const Cell* const computed = inner_ == nullptr ? nullptr : inner_->Run(batch, missed_rows_);
@@ -255,7 +267,7 @@ class Remembers : public ColumnStep {
   }
 
   const size_t column_;
-  const uint32_t costly_tags_;
+  uint32_t costly_tags_;
   const StepPtr inner_;
   const RowEvaluator general_;
   std::vector<Cell> cells_;

@@ -55,7 +55,18 @@ bool IsName(TermId id) {
   return store::TagOf(id) == store::IdTag::kIri || store::TagOf(id) == store::IdTag::kBlank;
 }
 
+// A hit saves about so many times the work that a miss wastes on keeping its value.
+constexpr size_t kCreditPerHit = 4;
+
 }  // namespace
+
+// Each miss costs one credit. When none is left, the terms repeat too seldom and the cache is given up.
+struct BoundExpression::RememberedValues {
+  explicit RememberedValues(CacheBudget* budget) : cache(budget, kRememberedSlots) {}
+
+  CountedCache<Value> cache;
+  size_t credit = kRememberedSlots;
+};
 
 BoundExpression::BoundExpression(EvaluationEnvironment* env, std::unique_ptr<Node> root)
     : env_(env),
@@ -206,7 +217,25 @@ std::optional<size_t> BoundExpression::column() const {
   return static_cast<size_t>(root_->column);
 }
 
-Value BoundExpression::Evaluate(const Batch& batch, size_t row) const { return Evaluate(*root_, batch, row); }
+Value BoundExpression::Evaluate(const Batch& batch, size_t row) const {
+  const TermId of = RememberedBy(batch, row);
+  if (of == kNoTerm) return Evaluate(*root_, batch, row);
+  if (values_ == nullptr && batch.rows >= kColumnRowsMin && env_->context().limits().fast_paths.column_expressions) {
+    values_ = std::make_unique<RememberedValues>(env_->context().caches());
+  }
+  if (values_ == nullptr || values_->credit == 0) return Evaluate(*root_, batch, row);
+  if (const Value* const known = values_->cache.Find(of)) {
+    values_->credit = std::min(kRememberedSlots, values_->credit + kCreditPerHit);
+    return *known;
+  }
+  Value value = Evaluate(*root_, batch, row);
+  if (--values_->credit == 0) {
+    values_->cache.Clear();
+  } else if (!EvaluationEnvironment::IsLong(value)) {
+    values_->cache.Put(of, value);
+  }
+  return value;
+}
 std::optional<bool> BoundExpression::Test(const Batch& batch, size_t row) const {
   const TermId of = RememberedBy(batch, row);
   if (of == kNoTerm) return Test(*root_, batch, row);

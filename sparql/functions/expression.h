@@ -76,6 +76,7 @@ class BoundExpression {
   friend class ColumnCompiler;
   friend class ColumnProgram;
   struct Node;
+  struct RememberedValues;
   struct Inputs {
     int column = -1;      // The only one that it reads.
     bool calls = false;   // A function.
@@ -124,6 +125,7 @@ class BoundExpression {
   bool asks_ = false;  // It has EXISTS, which may change every RepeatedCall.
   mutable CountedCache<std::optional<bool>> tests_;
   mutable CountedCache<TermId> ids_;
+  mutable std::unique_ptr<RememberedValues> values_;  // Evaluate makes it for the first large batch.
   mutable bool compiled_ = false;
   mutable std::unique_ptr<ColumnProgram> program_;
 };

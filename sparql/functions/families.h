@@ -10,6 +10,7 @@
 #define QUADRAFT_SPARQL_FUNCTIONS_FAMILIES_H_
 
 #include <span>
+#include <string_view>
 
 #include "sparql/functions/registry.h"
 
@@ -33,6 +34,9 @@ std::span<const FunctionRow> XpathNumberFunctions();  // xpath_numbers.cc
 std::span<const FunctionRow> XpathDateFunctions();    // xpath_dates.cc
 std::span<const FunctionRow> XpathMathFunctions();    // xpath_math.cc
 std::span<const FunctionRow> PlacementFunctions();    // placement.cc
+
+// Returns the result of langMatches for two plain strings. Its column form shares it.
+bool TagMatchesRange(std::string_view tag, std::string_view range);
 
 }  // namespace quadraft::sparql::functions
 

@@ -83,12 +83,15 @@ Value IsNumeric(EvaluationEnvironment&, FunctionArguments args) {
 
 Value LangMatches(EvaluationEnvironment&, FunctionArguments args) {
   if (args[0].kind != ValueKind::kString || args[1].kind != ValueKind::kString) return Value::Error();
-  const std::string_view tag = args[0].text, range = args[1].text;
-  if (range == "*") return Value::Boolean(!tag.empty());
+  return Value::Boolean(TagMatchesRange(args[0].text, args[1].text));
+}
+
+bool TagMatchesRange(std::string_view tag, std::string_view range) {
+  if (range == "*") return !tag.empty();
   // Basic filtering, RFC 4647 section 3.3.1.
   const bool prefix = tag.size() > range.size() && tag[range.size()] == '-' &&
                       EqualIgnoringCase(tag.substr(0, range.size()), range);
-  return Value::Boolean(EqualIgnoringCase(tag, range) || prefix);
+  return EqualIgnoringCase(tag, range) || prefix;
 }
 
 // The optional second argument is the base IRI, which the parser adds when the query has one.

@@ -61,6 +61,20 @@ constexpr std::string_view kValues[] = {"0",
                                         "'2020-02-29T12:00:00Z'^^xsd:dateTime",
                                         "'2020-02-29T13:00:00+01:00'^^xsd:dateTime",
                                         "'1200-01-01T00:00:00Z'^^xsd:dateTime",
+                                        "'2020-03-01T02:00:00Z'^^xsd:dateTime",
+                                        "'2020-03-01T02:00:00.1Z'^^xsd:dateTime",
+                                        "'1969-12-31T23:59:59.5-05:30'^^xsd:dateTime",
+                                        "'1999-12-31T24:00:00+14:00'^^xsd:dateTime",
+                                        "'1677-09-21T00:12:44Z'^^xsd:dateTime",
+                                        "'2021-02-29T12:00:00Z'^^xsd:dateTime",
+                                        "' 1'",
+                                        "'+01.50'",
+                                        "'-1e3'",
+                                        "'2.'",
+                                        "'INF'",
+                                        "'*'",
+                                        "'EN'",
+                                        "'a'@en-GB",
                                         "'2020'^^xsd:gYear",
                                         "'P1D'^^xsd:dayTimeDuration",
                                         "''",
@@ -130,6 +144,13 @@ class RandomExpressions {
                                            "year(X)",
                                            "month(X)",
                                            "day(X)",
+                                           "hours(X)",
+                                           "minutes(X)",
+                                           "langmatches(X, X)",
+                                           "langmatches(lang(X), 'EN')",
+                                           "xsd:double(X)",
+                                           "xsd:dateTime(X)",
+                                           "xsd:date(X)",
                                            "xsd:integer(X)",
                                            "xsd:decimal(X)",
                                            "xsd:int(X)",
@@ -205,6 +226,16 @@ TEST_F(ColumnExpressionsTest, FiltersBindingsAndAggregatesEqualTheGeneralEvaluat
     ExpectSameAnswer(
         StrCat("SELECT ?g (", aggregate, expression, ") AS ?v) { ", rows, " } GROUP BY ?g"),
         fast_path);
+  }
+}
+
+TEST_F(ColumnExpressionsTest, AllPairsOfValuesCompareAsInTheGeneralEvaluator) {
+  for (const std::string_view test :
+       {"?a = ?b", "?a != ?b", "?a < ?b", "?a >= ?b", "langmatches(lang(?a), ?b)"}) {
+    ExpectSameAnswer(
+        StrCat("SELECT ?a ?b (", test, " AS ?v) { { SELECT DISTINCT ?a { ?s :v ?a } } ",
+               "{ SELECT DISTINCT ?b { ?s :v ?b } } }"),
+        &sparql::FastPaths::column_expressions);
   }
 }
 
