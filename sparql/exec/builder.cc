@@ -188,7 +188,9 @@ StatusOr<OperatorPtr> QueryRun::BuildOrderBy(const Plan& plan, OperatorPtr child
     QR_ASSIGN_OR_RETURN(auto bound, BoundExpression::Bind(*key.expression, ScopeFor(child->vars(), plan.scope)));
     keys.push_back({std::move(bound), key.descending});
   }
-  return OperatorPtr(new OrderByOperator(context_, std::move(child), &env_, std::move(keys), plan.limit));
+  auto sort = std::make_unique<OrderByOperator>(context_, std::move(child), &env_, std::move(keys), plan.limit);
+  if (plan.distinct_on != nullptr) sort->LimitDistinctRows(*plan.distinct_on);
+  return OperatorPtr(std::move(sort));
 }
 
 StatusOr<OperatorPtr> QueryRun::MakeHashJoin(const Plan& plan, OperatorPtr left, OperatorPtr right, bool ordered) {

@@ -24,7 +24,16 @@ OrderByOperator::OrderByOperator(ExecContext* context, OperatorPtr child,
       keys_(std::move(keys)),
       sorter_(context, vars().size(), OrderOf(keys_), limit) {
   const std::optional<size_t> column = keys_.empty() ? std::nullopt : keys_[0].expression->column();
-  if (limit && column) texts_.emplace(context, *column, keys_[0].descending, *limit);
+  if (column) texts_.emplace(context, *column, keys_[0].descending, limit.value_or(TopTexts::kNoLimit));
+}
+
+void OrderByOperator::LimitDistinctRows(const std::vector<Var>& distinct) {
+  std::vector<size_t> columns;
+  for (const Var var : distinct) {
+    if (const int column = ColumnOf(vars(), var); column >= 0) columns.push_back(static_cast<size_t>(column));
+  }
+  if (texts_) texts_->LimitDistinctRows(columns);
+  sorter_.LimitDistinctRows(std::move(columns));
 }
 
 // In parts when the values are long texts, so that the sorter can go on on disk in between.

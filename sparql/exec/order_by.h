@@ -27,6 +27,9 @@ class OrderByOperator : public Operator {
   OrderByOperator(ExecContext* context, OperatorPtr child, EvaluationEnvironment* env, std::vector<SortKey> keys,
                   std::optional<uint64_t> limit);
 
+  // See RowSorter::LimitDistinctRows. Variables that the rows lack are ignored.
+  void LimitDistinctRows(const std::vector<Var>& distinct);
+
  protected:
   Status Produce(Batch* out) override;
 
@@ -40,7 +43,7 @@ class OrderByOperator : public Operator {
   RowSorter sorter_;
   IdCache<bool> late_{kLateSlots};  // Terms whose rows are not among the first ones that are wanted.
   std::vector<uint32_t> kept_;
-  // Set if there is a limit and the first key is a variable.
+  // Set if the first key is a variable.
   std::optional<TopTexts> texts_;
 };
 

@@ -1,10 +1,12 @@
 #include "sparql/exec/row_sorter.h"
 
 #include <algorithm>
+#include <bit>
 #include <numeric>
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "sparql/exec/prefix_sort.h"
 #include "store/read/id_vectors.h"
 
 namespace quadraft::sparql {
@@ -12,6 +14,8 @@ namespace {
 
 constexpr size_t kLongRowBytes = 4096;  // Of values: texts that take long to compare when they begin alike.
 constexpr size_t kLongRowRun = 16;      // So many of them are sorted between two looks at the deadline.
+// Fewer rows are compared in less time than the buffers for their prefixes take to allocate.
+constexpr size_t kPrefixSortRowsMin = 8;
 
 // Negative: row `i` of the one comes before row `j` of the other. Inline: sorts spend their time here.
 [[gnu::always_inline]] inline int CompareRows(const RowOrder& order, const Columns& a, const Value* a_values, size_t i,
@@ -29,6 +33,24 @@ constexpr size_t kLongRowRun = 16;      // So many of them are sorted between tw
 }
 
 }  // namespace
+
+// The table holds row numbers instead of keys, so it stays small when a sorter is short of memory.
+Status KeepDistinctRows(ExecContext* context, const Columns& columns, const std::vector<size_t>& keys,
+                        size_t rows_max, std::vector<uint32_t>* rows) {
+  std::vector<uint32_t> slots(std::bit_ceil(2 * std::min(rows_max, rows->size())), kNoRow);
+  const size_t mask = slots.size() - 1;
+  size_t kept = 0;
+  for (const uint32_t row : *rows) {
+    if (kept == rows_max) break;
+    QR_RETURN_IF_ERROR(context->CountWork((1 + keys.size()) * sizeof(TermId)));
+    size_t at = HashKeys(columns, keys, row) & mask;
+    const auto differs = [&](size_t key) { return columns[key][row] != columns[key][slots[at]]; };
+    while (slots[at] != kNoRow && std::ranges::any_of(keys, differs)) at = (at + 1) & mask;
+    if (slots[at] == kNoRow) slots[at] = (*rows)[kept++] = row;
+  }
+  rows->resize(kept);
+  return OkStatus();
+}
 
 // The rows of several sorted runs as one sorted run.
 class RunMerger {
@@ -139,18 +161,25 @@ bool RowSorter::Before(uint32_t a, uint32_t b) const {
                      b) < 0;
 }
 
-// Runs of a batch by the library, then merged bottom-up, so that no step is long: the deadline is
-// felt in between.
 Status RowSorter::SortNumbers(std::vector<uint32_t>* numbers) const {
   if (order_.columns.size() == 1 && order_.descending.empty()) {
     const bool sorted = store::OrderByIds(rows_.column(order_.columns[0]), numbers, [this] { return context_->CheckInterrupted().ok(); });
     return sorted ? OkStatus() : context_->CheckInterrupted();
   }
-  std::vector<uint32_t>& order = *numbers;
+  if (!order_.columns.empty() || order_.descending.empty() || numbers->size() < kPrefixSortRowsMin) return SortByComparing(*numbers);
+  const auto fallback = [this](std::span<uint32_t> tied) { return SortByComparing(tied); };
+  return SortByPrefixes({values_, order_.descending}, context_->limits(), fallback, *numbers);
+}
+
+// Runs of a batch by the library, then merged bottom-up, so that no step is long: the deadline is
+// felt in between.
+Status RowSorter::SortByComparing(std::span<uint32_t> numbers) const {
+  std::span<uint32_t> order = numbers;
   const size_t rows = order.size();
   const size_t row_bytes = 16 + values_charge_.bytes() / std::max<size_t>(1, rows_.rows());
   const size_t run = row_bytes > kLongRowBytes ? kLongRowRun : kBatchRows;
-  std::vector<uint32_t> merged(rows);
+  std::vector<uint32_t> buffer(rows > run ? rows : 0);
+  std::span<uint32_t> merged = buffer;
   const auto before = [this](uint32_t a, uint32_t b) { return Before(a, b); };
   for (size_t at = 0; at < rows; at += run) {
     QR_RETURN_IF_ERROR(context_->CheckInterrupted());
@@ -173,17 +202,22 @@ Status RowSorter::SortNumbers(std::vector<uint32_t>* numbers) const {
         merged[to] = take_right ? order[right++] : order[left++];
       }
     }
-    order.swap(merged);
+    std::swap(order, merged);
   }
+  if (order.data() != numbers.data()) std::ranges::copy(order, numbers.begin());
   return OkStatus();
 }
 
-Status RowSorter::Sort() {
+Status RowSorter::Sort(bool is_last) {
   std::vector<uint32_t> order(rows_.rows());
   std::iota(order.begin(), order.end(), 0u);
   QR_RETURN_IF_ERROR(SortNumbers(&order));
+  if (distinct_ && limit_ && order.size() >= *limit_) {
+    QR_RETURN_IF_ERROR(KeepDistinctRows(context_, rows_.columns(), *distinct_, *limit_, &order));
+  }
   const uint64_t off = QR_MUTANT("order-limit-off-by-one") && limit_ > 0u ? 1 : 0;
   if (limit_ && order.size() > *limit_) order.resize(static_cast<size_t>(*limit_ - off));
+  if (is_last && order.size() == rows_.rows()) return rows_.Rearrange(order);
   const size_t per_row = order_.descending.size();
   std::vector<Value> values;
   values.reserve(order.size() * per_row);
@@ -232,7 +266,7 @@ Status RowSorter::MergeUntilFew() {
       const Columns* columns = nullptr;
       const Value* values = nullptr;
       size_t row = 0;
-      for (uint64_t i = 0; i < limit_.value_or(UINT64_MAX); ++i) {
+      for (uint64_t i = 0; i < merged_rows_max(); ++i) {
         if (!merger.Top(&columns, &row, &values)) break;
         QR_RETURN_IF_ERROR(writer.Add(*columns, row, values));
         QR_RETURN_IF_ERROR(merger.Pop());
@@ -247,7 +281,7 @@ Status RowSorter::MergeUntilFew() {
 
 Status RowSorter::Finish() {
   // Sorting takes some more.
-  if (runs_.empty() && !context_->ShouldSpill(rows_.bytes() + values_charge_.bytes(), 0)) return Sort();
+  if (runs_.empty() && !context_->ShouldSpill(rows_.bytes() + values_charge_.bytes(), 0)) return Sort(/*is_last=*/true);
   QR_RETURN_IF_ERROR(Spill());
   QR_RETURN_IF_ERROR(MergeUntilFew());
   file_.reset();  // The runs keep it.
@@ -260,7 +294,7 @@ Status RowSorter::Next(Batch* out) {
     const Columns* columns = nullptr;
     const Value* values = nullptr;
     size_t row = 0;
-    for (; out->rows < kBatchRows && next_ < limit_.value_or(UINT64_MAX); ++out->rows, ++next_) {
+    for (; out->rows < kBatchRows && next_ < merged_rows_max(); ++out->rows, ++next_) {
       if (!merger_->Top(&columns, &row, &values)) break;
       for (size_t c = 0; c < out->columns.size(); ++c) out->columns[c].push_back((*columns)[c][row]);
       QR_RETURN_IF_ERROR(merger_->Pop());

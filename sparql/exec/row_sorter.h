@@ -12,6 +12,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -28,6 +29,11 @@ struct RowOrder {
   std::vector<bool> descending;  // Then so many values that come with each row, by OrderCompare.
 };
 
+// Removes each of `rows` that has the same ids in the columns `keys` as an earlier one, and keeps
+// at most `rows_max`. Returns Cancelled or DeadlineExceeded if the query has to stop.
+Status KeepDistinctRows(ExecContext* context, const Columns& columns, const std::vector<size_t>& keys,
+                        size_t rows_max, std::vector<uint32_t>* rows);
+
 class RunMerger;
 
 class RowSorter {
@@ -36,6 +42,11 @@ class RowSorter {
   RowSorter(ExecContext* context, size_t column_count, RowOrder order,
             std::optional<uint64_t> limit = std::nullopt);
   ~RowSorter();
+
+  // Makes the limit count only the rows that differ in `columns` from all rows before them in the
+  // order. Duplicates and rows beyond the limit may still come out, so the caller has to remove
+  // them. Call it before the first row.
+  void LimitDistinctRows(std::vector<size_t> columns) { distinct_ = std::move(columns); }
 
   // When the order has values: MakeRoom, then AddValue for each row of the batch and each of them, then Append.
   Status MakeRoom(size_t rows);
@@ -53,8 +64,12 @@ class RowSorter {
  private:
   bool Before(uint32_t a, uint32_t b) const;
   // Sorts what is in memory, and cuts it to the limit.
-  Status Sort();
+  // After the last sort, nothing reads the values.
+  Status Sort(bool is_last = false);
   Status SortNumbers(std::vector<uint32_t>* numbers) const;
+  Status SortByComparing(std::span<uint32_t> numbers) const;
+  // Runs may repeat each other's rows, so a merge cannot count distinct ones.
+  uint64_t merged_rows_max() const { return distinct_ ? UINT64_MAX : limit_.value_or(UINT64_MAX); }
   // What is in memory becomes a sorted run on disk.
   Status Spill();
   // Merges neighbouring runs until they can be merged into the answer.
@@ -64,6 +79,7 @@ class RowSorter {
   ExecContext* const context_;
   const RowOrder order_;
   const std::optional<uint64_t> limit_;
+  std::optional<std::vector<size_t>> distinct_;
   RowTable rows_;
   std::vector<Value> values_;  // order_.descending.size() for each row.
   std::optional<Value> last_;  // The first value of the last row that was wanted when they were cut.

@@ -168,6 +168,8 @@ struct Plan {
   // If it is not zero, the plan passes SkipTo on to all of its so many scans.
   uint32_t skipping_scans = 0;
   uint32_t morsels = 0;  // kParallel
+  // kOrderBy: if it is set, rows that agree in these variables count once toward `limit`.
+  const std::vector<Var>* distinct_on = nullptr;
   // kGroup: they make the last columns. If there are none, the pattern's are taken as written.
   std::vector<PlannedAggregate> aggregates;
   // These plans have the same solutions in other orders (ordered_plans.h).

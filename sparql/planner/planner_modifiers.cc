@@ -18,6 +18,73 @@ std::optional<Var> CountedVar(const Expression& aggregate, const Plan& input) {
   return argument.variable;
 }
 
+// Sorting a row by value and looking it up in a table of distinct rows cost this much.
+constexpr double kOrderRowCost = 20, kDistinctRowCost = 2;
+// Below a top-k sort, a table of all distinct rows pays only if it leaves at most this share of the
+// rows, and is small enough for the processor's cache.
+constexpr double kEarlyDistinctShareMax = 0.25, kEarlyDistinctRowsMax = 20'000;
+
+// Returns true for a DISTINCT or a REDUCED of the projection of an ORDER BY.
+bool IsDistinctOfOrder(const Pattern& pattern) {
+  if (pattern.kind != PatternKind::kDistinct && pattern.kind != PatternKind::kReduced) return false;
+  const Pattern& child = *pattern.children[0];
+  return child.kind == PatternKind::kProject && child.children[0]->kind == PatternKind::kOrderBy;
+}
+
+PlanPtr WithoutDuplicates(PlanPtr child, PlanKind kind = PlanKind::kDistinct) {
+  auto plan = NewPlan(kind, {std::move(child)});
+  plan->cost += kDistinctRowCost * plan->rows;
+  return plan;
+}
+
+std::shared_ptr<Plan> SortedByValue(PlanPtr child, const Pattern& order, const PlanScope& scope,
+                                    std::optional<uint64_t> limit) {
+  auto plan = NewPlan(PlanKind::kOrderBy, {std::move(child)});
+  plan->pattern = &order;
+  plan->scope = scope;
+  plan->limit = limit;
+  plan->order.clear();  // By value, not by id.
+  plan->cost += kOrderRowCost * plan->rows;
+  return plan;
+}
+
+// Returns true if rows that agree in `vars` have the same sort keys.
+bool DecideSortKeys(const VarSet& vars, const Pattern& order) {
+  return std::ranges::all_of(order.order, [&vars](const OrderKey& key) {
+    const Expression& expression = *key.expression;
+    return !HasExists(expression) && IsDeterministic(expression) &&
+           IsSubset(VariablesOf(expression), vars);
+  });
+}
+
+bool HasFewDistinctRows(const Plan& plan, const std::vector<Var>& vars) {
+  double rows = 1;
+  for (const Var var : vars) rows *= plan.Has(var) ? std::max(1.0, DistinctOf(plan, var)) : 1;
+  return rows <= std::min(kEarlyDistinctRowsMax, kEarlyDistinctShareMax * plan.rows);
+}
+
+// Returns the pattern whose solutions an IsDistinctOfOrder sorts.
+const Pattern& InputOfOrder(const Pattern& distinct) {
+  return *distinct.children[0]->children[0]->children[0];
+}
+
+// Plans an IsDistinctOfOrder, of which only `limit` rows are read. The sort is stable and DISTINCT
+// keeps the first of equal rows, so both plans give the same rows in the same order.
+PlanPtr DistinctInOrder(const Pattern& distinct, PlanPtr input, const PlanScope& scope,
+                        std::optional<uint64_t> limit) {
+  const std::vector<Var>& vars = distinct.children[0]->variables;
+  const Pattern& order = *distinct.children[0]->children[0];
+  if (!vars.empty() && (!limit || HasFewDistinctRows(*input, vars)) &&
+      DecideSortKeys(MakeSet(vars), order)) {
+    return SortedByValue(WithoutDuplicates(MakeProject(std::move(input), vars)), order, scope,
+                         limit);
+  }
+  auto sorted = SortedByValue(std::move(input), order, scope, limit);
+  if (limit) sorted->distinct_on = &vars;
+  // REDUCED drops all duplicates too, because the pages of an answer would overlap otherwise.
+  return WithoutDuplicates(MakeProject(std::move(sorted), vars));
+}
+
 }  // namespace
 
 PlanPtr Planner::PrepareGroupInput(const Pattern& pattern, PlanPtr child,
@@ -98,19 +165,13 @@ StatusOr<PlanPtr> Planner::PlanProject(const Pattern& pattern, const PlanScope& 
 StatusOr<PlanPtr> Planner::PlanOrderBy(const Pattern& pattern, const PlanScope& scope,
                                        std::optional<uint64_t> limit) {
   QR_ASSIGN_OR_RETURN(PlanPtr child, PlanWith(*pattern.children[0], scope, {}));
-  auto plan = NewPlan(PlanKind::kOrderBy, {child});
-  plan->pattern = &pattern;
-  plan->scope = scope;
-  plan->limit = limit;
-  plan->order.clear();  // By value, not by id.
-  plan->cost += 20 * child->rows;
-  return PlanPtr(plan);
+  return PlanPtr(SortedByValue(std::move(child), pattern, scope, limit));
 }
 
 StatusOr<PlanPtr> Planner::PlanSlice(const Pattern& pattern, const PlanScope& scope) {
   const Pattern& child_pattern = *pattern.children[0];
-  // LIMIT right above ORDER BY (or with only the projection between): the sort keeps that many
-  // rows.
+  // LIMIT right above ORDER BY (or with only the projection and DISTINCT between): the sort keeps
+  // that many rows.
   std::optional<uint64_t> first_rows;
   if (pattern.limit && *pattern.limit <= UINT64_MAX - pattern.offset)
     first_rows = *pattern.limit + pattern.offset;
@@ -125,6 +186,9 @@ StatusOr<PlanPtr> Planner::PlanSlice(const Pattern& pattern, const PlanScope& sc
                                     scope.substitution == nullptr ? first_rows : std::nullopt));
   } else if (child_pattern.kind == PatternKind::kOrderBy) {
     QR_ASSIGN_OR_RETURN(child, PlanOrderBy(child_pattern, scope, first_rows));
+  } else if (IsDistinctOfOrder(child_pattern) && scope.substitution == nullptr) {
+    QR_ASSIGN_OR_RETURN(child, PlanWith(InputOfOrder(child_pattern), scope, {}));
+    child = DistinctInOrder(child_pattern, std::move(child), scope, first_rows);
   } else {
     QR_ASSIGN_OR_RETURN(child, PlanWith(child_pattern, scope, {}));
   }
@@ -137,16 +201,18 @@ StatusOr<PlanPtr> Planner::PlanSlice(const Pattern& pattern, const PlanScope& sc
 }
 
 StatusOr<PlanPtr> Planner::PlanDistinct(const Pattern& pattern, const PlanScope& scope) {
+  if (IsDistinctOfOrder(pattern) && scope.substitution == nullptr) {
+    QR_ASSIGN_OR_RETURN(PlanPtr input, PlanWith(InputOfOrder(pattern), scope, {}));
+    return DistinctInOrder(pattern, std::move(input), scope, std::nullopt);
+  }
   QR_ASSIGN_OR_RETURN(PlanPtr child, PlanWith(*pattern.children[0], scope, {}));
   if (child->vars.size() == 1 && count_rows_ && PlansOrders(*context_)) {
     const PlanPtr ordered = OrderedAlternative(child, child->vars[0]);
     if (ordered != nullptr && ordered->cost <= child->cost + child->rows)
       return MakeSortedDistinct(ordered, child->vars[0]);
   }
-  auto plan = NewPlan(
-      pattern.kind == PatternKind::kDistinct ? PlanKind::kDistinct : PlanKind::kReduced, {child});
-  plan->cost += 2 * child->rows;
-  return PlanPtr(plan);
+  const bool all = pattern.kind == PatternKind::kDistinct;
+  return WithoutDuplicates(std::move(child), all ? PlanKind::kDistinct : PlanKind::kReduced);
 }
 
 }  // namespace quadraft::sparql

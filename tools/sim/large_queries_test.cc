@@ -93,6 +93,8 @@ constexpr std::string_view kLargeQueries[] = {
     ("SELECT * { ?s :name ?n BIND(CONCAT(?n, '!') AS ?t) VALUES ?t { 'The name of item 5!' 'The "
      "name of item 6!' } }"),
     "SELECT ?s ?x { ?s :price ?x ; :class :class3 } ORDER BY DESC(?x) ?s LIMIT 25",
+    "SELECT DISTINCT ?c { ?s :price ?x ; :class ?c } ORDER BY DESC(?x) ?s LIMIT 5",
+    "SELECT ?s ?n { ?s :name ?n ; :class ?c } ORDER BY ?c DESC(?n) ?s",
     "SELECT (COUNT(*) AS ?n) { ?s :part ?p FILTER(?s = :item77) ?p :part? ?q }",
     "SELECT (COUNT(*) AS ?n) { { SELECT * { ?s :part ?p . ?p :name ?m } LIMIT 100 } }",
 };
