@@ -1,28 +1,42 @@
 #include "sparql/exec/closure.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/mutant.h"
 #include "sparql/exec/path.h"
 
 namespace quadraft::sparql {
+namespace {
+
+// A turn of a PairSearch may always follow so many edges, since a look-up reads a batch anyway.
+constexpr uint64_t kTurnWorkMin = kBatchRows, kEagerTurnWorkMin = 1;
+// The forward search does so much work first. That is about thirty nodes, which mostly answers a
+// question about a node's ancestors without a look at the other node's many descendants.
+constexpr uint64_t kForwardHeadStart = 512;
+// One search is enough for an answer, so the backward one stops at this part of the memory.
+constexpr size_t kBackwardMemoryShare = 8;
+
+}  // namespace
 
 StatusOr<bool> ClosureSearch::Expand() {
-  QR_RETURN_IF_ERROR(context_->CheckInterrupted());
   if (!begun_) {
-    begun_ = true;
     if (path_.kind == PathKind::kOneOrMore ||
         (path_.kind == PathKind::kZeroOrMore && QR_MUTANT("path-misses-zero-length"))) {
       QR_RETURN_IF_ERROR(evaluator_->Reach(*path_.args[0], start_, forward_, &reached_));
     } else {
       QR_RETURN_IF_ERROR(reached_.Insert(&start_).status());
     }
+    begun_ = true;
     return true;
   }
-  const bool once = path_.kind == PathKind::kZeroOrOne && expanded_ == 1;
-  if (once || expanded_ == reached_.size()) return false;
-  const TermId node = *reached_.key(expanded_++);
-  QR_RETURN_IF_ERROR(evaluator_->Reach(*path_.args[0], node, forward_, &reached_));
+  if (complete()) return false;
+  // The parts double, so a caller that stops early pays for at most twice the nodes that it needs.
+  const size_t count =
+      std::min({reached_.size() - expanded_, expanded_ + 1, evaluator_->frontier_nodes_max()});
+  QR_RETURN_IF_ERROR(evaluator_->ReachFromFrontier(*path_.args[0], {reached_.key(expanded_), count},
+                                                   forward_, &reached_));
+  expanded_ += count;
   return true;
 }
 
@@ -40,6 +54,49 @@ StatusOr<bool> ClosureSearch::Has(TermId node) {
     if (!more) return false;
   }
   return true;
+}
+
+StatusOr<bool> PairSearch::Connects(TermId subject, TermId object) {
+  const std::array ends = {subject, object};
+  for (const size_t side : {0, 1}) {
+    if (searches_[side] && searches_[side]->start() == ends[side]) continue;
+    searches_[side].emplace(context_, evaluator_, path_, ends[side], side == 0);
+    met_ = false;
+  }
+  while (!met_) {
+    for (const size_t side : {0, 1}) {
+      if (searches_[side]->reached().Find(&ends[1 - side])) return true;
+      if (searches_[side]->complete()) return false;
+    }
+    QR_ASSIGN_OR_RETURN(met_, TakeTurn());
+  }
+  return true;
+}
+
+StatusOr<bool> PairSearch::TakeTurn() {
+  const QueryLimits& limits = context_->limits();
+  const bool fits =
+      searches_[1]->reached().bytes() < limits.memory_bytes_max / kBackwardMemoryShare;
+  const uint64_t head_start = limits.fast_paths.eager ? 0 : kForwardHeadStart;
+  const size_t side = fits && work_[1] + head_start < work_[0] ? 1 : 0;
+  const KeySet &own = searches_[side]->reached(), &other = searches_[1 - side]->reached();
+  const size_t known = own.size();
+  // The limit keeps a node with very many edges from holding up the other direction. The work of
+  // an aborted turn counts, so the limit grows until the turn succeeds.
+  PathWork& work = evaluator_->work();
+  work = {.limit = (limits.fast_paths.eager ? kEagerTurnWorkMin : kTurnWorkMin) +
+                   std::max(work_[0], work_[1])};
+  const Status status = searches_[side]->Expand().status();
+  const PathWork turn = std::exchange(work, {});
+  if (!turn.over_limit()) QR_RETURN_IF_ERROR(status);
+  work_[side] += turn.done;
+  // One step from each end would make two.
+  if (path_.kind == PathKind::kZeroOrOne) return false;
+  for (size_t i = known; i < own.size(); ++i) {
+    if (other.Find(own.key(i))) return true;
+    QR_RETURN_IF_ERROR(context_->CountWork(sizeof(TermId)));
+  }
+  return false;
 }
 
 StatusOr<bool> CycleSearch::Has(TermId node) {

@@ -5,12 +5,17 @@
 //   while (true) { QR_ASSIGN_OR_RETURN(const TermId node, search.Next()); if (node == kNoTerm)
 //   break; ... }
 //
+//   PairSearch pairs(&context, &evaluator, path);
+//   QR_ASSIGN_OR_RETURN(const bool connected, pairs.Connects(subject, object));
+//
 //   CycleSearch cycles(&context, &evaluator, path);
 //   QR_ASSIGN_OR_RETURN(const bool on_cycle, cycles.Has(node));
 #ifndef QUADRAFT_SPARQL_EXEC_CLOSURE_H_
 #define QUADRAFT_SPARQL_EXEC_CLOSURE_H_
 
+#include <array>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "sparql/algebra/algebra.h"
@@ -43,10 +48,16 @@ class ClosureSearch {
   // again.
   StatusOr<bool> Has(TermId node);
 
- private:
-  // Takes one more step from a node that was reached; false: there is none left.
+  // Takes one step from the next part of the frontier, and returns false if there is none. A step
+  // that was aborted by its limit of work (PathWork) may be tried again.
   StatusOr<bool> Expand();
+  // Returns true if reached() has all nodes.
+  bool complete() const {
+    return begun_ && expanded_ == (path_.kind == PathKind::kZeroOrOne ? 1 : reached_.size());
+  }
+  const KeySet& reached() const { return reached_; }
 
+ private:
   ExecContext* const context_;
   PathEvaluator* const evaluator_;
   const Path& path_;
@@ -56,6 +67,30 @@ class ClosureSearch {
   bool begun_ = false;
   size_t expanded_ = 0;  // Of reached_.
   size_t told_ = 0;
+};
+
+// Decides whether a closure connects two nodes. It searches from both until the searches meet or
+// one is complete. The direction that has done less work for all questions so far goes next, so the
+// total is a small multiple of what the cheaper direction needs alone. A search is kept as long as
+// successive questions share its end.
+class PairSearch {
+ public:
+  PairSearch(ExecContext* context, PathEvaluator* evaluator, const Path& path)
+      : context_(context), evaluator_(evaluator), path_(path) {}
+
+  // A path of length zero connects any term to itself, even one that is not in the graph.
+  StatusOr<bool> Connects(TermId subject, TermId object);
+
+ private:
+  // Expands one of the searches, and returns true if it has met the other.
+  StatusOr<bool> TakeTurn();
+
+  ExecContext* const context_;
+  PathEvaluator* const evaluator_;
+  const Path& path_;
+  std::array<std::optional<ClosureSearch>, 2> searches_;  // From the subject, and from the object.
+  std::array<uint64_t, 2> work_ = {0, 0};
+  bool met_ = false;  // The two searches have a node in common.
 };
 
 // Which nodes `path+` leads back to: those of strongly connected components with an edge inside

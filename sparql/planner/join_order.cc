@@ -149,7 +149,7 @@ class JoinSearch {
       candidates.Offer(Filtered(item.leaf, {}));
     } else if (item.path != nullptr) {
       QR_ASSIGN_OR_RETURN(const double graph_rows, GraphRows(item));
-      candidates.Offer(Filtered(MakePath(UnitPlan(), item.quad, *item.path, graph_rows), {}));
+      candidates.Offer(Filtered(MakePath(UnitPlan(), item.quad, *item.path, graph_rows, item.path_counts), {}));
     } else {
       QR_ASSIGN_OR_RETURN(const QuadCounts counts, Count(index));
       for (const store::Permutation permutation : UsablePermutations(item.quad)) {
@@ -350,7 +350,7 @@ class JoinSearch {
     if (item.leaf != nullptr) return;
     const Plan& alone = *alone_[index].plans()[0];
     if (item.path != nullptr) {
-      out->Offer(Filtered(MakePath(left, item.quad, *item.path, alone.rows), {left.get()}));
+      out->Offer(Filtered(MakePath(left, item.quad, *item.path, alone.rows, item.path_counts), {left.get()}));
     } else if (by_index && may_use(JoinMethod::kIndex) && !out->Beat(*left, left->cost + left->rows * (alone.columnar ? kLookupCost : kSeekCost))) {
       out->Offer(Filtered(MakeIndexJoin(left, item.quad, Unfiltered(alone), false, known), {left.get()}));
     }

@@ -42,6 +42,7 @@ struct JoinItem {
   std::function<StatusOr<PlanPtr>(const PlanPtr& bindings)> bound_leaf;
   VarSet vars;
   std::optional<Var> loop_variable;  // The leaf is a GRAPH loop over this variable.
+  const PathCounts* path_counts = nullptr;  // The estimate of `path`, if there is one.
 };
 
 StatusOr<PlanPtr> SearchJoins(ExecContext* context, IndexCounts* counts, std::vector<JoinItem> items,

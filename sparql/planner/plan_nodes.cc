@@ -356,10 +356,13 @@ PlanPtr MakeIndexJoin(PlanPtr left, const QuadPattern& quad, const Plan& alone, 
 }
 
 PlanPtr MakePath(PlanPtr left, const QuadPattern& ends, const Path& path, double graph_rows) {
+  return MakePath(std::move(left), ends, path, graph_rows, nullptr);
+}
+
+PlanPtr MakePath(PlanPtr left, const QuadPattern& ends, const Path& path, double graph_rows, const PathCounts* counts) {
   auto plan = NewPlan(PlanKind::kPath, {left});
   plan->quad = ends;
   plan->path = &path;
-  constexpr double kReached = 20;  // Nodes that a closure is guessed to reach from one.
   bool start_known = false;
   for (const size_t position : {size_t{0}, size_t{2}}) {
     const QuadSlot& slot = ends.slots[position];
@@ -370,7 +373,14 @@ PlanPtr MakePath(PlanPtr left, const QuadPattern& ends, const Path& path, double
     }
     if (slot.id == kNoTerm && !plan->IsCertain(*slot.var)) plan->certain.push_back(*slot.var);
   }
-  const double per_row = start_known ? kReached : graph_rows * kReached;
+  // A value that is filled in breaks the order.
+  const auto is_filled = [&](Var var) { return plan->IsCertain(var) && !left->IsCertain(var); };
+  plan->order.erase(std::find_if(plan->order.begin(), plan->order.end(), is_filled), plan->order.end());
+  if (counts != nullptr) {
+    SetPathEstimates(*counts, plan.get());
+    return plan;
+  }
+  const double per_row = start_known ? kGuessedReach : graph_rows * kGuessedReach;
   plan->rows = left->rows * per_row;
   // Successive rows with one start share its search.
   const bool by_start = !left->order.empty() && (left->order[0] == ends.slots[0].var || left->order[0] == ends.slots[2].var);

@@ -11,6 +11,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "sparql/planner/path_costs.h"
 #include "sparql/planner/plan.h"
 #include "sparql/planner/variables.h"
 
@@ -70,6 +71,8 @@ PlanPtr MakeScan(const QuadPattern& quad, store::Permutation permutation, const 
 // `matches`: estimated rows of the scan of `quad` alone.
 PlanPtr MakeIndexJoin(PlanPtr left, const QuadPattern& quad, const Plan& alone, bool optional, std::optional<KnownJoin> known = {});
 PlanPtr MakePath(PlanPtr left, const QuadPattern& ends, const Path& path, double graph_rows);
+// If `counts` is null, the rows and the cost are guessed from `graph_rows`, as above.
+PlanPtr MakePath(PlanPtr left, const QuadPattern& ends, const Path& path, double graph_rows, const PathCounts* counts);
 // Null when `left` binds neither the triple term nor all of its parts.
 PlanPtr MakeTripleTerm(PlanPtr left, const TripleTermSlots& slots);
 // `equal`: what `conditions`, or a filter that the caller puts on top, compare; they are evaluated all the same.

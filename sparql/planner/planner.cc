@@ -154,6 +154,7 @@ PlanPtr Planner::Restricted(PlanPtr plan, const PlanScope& scope) const {
 
 StatusOr<PlanPtr> Planner::Plan(const Pattern& pattern, const PlanScope& scope, bool compare_cost) {
   known_plans_.clear();
+  uncompared_ = compare_cost ? nullptr : &pattern;
   offers_orders_ = count_rows_ = compare_cost || !HasOneWay(pattern);
   if (!count_rows_ && scope.substitution == nullptr) {
     // A look-up counts nothing, unless its plan is shown. Other single patterns may be large.
@@ -322,6 +323,9 @@ StatusOr<PlanPtr> Planner::PlanJoin(const Pattern& pattern, const PlanScope& sco
   QR_RETURN_IF_ERROR(Flatten(pattern, scope, filters, &items));
   QR_ASSIGN_OR_RETURN(const std::vector<PinnedVar> pinned, Pin(filters, &items));
   QR_RETURN_IF_ERROR(AddLists(filters, &items));
+  if (std::any_of(items.begin(), items.end(), [](const JoinItem& item) { return item.path != nullptr; })) {
+    QR_RETURN_IF_ERROR(PreparePaths(scope, *filters, &items));
+  }
   QR_ASSIGN_OR_RETURN(PlanPtr plan, SearchJoins(context_, &counts_, std::move(items), filters, options));
   if (pinned.empty()) return plan;
   auto extended = NewPlan(PlanKind::kExtend, {plan});

@@ -18,6 +18,7 @@
 #include "sparql/planner/filter_shapes.h"
 #include "sparql/planner/graph_anchors.h"
 #include "sparql/planner/join_order.h"
+#include "sparql/planner/path_estimates.h"
 #include "sparql/planner/plan.h"
 
 namespace quadraft::sparql {
@@ -140,6 +141,10 @@ class Planner {
   Status AddQuad(const QuadSlot& subject, const QuadSlot& predicate, const QuadSlot& object,
                  const PlanScope& scope, std::vector<JoinItem>* items);
   StatusOr<JoinItem> UnionItem(std::vector<std::vector<JoinItem>> branches);
+  // These two are in planner_paths.cc. The first estimates the closures among *items, after it has made a constant of each end that can have only one value.
+  Status PreparePaths(const PlanScope& scope, const Filters& filters, std::vector<JoinItem>* items);
+  // Returns the only value that a table or a filter allows for `var`, or kNoTerm. For a filter it adds a table that binds `var`.
+  StatusOr<TermId> OnlyValueOf(Var var, const Filters& filters, std::vector<JoinItem>* items);
 
   StatusOr<QuadSlot> SlotOf(const VarOrTerm& part, const PlanScope& scope);
   std::optional<TermId> Substituted(Var var, const PlanScope& scope) const;
@@ -164,6 +169,8 @@ class Planner {
   int bind_depth_ = 0;  // Bind joins around the pattern at hand, as far as they count.
   bool alone_ = false;  // Inside PlanAlone.
   IndexCounts counts_;
+  PathEstimator paths_;
+  const Pattern* uncompared_ = nullptr;  // The pattern that Plan was called for, unless the caller looks at its cost.
   // What PlanAlone has planned since Plan began.
   struct KnownPlan {
     PlanScope scope;

@@ -219,6 +219,7 @@ Status Planner::AddPath(const QuadSlot& subject, const Path& path, const QuadSlo
       for (const Path* arg : AlternativesOf(path)) {
         branches.emplace_back();
         QR_RETURN_IF_ERROR(AddPath(subject, *arg, object, scope, &branches.back()));
+        QR_RETURN_IF_ERROR(PreparePaths(scope, {}, &branches.back()));
       }
       QR_ASSIGN_OR_RETURN(JoinItem item, UnionItem(std::move(branches)));
       items->push_back(std::move(item));

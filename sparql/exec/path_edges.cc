@@ -1,0 +1,230 @@
+#include "sparql/exec/path_edges.h"
+
+#include <utility>
+
+#include "sparql/planner/plan_nodes.h"
+#include "store/read/id_vectors.h"
+
+namespace quadraft::sparql {
+namespace {
+
+// No query has these variables.
+constexpr Var kEdgeSubject{UINT32_MAX}, kEdgeObject{UINT32_MAX - 1};
+
+// A look-up takes over a microsecond, in which a scan yields at least so many rows. An edge of the
+// adjacency list is read and then hashed, which costs about two rows.
+constexpr uint64_t kRowsPerLookUp = 64, kRowsPerListedEdge = 2;
+// A merge may read two batches in vain, which cost as much as so many look-ups.
+constexpr size_t kMergedNodesMin = 2 * kBatchRows / kRowsPerLookUp, kEagerMergedNodesMin = 2;
+// An estimate may count a thousand rows, so a search of fewer look-ups does not ask for one.
+constexpr uint64_t kLookUpsBeforeEstimate = 32, kEagerLookUpsBeforeEstimate = 4;
+// In PathWork, a node counts as so many edges. That lies between its cost in the list and that of
+// a look-up.
+constexpr uint64_t kPathWorkPerNode = 16;
+// An edge counts as so many bytes for ExecContext::CountWork, which then looks at the clock after
+// every 16,384 edges.
+constexpr size_t kClockWorkPerEdge = 16;
+
+bool IsQueryLocal(TermId id) { return id != kNoTerm && store::TagOf(id) == store::IdTag::kLocal; }
+
+Status CountPathWork(ExecContext* context, uint64_t edges, PathWork* work) {
+  work->done += edges;
+  if (work->over_limit()) return Aborted("a step of a path has passed its limit of work");
+  return context->CountWork(edges * kClockWorkPerEdge);
+}
+
+}  // namespace
+
+PathEdges::PathEdges(ExecContext* context, const QuadPattern& quad)
+    : context_(context),
+      quad_(quad),
+      gathered_(context->view().is_gathered()),
+      list_cost_(kRowsPerLookUp * (context->limits().fast_paths.eager ? kEagerLookUpsBeforeEstimate
+                                                                      : kLookUpsBeforeEstimate)) {
+  if (gathered_) GiveUpList();
+}
+
+std::optional<store::Permutation> PathEdges::OrderByStart(bool forward) const {
+  using enum store::Permutation;
+  const bool one_graph = quad_.slots[3].id != kNoTerm;
+  if (predicate() == kNoTerm && forward) return one_graph ? kGspo : kSpog;
+  if (predicate() == kNoTerm) return one_graph ? kGosp : kOspg;
+  if (!forward) return one_graph ? kGpos : kPosg;
+  const store::Permutation order = one_graph ? kGpso : kPsog;
+  return context_->view().HasOrder(order) ? std::optional(order) : std::nullopt;
+}
+
+QuadSource PathEdges::OpenScan(store::Permutation order) const {
+  QuadPattern quad = quad_;
+  quad.slots[0].var = kEdgeSubject;
+  quad.slots[2].var = kEdgeObject;
+  const ScanOptions options{.by_column = context_->limits().fast_paths.column_scans,
+                            .fully_ordered = true};
+  return QuadSource(context_, quad, order, ScanVars(quad, order), options);
+}
+
+Status PathEdges::AddEnds(std::span<const TermId> ends, PathWork* work, KeySet* out) {
+  for (const TermId& end : ends) QR_RETURN_IF_ERROR(out->Insert(&end).status());
+  return CountPathWork(context_, ends.size(), work);
+}
+
+Status PathEdges::Follow(std::span<const TermId> nodes, bool forward, PathWork* work, KeySet* out) {
+  QR_RETURN_IF_ERROR(CountPathWork(context_, kPathWorkPerNode * nodes.size(), work));
+  if (IsQueryLocal(predicate())) return OkStatus();
+  const size_t column = forward ? 0 : 1;
+  const bool eager = context_->limits().fast_paths.eager;
+  bool merges = !gathered_ && nodes.size() >= (eager ? kEagerMergedNodesMin : kMergedNodesMin);
+  while (!nodes.empty()) {
+    QR_RETURN_IF_ERROR(UpdateList(column));
+    if (list_) return FollowList(nodes, column, work, out);
+    size_t served = 1;
+    if (const auto order = std::exchange(merges, false) ? OrderByStart(forward) : std::nullopt) {
+      QR_ASSIGN_OR_RETURN(served, Merge(nodes, *order, work, out));
+    } else {
+      QR_RETURN_IF_ERROR(LookUp(nodes.front(), forward, work, out));
+    }
+    nodes = nodes.subspan(served);
+  }
+  return OkStatus();
+}
+
+Status PathEdges::LookUp(TermId node, bool forward, PathWork* work, KeySet* out) {
+  if (IsQueryLocal(node)) return OkStatus();
+  QR_RETURN_IF_ERROR(context_->CheckInterrupted());
+  QuadPattern quad = quad_;
+  quad.slots[forward ? 0 : 2].id = node;
+  quad.slots[forward ? 2 : 0].var = forward ? kEdgeObject : kEdgeSubject;
+  QuadSource source(context_, quad, BestPermutation(quad));
+  read_cost_ += kRowsPerLookUp;
+  Batch batch;
+  while (true) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, source.Next(&batch));
+    if (rows == 0) return OkStatus();
+    read_cost_ += rows;
+    QR_RETURN_IF_ERROR(AddEnds(batch.columns[0], work, out));
+  }
+}
+
+StatusOr<size_t> PathEdges::Merge(std::span<const TermId> nodes, store::Permutation order,
+                                  PathWork* work, KeySet* out) {
+  QuadSource source = OpenScan(order);
+  read_cost_ += kRowsPerLookUp;
+  Batch batch;
+  size_t served = 0;
+  uint64_t unused_rows = 0;
+  for (TermId last = kNoTerm; served < nodes.size();) {
+    // The edges of the last batch's last node may go on in the next batch.
+    if (nodes[served] != last) {
+      if (unused_rows > kBatchRows + served * kRowsPerLookUp) break;
+      QR_RETURN_IF_ERROR(source.SkipTo(nodes[served]));
+    }
+    QR_RETURN_IF_ERROR(context_->CheckInterrupted());
+    QR_ASSIGN_OR_RETURN(const size_t rows, source.Next(&batch));
+    if (rows == 0) return nodes.size();
+    read_cost_ += rows;
+    unused_rows += rows;
+    const TermId* const starts = batch.columns[0].data();
+    last = starts[rows - 1];
+    for (size_t row = 0; served < nodes.size(); ++served) {
+      const size_t first = row = store::GallopTo(starts, row, rows, nodes[served]);
+      while (row < rows && starts[row] == nodes[served]) ++row;
+      unused_rows -= row - first;
+      QR_RETURN_IF_ERROR(AddEnds({batch.columns[1].data() + first, row - first}, work, out));
+      if (row == rows) break;
+    }
+  }
+  return served;
+}
+
+Status PathEdges::FollowList(std::span<const TermId> nodes, size_t column, PathWork* work,
+                             KeySet* out) {
+  const JoinIndex& index = *list_->indexes[column];
+  const TermId* const starts = list_->edges.column(column).data();
+  const TermId* const ends = list_->edges.column(1 - column).data();
+  for (const TermId node : nodes) {
+    for (uint32_t row = index.First(HashStep(0, node)); row != kNoRow; row = index.Next(row)) {
+      if (starts[row] == node) QR_RETURN_IF_ERROR(out->Insert(&ends[row]).status());
+      QR_RETURN_IF_ERROR(CountPathWork(context_, 1, work));
+    }
+  }
+  return OkStatus();
+}
+
+bool PathEdges::IsListed(TermId node) const {
+  if (!list_) return false;
+  for (const std::optional<JoinIndex>& index : list_->indexes) {
+    if (!index) continue;
+    for (uint32_t row = index->First(HashStep(0, node)); row != kNoRow; row = index->Next(row)) {
+      if (index->key_column(0)[row] == node) return true;
+    }
+  }
+  return false;
+}
+
+Status PathEdges::UpdateList(size_t column) {
+  if (read_cost_ < list_cost_) return OkStatus();
+  if (!estimated_edges_) {
+    QR_ASSIGN_OR_RETURN(estimated_edges_,
+                        context_->view().EstimateRows(SpecFor(quad_, BestPermutation(quad_))));
+    list_cost_ = *estimated_edges_ * kRowsPerListedEdge;
+    if (read_cost_ < list_cost_) return OkStatus();
+  }
+  if (!list_) QR_RETURN_IF_ERROR(ReadList());
+  // Operators begin to spill at half of the memory, and the list is easier to do without.
+  if (context_->used_bytes() > context_->limits().memory_bytes_max / 2) GiveUpList();
+  if (!list_ || list_->indexes[column]) return OkStatus();
+  JoinIndex& index = list_->indexes[column].emplace(context_);
+  return GiveUpListIfExhausted(index.Build(&list_->edges, {column}));
+}
+
+Status PathEdges::ReadList() {
+  const size_t edges = *estimated_edges_;
+  if (!context_->HasRoomFor(2 * edges * sizeof(TermId) + JoinIndex::BytesFor(edges))) {
+    GiveUpList();
+    return OkStatus();
+  }
+  const std::optional<store::Permutation> by_subject = OrderByStart(/*forward=*/true);
+  QuadSource source = OpenScan(by_subject ? *by_subject : *OrderByStart(/*forward=*/false));
+  Batch batch;
+  for (list_.emplace(context_); list_;) {
+    QR_RETURN_IF_ERROR(context_->CheckInterrupted());
+    QR_ASSIGN_OR_RETURN(const size_t rows, source.Next(&batch));
+    if (rows == 0) break;
+    if (!by_subject) batch.columns[0].swap(batch.columns[1]);
+    // The estimate may have been too low.
+    if (context_->HasRoomFor(list_->edges.BytesToAppend(rows))) {
+      QR_RETURN_IF_ERROR(GiveUpListIfExhausted(list_->edges.Append(batch)));
+    } else {
+      GiveUpList();
+    }
+  }
+  return OkStatus();
+}
+
+void PathEdges::GiveUpList() {
+  list_.reset();
+  list_cost_ = UINT64_MAX;
+}
+
+Status PathEdges::GiveUpListIfExhausted(const Status& status) {
+  if (!absl::IsResourceExhausted(status)) return status;
+  GiveUpList();
+  return OkStatus();
+}
+
+Status PathEdges::AddStarts(bool forward, KeySet* out) {
+  if (IsQueryLocal(predicate())) return OkStatus();
+  QuadPattern quad = quad_;
+  quad.slots[forward ? 0 : 2].var = forward ? kEdgeSubject : kEdgeObject;
+  QuadSource source(context_, quad, BestPermutation(quad));
+  Batch batch;
+  while (true) {
+    QR_RETURN_IF_ERROR(context_->CheckInterrupted());
+    QR_ASSIGN_OR_RETURN(const size_t rows, source.Next(&batch));
+    if (rows == 0) return OkStatus();
+    read_cost_ += rows;
+    for (const TermId& node : batch.columns[0]) QR_RETURN_IF_ERROR(out->Insert(&node).status());
+  }
+}
+
+}  // namespace quadraft::sparql

@@ -1,0 +1,84 @@
+// The triples that one step of a property path may follow, read in the cheapest of three ways.
+//
+//   PathEdges edges(&context, quad);
+//   QR_RETURN_IF_ERROR(edges.Follow(sorted_nodes, /*forward=*/true, &work, &reached));
+//
+// A few nodes are looked up one by one, and many are merged with one scan. Once those reads have
+// cost as much as reading all edges would, the edges go into an adjacency list, if the query has
+// memory to spare. All three ways yield the same nodes in the same order, so the order of an answer
+// does not depend on the free memory. A gathered view gets only look-ups, because a scan would
+// fetch every edge from the other nodes.
+#ifndef QUADRAFT_SPARQL_EXEC_PATH_EDGES_H_
+#define QUADRAFT_SPARQL_EXEC_PATH_EDGES_H_
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "sparql/exec/quad_source.h"
+#include "sparql/exec/row_table.h"
+
+namespace quadraft::sparql {
+
+// Counts the work of searches, in edges followed. A step that passes `limit` ends with Aborted.
+struct PathWork {
+  uint64_t done = 0;
+  uint64_t limit = UINT64_MAX;
+
+  bool over_limit() const { return done > limit; }
+};
+
+class PathEdges {
+ public:
+  // `quad` has the graphs, and the predicate or the excluded ones. Its subject and object are free.
+  PathEdges(ExecContext* context, const QuadPattern& quad);
+
+  // Returns kNoTerm for a negated property set.
+  TermId predicate() const { return quad_.slots[1].id; }
+  // Adds to *out the nodes that are one edge away from `nodes`, which ascend and do not lie in the
+  // memory of *out. After a failure, *out may have some of them.
+  Status Follow(std::span<const TermId> nodes, bool forward, PathWork* work, KeySet* out);
+  // Adds to *out every node from which an edge can be followed.
+  Status AddStarts(bool forward, KeySet* out);
+  // Returns true if the adjacency list shows that `node` has an edge. It reads nothing.
+  bool IsListed(TermId node) const;
+
+ private:
+  struct AdjacencyList {
+    explicit AdjacencyList(ExecContext* context) : edges(context, 2) {}
+
+    RowTable edges;                                   // The subjects, then the objects.
+    std::array<std::optional<JoinIndex>, 2> indexes;  // Each column gets one when it is searched.
+  };
+
+  // Returns the order that sorts the edges by their start, if the view has it.
+  std::optional<store::Permutation> OrderByStart(bool forward) const;
+  QuadSource OpenScan(store::Permutation order) const;
+  Status AddEnds(std::span<const TermId> ends, PathWork* work, KeySet* out);
+
+  Status LookUp(TermId node, bool forward, PathWork* work, KeySet* out);
+  // Returns how many of `nodes` it has served. It stops early if they lie too far apart.
+  StatusOr<size_t> Merge(std::span<const TermId> nodes, store::Permutation order, PathWork* work,
+                         KeySet* out);
+  Status FollowList(std::span<const TermId> nodes, size_t column, PathWork* work, KeySet* out);
+
+  // Builds or drops the list, as costs and memory say. A list that stays has an index on `column`.
+  Status UpdateList(size_t column);
+  Status ReadList();
+  void GiveUpList();
+  // Passes `status` on, unless it reports a lack of memory, which only ends the list.
+  Status GiveUpListIfExhausted(const Status& status);
+
+  ExecContext* const context_;
+  const QuadPattern quad_;
+  const bool gathered_;
+  uint64_t read_cost_ = 0;  // What look-ups and merges have cost so far, in rows of a scan.
+  uint64_t list_cost_;      // The list is considered when read_cost_ reaches this.
+  std::optional<uint64_t> estimated_edges_;
+  std::optional<AdjacencyList> list_;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_EXEC_PATH_EDGES_H_
