@@ -16,6 +16,9 @@ constexpr uint64_t kTurnWorkMin = kBatchRows, kEagerTurnWorkMin = 1;
 constexpr uint64_t kForwardHeadStart = 512;
 // One search is enough for an answer, so the backward one stops at this part of the memory.
 constexpr size_t kBackwardMemoryShare = 8;
+// A CycleSearch charges whole pages. The depth of its stacks depends on the order of the ids, on
+// which hidden graphs have an effect, so a plan should not show their exact size.
+constexpr size_t kCyclePageBytes = 4096;
 
 }  // namespace
 
@@ -122,8 +125,9 @@ Status CycleSearch::Enter(uint32_t number) {
   stack_.push_back(number);
   frames_.push_back({number, steps_.size(), steps_.size()});
   for (size_t i = 0; i < next.size(); ++i) steps_.push_back(*next.key(i));
-  return charge_.Set(states_.capacity() * sizeof(Node) + stack_.capacity() * sizeof(uint32_t) +
-                     frames_.capacity() * sizeof(Frame) + steps_.capacity() * sizeof(TermId));
+  const size_t bytes = states_.capacity() * sizeof(Node) + stack_.capacity() * sizeof(uint32_t) +
+                       frames_.capacity() * sizeof(Frame) + steps_.capacity() * sizeof(TermId);
+  return charge_.Set((bytes / kCyclePageBytes + 1) * kCyclePageBytes);
 }
 
 Status CycleSearch::Step() {
