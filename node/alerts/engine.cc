@@ -70,7 +70,7 @@ std::optional<NodeId> Engine::Leader() const {
 std::optional<NodeId> Engine::evaluator() const { return Leader() ? Leader() : stand_in_; }
 
 bool Engine::MayHave(Role role, RaftTerm term) const {
-  if (role == Role::kLeader)
+  if (role == Role::kLeader || role == Role::kUnreadyLeader)
     return Leader() == parts_.self && parts_.shards.system().term() == term;
   return role == Role::kStandIn && !Leader();
 }
@@ -103,7 +103,7 @@ void Engine::TakeOffice(Role role, RaftTerm term) {
 }
 
 void Engine::Answer(const proto::AlertPoll& poll, node::RpcEndpoint::Reply reply) {
-  if (!evaluates() || (stands_in() && poll.from_leader())) StepDown();
+  if (!evaluates() || (role_ == Role::kStandIn && poll.from_leader())) StepDown();
   proto::AlertPollAnswer answer;
   answer.set_knows_leader(Leader().has_value());
   answer.set_evaluates(evaluates());
@@ -208,7 +208,8 @@ void Engine::UpdateBoard(const Polled& polled, bool sees_all) {
 }
 
 Task<void> Engine::Round() {
-  const Role role = WantedRole();
+  Role role = WantedRole();
+  if (role != Role::kLeader) unready_rounds_ = 0;
   const RaftTerm term = parts_.shards.system().term();
   if (role != Role::kStandIn) stand_in_.reset();
   if (role == Role::kNone) co_return StepDown();
@@ -216,13 +217,15 @@ Task<void> Engine::Round() {
     // Only then do its records hold all that its predecessor has saved.
     const Status ready =
         co_await parts_.shards.system().WaitUntilReady(parts_.env.clock().Now() + kPollTimeout);
-    if (!ready.ok()) co_return;
+    unready_rounds_ = ready.ok() ? 0 : std::min(unready_rounds_ + 1, kLeaderlessRounds);
+    if (!ready.ok() && (unready_rounds_ < kLeaderlessRounds || !MayHave(role, term))) co_return;
+    if (!ready.ok()) role = Role::kUnreadyLeader;
   }
   const int64_t now_ms = NowMs(parts_.env) / kIntervalMs * kIntervalMs;
   const std::shared_ptr<const Config> config = config_;
   proto::AlertPoll poll = PollFor(config->needs);
   AddNodeRules(config->rules, now_ms, &poll);
-  poll.set_from_leader(role == Role::kLeader);
+  poll.set_from_leader(role != Role::kStandIn);
   const std::shared_ptr<Polled> polled = co_await Poll(std::move(poll));
   if (role == Role::kStandIn) {
     stand_in_ = StandInAmong(polled->answers);

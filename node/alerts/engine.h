@@ -44,7 +44,7 @@ class Engine {
  public:
   static constexpr Duration kPollTimeout = seconds(3);
   static constexpr Duration kSaveTimeout = seconds(5);
-  // A node stands in once it has known no leader for this many consecutive rounds.
+  // A node stands in once it has known no ready leader for this many consecutive rounds.
   static constexpr int kLeaderlessRounds = 2;
 
   struct LastRound {
@@ -71,7 +71,7 @@ class Engine {
 
   bool evaluates() const;
   // The remaining accessors are meaningful only while this node evaluates.
-  bool stands_in() const { return role_ == Role::kStandIn; }
+  bool stands_in() const { return role_ == Role::kStandIn || role_ == Role::kUnreadyLeader; }
   const Board& board() const { return board_; }
   const LastRound& last_round() const { return last_; }
   // Returns the result of the last attempt to save.
@@ -79,7 +79,9 @@ class Engine {
   const DigestComparison& digests() const { return digests_; }
 
  private:
-  enum class Role : uint8_t { kNone, kLeader, kStandIn };
+  // A leader that cannot commit its first entry, as when most disks are full, is kUnreadyLeader. It
+  // works from memory like a stand-in, because no other node stands in while it leads.
+  enum class Role : uint8_t { kNone, kLeader, kUnreadyLeader, kStandIn };
   struct Polled {
     Answers answers;
     // Whether each member is up. Members that run older programs are up without an answer.
@@ -105,7 +107,7 @@ class Engine {
   Role role_ = Role::kNone;
   // The term in which this node began to evaluate as the leader.
   RaftTerm term_;
-  int leaderless_rounds_ = 0;
+  int leaderless_rounds_ = 0, unready_rounds_ = 0;
   std::optional<NodeId> stand_in_;
   // While this node has no role, the board holds only what is not saved.
   Board board_;

@@ -173,6 +173,21 @@ TEST(AlertsTest, TheWaitGoesOnUnderANewLeader) {
   EXPECT_EQ(w.Hear(seconds(30)), Hot("firing", node));
 }
 
+TEST(AlertsTest, ALeaderThatCannotCommitStillNotifiesOnce) {
+  Watched w;
+  EXPECT_EQ(w.Hear(seconds(15)), Lines());
+  const auto voters =
+      w.cluster.node(w.leader())->replicas().raft(node::kSystemGroup).configuration().voters();
+  const NodeId next = voters.front() == w.leader() ? voters.back() : voters.front();
+  w.cluster.ElectBesideFullDisks(next);
+  w.hot = {next};
+  EXPECT_EQ(w.Hear(minutes(2)), Hot("firing", next));
+  w.cluster.FreeAllDisks();
+  EXPECT_EQ(w.Hear(minutes(1)), Lines());
+  w.hot = {};
+  EXPECT_EQ(w.Hear(minutes(1)), Hot("resolved", next));
+}
+
 TEST(AlertsTest, TheLastNodeSaysThatThereIsNoLeader) {
   for (const NodeId last : kNodes) {
     Watched w;

@@ -89,8 +89,9 @@ std::vector<std::string> WarningsOf(const Engine& engine) {
     return {"No node has evaluated the rules just now; these are the alerts that were saved last."};
   std::vector<std::string> warnings;
   if (engine.stands_in())
-    warnings.push_back(StrCat("Node ", engine.parts().self,
-                              " reaches no leader and stands in; silences cannot be changed."));
+    warnings.push_back(StrCat(
+        "Node ", engine.parts().self,
+        " stands in, because it reaches no leader that can commit; silences cannot be changed."));
   if (!engine.saving().ok())
     warnings.push_back(
         StrCat("A new leader may repeat notifications, because alerts are not saved: ",

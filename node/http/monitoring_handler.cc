@@ -129,7 +129,9 @@ void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
   std::string_view leaving;
   if (parts_.draining.on())
     leaving = "an operator drains this node: `quadraft node undrain` ends that";
-  if (parts_.shards.LacksRoomForDirectory())
+  // A follower's reads wait for entries that it cannot store.
+  const bool exhausted = IsExhausted(SpaceOn(parts_.env.disk()).value_or(DiskSpace()));
+  if (parts_.shards.LacksRoomForDirectory() || (exhausted && !parts_.shards.system().leads()))
     leaving = "the disk is full, so this node cannot follow the system group: make room on it";
   if (parts_.lifecycle.leaving) leaving = "this node is ending";
   SendResponse(writer, Readiness(parts_.replicas, !parts_.lifecycle.failed, leaving, &parts_.shards,

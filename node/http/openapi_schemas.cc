@@ -106,7 +106,7 @@ constexpr Schema kSchemas[] = {
      "stalled_shards:integer[] under_replicated_shards:integer[]"},
     {"HealthProblem", "One thing that is wrong, and what to do next. The worst is listed first.",
      "kind:'no_leader'|'restoring'|'lost_shards'|'stalled_shards'|'under_replicated_shards'|"
-     "'system_voter_missing' what:string next:string"},
+     "'system_voter_missing'|'full_disks' what:string next:string"},
     {"ClusterNode",
      "One member. Most fields are absent if it does not answer; `error` says why. In an elastic "
      "cluster it has `held_quads`, those of its own replicas, in place of `quads` and `digest`.",

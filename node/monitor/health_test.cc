@@ -238,6 +238,36 @@ TEST_F(HealthTest, ClusterThatARestoreHasClosedSaysSo) {
   EXPECT_TRUE(HasMetric("restoring 0"));
 }
 
+TEST_F(HealthTest, LeaderThatCannotCommitDoesNotKeepTheClusterAvailable) {
+  Found({.nodes = 3, .shards = 2});
+  const NodeId next = cluster_->follower();
+  cluster_->ElectBesideFullDisks(next);
+  Pass(seconds(20));
+  EXPECT_TRUE(HasMetric("available 0", next.value()));
+  EXPECT_EQ(Health(next.value()).at("state"), "unavailable");
+  EXPECT_EQ(Health(next.value()).at("problems").at(0).at("kind"), "full_disks");
+  cluster_->FreeAllDisks();
+  Pass(seconds(10));
+  EXPECT_TRUE(HasMetric("available 1", next.value()));
+  EXPECT_EQ(Health().at("state"), "well");
+}
+
+TEST_F(HealthTest, FullDiskIsNamedAndItsFollowerIsReadyOnlyWhileItHasItsReserve) {
+  for (const uint32_t replicas : {0, 3}) {
+    Found({.nodes = 3, .shards = 1, .replicas = replicas});
+    const NodeId full = cluster_->follower();
+    sim::SimDisk& disk = cluster_->process(full).disk();
+    disk.set_capacity_bytes(disk.used_bytes() + disk.reserve_bytes());
+    Pass(seconds(5));
+    EXPECT_EQ(Health().at("state"), "degraded");
+    EXPECT_EQ(Health().at("problems").at(0).at("what"),
+              StrCat("The disk of node ", full, " is full or nearly so."));
+    EXPECT_EQ(Ready(full.value()).status, 200);
+    disk.set_capacity_bytes(disk.used_bytes());
+    EXPECT_THAT(Ready(full.value()).body, HasSubstr("the disk is full"));
+  }
+}
+
 // A group whose voters 1 to 3 have caught up, and follow node 1.
 class GroupFactsTest : public testing::Test {
  protected:

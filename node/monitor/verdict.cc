@@ -15,7 +15,8 @@ Verdict BeginVerdict(const WatchedParts& parts, ShardsHealth shards) {
   return {.shares_voters = parts.placement.wanted_replicas() == 0,
           .has_leader = !parts.shards.awaits_directory(),
           .restoring = !CheckNotRestoring(parts.shards.system().state().records()).ok(),
-          .shards = std::move(shards)};
+          .shards = std::move(shards),
+          .full_disks = parts.disk_guard.LowNodes()};
 }
 
 std::string ShardListJson(const std::vector<ShardId>& shards) {
@@ -69,14 +70,27 @@ void AddShardProblems(const Verdict& verdict, ProblemList* problems) {
     problems->Add("under_replicated_shards",
                   StrCat(ShardsHave(shards.under_replicated, shards.under_replicated_count),
                          " too few replicas that are live and have caught up."),
-                  "Start the silent nodes again, and ask quadraft node can-stop before you stop "
-                  "another one.");
+                  "Start the silent nodes again, or add nodes if those are gone for good. Ask "
+                  "quadraft node can-stop before you stop another one.");
   }
 }
 
-// The worst problem is first.
+void AddDiskProblem(const std::vector<NodeId>& nodes, ProblemList* problems) {
+  if (nodes.empty()) return;
+  std::string numbers;
+  for (const NodeId node : nodes) StrAppend(&numbers, numbers.empty() ? "" : ", ", node);
+  problems->Add("full_disks",
+                nodes.size() == 1
+                    ? StrCat("The disk of node ", numbers, " is full or nearly so.")
+                    : StrCat("The disks of nodes ", numbers, " are full or nearly so."),
+                "Updates that add data may be refused. Free space or enlarge the disks first. "
+                "The nodes then go on without a restart.");
+}
+
+// The worst problem is first, after full disks, which may be the cause of all others.
 std::string ProblemsJson(const Verdict& verdict) {
   ProblemList problems;
+  AddDiskProblem(verdict.full_disks, &problems);
   if (!verdict.has_leader) {
     problems.Add("no_leader", "The cluster has no leader with a majority.",
                  "Updates and linearizable queries fail. Start the silent nodes again, and check "
@@ -100,7 +114,8 @@ std::string ProblemsJson(const Verdict& verdict) {
 Verdict::State Verdict::state() const {
   if (!has_leader || restoring || !shards.lost.empty() || !shards.stalled.empty())
     return State::kUnavailable;
-  return system_lacks_voter || shards.under_replicated_count > 0 ? State::kDegraded : State::kWell;
+  const bool lacks_replica = system_lacks_voter || shards.under_replicated_count > 0;
+  return lacks_replica || !full_disks.empty() ? State::kDegraded : State::kWell;
 }
 
 std::string Verdict::Json() const {

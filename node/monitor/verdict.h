@@ -17,7 +17,7 @@ namespace quadraft::node {
 struct Verdict {
   enum class State : uint8_t {
     kWell,
-    // The cluster serves all its data, but some group lacks a replica.
+    // The cluster serves all its data, but some group lacks a replica, or a disk lacks room.
     kDegraded,
     // Some or all requests fail.
     kUnavailable,
@@ -32,6 +32,8 @@ struct Verdict {
   // `backup restore --into` has closed the cluster.
   bool restoring = false;
   ShardsHealth shards;
+  // These nodes refuse to add data, because their disks are nearly or completely full.
+  std::vector<NodeId> full_disks;
 
   State state() const;
   // Returns the JSON of the schema Health (node/http/openapi_schemas.cc).

@@ -59,6 +59,9 @@ Task<void> Balancer::Run() {
       reports_.FollowTerm();
       Task<Status> work = elastic ? Round() : grower_.Advance();
       done = co_await std::move(work);
+      // A round that cannot write the directory ends before it has judged the shards.
+      if (!done.ok() && totals_.nodes_wanted() > 0 && context_.leads() && reports_.Complete())
+        EncodeShardsHealth(reports_.JudgeAllShards(), &totals_);
     }
     if (!done.ok() && done != failure_) context_.Log(StrCat("waiting, because ", Message(done)));
     failure_ = done;

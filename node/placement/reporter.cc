@@ -25,6 +25,8 @@ constexpr Duration kLeavingInterval = milliseconds(50);
 constexpr int kDoubtIntervals = 2;
 // A node forgets the summary when no leader has answered for so many report intervals.
 constexpr int kSummaryKeptIntervals = 10;
+// A new leader may first wait for the reports of dead nodes, so it gets more time for its totals.
+constexpr int kUnplannedIntervalsMax = 15;
 
 std::vector<ShardId> ShardIdsOf(const google::protobuf::RepeatedField<uint64_t>& ids) {
   std::vector<ShardId> shards;
@@ -213,8 +215,14 @@ Task<Status> PlacementReporter::Send() {
   if (answer.ok() || absl::IsFailedPrecondition(answer.status())) NoteMembership(answer.ok());
   QR_CO_RETURN_IF_ERROR(answer.status());
   QR_CO_ASSIGN_OR_RETURN(const auto totals, ParsePlacementMessage<proto::PlacementTotals>(*answer));
-  // A new leader has not planned yet, so the last summary is the better one.
-  if (totals.nodes_wanted() == 0) co_return OkStatus();
+  if (totals.nodes_wanted() == 0) {
+    // A new leader has not planned yet, so the last summary is the better one. A leader that cannot
+    // commit never plans, and the cluster must not look well for that reason.
+    if (context_.Now() > summarized_ + kUnplannedIntervalsMax * context_.options.report_interval)
+      summary_ = {};
+    co_return OkStatus();
+  }
+  summarized_ = context_.Now();
   summary_ = {.nodes_wanted = totals.nodes_wanted(),
               .moves_running = totals.moves_running(),
               .moves_waiting = totals.moves_waiting(),

@@ -72,6 +72,8 @@ class PlacementReporter {
   Signal wake_;
   std::map<GroupId, Rates> rates_;
   PlacementSummary summary_;
+  // When a leader last answered with its totals.
+  MonotonicTime summarized_;
   // The number of calls of AskWhetherMember, which asks the members in turn.
   size_t doubts_ = 0;
   // The count of this signal is the number of rounds of Refresh that have ended.

@@ -186,6 +186,16 @@ bool DiskGuard::IsLow(NodeId node, MonotonicTime now) const {
   return said != low_since_.end() && now - said->second < kLowFor;
 }
 
+std::vector<NodeId> DiskGuard::LowNodes() const {
+  std::vector<NodeId> nodes;
+  if (read_only()) nodes.push_back(self_);
+  for (const auto& [node, since] : low_since_) {
+    if (IsLow(node, env_.clock().Now())) nodes.push_back(node);
+  }
+  std::ranges::sort(nodes);
+  return nodes;
+}
+
 bool DiskGuard::DefersToOthers() const {
   if (!prompt_ || !IsExhausted(space_)) return false;
   const MonotonicTime now = env_.clock().Now();

@@ -61,6 +61,9 @@ class DiskGuard {
   Status CheckRoomOf(ShardId shard, const std::vector<NodeId>& voters,
                      std::optional<NodeId> leader) const;
 
+  // Returns the members whose space is low, in ascending order. This node may be among them.
+  std::vector<NodeId> LowNodes() const;
+
   // These report the result of the last poll, for metrics.
   const DiskSpace& space() const { return space_; }
   bool read_only() const { return room_ != DiskRoom::kAmple; }

@@ -112,6 +112,20 @@ NodeId SimCluster::shard_leader(size_t position) {
   return NodeId{};
 }
 
+void SimCluster::ElectBesideFullDisks(NodeId id) {
+  QR_CHECK(node(leader().value())->replicas().TransferLeadership(kSystemGroup, id).ok());
+  QR_CHECK(world_.RunUntilTrue([&] { return node(id)->replicas().is_leader(kSystemGroup); }, seconds(5)));
+  for (const NodeId other : ids_) {
+    if (other != id) process(other).disk().set_capacity_bytes(0);
+  }
+  world_.RunFor(seconds(1));
+  QR_CHECK(node(id)->state().applied_term() < node(id)->shards().system().term());
+}
+
+void SimCluster::FreeAllDisks() {
+  for (const NodeId id : ids_) process(id).disk().set_capacity_bytes(sim::SimDiskOptions().capacity_bytes);
+}
+
 void SimCluster::Isolate(NodeId id) {
   for (const NodeId other : ids_) {
     if (other == id) continue;

@@ -56,6 +56,10 @@ class SimCluster {
   // Cuts or heals the links between `id` and all other nodes, in both directions.
   void Isolate(NodeId id);
   void Reconnect(NodeId id);
+  // Hands the system group to `id`, and fills the disks of all other nodes completely once they have
+  // voted. The new leader then cannot commit its first entry.
+  void ElectBesideFullDisks(NodeId id);
+  void FreeAllDisks();
 
   using Done = absl::AnyInvocable<void(StatusOr<http::Response>)>;
   void Send(NodeId node, http::Request request, Done done, Duration timeout = seconds(30));

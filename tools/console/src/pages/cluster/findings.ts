@@ -52,12 +52,13 @@ function firing(alerts: Alert[]): Finding[] {
   return [{ level, what: names.length === 1 ? `The alert ${names[0]} fires.` : `These alerts fire: ${names.join(", ")}.` }];
 }
 
-// The node judges the cluster. This only leaves out what `quorum` and `silent` say with the numbers of the nodes.
+// The node judges the cluster. This only leaves out what `quorum`, `silent` and `disk` say with the numbers of the nodes.
 function problems(cluster: Cluster): Finding[] {
   const someSilent = cluster.nodes.some((node) => !node.answers);
   const saidElsewhere: Record<string, boolean> = {
     no_leader: quorum(cluster).length > 0,
     system_voter_missing: someSilent,
+    full_disks: cluster.nodes.some((node) => disk(node).length > 0),
     under_replicated_shards: someSilent && !cluster.elastic,
   };
   const mild = ["under_replicated_shards", "system_voter_missing"];
