@@ -295,6 +295,18 @@ TEST_F(GroupFactsTest, OlderProgramCountsUnlessItsLeaderObjects) {
   EXPECT_EQ(Why(2), "node 3 has not caught up");
 }
 
+TEST_F(GroupFactsTest, OlderProgramThatIsIgnoredIsNoReplica) {
+  facts_[NodeId{3}] = {.older_program = true};
+  EXPECT_EQ(JudgeGroup(group_, facts_).intact, 3u);
+  Replica(1).silent.Insert(NodeId{3});
+  EXPECT_EQ(JudgeGroup(group_, facts_).intact, 2u);
+  facts_.erase(NodeId{2});
+  Replica(1).leader = NodeId();
+  EXPECT_TRUE(JudgeGroup(group_, facts_).stalled);
+  facts_[NodeId{2}] = {.older_program = true};
+  EXPECT_FALSE(JudgeGroup(group_, facts_).stalled);
+}
+
 TEST_F(GroupFactsTest, VoterThatIsEndingOrCutOffDoesNotCount) {
   Replica(1).silent.Insert(NodeId{3});
   EXPECT_EQ(Why(2), "node 3 has no contact with a leader");

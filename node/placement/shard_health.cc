@@ -69,6 +69,9 @@ class GroupFacts {
   }
 
   bool Answers(NodeId node) const { return facts_.contains(node); }
+  bool RunsOlderProgram(NodeId node) const {
+    return Answers(node) && facts_.at(node).older_program;
+  }
   // A broken link may hide a voter from the judging node, while the group's leader hears it.
   bool IsLive(NodeId node) const {
     return Answers(node) || (leader_ != nullptr && leader_->voters.Contains(node) &&
@@ -76,6 +79,8 @@ class GroupFacts {
   }
   bool IsBehind(NodeId node) const {
     if (leader_ != nullptr && leader_->lagging.Contains(node)) return true;
+    // The members ignore a program that lacks their formats, although it still answers.
+    if (leader_ != nullptr && leader_->silent.Contains(node) && RunsOlderProgram(node)) return true;
     const ReplicaFacts* const replica = Of(node);
     return (Answers(node) && facts_.at(node).out_of_service) ||
            (replica != nullptr && replica->standing == Standing::kBehind);
@@ -96,9 +101,10 @@ class GroupFacts {
 
   // The voters of a group that a cut has just founded have not described it yet.
   bool LacksLeader() const {
+    // Older programs do not name their leader. Unless they are a majority, it has another follower.
+    if (HasMajority([this](NodeId node) { return RunsOlderProgram(node); })) return false;
     bool described = false;
     for (const NodeId node : AllVoters()) {
-      if (Answers(node) && facts_.at(node).older_program) return false;
       const ReplicaFacts* const replica = Of(node);
       if (replica != nullptr && replica->leader != NodeId()) return false;
       described |= replica != nullptr;
