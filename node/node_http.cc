@@ -39,18 +39,15 @@ void Node::MakeWatchers() {
                            .machine = options_.machine,
                            .process_memory_bytes = options_.process_memory_bytes,
                            .certificate_ends = options_.certificate_ends,
-                           .compaction = compaction_.get()};
+                           .compaction = compaction_.get(),
+                           .detours = detour_env_ == nullptr ? nullptr : &detour_env_->network()};
   cluster_view_ = std::make_unique<ClusterView>(parts);
   placement_->ForwardNodeReports([this] { return cluster_view_->Report().SerializeAsString(); });
-  const auto detours = [this] {
-    return detour_env_ == nullptr ? 0 : detour_env_->network().Relays().size();
-  };
   monitoring_ = std::make_unique<Monitoring>(
       parts, MonitoringOptions{.cluster_name = options_.cluster_name,
                                .remembers_metrics = options_.remembers_metrics,
                                .alerts = options_.alerts,
-                               .traces = options_.traces,
-                               .count_detours = detours});
+                               .traces = options_.traces});
 }
 
 void Node::MakeRoutes() {

@@ -5,6 +5,7 @@
 
 #include "core/base/task_group.h"
 #include "core/proto/placement.pb.h"
+#include "node/base/detours.h"
 
 namespace quadraft::node {
 namespace {
@@ -21,6 +22,7 @@ void AddAnswer(NodeId node, const StatusOr<std::string>& answer, HealthFacts* fa
   if (!answer.ok() || !health.ParseFromString(*answer)) return;
   NodeFacts& known = (*facts)[node];
   known.out_of_service = health.out_of_service();
+  for (const uint64_t peer : health.detoured()) known.detoured.Insert(NodeId(peer));
   for (const proto::ReplicaHealth& replica : health.replicas())
     known.replicas[GroupId(replica.group())] = DecodeReplicaHealth(replica);
 }
@@ -39,6 +41,9 @@ std::string HealthSurvey::Describe() const {
                             IsExhausted(parts_.disk_guard.space()));
   for (const GroupId group : parts_.replicas.groups())
     EncodeReplicaHealth(group, parts_.replicas.status(group), health.add_replicas());
+  if (parts_.detours != nullptr) {
+    for (const auto& [peer, relay] : parts_.detours->Relays()) health.add_detoured(peer.value());
+  }
   return health.SerializeAsString();
 }
 

@@ -184,6 +184,18 @@ TEST_F(HealthTest, BrokenLinkToTheAskedNodeLosesNoShard) {
   EXPECT_EQ(Health(asked.value()).at("lost_shards"), nlohmann::json::array());
 }
 
+TEST_F(HealthTest, OnlyRelayOfABrokenLinkCannotStop) {
+  Found({.nodes = 3, .shards = 1, .replicas = 0});
+  cluster_->world().network().Cut(NodeId{2}, NodeId{3});
+  cluster_->world().network().Cut(NodeId{3}, NodeId{2});
+  // A node notices a broken link when it uses it.
+  Page("/cluster", 2);
+  Pass(seconds(5));
+  EXPECT_EQ(CanStop(1).status, 503);
+  EXPECT_THAT(CanStop(1).body, HasSubstr("the link between nodes 2 and 3 is broken"));
+  EXPECT_EQ(CanStop(2).status, 200);
+}
+
 TEST_F(HealthTest, LearnerNoticesThatTheSystemGroupHasLostItsLeader) {
   Found({.nodes = 3, .joiners = 1, .shards = 1, .replicas = 0});
   ASSERT_EQ(cluster_->Ask(*cluster_->leader(), "POST", "/members", "add=4").status, 200);
@@ -312,6 +324,14 @@ TEST_F(GroupFactsTest, VoterThatIsEndingOrCutOffDoesNotCount) {
   EXPECT_EQ(Why(2), "node 3 has no contact with a leader");
   facts_[NodeId{3}].out_of_service = true;
   EXPECT_EQ(Why(2), "node 3 is stopping or cannot write");
+}
+
+TEST_F(GroupFactsTest, RelayCanStopIfAnotherNodeCanTakeItsPlace) {
+  facts_[NodeId{3}].detoured.Insert(NodeId{2});
+  facts_[NodeId{4}].detoured.Insert(NodeId{3});
+  EXPECT_EQ(Why(1), "the link between nodes 2 and 3 is broken");
+  facts_[NodeId{4}] = {};
+  EXPECT_EQ(Why(1), "");
 }
 
 TEST_F(GroupFactsTest, BothHalvesOfAJointConfigurationNeedTheirMajority) {

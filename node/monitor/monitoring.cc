@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "core/base/build_info.h"
 #include "node/alerts/page.h"
+#include "node/base/detours.h"
 #include "node/cluster/settings_comparison.h"
 #include "node/monitor/gauges.h"
 #include "sparql/exec/memory_pool.h"
@@ -120,7 +121,7 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
       .spilled_bytes = parts_.resources.spill->used_bytes(),
       .updates_evaluating = parts_.mutations.evaluating(),
       .rpc_calls_pending = parts_.rpc.pending(),
-      .detours = options_.count_detours ? options_.count_detours() : 0,
+      .detours = parts_.detours == nullptr ? 0 : parts_.detours->Relays().size(),
       .started = parts_.lifecycle.started_at,
       .backups_running = parts_.backups.running(),
       .scrub = parts_.scrub.stats(),

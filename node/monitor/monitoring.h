@@ -27,8 +27,6 @@ struct MonitoringOptions {
   bool remembers_metrics = false;
   std::shared_ptr<const alerts::Config> alerts;
   TraceOptions traces;
-  // Returns how many peers the node reaches through a relay. It may be null.
-  std::function<size_t()> count_detours;
 };
 
 class Monitoring {

@@ -32,6 +32,7 @@
 namespace quadraft::node {
 
 class Compaction;
+class Detours;
 
 struct WatchedParts {
   Env& env;
@@ -66,6 +67,8 @@ struct WatchedParts {
 
   // This may be null.
   const Compaction* compaction = nullptr;
+  // This is null if the node takes no detours.
+  const Detours* detours = nullptr;
 };
 
 }  // namespace quadraft::node

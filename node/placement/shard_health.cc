@@ -126,6 +126,18 @@ class GroupFacts {
   const ReplicaFacts* leader_ = nullptr;
 };
 
+// Returns true if two nodes that answer reach each other, directly or by a relay other than `gone`.
+bool StayConnected(NodeId a, NodeId b, NodeId gone, const HealthFacts& facts) {
+  const auto linked = [&facts](NodeId x, NodeId y) {
+    return !facts.at(x).detoured.Contains(y) && !facts.at(y).detoured.Contains(x);
+  };
+  return linked(a, b) || std::ranges::any_of(facts, [&](const auto& entry) {
+           const auto& [relay, known] = entry;
+           return relay != gone && !known.older_program && !known.out_of_service &&
+                  linked(a, relay) && linked(relay, b);
+         });
+}
+
 }  // namespace
 
 Standing StandingOf(const replica::GroupStatus& status) {
@@ -224,11 +236,25 @@ std::optional<std::string> WhyGroupNeeds(NodeId node, const KnownGroup& group,
                                          const HealthFacts& facts) {
   const GroupFacts known(group, facts);
   const auto remains = [&](NodeId voter) { return voter != node && known.DefectOf(voter).empty(); };
-  if (!known.voters().Contains(node) || known.HasMajority(remains)) return std::nullopt;
+  if (!known.voters().Contains(node)) return std::nullopt;
+  const raft::NodeSet voters = known.AllVoters();
   std::string why;
-  for (const NodeId voter : known.AllVoters()) {
-    if (voter != node && !remains(voter))
-      StrAppend(&why, why.empty() ? "" : ", and ", "node ", voter, " ", known.DefectOf(voter));
+  const auto add = [&why](const auto&... words) {
+    StrAppend(&why, why.empty() ? "" : ", and ", words...);
+  };
+  for (const NodeId voter : voters) {
+    if (!remains(voter)) {
+      if (voter != node) add("node ", voter, " ", known.DefectOf(voter));
+      continue;
+    }
+    const auto could_follow = [&](NodeId other) {
+      return remains(other) && StayConnected(voter, other, node, facts);
+    };
+    if (known.HasMajority(could_follow)) return std::nullopt;
+    for (const NodeId other : voters) {
+      if (voter < other && remains(other) && !could_follow(other))
+        add("the link between nodes ", voter, " and ", other, " is broken");
+    }
   }
   return why.empty() ? "there are too few other voters" : why;
 }

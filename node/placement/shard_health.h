@@ -63,6 +63,8 @@ struct NodeFacts {
   // The node is about to end, or cannot write. All its replicas count as behind.
   bool out_of_service = false;
   std::map<GroupId, ReplicaFacts> replicas;
+  // The peers that the node reaches only through a relay. Only a survey fills this.
+  raft::NodeSet detoured;
 };
 // The facts of the nodes that answer. A node without an entry is silent.
 using HealthFacts = std::map<NodeId, NodeFacts>;
@@ -106,8 +108,8 @@ struct ShardsHealth {
 ShardsHealth JudgeShards(const std::vector<KnownGroup>& groups, const HealthFacts& facts,
                          uint32_t wanted_replicas);
 
-// Returns nullopt if `node` does not vote in the group, or if a majority of the voters is live and
-// has caught up without it. Otherwise it returns why not, such as "node 3 has not caught up".
+// Returns nullopt if `node` does not vote in the group, or if a majority of the voters is live,
+// connected and caught up without it. Otherwise it says why not, as in "node 3 has not caught up".
 std::optional<std::string> WhyGroupNeeds(NodeId node, const KnownGroup& group,
                                          const HealthFacts& facts);
 
