@@ -12,11 +12,18 @@
 #include "sparql/exec/distinct_rows.h"
 #include "sparql/exec/row_table.h"
 #include "sparql/planner/filter_shapes.h"
+#include "sparql/planner/graph_columns.h"
 #include "sparql/planner/variables.h"
 
 namespace quadraft::sparql {
 
 namespace {
+
+// The whole pattern is evaluated once the probes have taken this share of its cost. Many rows then
+// lose at most this share, and a few rows do not pay for a large pattern.
+constexpr double kProbedShare = 0.125;
+// With FastPaths::eager, a few rows meet both the probes and the whole pattern.
+constexpr size_t kEagerProbes = 3;
 
 // The solutions of a pattern, as far as rows share their variables: a set of keys as long as every variable is bound, in the
 // solutions and in the rows that ask. From the first that is not on, compatible ones are searched for.
@@ -77,15 +84,16 @@ class Checker : public ExistsChecker {
   Checker(QueryRun* run, const Pattern& pattern, const std::vector<Var>& columns,
           const PlanScope& scope)
       : run_(run), pattern_(pattern), scope_(scope) {
-    const VarSet mentioned = Mentioned(pattern);
+    const VarSet mentioned = WithGraphColumn(Mentioned(pattern), scope);
     for (size_t c = 0; c < columns.size(); ++c) {
       if (!Contains(mentioned, columns[c])) continue;
       columns_.push_back(c);
       vars_.push_back(columns[c]);
     }
     key_.resize(columns_.size());
+    if (run->context().limits().fast_paths.eager) probes_max_ = kEagerProbes;
     answered_.emplace(&run->context(), columns_.size());
-    selectable_ = IsSelectable(pattern, MakeSet(vars_));
+    selectable_ = IsSelectable(pattern, MakeSet(vars_)) && (scope.substitution == nullptr || !HasMinus(pattern));
     remembers_ = selectable_ || IsDeterministic(pattern);
   }
 
@@ -100,7 +108,7 @@ class Checker : public ExistsChecker {
     QR_CHECK(answered_->size() == answers_.size() + (place.added ? 1 : 0)) << "EXISTS goes on after a failed read";
     if (!place.added) return static_cast<bool>(answers_[place.number]);
     const bool many =
-        answers_.size() >= kExistsProbesBeforeSemiJoin || SIM_MAYBE("early-semi-join");
+        answers_.size() >= probes_max_ || SIM_MAYBE("early-semi-join");
     if (selectable_ && many) {
       QR_RETURN_IF_ERROR(TrySemiJoin());
       if (solutions_ != nullptr) return solutions_->HasCompatible(batch, row);
@@ -118,6 +126,11 @@ class Checker : public ExistsChecker {
       if (key_[i] != kNoTerm) (*substitution)[vars_[i].index] = key_[i];
     }
     PlanScope scope = scope_;
+    if (scope.graph.kind == ActiveGraph::Kind::kVariable) {
+      const auto graph = substitution->find(scope.graph.variable.index);
+      if (graph == substitution->end()) return Internal("a row that asks EXISTS lacks its graph");
+      scope.graph = ActiveGraph{ActiveGraph::Kind::kNamed, graph->second, {}};
+    }
     scope.substitution = std::move(substitution);
     QR_ASSIGN_OR_RETURN(OperatorPtr root, run_->Open(pattern_, scope));
     Batch batch;
@@ -126,10 +139,16 @@ class Checker : public ExistsChecker {
   }
 
   Status TrySemiJoin() {
-    selectable_ = false;  // Tried once.
     QR_ASSIGN_OR_RETURN(const PlanPtr plan,
                         run_->planner().Plan(pattern_, scope_, /*compare_cost=*/true));
-    if (plan->cost > kSemiJoinCostMax) return OkStatus();
+    selectable_ = plan->cost <= kSemiJoinCostMax;
+    if (!selectable_) return OkStatus();
+    // A probe of remote shards may cost a round trip, so no further ones are made.
+    const auto probes = static_cast<size_t>(kProbedShare * plan->cost / kProbeCost);
+    if (probes > probes_max_ && !run_->context().view().is_gathered()) {
+      probes_max_ = probes;
+      return OkStatus();
+    }
     QR_ASSIGN_OR_RETURN(OperatorPtr root, run_->Build(*plan));
     SharedColumns shared;
     std::vector<size_t> sources;
@@ -155,6 +174,7 @@ class Checker : public ExistsChecker {
   std::optional<KeySet> answered_;
   std::vector<bool> answers_;  // By number in answered_.
   bool selectable_ = false;
+  size_t probes_max_ = kExistsProbesBeforeSemiJoin;
   // Equal rows get equal answers, unless the pattern calls a function such as RAND.
   bool remembers_ = true;
   std::unique_ptr<SharedSolutions> solutions_;  // Once all of them were made.

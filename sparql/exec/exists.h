@@ -2,8 +2,8 @@
 //
 // Answers are kept per distinct values. While few solutions ask, each new one plans and runs the substituted pattern up to
 // its first row; when many do and the pattern allows it, it is evaluated once without substitution, and what is compatible is
-// looked up in that (a semi-join). It allows it when no path of length zero, OPTIONAL, MINUS, LIMIT, and no condition on a variable that
-// comes from outside would see the difference.
+// looked up in that (a semi-join). IsSelectable (sparql/planner/filter_shapes.h) says which patterns allow it.
+// Where the graph is a column (sparql/planner/graph_columns.h), each row asks about its own graph.
 #ifndef QUADRAFT_SPARQL_EXEC_EXISTS_H_
 #define QUADRAFT_SPARQL_EXEC_EXISTS_H_
 
@@ -11,13 +11,13 @@
 #include <vector>
 
 #include "sparql/functions/expression.h"
+#include "sparql/planner/filter_costs.h"
 #include "sparql/planner/plan.h"
 
 namespace quadraft::sparql {
 
 class QueryRun;
 
-inline constexpr size_t kExistsProbesBeforeSemiJoin = 64;
 inline constexpr double kSemiJoinCostMax = 2e7;  // Estimated rows touched by evaluating the whole pattern.
 
 StatusOr<std::unique_ptr<ExistsChecker>> MakeExistsChecker(QueryRun* run, const Pattern& pattern,

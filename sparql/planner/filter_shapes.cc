@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sparql/planner/graph_columns.h"
+
 namespace quadraft::sparql {
 
 namespace {
@@ -126,16 +128,28 @@ bool IsSelectable(const Pattern& pattern, const VarSet& outer) {
                           [](const TriplePattern& triple) {
                             return triple.path != nullptr && HasZeroLength(*triple.path);
                           });
-    case PatternKind::kFilter:
-    case PatternKind::kExtend: {
-      if (HasExists(*pattern.condition) || !IsDeterministic(*pattern.condition)) return false;
-      const VarSet used = Intersection(VariablesOf(*pattern.condition), outer);
-      if (!IsSubset(used, Certain(*pattern.children[0]))) return false;
+    case PatternKind::kLeftJoin:
+    case PatternKind::kMinus: {
+      // An outer value may narrow the right side only as each left row does anyway.
+      const Pattern &left = *pattern.children[0], &right = *pattern.children[1];
+      const VarSet narrowed = Intersection(InScope(right), outer);
+      if (narrowed.empty()) break;
+      if (!IsSubset(narrowed, Certain(left))) return false;
+      // A substituted variable leaves both domains, so another one must make them overlap.
+      if (pattern.kind == PatternKind::kMinus && IsSubset(Intersection(Certain(left), Certain(right)), outer)) return false;
+      break;
+    }
+    case PatternKind::kGraph: {
+      // A loop over graphs would be sound, but its cost without the outer values is not known.
+      const Var* const graph = std::get_if<Var>(&pattern.graph);
+      if (graph != nullptr && !AllowsGraphColumn(*pattern.children[0], *graph)) return false;
       break;
     }
     case PatternKind::kProject:  // It is evaluated on its own, and nothing is put into it.
     case PatternKind::kValues:
       return true;
+    case PatternKind::kFilter:
+    case PatternKind::kExtend:
     case PatternKind::kJoin:
     case PatternKind::kUnion:
     case PatternKind::kDistinct:
@@ -143,6 +157,10 @@ bool IsSelectable(const Pattern& pattern, const VarSet& outer) {
       break;
     default:
       return false;
+  }
+  if (pattern.condition != nullptr) {
+    const VarSet used = Intersection(VariablesOf(*pattern.condition), outer);
+    if (!IsDeterministic(*pattern.condition) || !IsSubset(used, Certain(*pattern.children[0]))) return false;
   }
   return std::all_of(pattern.children.begin(), pattern.children.end(),
                      [&](const auto& child) { return IsSelectable(*child, outer); });

@@ -9,6 +9,7 @@
 
 #include "core/base/check.h"
 #include "sparql/planner/cycles.h"
+#include "sparql/planner/filter_costs.h"
 #include "sparql/planner/filter_samples.h"
 #include "sparql/planner/filter_shapes.h"
 #include "sparql/planner/join_candidates.h"
@@ -33,6 +34,12 @@ constexpr double kGreedyPairCost = 1000, kExhaustiveStepCost = 2500;
 // A plan for the first rows may build hash tables of at most this cost. It is taken to do at least
 // this share of its work, because estimates err and the rows may be rare.
 constexpr double kSmallBuildCost = 20'000, kEarlyShareMin = 0.02;
+// A filter that costs less than this stays at its scan: pricing the joins without it costs as much.
+constexpr double kLiftedFilterCostMin = 2500;
+// A filter is worth a second search if it takes this share of the plan's cost. Each such filter
+// doubles an exhaustive search, so their number is bounded.
+constexpr double kDominantFilterShare = 0.25;
+constexpr size_t kFilterItemsMax = 3;
 
 class JoinSearch {
  public:
@@ -67,14 +74,9 @@ class JoinSearch {
     for (size_t i = 0; ordered_ && i < items_.size(); ++i) {
       if (IsQuad(i)) QR_RETURN_IF_ERROR(SampleFilters(context_, items_[i].quad, filters_));
     }
-    for (size_t i = 0; i < items_.size(); ++i) {
-      QR_RETURN_IF_ERROR(context_->CheckInterrupted());
-      QR_ASSIGN_OR_RETURN(Candidates alone, Alone(i));
-      alone_.push_back(std::move(alone));
-    }
-    QR_RETURN_IF_ERROR(FindStars());
-    FindUnpacked();
-    QR_ASSIGN_OR_RETURN(const Candidates found, Search());
+    QR_RETURN_IF_ERROR(PlanItems());
+    QR_ASSIGN_OR_RETURN(Candidates found, Search());
+    if (MovesFilters()) QR_RETURN_IF_ERROR(SearchWithFilterItems(&found));
     PlanPtr best = found.Cheapest();
     if (options_.wanted_rows && by_column_ && options_.hint == JoinHint()) {
       QR_ASSIGN_OR_RETURN(best, PreferEarlyRows(best, *options_.wanted_rows));
@@ -92,9 +94,57 @@ class JoinSearch {
   }
 
  private:
+  Status PlanItems() {
+    for (size_t i = 0; i < items_.size(); ++i) {
+      QR_RETURN_IF_ERROR(context_->CheckInterrupted());
+      QR_ASSIGN_OR_RETURN(Candidates alone, Alone(i));
+      alone_.push_back(std::move(alone));
+    }
+    QR_RETURN_IF_ERROR(FindStars());
+    FindUnpacked();
+    return OkStatus();
+  }
+
+  bool MovesFilters() const { return !filters_->empty() && items_.size() > 1 && count_rows_; }
+
+  // Returns true if a filter takes so much of the cost of `best` that a later place may pay for another search.
+  bool Dominates(const PendingFilter& pending, const Plan& best) const {
+    const double search_cost = kGreedyPairCost * static_cast<double>((items_.size() + 1) * (items_.size() + 1));
+    const double cost_min = eager_ ? 0 : std::max(search_cost, kDominantFilterShare * best.cost);
+    if (best.cost <= cost_min || !IsCostly(pending.filter) || FilterCostBelow(best, *pending.filter.expression) <= cost_min) return false;
+    // Every plan must be able to apply it, and an equality stays with the join that hashes it.
+    const auto is_matched = [this](Var var) {
+      return std::ranges::any_of(items_, [var](const JoinItem& item) { return item.leaf == nullptr && Contains(item.vars, var); });
+    };
+    return std::ranges::all_of(pending.needed, is_matched) && !EqualityOf(pending.filter);
+  }
+
+  // The first search applies a filter no later than above the join that binds its variables. This
+  // one makes items of the dominant filters, so that each runs once, after any number of joins.
+  Status SearchWithFilterItems(Candidates* found) const {
+    const PlanPtr best = found->Cheapest();
+    const auto dominates = [&](const PendingFilter& pending) { return Dominates(pending, *best); };
+    QR_RETURN_IF_ERROR(status_);
+    if (options_.hint.written_order || items_.size() > kRetriedItemsMax || std::ranges::none_of(*filters_, dominates)) return OkStatus();
+    std::vector<JoinItem> items = items_;
+    std::vector<PendingFilter> others;
+    for (const PendingFilter& pending : *filters_) {
+      if (items.size() < items_.size() + kFilterItemsMax && dominates(pending)) {
+        items.emplace_back().filter = &pending;
+      } else {
+        others.push_back(pending);
+      }
+    }
+    JoinSearch search(context_, counts_, std::move(items), &others, options_);
+    QR_RETURN_IF_ERROR(search.PlanItems());
+    QR_ASSIGN_OR_RETURN(const Candidates more, search.Search());
+    for (const PlanPtr& plan : more.plans()) found->Offer(plan);
+    return search.status_;
+  }
+
   bool IsQuad(size_t index) const {
     const JoinItem& item = items_[index];
-    return item.leaf == nullptr && item.path == nullptr && !item.triple_term.has_value();
+    return item.leaf == nullptr && item.path == nullptr && !item.triple_term.has_value() && item.filter == nullptr;
   }
 
   StatusOr<Candidates> Search() {
@@ -135,16 +185,54 @@ class JoinSearch {
     std::vector<PlannedFilter> now;
     for (const PendingFilter& pending : *filters_) {
       if (!Applicable(pending, *plan)) continue;
-      const bool before = std::any_of(inputs.begin(), inputs.end(), [&](const Plan* input) { return Applicable(pending, *input); });
+      const bool before = std::any_of(inputs.begin(), inputs.end(), [&](const Plan* input) {
+        return Applicable(pending, *input) && !(FindBareScan(*input) != nullptr && IsCostly(pending.filter));
+      });
       if (!before) now.push_back(pending.filter);
     }
     return MakeFilter(std::move(plan), std::move(now));
   }
 
+  // The scan of an item with only its filters on ids. The costly ones follow the join that reads
+  // it, unless the other side has applied them.
+  struct BareScan {
+    size_t index;
+    PlanPtr plan;
+    double row_cost, selectivity;  // These describe the filters that it lacks.
+  };
+
+  const BareScan* FindBareScan(const Plan& plan) const {
+    for (const BareScan& bare : bare_scans_) {
+      if (bare.plan.get() == &plan) return &bare;
+    }
+    return nullptr;
+  }
+
+  // Returns the scan with all its filters, and notes its bare form if that is much cheaper.
+  PlanPtr FilteredScan(size_t index, const PlanPtr& scan) {
+    PlanPtr filtered = Filtered(scan, {});
+    if (!MovesFilters() || items_.size() > kRetriedItemsMax || std::ranges::none_of(filtered->conditions, IsCostly)) return filtered;
+    std::vector<PlannedFilter> on_ids = filtered->conditions;
+    std::erase_if(on_ids, IsCostly);
+    const PlanPtr bare = MakeFilter(scan, std::move(on_ids));
+    const double saved = filtered->cost - bare->cost;
+    if (bare->rows > 0 && (eager_ || saved >= kLiftedFilterCostMin)) bare_scans_.push_back({index, bare, saved / bare->rows, filtered->rows / bare->rows});
+    return filtered;
+  }
+
+  // Calls `visit` with each plan of the item that a join may read.
+  template <typename Visit>
+  void ForEachInput(size_t index, const Visit& visit) const {
+    for (const PlanPtr& plan : alone_[index].plans()) visit(plan);
+    for (const BareScan& bare : bare_scans_) {
+      if (bare.index == index) visit(bare.plan);
+    }
+  }
+
   StatusOr<Candidates> Alone(size_t index) {
     const JoinItem& item = items_[index];
     Candidates candidates;
-    if (item.triple_term.has_value()) return candidates;
+    if (item.triple_term.has_value() || item.filter != nullptr) return candidates;
     if (item.leaf != nullptr) {
       candidates.Offer(Filtered(item.leaf, {}));
     } else if (item.path != nullptr) {
@@ -153,11 +241,11 @@ class JoinSearch {
     } else {
       QR_ASSIGN_OR_RETURN(const QuadCounts counts, Count(index));
       for (const store::Permutation permutation : UsablePermutations(item.quad)) {
-        candidates.Offer(Filtered(MakeScan(item.quad, permutation, counts), {}));
+        candidates.Offer(FilteredScan(index, MakeScan(item.quad, permutation, counts)));
       }
       const std::optional<store::Permutation> by_subject = SubjectOrder(item.quad);
       if (by_subject && (ordered_ || candidates.plans()[0]->kind == PlanKind::kScan)) {
-        candidates.Offer(Filtered(MakeScan(item.quad, *by_subject, counts), {}));
+        candidates.Offer(FilteredScan(index, MakeScan(item.quad, *by_subject, counts)));
       }
     }
     return candidates;
@@ -243,6 +331,7 @@ class JoinSearch {
   // `plan`: as it is, or its PlanVars.
   template <typename Vars>
   bool Connected(const Vars& plan, size_t index) const {
+    if (items_[index].filter != nullptr) return Applicable(*items_[index].filter, PlanOf(plan));
     if (const auto& term = items_[index].triple_term) {
       return plan.IsCertain(term->term) || std::all_of(term->parts.begin(), term->parts.end(), [&](const QuadSlot& part) {
                return part.id != kNoTerm || plan.IsCertain(*part.var);
@@ -279,7 +368,7 @@ class JoinSearch {
     const PlanPtr bindings = MakeBindings(left, vars);
     const int magnitude = std::ilogb(bindings->rows) / 2;
     for (const BoundLeaf& known : bound_leaves_) {
-      if (known.index == index && known.magnitude == magnitude && known.vars == vars) return &known;
+      if (known.index == index && known.magnitude == magnitude && known.vars == vars && known.bindings->certain == bindings->certain) return &known;
     }
     QR_ASSIGN_OR_RETURN(PlanPtr plan, items_[index].bound_leaf(bindings));
     bound_leaves_.push_back({index, vars, magnitude, bindings, Filtered(std::move(plan), {})});
@@ -321,31 +410,35 @@ class JoinSearch {
 
   // Sorts `left` to merge it with the item, and with `sorts_item` also the item if it lacks the order.
   void OfferSortedMerges(const PlanPtr& left, size_t index, const std::optional<KnownJoin>& known, bool sorts_item, Candidates* out) const {
-    for (const PlanPtr& alone : alone_[index].plans()) {
+    ForEachInput(index, [&](const PlanPtr& alone) {
       for (const Var key : alone->certain) {
         if (!left->IsCertain(key) || !(sorts_item || (IsOrderedBy(*alone, key) && !IsOrderedBy(*left, key)))) continue;
         if (!sorts_item && out->Beat(key, left->cost + SortCost(*left))) continue;
         const PlanPtr sorted = IsOrderedBy(*left, key) ? left : MakeSort(left, key);
         const PlanPtr right = IsOrderedBy(*alone, key) ? alone : MakeSort(alone, key);
-        if (sorted != nullptr && right != nullptr) out->Offer(Filtered(MakeMergeJoin(sorted, right, known), {sorted.get(), right.get()}));
+        if (sorted != nullptr && right != nullptr) out->Offer(Filtered(MakeMergeJoin(sorted, right, known), {left.get(), alone.get()}));
       }
-    }
+    });
   }
 
   void Extend(const PlanPtr& left, size_t index, const std::optional<KnownJoin>& known, JoinMethod method, Candidates* out) {
     const JoinItem& item = items_[index];
+    if (item.filter != nullptr) {
+      if (Connected(*left, index)) out->Offer(MakeFilter(left, {item.filter->filter}));
+      return;
+    }
     if (item.triple_term.has_value()) {
       out->Offer(Filtered(MakeTripleTerm(left, *item.triple_term), {left.get()}));
       return;
     }
     const auto may_use = [method](JoinMethod one) { return method == JoinMethod::kAny || method == one; };
     const bool by_index = IsQuad(index) && (Connected(*left, index) || item.vars.empty());
-    for (const PlanPtr& right : alone_[index].plans()) {
+    ForEachInput(index, [&](const PlanPtr& right) {
       if (may_use(JoinMethod::kMerge)) out->Offer(Filtered(MakeMergeJoin(left, right, known), {left.get(), right.get()}));
-      if (!may_use(JoinMethod::kHash)) continue;
+      if (!may_use(JoinMethod::kHash)) return;
       if (!pipelined_ || !by_index || right->cost + right->rows < kSmallBuildCost) OfferHashJoin(left, right, known, out);
       if (!pipelined_ || left->cost + left->rows < kSmallBuildCost) OfferHashJoin(right, left, known, out);
-    }
+    });
     if (item.bound_leaf != nullptr && method == JoinMethod::kAny) OfferBindJoin(left, index, out);
     if (item.leaf != nullptr) return;
     const Plan& alone = *alone_[index].plans()[0];
@@ -444,7 +537,7 @@ class JoinSearch {
   // Whether all ways to join the item are those of EstimateJoin, and no filter waits for it.
   bool IsPlain(size_t index) const {
     const JoinItem& item = items_[index];
-    if (item.bound_leaf != nullptr || item.path != nullptr || item.triple_term.has_value()) return false;
+    if (item.bound_leaf != nullptr || item.path != nullptr || item.triple_term.has_value() || item.filter != nullptr) return false;
     if (pipelined_ || options_.hint.method != JoinMethod::kAny) return false;
     return std::none_of(filters_->begin(), filters_->end(), [&](const PendingFilter& pending) {
       return !Intersection(pending.needed, item.vars).empty() && !(ordered_ && IsSubset(pending.needed, item.vars));
@@ -464,13 +557,17 @@ class JoinSearch {
     std::optional<JoinEstimate> best;
     for (const PlanVars& left : left_vars) {
       const bool by_index = items_[index].leaf == nullptr && (Connected(left, index) || items_[index].vars.empty());
-      for (const PlanPtr& right : alone_[index].plans()) {
+      ForEachInput(index, [&](const PlanPtr& right) {
         JoinEstimate estimate = EstimateJoin(left, *right, by_index, known);
         if (const Plan& plan = left.plan(); ordered_ && !right->order.empty() && left.IsCertain(right->order[0])) {
           estimate.cost = std::min(estimate.cost, ColumnMergeCost(plan, plan.cost + SortCost(plan), *right, false) + 0.5 * estimate.rows);
         }
+        if (const BareScan* const bare = FindBareScan(*right)) {
+          estimate.cost += bare->row_cost * estimate.rows;
+          estimate.rows *= bare->selectivity;
+        }
         if (!best || estimate.cost < best->cost) best = estimate;
-      }
+      });
     }
     return row_weight_ * best->rows + best->cost;
   }
@@ -572,6 +669,7 @@ class JoinSearch {
   VarSet shared_;                     // Variables of more than one item.
   bool compares_items_ = false;       // A filter needs variables that no single item has.
   std::vector<Candidates> alone_;
+  std::vector<BareScan> bare_scans_;
   std::vector<Unpacked> unpacked_;
   std::vector<bool> plain_;           // Greedy(): IsPlain(i).
   Stars stars_;

@@ -7,8 +7,8 @@
 //
 // An item that is a plan of its own may be evaluated for the values that the others have (a bind join): a UNION beside one row is not made whole.
 //
-// Cartesian products are made only when nothing connects. Each filter is applied as soon as its variables are bound; those
-// that never are stay in *filters for the caller.
+// Cartesian products are made only when nothing connects. A filter on ids is applied as soon as its variables are bound, and a
+// costly one (filter_costs.h) where the plan is cheapest. Filters whose variables are never bound stay in *filters for the caller.
 #ifndef QUADRAFT_SPARQL_PLANNER_JOIN_ORDER_H_
 #define QUADRAFT_SPARQL_PLANNER_JOIN_ORDER_H_
 
@@ -29,6 +29,9 @@ struct PendingFilter {
   PlannedFilter filter;
   VarSet needed;        // Variables that must be bound before it may be applied.
   bool movable = true;  // False: must be evaluated where the query has it.
+  // The filter has an EXISTS and belongs to the right side of a left join or a semi-join. The
+  // planner treats it as a FILTER around that side, so it may become a join itself.
+  bool may_join = false;
 };
 
 // One thing to join: a quad pattern, a closure path (its ends in `quad`), a triple term, or a plan of something else.
@@ -43,6 +46,8 @@ struct JoinItem {
   VarSet vars;
   std::optional<Var> loop_variable;  // The leaf is a GRAPH loop over this variable.
   const PathCounts* path_counts = nullptr;  // The estimate of `path`, if there is one.
+  // If this is set, the item is only this filter. The search makes such items for itself.
+  const PendingFilter* filter = nullptr;
 };
 
 StatusOr<PlanPtr> SearchJoins(ExecContext* context, IndexCounts* counts, std::vector<JoinItem> items,

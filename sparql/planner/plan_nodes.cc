@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "core/base/check.h"
+#include "sparql/planner/filter_costs.h"
 
 namespace quadraft::sparql {
 
@@ -62,13 +63,6 @@ double Evaluations(const Plan& child, const PlannedFilter& condition) {
   return together && IsDeterministic(*condition.expression) ? DistinctOf(child, vars[0]) : child.rows;
 }
 
-// Returns true if the expression has a function or a constant that needs the text of a term.
-bool NeedsTerms(const Expression& expression) {
-  if (expression.kind == ExpressionKind::kTerm) return expression.term.is_literal() && expression.term.datatype.empty();
-  if (expression.kind == ExpressionKind::kFunction || expression.pattern != nullptr) return true;
-  return std::any_of(expression.args.begin(), expression.args.end(), [](const auto& arg) { return NeedsTerms(*arg); });
-}
-
 // Returns the cost of a columnar plan with the conditions above it.
 double ColumnFilterCost(const Plan& child, const std::vector<PlannedFilter>& conditions) {
   constexpr double kConditionCost = 0.4, kTermCost = 20, kRememberedTerms = 512;
@@ -80,7 +74,7 @@ double ColumnFilterCost(const Plan& child, const std::vector<PlannedFilter>& con
   }
   for (const PlannedFilter& condition : conditions) {
     cost += kConditionCost * rows;
-    if (!condition.reads_terms && !NeedsTerms(*condition.expression)) continue;
+    if (!IsCostly(condition)) continue;
     const VarSet vars = VariablesOf(*condition.expression);
     const bool remembered = vars.size() == 1 && DistinctOf(child, vars[0]) <= kRememberedTerms;
     cost += rows + kTermCost * std::min(rows, remembered ? kRememberedTerms : Evaluations(child, condition));
@@ -467,6 +461,7 @@ VarSet BindableVars(const Plan& left, const VarSet& right_certain, std::optional
 PlanPtr MakeBindings(const Plan& left, const VarSet& vars) {
   auto plan = NewPlan(PlanKind::kBindings, {});
   plan->vars = plan->certain = plan->order = vars;
+  std::erase_if(plan->certain, [&left](Var var) { return !left.IsCertain(var); });
   double combinations = 1;
   for (const Var var : vars) {
     plan->distinct.push_back(std::max(1.0, DistinctOf(left, var)));
@@ -515,12 +510,15 @@ PlanPtr MakeFilter(PlanPtr child, std::vector<PlannedFilter> conditions) {
   for (const PlannedFilter& condition : conditions) plan->rows *= SelectivityAbove(*child, condition);
   for (double& values : plan->distinct) values = std::min(values, plan->rows);
   plan->cost = child->cost;
-  plan->skipping_scans = child->skipping_scans;
+  // A filter tests a whole batch after each seek, so seeks save little of a costly one.
+  const bool costly = std::any_of(conditions.begin(), conditions.end(), IsCostly);
+  plan->skipping_scans = costly ? 0 : child->skipping_scans;
   if (child->columnar) {
     plan->cost = ColumnFilterCost(*child, conditions);
   } else {
     for (const PlannedFilter& condition : conditions) plan->cost += child->rows + 3 * Evaluations(*child, condition);
   }
+  if (costly) plan->cost += ProbesCost(*child, conditions);
   plan->conditions = std::move(conditions);
   return plan;
 }

@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "sparql/algebra/graph_sets.h"
 #include "sparql/exec/solution_table.h"
+#include "sparql/planner/graph_columns.h"
 #include "sparql/planner/named_graphs.h"
 #include "sparql/planner/ordered_plans.h"
 #include "sparql/planner/parallel_plans.h"
@@ -200,7 +201,12 @@ PlanPtr Planner::Finish(PlanPtr plan, const std::vector<Var>& columns, bool stop
 }
 
 StatusOr<PlanPtr> Planner::PlanWith(const Pattern& pattern, const PlanScope& scope, Filters filters) {
-  QR_ASSIGN_OR_RETURN(PlanPtr plan, PlanNode(pattern, scope, &filters));
+  std::vector<const Expression*> tests;
+  for (const PendingFilter& pending : filters) {
+    if (pending.may_join) tests.push_back(pending.filter.expression);
+  }
+  if (!tests.empty()) std::erase_if(filters, [](const PendingFilter& pending) { return pending.may_join; });
+  QR_ASSIGN_OR_RETURN(PlanPtr plan, tests.empty() ? PlanNode(pattern, scope, &filters) : PlanWithSemiJoins(pattern, tests, scope, &filters));
   std::vector<PlannedFilter> rest;
   for (PendingFilter& pending : filters) rest.push_back(std::move(pending.filter));
   return MakeFilter(std::move(plan), std::move(rest));
@@ -230,7 +236,7 @@ StatusOr<PlanPtr> Planner::PlanAlone(const Pattern& pattern, const PlanScope& sc
 
 Planner::Filters Planner::TakeThoseInside(const Pattern& pattern, const PlanScope& scope, Filters* filters) const {
   if (filters->empty()) return {};
-  const VarSet certain = Free(Certain(pattern), scope);
+  const VarSet certain = Free(CertainColumns(pattern, scope), scope);
   Filters inside, outside;
   for (PendingFilter& pending : *filters) {
     const bool fits = pending.movable && IsSubset(pending.needed, certain);
@@ -299,7 +305,7 @@ Status Planner::Flatten(const Pattern& pattern, const PlanScope& scope, Filters*
   Filters inside = TakeThoseInside(pattern, scope, filters);
   QR_ASSIGN_OR_RETURN(item.leaf, PlanAlone(pattern, scope, inside));
   item.vars = MakeSet(item.leaf->vars);
-  item.loop_variable = LoopVariable(pattern, *item.leaf);
+  item.loop_variable = LoopVariable(pattern, *item.leaf, scope);
   if (MayBind(pattern)) {
     item.bound_leaf = [this, &pattern, &scope, inside = std::move(inside)](const PlanPtr& bindings) {
       return PlanBound(pattern, scope, inside, bindings, /*depth=*/1);
@@ -347,14 +353,16 @@ StatusOr<PlanPtr> Planner::PlanLeftJoin(const Pattern& pattern, const PlanScope&
   Filters right_filters;
   std::vector<PlannedFilter> conditions;
   if (pattern.condition != nullptr) {
-    const VarSet visible = Free(Union(InScope(left_pattern), InScope(right_pattern)), scope);
-    const VarSet right_certain = Free(Certain(right_pattern), scope), left_vars = Free(InScope(left_pattern), scope);
+    const VarSet visible = Free(WithGraphColumn(InScope(pattern), scope), scope);
+    const VarSet right_certain = Free(CertainColumns(right_pattern, scope), scope);
+    const VarSet left_vars = Free(WithGraphColumn(InScope(left_pattern), scope), scope);
     std::vector<const Expression*> conjuncts;
     SplitConjuncts(*pattern.condition, &conjuncts);
     for (const Expression* conjunct : conjuncts) {
-      PendingFilter pending{{conjunct, scope}, Intersection(VariablesOf(*conjunct), visible), IsDeterministic(*conjunct)};
+      PendingFilter pending{{conjunct, scope}, Intersection(ColumnsReadBy(*conjunct, scope), visible), IsDeterministic(*conjunct)};
       // What the left side never binds is the same above the right one alone, bound or not.
       if (pending.movable && (IsSubset(pending.needed, right_certain) || (!pending.needed.empty() && Intersection(pending.needed, left_vars).empty()))) {
+        pending.may_join = HasExists(*conjunct);
         right_filters.push_back(std::move(pending));
       } else {
         conditions.push_back(pending.filter);
@@ -377,7 +385,7 @@ StatusOr<PlanPtr> Planner::PlanLeftJoin(const Pattern& pattern, const PlanScope&
       return by_index->cost < by_hash->cost ? by_index : by_hash;
     }
   }
-  QR_ASSIGN_OR_RETURN(const auto join, JoinOptional(left, right_pattern, scope, std::move(right_filters), std::move(conditions)));
+  QR_ASSIGN_OR_RETURN(const auto join, JoinOptional(left, right_pattern, scope, std::move(right_filters), std::move(conditions), /*tests_only=*/false));
   const PlanPtr& right = join->children[1];
   // Below !BOUND of what every partner binds, rows with a partner need not be made.
   const size_t before = filters->size();
@@ -390,29 +398,6 @@ StatusOr<PlanPtr> Planner::PlanLeftJoin(const Pattern& pattern, const PlanScope&
     join->rows = std::max(1.0, left->rows * 0.5);
   }
   return PlanPtr(join);
-}
-
-StatusOr<std::shared_ptr<Plan>> Planner::JoinOptional(PlanPtr left, const Pattern& pattern, const PlanScope& scope, Filters filters,
-                                                      std::vector<PlannedFilter> conditions) {
-  QR_ASSIGN_OR_RETURN(PlanPtr right, PlanAlone(pattern, scope, filters));
-  const std::vector<Equality> equalities = EqualitiesOf(conditions);
-  const auto between = [&](const sparql::Plan& a, const sparql::Plan& b) {
-    if (equalities.empty()) return std::vector<EqualSides>();
-    return EqualitiesBetween(equalities, Intersection(MakeSet(a.vars), MakeSet(b.vars)), a, b);
-  };
-  std::vector<EqualSides> equal = between(*left, *right);
-  auto whole = MakeHashJoin(left, right, true, conditions, std::move(equal));
-  const auto by_merge = conditions.empty() && count_rows_ && PlansOrders(*context_) ? MakeLeftMergeJoin(left, right) : nullptr;
-  if (by_merge != nullptr && by_merge->cost < whole->cost) whole = by_merge;
-  const VarSet shared =
-      BindableVars(*left, Intersection(MakeSet(right->certain), Free(Certain(pattern), scope)), LoopVariable(pattern, *right));
-  if (shared.empty() || !MayBind(pattern) || right->cost <= left->rows) return whole;
-  const PlanPtr bindings = MakeBindings(*left, shared);
-  // For what the rows outside have, each OPTIONAL in another is planned once: such a chain may be as deep as it wants.
-  QR_ASSIGN_OR_RETURN(right, PlanBound(pattern, scope, std::move(filters), bindings, /*depth=*/alone_ ? 1 : 0));
-  equal = between(*left, *right);
-  auto bound = MakeBindJoin(left, right, bindings, true, std::move(conditions), std::move(equal));
-  return bound->cost < whole->cost ? bound : whole;
 }
 
 StatusOr<PlanPtr> Planner::PlanUnion(const Pattern& pattern, const PlanScope& scope, Filters* filters) {
@@ -442,10 +427,10 @@ StatusOr<PlanPtr> Planner::PlanFilter(const Pattern& pattern, const PlanScope& s
 
 StatusOr<PlanPtr> Planner::PlanFiltered(const Pattern& child, const std::vector<const Expression*>& conjuncts, const PlanScope& scope,
                                         const PlanPtr& keys, Filters* filters) {
-  const VarSet visible = Free(InScope(child), scope);
+  const VarSet visible = Free(WithGraphColumn(InScope(child), scope), scope);
   Filters own;
   for (const Expression* conjunct : conjuncts) {
-    own.push_back({{conjunct, scope}, Intersection(VariablesOf(*conjunct), visible), IsDeterministic(*conjunct)});
+    own.push_back({{conjunct, scope}, Intersection(ColumnsReadBy(*conjunct, scope), visible), IsDeterministic(*conjunct)});
   }
   // Filters from further out sink with ours; what is not taken below stays where it came from.
   const size_t own_count = own.size();

@@ -56,7 +56,8 @@ class Planner {
   // The graphs that triple patterns of `scope` are matched in, as a pattern of four free slots; nullopt: none at all.
   std::optional<QuadPattern> GraphPattern(const ActiveGraph& graph) const;
 
-  // Returns true if a conjunct of a filter over the variables `outer` is an EXISTS or a NOT EXISTS that can be planned as a join.
+  // Returns true if a conjunct of a filter over the variables `outer` is an EXISTS or a NOT EXISTS that can be planned as one join,
+  // whose right side has no GRAPH, OPTIONAL, MINUS or EXISTS outside of subqueries.
   static bool IsSemiJoin(const Expression& conjunct, const VarSet& outer);
 
  private:
@@ -82,8 +83,13 @@ class Planner {
   StatusOr<PlanPtr> PlanJoin(const Pattern& pattern, const PlanScope& scope, Filters* filters);
   StatusOr<PlanPtr> PlanLeftJoin(const Pattern& pattern, const PlanScope& scope, Filters* filters);
   // The left join itself, by hashing or for the values that `left` has.
+  // `tests_only` says that the caller makes a semi-join or an anti-join of it.
   StatusOr<std::shared_ptr<sparql::Plan>> JoinOptional(PlanPtr left, const Pattern& pattern, const PlanScope& scope, Filters filters,
-                                                       std::vector<PlannedFilter> conditions);
+                                                       std::vector<PlannedFilter> conditions, bool tests_only);
+  // Returns a left join by hashing that tests the costly ones of `filters` only for the pairs that
+  // it finds, or null if there are none.
+  StatusOr<std::shared_ptr<sparql::Plan>> JoinBeforeFilters(const PlanPtr& left, const Pattern& pattern, const PlanScope& scope, Filters filters,
+                                                            std::vector<PlannedFilter> conditions);
   StatusOr<PlanPtr> PlanUnion(const Pattern& pattern, const PlanScope& scope, Filters* filters);
   StatusOr<PlanPtr> PlanMinus(const Pattern& pattern, const PlanScope& scope, Filters* filters);
   StatusOr<PlanPtr> PlanFilter(const Pattern& pattern, const PlanScope& scope, Filters* filters);
@@ -115,8 +121,8 @@ class Planner {
                                         const Filters& filters, double cost_max);
   // The graphs in which the anchor matches, for any of bindings_.
   StatusOr<PlanPtr> PlanAnchor(const GraphAnchor& anchor, Var graph, const PlanScope& scope);
-  // The graph's variable when `pattern` is a GRAPH whose plan is a loop. See BindableVars.
-  static std::optional<Var> LoopVariable(const Pattern& pattern, const sparql::Plan& plan);
+  // The graph's variable when `pattern` is a GRAPH whose plan is a loop, or may become one for bindings. See BindableVars.
+  std::optional<Var> LoopVariable(const Pattern& pattern, const sparql::Plan& plan, const PlanScope& scope) const;
   // A table with each of the constants once.
   StatusOr<PlanPtr> PlanList(Var var, const std::vector<const rdf::Term*>& constants);
   StatusOr<PlanPtr> PlanNamedGraph(const Pattern& child, TermId graph, const PlanScope& scope, Filters* filters);

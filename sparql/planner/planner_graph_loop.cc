@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sparql/planner/graph_columns.h"
 #include "sparql/planner/planner.h"
 
 namespace quadraft::sparql {
@@ -49,12 +50,15 @@ std::vector<const rdf::Term*> GraphsAllowedBy(const PendingFilter& pending, Var 
 
 }  // namespace
 
-std::optional<Var> Planner::LoopVariable(const Pattern& pattern, const sparql::Plan& plan) {
+std::optional<Var> Planner::LoopVariable(const Pattern& pattern, const sparql::Plan& plan,
+                                         const PlanScope& scope) const {
+  const Var* const graph = std::get_if<Var>(&pattern.graph);
+  if (pattern.kind != PatternKind::kGraph || graph == nullptr || Substituted(*graph, scope))
+    return std::nullopt;
   const sparql::Plan& below = plan.kind == PlanKind::kFilter ? *plan.children[0] : plan;
-  const bool is_own_loop = pattern.kind == PatternKind::kGraph &&
-                           below.kind == PlanKind::kGraphLoop &&
-                           below.pattern == pattern.children[0].get();
-  return is_own_loop ? std::optional<Var>(below.graph_variable) : std::nullopt;
+  const bool may_loop =
+      below.kind == PlanKind::kGraphLoop || !IsPlainInGraph(*pattern.children[0], *graph);
+  return may_loop ? std::optional(*graph) : std::nullopt;
 }
 
 StatusOr<PlanPtr> Planner::PlanAnchor(const GraphAnchor& anchor, Var graph,

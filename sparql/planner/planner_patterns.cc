@@ -2,18 +2,13 @@
 #include <algorithm>
 
 #include "sparql/algebra/graph_sets.h"
+#include "sparql/planner/graph_columns.h"
 #include "sparql/planner/named_graphs.h"
 #include "sparql/planner/planner.h"
 
 namespace quadraft::sparql {
 
 namespace {
-
-bool HasClosure(const Path& path) {
-  if (path.kind == PathKind::kZeroOrMore || path.kind == PathKind::kOneOrMore || path.kind == PathKind::kZeroOrOne) return true;
-  return std::any_of(path.args.begin(), path.args.end(), [](const auto& arg) { return HasClosure(*arg); });
-}
-bool HasClosure(const TriplePattern& triple) { return triple.path != nullptr && HasClosure(*triple.path); }
 
 // Those of alternatives inside alternatives as well.
 std::vector<const Path*> AlternativesOf(const Path& path) {
@@ -26,48 +21,13 @@ std::vector<const Path*> AlternativesOf(const Path& path) {
   return all;
 }
 
-// Whether matching `pattern` once with the graph as a column is the same as matching it graph by graph: nothing inside may
-// look at all solutions of one graph at once (aggregates, LIMIT, MINUS's domains) or carry the graph into an expression.
-bool IsGraphwise(const Pattern& pattern) {
-  for (const auto& child : pattern.children) {
-    if (!IsGraphwise(*child)) return false;
-  }
-  if (pattern.condition != nullptr && HasExists(*pattern.condition)) return false;
-  switch (pattern.kind) {
-    case PatternKind::kBasic: break;
-    case PatternKind::kJoin:
-    case PatternKind::kLeftJoin:
-    case PatternKind::kUnion:
-    case PatternKind::kFilter:
-    case PatternKind::kExtend:
-    case PatternKind::kValues: return true;
-    default: return false;
-  }
-  return std::none_of(pattern.triples.begin(), pattern.triples.end(), [](const TriplePattern& triple) { return HasClosure(triple); });
-}
-
-// Whether every solution comes from at least one quad, and so from one graph.
-bool BindsGraph(const Pattern& pattern) {
-  switch (pattern.kind) {
-    case PatternKind::kBasic:  // A path of length zero needs no quad.
-      return !std::all_of(pattern.triples.begin(), pattern.triples.end(), [](const TriplePattern& triple) { return HasClosure(triple); });
-    case PatternKind::kJoin: return BindsGraph(*pattern.children[0]) || BindsGraph(*pattern.children[1]);
-    case PatternKind::kUnion:
-      return std::all_of(pattern.children.begin(), pattern.children.end(),
-                         [](const auto& child) { return BindsGraph(*child); });
-    case PatternKind::kLeftJoin: 
-      // The right side must be tied to the left one's graph.
-      return BindsGraph(*pattern.children[0]) && BindsGraph(*pattern.children[1]);
-    case PatternKind::kFilter:
-    case PatternKind::kExtend: return BindsGraph(*pattern.children[0]);
-    default: return false;
-  }
-}
-
-bool AllLeftJoinsBind(const Pattern& pattern) {
-  if (pattern.kind == PatternKind::kLeftJoin && !BindsGraph(pattern)) return false;
-  return std::all_of(pattern.children.begin(), pattern.children.end(),
-                     [](const auto& child) { return AllLeftJoinsBind(*child); });
+// Returns `?g = <iri>` as a list of one if ?g is the graph of an item. Pin leaves such a filter,
+// because a constant graph would not be checked against FROM NAMED.
+std::optional<ListedVar> ListedGraph(const Expression& condition, const std::vector<JoinItem>& items) {
+  const auto pinned = PinnedBy(condition);
+  const auto has_graph = [&pinned](const JoinItem& item) { return item.quad.slots[3].var == pinned->var; };
+  if (!pinned || std::none_of(items.begin(), items.end(), has_graph)) return std::nullopt;
+  return ListedVar{pinned->var, {&pinned->constant->term}};
 }
 
 }  // namespace
@@ -180,7 +140,8 @@ StatusOr<PlanPtr> Planner::PlanList(Var var, const std::vector<const rdf::Term*>
 
 Status Planner::AddLists(Filters* filters, std::vector<JoinItem>* items) {
   for (size_t i = 0; i < filters->size(); ++i) {
-    const auto listed = ListedBy(*(*filters)[i].filter.expression);
+    auto listed = ListedBy(*(*filters)[i].filter.expression);
+    if (!listed) listed = ListedGraph(*(*filters)[i].filter.expression, *items);
     if (!listed) continue;
     const bool bound = std::any_of(items->begin(), items->end(), [&](const JoinItem& item) {
       return item.leaf != nullptr ? item.leaf->IsCertain(listed->var) : Contains(item.vars, listed->var);
@@ -329,18 +290,14 @@ StatusOr<PlanPtr> Planner::PlanGraph(const Pattern& pattern, const PlanScope& sc
 StatusOr<PlanPtr> Planner::PlanGraphVariable(const Pattern& pattern, Var variable, const PlanScope& scope,
                                              Filters* filters) {
   const Pattern& child = *pattern.children[0];
-  if (IsGraphwise(child) && BindsGraph(child) && AllLeftJoinsBind(child) && !Contains(Mentioned(child), variable)) {
+  // Only a loop takes bindings that may leave the graph unbound.
+  const bool loosely_bound = bindings_ != nullptr && bindings_->Has(variable) && !bindings_->IsCertain(variable);
+  const bool loops = loosely_bound || !AllowsGraphColumn(child, variable) || (scope.substitution != nullptr && HasMinus(child)) ||
+                     (!context_->limits().fast_paths.semi_joins && !IsPlainInGraph(child, variable));
+  if (!loops) {
     PlanScope inner = scope;
     inner.graph = ActiveGraph{ActiveGraph::Kind::kVariable, {}, variable};
-    // The child binds the variable too, now: filters that need it may go in.
-    Filters inside, outside;
-    const VarSet certain = Free(Certain(pattern), scope);
-    for (PendingFilter& pending : *filters) {
-      const bool fits = pending.movable && IsSubset(pending.needed, certain);
-      (fits ? inside : outside).push_back(std::move(pending));
-    }
-    *filters = std::move(outside);
-    return PlanWith(child, inner, std::move(inside));
+    return PlanPushing(child, inner, filters);
   }
   return PlanGraphLoop(pattern, variable, scope, *filters);
 }

@@ -4,14 +4,14 @@
 #include <utility>
 
 #include "sparql/algebra/walk.h"
+#include "sparql/planner/filter_costs.h"
+#include "sparql/planner/graph_columns.h"
 #include "sparql/planner/ordered_plans.h"
 #include "sparql/planner/planner.h"
 
 namespace quadraft::sparql {
 namespace {
 
-// This is the cost of planning and running the pattern of an EXISTS for one row.
-constexpr double kProbeCost = 4000;
 // A plan may begin with the side of an EXISTS if the other side has so many times its rows.
 constexpr double kKeyShare = 8;
 // An anti-join is taken to keep at least this share of its rows.
@@ -20,6 +20,16 @@ constexpr double kUnmatchedShareMin = 0.1;
 // Each probe would read a table whole, so such an EXISTS is always joined.
 bool ReadsTable(const Expression& conjunct) {
   return AnyPattern(conjunct, [](const Pattern& pattern) { return pattern.table != nullptr; });
+}
+
+// Returns true if the pattern has GRAPH, OPTIONAL, MINUS or EXISTS outside of subqueries.
+bool HasNestedGroup(const Pattern& pattern) {
+  if (pattern.kind == PatternKind::kProject) return false;
+  return pattern.kind == PatternKind::kGraph || pattern.kind == PatternKind::kLeftJoin ||
+         pattern.kind == PatternKind::kMinus ||
+         (pattern.condition != nullptr && HasExists(*pattern.condition)) ||
+         std::ranges::any_of(pattern.children,
+                             [](const auto& child) { return HasNestedGroup(*child); });
 }
 
 }  // namespace
@@ -48,19 +58,25 @@ std::optional<Planner::ExistsJoin> Planner::AsJoin(const Expression& conjunct, c
   ExistsJoin join{.pattern = test.pattern.get(),
                   .negated = inverted != (test.kind == ExpressionKind::kNotExists),
                   .conjunct = &conjunct};
+  // An OPTIONAL at the end does not change whether there is a solution.
+  while (join.pattern->kind == PatternKind::kLeftJoin)
+    join.pattern = join.pattern->children[0].get();
   std::vector<const Expression*> inner;
   if (join.pattern->kind == PatternKind::kFilter) {
     const Expression& condition = *join.pattern->condition;
-    if (HasExists(condition) || !IsDeterministic(condition)) return std::nullopt;
+    if (!IsDeterministic(condition)) return std::nullopt;
     SplitConjuncts(condition, &inner);
     join.pattern = join.pattern->children[0].get();
   }
-  const VarSet certain = Certain(*join.pattern), visible = InScope(*join.pattern);
+  const VarSet certain = CertainColumns(*join.pattern, scope);
+  const VarSet visible = Union(InScope(*join.pattern), certain);
   if (!IsSelectable(*join.pattern, outer)) return std::nullopt;
   for (const Expression* condition : inner) {
-    const VarSet used = VariablesOf(*condition);
+    const VarSet used = ColumnsReadBy(*condition, scope);
     if (IsSubset(Intersection(used, outer), certain)) {
-      join.filters.push_back({{condition, scope}, Intersection(used, visible)});
+      join.filters.push_back({.filter = {condition, scope},
+                              .needed = Intersection(used, visible),
+                              .may_join = HasExists(*condition)});
     } else {
       join.conditions.push_back({condition, scope});
     }
@@ -72,14 +88,16 @@ std::optional<Planner::ExistsJoin> Planner::AsJoin(const Expression& conjunct, c
 }
 
 bool Planner::IsSemiJoin(const Expression& conjunct, const VarSet& outer) {
-  return AsJoin(conjunct, outer, {}).has_value();
+  const Expression& test = conjunct.kind == ExpressionKind::kNot ? *conjunct.args[0] : conjunct;
+  return AsJoin(conjunct, outer, {}).has_value() && !HasNestedGroup(*test.pattern);
 }
 
 StatusOr<PlanPtr> Planner::JoinExists(const PlanPtr& left, const ExistsJoin& join,
                                       const PlanScope& scope) {
   QR_ASSIGN_OR_RETURN(const PlanPtr right, PlanAlone(*join.pattern, scope, join.filters));
-  QR_ASSIGN_OR_RETURN(const auto plan,
-                      JoinOptional(left, *join.pattern, scope, join.filters, join.conditions));
+  QR_ASSIGN_OR_RETURN(const auto plan, JoinOptional(left, *join.pattern, scope, join.filters,
+                                                    join.conditions, /*tests_only=*/true));
+  plan->cost += ProbesCost(*plan, join.conditions);
   // A probe stops at its first row, so it can beat a join that would make all of them.
   if (join.conjunct != nullptr && plan->cost > left->cost + left->rows * kProbeCost &&
       !ReadsTable(*join.conjunct))
@@ -99,7 +117,7 @@ StatusOr<PlanPtr> Planner::KeysToBeginWith(const Pattern& child, const sparql::P
     return PlanPtr();
   QR_ASSIGN_OR_RETURN(const PlanPtr right, PlanAlone(*join.pattern, scope, join.filters));
   const VarSet shared = Intersection(MakeSet(left.vars), MakeSet(right->vars));
-  const bool bound = !shared.empty() && IsSubset(shared, Certain(child)) &&
+  const bool bound = !shared.empty() && IsSubset(shared, CertainColumns(child, scope)) &&
                      IsSubset(shared, MakeSet(right->certain));
   const bool few = right->rows * kKeyShare < left.rows || context_->limits().fast_paths.eager;
   if (!bound || !few) return PlanPtr();
@@ -115,7 +133,7 @@ StatusOr<PlanPtr> Planner::KeysToBeginWith(const Pattern& child, const sparql::P
 StatusOr<PlanPtr> Planner::PlanWithSemiJoins(const Pattern& child,
                                              std::vector<const Expression*> conjuncts,
                                              const PlanScope& scope, Filters* filters) {
-  const VarSet outer = InScope(child);
+  const VarSet outer = WithGraphColumn(InScope(child), scope);
   std::vector<ExistsJoin> joins;
   std::erase_if(conjuncts, [&](const Expression* conjunct) {
     if (!PlansSemiJoins(scope) && (scope.substitution != nullptr || !ReadsTable(*conjunct)))
@@ -154,7 +172,9 @@ StatusOr<PlanPtr> Planner::PlanMinus(const Pattern& pattern, const PlanScope& sc
                                      Filters* filters) {
   const Pattern& subtracted = *pattern.children[1];
   QR_ASSIGN_OR_RETURN(PlanPtr left, PlanPushing(*pattern.children[0], scope, filters));
-  if (PlansSemiJoins(scope) && !Intersection(MakeSet(left->certain), Certain(subtracted)).empty())
+  // Only a join can confine the right side to the graphs of the left one.
+  const bool joins = PlansSemiJoins(scope) || scope.graph.kind == ActiveGraph::Kind::kVariable;
+  if (joins && !Intersection(MakeSet(left->certain), Certain(subtracted)).empty())
     return JoinExists(left, {.pattern = &subtracted, .negated = true}, scope);
   QR_ASSIGN_OR_RETURN(PlanPtr right, PlanWith(subtracted, scope, {}));
   return MakeMinus(std::move(left), std::move(right));

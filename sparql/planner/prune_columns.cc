@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "sparql/planner/graph_columns.h"
 #include "sparql/planner/plan_nodes.h"
 
 namespace quadraft::sparql {
@@ -16,7 +17,7 @@ void AddVars(const std::vector<Var>& more, std::vector<Var>* vars) {
 VarSet ConditionVars(const Plan& plan) {
   std::vector<Var> vars;
   for (const PlannedFilter& filter : plan.conditions)
-    AddVars(VariablesOf(*filter.expression), &vars);
+    AddVars(ColumnsReadBy(*filter.expression, filter.scope), &vars);
   return MakeSet(std::move(vars));
 }
 
@@ -38,7 +39,8 @@ void AddGroupInputs(const Plan& plan, std::vector<Var>* vars) {
 VarSet InputsOf(const Plan& plan) {
   std::vector<Var> vars = Union(ConditionVars(plan), QuadVars(plan.quad));
   for (const auto& [var, id] : plan.restrictions) vars.push_back(var);
-  for (const auto& [var, expression] : plan.extensions) AddVars(VariablesOf(*expression), &vars);
+  for (const auto& [var, expression] : plan.extensions)
+    AddVars(ColumnsReadBy(*expression, plan.scope), &vars);
   for (const EqualSides& sides : plan.equal)
     AddVars(Union(VariablesOf(*sides.left), VariablesOf(*sides.right)), &vars);
   if (plan.bindings != nullptr) AddVars(plan.bindings->vars, &vars);
