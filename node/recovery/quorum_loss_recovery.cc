@@ -32,6 +32,63 @@ StatusOr<NodeId> OwnerOf(Disk& disk) {
   return NotFound("this is not a node's data folder: there is no log/identity in it");
 }
 
+bool MayVoteWith(const replica::RecoveredGroup& log, RaftTerm last_term) {
+  return log.repair_floor < last_term || log.repair_floor == RaftTerm{};
+}
+
+// Only LeadSystemGroup changes the cluster's id and its timestamps in one entry.
+bool BeginsSystemRecovery(const raft::Entry& entry) {
+  if (entry.kind != raft::EntryKind::kNormal || entry.payload == nullptr ||
+      !txn::IsRecordChanges(*entry.payload))
+    return false;
+  const auto changes = txn::DecodeRecordChanges(*entry.payload);
+  if (!changes.ok()) return false;
+  const auto sets = [&changes](std::string_view name) {
+    return std::ranges::any_of(*changes, [name](const auto& one) { return one.name == name; });
+  };
+  return sets(kClusterRecord) && sets(kTimestampsRecord);
+}
+
+// Removes the entries that LeadSystemGroup has left at the end of a log. A node that has led since
+// has appended an entry of its own term, so nothing is removed from its log.
+void DropUnstartedRecoveries(LogIndex committed, std::vector<raft::Entry>* entries) {
+  while (!entries->empty()) {
+    size_t first = entries->size() - 1;
+    if (first > 0 && entries->back().kind == raft::EntryKind::kConfiguration) --first;
+    if ((*entries)[first].index <= committed || !BeginsSystemRecovery((*entries)[first])) return;
+    entries->resize(first);
+  }
+}
+
+// Until the leader of a recovery has started, the other survivors know only the old cluster. Its
+// report therefore has the old id and voters, so that an interrupted recovery can be repeated. The
+// report keeps the true end of the log, whose term makes the next plan choose the same leader.
+Status DescribeClusterBeforeRecovery(const Storage& storage, const replica::RecoveredGroup& log,
+                                     proto::SurvivorReport* report) {
+  proto::ReplicaRemains& system = *report->mutable_system();
+  std::map<GroupId, replica::RecoveredGroup> logs;
+  std::vector<raft::Entry>& entries = logs[meta::MetaData::kFirstGroup].entries;
+  entries = log.entries;
+  DropUnstartedRecoveries(LogIndex(system.commit()), &entries);
+  if (entries.size() == log.entries.size()) return OkStatus();
+
+  QR_ASSIGN_OR_RETURN(const FolderShards before, ReadFolderShards(storage, logs));
+  const std::string* const cluster = before.records.Find(kClusterRecord);
+  report->set_cluster(cluster != nullptr ? *cluster : std::string());
+  const store::GraphState& state = storage.state(meta::MetaData::kFirstGroup);
+  system.set_configuration(state.configuration().payload);
+  system.set_configuration_index(state.configuration().index.value());
+  RaftTerm term = state.applied_term();
+  for (const raft::Entry& entry : entries) {
+    term = std::max(term, entry.term);
+    if (entry.kind != raft::EntryKind::kConfiguration || entry.payload == nullptr) continue;
+    system.set_configuration(*entry.payload);
+    system.set_configuration_index(entry.index.value());
+  }
+  system.set_may_vote(MayVoteWith(log, term));
+  return OkStatus();
+}
+
 }  // namespace
 
 StatusOr<std::unique_ptr<QuorumLossRecovery>> QuorumLossRecovery::Open(Env& env, NodeId id) {
@@ -86,7 +143,13 @@ Status QuorumLossRecovery::ReadGroups() {
     groups_.push_back(std::move(group));
   }
   if (has_several_shards() && !is_witness()) FindTransactionDamage(recovered);
-  return OkStatus();
+  if (const std::string* const cluster = shards_.records.Find(kClusterRecord))
+    report_.set_cluster(*cluster);
+  const auto system = recovered.find(meta::MetaData::kFirstGroup);
+  // The leader of a recovery has voted for itself.
+  if (!storage_->elastic() || system == recovered.end() || system->second.hard_state.vote != id_)
+    return OkStatus();
+  return DescribeClusterBeforeRecovery(*storage_, system->second, &report_);
 }
 
 void QuorumLossRecovery::DescribeReplica(const Group& group, const replica::RecoveredGroup& log,
@@ -125,7 +188,7 @@ void QuorumLossRecovery::DescribeReplica(const Group& group, const replica::Reco
     }
   }
   replica.set_last_term(term.value());
-  replica.set_may_vote(log.repair_floor < term || log.repair_floor == RaftTerm{});
+  replica.set_may_vote(MayVoteWith(log, term));
   if (is_system) report_.set_term(group.term.value());
 }
 
@@ -138,8 +201,6 @@ StatusOr<proto::SurvivorReport> QuorumLossRecovery::Report() const {
   }
   proto::SurvivorReport report = report_;
   report.set_node(id_.value());
-  if (const std::string* const cluster = shards_.records.Find(kClusterRecord))
-    report.set_cluster(*cluster);
   for (const placement::ShardRow& row : shards_.directory.shards) {
     proto::SurvivorReport::Shard* const shard = report.add_shards();
     shard->set_id(row.id.value());

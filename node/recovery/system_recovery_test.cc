@@ -61,7 +61,8 @@ class SystemRecoveryTest : public testing::Test {
     return reports;
   }
 
-  SystemRecoveryPlan RecoverWith(const std::vector<NodeId>& survivors) {
+  // Changes the folder of the chosen leader, and starts no node.
+  SystemRecoveryPlan PrepareLeader(const std::vector<NodeId>& survivors) {
     const StatusOr<SystemRecoveryPlan> plan = PlanSystemRecovery(StopAndReport(survivors));
     QR_CHECK(plan.ok()) << ToString(plan.status());
     sim::SimDisk& disk = cluster_.process(plan->leader).disk();
@@ -75,10 +76,15 @@ class SystemRecoveryTest : public testing::Test {
     env.RunUntilIdle();
     EXPECT_TRUE(led.ok()) << ToString(led);
     disk.Restore(env.sim_disk().TakeImage());
-    name_ = plan->cluster_name;
+    return *plan;
+  }
+
+  SystemRecoveryPlan RecoverWith(const std::vector<NodeId>& survivors) {
+    SystemRecoveryPlan plan = PrepareLeader(survivors);
+    name_ = plan.cluster_name;
     for (const NodeId node : survivors) cluster_.process(node).Start();
     cluster_.world().RunFor(seconds(8));
-    return *plan;
+    return plan;
   }
 
   // A recovery gives the survivors a new name.
@@ -137,6 +143,22 @@ TEST_F(SystemRecoveryTest, SurvivorThatMissedTheDecisionOfASplitRecoversTheWhole
   EXPECT_EQ(Values(others_[0]), "1\n3\n");
   cluster_.world().RunFor(seconds(3));
   EXPECT_FALSE(cluster_.directory().shards.front().cut);
+}
+
+TEST_F(SystemRecoveryTest, InterruptedRecoveryIsRepeatedWithNewReports) {
+  const std::vector<NodeId> survivors = {row_.voters[0], row_.voters[1]};
+  const SystemRecoveryPlan first = PrepareLeader(survivors);
+  EXPECT_EQ(PrepareLeader(survivors).leader, first.leader);
+  const SystemRecoveryPlan last = RecoverWith(survivors);
+  EXPECT_EQ(last.leader, first.leader);
+  EXPECT_EQ(last.lost, first.lost);
+  EXPECT_NE(Insert(survivors[0], 2), 0u);
+  EXPECT_EQ(Values(survivors[1]), "1\n2\n");
+
+  // Once the recovered cluster has run, a lost node is foreign to it.
+  const auto reports = StopAndReport({last.leader, row_.voters[2]});
+  EXPECT_NE(reports[0].cluster(), reports[1].cluster());
+  EXPECT_TRUE(absl::IsInvalidArgument(PlanSystemRecovery(reports).status()));
 }
 
 TEST_F(SystemRecoveryTest, ThawsAShardWhoseCutNoSurvivorKnows) {
