@@ -19,14 +19,14 @@ void CertificateWatch::Add(std::string_view use, TlsContext* context) {
 }
 
 void CertificateWatch::Read() {
+  last_read_ = OkStatus();
   for (const Watched& watched : all_) Reload(watched);
 }
 
 void CertificateWatch::Reload(const Watched& watched) {
   TlsContext& context = *watched.context;
   if (const Status status = context.Reload(); !status.ok()) {
-    env_.Log(LogLevel::kError,
-             StrCat("TLS keeps using the previous certificates: ", Message(status)));
+    ReportFailure("TLS keeps using the previous certificates", status);
   }
   const TlsFiles& files = context.files();
   WarnOfEnd(files.certificate, context.own_end(),
@@ -39,8 +39,7 @@ void CertificateWatch::Reload(const Watched& watched) {
   const std::shared_ptr<Revocations>& revocations = context.revocations();
   if (revocations == nullptr) return;
   if (const Status status = revocations->Read(); !status.ok()) {
-    env_.Log(LogLevel::kError,
-             StrCat("the revocation lists that were read before stay in force: ", Message(status)));
+    ReportFailure("the revocation lists that were read before stay in force", status);
   }
   if (const std::string names = revocations->Overdue(); !names.empty()) {
     Warn(revocations->path(), StrCat("the revocation list ", revocations->path(), " of ", names,
@@ -52,6 +51,12 @@ void CertificateWatch::Reload(const Watched& watched) {
                                         "end is in ",
                                         revocations->path()));
   }
+}
+
+void CertificateWatch::ReportFailure(std::string_view consequence, const Status& reason) {
+  const Status failure = InvalidArgument(consequence, ": ", Message(reason));
+  env_.Log(LogLevel::kError, Message(failure));
+  last_read_.Update(failure);
 }
 
 void CertificateWatch::WarnOfEnd(const std::string& file, int64_t end, std::string_view advice) {

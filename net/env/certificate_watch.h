@@ -30,6 +30,8 @@ class CertificateWatch {
 
   // Takes over what has changed, and ends connections whose certificate has been revoked.
   void Read();
+  // Returns InvalidArgument with the first file that the last Read could not take over.
+  const Status& last_read() const { return last_read_; }
 
   // When certificates in use end, in seconds since 1970: of "clients" and "clients_authority", and
   // so on. Of several in one file the first end counts.
@@ -42,12 +44,14 @@ class CertificateWatch {
   };
 
   void Reload(const Watched& watched);
+  void ReportFailure(std::string_view consequence, const Status& reason);
   void WarnOfEnd(const std::string& file, int64_t end, std::string_view advice);
   // At most once in kCertificateWarnings for each `about`.
   void Warn(const std::string& about, std::string_view line);
 
   Env& env_;
   std::vector<Watched> all_;
+  Status last_read_;
   std::map<std::string, MonotonicTime> warned_;  // Of at most a few things for each context.
 };
 

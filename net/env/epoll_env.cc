@@ -10,6 +10,7 @@
 
 #include "core/env/read_file.h"
 #include "net/env/file_disk.h"
+#include "net/env/address.h"
 #include "net/env/tcp_network.h"
 
 namespace quadraft::net {
@@ -94,6 +95,13 @@ Status EpollEnv::LoadCertificates() {
   }
   if (!tls.peers.certificate.empty()) {
     QR_ASSIGN_OR_RETURN(tls_peers_, TlsContext::Load(tls.peers_plain_too ? TlsUse::kPeersToBe : TlsUse::kPeers, tls.peers));
+    const auto own = ParseHostPort(options_.peer_listen);
+    const std::string host = tls.peers_strict && own.ok() ? own->host : "";
+    if (const Status fits = tls_peers_->BindToNode(options_.node, host); !fits.ok())
+      Log(LogLevel::kError, Message(fits));
+    // A file that is refused for the peers must not be shown to clients either.
+    if (tls.server.certificate == tls.peers.certificate)
+      tls_server_->BindToNode(options_.node, host).IgnoreError();
   }
   if (tls.client != TlsFiles()) {
     QR_ASSIGN_OR_RETURN(tls_client_, TlsContext::Load(TlsUse::kClient, tls.client));

@@ -103,6 +103,7 @@ StatusOr<bssl::UniquePtr<SSL_CTX>> TlsContext::Make() const {
     return InvalidArgument("the certificate ", files_.certificate, " cannot be used between nodes, which connect to each other: ", missing,
                            "; set a separate one with --peer-cert and --peer-key");
   }
+  QR_RETURN_IF_ERROR(CheckBoundNode(*made));
   if (!files_.authorities.empty()) {
     QR_RETURN_IF_ERROR(Believe(made.get(), files_.authorities));
     const int needed = use_ == TlsUse::kServerOfAll ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
@@ -140,6 +141,24 @@ Status TlsContext::Reload() {
   QR_ASSIGN_OR_RETURN(context_, Make());
   stamps_ = std::move(stamps);
   return OkStatus();
+}
+
+Status TlsContext::BindToNode(NodeId node, std::string strict_host) {
+  node_ = node;
+  strict_host_ = std::move(strict_host);
+  Status fits = CheckBoundNode(*context_);
+  // Peers may know the node under another host, and its renewals must then not be refused.
+  if (!fits.ok()) strict_host_.clear();
+  return fits;
+}
+
+Status TlsContext::CheckBoundNode(const SSL_CTX& context) const {
+  if (!node_) return OkStatus();
+  X509* const certificate = SSL_CTX_get0_certificate(&context);
+  const Status fits = CheckSpeaksFor(certificate, *node_, strict_host_, !strict_host_.empty());
+  if (fits.ok()) return OkStatus();
+  return InvalidArgument("with ", files_.certificate,
+                         " the other nodes would refuse this node: ", Message(fits));
 }
 
 int64_t TlsContext::own_end() const {

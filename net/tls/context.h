@@ -10,10 +10,12 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "core/base/status.h"
+#include "net/tls/certificate.h"
 #include "net/tls/revocations.h"
 #include "openssl/ssl.h"
 
@@ -56,6 +58,10 @@ class TlsContext {
   // Reads the files again when one has changed; connections made before keep what they had. After an error, as of Load, all stays as
   // it was, and the next call tries again. What is revoked is read by itself: revocations()->Read().
   Status Reload();
+  // Makes Reload refuse a certificate that peers would not accept from `node` (CheckSpeaksFor).
+  // `strict_host` is the node's host if peers check strictly, and otherwise empty. Returns
+  // InvalidArgument if the current certificate is unfit; it stays in use. The context must have one.
+  Status BindToNode(NodeId node, std::string strict_host);
   // When the first of the certificates ends that this end shows, and the first authority's: seconds since 1970; 0 without any.
   int64_t own_end() const;
   int64_t authorities_end() const;
@@ -69,6 +75,7 @@ class TlsContext {
   bool for_peers() const { return use_ == TlsUse::kPeers || use_ == TlsUse::kPeersToBe; }
   TlsContext(TlsUse use, TlsFiles files) : use_(use), files_(std::move(files)) {}
   StatusOr<bssl::UniquePtr<SSL_CTX>> Make() const;
+  Status CheckBoundNode(const SSL_CTX& context) const;
   std::string Stamps() const;  // Differs once a file has changed.
 
   const TlsUse use_;
@@ -76,6 +83,8 @@ class TlsContext {
   std::shared_ptr<Revocations> revocations_;
   bssl::UniquePtr<SSL_CTX> context_;
   std::string stamps_;
+  std::optional<NodeId> node_;
+  std::string strict_host_;
   mutable TlsHandshakes handshakes_;
 };
 

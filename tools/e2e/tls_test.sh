@@ -49,6 +49,19 @@ for _ in $(seq 100); do grep -q "reloaded" "$folder/1.log" && break; sleep 0.1; 
 grep -q "certificates were reloaded" "$folder/1.log" || fail "SIGHUP reads no certificates"
 curl -fsS --cacert "$certs/ca.crt" "$(url 1)/livez" >/dev/null || fail "SIGHUP ended node 1"
 
+# A reload refuses a damaged certificate and that of another node.
+reload_fails() { # REASON
+  if "$quadraft" config reload -e "$(url 1)" 2>"$folder/refused"; then fail "a reload should say: $1"; fi
+  grep -q "previous certificates: .*$1" "$folder/refused" || fail "the reload says: $(cat "$folder/refused")"
+}
+cp "$certs"/n1.{crt,key} "$folder"
+echo junk >"$certs/n1.crt"
+reload_fails "n1.crt is not a certificate"
+for part in crt key; do cp "$certs/n2.$part" "$certs/n1.$part"; done
+reload_fails "not for node:1"
+cp "$folder"/n1.{crt,key} "$certs"
+"$quadraft" config reload -e "$(url 1)" >/dev/null || fail "the node's own certificate is refused"
+
 # Another machine gets its certificate for an invitation, which is good once, and can talk to the others with it.
 "$quadraft" cert invite "$certs" n5 127.0.0.1 node:5 --at "$invitations" >"$folder/invitation" 2>"$folder/invite.log" &
 inviting=$!
@@ -75,4 +88,8 @@ wait "$inviting" && fail "nobody has used that invitation"
 # Nobody without a certificate is heard where the nodes talk.
 curl -sS --max-time 5 --cacert "$certs/ca.crt" "https://$(peer 1)/" 2>"$folder/refused" && fail "a stranger among the nodes"
 grep -q "certificate required" "$folder/refused" || fail "what a stranger is told: $(cat "$folder/refused")"
+
+stop_node 1 KILL
+start_node 1 --tls-cert "$certs/n2.crt" --tls-key "$certs/n2.key" --peer-ca "$certs/ca.crt"
+eventually grep -q "n2.crt the other nodes would refuse this node" "$folder/1.log"
 echo "TLS: ok"

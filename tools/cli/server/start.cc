@@ -36,6 +36,9 @@ class Running {
  private:
   // Takes over what has changed in the sources: all that can change while the node runs, or with an error nothing. Answers what did, as JSON.
   StatusOr<std::string> Reload();
+  // Reloads, and also fails if a certificate was refused. That does not hold up the settings, since
+  // the rotation of the log depends on them.
+  StatusOr<std::string> ReloadForClient();
   void OnSignal(uint32_t signal);
   node::MachineStats Machine() const;  // For /metrics.
 
@@ -80,8 +83,16 @@ StatusOr<std::string> Running::Reload() {
   settings_ = std::move(next);
   env_->ReadCertificates();
   const nlohmann::ordered_json report = {{"changed", changed}, {"need_restart", at_start}};
-  env_->Log(LogLevel::kInfo, StrCat("settings and certificates were reloaded: ", report.dump()));
+  const std::string_view what = env_->certificates().last_read().ok() ? "settings and certificates" : "settings";
+  env_->Log(LogLevel::kInfo, StrCat(what, " were reloaded: ", report.dump()));
   return report.dump();
+}
+
+StatusOr<std::string> Running::ReloadForClient() {
+  StatusOr<std::string> report = Reload();
+  const Status& certificates = env_->certificates().last_read();
+  if (!report.ok() || certificates.ok()) return report;
+  return InvalidArgument("the settings were reloaded, but ", Message(certificates));
 }
 
 node::MachineStats Running::Machine() const {
@@ -136,7 +147,7 @@ int Running::Run(SignalWatch& signals) {
     failed_ = true;
     env_->Stop();
   };
-  plan->node.reload = [this] { return Reload(); };
+  plan->node.reload = [this] { return ReloadForClient(); };
   plan->node.console = ConsoleFiles();
   plan->node.machine = [this] { return Machine(); };
   plan->node.remembers_metrics = true;
