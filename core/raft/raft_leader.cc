@@ -51,8 +51,9 @@ Status Raft::TransferLeadership(NodeId to) {
   auto* leader = std::get_if<Leader>(&state_);
   if (!fault_.ok()) return fault_;
   if (leader == nullptr) return Unavailable("not the leader");
-  if (to == self_ || !configuration().IsVoter(to)) {
-    return InvalidArgument("node ", to, " is no other voter: it cannot lead next");
+  if (to == self_) return InvalidArgument("node ", to, " is already the leader");
+  if (!configuration().IsVoter(to)) {
+    return InvalidArgument("node ", to, " is not a voter: it cannot lead next");
   }
   if (configuration().IsWitness(to)) {
     return InvalidArgument("node ", to, " is a witness, without the data: it cannot lead next");
