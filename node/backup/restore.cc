@@ -2,13 +2,27 @@
 
 #include <utility>
 
+#include "core/auth/account.h"
 #include "node/backup/portable_records.h"
 #include "node/backup/reshard.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/cluster/live_settings.h"
 #include "store/backup/view_snapshot.h"
 #include "store/state/snapshot_chunk.h"
 
 namespace quadraft::node {
+namespace {
+
+bool NeedsAuthFlag(const txn::RecordTable& table) {
+  const auto has_any = [&table](std::string_view prefix) {
+    const auto first = table.records().lower_bound(prefix);
+    return first != table.records().end() && first->first.starts_with(prefix);
+  };
+  return (has_any(auth::kUserRecords) || has_any(auth::kTokenRecords)) &&
+         table.Find(StrCat(kSettingRecords, "auth")) == nullptr;
+}
+
+}  // namespace
 
 StatusOr<std::unique_ptr<Restore>> Restore::Begin(Env& env, const RestoreOptions& options) {
   QR_RETURN_IF_ERROR(CheckFolderIsUnused(env.disk()));
@@ -169,7 +183,8 @@ StatusOr<Restored> Restore::Result() const {
                   .cluster = NewClusterId(env_),
                   .log_ended = !reached_,
                   .last_time_ms = last_time_ms_,
-                  .behind_gap = behind_gap_};
+                  .behind_gap = behind_gap_,
+                  .needs_auth_flag = NeedsAuthFlag(state().records())};
 }
 
 Task<StatusOr<Restored>> Restore::Finish() {

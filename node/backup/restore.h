@@ -48,6 +48,8 @@ struct Restored {
   int64_t last_time_ms = 0;
   // The first archived entry behind the gap at which the restore stopped, or zero without a gap.
   LogIndex behind_gap;
+  // True if there are users or tokens, but the cluster's settings leave `auth` to each node.
+  bool needs_auth_flag = false;
 };
 
 class Restore {

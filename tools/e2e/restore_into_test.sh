@@ -30,10 +30,17 @@ PY
 "$quadraft" load "$folder/data.nq" -e "$all" --quiet
 echo a-long-enough-password >"$folder/password"
 "$quadraft" user add root --role admin --password-file "$folder/password" -e "$all" >/dev/null
+warns_of_logins() { # PLACE
+  "$quadraft" backup restore "$1" --data "$1-data" >/dev/null 2>"$folder/error" || fail "restore: $(cat "$folder/error")"
+  grep -q -- '--auth required' "$folder/error"
+}
+"$quadraft" backup create "$folder/open" -e "$all" >/dev/null
+warns_of_logins "$folder/open" || fail "a restore does not warn that its accounts are not enforced"
 "$quadraft" config set auth required -e "$all" >/dev/null
 as_root() { QUADRAFT_USER=root QUADRAFT_PASSWORD_FILE=$folder/password "$quadraft" "$@"; }
 as_root backup create "$folder/b" -e "http://$(http 3)" | grep -q ' 30000 quads' || fail "the backup lacks quads"
 "$quadraft" backup verify "$folder/b" --scratch "$folder" >/dev/null
+if warns_of_logins "$folder/b"; then fail "a restore warns although logins are required"; fi
 
 # Node 1 is recovered below, so it must have applied everything before it is killed.
 holds_all() { as_root status -e "http://$(http 1)" | grep -qE ' 4 +30000$'; }

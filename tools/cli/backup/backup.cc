@@ -267,6 +267,10 @@ int Restore(const BackupOptions& options) {
             << " --listen HOST:PORT --http HOST:PORT\n"
             << "  quadraft start --node " << options.node + 1 << " --join --cluster-name "
             << result->cluster_name << " ...\n";
+  if (result->restored.needs_auth_flag) {
+    std::cerr << "Warning: the backup has accounts, but its settings do not require a login. Start "
+                 "every node with --auth required, or the data is open to everyone.\n";
+  }
   return 0;
 }
 
