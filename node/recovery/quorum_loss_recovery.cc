@@ -147,8 +147,7 @@ Status QuorumLossRecovery::ReadGroups() {
     report_.set_cluster(*cluster);
   const auto system = recovered.find(meta::MetaData::kFirstGroup);
   // The leader of a recovery has voted for itself.
-  if (!storage_->elastic() || system == recovered.end() || system->second.hard_state.vote != id_)
-    return OkStatus();
+  if (system == recovered.end() || system->second.hard_state.vote != id_) return OkStatus();
   return DescribeClusterBeforeRecovery(*storage_, system->second, &report_);
 }
 
