@@ -14,8 +14,8 @@ using oracle::Judgement;
 
 constexpr std::string_view kPrefix = "urn:q:";
 constexpr int kFinalQueries = 12;
-// Five updates have 120 orders. The updates of an entry with more count as beyond the oracle.
-constexpr size_t kSharedUpdatesMax = 5;
+// Seven updates have this many orders. An entry fails the check if none of the tried ones fits.
+constexpr int kUpdateOrdersMax = 5040;
 
 }  // namespace
 
@@ -167,17 +167,17 @@ Status SparqlWorkload::OnEntry(LogIndex index, const History::Entry& entry) {
       return Internal("refused write happened: entry ", index, " is of ", update.text);
     texts.push_back(update.text);
   }
-  if (texts.empty() || texts.size() > kSharedUpdatesMax) {
-    beyond_ += texts.size();
-    return OkStatus();
-  }
+  if (texts.empty()) return OkStatus();
   const oracle::Dataset after = OwnData(committed().DataAt(index));
   oracle::Dataset before = after;
   committed().Undo(index, &before);
   // Concurrent updates of hot subjects may share an entry, which does not record their order.
   std::sort(texts.begin(), texts.end());
   Status mismatch;
+  int orders = 0;
   do {
+    if (++orders > kUpdateOrdersMax)
+      return Internal(Message(mismatch), " (only ", kUpdateOrdersMax, " orders were tried)");
     StatusOr<oracle::Dataset> expected = before;
     std::string applied;
     for (size_t i = 0; i < texts.size() && expected.ok(); ++i) {
