@@ -48,8 +48,13 @@ void Detours::Send(NodeId to, Channel channel, std::string payload) {
     return direct_.Send(peer.relay, channel,
                         EncodeDetourFrame({DetourFrame::Kind::kMessage, self_, to, payload}));
   }
-  direct_.Send(to, channel, std::move(payload));
   const MonotonicTime now = env_.clock().Now();
+  // Only a message ahead of the ping delays it. Later ones must not put off a detour for ever.
+  if (payload.size() >= kLargeMessageBytes && !peer.awaits_pong) {
+    peer.busy_until =
+        std::max(peer.busy_until, now + milliseconds(payload.size() / kSlowLinkBytesPerMs));
+  }
+  direct_.Send(to, channel, std::move(payload));
   if (!peer.unanswered_since) {
     peer.unanswered_since = now;
   } else if (peer.timer == TimerId{} && now - *peer.unanswered_since >= kSilence) {
@@ -130,9 +135,16 @@ void Detours::SetTimer(NodeId node, Peer& peer, Duration delay) {
   });
 }
 
+bool Detours::IsMerelyBusy(const Peer& peer) const {
+  const MonotonicTime now = env_.clock().Now();
+  return now < peer.busy_until && now - peer.unanswered_since.value_or(now) < kBusySilence;
+}
+
 // A fruitless search sets no timer. The next message does, so a peer that nothing is sent to costs
 // nothing.
 void Detours::OnTimer(NodeId node, Peer& peer) {
+  // A detour would carry the large message a second time.
+  if (IsMerelyBusy(peer)) peer.offered = NodeId{};
   if (peer.offered != NodeId{} && !QR_MUTANT("broken-link-not-bypassed")) {
     SIM_SOMETIMES(true, "detour-taken");
     peer.relay = std::exchange(peer.offered, NodeId{});

@@ -51,6 +51,11 @@ class Detours : public Network {
   // After a direct pong, the peer's relayed frames cause no search for this long. The peer may not
   // have noticed yet that the link works.
   static constexpr Duration kTrustedFor = seconds(1);
+  // A ping waits behind a message of at least this size, which may travel as slowly as 40 Mbit/s.
+  // Until it must have arrived, the node takes a detour only if the peer is silent for
+  // kBusySilence. A peer that hears nothing pings three times in that period.
+  static constexpr size_t kLargeMessageBytes = size_t{4} << 20, kSlowLinkBytesPerMs = 5000;
+  static constexpr Duration kBusySilence = 3 * kCheckInterval;
   // Relayed frames from further unknown nodes are dropped once so many peers are known.
   static constexpr size_t kKnownPeersMax = 4096;
 
@@ -104,6 +109,8 @@ class Detours : public Network {
     // No direct pong has come since the last search.
     bool awaits_pong = false;
     MonotonicTime trusted_until;
+    // A large message to the peer may be in transit until then.
+    MonotonicTime busy_until;
     // `offered` is the first relay that has brought a pong, and becomes `relay` after kGrace.
     NodeId offered, relay;
     int missed_checks = 0;
@@ -116,6 +123,7 @@ class Detours : public Network {
   // Sends a ping or a pong to `via`, which is the target itself or a relay.
   void SendProbe(DetourFrame::Kind kind, NodeId target, NodeId via);
   void SetTimer(NodeId node, Peer& peer, Duration delay);
+  bool IsMerelyBusy(const Peer& peer) const;
   void OnTimer(NodeId node, Peer& peer);
   void Search(NodeId node, Peer& peer, const std::vector<NodeId>& relays);
   std::vector<NodeId> ChooseRelays(NodeId target, size_t searches) const;

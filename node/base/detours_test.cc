@@ -118,6 +118,25 @@ TEST_F(DetoursTest, LinkThatLosesAnswersIsBypassed) {
   EXPECT_TRUE(CallFor(seconds(1)));
 }
 
+// A link that is cut in one direction stands for one that is busy with the large message.
+TEST_F(DetoursTest, LargeMessageGetsTimeWhileThePeerIsHeard) {
+  Start(3);
+  world_->network().Cut(kCaller, kServer);
+  const std::string for_three_seconds(3000 * Detours::kSlowLinkBytesPerMs, 'x');
+  peer(kCaller).env.network().Send(kServer, Channel::kRpc, for_three_seconds);
+  CallFor(milliseconds(2500));
+  EXPECT_EQ(RelaysOf(kCaller), RelayMap());
+  EXPECT_TRUE(CallFor(seconds(2)));
+}
+
+TEST_F(DetoursTest, LargeMessageDoesNotHideASilentLink) {
+  Start(3);
+  Break(kCaller, kServer);
+  const std::string for_ten_seconds(10'000 * Detours::kSlowLinkBytesPerMs, 'x');
+  peer(kCaller).env.network().Send(kServer, Channel::kRpc, for_ten_seconds);
+  EXPECT_TRUE(CallFor(seconds(3)));
+}
+
 TEST_F(DetoursTest, RelayThatDiesIsReplaced) {
   Start(4);
   Break(kCaller, kServer);
