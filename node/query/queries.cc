@@ -7,7 +7,7 @@
 #include "core/base/sim_points.h"
 #include "node/base/errors.h"
 #include "node/base/traces.h"
-#include "node/query/answer_encoder.h"
+#include "node/query/query_step.h"
 #include "node/query/read_set.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/lookup.h"
@@ -66,54 +66,6 @@ class HeldBytes {
 };
 
 }  // namespace
-
-// One query off the loop: everything that a worker touches. The worker may still be at it when the flow has gone.
-struct Queries::Step {
-  Step(http::CodingChoice coding, const std::shared_ptr<sparql::MemoryPool>& pool) : encoder(coding, pool) {}
-
-  AnswerEncoder encoder;
-  std::shared_ptr<sparql::QueryProgress> progress;  // The query uses these two to its end.
-  Remote::Flag cancelled;
-  std::shared_ptr<sparql::RunningQuery> run;        // Null once it is done: a large one is destroyed by the worker, too.
-  sparql::GatheredQuery* gathered = nullptr;        // The same as `run`, if it reads remote shards.
-  std::string content_type;
-  StatusOr<std::string> piece = std::string();
-  bool done = false;
-  double cost = 0;  // When it was asked for.
-  const Clock* clock = nullptr;
-  MonotonicTime slow_from;  // Of a query that ends then or later the plan is kept.
-  std::string plan;
-
-  void Open(sparql::Query&& query, std::shared_ptr<const store::ReadView> view, const QueryRequest& request,
-            const sparql::QueryLimits& limits) {
-    auto opened = request.explain ? sparql::StartExplain(std::move(query), std::move(view), *request.explain, limits)
-                                  : sparql::StartQuery(std::move(query), std::move(view), request.format, limits);
-    if (!opened.ok()) {
-      piece = opened.status();
-      return;
-    }
-    run = *std::move(opened);
-    content_type = run->content_type();
-  }
-  void Append(size_t bytes) {
-    if (!piece.ok() || run == nullptr) return;
-    auto more = run->NextPiece(bytes);
-    done = !more.ok() || run->done();
-    if (done && clock->Now() >= slow_from) KeepPlan();
-    if (done) Close();
-    piece = more.ok() && !piece->empty() ? StrCat(*piece, *more) : std::move(more);
-  }
-  // Completes the piece as it is to be sent. Only a worker calls this, because it may compress.
-  void AppendAndEncode(size_t bytes) {
-    Append(bytes);
-    if (piece.ok()) encoder.Encode(&*piece, done);
-  }
-  void Close() {
-    gathered = nullptr;
-    run = nullptr;
-  }
-  void KeepPlan() { plan = SlowQueries::CutPlan(run->PlanText(SlowQueries::EditPlanDetails)); }
-};
 
 // One query on the loop.
 struct Queries::Answering {
