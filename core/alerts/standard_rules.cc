@@ -15,132 +15,134 @@ constexpr std::string_view kNode = "{{ $labels.instance }}";
 // label.
 constexpr StandardRule kAlerts[] = {
     {"QuadraftNoLeader", "max by (job) (quadraft_raft_has_leader) == 0", "1m", "critical",
-     "No node knows a leader: nothing is written, and linearizable queries fail",
-     "A leader needs a majority of the voters that reach each other. See which nodes run and what "
-     "their logs say of the others; start those that are down.",
+     "No node knows a leader, so updates and linearizable queries fail",
+     "Electing a leader takes a majority of voters that can reach each other. Start the nodes that "
+     "are down, and check the logs of the others for connection errors.",
      "metrics.md#no-leader"},
     {"QuadraftNodeWithoutLeader",
      "quadraft_raft_has_leader == 0 and on (job) max by (job) (quadraft_raft_has_leader) == 1",
-     "5m", "warning", "NODE knows no leader, though others do",
-     "It does not reach the others, or they do not reach it. Look at the network and the "
-     "firewall between them; its log says why connections fail.",
+     "5m", "warning", "NODE knows no leader, although other nodes do",
+     "This node cannot reach the others, or they cannot reach it. Check the network and the "
+     "firewall between them. The node's log says why connections fail.",
      "metrics.md#no-leader"},
     {"QuadraftNodeDown", "up{job=\"quadraft\"} == 0", "3m", "warning", "NODE does not answer",
-     "Start it again; its log says why it ended. Stop no other node until it is back. If its disk "
-     "is lost, replace it: quadraft member replace.",
+     "Check the node's log for why it stopped, and start it again. Do not stop another node until "
+     "it is back. If its disk is lost, replace the node with quadraft member replace.",
      "operations.md#members"},
     // Without the leader among its labels, so that it stays the same alert under the next one.
     {"QuadraftFollowerBehind", "max by (job, peer) (quadraft_raft_peer_lag_entries) > 10000", "15m",
      "warning", "Node {{ $labels.peer }} is {{ $value | humanize }} entries behind its leader",
-     "It is down, or its disk, processor or network is too slow for the writes. While it is "
-     "behind it does not help a majority if another node fails.",
+     "The node is down, or its disk, processor or network is too slow for the writes. If another "
+     "node fails, writes may have to wait until this one has caught up.",
      "metrics.md#a-follower-is-behind"},
     {"QuadraftDiskNearlyFull", "quadraft_disk_free_bytes / quadraft_disk_total_bytes < 0.15", "15m",
      "warning", "The disk of NODE has {{ $value | humanizePercentage }} left",
-     "Delete what is not needed, or give it a larger disk. When it is full, inserts are refused "
-     "with 507.",
+     "Delete data or files that are not needed, or give the node a larger disk. When the disk is "
+     "full, inserts are refused with status 507.",
      "operations.md#memory-and-disk"},
     {"QuadraftDiskReadOnly", "quadraft_disk_read_only == 1", "1m", "critical",
-     "Inserts are refused: the disk of NODE is full",
-     "Delete data (deletions go on), remove other files, or grow the disk. Inserts go on by "
-     "themselves once there is space, without a restart.",
+     "Inserts are refused because the disk of NODE is full",
+     "Delete data, which is still possible, remove other files, or enlarge the disk. Inserts "
+     "resume without a restart once there is space.",
      "operations.md#memory-and-disk"},
     {"QuadraftSlowDisk",
      "histogram_quantile(0.99, sum by (job, instance, le) "
      "(rate(quadraft_log_sync_duration_seconds_bucket[5m]))) > 0.1",
-     "10m", "warning", "Syncs of the log of NODE take {{ $value | humanizeDuration }}",
-     "Each commit waits for a majority's syncs. See what else uses the disk; the log wants a "
-     "local SSD.",
+     "10m", "warning", "NODE takes {{ $value | humanizeDuration }} to sync its log",
+     "Each commit waits until a majority has synced its log. Check what else uses the disk, and "
+     "keep the log on a local SSD.",
      "metrics.md#commits-are-slow"},
     {"QuadraftLoopDelayed",
      "histogram_quantile(0.99, sum by (job, instance, le) "
      "(rate(quadraft_loop_delay_seconds_bucket[5m]))) > 0.1",
-     "10m", "warning", "The loop of NODE is late by {{ $value | humanizeDuration }}",
-     "Its processor is overloaded, or the machine swaps. From half a second on the others may "
-     "take it for dead. Give it processors, or lead elsewhere: quadraft member transfer.",
+     "10m", "warning", "The event loop of NODE is delayed by {{ $value | humanizeDuration }}",
+     "The node's processor is overloaded, or its machine is swapping. At a delay of half a second, "
+     "other nodes may consider it dead. Give it more processors, or move the leadership with "
+     "quadraft member transfer.",
      "metrics.md#commits-are-slow"},
     {"QuadraftMemoryNearlyUsed",
      "process_resident_memory_bytes / on (job, instance) quadraft_memory_limit_bytes > 0.9", "10m",
-     "warning", "NODE has taken {{ $value | humanizePercentage }} of the memory that there is",
-     "At the limit the system ends the process. Lower queries-memory-mb or cache-mb, or give it "
-     "more memory; quadraft queries shows what runs.",
+     "warning", "NODE uses {{ $value | humanizePercentage }} of its memory limit",
+     "The system kills the process when it reaches the limit. Lower queries-memory-mb or cache-mb, "
+     "or give the node more memory. Run quadraft queries to see the running queries.",
      "operations.md#memory-and-disk"},
     {"QuadraftDescriptorsNearlyUsed", "process_open_fds / process_max_fds > 0.8", "10m", "warning",
-     "NODE has {{ $value | humanizePercentage }} of its descriptors open",
-     "Idle clients are closed soon. Raise LimitNOFILE (ulimit -n), or see who holds so many "
-     "connections.",
+     "NODE uses {{ $value | humanizePercentage }} of its file descriptors",
+     "The node will soon close idle client connections. Raise LimitNOFILE (ulimit -n), or find the "
+     "clients that hold so many connections.",
      "operations.md#clients-and-proxies-in-front"},
     {"QuadraftCertificateEndsSoon",
      "quadraft_certificate_ends_timestamp_seconds - time() < 21 * 86400", "1h", "warning",
-     "The certificate {{ $labels.certificate }} of NODE ends in {{ $value | humanizeDuration }}",
-     "Write a new one in its place: it is taken within half a minute, without a restart.",
+     "The certificate {{ $labels.certificate }} of NODE expires in {{ $value | humanizeDuration }}",
+     "Replace the certificate's file. The node loads the new one within half a minute, without a "
+     "restart.",
      "operations.md#tls"},
     {"QuadraftCertificateEndsNow",
      "quadraft_certificate_ends_timestamp_seconds - time() < 3 * 86400", "10m", "critical",
-     "The certificate {{ $labels.certificate }} of NODE ends in {{ $value | humanizeDuration }}",
-     "Once it has ended, clients and other nodes refuse this one. Write a new one in its place "
-     "now: it is taken within half a minute, without a restart.",
+     "The certificate {{ $labels.certificate }} of NODE expires in {{ $value | humanizeDuration }}",
+     "Once the certificate has expired, clients and other nodes reject this node. Replace its file "
+     "now. The node loads the new one within half a minute, without a restart.",
      "operations.md#tls"},
     // The changes of groups that have left the node since then count too.
     {"QuadraftManyLeaderChanges",
      "increase(quadraft_raft_leader_changes_total[15m]) / max_over_time(quadraft_groups[15m]) > 3",
-     "5m", "warning", "NODE saw {{ $value | humanize }} changes of the leader in 15 minutes",
-     "Writes wait at each one. The leader's loop or disk is late, or the network loses messages: "
-     "see quadraft_loop_delay_seconds and quadraft_raft_peer_round_trip_seconds.",
+     "5m", "warning", "NODE saw {{ $value | humanize }} leader changes in 15 minutes",
+     "Writes pause at each change. The leader's event loop or disk is slow, or the network loses "
+     "messages. Check quadraft_loop_delay_seconds and quadraft_raft_peer_round_trip_seconds.",
      "metrics.md#no-leader"},
     {"QuadraftMergeBacklog",
      "min_over_time(quadraft_store_merge_backlog_rows[30m]) > 0 and "
      "deriv(quadraft_store_merge_backlog_rows[30m]) > 0",
      "15m", "warning", "The store of NODE does not keep up with the writes",
-     "Queries get slower, and in the end writes wait. Load more slowly, or give it a faster disk "
-     "and processors.",
+     "Queries get slower, and eventually writes have to wait. Load more slowly, or give the node a "
+     "faster disk and more processors.",
      "metrics.md#the-store-does-not-keep-up"},
     {"QuadraftUnknownOutcomes",
      "increase(quadraft_update_outcomes_total{outcome=\"unknown\"}[10m]) > 0", "1m", "warning",
-     "NODE could not say of {{ $value | humanize }} updates whether they were done",
-     "Their leader failed, or did not answer in time. Clients that send them again may do them "
-     "twice, unless they do so in a session.",
+     "NODE could not tell whether {{ $value | humanize }} updates were applied",
+     "Their leader failed or did not answer in time. A client that retries such an update may "
+     "apply it twice, unless it uses a session.",
      "metrics.md#outcomes-are-unknown"},
     {"QuadraftVersionsDiffer",
      "count by (job) (count by (job, version, commit) (quadraft_build_info)) > 1", "4h", "warning",
-     "The nodes run {{ $value }} different programs",
-     "Bring the upgrade to its end on all nodes, then finalize it; or go back on all.",
+     "The nodes run {{ $value }} different versions",
+     "Upgrade the remaining nodes and finalize the upgrade, or roll all nodes back.",
      "operations.md#stopping-and-upgrading-nodes"},
     {"QuadraftQueriesWait",
      "histogram_quantile(0.9, sum by (job, instance, le) "
      "(rate(quadraft_query_wait_duration_seconds_bucket[5m]))) > 5",
      "10m", "warning", "Long queries wait {{ $value | humanizeDuration }} for their turn at NODE",
-     "quadraft queries shows what runs, and cancels it. Send queries to all nodes; each has its "
-     "own turns, as many as processors and memory allow.",
+     "Use quadraft queries to list or cancel the running queries. Spread queries over all nodes, "
+     "because each node runs only as many at once as its processors and memory allow.",
      "operations.md#memory-and-disk"},
     {"QuadraftBackupOverdue",
      "time() - max by (job) (quadraft_backup_last_timestamp_seconds) > 26 * 3600", "10m", "warning",
      "The last backup is {{ $value | humanizeDuration }} old",
-     "See whether quadraft backup schedule still runs and what it says, or take one now: quadraft "
-     "backup create.",
+     "Check that quadraft backup schedule is still running, and read its output. To take a backup "
+     "now, run quadraft backup create.",
      "alerts.md#a-backup-is-overdue"},
     {"QuadraftDigestsDiffer", "max by (job) (quadraft_digests_differ) > 0", "1m", "critical",
      "Nodes hold different quads at the same index of the log",
-     "The same query may have different answers on them. quadraft alerts list says which nodes "
-     "differ; drain the one in the minority, keep its folder, and replace it.",
+     "These nodes may answer the same query differently. Run quadraft alerts list to see which "
+     "nodes differ. Drain the node that is in the minority, keep its folder, and replace it.",
      "alerts.md#digests-differ"},
     {"QuadraftSettingsDiffer", "max by (job) (quadraft_settings_differ) > 0", "30m", "warning",
-     "Nodes have different settings where they must be equal",
-     "Answers and alerts may depend on which node is asked or leads. different_settings in /status "
-     "names the nodes and the settings.",
+     "Settings that must be equal differ between nodes",
+     "Answers and alerts may depend on which node is asked or is the leader. The field "
+     "different_settings in /status names the nodes and the settings.",
      "alerts.md#settings-differ"},
     {"QuadraftShardWithoutMajority", "max by (job) (quadraft_cluster_shards_without_majority) > 0",
      "1m", "critical", "{{ $value }} of the shards have lost the majority of their replicas",
-     "Updates and queries that need them fail, and they cannot be rebuilt elsewhere. quadraft node "
-     "list shows which nodes are silent; start them again, or use quadraft shard recover if they "
-     "are lost.",
+     "Updates and queries that need these shards fail, and the shards cannot be rebuilt elsewhere. "
+     "Run quadraft node list to see which nodes do not answer. Start them again, or use quadraft "
+     "shard recover if they are lost.",
      "scaling-out.md#dead-nodes"},
     {"QuadraftShardsStalled", "max by (job) (quadraft_cluster_shards_stalled) > 0", "1m",
      "critical",
      "{{ $value }} of the shards have no leader, or too few replicas that have caught up",
-     "Updates and queries that need them wait or fail. quadraft status names them, and /tasks "
-     "shows "
-     "the snapshots that they wait for. Stop no node, and check the disks and the network.",
+     "Updates and queries that need these shards wait or fail. Run quadraft status to list the "
+     "shards, and see /tasks for the snapshots that they wait for. Do not stop any node, and check "
+     "the disks and the network.",
      "operations.md#the-verdict"},
     {"QuadraftClosedByRestore", "max by (job) (quadraft_cluster_restoring) == 1", "10m", "warning",
      "A restore has closed the cluster, which serves no data",
@@ -149,16 +151,17 @@ constexpr StandardRule kAlerts[] = {
      "operations.md#the-verdict"},
     {"QuadraftShardsUnderReplicated", "max by (job) (quadraft_cluster_shards_under_replicated) > 0",
      "15m", "warning", "{{ $value }} of the shards have too few live replicas",
-     "Another failure may stop them. quadraft balance status shows how far their rebuilding is, or "
-     "why it waits. Start the silent nodes again, or add nodes.",
+     "Another failure may make these shards unavailable. Run quadraft balance status to see the "
+     "progress of their repair, or why it waits. Restart the nodes that do not answer, or add "
+     "nodes.",
      "scaling-out.md#dead-nodes"},
     // Moves also wait for each other, which is no fault while they make progress.
     {"QuadraftMovesWait",
      "max by (job) (quadraft_cluster_moves_waiting) > 0 and "
      "max by (job) (quadraft_cluster_moves_running) == 0",
      "30m", "warning", "{{ $value }} moves of replicas cannot begin",
-     "quadraft balance status says why each one waits. Mostly no node has room, a node is silent, "
-     "or the balancer was paused.",
+     "Run quadraft balance status to see why each move waits. Usually no node has room, a node "
+     "does not answer, or the balancer is paused.",
      "scaling-out.md#the-balancer"},
     {"QuadraftTooFewNodes",
      "max by (job) (quadraft_cluster_nodes_wanted) > max by (job) (quadraft_cluster_nodes)", "30m",
@@ -168,22 +171,24 @@ constexpr StandardRule kAlerts[] = {
      "scaling-out.md#autoscaling"},
     {"QuadraftHotBucket", "max by (job, bucket) (quadraft_cluster_hot_bucket_requests) > 0", "10m",
      "warning", "Bucket {{ $labels.bucket }} gets {{ $value | humanize }} requests a second",
-     "A bucket cannot be split, so more nodes do not relieve it. Mostly one subject is hot. Spread "
-     "its requests over more subjects, or combine them into fewer.",
+     "A bucket cannot be split, so more nodes do not help. Usually one subject gets most of the "
+     "requests. Spread them over more subjects, or combine them into fewer requests.",
      "alerts.md#a-bucket-is-hot"},
     {"QuadraftLoginsRefused", "increase(quadraft_logins_refused_total[10m]) > 30", "1m", "warning",
      "NODE refused {{ $value | printf \"%.0f\" }} logins in 10 minutes",
-     "A program has an old password or token, or somebody is guessing. The audit log says who, and "
-     "from where.",
+     "A client uses an outdated password or token, or an attacker is guessing passwords. The audit "
+     "log has the user names and the addresses.",
      "alerts.md#logins-are-refused"},
     {"QuadraftAlertsNotDelivered",
      "sum by (job, receiver) (increase(quadraft_alert_messages_total{outcome=\"failed\"}[5m])) > 0",
      "15m", "warning", "Alerts do not reach {{ $labels.receiver }}",
-     "quadraft alerts list has the last error, and quadraft alerts test tries again.",
+     "Run quadraft alerts list to see the last error, and quadraft alerts test to send a test "
+     "message.",
      "alerts.md#receivers"},
     {"QuadraftRulesFail", "max by (job) (quadraft_alert_rules_failing) > 0", "5m", "warning",
      "{{ $value }} of the alerting rules cannot be evaluated",
-     "What they watch goes unnoticed. quadraft alerts list says which they are, and why.",
+     "The problems that these rules watch for go unnoticed. Run quadraft alerts list to see which "
+     "rules fail, and why.",
      "alerts.md#rules"},
 };
 

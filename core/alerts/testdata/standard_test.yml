@@ -19,8 +19,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: quadraft, instance: b}
             exp_annotations:
-              summary: b knows no leader, though others do
-              description: It does not reach the others, or they do not reach it. Look at the network and the firewall between them; its log says why connections fail.
+              summary: b knows no leader, although other nodes do
+              description: This node cannot reach the others, or they cannot reach it. Check the network and the firewall between them. The node's log says why connections fail.
               runbook_url: https://example.org/metrics.md#no-leader
 
   - name: one node of three
@@ -68,7 +68,7 @@ tests:
           - exp_labels: {severity: warning, job: quadraft, instance: a}
             exp_annotations:
               summary: The disk of a has 9% left
-              description: Delete what is not needed, or give it a larger disk. When it is full, inserts are refused with 507.
+              description: Delete data or files that are not needed, or give the node a larger disk. When the disk is full, inserts are refused with status 507.
               runbook_url: https://example.org/operations.md#memory-and-disk
 
   - name: slow syncs, a late loop and queries that wait
