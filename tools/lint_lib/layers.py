@@ -81,6 +81,7 @@ SPARQL_ROOMS = {
     "dialect": ["algebra"],
     "results": ["algebra"],
     "protocol": ["algebra", "dialect", "results"],
+    "workload": ["algebra", "parser"],
     "functions": ["algebra"],
     "planner": ["algebra", "functions"],
     "exec": ["algebra", "results", "functions", "planner"],
