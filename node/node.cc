@@ -305,7 +305,10 @@ void Node::MakeServices() {
   }
   scrub_ = std::make_unique<Scrub>(env_, *storage_, options_.scrub, [this](const Status& damage) { Fatal(damage); });
   const auto redact = [this](MonotonicTime deadline) { return RedactMetadata(shards_->system(), *metadata_, deadline); };
-  const auto forget = [this] { placement_->ForgetJournaledWrites(); };
+  const auto forget = [this] {
+    placement_->ForgetJournaledWrites();
+    queries_->shapes().Clear();
+  };
   const auto renew = [this] { return AdoptPartitionPlan(*storage_, *shards_); };
   compaction_ = std::make_unique<Compaction>(LocalCompaction::Parts{env_, options_.id, *storage_, *replicas_, *shards_, forget, renew}, *rpc_, redact);
   remote_shards_->service().LimitFragments([this] { return resources_.Limits(env_, MonotonicTime::max()); });

@@ -164,6 +164,13 @@ void Node::AddOperatorHandlers() {
                                     .placement = *placement_,
                                     .leader_timeout = options_.leader_timeout});
   handlers_->Add<CompactionHandler>({.tasks = tasks_, .compaction = *compaction_});
+  handlers_->Add<QueryShapesHandler>({.tasks = tasks_,
+                                      .id = options_.id,
+                                      .rpc = *rpc_,
+                                      .replicas = *replicas_,
+                                      .access = *access_,
+                                      .table = queries_->shapes(),
+                                      .witness = storage_->is_witness()});
   handlers_->Add<RestoreHandler>({.cluster = {.env = env_,
                                               .tasks = tasks_,
                                               .rpc = *rpc_,

@@ -134,11 +134,15 @@ void AddCert(CLI::App* app, quadraft::cli::CertOptions* options) {
 }
 
 void AddQueries(CLI::App* app, quadraft::cli::QueriesOptions* options) {
-  CLI::App* queries = app->add_subcommand("queries", "Show the queries that run on a node (or on several), or cancel one");
+  CLI::App* queries = app->add_subcommand("queries", "Show or cancel running queries, or show the costliest query shapes");
   AddCommon(queries, &options->common);
-  queries->add_option("verb", options->verb, "list; cancel ID")->check(CLI::IsMember({"list", "cancel"}));
+  queries->add_option("verb", options->verb, "list; cancel ID; shapes (the costliest query shapes of the whole cluster)")->check(CLI::IsMember({"list", "cancel", "shapes"}));
   queries->add_option("id", options->id, "The ID of the query to cancel");
   queries->add_flag("--slow", options->slow, "list: the slowest of the last hour, without their literals (-o json has their plans)");
+  queries->add_option("--sort", options->sort, "shapes: the counter by which they are ranked (default: time)")
+      ->check(CLI::IsMember({"time", "calls", "errors", "rows", "moved", "spilled"}));
+  queries->add_option("--limit", options->limit, "shapes: how many to show (default: 20)")->check(CLI::Range(1, 200));
+  queries->add_flag("--reset", options->reset, "shapes: set the counts of all nodes to zero");
   queries->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }

@@ -270,6 +270,7 @@ TEST_F_IN(kClassicVariants, WitnessLoginsTest, AWitnessAsksWhoLeads) {
   EXPECT_EQ(Call("GET", "/livez", "", "", witness).status, 200);
   EXPECT_EQ(Call("GET", "/queries", rita, "", witness).status, 403);
   EXPECT_EQ(Call("GET", "/queries", Basic("root", kPassword), "", witness).status, 200);
+  EXPECT_EQ(Call("GET", "/queries/shapes", Basic("root", kPassword), "", witness).status, 503);
   EXPECT_EQ(Call("GET", "/store?default", rita, "", witness).status, 503);
   // A while without a leader does not blind whoever watches it.
   cluster_.process(NodeId{1}).Crash(sim::CrashKind::kKill);
@@ -490,6 +491,9 @@ TEST_F(HiddenCountsTest, OperatorSeesNoCountsOfSlowOrRunningQueries) {
     }
   };
   check("/queries/slow", NodeId{1}, {"rows", "memory_bytes", "spilled_bytes", "plan"});
+  check("/queries/shapes", NodeId{2}, {"rows", "bytes"});
+  EXPECT_EQ(Call("GET", "/queries/shapes?sort=moved", otto).status, 403);
+  EXPECT_EQ(Call("GET", "/queries/shapes?sort=moved", root_).status, 200);
   // The query waits for a server that does not answer.
   const WebReceiver silent(cluster_.world());
   cluster_.world().RunFor(seconds(1));

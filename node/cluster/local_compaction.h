@@ -42,7 +42,8 @@ class LocalCompaction {
     Storage& storage;
     replica::ReplicaHost& replicas;
     Shards& shards;
-    // Drops the copies of applied log entries that the node keeps outside of the log.
+    // Drops the copies of applied log entries that the node keeps outside of the log, and the
+    // shapes of past queries, which name predicates and classes.
     std::function<void()> forget_entries = [] {};
     // Replaces the copies of the cluster metadata that the node keeps outside of its records.
     std::function<Status()> renew_copies = [] { return OkStatus(); };

@@ -23,12 +23,12 @@ bool HasLogin(const http::Request& request) {
 }
 
 // Other nodes carry these requests out and trust this node's check, so a node that is behind must
-// not admit them. They need a leader in any case.
+// not admit them. Most need a leader in any case.
 bool ActsThroughOtherNodes(const http::Request& request) {
   if (request.method == "GET" || request.method == "HEAD")
     return request.path == "/backup" || request.path == "/backup/ranges";
-  constexpr std::array<std::string_view, 5> kPrefixes = {"/nodes/", "/shards/", "/balance/",
-                                                         "/members", "/upgrade"};
+  constexpr std::array<std::string_view, 6> kPrefixes = {"/nodes/",  "/shards/", "/balance/",
+                                                         "/members", "/upgrade", "/queries/shapes"};
   return std::ranges::any_of(
       kPrefixes, [&](std::string_view prefix) { return request.path.starts_with(prefix); });
 }

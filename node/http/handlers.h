@@ -15,6 +15,7 @@
 #include "node/http/other_stores_handler.h"
 #include "node/http/placement_handler.h"
 #include "node/http/query_handler.h"
+#include "node/http/query_shapes_handler.h"
 #include "node/http/restore_handler.h"
 #include "node/http/sparql_handler.h"
 #include "node/http/update_handler.h"
@@ -34,12 +35,12 @@ class Handlers {
   }
 
  private:
-  std::tuple<std::optional<QueryHandler>, std::optional<UpdateHandler>,
-             std::optional<SparqlHandler>, std::optional<GraphStoreHandler>,
-             std::optional<OtherStoresHandler>, std::optional<AccountsHandler>,
-             std::optional<AdminHandler>, std::optional<MonitoringHandler>,
-             std::optional<ConsoleHandler>, std::optional<RestoreHandler>,
-             std::optional<PlacementHandler>, std::optional<CompactionHandler>>
+  std::tuple<
+      std::optional<QueryHandler>, std::optional<UpdateHandler>, std::optional<SparqlHandler>,
+      std::optional<GraphStoreHandler>, std::optional<OtherStoresHandler>,
+      std::optional<AccountsHandler>, std::optional<AdminHandler>, std::optional<MonitoringHandler>,
+      std::optional<ConsoleHandler>, std::optional<RestoreHandler>, std::optional<PlacementHandler>,
+      std::optional<CompactionHandler>, std::optional<QueryShapesHandler>>
       handlers_;
 };
 

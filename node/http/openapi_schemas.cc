@@ -53,6 +53,32 @@ constexpr Schema kSchemas[] = {
      "sees its rows, bytes and plan.",
      "ended:integer ms:integer rows?:integer memory_bytes?:integer spilled_bytes?:integer "
      "outcome:string query:string plan?:string"},
+    {"QueryShapes",
+     "The costliest shapes of the `nodes` that answered. `total` counts all their queries, and "
+     "`evicted` those whose shapes they no longer keep. If `approximate` is true, an unlisted "
+     "shape may cost more than the last listed one.",
+     "nodes:integer missing:MissingNode[] approximate:boolean total:ShapeCounts "
+     "evicted:ShapeCounts shapes:QueryShape[]"},
+    {"QueryShape",
+     "A query without its variable names and varying constants, with its counts from `nodes` "
+     "nodes. The optional members are absent if the node that was asked for them did not send "
+     "them.",
+     "id:string nodes:integer counts:ShapeCounts shape?:string patterns?:ShapePattern[] "
+     "joins?:ShapeJoin[] truncated?:boolean"},
+    {"ShapeCounts",
+     "The cost of a set of queries. Only a caller who may read all graphs sees its rows and bytes.",
+     "calls:integer errors:integer time_us:integer max_time_us:integer rows?:integer "
+     "moved_bytes?:integer moved_rows?:integer max_memory_bytes?:integer spilled_bytes?:integer"},
+    {"ShapePattern", "A triple pattern, whose parts are written as in the text of its shape.",
+     "subject:string predicate:string object:string"},
+    {"ShapeJoin",
+     "Two patterns that share a variable. `left` and `right` are indexes into `patterns`, from 0.",
+     "left:integer left_position:'subject'|'predicate'|'object' right:integer "
+     "right_position:'subject'|'predicate'|'object'"},
+    {"ShapesReset", "The number of nodes that have reset their counts, and the other members.",
+     "nodes:integer missing:MissingNode[]"},
+    {"MissingNode", "A member that a result does not include.",
+     "node:integer reason:'unreachable'|'unsupported'|'error' detail:string"},
 
     // The state of the cluster.
     {"Shard",

@@ -385,6 +385,7 @@ class OpenApiTest : public testing::Test {
                                "/alerts",
                                "/metrics/history?seconds=60",
                                "/queries/slow",
+                               "/queries/shapes?sort=calls&limit=200",
                                "/shards",
                                "/shards?subject=urn:s",
                                "/partitioner",
@@ -402,6 +403,8 @@ class OpenApiTest : public testing::Test {
     Send("POST", "/alerts/test/other", 404);
     Get("/metrics/history?seconds=0", 400);
     Get("/shards?subject=x", 400);
+    Get("/queries/shapes?limit=0", 400);
+    Send("DELETE", "/queries/shapes", 200);
     Get("/stopz?node=x", 400);
     Get("/", 303, {{"accept", "text/html"}});
     Get("/console", 308);

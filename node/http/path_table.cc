@@ -61,6 +61,11 @@ constexpr Path kPaths[] = {
     {"/queries/slow", "GET", kOperate, kOperate, Call<&QueryHandler::QueriesPage>,
      "Lists this node's slowest queries and updates of the last hour.", kPlain,
      {OnGet().Returns("SlowQueries").See("operations.md")}},
+    {"/queries/shapes", "GET, DELETE", kOperate, kOperate, Call<&QueryShapesHandler::ShapesPage>,
+     "Lists the costliest query shapes of the cluster, or resets their counts.", kPlain,
+     {OnGet("Lists the costliest query shapes of the whole cluster.")
+          .With("sort limit.shapes").Returns("QueryShapes 400").See("query-shapes.md"),
+      OnDelete("Resets the counts of query shapes on all nodes.").Returns("ShapesReset 400")}},
     {"/queries/ID", "DELETE", kOperate, kOperate, Call<&QueryHandler::QueriesPage>,
      "Cancels a query that is running on this node.", kPlain, {OnDelete().Returns("Done 404")}},
     {"/livez", "GET", kOpen, kOpen, Call<&MonitoringHandler::Live>,

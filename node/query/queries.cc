@@ -77,6 +77,20 @@ struct Queries::Answering {
   bool begun = false;  // Part of the answer is on its way, so an error can only break it off.
   sparql::QueryLimits limits = {};
   Duration waited{0};  // For its client to read.
+  // What the query has exchanged with remote shards. It is null if the query has read none.
+  std::shared_ptr<sparql::ShapeCounts> moved = nullptr;
+
+  // Returns what the finished query adds to the counts of its shape.
+  sparql::ShapeCounts Counts(Duration took, bool failed) const {
+    sparql::ShapeCounts counts = moved != nullptr ? *moved : sparql::ShapeCounts();
+    counts.calls = 1;
+    counts.errors = failed ? 1 : 0;
+    counts.time_us = counts.max_time_us = static_cast<uint64_t>(took / std::chrono::microseconds(1));
+    counts.rows = running.progress->rows;
+    counts.max_memory_bytes = running.progress->memory_bytes_peak;
+    counts.spilled_bytes = running.progress->spilled_bytes_peak;
+    return counts;
+  }
 };
 
 Queries::Queries(Env& env, ReadSnapshots& snapshots, Remote& remote, Metrics& metrics, QueryResources resources)
@@ -112,12 +126,15 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
     step->clock = &env_.clock();
     step->slow_from = start + slow;
     Answering answering{request, running, writer, step, QueryTurn(&turns_)};
+    sparql::ShapeTable::Ticket shape;
+    if (!request.estimate) shape = shapes_.Begin(query);
     status = co_await Answer(query, lookup, answering);
     if (running.by_operator && absl::IsCancelled(status)) status = Cancelled("the query was cancelled by an operator");
     begun = answering.begun;
     const Duration took = env_.clock().Now() - start - answering.waited;
+    const bool left = status.ok() && !step->done && writer.client_gone();
+    shapes_.End(shape, answering.Counts(took, left || !status.ok()));
     if (took >= slow && slow_.Wants(took)) {
-      const bool left = status.ok() && !step->done && writer.client_gone();
       const std::string_view outcome = left ? "cancelled" : SlowQueries::OutcomeOf(status);
       co_await NoteSlow(took, running, outcome, step);
     }
@@ -364,6 +381,12 @@ Task<Status> Queries::BeginGathered(sparql::Query query, const DatasetView& data
   sparql::GatherOptions options = GatherOptionsOf(env_, &metrics_, dataset, a.limits);
   options.owner = std::make_shared<std::pair<std::shared_ptr<sparql::QueryProgress>, Remote::Flag>>(a.running.progress, a.running.cancelled);
   resources_.ConfigureFragments(&options);
+  if (a.moved == nullptr) a.moved = std::make_shared<sparql::ShapeCounts>();
+  options.report = [to_metrics = std::move(options.report), moved = a.moved](const sparql::GatherCounts& counts) {
+    to_metrics(counts);
+    moved->moved_bytes += counts.bytes + counts.sent_bytes;
+    moved->moved_rows += counts.rows + counts.quads;
+  };
   auto gatherer = std::make_shared<sparql::Gatherer>(std::move(options));
   const auto shared = std::make_shared<sparql::Query>(std::move(query));
   const trace::Context traced = TraceOf(a.writer);

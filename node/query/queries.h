@@ -27,6 +27,7 @@
 #include "node/txn/read_snapshots.h"
 #include "sparql/engine.h"
 #include "sparql/protocol/protocol.h"
+#include "sparql/workload/shape_table.h"
 
 namespace quadraft::node {
 
@@ -98,6 +99,7 @@ class Queries {
   // Without `with_counts`, rows, bytes and progress are left out, as in SlowQueries::Json.
   std::string Json(bool with_counts = true) const;
   SlowQueries& slow() { return slow_; }
+  sparql::ShapeTable& shapes() { return shapes_; }
   // False: no such query runs. It ends at its next look, whatever it does or waits for, with Cancelled.
   bool Cancel(uint64_t id);
 
@@ -147,6 +149,7 @@ class Queries {
   Random& random_;
   AdmissionQueue turns_;
   SlowQueries slow_;
+  sparql::ShapeTable shapes_;
   std::map<uint64_t, Running> running_;  // By id, in order of arrival.
   uint64_t last_id_ = 0;
 };

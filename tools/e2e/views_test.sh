@@ -33,6 +33,9 @@ expect "its plan" "$("$quadraft" queries --slow -e "$all" -o json | grep -c "\"p
 expect "one node leads to the others, and each is asked once" "$(python3 -m zipfile -l "$folder/one.zip" | grep -c /status.json)" "$size"
 
 stop_node 3 KILL
+if "$quadraft" queries shapes -e "$(http 2)" >"$folder/shapes" 2>&1; then fail "a list that lacks a node should exit with 1"; fi
+grep -qF 'SELECT ?v1 { ?v1 <urn:name> _ . }' "$folder/shapes" || fail "node 2 should list the query of node 1: $(cat "$folder/shapes")"
+grep -qF 'does not include node 3 (no answer)' "$folder/shapes" || fail "the dead node should be named: $(cat "$folder/shapes")"
 "$quadraft" debug zip "$folder/all.zip" -e "$all" >"$folder/about"
 grep -q "http://$(http 3)/status is missing" "$folder/about" || fail "the dead node should be named: $(cat "$folder/about")"
 mkdir "$folder/bundle"

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "net/http/percent.h"
+#include "tools/cli/admin/query_shapes.h"
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
@@ -101,6 +102,13 @@ Task<int> Cancel(Env& env, std::vector<std::string> endpoints, const QueriesOpti
 int RunQueries(const QueriesOptions& options) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  const bool ranks = !options.sort.empty() || options.limit != 0;
+  if (options.verb == "shapes") {
+    if (options.slow || options.id != 0) return Complain(InvalidArgument("shapes takes neither an ID nor --slow")), 2;
+    if (options.reset && ranks) return Complain(InvalidArgument("--reset clears all shapes, so it takes neither --sort nor --limit")), 2;
+    return RunFlow(options.common, [&](Env& env) { return ShowQueryShapes(env, *endpoints, options); });
+  }
+  if (ranks || options.reset) return Complain(InvalidArgument("--sort, --limit and --reset apply only to `quadraft queries shapes`")), 2;
   if (options.verb == "list") return RunFlow(options.common, [&](Env& env) { return List(env, *endpoints, options); });
   if (options.slow) return Complain(InvalidArgument("--slow applies only to list: a finished query cannot be cancelled")), 2;
   if (options.id == 0) return Complain(InvalidArgument("cancel needs the ID that `quadraft queries` shows")), 2;

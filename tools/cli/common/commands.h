@@ -85,10 +85,14 @@ int RunStatus(const StatusOptions& options);
 
 struct QueriesOptions {
   ClientCommon common;
-  std::string verb = "list";      // list cancel
+  std::string verb = "list";      // list cancel shapes
   bool slow = false;              // list: the slowest of the last hour, in place of those that run.
   uint64_t id = 0;                // Of what is cancelled.
   std::string output = "table";   // table json
+  // These apply to `shapes`. An empty `sort` and a `limit` of 0 select the node's defaults.
+  std::string sort;
+  uint64_t limit = 0;
+  bool reset = false;
 };
 int RunQueries(const QueriesOptions& options);
 
