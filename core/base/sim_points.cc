@@ -54,6 +54,7 @@ constexpr std::string_view kMaybeNames[] = {
     "slow-fragment",           // A replica may take over a second for an answer to another node.
     "small-apply-batch",       // Each applied entry is a write of its own; parts are small.
     "small-inflight-window",   // One Append at a time to a follower.
+    "small-join-distributed",  // A query over remote shards runs as a distributed join, however small.
     "small-radix-sort",        // A few changes are sorted as many would be.
     "small-snapshot-sort",     // A snapshot's sender sorts by way of the disk, a little at a time.
     "small-snapshot-window",   // One snapshot chunk at a time.

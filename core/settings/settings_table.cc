@@ -139,6 +139,13 @@ constexpr Setting kResources[] = {
      .of_cluster = true,
      .while_running = true,
      .says = "Shards on other nodes evaluate parts of a query. Otherwise they only send quads."},
+    {.name = "query-joins",
+     .standard = "auto",
+     .choices = "auto, central, owner, hash, broadcast",
+     .of_cluster = true,
+     .while_running = true,
+     .says = "Where joins over remote shards run. With auto, their size decides, and with central "
+             "the asking node runs them. The other values force one way to distribute them."},
     {.name = "fragment-cache-mb",
      .type = kNumber,
      .standard = "32",

@@ -13,17 +13,21 @@ QR_COUNTER(query_errors_total, "quadraft_query_errors_total", "", "Queries that 
 QR_COUNTER(gather_rounds_total, "quadraft_gather_rounds_total", "",
            "Times that a query or update stopped to fetch quads from other nodes.")
 QR_COUNTER(gathered_bytes_total, "quadraft_gathered_bytes_total", "",
-           "Bytes of quads, rows and counts that this node has fetched from other nodes.")
+           "Bytes of quads, rows and counts that this node and its joins have fetched.")
 QR_COUNTER(gathered_quads_total, "quadraft_gathered_quads_total", "",
            "Quads that this node has fetched from other nodes.")
 QR_COUNTER(gather_sent_bytes_total, "quadraft_gather_sent_bytes_total", "",
            "Bytes of patterns, fragments and join keys that this node has sent to other nodes.")
 QR_COUNTER(fragment_rows_total, "quadraft_fragment_rows_total", "",
-           "Rows that fragments on other nodes have sent to this node.")
+           "Rows that fragments on other nodes have sent to this node or for its joins.")
 QR_COUNTER(fragment_units_total, "quadraft_fragment_units_total", "",
            "Runs of a fragment on one shard that have ended for the queries of this node.")
 QR_COUNTER(fragment_restarts_total, "quadraft_fragment_restarts_total", "",
            "Times that a fragment restarted on a shard, because its replica was lost.")
+QR_COUNTER(distributed_joins_total, "quadraft_distributed_joins_total", "",
+           "Queries of this node whose joins have run on the nodes that hold the shards.")
+QR_COUNTER(distributed_join_failures_total, "quadraft_distributed_join_failures_total", "",
+           "Attempts of distributed joins that a failed node or a limit has ended.")
 QR_COUNTER(updates_total, "quadraft_updates_total", "",
            "Updates and Graph Store writes received from clients.")
 QR_COUNTER(update_errors_total, "quadraft_update_errors_total", "",

@@ -36,6 +36,7 @@ const std::set<std::string>& Quiet() {
       // These move only where shards are remote (node/placement/elastic_test.cc).
       "quadraft_gather_rounds_total", "quadraft_gathered_bytes_total", "quadraft_gathered_quads_total",
       "quadraft_gather_sent_bytes_total", "quadraft_fragment_rows_total", "quadraft_fragment_units_total", "quadraft_fragment_restarts_total",
+      "quadraft_distributed_joins_total", "quadraft_distributed_join_failures_total",
       "quadraft_fragment_cache_bytes", "quadraft_fragment_cache_hits_total", "quadraft_fragment_cache_misses_total",
       "quadraft_fragment_cache_evictions_total", "quadraft_fragments_running",
   };

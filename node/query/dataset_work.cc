@@ -20,6 +20,8 @@ sparql::GatherOptions GatherOptionsOf(Env& env, Metrics* metrics, const DatasetV
     metrics->fragment_rows_total.Add(counts.rows);
     metrics->fragment_units_total.Add(counts.units);
     metrics->fragment_restarts_total.Add(counts.restarts);
+    metrics->distributed_joins_total.Add(counts.joins);
+    metrics->distributed_join_failures_total.Add(counts.failed_joins);
   };
   return options;
 }

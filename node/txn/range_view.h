@@ -17,7 +17,7 @@ struct RangePart {
 };
 
 // Returns a view of exactly the quads that lie in `buckets`. `parts` are views of one
-// node at one timestamp, ascend without gaps and cover `buckets`. The estimates of the result also
+// node at one timestamp, and ascend. The buckets that none covers are empty. The estimates also
 // count the quads that the parts have outside the range.
 std::shared_ptr<const store::ReadView> ViewOfRange(std::vector<RangePart> parts,
                                                    BucketRange buckets,

@@ -9,6 +9,7 @@
 #include "core/replica/codec.h"
 #include "node/shard/side_table_proposal.h"
 #include "node/txn/awaited_shard.h"
+#include "node/txn/remote_read_state.h"
 #include "sparql/fragment/protocol.h"
 
 namespace quadraft::node {
@@ -46,81 +47,6 @@ ShardSummary SummaryIn(const proto::ShardReadAnswer& answer) {
 
 }  // namespace
 
-struct RemoteShards::RemoteRead {
-  // The replicas keep nothing for a reading whose number is zero.
-  uint64_t number = 0;
-  Timestamp at;
-  // The encoded subjects that the reader looks at, by shard. A shard without any is read whole.
-  std::map<ShardId, std::vector<std::string>> subjects;
-  // The node that has answered last for each shard.
-  std::map<ShardId, NodeId> served_by;
-  // The shards as they were at Begin. These are empty for a reading without a number.
-  std::optional<ShardMap> map;
-  // The first shard of each part, and its position in `map`.
-  std::vector<ShardRef> refs;
-  std::vector<size_t> positions;
-  // The attempts that have failed in each shard's last request.
-  std::map<ShardId, uint64_t> retries;
-  // This is set while the source exists, if there is one. Open requests end once it has expired.
-  std::optional<std::weak_ptr<const void>> source;
-  bool has_older_replica = false;
-
-  bool abandoned() const { return source && source->expired(); }
-};
-
-class RemoteShards::Source : public sparql::ShardSource {
- public:
-  Source(RemoteShards& remote, RemoteReadPtr reading, std::vector<ShardView> local,
-         Timestamp written)
-      : remote_(remote),
-        reading_(std::move(reading)),
-        map_(reading_->map.value()),
-        local_(std::move(local)),
-        written_(written) {}
-
-  Timestamp timestamp() const override { return written_; }
-  size_t shard_count() const override { return local_.size(); }
-  uint64_t IdOf(size_t shard) const override { return reading_->refs[shard].id.value(); }
-  const Partitioner& partitioner() const override { return map_.partitioner(); }
-  size_t ShardOfBucket(uint32_t bucket) const override {
-    const std::vector<size_t>& firsts = reading_->positions;
-    return static_cast<size_t>(std::ranges::upper_bound(firsts, map_.OfBucket(bucket)) -
-                               firsts.begin()) -
-           1;
-  }
-  std::shared_ptr<const store::ReadView> LocalView(size_t shard) const override {
-    return local_[shard].view;
-  }
-  std::optional<Hash128> VersionOf(size_t shard) const override {
-    return local_[shard].summary.Version();
-  }
-
-  Route LastRoute(size_t shard) override {
-    const ShardId id = reading_->refs[shard].id;
-    const auto served = reading_->served_by.find(id);
-    if (served == reading_->served_by.end()) return {.node = remote_.self_.value()};
-    return {.node = served->second.value(), .retries = reading_->retries[id]};
-  }
-
-  void Ask(size_t shard, std::string question, Done done) override {
-    proto::ShardRead read = ReadOfKind(proto::ShardRead::QUESTION);
-    read.set_body(std::move(question));
-    const Addressee to{reading_->refs[shard], map_.RangeAt(reading_->positions[shard])};
-    auto unwrap = [done = std::move(done)](Answer answer) mutable {
-      if (!answer.ok()) return done(std::move(answer).status());
-      done(std::move(*answer->mutable_body()));
-    };
-    remote_.tasks_.Spawn(remote_.Deliver(reading_, to, std::move(read), std::move(unwrap)));
-  }
-
- private:
-  RemoteShards& remote_;
-  const RemoteReadPtr reading_;
-  const ShardMap& map_;
-  const std::vector<ShardView> local_;
-  const Timestamp written_;
-};
-
 RemoteShards::RemoteShards(Env& env, NodeId self, Shards& shards, Transactions& transactions,
                            RpcEndpoint& rpc, TaskScope& tasks)
     : env_(env),
@@ -129,7 +55,21 @@ RemoteShards::RemoteShards(Env& env, NodeId self, Shards& shards, Transactions& 
       rpc_(rpc),
       tasks_(tasks),
       random_(env.random("read/reading")),
-      service_(env, self, shards, transactions, rpc, tasks, signatures_) {}
+      service_(env, self, shards, transactions, rpc, tasks, signatures_) {
+  // The reader of the join holds the leases, so these requests belong to no reading of this node.
+  service_.SetPageFetcher(
+      [this](NodeId node, proto::ShardRead read, sparql::ShardSource::Done done) {
+        tasks_.Spawn(
+            DeliverToSite(std::make_shared<RemoteRead>(), node, std::move(read), std::move(done)));
+      });
+}
+
+void RemoteShards::Addressee::Set(proto::ShardRead* read) const {
+  read->set_shard(ref.id.value());
+  read->set_epoch(ref.epoch);
+  read->set_first_bucket(buckets.begin);
+  read->set_end_bucket(buckets.end);
+}
 
 RemoteShards::RemoteReadPtr RemoteShards::Begin(Timestamp at,
                                                 const std::vector<txn::ReadPattern>& read_set,
@@ -154,14 +94,6 @@ bool RemoteShards::may_have_older_replicas() const {
 }
 
 bool RemoteShards::HasOlderReplica(const RemoteRead& reading) { return reading.has_older_replica; }
-
-std::shared_ptr<sparql::ShardSource> RemoteShards::SourceOf(RemoteReadPtr reading,
-                                                            std::vector<ShardView> local,
-                                                            Timestamp written) {
-  auto source = std::make_shared<Source>(*this, reading, std::move(local), written);
-  reading->source = source;
-  return source;
-}
 
 Task<StatusOr<ShardSummary>> RemoteShards::OpenAll(RemoteReadPtr reading,
                                                    std::vector<ShardRef> shards) {
@@ -330,10 +262,7 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
   MonotonicTime begun = env_.clock().Now();
   reading->retries.erase(ref.id);
   read.set_reading(reading->number);
-  read.set_shard(ref.id.value());
-  read.set_epoch(ref.epoch);
-  read.set_first_bucket(to.buckets.begin);
-  read.set_end_bucket(to.buckets.end);
+  to.Set(&read);
   read.set_timestamp(reading->at.value());
   if (const auto named = reading->subjects.find(ref.id); named != reading->subjects.end())
     read.mutable_subjects()->Add(named->second.begin(), named->second.end());
@@ -412,8 +341,9 @@ Task<RemoteShards::Answer> RemoteShards::AskNode(NodeId node, proto::ShardRead r
   if (!answer.ParseFromString(*bytes))
     co_return DataLoss("the answer of node ", node, " could not be decoded");
   // A retry may reach an older replica although the one that opened the shard was upgraded.
-  if (IsFromOlderProgram(answer) && read.kind() == proto::ShardRead::QUESTION &&
-      sparql::IsFragmentRequest(read.body())) {
+  if (IsFromOlderProgram(answer) &&
+      (read.kind() == proto::ShardRead::SITE_QUESTION ||
+       (read.kind() == proto::ShardRead::QUESTION && sparql::IsFragmentRequest(read.body())))) {
     co_return FailedPrecondition("node ", node, " runs an older program: upgrade it");
   }
   co_return answer;

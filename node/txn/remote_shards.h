@@ -103,6 +103,7 @@ class RemoteShards {
     ShardRef ref;
     BucketRange buckets;
     static Addressee Of(const Shards::Part& part) { return {part.ref(), part.buckets}; }
+    void Set(proto::ShardRead* read) const;
   };
 
   // Returns Unavailable if no replica answered.
@@ -117,6 +118,8 @@ class RemoteShards {
   void NoteUse(const RemoteReadPtr& reading, NodeId node);
   Task<void> Deliver(RemoteReadPtr reading, Addressee to, proto::ShardRead read,
                      absl::AnyInvocable<void(Answer)> done);
+  Task<void> DeliverToSite(RemoteReadPtr reading, NodeId node, proto::ShardRead read,
+                           sparql::ShardSource::Done done);
   Task<void> KeepLeases();
 
   Env& env_;

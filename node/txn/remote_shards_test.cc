@@ -2,11 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "node/testing/elastic_cluster.h"
+#include "node/txn/spread_over_nodes.h"
 
 namespace quadraft::node {
 namespace {
@@ -34,6 +37,42 @@ TEST(RemoteShardsTest, StoppedReplicaIsAskedLastUntilItIsBack) {
     EXPECT_FALSE(next_query_is_delayed());
     EXPECT_FALSE(next_query_is_delayed());
   }
+}
+
+TEST(SpreadOverNodesTest, MovesEarlierShardsToMakeRoom) {
+  const NodeId a{1}, b{2}, c{3};
+  std::vector<std::vector<NodeId>> candidates = {{a, b}, {b, c}, {a}, {}, {a, b}, {a, b, c}, {a}};
+  SpreadOverNodes(&candidates);
+  std::map<NodeId, int> shards;
+  for (const auto& nodes : candidates) {
+    if (!nodes.empty()) ++shards[nodes.front()];
+  }
+  EXPECT_EQ(shards, (std::map<NodeId, int>{{a, 2}, {b, 2}, {c, 2}}));
+}
+
+TEST(RemoteShardsTest, DistributedJoinReplacesADeadNode) {
+  const NodeId reader{4};
+  ElasticCluster cluster(/*seed=*/1, {.empty_node = reader});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  std::string chain = "INSERT DATA { ";
+  for (int i = 0; i < 100; ++i)
+    StrAppend(&chain, "<urn:n", i, "> <urn:next> <urn:n", i + 1, "> . ");
+  ASSERT_EQ(cluster.Update(reader, chain + "}")->status, 200);
+  const http::Request force{.method = "PUT", .path = "/settings/query-joins", .body = "owner"};
+  ASSERT_EQ(cluster.Call(reader, force)->status, 200);
+  const auto expect_counts = [&](int joins, int failures) {
+    EXPECT_EQ(cluster.Select(reader, "SELECT (COUNT(*) AS ?n) { ?a <urn:next>/<urn:next> ?c }"),
+              "99\n");
+    const std::string page = cluster.Ask(reader, "GET", "/metrics").body;
+    EXPECT_NE(page.find(StrCat("distributed_joins_total ", joins, "\n")), std::string::npos);
+    EXPECT_NE(page.find(StrCat("distributed_join_failures_total ", failures, "\n")),
+              std::string::npos);
+  };
+  expect_counts(1, 0);
+  cluster.process(NodeId{2}).Crash();
+  cluster.world().RunFor(seconds(1));
+  expect_counts(2, 1);
+  expect_counts(3, 1);
 }
 
 // The reader holds no shard, and prefers node 2.

@@ -2,8 +2,10 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/base/task_group.h"
 #include "node/txn/oracle.h"
 #include "node/txn/range_view.h"
+#include "sparql/distributed/join_site.h"
 #include "sparql/gather/shard_reader.h"
 
 namespace quadraft::node {
@@ -71,13 +73,23 @@ Status AddKeyedPage(const store::SideTables& tables, std::string_view request,
 
 // A worker shares this, because it may still answer when the reading is dropped.
 struct ShardReadService::OpenShard {
-  OpenShard(Env& env, ShardView view, uint64_t id)
-      : summary(view.summary),
-        reader(std::move(view.view), id, sparql::ShardReader::kRowsPerAnswer, summary.Version()),
+  OpenShard(Env& env, ShardView shown, uint64_t id, std::optional<Hash128> version)
+      : summary(shown.summary),
+        view(std::move(shown.view)),
+        reader(view, id, sparql::ShardReader::kRowsPerAnswer, version),
         answered(env) {}
 
+  void Cancel() {
+    reader.Cancel();
+    if (join != nullptr) join->Cancel();
+  }
+
   const ShardSummary summary;
+  const std::shared_ptr<const store::ReadView> view;
   sparql::ShardReader reader;
+  // If this is set, it answers instead of the reader.
+  std::shared_ptr<sparql::JoinSite> join;
+  uint64_t join_number = 0;
   // A worker is using the reader.
   bool busy = false;
   // The fingerprint of the question that it answers, or whose answer has not been taken yet.
@@ -86,10 +98,20 @@ struct ShardReadService::OpenShard {
   Signal answered;
 };
 
+struct ShardReadService::OpeningSite {
+  std::vector<OpenShardPtr> shards;
+  TaskGroup openings;
+};
+
 std::string SignedTextOf(const proto::ShardRead& read) {
   std::string text = StrCat(static_cast<int>(read.kind()), " ", read.reading(), " ", read.shard(),
                             " ", read.first_bucket(), " ", read.end_bucket(), " ", read.timestamp(),
                             " ", read.next_session(), " ");
+  if (read.kind() >= proto::ShardRead::SITE_QUESTION) {
+    StrAppend(&text, read.reader(), " ", read.join(), " ");
+    for (const proto::ShardRead& part : read.parts())
+      StrAppend(&text, part.shard(), " ", part.first_bucket(), " ", part.end_bucket(), " ");
+  }
   return text += Fingerprint(read.body()).ToHex();
 }
 
@@ -106,7 +128,10 @@ ShardReadService::ShardReadService(Env& env, NodeId self, Shards& shards,
       readings_(env, tasks,
                 {.reads_max = kReadingsMax,
                  .sweep_interval = [this] { return SweepInterval(); },
-                 .on_drop = [this](OpenShards& dropped) { Close(dropped); }}) {
+                 .on_drop =
+                     [this](OpenShards& dropped) {
+                       for (auto& [buckets, open] : dropped) Close(std::move(open));
+                     }}) {
   rpc.Handle(RpcMethod::kReadShard,
              [this](NodeId from, std::string_view bytes, RpcEndpoint::Reply reply) {
                proto::ShardRead read;
@@ -118,7 +143,7 @@ ShardReadService::ShardReadService(Env& env, NodeId self, Shards& shards,
 
 ShardReadService::~ShardReadService() {
   for (const auto& [key, reading] : readings_.entries()) {
-    for (const auto& [buckets, open] : reading.state) open->reader.Cancel();
+    for (const auto& [buckets, open] : reading.state) open->Cancel();
   }
 }
 
@@ -135,13 +160,11 @@ Duration ShardReadService::SweepInterval() const {
   return shards_.has_many_nodes() ? kBriefIdleMax / 4 : kIdleMax;
 }
 
-void ShardReadService::Close(OpenShards& dropped) {
-  for (auto& [buckets, open] : dropped) {
-    open->reader.Cancel();
-    // A paused fragment may have large tables and files to free.
-    if (!open->busy && open->reader.has_fragment())
-      env_.executor().Offload([paused = std::move(open)]() mutable { paused = nullptr; }, [] {});
-  }
+void ShardReadService::Close(OpenShardPtr open) {
+  open->Cancel();
+  // A paused fragment or a join may have large tables and files to free.
+  if (!open->busy && (open->reader.has_fragment() || open->join != nullptr))
+    env_.executor().Offload([paused = std::move(open)]() mutable { paused = nullptr; }, [] {});
 }
 
 Task<void> ShardReadService::Reply(NodeId from, proto::ShardRead read, RpcEndpoint::Reply reply) {
@@ -171,6 +194,11 @@ Task<StatusOr<proto::ShardReadAnswer>> ShardReadService::Answer(NodeId from,
     Renew(from, read);
     co_return answer;
   }
+  if (read.kind() == proto::ShardRead::SITE_QUESTION ||
+      read.kind() == proto::ShardRead::JOIN_PAGES) {
+    QR_CO_ASSIGN_OR_RETURN(*answer.mutable_body(), co_await AskSite(from, read));
+    co_return answer;
+  }
   QR_CO_ASSIGN_OR_RETURN(const OpenShardPtr open, co_await Open(from, read));
   if (read.kind() == proto::ShardRead::OPEN) {
     SetSummary(open->summary, &answer);
@@ -194,19 +222,109 @@ Task<StatusOr<ShardReadService::OpenShardPtr>> ShardReadService::Open(
   const BucketRange shard{read.first_bucket(), read.end_bucket()};
   if (shard.begin >= shard.end || shard.end > kShardBucketCount)
     co_return DataLoss("the read of shard ", read.shard(), " names no range of buckets");
-  if (const auto* const found = readings_.Renew(key)) {
-    const auto open = found->state.find(shard);
-    if (open != found->state.end()) co_return open->second;
-  } else if (readings_.full()) {
+  const std::vector<BucketRange> ranges(1, shard);
+  if (OpenShardPtr known = Find(key, ranges)) co_return known;
+  if (readings_.full() && readings_.Find(key) == nullptr) {
     co_return Unavailable("node ", self_, " serves ", kReadingsMax, " reads of other nodes");
   }
   QR_CO_ASSIGN_OR_RETURN(ShardView view, co_await ViewFor(read, shard));
-  const auto open = std::make_shared<OpenShard>(env_, std::move(view), random_.Next());
+  const std::optional<Hash128> version = view.summary.Version();
+  const auto open = std::make_shared<OpenShard>(env_, std::move(view), random_.Next(), version);
   // A reading without a number has only this request.
   if (read.reading() == 0) co_return open;
   auto& reading = readings_.Open(key);
   if (shards_.has_many_nodes() && !read.subjects().empty()) reading.idle_max = kBriefIdleMax;
-  co_return reading.state.try_emplace(shard, open).first->second;
+  co_return reading.state.try_emplace(ranges, open).first->second;
+}
+
+ShardReadService::OpenShardPtr ShardReadService::Find(RemoteReadKey reading,
+                                                      const std::vector<BucketRange>& key) {
+  const auto* const entry = readings_.Renew(reading);
+  if (entry == nullptr) return nullptr;
+  const auto open = entry->state.find(key);
+  return open == entry->state.end() ? nullptr : open->second;
+}
+
+Task<StatusOr<std::string>> ShardReadService::AskSite(NodeId from, const proto::ShardRead& read) {
+  OpenShardPtr site;
+  if (read.kind() == proto::ShardRead::JOIN_PAGES) {
+    site = Find({NodeId(read.reader()), read.reading()}, {});
+  } else {
+    QR_CO_ASSIGN_OR_RETURN(site, co_await OpenSite(from, read));
+  }
+  if (site == nullptr || site->join_number != read.join())
+    co_return Unavailable("node ", self_, " no longer takes part in this join");
+  if (read.kind() == proto::ShardRead::JOIN_PAGES)
+    co_return co_await site->join->ReadPages(read.body());
+  co_return co_await AskReader(site, read.body());
+}
+
+// The result may belong to a later join, since a delayed request must not replace that.
+Task<StatusOr<ShardReadService::OpenShardPtr>> ShardReadService::OpenSite(
+    NodeId from, const proto::ShardRead& read) {
+  if (read.parts().empty()) co_return DataLoss("the question for a site names no shard");
+  const RemoteReadKey reading(from, read.reading());
+  std::vector<BucketRange> key;
+  for (const proto::ShardRead& part : read.parts()) {
+    if (read.join() == 0) key.push_back({part.first_bucket(), part.end_bucket()});
+  }
+  const auto serves = [&read](const OpenShardPtr& site) {
+    return site != nullptr && site->join_number >= read.join();
+  };
+  if (OpenShardPtr known = Find(reading, key); serves(known)) co_return known;
+  const auto opening = std::make_shared<OpeningSite>();
+  opening->shards.resize(read.parts_size());
+  opening->openings.Add(read.parts_size());
+  for (size_t number = 0; proto::ShardRead part : read.parts()) {
+    part.set_kind(proto::ShardRead::QUESTION);
+    part.set_reading(read.reading());
+    part.set_timestamp(read.timestamp());
+    tasks_.Spawn(OpenPart(from, std::move(part), opening, number++));
+  }
+  co_await opening->openings.Wait();
+  QR_CO_RETURN_IF_ERROR(opening->openings.status());
+  OpenShardPtr& site = readings_.Open(reading).state[key];
+  if (serves(site)) co_return site;
+  if (site != nullptr) Close(std::move(site));
+  site = NewSite(from, read, opening->shards);
+  co_return site;
+}
+
+Task<void> ShardReadService::OpenPart(NodeId from, proto::ShardRead part,
+                                      std::shared_ptr<OpeningSite> site, size_t number) {
+  const StatusOr<OpenShardPtr> open = co_await Open(from, part);
+  if (open.ok()) site->shards[number] = *open;
+  site->openings.Finish(open.status());
+}
+
+ShardReadService::OpenShardPtr ShardReadService::NewSite(NodeId from, const proto::ShardRead& read,
+                                                         const std::vector<OpenShardPtr>& shards) {
+  std::vector<RangePart> parts;
+  std::optional<Hash128> version = Hash128();
+  for (const proto::ShardRead& part : read.parts()) {
+    const OpenShard& shard = *shards[parts.size()];
+    parts.push_back({.view = shard.view, .buckets = {part.first_bucket(), part.end_bucket()}});
+    version = sparql::AddVersion(version, shard.summary.Version());
+  }
+  ShardView all{.view =
+                    ViewOfRange(std::move(parts), {0, kShardBucketCount}, shards_.partitioner())};
+  auto site = std::make_shared<OpenShard>(env_, std::move(all), random_.Next(), version);
+  if (read.join() == 0) return site;
+  proto::ShardRead pages;
+  pages.set_kind(proto::ShardRead::JOIN_PAGES);
+  pages.set_reader(from.value());
+  pages.set_reading(read.reading());
+  pages.set_timestamp(read.timestamp());
+  pages.set_join(read.join());
+  auto fetch = [this, pages](uint64_t node, std::string request,
+                             sparql::ShardSource::Done done) mutable {
+    pages.set_body(std::move(request));
+    fetch_pages_(NodeId(node), pages, std::move(done));
+  };
+  site->join_number = read.join();
+  site->join = std::make_shared<sparql::JoinSite>(
+      &env_.executor(), site->view, shards_.partitioner(), self_.value(), std::move(fetch));
+  return site;
 }
 
 Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read,
@@ -269,11 +387,15 @@ Task<void> ShardReadService::RunReader(OpenShardPtr open, std::string question) 
   ++busy_readers_;
   if (SIM_MAYBE("slow-fragment") && random_.OneIn(kSlowFragmentOneIn))
     co_await Sleep(env_.executor(), Duration(random_.Between(0, kSlowFragmentDelayMax.count())));
-  Closure work = [open, question = std::move(question),
-                  limits = limits_ ? limits_() : sparql::QueryLimits()] {
-    open->answer = open->reader.Answer(question, limits);
-  };
-  co_await RunOffloaded(env_.executor(), std::move(work));
+  sparql::QueryLimits limits = limits_ ? limits_() : sparql::QueryLimits();
+  if (open->join != nullptr) {
+    open->answer = co_await open->join->RunStep(std::move(question), std::move(limits));
+  } else {
+    Closure work = [open, question = std::move(question), limits = std::move(limits)] {
+      open->answer = open->reader.Answer(question, limits);
+    };
+    co_await RunOffloaded(env_.executor(), std::move(work));
+  }
   --busy_readers_;
   open->busy = false;
   open->answered.Notify();

@@ -12,12 +12,14 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/proto/rpc.pb.h"
 #include "node/base/rpc.h"
 #include "node/txn/remote_reads.h"
 #include "node/txn/shard_views.h"
 #include "sparql/engine.h"
+#include "sparql/gather/shard_source.h"
 
 namespace quadraft::node {
 
@@ -59,6 +61,10 @@ class ShardReadService {
   // Sets what gives each fragment its share of this node's memory, disk and threads.
   void LimitFragments(std::function<sparql::QueryLimits()> limits) { limits_ = std::move(limits); }
 
+  // Sets what sends the requests of the kind JOIN_PAGES, with which a site fetches its inputs.
+  using PageFetcher = std::function<void(NodeId, proto::ShardRead, sparql::ShardSource::Done)>;
+  void SetPageFetcher(PageFetcher fetch) { fetch_pages_ = std::move(fetch); }
+
   // Answers a request of node `from`, which may be this one. Unavailable means that another
   // replica, or this one later, may succeed. FailedPrecondition means that this replica no longer
   // keeps the timestamp.
@@ -73,17 +79,27 @@ class ShardReadService {
 
  private:
   struct OpenShard;
+  struct OpeningSite;
   using OpenShardPtr = std::shared_ptr<OpenShard>;
-  using OpenShards = std::map<BucketRange, OpenShardPtr>;
+  // The key has the buckets of one shard or of a site. That of the reading's join is empty.
+  using OpenShards = std::map<std::vector<BucketRange>, OpenShardPtr>;
 
   Task<void> Reply(NodeId from, proto::ShardRead read, RpcEndpoint::Reply reply);
 
   Task<StatusOr<OpenShardPtr>> Open(NodeId from, const proto::ShardRead& read);
+  Task<StatusOr<OpenShardPtr>> OpenSite(NodeId from, const proto::ShardRead& read);
+  Task<void> OpenPart(NodeId from, proto::ShardRead part, std::shared_ptr<OpeningSite> site,
+                      size_t number);
+  OpenShardPtr NewSite(NodeId from, const proto::ShardRead& read,
+                       const std::vector<OpenShardPtr>& shards);
+  // Returns null if the reading does not have these shards open.
+  OpenShardPtr Find(RemoteReadKey reading, const std::vector<BucketRange>& key);
+  Task<StatusOr<std::string>> AskSite(NodeId from, const proto::ShardRead& read);
   Task<StatusOr<ShardView>> ViewFor(const proto::ShardRead& read, BucketRange buckets);
   Task<StatusOr<std::string>> AskReader(OpenShardPtr open, std::string question);
   Task<void> RunReader(OpenShardPtr open, std::string question);
-  // Ends the fragments of a reading that was dropped.
-  void Close(OpenShards& dropped);
+  // Ends the fragments of a shard or a site that was dropped.
+  void Close(OpenShardPtr open);
   Duration SweepInterval() const;
   Status ReadSideTable(const proto::ShardRead& read, proto::ShardReadAnswer* answer) const;
 
@@ -96,6 +112,7 @@ class ShardReadService {
   Random& random_;
   RemoteReads<OpenShards> readings_;
   std::function<sparql::QueryLimits()> limits_;
+  PageFetcher fetch_pages_;
   // The number of calls of RunReader that are running.
   size_t busy_readers_ = 0;
 };

@@ -15,6 +15,7 @@
 #include "sim/oracle/generator.h"
 #include "sim/oracle/generator_large.h"
 #include "sim/oracle/star_generator.h"
+#include "sparql/gather/shard_link.h"
 #include "sparql/gather/shard_reader.h"
 
 namespace quadraft::sim::answers {
@@ -121,6 +122,7 @@ class GeneratedTest : public testing::Test {
       for (int i = 1; i <= kQueriesPerDataset; ++i) {
         AskSmall(trial, generator, random);
         if (i % kQueriesPerUpdate != 0) continue;
+        UseNextJoinStrategy(trial);
         // A dry run has no place in a session.
         const bool dry_run = !faults && random.OneIn(6);
         trial.cluster().set_uses_sessions(faults || (!dry_run && random.OneIn(3)));
@@ -131,6 +133,14 @@ class GeneratedTest : public testing::Test {
         Change(trial, update);
       }
     }
+  }
+
+  // A fault may hit the request, and the former strategy then stays for longer.
+  void UseNextJoinStrategy(Trial& trial) {
+    const std::string name(
+        sparql::kJoinStrategyNames[++strategies_ % std::size(sparql::kJoinStrategyNames)]);
+    const auto set = trial.Call({.method = "PUT", .path = "/settings/query-joins", .body = name});
+    Count("changes of the join strategy", set.ok() && set->status == 200);
   }
 
   static void SetPushdown(Trial& trial, bool on) {
@@ -176,6 +186,7 @@ class GeneratedTest : public testing::Test {
       const Status filled = trial.Replace(generator.InsertData());
       ASSERT_TRUE(filled.ok()) << ToString(filled);
       for (int i = 1; i <= kQueriesPerLargeDataset && tallies_["queries"].right < queries; ++i) {
+        UseNextJoinStrategy(trial);
         // User 3 sees the default graph, but not the chain.
         AskLarge(trial, generator.Query(), random.OneIn(4) ? 3 : 0);
         if (i % kQueriesPerLargeUpdate == 0) Change(trial, {.text = generator.Update()});
@@ -212,7 +223,7 @@ class GeneratedTest : public testing::Test {
 
   std::map<std::string, Tally> tallies_;
   std::set<std::string> texts_;
-  uint64_t datasets_ = 0, beyond_ = 0;
+  uint64_t datasets_ = 0, beyond_ = 0, strategies_ = 0;
   int failures_ = 0;
 };
 

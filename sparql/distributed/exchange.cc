@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "sparql/fragment/fragment_limits.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -36,16 +37,29 @@ FragmentTargets TargetsOf(const ShardSource& shards, const Stage& stage) {
 }
 
 Exchange::Exchange(const GatherOptions& options, ExecContext* budget, const Fragment& fragment,
-                   const FragmentTargets& targets, bool stops_early)
+                   const FragmentTargets& targets, bool stops_early,
+                   std::span<const uint64_t> nodes)
     : options_(options),
       budget_(budget),
       fragment_(EncodeFragment(fragment)),
       window_(stops_early ? 1 : kUnitsBegunMax) {
   for (const bool remote : {false, true}) {
+    std::map<uint64_t, Pending*> first_of_node;
     for (const auto& [shard, keys] : targets) {
       if (remote != (options_.shards->LocalView(shard) == nullptr)) continue;
+      const uint64_t node = nodes.empty() ? 0 : nodes[shard];
+      Pending*& first = first_of_node[node];
+      if (node != 0 && first != nullptr && first->keys == keys) {
+        if (first->site == nullptr)
+          first->site =
+              std::make_shared<ShardSource::Site>(ShardSource::Site{node, {first->shard}});
+        first->site->shards.push_back(shard);
+        first->unit.further_shards.push_back(options_.shards->IdOf(shard));
+        continue;
+      }
       pending_.push_back({.shard = shard, .remote = remote, .keys = keys});
-      pending_.back().unit.report.id = options_.shards->IdOf(shard);
+      first = &pending_.back();
+      first->unit.report.id = options_.shards->IdOf(shard);
     }
   }
 }
@@ -61,7 +75,7 @@ std::vector<ShardMessage> Exchange::Questions() {
                             ? EncodeFragmentRequest({.page = pending.next_page, .run = pending.run})
                             : FirstRequest(&pending);
     if (pending.remote) pending.unit.report.bytes += bytes.size();
-    questions.push_back({pending.shard, std::move(bytes)});
+    questions.push_back({.shard = pending.shard, .bytes = std::move(bytes), .site = pending.site});
   }
   return questions;
 }
@@ -71,17 +85,14 @@ std::string Exchange::FirstRequest(Pending* pending) {
   if (pending->unit.pages == nullptr)
     pending->unit.pages =
         std::make_unique<PageStore>(budget_, limits.memory_bytes_max / kUnitsInBudget);
-  FragmentRequest request{.fragment = fragment_,
-                          .memory_bytes_max = limits.memory_bytes_max,
-                          .spill_bytes_max = limits.spill == nullptr ? 0 : limits.spill_bytes_max,
-                          .page_bytes = std::clamp(limits.memory_bytes_max / kPagesInBudget,
-                                                   kFragmentPageBytesMin, kFragmentPageBytesMax),
-                          .eager = limits.fast_paths.eager};
+  FragmentRequest request = RequestWithin(limits, fragment_,
+                                          std::clamp(limits.memory_bytes_max / kPagesInBudget,
+                                                     kFragmentPageBytesMin, kFragmentPageBytesMax));
   if (pending->keys != nullptr) request.keys = *pending->keys;
-  if (limits.clock != nullptr && limits.deadline != MonotonicTime::max())
-    request.timeout = limits.deadline - limits.clock->Now();
   if (options_.cache != nullptr) {
-    pending->cache_key = Fingerprint(StrCat(pending->unit.report.id, " ", fragment_, request.keys));
+    std::string shards = StrCat(pending->unit.report.id);
+    for (const uint64_t id : pending->unit.further_shards) StrAppend(&shards, ",", id);
+    pending->cache_key = Fingerprint(StrCat(shards, " ", fragment_, request.keys));
     pending->cached = options_.cache->Find(pending->cache_key);
     if (pending->cached != nullptr) request.cached_version = pending->cached->version;
   }
@@ -97,7 +108,9 @@ Status Exchange::TakeReplies(const std::vector<ShardMessage>& replies, GatherCou
 
 Status Exchange::TakeReply(const ShardMessage& message, Pending* pending, GatherCounts* counts) {
   using Kind = FragmentReply::Kind;
-  QR_ASSIGN_OR_RETURN(FragmentReply reply, DecodeFragmentReply(message.bytes));
+  QR_ASSIGN_OR_RETURN(FragmentReply reply, message.bytes.empty()
+                                               ? FragmentReply{.kind = Kind::kLost}
+                                               : DecodeFragmentReply(message.bytes));
   Unit& unit = pending->unit;
   unit.time += reply.time;
   unit.report.node = message.route.node;
@@ -106,6 +119,13 @@ Status Exchange::TakeReply(const ShardMessage& message, Pending* pending, Gather
   if (pending->remote) {
     unit.report.bytes += message.bytes.size();
     counts->rows += reply.rows;
+  }
+  // On its own, each shard can use another replica, and gets the whole memory limit.
+  if (pending->site != nullptr &&
+      (reply.kind == Kind::kLost || absl::IsResourceExhausted(reply.error))) {
+    counts->restarts += pending->shard_count();
+    Separate(pending->shard);
+    return OkStatus();
   }
   if (reply.kind == Kind::kFailed) return reply.error;
   if (reply.kind == Kind::kLost) {
@@ -126,7 +146,7 @@ Status Exchange::TakeReply(const ShardMessage& message, Pending* pending, Gather
   if (pending->restarts == 0 && SIM_MAYBE("fragment-lost-midway")) return Restart(pending);
   if (reply.kind == Kind::kMoreRows) return OkStatus();
   pending->complete = true;
-  ++counts->units;
+  counts->units += pending->shard_count();
   if (options_.cache == nullptr) return OkStatus();
   options_.cache->CountUse(reply.kind == Kind::kUnchanged);
   return reply.version ? Remember(*pending, *reply.version) : OkStatus();
@@ -138,21 +158,41 @@ Status Exchange::Restart(Pending* pending) const {
   if (++pending->restarts > kRestartsMax)
     return ShardFailure(unit.report.id, "its replicas keep failing in the middle of the read");
   pending->next_page = 0;
-  if (!QR_MUTANT("half-unit-counted")) unit = {.time = unit.time, .report = unit.report};
+  if (!QR_MUTANT("half-unit-counted"))
+    unit = {.time = unit.time, .report = unit.report, .further_shards = unit.further_shards};
   return OkStatus();
+}
+
+void Exchange::Separate(size_t shard) {
+  auto place = std::ranges::find(pending_, shard, &Pending::shard);
+  const Pending all = std::move(*place);
+  place = pending_.erase(place);
+  for (const size_t member : all.site->shards) {
+    place =
+        pending_.insert(place, Pending{.shard = member, .remote = all.remote, .keys = all.keys});
+    place->unit.report = {.id = options_.shards->IdOf(member), .retries = all.unit.report.retries};
+    ++place;
+  }
+}
+
+uint64_t Exchange::SpooledRows() const {
+  uint64_t rows = 0;
+  for (const Pending& pending : pending_) rows += pending.unit.rows;
+  return rows;
 }
 
 std::pair<size_t, uint64_t> Exchange::LongestOpenUnit() const {
   std::pair<size_t, uint64_t> longest;
   for (const Pending& pending : pending_) {
-    if (!pending.complete && pending.unit.rows > longest.second)
-      longest = {pending.shard, pending.unit.rows};
+    const uint64_t rows = pending.unit.rows / pending.shard_count();
+    if (!pending.complete && rows > longest.second) longest = {pending.shard, rows};
   }
   return longest;
 }
 
 void Exchange::Rewind(size_t shard) {
   Pending& pending = *std::ranges::find(pending_, shard, &Pending::shard);
+  if (pending.site != nullptr) return Separate(shard);
   pending.next_page = 0;
   pending.unit = {.time = pending.unit.time, .report = pending.unit.report};
 }

@@ -1,4 +1,5 @@
-// Pulls the rows of one fragment from its shards. A UNIT is the fragment's run on one shard.
+// Pulls the rows of one fragment from its shards. A UNIT is the fragment's run on one shard, or on
+// several shards of one node together. If that node fails, each of them begins anew on its own.
 //
 //   while (!exchange.ended()) {
 //     QR_RETURN_IF_ERROR(exchange.TakeReplies(co_await link.Ask(exchange.Questions()), &counts));
@@ -15,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -50,11 +52,14 @@ class Exchange {
     // How long the shard has worked.
     Duration time{0};
     ReportedShard report;
+    // These are the ids of the shards that ran together with that of `report`.
+    std::vector<uint64_t> further_shards;
   };
 
-  // `options` and `budget` must outlive the exchange and its units.
+  // `options` and `budget` must outlive the exchange and its units. If `nodes` has the node of each
+  // shard (ShardSource::ChooseNodes), the targets with the same node and keys form one unit.
   Exchange(const GatherOptions& options, ExecContext* budget, const Fragment& fragment,
-           const FragmentTargets& targets, bool stops_early);
+           const FragmentTargets& targets, bool stops_early, std::span<const uint64_t> nodes = {});
 
   bool ended() const { return pending_.empty(); }
   // There is at least one question, unless the exchange has ended or a unit can be taken.
@@ -65,7 +70,10 @@ class Exchange {
   // not depend on the replies.
   std::optional<Unit> TakeUnit();
 
-  // Returns the shard and the rows of the longest incomplete unit. Without one, the rows are 0.
+  // Returns how many rows have arrived for the units that have not been taken.
+  uint64_t SpooledRows() const;
+  // Returns the first shard of the longest incomplete unit, and the mean rows of its shards. Without
+  // such a unit, the rows are 0.
   std::pair<size_t, uint64_t> LongestOpenUnit() const;
   // Drops the rows of a shard's incomplete unit, which begins anew with the next questions.
   void Rewind(size_t shard);
@@ -81,8 +89,14 @@ class Exchange {
     Hash128 cache_key;
     std::shared_ptr<const FragmentCache::Entry> cached;
     Unit unit;
+    // This is null unless the unit has several shards.
+    std::shared_ptr<ShardSource::Site> site;
+
+    size_t shard_count() const { return site == nullptr ? 1 : site->shards.size(); }
   };
 
+  // Replaces the unit of a site, which has this first shard, by one for each of its shards.
+  void Separate(size_t shard);
   std::string FirstRequest(Pending* pending);
   Status TakeReply(const ShardMessage& message, Pending* pending, GatherCounts* counts);
   Status Restart(Pending* pending) const;

@@ -54,6 +54,8 @@ Status JoinKeys::List(const KeySource& source, bool routed, uint32_t family,
   const Partitioner& partitioner = shards_.partitioner();
   // Keys that all shards get stand under the number 0.
   std::map<size_t, RowPageWriter> lists;
+  // A list stands under the first shard that has needed it. These map shards and nodes to that.
+  std::map<size_t, size_t> list_of_shard, list_of_node;
   MemoryCharge charge(budget_);
   QR_RETURN_IF_ERROR(
       ForEach(source, /*once=*/true, [&](TermId id, std::string_view encoded) -> Status {
@@ -64,7 +66,10 @@ Status JoinKeys::List(const KeySource& source, bool routed, uint32_t family,
           shard = shards_.ShardOfBucket(
               partitioner.BucketAt(partitioner.PositionOfEncoded(encoded), family));
         }
-        RowPageWriter& list = lists.try_emplace(shard, 1).first->second;
+        const auto [place, added] = list_of_shard.try_emplace(shard, shard);
+        if (added && routed && !nodes_.empty() && nodes_[shard] != 0)
+          place->second = list_of_node.try_emplace(nodes_[shard], shard).first->second;
+        RowPageWriter& list = lists.try_emplace(place->second, 1).first->second;
         if (!list.TryAdd(0, id)) list.AddTerm(0, encoded);
         list.EndRow();
         if (list.IsFull(kListBytesMax)) return ResourceExhausted("the keys do not fit into a list");
@@ -73,6 +78,7 @@ Status JoinKeys::List(const KeySource& source, bool routed, uint32_t family,
   FragmentTargets pages;
   for (const auto& [shard, list] : lists)
     pages[shard] = std::make_shared<const std::string>(list.Finish());
+  for (const auto& [shard, list] : list_of_shard) pages[shard] = pages[list];
   for (auto& [shard, keys] : *targets) keys = pages[routed ? shard : 0];
   std::erase_if(*targets, [](const auto& target) { return target.second == nullptr; });
   return OkStatus();

@@ -2,6 +2,7 @@
 #ifndef QUADRAFT_SPARQL_DISTRIBUTED_JOIN_KEYS_H_
 #define QUADRAFT_SPARQL_DISTRIBUTED_JOIN_KEYS_H_
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -15,9 +16,11 @@ class JoinKeys {
   // A shard's list of keys ends at this size. Longer keys travel as a filter instead.
   static constexpr size_t kListBytesMax = 4u << 20;
 
-  // All arguments must outlive the object. `terms` has the ids of the tables.
-  JoinKeys(const ShardSource& shards, const GatheredTerms& terms, ExecContext* budget)
-      : shards_(shards), terms_(terms), budget_(budget) {}
+  // All arguments must outlive the object. `terms` has the ids of the tables. Shards with the same
+  // entry in `nodes` get one list together, so that they can form one unit of an Exchange.
+  JoinKeys(const ShardSource& shards, const GatheredTerms& terms, ExecContext* budget,
+           std::span<const uint64_t> nodes = {})
+      : shards_(shards), terms_(terms), budget_(budget), nodes_(nodes) {}
 
   // Adds the chosen keys of a stage to its fragment, and returns the shards that must run it.
   StatusOr<FragmentTargets> Attach(const StageRun& run, KeyChoice choice, Fragment* fragment) const;
@@ -38,6 +41,7 @@ class JoinKeys {
   const ShardSource& shards_;
   const GatheredTerms& terms_;
   ExecContext* const budget_;
+  const std::span<const uint64_t> nodes_;
 };
 
 // Says for EXPLAIN which keys a stage gets, beginning with a comma.

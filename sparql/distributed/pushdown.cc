@@ -1,9 +1,14 @@
 #include "sparql/distributed/pushdown.h"
 
 #include <algorithm>
+#include <cmath>
+#include <numeric>
 #include <utility>
 
+#include "core/base/sim_points.h"
+#include "sparql/algebra/clone.h"
 #include "sparql/distributed/join_keys.h"
+#include "sparql/distributed/join_task.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/fragment/locality.h"
 #include "sparql/fragment/summary.h"
@@ -13,8 +18,28 @@
 namespace quadraft::sparql {
 namespace {
 
+// Fewer rows reach the asking node in the time that the round trips of two steps take. The bound is
+// lower if they would not fit into the query's memory at kCentralRowBytes each.
+constexpr size_t kJoinFromRows = 8192, kCentralRowBytes = 512;
+// A join that did not pay is considered again when the stage has grown by this factor.
+constexpr double kJoinRetryGrowth = 4;
+// After so many attempts the stages go on, each of whose shards fails over on its own.
+constexpr int kJoinAttemptsMax = 4;
+// One thread encodes the rows of a unit, so the shards of a larger stage run on their own.
+constexpr double kSiteUnitRowsMax = 65'536;
+
+// Returns zero for a stage of which nothing is known.
+double KnownRowsOf(const StageRun& run) {
+  const double rows = ExpectedOf(run).rows;
+  return std::isinf(rows) ? 0 : rows;
+}
+
 bool HasPath(const Stage& stage) {
   return stage.kind == Stage::Kind::kPath || std::ranges::any_of(stage.children, HasPath);
+}
+
+bool HasLinks(const Stage& stage) {
+  return !stage.links.empty() || std::ranges::any_of(stage.children, HasLinks);
 }
 
 // A planner that took all values to be equally frequent would join the parts of a split star first,
@@ -55,10 +80,14 @@ Pushdown::Pushdown(Query residual, Stage root, std::shared_ptr<Gatherer> gathere
       root_(&stages_),
       terms_(&gatherer_->data().terms) {
   if (explains) options_.cache = nullptr;
+  if (options_.joins == JoinStrategy::kByCost && SIM_MAYBE("small-join-distributed"))
+    options_.joins = JoinStrategy::kOwner;
   if (ReadsOnlyFragments(residual_, stages_)) {
     terms_ = &own_terms_.emplace(nullptr, budget_, &gatherer_->data().pages);
   }
 }
+
+Pushdown::~Pushdown() = default;
 
 std::shared_ptr<const store::ReadView> Pushdown::ViewWithoutQuads() const {
   if (!own_terms_) return nullptr;
@@ -69,16 +98,31 @@ void Pushdown::DescribeSamples(ReportedOperator* parent) const {
   parent->children.insert(parent->children.end(), samples_.begin(), samples_.end());
 }
 
+Task<Status> Pushdown::Offload(Status (Pushdown::*method)()) {
+  Closure work = [self = shared_from_this(), method] { self->status_ = (*self.*method)(); };
+  co_await RunOffloaded(*options_.executor, std::move(work));
+  gatherer_->link().Report(std::exchange(counts_, {}));
+  gatherer_->ShowProgress();
+  co_return status_;
+}
+
 Task<Status> Pushdown::Run() {
   if (stages_.kind == Stage::Kind::kNone) co_return OkStatus();
+  std::vector<size_t> shards(options_.shards->shard_count());
+  std::iota(shards.begin(), shards.end(), 0);
+  nodes_ = options_.shards->ChooseNodes(shards, /*evenly=*/false);
+  if (std::ranges::count(nodes_, 0) == std::ssize(nodes_)) options_.joins = JoinStrategy::kCentral;
   while (true) {
-    Closure advance = [self = shared_from_this()] { self->status_ = self->Advance(); };
-    co_await RunOffloaded(*options_.executor, std::move(advance));
-    gatherer_->link().Report(std::exchange(counts_, {}));
-    gatherer_->ShowProgress();
-    if (!status_.ok())
-      co_return current_ == nullptr ? status_ : NameWhatDoesNotFit(status_, "rows of " + summary_);
+    const Status status = co_await Offload(&Pushdown::Advance);
+    if (!status.ok())
+      co_return current_ == nullptr ? status : NameWhatDoesNotFit(status, "rows of " + summary_);
     if (root_.done) break;
+    if (join_task_ != nullptr) {
+      QR_CO_ASSIGN_OR_RETURN(const bool joined, co_await RunJoin());
+      join_task_ = nullptr;
+      if (joined) break;
+      continue;
+    }
     if (exchange_) {
       std::vector<ShardMessage> questions = std::exchange(messages_, {});
       QR_CO_ASSIGN_OR_RETURN(messages_, co_await gatherer_->link().Ask(std::move(questions)));
@@ -94,11 +138,73 @@ Task<Status> Pushdown::Run() {
   co_return OkStatus();
 }
 
+Task<StatusOr<bool>> Pushdown::RunJoin() {
+  using State = JoinAttempt::State;
+  State state = State::kLost;
+  bool has_run = false;
+  for (int attempt = 0; attempt < kJoinAttemptsMax && state == State::kLost; ++attempt) {
+    const auto nodes = options_.shards->ChooseNodes(join_task_->shards, /*evenly=*/true);
+    if (std::ranges::count(nodes, 0) > 0) break;
+    join_ = std::make_unique<JoinAttempt>(*join_task_, nodes, options_.shards->BeginJoin());
+    QR_CO_RETURN_IF_ERROR(co_await Offload(&Pushdown::AdvanceJoin));
+    while (join_->state() == State::kRunning) {
+      std::vector<ShardMessage> questions = join_->TakeQuestions();
+      QR_CO_ASSIGN_OR_RETURN(messages_, co_await gatherer_->link().Ask(std::move(questions)));
+      QR_CO_RETURN_IF_ERROR(co_await Offload(&Pushdown::AdvanceJoin));
+    }
+    state = join_->state();
+    if (!join_->report().children.empty()) {
+      samples_.push_back(join_->report());
+      has_run = true;
+    }
+    join_ = nullptr;
+  }
+  if (has_run || state == State::kLost) options_.joins = JoinStrategy::kCentral;
+  co_return state == State::kFinished;
+}
+
+Status Pushdown::AdvanceJoin() {
+  QR_RETURN_IF_ERROR(join_->Advance(std::exchange(messages_, {}), &counts_));
+  if (join_->state() != JoinAttempt::State::kFinished) return OkStatus();
+  exchange_.reset();
+  current_->table = nullptr;
+  join_->TakeResidual(&residual_);
+  return OkStatus();
+}
+
+// The parts of a split star are joined best by one plan that sees their skew.
+void Pushdown::ConsiderJoin() {
+  if (options_.joins == JoinStrategy::kCentral || has_split_ || IsSampling() ||
+      current_ == nullptr || current_->stage->kind != Stage::Kind::kFragment)
+    return;
+  double rows = std::max(1.0, KnownRowsOf(*current_));
+  // A stage that has not ended is taken to be half done at most.
+  if (exchange_)
+    rows =
+        std::max(rows, 2 * static_cast<double>(current_->table->rows() + exchange_->SpooledRows()));
+  if (rows < join_from_rows_) return;
+  join_from_rows_ = kJoinRetryGrowth * rows;
+  join_task_ = NewJoinTask(residual_, root_, *current_, rows, options_);
+  if (join_task_ == nullptr) return;
+  join_task_->budget = budget_;
+  join_task_->terms = terms_;
+}
+
+// The order of the stages may need no estimate, while the choice of a distributed join does.
+bool Pushdown::NeedsEstimates(const NextStage& next) {
+  return next.needs_estimates || (options_.joins == JoinStrategy::kByCost &&
+                                  next.run->stage->kind == Stage::Kind::kFragment &&
+                                  next.run->keys.empty() && KnownRowsOf(*next.run) == 0 &&
+                                  UnestimatedStages(&root_).size() > 1 && ReducesRows(residual_));
+}
+
 Status Pushdown::Advance() {
   while (true) {
     if (exchange_) QR_RETURN_IF_ERROR(IsSampling() ? TakeSample() : TakeUnits());
     if (exchange_) {
-      messages_ = IsSampling() ? check_->Questions() : exchange_->Questions();
+      ConsiderJoin();
+      if (join_task_ == nullptr)
+        messages_ = IsSampling() ? check_->Questions() : exchange_->Questions();
       return OkStatus();
     }
     check_ = nullptr;
@@ -108,16 +214,22 @@ Status Pushdown::Advance() {
     if (!next.needs_estimates) next = FindNextStage(&root_);
     current_ = next.run;
     if (root_.done) return has_split_ ? MeasureSkewOfTables(root_) : OkStatus();
-    if (next.needs_estimates) {
+    if (NeedsEstimates(next)) {
+      current_ = nullptr;
       AskForEstimates();
       continue;
     }
     QR_RETURN_IF_ERROR(Begin(current_));
-    if (current_->table == nullptr) return OkStatus();
+    if (options_.limits.estimate_only) ConsiderJoin();
+    if (current_->table == nullptr || join_task_ != nullptr) return OkStatus();
   }
 }
 
 Status Pushdown::TakeUnits() {
+  for (const ShardMessage& message : messages_) {
+    if (message.site != nullptr && message.bytes.empty())
+      std::ranges::replace(nodes_, message.site->node, 0);
+  }
   GatherCounts of_estimates;
   QR_RETURN_IF_ERROR(exchange_->TakeReplies(std::exchange(messages_, {}),
                                             current_ == nullptr ? &of_estimates : &counts_));
@@ -167,15 +279,24 @@ Status Pushdown::Begin(StageRun* run) {
   const KeyChoice choice = ChooseKeys(*run, shards, options_.limits.fast_paths.eager && !is_path);
   summary_ = SummaryOf(*stage.pattern, residual_.variables);
   keys_text_ = KeysText(*run, choice, residual_.variables);
-  const JoinKeys keys(*options_.shards, *terms_, budget_);
+  const size_t large =
+      std::min(kJoinFromRows, budget_->limits().memory_bytes_max / kCentralRowBytes);
+  join_from_rows_ = options_.joins == JoinStrategy::kByCost ? static_cast<double>(large) : 0;
+  // The two parts of a local join must agree on which subjects lie together. A stage that may stop
+  // early asks one shard first.
+  const bool by_node =
+      !HasLinks(stages_) && !stage.enough_rows && KnownRowsOf(*run) <= kSiteUnitRowsMax;
+  const std::span<const uint64_t> nodes(nodes_.data(), by_node ? nodes_.size() : 0);
+  const JoinKeys keys(*options_.shards, *terms_, budget_, nodes);
   if (options_.limits.estimate_only) {
     NewTable(run);
     run->table->Pretend(ExpectedOf(*run));
   } else if (!is_path) {
     NewTable(run);
     Fragment fragment = TakeFragment(residual_, options_, &stage);
+    if (options_.joins != JoinStrategy::kCentral) stage.pattern = ClonePattern(*fragment.pattern);
     QR_ASSIGN_OR_RETURN(FragmentTargets targets, keys.Attach(*run, choice, &fragment));
-    exchange_.emplace(options_, budget_, fragment, targets, stage.enough_rows.has_value());
+    exchange_.emplace(options_, budget_, fragment, targets, stage.enough_rows.has_value(), nodes);
     if (stage.divisible) {
       check_ = std::make_unique<StarCheck>(options_, budget_, &root_, run, std::move(fragment),
                                            std::move(targets));

@@ -1,4 +1,5 @@
-// Fills the tables of a query's stages (sparql/fragment/stages.h), one stage after the other.
+// Fills the tables of a query's stages (sparql/fragment/stages.h), one stage after the other. When a
+// stage turns out large, a distributed join (join_attempt.h) may take over all remaining ones.
 //
 //   Stage root = CutIntoStages(partitioner, &query);
 //   const auto pushdown = std::make_shared<Pushdown>(std::move(query), std::move(root), gatherer);
@@ -21,6 +22,9 @@
 
 namespace quadraft::sparql {
 
+class JoinAttempt;
+struct JoinTask;
+
 // Takes the pattern out of a stage of `query`, and returns its fragment without keys.
 Fragment TakeFragment(const Query& query, const GatherOptions& options, Stage* stage);
 
@@ -32,6 +36,7 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   // `root` may have the kind kNone. With `explains`, no cache is used, so that the plan shows the
   // shards' work, and does not tell whether a hidden graph was written.
   Pushdown(Query residual, Stage root, std::shared_ptr<Gatherer> gatherer, bool explains);
+  ~Pushdown();
 
   // Call it once, on the event loop.
   Task<Status> Run();
@@ -41,13 +46,22 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   // If the residual query reads no quads, this returns the view that it must run over. Otherwise it
   // returns null, and the query runs in the gatherer's rounds.
   std::shared_ptr<const store::ReadView> ViewWithoutQuads() const;
-  // Adds a line to a plan for each sample of a star (star_check.h).
+  // Adds a line to a plan for each sample of a star (star_check.h) and each distributed join.
   void DescribeSamples(ReportedOperator* parent) const;
 
  private:
+  // Returns true if the join has replaced the residual query. Otherwise the stages go on.
+  Task<StatusOr<bool>> RunJoin();
+  // Calls a method on a worker, and reports what it has counted.
+  Task<Status> Offload(Status (Pushdown::*method)());
+
   // Takes the replies in messages_, and goes on until it has questions there, or has come to a path
   // or to the end. It and the methods below run on a worker.
   Status Advance();
+  Status AdvanceJoin();
+  // Sets join_task_ if the current stage is large enough for a distributed join.
+  void ConsiderJoin();
+  bool NeedsEstimates(const NextStage& next);
   Status TakeUnits();
   Status TakeSample();
   bool IsSampling() const { return check_ != nullptr && check_->sampling(); }
@@ -77,6 +91,12 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   std::unique_ptr<StarCheck> check_;
   std::vector<ReportedOperator> samples_;
   bool has_split_ = false;
+  // These are the nodes of all shards, as in ShardSource::ChooseNodes.
+  std::vector<uint64_t> nodes_;
+  // A distributed join is considered when the current stage is expected to reach so many rows.
+  double join_from_rows_ = 0;
+  std::unique_ptr<JoinTask> join_task_;
+  std::unique_ptr<JoinAttempt> join_;
   std::vector<ShardMessage> messages_;
   GatherCounts counts_;
   Status status_;

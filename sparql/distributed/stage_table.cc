@@ -21,9 +21,12 @@ constexpr size_t kSkewCounters = 4096;
 
 ReportedOperator ReportOfUnit(const Exchange::Unit& unit) {
   const ReportedShard& shard = unit.report;
+  std::string further;
+  for (const uint64_t id : unit.further_shards)
+    StrAppend(&further, further.empty() ? ", together with " : " ", id);
   return {.name = "shard",
           .details = StrCat(shard.id, " on node ", shard.node, ", moved ", ShortBytes(shard.bytes),
-                            ", retries ", shard.retries),
+                            ", retries ", shard.retries, further),
           .expected_rows = unit.rows,
           .rows = unit.rows,
           .time = unit.time,
@@ -52,24 +55,32 @@ StageTable::StageTable(ExecContext* budget, size_t columns, std::string name, st
 Status StageTable::AddUnit(const Exchange::Unit& unit, GatheredTerms* terms) {
   units_.push_back(ReportOfUnit(unit));
   for (uint32_t number = 0; number < unit.pages->size(); ++number) {
-    QR_RETURN_IF_ERROR(budget_->CheckInterrupted());
     QR_ASSIGN_OR_RETURN(const PageStore::Bytes bytes, unit.pages->Get(number));
-    QR_ASSIGN_OR_RETURN(const RowPage page, RowPage::Decode(*bytes, columns_.size()));
-    QR_RETURN_IF_ERROR(AddPage(page, terms));
+    QR_RETURN_IF_ERROR(AddPage(*bytes, terms));
   }
   return OkStatus();
 }
 
-Status StageTable::AddPage(const RowPage& page, GatheredTerms* terms) {
-  std::vector<TermId> ids(page.term_count());
-  for (size_t i = 0; i < ids.size(); ++i) {
-    QR_ASSIGN_OR_RETURN(ids[i], terms->InternEncoded(page.encoded_term(i)));
-  }
+Status StageTable::AddPage(std::string_view bytes, GatheredTerms* terms) {
+  QR_RETURN_IF_ERROR(budget_->CheckInterrupted());
+  QR_ASSIGN_OR_RETURN(const RowPage page, RowPage::Decode(bytes, columns_.size()));
+  // Each term has one id for carried columns, and one for the others.
+  std::vector<TermId> ids(2 * page.term_count());
   for (size_t row = 0; row < page.rows(); ++row) {
-    for (size_t column = 0; column < columns_.size(); ++column) {
-      const TermId cell = page.cell(row, column);
-      columns_[column].Add(store::TagOf(cell) == store::IdTag::kLocal ? ids[store::IdValueOf(cell)]
-                                                                      : cell);
+    for (size_t number = 0; number < columns_.size(); ++number) {
+      Column& column = columns_[number];
+      const TermId cell = page.cell(row, number);
+      if (store::TagOf(cell) != store::IdTag::kLocal) {
+        column.Add(cell);
+        continue;
+      }
+      TermId& id = ids[2 * store::IdValueOf(cell) + (column.carried ? 1 : 0)];
+      if (id == kNoTerm) {
+        const std::string_view term = page.encoded_term(store::IdValueOf(cell));
+        QR_ASSIGN_OR_RETURN(
+            id, column.carried ? terms->InternCarried(term) : terms->InternEncoded(term));
+      }
+      column.Add(id);
     }
     QR_RETURN_IF_ERROR(EndRow());
   }

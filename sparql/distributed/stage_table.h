@@ -30,8 +30,12 @@ class StageTable : public SolutionTable {
   // `budget` must outlive the table. EXPLAIN shows `name` and `details`.
   StageTable(ExecContext* budget, size_t columns, std::string name, std::string details);
 
+  // Makes a column take its ids from GatheredTerms::InternCarried.
+  void Carry(size_t column) { columns_[column].carried = true; }
+
   // Call Finish after the last of these.
   Status AddUnit(const Exchange::Unit& unit, GatheredTerms* terms);
+  Status AddPage(std::string_view bytes, GatheredTerms* terms);
   Status AddBatch(const Batch& batch);
   Status Finish();
   // Reads the finished table. DistinctValues then returns how many equally frequent values
@@ -55,7 +59,7 @@ class StageTable : public SolutionTable {
 
     // The ids of the batch that is being filled.
     std::vector<TermId> ids;
-    bool always_bound = true;
+    bool always_bound = true, carried = false;
     // The hashes of the values that begin with `level` zeros (Gibbons, "Distinct Sampling", 2001).
     absl::flat_hash_set<uint64_t> sample;
     int level = 0;
@@ -63,7 +67,6 @@ class StageTable : public SolutionTable {
     std::optional<double> effective_values;
   };
 
-  Status AddPage(const RowPage& page, GatheredTerms* terms);
   Status EndRow() { return ++rows_ % kBatchRows == 0 ? StoreBatch() : OkStatus(); }
   Status StoreBatch();
 

@@ -1,17 +1,16 @@
 #include "sparql/fragment/fragment_server.h"
 
 #include <algorithm>
-#include <deque>
 #include <utility>
 #include <vector>
 
 #include "core/base/mutant.h"
 #include "sparql/exec/solutions.h"
-#include "sparql/exec/term_column.h"
+#include "sparql/fragment/fragment_limits.h"
 #include "sparql/fragment/outward_links.h"
+#include "sparql/fragment/row_encoder.h"
 #include "sparql/fragment/row_page.h"
 #include "sparql/fragment/stages.h"
-#include "sparql/own_limit.h"
 #include "sparql/planner/plan_nodes.h"
 #include "sparql/planner/planner.h"
 
@@ -20,22 +19,7 @@ namespace {
 
 using ReplyKind = FragmentReply::Kind;
 
-// A page must fit into one message between nodes (core/env/network.h).
-constexpr size_t kSentPageBytesMax = 60u << 20;
 constexpr double kEstimateMax = 1e15;
-
-QueryLimits LimitsOfFragment(QueryLimits limits, const FragmentRequest& request, WallTime now) {
-  limits.memory_bytes_max = std::min<uint64_t>(limits.memory_bytes_max, request.memory_bytes_max);
-  limits.spill_bytes_max = std::min(limits.spill_bytes_max, request.spill_bytes_max);
-  if (limits.spill_bytes_max == 0) limits.spill = nullptr;
-  if (request.timeout && limits.clock != nullptr)
-    limits.deadline = limits.clock->Now() + *request.timeout;
-  limits.now = now;
-  limits.fast_paths.eager = request.eager;
-  limits.progress = nullptr;
-  limits.measure = limits.estimate_only = false;
-  return limits;
-}
 
 // Returns the share of the first rows of a projection that link to other shards.
 StatusOr<double> OutwardShare(const Fragment& fragment, size_t part,
@@ -86,12 +70,6 @@ StatusOr<std::vector<rdf::Term>> DecodeKeys(std::string_view bytes) {
   return keys;
 }
 
-// The other errors come from the replica's store, or from the end of its reading.
-bool IsErrorOfQuery(const Status& status) {
-  return absl::IsResourceExhausted(status) || absl::IsDeadlineExceeded(status) ||
-         absl::IsUnimplemented(status) || absl::IsInvalidArgument(status);
-}
-
 }  // namespace
 
 class FragmentServer::Run {
@@ -110,22 +88,22 @@ class FragmentServer::Run {
                                         std::move(view), limits, fragment_.columns));
     if (!fragment_.links.empty())
       outward_.emplace(solutions_->context().view(), fragment_.columns, fragment_.links.front());
-    const size_t columns = fragment_.columns.size();
-    while (terms_.size() < columns) terms_.emplace_back(&solutions_->context(), columns);
+    encoder_ =
+        std::make_unique<RowEncoder>(&solutions_->context(), &batch_, fragment_.columns.size());
     return OkStatus();
   }
 
   StatusOr<FragmentReply> NextPage(uint64_t rows_max) {
-    RowPageWriter page(terms_.size());
+    RowPageWriter page(fragment_.columns.size());
     while (!ended_ && !page.IsFull(page_bytes_) && page.rows() < rows_max) {
-      QR_RETURN_IF_ERROR(next_row_ < batch_.rows ? AddRow(next_row_++, &page) : NextBatch());
+      QR_RETURN_IF_ERROR(next_row_ < batch_.rows ? encoder_->AddRow(next_row_++, &page)
+                                                 : NextBatch());
     }
     FragmentReply reply{.kind = ended_ ? ReplyKind::kLastRows : ReplyKind::kMoreRows,
                         .rows = page.rows(),
                         .page = page.Finish()};
-    if (reply.page.size() <= kSentPageBytesMax) return reply;
-    return OverOwnLimit("a row has more than the ", kSentPageBytesMax,
-                        " bytes that a shard can send; select fewer long literals at once");
+    QR_RETURN_IF_ERROR(CheckPageSize(reply.page));
+    return reply;
   }
 
  private:
@@ -135,43 +113,19 @@ class FragmentServer::Run {
     next_row_ = 0;
     if (outward_) QR_RETURN_IF_ERROR(outward_->Filter(&batch_));
     for (const KeyFilter& filter : fragment_.filters) QR_RETURN_IF_ERROR(Apply(filter));
-    for (size_t column = 0; column < terms_.size(); ++column)
-      terms_[column].Reset(batch_.columns[column]);
+    encoder_->Reset();
     return OkStatus();
   }
 
   Status Apply(const KeyFilter& filter) {
     const std::vector<TermId>& ids = batch_.columns[filter.column];
-    terms_[filter.column].Reset(ids);
+    encoder_->Reset();
     std::vector<uint32_t> kept;
     for (uint32_t row = 0; row < batch_.rows; ++row) {
-      if (ids[row] != kNoTerm) QR_RETURN_IF_ERROR(Encode(filter.column, row));
-      if (ids[row] == kNoTerm || filter.MayContain(encoded_)) kept.push_back(row);
+      if (ids[row] != kNoTerm) QR_RETURN_IF_ERROR(encoder_->Encode(filter.column, row));
+      if (ids[row] == kNoTerm || filter.MayContain(encoder_->encoded())) kept.push_back(row);
     }
     batch_.Keep(kept);
-    return OkStatus();
-  }
-
-  Status AddRow(size_t row, RowPageWriter* page) {
-    for (size_t column = 0; column < terms_.size(); ++column) {
-      if (page->TryAdd(column, batch_.columns[column][row])) continue;
-      QR_RETURN_IF_ERROR(Encode(column, row));
-      page->AddTerm(column, encoded_);
-    }
-    page->EndRow();
-    return OkStatus();
-  }
-
-  // Sets encoded_ to the term of a cell.
-  Status Encode(size_t column, size_t row) {
-    rdf::TermView term;
-    QR_RETURN_IF_ERROR(terms_[column].Read(row, &term));
-    term_.kind = term.kind;
-    term_.value = term.value;
-    term_.datatype = term.datatype;
-    term_.language = term.language;
-    encoded_.clear();
-    rdf::AppendTerm(&encoded_, term_);
     return OkStatus();
   }
 
@@ -182,10 +136,7 @@ class FragmentServer::Run {
   Batch batch_;
   size_t next_row_ = 0;
   bool ended_ = false;
-  std::deque<TermColumn> terms_;
-  // These two keep their buffers from cell to cell.
-  rdf::Term term_;
-  std::string encoded_;
+  std::unique_ptr<RowEncoder> encoder_;
 };
 
 FragmentServer::FragmentServer(ViewFor view_for, uint64_t id, std::optional<Hash128> version)

@@ -1,5 +1,6 @@
 // The algebra of a fragment as bytes. A node is its kind, followed by the fields that the kind
-// uses. SERVICE, hints and tables have no encoding, since no fragment has them.
+// uses. SERVICE and hints have no encoding, since no fragment has them. A table becomes an empty
+// VALUES.
 #ifndef QUADRAFT_SPARQL_FRAGMENT_PATTERN_CODEC_H_
 #define QUADRAFT_SPARQL_FRAGMENT_PATTERN_CODEC_H_
 

@@ -5,7 +5,7 @@
 
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/walk.h"
-#include "sparql/exec/explain.h"
+#include "sparql/fragment/demand.h"
 #include "sparql/fragment/local_joins.h"
 #include "sparql/fragment/locality.h"
 #include "sparql/fragment/partial_groups.h"
@@ -16,15 +16,6 @@ namespace quadraft::sparql {
 namespace {
 
 using StageKind = Stage::Kind;
-
-// What the rest of the query needs of a pattern's solutions.
-struct Demand {
-  VarSet variables;
-  // It matters how often a solution comes.
-  bool duplicates = true;
-  // A few solutions are likely to be enough.
-  bool stops_early = false;
-};
 
 size_t StepsOf(const Path& path) {
   size_t steps = 1;
@@ -72,16 +63,6 @@ bool SuppliesKeys(const Partitioner& partitioner, const Pattern& pattern, const 
   }
 }
 
-VarSet SharedVariables(const std::vector<Pattern*>& operands) {
-  VarSet seen, shared;
-  for (const Pattern* const operand : operands) {
-    const VarSet scope = InScope(*operand);
-    shared = Union(shared, Intersection(seen, scope));
-    seen = Union(seen, scope);
-  }
-  return shared;
-}
-
 Stage NewStage(StageKind kind, const Pattern& pattern) {
   return {.kind = kind, .takes = Certain(pattern), .supplies = InScope(pattern)};
 }
@@ -121,48 +102,6 @@ bool HasUnreadObjects(const Pattern& pattern, const VarSet& outer) {
            std::ranges::count_if(pattern.triples, reads) == 1;
   };
   return std::ranges::count_if(pattern.triples, is_unread) > 1;
-}
-
-// Adds what the node's own expressions read.
-Demand WithExpressionsOf(const Pattern& pattern, Demand demand) {
-  for (const Expression* const expression : ExpressionsOf(pattern)) {
-    demand.variables = Union(demand.variables, VariablesOf(*expression));
-    demand.duplicates = demand.duplicates || !IsDeterministic(*expression);
-  }
-  return demand;
-}
-
-Demand DemandBelow(const Pattern& pattern, Demand demand) {
-  switch (pattern.kind) {
-    case PatternKind::kProject:
-      demand.variables = Intersection(demand.variables, MakeSet(pattern.variables));
-      break;
-    case PatternKind::kDistinct:
-      demand.duplicates = false;
-      [[fallthrough]];
-    case PatternKind::kReduced:
-      demand.variables = InScope(pattern);
-      break;
-    case PatternKind::kSlice:
-      demand.duplicates = true;
-      demand.stops_early =
-          demand.stops_early || pattern.limit.value_or(UINT64_MAX) <= kEarlyStopRowsMax;
-      break;
-    case PatternKind::kOrderBy:
-      demand.stops_early = false;
-      break;
-    case PatternKind::kGroup:
-      demand = {.variables = MakeSet(pattern.group_keys),
-                .duplicates = !IgnoresDuplicates(pattern)};
-      for (const auto& [variable, aggregate] : pattern.aggregates) {
-        if (aggregate->distinct && aggregate->args.empty())
-          demand.variables = InScope(*pattern.children[0]);
-      }
-      break;
-    default:
-      break;
-  }
-  return WithExpressionsOf(pattern, std::move(demand));
 }
 
 class StageCutter {
@@ -218,12 +157,7 @@ class StageCutter {
     MoveIntoStage(pattern, columns, &stage);
     stage.divisible = order == nullptr;
     stage.counts_duplicates = demand.duplicates;
-    if (order != nullptr) {
-      stage.pattern = NewPattern(PatternKind::kOrderBy, std::move(stage.pattern));
-      for (const OrderKey& key : order->order)
-        stage.pattern->order.push_back({CloneExpression(*key.expression), key.descending});
-    }
-    stage.pattern = NewProjection(std::move(stage.pattern), columns);
+    stage.pattern = NewProjection(SortedLike(std::move(stage.pattern), order), columns);
     if (!demand.duplicates && columns.empty()) {
       Limit(1, &stage);
     } else if (!demand.duplicates && columns != all) {
@@ -240,30 +174,15 @@ class StageCutter {
   }
 
   // Each shard applies DISTINCT, ORDER BY and LIMIT first. The residual query applies them again.
-  std::optional<Stage> CutFirstRows(Pattern* slice, Demand demand) const {
-    if (!slice->limit || *slice->limit > UINT64_MAX - slice->offset) return std::nullopt;
+  std::optional<Stage> CutFirstRows(Pattern* slice, const Demand& above) const {
+    const std::optional<LimitedInput> limited = MatchLimit(partitioner_, slice, above);
+    if (!limited || !IsDistributive(partitioner_, *limited->input)) return std::nullopt;
+    const auto& [input, order, distinct, rows, demand] = *limited;
     const VarSet visible = InScope(*slice);
-    Pattern* input = slice->children[0].get();
-    demand.duplicates = true;
-    const auto pass = [&](PatternKind kind) -> const Pattern* {
-      if (input->kind != kind || IsDistributive(partitioner_, *input)) return nullptr;
-      demand = DemandBelow(*input, demand);
-      return std::exchange(input, input->children[0].get());
-    };
-    const bool distinct = pass(PatternKind::kDistinct) != nullptr;
-    pass(PatternKind::kProject);
-    const Pattern* const order = pass(PatternKind::kOrderBy);
-    if (!IsDistributive(partitioner_, *input)) return std::nullopt;
-    // Rows that differ only in a hidden sort key would count twice towards a shard's limit.
-    if (distinct && !IsSubset(demand.variables, visible)) return std::nullopt;
-    const auto runs = [this](const OrderKey& key) {
-      return RunsAtShard(partitioner_, *key.expression, std::nullopt);
-    };
-    if (order != nullptr && !std::ranges::all_of(order->order, runs)) return std::nullopt;
     Stage stage = CutFragment(input, demand, order);
     if (distinct && stage.pattern->kind == PatternKind::kProject)
       stage.pattern = NewPattern(PatternKind::kDistinct, std::move(stage.pattern));
-    Limit(slice->offset + *slice->limit, &stage);
+    Limit(rows, &stage);
     if (order != nullptr) stage.enough_rows.reset();
     stage.distinct_rows = distinct;
     stage.supplies = Intersection(stage.supplies, visible);
@@ -408,10 +327,8 @@ Stage CutIntoStages(const Partitioner& partitioner, Query* query) {
     return {};
   std::vector<std::string> variables = query->variables;
   OwnedPattern residual = ToStarForm(partitioner, ClonePattern(*query->pattern), &variables);
-  const bool asks = query->form == QueryForm::kAsk;
-  const Demand demand{.variables = MakeSet(VariablesOfAnswer(*query)),
-                      .duplicates = !asks && query->form != QueryForm::kDescribe,
-                      .stops_early = asks && !IsDistributive(partitioner, *residual)};
+  Demand demand = DemandOfAnswer(*query);
+  demand.stops_early = query->form == QueryForm::kAsk && !IsDistributive(partitioner, *residual);
   Stage root = StageCutter(partitioner, &variables).Cut(residual.get(), demand);
   if (!HasFragment(root)) return {};
   query->pattern = std::move(residual);

@@ -34,7 +34,7 @@ StatusOr<std::optional<TermId>> GatheredTerms::Find(const rdf::Term& term) const
 StatusOr<TermId> GatheredTerms::Intern(const rdf::Term& term, bool assumed) {
   QR_ASSIGN_OR_RETURN(const std::optional<TermId> known, Find(term));
   if (known) return *known;
-  return Add(term.kind, rdf::EncodeTerm(term), assumed);
+  return Add(term.kind, rdf::EncodeTerm(term), assumed, &ids_);
 }
 
 StatusOr<TermId> GatheredTerms::InternEncoded(std::string_view encoded) {
@@ -42,10 +42,19 @@ StatusOr<TermId> GatheredTerms::InternEncoded(std::string_view encoded) {
   rdf::TermView term;
   QR_RETURN_IF_ERROR(rdf::DecodeTermView(encoded, &term));
   if (dictionary_ != nullptr) return Intern(term.ToTerm(), /*assumed=*/false);
-  return Add(term.kind, encoded, /*assumed=*/false);
+  return Add(term.kind, encoded, /*assumed=*/false, &ids_);
 }
 
-StatusOr<TermId> GatheredTerms::Add(rdf::TermKind kind, std::string_view encoded, bool assumed) {
+StatusOr<TermId> GatheredTerms::InternCarried(std::string_view encoded) {
+  const auto own = carried_ids_.find(Fingerprint(encoded));
+  if (own != carried_ids_.end()) return own->second;
+  rdf::TermView term;
+  QR_RETURN_IF_ERROR(rdf::DecodeTermView(encoded, &term));
+  return Add(term.kind, encoded, /*assumed=*/false, &carried_ids_);
+}
+
+StatusOr<TermId> GatheredTerms::Add(rdf::TermKind kind, std::string_view encoded, bool assumed,
+                                    Ids* ids) {
   QR_RETURN_IF_ERROR(charge_.Add(kIndexBytesPerTerm));
   if (!open_page_.empty() && open_page_.size() + encoded.size() > kTermPageBytes) {
     // The page is copied, so that its terms stay readable after an error.
@@ -57,7 +66,7 @@ StatusOr<TermId> GatheredTerms::Add(rdf::TermKind kind, std::string_view encoded
   places_.push_back(
       {static_cast<uint32_t>(page_numbers_.size()), static_cast<uint32_t>(open_page_.size())});
   PutLengthPrefixed(&open_page_, encoded);
-  ids_.emplace(Fingerprint(encoded), id);
+  ids->emplace(Fingerprint(encoded), id);
   return id;
 }
 

@@ -32,6 +32,9 @@ class GatheredTerms {
   StatusOr<TermId> Intern(const rdf::Term& term, bool assumed);
   // The term is encoded (rdf::AppendTerm), has no inline id, and counts as stored.
   StatusOr<TermId> InternEncoded(std::string_view encoded);
+  // This does the same without a search of the dictionary, so the term may have another id as well.
+  // The result may be compared only with other results of this method.
+  StatusOr<TermId> InternCarried(std::string_view encoded);
   StatusOr<rdf::Term> Lookup(TermId id) const;
   Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const;
   StatusOr<uint32_t> BucketOfSubject(TermId id) const;
@@ -43,14 +46,17 @@ class GatheredTerms {
     uint32_t offset = 0;
   };
 
-  StatusOr<TermId> Add(rdf::TermKind kind, std::string_view encoded, bool assumed);
+  // The keys are fingerprints. It is never iterated.
+  using Ids = absl::flat_hash_map<Hash128, TermId>;
+
+  StatusOr<TermId> Add(rdf::TermKind kind, std::string_view encoded, bool assumed, Ids* ids);
   // Returns the encoded term of an id that is gathered or inline.
   StatusOr<std::string> Encoded(TermId id) const;
 
   const store::ReadView* const dictionary_;
   PageStore* const pages_;
   MemoryCharge charge_;
-  absl::flat_hash_map<Hash128, TermId> ids_;  // By fingerprint. Never iterated.
+  Ids ids_, carried_ids_;
   // The places of the encoded terms, by the number in their ids.
   std::vector<Place> places_;
   std::vector<uint32_t> page_numbers_;

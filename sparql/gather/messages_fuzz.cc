@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "core/base/check.h"
+#include "sparql/distributed/join_protocol.h"
 #include "sparql/fragment/row_page.h"
 #include "sparql/gather/messages.h"
 #include "sparql/gather/shard_reader.h"
@@ -17,7 +18,9 @@ void CheckFragmentMessages(std::string_view bytes) {
   const StatusOr<Fragment> fragment = DecodeFragment(bytes);
   for (const Status& status :
        {fragment.status(), DecodeFragmentRequest(bytes).status(),
-        DecodeFragmentReply(bytes).status(), RowPage::Decode(bytes, 2).status()}) {
+        DecodeFragmentReply(bytes).status(), RowPage::Decode(bytes, 2).status(),
+        DecodeStepRequest(bytes).status(), DecodeStepReply(bytes).status(),
+        DecodePagesRequest(bytes).status()}) {
     QR_CHECK(status.ok() || absl::IsDataLoss(status)) << ToString(status);
   }
   if (!fragment.ok()) return;

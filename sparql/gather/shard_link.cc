@@ -67,9 +67,27 @@ ShardLink::~ShardLink() {
   for (const auto& [shard, reader] : readers_) reader->Cancel();
 }
 
+std::shared_ptr<ShardReader> ShardLink::LocalReaderOf(const ShardMessage& question) {
+  ShardSource& source = *options_.shards;
+  const ShardSource::Site* const site = question.site.get();
+  std::shared_ptr<ShardReader>& reader =
+      readers_[site != nullptr ? site->shards : std::vector{question.shard}];
+  if (reader != nullptr) return reader;
+  auto view = source.LocalView(question.shard);
+  std::optional<Hash128> version = source.VersionOf(question.shard);
+  if (site != nullptr) {
+    view = source.UnionOfLocalViews(site->shards);
+    version = Hash128();
+    for (const size_t shard : site->shards) version = AddVersion(version, source.VersionOf(shard));
+  }
+  reader = std::make_shared<ShardReader>(std::move(view), /*id=*/0, ShardReader::kRowsPerAnswer,
+                                         version);
+  return reader;
+}
+
 void ShardLink::Send(ShardMessage question, const std::shared_ptr<Wave>& wave) {
   const size_t shard = question.shard;
-  auto view = options_.shards->LocalView(shard);
+  const ShardSource::Site* const site = question.site.get();
   Executor& executor = *options_.executor;
   auto arrive = [wave, &executor, number = wave->pages.size()](StatusOr<std::string> page) {
     if (page.ok()) wave->pages[number].bytes = std::move(*page);
@@ -77,25 +95,24 @@ void ShardLink::Send(ShardMessage question, const std::shared_ptr<Wave>& wave) {
     // The waiting coroutine may destroy the source, so it must not resume inside a call of it.
     if (wave->open.is_decided()) executor.Post([wave] { wave->Resume(); });
   };
-  wave->pages.push_back({shard, {}});
+  wave->pages.push_back({.shard = shard, .site = question.site});
   wave->open.Add();
-  if (view == nullptr) {
+  // Other nodes fetch the rows of a join, so even its local site is reached through the source.
+  if (options_.shards->LocalView(shard) == nullptr || (site != nullptr && site->join != 0)) {
     Report({.sent_bytes = question.bytes.size()});
-    wave->awaited.insert(options_.shards->IdOf(shard));
-    options_.shards->Ask(
-        shard, std::move(question.bytes),
-        [arrive, wave, id = options_.shards->IdOf(shard)](StatusOr<std::string> page) {
-          wave->awaited.erase(id);
-          if (!page.ok()) page = ShardFailure(id, Message(page.status()));
-          if (page.ok()) wave->remote_bytes += page->size();
-          arrive(std::move(page));
-        });
-    return;
+    const uint64_t id = options_.shards->IdOf(shard);
+    wave->awaited.insert(id);
+    auto done = [arrive, wave, id, of_site = site != nullptr](StatusOr<std::string> page) {
+      wave->awaited.erase(id);
+      if (!page.ok() && of_site) page = std::string();
+      if (!page.ok()) page = ShardFailure(id, Message(page.status()));
+      if (page.ok()) wave->remote_bytes += page->size();
+      arrive(std::move(page));
+    };
+    if (site != nullptr) return options_.shards->AskSite(*site, question.bytes, std::move(done));
+    return options_.shards->Ask(shard, std::move(question.bytes), std::move(done));
   }
-  std::shared_ptr<ShardReader>& reader = readers_[shard];
-  if (reader == nullptr)
-    reader = std::make_shared<ShardReader>(std::move(view), /*id=*/0, ShardReader::kRowsPerAnswer,
-                                           options_.shards->VersionOf(shard));
+  const std::shared_ptr<ShardReader> reader = LocalReaderOf(question);
   const auto page = std::make_shared<StatusOr<std::string>>();
   executor.Offload([page, reader, bytes = std::move(question.bytes),
                     limits = options_.limits] { *page = reader->Answer(bytes, limits); },
@@ -116,7 +133,10 @@ Task<StatusOr<std::vector<ShardMessage>>> ShardLink::Ask(std::vector<ShardMessag
   }
   QR_CO_RETURN_IF_ERROR(wave->open.status());
   Report({.bytes = wave->remote_bytes});
-  for (ShardMessage& page : wave->pages) page.route = options_.shards->LastRoute(page.shard);
+  for (ShardMessage& page : wave->pages) {
+    page.route = page.site != nullptr ? ShardSource::Route{.node = page.site->node}
+                                      : options_.shards->LastRoute(page.shard);
+  }
   co_return std::move(wave->pages);
 }
 

@@ -32,7 +32,23 @@ struct GatherCounts {
   uint64_t rows = 0, sent_bytes = 0;
   // The units of fragments that have ended, local ones included, and how often one began anew.
   uint64_t units = 0, restarts = 0;
+  // The distributed joins that have finished, and the attempts that have not.
+  uint64_t joins = 0, failed_joins = 0;
 };
+
+// Says where the rows of different subjects are joined (docs/adr/0031-distributed-joins.md).
+enum class JoinStrategy : uint8_t {
+  kByCost,
+  // The asking node joins all rows.
+  kCentral,
+  // These three distribute every join, and use one way to move rows wherever that is possible.
+  kOwner,
+  kHash,
+  kBroadcast,
+};
+// These are the values of the setting `query-joins`, in the order of JoinStrategy.
+inline constexpr std::string_view kJoinStrategyNames[] = {"auto", "central", "owner", "hash",
+                                                          "broadcast"};
 
 // Everything that a read of a dataset with remote shards needs.
 struct GatherOptions {
@@ -49,6 +65,7 @@ struct GatherOptions {
   bool pushes = true;
   // This may be null.
   std::shared_ptr<FragmentCache> cache;
+  JoinStrategy joins = JoinStrategy::kByCost;
 };
 
 // A question to a shard, or its page.
@@ -57,6 +74,9 @@ struct ShardMessage {
   std::string bytes;
   // Only a page has this.
   ShardSource::Route route;
+  // If this is set, the question goes to a site, of which `shard` is the first. The failure of a
+  // site is no error, and leaves its page empty.
+  std::shared_ptr<const ShardSource::Site> site;
 };
 
 // A read gives up when the requests to one shard have begun anew this often.
@@ -97,10 +117,11 @@ class ShardLink {
   struct Wave;
 
   void Send(ShardMessage question, const std::shared_ptr<Wave>& wave);
+  std::shared_ptr<ShardReader> LocalReaderOf(const ShardMessage& question);
 
   GatherOptions options_;
-  // The readers of local shards, by shard.
-  std::map<size_t, std::shared_ptr<ShardReader>> readers_;
+  // The readers of local shards and sites, by their shards.
+  std::map<std::vector<size_t>, std::shared_ptr<ShardReader>> readers_;
 };
 
 }  // namespace quadraft::sparql

@@ -64,7 +64,43 @@ class ShardSource {
   // Returns how the last question to a shard was answered, or this node for a local shard. Call it
   // on the event loop.
   virtual Route LastRoute(size_t shard) { return {}; }
+
+  // A SITE is a node that evaluates some of its shards together, as one dataset. A source without
+  // sites overrides none of the methods below. Call them on the event loop.
+  struct Site {
+    uint64_t node = 0;
+    // These ascend.
+    std::vector<size_t> shards;
+    // With a result of BeginJoin, the site is a JoinSite (sparql/distributed/join_site.h). With
+    // zero, it is a ShardReader.
+    uint64_t join = 0;
+  };
+
+  // Returns a node for each of `shards`, or zero for a shard that must be asked on its own. The
+  // nodes are those that Ask would try first, or with `evenly` as many different ones as possible.
+  // A node that has failed AskSite is not chosen again.
+  virtual std::vector<uint64_t> ChooseNodes(const std::vector<size_t>& shards, bool evenly) {
+    return std::vector<uint64_t>(shards.size());
+  }
+  // Returns a higher number at each call. A site forgets a join when it learns of a later one.
+  virtual uint64_t BeginJoin() { return 0; }
+  // This works like Ask, but tries no other node, and an error does not end the read.
+  virtual void AskSite(const Site& site, const std::string& question, Done done) {
+    done(Unimplemented("the source has no sites"));
+  }
+  // Returns the union of several local views.
+  virtual std::shared_ptr<const store::ReadView> UnionOfLocalViews(
+      const std::vector<size_t>& shards) {
+    return nullptr;
+  }
 };
+
+// Adds the version of the next shard to that of a site, which starts as zero.
+inline std::optional<Hash128> AddVersion(const std::optional<Hash128>& site,
+                                         const std::optional<Hash128>& shard) {
+  if (!site || !shard) return std::nullopt;
+  return Fingerprint(site->ToHex() + shard->ToHex());
+}
 
 }  // namespace quadraft::sparql
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "sparql/distributed/join_protocol.h"
 #include "sparql/gather/id_patterns.h"
 #include "sparql/gather/shard_link.h"
 #include "sparql/testing/memory_view.h"
@@ -63,16 +64,18 @@ std::shared_ptr<const MemoryView> SaltedView(std::vector<rdf::Quad> quads,
 // One shard's part of a view. The view's names end in a salt, which gives them other ids.
 class ReplicaView : public store::RowScanView {
  public:
-  // `all` has the quads of `parts` shards, and `own` are those of this one.
+  // `all` has the quads of `parts` shards, and `own` are those of this one. With `by_column`,
+  // queries are planned and estimated as for a real store, although all scans read whole rows.
   ReplicaView(std::shared_ptr<const MemoryView> all, size_t parts, std::string salt,
-              const std::vector<rdf::Quad>& own)
-      : RowScanView(std::move(all)), parts_(parts), salt_(std::move(salt)) {
+              const std::vector<rdf::Quad>& own, bool by_column = false)
+      : RowScanView(std::move(all)), parts_(parts), salt_(std::move(salt)), by_column_(by_column) {
     const auto id_of = [this](const rdf::Term& term) {
       return base()->Find(Salted(term, salt_))->value_or(TermId());
     };
     for (const rdf::Quad& quad : own) own_.emplace(id_of(quad.subject), id_of(quad.predicate));
   }
 
+  bool has_column_scans() const override { return by_column_; }
   std::unique_ptr<store::QuadScan> Scan(const store::ScanSpec& spec) const override {
     return parts_ == 1 ? base()->Scan(spec) : std::make_unique<OwnRowsScan>(*base(), spec, &own_);
   }
@@ -103,6 +106,7 @@ class ReplicaView : public store::RowScanView {
  private:
   const size_t parts_;
   const std::string salt_;
+  const bool by_column_;
   SubjectsAndPredicates own_;
 };
 
@@ -121,14 +125,15 @@ MemoryShards::MemoryShards(const std::vector<rdf::Quad>& quads, const ShardLayou
   }
   const auto shared = MemoryView::Of(std::move(local));
   for (size_t i = 0; i < layout.shards; ++i) {
+    if (layout.nodes > 0) shards_[i].quads = parts[i];
     if (i < layout.local) {
       shards_[i].local = std::make_shared<ReplicaView>(shared, layout.local, "", parts[i]);
       continue;
     }
     for (int replica = 0; replica < (layout.fails_one_in == 0 ? 1 : 2); ++replica) {
       const std::string salt = StrCat("#", i, ".", replica);
-      shards_[i].replicas.push_back(
-          std::make_shared<ReplicaView>(SaltedView(parts[i], salt), 1, salt, parts[i]));
+      shards_[i].replicas.push_back(std::make_shared<ReplicaView>(
+          SaltedView(parts[i], salt), 1, salt, parts[i], layout.nodes > 0));
     }
   }
 }
@@ -136,6 +141,7 @@ MemoryShards::MemoryShards(const std::vector<rdf::Quad>& quads, const ShardLayou
 void MemoryShards::Ask(size_t number, std::string question, Done done) {
   Shard& shard = shards_[number];
   QR_CHECK(shard.local == nullptr && !shard.asked) << "shard " << number << " must not be asked";
+  ++questions_;
   if (broken_ && broken_->ok()) return;
   if (shard.reader != nullptr && Fails() && failovers_ < failovers_max_) {
     std::reverse(shard.replicas.begin(), shard.replicas.end());
@@ -156,6 +162,71 @@ void MemoryShards::Ask(size_t number, std::string question, Done done) {
                      });
 }
 
+// Successive joins group the shards differently.
+std::vector<uint64_t> MemoryShards::ChooseNodes(const std::vector<size_t>& shards, bool evenly) {
+  std::vector<uint64_t> nodes(shards.size());
+  for (size_t i = 0; i < shards.size() && layout_.nodes > 0; ++i) {
+    const size_t shard = shards[i];
+    nodes[i] = 2 + (evenly && joins_ % 2 == 1 ? shard * layout_.nodes / shards_.size()
+                                              : shard % layout_.nodes);
+    if (!evenly && shard < layout_.local) nodes[i] = 1;
+  }
+  return nodes;
+}
+
+std::shared_ptr<const store::ReadView> MemoryShards::UnionOfLocalViews(
+    const std::vector<size_t>& shards) {
+  return Open({.shards = shards}).view;
+}
+
+MemoryShards::OpenSite& MemoryShards::Open(const Site& site) {
+  OpenSite& open = sites_[site.shards];
+  if (open.view != nullptr) return open;
+  std::vector<rdf::Quad> quads;
+  std::optional<Hash128> version = Hash128();
+  for (const size_t shard : site.shards) {
+    quads.insert(quads.end(), shards_[shard].quads.begin(), shards_[shard].quads.end());
+    version = AddVersion(version, shards_[shard].version);
+  }
+  const std::string salt = StrCat("#", sites_.size());
+  open.view =
+      std::make_shared<ReplicaView>(SaltedView(quads, salt), 1, salt, quads, /*by_column=*/true);
+  open.reader =
+      std::make_unique<ShardReader>(open.view, random_.Next(), layout_.rows_per_answer, version);
+  return open;
+}
+
+void MemoryShards::AskSite(const Site& site, const std::string& question, Done done) {
+  if (!broken_ || !broken_->ok()) tasks_.Spawn(ServeSite(site, question, std::move(done)));
+}
+
+Task<void> MemoryShards::ServeSite(Site site, std::string question, Done done) {
+  // A join has many more questions than a fragment, and most joins should finish.
+  const bool fails = ++questions_ == failing_question_ || (Fails() && (site.join == 0 || Fails()));
+  co_await Sleep(executor_, microseconds(random_.Between(100, 900)));
+  OpenJoin& join = joins_by_node_[site.node];
+  if (fails) join = {};
+  if (fails || broken_ || (IsPagesRequest(question) && join.number != site.join))
+    co_return done(Unavailable("the site has failed"));
+  if (site.join == 0) co_return done(Open(site).reader->Answer(question));
+  if (join.number != site.join) {
+    auto fetch = [this, number = site.join](uint64_t node, const std::string& request,
+                                            Done fetched) {
+      AskSite({.node = node, .join = number}, request, std::move(fetched));
+    };
+    join = {site.join, std::make_shared<JoinSite>(&executor_, Open(site).view, layout_.partitioner,
+                                                  site.node, fetch)};
+  }
+  const std::shared_ptr<JoinSite> server = join.site;
+  StatusOr<std::string> answer;
+  for (int times = Fails() ? 2 : 1; times > 0; --times) {
+    auto task = IsPagesRequest(question) ? server->ReadPages(question)
+                                         : server->RunStep(question, site_limits_);
+    answer = co_await std::move(task);
+  }
+  done(std::move(answer));
+}
+
 GatherOptions MemoryShards::Options(QueryLimits limits) {
   return {.executor = &executor_,
           .shards = shared_from_this(),
@@ -168,6 +239,8 @@ GatherOptions MemoryShards::Options(QueryLimits limits) {
             counts_.sent_bytes += more.sent_bytes;
             counts_.units += more.units;
             counts_.restarts += more.restarts;
+            counts_.joins += more.joins;
+            counts_.failed_joins += more.failed_joins;
           }};
 }
 

@@ -8,6 +8,7 @@
 #ifndef QUADRAFT_SPARQL_TESTING_MEMORY_SHARDS_H_
 #define QUADRAFT_SPARQL_TESTING_MEMORY_SHARDS_H_
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +19,7 @@
 #include "core/env/random.h"
 #include "sim/world/manual_executor.h"
 #include "sparql/distributed/gathered_query.h"
+#include "sparql/distributed/join_site.h"
 #include "sparql/gather/shard_link.h"
 
 namespace quadraft::sparql {
@@ -31,6 +33,8 @@ struct ShardLayout {
   uint64_t fails_one_in = 0;
   uint64_t seed = 1;
   Partitioner partitioner;
+  // So many other nodes can serve as sites, each for any shard. With zero there are no sites.
+  size_t nodes = 0;
 };
 
 class MemoryShards : public ShardSource, public std::enable_shared_from_this<MemoryShards> {
@@ -48,6 +52,11 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   }
   std::optional<Hash128> VersionOf(size_t shard) const override { return shards_[shard].version; }
   void Ask(size_t shard, std::string question, Done done) override;
+  std::vector<uint64_t> ChooseNodes(const std::vector<size_t>& shards, bool evenly) override;
+  uint64_t BeginJoin() override { return ++joins_; }
+  void AskSite(const Site& site, const std::string& question, Done done) override;
+  std::shared_ptr<const store::ReadView> UnionOfLocalViews(
+      const std::vector<size_t>& shards) override;
 
   // Returns options whose reports add to counts().
   GatherOptions Options(QueryLimits limits = {});
@@ -69,6 +78,12 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   sim::ManualExecutor& executor() { return executor_; }
   const GatherCounts& counts() const { return counts_; }
   uint64_t failovers() const { return failovers_; }
+  uint64_t questions() const { return questions_; }
+  // The site that gets the question or the fetch with this number, counted from now, loses all
+  // that it holds.
+  void FailSiteAt(uint64_t number) { failing_question_ = questions_ + number; }
+  // Gives the sites a spill space, for example.
+  void LimitSites(QueryLimits limits) { site_limits_ = std::move(limits); }
 
  private:
   struct Shard {
@@ -78,7 +93,19 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
     std::unique_ptr<ShardReader> reader;
     Hash128 version;
     bool asked = false;
+    std::vector<rdf::Quad> quads;
   };
+  struct OpenSite {
+    std::shared_ptr<const store::ReadView> view;
+    std::unique_ptr<ShardReader> reader;
+  };
+  struct OpenJoin {
+    uint64_t number = 0;
+    std::shared_ptr<JoinSite> site;
+  };
+
+  Task<void> ServeSite(Site site, std::string question, Done done);
+  OpenSite& Open(const Site& site);
 
   template <typename T>
   static Task<void> Store(Task<T> task, std::optional<T>* result) {
@@ -95,6 +122,11 @@ class MemoryShards : public ShardSource, public std::enable_shared_from_this<Mem
   uint64_t failovers_ = 0;
   // A query meets no more failovers than it must survive.
   uint64_t failovers_max_ = UINT64_MAX;
+  uint64_t joins_ = 0, questions_ = 0, failing_question_ = 0;
+  QueryLimits site_limits_;
+  std::map<std::vector<size_t>, OpenSite> sites_;
+  std::map<uint64_t, OpenJoin> joins_by_node_;
+  TaskScope tasks_;
 };
 
 }  // namespace quadraft::sparql

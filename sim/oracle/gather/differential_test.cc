@@ -108,9 +108,11 @@ class GatherCase {
         .rows_per_answer = random_.OneIn(2) ? uint64_t{70} : sparql::ShardReader::kRowsPerAnswer,
         .fails_one_in = random_.OneIn(2) ? uint64_t{15} : 0,
         .seed = seed,
-        .partitioner = ExamplePartitioner(seed % kPartitionerKinds)};
+        .partitioner = ExamplePartitioner(seed % kPartitionerKinds),
+        .nodes = seed % 4};
     shards_ = std::make_shared<sparql::MemoryShards>(quads, layout);
     options_ = shards_->Options(random_.OneIn(3) ? disk_.SpillAtOnce() : sparql::QueryLimits());
+    shards_->LimitSites(options_.limits);
     options_.limits.fast_paths.eager = random_.OneIn(3);
     options_.cache = std::make_shared<sparql::FragmentCache>();
     options_.cache->SetBytesMax(1 << 20);
@@ -144,6 +146,8 @@ class GatherCase {
 
   // Makes a few rows enough to split a star and to follow a frontier.
   void ForceStrategies() { options_.limits.fast_paths.eager = true; }
+
+  void ForceJoins(sparql::JoinStrategy strategy) { options_.joins = strategy; }
 
   bool PlanHas(const std::string& text, std::string_view line) {
     const auto plan = shards_->Answer(Parse(text), options_, sparql::ResultFormat::kJson,
@@ -305,11 +309,47 @@ TEST(GatherDifferentialTest, SplitStarsInEveryPlace) { JudgeStrategy(kStars, "sp
 
 TEST(GatherDifferentialTest, FrontiersInEveryPlace) { JudgeStrategy(kClosures, "frontier"); }
 
+// QUADRAFT_ANSWERS_QUERIES=10000 makes the run long, as in sim/answers.
+uint64_t WantedQueries() {
+  const char* const asked = std::getenv("QUADRAFT_ANSWERS_QUERIES");
+  return asked != nullptr ? std::strtoull(asked, nullptr, 10) : 2000;
+}
+
+TEST(GatherDifferentialTest, DistributedJoinsWithEachStrategy) {
+  using enum sparql::JoinStrategy;
+  uint64_t seed = 0;
+  for (const sparql::JoinStrategy strategy : {kOwner, kHash, kBroadcast}) {
+    uint64_t judged = 0, with_rows = 0, joins = 0, failures = 0;
+    while (judged < WantedQueries() / 3 && !HasFailure()) {
+      // The other seeds have fewer than two sites.
+      if (++seed % 4 < 2) continue;
+      SCOPED_TRACE(StrCat("seed ", seed));
+      GatherCase one(seed, 40);
+      one.ForceJoins(strategy);
+      for (int i = 0; i < 10; ++i) {
+        for (const std::string& text : {one.StarQuery(), one.StarQuery(), one.QueryAround(kStars),
+                                        one.generator().Query(), one.generator().NestedQuery()}) {
+          const std::optional<size_t> rows = one.JudgeQuery(text);
+          judged += rows.has_value();
+          with_rows += rows > 1u;
+        }
+      }
+      joins += one.shards().counts().joins;
+      failures += one.shards().counts().failed_joins;
+      for (const std::string_view text : kFixedQueries)
+        one.CompareQuery(text, sparql::Entailment::kSimple);
+    }
+    std::cout << sparql::kJoinStrategyNames[static_cast<size_t>(strategy)] << ": " << judged
+              << " queries were judged, " << with_rows << " with several rows; " << joins
+              << " ran as distributed joins, after " << failures << " failed attempts\n";
+    EXPECT_GT(joins, judged / 4);
+    EXPECT_GT(failures, 0u);
+  }
+}
+
 TEST(GatherDifferentialTest, JoinsOfStars) {
   uint64_t judged = 0, with_rows = 0, units = 0, restarts = 0;
-  // QUADRAFT_ANSWERS_QUERIES=10000 makes the run long, as in sim/answers.
-  const char* const asked = std::getenv("QUADRAFT_ANSWERS_QUERIES");
-  const uint64_t wanted = asked != nullptr ? std::strtoull(asked, nullptr, 10) : 2000;
+  const uint64_t wanted = WantedQueries();
   for (uint64_t seed = 1; seed <= wanted / 27 && !HasFailure(); ++seed) {
     SCOPED_TRACE(StrCat("seed ", seed));
     GatherCase one(seed, 30);

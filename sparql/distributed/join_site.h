@@ -1,0 +1,65 @@
+// One node's part in one attempt of a distributed join (join_protocol.h).
+//
+//   const auto site = std::make_shared<JoinSite>(executor, view, partitioner, node, fetch);
+//   reply = co_await (IsPagesRequest(bytes) ? site->ReadPages(bytes) : site->RunStep(bytes, limits));
+//
+// Use it on the event loop, and keep it alive while one of its tasks runs. No worker waits for the
+// network, because a step fetches all its inputs before the engine starts.
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_JOIN_SITE_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_JOIN_SITE_H_
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/base/task.h"
+#include "core/env/executor.h"
+#include "core/shard/partitioner.h"
+#include "sparql/engine.h"
+#include "sparql/gather/shard_source.h"
+
+namespace quadraft::sparql {
+
+class StepOutput;
+
+class JoinSite : public std::enable_shared_from_this<JoinSite> {
+ public:
+  // Has the site of the same attempt on `node`, which may be this one, answer a PagesRequest.
+  using Fetch = std::function<void(uint64_t node, std::string request, ShardSource::Done)>;
+
+  // `view` has the site's shards, and hides nothing.
+  JoinSite(Executor* executor, std::shared_ptr<const store::ReadView> view, Partitioner partitioner,
+           uint64_t node, Fetch fetch);
+
+  // Answers a StepRequest, and a repeated one as before. Only one call may run at a time. The step
+  // gets the lower of the node's `limits` and the request's. An error is the fault of this node.
+  Task<StatusOr<std::string>> RunStep(std::string question, QueryLimits limits);
+  // Answers a PagesRequest, even while a step runs.
+  Task<StatusOr<std::string>> ReadPages(std::string question);
+
+  // Ends the running step and all later ones.
+  void Cancel() { cancelled_ = true; }
+
+ private:
+  class Step;
+
+  Task<Status> Run(std::shared_ptr<Step> step);
+
+  Executor* const executor_;
+  const std::shared_ptr<const store::ReadView> view_;
+  const Partitioner partitioner_;
+  const uint64_t node_;
+  const Fetch fetch_;
+  std::atomic<bool> cancelled_ = false;
+  // An output never changes, since consumers may have read a part of it.
+  std::map<uint64_t, std::shared_ptr<StepOutput>> outputs_;
+  std::optional<uint64_t> last_step_;
+  std::string last_reply_;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_JOIN_SITE_H_

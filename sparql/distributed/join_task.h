@@ -1,0 +1,26 @@
+// Turns the unfilled stages of a running query into the task of a distributed join.
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_JOIN_TASK_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_JOIN_TASK_H_
+
+#include <memory>
+
+#include "sparql/distributed/join_attempt.h"
+#include "sparql/distributed/stage_order.h"
+
+namespace quadraft::sparql {
+
+// The time for a plan grows with the fourth power of its tables.
+inline constexpr size_t kJoinedTablesMax = 24;
+
+// Returns null if the stages cannot run as a distributed join now. `current` has begun, and is now
+// expected to have `rows`. The caller sets the budget and the terms.
+std::unique_ptr<JoinTask> NewJoinTask(const Query& residual, const StageRun& root,
+                                      const StageRun& current, double rows,
+                                      const GatherOptions& options);
+
+// Returns true if the residual query has fewer rows than its joins, so that the sites send few.
+bool ReducesRows(const Query& residual);
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_JOIN_TASK_H_

@@ -1,0 +1,140 @@
+// Checks the choices, the costs and the limits of distributed joins. Their answers are compared
+// with those of central joins here, and with the oracle in sim/oracle/gather.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_split.h"
+#include "gtest/gtest.h"
+#include "sparql/parser/parser.h"
+#include "sparql/testing/memory_shards.h"
+#include "sparql/testing/spill_disk.h"
+
+namespace quadraft::sparql {
+namespace {
+
+class DistributedJoinTest : public testing::Test {
+ protected:
+  static constexpr uint64_t kItems = 24'000;
+  static constexpr std::string_view kCount =
+      "SELECT ?k (COUNT(*) AS ?n) { ?x :next ?y . ?y :kind ?k } GROUP BY ?k";
+
+  // Each item has a successor, one of 50 kinds, and a tag that it shares with one other item.
+  void Load(uint64_t items) {
+    std::vector<rdf::Quad> quads;
+    const auto add = [&quads](const std::string& subject, const std::string& predicate,
+                              const std::string& object) {
+      quads.push_back({rdf::Term::Iri("urn:" + subject),
+                       rdf::Term::Iri("urn:" + predicate),
+                       rdf::Term::Iri("urn:" + object),
+                       {}});
+    };
+    for (uint64_t i = 0; i < items; ++i) {
+      add(StrCat("n", i), "next", StrCat("n", i * 7919 % items));
+      add(StrCat("n", i), "kind", StrCat("k", i % 50));
+      add(StrCat("n", i), "tag", StrCat("t", i / 2));
+      if (i < 50) add(StrCat("k", i), "area", StrCat("a", i % 5));
+    }
+    shards_ =
+        std::make_shared<MemoryShards>(quads, ShardLayout{.shards = 12, .local = 0, .nodes = 6});
+    options_ = shards_->Options();
+  }
+
+  StatusOr<std::string> Ask(std::string_view text, std::optional<ExplainForm> explain = {}) {
+    return shards_->Answer(ParseQuery(StrCat("PREFIX : <urn:> ", text), {}).value(), options_,
+                           ResultFormat::kCsv, explain);
+  }
+  std::vector<std::string> Rows(std::string_view text) {
+    const auto answer = Ask(text);
+    EXPECT_EQ(answer.status(), OkStatus());
+    std::vector<std::string> rows = absl::StrSplit(answer.value_or(""), '\n');
+    std::ranges::sort(rows);
+    return rows;
+  }
+  std::vector<std::string> CentralRows(std::string_view text) {
+    const JoinStrategy before = std::exchange(options_.joins, JoinStrategy::kCentral);
+    std::vector<std::string> rows = Rows(text);
+    options_.joins = before;
+    return rows;
+  }
+
+  void Check(std::string_view text, std::string_view in_plan, uint64_t moved_rows_max) {
+    const std::string plan = Ask(text, ExplainForm::kText).value_or("");
+    SCOPED_TRACE(StrCat(text, "\n", plan));
+    EXPECT_NE(plan.find(in_plan), std::string::npos) << in_plan;
+    const std::vector<std::string> expected = CentralRows(text);
+    const uint64_t before = shards_->counts().rows;
+    EXPECT_TRUE(Rows(text) == expected);
+    EXPECT_LE(shards_->counts().rows - before, moved_rows_max);
+  }
+
+  SpillDisk disk_;
+  std::shared_ptr<MemoryShards> shards_;
+  GatherOptions options_;
+};
+
+TEST_F(DistributedJoinTest, CostsChooseHowRowsMove) {
+  Load(kItems);
+  Check(kCount, "to the owners of ?y", kItems);
+  Check("SELECT (COUNT(*) AS ?n) { ?x :tag ?t . ?y :tag ?t }", "hashed by ?t", 2 * kItems);
+  Check("SELECT ?a (COUNT(*) AS ?n) { ?x :kind/:area ?a } GROUP BY ?a", "broadcast of step 1", 500);
+  Check("SELECT * { ?x :next ?y . ?y :tag ?t } ORDER BY ?t ?x LIMIT 5", "limit 5(", kItems);
+  Check("SELECT (COUNT(?t) AS ?n) { ?x :next ?y OPTIONAL { ?y :tag ?t } }", "optional(", kItems);
+  Check("SELECT (COUNT(DISTINCT ?t) AS ?n) { ?x :next/:tag ?t }", "hashed by ?t", 2 * kItems);
+  EXPECT_EQ(shards_->counts().failed_joins, 0u);
+
+  const uint64_t joins = shards_->counts().joins;
+  Check("SELECT * { ?x :kind :k7 ; :next ?y . ?y :tag ?t }", "keys of ?y", 2 * kItems / 50);
+  options_.limits.estimate_only = true;
+  EXPECT_NE(Ask(kCount, ExplainForm::kText).value().find("to the owners of ?y"), std::string::npos);
+  EXPECT_EQ(shards_->counts().joins, joins);
+}
+
+TEST_F(DistributedJoinTest, InputsMayExceedTheLimitsOfOneNode) {
+  constexpr std::string_view kPairs =
+      "SELECT (COUNT(*) AS ?n) { ?x :tag ?t . ?y :tag ?t FILTER(?x != ?y) }";
+  Load(kItems);
+  options_.limits.memory_bytes_max = 1u << 20;
+  options_.limits.spill_bytes_max = 1u << 20;
+  options_.limits.spill = disk_.space();
+  shards_->LimitSites(options_.limits);
+  EXPECT_EQ(Ask(kPairs).value_or(""), StrCat("n\r\n", kItems, "\r\n"));
+  options_.joins = JoinStrategy::kCentral;
+  EXPECT_TRUE(absl::IsResourceExhausted(Ask(kPairs).status()));
+}
+
+TEST_F(DistributedJoinTest, LimitOfASiteLeavesTheJoinToTheAskingNode) {
+  Load(600);
+  options_.joins = JoinStrategy::kOwner;
+  shards_->LimitSites({.memory_bytes_max = 100});
+  Check(kCount, "given up: the query's intermediate results", 1200);
+}
+
+TEST_F(DistributedJoinTest, EachRequestMayFail) {
+  Load(200);
+  const std::vector<std::string> expected = CentralRows(kCount);
+  for (const JoinStrategy strategy : {JoinStrategy::kCentral, JoinStrategy::kHash}) {
+    options_.joins = strategy;
+    const uint64_t before = shards_->questions();
+    EXPECT_EQ(Rows(kCount), expected);
+    for (uint64_t number = shards_->questions() - before; number > 0; --number) {
+      shards_->FailSiteAt(number);
+      EXPECT_EQ(Rows(kCount), expected) << number;
+    }
+  }
+  EXPECT_GT(shards_->counts().restarts, 10u);
+  EXPECT_GT(shards_->counts().failed_joins, 100u);
+  EXPECT_GT(shards_->counts().joins, shards_->counts().failed_joins);
+}
+
+TEST_F(DistributedJoinTest, OneRequestServesAllShardsOfANode) {
+  Load(600);
+  Rows("SELECT ?k (COUNT(*) AS ?n) { ?x :kind ?k } GROUP BY ?k");
+  EXPECT_EQ(shards_->questions(), 6u);
+  EXPECT_EQ(shards_->counts().units, 12u);
+  Check("SELECT * { ?x :kind :k7 ; :next ?y . ?y :tag ?t }", "together with", 24);
+}
+
+}  // namespace
+}  // namespace quadraft::sparql

@@ -1,0 +1,100 @@
+// Chooses how the rows of a distributed join move, and adds the steps for that to its plan.
+//
+// A cost is the number of bytes that nodes encode and decode, and a round trip counts as the bytes
+// that take as long.
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_ROW_MOVER_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_ROW_MOVER_H_
+
+#include <map>
+#include <optional>
+
+#include "sparql/distributed/join_plan.h"
+#include "sparql/fragment/demand.h"
+
+namespace quadraft::sparql {
+
+// Rows that a plan can compute without a further step.
+struct Relation {
+  double DistinctOf(Var variable) const;
+  // Returns the expected number of different combinations of these variables.
+  double GroupsBy(const VarSet& variables) const;
+  double BytesOf(const VarSet& variables) const;
+
+  // Each site evaluates this, and the relation has the rows of all. If `central` is set, only the
+  // asking node does.
+  OwnedPattern pattern;
+  bool central = false;
+  RowPlacement placement;
+  double rows = 1;
+  std::map<Var, double> distinct;
+  // If the relation is the output of a finished step, this is its real size.
+  double measured_bytes = 0;
+  // If the relation is one fragment, this is its part of JoinPlan::central_cost.
+  double central_cost = 0;
+};
+
+// The operands of a binary operator, and what it needs of each.
+struct Operands {
+  Relation &left, &right;
+  Demand of_left, of_right;
+  // Each left row must meet all its partners at one site, as for OPTIONAL, MINUS and EXISTS.
+  bool outer = false;
+
+  // Returns the variables that both sides always bind.
+  VarSet Keys() const { return Intersection(Certain(*left.pattern), Certain(*right.pattern)); }
+  double JoinedRows() const;
+};
+
+class RowMover {
+ public:
+  // The asking node does its work alone, so its bytes count this many times.
+  static constexpr double kCentralWeight = 2;
+  // The rows of the asking node travel inside requests, so a plan uploads at most so many bytes.
+  static constexpr double kUploadedBytesMax = 4 << 20;
+
+  RowMover(const JoinSetting& setting, JoinPlan* plan) : setting_(setting), plan_(plan) {}
+
+  // Moves rows until each site, or else the asking node, can apply the operator to what it has.
+  // The placement of the left side is then that of the result.
+  void Align(const Operands& operands);
+  double CostToAlign(const Operands& operands) const { return Choose(operands, true).cost; }
+
+  static bool CanMove(const Relation& relation, const Demand& demand);
+  void Move(Relation* relation, const Demand& demand, const RowPlacement& to);
+  // Does nothing if the relation is central.
+  void Collect(Relation* relation, const Demand& demand);
+  // Brings rows with equal keys together, at the sites or on the asking node. `collected_share` is
+  // the part of the rows that the asking node will need in any case.
+  void Regroup(Relation* relation, const Demand& demand, const VarSet& keys,
+               double collected_share);
+
+ private:
+  struct Choice {
+    enum class Kind : uint8_t { kAligned, kMove, kBroadcast, kRestrictRight, kCollect };
+
+    Kind kind = Kind::kAligned;
+    bool moves_right = false;
+    RowPlacement to;
+    double cost = 0;
+  };
+
+  double sites() const { return static_cast<double>(setting_.sites); }
+  double StepCost() const;
+  Choice Choose(const Operands& operands, bool may_restrict) const;
+  void AddStep(JoinStep::Kind kind, Relation* relation, const Demand& demand,
+               const RowPlacement& to);
+  OwnedPattern Broadcast(const Relation& output);
+  void RestrictRight(const Operands& operands);
+  void DiscountKeys(const VarSet& keys, const Relation& partner, Relation* fragment);
+
+  const JoinSetting& setting_;
+  JoinPlan* const plan_;
+};
+
+// Joins two patterns. A table goes beside the triples of the other one, where the planner of a site
+// can look its values up.
+OwnedPattern JoinPatterns(OwnedPattern a, OwnedPattern b);
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_ROW_MOVER_H_
