@@ -30,7 +30,7 @@ double GuessDistinct(Position position, double rows) {
     case Position::kPredicate:
       return std::min(rows, 50.0);
     case Position::kGraph:
-      return std::min(rows, 100.0);
+      return std::min(rows, kGuessedGraphsMax);
   }
   return rows;
 }

@@ -27,6 +27,9 @@ inline constexpr double kGatheredRowCost = 50;
 inline constexpr double kColumnScanCost = 800, kColumnRowCost = 0.25, kColumnSeekCost = 100;
 inline constexpr double kLookupCost = 300;
 
+// Where the view cannot tell, a scan guesses that its rows lie in at most so many graphs.
+inline constexpr double kGuessedGraphsMax = 100;
+
 // What is known of two sides together: that they join on `var` as if so many different values of it were to be met, each by as many rows as any
 // other. Without it the side with more values is taken to have all of the other's.
 struct KnownJoin {

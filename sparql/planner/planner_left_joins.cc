@@ -11,9 +11,6 @@
 namespace quadraft::sparql {
 namespace {
 
-// A scan guesses that its rows lie in at most so many graphs (MakeScan).
-constexpr double kGuessedGraphsMax = 100;
-
 std::vector<EqualSides> SidesToHash(const std::vector<Equality>& equalities, const Plan& left,
                                     const Plan& right) {
   if (equalities.empty()) return {};
