@@ -29,6 +29,7 @@
 #include "node/shutdown.h"
 #include "sparql/exec/memory_pool.h"
 #include "sparql/exec/spill_space.h"
+#include "sparql/planner/plan_memory.h"
 
 namespace quadraft::node {
 
@@ -275,6 +276,7 @@ Status Node::MakeResources() {
                 .eager_fast_paths = options_.eager_fast_paths,
                 .fragment_cache = std::make_shared<sparql::FragmentCache>(),
                 .served_fragments = [this] { return remote_shards_->service().running_fragments(); }};
+  resources_.plan_memories = std::make_shared<sparql::PlanMemories>();
   return OkStatus();
 }
 

@@ -24,6 +24,7 @@
 namespace quadraft::sparql {
 
 class MemoryPool;
+class PlanMemory;
 class SpillSpace;
 struct ReportedOperator;
 
@@ -88,6 +89,9 @@ struct QueryLimits {
   FastPaths fast_paths;
   // If this is null, the functions of sparql/functions/placement.cc end the query with Unimplemented.
   std::shared_ptr<const PlaceOfSubject> places;
+  // With this, the planner learns from the rows of the query, and may replace its plan while it runs.
+  // All queries that share it must see the same graphs. A query over a gathered view ignores it.
+  std::shared_ptr<PlanMemory> plan_memory;
 };
 
 // One query under way. Used from one place at a time (loop or an Offload worker).

@@ -133,6 +133,12 @@ constexpr Setting kResources[] = {
      .while_running = true,
      .says =
          "Disk space that one query may use for data that does not fit in its memory; 0: none."},
+    {.name = "query-learning",
+     .type = kSwitch,
+     .standard = "true",
+     .while_running = true,
+     .says = "The planner corrects its estimates by the rows of earlier queries, and replaces a "
+             "plan that turns out far too costly."},
     {.name = "query-pushdown",
      .type = kSwitch,
      .standard = "true",

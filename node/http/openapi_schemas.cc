@@ -28,12 +28,12 @@ constexpr Schema kSchemas[] = {
      "`retries`.",
      "operator:string details:string expected_rows:number rows:integer ms:number own_ms:number "
      "memory_bytes:integer spilled_bytes:integer shard?:integer node?:integer bytes?:integer "
-     "retries?:integer children:Plan[]"},
+     "retries?:integer expected_seconds?:number replaced_plans?:integer children:Plan[]"},
     {"EstimatedPlan",
      "An operator of a plan that was not run. `expected_cost` counts the rows that the operator "
      "and its children are expected to touch.",
      "operator:string details:string expected_rows:number expected_cost:number "
-     "children:EstimatedPlan[]"},
+     "expected_seconds?:number children:EstimatedPlan[]"},
     {"UpdateResult",
      "The effect of an update. The counts of quads are absent if the caller may not read the "
      "affected graphs. A dry run has no `log_index` and may have a `warning`.",

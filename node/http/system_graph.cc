@@ -167,6 +167,7 @@ Task<Status> SystemGraph::Prepare(std::shared_ptr<sparql::Query> query,
   if (!sparql::NamesGraph(query->pattern.get(), query->dataset, kSystemGraph)) co_return OkStatus();
   Access& access = *parts_.resources.access;
   const PrincipalPtr by = request->by;
+  request->learns = false;
   const auto job = std::make_shared<SystemGraphJob>();
   // Like any other graph, it is empty for a user who may not read it.
   if (by == nullptr || access.RightsOf(*by)->graphs.Judge(auth::kRead, kSystemGraph).allowed) {

@@ -270,6 +270,7 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
     QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all));
     // To pass over what is hidden may take long.
     lookup = lookup && (content.rights == nullptr || content.rights->graphs.Everywhere(auth::kRead));
+    if (!lookup && !has_service && a.request.learns) a.limits.plan_memory = resources_.PlanMemoryFor(query, content);
   }
   a.limits.now = env_.clock().WallNow();
 

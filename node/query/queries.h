@@ -54,6 +54,8 @@ struct QueryRequest {
   sparql::Vendor vendor = sparql::Vendor::kNone;
   // The answer begins with this text, such as the prefix declarations of a Turtle document.
   std::string preamble;
+  // The planner must not learn from rows that need other rights than those on graphs.
+  bool learns = true;
 };
 
 class Queries {

@@ -4,6 +4,7 @@
 #include "node/query/answer_encoder.h"
 #include "node/query/queries_json.h"
 #include "node/testing/sim_cluster.h"
+#include "node/testing/variants.h"
 
 namespace quadraft::node {
 namespace {
@@ -64,6 +65,21 @@ TEST_F(QueriesTest, AMissingGraphIsMissingInEveryFormat) {
       EXPECT_EQ(HttpStatus(Graph(method, "default", format)), 200) << method << " " << format;
     }
   }
+}
+
+TEST_F_IN(kClassicVariants, QueriesTest, AQueryCorrectsTheEstimatesOfTheNextOne) {
+  const auto text = [](int number) {
+    return StrCat("SELECT * { ?s <urn:p> ?o FILTER (CONCAT(STR(?s), ?o) != '", number, "') }");
+  };
+  const auto expects_all_rows = [&] {
+    const auto plan =
+        cluster_.Call(kNode, SimCluster::QueryRequest(text(2), "estimate=true", "*/*"));
+    const std::string root = plan.value().body.substr(0, plan->body.find('\n'));
+    return root.find(StrCat("rows expected ", kRows, ",")) != std::string::npos;
+  };
+  EXPECT_FALSE(expects_all_rows());
+  ASSERT_EQ(HttpStatus(Ask(text(1))), 200);
+  EXPECT_TRUE(expects_all_rows());
 }
 
 TEST_F(QueriesTest, HeadTellsNoLengthThatGetWouldNotHave) {

@@ -5,6 +5,7 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "sparql/gather/shard_link.h"
+#include "sparql/planner/plan_memory.h"
 
 namespace quadraft::node {
 
@@ -33,6 +34,12 @@ void QueryResources::ConfigureFragments(sparql::GatherOptions* options) const {
   const size_t cache_bytes = rules->Number("fragment-cache-mb") << 20;
   fragment_cache->SetBytesMax(cache_bytes);
   if (cache_bytes > 0) options->cache = fragment_cache;
+}
+
+std::shared_ptr<sparql::PlanMemory> QueryResources::PlanMemoryFor(const sparql::Query& query, const DatasetView& dataset) const {
+  const bool local_quads = dataset.shards == nullptr && query.entailment == sparql::Entailment::kSimple;
+  if (plan_memories == nullptr || !local_quads || !rules->Switch("query-learning")) return nullptr;
+  return plan_memories->For(dataset.rights == nullptr ? nullptr : &dataset.rights->graphs);
 }
 
 void Narrow(const auth::Limits& by, const Clock& clock, sparql::QueryLimits* limits) {

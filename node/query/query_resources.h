@@ -17,7 +17,8 @@
 
 namespace quadraft::sparql {
 struct GatherOptions;
-}
+class PlanMemories;
+}  // namespace quadraft::sparql
 
 namespace quadraft::node {
 
@@ -37,11 +38,15 @@ struct QueryResources {
   std::shared_ptr<sparql::FragmentCache> fragment_cache;
   // Returns how many fragments of other nodes hold memory or a worker here. It may be null.
   std::function<size_t()> served_fragments;
+  // What the planner has learned from this node's queries. It may be null.
+  std::shared_ptr<sparql::PlanMemories> plan_memories;
 
   // For one that begins now.
   sparql::QueryLimits Limits(Env& env, MonotonicTime deadline) const;
   // Applies the settings for fragments to a query over remote shards.
   void ConfigureFragments(sparql::GatherOptions* options) const;
+  // Returns the memory for a query over the stored data of `dataset`, or null if it must not learn.
+  std::shared_ptr<sparql::PlanMemory> PlanMemoryFor(const sparql::Query& query, const DatasetView& dataset) const;
   // Sets the random seed of a query or an update, and the choice of fast paths that follows from it.
   void Seed(uint64_t random_seed, sparql::QueryLimits* limits) const {
     limits->random_seed = random_seed;

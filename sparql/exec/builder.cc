@@ -15,6 +15,7 @@
 #include "sparql/exec/order_by.h"
 #include "sparql/exec/parallel.h"
 #include "sparql/exec/path.h"
+#include "sparql/exec/plan_watch.h"
 #include "sparql/exec/range_skip.h"
 #include "sparql/exec/scan.h"
 #include "sparql/exec/simple_operators.h"
@@ -106,8 +107,11 @@ StatusOr<OperatorPtr> QueryRun::Build(const Plan& plan, bool ordered) {
     QR_RETURN_IF_ERROR(built.status());
     children.push_back(*std::move(built));
   }
-  if (measures_ == nullptr) return BuildWithChildren(plan, std::move(children), ordered);
+  PlanWatch* const watch = scan_rows_max_ == UINT64_MAX ? context_->watch() : nullptr;
+  if (measures_ == nullptr && watch == nullptr) return BuildWithChildren(plan, std::move(children), ordered);
   QR_ASSIGN_OR_RETURN(OperatorPtr built, BuildWithChildren(plan, std::move(children), ordered));
+  if (watch != nullptr) built = watch->Wrap(plan, context_, std::move(built));
+  if (measures_ == nullptr) return built;
   return OperatorPtr(new MeasuredOperator(context_, std::move(built), measures_->Of(plan)));
 }
 

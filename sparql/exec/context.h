@@ -30,6 +30,8 @@
 
 namespace quadraft::sparql {
 
+class PlanWatch;
+
 inline constexpr size_t kTermCacheSlots = 1u << 15;
 // Work between two looks at the clock, in bytes that were gone over. The slowest functions take a hundred nanoseconds for a byte.
 inline constexpr size_t kWorkPerLook = 256u << 10;
@@ -94,6 +96,9 @@ class ExecContext {
   // Where the operator that runs now is measured; null: nowhere. MeasuredOperator sets it.
   OperatorUsage* usage() const { return usage_; }
   void set_usage(OperatorUsage* usage) { usage_ = usage; }
+  // It counts the rows of the running plan, also in morsels, and may be null.
+  PlanWatch* watch() const { return parent_ != nullptr ? parent_->watch() : watch_; }
+  void set_watch(PlanWatch* watch) { watch_ = watch; }
 
   // The id of any term. The default graph's is kDefaultGraphId.
   StatusOr<TermId> IdOf(const rdf::Term& term);
@@ -145,6 +150,7 @@ class ExecContext {
   size_t pooled_bytes_ = 0;  // Taken from the pool: these, and less than two steps more.
   uint64_t spilled_bytes_ = 0;
   OperatorUsage* usage_ = nullptr;
+  PlanWatch* watch_ = nullptr;
   uint64_t blank_count_ = 0;
   uint64_t blank_salt_ = 0;
   std::set<std::string, std::less<>> adopted_blanks_;

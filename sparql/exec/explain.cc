@@ -46,12 +46,18 @@ ReportedOperator ReportOf(const Plan& plan, const std::vector<std::string>& vari
   return out;
 }
 
+void AppendPrediction(const ReportedOperator& op, std::string* out) {
+  if (op.expected_time) StrAppend(out, ", expected time ", SecondsText(*op.expected_time), " s");
+  if (op.replaced_plans > 0) StrAppend(out, ", replaced plans ", op.replaced_plans);
+}
+
 void AppendText(const ReportedOperator& op, size_t depth, std::string* out) {
   out->append(depth * 2, ' ');
   StrAppend(out, op.name, " ", op.details, "  rows ", op.rows, " (expected ", op.expected_rows, "), ", Milliseconds(op.time),
             " ms, itself ", Milliseconds(op.own_time), " ms");
   if (op.memory_bytes > 0) StrAppend(out, ", memory ", ShortBytes(op.memory_bytes));
   if (op.spilled_bytes > 0) StrAppend(out, ", to disk ", ShortBytes(op.spilled_bytes));
+  AppendPrediction(op, out);
   *out += "\n";
   for (const ReportedOperator& child : op.children) AppendText(child, depth + 1, out);
 }
@@ -60,6 +66,7 @@ void AppendExpected(const ReportedOperator& op, size_t depth, std::string* out) 
   out->append(depth * 2, ' ');
   StrAppend(out, op.name, " ", op.details, "  rows expected ", op.expected_rows);
   if (op.estimated) StrAppend(out, ", cost ", op.expected_cost);
+  AppendPrediction(op, out);
   *out += "\n";
   for (const ReportedOperator& child : op.children) AppendExpected(child, depth + 1, out);
 }
@@ -79,6 +86,8 @@ void AppendJson(const ReportedOperator& op, std::string* out) {
     StrAppend(out, ", \"rows\": ", op.rows, ", \"ms\": ", Milliseconds(op.time), ", \"own_ms\": ", Milliseconds(op.own_time),
               ", \"memory_bytes\": ", op.memory_bytes, ", \"spilled_bytes\": ", op.spilled_bytes);
   }
+  if (op.expected_time) StrAppend(out, ", \"expected_seconds\": ", SecondsText(*op.expected_time));
+  if (op.replaced_plans > 0) StrAppend(out, ", \"replaced_plans\": ", op.replaced_plans);
   if (op.shard) {
     StrAppend(out, ", \"shard\": ", op.shard->id, ", \"node\": ", op.shard->node, ", \"bytes\": ", op.shard->bytes, ", \"retries\": ", op.shard->retries);
   }

@@ -81,6 +81,10 @@ struct ReportedOperator {
   // If this is true, the plan was not run, and only the expected figures mean something.
   bool estimated = false;
   std::optional<ReportedShard> shard;
+  // Only the root has these: the time that was predicted before the query ran, and the number of
+  // plans that were given up before this one.
+  std::optional<Duration> expected_time;
+  size_t replaced_plans = 0;
 };
 
 // Returns the variables whose values the answer of a query reads from its solutions.

@@ -51,6 +51,7 @@ class Picture {
     StrAppend(&out_, "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"", kWidth, "\" height=\"", height, "\" viewBox=\"0 0 ", kWidth,
               " ", height, "\">\n", kStyle, "<rect width=\"100%\" height=\"100%\" fill=\"#fff\"/>\n");
     Text(kMargin, 20, "h", "operator");
+    if (root.expected_time) Text(kDetailsEnd, 20, "r h", StrCat("expected time ", SecondsText(*root.expected_time), " s"));
     if (root.estimated) {
       Text(kTimeAt, 20, "r h", "expected rows");
       Text(kDiskAt, 20, "r h", "expected cost, itself");
@@ -126,6 +127,12 @@ std::string Milliseconds(Duration time) {
   const int64_t microseconds = time.count() / 1000;
   const std::string rest = StrCat(1000 + microseconds % 1000);
   return StrCat(microseconds / 1000, ".", std::string_view(rest).substr(1));
+}
+
+std::string SecondsText(Duration time) {
+  const int64_t microseconds = time.count() / 1000;
+  const std::string rest = StrCat(1'000'000 + microseconds % 1'000'000);
+  return StrCat(microseconds / 1'000'000, ".", std::string_view(rest).substr(1));
 }
 
 std::string ShortBytes(uint64_t bytes) {

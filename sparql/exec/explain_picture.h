@@ -15,6 +15,8 @@ std::string PlanPage(const ReportedOperator& root);
 
 std::string Milliseconds(Duration time);  // "12.345"
 std::string ShortBytes(uint64_t bytes);   // "999 B", "1.5 kB", "12 MB"
+// Returns the seconds with six places, such as "0.001250".
+std::string SecondsText(Duration time);
 
 }  // namespace quadraft::sparql
 

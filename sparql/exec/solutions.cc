@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "sparql/exec/builder.h"
+#include "sparql/exec/query_learner.h"
 #include "sparql/exec/supported.h"
 #include "sparql/planner/ordered_plans.h"
 #include "sparql/planner/plan_nodes.h"
+#include "sparql/planner/plan_time.h"
 
 namespace quadraft::sparql {
 
@@ -62,16 +64,70 @@ class PatternSolutions : public Solutions {
                    const QueryLimits& limits, std::vector<Var> columns)
       : variables_(variables), columns_(std::move(columns)), context_(std::move(view), limits) {}
 
+  // A query that failed or was broken off has still seen rows.
+  ~PatternSolutions() override {
+    if (learner_ != nullptr) learner_->Finish(0, Duration(0));
+  }
+
   Status Open(const Pattern& pattern, const Dataset& dataset, bool for_any) {
     QR_RETURN_IF_ERROR(CheckSupported(pattern, context_.view()));
-    QR_ASSIGN_OR_RETURN(ResolvedDataset resolved, ResolvedDataset::Resolve(dataset, &context_));
-    planner_.emplace(&context_, variables_.size(), std::move(resolved));
+    QR_ASSIGN_OR_RETURN(dataset_, ResolvedDataset::Resolve(dataset, &context_));
+    pattern_ = &pattern;
+    for_any_ = for_any;
+    if (context_.limits().plan_memory != nullptr && !context_.view().is_gathered()) {
+      const auto trial = [this](ExecContext* context, const RowCorrections* corrections) {
+        Planner planner(context, variables_.size(), dataset_);
+        return Choose(&planner, corrections);
+      };
+      learner_ = std::make_unique<QueryLearner>(&context_, TraitsOfQuery(pattern, dataset), columns_.size(), trial);
+    }
+    QR_RETURN_IF_ERROR(PlanAndBuild());
+    if (context_.limits().measure) expected_time_ = ExpectedTime();
+    return OkStatus();
+  }
+
+  StatusOr<size_t> Next(Batch* batch) override { return learner_ == nullptr ? Pull(batch) : PullAndLearn(batch); }
+
+  ExecContext& context() override { return context_; }
+  void Rest() override {
+    run_->env().DropCaches();
+    context_.DropCaches();
+  }
+  // The planner counts no rows where there is only one way to go.
+  double cost() const override { return std::max(plan_->cost, ScannedRows(*plan_, context_.view())); }
+  std::string Explain() const override { return PrintPlan(*plan_, variables_); }
+  std::string Report(ExplainForm form) override {
+    ReportedOperator parent;
+    Describe(&parent);
+    ReportedOperator& root = parent.children[0];
+    root.expected_time = expected_time_;
+    root.replaced_plans = replaced_plans_.size();
+    root.time += replaced_time_;
+    root.own_time += replaced_time_;
+    return FormatPlan(root, form);
+  }
+  void Describe(ReportedOperator* parent) override { DescribePlan(*plan_, variables_, measures_, &context_, parent); }
+  std::string PlanText(const std::function<std::string(std::string_view)>& edit) override {
+    return PlanForLog(*plan_, variables_, measured_ ? &measures_ : nullptr, &context_, edit);
+  }
+
+ private:
+  StatusOr<PlanPtr> Choose(Planner* planner, const RowCorrections* corrections) const {
+    if (for_any_) planner->ExpectFirstRows(*pattern_, 1);
+    planner->set_corrections(corrections);
+    StatusOr<PlanPtr> plan = planner->Plan(*pattern_, PlanScope{});
+    planner->set_corrections(nullptr);  // What is planned for each row or graph is not watched.
+    return plan;
+  }
+
+  Status PlanAndBuild() {
+    planner_.emplace(&context_, variables_.size(), dataset_);
     run_.emplace(&context_, &*planner_, &variables_);
-    if (for_any) planner_->ExpectFirstRows(pattern, 1);
-    QR_ASSIGN_OR_RETURN(plan_, planner_->Plan(pattern, PlanScope{}));
+    QR_ASSIGN_OR_RETURN(const PlanPtr chosen, Choose(&*planner_, learner_ == nullptr ? nullptr : learner_->corrections()));
     const QueryLimits& limits = context_.limits();
-    tries_parts_ = for_any && limits.fast_paths.early_answers && PlansByColumn(context_) && IsMonotone(*plan_);
-    plan_ = planner_->Finish(std::move(plan_), columns_, for_any, /*parallel=*/!tries_parts_);
+    tries_parts_ = for_any_ && limits.fast_paths.early_answers && PlansByColumn(context_) && IsMonotone(*chosen);
+    plan_ = planner_->Finish(chosen, columns_, for_any_, /*parallel=*/!tries_parts_);
+    if (learner_ != nullptr) learner_->Watch(*chosen, *plan_);
     measured_ = limits.measure || HasManyRows(*plan_);
     if (measured_ && limits.progress != nullptr) {
       limits.progress->scan_rows_expected += static_cast<uint64_t>(ExpectedScanRows(*plan_, kUnknownRows * kUnknownRows));
@@ -79,11 +135,12 @@ class PatternSolutions : public Solutions {
     run_->set_stops_early(columns_.empty());  // ASK wants no column, and only one row.
     QR_ASSIGN_OR_RETURN(root_, measured_ ? run_->BuildMeasured(*plan_, &measures_) : run_->Build(*plan_));
     run_->set_stops_early(false);
+    sources_.clear();
     for (const Var var : columns_) sources_.push_back(ColumnOf(root_->vars(), var));
     return OkStatus();
   }
 
-  StatusOr<size_t> Next(Batch* batch) override {
+  StatusOr<size_t> Pull(Batch* batch) {
     batch->Reset(columns_.size());
     if (std::exchange(tries_parts_, false)) {
       QR_ASSIGN_OR_RETURN(done_, TryParts());
@@ -103,21 +160,41 @@ class PatternSolutions : public Solutions {
     return rows;
   }
 
-  ExecContext& context() override { return context_; }
-  void Rest() override {
-    run_->env().DropCaches();
-    context_.DropCaches();
-  }
-  // The planner counts no rows where there is only one way to go.
-  double cost() const override { return std::max(plan_->cost, ScannedRows(*plan_, context_.view())); }
-  std::string Explain() const override { return PrintPlan(*plan_, variables_); }
-  std::string Report(ExplainForm form) override { return ReportPlan(*plan_, variables_, measures_, &context_, form); }
-  void Describe(ReportedOperator* parent) override { DescribePlan(*plan_, variables_, measures_, &context_, parent); }
-  std::string PlanText(const std::function<std::string(std::string_view)>& edit) override {
-    return PlanForLog(*plan_, variables_, measured_ ? &measures_ : nullptr, &context_, edit);
+  StatusOr<size_t> PullAndLearn(Batch* batch) {
+    const Clock* const clock = context_.limits().clock;
+    do {
+      const MonotonicTime start = clock == nullptr ? MonotonicTime() : clock->Now();
+      const Status status = Pull(batch).status();
+      if (clock != nullptr) time_ += clock->Now() - start;
+      if (learner_->wants_new_plan()) {
+        batch->Reset(columns_.size());
+        QR_RETURN_IF_ERROR(ReplacePlan());
+      } else {
+        QR_RETURN_IF_ERROR(status);
+        learner_->Deliver(batch);
+      }
+    } while (batch->rows == 0 && !done_);
+    if (done_ || for_any_) learner_->Finish(ModelledNanoseconds(*plan_, for_any_), time_);
+    return batch->rows;
   }
 
- private:
+  Status ReplacePlan() {
+    root_.reset();
+    run_.reset();
+    done_ = false;
+    replaced_plans_.push_back(plan_);
+    replaced_time_ += std::exchange(time_, Duration(0));
+    if (QueryProgress* const progress = context_.limits().progress) progress->scan_rows_expected = progress->scan_rows_done.load();
+    QR_RETURN_IF_ERROR(learner_->Restart());
+    return PlanAndBuild();
+  }
+
+  Duration ExpectedTime() const {
+    const double modelled = ModelledNanoseconds(*plan_, for_any_);
+    const double expected = learner_ == nullptr ? modelled : learner_->ExpectedNanoseconds(modelled);
+    return Duration(static_cast<int64_t>(std::min(kPredictedNanosecondsMax, expected)));
+  }
+
   // Returns true if the first rows of the scans have a solution.
   StatusOr<bool> TryParts() {
     const bool eager = context_.limits().fast_paths.eager;
@@ -139,9 +216,17 @@ class PatternSolutions : public Solutions {
   // The members below count their memory here until they are destroyed.
   PlanMeasures measures_;
   ExecContext context_;
+  const Pattern* pattern_ = nullptr;
+  ResolvedDataset dataset_;
+  bool for_any_ = false;
+  std::unique_ptr<QueryLearner> learner_;  // It is null if the query does not learn.
   std::optional<Planner> planner_;
   std::optional<QueryRun> run_;
   PlanPtr plan_;
+  // They are kept because measures_ knows operators by the addresses of their plans.
+  std::vector<PlanPtr> replaced_plans_;
+  Duration time_{0}, replaced_time_{0};
+  std::optional<Duration> expected_time_;
   bool measured_ = false;
   bool tries_parts_ = false;
   OperatorPtr root_;

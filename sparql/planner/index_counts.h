@@ -31,6 +31,10 @@ class IndexCounts {
   // Returns the rows of a pattern. If they are many, it adds the distinct values of `wanted`.
   StatusOr<QuadCounts> Of(const QuadPattern& quad, const VarSet& wanted);
 
+  // What earlier queries have seen beyond these counts. It may be null.
+  const RowCorrections* corrections() const { return corrections_; }
+  void set_corrections(const RowCorrections* corrections) { corrections_ = corrections; }
+
  private:
   enum class Question : uint8_t { kRows, kDistinct, kSubjects };
   using Key = std::array<uint64_t, 5>;
@@ -40,6 +44,7 @@ class IndexCounts {
                                     uint64_t rows);
 
   const store::ReadView* const view_;
+  const RowCorrections* corrections_ = nullptr;
   absl::flat_hash_map<Key, uint64_t> known_;  // Never iterated.
 };
 

@@ -125,7 +125,9 @@ StatusOr<Candidates> JoinSearch::Alone(size_t index) {
     candidates.Offer(placement_.Filtered(item.leaf, {}));
   } else if (item.path != nullptr) {
     QR_ASSIGN_OR_RETURN(const double graph_rows, GraphRows(item));
-    candidates.Offer(placement_.Filtered(MakePath(UnitPlan(), item.quad, *item.path, graph_rows, item.path_counts), {}));
+    const auto unit = NewPlan(PlanKind::kUnit, {});
+    unit->signature.corrections = counts_->corrections();
+    candidates.Offer(placement_.Filtered(MakePath(unit, item.quad, *item.path, graph_rows, item.path_counts), {}));
   } else {
     QR_ASSIGN_OR_RETURN(const QuadCounts counts, Count(index));
     const bool may_lift = items_.size() <= kRetriedItemsMax;
@@ -185,6 +187,7 @@ StatusOr<QuadCounts> JoinSearch::Count(size_t index) {
     QR_ASSIGN_OR_RETURN(counts, counts_->Of(quad, ordered_ ? items_[index].vars : shared_));
   }
   if (by_column_ && (count_rows_ || quad.slots[0].id == kNoTerm)) counts.column_scan_cost = eager_ ? 0 : kColumnScanCost;
+  counts.corrections = counts_->corrections();
   return counts;
 }
 

@@ -58,8 +58,12 @@ void JoinSearch::OfferBindJoin(const PlanPtr& left, size_t index, Candidates* ou
     return;
   }
   const PlanPtr& right = (*bound)->plan;
-  out->Offer(placement_.Filtered(MakeBindJoin(left, right, (*bound)->bindings, false, {}),
-                                 {left.get(), right.get()}));
+  const auto join = MakeBindJoin(left, right, (*bound)->bindings, false, {});
+  // Its result is that of any other join with the item.
+  join->signature = left->signature;
+  join->signature.Join(alone_[index].plans()[0]->signature);
+  CorrectRows(join.get(), 1);
+  out->Offer(placement_.Filtered(join, {left.get(), right.get()}));
 }
 
 void JoinSearch::Extend(const Candidates& lefts, ItemSet joined, size_t index, Candidates* out) {

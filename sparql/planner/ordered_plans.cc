@@ -118,6 +118,7 @@ PlanPtr MakeSortedDistinct(PlanPtr child, Var key) {
   plan->sorted_input = true;
   plan->cost += 0.5 * plan->rows;
   plan->rows = std::min(plan->rows, plan->distinct[0]);
+  CorrectRows(plan.get());
   return plan;
 }
 

@@ -24,6 +24,7 @@
 #include "core/env/time.h"
 #include "sparql/algebra/algebra.h"
 #include "sparql/functions/expression.h"
+#include "sparql/planner/row_signature.h"
 #include "store/read/read_view.h"
 
 namespace quadraft::sparql {
@@ -174,6 +175,7 @@ struct Plan {
   std::vector<PlannedAggregate> aggregates;
   // These plans have the same solutions in other orders (ordered_plans.h).
   std::vector<PlanPtr> alternatives;
+  RowSignature signature;
 
   bool Has(Var var) const;
   bool IsCertain(Var var) const;

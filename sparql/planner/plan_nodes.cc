@@ -212,7 +212,9 @@ double ColumnMergeCost(const Plan& left, double left_cost, const Plan& right, bo
 
 JoinEstimate EstimateJoin(const PlanVars& left, const Plan& right, bool by_index, const std::optional<KnownJoin>& known) {
   const Plan& plan = left.plan();
-  const double rows = plan.vars.size() < right.vars.size() ? JoinRows(plan, right, known) : JoinRows(left, right, known);
+  RowSignature signature = plan.signature;
+  signature.Join(right.signature);
+  const double rows = signature.Corrected(plan.vars.size() < right.vars.size() ? JoinRows(plan, right, known) : JoinRows(left, right, known));
   double cost = rows + std::min(HashJoinCost(plan, right), HashJoinCost(right, plan));
   if (CanMerge(left, right)) cost = std::min(cost, MergeJoinCost(left, right, rows, known));
   if (by_index) cost = std::min(cost, IndexJoinCost(plan, right, rows));
@@ -223,6 +225,7 @@ std::shared_ptr<Plan> NewPlan(PlanKind kind, std::vector<PlanPtr> children) {
   auto plan = std::make_shared<Plan>();
   plan->kind = kind;
   plan->children = std::move(children);
+  plan->signature = InheritedSignature(*plan);
   for (const PlanPtr& child : plan->children) plan->columnar = plan->columnar || child->columnar;
   plan->by_value = kind == PlanKind::kOrderBy || (kind != PlanKind::kGroup && !plan->children.empty() && plan->children[0]->by_value);
   if (plan->children.size() == 1) {  // What most operators on one input keep.
@@ -312,6 +315,8 @@ PlanPtr MakeScan(const QuadPattern& quad, Permutation permutation, const QuadCou
   plan->certain = plan->vars;
   plan->order = plan->vars;
   plan->rows = counts.rows;
+  plan->signature = PatternSignature(*plan, counts.rows);
+  plan->signature.corrections = counts.corrections;
   plan->gathered = counts.gathered;
   plan->cost = counts.rows * (counts.gathered ? kGatheredRowCost : 1) + kSeekCost;
   if (counts.column_scan_cost) {
@@ -343,6 +348,8 @@ PlanPtr MakeIndexJoin(PlanPtr left, const QuadPattern& quad, const Plan& alone, 
   SetJoinVars(*left, alone, optional, plan.get());
   plan->rows = JoinRows(*left, alone, known);
   if (optional) plan->rows = std::max(plan->rows, left->rows);
+  optional ? plan->signature.LeftJoin(alone.signature) : plan->signature.Join(alone.signature);
+  plan->rows = plan->signature.Corrected(plan->rows);
   plan->cost = IndexJoinCost(*left, alone, plan->rows);
   plan->columnar = plan->columnar || alone.columnar;
   SetJoinDistinct(*left, alone, plan.get());
@@ -370,8 +377,10 @@ PlanPtr MakePath(PlanPtr left, const QuadPattern& ends, const Path& path, double
   // A value that is filled in breaks the order.
   const auto is_filled = [&](Var var) { return plan->IsCertain(var) && !left->IsCertain(var); };
   plan->order.erase(std::find_if(plan->order.begin(), plan->order.end(), is_filled), plan->order.end());
+  plan->signature.Join(PatternSignature(*plan, counts == nullptr ? 1 : counts->reach[ends.slots[0].id != kNoTerm ? 0 : 1]));
   if (counts != nullptr) {
     SetPathEstimates(*counts, plan.get());
+    CorrectRows(plan.get(), 1);
     return plan;
   }
   const double per_row = start_known ? kGuessedReach : graph_rows * kGuessedReach;
@@ -383,6 +392,7 @@ PlanPtr MakePath(PlanPtr left, const QuadPattern& ends, const Path& path, double
   if (left->columnar) plan->cost += plan->rows;
   plan->distinct.assign(plan->vars.size(), plan->rows);
   for (size_t i = 0; i < left->distinct.size(); ++i) plan->distinct[i] = left->distinct[i];
+  CorrectRows(plan.get(), 1);
   return plan;
 }
 
@@ -439,11 +449,17 @@ std::shared_ptr<Plan> MakeHashJoin(PlanPtr probe, PlanPtr build, bool optional, 
   plan->optional = optional;
   plan->rows = JoinRows(*probe, *build, known);
   for (const EqualSides& pair : equal) plan->rows /= std::max({1.0, DistinctOf(*probe, *pair.left), DistinctOf(*build, *pair.right)});
+  RowSignature& signature = plan->signature;
+  optional ? signature.LeftJoin(build->signature) : signature.Join(build->signature);
+  if (!optional) {
+    for (const EqualSides& pair : equal) signature.Equate(*pair.left, *pair.right);
+    plan->rows = signature.Corrected(plan->rows);
+  }
   const double pairs = plan->rows;  // Made, and looked at by each condition.
   if (optional) plan->rows = std::max(plan->rows, probe->rows);
   plan->equal = std::move(equal);
   for (const PlannedFilter& condition : conditions) plan->rows *= SelectivityAbove(*plan, condition);
-  if (optional) plan->rows = std::max(plan->rows, probe->rows);
+  if (optional) plan->rows = signature.Corrected(std::max(plan->rows, probe->rows));
   plan->conditions = std::move(conditions);
   plan->cost = HashJoinCost(*probe, *build) + std::max(pairs, plan->rows);
   plan->cost += 3 * static_cast<double>(plan->conditions.size()) * pairs;
@@ -468,6 +484,8 @@ PlanPtr MakeBindings(const Plan& left, const VarSet& vars) {
     combinations *= plan->distinct.back();
   }
   plan->rows = plan->cost = std::max(1.0, std::min(left.rows, combinations));
+  plan->signature = left.signature;
+  plan->signature.Derive(static_cast<uint64_t>(PlanKind::kBindings));
   return plan;
 }
 
@@ -497,7 +515,7 @@ PlanPtr MakeMergeJoin(PlanPtr left, PlanPtr right, std::optional<KnownJoin> know
     plan->order = {left->order[0]};
     break;
   }
-  plan->rows = JoinRows(*left, *right, known);
+  plan->rows = plan->signature.Corrected(JoinRows(*left, *right, known));
   plan->cost = MergeJoinCost(ListedVars(*left), *right, plan->rows, known);
   if (left->skipping_scans > 0 && right->skipping_scans > 0) plan->skipping_scans = left->skipping_scans + right->skipping_scans;
   SetJoinDistinct(*left, *right, plan.get());
@@ -508,6 +526,8 @@ PlanPtr MakeFilter(PlanPtr child, std::vector<PlannedFilter> conditions) {
   if (conditions.empty()) return child;
   auto plan = NewPlan(PlanKind::kFilter, {child});
   for (const PlannedFilter& condition : conditions) plan->rows *= SelectivityAbove(*child, condition);
+  for (const PlannedFilter& condition : conditions) plan->signature.Filter(*condition.expression, condition.selectivity);
+  plan->rows = plan->signature.Corrected(plan->rows);
   for (double& values : plan->distinct) values = std::min(values, plan->rows);
   plan->cost = child->cost;
   // A filter tests a whole batch after each seek, so seeks save little of a costly one.
@@ -557,6 +577,7 @@ PlanPtr MakeMinus(PlanPtr left, PlanPtr right) {
   plan->distinct = left->distinct;
   plan->rows = left->rows;
   plan->cost = left->cost + right->cost + left->rows + right->rows;
+  CorrectRows(plan.get());
   return plan;
 }
 

@@ -69,6 +69,7 @@ struct QuadCounts {
   std::array<std::optional<uint64_t>, 4> distinct;  // Different values, by position; nullopt: guessed.
   bool gathered = false;                            // See ReadView::is_gathered.
   std::optional<double> column_scan_cost;           // It is set if the scan reads by column.
+  const RowCorrections* corrections = nullptr;      // They apply to the plans above the scan.
 };
 PlanPtr MakeScan(const QuadPattern& quad, store::Permutation permutation, const QuadCounts& counts);
 // `matches`: estimated rows of the scan of `quad` alone.

@@ -4,7 +4,6 @@
 
 #include "core/base/check.h"
 #include "sparql/algebra/graph_sets.h"
-#include "sparql/exec/solution_table.h"
 #include "sparql/planner/graph_columns.h"
 #include "sparql/planner/named_graphs.h"
 #include "sparql/planner/ordered_plans.h"
@@ -359,7 +358,8 @@ StatusOr<PlanPtr> Planner::PlanLeftJoin(const Pattern& pattern, const PlanScope&
     std::vector<const Expression*> conjuncts;
     SplitConjuncts(*pattern.condition, &conjuncts);
     for (const Expression* conjunct : conjuncts) {
-      PendingFilter pending{{conjunct, scope}, Intersection(ColumnsReadBy(*conjunct, scope), visible), IsDeterministic(*conjunct)};
+      const PlannedFilter filter{conjunct, scope};
+      PendingFilter pending{filter, Intersection(ColumnsReadBy(*conjunct, scope), visible), IsDeterministic(*conjunct)};
       // What the left side never binds is the same above the right one alone, bound or not.
       if (pending.movable && (IsSubset(pending.needed, right_certain) || (!pending.needed.empty() && Intersection(pending.needed, left_vars).empty()))) {
         pending.may_join = HasExists(*conjunct);
@@ -396,6 +396,8 @@ StatusOr<PlanPtr> Planner::PlanLeftJoin(const Pattern& pattern, const PlanScope&
   if (filters->size() < before) {
     join->anti = true;
     join->rows = std::max(1.0, left->rows * 0.5);
+    join->signature.Derive(1);
+    CorrectRows(join.get());
   }
   return PlanPtr(join);
 }
@@ -430,7 +432,8 @@ StatusOr<PlanPtr> Planner::PlanFiltered(const Pattern& child, const std::vector<
   const VarSet visible = Free(WithGraphColumn(InScope(child), scope), scope);
   Filters own;
   for (const Expression* conjunct : conjuncts) {
-    own.push_back({{conjunct, scope}, Intersection(ColumnsReadBy(*conjunct, scope), visible), IsDeterministic(*conjunct)});
+    const PlannedFilter filter{conjunct, scope};
+    own.push_back({filter, Intersection(ColumnsReadBy(*conjunct, scope), visible), IsDeterministic(*conjunct)});
   }
   // Filters from further out sink with ours; what is not taken below stays where it came from.
   const size_t own_count = own.size();
@@ -469,32 +472,6 @@ StatusOr<PlanPtr> Planner::PlanExtend(const Pattern& pattern, const PlanScope& s
   plan->vars.push_back(pattern.variable);
   plan->distinct.push_back(child->rows);
   plan->cost += child->rows;
-  return Restricted(std::move(plan), scope);
-}
-
-StatusOr<PlanPtr> Planner::PlanValues(const Pattern& pattern, const PlanScope& scope) {
-  auto plan = NewPlan(PlanKind::kValues, {});
-  plan->vars = pattern.value_variables;
-  for (const Var var : Certain(pattern)) plan->certain.push_back(var);
-  for (const auto& row : pattern.value_rows) {
-    std::vector<TermId> ids;
-    for (const auto& cell : row) {
-      TermId id = kNoTerm;
-      if (cell.has_value()) {
-        QR_ASSIGN_OR_RETURN(id, context_->IdOf(*cell));
-        QR_RETURN_IF_ERROR(context_->AdoptBlanks(*cell));  // Only answers of SERVICE have any.
-      }
-      ids.push_back(id);
-    }
-    plan->value_rows.push_back(std::move(ids));
-  }
-  plan->rows = plan->cost = static_cast<double>(pattern.value_rows.size());
-  plan->distinct.assign(plan->vars.size(), plan->rows);
-  plan->table = pattern.table.get();
-  if (plan->table != nullptr) {
-    plan->rows = plan->cost = plan->table->ExpectedRows();
-    for (size_t i = 0; i < plan->vars.size(); ++i) plan->distinct[i] = plan->table->DistinctValues(i);
-  }
   return Restricted(std::move(plan), scope);
 }
 

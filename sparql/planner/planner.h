@@ -43,6 +43,8 @@ class Planner {
   // `compare_cost`: the caller looks at the plan's cost. Otherwise nothing is counted when there is only one plan.
   StatusOr<PlanPtr> Plan(const Pattern& pattern, const PlanScope& scope, bool compare_cost = false);
 
+  // Corrects the estimates of the plans that are made from now on (learned_rows.h). It may be null.
+  void set_corrections(const RowCorrections* corrections) { counts_.set_corrections(corrections); }
   // Says that only so many solutions of the pattern are wanted, before it is planned.
   void ExpectFirstRows(const Pattern& pattern, double rows);
   // Prepares the plan of a whole query for running: it lets threads share large parts if `parallel`

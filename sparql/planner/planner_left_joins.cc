@@ -68,12 +68,16 @@ StatusOr<std::shared_ptr<Plan>> Planner::JoinOptional(PlanPtr left, const Patter
                                                       std::vector<PlannedFilter> conditions,
                                                       bool tests_only) {
   std::shared_ptr<sparql::Plan> best;
-  const auto offer = [&best, tests_only](std::shared_ptr<sparql::Plan> join) {
+  QR_ASSIGN_OR_RETURN(PlanPtr right, PlanAlone(pattern, scope, filters));
+  RowSignature signature = left->signature;
+  signature.LeftJoin(right->signature);
+  const auto offer = [&best, &signature, tests_only](std::shared_ptr<sparql::Plan> join) {
     if (join == nullptr) return;
+    join->signature = signature;
+    CorrectRows(join.get(), 1);
     if (tests_only && join->conditions.empty()) DiscountPairs(join.get());
     if (best == nullptr || join->cost < best->cost) best = std::move(join);
   };
-  QR_ASSIGN_OR_RETURN(PlanPtr right, PlanAlone(pattern, scope, filters));
   const std::vector<Equality> equalities = EqualitiesOf(conditions);
   offer(MakeHashJoin(left, right, true, conditions, SidesToHash(equalities, *left, *right)));
   if (conditions.empty() && count_rows_ && PlansOrders(*context_))

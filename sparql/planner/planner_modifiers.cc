@@ -34,6 +34,7 @@ bool IsDistinctOfOrder(const Pattern& pattern) {
 PlanPtr WithoutDuplicates(PlanPtr child, PlanKind kind = PlanKind::kDistinct) {
   auto plan = NewPlan(kind, {std::move(child)});
   plan->cost += kDistinctRowCost * plan->rows;
+  CorrectRows(plan.get());
   return plan;
 }
 
@@ -132,7 +133,7 @@ StatusOr<PlanPtr> Planner::PlanGroup(const Pattern& pattern, const PlanScope& sc
     groups *= DistinctOf(*child, var);
   }
   for (const auto& [var, aggregate] : pattern.aggregates) plan->vars.push_back(var);
-  plan->rows = std::max(1.0, std::min(child->rows, groups));
+  plan->rows = std::max(1.0, plan->signature.Corrected(std::min(child->rows, groups)));
   plan->distinct.assign(plan->vars.size(), plan->rows);
   if (sorted) plan->order = pattern.group_keys;
   // Over columns, rows are counted by the batch, and any other aggregate evaluates each of them.

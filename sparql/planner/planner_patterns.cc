@@ -1,7 +1,8 @@
-// The planner's leaves: triple patterns, property paths and GRAPH.
+// The planner's leaves: triple patterns, property paths, VALUES and GRAPH.
 #include <algorithm>
 
 #include "sparql/algebra/graph_sets.h"
+#include "sparql/exec/solution_table.h"
 #include "sparql/planner/graph_columns.h"
 #include "sparql/planner/named_graphs.h"
 #include "sparql/planner/planner.h"
@@ -135,7 +136,35 @@ StatusOr<PlanPtr> Planner::PlanList(Var var, const std::vector<const rdf::Term*>
   for (const TermId id : ids) values->value_rows.push_back({id});
   values->rows = values->cost = static_cast<double>(ids.size());
   values->distinct = {values->rows};
+  values->signature = TableSignature(*values);
   return PlanPtr(values);
+}
+
+StatusOr<PlanPtr> Planner::PlanValues(const Pattern& pattern, const PlanScope& scope) {
+  auto plan = NewPlan(PlanKind::kValues, {});
+  plan->vars = pattern.value_variables;
+  for (const Var var : Certain(pattern)) plan->certain.push_back(var);
+  for (const auto& row : pattern.value_rows) {
+    std::vector<TermId> ids;
+    for (const auto& cell : row) {
+      TermId id = kNoTerm;
+      if (cell.has_value()) {
+        QR_ASSIGN_OR_RETURN(id, context_->IdOf(*cell));
+        QR_RETURN_IF_ERROR(context_->AdoptBlanks(*cell));  // Only answers of SERVICE have any.
+      }
+      ids.push_back(id);
+    }
+    plan->value_rows.push_back(std::move(ids));
+  }
+  plan->rows = plan->cost = static_cast<double>(pattern.value_rows.size());
+  plan->distinct.assign(plan->vars.size(), plan->rows);
+  plan->table = pattern.table.get();
+  if (plan->table != nullptr) {
+    plan->rows = plan->cost = plan->table->ExpectedRows();
+    for (size_t i = 0; i < plan->vars.size(); ++i) plan->distinct[i] = plan->table->DistinctValues(i);
+  }
+  plan->signature = TableSignature(*plan);
+  return Restricted(std::move(plan), scope);
 }
 
 Status Planner::AddLists(Filters* filters, std::vector<JoinItem>* items) {

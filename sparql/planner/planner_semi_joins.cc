@@ -72,13 +72,14 @@ std::optional<Planner::ExistsJoin> Planner::AsJoin(const Expression& conjunct, c
   const VarSet visible = Union(InScope(*join.pattern), certain);
   if (!IsSelectable(*join.pattern, outer)) return std::nullopt;
   for (const Expression* condition : inner) {
+    const PlannedFilter filter{condition, scope};
     const VarSet used = ColumnsReadBy(*condition, scope);
     if (IsSubset(Intersection(used, outer), certain)) {
-      join.filters.push_back({.filter = {condition, scope},
+      join.filters.push_back({.filter = filter,
                               .needed = Intersection(used, visible),
                               .may_join = HasExists(*condition)});
     } else {
-      join.conditions.push_back({condition, scope});
+      join.conditions.push_back(filter);
     }
   }
   // A join needs a key, which is a shared variable or an equality with the outer row.
@@ -107,6 +108,9 @@ StatusOr<PlanPtr> Planner::JoinExists(const PlanPtr& left, const ExistsJoin& joi
   (join.negated ? plan->anti : plan->semi) = true;
   plan->rows =
       join.negated ? std::max(left->rows - matched, left->rows * kUnmatchedShareMin) : matched;
+  plan->signature.Derive(join.negated ? 1 : 0);
+  if (!join.negated) plan->signature.Scale(right->signature.scale);
+  plan->rows = plan->signature.Corrected(plan->rows);
   for (double& values : plan->distinct) values = std::min(values, plan->rows);
   return PlanPtr(MakeProject(plan, left->vars));
 }
@@ -127,6 +131,7 @@ StatusOr<PlanPtr> Planner::KeysToBeginWith(const Pattern& child, const sparql::P
   }
   auto keys = NewPlan(PlanKind::kDistinct, {MakeProject(right, shared)});
   keys->cost += 2 * keys->rows;
+  CorrectRows(keys.get());
   return PlanPtr(keys);
 }
 
