@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "sparql/algebra/graph_sets.h"
+#include "sparql/planner/equated_variables.h"
 #include "sparql/planner/graph_columns.h"
 #include "sparql/planner/named_graphs.h"
 #include "sparql/planner/ordered_plans.h"
@@ -326,8 +327,11 @@ StatusOr<PlanPtr> Planner::PlanJoin(const Pattern& pattern, const PlanScope& sco
     items.push_back(std::move(bound));
   }
   QR_RETURN_IF_ERROR(Flatten(pattern, scope, filters, &items));
-  QR_ASSIGN_OR_RETURN(const std::vector<PinnedVar> pinned, Pin(filters, &items));
+  QR_ASSIGN_OR_RETURN(std::vector<PinnedVar> pinned, Pin(filters, &items));
   QR_RETURN_IF_ERROR(AddLists(filters, &items));
+  if (!filters->empty() && items.size() > 1 && scope.substitution == nullptr && PlansOrders(*context_)) {
+    QR_RETURN_IF_ERROR(MergeEquatedVariables(context_->view(), filters, &items, &pinned));
+  }
   if (std::any_of(items.begin(), items.end(), [](const JoinItem& item) { return item.path != nullptr; })) {
     QR_RETURN_IF_ERROR(PreparePaths(scope, *filters, &items));
   }
@@ -339,7 +343,7 @@ StatusOr<PlanPtr> Planner::PlanJoin(const Pattern& pattern, const PlanScope& sco
     extended->extensions.emplace_back(one.var, one.constant);
     extended->vars.push_back(one.var);
     extended->certain.push_back(one.var);
-    extended->distinct.push_back(1);
+    extended->distinct.push_back(one.constant->kind == ExpressionKind::kVariable ? DistinctOf(*extended, one.constant->variable) : 1);
   }
   return PlanPtr(extended);
 }
