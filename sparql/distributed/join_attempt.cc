@@ -233,7 +233,9 @@ Status JoinAttempt::AskSites(JoinStep* step, GatherCounts* counts) {
     request.inputs.clear();
     for (size_t position = 0; position < slots.size(); ++position) {
       const PlannedTable* const table = PlannedTable::Of(*slots[position]);
-      if (table == nullptr) continue;
+      if (slots[position]->table == nullptr) continue;
+      if (table == nullptr || table->stage != nullptr)
+        return Internal("a step of a distributed join reads rows that no site has");
       QR_ASSIGN_OR_RETURN(request.inputs.emplace_back(), InputOf(*table, site, counts));
       request.inputs.back().position = position;
     }

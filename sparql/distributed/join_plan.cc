@@ -48,12 +48,14 @@ Demand WithVariables(Demand demand, const VarSet& more) {
   return demand;
 }
 
+bool HasTables(const Expression& expression) {
+  return AnyPattern(expression, [](const Pattern& part) { return part.table != nullptr; });
+}
+
 // Returns the pattern of an EXISTS that was cut into stages, or null for any other conjunct.
 Pattern* TestedTables(const Expression& conjunct) {
   const Expression& test = conjunct.kind == ExpressionKind::kNot ? *conjunct.args[0] : conjunct;
-  const auto is_table = [](const Pattern& part) { return part.table != nullptr; };
-  return test.pattern != nullptr && AnyPattern(*test.pattern, is_table) ? test.pattern.get()
-                                                                        : nullptr;
+  return HasTables(test) ? test.pattern.get() : nullptr;
 }
 
 // Returns true if the sites' partial aggregates can be merged. Counts of the distinct values of one
@@ -251,9 +253,10 @@ class DistributedPlanner {
     return Below(std::move(node), first, std::move(left));
   }
 
-  // The filter at the top of an EXISTS may read the outer row, so it stays where it is.
+  // The filter at the top of an EXISTS may read the outer row, so it stays where it is. One that has
+  // tables does not read that row.
   void PlanExists(Pattern* tested, const Demand& of_left, Relation* left) {
-    const bool has_filter = tested->kind == PatternKind::kFilter;
+    const bool has_filter = tested->kind == PatternKind::kFilter && !HasTables(*tested->condition);
     Demand of_right{.variables = InScope(*left->pattern), .duplicates = false};
     if (has_filter) of_right = WithExpressionsOf(*tested, of_right);
     Pattern* const body = has_filter ? tested->children[0].get() : tested;

@@ -45,7 +45,7 @@ class PlannedTable : public SolutionTable {
   bool IsAlwaysBound(size_t column) const override {
     return column < bound.size() && bound[column];
   }
-  size_t batch_count() const override { return 0; }
+  size_t batch_count() const override { return 1; }
   Status ReadBatch(size_t, Batch*) const override { return Internal("the table is only planned"); }
   void Describe(ReportedOperator*) const override {}
 

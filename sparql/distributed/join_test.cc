@@ -128,6 +128,15 @@ TEST_F(DistributedJoinTest, EachRequestMayFail) {
   EXPECT_GT(shards_->counts().joins, shards_->counts().failed_joins);
 }
 
+TEST_F(DistributedJoinTest, NestedExistsGetsKeys) {
+  Load(600);
+  Check("SELECT ?x { ?x :kind :k7 FILTER EXISTS { ?y :next ?x FILTER NOT EXISTS { ?z :tag ?y } } }",
+        "keys of ?y", 24);
+  Check("SELECT ?x { GRAPH ?g { ?x :next ?y FILTER NOT EXISTS { ?y :tag ?t } } }",
+        "over tables of fragments", 0);
+  EXPECT_EQ(shards_->counts().quads, 0u);
+}
+
 TEST_F(DistributedJoinTest, OneRequestServesAllShardsOfANode) {
   Load(600);
   Rows("SELECT ?k (COUNT(*) AS ?n) { ?x :kind ?k } GROUP BY ?k");

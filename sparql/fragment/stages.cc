@@ -287,7 +287,14 @@ class StageCutter {
     if (ReadsQuads(*child)) return stage;
     for (const Expression* const test : tests) {
       const Expression& exists = test->kind == ExpressionKind::kNot ? *test->args[0] : *test;
-      stage.children.push_back(CutExists(exists.pattern.get(), outer));
+      const OwnedPattern uncut = ClonePattern(*exists.pattern);
+      Stage tested = CutExists(exists.pattern.get(), outer);
+      // A table would force a join, which gathers all matches of the rest instead of probing it.
+      if (ReadsQuads(*exists.pattern)) {
+        *exists.pattern = std::move(*uncut);
+      } else {
+        stage.children.push_back(std::move(tested));
+      }
     }
     return stage;
   }

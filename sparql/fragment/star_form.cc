@@ -18,11 +18,22 @@ bool HasRepetition(const Path& path) {
          std::ranges::any_of(path.args, [](const auto& arg) { return HasRepetition(*arg); });
 }
 
+// Appends the patterns of the outermost EXISTS and NOT EXISTS in an expression.
+void CollectTestedPatterns(Expression* expression, std::vector<OwnedPattern*>* patterns) {
+  if (expression == nullptr) return;
+  if (expression->pattern != nullptr) patterns->push_back(&expression->pattern);
+  for (const OwnedExpression& arg : expression->args) CollectTestedPatterns(arg.get(), patterns);
+}
+
 // Returns true if GRAPH around the pattern is the same as GRAPH around each of its triples, and
 // costs no more. `named` says that the graph is a constant.
 bool GraphMovesDown(const Pattern& pattern, bool named) {
   const auto moves = [named](const auto& child) { return GraphMovesDown(*child, named); };
-  if (pattern.condition != nullptr && HasExists(*pattern.condition)) return false;
+  std::vector<OwnedPattern*> tested;
+  CollectTestedPatterns(pattern.condition.get(), &tested);
+  for (const OwnedPattern* const inner : tested) {
+    if (pattern.kind != PatternKind::kFilter || !moves(*inner)) return false;
+  }
   switch (pattern.kind) {
     case PatternKind::kBasic:
       return !pattern.triples.empty() &&
@@ -156,6 +167,7 @@ class StarFormer {
         for (OwnedPattern& child : pattern->children) TakeOperands(std::move(child), &operands);
         return JoinByCenters(partitioner_, std::move(operands));
       case PatternKind::kFilter:
+        MoveGraphIntoExists(pattern->condition.get());
         SinkCondition(partitioner_, pattern.get());
         return NewFilter(std::move(pattern->children[0]), std::move(pattern->condition));
       case PatternKind::kLeftJoin:
@@ -170,6 +182,17 @@ class StarFormer {
   static void TakeOperands(OwnedPattern pattern, std::vector<OwnedPattern>* operands) {
     if (pattern->kind != PatternKind::kJoin) return operands->push_back(std::move(pattern));
     for (OwnedPattern& child : pattern->children) TakeOperands(std::move(child), operands);
+  }
+
+  // Each row that the filter tests binds the graph, so the EXISTS reads only that one.
+  void MoveGraphIntoExists(Expression* condition) const {
+    if (!graph_) return;
+    std::vector<OwnedPattern*> tested;
+    CollectTestedPatterns(condition, &tested);
+    for (OwnedPattern* const inner : tested) {
+      *inner = NewPattern(PatternKind::kGraph, std::move(*inner));
+      (*inner)->graph = *graph_;
+    }
   }
 
   OwnedPattern RewriteGraph(OwnedPattern pattern) {

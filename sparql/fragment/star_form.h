@@ -5,7 +5,7 @@
 //
 // Sequence paths become triples, GRAPH moves down to its triples, the operands of a join are
 // grouped by their centers, and filters move into the stars that bind their variables. The
-// solutions stay the same. The patterns of EXISTS are left as they are.
+// solutions stay the same. The patterns of EXISTS only get their GRAPH.
 #ifndef QUADRAFT_SPARQL_FRAGMENT_STAR_FORM_H_
 #define QUADRAFT_SPARQL_FRAGMENT_STAR_FORM_H_
 

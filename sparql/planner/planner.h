@@ -59,7 +59,7 @@ class Planner {
   std::optional<QuadPattern> GraphPattern(const ActiveGraph& graph) const;
 
   // Returns true if a conjunct of a filter over the variables `outer` is an EXISTS or a NOT EXISTS that can be planned as one join,
-  // whose right side has no GRAPH, OPTIONAL, MINUS or EXISTS outside of subqueries.
+  // whose right side has no OPTIONAL or MINUS outside of subqueries.
   static bool IsSemiJoin(const Expression& conjunct, const VarSet& outer);
 
  private:

@@ -22,14 +22,12 @@ bool ReadsTable(const Expression& conjunct) {
   return AnyPattern(conjunct, [](const Pattern& pattern) { return pattern.table != nullptr; });
 }
 
-// Returns true if the pattern has GRAPH, OPTIONAL, MINUS or EXISTS outside of subqueries.
-bool HasNestedGroup(const Pattern& pattern) {
+// Returns true if the pattern has OPTIONAL or MINUS outside of subqueries.
+bool HasOuterJoin(const Pattern& pattern) {
   if (pattern.kind == PatternKind::kProject) return false;
-  return pattern.kind == PatternKind::kGraph || pattern.kind == PatternKind::kLeftJoin ||
-         pattern.kind == PatternKind::kMinus ||
-         (pattern.condition != nullptr && HasExists(*pattern.condition)) ||
+  return pattern.kind == PatternKind::kLeftJoin || pattern.kind == PatternKind::kMinus ||
          std::ranges::any_of(pattern.children,
-                             [](const auto& child) { return HasNestedGroup(*child); });
+                             [](const auto& child) { return HasOuterJoin(*child); });
 }
 
 }  // namespace
@@ -90,7 +88,7 @@ std::optional<Planner::ExistsJoin> Planner::AsJoin(const Expression& conjunct, c
 
 bool Planner::IsSemiJoin(const Expression& conjunct, const VarSet& outer) {
   const Expression& test = conjunct.kind == ExpressionKind::kNot ? *conjunct.args[0] : conjunct;
-  return AsJoin(conjunct, outer, {}).has_value() && !HasNestedGroup(*test.pattern);
+  return AsJoin(conjunct, outer, {}).has_value() && !HasOuterJoin(*test.pattern);
 }
 
 StatusOr<PlanPtr> Planner::JoinExists(const PlanPtr& left, const ExistsJoin& join,
