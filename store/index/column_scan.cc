@@ -40,6 +40,9 @@ class ColumnScan : public QuadScan {
     // No stored id has all bits set.
     range_.end =
         KeyAfterPrefix(range_.prefix, need.end == TermId() ? UINT64_MAX : need.end.value());
+    size_t needed = width_;
+    while (needed > 1 && !IsWanted(needed - 1)) --needed;
+    range_.depth = spec.prefix.size() + needed;
     const std::optional<TermId> graph = GraphOf(spec);
     cursors_.reserve(source_.runs->stored.size() + 1);
     if (!source_.runs->recent.empty()) cursors_.emplace_back(range_, source_.runs->recent);
@@ -98,7 +101,7 @@ class ColumnScan : public QuadScan {
         cursors_.begin(), cursors_.end(),
         [](const ColumnCursor& a, const ColumnCursor& b) { return IdsBelow(a.key(), b.key()); });
     const size_t rows = std::min(count, first.end() - first.row());
-    const KeyIds last = first.block().KeyAt(first.row() + rows - 1);
+    const KeyIds last = first.block().HighestKeyAt(first.row() + rows - 1);
     const bool alone = std::all_of(
         cursors_.begin(), cursors_.end(),
         [&](const ColumnCursor& other) { return &other == &first || IdsBelow(last, other.key()); });
@@ -114,42 +117,49 @@ class ColumnScan : public QuadScan {
     return rows;
   }
 
-  // Merges the rows up to `last`, or as far as all cursors have their rows at hand.
+  // Merges the rows up to `last`, or as far as all cursors have their rows at hand. If
+  // shallow blocks cannot decide, it only deepens them, and the caller tries again.
   Status Merge(KeyIds last) {
     for (const ColumnCursor& cursor : cursors_) {
-      const KeyIds own = cursor.block().KeyAt(cursor.end() - 1);
+      const KeyIds own = cursor.block().HighestKeyAt(cursor.end() - 1);
       if (IdsBelow(own, last)) last = own;
     }
     ++last.back();
     shares_.clear();
-    size_t all = 0;
+    size_t all = 0, depth = kKeyColumns;
     for (size_t i = 0; i < cursors_.size(); ++i) {
       const ColumnCursor& cursor = cursors_[i];
       const size_t rows =
           cursor.block().LowerBound(cursor.row(), cursor.end(), last) - cursor.row();
-      if (rows > 0) shares_.emplace_back(rows, i);
+      if (rows == 0) continue;
+      shares_.emplace_back(rows, i);
+      depth = std::min(depth, cursor.block().depth());
       all += rows;
     }
     // The longest share is merged last, so that its rows are touched once.
     std::sort(shares_.begin(), shares_.end());
-    for (size_t c = 0; c < width_; ++c) ids_[c].resize(std::max(all, ids_[c].size()));
+    merged_width_ = depth - range_.prefix.size();
+    for (size_t c = 0; c < merged_width_; ++c) ids_[c].resize(std::max(all, ids_[c].size()));
     merged_.clear();
     next_merged_ = 0;
     size_t first = 0;
     for (const auto& [rows, index] : shares_) {
-      ColumnCursor& cursor = cursors_[index];
-      for (size_t c = 0; c < width_; ++c)
+      const ColumnCursor& cursor = cursors_[index];
+      for (size_t c = 0; c < merged_width_; ++c)
         cursor.block().Copy(4 - width_ + c, cursor.row(), rows, ids_[c].data() + first);
       Toggle(static_cast<uint32_t>(first), static_cast<uint32_t>(first + rows));
       first += rows;
-      QR_RETURN_IF_ERROR(cursor.Skip(rows));
     }
+    const bool undecided = depth < kKeyColumns && merged_.size() < all;
+    if (undecided) merged_.clear();
+    for (const auto& [rows, index] : shares_)
+      QR_RETURN_IF_ERROR(undecided ? cursors_[index].Deepen() : cursors_[index].Skip(rows));
     return OkStatus();
   }
 
   // Compares two rows of ids_ whose first columns are equal.
   std::strong_ordering CompareRest(uint32_t a, uint32_t b) const {
-    for (size_t c = 1; c < width_; ++c) {
+    for (size_t c = 1; c < merged_width_; ++c) {
       if (ids_[c][a] != ids_[c][b]) return ids_[c][a] <=> ids_[c][b];
     }
     return std::strong_ordering::equal;
@@ -201,6 +211,7 @@ class ColumnScan : public QuadScan {
   std::array<std::vector<TermId>, 4> ids_;
   std::vector<uint32_t> merged_, spare_;
   size_t next_merged_ = 0;
+  size_t merged_width_ = 0;  // So many columns of ids_ are filled.
 };
 
 }  // namespace

@@ -1,6 +1,9 @@
 // The scan behind IndexView::ScanColumns. Where the quads of one run lie together, it copies whole
 // columns out of cached blocks. Where runs interleave, it merges them, and a quad that an even
 // number of them toggle is left out (store/runs/row.h).
+//
+// Blocks are cached only up to the last column that the scan needs, which often takes a fifth of
+// the memory. The other columns are loaded where two runs agree in all of those.
 #ifndef QUADRAFT_STORE_INDEX_COLUMN_SCAN_H_
 #define QUADRAFT_STORE_INDEX_COLUMN_SCAN_H_
 

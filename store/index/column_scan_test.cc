@@ -77,6 +77,19 @@ TEST_F(ColumnScanTest, EveryVersionHasTheRowsOfARowScan) {
   EXPECT_GT(compared, 10'000u);
 }
 
+// Scans of few columns come first, because a cached block with more would serve them.
+TEST_F(ColumnScanTest, DeletionsCancelWhateverColumnsAreRead) {
+  const auto view = state->LatestView();
+  for (int order = 0; order < kOrderCount; ++order) {
+    const ScanSpec spec{.permutation = static_cast<Permutation>(order)};
+    const std::vector<IdRow> all = RowsFrom(*view->Scan(spec));
+    for (const uint8_t columns : {1, 0, 3, 1, 4, 3, 15}) {
+      SCOPED_TRACE(StrCat("order ", order, ", columns ", int{columns}));
+      ExpectRows(*view->ScanColumns(spec, {.columns = columns}), all, columns);
+    }
+  }
+}
+
 TEST_F(ColumnScanTest, SampledKeysAscendAndSpreadOverTheScan) {
   const auto view = state->LatestView();
   const std::vector<TermId> keys = view->SampleKeys({.permutation = Permutation::kOspg}, 7);
@@ -86,6 +99,54 @@ TEST_F(ColumnScanTest, SampledKeysAscendAndSpreadOverTheScan) {
   EXPECT_LT(keys.front().value(), rows[rows.size() / 2][0]);
   EXPECT_GT(keys.back().value(), rows[rows.size() / 2][0]);
   EXPECT_TRUE(view->SampleKeys({Permutation::kOspg, {TermId(12345)}}, 7).empty());
+}
+
+// One run of 60,000 quads, whose columns take 1.5 MB in the cache, and their subjects 0.9 MB.
+class ColumnCacheTest : public GraphStateTest {
+ protected:
+  static constexpr size_t kQuads = 60'000, kRowsInBlock = 32, kBlocks = kQuads / kRowsInBlock;
+
+  void SetUp() override {
+    Open({.index = {.recent_rows_max = 40, .block_rows = kRowsInBlock}});
+    Random random(1, "objects");
+    txn::WriteSet writes;
+    for (size_t i = 0; i < kQuads; ++i) {
+      writes.inserts.push_back({Term::Iri(StrCat("e:s", i / 10)), Term::Iri(StrCat("e:p", i % 10)),
+                                RandomTerm(random, 100), Term::DefaultGraph()});
+    }
+    Apply(MakeEntry(1, writes));
+    env.RunUntilIdle();
+    Close();
+    kv = KvStore::Open(env, "state", {.block_cache_bytes = 1'150'000}).value();
+    state = GraphState::Open(*kv, kGroup, {}).value();
+  }
+
+  uint64_t MissesOfScan(uint8_t columns) {
+    const uint64_t before = state->stats().quad_blocks.misses;
+    const auto scan = state->LatestView()->ScanColumns({Permutation::kGspo, {kDefaultGraphId}},
+                                                       {.columns = columns});
+    ColumnBatch batch;
+    size_t rows = 0;
+    while (const size_t more = scan->Next(&batch).value()) rows += more;
+    EXPECT_EQ(rows, kQuads);
+    return state->stats().quad_blocks.misses - before;
+  }
+};
+
+TEST_F(ColumnCacheTest, OnlyTheColumnsThatAScanNeedsHaveToFit) {
+  EXPECT_GE(MissesOfScan(1), kBlocks);
+  EXPECT_EQ(MissesOfScan(1), 0u);
+  EXPECT_EQ(MissesOfScan(0), 0u);
+  EXPECT_EQ(MissesOfScan(9), 0u) << "there is no fourth column after the prefix";
+}
+
+TEST_F(ColumnCacheTest, AScanThatExceedsTheCacheKeepsAPart) {
+  EXPECT_GE(MissesOfScan(7), kBlocks);
+  for (int round = 0; round < 3; ++round) {
+    const uint64_t misses = MissesOfScan(7);
+    EXPECT_GT(misses, kBlocks / 8);
+    EXPECT_LT(misses, kBlocks * 2 / 3);
+  }
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ void DeleteCachedValue(const leveldb::Slice&, void* value) {
 
 }  // namespace
 
-SharedCache::SharedCache(size_t bytes) : cache_(leveldb::NewLRUCache(bytes)) {}
+SharedCache::SharedCache(size_t bytes) : cache_(leveldb::NewLRUCache(bytes)), scans_(bytes) {}
 SharedCache::~SharedCache() = default;
 
 uint64_t SharedCache::NewOwner() { return cache_->NewId(); }

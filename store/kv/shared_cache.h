@@ -13,6 +13,8 @@
 #include <cstdint>
 #include <memory>
 
+#include "store/kv/scan_admission.h"
+
 namespace leveldb {
 class Cache;
 }  // namespace leveldb
@@ -35,12 +37,14 @@ class SharedCache {
   void Put(uint64_t owner, uint64_t number, std::shared_ptr<const void> value, size_t bytes);
   void Erase(uint64_t owner, uint64_t number);
 
+  ScanAdmission& scans() { return scans_; }
   leveldb::Cache& leveldb_cache() { return *cache_; }
 
  private:
   std::shared_ptr<const void> FindAny(uint64_t owner, uint64_t number);
 
   const std::unique_ptr<leveldb::Cache> cache_;
+  ScanAdmission scans_;
 };
 
 }  // namespace quadraft::store

@@ -7,10 +7,24 @@
 namespace quadraft::store {
 namespace {
 
+// So many blocks of a long scan enter the cache together, or not at all.
+constexpr size_t kStretchBlocks = 64;
+// An entry of the cache takes so much besides its block.
+constexpr size_t kColumnEntryBytes = 192;
+
 Status DecodeRows(const StoredRun& run, std::string_view bytes, std::vector<Row>* rows) {
   if (run.packed) return DecodePackedBlock(bytes, rows);
   QR_ASSIGN_OR_RETURN(const Block block, Block::Parse(bytes));
   block.Decode(0, block.rows(), rows);
+  return OkStatus();
+}
+
+Status DecodeInOrder(const StoredRun& run, Permutation permutation, size_t number, std::string_view bytes, std::vector<Row>* rows) {
+  if (const Status decoded = DecodeRows(run, bytes, rows); !decoded.ok())
+    return Annotate(decoded, StrCat("run ", run.id, ", block ", number));
+  if (run.graph != 0 && !IsGraphFirst(permutation)) {
+    for (Row& row : *rows) row.ids = GraphToEnd(row.ids);
+  }
   return OkStatus();
 }
 
@@ -22,9 +36,9 @@ uint64_t KeyOfColumns(const StoredRun& run, Permutation permutation, size_t numb
 }
 
 StatusOr<std::shared_ptr<const ColumnBlock>> ColumnsOf(const StoredRun& run, Permutation permutation,
-                                                       const std::vector<Row>& rows, uint64_t at) {
+                                                       const std::vector<Row>& rows, uint64_t at, size_t depth) {
   if (run.share == nullptr || run.share->buckets == kAllBuckets)
-    return std::make_shared<const ColumnBlock>(rows, at);
+    return std::make_shared<const ColumnBlock>(rows, at, depth);
   std::vector<Row> own;
   BucketMemo memo;
   for (const Row& row : rows) {
@@ -32,10 +46,16 @@ StatusOr<std::shared_ptr<const ColumnBlock>> ColumnsOf(const StoredRun& run, Per
     QR_ASSIGN_OR_RETURN(const uint32_t bucket, memo.Of(quad[0], quad[1], run.share->bucket_of));
     if (run.share->buckets.Contains(bucket)) own.push_back(row);
   }
-  return std::make_shared<const ColumnBlock>(own, at);
+  return std::make_shared<const ColumnBlock>(own, at, depth);
 }
 
 }  // namespace
+
+size_t LoadedBlock::Changes(size_t column) const {
+  const std::atomic_ref known(known_changes[column]);
+  if (known == 0) known = static_cast<uint16_t>(block.Changes(column) + 1);
+  return known - 1u;
+}
 
 StatusOr<std::shared_ptr<const LoadedBlock>> LoadBlock(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
                                                        size_t number) {
@@ -43,11 +63,7 @@ StatusOr<std::shared_ptr<const LoadedBlock>> LoadBlock(const StoredRun& run, con
   const std::string key = BlockKey(run.space, run.id, run.SlotOf(permutation), static_cast<uint32_t>(number));
   QR_ASSIGN_OR_RETURN(const bool found, snapshot.Get(key, &loaded->bytes));
   if (!found) return DataLoss("index: block ", number, " of run ", run.id, " of space ", run.space, " is missing");
-  if (const Status decoded = DecodeRows(run, loaded->bytes, &loaded->rows); !decoded.ok())
-    return Annotate(decoded, StrCat("run ", run.id, ", block ", number));
-  if (run.graph != 0 && !IsGraphFirst(permutation)) {
-    for (Row& row : loaded->rows) row.ids = GraphToEnd(row.ids);
-  }
+  QR_RETURN_IF_ERROR(DecodeInOrder(run, permutation, number, loaded->bytes, &loaded->rows));
   loaded->block = Block::OfRows(loaded->rows);
   loaded->run = run.weak_from_this();
   return std::shared_ptr<const LoadedBlock>(std::move(loaded));
@@ -69,21 +85,35 @@ StatusOr<std::shared_ptr<const LoadedBlock>> BlockCache::Read(const StoredRun& r
 StatusOr<std::shared_ptr<const ColumnBlock>> BlockCache::ReadColumns(const StoredRun& run,
                                                                      const KvSnapshot& snapshot,
                                                                      Permutation permutation,
-                                                                     size_t number, uint64_t at) {
+                                                                     size_t number, const ColumnRead& read) {
   const StoredRun& whole = run.whole();
   const KvSnapshot& source = *run.SnapshotFor(&snapshot);
   const uint64_t key = KeyOfColumns(run, permutation, number);
   auto columns = cache_->Find<ColumnBlock>(whole.cache_owner, key);
+  const bool too_shallow = columns != nullptr && columns->depth() < read.depth;
+  if (too_shallow) columns = nullptr;
   (columns != nullptr ? hits_ : misses_).fetch_add(1, std::memory_order_relaxed);
   if (columns == nullptr) {
-    QR_ASSIGN_OR_RETURN(const auto loaded, LoadBlock(whole, source, permutation, number));
-    QR_ASSIGN_OR_RETURN(columns, ColumnsOf(run, permutation, loaded->rows, UINT64_MAX));
-    cache_->Put(whole.cache_owner, key, columns, columns->bytes());
+    LongRead* const state = read.long_read;
+    if (const std::string* bytes = state == nullptr ? nullptr : state->ahead.Find(whole, source, permutation, number)) {
+      std::vector<Row> rows;
+      QR_RETURN_IF_ERROR(DecodeInOrder(whole, permutation, number, *bytes, &rows));
+      QR_ASSIGN_OR_RETURN(columns, ColumnsOf(run, permutation, rows, UINT64_MAX, read.depth));
+    } else {
+      QR_ASSIGN_OR_RETURN(const auto loaded, LoadBlock(whole, source, permutation, number));
+      QR_ASSIGN_OR_RETURN(columns, ColumnsOf(run, permutation, loaded->rows, UINT64_MAX, read.depth));
+    }
+    if (state != nullptr && !too_shallow && state->stretch != number / kStretchBlocks) {
+      state->stretch = number / kStretchBlocks;
+      state->admitted = cache_->scans().Admits(whole.cache_owner, KeyOfColumns(run, permutation, state->stretch));
+    }
+    if (state == nullptr || too_shallow || state->admitted) cache_->Put(whole.cache_owner, key, columns, columns->bytes());
   }
-  if (columns->newest() <= at) return columns;
+  cache_->scans().NoteRead(columns->bytes() + kColumnEntryBytes);
+  if (columns->newest() <= read.at) return columns;
   // The cached form serves only the readers that see all of the block's rows.
   QR_ASSIGN_OR_RETURN(const auto loaded, Read(whole, source, permutation, number));
-  return ColumnsOf(run, permutation, loaded->rows, at);
+  return ColumnsOf(run, permutation, loaded->rows, read.at, read.depth);
 }
 
 }  // namespace quadraft::store

@@ -18,6 +18,7 @@
 #include "store/runs/block.h"
 #include "store/runs/block_table.h"
 #include "store/runs/column_block.h"
+#include "store/runs/read_ahead.h"
 #include "store/runs/run.h"
 
 namespace quadraft::store {
@@ -29,11 +30,33 @@ struct LoadedBlock {
   Block block;        // Reads `rows`.
   std::weak_ptr<const StoredRun> run;
   std::vector<Row> rows;
+
+  // Returns Block::Changes. The planner asks the same blocks for every query, so it is counted once.
+  size_t Changes(size_t column) const;
+  // Each is zero, or one more than that result.
+  mutable std::array<uint16_t, kKeyColumns> known_changes{};
 };
 
 // DataLoss: missing or malformed.
 StatusOr<std::shared_ptr<const LoadedBlock>> LoadBlock(const StoredRun& run, const KvSnapshot& snapshot, Permutation permutation,
                                                        size_t number);
+
+// What one cursor keeps from block to block while it reads on without a seek.
+struct LongRead {
+  ReadAhead ahead;
+  // ScanAdmission has given this answer for the stretch of the last miss.
+  size_t stretch = SIZE_MAX;
+  bool admitted = true;
+};
+
+// Says how a scan reads the columns of one block.
+struct ColumnRead {
+  uint64_t at = 0;
+  // The result has at least so many columns (ColumnBlock::depth).
+  size_t depth = kKeyColumns;
+  // It is null for the first blocks after a seek, which are always cached.
+  LongRead* long_read = nullptr;
+};
 
 class BlockCache {
  public:
@@ -50,7 +73,13 @@ class BlockCache {
   StatusOr<std::shared_ptr<const ColumnBlock>> ReadColumns(const StoredRun& run,
                                                            const KvSnapshot& snapshot,
                                                            Permutation permutation, size_t number,
-                                                           uint64_t at);
+                                                           uint64_t at) {
+    return ReadColumns(run, snapshot, permutation, number, ColumnRead{.at = at});
+  }
+  StatusOr<std::shared_ptr<const ColumnBlock>> ReadColumns(const StoredRun& run,
+                                                           const KvSnapshot& snapshot,
+                                                           Permutation permutation, size_t number,
+                                                           const ColumnRead& read);
 
   CacheCounts counts() const { return {.hits = hits_, .misses = misses_}; }
 

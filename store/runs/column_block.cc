@@ -22,7 +22,7 @@ uint32_t AppendOffsets(std::span<const Row* const> rows, size_t column, uint64_t
 
 }  // namespace
 
-ColumnBlock::ColumnBlock(std::span<const Row> rows, uint64_t at) {
+ColumnBlock::ColumnBlock(std::span<const Row> rows, uint64_t at, size_t depth) : depth_(depth) {
   std::vector<const Row*> kept;
   kept.reserve(rows.size());
   for (const Row& row : rows) {
@@ -35,12 +35,17 @@ ColumnBlock::ColumnBlock(std::span<const Row> rows, uint64_t at) {
     }
   }
   rows_ = kept.size();
-  for (size_t c = 0; c < columns_.size() && rows_ > 0; ++c) {
-    uint64_t lowest = kept[0]->ids[c], highest = lowest;
-    for (const Row* row : kept) {
-      lowest = std::min(lowest, row->ids[c]);
-      highest = std::max(highest, row->ids[c]);
+  if (rows_ == 0) return;
+  last_key_ = kept.back()->ids;
+  // A column ascends if all columns before it are constant.
+  bool ascends = true;
+  for (size_t c = 0; c < depth; ++c) {
+    uint64_t lowest = kept[0]->ids[c], highest = last_key_[c];
+    for (size_t row = 0; !ascends && row < kept.size(); ++row) {
+      lowest = std::min(lowest, kept[row]->ids[c]);
+      highest = std::max(highest, kept[row]->ids[c]);
     }
+    ascends = ascends && highest == lowest;
     if (highest == lowest) {
       columns_[c] = {lowest, 0, 0};
     } else if (highest - lowest <= UINT16_MAX) {

@@ -15,15 +15,23 @@
 
 namespace quadraft::store {
 
+inline constexpr size_t kKeyColumns = std::tuple_size_v<KeyIds>;
+
 class ColumnBlock {
  public:
   // Keeps each quad that has an odd number of `rows` with a timestamp up to `at`. The rows ascend.
-  ColumnBlock(std::span<const Row> rows, uint64_t at);
+  ColumnBlock(std::span<const Row> rows, uint64_t at) : ColumnBlock(rows, at, kKeyColumns) {}
+  // Keeps only the first `depth` columns of those quads. The others read as zero, so KeyAt gives a
+  // lower bound. Such a block is called shallow.
+  ColumnBlock(std::span<const Row> rows, uint64_t at, size_t depth);
 
   size_t rows() const { return rows_; }
   // Returns the newest timestamp of all rows that the constructor was given.
   uint64_t newest() const { return newest_; }
   size_t bytes() const;
+  size_t depth() const { return depth_; }
+  // Returns all columns of the last quad, even of a shallow block. There must be a quad.
+  KeyIds last_key() const { return depth_ == kKeyColumns ? KeyAt(rows_ - 1) : last_key_; }
 
   uint64_t At(size_t column, size_t row) const {
     const Column& it = columns_[column];
@@ -39,6 +47,12 @@ class ColumnBlock {
     }
   }
   KeyIds KeyAt(size_t row) const { return {At(0, row), At(1, row), At(2, row), At(3, row)}; }
+  // Returns the highest key that the row may have. No stored id has all bits set.
+  KeyIds HighestKeyAt(size_t row) const {
+    KeyIds key = KeyAt(row);
+    for (size_t c = depth_; c < kKeyColumns; ++c) key[c] = UINT64_MAX - 1;
+    return key;
+  }
   // Returns the first row in [first, end) that is not below `key`, or `end`.
   size_t LowerBound(size_t first, size_t end, const KeyIds& key) const;
   // Writes the ids of `count` rows from `first` on to `out`.
@@ -52,7 +66,9 @@ class ColumnBlock {
   };
 
   size_t rows_ = 0;
+  size_t depth_ = kKeyColumns;
   uint64_t newest_ = 0;
+  KeyIds last_key_{};
   std::array<Column, 4> columns_;
   std::vector<uint16_t> short_offsets_;
   std::vector<uint32_t> long_offsets_;

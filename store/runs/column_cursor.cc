@@ -8,6 +8,10 @@ namespace {
 
 // After a seek, so many recent quads are converted at first.
 constexpr size_t kFirstRecentRows = 16;
+// A cursor asks for all columns at once while it had to deepen more than one in so many blocks.
+constexpr size_t kBlocksPerDeepened = 4;
+// So many blocks after a seek are always cached, because a short range may be read often.
+constexpr size_t kShortRangeBlocks = 4;
 
 // Returns the quads of `block` with the quad `first` toggled, which is not above any of them.
 std::shared_ptr<const ColumnBlock> WithFirstToggled(const ColumnBlock& block, const KeyIds& first) {
@@ -49,7 +53,7 @@ Status ColumnCursor::SeekTo(const KeyIds& key) {
   const auto behind = std::partition_point(
       unread, fences().end(), [&key](const KeyIds& fence) { return IdsBelow(fence, key); });
   if (behind - unread > 1) {
-    next_block_ = static_cast<size_t>(behind - fences().begin()) - 1;
+    sought_block_ = next_block_ = static_cast<size_t>(behind - fences().begin()) - 1;
     carries_ = false;
   }
   return Fill();
@@ -58,6 +62,21 @@ Status ColumnCursor::SeekTo(const KeyIds& key) {
 Status ColumnCursor::Skip(size_t rows) {
   row_ += rows;
   return Fill();
+}
+
+Status ColumnCursor::Deepen() {
+  if (block_->depth() == kKeyColumns) return OkStatus();
+  ++deepened_;
+  QR_RETURN_IF_ERROR(ReadBlock(next_block_ - 1, kKeyColumns));
+  return Fill();
+}
+
+Status ColumnCursor::ReadBlock(size_t number, size_t depth) {
+  const bool is_long = number >= sought_block_ + kShortRangeBlocks;
+  const ColumnRead read{range_->at, depth, is_long ? &long_read_ : nullptr};
+  QR_ASSIGN_OR_RETURN(block_,
+                      cache_->ReadColumns(*run_, *snapshot_, range_->permutation, number, read));
+  return OkStatus();
 }
 
 Status ColumnCursor::Fill() {
@@ -73,12 +92,12 @@ StatusOr<bool> ColumnCursor::LoadStored() {
   const size_t number = next_block_;
   if (number == fences().size() || !IdsBelow(fences()[number], range_->end)) return false;
   ++next_block_;
-  QR_ASSIGN_OR_RETURN(
-      block_, cache_->ReadColumns(*run_, *snapshot_, range_->permutation, number, range_->at));
+  const bool often_deepened = deepened_ * kBlocksPerDeepened > ++loaded_ + kBlocksPerDeepened;
+  QR_RETURN_IF_ERROR(ReadBlock(number, carries_ || often_deepened ? kKeyColumns : range_->depth));
   if (carries_) block_ = WithFirstToggled(*block_, fences()[number]);
   size_t rows = block_->rows();
   carries_ = rows > 0 && next_block_ < fences().size() &&
-             SameIds(block_->KeyAt(rows - 1), fences()[next_block_]);
+             SameIds(block_->last_key(), fences()[next_block_]);
   if (carries_) --rows;
   row_ = block_->LowerBound(0, rows, wanted_);
   end_ = block_->LowerBound(row_, rows, range_->end);

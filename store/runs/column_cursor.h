@@ -26,6 +26,9 @@ struct ColumnRange {
   KeyPrefix prefix;
   KeyIds end{};  // This is the first key that is not read.
   uint64_t at = 0;
+  // Blocks may be shallow, with only so many columns. It must exceed the length of the prefix, and
+  // the later columns of `end` and of the keys that are sought must be zero.
+  size_t depth = kKeyColumns;
 };
 
 class ColumnCursor {
@@ -39,6 +42,8 @@ class ColumnCursor {
   Status SeekTo(const KeyIds& key);
   // Moves past so many of the rows at hand.
   Status Skip(size_t rows);
+  // Gives the rows at hand all their columns, if the block is shallow.
+  Status Deepen();
 
   bool done() const { return row_ == end_; }
   // The rows at hand are those of block() from row() up to end(). All later quads are above them.
@@ -53,6 +58,7 @@ class ColumnCursor {
   // These two return false at the end of the range.
   StatusOr<bool> LoadStored();
   StatusOr<bool> LoadRecent();
+  Status ReadBlock(size_t number, size_t depth);
   const std::vector<KeyIds>& fences() const;
 
   const ColumnRange* range_;
@@ -68,6 +74,11 @@ class ColumnCursor {
   size_t next_block_ = 0;
   // A quad's rows may go on in the next block. This says that the earlier blocks toggle it.
   bool carries_ = false;
+  // The cursor has loaded so many blocks, and loaded so many of them again with all columns.
+  size_t loaded_ = 0, deepened_ = 0;
+  // It has passed over no block since this one.
+  size_t sought_block_ = 0;
+  LongRead long_read_;
 
   RunMerge recent_;
   size_t recent_rows_ = 0;  // So many are read next.

@@ -278,7 +278,7 @@ StatusOr<uint64_t> RunCursor::Distinct() const {
   for (size_t i = 0; i < looks; ++i) {
     const size_t block = changing[(2 * i + 1) * changing.size() / (2 * looks)];
     QR_ASSIGN_OR_RETURN(const auto read, ReadBlock(block));
-    changes += std::max<uint64_t>(1, read->block.Changes(column));
+    changes += std::max<uint64_t>(1, read->Changes(column));
   }
   const uint64_t values = 1 + changes * changing.size() / looks;
   if (share_ == nullptr) return values;
