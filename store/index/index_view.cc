@@ -98,6 +98,10 @@ class IndexScan : public QuadScan {
     QR_RETURN_IF_ERROR(Start(prefix_));
     uint64_t rows = 0;
     while (rows < limit) {
+      if (const std::span<const Row> singles = merge_.NextSingles(limit - rows); !singles.empty()) {
+        rows += CountVisible(singles);
+        continue;
+      }
       QR_ASSIGN_OR_RETURN(const bool found, NextRow());
       if (!found) break;
       ++rows;
@@ -116,10 +120,13 @@ class IndexScan : public QuadScan {
     return merge_.SeekTo(target);
   }
   uint64_t newest_seen() const { return at_.value() - (QR_MUTANT("view-one-version-back") ? 1 : 0); }
+  size_t CountVisible(std::span<const Row> singles) const {
+    return static_cast<size_t>(std::ranges::count_if(singles, [at = newest_seen()](const Row& row) { return row.at <= at; }));
+  }
   // Appends the quads of `singles` that are there at at_ to a batch of `rows`, and returns their number.
   size_t AppendVisible(std::span<const Row> singles, size_t rows, ColumnBatch* batch) const {
     const uint64_t at = newest_seen();
-    if (columns_ == 0) return static_cast<size_t>(std::ranges::count_if(singles, [at](const Row& row) { return row.at <= at; }));
+    if (columns_ == 0) return CountVisible(singles);
     size_t end = rows;
     for (size_t i = 0; i < columns_; ++i) {
       std::vector<TermId>& column = batch->columns[i];

@@ -1,6 +1,7 @@
 #include "store/index/union_view.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/base/check.h"
@@ -19,6 +20,69 @@ TermId IdInPrefix(const ScanSpec& spec, Position position) {
     if (columns[i] == position) return spec.prefix[i];
   }
   return kNoTerm;
+}
+
+// The fences of so few rows say little about their values, so those are counted.
+constexpr size_t kCountedPartRows = 2048;
+// Parts are compared in so many places to find how many values they share.
+constexpr size_t kOverlapPlaces = 2;
+
+// Returns ReadView::EstimateDistinct of one part, or zero if that is not known.
+StatusOr<uint64_t> DistinctInPart(const ReadView& view, const ScanSpec& spec) {
+  QR_ASSIGN_OR_RETURN(const std::optional<uint64_t> estimate, view.EstimateDistinct(spec));
+  const uint64_t values = estimate.value_or(0);
+  const auto scan = values < kCountedPartRows ? view.ScanColumns(spec, {.columns = 1}) : nullptr;
+  ColumnBatch batch;
+  uint64_t counted = 0;
+  TermId last = kNoTerm;
+  for (size_t read = 0; scan != nullptr && read < kCountedPartRows; read += batch.rows()) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    if (rows == 0) return counted;
+    for (const TermId id : batch.columns[0]) counted += id != std::exchange(last, id) ? 1 : 0;
+  }
+  return std::max(values, counted);
+}
+
+// Appends the first values above `place` to *found, each once for every part that has it.
+Status AppendValuesAbove(TermId place, const std::vector<std::unique_ptr<QuadScan>>& scans,
+                         std::vector<TermId>* found) {
+  ColumnBatch batch;
+  // All parts have been read up to this value.
+  TermId last(UINT64_MAX);
+  const ptrdiff_t first = std::ssize(*found);
+  for (const auto& scan : scans) {
+    QR_RETURN_IF_ERROR(scan->SeekTo({place.Next()}));
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    if (rows == 0) continue;
+    last = std::min(last, batch.columns[0].back());
+    std::ranges::unique_copy(batch.columns[0], std::back_inserter(*found));
+  }
+  found->erase(
+      std::remove_if(found->begin() + first, found->end(), [last](TermId id) { return id > last; }),
+      found->end());
+  return OkStatus();
+}
+
+// Returns about how many parts have each value of the column after the prefix. A sampled key is
+// likely to be a frequent one, so this looks at the values that follow it.
+StatusOr<double> PartsPerValue(const std::vector<UnionView::Part>& parts, const ScanSpec& spec,
+                               std::vector<TermId> places) {
+  const auto all = static_cast<double>(parts.size());
+  std::vector<std::unique_ptr<QuadScan>> scans;
+  scans.reserve(parts.size());
+  for (const UnionView::Part& part : parts) {
+    if (scans.emplace_back(part.view->ScanColumns(spec, {.columns = 1})) == nullptr) return all;
+  }
+  if (places.empty()) places.push_back(kNoTerm);
+  std::vector<TermId> found;
+  for (const TermId place : places) {
+    const TermId from = found.empty() ? place : std::max(place, std::ranges::max(found));
+    QR_RETURN_IF_ERROR(AppendValuesAbove(from, scans, &found));
+  }
+  if (found.empty()) return all;
+  std::ranges::sort(found);
+  const ptrdiff_t distinct = std::unique(found.begin(), found.end()) - found.begin();
+  return static_cast<double>(found.size()) / static_cast<double>(distinct);
 }
 
 }  // namespace
@@ -127,20 +191,21 @@ StatusOr<uint64_t> UnionView::EstimateRows(const ScanSpec& spec) const {
   return rows;
 }
 
-// Subjects differ from part to part. Other values may be the same ones everywhere: few among many
-// rows are taken for that, as IndexView does with its runs; where nearly every row has its own, so
-// has every part.
+// Subjects differ from part to part. A sample says how often other values repeat.
 StatusOr<std::optional<uint64_t>> UnionView::EstimateDistinct(const ScanSpec& spec) const {
   if (const ReadView* const owner = OwnerOf(spec)) return owner->EstimateDistinct(spec);
   const bool subjects =
       PermutationColumns(spec.permutation)[spec.prefix.size()] == Position::kSubject;
   uint64_t most = 0, sum = 0;
   for (const Part& part : parts_) {
-    QR_ASSIGN_OR_RETURN(const std::optional<uint64_t> values, part.view->EstimateDistinct(spec));
-    if (!values) continue;
-    QR_ASSIGN_OR_RETURN(const uint64_t rows, part.view->EstimateRows(spec));
-    most = std::max(most, *values);
-    sum += subjects || rows == 0 ? *values : *values * std::min(*values, rows) / rows;
+    QR_ASSIGN_OR_RETURN(const uint64_t values, DistinctInPart(*part.view, spec));
+    most = std::max(most, values);
+    sum += values;
+  }
+  if (!subjects && sum > most) {
+    QR_ASSIGN_OR_RETURN(const double repeats,
+                        PartsPerValue(parts_, spec, SampleKeys(spec, kOverlapPlaces)));
+    sum = static_cast<uint64_t>(static_cast<double>(sum) / repeats);
   }
   const uint64_t distinct = std::max(most, sum);
   return distinct == 0 ? std::optional<uint64_t>() : std::optional<uint64_t>(distinct);

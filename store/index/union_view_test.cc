@@ -81,6 +81,23 @@ TEST_F(UnionViewTest, SeeksGoWhereTheyGoInTheWhole) {
   }
 }
 
+// Subjects lie close together, objects have several tags, and a graph fills whole batches.
+TEST_F(UnionViewTest, ColumnScansMergeByTheFirstColumn) {
+  Fill(15'000, 6000);
+  for (int permutation = 0; permutation < kOrderCount; ++permutation) {
+    ScanSpec spec{.permutation = static_cast<Permutation>(permutation)};
+    const IdRow some = RowsFrom(*whole_->Scan(spec))[100];
+    for (size_t length = 0; length < 4; ++length) {
+      spec.prefix = KeyOf(some, length);
+      std::vector<IdRow> rows =
+          RowsFrom(*union_->ScanColumns(spec, {.order = ColumnNeed::Order::kFirstColumn}));
+      EXPECT_TRUE(std::ranges::is_sorted(rows, {}, [](const IdRow& row) { return row[0]; }));
+      std::ranges::sort(rows);
+      EXPECT_TRUE(rows == RowsFrom(*whole_->Scan(spec))) << permutation << " " << length;
+    }
+  }
+}
+
 TEST_F(UnionViewTest, SubjectsThatTheDictionaryLacksHaveNoQuads) {
   Fill(300, 100);
   for (const TermId subject :
@@ -92,6 +109,15 @@ TEST_F(UnionViewTest, SubjectsThatTheDictionaryLacksHaveNoQuads) {
     EXPECT_EQ(union_->Scan(spec)->Next(&batch).value_or(1), 0u) << subject.value();
     EXPECT_EQ(union_->EstimateRows(spec).value_or(1), 0u) << subject.value();
   }
+}
+
+TEST_F(UnionViewTest, EstimatesValuesThatSomeOfThePartsShare) {
+  Fill(4000, 400);
+  const ScanSpec spec{.permutation = Permutation::kOspg};
+  std::set<uint64_t> objects;
+  for (const IdRow& row : RowsFrom(*whole_->Scan(spec))) objects.insert(row[0]);
+  const auto exact = static_cast<double>(objects.size());
+  EXPECT_NEAR(static_cast<double>(union_->EstimateDistinct(spec)->value_or(0)), exact, exact / 5);
 }
 
 TEST_F(UnionViewTest, KnowsHowManyValuesThereAre) {
