@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "sparql/planner/join_search.h"
+#include "sparql/planner/union_joins.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -126,6 +127,9 @@ void JoinSearch::Extend(const PlanPtr& left, size_t index, const std::optional<K
     if (may_use(JoinMethod::kMerge))
       out->Offer(placement_.Filtered(MakeMergeJoin(left, right, known), {left.get(), right.get()}));
     if (!may_use(JoinMethod::kHash)) return;
+    if (ordered_ && method == JoinMethod::kAny)
+      out->Offer(
+          placement_.Filtered(MergeWithBranches(left, right, eager_), {left.get(), right.get()}));
     if (!pipelined_ || !by_index || right->cost + right->rows < kSmallBuildCost)
       OfferHashJoin(left, right, known, out);
     if (!pipelined_ || left->cost + left->rows < kSmallBuildCost)
