@@ -500,6 +500,9 @@ std::shared_ptr<Plan> MakeBindJoin(PlanPtr left, PlanPtr right, PlanPtr bindings
     plan->order.clear();  // Each round begins anew.
   }
   plan->kind = PlanKind::kBindJoin;
+  // Sorting the left rows for their distinct values costs far more than reading them by column.
+  constexpr double kBindingSortCost = 3;
+  if (plan->columnar) plan->cost += kBindingSortCost * plan->children[0]->rows;
   plan->bindings = std::move(bindings);
   plan->cost += plan->children[0]->rows + kSeekCost;  // Left rows are kept, and the right side is opened for them.
   return plan;
