@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sparql/exec/builder.h"
+#include "sparql/exec/shared_work.h"
 
 namespace quadraft::sparql {
 
@@ -30,6 +31,13 @@ BindJoinOperator::BindJoinOperator(QueryRun* run, const Plan& plan, OperatorPtr 
     : Operator(&run->context(), plan.vars), run_(run), plan_(plan), right_(plan.children[1]), measures_(measures), left_(std::move(left)) {
   if (!plan_.optional) std::swap(plan_.children[0], plan_.children[1]);  // As the hash join has them: what probes, what is built.
   for (const Var var : plan.bindings->vars) keys_.push_back(static_cast<size_t>(ColumnOf(left_->vars(), var)));
+}
+
+void BindJoinOperator::SkipShortRounds() {
+  // The left rows of the first round take at most this part of the memory.
+  constexpr size_t kMemoryShare = 256;
+  const size_t row_bytes = (1 + left_->vars().size()) * sizeof(TermId);
+  round_rows_ = std::clamp(context().limits().memory_bytes_max / kMemoryShare / row_bytes, kBindRowsFirst, kBindRowsMax);
 }
 
 Status BindJoinOperator::CollectLeft() {
@@ -58,7 +66,11 @@ Status BindJoinOperator::CollectBindings() {
     return 0;
   };
   const auto below = [&](uint32_t a, uint32_t b) { return compare(a, b) < 0; };
-  if (!std::is_sorted(order.begin(), order.end(), below)) std::sort(order.begin(), order.end(), below);
+  if (keys_.size() == 1 && rows > kBatchRows) {
+    QR_RETURN_IF_ERROR(OrderByIdsTogether(&context(), left_rows_->column(keys_[0]), &order));
+  } else if (!std::is_sorted(order.begin(), order.end(), below)) {
+    std::sort(order.begin(), order.end(), below);
+  }
   order.erase(std::unique(order.begin(), order.end(), [&](uint32_t a, uint32_t b) { return compare(a, b) == 0; }), order.end());
 
   bindings_.emplace(&context(), keys_.size());

@@ -43,6 +43,8 @@ class KeptRowsOperator : public Operator {
 class BindJoinOperator : public Operator {
  public:
   BindJoinOperator(QueryRun* run, const Plan& plan, OperatorPtr left, PlanMeasures* measures);
+  // Begins with a long round, for a consumer that reads all rows. Each round reads the right side's scans again.
+  void SkipShortRounds();
   Status SkipTo(TermId value) override { return left_->SkipTo(value); }
   uint64_t compared() const override { return compared_ + (join_ == nullptr ? 0 : join_->compared()); }
 

@@ -14,6 +14,7 @@
 #include "sparql/exec/minus.h"
 #include "sparql/exec/order_by.h"
 #include "sparql/exec/parallel.h"
+#include "sparql/exec/partitioned_group.h"
 #include "sparql/exec/path.h"
 #include "sparql/exec/plan_watch.h"
 #include "sparql/exec/range_skip.h"
@@ -168,18 +169,38 @@ StatusOr<OperatorPtr> QueryRun::BuildExtend(const Plan& plan, OperatorPtr child)
       new ExtendOperator(context_, plan.vars, std::move(child), &env_, std::move(extensions)));
 }
 
-StatusOr<OperatorPtr> QueryRun::BuildGroup(const Plan& plan, OperatorPtr child) {
+StatusOr<std::vector<std::unique_ptr<Aggregate>>> QueryRun::BindAggregates(const Plan& plan, const std::vector<Var>& columns) {
   std::vector<size_t> row_columns;
-  for (size_t c = 0; c < child->vars().size(); ++c) {
-    if (IsVisible(child->vars()[c])) row_columns.push_back(c);
+  for (size_t c = 0; c < columns.size(); ++c) {
+    if (IsVisible(columns[c])) row_columns.push_back(c);
   }
   std::vector<std::unique_ptr<Aggregate>> aggregates;
-  const ExpressionScope scope = ScopeFor(child->vars(), plan.scope);
+  const ExpressionScope scope = ScopeFor(columns, plan.scope);
   for (size_t i = 0; i < std::max(plan.aggregates.size(), plan.pattern->aggregates.size()); ++i) {
     const PlannedAggregate planned = plan.aggregates.empty() ? PlannedAggregate{plan.pattern->aggregates[i].second.get()} : plan.aggregates[i];
     QR_ASSIGN_OR_RETURN(auto aggregate, NewAggregate(planned, context_, scope, row_columns));
     aggregates.push_back(std::move(aggregate));
   }
+  return aggregates;
+}
+
+StatusOr<OperatorPtr> QueryRun::BuildSharedGroup(const Plan& plan, OperatorPtr child, bool ordered) {
+  // A DISTINCT must not wait for all rows if its consumer may stop early, or may skip some.
+  const bool streams = plan.kind == PlanKind::kDistinct && (stops_early_ || (ordered && !plan.order.empty()));
+  if (morsels_ != nullptr || streams || !PartitionedGroupOperator::Fits(*context_, plan)) return BuildGroup(plan, std::move(child));
+  PartitionedGroupOperator::Makers makers;
+  makers.serial = [this](const Plan& own, OperatorPtr input) { return BuildGroup(own, std::move(input)); };
+  if (!plan.aggregates.empty()) {
+    makers.aggregates = [columns = child->vars()](const Plan& own, QueryRun* run) { return run->BindAggregates(own, columns); };
+    // A faulty aggregate is reported before the answer begins.
+    QR_RETURN_IF_ERROR(makers.aggregates(plan, this).status());
+  }
+  return OperatorPtr(new PartitionedGroupOperator(this, plan, std::move(child), std::move(makers)));
+}
+
+StatusOr<OperatorPtr> QueryRun::BuildGroup(const Plan& plan, OperatorPtr child) {
+  if (plan.kind == PlanKind::kDistinct) return OperatorPtr(new DistinctOperator(context_, std::move(child)));
+  QR_ASSIGN_OR_RETURN(auto aggregates, BindAggregates(plan, child->vars()));
   if (plan.sorted_input) return OperatorPtr(new SortedGroupOperator(context_, plan.vars, std::move(child), &env_, std::move(aggregates)));
   auto group = std::make_unique<GroupOperator>(context_, plan.vars, std::move(child), &env_, std::move(aggregates));
   if (plan.partial) group->OmitEmptyGroup();
@@ -226,7 +247,11 @@ StatusOr<OperatorPtr> QueryRun::BuildWithChildren(const Plan& plan, std::vector<
     case PlanKind::kIndexJoin: return OperatorPtr(new IndexJoinOperator(context_, plan, child(0)));
     case PlanKind::kMergeJoin: return OperatorPtr(new MergeJoinOperator(context_, plan, child(0), child(1)));
     case PlanKind::kHashJoin: return MakeHashJoin(plan, child(0), morsels_ != nullptr ? nullptr : child(1), ordered);
-    case PlanKind::kBindJoin: return OperatorPtr(new BindJoinOperator(this, plan, child(0), measures_));
+    case PlanKind::kBindJoin: {
+      auto join = std::make_unique<BindJoinOperator>(this, plan, child(0), measures_);
+      if (!stops_early_ && plan.children[1]->columnar && !context_->limits().fast_paths.eager) join->SkipShortRounds();
+      return OperatorPtr(std::move(join));
+    }
     case PlanKind::kBindings: return OperatorPtr(new KeptRowsOperator(context_, plan.vars, bindings_.at(&plan), /*ascending=*/true));
     case PlanKind::kLeapfrogJoin: return OperatorPtr(new LeapfrogJoinOperator(context_, plan, std::move(children)));
     case PlanKind::kPath: return OperatorPtr(new PathOperator(context_, plan, child(0)));
@@ -236,14 +261,14 @@ StatusOr<OperatorPtr> QueryRun::BuildWithChildren(const Plan& plan, std::vector<
     case PlanKind::kFilter: return BuildFilter(plan, child(0));
     case PlanKind::kRestrict: return OperatorPtr(new RestrictOperator(context_, child(0), plan.restrictions));
     case PlanKind::kExtend: return BuildExtend(plan, child(0));
-    case PlanKind::kGroup: return BuildGroup(plan, child(0));
+    case PlanKind::kDistinct:
+    case PlanKind::kGroup: return BuildSharedGroup(plan, child(0), ordered);
     case PlanKind::kOrderBy: return BuildOrderBy(plan, child(0));
     case PlanKind::kProject: {
       auto project = std::make_unique<ProjectOperator>(context_, plan.vars, child(0));
       if (!plan.order.empty()) project->AllowSkips();
       return OperatorPtr(std::move(project));
     }
-    case PlanKind::kDistinct: return OperatorPtr(new DistinctOperator(context_, child(0)));
     case PlanKind::kReduced:
       if (plan.sorted_input) return OperatorPtr(new SortedDistinctOperator(context_, child(0)));
       return OperatorPtr(new ReducedOperator(context_, child(0)));

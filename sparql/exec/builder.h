@@ -21,6 +21,7 @@
 
 namespace quadraft::sparql {
 
+class Aggregate;
 class Morsels;
 
 class QueryRun {
@@ -62,7 +63,10 @@ class QueryRun {
   OperatorPtr BuildScan(const Plan& plan, bool ordered);
   StatusOr<OperatorPtr> BuildFilter(const Plan& plan, OperatorPtr child);
   StatusOr<OperatorPtr> BuildExtend(const Plan& plan, OperatorPtr child);
+  StatusOr<std::vector<std::unique_ptr<Aggregate>>> BindAggregates(const Plan& plan, const std::vector<Var>& columns);
+  // These two take a plan of the kind kGroup or kDistinct. The second lets threads share it if it may.
   StatusOr<OperatorPtr> BuildGroup(const Plan& plan, OperatorPtr child);
+  StatusOr<OperatorPtr> BuildSharedGroup(const Plan& plan, OperatorPtr child, bool ordered);
   StatusOr<OperatorPtr> BuildOrderBy(const Plan& plan, OperatorPtr child);
   StatusOr<OperatorPtr> BuildWithChildren(const Plan& plan, std::vector<OperatorPtr> children, bool ordered);
 

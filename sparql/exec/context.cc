@@ -18,6 +18,13 @@ constexpr size_t kSpillPagesInMemory = 1024;   // Of them the memory could hold.
 constexpr size_t kSpillPageBytesMin = 1u << 10;
 constexpr size_t kSpillPageBytesMax = 256u << 10;
 
+// A morsel takes memory from its parent in steps, as a query does from the pool. Otherwise threads
+// that make terms would meet at the parent's lock for each of them.
+size_t MorselStepBytes(const QueryLimits& limits) {
+  constexpr size_t kStepBytesMax = 32u << 10, kStepsInMemoryMin = 8192;
+  return std::min(kStepBytesMax, limits.memory_bytes_max / kStepsInMemoryMin);
+}
+
 // Rough heap cost of a term held by value: three strings, their buffers and the map's node.
 size_t TermBytes(const rdf::Term& term) {
   return 3 * sizeof(rdf::Term) + 2 * (term.value.size() + term.datatype.size() + term.language.size());
@@ -56,8 +63,12 @@ ExecContext::ExecContext(ExecContext* parent, size_t threads)
       caches_(limits_.memory_bytes_max / threads, limits_.pool) {}
 
 ExecContext::~ExecContext() {
-  if (parent_ != nullptr) Release(used_bytes_);
-  if (limits_.pool != nullptr) limits_.pool->Give(pooled_bytes_);
+  if (parent_ != nullptr) {
+    const std::lock_guard lock(parent_->morsels_mutex_);
+    parent_->Release(pooled_bytes_);
+  } else if (limits_.pool != nullptr) {
+    limits_.pool->Give(pooled_bytes_);
+  }
 }
 
 Status CheckInterrupted(const QueryLimits& limits) {
@@ -72,8 +83,12 @@ Status CheckInterrupted(const QueryLimits& limits) {
 
 Status ExecContext::Charge(size_t bytes) {
   if (parent_ != nullptr) {
-    const std::lock_guard lock(parent_->morsels_mutex_);
-    QR_RETURN_IF_ERROR(parent_->Charge(bytes));
+    if (const size_t spare = pooled_bytes_ - used_bytes_; bytes > spare) {
+      const size_t more = std::max(bytes - spare, MorselStepBytes(limits_));
+      const std::lock_guard lock(parent_->morsels_mutex_);
+      QR_RETURN_IF_ERROR(parent_->Charge(more));
+      pooled_bytes_ += more;
+    }
     used_bytes_ += bytes;
     return OkStatus();
   }
@@ -102,9 +117,9 @@ Status ExecContext::TakeFromPool(size_t bytes) {
 void ExecContext::Release(size_t bytes) {
   used_bytes_ -= bytes;
   if (parent_ != nullptr) {
-    if (bytes == 0) return;
+    if (pooled_bytes_ - used_bytes_ <= MorselStepBytes(limits_)) return;
     const std::lock_guard lock(parent_->morsels_mutex_);
-    return parent_->Release(bytes);
+    return parent_->Release(std::exchange(pooled_bytes_, used_bytes_) - used_bytes_);
   }
   NoteMemory();
   if (limits_.pool == nullptr || pooled_bytes_ - used_bytes_ < 2 * kPoolStepBytes) return;

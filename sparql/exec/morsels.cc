@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sparql/exec/builder.h"
+#include "sparql/exec/shared_work.h"
 #include "sparql/planner/parallel_plans.h"
 #include "store/read/id_vectors.h"
 
@@ -12,6 +13,9 @@ namespace {
 
 // A scan of fewer rows has too few fences to say where the work of a join lies.
 constexpr double kSampledRowsMin = 16'000;
+// Each shard passes over all sorted rows. So many of them cost as much as merging the shards costs
+// for one row of a scan.
+constexpr double kPassedRowsPerMergedRow = 2;
 // No term has this id or a higher one.
 constexpr TermId kLastBoundary{UINT64_MAX - 1};
 
@@ -69,7 +73,10 @@ StatusOr<std::unique_ptr<Morsels>> Morsels::Prepare(QueryRun* run, const Plan& p
   morsels->tied_.push_back({plan.children[0].get()});
   QR_ASSIGN_OR_RETURN(const bool fits, morsels->Collect(*plan.children[0], 0));
   if (!fits) return std::unique_ptr<Morsels>();
-  if (morsels->all_by_subject_ && !ordered) morsels->shards_ = run->context().view().Parts();
+  if (!ordered && RunsShardByShard(*plan.children[0]))
+    morsels->shards_ = run->context().view().Parts();
+  const double passed_rows = morsels->sorted_rows_ * static_cast<double>(morsels->shards_.size());
+  if (passed_rows > kPassedRowsPerMergedRow * morsels->scanned_rows_) morsels->shards_.clear();
   const size_t slices = (plan.morsels - 1) / std::max<size_t>(1, morsels->shards_.size()) + 1;
   for (Tied& tied : morsels->tied_) {
     tied.boundaries = morsels->BoundariesOf(*tied.top, slices);
@@ -79,13 +86,8 @@ StatusOr<std::unique_ptr<Morsels>> Morsels::Prepare(QueryRun* run, const Plan& p
 }
 
 StatusOr<bool> Morsels::Collect(const Plan& plan, size_t tied) {
-  if (plan.kind == PlanKind::kScan || plan.kind == PlanKind::kSort) {
-    leaves_[&plan] = tied;
-    all_by_subject_ = all_by_subject_ && plan.kind == PlanKind::kScan &&
-                      store::PermutationColumns(
-                          plan.permutation)[SpecFor(plan.quad, plan.permutation).prefix.size()] ==
-                          store::Position::kSubject;
-  }
+  if (plan.kind == PlanKind::kScan || plan.kind == PlanKind::kSort) leaves_[&plan] = tied;
+  if (plan.kind == PlanKind::kScan) scanned_rows_ += plan.rows;
   for (size_t i = 0; i < plan.children.size(); ++i) {
     const Plan& child = *plan.children[i];
     if (plan.kind == PlanKind::kUnion) {
@@ -101,6 +103,7 @@ StatusOr<bool> Morsels::Collect(const Plan& plan, size_t tied) {
 
 StatusOr<bool> Morsels::ReadInto(const Plan& input, RowTable* table) {
   QR_ASSIGN_OR_RETURN(const OperatorPtr root, run_->BuildMeasured(input, measures_));
+  table->Expect(input.rows);
   Batch batch;
   while (true) {
     QR_ASSIGN_OR_RETURN(const size_t rows, root->Next(&batch));
@@ -118,11 +121,10 @@ StatusOr<bool> Morsels::EvaluateShared(const Plan& plan, const Plan& input) {
   QR_ASSIGN_OR_RETURN(const bool fits, ReadInto(input, &table.rows));
   if (!fits) return false;
   if (plan.kind == PlanKind::kSort) {
+    sorted_rows_ += static_cast<double>(table.rows.rows());
     std::vector<uint32_t> order;
     const auto key = static_cast<size_t>(ColumnOf(input.vars, plan.order[0]));
-    if (!store::OrderByIds(table.rows.column(key), &order,
-                           [&context] { return context.CheckInterrupted().ok(); }))
-      return context.CheckInterrupted();
+    QR_RETURN_IF_ERROR(OrderByIdsTogether(&context, table.rows.column(key), &order));
     QR_RETURN_IF_ERROR(table.rows.Rearrange(order));
     return true;
   }

@@ -58,7 +58,8 @@ class Morsels {
   // right side of each hash join, and the rows of each sort without an index.
   absl::flat_hash_map<const Plan*, size_t> leaves_;
   absl::flat_hash_map<const Plan*, std::unique_ptr<JoinTable>> tables_;
-  bool all_by_subject_ = true;  // Every leaf is a scan whose first column is the subject.
+  // The sorts have so many rows together, and the scans are expected to have so many.
+  double sorted_rows_ = 0, scanned_rows_ = 0;
   // If there are any, each morsel reads only one of these, which saves merging them.
   std::vector<const store::ReadView*> shards_;
   size_t slices_ = 1;

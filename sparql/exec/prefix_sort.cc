@@ -1,14 +1,13 @@
 #include "sparql/exec/prefix_sort.h"
 
 #include <algorithm>
-#include <atomic>
 #include <bit>
 #include <cmath>
 #include <cstring>
 #include <numeric>
 #include <string_view>
 
-#include "sparql/exec/context.h"
+#include "sparql/exec/shared_work.h"
 #include "store/read/id_vectors.h"
 
 namespace quadraft::sparql {
@@ -19,8 +18,8 @@ namespace {
 constexpr uint32_t kPrefixRoundsMax = 12;
 // With fewer rows, the counters of a radix sort cost more than comparing the prefixes.
 constexpr size_t kRadixRowsMin = 256;
-// So many rows take about a millisecond, which pays for waking a thread.
-constexpr size_t kSharedSortRowsMin = 16'384;
+// A pass over the values costs as much for each row as so many rows of ids (ThreadsFor).
+constexpr size_t kIdsPerSortedValue = 4;
 // With so many shares of the groups for each thread, the threads end at about the same time.
 constexpr size_t kSortSharesPerThread = 8;
 
@@ -71,11 +70,18 @@ struct TiedRows {
   uint32_t rounds = 0;
 };
 
-// Each thread has its own.
+// A row has a prefix and three numbers. It is one of at least two in a group, which may be listed
+// both for all threads and by one of them.
+constexpr size_t kPrefixBytesPerRow = sizeof(TermId) + 3 * sizeof(uint32_t) + sizeof(TiedRows);
+
+// Each task has its own.
 class PrefixSorter {
  public:
   PrefixSorter(const SortValues& values, const QueryLimits& limits, ComparingSort fallback)
       : values_(values), keys_(values.descending.size()), limits_(limits), fallback_(fallback) {}
+
+  // Lets helpers share each pass. Only the sorter on the query's own thread may do so.
+  void SharePasses(ExecContext* context) { sharing_ = context; }
 
   // Sorts `all`, except for the groups of at most `left_rows_max`, which it appends to *left.
   Status Sort(const TiedRows& all, size_t left_rows_max = 0,
@@ -130,34 +136,66 @@ class PrefixSorter {
     return true;
   }
 
+  // Divides the group into parts, and calls visit(part, i, value) for its rows in each, until that
+  // returns false. Returns false if the query has to stop.
+  template <typename Visitor>
+  bool VisitInParts(const TiedRows& group, size_t parts, const Visitor& visit) {
+    const auto walk = [&](size_t part, PrefixSorter* own) {
+      const size_t end = (part + 1) * group.rows.size() / parts;
+      for (size_t i = part * group.rows.size() / parts; i < end; ++i) {
+        const Value& value = ValueAt(group, i);
+        if (!own->Visit(value) || !visit(part, i, value)) return;
+      }
+    };
+    if (parts == 1) {
+      walk(0, this);
+    } else {
+      status_.Update(RunTasks(limits_, parts, [&](size_t part) {
+        PrefixSorter own(values_, limits_, fallback_);
+        walk(part, &own);
+        return own.status_;
+      }));
+    }
+    return status_.ok();
+  }
+
   // Returns false if the prefixes are all equal, or the query has to stop.
   bool MakePrefixes(const TiedRows& group) {
+    const size_t parts =
+        sharing_ == nullptr ? 1 : ThreadsFor(limits_, kIdsPerSortedValue * group.rows.size());
     const Value& first = ValueAt(group, 0);
-    std::string_view shared;
-    if (IsOrderedByText(first)) shared = first.text;
-    bool one_class = true;
-    for (size_t i = 1; i < group.rows.size() && one_class; ++i) {
-      const Value& value = ValueAt(group, i);
-      if (!Visit(value)) return false;
-      one_class = ClassPrefix(value) == ClassPrefix(first);
-      if (!value.text.starts_with(shared))
-        shared = {shared.begin(), std::ranges::mismatch(shared, value.text).in1};
-    }
+    const std::string_view text = first.text;
+    shared_bytes_.assign(parts, IsOrderedByText(first) ? std::ssize(text) : 0);
+    const auto compare = [&](size_t part, size_t, const Value& value) {
+      ptrdiff_t& bytes = shared_bytes_[part];
+      const std::string_view shared(text.data(), static_cast<size_t>(bytes));
+      if (ClassPrefix(value) != ClassPrefix(first)) {
+        bytes = -1;
+      } else if (!value.text.starts_with(shared)) {
+        bytes = std::ranges::mismatch(shared, value.text).in1 - shared.begin();
+      }
+      return bytes >= 0;
+    };
+    if (!VisitInParts(group, parts, compare)) return false;
+    const ptrdiff_t shared = std::ranges::min(shared_bytes_);
     const uint64_t inverted = values_.descending[group.key] ? UINT64_MAX : 0;
     prefixes_.resize(group.rows.size());
-    bool differ = false;
-    for (size_t i = 0; i < prefixes_.size(); ++i) {
-      const Value& value = ValueAt(group, i);
-      if (!Visit(value)) return false;
-      const uint64_t prefix = one_class ? PrefixInClass(value, shared.size()) : ClassPrefix(value);
+    const auto make = [&](size_t, size_t i, const Value& value) {
+      const uint64_t prefix =
+          shared < 0 ? ClassPrefix(value) : PrefixInClass(value, static_cast<size_t>(shared));
       prefixes_[i] = TermId(prefix ^ inverted);
-      differ = differ || prefixes_[i] != prefixes_[0];
-    }
-    return differ;
+      return true;
+    };
+    return VisitInParts(group, parts, make) &&
+           std::ranges::any_of(prefixes_, [this](TermId one) { return one != prefixes_[0]; });
   }
 
   // Sets order_ to the stable order of the prefixes. Returns false if the query has to stop.
   bool OrderPrefixes() {
+    if (sharing_ != nullptr) {
+      status_ = OrderByIdsTogether(sharing_, prefixes_, &order_);
+      return status_.ok();
+    }
     if (prefixes_.size() >= kRadixRowsMin)
       return store::OrderByIds(prefixes_, &order_, [this] { return GoesOn(); });
     order_.resize(prefixes_.size());
@@ -185,10 +223,14 @@ class PrefixSorter {
   const size_t keys_;
   const QueryLimits& limits_;
   const ComparingSort fallback_;
+  ExecContext* sharing_ = nullptr;
   Status status_;
   // This is the work since the last look at the deadline.
   size_t work_ = 0;
   std::vector<TiedRows> pending_;
+  // The texts of each part begin with so many bytes of the group's first. It is negative if the
+  // part has a value of another class.
+  std::vector<ptrdiff_t> shared_bytes_;
   // The prefixes have the type of ids only because the radix sort takes that.
   std::vector<TermId> prefixes_;
   std::vector<uint32_t> order_, unsorted_;
@@ -196,35 +238,31 @@ class PrefixSorter {
 
 }  // namespace
 
-Status SortByPrefixes(const SortValues& values, const QueryLimits& limits, ComparingSort fallback,
+Status SortByPrefixes(const SortValues& values, ExecContext* context, ComparingSort fallback,
                       std::span<uint32_t> rows) {
   if (rows.size() < 2) return OkStatus();
-  const size_t threads = limits.helpers == nullptr ? 1 : limits.helpers->threads();
-  const size_t shared_rows_min = limits.fast_paths.eager ? 1 : kSharedSortRowsMin;
-  const bool may_share = threads > 1 && rows.size() >= shared_rows_min;
-  // The query's own thread splits the groups that are more than one thread's part.
-  std::vector<TiedRows> groups;
-  QR_RETURN_IF_ERROR(PrefixSorter(values, limits, fallback)
-                         .Sort({rows}, may_share ? rows.size() / threads : 0, &groups));
-  if (groups.empty()) return OkStatus();
+  MemoryCharge charge(context);
+  if (!charge.Set(rows.size() * kPrefixBytesPerRow).ok()) return fallback(rows);
+  const QueryLimits& limits = context->limits();
+  const size_t threads = ThreadsFor(limits, kIdsPerSortedValue * rows.size());
+  if (threads == 1) return PrefixSorter(values, limits, fallback).Sort({rows});
 
-  size_t tied_rows = 0;
-  for (const TiedRows& group : groups) tied_rows += group.rows.size();
-  const size_t shares = std::min(groups.size(), threads * kSortSharesPerThread);
-  std::vector<Status> results(shares);
-  std::atomic<size_t> next = 0;
-  limits.helpers->RunTogether(tied_rows < shared_rows_min ? 0 : std::min(threads, shares) - 1, [&] {
+  QR_RETURN_IF_ERROR(CheckInterrupted(limits));
+  // All threads together split the groups that are more than one thread's part.
+  std::vector<TiedRows> groups;
+  {
     PrefixSorter sorter(values, limits, fallback);
-    for (size_t share = next++; share < shares; share = next++) {
-      const size_t end = (share + 1) * groups.size() / shares;
-      for (size_t i = share * groups.size() / shares; i < end; ++i) {
-        results[share] = sorter.Sort(groups[i]);
-        if (!results[share].ok()) return;
-      }
-    }
+    sorter.SharePasses(context);
+    QR_RETURN_IF_ERROR(sorter.Sort({rows}, rows.size() / threads, &groups));
+  }
+  const size_t shares = std::min(groups.size(), threads * kSortSharesPerThread);
+  return RunTasks(limits, shares, [&](size_t share) {
+    PrefixSorter sorter(values, limits, fallback);
+    const size_t end = (share + 1) * groups.size() / shares;
+    for (size_t i = share * groups.size() / shares; i < end; ++i)
+      QR_RETURN_IF_ERROR(sorter.Sort(groups[i]));
+    return OkStatus();
   });
-  for (const Status& result : results) QR_RETURN_IF_ERROR(result);
-  return OkStatus();
 }
 
 }  // namespace quadraft::sparql

@@ -1,11 +1,12 @@
 // Sorts rows by their values, in the order of OrderCompare, without comparing most of them.
 //
-//   QR_RETURN_IF_ERROR(SortByPrefixes({values, descending}, limits, sort_by_comparing, rows));
+//   QR_RETURN_IF_ERROR(SortByPrefixes({values, descending}, &context, sort_by_comparing, rows));
 //
 // Each value gives a prefix of 64 bits that never contradicts its order, and the rows are sorted by
 // these. Rows with equal prefixes form a group, which is sorted in the same way: by later bytes of
 // its texts or, if its values are equal, by the next key. Groups are independent, so the query's
-// helper threads share those of a large sort. The result does not depend on the threads.
+// helper threads share those of a large sort, and the passes over a group that is too large for
+// one of them. The result does not depend on the threads.
 #ifndef QUADRAFT_SPARQL_EXEC_PREFIX_SORT_H_
 #define QUADRAFT_SPARQL_EXEC_PREFIX_SORT_H_
 
@@ -14,7 +15,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "sparql/engine.h"
+#include "sparql/exec/context.h"
 #include "sparql/functions/value.h"
 
 namespace quadraft::sparql {
@@ -29,9 +30,9 @@ struct SortValues {
 using ComparingSort = absl::FunctionRef<Status(std::span<uint32_t> rows)>;
 
 // Sorts the ascending row numbers in `rows` stably. `fallback` gets the groups that prefixes cannot
-// tell apart. Returns its errors, Cancelled or DeadlineExceeded. The buffers are not charged: they
-// take at most about a quarter of the memory of the values, and are freed on return.
-Status SortByPrefixes(const SortValues& values, const QueryLimits& limits, ComparingSort fallback,
+// tell apart. Returns its errors, Cancelled or DeadlineExceeded. The buffers are charged to the
+// query until it returns. If the query lacks the memory for them, `fallback` gets all rows.
+Status SortByPrefixes(const SortValues& values, ExecContext* context, ComparingSort fallback,
                       std::span<uint32_t> rows);
 
 }  // namespace quadraft::sparql

@@ -101,12 +101,12 @@ Status RefuseToCompare(std::span<uint32_t> rows) {
   return Internal(rows.size(), " rows were left to the comparing sort");
 }
 
-// Counts the helpers that are asked for, and cancels the query at that moment if it is told to.
+// Notes the most helpers that are asked for, and cancels the query then if it is told to.
 class AskedHelpers : public HelperThreads {
  public:
   size_t threads() const override { return 4; }
   void RunTogether(size_t helpers_max, absl::FunctionRef<void()> work) override {
-    asked += helpers_max;
+    asked = std::max(asked, helpers_max);
     cancelled = cancels;
     work();
   }
@@ -150,11 +150,27 @@ TEST(PrefixSortTest, CommonValuesNeedNoComparingSortAndOnlyManyNeedHelpers) {
     const RowsToSort table = CommonRows(count);
     const auto helpers = std::make_shared<AskedHelpers>();
     std::vector<uint32_t> rows = table.Numbers();
-    EXPECT_EQ(SortByPrefixes({table.values, table.descending}, {.helpers = helpers},
-                             RefuseToCompare, rows),
+    ExecContext context(MemoryView::Of({}), {.helpers = helpers});
+    EXPECT_EQ(SortByPrefixes({table.values, table.descending}, &context, RefuseToCompare, rows),
               OkStatus());
     EXPECT_EQ(rows, table.Expected());
     EXPECT_EQ(helpers->asked, count == 2000 ? 0u : 3u);
+  }
+}
+
+TEST(PrefixSortTest, BuffersAreChargedAndRowsAreComparedIfTheyDoNotFit) {
+  const RowsToSort table = CommonRows(10'000);
+  for (const bool fits : {true, false}) {
+    QueryProgress progress;
+    QueryLimits limits;
+    limits.memory_bytes_max = fits ? 1'000'000 : 100'000;
+    limits.progress = &progress;
+    ExecContext context(MemoryView::Of({}), limits);
+    std::vector<uint32_t> rows = table.Numbers();
+    EXPECT_EQ(SortByPrefixes({table.values, table.descending}, &context, RefuseToCompare, rows),
+              fits ? OkStatus() : RefuseToCompare(rows));
+    EXPECT_EQ(progress.memory_bytes_peak >= 20 * rows.size(), fits);
+    EXPECT_EQ(context.used_bytes(), 0u);
   }
 }
 
@@ -164,10 +180,10 @@ TEST(PrefixSortTest, ACancelIsFeltBeforeAndWhileTheWorkIsShared) {
     const auto helpers = std::make_shared<AskedHelpers>();
     helpers->cancels = true;
     helpers->cancelled = at_once;
-    const QueryLimits limits{.cancelled = &helpers->cancelled, .helpers = helpers};
+    ExecContext context(MemoryView::Of({}), {.cancelled = &helpers->cancelled, .helpers = helpers});
     std::vector<uint32_t> rows = table.Numbers();
     EXPECT_TRUE(absl::IsCancelled(
-        SortByPrefixes({table.values, table.descending}, limits, RefuseToCompare, rows)));
+        SortByPrefixes({table.values, table.descending}, &context, RefuseToCompare, rows)));
     EXPECT_EQ(helpers->asked == 0, at_once);
   }
 }

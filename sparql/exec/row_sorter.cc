@@ -7,7 +7,7 @@
 
 #include "core/base/mutant.h"
 #include "sparql/exec/prefix_sort.h"
-#include "store/read/id_vectors.h"
+#include "sparql/exec/shared_work.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -163,12 +163,11 @@ bool RowSorter::Before(uint32_t a, uint32_t b) const {
 
 Status RowSorter::SortNumbers(std::vector<uint32_t>* numbers) const {
   if (order_.columns.size() == 1 && order_.descending.empty()) {
-    const bool sorted = store::OrderByIds(rows_.column(order_.columns[0]), numbers, [this] { return context_->CheckInterrupted().ok(); });
-    return sorted ? OkStatus() : context_->CheckInterrupted();
+    return OrderByIdsTogether(context_, rows_.column(order_.columns[0]), numbers);
   }
   if (!order_.columns.empty() || order_.descending.empty() || numbers->size() < kPrefixSortRowsMin) return SortByComparing(*numbers);
   const auto fallback = [this](std::span<uint32_t> tied) { return SortByComparing(tied); };
-  return SortByPrefixes({values_, order_.descending}, context_->limits(), fallback, *numbers);
+  return SortByPrefixes({values_, order_.descending}, context_, fallback, *numbers);
 }
 
 // Runs of a batch by the library, then merged bottom-up, so that no step is long: the deadline is

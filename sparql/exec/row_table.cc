@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <bit>
 
 #include "core/base/mutant.h"
+#include "sparql/exec/shared_work.h"
 #include "store/read/id_vectors.h"
 
 namespace quadraft::sparql {
@@ -16,6 +18,8 @@ constexpr size_t kSlotsMin = 64;
 // Keys are addressed directly if they span at most so many ids for each row. A bitmap has at most so
 // many bits for each.
 constexpr uint64_t kDirectIdsPerRow = 8, kBitmapBitsPerRow = 64;
+// A table believes an estimate once it has this part of the rows, and allows for some more.
+constexpr double kExpectedGrowthMax = 16, kExpectedRowsMargin = 1.1;
 constexpr int kDirectShift = 32;
 constexpr size_t kPrefetchedKeys = 8;
 
@@ -44,7 +48,15 @@ void RowTable::Clear() {
   charge_.Set(0).IgnoreError();  // Giving back cannot fail.
 }
 
+void RowTable::ReserveExpected() {
+  const auto rows = static_cast<size_t>(std::min<double>(std::exchange(expected_rows_, 0) * kExpectedRowsMargin, kNoRow));
+  const size_t bytes = rows * columns_.size() * sizeof(TermId);
+  if (bytes <= charge_.bytes() || !context_->HasRoomFor(bytes) || context_->ShouldSpill(bytes, bytes) || !charge_.Set(bytes).ok()) return;
+  for (auto& column : columns_) column.reserve(rows);
+}
+
 Status RowTable::Append(const Batch& batch) {
+  if (expected_rows_ > 0 && static_cast<double>(rows_) * kExpectedGrowthMax >= expected_rows_) ReserveExpected();
   if (rows_ + batch.rows >= kNoRow) return ResourceExhausted("an intermediate result of 2^32 rows");
   for (size_t i = 0; i < columns_.size(); ++i) {
     // Asked for before it is taken: doubling is what can overrun the budget.
@@ -61,15 +73,24 @@ Status RowTable::Append(const Batch& batch) {
 }
 
 Status RowTable::Rearrange(const std::vector<uint32_t>& order) {
-  std::vector<TermId> moved;
-  for (auto& column : columns_) {
-    moved.resize(order.size());
-    for (size_t first = 0; first < order.size(); first += kRowsPerCheck) {
-      QR_RETURN_IF_ERROR(context_->CheckInterrupted());
-      for (size_t i = first, end = std::min(order.size(), first + kRowsPerCheck); i < end; ++i) moved[i] = column[order[i]];
+  // Each thread takes whole columns, and needs room for one more.
+  size_t threads = std::min(ThreadsFor(context_->limits(), order.size()), columns_.size());
+  const size_t spare_bytes = threads * order.size() * sizeof(TermId);
+  MemoryCharge spare(context_);
+  if (threads > 1 && !(context_->HasRoomFor(spare_bytes) && spare.Set(spare_bytes).ok())) threads = 1;
+  QR_RETURN_IF_ERROR(RunTasks(context_->limits(), threads, [&](size_t thread) {
+    std::vector<TermId> moved;
+    for (size_t c = thread; c < columns_.size(); c += threads) {
+      std::vector<TermId>& column = columns_[c];
+      moved.resize(order.size());
+      for (size_t first = 0; first < order.size(); first += kRowsPerCheck) {
+        QR_RETURN_IF_ERROR(context_->CheckInterrupted());
+        for (size_t i = first, end = std::min(order.size(), first + kRowsPerCheck); i < end; ++i) moved[i] = column[order[i]];
+      }
+      column.assign(moved.begin(), moved.end());
     }
-    column.assign(moved.begin(), moved.end());
-  }
+    return OkStatus();
+  }));
   rows_ = order.size();
   return Recharge();
 }
@@ -99,8 +120,8 @@ size_t JoinIndex::BytesFor(size_t rows) { return (BucketsFor(rows) + rows) * siz
 
 void JoinIndex::Clear() {
   std::vector<uint64_t>().swap(present_);
-  std::vector<uint32_t>().swap(heads_);
-  std::vector<uint32_t>().swap(next_);
+  links_.reset();
+  heads_ = next_ = {};
   charge_.Set(0).IgnoreError();  // Giving back cannot fail.
 }
 
@@ -113,17 +134,55 @@ Status JoinIndex::Build(const RowTable* table, std::vector<size_t> key_columns, 
   const size_t buckets = BucketsFor(end - begin);
   QR_RETURN_IF_ERROR(charge_.Set(BytesFor(end - begin)));
   shift_ = 64 - std::countr_zero(buckets);
-  heads_.assign(buckets, kNoRow);
-  next_.resize(end - begin);
-  // Backwards, so that each chain runs forwards.
-  for (size_t row = end; row-- > begin;) {
-    const uint64_t hash = HashKeys(table->columns(), key_columns_, row);
-    uint32_t& head = heads_[hash >> shift_];
-    next_[row - begin] = head;
-    head = static_cast<uint32_t>(row);
-    if (row % kRowsPerCheck == 0) QR_RETURN_IF_ERROR(context_->CheckInterrupted());
-  }
+  return Link(buckets, end);
+}
+
+Status JoinIndex::Link(size_t buckets, size_t end) {
+  const size_t rows = end - begin_;
+  links_.reset();
+  links_ = std::make_unique_for_overwrite<uint32_t[]>(buckets + rows);
+  heads_ = {links_.get(), buckets};
+  next_ = {links_.get() + buckets, rows};
+  const size_t parts = std::min({ThreadsFor(context_->limits(), rows), kKeyRangesMax, buckets});
+  std::atomic<bool> unique = direct_;
+  QR_RETURN_IF_ERROR(RunTasks(context_->limits(), parts, [&](size_t part) -> Status {
+    QR_ASSIGN_OR_RETURN(const bool single, LinkBuckets(part * buckets / parts, (part + 1) * buckets / parts - 1, end));
+    if (!single) unique = false;
+    return OkStatus();
+  }));
+  unique_ = unique;
   return OkStatus();
+}
+
+StatusOr<bool> JoinIndex::LinkBuckets(size_t first, size_t last, size_t end) {
+  uint32_t* const heads = heads_.data();
+  std::fill(heads + first, heads + last + 1, kNoRow);
+  // A row's place is its bucket plus `base`. The keys of a direct index are their own places.
+  const uint64_t base = direct_ ? lowest_ : 0;
+  std::vector<TermId> hashed(direct_ ? 0 : std::min(kBatchRows, end - begin_));
+  std::array<uint32_t, kBatchRows> picked;
+  uint32_t followers = kNoRow;
+  // Backwards, so that each chain runs forwards.
+  for (size_t row = end; row > begin_;) {
+    if ((end - row) % kRowsPerCheck == 0) QR_RETURN_IF_ERROR(context_->CheckInterrupted());
+    const size_t rows = std::min(kBatchRows, row - begin_);
+    row -= rows;
+    for (size_t key = 0; !direct_ && key < key_columns_.size(); ++key) {
+      const TermId* const ids = key_column(key).data() + row;
+      const int shift = key + 1 == key_columns_.size() ? shift_ : 0;
+      for (size_t i = 0; i < rows; ++i) hashed[i] = TermId(HashStep(key == 0 ? 0 : hashed[i].value(), ids[i]) >> shift);
+    }
+    const TermId* const places = direct_ ? key_column(0).data() + row : hashed.data();
+    uint32_t* const next = next_.data() + (row - begin_);
+    const auto link = [&](size_t i) { followers &= next[i] = std::exchange(heads[places[i].value() - base], static_cast<uint32_t>(row + i)); };
+    if (last - first + 1 == heads_.size()) {
+      for (size_t i = rows; i-- > 0;) link(i);
+      continue;
+    }
+    const size_t count = store::FastestIdKernels().select_range({places, rows}, TermId(base + first), TermId(base + last), picked.data());
+    for (size_t i = count; i-- > 0;) link(picked[i]);
+  }
+  return followers == kNoRow;
 }
 
 Status JoinIndex::BuildToLocate(const RowTable* table, std::vector<size_t> key_columns) {
@@ -144,19 +203,14 @@ Status JoinIndex::BuildToLocate(const RowTable* table, std::vector<size_t> key_c
     absent_hash_ = static_cast<uint64_t>(std::find(heads_.begin(), heads_.end(), kNoRow) - heads_.begin()) << shift_;
     return OkStatus();
   }
-  QR_RETURN_IF_ERROR(Build(table, std::move(key_columns), 0, 0));
+  table_ = table;
+  key_columns_ = std::move(key_columns);
+  begin_ = 0;
+  present_.clear();
   QR_RETURN_IF_ERROR(charge_.Set(direct_bytes));
   shift_ = kDirectShift;
-  heads_.assign(span + 1, kNoRow);
-  next_.resize(rows);
-  uint32_t followers = kNoRow;
-  for (size_t row = rows; row-- > 0;) {
-    followers &= next_[row] = std::exchange(heads_[keys[row].value() - lowest], static_cast<uint32_t>(row));
-    if (row % kRowsPerCheck == 0) QR_RETURN_IF_ERROR(context_->CheckInterrupted());
-  }
   direct_ = true;
-  unique_ = followers == kNoRow;
-  return OkStatus();
+  return Link(span + 1, rows);
 }
 
 void JoinIndex::Locate(const Batch& probe, const std::vector<size_t>& columns, std::vector<uint64_t>* hashes) const {

@@ -5,10 +5,14 @@
 //
 // JoinIndex finds the rows of a table by the values of some of its columns: chained hashing with 32-bit links, the rows of
 // one chain in the order in which they were appended. KeySet numbers distinct rows in the order of their first appearance.
+//
+// Helper threads share the building of a large JoinIndex. Each links the rows of one range of buckets, so the chains are the
+// same for any number of threads.
 #ifndef QUADRAFT_SPARQL_EXEC_ROW_TABLE_H_
 #define QUADRAFT_SPARQL_EXEC_ROW_TABLE_H_
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <utility>
 #include <vector>
@@ -38,6 +42,9 @@ class RowTable {
   RowTable(ExecContext* context, size_t column_count) : charge_(context), context_(context), columns_(column_count) {}
 
   Status Append(const Batch& batch);  // ResourceExhausted, also beyond 2^32 - 2 rows.
+  // About so many rows will come. Once some have, the table grows to that size at once if the query has room, which saves
+  // copying it at each doubling.
+  void Expect(double rows) { expected_rows_ = rows; }
   size_t rows() const { return rows_; }
   TermId at(size_t column, size_t row) const { return columns_[column][row]; }
   const std::vector<TermId>& column(size_t index) const { return columns_[index]; }
@@ -51,10 +58,12 @@ class RowTable {
 
  private:
   Status Recharge();
+  void ReserveExpected();
   MemoryCharge charge_;
   ExecContext* const context_;
   std::vector<std::vector<TermId>> columns_;
   size_t rows_ = 0;
+  double expected_rows_ = 0;
 };
 
 class JoinIndex {
@@ -95,11 +104,18 @@ class JoinIndex {
   static void Hash(const Batch& probe, const std::vector<size_t>& columns, std::vector<uint64_t>* hashes);
 
  private:
+  // Makes the chains of the rows from begin_ up to `end`, whose memory is charged already.
+  Status Link(size_t buckets, size_t end);
+  // Does so for the buckets from `first` to `last`. Returns true if no chain has a second row.
+  StatusOr<bool> LinkBuckets(size_t first, size_t last, size_t end);
+
   MemoryCharge charge_;
   ExecContext* const context_;
   const RowTable* table_ = nullptr;
   std::vector<size_t> key_columns_;
-  std::vector<uint32_t> heads_, next_;
+  // This holds both arrays. It is not initialised, so the threads that fill it also fault its pages in.
+  std::unique_ptr<uint32_t[]> links_;
+  std::span<uint32_t> heads_, next_;
   size_t begin_ = 0;  // The row that next_ begins with.
   int shift_ = 63;
   bool direct_ = false, unique_ = false;

@@ -21,10 +21,15 @@ struct ParallelOptions {
   size_t threads = 1;
   bool eager = false;              // Every pipeline is split, however small it is.
   std::function<Var()> fresh_var;  // It returns a variable that the plan does not have.
+  size_t shards = 0;               // The view has so many parts (ReadView::Parts).
 };
 
 // `stops_early` says that the plan's consumer may want only its first rows.
 PlanPtr Parallelize(const PlanPtr& plan, bool stops_early, const ParallelOptions& options);
+
+// Returns true if the pipeline gives all its rows, each once, when it runs on each local shard in
+// turn. Every shard then reads all rows of its sorts.
+bool RunsShardByShard(const Plan& pipeline);
 
 // Returns true if morsels share this child of an operator in a pipeline.
 inline bool IsSharedInput(const Plan& plan, size_t child) {

@@ -195,7 +195,7 @@ PlanPtr Planner::Finish(PlanPtr plan, const std::vector<Var>& columns, bool stop
   const bool eager = limits.fast_paths.eager;
   if (plan->cost < kPrunedCostMin && !eager) return plan;
   if (parallel && limits.helpers != nullptr && context_->view().is_thread_safe() && limits.memory_bytes_max >= kParallelMemoryBytesMin) {
-    plan = Parallelize(plan, stops_early, {limits.helpers->threads(), eager, [this] { return FreshVar(); }});
+    plan = Parallelize(plan, stops_early, {limits.helpers->threads(), eager, [this] { return FreshVar(); }, context_->view().Parts().size()});
   }
   return limits.fast_paths.pruning ? PruneColumns(plan, MakeSet(columns)) : plan;
 }

@@ -97,6 +97,13 @@ constexpr std::string_view kLargeQueries[] = {
     "SELECT ?s ?n { ?s :name ?n ; :class ?c } ORDER BY ?c DESC(?n) ?s",
     "SELECT (COUNT(*) AS ?n) { ?s :part ?p FILTER(?s = :item77) ?p :part? ?q }",
     "SELECT (COUNT(*) AS ?n) { { SELECT * { ?s :part ?p . ?p :name ?m } LIMIT 100 } }",
+    "SELECT * { { ?s :part ?o } UNION { ?o :part ?s } UNION { ?s :class ?x } ?s :price ?x }",
+    "SELECT * { { ?s :part ?o } UNION { ?s :class ?o } ?s :name ?n }",
+    "SELECT (COUNT(DISTINCT ?c) AS ?n) (SUM(DISTINCT ?x) AS ?m) { ?s :class ?c ; :price ?x }",
+    "SELECT * { ?s :rare ?r OPTIONAL { ?s :part ?p . ?p :part ?q . ?q :name ?n } }",
+    "SELECT * { ?s :class :class1 ; :part ?p . ?p :name ?n ; :price ?x }",
+    "SELECT * { ?s :rare ?r ; :part ?p OPTIONAL { ?p :name ?n } }",
+    "SELECT * { ?s :rare ?r ; :part ?p FILTER EXISTS { ?t :part ?p } MINUS { ?p :part ?n } }",
 };
 
 TEST(LargeFastPathsTest, AnswersAreThoseOfTheGeneralPath) {
@@ -135,6 +142,85 @@ TEST(LargeFastPathsTest, TheOrderOfRowsDoesNotDependOnTheThreads) {
     EXPECT_TRUE(AnswerOf(query, view, threads).value() == AnswerOf(query, view, alone).value())
         << text;
   }
+}
+
+// Runs the work on real threads, and counts the steps that asked for them.
+class CountedHelpers : public net::HelperPool {
+ public:
+  using HelperPool::HelperPool;
+  void RunTogether(size_t helpers_max, absl::FunctionRef<void()> work) override {
+    steps += helpers_max > 0 ? 1 : 0;
+    HelperPool::RunTogether(helpers_max, work);
+  }
+
+  std::atomic<size_t> steps = 0;
+};
+
+// With this memory a plan has no morsels, so only blocking steps ask for helpers.
+sparql::QueryLimits WithoutMorsels() {
+  sparql::QueryLimits limits = WithThreads(true);
+  limits.memory_bytes_max = 31u << 20;
+  limits.helpers = nullptr;
+  return limits;
+}
+
+TEST(LargeFastPathsTest, SharedStepsGiveTheBytesOfOneThread) {
+  const StoreView view = Catalog().ViewAt(3, /*sharded=*/false);
+  for (const std::string_view text : {
+           // The tables are addressed directly, by the hash of one key, and by that of two.
+           "SELECT * { ?s :part ?p . ?t :part ?p . qr:hint qr:joinMethod 'hash' }",
+           "SELECT * { ?s :price ?x . ?t :price ?x . qr:hint qr:joinMethod 'hash' }",
+           "SELECT * { ?s :part ?p . ?s ?q ?p . qr:hint qr:joinMethod 'hash' }",
+           // These sort by ids and by values.
+           "SELECT * { ?s :name ?n ; :part ?p . ?p :class ?c . qr:hint qr:joinMethod 'merge' }",
+           "SELECT * { ?s ?p ?o } ORDER BY DESC(?o) ?p",
+           "SELECT DISTINCT ?p ?o { ?s ?p ?o }",
+           ("SELECT ?p ?c (GROUP_CONCAT(?x) AS ?a) (SUM(?x * 1e-1) AS ?b) (AVG(?x) AS ?d) "
+            "(SAMPLE(?s) AS ?e) "
+            "{ ?s :class ?c ; :part ?p ; :price ?x } GROUP BY ?p ?c"),
+           ("SELECT ?t ?r (COUNT(DISTINCT UCASE(?n)) AS ?a) (MIN(?t) AS ?b) { ?s :name ?n OPTIONAL "
+            "{ ?s :rare ?r } "
+            "BIND(SUBSTR(?n, 1, 19) AS ?t) } GROUP BY ?t ?r ?nowhere"),
+       }) {
+    const std::string query = StrCat("PREFIX : <e:> PREFIX qr: <urn:quadraft:> ", text);
+    sparql::QueryLimits limits = WithoutMorsels();
+    const std::string expected = AnswerOf(query, view, limits).value();
+    ASSERT_GT(expected.size(), 1000u) << text;
+    for (const size_t threads : {2, 3, 11}) {
+      const auto helpers = std::make_shared<CountedHelpers>(threads);
+      limits.helpers = helpers;
+      EXPECT_TRUE(AnswerOf(query, view, limits).value() == expected) << threads << ": " << text;
+      EXPECT_GT(helpers->steps, 0u) << text;
+      EXPECT_EQ(limits.pool->used_bytes(), 0u) << text;
+    }
+    EXPECT_EQ(PlanOf(query, view, limits).find("parallel"), std::string::npos) << text;
+  }
+}
+
+// As the memory shrinks, the partitions first run out of it, and then their input does not fit.
+TEST(LargeFastPathsTest, PartitionedGroupsGiveWayToOneThreadWhenMemoryIsShort) {
+  const StoreView view = Catalog().ViewAt(3, /*sharded=*/false);
+  const std::string query =
+      "SELECT ?p ?o (SAMPLE(?s) AS ?a) (MIN(?s) AS ?b) (MAX(?s) AS ?c) { ?s ?p ?o } GROUP BY ?p ?o";
+  sparql::SpillDisk disk;
+  sparql::QueryLimits limits = WithoutMorsels();
+  limits.spill = disk.SpillAtOnce().spill;
+  const std::string expected = AnswerOf(query, view, limits).value();
+  for (const size_t megabytes : {31, 7, 3}) {
+    const auto helpers = std::make_shared<CountedHelpers>(3);
+    limits.helpers = helpers;
+    limits.memory_bytes_max = megabytes << 20;
+    EXPECT_TRUE(AnswerOf(query, view, limits).value() == expected) << megabytes;
+    EXPECT_EQ(limits.pool->used_bytes(), 0u);
+  }
+}
+
+TEST(LargeFastPathsTest, AUnionIsJoinedWithoutAHashTable) {
+  const std::string plan =
+      PlanOf("PREFIX : <e:> SELECT * { { ?s :part ?o } UNION { ?s :class ?o } ?s :name ?n }",
+             Catalog().ViewAt(3, /*sharded=*/false), {});
+  EXPECT_EQ(plan.find("hash join"), std::string::npos) << plan;
+  EXPECT_LT(plan.find("union"), plan.find("merge join")) << plan;
 }
 
 // It passes the deadline after so many looks, on whichever threads.
