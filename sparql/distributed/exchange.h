@@ -72,8 +72,8 @@ class Exchange {
 
   // Returns how many rows have arrived for the units that have not been taken.
   uint64_t SpooledRows() const;
-  // Returns the first shard of the longest incomplete unit, and the mean rows of its shards. Without
-  // such a unit, the rows are 0.
+  // Returns the first shard of the longest incomplete unit, and the mean rows of its shards.
+  // Without such a unit, the rows are 0.
   std::pair<size_t, uint64_t> LongestOpenUnit() const;
   // Drops the rows of a shard's incomplete unit, which begins anew with the next questions.
   void Rewind(size_t shard);

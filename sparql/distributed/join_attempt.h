@@ -1,7 +1,8 @@
 // Runs the steps of a distributed join (join_plan.h) on one choice of sites.
 //
 //   attempt.Advance({});
-//   while (attempt.state() == kRunning) attempt.Advance(co_await link.Ask(attempt.TakeQuestions()));
+//   while (attempt.state() == kRunning)
+//     attempt.Advance(co_await link.Ask(attempt.TakeQuestions()));
 //
 // Nothing of an attempt counts unless all of it succeeds, because other sites would have other
 // partitions. The class waits for nothing, and runs on workers.

@@ -253,8 +253,8 @@ class DistributedPlanner {
     return Below(std::move(node), first, std::move(left));
   }
 
-  // The filter at the top of an EXISTS may read the outer row, so it stays where it is. One that has
-  // tables does not read that row.
+  // The filter at the top of an EXISTS may read the outer row, so it stays where it is. One that
+  // has tables does not read that row.
   void PlanExists(Pattern* tested, const Demand& of_left, Relation* left) {
     const bool has_filter = tested->kind == PatternKind::kFilter && !HasTables(*tested->condition);
     Demand of_right{.variables = InScope(*left->pattern), .duplicates = false};

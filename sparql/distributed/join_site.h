@@ -1,7 +1,8 @@
 // One node's part in one attempt of a distributed join (join_protocol.h).
 //
 //   const auto site = std::make_shared<JoinSite>(executor, view, partitioner, node, fetch);
-//   reply = co_await (IsPagesRequest(bytes) ? site->ReadPages(bytes) : site->RunStep(bytes, limits));
+//   reply = co_await site->RunStep(step_request, limits);
+//   pages = co_await site->ReadPages(pages_request);
 //
 // Use it on the event loop, and keep it alive while one of its tasks runs. No worker waits for the
 // network, because a step fetches all its inputs before the engine starts.

@@ -1,5 +1,5 @@
-// Fills the tables of a query's stages (sparql/fragment/stages.h), one stage after the other. When a
-// stage turns out large, a distributed join (join_attempt.h) may take over all remaining ones.
+// Fills the tables of a query's stages (sparql/fragment/stages.h), one stage after the other. When
+// a stage turns out large, a distributed join (join_attempt.h) may take over all remaining ones.
 //
 //   Stage root = CutIntoStages(partitioner, &query);
 //   const auto pushdown = std::make_shared<Pushdown>(std::move(query), std::move(root), gatherer);
