@@ -272,6 +272,13 @@ TEST_F_IN(kClassicVariants, WitnessLoginsTest, AWitnessAsksWhoLeads) {
   EXPECT_EQ(Call("GET", "/queries", Basic("root", kPassword), "", witness).status, 200);
   EXPECT_EQ(Call("GET", "/queries/shapes", Basic("root", kPassword), "", witness).status, 503);
   EXPECT_EQ(Call("GET", "/store?default", rita, "", witness).status, 503);
+  EXPECT_NE(Call("GET", "/cluster", rita, "", witness).body.find("\"digest\""), std::string::npos);
+  ASSERT_EQ(Call("POST", "/users/rita/grants", Basic("root", kPassword), "deny read graph urn:pay")
+                .status,
+            200);
+  const http::Response restricted = Call("GET", "/cluster", rita, "", witness);
+  EXPECT_EQ(restricted.status, 200);
+  EXPECT_EQ(restricted.body.find("\"digest\""), std::string::npos);
   // A while without a leader does not blind whoever watches it.
   cluster_.process(NodeId{1}).Crash(sim::CrashKind::kKill);
   cluster_.process(NodeId{2}).Crash(sim::CrashKind::kKill);

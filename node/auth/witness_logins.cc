@@ -10,6 +10,8 @@ namespace {
 
 constexpr Duration kOldLeaderTimeout = seconds(1);
 constexpr std::string_view kNotRequired = "open";  // The answer where nobody has to log in.
+// The leader answers this for a user who may not read every graph.
+constexpr std::string_view kGraphsHidden = "restricted";
 
 // What Logins::Identify looks at, and the right.
 std::string EncodeQuestion(const http::Request& request, auth::Right needed) {
@@ -65,7 +67,12 @@ Task<StatusOr<std::string>> WitnessLogins::Answer(std::string question) {
   http::Headers more;  // A witness cannot pass a ticket's reply on.
   QR_CO_ASSIGN_OR_RETURN(const PrincipalPtr by, co_await logins_.Identify(request, &more));
   QR_CO_RETURN_IF_ERROR(access_.Check(by, static_cast<auth::Right>(needed)));
-  co_return std::string();
+  co_return std::string(access_.CheckReadsAll(by).ok() ? "" : kGraphsHidden);
+}
+
+bool WitnessLogins::HidesGraphsFrom(const http::Request& request, auth::Right needed) const {
+  const auto known = known_.find(auth::Sha256Hex(EncodeQuestion(request, needed)));
+  return known != known_.end() && known->second.hides_graphs;
 }
 
 Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right needed) {
@@ -92,7 +99,7 @@ Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right need
       if (absl::IsUnimplemented(last)) co_return OkStatus();
       if (last.ok()) {
         if (known_.size() >= kKnownMax) known_.clear();
-        known_[digest] = env_.clock().Now() + kKnownFor;
+        known_[digest] = {env_.clock().Now() + kKnownFor, *answer == kGraphsHidden};
       }
       if (!absl::IsUnavailable(last) && !absl::IsDeadlineExceeded(last)) co_return last;
     }
@@ -100,7 +107,7 @@ Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right need
   }
   if (!required_) co_return OkStatus();
   const auto known = known_.find(digest);
-  if (known != known_.end() && env_.clock().Now() < known->second) co_return OkStatus();
+  if (known != known_.end() && env_.clock().Now() < known->second.until) co_return OkStatus();
   co_return Unavailable(
       "this node is a witness, which keeps no accounts, and the node that leads cannot be asked: ",
       last.message());

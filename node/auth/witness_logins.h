@@ -40,8 +40,15 @@ class WitnessLogins {
   // leader cannot be asked. If the witness has not heard that logins are required and cannot ask a
   // leader, it acts as if they were not.
   Task<Status> Judge(const http::Request& request, auth::Right needed);
+  // Returns true if Judge has just allowed the request for a user who may not read every graph.
+  bool HidesGraphsFrom(const http::Request& request, auth::Right needed) const;
 
  private:
+  struct Allowed {
+    MonotonicTime until;
+    bool hides_graphs = false;
+  };
+
   Task<StatusOr<std::string>> Answer(std::string question);
 
   Env& env_;
@@ -52,8 +59,8 @@ class WitnessLogins {
   LeaderCalls calls_;
   // Whether logins are required, according to the last answer of a leader.
   bool required_ = false;
-  // The digests of the requests that the leader allowed, each with its expiry.
-  std::map<std::string, MonotonicTime> known_;
+  // The digests of the requests that the leader allowed.
+  std::map<std::string, Allowed> known_;
 };
 
 }  // namespace quadraft::node

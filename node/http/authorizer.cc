@@ -50,7 +50,12 @@ Task<void> Authorizer::CatchUp() {
 Task<Status> Authorizer::Authorize(auth::Right needed, http::Request* request,
                                    http::Headers* answer) {
   if (parts_.witness) {
-    co_return co_await parts_.witness_logins.Judge(*request, needed);
+    QR_CO_RETURN_IF_ERROR(co_await parts_.witness_logins.Judge(*request, needed));
+    // Without a principal, the pages would show the counts and digests of all graphs. No principal
+    // has any right on a witness.
+    if (needed == auth::kSee && parts_.witness_logins.HidesGraphsFrom(*request, needed))
+      request->by = std::make_shared<const auth::Principal>();
+    co_return OkStatus();
   }
   if (needed == auth::kOperate || needed == auth::kAdmin) {
     const MonotonicTime deadline = parts_.env.clock().Now() + kAccountsTimeout;
