@@ -11,8 +11,6 @@ namespace {
 constexpr int64_t kCellNanosecondsPerSecond = 1'000'000'000;
 // A time without a zone stands for any moment up to 14 hours before or after that time in UTC.
 constexpr int64_t kZoneSpanNanoseconds = kCellNanosecondsPerSecond * 14 * 3600;
-// An id holds the length of such a string, and below it the bytes (store/read/term_id.h).
-constexpr size_t kInlineTextBytesMax = 7;
 
 Cell TextCell(CellKind kind, std::string_view text, std::string_view tag, TermId id) {
   if (text.size() > kCellTextBytesMax || tag.size() > kCellTextBytesMax) return {};
@@ -54,13 +52,6 @@ Cell CompareMixedTimes(ExpressionKind comparison, const Cell& a, const Cell& b) 
   const Int128 distance = Int128{a.number} - b.number;
   if (distance >= -kZoneSpanNanoseconds && distance <= kZoneSpanNanoseconds) return ErrorCell();
   return BooleanCell(Compares(comparison, a.number, b.number));
-}
-
-TermId InlineIdOfText(std::string_view text) {
-  if (text.size() > kInlineTextBytesMax) return store::kNoTerm;
-  uint64_t bits = text.size();
-  for (const char c : text) bits = bits << 8 | static_cast<uint8_t>(c);
-  return store::MakeTermId(store::IdTag::kString, bits << 8 * (kInlineTextBytesMax - text.size()));
 }
 
 Value NumberOf(const Cell& cell) {
@@ -126,7 +117,8 @@ TermId InlineIdOfCell(const Cell& cell) {
       number < store::kInlineBias)
     return store::MakeTermId(store::IdTag::kInteger,
                              static_cast<uint64_t>(number + store::kInlineBias));
-  if (cell.kind == CellKind::kString) return InlineIdOfText(cell.text());
+  if (cell.kind == CellKind::kString)
+    return store::InlineStringId(cell.text()).value_or(store::kNoTerm);
   if (cell.kind != CellKind::kDecimal) return store::kNoTerm;
   uint64_t scale = cell.scale;
   for (; scale > 0 && number % 10 == 0; --scale) number /= 10;

@@ -163,17 +163,6 @@ std::optional<std::string> DateText(TermId id) {
   return out;
 }
 
-constexpr size_t kInlineStringBytes = 7;
-
-std::optional<TermId> StringId(std::string_view text) {
-  if (text.size() > kInlineStringBytes) return std::nullopt;
-  uint64_t value = text.size();
-  for (size_t i = 0; i < kInlineStringBytes; ++i) {
-    value = value << 8 | (i < text.size() ? static_cast<unsigned char>(text[i]) : 0u);
-  }
-  return MakeTermId(IdTag::kString, value);
-}
-
 std::string StringText(TermId id) {
   const uint64_t value = IdValueOf(id);
   const size_t size = std::min<size_t>(value >> 56, kInlineStringBytes);
@@ -213,7 +202,7 @@ std::optional<rdf::Term> CandidateTerm(TermId id) {
 std::optional<TermId> InlineId(const rdf::Term& term) {
   if (term.is_default_graph()) return kDefaultGraphId;
   if (!term.is_literal() || !term.language.empty()) return std::nullopt;
-  if (term.datatype.empty()) return StringId(term.value);
+  if (term.datatype.empty()) return InlineStringId(term.value);
   if (!term.datatype.starts_with(rdf::kXsd)) return std::nullopt;
   if (term.datatype == rdf::kXsdInteger) return IntegerId(term.value);
   if (term.datatype == rdf::kXsdDecimal) return DecimalId(term.value);

@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include "core/base/hash.h"
 #include "core/base/ids.h"
@@ -63,6 +64,16 @@ constexpr TermId MakeTermId(IdTag tag, uint64_t value) {
 }
 constexpr IdTag TagOf(TermId id) { return static_cast<IdTag>(id.value() >> kIdValueBits); }
 constexpr uint64_t IdValueOf(TermId id) { return id.value() & kIdValueMask; }
+
+inline constexpr size_t kInlineStringBytes = 7;
+
+// Returns the id of the xsd:string with this text, or nullopt if it is too long to be inline.
+constexpr std::optional<TermId> InlineStringId(std::string_view text) {
+  if (text.size() > kInlineStringBytes) return std::nullopt;
+  uint64_t bits = text.size();
+  for (const char c : text) bits = bits << 8 | static_cast<uint8_t>(c);
+  return MakeTermId(IdTag::kString, bits << 8 * (kInlineStringBytes - text.size()));
+}
 
 // The id of a term that needs no dictionary (inline literal or the default graph); nullopt when it
 // does need one.
