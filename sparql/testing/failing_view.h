@@ -69,6 +69,11 @@ class FailingView : public store::ForwardingView {
     QR_RETURN_IF_ERROR(reads_->Next());
     return base()->LookupAll(ids, out);
   }
+  Status SummarizeAll(std::span<const TermId> ids, store::LiteralSummarizer summarize,
+                      std::vector<uint64_t>* out) const override {
+    QR_RETURN_IF_ERROR(reads_->Next());
+    return base()->SummarizeAll(ids, summarize, out);
+  }
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
     QR_RETURN_IF_ERROR(reads_->Next());
     return base()->BucketOfSubject(id);

@@ -51,6 +51,8 @@ class Dictionary {
   // These two are as in ReadView, where the second is called BucketOfSubject.
   Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const;
   StatusOr<uint32_t> BucketOf(TermId id) const;
+  // Implements ReadView::SummarizeAll. Only the literals of stored blocks have summaries.
+  Status SummarizeAll(std::span<const TermId> ids, LiteralSummarizer summarize, std::vector<uint64_t>* out) const;
 
   // BucketOf hashes a subject whatever the partitioner is. These two follow the partitioner.
   StatusOr<QuadBucket> BucketOfQuad(TermId subject, TermId predicate) const;
@@ -116,6 +118,8 @@ class Dictionary {
   StatusOr<std::shared_ptr<const TermBlock>> BlockWith(uint64_t sequence) const;
   StatusOr<rdf::Term> DecodeAs(TermId id, std::string_view bytes) const;
 
+  // Drops the cached summaries of the terms of a block.
+  void ForgetSummaries(uint64_t block);
   void SetRuns(const StoredRuns& runs);
   void SetUsedTerms(std::shared_ptr<const TermMarks> used);
 
@@ -133,6 +137,7 @@ class Dictionary {
   // They name blocks of terms and their buckets in the store's cache. The last block grows, so what is cached may lack its
   // newest terms.
   const uint64_t blocks_owner_, buckets_owner_;
+  const uint64_t summaries_owner_ = cache().NewOwner();
   mutable std::atomic<uint64_t> block_hits_ = 0, block_misses_ = 0;
   mutable BlockCache run_blocks_;
   mutable std::mutex runs_mutex_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "store/index/object_filter.h"
 #include "store/read/visible_scan.h"
 #include "store/runs/column_cursor.h"
 
@@ -12,6 +13,8 @@ namespace {
 
 // A caller that seeks may soon seek again, so batches begin short after a seek and then grow.
 constexpr size_t kRowsAfterSeek = 32, kBatchGrowth = 4;
+// The matches of a range may lie far apart and a caller may need few, so the first batch is short.
+constexpr size_t kFirstRowsInRange = 64;
 // SampleFences picks its result from so many times more fences.
 constexpr size_t kFencesPerSample = 4;
 
@@ -49,6 +52,12 @@ class ColumnScan : public QuadScan {
     for (const auto& run : source_.runs->stored) {
       if (graph && run->graph != 0 && run->graph != graph->value()) continue;
       cursors_.emplace_back(range_, *run, *source_.snapshot, source_.blocks.get());
+    }
+    if (need.objects == nullptr || source_.dictionary == nullptr) return;
+    next_rows_ = std::min(next_rows_, kFirstRowsInRange);
+    for (ColumnCursor& cursor : cursors_) {
+      filters_.push_back(NewObjectFilter(&source_, &range_, *need.objects));
+      cursor.set_filter(filters_.back().get());
     }
   }
 
@@ -203,6 +212,7 @@ class ColumnScan : public QuadScan {
   const uint8_t wanted_columns_;
   size_t next_rows_;
   bool started_ = false;
+  std::vector<std::unique_ptr<BlockFilter>> filters_;
   std::vector<ColumnCursor> cursors_;
 
   // These hold the rows of the last merge: how many each cursor gave, their columns after the

@@ -9,6 +9,7 @@
 
 #include <memory>
 
+#include "store/dictionary/dictionary.h"
 #include "store/read/read_view.h"
 #include "store/runs/block_cache.h"
 #include "store/runs/run.h"
@@ -20,6 +21,8 @@ struct ColumnScanSource {
   std::shared_ptr<const RunSet> runs;
   std::shared_ptr<BlockCache> blocks;
   Timestamp at;
+  // Without a dictionary, the scan ignores ColumnNeed::objects.
+  std::shared_ptr<const Dictionary> dictionary;
 };
 
 // The sizes of the scan's batches depend only on its rows and its seeks, and not on the runs.

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "store/read/term_range.h"
 #include "store/state/graph_state_testing.h"
 
 namespace quadraft::store {
@@ -88,6 +89,35 @@ TEST_F(ColumnScanTest, DeletionsCancelWhateverColumnsAreRead) {
       ExpectRows(*view->ScanColumns(spec, {.columns = columns}), all, columns);
     }
   }
+}
+
+TEST_F(ColumnScanTest, ARangeOfObjectsLeavesExactlyItsRows) {
+  const TermOrder by_text{
+      1, [](const rdf::TermView& term, std::string* keys) { keys->append(term.value); }};
+  size_t compared = 0;
+  for (int i = 0; i < 600; ++i) {
+    const auto view =
+        state->ViewAt(Timestamp(kEntries - random_.Below(i % 2 == 0 ? 5 : 100))).value();
+    ScanSpec spec{.permutation = static_cast<Permutation>(random_.Below(kOrderCount))};
+    const auto columns = PermutationColumns(spec.permutation);
+    const auto object =
+        static_cast<size_t>(std::ranges::find(columns, Position::kObject) - columns.begin());
+    const std::vector<IdRow> all = RowsFrom(*view->Scan(spec));
+    const IdRow& some = all[random_.Below(all.size())];
+    spec.prefix = KeyOf(some, random_.Below(object + 1));
+    spec.first_rows = 1 + random_.Below(5);
+    const std::string low = RandomTerm(random_, 6).value, high = RandomTerm(random_, 6).value;
+    std::vector<IdRow> expected = RowsFrom(*view->Scan(spec));
+    std::erase_if(expected, [&](const IdRow& row) {
+      const std::string text = view->Lookup(TermId(row[object - spec.prefix.size()]))->value;
+      return text < low || text > high;
+    });
+    const TermRange range{&by_text, low, high};
+    SCOPED_TRACE(StrCat("case ", i));
+    ExpectRows(*view->ScanColumns(spec, {.objects = &range}), expected, ColumnNeed().columns);
+    compared += expected.size();
+  }
+  EXPECT_GT(compared, 5000u);
 }
 
 TEST_F(ColumnScanTest, SampledKeysAscendAndSpreadOverTheScan) {

@@ -188,7 +188,7 @@ std::unique_ptr<QuadScan> IndexView::Scan(const ScanSpec& spec) const {
 
 std::unique_ptr<QuadScan> IndexView::ScanColumns(const ScanSpec& spec, const ColumnNeed& need) const {
   QR_CHECK(HasOrder(spec.permutation));
-  return NewColumnScan({snapshot_, place_.runs, blocks_, place_.timestamp}, spec, need);
+  return NewColumnScan({snapshot_, place_.runs, blocks_, place_.timestamp, need.objects != nullptr ? dictionary_ : nullptr}, spec, need);
 }
 
 std::vector<TermId> IndexView::SampleKeys(const ScanSpec& spec, size_t count) const {

@@ -41,6 +41,10 @@ class IndexView : public ReadView {
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return dictionary_->Lookup(id); }
   Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override { return dictionary_->LookupAll(ids, out); }
+  Status SummarizeAll(std::span<const TermId> ids, LiteralSummarizer summarize,
+                      std::vector<uint64_t>* out) const override {
+    return dictionary_->SummarizeAll(ids, summarize, out);
+  }
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return dictionary_->BucketOf(id); }
   bool HasOrder(Permutation order) const override { return dictionary_->layout() == Layout::kDense || ReadView::HasOrder(order); }
   bool has_column_scans() const override { return true; }

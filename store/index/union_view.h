@@ -47,6 +47,10 @@ class UnionView : public ReadView {
   Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override {
     return parts_[0].view->LookupAll(ids, out);
   }
+  Status SummarizeAll(std::span<const TermId> ids, LiteralSummarizer summarize,
+                      std::vector<uint64_t>* out) const override {
+    return parts_[0].view->SummarizeAll(ids, summarize, out);
+  }
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
     return parts_[0].view->BucketOfSubject(id);
   }

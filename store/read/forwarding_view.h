@@ -16,7 +16,8 @@
 namespace quadraft::store {
 
 // Passes every call to its base. LookupAll and BucketOfSubject therefore do not go through Lookup,
-// and a wrapper that changes terms must override all three.
+// and a wrapper that changes terms must override all three. It must also override SummarizeAll
+// and ScanColumns if it gives another term to an id of its base.
 class ForwardingView : public ReadView {
  public:
   explicit ForwardingView(std::shared_ptr<const ReadView> base) : base_(std::move(base)) {}
@@ -39,6 +40,10 @@ class ForwardingView : public ReadView {
   StatusOr<rdf::Term> Lookup(TermId id) const override { return base_->Lookup(id); }
   Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override {
     return base_->LookupAll(ids, out);
+  }
+  Status SummarizeAll(std::span<const TermId> ids, LiteralSummarizer summarize,
+                      std::vector<uint64_t>* out) const override {
+    return base_->SummarizeAll(ids, summarize, out);
   }
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override {
     return base_->BucketOfSubject(id);

@@ -80,6 +80,8 @@ struct ScanSpec {
   ScanNeed need = ScanNeed::kAllRows;
 };
 
+struct TermRange;  // term_range.h
+
 // What the caller of ReadView::ScanColumns needs of a scan.
 struct ColumnNeed {
   // Bit i stands for column i after the prefix. The scan may leave the other columns empty.
@@ -89,6 +91,9 @@ struct ColumnNeed {
   // With kNone the caller may seek only before it reads the first row. Rows that differ only in
   // their graph stay together unless the order is kFirstColumn.
   enum class Order : uint8_t { kAllColumns, kFirstColumn, kNone } order = Order::kAllColumns;
+  // If this is set, the scan may leave out the quads whose objects are not in the range. The scan
+  // keeps a copy of the range.
+  const TermRange* objects = nullptr;
 };
 
 // Rows in ascending order of the permutation's key columns, compared as unsigned ids.
@@ -125,6 +130,10 @@ class EncodedTerms {
   size_t bytes_held_ = 0;
 };
 
+// Condenses an encoded literal into one word (ReadView::SummarizeAll). A store caches the results,
+// so all of its users must pass the same function.
+using LiteralSummarizer = uint64_t (*)(std::string_view encoded);
+
 class CharacteristicSets;  // characteristic_sets.h
 
 class ReadView {
@@ -158,6 +167,14 @@ class ReadView {
   // Replaces *out by the encoded terms of `ids`, or of their first ones if out->bytes_max is reached.
   // This is much faster than Lookup for each, because every block of terms is read once.
   virtual Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const;
+  // Replaces *out by a word for each id, which is the result of `summarize` for its literal, or zero.
+  // A view may return zero for any id, and the caller must then read the term. A cached summary
+  // costs far less than a look-up. Fails as Lookup does.
+  virtual Status SummarizeAll(std::span<const TermId> ids, LiteralSummarizer summarize,
+                              std::vector<uint64_t>* out) const {
+    out->assign(ids.size(), 0);
+    return OkStatus();
+  }
   // Returns the bucket of an IRI or a blank node, which is equal on all nodes. Fails as Lookup does.
   virtual StatusOr<uint32_t> BucketOfSubject(TermId id) const;
 

@@ -44,12 +44,17 @@ class RestrictedView : public ReadView {
     const bool visible = graph && graphs_->MayRead(*graph).value_or(false);
     if (!visible) return nullptr;
     // The index ends a batch with its block, and hidden graphs decide where blocks end.
-    auto scan = all_.ScanColumns(spec, {.end = need.end, .order = need.order});
+    auto scan =
+        all_.ScanColumns(spec, {.end = need.end, .order = need.order, .objects = need.objects});
     return scan == nullptr ? nullptr : InFullBatches(std::move(scan), spec);
   }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return all_.Lookup(id); }
   Status LookupAll(std::span<const TermId> ids, EncodedTerms* out) const override {
     return all_.LookupAll(ids, out);
+  }
+  Status SummarizeAll(std::span<const TermId> ids, LiteralSummarizer summarize,
+                      std::vector<uint64_t>* out) const override {
+    return all_.SummarizeAll(ids, summarize, out);
   }
   StatusOr<uint32_t> BucketOfSubject(TermId id) const override { return all_.BucketOfSubject(id); }
   // A scan across graphs may go on in the order that begins with the graph.

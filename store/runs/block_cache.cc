@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
+#include "store/read/term_range.h"
 #include "store/runs/packed_block.h"
 
 namespace quadraft::store {
@@ -114,6 +116,13 @@ StatusOr<std::shared_ptr<const ColumnBlock>> BlockCache::ReadColumns(const Store
   // The cached form serves only the readers that see all of the block's rows.
   QR_ASSIGN_OR_RETURN(const auto loaded, Read(whole, source, permutation, number));
   return ColumnsOf(run, permutation, loaded->rows, read.at, read.depth);
+}
+
+// The order takes the two bits that the first bucket leaves free.
+uint64_t BlockCache::KeyOfValueIndex(const StoredRun& run, Permutation permutation, size_t number, uint8_t order) {
+  static_assert(kShardBucketCount <= 1u << 14 && kTermOrdersMax < 4);
+  QR_CHECK(order >= 1 && order <= kTermOrdersMax);
+  return KeyOfColumns(run, permutation, number) | uint64_t{order} << 46;
 }
 
 }  // namespace quadraft::store

@@ -81,6 +81,11 @@ class BlockCache {
                                                            Permutation permutation, size_t number,
                                                            const ColumnRead& read);
 
+  // A value index (store/index/value_index.h) lies in the same cache, with its run as the owner.
+  SharedCache& shared() const { return *cache_; }
+  // Returns the key of the index that begins at the block `number`. `order` is a TermOrder's number.
+  static uint64_t KeyOfValueIndex(const StoredRun& run, Permutation permutation, size_t number, uint8_t order);
+
   CacheCounts counts() const { return {.hits = hits_, .misses = misses_}; }
 
  private:

@@ -20,6 +20,17 @@ uint32_t AppendOffsets(std::span<const Row* const> rows, size_t column, uint64_t
   return static_cast<uint32_t>(first);
 }
 
+// Appends the `kept` elements of a column, and returns where they begin.
+template <typename Offset>
+uint32_t AppendKept(const Offset* column, std::span<const uint16_t> kept,
+                    std::vector<Offset>* offsets) {
+  const size_t first = offsets->size();
+  offsets->resize(first + kept.size());
+  Offset* out = offsets->data() + first;
+  for (const uint16_t row : kept) *out++ = column[row];
+  return static_cast<uint32_t>(first);
+}
+
 }  // namespace
 
 ColumnBlock::ColumnBlock(std::span<const Row> rows, uint64_t at, size_t depth) : depth_(depth) {
@@ -54,6 +65,19 @@ ColumnBlock::ColumnBlock(std::span<const Row> rows, uint64_t at, size_t depth) :
       columns_[c] = {lowest, AppendOffsets(kept, c, lowest, &long_offsets_), sizeof(uint32_t)};
     } else {
       columns_[c] = {0, AppendOffsets(kept, c, 0, &whole_ids_), sizeof(TermId)};
+    }
+  }
+}
+
+ColumnBlock::ColumnBlock(const ColumnBlock& whole, std::span<const uint16_t> kept)
+    : rows_(kept.size()), newest_(whole.newest_), columns_(whole.columns_) {
+  for (Column& column : columns_) {
+    if (column.width == sizeof(uint16_t)) {
+      column.first = AppendKept(&whole.short_offsets_[column.first], kept, &short_offsets_);
+    } else if (column.width == sizeof(uint32_t)) {
+      column.first = AppendKept(&whole.long_offsets_[column.first], kept, &long_offsets_);
+    } else if (column.width == sizeof(TermId)) {
+      column.first = AppendKept(&whole.whole_ids_[column.first], kept, &whole_ids_);
     }
   }
 }

@@ -24,6 +24,8 @@ class ColumnBlock {
   // Keeps only the first `depth` columns of those quads. The others read as zero, so KeyAt gives a
   // lower bound. Such a block is called shallow.
   ColumnBlock(std::span<const Row> rows, uint64_t at, size_t depth);
+  // Keeps the rows of `whole` that have these numbers, which ascend.
+  ColumnBlock(const ColumnBlock& whole, std::span<const uint16_t> kept);
 
   size_t rows() const { return rows_; }
   // Returns the newest timestamp of all rows that the constructor was given.

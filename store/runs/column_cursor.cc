@@ -74,8 +74,10 @@ Status ColumnCursor::Deepen() {
 Status ColumnCursor::ReadBlock(size_t number, size_t depth) {
   const bool is_long = number >= sought_block_ + kShortRangeBlocks;
   const ColumnRead read{range_->at, depth, is_long ? &long_read_ : nullptr};
-  QR_ASSIGN_OR_RETURN(block_,
-                      cache_->ReadColumns(*run_, *snapshot_, range_->permutation, number, read));
+  QR_ASSIGN_OR_RETURN(
+      block_, filter_ != nullptr
+                  ? filter_->Read(*run_, number)
+                  : cache_->ReadColumns(*run_, *snapshot_, range_->permutation, number, read));
   return OkStatus();
 }
 
@@ -114,6 +116,9 @@ StatusOr<bool> ColumnCursor::LoadRecent() {
   if (rows.empty()) return false;
   recent_rows_ = std::min(4 * recent_rows_, kBlockRowsMax);
   block_ = std::make_shared<const ColumnBlock>(rows, range_->at);
+  if (filter_ != nullptr) {
+    QR_ASSIGN_OR_RETURN(block_, filter_->Filter(*block_));
+  }
   row_ = 0;
   end_ = block_->rows();
   return true;

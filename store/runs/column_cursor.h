@@ -31,11 +31,26 @@ struct ColumnRange {
   size_t depth = kKeyColumns;
 };
 
+// Removes quads from the blocks that one cursor reads. The filters of a scan must all remove the
+// same quads, or a deletion in one run would no longer cancel the insertion in another.
+class BlockFilter {
+ public:
+  virtual ~BlockFilter() = default;
+  // Returns what remains of a block of the cursor's stored run, at the scan's timestamp.
+  virtual StatusOr<std::shared_ptr<const ColumnBlock>> Read(const StoredRun& run,
+                                                            size_t number) = 0;
+  // Returns what remains of any block.
+  virtual StatusOr<std::shared_ptr<const ColumnBlock>> Filter(const ColumnBlock& block) = 0;
+};
+
 class ColumnCursor {
  public:
   ColumnCursor(const ColumnRange& range, const StoredRun& run, const KvSnapshot& snapshot,
                BlockCache* cache);
   ColumnCursor(const ColumnRange& range, std::span<const std::shared_ptr<const RecentRun>> runs);
+
+  // Call this before SeekTo. The filter outlives the cursor.
+  void set_filter(BlockFilter* filter) { filter_ = filter; }
 
   // Moves to the first quad that is not below `key`, which begins with the prefix. It never moves
   // back. This must be the first call.
@@ -62,6 +77,7 @@ class ColumnCursor {
   const std::vector<KeyIds>& fences() const;
 
   const ColumnRange* range_;
+  BlockFilter* filter_ = nullptr;
   std::shared_ptr<const ColumnBlock> block_;
   size_t row_ = 0, end_ = 0;
   KeyIds key_{};
