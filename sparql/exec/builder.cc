@@ -21,7 +21,9 @@
 #include "sparql/exec/scan.h"
 #include "sparql/exec/simple_operators.h"
 #include "sparql/exec/sorted_operators.h"
+#include "sparql/exec/top_ranks.h"
 #include "sparql/exec/triple_term.h"
+#include "sparql/planner/object_ranges.h"
 #include "sparql/planner/parallel_plans.h"
 
 namespace quadraft::sparql {
@@ -103,6 +105,7 @@ StatusOr<OperatorPtr> QueryRun::Build(const Plan& plan, bool ordered) {
     if (plan.kind == PlanKind::kBindJoin && !children.empty()) break;  // It builds its right side itself, when it knows the left one.
     if (plan.kind == PlanKind::kParallel || (morsels_ != nullptr && IsSharedInput(plan, children.size()))) break;
     const bool early = std::exchange(stops_early_, ChildStopsEarly(plan, children.size(), stops_early_));
+    filter_of_scan_ = plan.kind == PlanKind::kFilter && child->kind == PlanKind::kScan ? &plan : nullptr;
     StatusOr<OperatorPtr> built = Build(*child, ReliesOnOrder(plan, children.size(), ordered));
     stops_early_ = early;
     QR_RETURN_IF_ERROR(built.status());
@@ -133,6 +136,13 @@ OperatorPtr QueryRun::BuildScan(const Plan& plan, bool ordered) {
   if (morsels_ != nullptr) {
     options.part = morsels_->PartOf(plan, morsel_);
     options.progress_rows /= static_cast<double>(morsels_->count());
+  }
+  // A scan with a bound on its rows is a short trial, which must not search the whole predicate.
+  const Plan* const filter = std::exchange(filter_of_scan_, nullptr);
+  auto objects = filter != nullptr && scan_rows_max_ == UINT64_MAX ? ObjectRangeBelow(*filter, fast.eager) : std::nullopt;
+  if (objects) {
+    objects->interrupted = [context = context_] { return context->CheckInterrupted(); };
+    options.objects = &*objects;
   }
   return std::make_unique<ScanOperator>(context_, plan, options);
 }
@@ -208,6 +218,10 @@ StatusOr<OperatorPtr> QueryRun::BuildGroup(const Plan& plan, OperatorPtr child) 
 }
 
 StatusOr<OperatorPtr> QueryRun::BuildOrderBy(const Plan& plan, OperatorPtr child) {
+  if (GainsFromRanks(plan, context_->limits().fast_paths)) {
+    QR_ASSIGN_OR_RETURN(auto key, BoundExpression::Bind(*plan.pattern->order[0].expression, ScopeFor(child->vars(), plan.scope)));
+    child = WithoutLateRanks(context_, plan, std::move(key), std::move(child));
+  }
   std::vector<SortKey> keys;
   for (const OrderKey& key : plan.pattern->order) {
     QR_ASSIGN_OR_RETURN(auto bound, BoundExpression::Bind(*key.expression, ScopeFor(child->vars(), plan.scope)));

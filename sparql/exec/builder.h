@@ -80,6 +80,7 @@ class QueryRun {
   const Morsels* morsels_ = nullptr;
   size_t morsel_ = 0;
   uint64_t scan_rows_max_ = UINT64_MAX;
+  const Plan* filter_of_scan_ = nullptr;  // The filter directly above the scan that is built next.
   absl::flat_hash_map<const Plan*, const RowTable*> bindings_;  // Never iterated.
 };
 

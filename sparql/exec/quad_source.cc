@@ -31,6 +31,7 @@ QuadSource::QuadSource(ExecContext* context, const QuadPattern& quad, store::Per
     store::ColumnNeed need{.end = options.part.end, .order = options.ordered ? Order::kFirstColumn : Order::kNone};
     if (options.ordered && merge_ && columns_[0].position != store::Position::kSubject) need.order = Order::kAllColumns;
     if (options.fully_ordered) need.order = Order::kAllColumns;
+    need.objects = options.objects;
     for (size_t i = 0; i < columns_.size() && !NeedsRowChecks(); ++i) {
       if (columns_[i].output < 0) need.columns &= static_cast<uint8_t>(~(1u << i));
     }

@@ -32,6 +32,8 @@ struct ScanOptions {
   uint64_t rows_max = UINT64_MAX;  // The scan ends with the batch that reaches so many rows.
   double progress_rows = 0;        // It stands for so many rows of the query's progress.
   bool fully_ordered = false;      // The consumer relies on the order of all columns.
+  // This is ColumnNeed::objects. Only the constructor of the scan reads it.
+  const store::TermRange* objects = nullptr;
 };
 
 class QuadSource {

@@ -10,7 +10,8 @@ namespace {
 
 constexpr int64_t kCellNanosecondsPerSecond = 1'000'000'000;
 // A time without a zone stands for any moment up to 14 hours before or after that time in UTC.
-constexpr int64_t kZoneSpanNanoseconds = kCellNanosecondsPerSecond * 14 * 3600;
+constexpr int64_t kZoneSpanMinutes = int64_t{14} * 60;
+constexpr int64_t kZoneSpanNanoseconds = kCellNanosecondsPerSecond * 60 * kZoneSpanMinutes;
 
 Cell TextCell(CellKind kind, std::string_view text, std::string_view tag, TermId id) {
   if (text.size() > kCellTextBytesMax || tag.size() > kCellTextBytesMax) return {};
@@ -36,8 +37,10 @@ Cell ExactCell(const Value& value) {
 Cell TimeCell(ValueKind kind, const DateTime& time, TermId id) {
   if (id == store::kNoTerm) return {};  // ValueOfCell could not make it again.
   if (kind == ValueKind::kDate) {
-    if (time.zone_minutes) return {};
-    return {.kind = CellKind::kDate, .number = time.Days(), .id = id};
+    return {.kind = time.zone_minutes ? CellKind::kZonedDate : CellKind::kDate,
+            .tag_size = static_cast<uint32_t>(time.zone_minutes.value_or(0)),
+            .number = time.Days(),
+            .id = id};
   }
   const Int128 nanoseconds = time.WideUtcSeconds() * kCellNanosecondsPerSecond + time.nanosecond;
   if (nanoseconds != static_cast<int64_t>(nanoseconds)) return {};
@@ -52,6 +55,15 @@ Cell CompareMixedTimes(ExpressionKind comparison, const Cell& a, const Cell& b) 
   const Int128 distance = Int128{a.number} - b.number;
   if (distance >= -kZoneSpanNanoseconds && distance <= kZoneSpanNanoseconds) return ErrorCell();
   return BooleanCell(Compares(comparison, a.number, b.number));
+}
+
+// Dates compare as their first moments do. ValueRanges tries all days that an id can hold.
+Cell CompareDates(ExpressionKind comparison, const Cell& a, const Cell& b) {
+  const Int128 minutes =
+      Int128{a.number - b.number} * 24 * 60 - a.zone_minutes() + b.zone_minutes();
+  if (a.kind != b.kind && minutes >= -kZoneSpanMinutes && minutes <= kZoneSpanMinutes)
+    return ErrorCell();
+  return BooleanCell(Compares(comparison, minutes, Int128{0}));
 }
 
 Value NumberOf(const Cell& cell) {
@@ -152,6 +164,7 @@ Cell CompareOtherCells(ExpressionKind comparison, const Cell& a, const Cell& b) 
     return orders ? ErrorCell() : BooleanCell(equal == (comparison == ExpressionKind::kEqual));
   };
   if (a.is_name() || b.is_name()) return by_equality(a.id == b.id);
+  if (a.is_date() && b.is_date()) return CompareDates(comparison, a, b);
   if (a.kind != b.kind)
     return a.is_time() && b.is_time() ? CompareMixedTimes(comparison, a, b) : by_equality(false);
   if (a.kind == CellKind::kLangString)

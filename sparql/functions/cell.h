@@ -29,6 +29,7 @@ enum class CellKind : uint8_t {
   kDouble,
   kBoolean,
   kDate,       // An xsd:date without a time zone, in days since 1970.
+  kZonedDate,  // The same with a time zone.
   kLocalTime,  // An xsd:dateTime without a time zone, in nanoseconds since 1970.
   kZonedTime,  // The same with a time zone.
   kName,       // An IRI or a blank node whose text was not read.
@@ -51,7 +52,7 @@ struct Cell {
   CellKind kind = CellKind::kUnknown;
   uint8_t scale = 0;
   uint16_t text_size = 0;
-  uint32_t tag_size = 0;  // A kZonedTime has the bits of its zone_minutes() here.
+  uint32_t tag_size = 0;  // A time or a date has the bits of its zone_minutes() here.
   int64_t number = 0;     // A double has its bits here, and a kLangString the address of its tag.
   const char* text_data = nullptr;
   // This is the term's id if the cell was read from one. A computed value is spelled canonically.
@@ -63,6 +64,7 @@ struct Cell {
   bool is_string() const { return kind >= CellKind::kString; }
   bool has_text() const { return kind >= CellKind::kIri; }
   bool is_time() const { return kind == CellKind::kLocalTime || kind == CellKind::kZonedTime; }
+  bool is_date() const { return kind == CellKind::kDate || kind == CellKind::kZonedDate; }
   int32_t zone_minutes() const { return static_cast<int32_t>(tag_size); }
   double floating() const { return std::bit_cast<double>(number); }
   Decimal decimal() const { return Decimal::Normalized(number, scale); }

@@ -132,10 +132,12 @@ Cell PartOfTime(const Cell& a) {
 
 enum class DatePart : uint8_t { kYear, kMonth, kDay };
 
-// Only a time and an inline date are sure to lie in the years that the standard library knows.
+// The standard library knows the years of all dates up to so many days from 1970.
+constexpr int64_t kCivilDaysMax = 10'000'000;
+
 template <DatePart kPart>
 Cell PartOfDate(const Cell& a) {
-  if (!a.is_time() && store::TagOf(a.id) != store::IdTag::kDate) return {};
+  if (!a.is_time() && (!a.is_date() || std::abs(a.number) > kCivilDaysMax)) return {};
   const std::chrono::days days = a.is_time()
                                      ? std::chrono::floor<std::chrono::days>(LocalMinutes(a))
                                      : std::chrono::days(a.number);

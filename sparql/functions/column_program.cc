@@ -5,6 +5,7 @@
 #include <numeric>
 #include <utility>
 
+#include "sparql/functions/annotation_step.h"
 #include "sparql/functions/expression_node.h"
 #include "store/read/id_vectors.h"
 
@@ -61,7 +62,8 @@ class ColumnCompiler {
     size_t nodes = 0;
     if (!IsPure(root, &nodes)) return false;
     program_->root_ = Compile(root, {.reads_iris = reads_iris, .is_root = true});
-    const size_t bytes = program_->steps_ * kChunkRows * sizeof(Cell) + memos_ * kMemoBytes;
+    const size_t bytes = program_->steps_ * kChunkRows * sizeof(Cell) + memos_ * kMemoBytes +
+                         annotation_steps_ * kAnnotationStepBytes;
     CacheBudget& budget = *env_->context().caches();
     if (program_->root_ == nullptr || !budget.Take(bytes)) return false;
     program_->cache_bytes_ = bytes;
@@ -126,8 +128,44 @@ class ColumnCompiler {
     return cell.kind == CellKind::kUnknown ? nullptr : ConstantStep(cell);
   }
 
-  // The largest parts that read one variable are evaluated once for each of its terms.
+  // Returns true if the node sees only the languages and datatypes of its variables. Such a node
+  // cannot end the query, so it may be evaluated even where the general evaluator would skip it.
+  static bool ReadsOnlyAnnotations(const Node& node) {
+    if (node.kind == ExpressionKind::kTerm) return true;
+    const std::string_view name = node.function == nullptr ? "" : node.function->name;
+    if (name == "LANG" || name == "DATATYPE" || name == "LANGDIR" || name == "HASLANG" ||
+        name == "HASLANGDIR")
+      return node.args[0]->column >= 0;
+    const bool is_test = IsComparison(node.kind) || node.kind == ExpressionKind::kOr ||
+                         node.kind == ExpressionKind::kAnd || node.kind == ExpressionKind::kNot ||
+                         node.kind == ExpressionKind::kIn || node.kind == ExpressionKind::kNotIn ||
+                         name == "LANGMATCHES";
+    return is_test && std::ranges::all_of(
+                          node.args, [](const auto& arg) { return ReadsOnlyAnnotations(*arg); });
+  }
+
+  RowEvaluator GeneralEvaluatorOf(const Node& node) const {
+    return [expression = &expression_, &node](const Batch& batch, size_t row) {
+      return expression->Evaluate(node, batch, row);
+    };
+  }
+
+  // The largest parts that read only the annotation of one variable are evaluated once for each.
   StepPtr Compile(const Node& node, Place place) {
+    std::vector<int> columns;
+    if (!in_annotation_step_ && ReadsOnlyAnnotations(node)) AddColumns(node, &columns);
+    if (columns.size() != 1) return CompileByTerm(node, place);
+    ++annotation_steps_;
+    ++program_->steps_;
+    in_annotation_step_ = true;
+    StepPtr fallback = CompileByTerm(node, place);
+    in_annotation_step_ = false;
+    return AnnotationStep(env_, static_cast<size_t>(columns[0]), GeneralEvaluatorOf(node),
+                          std::move(fallback));
+  }
+
+  // The largest parts that read one variable are evaluated once for each of its terms.
+  StepPtr CompileByTerm(const Node& node, Place place) {
     ++program_->steps_;
     std::vector<int> columns;
     if (!place.in_memo) AddColumns(node, &columns);
@@ -136,11 +174,7 @@ class ColumnCompiler {
     StepPtr inner = CompileNode(node, place);
     if (inner == nullptr && (place.is_root || place.is_lazy)) return nullptr;
     RowEvaluator general;
-    if (!place.is_lazy && !node.args.empty()) {
-      general = [expression = &expression_, &node](const Batch& batch, size_t row) {
-        return expression->Evaluate(node, batch, row);
-      };
-    }
+    if (!place.is_lazy && !node.args.empty()) general = GeneralEvaluatorOf(node);
     ++memos_;
     ++program_->steps_;
     return MemoStep(static_cast<size_t>(columns[0]), place.reads_iris || HasCallOfStr(node),
@@ -212,7 +246,8 @@ class ColumnCompiler {
   ColumnProgram* const program_;
   const BoundExpression& expression_;
   EvaluationEnvironment* const env_;
-  size_t memos_ = 0, loads_ = 0;
+  size_t memos_ = 0, loads_ = 0, annotation_steps_ = 0;
+  bool in_annotation_step_ = false;
 };
 
 std::unique_ptr<ColumnProgram> ColumnProgram::Compile(const BoundExpression& expression,

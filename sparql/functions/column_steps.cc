@@ -7,6 +7,7 @@
 #include <bit>
 #include <utility>
 
+#include "sparql/functions/literal_summary.h"
 #include "store/read/read_view.h"
 
 namespace quadraft::sparql {
@@ -142,7 +143,11 @@ class LoadsVariable : public ColumnStep {
       if (cells[i].kind == CellKind::kUnknown || (reads_iris_ && store::TagOf(id) == IdTag::kIri))
         LoadOther(id, i);
     }
+    if (stored_.empty()) return cells;
+    const Cell& sample = cells[places_[0]];
+    if (expects_moments_) LoadMoments();
     if (!stored_.empty() && env_->status().ok()) LoadStored();
+    expects_moments_ = sample.is_time() || sample.is_date();
     return cells;
   }
   void Release() override { terms_.Clear(); }
@@ -164,6 +169,25 @@ class LoadsVariable : public ColumnStep {
       cells_[place] = StringCell({reinterpret_cast<const char*>(&short_texts_[place]), size});
       cells_[place].id = id;
     }
+  }
+
+  // Takes times and dates from their summaries, and leaves the other ids in stored_. The first id
+  // is a sample, which spares a column of texts the summaries that cannot help it.
+  void LoadMoments() {
+    ReadSummaries(env_, std::span(stored_).first(1), &summaries_);
+    if (KindOfSummary(summaries_[0]) < SummaryKind::kTime) return;
+    ReadSummaries(env_, stored_, &summaries_);
+    size_t left = 0;
+    for (size_t i = 0; i < stored_.size(); ++i) {
+      if (KindOfSummary(summaries_[i]) >= SummaryKind::kTime) {
+        cells_[places_[i]] = CellOfSummary(summaries_[i], stored_[i]);
+      } else {
+        stored_[left] = stored_[i];
+        places_[left++] = places_[i];
+      }
+    }
+    stored_.resize(left);
+    places_.resize(left);
   }
 
   void LoadStored() {
@@ -190,6 +214,8 @@ class LoadsVariable : public ColumnStep {
   std::vector<TermId> stored_;
   std::vector<uint32_t> places_;
   store::EncodedTerms terms_;
+  bool expects_moments_ = true;
+  std::vector<uint64_t> summaries_;
 };
 
 class Remembers : public ColumnStep {

@@ -67,7 +67,7 @@ bool ValueRanges::AddComparison(ExpressionKind comparison, const Value& constant
   Value named = constant;
   named.id = store::kDefaultGraphId;  // Any id will do, because only the value is compared.
   const Cell cell = CellOfValue(named);
-  if (!cell.is_numeric() && cell.kind != CellKind::kDate) return false;
+  if (!cell.is_numeric() && !cell.is_date()) return false;
   if (comparison == ExpressionKind::kEqual) {
     comparisons_.emplace_back(ExpressionKind::kGreaterEqual, cell);
     comparisons_.emplace_back(ExpressionKind::kLessEqual, cell);

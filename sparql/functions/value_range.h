@@ -6,7 +6,7 @@
 //
 // Ids fall into classes, inside which they ascend or descend with their values: the integers, the
 // decimals of each scale, the doubles of each sign, and the dates. The literals of the dictionary
-// have no order, so the conditions must be evaluated for them.
+// have no order, so the conditions must be evaluated for them (but see term_orders.h).
 #ifndef QUADRAFT_SPARQL_FUNCTIONS_VALUE_RANGE_H_
 #define QUADRAFT_SPARQL_FUNCTIONS_VALUE_RANGE_H_
 

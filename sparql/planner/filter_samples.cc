@@ -1,8 +1,11 @@
 #include "sparql/planner/filter_samples.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
+#include <utility>
 
+#include "sparql/functions/term_orders.h"
 #include "sparql/functions/value_range.h"
 
 namespace quadraft::sparql {
@@ -27,6 +30,19 @@ std::vector<TermId> SampleObjects(const store::ReadView& view, const QuadPattern
   return {};
 }
 
+void SetTermRanges(Var var, EvaluationEnvironment* env, std::vector<PendingFilter>* filters) {
+  size_t tried = 0;
+  for (PendingFilter& pending : *filters) {
+    PlannedFilter& filter = pending.filter;
+    if (!CanSample(pending, var) || ++tried > kSampledFiltersMax || filter.range != nullptr)
+      continue;
+    if (std::optional<store::TermRange> range = TermRangeOf(*filter.expression, var, env)) {
+      filter.range = std::make_shared<const store::TermRange>(*std::move(range));
+      filter.ranged_var = var;
+    }
+  }
+}
+
 }  // namespace
 
 Status SampleFilters(ExecContext* context, const QuadPattern& quad,
@@ -38,14 +54,18 @@ Status SampleFilters(ExecContext* context, const QuadPattern& quad,
   if (std::ranges::none_of(*filters, can_sample)) return OkStatus();
   Batch sample{{SampleObjects(context->view(), quad)}};
   sample.rows = sample.columns[0].size();
-  if (sample.rows < kSampledObjectsMin) return OkStatus();
-  const bool stored = store::TagOf(sample.columns[0][sample.rows / 2]) == store::IdTag::kLiteral;
+  if (sample.rows < kSampledObjectsMin) sample.rows = 0;
+  const bool may_index = quad.slots[0].id == kNoTerm && quad.slots[1].id != kNoTerm;
+  if (sample.rows == 0 && !may_index) return OkStatus();
+  const bool stored =
+      sample.rows > 0 && store::TagOf(sample.columns[0][sample.rows / 2]) == store::IdTag::kLiteral;
 
   EvaluationEnvironment env(context);
+  if (may_index) SetTermRanges(var, &env, filters);
   std::vector<uint32_t> kept;
   size_t sampled = 0;
   for (PendingFilter& pending : *filters) {
-    if (!can_sample(pending) || ++sampled > kSampledFiltersMax || sample.rows == 0) continue;
+    if (sample.rows == 0 || !can_sample(pending) || ++sampled > kSampledFiltersMax) continue;
     PlannedFilter& filter = pending.filter;
     const auto condition =
         BoundExpression::Bind(*filter.expression, {.env = &env, .columns = {var}});
@@ -59,6 +79,8 @@ Status SampleFilters(ExecContext* context, const QuadPattern& quad,
         std::max(0.3, static_cast<double>(kept.size())) / static_cast<double>(sample.rows);
     filter.reads_terms = stored;
     if (!stored && ValueRanges().Add(*filter.expression, var)) filter.seeks_on = var;
+    // Inline dates are ordered by their ids, and need no value index.
+    if (filter.seeks_on) filter.range = nullptr;
     sample.Keep(kept);
   }
   // A sampled value may pass a limit, or be a pattern that is not supported, although no solution

@@ -10,7 +10,8 @@
 namespace quadraft::sparql {
 
 // Sets the selectivity of each filter that reads only the object of `quad` and has none yet. If
-// there are several, each gets its share of what the earlier ones let pass.
+// there are several, each gets its share of what the earlier ones let pass. It also sets their
+// ranges (object_ranges.h), which need no sample.
 Status SampleFilters(ExecContext* context, const QuadPattern& quad,
                      std::vector<PendingFilter>* filters);
 

@@ -106,6 +106,9 @@ struct PlannedFilter {
   double selectivity = -1;
   bool reads_terms = false;        // The values are literals of the dictionary.
   std::optional<Var> seeks_on;     // A scan in the order of this variable can seek past failing rows.
+  // If this is set, the filter passes only values of `ranged_var` in the range (object_ranges.h).
+  std::shared_ptr<const store::TermRange> range;
+  Var ranged_var;
 };
 
 // How a group computes one of its aggregates.

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "sparql/planner/filter_costs.h"
+#include "sparql/planner/object_ranges.h"
 
 namespace quadraft::sparql {
 
@@ -66,7 +67,8 @@ double Evaluations(const Plan& child, const PlannedFilter& condition) {
 // Returns the cost of a columnar plan with the conditions above it.
 double ColumnFilterCost(const Plan& child, const std::vector<PlannedFilter>& conditions) {
   constexpr double kConditionCost = 0.4, kTermCost = 20, kRememberedTerms = 512;
-  double cost = child.cost, rows = child.rows;
+  // A value index leaves the scan its full cost, because some query has to build the index.
+  double cost = child.cost, rows = child.rows * ChooseObjectOrder(child, conditions).share;
   for (const PlannedFilter& condition : conditions) {
     if (child.kind != PlanKind::kScan || child.order.empty() || condition.seeks_on != child.order[0]) continue;
     cost -= kColumnRowCost * rows * (1 - condition.selectivity);

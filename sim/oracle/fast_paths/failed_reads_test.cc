@@ -30,6 +30,7 @@ constexpr std::string_view kOtherQueries[] = {
     "SELECT ?o { ?s ?p ?o } ORDER BY ?o DESC(EXISTS { ?o ?q ?r }) LIMIT 2",
     "SELECT * { ?s <urn:q:p0> ?o . ?t <urn:q:p1> ?v FILTER(STR(?o) = STR(?v)) }",
     "SELECT * { ?s <urn:q:p0> ?o FILTER(STRLEN(STR(?o)) > 3) ?s <urn:q:p1> ?v }",
+    "SELECT * { ?s <urn:q:p0> ?o FILTER(STR(?o) > UCASE('a') && LANG(?o) != 'de') }",
     "SELECT ?t { ?s ?p ?o BIND(TRIPLE(?s, ?p, ?o) AS ?t) } ORDER BY ?t",
     "CONSTRUCT { [] <urn:q:says> <<( ?s ?p ?o )>> } { ?s ?p ?o }",
     "ENTAILMENT <http://www.w3.org/ns/entailment/RDFS> SELECT * { ?s a ?o }",
