@@ -12,6 +12,7 @@
 #include "sparql/distributed/streamed_query.h"
 #include "sparql/exec/context.h"
 #include "sparql/gather/page_store.h"
+#include "sparql/own_limit.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -203,12 +204,14 @@ RemoteMethod ChooseMethod(const StreamablePatterns& patterns, const GatherOption
 
 StatusOr<std::shared_ptr<GatheredQuery>> PlanAndStart(Query query, StreamablePatterns patterns,
                                                       const std::shared_ptr<Gatherer>& gatherer,
-                                                      AnswerForm form) {
+                                                      AnswerForm form,
+                                                      RemoteMethod* chosen = nullptr) {
   const GatherOptions& options = gatherer->options();
   const bool estimates = form.IsEstimate(options);
   if (query.pattern != nullptr) gatherer->FollowClosuresOf(*query.pattern);
   Stage root;
   const RemoteMethod method = ChooseMethod(patterns, options, &query, &root);
+  if (chosen != nullptr) *chosen = method;
   std::shared_ptr<GatheredQuery> running;
   if (method == RemoteMethod::kQuadStream && estimates) {
     root = TakeStages(options, &query);
@@ -228,6 +231,11 @@ StatusOr<std::shared_ptr<GatheredQuery>> PlanAndStart(Query query, StreamablePat
                          options, *form.explain);
 }
 
+// A limit of the whole node has no such payload, and the client is told to retry.
+bool IsOverOwnLimit(const Status& status) {
+  return absl::IsResourceExhausted(status) && status.GetPayload(Absl(kHttpStatusPayload));
+}
+
 // Plans a query at the first call of Fill, on a worker, and then stands for the query that runs.
 class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this<UnplannedQuery> {
  public:
@@ -245,15 +253,16 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   }
 
   Task<Status> Fill() override {
-    if (!planned_.ok()) {
-      Closure plan = [self = shared_from_this()] {
-        self->planned_ = PlanAndStart(std::move(self->query_), std::move(self->patterns_),
-                                      self->gatherer_, self->form_);
-      };
-      co_await RunOffloaded(*gatherer_->options().executor, std::move(plan));
-      QR_CO_RETURN_IF_ERROR(planned_.status());
-    }
-    co_return co_await (*planned_)->Fill();
+    if (planned_.ok()) co_return co_await (*planned_)->Fill();
+    const Status first = co_await PlanAndFill();
+    if (!IsOverOwnLimit(first) || !may_distribute_) co_return first;
+    // Estimates miss skew and long texts, so a central join may turn out too large. Nothing has
+    // been sent yet, and the query begins anew with an empty budget.
+    GatherOptions options = gatherer_->options();
+    options.joins = JoinStrategy::kNeverCentral;
+    gatherer_ = std::make_shared<Gatherer>(std::move(options));
+    const Status second = co_await PlanAndFill();
+    co_return absl::IsResourceExhausted(second) ? first : second;
   }
 
   std::string_view content_type() const override { return (*planned_)->content_type(); }
@@ -267,10 +276,25 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   }
 
  private:
-  Query query_;
-  StreamablePatterns patterns_;
-  const std::shared_ptr<Gatherer> gatherer_;
+  Task<Status> PlanAndFill() {
+    Closure plan = [self = shared_from_this()] { self->MakePlan(); };
+    co_await RunOffloaded(*gatherer_->options().executor, std::move(plan));
+    QR_CO_RETURN_IF_ERROR(planned_.status());
+    co_return co_await (*planned_)->Fill();
+  }
+
+  void MakePlan() {
+    RemoteMethod method = RemoteMethod::kRounds;
+    planned_ = PlanAndStart(CloneQuery(query_), patterns_, gatherer_, form_, &method);
+    may_distribute_ = method == RemoteMethod::kFragmentTables &&
+                      gatherer_->options().joins == JoinStrategy::kByCost;
+  }
+
+  const Query query_;
+  const StreamablePatterns patterns_;
+  std::shared_ptr<Gatherer> gatherer_;
   const AnswerForm form_;
+  bool may_distribute_ = false;
   StatusOr<std::shared_ptr<GatheredQuery>> planned_;
 };
 

@@ -149,7 +149,9 @@ Status JoinAttempt::BeginStep(GatherCounts* counts) {
 
   JoinStep& step = plan_.steps[number];
   report_.children.push_back(ReportOfStep(step, number, plan_.variables));
-  report_.expected_rows += report_.children.back().expected_rows;
+  ReportedOperator& line = report_.children.back();
+  line.expected_cost = line.expected_rows;
+  report_.expected_cost = report_.expected_rows += line.expected_rows;
   outputs_.emplace_back();
   StepResult& result = results_.emplace_back();
   if (step.kind == JoinStep::Kind::kCollect) {

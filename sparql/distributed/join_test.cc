@@ -21,7 +21,7 @@ class DistributedJoinTest : public testing::Test {
       "SELECT ?k (COUNT(*) AS ?n) { ?x :next ?y . ?y :kind ?k } GROUP BY ?k";
 
   // Each item has a successor, one of 50 kinds, and a tag that it shares with one other item.
-  void Load(uint64_t items) {
+  void Load(uint64_t items, size_t tag_bytes = 0) {
     std::vector<rdf::Quad> quads;
     const auto add = [&quads](const std::string& subject, const std::string& predicate,
                               const std::string& object) {
@@ -33,7 +33,7 @@ class DistributedJoinTest : public testing::Test {
     for (uint64_t i = 0; i < items; ++i) {
       add(StrCat("n", i), "next", StrCat("n", i * 7919 % items));
       add(StrCat("n", i), "kind", StrCat("k", i % 50));
-      add(StrCat("n", i), "tag", StrCat("t", i / 2));
+      add(StrCat("n", i), "tag", StrCat("t", i / 2, std::string(tag_bytes, 'x')));
       if (i < 50) add(StrCat("k", i), "area", StrCat("a", i % 5));
     }
     shards_ =
@@ -100,6 +100,15 @@ TEST_F(DistributedJoinTest, InputsMayExceedTheLimitsOfOneNode) {
   options_.limits.spill = disk_.space();
   shards_->LimitSites(options_.limits);
   EXPECT_EQ(Ask(kPairs).value_or(""), StrCat("n\r\n", kItems, "\r\n"));
+  options_.joins = JoinStrategy::kCentral;
+  EXPECT_TRUE(absl::IsResourceExhausted(Ask(kPairs).status()));
+}
+
+TEST_F(DistributedJoinTest, CentralJoinThatOverflowsIsDistributed) {
+  constexpr std::string_view kPairs = "SELECT (COUNT(*) AS ?n) { ?x :tag ?t . ?y :tag ?t }";
+  Load(600, /*tag_bytes=*/12'000);
+  options_.limits.memory_bytes_max = 4u << 20;
+  EXPECT_EQ(Ask(kPairs).value_or(""), "n\r\n1200\r\n");
   options_.joins = JoinStrategy::kCentral;
   EXPECT_TRUE(absl::IsResourceExhausted(Ask(kPairs).status()));
 }

@@ -96,6 +96,7 @@ std::shared_ptr<const store::ReadView> Pushdown::ViewWithoutQuads() const {
 
 void Pushdown::DescribeSamples(ReportedOperator* parent) const {
   parent->children.insert(parent->children.end(), samples_.begin(), samples_.end());
+  for (const ReportedOperator& line : samples_) parent->expected_cost += line.expected_cost;
 }
 
 Task<Status> Pushdown::Offload(Status (Pushdown::*method)()) {
@@ -111,8 +112,11 @@ Task<Status> Pushdown::Run() {
   std::vector<size_t> shards(options_.shards->shard_count());
   std::iota(shards.begin(), shards.end(), 0);
   nodes_ = options_.shards->ChooseNodes(shards, /*evenly=*/false);
+  const bool must_join = options_.joins == JoinStrategy::kNeverCentral;
   if (std::ranges::count(nodes_, 0) == std::ssize(nodes_)) options_.joins = JoinStrategy::kCentral;
   while (true) {
+    if (must_join && options_.joins == JoinStrategy::kCentral)
+      co_return ResourceExhausted("the join cannot be distributed either");
     const Status status = co_await Offload(&Pushdown::Advance);
     if (!status.ok())
       co_return current_ == nullptr ? status : NameWhatDoesNotFit(status, "rows of " + summary_);
@@ -192,6 +196,7 @@ void Pushdown::ConsiderJoin() {
 
 // The order of the stages may need no estimate, while the choice of a distributed join does.
 bool Pushdown::NeedsEstimates(const NextStage& next) {
+  if (options_.joins == JoinStrategy::kNeverCentral) return !UnestimatedStages(&root_).empty();
   return next.needs_estimates || (options_.joins == JoinStrategy::kByCost &&
                                   next.run->stage->kind == Stage::Kind::kFragment &&
                                   next.run->keys.empty() && KnownRowsOf(*next.run) == 0 &&

@@ -73,7 +73,8 @@ RowMover::Choice RowMover::Choose(const Operands& operands, bool may_restrict) c
   if (!right.central) best.cost += kCentralWeight * right_bytes + StepCost();
   bool forced = false;
   const auto offer = [&](JoinStrategy strategy, Choice choice) {
-    const bool wanted = strategy == setting_.strategy;
+    const bool wanted =
+        strategy == setting_.strategy || setting_.strategy == JoinStrategy::kNeverCentral;
     if (wanted == forced ? choice.cost >= best.cost : forced) return;
     best = std::move(choice);
     forced = wanted;

@@ -67,7 +67,7 @@ void AppendSummary(const Pattern& pattern, const std::vector<std::string>& varia
     }
     return StrAppend(out, "}");
   }
-  const std::string_view name = OperatorName(pattern.kind);
+  const std::string_view name = pattern.table != nullptr ? "rows" : OperatorName(pattern.kind);
   if (name.empty()) return AppendSummary(*pattern.children[0], variables, out);
   *out += name;
   if (pattern.kind == PatternKind::kGraph) *out += PositionText(pattern.graph, variables);

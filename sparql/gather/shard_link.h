@@ -45,6 +45,8 @@ enum class JoinStrategy : uint8_t {
   kOwner,
   kHash,
   kBroadcast,
+  // A central join did not fit, so the costs choose only among those three. No setting has this.
+  kNeverCentral,
 };
 // These are the values of the setting `query-joins`, in the order of JoinStrategy.
 inline constexpr std::string_view kJoinStrategyNames[] = {"auto", "central", "owner", "hash",
