@@ -38,6 +38,7 @@ constexpr std::string_view kMaybeNames[] = {
     "read-asked-again",        // A read index is asked for again before its answer.
     "reads-confirmed",         // A transaction logs nothing in shards that it only reads, however few.
     "rpc-sent-twice",          // A request between nodes goes out twice.
+    "run-ends-at-a-miss",      // A read fails as soon as its run lacks any remote quads.
     "shard-read-refused",      // A replica turns a question away, so that another one goes on.
     "short-append-batch",      // An Append of one entry.
     "short-filter-pieces",     // A run's filter is written in pieces of some words.

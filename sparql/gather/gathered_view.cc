@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/base/sim_points.h"
 #include "sparql/gather/id_patterns.h"
 #include "store/read/gathered_ids.h"
 #include "store/read/merged_scan.h"
@@ -66,6 +67,9 @@ class WatchedScan : public store::QuadScan {
       QR_RETURN_IF_ERROR(coverage_->CountRows(1));
       Begin();
     }
+    // Small data never reaches the bounds at which Coverage ends a run.
+    if (coverage_->missed() && SIM_MAYBE("run-ends-at-a-miss"))
+      return Aborted("the run needs quads of other nodes before it can go on");
     QR_ASSIGN_OR_RETURN(const size_t rows, (*rows_)->Next(batch));
     // If the rows have led to other misses, they may be enough once those are fetched.
     if (rows == 0 && partial_ && coverage_->misses() == misses_before_) {

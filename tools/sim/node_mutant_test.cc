@@ -11,6 +11,7 @@
 
 #include "core/base/mutant.h"
 #include "node/base/rpc.h"
+#include "node/testing/elastic_cluster.h"
 #include "node/testing/sim_cluster.h"
 
 namespace quadraft::node {
@@ -175,6 +176,34 @@ TEST(NodeMutantTest, UpdateDoesNotCommitAfterItsRightWasRevoked) {
   EXPECT_GT(
       WithPlantedBug("rights-changed-while-evaluated", RaceUpdatesWithRevocations).after_revocation,
       0);
+}
+
+// Counts the two-step paths in a chain of 30 edges with a hashed join, whose first attempt includes
+// a dead node.
+std::string PathsCountedBesideADeadNode() {
+  constexpr NodeId kReader{4};
+  ElasticCluster cluster(/*seed=*/1, {.empty_node = kReader});
+  EXPECT_TRUE(cluster.WaitUntilSettled());
+  std::string chain = "INSERT DATA { ";
+  for (int i = 0; i < 30; ++i) StrAppend(&chain, "<urn:n", i, "> <urn:p> <urn:n", i + 1, "> . ");
+  EXPECT_EQ(cluster.Update(kReader, chain + "}")->status, 200);
+  const http::Request force{.method = "PUT", .path = "/settings/query-joins", .body = "hash"};
+  EXPECT_EQ(cluster.Call(kReader, force)->status, 200);
+  cluster.process(NodeId{2}).Crash();
+  cluster.world().RunFor(seconds(1));
+  http::Request count =
+      SimCluster::QueryRequest("SELECT (COUNT(*) AS ?n) { ?a <urn:p>/<urn:p> ?c }", "", "text/csv");
+  const http::Response answer =
+      cluster.Call(kReader, std::move(count)).value_or(http::Response{.status = 0});
+  EXPECT_EQ(answer.status, 200) << answer.body;
+  return answer.body;
+}
+
+TEST(NodeMutantTest, DistributedJoinCountsEachRowOnce) {
+  constexpr std::string_view kRight = "n\r\n29\r\n";
+  EXPECT_EQ(PathsCountedBesideADeadNode(), kRight);
+  EXPECT_NE(WithPlantedBug("failed-join-site-ignored", PathsCountedBesideADeadNode), kRight);
+  EXPECT_NE(WithPlantedBug("partition-read-by-all-sites", PathsCountedBesideADeadNode), kRight);
 }
 
 }  // namespace
