@@ -88,8 +88,7 @@ class TableHunter {
     if (!run.short_tape && !killed_by.starts_with(kBySeed)) return std::nullopt;
     const StatusOr<uint64_t> seed = ParseCount(killed_by.substr(killed_by.rfind(' ') + 1));
     if (!seed.ok()) return std::nullopt;
-    run.seed = *seed;
-    return run;
+    return ForSeed(std::move(run), *seed);
   }
 
   TableVerdict Explore(std::string_view bug) {
