@@ -181,9 +181,20 @@ TEST(AlertsTest, ALeaderThatCannotCommitStillNotifiesOnce) {
   const NodeId next = voters.front() == w.leader() ? voters.back() : voters.front();
   w.cluster.ElectBesideFullDisks(next);
   w.hot = {next};
-  EXPECT_EQ(w.Hear(minutes(2)), Hot("firing", next));
+  const Lines heard = w.Hear(minutes(2));
+  // Nodes with full disks cannot store a vote, so the other classic shards may lose their leaders.
+  Lines firing = Hot("firing", next), resolved;
+  if (!node::TestIsElastic() && node::TestShards() > 1) {
+    int leaderless = 0;
+    for (const auto& part : w.cluster.node(next)->shards().all())
+      leaderless += part.shard->leader() ? 0 : 1;
+    EXPECT_GT(leaderless, 0);
+    firing.insert(firing.begin(), "firing NoLeader all");
+    resolved = {"resolved NoLeader all"};
+  }
+  EXPECT_EQ(heard, firing);
   w.cluster.FreeAllDisks();
-  EXPECT_EQ(w.Hear(minutes(1)), Lines());
+  EXPECT_EQ(w.Hear(minutes(1)), resolved);
   w.hot = {};
   EXPECT_EQ(w.Hear(minutes(1)), Hot("resolved", next));
 }
