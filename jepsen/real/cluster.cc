@@ -62,13 +62,11 @@ Cluster::~Cluster() {
 // Each node hears its own true port, and the proxy's ports for the others.
 Status Cluster::ChoosePorts() {
   nodes_.resize(static_cast<size_t>(options_.nodes));
-  // All are held until all are chosen, so that no port is given twice.
-  std::vector<Listener> held;
   for (Node& node : nodes_) {
     for (uint16_t* port : {&node.http_port, &node.peer_port}) {
-      QR_ASSIGN_OR_RETURN(Listener listener, ListenOnLoopback());
+      QR_ASSIGN_OR_RETURN(Listener listener, ReservePort());
       *port = listener.port;
-      held.push_back(std::move(listener));
+      reserved_ports_.push_back(std::move(listener));
     }
   }
   for (int node = size() - options_.joiners + 1; node <= size(); ++node) SetInService(node, false);

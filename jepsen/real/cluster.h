@@ -21,6 +21,7 @@
 
 #include "core/base/status.h"
 #include "jepsen/real/fault_proxy.h"
+#include "jepsen/real/socket.h"
 
 namespace quadraft::jepsen {
 
@@ -120,6 +121,7 @@ class Cluster {
   ClusterOptions options_;
   std::vector<Node> nodes_;
   FaultProxy proxy_;
+  std::vector<Listener> reserved_ports_;
   bool members_changed_ = false;  // Not yet restored.
   uint64_t members_changes_ = 0;
 };

@@ -47,18 +47,24 @@ bool WaitFor(int fd, short events, RealClock::time_point deadline) {
 
 }  // namespace
 
-StatusOr<Listener> ListenOnLoopback() {
+StatusOr<Listener> ReservePort() {
   QR_ASSIGN_OR_RETURN(Fd fd, TcpSocket());
   const int on = 1;
   ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
   sockaddr_in address = Loopback(0);
   socklen_t size = sizeof(address);
   if (::bind(fd.get(), reinterpret_cast<sockaddr*>(&address), size) != 0 ||
-      ::listen(fd.get(), kBacklog) != 0 ||
       ::getsockname(fd.get(), reinterpret_cast<sockaddr*>(&address), &size) != 0) {
     return Unavailable("cannot listen on 127.0.0.1: ", ErrorText(errno));
   }
   return Listener{std::move(fd), ntohs(address.sin_port)};
+}
+
+StatusOr<Listener> ListenOnLoopback() {
+  QR_ASSIGN_OR_RETURN(Listener listener, ReservePort());
+  if (::listen(listener.fd.get(), kBacklog) != 0)
+    return Unavailable("cannot listen on 127.0.0.1: ", ErrorText(errno));
+  return listener;
 }
 
 StatusOr<uint16_t> FreePort() {

@@ -47,6 +47,9 @@ struct Listener {
   uint16_t port = 0;
 };
 StatusOr<Listener> ListenOnLoopback();
+// Returns a socket that is bound but does not listen. While it is open, the kernel assigns its port
+// to nobody else, and a server with SO_REUSEADDR can use that port.
+StatusOr<Listener> ReservePort();
 
 // A port of 127.0.0.1 that nobody listens on now.
 StatusOr<uint16_t> FreePort();

@@ -32,6 +32,7 @@ HOST = "127.0.0.1"
 ZONES = "abc"
 NODES_MAX = 8
 PORTS_SKIPPED_MAX = 1000
+RESERVATIONS_MAX = 256
 MB = 1 << 20
 POLL_SECONDS = 0.1
 WAIT_SECONDS = 180
@@ -82,16 +83,28 @@ def ports_to_try() -> Iterator[int]:
 
 
 PORTS = ports_to_try()
+RESERVATIONS: list[socket.socket] = []
+
+
+def reserve_port(port: int) -> int:
+    """Keeps the kernel from assigning a port to others. A server with SO_REUSEADDR can use it."""
+    if len(RESERVATIONS) == RESERVATIONS_MAX:
+        RESERVATIONS.pop(0).close()
+    held = socket.socket()
+    RESERVATIONS.append(held)
+    held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    held.bind((HOST, port))
+    return int(held.getsockname()[1])
 
 
 def free_ports(count: int) -> list[int]:
     ports: list[int] = []
-    with contextlib.ExitStack() as stack:
-        for port in itertools.islice(PORTS, count + PORTS_SKIPPED_MAX):
+    for port in itertools.islice(PORTS, count + PORTS_SKIPPED_MAX):
+        if port not in ports:
             with contextlib.suppress(OSError):
-                ports.append(stack.enter_context(socket.create_server((HOST, port))).getsockname()[1])
-            if len(ports) == count:
-                return ports
+                ports.append(reserve_port(port))
+        if len(ports) == count:
+            return ports
     raise Failure(f"found only {len(ports)} of {count} free ports; see QUADRAFT_BENCH_PORTS")
 
 

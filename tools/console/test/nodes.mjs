@@ -10,7 +10,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { existsSync, openSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { createServer } from "node:net";
+import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after } from "node:test";
@@ -46,13 +46,18 @@ function ended(child) {
   return end;
 }
 
-async function freePorts(count) {
-  const held = await Promise.all(Array.from({ length: count }, () => new Promise((done) => {
-    const server = createServer().listen(0, "127.0.0.1", () => done(server));
-  })));
-  const ports = held.map((server) => server.address().port);
-  await Promise.all(held.map((server) => new Promise((done) => server.close(done))));
-  return ports;
+// An idle connection to the port stays open, so the kernel assigns that port to no other test.
+function reservePort() {
+  return new Promise((done) => {
+    const server = createServer((accepted) => {
+      server.close();
+      done(accepted.unref().localPort);
+    }).listen(0, "127.0.0.1", () => connect(server.address().port, "127.0.0.1").unref());
+  });
+}
+
+function freePorts(count) {
+  return Promise.all(Array.from({ length: count }, reservePort));
 }
 
 async function answers(url, child, log) {

@@ -81,13 +81,20 @@ end_processes() { # PID...
   [ -z "${TEST_TMPDIR:-}" ] || find "$TEST_TMPDIR" -type f -name reserve -delete 2>/dev/null || true
 }
 
-# So many ports of loopback that nobody uses.
+# Prints so many ports of loopback, and reserves them until the test ends. Otherwise the kernel could
+# assign one to another test before its server starts, or during a restart. A socket that is bound
+# but does not listen refuses connections, and lets a server with SO_REUSEADDR use its port.
 free_ports() {
-  python3 - "$1" <<'PY'
-import socket, sys
+  python3 - "$1" $$ <<'PY'
+import os, socket, sys, time
 held = [socket.socket() for _ in range(int(sys.argv[1]))]
-for s in held: s.bind(("127.0.0.1", 0))
-print(*[s.getsockname()[1] for s in held])
+for s in held:
+    s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    s.bind(("127.0.0.1", 0))
+print(*[s.getsockname()[1] for s in held], flush=True)
+if os.fork() == 0:
+    os.closerange(0, 3)
+    while os.path.exists(f"/proc/{sys.argv[2]}"): time.sleep(1)
 PY
 }
 
