@@ -19,6 +19,7 @@ class Messages(socketserver.StreamRequestHandler):
         while length := b"".join(iter(lambda: self.rfile.read(1), b" ") if self.rfile.peek(1) else []):
             with open(sys.argv[2], "ab") as out:
                 out.write(self.rfile.read(int(length)) + b"\n")
+socketserver.TCPServer.allow_reuse_address = True
 socketserver.ThreadingTCPServer(("127.0.0.1", int(sys.argv[1])), Messages).serve_forever()
 PY
 plan_cluster 1
