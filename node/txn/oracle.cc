@@ -204,11 +204,15 @@ Task<void> Oracle::HandOverShards() {
       const StatusOr<Timestamp> relayed = co_await relay_.Ask(*next, 2 * kQuestionTimeout);
       (relayed.ok() ? able : unable).Insert(*next);
       if (!relayed.ok()) continue;
-      // The oracle may just have got a new leader, which answers this node too.
-      const StatusOr<Timestamp> own = co_await AskLeader(kQuestionTimeout);
+      // The oracle may just have got a new leader, which answers this node too. Or the link to it
+      // is only busy with a large update, which a handover would abort, so a late answer counts.
+      const StatusOr<Timestamp> own = co_await AskLeader(kHandOverAfter);
       if (own.ok()) failing_since_.reset();
     }
-    if (!failing_since_ || !next || !replicas_.TransferLeadership(group, *next).ok()) continue;
+    if (!failing_since_ || !next || !replicas_.is_leader(group)) continue;
+    const raft::Raft& raft = replicas_.raft(group);
+    const bool is_replicating = raft.commit() < raft.log().last_index();
+    if (is_replicating || !replicas_.TransferLeadership(group, *next).ok()) continue;
     SIM_SOMETIMES(true, "handed-over-without-timestamps");
     env_.Log(LogLevel::kWarning,
              StrCat("this node gets no timestamps, so it hands group ", group, " to node ", *next));
