@@ -1,0 +1,125 @@
+#!/usr/bin/env python3
+"""Shows that a large join gains from more nodes, in time and in room.
+
+quota   times a join on three and on twelve nodes, each of which may use the same share of a core
+budget  runs a join on six nodes whose inputs exceed the memory and the spill space of one
+"""
+
+import argparse
+import contextlib
+import os
+import pathlib
+import statistics
+import sys
+import time
+
+from lib.six_nodes import ASKED_NODE, found_without_moves
+from real_cluster import QUERY_HEADERS, Cluster, await_quiet, require, run_checks, say
+
+KINDS = 50
+QUIET_SECONDS_MAX = 30
+QUOTA_PERIOD_MICROSECONDS = 20_000
+BY_SUBJECT = "SELECT ?k (COUNT(*) AS ?n) { ?x <urn:next> ?y . ?y <urn:kind> ?k } GROUP BY ?k"
+BY_OBJECT = "SELECT (COUNT(*) AS ?n) { ?x <urn:tag> ?t . ?y <urn:tag> ?t FILTER(?x != ?y) }"
+JOINS = {"on a subject": BY_SUBJECT, "on an object": BY_OBJECT}
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("checks", nargs="+", choices=["quota", "budget"])
+    parser.add_argument("--quadraft", default="bazel-bin/tools/quadraft")
+    parser.add_argument("--pairs", type=int, default=500_000, help="each has six triples")
+    parser.add_argument("--budget-mb", type=int, default=32, help="of memory, and of spill space")
+    parser.add_argument("--cores", type=float, default=0.125, help="the quota of each node")
+    parser.add_argument("--replicas", type=int, default=1, help="for `quota`")
+    parser.add_argument("--runs", type=int, default=3)
+    parser.add_argument(
+        "--cgroup", type=pathlib.Path, help="a control group whose children get the CPU controller"
+    )
+    options = parser.parse_args()
+    if "quota" in options.checks and options.cgroup is None:
+        parser.error("`quota` needs --cgroup")
+    return options
+
+
+def load_pairs(cluster: Cluster, pairs: int) -> None:
+    """Each item has a successor, a kind, and a tag that it shares with one other item."""
+    path = cluster.folder / "items.nt"
+    with open(path, "w", encoding="ascii") as file:
+        for item in range(2 * pairs):
+            file.write(f"<urn:item:{item}> <urn:next> <urn:item:{item * 7919 % (2 * pairs)}> .\n")
+            file.write(f"<urn:item:{item}> <urn:kind> <urn:kind:{item % KINDS}> .\n")
+            file.write(f"<urn:item:{item}> <urn:tag> <urn:tag:{item // 2}> .\n")
+    cluster.load(path)
+
+
+def time_join(cluster: Cluster, query: str, pairs: int) -> float:
+    began = time.monotonic()
+    count = sum(int(row[-1]) for row in cluster.select(ASKED_NODE, query))
+    require(count == 2 * pairs, f"the join has {count} rows instead of {2 * pairs}: {query}")
+    return time.monotonic() - began
+
+
+def limit_processor(groups: contextlib.ExitStack, options: argparse.Namespace, pid: int) -> None:
+    group = options.cgroup / f"quadraft-{os.getpid()}-{pid}"
+    group.mkdir()
+    groups.callback(group.rmdir)
+    quota = round(options.cores * QUOTA_PERIOD_MICROSECONDS)
+    if (group / "cpu.max").exists():
+        (group / "cpu.max").write_text(f"{quota} {QUOTA_PERIOD_MICROSECONDS}")
+    else:
+        (group / "cpu.cfs_period_us").write_text(str(QUOTA_PERIOD_MICROSECONDS))
+        (group / "cpu.cfs_quota_us").write_text(str(quota))
+    (group / "cgroup.procs").write_text(str(pid))
+
+
+def times_under_quota(options: argparse.Namespace, nodes: int) -> dict[str, float]:
+    # A group can be removed only after its process has ended.
+    with contextlib.ExitStack() as groups, contextlib.ExitStack() as stack:
+        cluster = Cluster(stack, options.quadraft, nodes)
+        flags = ["--shards", "12", "--replicas", str(options.replicas), "--fragment-cache-mb", "0"]
+        cluster.found(nodes, *flags)
+        cluster.text(ASKED_NODE, "POST", "/balance/pause")
+        load_pairs(cluster, options.pairs)
+        await_quiet(cluster.pids(), QUIET_SECONDS_MAX)
+        for query in JOINS.values():
+            time_join(cluster, query, options.pairs)
+        for pid in cluster.pids():
+            limit_processor(groups, options, pid)
+        runs = range(options.runs)
+        return {
+            name: statistics.median(time_join(cluster, query, options.pairs) for _ in runs)
+            for name, query in JOINS.items()
+        }
+
+
+def compare_sizes(options: argparse.Namespace) -> None:
+    few, many = times_under_quota(options, 3), times_under_quota(options, 12)
+    for name in JOINS:
+        times = f"{few[name]:.2f} s on 3 nodes, {many[name]:.2f} s on 12"
+        say(f"quota: a join {name} takes {times}: {few[name] / many[name]:.1f} times as fast")
+
+
+def exceed_budget(options: argparse.Namespace) -> None:
+    with contextlib.ExitStack() as stack:
+        cluster, budget = Cluster(stack, options.quadraft), str(options.budget_mb)
+        found_without_moves(cluster, "--query-memory-mb", budget, "--query-spill-mb", budget)
+        load_pairs(cluster, options.pairs)
+        times = {name: time_join(cluster, query, options.pairs) for name, query in JOINS.items()}
+        cluster.text(ASKED_NODE, "PUT", "/settings/query-joins", "central")
+        for name, query in JOINS.items():
+            answer = cluster.call(ASKED_NODE, "POST", "/sparql", query, QUERY_HEADERS)
+            require(answer.status == 422, f"the central join {name} got {answer.status}")
+            say(f"budget: a join {name} takes {times[name]:.2f} s, and as a central join gets 422")
+
+
+def main() -> None:
+    options = parse_options()
+    for check in options.checks:
+        {"quota": compare_sizes, "budget": exceed_budget}[check](options)
+
+
+if __name__ == "__main__":
+    sys.exit(run_checks(main))
