@@ -370,6 +370,7 @@ constexpr Planted kPlanted[] = {
     {"path-misses-zero-length",
      "a path `p*` does not begin at its start (SPARQL 1.1, section 18.4, ZeroOrMorePath)",
      "sparql"},
+    {"paused-step-taken-for-finished", "a distributed join never resumes a step that has paused", "elastic", "", "//tools/sim:node_mutant_test"},
     {"pieces-forgotten-at-restart",
      "a restarted replica does not gather the pieces that it had applied before, and applies the "
      "long proposal without them",
@@ -526,6 +527,7 @@ constexpr Planted kPlanted[] = {
      "later transactions are validated only against the first commit of a shared entry",
      "bank"},
     {"silent-node-wakes-nobody", "groups whose leader's node is dead sleep on under it", "log"},
+    {"slice-read-twice", "a site keeps the slice that its consumers have read, so they read it again", "elastic", "", "//tools/sim:node_mutant_test"},
     {"snapshot-chunk-gap",
      "a snapshot chunk that comes early is staged where the missing one belongs", "log"},
     {"snapshot-forgets-removals",

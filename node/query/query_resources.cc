@@ -26,6 +26,7 @@ sparql::QueryLimits QueryResources::Limits(Env& env, MonotonicTime deadline) con
 }
 
 void QueryResources::ConfigureFragments(sparql::GatherOptions* options) const {
+  options->plan_memory = std::exchange(options->limits.plan_memory, nullptr);
   options->pushes = options->pushes && rules->Switch("query-pushdown");
   const auto* const joins = std::ranges::find(sparql::kJoinStrategyNames, rules->Value("query-joins").front());
   if (joins != std::end(sparql::kJoinStrategyNames))
@@ -37,8 +38,7 @@ void QueryResources::ConfigureFragments(sparql::GatherOptions* options) const {
 }
 
 std::shared_ptr<sparql::PlanMemory> QueryResources::PlanMemoryFor(const sparql::Query& query, const DatasetView& dataset) const {
-  const bool local_quads = dataset.shards == nullptr && query.entailment == sparql::Entailment::kSimple;
-  if (plan_memories == nullptr || !local_quads || !rules->Switch("query-learning")) return nullptr;
+  if (plan_memories == nullptr || query.entailment != sparql::Entailment::kSimple || !rules->Switch("query-learning")) return nullptr;
   return plan_memories->For(dataset.rights == nullptr ? nullptr : &dataset.rights->graphs);
 }
 

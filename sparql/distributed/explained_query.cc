@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sparql/distributed/remote_time.h"
 #include "sparql/exec/explain.h"
 
 namespace quadraft::sparql {
@@ -14,11 +15,12 @@ constexpr size_t kDiscardedPieceBytes = 64u << 10;
 class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this<ExplainedQuery> {
  public:
   ExplainedQuery(std::shared_ptr<GatheredQuery> query, std::string method, GatherOptions options,
-                 ExplainForm form)
+                 ExplainForm form, std::optional<Duration> learned_time)
       : options_(std::move(options)),
         query_(std::move(query)),
         method_(std::move(method)),
-        form_(form) {}
+        form_(form),
+        learned_time_(learned_time) {}
 
   std::string_view content_type() const override { return ContentTypeOfPlan(form_); }
   bool done() const override { return done_; }
@@ -52,6 +54,8 @@ class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this
                           .own_time = time_,
                           .estimated = options_.limits.estimate_only};
     query_->Describe(&root);
+    if (root.expected_time) *root.expected_time += TimeOfEstimatedPlan(root);
+    if (learned_time_) root.expected_time = learned_time_;
     for (const ReportedOperator& child : root.children)
       root.own_time -= std::min(root.own_time, child.time);
     return FormatPlan(root, form_);
@@ -66,6 +70,7 @@ class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this
   const std::shared_ptr<GatheredQuery> query_;
   const std::string method_;
   const ExplainForm form_;
+  const std::optional<Duration> learned_time_;
   Status status_;
   Duration time_{0};
   bool done_ = false;
@@ -75,9 +80,10 @@ class ExplainedQuery : public GatheredQuery, public std::enable_shared_from_this
 
 std::shared_ptr<GatheredQuery> ExplainGathered(std::shared_ptr<GatheredQuery> query,
                                                std::string method, GatherOptions options,
-                                               ExplainForm form) {
+                                               ExplainForm form,
+                                               std::optional<Duration> learned_time) {
   return std::make_shared<ExplainedQuery>(std::move(query), std::move(method), std::move(options),
-                                          form);
+                                          form, learned_time);
 }
 
 }  // namespace quadraft::sparql

@@ -4,6 +4,7 @@
 #define QUADRAFT_SPARQL_DISTRIBUTED_EXPLAINED_QUERY_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "sparql/distributed/gathered_query.h"
@@ -11,9 +12,11 @@
 namespace quadraft::sparql {
 
 // `query` must not have been filled yet. `method` becomes the details of the root.
+// `learned_time` is what earlier queries of its shape predict.
 std::shared_ptr<GatheredQuery> ExplainGathered(std::shared_ptr<GatheredQuery> query,
                                                std::string method, GatherOptions options,
-                                               ExplainForm form);
+                                               ExplainForm form,
+                                               std::optional<Duration> learned_time = std::nullopt);
 
 }  // namespace quadraft::sparql
 

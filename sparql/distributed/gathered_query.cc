@@ -5,9 +5,11 @@
 
 #include "core/base/sim_points.h"
 #include "sparql/algebra/clone.h"
+#include "sparql/algebra/walk.h"
 #include "sparql/distributed/explained_query.h"
 #include "sparql/distributed/pushdown.h"
 #include "sparql/distributed/simple_patterns.h"
+#include "sparql/distributed/sorted_runs.h"
 #include "sparql/distributed/streamed_fragment.h"
 #include "sparql/distributed/streamed_query.h"
 #include "sparql/exec/context.h"
@@ -21,11 +23,16 @@ namespace {
 constexpr size_t kAnswerPageBytes = 64u << 10;
 // An answer goes to the spill space when it takes this part of the memory.
 constexpr size_t kAnswerShare = 8;
+// A join below ASK or a small LIMIT gathers so many quads before it begins anew with fragments. With
+// FastPaths::eager it is the second number.
+constexpr uint64_t kTrialQuadsMax = 16'384, kEagerTrialQuadsMax = 4;
 
 // What the client wants in return for a query.
 struct AnswerForm {
   ResultFormat format;
   std::optional<ExplainForm> explain;
+  // These are set only if the query learns.
+  QueryTraits traits;
 
   bool IsEstimate(const GatherOptions& options) const {
     return explain && options.limits.estimate_only;
@@ -46,7 +53,9 @@ class QueryInStages : public GatheredQuery, public std::enable_shared_from_this<
         budget_(gatherer_->budget()),
         pushdown_(std::make_shared<Pushdown>(std::move(residual), std::move(root), gatherer_,
                                              form.explain.has_value())),
-        form_(form) {}
+        form_(form) {
+    pushdown_->LearnAs(form.traits);
+  }
 
   std::string_view content_type() const override { return content_type_; }
   bool done() const override { return done_; }
@@ -65,7 +74,8 @@ class QueryInStages : public GatheredQuery, public std::enable_shared_from_this<
   Task<Status> Fill() override {
     if (counts_) co_return OkStatus();
     QR_CO_RETURN_IF_ERROR(co_await pushdown_->Run());
-    if (auto view = pushdown_->ViewWithoutQuads()) {
+    if (auto view = pushdown_->ViewWithoutQuads();
+        view != nullptr || pushdown_->sorted_runs() != nullptr) {
       run_ = gatherer_->BeginRun();
       run_.view = std::move(view);
       Closure start = [self = shared_from_this()] { self->run_status_ = self->Start(); };
@@ -101,7 +111,11 @@ class QueryInStages : public GatheredQuery, public std::enable_shared_from_this<
 
  private:
   Status Start() {
-    QR_ASSIGN_OR_RETURN(running_, form_.Start(pushdown_->residual(), run_));
+    const Query& query = pushdown_->residual();
+    SortedRuns* const sorted = pushdown_->sorted_runs();
+    QR_ASSIGN_OR_RETURN(running_, sorted != nullptr
+                                      ? StartMerge(query, sorted, form_.format, run_.limits)
+                                      : form_.Start(query, run_));
     content_type_ = running_->content_type();
     return OkStatus();
   }
@@ -183,7 +197,7 @@ StreamablePatterns PatternsToStream(const Query& query, const GatherOptions& opt
 
 Stage TakeStages(const GatherOptions& options, Query* query) {
   if (!options.pushes || SIM_MAYBE("query-without-fragments")) return {};
-  return CutIntoStages(options.shards->partitioner(), query);
+  return CutIntoStages(options.shards->partitioner(), query, options.gathers_first_rows);
 }
 
 enum class RemoteMethod : uint8_t { kQuadStream, kStreamedFragment, kFragmentTables, kRounds };
@@ -227,8 +241,14 @@ StatusOr<std::shared_ptr<GatheredQuery>> PlanAndStart(Query query, StreamablePat
     running = std::make_shared<QueryInStages>(std::move(query), std::move(root), gatherer, form);
   }
   if (!form.explain) return running;
+  std::optional<Duration> learned_time;
+  if (options.plan_memory != nullptr) {
+    const double time =
+        options.plan_memory->TimesOf(form.traits.shape).Predict(form.traits.instance, 1, 0);
+    if (time > 0) learned_time = Duration(static_cast<int64_t>(time));
+  }
   return ExplainGathered(std::move(running), kRemoteMethodNames[static_cast<size_t>(method)],
-                         options, *form.explain);
+                         options, *form.explain, learned_time);
 }
 
 // A limit of the whole node has no such payload, and the client is told to retry.
@@ -253,21 +273,25 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   }
 
   Task<Status> Fill() override {
-    if (planned_.ok()) co_return co_await (*planned_)->Fill();
-    const Status first = co_await PlanAndFill();
-    if (!IsOverOwnLimit(first) || !may_distribute_) co_return first;
-    // Estimates miss skew and long texts, so a central join may turn out too large. Nothing has
-    // been sent yet, and the query begins anew with an empty budget.
-    GatherOptions options = gatherer_->options();
-    options.joins = JoinStrategy::kNeverCentral;
-    gatherer_ = std::make_shared<Gatherer>(std::move(options));
-    const Status second = co_await PlanAndFill();
-    co_return absl::IsResourceExhausted(second) ? first : second;
+    const MonotonicTime start = Now();
+    Task<Status> fill = planned_.ok() ? (*planned_)->Fill() : TryMethods();
+    const Status status = co_await std::move(fill);
+    time_ += Now() - start;
+    co_return status;
   }
 
   std::string_view content_type() const override { return (*planned_)->content_type(); }
   StatusOr<std::string> NextPiece(size_t bytes_target) override {
-    return (*planned_)->NextPiece(bytes_target);
+    const MonotonicTime start = Now();
+    StatusOr<std::string> piece = (*planned_)->NextPiece(bytes_target);
+    time_ += Now() - start;
+    const GatherOptions& options = gatherer_->options();
+    if (piece.ok() && done() && options.plan_memory != nullptr && !form_.IsEstimate(options)) {
+      options.plan_memory->Learn(form_.traits.shape, {},
+                                 Observation{.instance = form_.traits.instance,
+                                             .value = static_cast<float>(time_.count())});
+    }
+    return piece;
   }
   void Rest() override { (*planned_)->Rest(); }
   bool done() const override { return planned_.ok() && (*planned_)->done(); }
@@ -276,6 +300,44 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   }
 
  private:
+  MonotonicTime Now() const {
+    const Clock* const clock = gatherer_->options().limits.clock;
+    return clock == nullptr ? MonotonicTime() : clock->Now();
+  }
+
+  // Nothing is sent before a method has succeeded, so each one begins anew with an empty budget.
+  Task<Status> TryMethods() {
+    const std::vector<size_t> any_shard(1, 0);
+    const GatherOptions given = gatherer_->options();
+    may_try_ = given.pushes && given.joins != JoinStrategy::kCentral && MayStopEarly() &&
+               given.shards->ChooseNodes(any_shard, /*evenly=*/false).front() != 0;
+    Status status = co_await PlanAndFill();
+    if (!absl::IsResourceExhausted(status)) co_return status;
+    GatherOptions options = given;
+    options.gathers_first_rows = !is_trial_;
+    if (is_trial_) status = co_await BeginAnew(options);
+    // Estimates miss skew and long texts, so a central join may turn out too large.
+    if (IsOverOwnLimit(status) && may_distribute_) {
+      options.joins = JoinStrategy::kNeverCentral;
+      const Status distributed = co_await BeginAnew(options);
+      if (!absl::IsResourceExhausted(distributed)) status = distributed;
+    }
+    // The first rows may fit even if the whole join does not.
+    if (IsOverOwnLimit(status) && is_trial_) status = co_await BeginAnew(given);
+    co_return status;
+  }
+
+  bool MayStopEarly() const {
+    const auto limits = [](const Pattern& part) { return part.limit.has_value(); };
+    return query_.form == QueryForm::kAsk ||
+           (query_.pattern != nullptr && AnyPattern(*query_.pattern, limits));
+  }
+
+  Task<Status> BeginAnew(const GatherOptions& options) {
+    gatherer_ = std::make_shared<Gatherer>(options);
+    return PlanAndFill();
+  }
+
   Task<Status> PlanAndFill() {
     Closure plan = [self = shared_from_this()] { self->MakePlan(); };
     co_await RunOffloaded(*gatherer_->options().executor, std::move(plan));
@@ -284,17 +346,32 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   }
 
   void MakePlan() {
+    const GatherOptions& options = gatherer_->options();
+    if (options.plan_memory != nullptr && query_.pattern != nullptr)
+      form_.traits = TraitsOfQuery(*query_.pattern, query_.dataset);
     RemoteMethod method = RemoteMethod::kRounds;
     planned_ = PlanAndStart(CloneQuery(query_), patterns_, gatherer_, form_, &method);
-    may_distribute_ = method == RemoteMethod::kFragmentTables &&
-                      gatherer_->options().joins == JoinStrategy::kByCost;
+    may_distribute_ =
+        method == RemoteMethod::kFragmentTables && options.joins == JoinStrategy::kByCost;
+    if (!std::exchange(may_try_, false) || method != RemoteMethod::kRounds) return;
+    Query residual = CloneQuery(query_);
+    const Stage root =
+        CutIntoStages(options.shards->partitioner(), &residual, /*gathers_first_rows=*/false);
+    is_trial_ = ReadsOnlyFragments(residual, root);
+    if (is_trial_)
+      gatherer_->link().LimitQuads(options.limits.fast_paths.eager ? kEagerTrialQuadsMax
+                                                                   : kTrialQuadsMax);
   }
 
   const Query query_;
   const StreamablePatterns patterns_;
   std::shared_ptr<Gatherer> gatherer_;
-  const AnswerForm form_;
+  AnswerForm form_;
   bool may_distribute_ = false;
+  // A trial gathers only a few quads, and leaves the query to fragments if those do not suffice.
+  bool may_try_ = false, is_trial_ = false;
+  // This excludes the waits for the client.
+  Duration time_{0};
   StatusOr<std::shared_ptr<GatheredQuery>> planned_;
 };
 

@@ -4,9 +4,12 @@
 #include <numeric>
 
 #include "core/base/mutant.h"
-#include "sparql/distributed/row_mover.h"
+#include "core/base/sim_points.h"
+#include "sparql/algebra/clone.h"
+#include "sparql/distributed/join_report.h"
+#include "sparql/distributed/row_partitioner.h"
+#include "sparql/distributed/step_inputs.h"
 #include "sparql/fragment/fragment_limits.h"
-#include "sparql/fragment/summary.h"
 #include "sparql/gather/gathered_view.h"
 
 namespace quadraft::sparql {
@@ -22,9 +25,19 @@ constexpr size_t kEagerJoinPageBytes = 24;
 constexpr double kStepGrowthMax = 4, kUncheckedStepRows = 65'536;
 // A request must fit into one message between nodes, even with several uploaded tables.
 constexpr size_t kStepRequestBytesMax = 32u << 20;
+// A site's slice has at most these bytes, and this part of the query's memory.
+constexpr uint64_t kSliceBytesMax = 4u << 20, kSliceShare = 32;
+// If a few rows may be enough, the first slice is this small, and each next one so many times larger.
+constexpr uint64_t kFirstSliceBytes = 2u << 10, kSliceGrowth = 4;
+// Texts stay at their sites if at most this share of a step's rows should reach the asking node.
+constexpr double kLateTextShareMax = 0.25;
 
-uint64_t SumOfRows(const std::vector<uint64_t>& rows) {
-  return std::accumulate(rows.begin(), rows.end(), uint64_t{0});
+uint64_t SumOfCounts(const std::vector<uint64_t>& counts) {
+  return std::accumulate(counts.begin(), counts.end(), uint64_t{0});
+}
+
+Status TooLargeForRequest() {
+  return ResourceExhausted("the rows of the asking node do not fit into a request");
 }
 
 uint32_t FirstBucketOf(const ShardSource& shards, size_t shard) {
@@ -38,35 +51,6 @@ uint32_t FirstBucketOf(const ShardSource& shards, size_t shard) {
     }
   }
   return low;
-}
-
-ReportedOperator ReportOfStep(const JoinStep& step, size_t number,
-                              const std::vector<std::string>& variables) {
-  ReportedOperator report{.name = "step",
-                          .details = StrCat(number + 1, " ", SummaryOf(*step.pattern, variables)),
-                          .expected_rows = static_cast<uint64_t>(step.expected.rows)};
-  for (const Pattern* const slot : ValuesIn(step.pattern.get())) {
-    if (const PlannedTable* const input = PlannedTable::Of(*slot)) {
-      StrAppend(&report.details, input->broadcast ? ", broadcast" : ", rows", " of step ",
-                input->step + 1);
-    } else if (slot->table != nullptr) {
-      ReportedOperator& table = report.children.emplace_back();
-      table.rows = table.expected_rows = static_cast<uint64_t>(slot->table->ExpectedRows());
-      slot->table->Describe(&table);
-      table.details.erase(0, 1);
-    }
-  }
-  if (step.kind == JoinStep::Kind::kUpload) report.details += ", from the asking node";
-  if (step.kind == JoinStep::Kind::kCollect) report.details += ", to the asking node";
-  if (!step.placement.keys.empty())
-    report.details += step.placement.family ? ", to the owners of" : ", hashed by";
-  for (const Var key : step.placement.keys) StrAppend(&report.details, " ?", variables[key.index]);
-  return report;
-}
-
-void MarkAsEstimated(ReportedOperator* report) {
-  report->estimated = true;
-  for (ReportedOperator& child : report->children) MarkAsEstimated(&child);
 }
 
 }  // namespace
@@ -88,6 +72,11 @@ JoinAttempt::JoinAttempt(const JoinTask& task, const std::vector<uint64_t>& node
                     ? kEagerJoinPageBytes
                     : std::clamp(limits.memory_bytes_max / kOpenPagesShare / sites_.size(),
                                  kJoinPageBytesMin, kFragmentPageBytesMax);
+  slice_bytes_ =
+      std::clamp(limits.memory_bytes_max / kSliceShare, kFirstSliceBytes, kSliceBytesMax);
+  eager_ = limits.fast_paths.eager || SIM_MAYBE("small-join-distributed");
+  sequences_.resize(sites_.size());
+  if (MergeableOrderOf(task.query) == nullptr) passive_ = PassiveVariables(task.query);
   report_ = {.name = "distributed join",
              .details = StrCat("on ", sites_.size(), sites_.size() == 1 ? " node" : " nodes")};
 }
@@ -104,10 +93,29 @@ Status JoinAttempt::Advance(const std::vector<ShardMessage>& replies, GatherCoun
     Stop(State::kDeclined, Message(std::exchange(status, OkStatus())));
   if (options_.limits.estimate_only) {
     MarkAsEstimated(&report_);
-  } else if (state_ != State::kRunning && !results_.empty()) {
+  } else if (state_ == State::kRunning) {
+    ShowProgress();
+  } else if (!results_.empty()) {
     ++(state_ == State::kFinished ? counts->joins : counts->failed_joins);
+    for (size_t step = 0; step < runs_.size(); ++step)
+      ReportSites(runs_[step].sites, step, &report_);
   }
   return status;
+}
+
+void JoinAttempt::ShowProgress() const {
+  QueryProgress* const progress = options_.limits.progress;
+  if (progress == nullptr) return;
+  uint64_t done = 0, expected = 0;
+  for (size_t step = 0; step < plan_.steps.size(); ++step) {
+    const uint64_t rows = step < runs_.size() ? report_.children[step].rows : 0;
+    const bool ended = step < active_ && !HasMore(step);
+    done += rows;
+    expected +=
+        ended ? rows : std::max(rows + 1, static_cast<uint64_t>(plan_.steps[step].expected.rows));
+  }
+  progress->scan_rows_expected = expected;
+  progress->scan_rows_done = done;
 }
 
 Status JoinAttempt::Continue(const std::vector<ShardMessage>& replies, GatherCounts* counts) {
@@ -115,54 +123,170 @@ Status JoinAttempt::Continue(const std::vector<ShardMessage>& replies, GatherCou
     QR_RETURN_IF_ERROR(TakeReply(reply, counts));
     if (state_ != State::kRunning) return OkStatus();
   }
-  if (!replies.empty() && results_.back().rows > static_cast<double>(step_rows_max_))
+  if (!replies.empty() && report_.children[active_].rows > step_rows_max_)
     return ResourceExhausted("a step has more than ", step_rows_max_, " rows");
   std::erase_if(cursors_, [](const auto& one) { return one.second.ended(); });
-  for (size_t site = 0; site < sites_.size(); ++site) {
-    const auto cursor = cursors_.find(sites_[site]->node);
-    if (cursor != cursors_.end()) Ask(site, EncodePagesRequest(cursor->second.request));
+  for (const auto& [site, cursor] : cursors_) Ask(site, EncodePagesRequest(cursor.request));
+  if (!replies.empty() && questions_.empty()) {
+    const bool collects = plan_.steps[active_].kind == JoinStep::Kind::kCollect;
+    QR_RETURN_IF_ERROR(collects ? ContinueCollecting(counts) : ContinueShuffling(counts));
   }
-  while (questions_.empty() && state_ == State::kRunning) {
-    if (!results_.empty() && results_.back().table != nullptr)
-      QR_RETURN_IF_ERROR(results_.back().table->Finish());
-    QR_RETURN_IF_ERROR(BeginStep(counts));
-  }
+  while (questions_.empty() && state_ == State::kRunning) QR_RETURN_IF_ERROR(BeginStep(counts));
   return OkStatus();
+}
+
+bool JoinAttempt::HasMore(size_t step) const {
+  return runs_[step].paused || (ReadsSlices(step) && HasMore(step - 1));
+}
+
+// A step gets the next slice of its input only when it is done with the last one.
+Status JoinAttempt::Pull(size_t step, GatherCounts* counts) {
+  while (!runs_[step].paused) --step;
+  return AskSites(step, StepRequest::Action::kResume, counts);
+}
+
+Status JoinAttempt::ContinueShuffling(GatherCounts* counts) {
+  StepRun& run = runs_[active_];
+  const bool more = HasMore(active_);
+  const bool has_slice =
+      run.paused || (run.pause_bytes < slice_bytes_ && SumOfCounts(run.bytes) > 0);
+  if (more && !has_slice) return Pull(active_, counts);
+  if (run.streams) return AskSites(active_ + 1, StepRequest::Action::kBegin, counts);
+  StepResult& result = results_.back();
+  result = {static_cast<double>(report_.children.back().rows),
+            static_cast<double>(SumOfCounts(run.bytes))};
+  if (!more) return OkStatus();
+  // The step is taken to be half done at most. If it streams, all later plans assume this size.
+  const double growth =
+      std::max(2.0, plan_.steps[active_].expected.rows / std::max(1.0, result.rows));
+  result = {result.rows * growth, result.bytes * growth};
+  Replan();
+  run.streams = PaysToStream(active_);
+  if (run.streams) {
+    report_.children.back().details += ", in slices";
+    return OkStatus();
+  }
+  run.pause_bytes = kNeverPauses;
+  return Pull(active_, counts);
+}
+
+Status JoinAttempt::ContinueCollecting(GatherCounts* counts) {
+  std::shared_ptr<StageTable>& table = results_.back().table;
+  if (late_texts_ == nullptr) {
+    runs_.back().is_read = true;
+    if (!runs_.back().has_enough && HasMore(active_)) return Pull(active_, counts);
+    QR_RETURN_IF_ERROR(table->Finish());
+    results_.back().rows = static_cast<double>(table->rows());
+    std::vector<size_t> columns;
+    for (size_t column = 0; const Var variable : plan_.steps[active_].columns) {
+      if (std::erase(late_, variable) > 0) columns.push_back(column);
+      ++column;
+    }
+    if (columns.empty()) return OkStatus();
+    const std::shared_ptr<StageTable> tickets = std::exchange(table, NewTable(active_));
+    late_texts_ =
+        std::make_unique<LateTexts>(tickets, table.get(), std::move(columns), sites_.size());
+  }
+  QR_ASSIGN_OR_RETURN(const bool waits, late_texts_->Advance());
+  if (waits) return AskSites(active_, StepRequest::Action::kTexts, counts);
+  late_texts_ = nullptr;
+  return table->Finish();
+}
+
+void JoinAttempt::Replan() {
+  plan_ = PlanDistributedJoin(task_.query, {options_.shards->partitioner(), sites_.size(),
+                                            options_.joins, results_, eager_});
+}
+
+// The next step fetches its other inputs again for each slice.
+uint64_t JoinAttempt::RepeatedBytes(size_t step) const {
+  double bytes = 0;
+  for (const PlannedTable* const input : InputsOf(plan_.steps[step + 1])) {
+    if (input->step != step)
+      bytes +=
+          results_[input->step].bytes / static_cast<double>(input->broadcast ? 1 : sites_.size());
+  }
+  return static_cast<uint64_t>(bytes);
+}
+
+bool JoinAttempt::PaysToStream(size_t step) const {
+  return CanStream(plan_, step) && RepeatedBytes(step) <= slice_bytes_ / 2;
+}
+
+std::shared_ptr<StageTable> JoinAttempt::NewTable(size_t step) const {
+  return std::make_shared<StageTable>(task_.budget, plan_.steps[step].columns.size(), "joined rows",
+                                      StrCat("of step ", step + 1));
+}
+
+void JoinAttempt::CompareWithCentralJoin() {
+  if (plan_.cost >= plan_.central_cost) state_ = State::kDeclined;
+  double rows = 0;
+  for (const Pattern* const slot : ValuesIn(task_.query.pattern.get()))
+    rows += slot->table != nullptr ? slot->table->ExpectedRows() : 0;
+  // There is no limit if a central join would not fit.
+  if (plan_.central_cost < static_cast<double>(task_.budget->limits().memory_bytes_max))
+    step_rows_max_ = static_cast<uint64_t>(std::max(kUncheckedStepRows, kStepGrowthMax * rows));
 }
 
 Status JoinAttempt::BeginStep(GatherCounts* counts) {
   QR_RETURN_IF_ERROR(task_.budget->CheckInterrupted());
-  plan_ = PlanDistributedJoin(
-      task_.query, {options_.shards->partitioner(), sites_.size(), options_.joins, results_});
+  Replan();
   const size_t number = results_.size();
-  if (number == 0 && options_.joins == JoinStrategy::kByCost) {
-    if (plan_.cost >= plan_.central_cost) state_ = State::kDeclined;
-    double rows = 0;
-    for (const Pattern* const slot : ValuesIn(task_.query.pattern.get()))
-      rows += slot->table != nullptr ? slot->table->ExpectedRows() : 0;
-    // There is no limit if a central join would not fit.
-    if (plan_.central_cost < static_cast<double>(task_.budget->limits().memory_bytes_max))
-      step_rows_max_ = static_cast<uint64_t>(std::max(kUncheckedStepRows, kStepGrowthMax * rows));
-  }
+  if (number == 0 && options_.joins == JoinStrategy::kByCost) CompareWithCentralJoin();
   if (number == plan_.steps.size()) state_ = State::kFinished;
   if (state_ != State::kRunning) return OkStatus();
 
-  JoinStep& step = plan_.steps[number];
-  report_.children.push_back(ReportOfStep(step, number, plan_.variables));
-  ReportedOperator& line = report_.children.back();
+  const JoinStep& step = plan_.steps[number];
+  ReportedOperator& line =
+      report_.children.emplace_back(ReportOfStep(step, number, plan_.variables));
   line.expected_cost = line.expected_rows;
   report_.expected_cost = report_.expected_rows += line.expected_rows;
-  outputs_.emplace_back();
+  StepRun& run = runs_.emplace_back();
   StepResult& result = results_.emplace_back();
-  if (step.kind == JoinStep::Kind::kCollect) {
-    result.table = std::make_shared<StageTable>(task_.budget, step.columns.size(), "joined rows",
-                                                StrCat("of step ", number + 1));
+  const bool collects = step.kind == JoinStep::Kind::kCollect;
+  if (collects) result.table = NewTable(number);
+  if (step.kind == JoinStep::Kind::kShuffle) ChooseLateColumns(number);
+  if (options_.limits.estimate_only) {
+    result.rows = step.expected.rows;
+    if (collects) result.table->Pretend(step.expected);
+    return OkStatus();
   }
-  if (!options_.limits.estimate_only)
-    return step.kind == JoinStep::Kind::kUpload ? Upload(step) : AskSites(&step, counts);
-  result.rows = step.expected.rows;
-  if (result.table != nullptr) result.table->Pretend(step.expected);
-  return OkStatus();
+  if (step.kind == JoinStep::Kind::kUpload) return Upload(step);
+  if (!step.sorted_by.empty())
+    sorted_ = std::make_unique<SortedRuns>(task_.budget, step, sites_.size());
+  if (collects || PaysToStream(number)) {
+    run.pause_bytes = eager_ ? kEagerJoinPageBytes : slice_bytes_;
+    if (!eager_ && !collects && MayStopEarly(plan_, number))
+      run.pause_bytes = std::max(kFirstSliceBytes, RepeatedBytes(number));
+  }
+  for (const auto& site : sites_) {
+    Exchange::Unit& unit = run.sites.emplace_back();
+    unit.report = {options_.shards->IdOf(site->shards.front()), site->node};
+    for (size_t i = 1; i < site->shards.size(); ++i)
+      unit.further_shards.push_back(options_.shards->IdOf(site->shards[i]));
+  }
+  counts->units += task_.shards.size();
+  return AskSites(number, StepRequest::Action::kBegin, counts);
+}
+
+// A column can get tickets only in the first step that has it, since that one reads its quads.
+void JoinAttempt::ChooseLateColumns(size_t number) {
+  const JoinStep& step = plan_.steps[number];
+  for (size_t column = 0; column < step.columns.size(); ++column) {
+    const Var variable = step.columns[column];
+    bool pays = Contains(passive_, variable);
+    for (size_t other = 0; pays && other < plan_.steps.size(); ++other) {
+      const JoinStep& reader = plan_.steps[other];
+      const bool collects_many = reader.kind == JoinStep::Kind::kCollect && !eager_ &&
+                                 reader.expected.rows > kLateTextShareMax * step.expected.rows;
+      pays = !Contains(reader.columns, variable) || (other >= number && !collects_many);
+    }
+    if (!pays) continue;
+    late_.push_back(variable);
+    runs_[number].late_columns.push_back(column);
+    StrAppend(&report_.children[number].details, ", without the texts of ?",
+              plan_.variables[variable.index]);
+  }
 }
 
 RowRouting JoinAttempt::RoutingOf(const JoinStep& step) const {
@@ -176,18 +300,20 @@ RowRouting JoinAttempt::RoutingOf(const JoinStep& step) const {
 
 Status JoinAttempt::Upload(const JoinStep& step) {
   QueryLimits limits = task_.budget->limits();
-  SubtractUse(*task_.budget, &limits);
+  HeldBytes().Add(*task_.budget).SubtractFrom(&limits);
   const auto view =
       NewTermsView({std::shared_ptr<void>(), task_.terms}, options_.shards->timestamp());
   QR_ASSIGN_OR_RETURN(const auto solutions, Solutions::Open(*step.pattern, plan_.variables, {},
                                                             view, limits, step.columns));
-  auto output = std::make_unique<StepOutput>(limits, page_bytes_);
-  QR_RETURN_IF_ERROR(output->Fill(solutions.get(), step.columns.size(), RoutingOf(step),
-                                  options_.shards->partitioner(), step_rows_max_));
-  const uint64_t rows = SumOfRows(output->rows());
+  auto output = std::make_unique<StepOutput>(limits, sites_.size(), page_bytes_);
+  RowPartitioner partitioner(solutions.get(), step.columns.size(), RoutingOf(step),
+                             options_.shards->partitioner());
+  QR_RETURN_IF_ERROR(partitioner.Fill(output.get(), kStepRequestBytesMax));
+  if (!partitioner.ended()) return TooLargeForRequest();
+  const uint64_t rows = SumOfCounts(output->rows());
   results_.back() = {static_cast<double>(rows), static_cast<double>(output->bytes())};
-  report_.rows += report_.children.back().rows = rows;
-  outputs_.back().uploaded = std::move(output);
+  report_.children.back().rows = rows;
+  runs_.back().uploaded = std::move(output);
   return OkStatus();
 }
 
@@ -195,11 +321,11 @@ StatusOr<StepInput> JoinAttempt::InputOf(const PlannedTable& table, size_t site,
                                          GatherCounts* counts) {
   const bool whole = table.broadcast || QR_MUTANT("partition-read-by-all-sites");
   const auto rows_for_site = [&](const std::vector<uint64_t>& rows) {
-    return whole ? SumOfRows(rows) : rows[site];
+    return whole ? SumOfCounts(rows) : rows[site];
   };
   StepInput input{.request = {.step = table.step}};
   if (!whole) input.request.partition = site;
-  const Output& output = outputs_[table.step];
+  const StepRun& output = runs_[table.step];
   for (const auto& [node, rows] : output.rows) {
     if (const uint64_t count = rows_for_site(rows)) input.sources.push_back({node, count});
   }
@@ -210,28 +336,65 @@ StatusOr<StepInput> JoinAttempt::InputOf(const PlannedTable& table, size_t site,
   return input;
 }
 
-Status JoinAttempt::AskSites(JoinStep* step, GatherCounts* counts) {
-  StepRequest request{.step = results_.size() - 1,
-                      .routing = RoutingOf(*step),
-                      .rows_max = step_rows_max_,
-                      .collects = step->kind == JoinStep::Kind::kCollect};
-  for (size_t later = request.step; later < plan_.steps.size(); ++later) {
-    for (const Pattern* const slot : ValuesIn(plan_.steps[later].pattern.get())) {
-      if (const PlannedTable* const table = PlannedTable::Of(*slot))
-        request.kept_steps.push_back(table->step);
-    }
+std::vector<uint64_t> JoinAttempt::KeptSteps() const {
+  size_t step = runs_.size() - 1;
+  while (ReadsSlices(step)) --step;
+  std::vector<uint64_t> kept = {runs_.size() - 1};
+  for (; step < plan_.steps.size(); ++step) {
+    for (const PlannedTable* const input : InputsOf(plan_.steps[step])) kept.push_back(input->step);
   }
-  const std::vector<Pattern*> slots = ValuesIn(step->pattern.get());
+  return kept;
+}
+
+StepRequest JoinAttempt::NextRequest(size_t number, StepRequest::Action action) {
+  const JoinStep& step = plan_.steps[number];
+  StepRun& run = runs_[number];
+  const bool collects = step.kind == JoinStep::Kind::kCollect,
+             drops = std::exchange(run.is_read, false);
+  if (drops) {
+    run.rows.clear();
+    run.bytes.clear();
+    run.pause_bytes = std::min(slice_bytes_, run.pause_bytes * kSliceGrowth);
+  }
+  run.bytes.resize(sites_.size());
+  run.paused = false;
+  StepRequest request{
+      .action = action,
+      .step = number,
+      .drops_output = drops,
+      .pause_bytes = run.pause_bytes,
+      .works_ahead = (run.streams || collects) && (eager_ || run.pause_bytes == slice_bytes_),
+      .late_columns = run.late_columns,
+      .routing = RoutingOf(step),
+      .kept_steps = KeptSteps(),
+      .rows_max = step_rows_max_,
+      .collects = collects};
+  if (action != StepRequest::Action::kBegin) return request;
+  if (ReadsSlices(number)) runs_[number - 1].is_read = true;
   const Fragment fragment{.variables = plan_.variables,
                           .dataset = task_.query.dataset,
                           .grants = options_.grants,
-                          .pattern = std::move(step->pattern),
-                          .columns = step->columns,
+                          .pattern = ClonePattern(*step.pattern),
+                          .columns = step.columns,
                           .now = options_.limits.now};
   request.fragment_request = EncodeFragmentRequest(
       RequestWithin(task_.budget->limits(), EncodeFragment(fragment), page_bytes_));
+  return request;
+}
+
+Status JoinAttempt::AskSites(size_t step, StepRequest::Action action, GatherCounts* counts) {
+  active_ = step;
+  StepRequest request = NextRequest(step, action);
+  std::vector<Pattern*> slots;
+  if (action == StepRequest::Action::kBegin) slots = ValuesIn(plan_.steps[step].pattern.get());
   MemoryCharge charge(task_.budget);
   for (size_t site = 0; site < sites_.size(); ++site) {
+    if (late_texts_ != nullptr) {
+      request.tickets = late_texts_->OpenTicketsOf(site);
+      if (request.tickets.empty()) continue;
+    }
+    request.site = site;
+    request.sequence = sequences_[site]++;
     request.inputs.clear();
     for (size_t position = 0; position < slots.size(); ++position) {
       const PlannedTable* const table = PlannedTable::Of(*slots[position]);
@@ -242,8 +405,7 @@ Status JoinAttempt::AskSites(JoinStep* step, GatherCounts* counts) {
       request.inputs.back().position = position;
     }
     std::string question = EncodeStepRequest(request);
-    if (question.size() >= kStepRequestBytesMax)
-      return ResourceExhausted("the rows of the asking node do not fit into a request");
+    if (question.size() >= kStepRequestBytesMax) return TooLargeForRequest();
     QR_RETURN_IF_ERROR(charge.Add(question.size()));
     Ask(site, std::move(question));
   }
@@ -262,8 +424,9 @@ Status JoinAttempt::TakeReply(const ShardMessage& message, GatherCounts* counts)
       Stop(State::kLost, StrCat("node ", site.node, " did not answer"));
     return OkStatus();
   }
-  if (const auto cursor = cursors_.find(site.node); cursor != cursors_.end())
-    return cursor->second.Take(message.bytes, task_.terms);
+  const size_t number = std::ranges::find(sites_, message.site) - sites_.begin();
+  if (const auto cursor = cursors_.find(number); cursor != cursors_.end())
+    return cursor->second.Take(message.bytes);
   QR_ASSIGN_OR_RETURN(const FragmentReply outcome, DecodeFragmentReply(message.bytes));
   if (outcome.kind == FragmentReply::Kind::kFailed) return outcome.error;
   if (outcome.kind == FragmentReply::Kind::kLost) {
@@ -271,34 +434,40 @@ Status JoinAttempt::TakeReply(const ShardMessage& message, GatherCounts* counts)
     return OkStatus();
   }
   QR_ASSIGN_OR_RETURN(StepReply reply, DecodeStepReply(outcome.page));
-  StepResult& result = results_.back();
-  const bool collects = result.table != nullptr;
+  Exchange::Unit& unit = runs_[active_].sites[number];
+  unit.time += outcome.time;
+  if (late_texts_ == nullptr) return TakeRows(number, std::move(reply), counts);
+  unit.report.bytes += reply.pages.size();
+  return late_texts_->TakePage(number, reply.pages, task_.terms);
+}
+
+Status JoinAttempt::TakeRows(size_t site, StepReply reply, GatherCounts* counts) {
+  const JoinStep& step = plan_.steps[active_];
+  StepRun& run = runs_[active_];
+  const uint64_t node = sites_[site]->node;
+  const bool collects = step.kind == JoinStep::Kind::kCollect;
   if (reply.rows.size() != (collects ? 1 : sites_.size()))
-    return DataLoss("node ", site.node, " has reported other partitions than the join has");
-  Exchange::Unit unit{.rows = SumOfRows(reply.rows),
-                      .time = outcome.time,
-                      .report = {options_.shards->IdOf(message.shard), site.node,
-                                 reply.fetched_bytes + (collects ? reply.bytes : 0)}};
-  for (size_t i = 1; i < site.shards.size(); ++i)
-    unit.further_shards.push_back(options_.shards->IdOf(site.shards[i]));
-  ReportedOperator& step = report_.children.back();
-  step.children.push_back(ReportOfUnit(unit));
-  step.rows += unit.rows;
-  report_.rows += unit.rows;
-  // The sites work at the same time, so a step takes as long as the slowest.
-  const Duration longer = std::max(step.time, unit.time) - step.time;
-  step.time += longer;
-  report_.time += longer;
-  counts->units += site.shards.size();
-  counts->rows += reply.fetched_rows + (collects ? unit.rows : 0);
+    return DataLoss("node ", node, " has reported other partitions than the join has");
+  const uint64_t rows = SumOfCounts(reply.rows) - SumOfCounts(run.rows[node]);
+  const uint64_t total = report_.children[active_].rows += rows;
+  run.rows[node] = std::move(reply.rows);
+  run.bytes[site] = reply.bytes;
+  run.paused = run.paused || (reply.paused && !QR_MUTANT("paused-step-taken-for-finished"));
+  run.sites[site].rows += rows;
+  run.sites[site].report.bytes += reply.fetched_bytes + (collects ? reply.bytes : 0);
+  counts->rows += reply.fetched_rows + (collects ? rows : 0);
   counts->bytes += reply.fetched_bytes;
-  result.rows += static_cast<double>(unit.rows);
-  result.bytes += static_cast<double>(reply.bytes);
-  outputs_.back().rows[site.node] = std::move(reply.rows);
   if (!collects) return OkStatus();
-  PageCursor& cursor = cursors_[site.node];
-  cursor = {{site.node, unit.rows}, {.step = results_.size() - 1}, result.table.get()};
-  return cursor.Take(reply.pages, task_.terms);
+  results_.back().bytes += static_cast<double>(reply.bytes);
+  // Different sites and slices may have equal rows.
+  if ((step.distinct_rows ? rows : total) >= step.enough_rows.value_or(kAllRows))
+    run.has_enough = true;
+  const auto add = [this, site](std::string_view page) {
+    return sorted_ != nullptr ? sorted_->AddPage(site, page)
+                              : results_.back().table->AddPage(page, task_.terms);
+  };
+  PageCursor& cursor = cursors_[site] = {{node, rows}, {.step = active_}, add};
+  return cursor.Take(reply.pages);
 }
 
 void JoinAttempt::TakeResidual(Query* query) {

@@ -7,6 +7,7 @@
 #include "sparql/algebra/aggregates.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/walk.h"
+#include "sparql/distributed/join_protocol.h"
 #include "sparql/distributed/row_mover.h"
 #include "sparql/fragment/locality.h"
 #include "sparql/fragment/partial_groups.h"
@@ -17,6 +18,8 @@ namespace {
 
 // A condition between stars is taken to keep this share of the rows.
 constexpr double kConditionShare = 0.5;
+// Rows are grouped before they move to a join if that leaves at most this share of them.
+constexpr double kEarlyGroupShareMax = 0.5;
 
 using Conjuncts = std::vector<OwnedExpression>;
 
@@ -71,6 +74,13 @@ bool HasPartialAggregates(const Pattern& group, VarSet* counted) {
   return counted->size() <= 1;
 }
 
+// A group directly above a join, whose aggregates one operand may compute in part before it moves.
+struct GroupAbove {
+  // Both change when the group is split. The hole is its child, which the join will fill.
+  Pattern *node = nullptr, *hole = nullptr;
+  bool is_split = false;
+};
+
 class DistributedPlanner {
  public:
   DistributedPlanner(const JoinSetting& setting, JoinPlan* plan)
@@ -78,7 +88,15 @@ class DistributedPlanner {
 
   OwnedPattern PlanQuery(const Query& query) {
     const Demand demand = DemandOfAnswer(query);
-    Relation answer = PlanPattern(ClonePattern(*query.pattern), demand, /*is_answer=*/true);
+    if (const Pattern* const order = MergeableOrderOf(query);
+        order != nullptr && ExpressionsRunAtSites(*order))
+      return PlanSortedAnswer(CloneQuery(query), demand);
+    OwnedPattern pattern = ClonePattern(*query.pattern);
+    if (query.form == QueryForm::kAsk) {
+      pattern = NewPattern(PatternKind::kSlice, std::move(pattern));
+      pattern->limit = 1;
+    }
+    Relation answer = PlanPattern(std::move(pattern), demand, /*is_answer=*/true);
     mover_.Collect(&answer, demand);
     return std::move(answer.pattern);
   }
@@ -114,12 +132,47 @@ class DistributedPlanner {
   bool RunsAtSites(const Expression& expression) const {
     return RunsAtShard(setting_.partitioner, expression, std::nullopt);
   }
-  bool RunsAtSites(const Pattern& node) const {
-    return node.kind != PatternKind::kOrderBy && node.kind != PatternKind::kSlice &&
-           std::ranges::all_of(ExpressionsOf(node),
+  bool ExpressionsRunAtSites(const Pattern& node) const {
+    return std::ranges::all_of(ExpressionsOf(node),
                                [this](const Expression* one) { return RunsAtSites(*one); });
   }
+  bool RunsAtSites(const Pattern& node) const {
+    return node.kind != PatternKind::kOrderBy && node.kind != PatternKind::kSlice &&
+           ExpressionsRunAtSites(node);
+  }
   double sites() const { return static_cast<double>(setting_.sites); }
+
+  void ReadWhole(const Relation& relation) {
+    for (const Pattern* const slot : ValuesIn(relation.pattern.get())) {
+      if (const PlannedTable* const table = PlannedTable::Of(*slot))
+        plan_->steps[table->step].is_read_whole = true;
+    }
+  }
+
+  OwnedPattern PlanSortedAnswer(Query query, const Demand& demand) {
+    Pattern& order = *MergeableOrderOf(query);
+    OwnedPattern rows = std::move(order.children[0]);
+    if (query.pattern->kind == PatternKind::kDistinct) {
+      query.pattern = OwnedPattern(std::move(query.pattern->children[0]));
+      rows = NewPattern(PatternKind::kDistinct, NewProjection(std::move(rows), demand.variables));
+    }
+    for (OrderKey& key : order.order) {
+      if (key.expression->kind == ExpressionKind::kVariable &&
+          Contains(InScope(*rows), key.expression->variable))
+        continue;
+      rows = NewPattern(PatternKind::kExtend, std::move(rows));
+      rows->variable = AddHiddenVariable(&plan_->variables);
+      rows->condition = std::exchange(key.expression, NewVariable(rows->variable));
+    }
+    const Demand below = DemandBelow(order, demand);
+    Relation input = PlanPattern(std::move(rows), below, /*is_answer=*/true);
+    if (!input.central) {
+      ReadWhole(input);
+      mover_.CollectSorted(&input, below, order);
+    }
+    order.children[0] = std::move(input.pattern);
+    return std::move(query.pattern);
+  }
 
   Relation PlanTable(OwnedPattern slot) {
     Relation relation{.rows = static_cast<double>(slot->value_rows.size())};
@@ -159,6 +212,7 @@ class DistributedPlanner {
         mover_.Regroup(&input, below, below.variables, is_answer ? groups / input.rows : 0);
       }
       input.rows = std::min(input.rows, groups);
+      ReadWhole(input);
     }
     return Below(std::move(node), child, std::move(input));
   }
@@ -175,17 +229,22 @@ class DistributedPlanner {
       input.pattern->limit = limited.rows;
       input.rows = std::min(input.rows, rows * sites());
       mover_.Collect(&input, limited.demand);
+      if (limited.order == nullptr) plan_->steps.back().enough_rows = limited.rows;
+      plan_->steps.back().distinct_rows = limited.distinct;
     }
     input.rows = std::min(input.rows, rows);
     return Below(std::move(slice), limited.input, std::move(input));
   }
 
-  Relation PlanGroup(OwnedPattern group, const Demand& demand, bool is_answer) {
-    Demand below = DemandBelow(*group, demand);
-    Pattern* hole = group->children[0].get();
+  Relation PlanGroup(OwnedPattern top, const Demand& demand, bool is_answer) {
+    GroupAbove above{top.get(), top->children[0].get()};
+    auto& [group, hole, is_split] = above;
     const PlannedTable* const table = PlannedTable::Of(*hole);
     const bool merges_fragment = table != nullptr && !table->stage->divisible;
-    Relation input = PlanPattern(TakeNode(hole), below);
+    Demand below = DemandBelow(*group, demand);
+    Relation input =
+        PlanFilteredJoin(TakeNode(hole), below, RunsAtSites(*group) ? &above : nullptr);
+    if (is_split) below = DemandBelow(*group, demand);
     if (!RunsAtSites(*group)) mover_.Collect(&input, below);
     const VarSet keys = MakeSet(group->group_keys);
     const double groups = input.GroupsBy(keys);
@@ -193,16 +252,43 @@ class DistributedPlanner {
       if (VarSet counted; !merges_fragment && HasPartialAggregates(*group, &counted)) {
         if (!counted.empty() && !input.placement.Groups(counted))
           mover_.Move(&input, below, {.keys = counted});
-        *hole = std::move(*input.pattern);
-        hole = SplitGroup(group.get(), &plan_->variables);
-        SetPattern(TakeNode(hole), &input);
-        input.rows = std::min(input.rows, groups * sites());
+        if (!counted.empty()) ReadWhole(input);
+        GroupInPart(keys, &above, &input);
         below = {.variables = InScope(*input.pattern)};
       }
       mover_.Regroup(&input, below, keys, is_answer ? groups / std::max(1.0, input.rows) : 0);
     }
     input.rows = std::clamp(input.rows, 1.0, groups);
-    return Below(std::move(group), hole, std::move(input));
+    ReadWhole(input);
+    return Below(std::move(top), hole, std::move(input));
+  }
+
+  // Has each site compute the aggregates for its own rows, and makes the group merge those.
+  void GroupInPart(const VarSet& keys, GroupAbove* group, Relation* input) {
+    input->rows = std::min(input->rows, input->GroupsBy(keys) * sites());
+    *group->hole = std::move(*input->pattern);
+    Pattern* const partial = group->hole = SplitGroup(group->node, &plan_->variables);
+    (partial->kind == PatternKind::kGroup ? partial : partial->children[0].get())->group_keys =
+        keys;
+    SetPattern(TakeNode(partial), input);
+    while (group->node->kind != PatternKind::kGroup) group->node = group->node->children[0].get();
+    group->is_split = true;
+  }
+
+  // Rows that agree in the variables `joined` have the same partners, so their aggregates can move
+  // in their place (Yan and Larson, "Eager Aggregation and Lazy Aggregation", 1995).
+  bool GroupBeforeMove(const VarSet& joined, GroupAbove* group, Relation* moved) {
+    const VarSet keys =
+        Intersection(InScope(*moved->pattern), Union(joined, MakeSet(group->node->group_keys)));
+    const auto fits = [bound = Certain(*moved->pattern)](const auto& named) {
+      return TraitsOfAggregate(*named.second).merges_across_shards &&
+             IsSubset(VariablesOf(*named.second), bound);
+    };
+    if (keys.empty() || !std::ranges::all_of(group->node->aggregates, fits) ||
+        (!setting_.eager && moved->GroupsBy(keys) * sites() > kEarlyGroupShareMax * moved->rows))
+      return false;
+    GroupInPart(keys, group, moved);
+    return true;
   }
 
   Relation PlanUnion(OwnedPattern node, const Demand& demand) {
@@ -266,7 +352,7 @@ class DistributedPlanner {
     *body = std::move(*right.pattern);
   }
 
-  Relation PlanFilteredJoin(OwnedPattern node, Demand demand) {
+  Relation PlanFilteredJoin(OwnedPattern node, Demand demand, GroupAbove* group = nullptr) {
     Conjuncts all, early, late;
     if (node->kind == PatternKind::kFilter) {
       TakeConjuncts(std::move(node->condition), &all);
@@ -281,7 +367,8 @@ class DistributedPlanner {
       demand.duplicates = demand.duplicates || !IsDeterministic(*conjunct);
       late.push_back(std::move(conjunct));
     }
-    Relation joined = PlanJoin(node.get(), demand, std::move(early));
+    Relation joined =
+        PlanJoin(node.get(), demand, std::move(early), late.empty() ? group : nullptr);
     for (OwnedExpression& conjunct : late) {
       if (Pattern* const tested = TestedTables(*conjunct)) {
         PlanExists(tested, demand, &joined);
@@ -294,7 +381,7 @@ class DistributedPlanner {
   }
 
   // Applies each condition as soon as its variables are bound.
-  Relation PlanJoin(Pattern* join, const Demand& demand, Conjuncts conditions) {
+  Relation PlanJoin(Pattern* join, Demand demand, Conjuncts conditions, GroupAbove* group) {
     std::vector<Pattern*> nodes;
     CollectJoinOperands(setting_.partitioner, join, &nodes);
     const Demand of_operands = DemandOfOperands(demand, nodes, conditions);
@@ -313,7 +400,18 @@ class DistributedPlanner {
         nodes.push_back(relation.pattern.get());
       }
       if (relations.size() == 1) return std::move(relations.front());
-      JoinCheapestPair(DemandOfOperands(demand, nodes, conditions), &relations);
+      const VarSet joined = DemandOfOperands({}, nodes, conditions).variables;
+      const Demand of_pair = WithVariables(demand, joined);
+      const auto [first, second] = CheapestPair(of_pair, &relations);
+      Operands pair{relations[first], relations[second], of_pair, of_pair};
+      Relation* const moved =
+          group != nullptr && !group->is_split ? mover_.ShuffledFirst(pair) : nullptr;
+      if (moved != nullptr && GroupBeforeMove(joined, group, moved)) {
+        demand = DemandBelow(*group->node, {});
+        pair.of_left = pair.of_right = WithVariables(demand, joined);
+      }
+      JoinIntoLeft(pair);
+      relations.erase(relations.begin() + static_cast<ptrdiff_t>(second));
     }
   }
 
@@ -325,7 +423,8 @@ class DistributedPlanner {
   }
 
   // The result counts too, because it may have to move for the next join.
-  void JoinCheapestPair(const Demand& demand, std::vector<Relation>* relations) {
+  std::pair<size_t, size_t> CheapestPair(const Demand& demand,
+                                         std::vector<Relation>* relations) const {
     std::tuple<bool, double, size_t, size_t> best(true, std::numeric_limits<double>::infinity(), 0,
                                                   1);
     for (size_t i = 0; i < relations->size(); ++i) {
@@ -339,8 +438,11 @@ class DistributedPlanner {
       }
     }
     const auto [is_product, cost, first, second] = best;
-    Relation &left = (*relations)[first], &right = (*relations)[second];
-    const Operands pair{left, right, demand, demand};
+    return {first, second};
+  }
+
+  void JoinIntoLeft(const Operands& pair) {
+    Relation &left = pair.left, &right = pair.right;
     mover_.Align(pair);
     const double rows = pair.JoinedRows();
     std::map<Var, double> distinct;
@@ -353,7 +455,6 @@ class DistributedPlanner {
     left.rows = rows;
     left.distinct = std::move(distinct);
     SetPattern(JoinPatterns(std::move(left.pattern), std::move(right.pattern)), &left);
-    relations->erase(relations->begin() + static_cast<ptrdiff_t>(second));
   }
 
   const JoinSetting& setting_;
@@ -362,6 +463,20 @@ class DistributedPlanner {
 };
 
 }  // namespace
+
+// DISTINCT can come before the sort only if the answer shows all sort keys.
+Pattern* MergeableOrderOf(const Query& query) {
+  Pattern* node = query.pattern.get();
+  const bool distinct = node->kind == PatternKind::kDistinct;
+  if (query.form != QueryForm::kSelect) return nullptr;
+  if (distinct) node = node->children[0].get();
+  if (node->kind != PatternKind::kProject) return nullptr;
+  Pattern* const order = node->children[0].get();
+  const VarSet shown = DemandOfAnswer(query).variables;
+  const bool fits = order->kind == PatternKind::kOrderBy && shown == InScope(*node) &&
+                    (!distinct || IsSubset(WithExpressionsOf(*order, {}).variables, shown));
+  return fits ? order : nullptr;
+}
 
 JoinPlan PlanDistributedJoin(const Query& query, const JoinSetting& setting) {
   JoinPlan plan{.variables = query.variables};

@@ -58,6 +58,11 @@ class PlannedTable : public SolutionTable {
   std::vector<bool> bound;
 };
 
+struct MergeKey {
+  size_t column = 0;
+  bool descending = false;
+};
+
 struct JoinStep {
   enum class Kind : uint8_t {
     // The asking node evaluates the pattern over its tables, and partitions the rows for the sites.
@@ -73,6 +78,13 @@ struct JoinStep {
   VarSet columns;
   RowPlacement placement;
   StageEstimate expected;
+  // The sites apply a final GROUP BY, DISTINCT or ORDER BY to the output, and so need all of it.
+  bool is_read_whole = false;
+  // Only a step of the kind kCollect has these. The first two are as in Stage.
+  std::optional<uint64_t> enough_rows;
+  bool distinct_rows = false;
+  // If there are any, each site's rows are sorted, and their merge is the query's answer.
+  std::vector<MergeKey> sorted_by;
 };
 
 struct StepResult {
@@ -95,10 +107,15 @@ struct JoinSetting {
   size_t sites = 1;
   JoinStrategy strategy = JoinStrategy::kByCost;
   std::span<const StepResult> finished;
+  // With this (FastPaths), rows are grouped early even if they are few.
+  bool eager = false;
 };
 
 // `query` is a residual query that reads no quads, with a PlannedTable for each unfilled stage.
 JoinPlan PlanDistributedJoin(const Query& query, const JoinSetting& setting);
+
+// Returns the ORDER BY of a query whose answer may be a merge of sorted rows, and otherwise null.
+Pattern* MergeableOrderOf(const Query& query);
 
 }  // namespace quadraft::sparql
 

@@ -67,7 +67,12 @@ StatusOr<PagesRequest> DecodePagesRequest(std::string_view bytes) {
 
 std::string EncodeStepRequest(const StepRequest& request) {
   std::string out(1, kStepRequestMark);
-  PutNumbers(&out, {request.step, request.rows_max, request.collects ? 1u : 0u});
+  PutNumbers(&out,
+             {request.sequence, static_cast<uint64_t>(request.action), request.step,
+              request.drops_output ? 1u : 0u, request.pause_bytes, request.works_ahead ? 1u : 0u,
+              request.site, request.rows_max, request.collects ? 1u : 0u});
+  PutNumberList(&out, request.late_columns);
+  PutNumberList(&out, request.tickets);
   PutLengthPrefixed(&out, request.fragment_request);
   PutNumberList(&out, request.kept_steps);
   PutNumbers(&out, {request.routing.partitions, request.routing.family});
@@ -89,7 +94,19 @@ std::string EncodeStepRequest(const StepRequest& request) {
 StatusOr<StepRequest> DecodeStepRequest(std::string_view bytes) {
   FieldReader in(bytes);
   in.Require(in.Number() == kStepRequestMark);
-  StepRequest request{.step = in.Number(), .rows_max = in.Number(), .collects = in.Flag()};
+  using Action = StepRequest::Action;
+  StepRequest request{
+      .sequence = in.Number(),
+      .action = static_cast<Action>(in.Number(static_cast<uint64_t>(Action::kTexts))),
+      .step = in.Number(),
+      .drops_output = in.Flag(),
+      .pause_bytes = in.Number(),
+      .works_ahead = in.Flag(),
+      .site = in.Number(kJoinSitesMax - 1),
+      .rows_max = in.Number(),
+      .collects = in.Flag()};
+  request.late_columns = GetNumberList(&in);
+  request.tickets = GetNumberList(&in);
   request.fragment_request = in.Bytes();
   request.kept_steps = GetNumberList(&in);
   request.routing = GetRouting(&in);
@@ -106,13 +123,14 @@ std::string EncodeStepReply(const StepReply& reply) {
   PutNumberList(&out, reply.rows);
   PutNumbers(&out, {reply.bytes, reply.fetched_rows, reply.fetched_bytes});
   PutLengthPrefixed(&out, reply.pages);
+  PutVarint(&out, reply.paused ? 1 : 0);
   return out;
 }
 
 StatusOr<StepReply> DecodeStepReply(std::string_view bytes) {
   FieldReader in(bytes);
-  StepReply reply{GetNumberList(&in), in.Number(), in.Number(), in.Number(),
-                  std::string(in.Bytes())};
+  StepReply reply{GetNumberList(&in),      in.Number(), in.Number(), in.Number(),
+                  std::string(in.Bytes()), in.Flag()};
   if (!in.ended()) return MalformedJoinMessage(bytes);
   return reply;
 }

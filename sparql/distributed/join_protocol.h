@@ -1,7 +1,8 @@
 // The messages of a distributed join (docs/adr/0031-distributed-joins.md).
 //
 // The asking node sends each STEP to all sites. A site fetches its inputs from the outputs of
-// earlier steps, evaluates a fragment, and keeps the rows in one PARTITION for each site.
+// earlier steps, evaluates a fragment, and keeps the rows in one PARTITION for each site. A step
+// may pause when its output has reached a size. The next step then reads that SLICE of the rows.
 #ifndef QUADRAFT_SPARQL_DISTRIBUTED_JOIN_PROTOCOL_H_
 #define QUADRAFT_SPARQL_DISTRIBUTED_JOIN_PROTOCOL_H_
 
@@ -16,6 +17,7 @@
 namespace quadraft::sparql {
 
 inline constexpr uint64_t kJoinSitesMax = 4096;
+inline constexpr uint64_t kNeverPauses = UINT64_MAX;
 
 // Says to which partition a row belongs.
 struct RowRouting {
@@ -54,7 +56,29 @@ struct StepInput {
 };
 
 struct StepRequest {
+  enum class Action : uint8_t {
+    // The site fetches the inputs and evaluates the fragment. This is repeated for each slice.
+    kBegin,
+    // The site continues the evaluation, if that has paused.
+    kResume,
+    // The site sends a page with the terms of `tickets`, or of the first ones (late_texts.h).
+    kTexts,
+  };
+
+  // This counts the requests to one site, which can thus tell a repeated one and a gap.
+  uint64_t sequence = 0;
+  Action action = Action::kBegin;
   uint64_t step = 0;
+  // The consumers have read the step's output, so a new one begins. Otherwise it is extended.
+  bool drops_output = false;
+  // The step pauses when its output has so many bytes.
+  uint64_t pause_bytes = kNeverPauses;
+  // After a pause, the site computes the next slice while this one is being read.
+  bool works_ahead = false;
+  // These columns get tickets in place of their texts. Each ticket has the number of the site.
+  std::vector<uint64_t> late_columns;
+  uint64_t site = 0;
+  std::vector<uint64_t> tickets;
   // This is an encoded FragmentRequest, which has the pattern, the grants and the limits.
   std::string fragment_request;
   std::vector<StepInput> inputs;
@@ -69,12 +93,13 @@ struct StepRequest {
 
 // This is the page of a FragmentReply. That has the kind kLost if an input could not be fetched.
 struct StepReply {
-  // The rows of each partition, and the bytes of all.
+  // The rows of each partition of the present output, and the bytes of all.
   std::vector<uint64_t> rows;
   uint64_t bytes = 0;
   // What the site has fetched from other nodes.
   uint64_t fetched_rows = 0, fetched_bytes = 0;
   std::string pages;
+  bool paused = false;
 };
 
 // Wherever several pages of rows travel together, each has its length in front. The answer to a

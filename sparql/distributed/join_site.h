@@ -5,15 +5,13 @@
 //   pages = co_await site->ReadPages(pages_request);
 //
 // Use it on the event loop, and keep it alive while one of its tasks runs. No worker waits for the
-// network, because a step fetches all its inputs before the engine starts.
+// network, because a step fetches its inputs, or a slice of one, before the engine starts.
 #ifndef QUADRAFT_SPARQL_DISTRIBUTED_JOIN_SITE_H_
 #define QUADRAFT_SPARQL_DISTRIBUTED_JOIN_SITE_H_
 
-#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "core/base/task.h"
@@ -24,7 +22,7 @@
 
 namespace quadraft::sparql {
 
-class StepOutput;
+struct SiteData;
 
 class JoinSite : public std::enable_shared_from_this<JoinSite> {
  public:
@@ -42,22 +40,20 @@ class JoinSite : public std::enable_shared_from_this<JoinSite> {
   Task<StatusOr<std::string>> ReadPages(std::string question);
 
   // Ends the running step and all later ones.
-  void Cancel() { cancelled_ = true; }
+  void Cancel();
 
  private:
-  class Step;
+  struct Step;
+  class Call;
 
-  Task<Status> Run(std::shared_ptr<Step> step);
+  Task<Status> Run(std::shared_ptr<Call> call);
+  void WorkAhead(const std::shared_ptr<Step>& step, uint64_t pause_bytes);
 
   Executor* const executor_;
-  const std::shared_ptr<const store::ReadView> view_;
-  const Partitioner partitioner_;
-  const uint64_t node_;
+  const std::shared_ptr<SiteData> data_;
   const Fetch fetch_;
-  std::atomic<bool> cancelled_ = false;
-  // An output never changes, since consumers may have read a part of it.
-  std::map<uint64_t, std::shared_ptr<StepOutput>> outputs_;
-  std::optional<uint64_t> last_step_;
+  std::map<uint64_t, std::shared_ptr<Step>> steps_;
+  uint64_t next_sequence_ = 0;
   std::string last_reply_;
 };
 

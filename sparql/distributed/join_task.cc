@@ -82,9 +82,10 @@ std::unique_ptr<JoinTask> NewJoinTask(const Query& residual, const StageRun& roo
 }
 
 bool ReducesRows(const Query& residual) {
-  return AnyPattern(*residual.pattern, [](const Pattern& part) {
-    return part.kind == PatternKind::kGroup || part.kind == PatternKind::kDistinct || part.limit;
-  });
+  return residual.form == QueryForm::kAsk || AnyPattern(*residual.pattern, [](const Pattern& part) {
+           return part.kind == PatternKind::kGroup || part.kind == PatternKind::kDistinct ||
+                  part.limit;
+         });
 }
 
 }  // namespace quadraft::sparql

@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
 #include "sparql/parser/parser.h"
+#include "sparql/planner/plan_memory.h"
 #include "sparql/testing/memory_shards.h"
 #include "sparql/testing/spill_disk.h"
 
@@ -102,6 +103,102 @@ TEST_F(DistributedJoinTest, InputsMayExceedTheLimitsOfOneNode) {
   EXPECT_EQ(Ask(kPairs).value_or(""), StrCat("n\r\n", kItems, "\r\n"));
   options_.joins = JoinStrategy::kCentral;
   EXPECT_TRUE(absl::IsResourceExhausted(Ask(kPairs).status()));
+}
+
+TEST_F(DistributedJoinTest, StepsStreamWithinTheMemoryOfTheSites) {
+  constexpr std::string_view kHops =
+      "SELECT (COUNT(?k) AS ?n) (MIN(?t) AS ?m) { ?x :tag ?t ; :next/:next/:kind ?k FILTER(?t != "
+      "?k) }";
+  Load(kItems / 2, /*tag_bytes=*/1000);
+  const std::vector<std::string> expected = CentralRows(kHops);
+  // Each site sends 2 MB of tags, and has no disk.
+  options_.limits.memory_bytes_max = 1u << 20;
+  options_.joins = JoinStrategy::kOwner;
+  EXPECT_EQ(Rows(kHops), expected);
+  EXPECT_NE(Ask(kHops, ExplainForm::kText).value().find("in slices"), std::string::npos);
+  EXPECT_EQ(shards_->counts().failed_joins, 0u);
+}
+
+TEST_F(DistributedJoinTest, LimitEndsTheStepsBeforeIt) {
+  Load(kItems);
+  EXPECT_EQ(Rows("SELECT * { ?x :next ?y . ?y :tag ?t } LIMIT 1001").size(), 1003u);
+  EXPECT_LT(shards_->counts().rows, kItems / 4);
+}
+
+TEST_F(DistributedJoinTest, AskGathersOnlyWhileThatIsCheap) {
+  Load(kItems);
+  Check("ASK { :n1 :next ?y . ?y :tag ?t }", "in rounds", 0);
+  Check("ASK { ?x :next ?y ; :kind ?k . ?y :tag ?t FILTER(STRSTARTS(STR(?k), STR(?t))) }",
+        "distributed join", 3 * kItems);
+}
+
+TEST_F(DistributedJoinTest, TextsOfTheAnswerAreFetchedLast) {
+  constexpr size_t kTagBytes = 500;
+  constexpr std::string_view kFirst =
+      "SELECT ?t { ?x :tag ?t ; :next ?y . ?y :next ?z } ORDER BY ?z LIMIT 5";
+  Load(kItems / 2, kTagBytes);
+  Check(kFirst, "without the texts of ?t", kItems / 2);
+  const uint64_t before = shards_->counts().bytes;
+  Rows(kFirst);
+  EXPECT_LT(shards_->counts().bytes - before, kItems / 2 * kTagBytes / 20);
+  Check("SELECT * { ?x :next ?y OPTIONAL { ?y :tag ?t } } ORDER BY ?x LIMIT 5", "keys of ?y", 60);
+}
+
+TEST_F(DistributedJoinTest, RowsAreGroupedBeforeTheyMove) {
+  Load(kItems / 2);
+  Check("SELECT (COUNT(*) AS ?n) { ?x :kind ?k . ?y :kind ?k }", "broadcast of step 1", 2000);
+}
+
+TEST_F(DistributedJoinTest, SitesSortAnAnswerThatOneNodeCouldNot) {
+  Load(kItems);
+  options_.limits.spill = disk_.space();
+  shards_->LimitSites(options_.limits);
+  const QueryLimits large = options_.limits;
+  for (const std::string_view text :
+       {"SELECT * { ?x :tag ?t } ORDER BY DESC(?t) ?x",
+        "SELECT DISTINCT ?t ?x { ?x :next/:tag ?t } ORDER BY STRLEN(STR(?x)) ?t ?x"}) {
+    options_.limits = large;
+    options_.joins = JoinStrategy::kCentral;
+    const std::string expected = Ask(text).value();
+    options_.limits.memory_bytes_max = 3u << 19;
+    EXPECT_TRUE(absl::IsResourceExhausted(Ask(text).status()));
+    options_.joins = JoinStrategy::kByCost;
+    EXPECT_TRUE(Ask(text).value() == expected) << text;
+    EXPECT_NE(Ask(text, ExplainForm::kText).value().find("merge of sorted"), std::string::npos);
+  }
+}
+
+TEST_F(DistributedJoinTest, EstimatesOfStagesLearnFromOtherQueriesOfTheirShape) {
+  const auto query = [](int suffix) {
+    return StrCat("SELECT * { ?x :next ?y . ?y :tag ?t FILTER(STRENDS(STR(?t), '", suffix, "')) }");
+  };
+  const auto estimate = [&] {
+    options_.limits.estimate_only = true;
+    std::string plan = Ask(query(77), ExplainForm::kText).value();
+    options_.limits.estimate_only = false;
+    return plan;
+  };
+  Load(2000);
+  options_.plan_memory = std::make_shared<PlanMemory>();
+  EXPECT_EQ(estimate().find("(about 20)"), std::string::npos) << estimate();
+  EXPECT_NE(estimate().find("expected time"), std::string::npos);
+  EXPECT_EQ(Rows(query(11)).size(), 22u);
+  EXPECT_NE(estimate().find("(about 20)"), std::string::npos) << estimate();
+}
+
+TEST_F(DistributedJoinTest, EachRequestOfAPipelineMayFail) {
+  constexpr std::string_view kTags = "SELECT ?t ?k { ?x :tag ?t ; :next/:next/:kind ?k }";
+  Load(60);
+  const std::vector<std::string> expected = CentralRows(kTags);
+  options_.joins = JoinStrategy::kOwner;
+  options_.limits.fast_paths.eager = true;
+  Check(kTags, "without the texts of ?t, in slices", 240);
+  const uint64_t before = shards_->questions();
+  Rows(kTags);
+  for (uint64_t number = shards_->questions() - before; number > 0; --number) {
+    shards_->FailSiteAt(number);
+    EXPECT_EQ(Rows(kTags), expected) << number;
+  }
 }
 
 TEST_F(DistributedJoinTest, CentralJoinThatOverflowsIsDistributed) {

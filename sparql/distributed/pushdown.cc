@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <numeric>
+#include <set>
 #include <utility>
 
 #include "core/base/sim_points.h"
@@ -89,6 +90,11 @@ Pushdown::Pushdown(Query residual, Stage root, std::shared_ptr<Gatherer> gathere
 
 Pushdown::~Pushdown() = default;
 
+void Pushdown::LearnAs(const QueryTraits& traits) {
+  if (options_.plan_memory != nullptr && !traits.pins_plan)
+    learner_.emplace(options_.plan_memory, traits);
+}
+
 std::shared_ptr<const store::ReadView> Pushdown::ViewWithoutQuads() const {
   if (!own_terms_) return nullptr;
   return NewTermsView({shared_from_this(), terms_}, options_.shards->timestamp());
@@ -97,6 +103,8 @@ std::shared_ptr<const store::ReadView> Pushdown::ViewWithoutQuads() const {
 void Pushdown::DescribeSamples(ReportedOperator* parent) const {
   parent->children.insert(parent->children.end(), samples_.begin(), samples_.end());
   for (const ReportedOperator& line : samples_) parent->expected_cost += line.expected_cost;
+  if (options_.limits.estimate_only)
+    parent->expected_time = work_.TimeOn(std::set(nodes_.begin(), nodes_.end()).size());
 }
 
 Task<Status> Pushdown::Offload(Status (Pushdown::*method)()) {
@@ -173,6 +181,7 @@ Status Pushdown::AdvanceJoin() {
   exchange_.reset();
   current_->table = nullptr;
   join_->TakeResidual(&residual_);
+  sorted_ = join_->TakeSortedRuns();
   return OkStatus();
 }
 
@@ -214,6 +223,7 @@ Status Pushdown::Advance() {
     }
     check_ = nullptr;
     if (current_ != nullptr) QR_RETURN_IF_ERROR(current_->table->Finish());
+    Learn();
     NextStage next{.needs_estimates =
                        options_.limits.estimate_only && !UnestimatedStages(&root_).empty()};
     if (!next.needs_estimates) next = FindNextStage(&root_);
@@ -228,6 +238,13 @@ Status Pushdown::Advance() {
     if (options_.limits.estimate_only) ConsiderJoin();
     if (current_->table == nullptr || join_task_ != nullptr) return OkStatus();
   }
+}
+
+void Pushdown::Learn() {
+  if (!learner_) return;
+  for (StageRun* const run : std::exchange(estimated_, {})) learner_->Correct(run);
+  if (has_split_) learner_->ForgetStages();
+  if (current_ != nullptr && !options_.limits.estimate_only) learner_->Observe(*current_, choice_);
 }
 
 Status Pushdown::TakeUnits() {
@@ -270,8 +287,10 @@ Status Pushdown::TakeSample() {
 
 void Pushdown::AskForEstimates() {
   Fragment fragment = FragmentWith(NewPattern(PatternKind::kUnion), residual_, options_);
-  estimates_ =
-      std::make_unique<StageEstimates>(UnestimatedStages(&root_), gatherer_->data(), &fragment);
+  estimated_ = UnestimatedStages(&root_);
+  estimates_ = std::make_unique<StageEstimates>(
+      options_.limits.estimate_only ? work_.WithInputs(estimated_) : estimated_, gatherer_->data(),
+      &fragment);
   exchange_.emplace(options_, budget_, fragment, estimates_->sample(), /*stops_early=*/false);
 }
 
@@ -281,7 +300,8 @@ Status Pushdown::Begin(StageRun* run) {
   if (stage.kind == Stage::Kind::kValues) return CopyValues(run);
   const bool is_path = stage.kind == Stage::Kind::kPath;
   const size_t shards = is_path ? 1 : options_.shards->shard_count();
-  const KeyChoice choice = ChooseKeys(*run, shards, options_.limits.fast_paths.eager && !is_path);
+  const KeyChoice& choice = choice_ =
+      ChooseKeys(*run, shards, options_.limits.fast_paths.eager && !is_path);
   summary_ = SummaryOf(*stage.pattern, residual_.variables);
   keys_text_ = KeysText(*run, choice, residual_.variables);
   const size_t large =
@@ -296,6 +316,7 @@ Status Pushdown::Begin(StageRun* run) {
   if (options_.limits.estimate_only) {
     NewTable(run);
     run->table->Pretend(ExpectedOf(*run));
+    work_.Restrict(*run);
   } else if (!is_path) {
     NewTable(run);
     Fragment fragment = TakeFragment(residual_, options_, &stage);

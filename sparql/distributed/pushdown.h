@@ -15,7 +15,9 @@
 
 #include "core/base/task.h"
 #include "sparql/distributed/exchange.h"
+#include "sparql/distributed/remote_time.h"
 #include "sparql/distributed/stage_estimates.h"
+#include "sparql/distributed/stage_learner.h"
 #include "sparql/distributed/stage_order.h"
 #include "sparql/distributed/star_check.h"
 #include "sparql/gather/gatherer.h"
@@ -24,6 +26,7 @@ namespace quadraft::sparql {
 
 class JoinAttempt;
 struct JoinTask;
+struct SortedRuns;
 
 // Takes the pattern out of a stage of `query`, and returns its fragment without keys.
 Fragment TakeFragment(const Query& query, const GatherOptions& options, Stage* stage);
@@ -38,11 +41,15 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   Pushdown(Query residual, Stage root, std::shared_ptr<Gatherer> gatherer, bool explains);
   ~Pushdown();
 
+  // Makes the estimates learn, if the options have a memory. `traits` are those of the uncut query.
+  void LearnAs(const QueryTraits& traits);
   // Call it once, on the event loop.
   Task<Status> Run();
 
   // Its copies must not outlive this object.
   const Query& residual() const { return residual_; }
+  // If this is not null, sites have sorted the answer, and the residual query must not run.
+  SortedRuns* sorted_runs() const { return sorted_.get(); }
   // If the residual query reads no quads, this returns the view that it must run over. Otherwise it
   // returns null, and the query runs in the gatherer's rounds.
   std::shared_ptr<const store::ReadView> ViewWithoutQuads() const;
@@ -62,6 +69,8 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   // Sets join_task_ if the current stage is large enough for a distributed join.
   void ConsiderJoin();
   bool NeedsEstimates(const NextStage& next);
+  // Shows the learner the estimates or the table that have just arrived.
+  void Learn();
   Status TakeUnits();
   Status TakeSample();
   bool IsSampling() const { return check_ != nullptr && check_->sampling(); }
@@ -85,6 +94,10 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   // The stage whose table is being filled. It is null while estimates are fetched.
   StageRun* current_ = nullptr;
   std::unique_ptr<StageEstimates> estimates_;
+  std::vector<StageRun*> estimated_;
+  std::optional<StageLearner> learner_;
+  ShardWork work_;
+  KeyChoice choice_;
   std::string summary_, keys_text_;
   std::optional<Exchange> exchange_;
   // This is null unless the exchange is that of a divisible stage.
@@ -97,6 +110,7 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   double join_from_rows_ = 0;
   std::unique_ptr<JoinTask> join_task_;
   std::unique_ptr<JoinAttempt> join_;
+  std::unique_ptr<SortedRuns> sorted_;
   std::vector<ShardMessage> messages_;
   GatherCounts counts_;
   Status status_;

@@ -107,6 +107,12 @@ RowMover::Choice RowMover::Choose(const Operands& operands, bool may_restrict) c
   return best;
 }
 
+Relation* RowMover::ShuffledFirst(const Operands& operands) const {
+  const Choice choice = Choose(operands, /*may_restrict=*/true);
+  Relation& moved = choice.moves_right ? operands.right : operands.left;
+  return choice.kind == Choice::Kind::kMove && !moved.central ? &moved : nullptr;
+}
+
 // The loop ends, because each side is hashed at most once, and any other move aligns the two.
 void RowMover::Align(const Operands& operands) {
   if (!operands.outer) DiscountKeys(operands.Keys(), operands.right, &operands.left);
@@ -173,6 +179,18 @@ void RowMover::Move(Relation* relation, const Demand& demand, const RowPlacement
 
 void RowMover::Collect(Relation* relation, const Demand& demand) {
   if (!relation->central) AddStep(JoinStep::Kind::kCollect, relation, demand, {});
+}
+
+// A central join would have to sort these rows, which takes about as long as moving them.
+void RowMover::CollectSorted(Relation* relation, const Demand& demand, const Pattern& order) {
+  plan_->central_cost += kCentralWeight * relation->BytesOf(demand.variables);
+  relation->pattern = SortedLike(std::move(relation->pattern), &order);
+  Collect(relation, demand);
+  JoinStep& step = plan_->steps.back();
+  for (const OrderKey& key : order.order) {
+    const auto column = std::ranges::find(step.columns, key.expression->variable);
+    step.sorted_by.push_back({static_cast<size_t>(column - step.columns.begin()), key.descending});
+  }
 }
 
 void RowMover::Regroup(Relation* relation, const Demand& demand, const VarSet& keys,

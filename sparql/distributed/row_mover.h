@@ -58,11 +58,15 @@ class RowMover {
   // The placement of the left side is then that of the result.
   void Align(const Operands& operands);
   double CostToAlign(const Operands& operands) const { return Choose(operands, true).cost; }
+  // Returns the operand whose rows Align would first send from site to site, or null.
+  Relation* ShuffledFirst(const Operands& operands) const;
 
   static bool CanMove(const Relation& relation, const Demand& demand);
   void Move(Relation* relation, const Demand& demand, const RowPlacement& to);
   // Does nothing if the relation is central.
   void Collect(Relation* relation, const Demand& demand);
+  // Has the sites sort by the keys of `order`, which are variables, for a merge on the asking node.
+  void CollectSorted(Relation* relation, const Demand& demand, const Pattern& order);
   // Brings rows with equal keys together, at the sites or on the asking node. `collected_share` is
   // the part of the rows that the asking node will need in any case.
   void Regroup(Relation* relation, const Demand& demand, const VarSet& keys,

@@ -7,9 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/shard/partitioner.h"
 #include "sparql/distributed/join_protocol.h"
-#include "sparql/exec/solutions.h"
 #include "sparql/fragment/row_page.h"
 #include "sparql/gather/page_store.h"
 
@@ -18,13 +16,9 @@ namespace quadraft::sparql {
 class StepOutput {
  public:
   // The pages count against `limits`, and spill when they take an eighth of the memory.
-  StepOutput(const QueryLimits& limits, size_t page_bytes);
+  StepOutput(const QueryLimits& limits, size_t partitions, size_t page_bytes);
 
-  // Takes all solutions. Call it once, before the other methods. Returns ResourceExhausted if there
-  // are more than `rows_max`.
-  Status Fill(Solutions* solutions, size_t columns, const RowRouting& routing,
-              const Partitioner& partitioner, uint64_t rows_max);
-
+  Status AddPage(size_t partition, const RowPageWriter& page);
   // Returns the next pages, until they reach `bytes`. Several threads may call it at once.
   StatusOr<std::string> Read(const PagesRequest& request, size_t bytes);
 
@@ -35,11 +29,9 @@ class StepOutput {
   const ExecContext& budget() const { return budget_; }
 
  private:
-  Status AddPage(size_t partition, const RowPageWriter& page);
-
   const size_t page_bytes_;
   ExecContext budget_;
-  std::mutex read_mutex_;
+  std::mutex mutex_;
   PageStore pages_;
   // These are the numbers of each partition's pages.
   std::vector<std::vector<uint32_t>> numbers_;
@@ -47,8 +39,14 @@ class StepOutput {
   uint64_t bytes_ = 0;
 };
 
-// Takes what a context holds away from the memory and the spill space in *limits.
-void SubtractUse(const ExecContext& used, QueryLimits* limits);
+// The memory and the spill space that parts of a query hold.
+struct HeldBytes {
+  HeldBytes& Add(const ExecContext& context);
+  void SubtractFrom(QueryLimits* limits) const;
+
+  size_t memory = 0;
+  uint64_t spilled = 0;
+};
 
 }  // namespace quadraft::sparql
 

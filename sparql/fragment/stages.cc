@@ -6,6 +6,7 @@
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/fragment/demand.h"
+#include "sparql/fragment/late_optionals.h"
 #include "sparql/fragment/local_joins.h"
 #include "sparql/fragment/locality.h"
 #include "sparql/fragment/partial_groups.h"
@@ -106,16 +107,19 @@ bool HasUnreadObjects(const Pattern& pattern, const VarSet& outer) {
 
 class StageCutter {
  public:
-  StageCutter(const Partitioner& partitioner, std::vector<std::string>* variables)
-      : partitioner_(partitioner), variables_(variables) {}
+  StageCutter(const Partitioner& partitioner, std::vector<std::string>* variables,
+              bool gathers_first_rows = true)
+      : partitioner_(partitioner), variables_(variables), gathers_first_rows_(gathers_first_rows) {}
 
-  Stage Cut(Pattern* pattern, const Demand& demand) {
+  Stage Cut(Pattern* pattern, Demand demand) {
+    demand.stops_early = demand.stops_early && gathers_first_rows_;
     if (pattern->kind == PatternKind::kValues) {
       Stage stage = NewStage(StageKind::kValues, *pattern);
       stage.slot = pattern;
       return stage;
     }
     if (pattern->kind == PatternKind::kSlice) {
+      DelayOptionals(partitioner_, pattern);
       if (std::optional<Stage> stage = CutFirstRows(pattern, demand)) return *std::move(stage);
     }
     if (pattern->kind == PatternKind::kGroup && !CenterOf(partitioner_, *pattern) &&
@@ -323,11 +327,12 @@ class StageCutter {
 
   const Partitioner& partitioner_;
   std::vector<std::string>* const variables_;
+  const bool gathers_first_rows_;
 };
 
 }  // namespace
 
-Stage CutIntoStages(const Partitioner& partitioner, Query* query) {
+Stage CutIntoStages(const Partitioner& partitioner, Query* query, bool gathers_first_rows) {
   // An entailed quad may follow from those of several shards.
   if (query->pattern == nullptr || query->entailment != Entailment::kSimple ||
       IsLargeOrHinted(*query->pattern))
@@ -336,7 +341,7 @@ Stage CutIntoStages(const Partitioner& partitioner, Query* query) {
   OwnedPattern residual = ToStarForm(partitioner, ClonePattern(*query->pattern), &variables);
   Demand demand = DemandOfAnswer(*query);
   demand.stops_early = query->form == QueryForm::kAsk && !IsDistributive(partitioner, *residual);
-  Stage root = StageCutter(partitioner, &variables).Cut(residual.get(), demand);
+  Stage root = StageCutter(partitioner, &variables, gathers_first_rows).Cut(residual.get(), demand);
   if (!HasFragment(root)) return {};
   query->pattern = std::move(residual);
   query->variables = std::move(variables);

@@ -71,7 +71,8 @@ struct Stage {
 };
 
 // If the result has the kind kNone, the query is unchanged. The stages point into its pattern.
-Stage CutIntoStages(const Partitioner& partitioner, Query* query);
+// Without `gathers_first_rows`, the joins below ASK and small LIMITs are cut as well.
+Stage CutIntoStages(const Partitioner& partitioner, Query* query, bool gathers_first_rows = true);
 
 // Moves a star into a fragment, and leaves its slot, which has those of `columns` that it binds.
 Stage CutStar(const Partitioner& partitioner, Pattern* star, VarSet columns,

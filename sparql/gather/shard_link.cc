@@ -121,6 +121,8 @@ void ShardLink::Send(ShardMessage question, const std::shared_ptr<Wave>& wave) {
 
 Task<StatusOr<std::vector<ShardMessage>>> ShardLink::Ask(std::vector<ShardMessage> questions) {
   QR_CO_RETURN_IF_ERROR(CheckInterrupted(options_.limits));
+  if (reported_quads_ >= quads_max_)
+    co_return ResourceExhausted("the read has gathered ", reported_quads_, " quads");
   const auto wave = std::make_shared<Wave>();
   for (ShardMessage& question : questions) Send(std::move(question), wave);
   while (!wave->open.is_decided()) {

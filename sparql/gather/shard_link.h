@@ -68,6 +68,10 @@ struct GatherOptions {
   // This may be null.
   std::shared_ptr<FragmentCache> cache;
   JoinStrategy joins = JoinStrategy::kByCost;
+  // If this is false, even a join below ASK or a small LIMIT is cut into fragments.
+  bool gathers_first_rows = true;
+  // The stages of a query learn here, if this is set. The memory in `limits` should then be null.
+  std::shared_ptr<PlanMemory> plan_memory;
 };
 
 // A question to a shard, or its page.
@@ -108,8 +112,11 @@ class ShardLink {
 
   const GatherOptions& options() const { return options_; }
   void Report(const GatherCounts& counts) const {
+    reported_quads_ += counts.quads;
     if (options_.report) options_.report(counts);
   }
+  // Makes Ask fail with ResourceExhausted once so many further quads have been reported.
+  void LimitQuads(uint64_t quads) { quads_max_ = reported_quads_ + quads; }
 
   // Asks different shards in parallel, and returns their pages in the order of the questions. After
   // an error, questions may still be open, so the source must not be asked again.
@@ -122,6 +129,8 @@ class ShardLink {
   std::shared_ptr<ShardReader> LocalReaderOf(const ShardMessage& question);
 
   GatherOptions options_;
+  mutable uint64_t reported_quads_ = 0;
+  uint64_t quads_max_ = UINT64_MAX;
   // The readers of local shards and sites, by their shards.
   std::map<std::vector<size_t>, std::shared_ptr<ShardReader>> readers_;
 };

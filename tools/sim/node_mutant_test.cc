@@ -178,25 +178,35 @@ TEST(NodeMutantTest, UpdateDoesNotCommitAfterItsRightWasRevoked) {
       0);
 }
 
-// Counts the two-step paths in a chain of 30 edges with a hashed join, whose first attempt includes
-// a dead node.
-std::string PathsCountedBesideADeadNode() {
+// Counts the two-step paths in a chain with a distributed join, whose first attempt includes a dead
+// node. The LIMIT makes a long chain stream in small slices.
+std::string CountPathsOfChain(int edges, const std::string& strategy) {
   constexpr NodeId kReader{4};
   ElasticCluster cluster(/*seed=*/1, {.empty_node = kReader});
   EXPECT_TRUE(cluster.WaitUntilSettled());
   std::string chain = "INSERT DATA { ";
-  for (int i = 0; i < 30; ++i) StrAppend(&chain, "<urn:n", i, "> <urn:p> <urn:n", i + 1, "> . ");
+  for (int i = 0; i < edges; ++i) StrAppend(&chain, "<urn:n", i, "> <urn:p> <urn:n", i + 1, "> . ");
   EXPECT_EQ(cluster.Update(kReader, chain + "}")->status, 200);
-  const http::Request force{.method = "PUT", .path = "/settings/query-joins", .body = "hash"};
+  const http::Request force{.method = "PUT", .path = "/settings/query-joins", .body = strategy};
   EXPECT_EQ(cluster.Call(kReader, force)->status, 200);
   cluster.process(NodeId{2}).Crash();
   cluster.world().RunFor(seconds(1));
-  http::Request count =
-      SimCluster::QueryRequest("SELECT (COUNT(*) AS ?n) { ?a <urn:p>/<urn:p> ?c }", "", "text/csv");
+  http::Request count = SimCluster::QueryRequest(
+      "SELECT (COUNT(*) AS ?n) { SELECT * { ?a <urn:p>/<urn:p> ?c } LIMIT 9000 }", "", "text/csv");
   const http::Response answer =
       cluster.Call(kReader, std::move(count)).value_or(http::Response{.status = 0});
   EXPECT_EQ(answer.status, 200) << answer.body;
   return answer.body;
+}
+
+std::string PathsCountedBesideADeadNode() { return CountPathsOfChain(30, "hash"); }
+std::string PathsCountedInSlices() { return CountPathsOfChain(3000, "owner"); }
+
+TEST(NodeMutantTest, StreamedStepDeliversEachSliceOnce) {
+  constexpr std::string_view kRight = "n\r\n2999\r\n";
+  EXPECT_EQ(PathsCountedInSlices(), kRight);
+  EXPECT_NE(WithPlantedBug("paused-step-taken-for-finished", PathsCountedInSlices), kRight);
+  EXPECT_NE(WithPlantedBug("slice-read-twice", PathsCountedInSlices), kRight);
 }
 
 TEST(NodeMutantTest, DistributedJoinCountsEachRowOnce) {

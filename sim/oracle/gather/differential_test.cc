@@ -19,6 +19,7 @@
 #include "sparql/algebra/clone.h"
 #include "sparql/distributed/fragment_cache.h"
 #include "sparql/parser/parser.h"
+#include "sparql/planner/plan_memory.h"
 #include "sparql/results/json_reader.h"
 #include "sparql/testing/memory_shards.h"
 #include "sparql/testing/memory_view.h"
@@ -61,6 +62,19 @@ constexpr std::string_view kQueryForms[] = {
     "SELECT (COUNT(*) AS ?n) { @ }",
     "SELECT ?c (COUNT(DISTINCT ?b) AS ?n) { @ } GROUP BY ?c",
     "SELECT * FROM :g0 FROM :g1 FROM NAMED :g0 { @ }",
+};
+// The sites of a distributed join sort, limit, group or leave out the texts of these.
+constexpr std::string_view kReducingForms[] = {
+    "ASK { @ }",
+    "SELECT * { @ } LIMIT 3",
+    "SELECT DISTINCT ?a ?b { @ } LIMIT 4",
+    "SELECT * { @ } ORDER BY DESC(?c) ?b",
+    "SELECT DISTINCT ?b ?c { @ } ORDER BY STRLEN(STR(?b)) ?c",
+    "SELECT * { @ } ORDER BY ?b LIMIT 3 OFFSET #",
+    "SELECT * { @ OPTIONAL { ?b ?r ?e } OPTIONAL { ?f :p# ?a } } ORDER BY ?b DESC(?a) LIMIT 4",
+    "SELECT ?q (COUNT(*) AS ?n) (COUNT(?b + 1) AS ?m) { @ } GROUP BY ?q",
+    "SELECT (AVG(IF(isIRI(?a), 2, 5)) AS ?v) (MAX(STRLEN(STR(?r))) AS ?m) { @ ?a ?r ?e . ?e :p# ?f "
+    "}",
 };
 constexpr std::string_view kPlaces[] = {
     "@ ?b ?q ?c",
@@ -120,6 +134,7 @@ class GatherCase {
     options_.limits.fast_paths.eager = random_.OneIn(3);
     options_.cache = std::make_shared<sparql::FragmentCache>();
     options_.cache->SetBytesMax(1 << 20);
+    options_.plan_memory = std::make_shared<sparql::PlanMemory>();
     if (random_.OneIn(3)) {
       options_.grants = {*auth::Grant::Parse("allow read dataset"),
                          *auth::Grant::Parse(StrCat("deny read graph ", kHidden))};
@@ -135,11 +150,12 @@ class GatherCase {
   std::string StarQuery() { return StarGenerator(&random_).Query(); }
 
   // Returns a query in which a star with several objects, or a closure, has a random place.
-  std::string QueryAround(std::span<const std::string_view> patterns) {
+  std::string QueryAround(std::span<const std::string_view> patterns,
+                          std::span<const std::string_view> forms = kQueryForms) {
     const auto pick = [this](std::span<const std::string_view> all) {
       return all[random_.Below(all.size())];
     };
-    std::string text(pick(kQueryForms));
+    std::string text(pick(forms));
     text.replace(text.find('@'), 1, pick(kPlaces));
     text.replace(text.find('@'), 1, pick(patterns));
     for (char& letter : text) {
@@ -331,8 +347,10 @@ TEST(GatherDifferentialTest, DistributedJoinsWithEachStrategy) {
       GatherCase one(seed, 40);
       one.ForceJoins(strategy);
       for (int i = 0; i < 10; ++i) {
-        for (const std::string& text : {one.StarQuery(), one.StarQuery(), one.QueryAround(kStars),
-                                        one.generator().Query(), one.generator().NestedQuery()}) {
+        for (const std::string& text :
+             {one.StarQuery(), one.StarQuery(), one.QueryAround(kStars),
+              one.QueryAround(kStars, kReducingForms), one.QueryAround(kStars, kReducingForms),
+              one.generator().Query(), one.generator().NestedQuery()}) {
           const std::optional<size_t> rows = one.JudgeQuery(text);
           judged += rows.has_value();
           with_rows += rows > 1u;
