@@ -1,0 +1,180 @@
+#!/usr/bin/env python3
+"""Runs a workload derived from LDBC SNB Interactive v1 on QuadRaft and on PostgreSQL.
+
+    tools/bench/snb_interactive.py --quadraft bazel-bin/tools/quadraft [--six-nodes]
+
+The 14 complex and 7 short reads run before, among and after the 8 kinds of update. Every answer
+must equal PostgreSQL's, including the order of its rows, or the exit code is 1. The table shows
+the servers' mean processor time for each operation of the mix, and its ratio to PostgreSQL's.
+
+The results are not audited, and are not LDBC Benchmark results.
+"""
+
+import argparse
+import collections
+import contextlib
+import itertools
+import os
+import pathlib
+import sys
+import typing
+from collections.abc import Sequence
+
+from lib.postgres import Postgres, find_programs
+from lib.six_nodes import ASKED_NODE, found_without_moves
+from lib.suites import QUIET_SECONDS_MAX
+from real_cluster import (
+    Cluster,
+    await_quiet,
+    cpu_seconds,
+    require,
+    run_checks,
+    say,
+    temporary_folder,
+)
+from snb.clients import Client, Rows, SparqlClient, SqlClient
+from snb.generator import UPDATES, Event, generate
+from snb.reads import COMPLEX_READS, SHORT_READS, Read, answer
+from snb.schema import Row, triples
+from snb.workload import Operation, ReadChooser, first_updates
+
+PERSONS_MIN = 50
+
+
+class Run(typing.NamedTuple):
+    system: str
+    answers: list[Rows]
+    # This is the total processor time for each name of an operation.
+    seconds: dict[str, float]
+
+
+def run_on(client: Client, operations: Sequence[Operation]) -> Run:
+    """Background work counts for the operation during which it happens."""
+    run = Run(client.name, [], collections.defaultdict(float))
+    pids = client.pids()
+    before = sum(cpu_seconds(pids).values())
+    for operation in operations:
+        if isinstance(operation, Event):
+            client.insert(operation.rows)
+        else:
+            run.answers.append(answer(client, operation))
+        after = sum(cpu_seconds(pids).values())
+        run.seconds[operation.name] += after - before
+        before = after
+    return run
+
+
+def compare(phase: str, clients: list[Client], operations: Sequence[Operation]) -> list[Run]:
+    """Runs the operations on each system in turn. The first system is the reference."""
+    reference, *others = runs = [run_on(client, operations) for client in clients]
+    reads = [operation for operation in operations if isinstance(operation, Read)]
+    wrong = 0
+    for run in others:
+        for read, actual, expected in zip(reads, run.answers, reference.answers, strict=True):
+            for number, (row, wanted) in enumerate(itertools.zip_longest(actual, expected), 1):
+                if row != wanted:
+                    say(f"{read} on {run.system}: row {number} is {row} instead of {wanted}")
+                    wrong += 1
+                    break
+    require(not wrong, f"{phase}, {wrong} answers differ from PostgreSQL's")
+    rows = sum(map(len, reference.answers))
+    say(f"{phase}, {len(reads):,} answers with {rows:,} rows equal PostgreSQL's.")
+    return runs
+
+
+def report(operations: Sequence[Operation], runs: list[Run]) -> None:
+    counts = collections.Counter(operation.name for operation in operations)
+    groups = {"complex": COMPLEX_READS, "short": SHORT_READS, "updates": UPDATES}
+    names = tuple(itertools.chain(*groups.values()))
+    headings = "".join(f" {run.system:>12} {'ratio':>7}" for run in runs[1:])
+    say(f"{'':8} {'count':>6} {runs[0].system:>12}{headings}")
+    for title, group in [*((name, (name,)) for name in names), *groups.items(), ("mix", names)]:
+        if count := sum(counts[name] for name in group):
+            base, *means = (1000 * sum(run.seconds[name] for name in group) / count for run in runs)
+            columns = "".join(f" {mean:9.2f} ms {mean / base:7.2f}" for mean in means)
+            say(f"{title:8} {count:6} {base:9.2f} ms{columns}")
+    say("These results are not audited, and are not LDBC Benchmark results.")
+
+
+def write_triples(path: pathlib.Path, rows: list[Row]) -> int:
+    count = 0
+    with open(path, "w", encoding="utf-8") as file:
+        for row in rows:
+            lines = list(triples(row))
+            file.writelines(lines)
+            count += len(lines)
+    return count
+
+
+def start_clusters(stack: contextlib.ExitStack, options: argparse.Namespace) -> dict[str, Cluster]:
+    clusters = {"one node": Cluster(stack, options.quadraft)}
+    clusters["one node"].found(1)
+    if options.six_nodes:
+        clusters["six nodes"] = Cluster(stack, options.quadraft)
+        found_without_moves(clusters["six nodes"])
+    return clusters
+
+
+def benchmark(stack: contextlib.ExitStack, options: argparse.Namespace) -> None:
+    network = generate(options.persons, options.seed)
+    rows, updates = network.loaded_rows(), first_updates(network, options.updates)
+    data = options.keep_data or temporary_folder(stack) / "snb.nt"
+    quads = write_triples(data, rows)
+    say(f"The data has {quads:,} quads, or {len(rows):,} rows in SQL.")
+    reference = SqlClient(Postgres(stack, options.postgres.resolve()))
+    reference.load(rows)
+    chooser = ReadChooser(reference, network.loaded, options.seed)
+    reads, mix = chooser.all_reads(options.draws), chooser.mix(updates)
+
+    clusters = start_clusters(stack, options)
+    clients: list[Client] = [reference]
+    for name, cluster in clusters.items():
+        cluster.load(data)
+        clients.append(SparqlClient(name, cluster))
+    await_quiet([pid for client in clients for pid in client.pids()], options.settle)
+    compare("Before the updates", clients, reads)
+    runs = compare(f"Among {len(updates):,} updates", clients, mix)
+    # These reads ask about the persons and messages that the updates have touched.
+    reads = ReadChooser(reference, updates, options.seed).all_reads(options.draws)
+    compare("After the updates", clients, reads)
+
+    quads += sum(len(list(triples(row))) for update in updates for row in update.rows)
+    for name, cluster in clusters.items():
+        ((count,),) = cluster.select(ASKED_NODE, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }")
+        require(int(count) == quads, f"the updates left {count} quads on {name}, not {quads}")
+    report(mix, runs)
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    add = parser.add_argument
+    add("--quadraft", required=True, help="the program")
+    add("--postgres", type=pathlib.Path, default=find_programs(), help="the folder with initdb")
+    add("--six-nodes", action="store_true", help="also runs on an elastic cluster of six nodes")
+    add("--persons", type=int, default=1350, help="the size (1,350, for about a million quads)")
+    add("--seed", type=int, default=1, help="the seed of the data and the parameters (1)")
+    add("--updates", type=int, default=1000, help="the least number of updates in the mix (1,000)")
+    add("--draws", type=int, default=5, help="runs of each read before and after the mix (5)")
+    add("--settle", type=float, default=QUIET_SECONDS_MAX, help="seconds to await idle nodes (60)")
+    add("--keep-data", type=pathlib.Path, metavar="FILE.nt", help="keeps the loaded triples")
+    options = parser.parse_args()
+    if options.persons < PERSONS_MIN or options.draws < 1:
+        parser.error(f"--persons must be at least {PERSONS_MIN}, and --draws at least 1")
+    return options
+
+
+def main() -> None:
+    options = parse_options()
+    if not options.postgres and "TEST_TMPDIR" in os.environ:
+        say("SKIPPED: PostgreSQL is not installed")
+        return
+    found = options.postgres and (options.postgres / "initdb").exists()
+    require(found, "PostgreSQL is missing; install Debian's postgresql, or check --postgres")
+    with contextlib.ExitStack() as stack:
+        benchmark(stack, options)
+
+
+if __name__ == "__main__":
+    sys.exit(run_checks(main))
