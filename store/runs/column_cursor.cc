@@ -101,8 +101,11 @@ StatusOr<bool> ColumnCursor::LoadStored() {
   carries_ = rows > 0 && next_block_ < fences().size() &&
              SameIds(block_->last_key(), fences()[next_block_]);
   if (carries_) --rows;
-  row_ = block_->LowerBound(0, rows, wanted_);
-  end_ = block_->LowerBound(row_, rows, range_->end);
+  // The fences show that most blocks lie inside the range, without a look at their columns.
+  const bool ends_later =
+      next_block_ < fences().size() && IdsBelow(fences()[next_block_], range_->end);
+  row_ = IdsBelow(fences()[number], wanted_) ? block_->LowerBound(0, rows, wanted_) : 0;
+  end_ = ends_later ? rows : block_->LowerBound(row_, rows, range_->end);
   return true;
 }
 
