@@ -89,7 +89,7 @@ class TopRanksOperator : public Operator {
     if (store::TagOf(id) != store::IdTag::kLiteral) return CellOfInline(id).is_name();
     std::vector<uint64_t> summary;
     QR_RETURN_IF_ERROR(context().view().SummarizeAll({&id, 1}, &SummarizeLiteral, &summary));
-    return KindOfSummary(summary[0]) < SummaryKind::kTime;
+    return !SummaryHasValue(summary[0]);
   }
 
   int64_t RankOf(const Cell& cell) {

@@ -239,7 +239,12 @@ class ColumnCompiler {
     if (variable.column < 0) return;
     ColumnProgram::IdComparison comparison{root.kind, static_cast<size_t>(variable.column)};
     if (other.column >= 0) comparison.other_column = static_cast<size_t>(other.column);
-    if (other.column >= 0 || comparison.range.AddComparison(root.kind, other.constant, turned))
+    const bool equates =
+        root.kind == ExpressionKind::kEqual || root.kind == ExpressionKind::kNotEqual;
+    if (equates && other.kind == ExpressionKind::kTerm && other.constant.kind == ValueKind::kIri)
+      comparison.iri = other.constant.id;
+    if (other.column >= 0 || comparison.iri != kNoTerm ||
+        comparison.range.AddComparison(root.kind, other.constant, turned))
       program_->comparison_ = std::move(comparison);
   }
 
@@ -320,9 +325,19 @@ bool ColumnProgram::SelectByIds(const Batch& batch, const IdComparison& comparis
   return true;
 }
 
+// An IRI equals only itself, whatever the other term is.
+void ColumnProgram::SelectByIri(const Batch& batch, const IdComparison& comparison,
+                                std::vector<uint32_t>* rows) {
+  const TermId* const ids = batch.columns[comparison.column].data();
+  const TermId iri = comparison.iri;
+  const bool equal = comparison.kind == ExpressionKind::kEqual;
+  KeepRows(rows, [=](uint32_t row) { return ids[row] != kNoTerm && (ids[row] == iri) == equal; });
+}
+
 void ColumnProgram::Select(const Batch& batch, std::vector<uint32_t>* rows,
                            std::vector<bool>* undecided) {
   if (comparison_ && !rows->empty()) {
+    if (comparison_->iri != kNoTerm) return SelectByIri(batch, *comparison_, rows);
     const std::optional<size_t> other = comparison_->other_column;
     if (other ? SelectByIds(batch, *comparison_, *other, rows)
               : SelectByRange(batch, &*comparison_, rows))
@@ -376,6 +391,10 @@ TermId ColumnProgram::IdOfComputed(const Cell& cell, TermId input) const {
 }
 
 void ColumnProgram::EvaluateIds(const Batch& batch, std::vector<TermId>* ids) {
+  if (const std::optional<size_t> column = expression_.column()) {
+    *ids = batch.columns[*column];
+    return;
+  }
   ids->resize(batch.rows);
   const auto take = [&](size_t first, std::span<const Cell> cells) {
     for (size_t i = 0; i < cells.size(); ++i) {

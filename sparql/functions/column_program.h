@@ -46,12 +46,13 @@ class ColumnProgram {
  private:
   friend class ColumnCompiler;
 
-  // The expression compares a variable with another one, or with a number or a date.
+  // The expression compares a variable with another one, or with a number, a date or an IRI.
   struct IdComparison {
     ExpressionKind kind;
     size_t column;
     std::optional<size_t> other_column;
     ValueRanges range;
+    TermId iri;
   };
 
   explicit ColumnProgram(const BoundExpression& expression) : expression_(expression) {}
@@ -60,6 +61,8 @@ class ColumnProgram {
   static bool SelectByRange(const Batch& batch, IdComparison* comparison,
                             std::vector<uint32_t>* rows);
   static bool SelectByIds(const Batch& batch, const IdComparison& comparison, size_t other_column,
+                          std::vector<uint32_t>* rows);
+  static void SelectByIri(const Batch& batch, const IdComparison& comparison,
                           std::vector<uint32_t>* rows);
   std::span<const Cell> RunChunk(const Batch& batch, std::span<const uint32_t> rows);
   void EndBatch(size_t rows, size_t unknown_rows);

@@ -145,9 +145,9 @@ class LoadsVariable : public ColumnStep {
     }
     if (stored_.empty()) return cells;
     const Cell& sample = cells[places_[0]];
-    if (expects_moments_) LoadMoments();
+    if (expects_values_) LoadSummarized();
     if (!stored_.empty() && env_->status().ok()) LoadStored();
-    expects_moments_ = sample.is_time() || sample.is_date();
+    expects_values_ = sample.is_exact() || sample.is_time() || sample.is_date();
     return cells;
   }
   void Release() override { terms_.Clear(); }
@@ -171,15 +171,15 @@ class LoadsVariable : public ColumnStep {
     }
   }
 
-  // Takes times and dates from their summaries, and leaves the other ids in stored_. The first id
+  // Takes values from their summaries, and leaves the other ids in stored_. The first id
   // is a sample, which spares a column of texts the summaries that cannot help it.
-  void LoadMoments() {
+  void LoadSummarized() {
     ReadSummaries(env_, std::span(stored_).first(1), &summaries_);
-    if (KindOfSummary(summaries_[0]) < SummaryKind::kTime) return;
+    if (!SummaryHasValue(summaries_[0])) return;
     ReadSummaries(env_, stored_, &summaries_);
     size_t left = 0;
     for (size_t i = 0; i < stored_.size(); ++i) {
-      if (KindOfSummary(summaries_[i]) >= SummaryKind::kTime) {
+      if (SummaryHasValue(summaries_[i])) {
         cells_[places_[i]] = CellOfSummary(summaries_[i], stored_[i]);
       } else {
         stored_[left] = stored_[i];
@@ -214,7 +214,7 @@ class LoadsVariable : public ColumnStep {
   std::vector<TermId> stored_;
   std::vector<uint32_t> places_;
   store::EncodedTerms terms_;
-  bool expects_moments_ = true;
+  bool expects_values_ = true;
   std::vector<uint64_t> summaries_;
 };
 
@@ -229,6 +229,10 @@ class Remembers : public ColumnStep {
         general_(std::move(general)) {}
 
   const Cell* Run(const Batch& batch, std::span<const uint32_t> rows) override {
+    if (bypassed_chunks_ > 0) {
+      --bypassed_chunks_;
+      return inner_->Run(batch, rows);
+    }
     const TermId* const ids = batch.columns[column_].data();
     uint32_t tags = 0;
     for (const uint32_t row : rows) tags |= 1u << static_cast<int>(store::TagOf(ids[row]));
@@ -255,7 +259,10 @@ class Remembers : public ColumnStep {
         missed_places_.push_back(static_cast<uint32_t>(i));
       }
     }
+    const bool futile = missed_rows_.size() > rows.size() - rows.size() / kRowsPerUsefulHit;
+    futile_rows_ = futile && inner_ != nullptr ? futile_rows_ + rows.size() : 0;
     if (!missed_rows_.empty()) ComputeMissed(batch);
+    if (futile_rows_ >= kMemoSlots) bypassed_chunks_ = kBypassedChunks;
     for (size_t i = 1; i < rows.size(); ++i) {
       if (ids[rows[i]] == ids[rows[i - 1]]) cells_[i] = cells_[i - 1];
     }
@@ -267,6 +274,10 @@ class Remembers : public ColumnStep {
   }
 
  private:
+  // If the memo has had the time to fill, and still fewer than one in so many rows hit, it is
+  // bypassed for so many chunks.
+  static constexpr size_t kRowsPerUsefulHit = 8, kBypassedChunks = 16;
+
   struct Slot {
     TermId id;
     Cell cell;
@@ -284,6 +295,7 @@ class Remembers : public ColumnStep {
       const TermId id = batch.columns[column_][missed_rows_[i]];
       Cell cell = computed == nullptr ? Cell() : computed[i];
       if (cell.kind == CellKind::kUnknown && general_ != nullptr) {
+        futile_rows_ = 0;
         cell = CellOfValue(general_(batch, missed_rows_[i]));
         if (cell.has_text()) cell = Cell();  // Its text has gone with the value.
       }
@@ -299,6 +311,7 @@ class Remembers : public ColumnStep {
   std::vector<Cell> cells_;
   std::vector<Slot> slots_;
   std::vector<uint32_t> missed_rows_, missed_places_;
+  size_t futile_rows_ = 0, bypassed_chunks_ = 0;
 };
 
 Cell QuickTruth(const Cell& cell) {

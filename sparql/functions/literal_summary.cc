@@ -86,6 +86,19 @@ std::optional<uint64_t> SummarizeMoment(const rdf::TermView& term) {
   return summary;
 }
 
+// Returns `annotation` with the literal's value, if that is an exact number that fits.
+uint64_t WithExactNumber(uint64_t annotation, const rdf::TermView& term) {
+  static_assert(std::size(kSummarizedDatatypes) < 1u << (kSummaryScaleShift - kSummaryKindBits));
+  static_assert(kSummarizedDatatypes[(kDecimalAnnotation >> kSummaryKindBits) - 1] == "decimal");
+  if (annotation == kOpaqueSummary) return annotation;
+  const Cell cell = CellOfTerm(term, store::kDefaultGraphId);
+  if (!cell.is_exact()) return annotation;
+  const uint64_t summary = static_cast<uint64_t>(cell.number) << kSummaryDigitsShift |
+                           (uint64_t{cell.scale} + 1) << kSummaryScaleShift | annotation;
+  const Cell held = CellOfSummary(summary, cell.id);
+  return held.number == cell.number && held.kind == cell.kind ? summary : annotation;
+}
+
 }  // namespace
 
 uint64_t SummarizeLiteral(std::string_view encoded) {
@@ -96,7 +109,8 @@ uint64_t SummarizeLiteral(std::string_view encoded) {
   if (term.datatype == rdf::kXsdDateTime || term.datatype == rdf::kXsdDate) {
     if (const std::optional<uint64_t> summary = SummarizeMoment(term)) return *summary;
   }
-  return SummarizeDatatype(term.datatype.empty() ? rdf::kXsdString : term.datatype);
+  if (term.datatype.empty()) return SummarizeDatatype(rdf::kXsdString);
+  return WithExactNumber(SummarizeDatatype(term.datatype), term);
 }
 
 void ReadSummaries(EvaluationEnvironment* env, std::span<const TermId> ids,

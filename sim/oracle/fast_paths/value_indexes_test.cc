@@ -297,6 +297,29 @@ TEST_F(ValueIndexWorkTest, AnnotationsTimesAndDatesNeedFewTexts) {
   }
 }
 
+TEST_F(ValueIndexWorkTest, NumbersOutsideTheirIdsNeedFewTexts) {
+  std::string data;
+  for (size_t i = 0; i < kSubjects; ++i)
+    StrAppend(&data, ":n", i, " :price ", i, ".50, '-", i, "'^^xsd:int . ");
+  // A summary holds digits from -2^50 to 2^50 - 1.
+  data +=
+      ":n7 :edge +1125899906842623, +1125899906842624, -01125899906842624, -01125899906842625, "
+      "0.000000000000000001, 0.0000000000000000001, -0.00, 2.00, '300'^^xsd:byte, '1.5'^^xsd:int, "
+      "'1.50'^^xsd:float, '2'^^xsd:decimal, '2'^^xsd:gYear, '2'^^:own";
+  store_.Apply({.inserts = QuadsOfData(data)});
+  while (store_.version() < 6) store_.Apply({});
+  for (const std::string_view query : {"SELECT (SUM(?o) AS ?v) { ?s :price ?o }",
+                                       "SELECT DISTINCT (DATATYPE(?o) AS ?v) { ?s :price ?o }",
+                                       "SELECT ?o { ?s :price ?o FILTER(?o * 2 = 41) }"}) {
+    Measure(query, Latest());
+    EXPECT_LT(texts_, kSubjects / 20) << query;
+  }
+  Measure(
+      "SELECT (?o * 1 AS ?v) (STR(?o) AS ?t) (DATATYPE(?o) AS ?d) { ?s ?p ?o FILTER(?p != :at) }",
+      Latest());
+  Measure("SELECT ?o { ?s :price|:edge ?o } ORDER BY DESC(?o) LIMIT 9", Latest());
+}
+
 TEST_F(ValueIndexWorkTest, MoreLanguagesThanAStepRemembersAreReadAsTexts) {
   Measure("SELECT ?s (LANG(?o) AS ?l) (DATATYPE(?o) AS ?d) { ?s :tagged ?o }", Latest());
 }
