@@ -319,6 +319,8 @@ class FoldValues : public Aggregate {
     if (group->count == 0) group->value = Value::String("");
     if (group->count > 0) group->value.text += separator_;
     group->value.text += cell.text();
+    // A single plain string is its own result, which then needs no search in the dictionary.
+    group->value.id = group->count == 0 && cell.kind == CellKind::kString ? cell.id : kNoTerm;
     *text_bytes += separator_.size() + cell.text_size;
     return true;
   }
@@ -384,6 +386,7 @@ class FoldValues : public Aggregate {
         if (first) group->value = Value::String("");
         if (!first) group->value.text += separator_;
         group->value.text += LexicalForm(value);
+        group->value.id = first && value.kind == ValueKind::kString ? value.id : kNoTerm;
         return;
     }
   }

@@ -181,6 +181,16 @@ TEST_F(ValueQueriesTest, TheIdOfARepeatedResultIsSearchedForOnce) {
   EXPECT_LT(Counted(query, query)->finds(), 4 * kRepeatedValues);
 }
 
+TEST_F(ValueQueriesTest, TheConcatenationOfOneStringIsNotSearchedFor) {
+  const std::string_view single =
+      "SELECT ?x (GROUP_CONCAT(?t) AS ?v) { ?x :digits ?t } GROUP BY ?x";
+  EXPECT_LT(Counted(single, "SELECT ?x ?v { ?x :digits ?v }")->finds(), kEntries / 20);
+  Counted("SELECT ?x (GROUP_CONCAT(?t) AS ?v) { ?x :text ?t } GROUP BY ?x",
+          "SELECT ?x (STR(?t) AS ?v) { ?x :text ?t }");
+  Counted("SELECT ?x (GROUP_CONCAT(?t) AS ?v) { ?x :digits ?t VALUES ?n { 1 2 } } GROUP BY ?x",
+          "SELECT ?x (CONCAT(?t, ' ', ?t) AS ?v) { ?x :digits ?t }");
+}
+
 // A query looks at the clock once for a fixed amount of work, and each call here is charged with
 // the length of its argument.
 TEST_F(ValueQueriesTest, AFunctionOfFewValuesIsCalledOnceForEach) {
