@@ -32,10 +32,18 @@ class LeapfrogJoinOperator : public Operator {
     size_t at = 0, end = 0;           // Rows that are left.
     size_t behind = 0;                // Those with the value at `at` end here.
     bool last = false;                // Of its input.
+    // An input's first column may be searched anew for each value of the earlier variables. It then has this table, in which
+    // entry i is the first row whose value exceeds the lowest by at least i << shift.
+    std::vector<uint32_t> starts;
+    int shift = 0;
+
+    // Moves to the first row whose value is not below `wanted`, or to `end`.
+    void SeekTo(TermId wanted);
   };
 
   Status ReadInputs();
   Status ReadInput(size_t index);
+  Status AddStarts(Cursor* cursor);
   void OpenLevel(size_t level);
   // To the next value that all cursors of the level have; false at the end.
   bool FindCommon(size_t level);
@@ -44,6 +52,8 @@ class LeapfrogJoinOperator : public Operator {
   StatusOr<bool> FindRow();
 
   std::vector<OperatorPtr> inputs_;  // Gone once they are read.
+  std::vector<double> expected_rows_;
+  MemoryCharge starts_charge_;
   std::deque<RowTable> tables_;
   std::deque<Cursor> cursors_;
   std::vector<std::vector<Cursor*>> levels_;  // By variable.

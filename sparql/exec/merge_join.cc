@@ -21,6 +21,14 @@ bool IsFarBehind(TermId key, const std::vector<TermId>& keys, size_t rows) {
   return key > last && key.value() - last.value() > last.value() - first.value();
 }
 
+// Returns true if the `wanted` keys from `next` on lie so far apart, compared with the first `rows` of `keys`, that a seek for
+// each costs less than reading on. IsFarBehind no longer notices that once the batches have grown long.
+bool AreSparse(const std::vector<TermId>& wanted, size_t next, const std::vector<TermId>& keys, size_t rows) {
+  constexpr size_t kRowsPerSeek = 128;
+  const size_t last = next + rows / kRowsPerSeek;
+  return last < wanted.size() && wanted[last].value() - wanted[next].value() > keys[rows - 1].value() - keys[0].value();
+}
+
 }  // namespace
 
 MergeJoinOperator::MergeJoinOperator(ExecContext* context, const Plan& plan, OperatorPtr left,
@@ -74,7 +82,10 @@ Status MergeJoinOperator::FillWindow(TermId key) {
     const std::vector<TermId>& keys = window_.columns[right_key_];
     const size_t first = store::GallopTo(keys.data(), right_row_, window_.rows, key);
     const bool keeps_none = first == window_.rows;
-    if (keeps_none && (missed || window_.rows == 0 || IsFarBehind(key, keys, window_.rows))) QR_RETURN_IF_ERROR(right_->SkipTo(key));
+    if (keeps_none && (missed || window_.rows == 0 || IsFarBehind(key, keys, window_.rows) ||
+                       AreSparse(left_batch_.columns[left_key_], left_row_, keys, window_.rows))) {
+      QR_RETURN_IF_ERROR(right_->SkipTo(key));
+    }
     QR_ASSIGN_OR_RETURN(const size_t rows, right_->Next(&incoming_));
     for (size_t c = 0; c < window_.columns.size(); ++c) {
       std::vector<TermId>& column = window_.columns[c];

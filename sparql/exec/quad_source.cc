@@ -97,7 +97,13 @@ void QuadSource::DropMergedDuplicates() {
 }
 
 void QuadSource::TakeRows(size_t rows, Batch* out) {
-  if (!NeedsRowChecks()) {
+  // GRAPH ?g only has to leave out the default graph, whose id is the lowest. The graph is the last column or the first.
+  const auto all_in_named_graphs = [this] {
+    if (has_repeated_ || merge_ || excluded_ != nullptr || graphs_ != nullptr) return false;
+    const auto& graphs = columns_[0].position == store::Position::kGraph ? raw_.columns.front() : raw_.columns.back();
+    return store::FastestIdKernels().bounds(graphs).lowest > store::kDefaultGraphId;
+  };
+  if (!NeedsRowChecks() || all_in_named_graphs()) {
     for (size_t i = 0; i < columns_.size(); ++i) {
       if (columns_[i].output >= 0) out->columns[static_cast<size_t>(columns_[i].output)].swap(raw_.columns[i]);
     }

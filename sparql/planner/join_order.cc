@@ -12,6 +12,34 @@
 #include "sparql/planner/join_search.h"
 
 namespace quadraft::sparql {
+namespace {
+
+// Estimates assume that all nodes have the same degree, which gives the fewest rows that a join of many to many can have. So if
+// joining a cycle two by two is expected to multiply its largest input by the first factor, a leapfrog join, which skew does not
+// harm, is preferred even at the second factor of the cost.
+constexpr double kMultiplyingFactor = 2, kSkewFactor = 3;
+
+double MostJoinedRows(const Plan& plan) {
+  double rows = plan.children.size() > 1 || plan.kind == PlanKind::kIndexJoin ? plan.rows : 0;
+  for (const PlanPtr& child : plan.children) rows = std::max(rows, MostJoinedRows(*child));
+  return rows;
+}
+
+bool HasLeapfrogJoin(const PlanPtr& plan) {
+  return plan->kind == PlanKind::kLeapfrogJoin || std::ranges::any_of(plan->children, HasLeapfrogJoin);
+}
+
+// Returns the plan of an item that a leapfrog join reads at the least cost, if it binds the variables in this order.
+PlanPtr LeapfrogInput(const Candidates& item, const std::vector<Var>& order) {
+  PlanPtr cheapest = item.Cheapest();
+  const auto first = std::ranges::find_first_of(order, cheapest->vars);
+  for (const PlanPtr& plan : item.plans()) {
+    if (first != order.end() && IsOrderedBy(*plan, *first) && plan->cost <= cheapest->cost + SortCost(*cheapest)) return plan;
+  }
+  return cheapest;
+}
+
+}  // namespace
 
 JoinSearch::JoinSearch(ExecContext* context, IndexCounts* counts, std::vector<JoinItem> items, std::vector<PendingFilter>* filters,
                        const JoinOptions& options)
@@ -101,7 +129,9 @@ StatusOr<Candidates> JoinSearch::Search() {
   if (items <= (ordered_ ? kAlwaysExhaustiveItems : kExhaustiveItemsMax)) return Exhaustive();
   QR_ASSIGN_OR_RETURN(Candidates best, GreedyFromSeveralStarts());
   if (items > kExhaustiveItemsMax || best.Cheapest()->cost < kExhaustiveStepCost * static_cast<double>(items << items)) return best;
-  const Candidates all = Exhaustive();
+  Candidates all = Exhaustive();
+  // A greedy plan may be one of those that only look cheaper than the leapfrog join.
+  if (std::ranges::any_of(all.plans(), HasLeapfrogJoin) && all.Cheapest()->cost < kSkewFactor * best.Cheapest()->cost) return all;
   for (const PlanPtr& plan : all.plans()) best.Offer(plan);
   return best;
 }
@@ -213,14 +243,29 @@ JoinSearch::ItemSet JoinSearch::CyclicSet() const {
 
 void JoinSearch::OfferLeapfrogJoin(ItemSet set, Candidates* out) const {
   std::vector<PlanPtr> inputs;
-  std::vector<const Plan*> filtered;
+  std::vector<const Candidates*> members;
+  double bytes = 0, most_rows = 0;
   for (size_t i = 0; i < items_.size(); ++i) {
     if (!(set & (ItemSet{1} << i))) continue;
-    inputs.push_back(alone_[i].Cheapest());
-    filtered.push_back(inputs.back().get());
+    members.push_back(&alone_[i]);
+    const Plan& input = *inputs.emplace_back(alone_[i].Cheapest());
+    bytes += input.rows * static_cast<double>(input.vars.size() * sizeof(TermId));
+    most_rows = std::max(most_rows, input.rows);
   }
   auto plan = MakeLeapfrogJoin(std::move(inputs));
-  if (!out->plans().empty()) plan->rows = out->Cheapest()->rows;  // One estimate for one set.
+  std::vector<const Plan*> filtered;
+  for (size_t i = 0; i < members.size(); ++i) {
+    if (ordered_) plan->children[i] = LeapfrogInput(*members[i], plan->vars);
+    filtered.push_back(plan->children[i].get());
+  }
+  if (!out->plans().empty()) {
+    // Unlike the other joins, it cannot move its inputs to disk.
+    if (ordered_ && 2 * bytes > static_cast<double>(context_->limits().memory_bytes_max)) return;
+    const PlanPtr pairwise = out->Cheapest();
+    plan->rows = pairwise->rows;  // One estimate for one set.
+    const bool multiplies = ordered_ && MostJoinedRows(*pairwise) > kMultiplyingFactor * std::max(most_rows, plan->rows);
+    if (multiplies && plan->cost < kSkewFactor * pairwise->cost) *out = Candidates();
+  }
   out->Offer(placement_.FilteredAfter(plan, filtered));
 }
 

@@ -375,6 +375,7 @@ StatusOr<PlanPtr> Planner::PlanLeftJoin(const Pattern& pattern, const PlanScope&
   }
   const bool single_triple = right_pattern.kind == PatternKind::kBasic && right_pattern.triples.size() == 1 &&
                              right_pattern.triples[0].path == nullptr && right_pattern.triples[0].terms.empty();
+  PlanPtr plain;
   if (single_triple && conditions.empty() && right_filters.empty()) {
     std::vector<JoinItem> items;
     QR_RETURN_IF_ERROR(AddTriple(right_pattern.triples[0], scope, &items));
@@ -386,10 +387,14 @@ StatusOr<PlanPtr> Planner::PlanLeftJoin(const Pattern& pattern, const PlanScope&
       PlanPtr by_hash = MakeHashJoin(left, alone, true, {});
       const PlanPtr by_merge = count_rows_ && PlansOrders(*context_) ? MakeLeftMergeJoin(left, alone) : nullptr;
       if (by_merge != nullptr && by_merge->cost < std::min(by_index->cost, by_hash->cost)) return by_merge;
-      return by_index->cost < by_hash->cost ? by_index : by_hash;
+      plain = by_index->cost < by_hash->cost ? by_index : by_hash;
+      // With several shared variables, as inside GRAPH ?g, only a bind join can merge. Planning one pays above this cost.
+      constexpr double kBindJoinPlanningCost = 20'000;
+      if (by_merge != nullptr || !alone->columnar || plain->cost - left->cost < kBindJoinPlanningCost) return plain;
     }
   }
   QR_ASSIGN_OR_RETURN(const auto join, JoinOptional(left, right_pattern, scope, std::move(right_filters), std::move(conditions), /*tests_only=*/false));
+  if (plain != nullptr && plain->cost <= join->cost) return plain;
   const PlanPtr& right = join->children[1];
   // Below !BOUND of what every partner binds, rows with a partner need not be made.
   const size_t before = filters->size();
