@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mutant.h"
+#include "sparql/exec/fetching_view.h"
 
 namespace quadraft::sparql {
 
@@ -160,8 +161,8 @@ Status PathEvaluator::ReachSequence(const Path& path, std::span<const TermId> st
   std::span<const TermId> nodes = starts;
   for (size_t i = 0; i < path.args.size() && !nodes.empty(); ++i) {
     // Between two steps stands a variable. A start that is no node of the graph can only have led to itself, and a step along an
-    // edge drops it anyway. A gathered view would have to fetch that step.
-    if (i > 0 && nodes.size() == 1 && nodes[0] == starts[0] && (context_->view().is_gathered() || MayHaveLengthZero(path))) {
+    // edge drops it anyway.
+    if (i > 0 && nodes.size() == 1 && nodes[0] == starts[0] && MayHaveLengthZero(path)) {
       QR_ASSIGN_OR_RETURN(const bool node, IsNode(nodes[0]));
       if (!node) break;
     }
@@ -203,7 +204,7 @@ PathOperator::PathOperator(ExecContext* context, const Plan& plan, OperatorPtr l
     left_columns_[end] = slot.var ? ColumnOf(left_->vars(), *slot.var) : -1;
     output_columns_[end] = slot.var ? ColumnOf(vars(), *slot.var) : -1;
     checks_start_[end] =
-        left_columns_[end] >= 0 && (gathered_ || (MayHaveLengthZero(*path_) && !BindsToNode(*plan.children[0], *slot.var, quad_)));
+        left_columns_[end] >= 0 && MayHaveLengthZero(*path_) && !BindsToNode(*plan.children[0], *slot.var, quad_);
   }
 }
 
@@ -227,7 +228,11 @@ StatusOr<bool> PathOperator::NextLeftRow() {
   start_ = 0;
   if (from_all_ && !starts_) {
     starts_.emplace(&context(), 1);
+    const FetchingView* const fetching = FetchingView::Of(context().view());
+    const size_t misses = fetching == nullptr ? 0 : fetching->misses();
     QR_RETURN_IF_ERROR(evaluator_.Starts(*path_, &*starts_));
+    // The run does not count, and the next round brings all edges, so searches would find no further misses.
+    if (fetching != nullptr && fetching->misses() > misses) starts_.emplace(&context(), 1);
   }
   QR_RETURN_IF_ERROR(Search());
   return true;
@@ -237,7 +242,15 @@ StatusOr<bool> PathOperator::StartsNowhere() {
   const size_t end = forward_ ? 0 : 1;
   if (from_all_ || !checks_start_[end]) return false;
   const TermId start = EndOf(end), other = quad_.slots[end == 0 ? 2 : 0].id;
-  if (other == start) return false;
+  // Any other constant can only be reached along edges, which the start then has.
+  if (other != kNoTerm) return false;
+  // The search needs the first step anyway, while IsNode would fetch all quads of the start. If the step misses, a later run decides.
+  if (const FetchingView* const fetching = FetchingView::Of(context().view())) {
+    const size_t misses = fetching->misses();
+    KeySet next(&context(), 1);
+    QR_RETURN_IF_ERROR(evaluator_.Reach(*path_->args[0], start, forward_, &next));
+    if (next.size() > (next.Find(&start) ? 1u : 0u) || fetching->misses() > misses) return false;
+  }
   QR_ASSIGN_OR_RETURN(const bool node, evaluator_.IsNode(start));
   return !node;
 }

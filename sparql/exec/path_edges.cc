@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sparql/exec/fetching_view.h"
 #include "sparql/planner/plan_nodes.h"
 #include "store/read/id_vectors.h"
 
@@ -14,6 +15,8 @@ constexpr Var kEdgeSubject{UINT32_MAX}, kEdgeObject{UINT32_MAX - 1};
 // A look-up takes over a microsecond, in which a scan yields at least so many rows. An edge of the
 // adjacency list is read and then hashed, which costs about two rows.
 constexpr uint64_t kRowsPerLookUp = 64, kRowsPerListedEdge = 2;
+// A gathered view looks for an object in every local shard and in the fetched quads.
+constexpr uint64_t kRowsPerGatheredLookUp = 4 * kRowsPerLookUp;
 // A merge may read two batches in vain, which cost as much as so many look-ups.
 constexpr size_t kMergedNodesMin = 2 * kBatchRows / kRowsPerLookUp, kEagerMergedNodesMin = 2;
 // An estimate may count a thousand rows, so a search of fewer look-ups does not ask for one.
@@ -24,6 +27,8 @@ constexpr uint64_t kPathWorkPerNode = 16;
 // An edge counts as so many bytes for ExecContext::CountWork, which then looks at the clock after
 // every 16,384 edges.
 constexpr size_t kClockWorkPerEdge = 16;
+// Look-ups are kept only while the query uses less than this part of its memory.
+constexpr size_t kKeptLookUpsShare = 4;
 
 bool IsQueryLocal(TermId id) { return id != kNoTerm && store::TagOf(id) == store::IdTag::kLocal; }
 
@@ -40,9 +45,7 @@ PathEdges::PathEdges(ExecContext* context, const QuadPattern& quad)
       quad_(quad),
       gathered_(context->view().is_gathered()),
       list_cost_(kRowsPerLookUp * (context->limits().fast_paths.eager ? kEagerLookUpsBeforeEstimate
-                                                                      : kLookUpsBeforeEstimate)) {
-  if (gathered_) GiveUpList();
-}
+                                                                      : kLookUpsBeforeEstimate)) {}
 
 std::optional<store::Permutation> PathEdges::OrderByStart(bool forward) const {
   using enum store::Permutation;
@@ -90,19 +93,43 @@ Status PathEdges::Follow(std::span<const TermId> nodes, bool forward, PathWork* 
 
 Status PathEdges::LookUp(TermId node, bool forward, PathWork* work, KeySet* out) {
   if (IsQueryLocal(node)) return OkStatus();
+  std::optional<KeptLookUps>& kept = kept_[forward ? 0 : 1];
+  if (const uint32_t number = kept ? kept->nodes.NumberOf(&node) : kNoRow; number != kNoRow) {
+    const TermId* const ends = kept->ends.data();
+    return AddEnds({ends + kept->offsets[number], ends + kept->offsets[number + 1]}, work, out);
+  }
   QR_RETURN_IF_ERROR(context_->CheckInterrupted());
   QuadPattern quad = quad_;
   quad.slots[forward ? 0 : 2].id = node;
   quad.slots[forward ? 2 : 0].var = forward ? kEdgeObject : kEdgeSubject;
   QuadSource source(context_, quad, BestPermutation(quad));
-  read_cost_ += kRowsPerLookUp;
+  read_cost_ += gathered_ && !forward ? kRowsPerGatheredLookUp : kRowsPerLookUp;
+  // Without a list, searches from many starts would repeat their look-ups. Reading more than a
+  // batch of edges costs far more than finding them, so those are not kept.
+  bool keeps = gathered_ && list_cost_ == UINT64_MAX;
+  std::vector<TermId> ends;
   Batch batch;
   while (true) {
     QR_ASSIGN_OR_RETURN(const size_t rows, source.Next(&batch));
-    if (rows == 0) return OkStatus();
+    if (rows == 0) break;
     read_cost_ += rows;
     QR_RETURN_IF_ERROR(AddEnds(batch.columns[0], work, out));
+    keeps = keeps && ends.size() + rows <= kBatchRows;
+    if (keeps) ends.insert(ends.end(), batch.columns[0].begin(), batch.columns[0].end());
   }
+  if (keeps) Keep(node, ends, &kept);
+  return OkStatus();
+}
+
+void PathEdges::Keep(TermId node, std::span<const TermId> ends, std::optional<KeptLookUps>* kept) {
+  if (context_->used_bytes() > context_->limits().memory_bytes_max / kKeptLookUpsShare)
+    return kept->reset();
+  KeptLookUps& all = *kept ? **kept : kept->emplace(context_);
+  // The vectors may be half empty.
+  const size_t bytes = 2 * (ends.size_bytes() + sizeof(size_t));
+  if (!all.charge.Add(bytes).ok() || !all.nodes.Insert(&node).ok()) return kept->reset();
+  all.ends.insert(all.ends.end(), ends.begin(), ends.end());
+  all.offsets.push_back(all.ends.size());
 }
 
 StatusOr<size_t> PathEdges::Merge(std::span<const TermId> nodes, store::Permutation order,
@@ -164,9 +191,8 @@ bool PathEdges::IsListed(TermId node) const {
 Status PathEdges::UpdateList(size_t column) {
   if (read_cost_ < list_cost_) return OkStatus();
   if (!estimated_edges_) {
-    QR_ASSIGN_OR_RETURN(estimated_edges_,
-                        context_->view().EstimateRows(SpecFor(quad_, BestPermutation(quad_))));
-    list_cost_ = *estimated_edges_ * kRowsPerListedEdge;
+    QR_ASSIGN_OR_RETURN(estimated_edges_, EstimateEdges());
+    list_cost_ = estimated_edges_ ? *estimated_edges_ * kRowsPerListedEdge : UINT64_MAX;
     if (read_cost_ < list_cost_) return OkStatus();
   }
   if (!list_) QR_RETURN_IF_ERROR(ReadList());
@@ -175,6 +201,15 @@ Status PathEdges::UpdateList(size_t column) {
   if (!list_ || list_->indexes[column]) return OkStatus();
   JoinIndex& index = list_->indexes[column].emplace(context_);
   return GiveUpListIfExhausted(index.Build(&list_->edges, {column}));
+}
+
+StatusOr<std::optional<uint64_t>> PathEdges::EstimateEdges() const {
+  const store::ScanSpec spec = SpecFor(quad_, BestPermutation(quad_));
+  if (const FetchingView* const fetching = FetchingView::Of(context_->view()))
+    return fetching->EstimateIfFetched(spec);
+  if (gathered_) return std::optional<uint64_t>();
+  QR_ASSIGN_OR_RETURN(const uint64_t edges, context_->view().EstimateRows(spec));
+  return std::optional(edges);
 }
 
 Status PathEdges::ReadList() {

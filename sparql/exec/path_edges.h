@@ -6,8 +6,8 @@
 // A few nodes are looked up one by one, and many are merged with one scan. Once those reads have
 // cost as much as reading all edges would, the edges go into an adjacency list, if the query has
 // memory to spare. All three ways yield the same nodes in the same order, so the order of an answer
-// does not depend on the free memory. A gathered view gets only look-ups, because a scan would
-// fetch every edge from the other nodes.
+// does not depend on the free memory. A scan of a gathered view would fetch every edge from the
+// other nodes. Unless that has happened, such a view gets only look-ups, whose results are kept.
 #ifndef QUADRAFT_SPARQL_EXEC_PATH_EDGES_H_
 #define QUADRAFT_SPARQL_EXEC_PATH_EDGES_H_
 
@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "sparql/exec/quad_source.h"
 #include "sparql/exec/row_table.h"
@@ -52,12 +53,25 @@ class PathEdges {
     std::array<std::optional<JoinIndex>, 2> indexes;  // Each column gets one when it is searched.
   };
 
+  // The results of the look-ups in one direction.
+  struct KeptLookUps {
+    explicit KeptLookUps(ExecContext* context) : nodes(context, 1), charge(context) {}
+
+    KeySet nodes;
+    // The node with the number i has the ends from offsets[i] to before offsets[i + 1].
+    std::vector<size_t> offsets = {0};
+    std::vector<TermId> ends;
+    MemoryCharge charge;
+  };
+
   // Returns the order that sorts the edges by their start, if the view has it.
   std::optional<store::Permutation> OrderByStart(bool forward) const;
   QuadSource OpenScan(store::Permutation order) const;
   Status AddEnds(std::span<const TermId> ends, PathWork* work, KeySet* out);
 
   Status LookUp(TermId node, bool forward, PathWork* work, KeySet* out);
+  // Keeps the ends of a node, or drops all that are kept if memory is short.
+  void Keep(TermId node, std::span<const TermId> ends, std::optional<KeptLookUps>* kept);
   // Returns how many of `nodes` it has served. It stops early if they lie too far apart.
   StatusOr<size_t> Merge(std::span<const TermId> nodes, store::Permutation order, PathWork* work,
                          KeySet* out);
@@ -65,6 +79,8 @@ class PathEdges {
 
   // Builds or drops the list, as costs and memory say. A list that stays has an index on `column`.
   Status UpdateList(size_t column);
+  // Returns nullopt if the edges must not be scanned.
+  StatusOr<std::optional<uint64_t>> EstimateEdges() const;
   Status ReadList();
   void GiveUpList();
   // Passes `status` on, unless it reports a lack of memory, which only ends the list.
@@ -77,6 +93,7 @@ class PathEdges {
   uint64_t list_cost_;      // The list is considered when read_cost_ reaches this.
   std::optional<uint64_t> estimated_edges_;
   std::optional<AdjacencyList> list_;
+  std::array<std::optional<KeptLookUps>, 2> kept_;  // Forwards, then backwards.
 };
 
 }  // namespace quadraft::sparql

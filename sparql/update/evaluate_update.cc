@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "sparql/engine.h"
+#include "sparql/exec/fetching_view.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/update/every_graph.h"
 #include "sparql/update/net_writes.h"
@@ -306,6 +307,11 @@ StatusOr<UpdateEffect> EvaluateUpdate(const Update& update,
                                       std::shared_ptr<const store::ReadView> view,
                                       std::string_view blank_prefix, const QueryLimits& limits) {
   QR_CHECK(!blank_prefix.empty()) << "new blank nodes need a prefix that no other update has";
+  if (const FetchingView* const fetching = view == nullptr ? nullptr : FetchingView::Of(*view)) {
+    for (const UpdateOperation& operation : update.operations) {
+      if (operation.where != nullptr) fetching->Announce(*operation.where);
+    }
+  }
   std::shared_ptr<ScanRecorder> recorder;
   if (view != nullptr && view->is_gathered()) view = recorder = std::make_shared<ScanRecorder>(view);
   Evaluation evaluation(std::move(view), blank_prefix, limits);
