@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sparql/algebra/walk.h"
+#include "sparql/planner/path_steps.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -19,23 +20,26 @@ bool IsRepeated(const Path& path) {
 
 class StepCollector {
  public:
+  explicit StepCollector(std::vector<ClosureStep>* steps) : steps_(*steps) {}
+
   void AddClosuresIn(const Path& path) {
     if (!IsRepeated(path)) {
       for (const auto& arg : path.args) AddClosuresIn(*arg);
       return;
     }
-    for (const bool forward : {true, false}) {
-      const size_t begin = steps_.size();
-      Add(path, forward);
-      if (steps_.size() > kClosureStepsMax) steps_.resize(begin);
-      for (size_t i = begin; i < steps_.size(); ++i) {
-        steps_[i].begin = begin;
-        steps_[i].end = steps_.size();
-      }
-    }
+    for (const bool forward : {true, false}) AddWholePath(path, forward);
   }
 
-  std::vector<ClosureStep> Take() { return std::move(steps_); }
+  void AddWholePath(const Path& path, bool forward) {
+    const size_t begin = steps_.size();
+    const PathEnds ends = Add(path, forward);
+    if (steps_.size() > kClosureStepsMax) steps_.resize(begin);
+    for (size_t i = begin; i < steps_.size(); ++i) {
+      steps_[i].first = ends.first.contains(i);
+      steps_[i].begin = begin;
+      steps_[i].end = steps_.size();
+    }
+  }
 
  private:
   PathEnds Add(const Path& path, bool forward) {
@@ -46,10 +50,8 @@ class StepCollector {
         AddStep({.predicate = path.iri, .forward = forward}, &ends);
         break;
       case PathKind::kNegatedSet:
-        if (!path.negated.empty() || path.negated_inverse.empty())
-          AddStep({.excluded = path.negated, .forward = forward}, &ends);
-        if (!path.negated_inverse.empty())
-          AddStep({.excluded = path.negated_inverse, .forward = !forward}, &ends);
+        for (const PathStep& step : AllStepsOf(path, forward))
+          AddStep({.excluded = *step.excluded, .forward = step.forward}, &ends);
         break;
       case PathKind::kInverse:
         return Add(*path.args[0], !forward);
@@ -97,20 +99,25 @@ class StepCollector {
     for (const size_t step : from) steps_[step].next.insert(to.begin(), to.end());
   }
 
-  std::vector<ClosureStep> steps_;
+  std::vector<ClosureStep>& steps_;
 };
 
 }  // namespace
 
-std::vector<ClosureStep> ClosureStepsOf(const Pattern& pattern) {
-  StepCollector collector;
+void AddClosureSteps(const Pattern& pattern, std::vector<ClosureStep>* steps) {
+  StepCollector collector(steps);
   AnyPattern(pattern, [&collector](const Pattern& part) {
     for (const TriplePattern& triple : part.triples) {
       if (triple.path != nullptr) collector.AddClosuresIn(*triple.path);
     }
     return false;
   });
-  return collector.Take();
+}
+
+std::vector<ClosureStep> StepsOfWholePath(const Path& path, bool forward) {
+  std::vector<ClosureStep> steps;
+  StepCollector(&steps).AddWholePath(path, forward);
+  return steps;
 }
 
 }  // namespace quadraft::sparql

@@ -23,14 +23,18 @@ struct ClosureStep {
   std::optional<rdf::Term> predicate;
   std::vector<rdf::Term> excluded;
   bool forward = true;
+  // The path may begin with this step.
+  bool first = false;
   // These are the indexes of the steps that may follow.
   std::set<size_t> next;
   // The steps of the same closure and direction have the indexes from `begin` to before `end`.
   size_t begin = 0, end = 0;
 };
 
-// Returns the steps of all paths with `*` or `+` in the pattern, including those inside EXISTS.
-std::vector<ClosureStep> ClosureStepsOf(const Pattern& pattern);
+// Appends the steps of all paths with `*` or `+` in the pattern, including those inside EXISTS.
+void AddClosureSteps(const Pattern& pattern, std::vector<ClosureStep>* steps);
+// Returns the steps of any path in one direction, or none if it has too many.
+std::vector<ClosureStep> StepsOfWholePath(const Path& path, bool forward);
 
 }  // namespace quadraft::sparql
 

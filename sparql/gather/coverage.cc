@@ -15,6 +15,8 @@ constexpr size_t kBytesPerEntry = 96;
 constexpr size_t kMissesShare = 8, kPredicateShare = 4;
 // With FastPaths::eager, the short paths of tests also fetch whole predicates.
 constexpr int kEagerRoundsPerPredicate = 4;
+// Narrower levels, such as those of a node's ancestors, mostly end within a few cheap rounds.
+constexpr uint64_t kWideLevelRequests = 16;
 // The first part of a pattern has this many rows of all shards, and at least the other of each.
 constexpr uint64_t kFirstPartRows = 2 * store::kBatchRows, kFirstPartRowsMin = 16;
 
@@ -107,6 +109,10 @@ uint64_t Coverage::NextPartRows(const IdQuad& pattern, uint64_t rows) const {
   return std::max(kFirstPartRowsMin, kFirstPartRows / RequestsFor(pattern));
 }
 
+uint64_t Coverage::PredicateQuadsMax() const {
+  return memory_bytes_max_ / kPredicateShare / kBytesPerFetchedQuad;
+}
+
 // A path would otherwise take one round for each of its steps. The shards get a limit on their
 // rows, so that a wrong estimate costs no more than the memory that is set aside for the predicate.
 StatusOr<std::vector<Miss>> Coverage::Widen(
@@ -117,22 +123,30 @@ StatusOr<std::vector<Miss>> Coverage::Widen(
     if (key.first == ShardOperation::kQuads && wide != key.second)
       requests[wide] += RequestsFor(key.second);
   }
-  const uint64_t fitting = memory_bytes_max_ / kPredicateShare / kBytesPerFetchedQuad;
+  const uint64_t fitting = PredicateQuadsMax();
   std::vector<Miss> whole;
   for (const auto& [wide, count] : requests) {
     Lookups& lookups = lookups_[wide];
     if (lookups.cost == 0) QR_RETURN_IF_ERROR(charge_.Add(kBytesPerEntry));
-    lookups.cost += kQuadsPerRound + count;
+    // A frontier that narrows is near its end, so the whole predicate would save few rounds.
+    const bool narrows = count < std::exchange(lookups.last_requests, count) && is_level_;
+    lookups.cost += (narrows ? 0 : kQuadsPerRound) + kQuadsPerRequest * count;
     if (!is_level_) ++lookups.runs;
     const int64_t rounds =
         is_level_ ? static_cast<int64_t>(lookups.cost / kQuadsPerRound) : lookups.runs;
-    // The estimate travels with the lookups of the round before.
-    if (rounds + 1 < rounds_per_predicate_) continue;
+    const bool early = rounds + 1 < rounds_per_predicate_;
+    // The predicates of eager tests are so small that no search would get to its second level.
+    const bool is_wide = is_level_ && count >= kWideLevelRequests &&
+                         rounds_per_predicate_ != kEagerRoundsPerPredicate;
+    if (early && !is_wide) continue;
     const uint64_t expected = estimate(wide);
-    if (!std::exchange(lookups.estimated, true)) {
-      if (expected == 0) misses_.try_emplace({ShardOperation::kEstimate, wide}, kAllRows);
+    if (expected == 0 && early) continue;
+    // The estimate travels with the lookups of the round before.
+    if (expected == 0 && !std::exchange(lookups.estimated, true)) {
+      misses_.try_emplace({ShardOperation::kEstimate, wide}, kAllRows);
       continue;
     }
+    if (!is_wide && rounds < rounds_per_predicate_) continue;
     if (expected > fitting || (is_level_ && expected > lookups.cost)) continue;
     if (misses_.contains({ShardOperation::kQuads, wide}) || IsPartOfAnotherMiss(wide)) continue;
     const uint64_t allowed = std::min(fitting, kPartGrowth * std::max(expected, lookups.cost));

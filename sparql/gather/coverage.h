@@ -38,12 +38,12 @@ class Coverage {
   // A pattern that is fetched in parts grows by this factor each time a run reaches its end.
   static constexpr uint64_t kPartGrowth = 16;
   // After this many runs with lookups of one predicate, all of it is fetched if it fits. A search
-  // (frontier.h) fetches it once its lookups have cost as much as the predicate would, but not
-  // before they have cost as much as this many rounds.
+  // (frontier.h) fetches it once its lookups have cost as much as the predicate would. If its
+  // level is narrow or it lacks an estimate, they must also have cost as much as this many rounds.
   static constexpr int kRoundsPerPredicate = 8;
-  // A round is priced at this many quads, and a request at one. A round trip with its changes of
+  // A round is priced at this many quads, and a request at two. A round trip with its changes of
   // thread is taken to last a millisecond, and a quad two microseconds.
-  static constexpr uint64_t kQuadsPerRound = 512;
+  static constexpr uint64_t kQuadsPerRound = 512, kQuadsPerRequest = 2;
   // A fetched quad takes about this much memory with its terms and permutations.
   static constexpr size_t kBytesPerFetchedQuad = 256;
 
@@ -70,6 +70,9 @@ class Coverage {
   // Returns about how many shards must be asked for a pattern.
   size_t RequestsFor(const IdQuad& pattern) const;
 
+  // Returns the most quads that a predicate may have if it is to be fetched whole.
+  uint64_t PredicateQuadsMax() const;
+
   // Ends the run, and returns what to fetch. `estimate` gives the rows of a pattern, or 0.
   StatusOr<std::vector<Miss>> TakeMisses(const std::function<uint64_t(const IdQuad&)>& estimate);
   // Returns null unless the pattern has been fetched in part.
@@ -94,6 +97,7 @@ class Coverage {
   struct Lookups {
     int runs = 0;
     uint64_t cost = 0;
+    uint64_t last_requests = 0;
     bool estimated = false;
     // This counts the quads that have come for the whole predicate.
     uint64_t fetched = 0;

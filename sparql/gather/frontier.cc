@@ -1,6 +1,8 @@
 #include "sparql/gather/frontier.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 
 #include "sparql/gather/gathered_view.h"
 #include "sparql/gather/id_patterns.h"
@@ -14,8 +16,12 @@ constexpr size_t kBytesPerVisit = 120;
 constexpr size_t kLevelShare = 4;
 // Each request may return at least this many quads, so that most nodes need only one.
 constexpr uint64_t kQuadsPerRequestMin = 4;
-// No search comes near this cost. The bound keeps the allowance from overflowing.
-constexpr uint64_t kProvenCostMax = uint64_t{1} << 40;
+// A closure is expected to have this many levels that are as wide as its first one.
+constexpr uint64_t kExpectedLevels = 4;
+// A round that asks fewer shards than these is cheaper in proportion.
+constexpr uint64_t kShardsOfFullRound = 4;
+// The fetch of a whole predicate stops at this multiple of what the lookups were expected to cost.
+constexpr uint64_t kWholeFetchExcess = 4;
 
 }  // namespace
 
@@ -26,21 +32,78 @@ Frontier::Frontier(std::shared_ptr<GatheredData> data, std::vector<ClosureStep> 
       steps_(std::move(steps)),
       charge_(&data_->budget) {}
 
-StatusOr<bool> Frontier::Advance(const std::vector<Miss>& fetched, uint64_t quads) {
-  Status status = queue_.empty() ? Begin(fetched) : OkStatus();
-  if (status.ok() && !queue_.empty()) {
-    cost_ += Coverage::kQuadsPerRound + quads;
-    data_->coverage.BeginLevel();
-    status = FollowEdges();
-    if (status.ok() && NoteLevel()) return true;
+Status Frontier::BeginAt(std::span<const TermId> nodes, TermId graph, uint64_t allowance) {
+  cost_max_ = cost_ + allowance;
+  if (!steps_.empty()) outcome_ = Outcome::kReachedAll;
+  // The predicates of eager tests are so small that no search would take a single level.
+  choosing_ = !data_->budget.limits().fast_paths.eager;
+  return Proceed(ReachStarts(nodes, graph));
+}
+
+Status Frontier::ReachStarts(std::span<const TermId> nodes, TermId graph) {
+  QR_RETURN_IF_ERROR(ResolveSteps());
+  for (size_t step = 0; step < steps_.size(); ++step) {
+    if (!steps_[step].first) continue;
+    QR_RETURN_IF_ERROR(data_->budget.CheckInterrupted());
+    for (const TermId node : nodes) QR_RETURN_IF_ERROR(Reach({LookupOf(step, node, graph), step}));
   }
-  if (!queue_.empty()) cost_ = std::max(cost_, cost_max_);
+  return OkStatus();
+}
+
+Status Frontier::Advance(const std::vector<Miss>& fetched, uint64_t quads) {
+  Status status = searching() ? OkStatus() : Begin(fetched);
+  if (searching()) cost_ += Coverage::kQuadsPerRound + quads;
+  return Proceed(std::move(status));
+}
+
+Status Frontier::Proceed(Status status) {
+  if (status.ok() && searching()) {
+    data_->coverage.BeginLevel();
+    if (std::exchange(choosing_, false) && NoteWholePredicates()) return OkStatus();
+    status = FollowEdges();
+    if (status.ok() && NoteLevel()) return OkStatus();
+  }
+  if (searching() || !status.ok() || cost_ >= cost_max_) outcome_ = Outcome::kGaveUp;
+  if (searching()) cost_ = std::max(cost_, cost_max_);
   queue_.clear();
   visited_ = {};
   QR_RETURN_IF_ERROR(charge_.Set(0));
   // The query may still fit into the memory without the search.
-  if (!absl::IsResourceExhausted(status)) QR_RETURN_IF_ERROR(status);
-  return false;
+  return absl::IsResourceExhausted(status) ? OkStatus() : status;
+}
+
+bool Frontier::NoteWholePredicates() {
+  Coverage& coverage = data_->coverage;
+  uint64_t requests = 0;
+  for (const auto& [lookup, step] : queue_) requests += coverage.RequestsFor(lookup);
+  const bool goes_on =
+      std::ranges::any_of(steps_, [](const ClosureStep& step) { return !step.next.empty(); });
+  const uint64_t round =
+      Coverage::kQuadsPerRound * std::min(requests, kShardsOfFullRound) / kShardsOfFullRound;
+  const uint64_t lookups_cost =
+      (goes_on ? kExpectedLevels : 1) * (round + Coverage::kQuadsPerRequest * requests);
+
+  std::map<IdQuad, std::optional<uint64_t>> predicates;
+  for (size_t step = 0; step < steps_.size(); ++step) {
+    const IdQuad whole = LookupOf(step, kNoTerm, queue_.front().first[kGraphAt]);
+    if (!coverage.Has(whole)) predicates[whole] = data_->ExpectedRemoteRows(whole);
+  }
+  uint64_t quads = 0;
+  for (const auto& [whole, rows] : predicates) {
+    quads += rows.value_or(0);
+    if (rows) continue;
+    if (lookups_cost < Coverage::kRoundsPerPredicate * Coverage::kQuadsPerRound) return false;
+    coverage.Note(ShardOperation::kEstimate, whole, kAllRows);
+    choosing_ = true;
+  }
+  if (choosing_) return true;
+  if (quads > std::min(lookups_cost, coverage.PredicateQuadsMax())) return false;
+  for (const auto& [whole, rows] : predicates) {
+    const uint64_t allowed = std::min(kWholeFetchExcess * lookups_cost,
+                                      coverage.PredicateQuadsMax() / predicates.size());
+    coverage.Note(ShardOperation::kQuads, whole, 1 + allowed / coverage.RequestsFor(whole));
+  }
+  return !predicates.empty();
 }
 
 Status Frontier::ResolveSteps() {
@@ -62,7 +125,7 @@ Status Frontier::Begin(const std::vector<Miss>& fetched) {
   QR_RETURN_IF_ERROR(ResolveSteps());
   uint64_t proven = cost_ + data_->coverage.rows_of_run();
   if (data_->budget.limits().fast_paths.eager) proven += Coverage::kQuadsPerRound;
-  cost_max_ = cost_ + kAllowanceGrowth * std::min(proven, kProvenCostMax);
+  cost_max_ = cost_ + kAllowanceGrowth * std::min(proven, kUnlimited);
   for (const Miss& miss : fetched) {
     if (miss.operation != ShardOperation::kQuads || miss.rows_max != kAllRows) continue;
     for (size_t step = 0; step < steps_.size(); ++step) {
@@ -100,7 +163,10 @@ Status Frontier::FollowEdges() {
     if (++cost_ >= cost_max_) return OkStatus();
     QR_RETURN_IF_ERROR(data_->budget.CheckInterrupted());
     const Visit visit = queue_.front();
-    if (HasWholeClosure(visit)) continue;
+    if (HasWholeClosure(visit)) {
+      outcome_ = Outcome::kFetchedWhole;
+      continue;
+    }
     QR_ASSIGN_OR_RETURN(const bool at_hand, IsAtHand(*data_, visit.first));
     if (at_hand) {
       QR_RETURN_IF_ERROR(Expand(visit));

@@ -1,6 +1,7 @@
 // What gathering costs and how it fails. sim/oracle/gather checks its answers on random queries.
 #include <algorithm>
 #include <atomic>
+#include <iostream>
 #include <memory>
 #include <set>
 #include <string>
@@ -8,6 +9,7 @@
 
 #include "gtest/gtest.h"
 #include "sparql/exec/memory_pool.h"
+#include "sparql/exec/solutions.h"
 #include "sparql/federation/federation.h"
 #include "sparql/gather/quad_stream.h"
 #include "sparql/gather/shard_counts.h"
@@ -124,6 +126,64 @@ TEST(GatherTest, LongPathFetchesItsPredicate) {
   EXPECT_EQ(RowsOf(Select(*shards, "SELECT ?x { <urn:person0> <urn:next>+ ?x }")), "3000");
   EXPECT_LE(shards->counts().rounds, 12u);
   EXPECT_LE(shards->counts().quads, 3100u);
+}
+
+// Returns how many runs a pattern with `rows` solutions takes.
+int RunsOf(std::string_view where, size_t rows, bool announced) {
+  const auto shards = ShardsOf(1000, {});
+  const Query query = ParseQuery(StrCat("PREFIX : <urn:> SELECT * { ", where, " }"), {}).value();
+  Gatherer gatherer(shards->Options());
+  if (announced) gatherer.FollowClosuresOf(*query.pattern);
+  int runs = 0;
+  size_t found = 0;
+  const Status status = shards->Await(gatherer.Evaluate([&](const GatherRun& run) -> Status {
+    ++runs;
+    found = 0;
+    QR_ASSIGN_OR_RETURN(const auto solutions, Solutions::Open(*query.pattern, query.variables, {},
+                                                              run.view, run.limits, {Var{0}}));
+    for (Batch batch;; found += batch.rows) {
+      QR_ASSIGN_OR_RETURN(const size_t more, solutions->Next(&batch));
+      if (more == 0) return OkStatus();
+    }
+  }));
+  EXPECT_TRUE(status.ok()) << ToString(status);
+  EXPECT_EQ(found, rows) << where;
+  std::cout << runs << " runs, " << shards->counts().rounds << " rounds: " << where << "\n";
+  return runs;
+}
+
+TEST(GatherTest, LookupsOfOneSubjectShareARound) {
+  const char* const star = ":person1 :knows ?x . ?x :name ?n ; :next ?y ; :knows ?z";
+  EXPECT_EQ(RunsOf(star, 9, /*announced=*/true) + 2, RunsOf(star, 9, /*announced=*/false));
+}
+
+TEST(GatherTest, FirstRoundFetchesAllConstantSubjects) {
+  const char* const paths =
+      ":person1 :next ?x . :person2 :name ?n FILTER EXISTS { :person1 :knows+ :person8 "
+      "FILTER(?x != ?n) } FILTER EXISTS { :person2 :knows+ :person9 FILTER(?x != ?n) }";
+  EXPECT_EQ(RunsOf(paths, 1, /*announced=*/true), 2);
+  EXPECT_GT(RunsOf(paths, 1, /*announced=*/false), 2);
+}
+
+TEST(GatherTest, UpdateFollowsAClosureAndLocksOnlyItsNodes) {
+  const auto shards = ShardsOf(300, {});
+  const Update update =
+      ParseUpdate("INSERT { ?x <urn:seen> 1 } WHERE { <urn:person200> <urn:next>+ ?x }", {})
+          .value();
+  UpdateEffect effect;
+  int runs = 0;
+  Gatherer gatherer(shards->Options());
+  const Status status = shards->Await(gatherer.Evaluate([&](const GatherRun& run) -> Status {
+    ++runs;
+    QR_ASSIGN_OR_RETURN(effect, EvaluateUpdate(update, run.view, "unique", run.limits));
+    return OkStatus();
+  }));
+  ASSERT_TRUE(status.ok()) << ToString(status);
+  EXPECT_EQ(effect.writes.inserts.size(), 100u);
+  EXPECT_LE(runs, 3);
+  EXPECT_GT(RunsOf(":person900 :next+ ?x", 100, /*announced=*/false), 8);
+  EXPECT_EQ(effect.reads.size(), 101u);
+  for (const txn::ReadPattern& read : effect.reads) EXPECT_TRUE(read.subject.has_value());
 }
 
 TEST(GatherTest, RefusalNamesThePattern) {

@@ -59,6 +59,10 @@ StatusOr<QuadSelection> GatheredData::SelectionOf(const IdQuad& pattern) const {
 }
 
 StatusOr<std::vector<size_t>> GatheredData::ShardsOf(const IdQuad& pattern) const {
+  if (shards->partitioner().is_hash() && store::TagOf(pattern[kSubjectAt]) == store::IdTag::kIri) {
+    QR_ASSIGN_OR_RETURN(const uint32_t bucket, terms.BucketOfSubject(pattern[kSubjectAt]));
+    return std::vector<size_t>{shards->ShardOfBucket(bucket)};
+  }
   const TermId predicate = shards->partitioner().has_families() ? pattern[kPredicateAt] : kNoTerm;
   QR_ASSIGN_OR_RETURN(const QuadSelection selection, SelectionOf({pattern[kSubjectAt], predicate}));
   return ShardsOfSelection(*shards, selection);
@@ -72,6 +76,16 @@ StatusOr<uint64_t> GatheredData::EstimateFromLocal(const store::ScanSpec& spec) 
     if (++sampled == kSampledShards && has_local_sample()) break;
   }
   return sampled == 0 || !has_local_sample() ? rows : rows * shards->shard_count() / sampled;
+}
+
+std::optional<uint64_t> GatheredData::ExpectedRemoteRows(const IdQuad& pattern) const {
+  if (const auto known = estimates.find(pattern); known != estimates.end()) return known->second;
+  // A fetch that has stopped at its limit may have disproved the guess.
+  if (!has_local_sample() || coverage.RestsOf(pattern) != nullptr) return std::nullopt;
+  // A shard that cannot be read fails the run that scans it.
+  const uint64_t rows = EstimateFromLocal(ScanOfPattern(pattern)).value_or(0);
+  if (rows == 0) return std::nullopt;
+  return 1 + rows * remote.size() / shards->shard_count();
 }
 
 Status GatheredData::NamePattern(Status status, const IdQuad& pattern) const {

@@ -1,19 +1,21 @@
 // Everything that one gathering read knows: the local shards, and what it has of the others.
 //
 // The views of its runs (gathered_view.h) read it and note their misses in it, and the rounds
-// between the runs (gatherer.cc) add to it. It is used from one place at a time.
+// between the runs (rounds.h) add to it. It is used from one place at a time.
 #ifndef QUADRAFT_SPARQL_GATHER_GATHERED_DATA_H_
 #define QUADRAFT_SPARQL_GATHER_GATHERED_DATA_H_
 
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "sparql/exec/context.h"
 #include "sparql/gather/coverage.h"
 #include "sparql/gather/gathered_quads.h"
 #include "sparql/gather/gathered_terms.h"
+#include "sparql/gather/look_ahead.h"
 #include "sparql/gather/page_store.h"
 #include "sparql/gather/shard_link.h"
 
@@ -33,6 +35,9 @@ struct GatheredData {
   bool has_local_sample() const { return !local.empty() && shards->partitioner().is_hash(); }
   // Returns the estimated rows of all shards if has_local_sample(), and else those of local ones.
   StatusOr<uint64_t> EstimateFromLocal(const store::ScanSpec& spec) const;
+  // Returns about how many quads of a pattern the remote shards have, if they have said so or the
+  // local shards allow a guess.
+  std::optional<uint64_t> ExpectedRemoteRows(const IdQuad& pattern) const;
   // Adds the pattern to an error that says that the memory or the spill space is used up.
   Status NamePattern(Status status, const IdQuad& pattern) const;
 
@@ -54,6 +59,9 @@ struct GatheredData {
   std::map<IdQuad, uint64_t> estimates;
   // The number of rounds that have fetched estimates.
   int estimate_rounds = 0;
+  LookAhead look_ahead;
+  // These count the quads of all rounds, and the rounds and quads of searches (frontier.h).
+  uint64_t fetched_quads = 0, frontier_rounds = 0, frontier_quads = 0;
 };
 
 // Returns at most `count` evenly spaced shards. `first` is any number, which selects the first one.

@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "sparql/exec/fetching_view.h"
 #include "sparql/gather/id_patterns.h"
 #include "store/read/gathered_ids.h"
 #include "store/read/merged_scan.h"
@@ -107,14 +108,15 @@ class WatchedScan : public store::QuadScan {
   size_t misses_before_ = 0;
 };
 
-class GatheredView : public store::ReadView {
+class GatheredView : public FetchingView {
  public:
   // `visible` is null if no graph is hidden.
   GatheredView(std::shared_ptr<GatheredData> data, std::shared_ptr<store::VisibleGraphs> visible)
       : data_(std::move(data)), visible_(std::move(visible)) {}
 
   Timestamp timestamp() const override { return data_->shards->timestamp(); }
-  bool is_gathered() const override { return true; }
+  size_t misses() const override { return data_->coverage.misses(); }
+  void Announce(const Pattern& pattern) const override { data_->look_ahead.Add(pattern); }
   StatusOr<rdf::Term> Lookup(TermId id) const override { return data_->terms.Lookup(id); }
   Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const override {
     return data_->terms.LookupAll(ids, out);
@@ -155,6 +157,12 @@ class GatheredView : public store::ReadView {
       data_->coverage.Note(ShardOperation::kEstimate, pattern, kAllRows);
     }
     return GuessRows(pattern);
+  }
+
+  StatusOr<std::optional<uint64_t>> EstimateIfFetched(const store::ScanSpec& spec) const override {
+    if (!data_->coverage.Has(PatternOfScan(spec))) return std::optional<uint64_t>();
+    QR_ASSIGN_OR_RETURN(const uint64_t rows, data_->EstimateFromLocal(spec));
+    return std::optional<uint64_t>(data_->has_local_sample() ? rows : rows + data_->fetched_quads);
   }
 
   // Subjects differ from shard to shard. Other values are taken to differ as far as they differ

@@ -37,9 +37,13 @@ class PageMaker {
     for (size_t i = 0; i < pattern.size(); ++i) {
       const std::optional<rdf::Term>& term = request.selection.terms[i];
       if (!term) continue;
-      std::optional<TermId> id = store::InlineId(*term);
-      if (!id) {
-        QR_ASSIGN_OR_RETURN(id, view_.Find(*term));
+      auto& [last, id] = last_terms_[i];
+      if (last == nullptr || *last != *term) {
+        last = &*term;
+        id = store::InlineId(*term);
+        if (!id) {
+          QR_ASSIGN_OR_RETURN(id, view_.Find(*term));
+        }
       }
       if (!id) return OkStatus();
       pattern[i] = *id;
@@ -145,6 +149,8 @@ class PageMaker {
   const uint64_t reader_, rows_max_;
   ShardPage page_;
   absl::flat_hash_map<TermId, uint32_t> indexes_;  // Into page_.terms. Never iterated.
+  // Successive requests mostly share their predicate and graph. This points into the question.
+  std::array<std::pair<const rdf::Term*, std::optional<TermId>>, 4> last_terms_{};
   store::ColumnBatch batch_;
   size_t bytes_ = 0, unfolded_bytes_ = 0;
   uint64_t rows_seen_ = 0;
