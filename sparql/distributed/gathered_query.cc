@@ -222,9 +222,9 @@ StatusOr<std::shared_ptr<GatheredQuery>> PlanAndStart(Query query, StreamablePat
                                                       RemoteMethod* chosen = nullptr) {
   const GatherOptions& options = gatherer->options();
   const bool estimates = form.IsEstimate(options);
-  if (query.pattern != nullptr) gatherer->FollowClosuresOf(*query.pattern);
   Stage root;
   const RemoteMethod method = ChooseMethod(patterns, options, &query, &root);
+  if (query.pattern != nullptr) gatherer->FollowClosuresOf(*query.pattern);
   if (chosen != nullptr) *chosen = method;
   std::shared_ptr<GatheredQuery> running;
   if (method == RemoteMethod::kQuadStream && estimates) {

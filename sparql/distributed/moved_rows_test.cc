@@ -202,5 +202,30 @@ TEST_F(MovedRowsTest, ClosureThatStopsEarlyIsNotFetchedWhole) {
   Check("ASK { :n0 :next+ :n3 }", 3000);
 }
 
+TEST_F(MovedRowsTest, PathStageIsFetchedBeforeItsOnlyRun) {
+  for (int i = 2; i < 40'000; ++i) Add(i, "up", i / 2);
+  for (int i = 0; i < 20; ++i) Add(20'000 + 997 * i, "kind", 7);
+  for (int i = 0; i < 6000; ++i) Add(i, "rank", 8);
+  Load({});
+  // The second run is that of the residual query. Half of the tree lies below :n2.
+  for (const char* const where : {"?x :kind :n7 ; :up+ ?y", "?x :kind :n7 ; :up* ?y",
+                                  "?x :kind :n7 ; :up* :n2", "?x :kind :n7 MINUS { ?x :up+ :n2 }",
+                                  ":n30000 :up+ ?x . ?x :rank ?r", "?x :up+ :n999 ; :rank ?r"}) {
+    Check(StrCat("SELECT * { ", where, " }"), 300);
+    EXPECT_EQ(Runs(), 2u) << where << "\n" << plan_;
+  }
+  // From so many keys, the whole predicate comes in one round.
+  Check("SELECT (COUNT(*) AS ?n) { ?x :rank :n8 ; :up+ ?y }", 46'000);
+  EXPECT_TRUE(PlanHas("rounds 1, runs 2")) << plan_;
+}
+
+TEST_F(MovedRowsTest, PathToAConstantGivesUpKeysThatReachTooMuch) {
+  for (int i = 2; i < 60'000; ++i) Add(i / 2, "down", i);
+  for (const int member : {1, 2, 3}) Add(member, "kind", 7);
+  Load({});
+  Check("SELECT * { ?x :kind :n7 ; :down+ :n50000 }", 4000);
+  EXPECT_EQ(Runs(), 2u) << plan_;
+}
+
 }  // namespace
 }  // namespace quadraft::sparql

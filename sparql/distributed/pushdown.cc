@@ -10,6 +10,7 @@
 #include "sparql/algebra/clone.h"
 #include "sparql/distributed/join_keys.h"
 #include "sparql/distributed/join_task.h"
+#include "sparql/distributed/path_stage.h"
 #include "sparql/exec/solutions.h"
 #include "sparql/fragment/locality.h"
 #include "sparql/fragment/summary.h"
@@ -139,6 +140,9 @@ Task<Status> Pushdown::Run() {
       std::vector<ShardMessage> questions = std::exchange(messages_, {});
       QR_CO_ASSIGN_OR_RETURN(messages_, co_await gatherer_->link().Ask(std::move(questions)));
     } else {
+      const std::shared_ptr<StageRun> path(shared_from_this(), current_);
+      const std::optional<size_t> listed = ChooseKeys(*path, 1, /*eager=*/false).listed;
+      QR_CO_RETURN_IF_ERROR(co_await PreparePathStage(path, listed, residual_.dataset, *gatherer_));
       Gatherer::Work work = [self = shared_from_this()](const GatherRun& run) {
         return self->EvaluatePath(run);
       };
@@ -327,10 +331,6 @@ Status Pushdown::Begin(StageRun* run) {
       check_ = std::make_unique<StarCheck>(options_, budget_, &root_, run, std::move(fragment),
                                            std::move(targets));
     }
-  } else if (choice.listed) {
-    const Var variable = run->columns()[*choice.listed];
-    QR_ASSIGN_OR_RETURN(std::vector<rdf::Term> starts, keys.TermsOf(run->keys.at(variable)));
-    JoinWithKeys(variable, std::move(starts), &stage.pattern);
   }
   return OkStatus();
 }

@@ -4,6 +4,8 @@
 #include <limits>
 #include <utility>
 
+#include "sparql/distributed/path_stage.h"
+
 namespace quadraft::sparql {
 namespace {
 
@@ -51,8 +53,11 @@ double RowsOfLeaf(const StageRun& run, const KeySources& keys) {
   const bool is_path = stage.kind == Stage::Kind::kPath;
   double rows = kUnestimatedRows;
   if (is_path) rows = run.columns().size() < 2 ? kRowsPerPathStart : kRowsOfOpenPath;
+  // Such a path mostly descends a hierarchy, so it waits for stages whose keys it could try.
+  if (is_path && LeadsToConstant(stage)) rows = kTriedPathKeysMax;
+  const double rows_per_key = run.columns().size() < 2 ? 1 : kRowsPerPathStart;
   for (const auto& [variable, source] : keys) {
-    if (is_path) rows = std::min(rows, kRowsPerPathStart * source.count);
+    if (is_path) rows = std::min(rows, rows_per_key * source.count);
     if (stage.center == variable && AreFew(stage, variable, source))
       rows = kRowsPerSubject * source.count;
   }

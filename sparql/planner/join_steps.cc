@@ -78,6 +78,10 @@ void JoinSearch::Extend(const Candidates& lefts, ItemSet joined, size_t index, C
 
 JoinMethod JoinSearch::MethodFor(const Plan& left, size_t index) const {
   const JoinMethod method = options_.hint.method;
+  // Over remote shards, the hint makes a path begin at the rows before it.
+  if (method == JoinMethod::kIndex && items_[index].path != nullptr &&
+      context_->view().is_gathered())
+    return method;
   if (method == JoinMethod::kAny || alone_[index].plans().empty() || items_[index].path != nullptr)
     return JoinMethod::kAny;
   const Plan& right = *alone_[index].plans()[0];

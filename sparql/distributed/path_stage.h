@@ -1,0 +1,34 @@
+// Prepares a stage that is a property path, so that one run can evaluate it.
+//
+// A stage needs all solutions of its path, and its keys or a constant say where they begin. So a
+// search (sparql/gather/frontier.h) fetches the edges before the first run.
+//
+// With keys for the subject and a constant object, as in `?class :subclassOf* :Animal`, either end
+// may reach far more than the other. The search then tries a few keys within a small allowance,
+// and begins again at the constant if that is used up.
+#ifndef QUADRAFT_SPARQL_DISTRIBUTED_PATH_STAGE_H_
+#define QUADRAFT_SPARQL_DISTRIBUTED_PATH_STAGE_H_
+
+#include <memory>
+#include <optional>
+
+#include "core/base/task.h"
+#include "sparql/distributed/stage_order.h"
+#include "sparql/gather/gatherer.h"
+
+namespace quadraft::sparql {
+
+// A path to a constant is tried from its subjects if they have at most this many keys.
+inline constexpr size_t kTriedPathKeysMax = 512;
+
+// Returns true if the stage's path leads from a variable to a constant.
+bool LeadsToConstant(const Stage& stage);
+
+// Joins the stage's pattern with the keys of the column `listed`, if that is set, and fetches the
+// edges of its path. `run` must keep the stages and the gatherer alive. Call it on the event loop.
+Task<Status> PreparePathStage(std::shared_ptr<StageRun> run, std::optional<size_t> listed,
+                              const Dataset& dataset, Gatherer& gatherer);
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_DISTRIBUTED_PATH_STAGE_H_
