@@ -49,7 +49,7 @@ class Gatherer {
   const GatherOptions& options() const { return link_.options(); }
 
   // Announces the pattern that the runs evaluate, so that its closures are fetched by their
-  // frontier (frontier.h). Otherwise each level takes a run. A worker may call it between runs.
+  // frontier (frontier.h) and its lookups early (look_ahead.h). A worker may call it between runs.
   void FollowClosuresOf(const Pattern& pattern);
   // Adds a line to a plan if a frontier has fetched any level.
   void DescribeFrontier(ReportedOperator* parent) const;
@@ -79,7 +79,7 @@ class Gatherer {
   const std::shared_ptr<GatheredData> data_;
   // This is null unless there are closures.
   std::shared_ptr<Frontier> frontier_;
-  uint64_t runs_ = 0, frontier_rounds_ = 0, frontier_quads_ = 0;
+  uint64_t runs_ = 0;
 };
 
 }  // namespace quadraft::sparql
