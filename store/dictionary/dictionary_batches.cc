@@ -9,6 +9,27 @@ namespace {
 
 // LookupAll remembers so many blocks, which spares it most visits to the cache.
 constexpr size_t kRememberedBlocks = 128;
+// The cache misses of so many texts overlap.
+constexpr size_t kPendingTextsMax = 64;
+
+// A text whose block is known. It belongs at `index` of the result.
+struct PendingText {
+  const std::string_view* in_block;
+  size_t index;
+};
+
+Status ReadPendingTexts(std::span<const PendingText> pending, std::span<const TermId> ids,
+                        std::span<std::string_view> terms) {
+  for (const auto [in_block, index] : pending) {
+    terms[index] = *in_block;
+    __builtin_prefetch(in_block->data());
+  }
+  for (const auto [in_block, index] : pending) {
+    if (in_block->empty() || TagOfEncoded(*in_block) != TagOf(ids[index]))
+      return DataLoss("dictionary: no term has the id ", ids[index]);
+  }
+  return OkStatus();
+}
 
 }  // namespace
 
@@ -18,6 +39,8 @@ Status Dictionary::LookupAll(std::span<const TermId> ids, EncodedTerms* out) con
     const TermBlock* block = nullptr;
   };
   std::array<Remembered, kRememberedBlocks> remembered;
+  std::array<PendingText, kPendingTextsMax> pending;
+  size_t pending_count = 0;
   const uint64_t stored_end = recent_.stored_end();
   out->Clear();
   out->terms.reserve(ids.size());
@@ -41,12 +64,16 @@ Status Dictionary::LookupAll(std::span<const TermId> ids, EncodedTerms* out) con
       known = {number, block.get()};
       out->Hold(std::move(block), known.block->bytes.size());
     }
-    const std::string_view bytes = known.block->terms[slot];
-    if (bytes.empty() || TagOfEncoded(bytes) != TagOf(id))
-      return DataLoss("dictionary: no term has the id ", id);
-    out->terms.push_back(bytes);
+    // A read would have to end before the next visit to the cache, which takes a lock.
+    __builtin_prefetch(&known.block->terms[slot]);
+    pending[pending_count++] = {&known.block->terms[slot], out->terms.size()};
+    out->terms.emplace_back();
+    if (pending_count == kPendingTextsMax) {
+      QR_RETURN_IF_ERROR(ReadPendingTexts(pending, ids, out->terms));
+      pending_count = 0;
+    }
   }
-  return OkStatus();
+  return ReadPendingTexts(std::span(pending).first(pending_count), ids, out->terms);
 }
 
 }  // namespace quadraft::store
