@@ -11,6 +11,17 @@ constexpr uint64_t kEagerSampleRows = 3;
 // A star in a cycle is sampled before it runs if it is expected to have this many rows. They take
 // about twice as long to move as the sample's round trip does.
 constexpr double kEarlySampleRowsMin = 1024;
+// A sample ignores Bloom filters, and so costs as much as a filtered star does. Such a star is
+// sampled early at only one in this many shards. StarCheck::Watch still covers the others.
+constexpr size_t kFilteredSampleStride = 4;
+
+FragmentTargets EarlySampleTargets(const Fragment& star, const FragmentTargets& all) {
+  FragmentTargets targets;
+  for (size_t number = 0; const auto& target : all) {
+    if (star.filters.empty() || number++ % kFilteredSampleStride == 0) targets.insert(target);
+  }
+  return targets;
+}
 
 void CollectOtherColumns(const StageRun& run, const StageRun& except, std::vector<VarSet>* tables) {
   if (&run != &except && run.stage->slot != nullptr) tables->push_back(MakeSet(run.columns()));
@@ -83,7 +94,7 @@ StarCheck::StarCheck(const GatherOptions& options, ExecContext* budget, StageRun
   std::vector<VarSet> others;
   if (ExpectedOf(*run).rows >= kEarlySampleRowsMin) CollectOtherColumns(*root, *run, &others);
   if (!others.empty() && HasBranches() && ClosesCycle(star_.value(), std::move(others)))
-    BeginSample(targets_, kSampleGrowth * kSplitRowsMin);
+    BeginSample(EarlySampleTargets(fragment_, targets_), kSampleGrowth * kSplitRowsMin);
 }
 
 bool StarCheck::HasBranches() {
