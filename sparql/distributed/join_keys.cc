@@ -6,6 +6,8 @@
 #include <span>
 #include <utility>
 
+#include "sparql/fragment/numbering.h"
+
 namespace quadraft::sparql {
 namespace {
 
@@ -15,7 +17,7 @@ constexpr size_t kKeyBatchBytes = 1u << 20;
 }  // namespace
 
 Status JoinKeys::ForEach(const KeySource& source, bool once, Visit visit) const {
-  absl::flat_hash_set<TermId> seen;  // Never iterated.
+  Numbering<TermId> seen;
   MemoryCharge charge(budget_);
   Batch batch;
   store::EncodedTerms encoded;
@@ -24,8 +26,8 @@ Status JoinKeys::ForEach(const KeySource& source, bool once, Visit visit) const 
     for (size_t number = 0; number < table->batch_count(); ++number) {
       QR_RETURN_IF_ERROR(budget_->CheckInterrupted());
       QR_RETURN_IF_ERROR(table->ReadBatch(number, &batch));
-      if (!once) seen.clear();
-      std::erase_if(batch.columns[column], [&seen](TermId id) { return !seen.insert(id).second; });
+      if (!once) seen.Reset(batch.rows);
+      std::erase_if(batch.columns[column], [&seen](TermId id) { return !seen.Add(id).second; });
       QR_RETURN_IF_ERROR(charge.Set(seen.size() * kBytesPerSeenKey));
       for (std::span<const TermId> ids = batch.columns[column]; !ids.empty();
            ids = ids.subspan(encoded.terms.size())) {
@@ -61,8 +63,8 @@ Status JoinKeys::List(const KeySource& source, bool routed, uint32_t family,
       ForEach(source, /*once=*/true, [&](TermId id, std::string_view encoded) -> Status {
         size_t shard = 0;
         if (routed) {
-          QR_ASSIGN_OR_RETURN(const rdf::Term subject, rdf::DecodeTerm(encoded));
-          if (!subject.is_iri() && !subject.is_blank()) return OkStatus();
+          const store::IdTag tag = store::TagOf(id);
+          if (tag != store::IdTag::kIri && tag != store::IdTag::kBlank) return OkStatus();
           shard = shards_.ShardOfBucket(
               partitioner.BucketAt(partitioner.PositionOfEncoded(encoded), family));
         }

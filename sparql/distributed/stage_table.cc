@@ -1,9 +1,11 @@
 #include "sparql/distributed/stage_table.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cmath>
 #include <cstring>
+#include <span>
 
 #include "core/base/hash.h"
 #include "sparql/exec/explain_picture.h"
@@ -14,6 +16,8 @@ namespace {
 // A table spills when it takes this part of the query's memory.
 constexpr size_t kTableShare = 8;
 constexpr size_t kSampledValuesMax = 512;
+// A value that is still in a table of this size is not searched for in the sample again.
+constexpr size_t kRecentValues = 256;
 // With this many counters, the size of a self-join has a standard error of about 2 %.
 constexpr size_t kSkewCounters = 4096;
 
@@ -34,15 +38,21 @@ ReportedOperator ReportOfUnit(const Exchange::Unit& unit) {
           .shard = shard};
 }
 
-void StageTable::Column::Add(TermId id) {
-  ids.push_back(id);
-  always_bound = always_bound && id != kNoTerm;
-  const uint64_t hash = (id.value() ^ id.value() >> 32) * 0x9e3779b97f4a7c15;
-  if (std::countl_zero(hash) < level) return;
-  sample.insert(hash);
-  if (sample.size() <= kSampledValuesMax) return;
-  ++level;
-  absl::erase_if(sample, [this](uint64_t kept) { return std::countl_zero(kept) < level; });
+void StageTable::Column::Measure(size_t first) {
+  std::array<TermId, kRecentValues> recent{};
+  for (const TermId id : std::span(ids).subspan(first)) {
+    const uint64_t hash = (id.value() ^ id.value() >> 32) * 0x9e3779b97f4a7c15;
+    if (hash > UINT64_MAX >> level) continue;
+    // The hash of kNoTerm is zero, so it comes here at every level.
+    const bool repeats = id == kNoTerm
+                             ? !std::exchange(always_bound, false)
+                             : std::exchange(recent[(hash >> 24) % kRecentValues], id) == id;
+    if (repeats) continue;
+    sample.insert(hash);
+    if (sample.size() <= kSampledValuesMax) continue;
+    ++level;
+    absl::erase_if(sample, [this](uint64_t kept) { return std::countl_zero(kept) < level; });
+  }
 }
 
 StageTable::StageTable(ExecContext* budget, size_t columns, std::string name, std::string details)
@@ -61,39 +71,67 @@ Status StageTable::AddUnit(const Exchange::Unit& unit, GatheredTerms* terms) {
   return OkStatus();
 }
 
-Status StageTable::AddPage(std::string_view bytes, GatheredTerms* terms) {
-  QR_RETURN_IF_ERROR(budget_->CheckInterrupted());
-  QR_ASSIGN_OR_RETURN(const RowPage page, RowPage::Decode(bytes, columns_.size()));
-  // Each term has one id for carried columns, and one for the others.
-  std::vector<TermId> ids(2 * page.term_count());
-  for (size_t row = 0; row < page.rows(); ++row) {
-    for (size_t number = 0; number < columns_.size(); ++number) {
-      Column& column = columns_[number];
-      const TermId cell = page.cell(row, number);
-      if (store::TagOf(cell) != store::IdTag::kLocal) {
-        column.Add(cell);
-        continue;
-      }
-      TermId& id = ids[2 * store::IdValueOf(cell) + (column.carried ? 1 : 0)];
-      if (id == kNoTerm) {
-        const std::string_view term = page.encoded_term(store::IdValueOf(cell));
-        QR_ASSIGN_OR_RETURN(
-            id, column.carried ? terms->InternCarried(term) : terms->InternEncoded(term));
-      }
-      column.Add(id);
+template <typename Fill>
+Status StageTable::AddRows(size_t rows, const Fill& fill) {
+  for (size_t done = 0; done < rows;) {
+    const size_t first = rows_ % kBatchRows, count = std::min(rows - done, kBatchRows - first);
+    for (size_t number = 0; Column & column : columns_) {
+      column.ids.resize(first + count);
+      fill(number++, done, std::span(column.ids).subspan(first));
+      column.Measure(first);
     }
-    QR_RETURN_IF_ERROR(EndRow());
+    done += count;
+    rows_ += count;
+    if (rows_ % kBatchRows == 0) QR_RETURN_IF_ERROR(StoreBatch());
   }
   return OkStatus();
 }
 
-Status StageTable::AddBatch(const Batch& batch) {
-  for (size_t row = 0; row < batch.rows; ++row) {
-    for (size_t column = 0; column < columns_.size(); ++column)
-      columns_[column].Add(batch.columns[column][row]);
-    QR_RETURN_IF_ERROR(EndRow());
+StatusOr<std::vector<TermId>> StageTable::InternTerms(const RowPage& page, bool carried,
+                                                      GatheredTerms* terms) const {
+  const ptrdiff_t alike = std::ranges::count(columns_, carried, &Column::carried);
+  if (alike == 0) return std::vector<TermId>();
+  const bool uses_all = alike == std::ssize(columns_);
+  std::vector<uint8_t> used(page.term_count(), uses_all ? 1 : 0);
+  for (size_t column = 0; !uses_all && column < columns_.size(); ++column) {
+    if (columns_[column].carried != carried) continue;
+    for (size_t row = 0; row < page.rows(); ++row) {
+      const TermId cell = page.cell(row, column);
+      if (store::TagOf(cell) == store::IdTag::kLocal) used[store::IdValueOf(cell)] = 1;
+    }
   }
-  return OkStatus();
+  std::vector<std::string_view> encoded;
+  encoded.reserve(used.size());
+  for (size_t number = 0; number < used.size(); ++number) {
+    if (used[number] != 0) encoded.push_back(page.encoded_term(number));
+  }
+  std::vector<TermId> ids(used.size());
+  QR_RETURN_IF_ERROR(terms->InternAll(encoded, carried, std::span(ids).first(encoded.size())));
+  // Each id moves from its rank among the used terms to its number.
+  for (size_t number = used.size(), rank = encoded.size(); rank < number;) {
+    if (used[--number] != 0) ids[number] = ids[--rank];
+  }
+  return ids;
+}
+
+Status StageTable::AddPage(std::string_view bytes, GatheredTerms* terms) {
+  QR_RETURN_IF_ERROR(budget_->CheckInterrupted());
+  QR_ASSIGN_OR_RETURN(const RowPage page, RowPage::Decode(bytes, columns_.size()));
+  QR_ASSIGN_OR_RETURN(const auto compared, InternTerms(page, /*carried=*/false, terms));
+  QR_ASSIGN_OR_RETURN(const auto carried, InternTerms(page, /*carried=*/true, terms));
+  return AddRows(page.rows(), [&](size_t column, size_t row, std::span<TermId> out) {
+    const std::vector<TermId>& ids = columns_[column].carried ? carried : compared;
+    for (TermId& id : out) {
+      const TermId cell = page.cell(row++, column);
+      id = store::TagOf(cell) == store::IdTag::kLocal ? ids[store::IdValueOf(cell)] : cell;
+    }
+  });
+}
+
+Status StageTable::AddBatch(const Batch& batch) {
+  return AddRows(batch.rows, [&batch](size_t column, size_t row, std::span<TermId> out) {
+    std::copy_n(&batch.columns[column][row], out.size(), out.begin());
+  });
 }
 
 Status StageTable::Finish() { return rows_ % kBatchRows == 0 ? OkStatus() : StoreBatch(); }

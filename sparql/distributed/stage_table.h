@@ -30,7 +30,7 @@ class StageTable : public SolutionTable {
   // `budget` must outlive the table. EXPLAIN shows `name` and `details`.
   StageTable(ExecContext* budget, size_t columns, std::string name, std::string details);
 
-  // Makes a column take its ids from GatheredTerms::InternCarried.
+  // Makes a column take carried ids (GatheredTerms::InternAll).
   void Carry(size_t column) { columns_[column].carried = true; }
 
   // Call Finish after the last of these.
@@ -55,7 +55,8 @@ class StageTable : public SolutionTable {
 
  private:
   struct Column {
-    void Add(TermId id);
+    // Adds the ids from the index `first` on to the statistics.
+    void Measure(size_t first);
 
     // The ids of the batch that is being filled.
     std::vector<TermId> ids;
@@ -67,7 +68,12 @@ class StageTable : public SolutionTable {
     std::optional<double> effective_values;
   };
 
-  Status EndRow() { return ++rows_ % kBatchRows == 0 ? StoreBatch() : OkStatus(); }
+  // Returns the ids of a page's terms by their numbers, for the carried columns or for the others.
+  StatusOr<std::vector<TermId>> InternTerms(const RowPage& page, bool carried,
+                                            GatheredTerms* terms) const;
+  // Adds rows whose ids `fill(column, first_row, ids)` writes into a span.
+  template <typename Fill>
+  Status AddRows(size_t rows, const Fill& fill);
   Status StoreBatch();
 
   ExecContext* const budget_;

@@ -88,6 +88,7 @@ class FragmentServer::Run {
                                         std::move(view), limits, fragment_.columns));
     if (!fragment_.links.empty())
       outward_.emplace(solutions_->context().view(), fragment_.columns, fragment_.links.front());
+    batches_.emplace(solutions_.get());
     encoder_ =
         std::make_unique<RowEncoder>(&solutions_->context(), &batch_, fragment_.columns.size());
     return OkStatus();
@@ -97,7 +98,7 @@ class FragmentServer::Run {
     RowPageWriter page(fragment_.columns.size());
     while (!ended_ && !page.IsFull(page_bytes_) && page.rows() < rows_max) {
       QR_RETURN_IF_ERROR(next_row_ < batch_.rows ? encoder_->AddRow(next_row_++, &page)
-                                                 : NextBatch());
+                                                 : NextBatch(rows_max - page.rows()));
     }
     FragmentReply reply{.kind = ended_ ? ReplyKind::kLastRows : ReplyKind::kMoreRows,
                         .rows = page.rows(),
@@ -107,9 +108,11 @@ class FragmentServer::Run {
   }
 
  private:
-  Status NextBatch() {
-    QR_ASSIGN_OR_RETURN(const size_t rows, solutions_->Next(&batch_));
-    ended_ = rows == 0;
+  // A cell takes at least one byte, so this reads no more rows ahead than one page can have.
+  Status NextBatch(uint64_t rows_max) {
+    const uint64_t page_rows = page_bytes_ / std::max<size_t>(1, fragment_.columns.size());
+    QR_RETURN_IF_ERROR(batches_->Next(&batch_, std::min(rows_max, page_rows)));
+    ended_ = batch_.rows == 0;
     next_row_ = 0;
     if (outward_) QR_RETURN_IF_ERROR(outward_->Filter(&batch_));
     for (const KeyFilter& filter : fragment_.filters) QR_RETURN_IF_ERROR(Apply(filter));
@@ -121,9 +124,13 @@ class FragmentServer::Run {
     const std::vector<TermId>& ids = batch_.columns[filter.column];
     encoder_->Reset();
     std::vector<uint32_t> kept;
+    bool passes = false;
     for (uint32_t row = 0; row < batch_.rows; ++row) {
-      if (ids[row] != kNoTerm) QR_RETURN_IF_ERROR(encoder_->Encode(filter.column, row));
-      if (ids[row] == kNoTerm || filter.MayContain(encoder_->encoded())) kept.push_back(row);
+      if (ids[row] != kNoTerm && (row == 0 || ids[row] != ids[row - 1])) {
+        QR_RETURN_IF_ERROR(encoder_->Encode(filter.column, row));
+        passes = filter.MayContain(encoder_->encoded());
+      }
+      if (passes || ids[row] == kNoTerm) kept.push_back(row);
     }
     batch_.Keep(kept);
     return OkStatus();
@@ -132,6 +139,7 @@ class FragmentServer::Run {
   Fragment fragment_;
   const size_t page_bytes_;
   std::unique_ptr<Solutions> solutions_;
+  std::optional<WideBatches> batches_;
   std::optional<OutwardLinks> outward_;
   Batch batch_;
   size_t next_row_ = 0;

@@ -14,9 +14,9 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "core/base/status.h"
 #include "core/rdf/term_view.h"
+#include "sparql/fragment/numbering.h"
 #include "store/read/term_id.h"
 
 namespace quadraft::sparql {
@@ -39,6 +39,8 @@ class RowPageWriter {
   bool TryAdd(size_t column, TermId id);
   void AddTerm(size_t column, std::string_view encoded);
   void EndRow() { ++rows_; }
+  // Makes a later TryAdd of this id faster.
+  void Prefetch(TermId id) const { numbers_.PrefetchSlot(id); }
 
   size_t rows() const { return rows_; }
   // Returns true if the page has reached `bytes`, or would take much more than that when decoded.
@@ -49,12 +51,19 @@ class RowPageWriter {
   struct Previous {
     uint64_t id = 0;
     std::string term;
+    // These are the column's last id that is not portable, and its number.
+    TermId numbered;
+    uint32_t number = 0;
   };
 
+  // Returns the end of the cells, behind which there is room for `bytes` more.
+  char* RoomFor(size_t bytes);
+
   std::vector<Previous> previous_;
-  absl::flat_hash_map<TermId, uint32_t> numbers_;  // Never iterated.
+  Numbering<TermId> numbers_;
+  // The first `cell_bytes_` of this buffer are in use.
   std::string cells_;
-  size_t rows_ = 0, term_bytes_ = 0;
+  size_t rows_ = 0, cell_bytes_ = 0, term_bytes_ = 0;
 };
 
 class RowPage {

@@ -1,11 +1,13 @@
 #include "sparql/gather/gathered_terms.h"
 
+#include <algorithm>
+#include <array>
+#include <memory>
 #include <utility>
 
 #include "core/base/bytes.h"
 #include "core/rdf/term_view.h"
 #include "store/read/gathered_ids.h"
-#include "store/read/mixed_lookup.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -13,6 +15,10 @@ namespace {
 constexpr size_t kTermPageBytes = 8u << 10;
 // The entries of ids_ and places_, with the room that both keep free.
 constexpr size_t kIndexBytesPerTerm = 50;
+// The ids of the dictionary are remembered only while the query has this much memory to spare.
+constexpr size_t kSpareBytesMin = 1u << 20;
+// The cache misses of so many searches overlap.
+constexpr size_t kPrefetchedTerms = 32;
 
 store::IdTag TagOfKind(rdf::TermKind kind) {
   if (kind == rdf::TermKind::kIri) return store::IdTag::kIri;
@@ -25,8 +31,8 @@ store::IdTag TagOfKind(rdf::TermKind kind) {
 StatusOr<std::optional<TermId>> GatheredTerms::Find(const rdf::Term& term) const {
   if (const std::optional<TermId> id = store::InlineId(term)) return id;
   // The read's own ids come first, because the dictionary may have learnt the term since.
-  const auto own = ids_.find(rdf::TermFingerprint(term));
-  if (own != ids_.end()) return std::optional<TermId>(own->second);
+  if (const auto own = ids_.fingerprints.Find(rdf::TermFingerprint(term)))
+    return std::optional<TermId>(ids_.ids[*own]);
   if (dictionary_ == nullptr) return std::optional<TermId>();
   return dictionary_->Find(term);
 }
@@ -34,39 +40,79 @@ StatusOr<std::optional<TermId>> GatheredTerms::Find(const rdf::Term& term) const
 StatusOr<TermId> GatheredTerms::Intern(const rdf::Term& term, bool assumed) {
   QR_ASSIGN_OR_RETURN(const std::optional<TermId> known, Find(term));
   if (known) return *known;
-  return Add(term.kind, rdf::EncodeTerm(term), assumed, &ids_);
+  const std::string encoded = rdf::EncodeTerm(term);
+  return Add(term.kind, encoded, Fingerprint(encoded), assumed, &ids_);
 }
 
 StatusOr<TermId> GatheredTerms::InternEncoded(std::string_view encoded) {
-  if (const auto own = ids_.find(Fingerprint(encoded)); own != ids_.end()) return own->second;
-  rdf::TermView term;
-  QR_RETURN_IF_ERROR(rdf::DecodeTermView(encoded, &term));
-  if (dictionary_ != nullptr) return Intern(term.ToTerm(), /*assumed=*/false);
-  return Add(term.kind, encoded, /*assumed=*/false, &ids_);
+  const Hash128 fingerprint = Fingerprint(encoded);
+  if (const auto own = ids_.fingerprints.Find(fingerprint)) return ids_.ids[*own];
+  return InternNew(encoded, fingerprint, &ids_);
 }
 
-StatusOr<TermId> GatheredTerms::InternCarried(std::string_view encoded) {
-  const auto own = carried_ids_.find(Fingerprint(encoded));
-  if (own != carried_ids_.end()) return own->second;
-  rdf::TermView term;
-  QR_RETURN_IF_ERROR(rdf::DecodeTermView(encoded, &term));
-  return Add(term.kind, encoded, /*assumed=*/false, &carried_ids_);
+Status GatheredTerms::InternAll(std::span<const std::string_view> encoded, bool carried,
+                                std::span<TermId> ids) {
+  Ids& known = carried ? carried_ids_ : ids_;
+  std::array<Hash128, kPrefetchedTerms> fingerprints;
+  for (size_t first = 0; first < encoded.size(); first += kPrefetchedTerms) {
+    const size_t count = std::min(kPrefetchedTerms, encoded.size() - first);
+    for (size_t i = 0; i < count; ++i) {
+      fingerprints[i] = Fingerprint(encoded[first + i]);
+      known.fingerprints.PrefetchSlot(fingerprints[i]);
+    }
+    for (size_t i = 0; i < count; ++i) known.fingerprints.PrefetchKey(fingerprints[i]);
+    for (size_t i = 0; i < count; ++i) {
+      if (const auto own = known.fingerprints.Find(fingerprints[i])) {
+        ids[first + i] = known.ids[*own];
+      } else {
+        QR_ASSIGN_OR_RETURN(ids[first + i], InternNew(encoded[first + i], fingerprints[i], &known));
+      }
+    }
+  }
+  return OkStatus();
 }
 
-StatusOr<TermId> GatheredTerms::Add(rdf::TermKind kind, std::string_view encoded, bool assumed,
-                                    Ids* ids) {
+StatusOr<TermId> GatheredTerms::InternNew(std::string_view encoded, const Hash128& fingerprint,
+                                          Ids* ids) {
+  rdf::TermView term;
+  QR_RETURN_IF_ERROR(rdf::DecodeTermView(encoded, &term));
+  std::optional<TermId> stored;
+  if (dictionary_ != nullptr && ids == &ids_) {
+    searched_.kind = term.kind;
+    searched_.value = term.value;
+    searched_.datatype = term.datatype;
+    searched_.language = term.language;
+    QR_ASSIGN_OR_RETURN(stored, dictionary_->Find(searched_));
+  }
+  if (!stored) return Add(term.kind, encoded, fingerprint, /*assumed=*/false, ids);
+  // Many shards send the same term. If there is no room for its id, it is searched for again.
+  if (context_->HasRoomFor(kSpareBytesMin)) Remember(fingerprint, *stored, ids).IgnoreError();
+  return *stored;
+}
+
+Status GatheredTerms::Remember(const Hash128& fingerprint, TermId id, Ids* ids) {
+  if (ids->ids.size() == Numbering<Hash128>::kKeysMax)
+    return ResourceExhausted("a query may gather at most ", ids->ids.size(), " different terms");
   QR_RETURN_IF_ERROR(charge_.Add(kIndexBytesPerTerm));
+  ids->fingerprints.Add(fingerprint);
+  ids->ids.push_back(id);
+  return OkStatus();
+}
+
+StatusOr<TermId> GatheredTerms::Add(rdf::TermKind kind, std::string_view encoded,
+                                    const Hash128& fingerprint, bool assumed, Ids* ids) {
   if (!open_page_.empty() && open_page_.size() + encoded.size() > kTermPageBytes) {
     // The page is copied, so that its terms stay readable after an error.
     QR_ASSIGN_OR_RETURN(const uint32_t number, pages_->Add(open_page_));
     page_numbers_.push_back(number);
-    open_page_ = std::string();
+    open_page_.clear();
+    if (open_page_.capacity() > 2 * kTermPageBytes) open_page_.shrink_to_fit();
   }
   const TermId id = store::MakeGatheredId(TagOfKind(kind), assumed, places_.size());
+  QR_RETURN_IF_ERROR(Remember(fingerprint, id, ids));
   places_.push_back(
       {static_cast<uint32_t>(page_numbers_.size()), static_cast<uint32_t>(open_page_.size())});
   PutLengthPrefixed(&open_page_, encoded);
-  ids->emplace(Fingerprint(encoded), id);
   return id;
 }
 
@@ -75,46 +121,68 @@ StatusOr<rdf::Term> GatheredTerms::Lookup(TermId id) const {
     if (std::optional<rdf::Term> term = store::InlineTerm(id)) return *std::move(term);
     if (dictionary_ != nullptr) return dictionary_->Lookup(id);
   }
-  QR_ASSIGN_OR_RETURN(const std::string encoded, Encoded(id));
+  PageStore::Bytes holder;
+  QR_ASSIGN_OR_RETURN(const std::string_view encoded, Encoded(id, &holder));
   return rdf::DecodeTerm(encoded);
 }
 
 Status GatheredTerms::LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const {
-  const auto encode = [this](TermId id) { return Encoded(id); };
-  if (dictionary_ != nullptr) {
-    return store::LookupAllMixed(*dictionary_, ids, &store::IsGatheredId, encode, out);
+  if (dictionary_ == nullptr) {
+    out->Clear();
+    out->terms.resize(ids.size());
+  } else {
+    if (std::ranges::none_of(ids, &store::IsGatheredId)) return dictionary_->LookupAll(ids, out);
+    std::vector<TermId> stored(ids.begin(), ids.end());
+    std::ranges::replace_if(stored, &store::IsGatheredId, kNoTerm);
+    QR_RETURN_IF_ERROR(dictionary_->LookupAll(stored, out));
   }
-  out->Clear();
-  for (size_t i = 0; i < ids.size() && !out->full(); ++i) {
-    QR_ASSIGN_OR_RETURN(std::string encoded, ids[i] == kNoTerm ? std::string() : encode(ids[i]));
-    out->Add(std::move(encoded));
+  // The missing texts are copied into one buffer, because their pages may change or be spilled.
+  const auto text = std::make_shared<std::string>();
+  std::vector<size_t> sizes(out->terms.size());
+  PageStore::Bytes holder;
+  for (size_t i = 0; i < out->terms.size(); ++i) {
+    if (ids[i] == kNoTerm || !out->terms[i].empty()) continue;
+    QR_ASSIGN_OR_RETURN(const std::string_view encoded, Encoded(ids[i], &holder));
+    *text += encoded;
+    sizes[i] = encoded.size();
+    if (text->size() >= out->bytes_max) out->terms.resize(i + 1);
   }
+  for (size_t i = 0, offset = 0; i < out->terms.size(); offset += sizes[i++]) {
+    if (sizes[i] > 0) out->terms[i] = {text->data() + offset, sizes[i]};
+  }
+  out->Hold(text, text->size());
   return OkStatus();
 }
 
 StatusOr<uint32_t> GatheredTerms::BucketOfSubject(TermId id) const {
   if (dictionary_ != nullptr && !store::IsGatheredId(id)) return dictionary_->BucketOfSubject(id);
-  QR_ASSIGN_OR_RETURN(const std::string encoded, Encoded(id));
+  PageStore::Bytes holder;
+  QR_ASSIGN_OR_RETURN(const std::string_view encoded, Encoded(id, &holder));
   return store::BucketOf(Fingerprint(encoded));
 }
 
-StatusOr<std::string> GatheredTerms::Encoded(TermId id) const {
+StatusOr<std::string_view> GatheredTerms::Encoded(TermId id, PageStore::Bytes* holder) const {
   if (!store::IsGatheredId(id)) {
-    if (const std::optional<rdf::Term> term = store::InlineTerm(id)) return rdf::EncodeTerm(*term);
-    return DataLoss("no term has the id ", id);
+    const std::optional<rdf::Term> term = store::InlineTerm(id);
+    if (!term) return DataLoss("no term has the id ", id);
+    *holder = std::make_shared<const std::string>(rdf::EncodeTerm(*term));
+    return std::string_view(**holder);
   }
   const uint64_t number = store::NumberOfGatheredId(id);
   if (number >= places_.size()) return DataLoss("no term has the id ", id);
   const Place place = places_[number];
-  PageStore::Bytes page;
-  if (place.page < page_numbers_.size()) {
-    QR_ASSIGN_OR_RETURN(page, pages_->Get(page_numbers_[place.page]));
+  const std::string* page = place.page < page_numbers_.size()
+                                ? pages_->FindInMemory(page_numbers_[place.page])
+                                : &open_page_;
+  if (page == nullptr) {
+    QR_ASSIGN_OR_RETURN(*holder, pages_->Get(page_numbers_[place.page]));
+    page = holder->get();
   }
-  std::string_view rest = page != nullptr ? *page : open_page_;
+  std::string_view rest = *page;
   rest.remove_prefix(place.offset);
   std::string_view encoded;
   if (!GetLengthPrefixed(&rest, &encoded)) return DataLoss("the term with the id ", id, " is cut");
-  return std::string(encoded);
+  return encoded;
 }
 
 }  // namespace quadraft::sparql

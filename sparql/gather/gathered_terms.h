@@ -8,13 +8,14 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "core/base/hash.h"
 #include "sparql/exec/context.h"
+#include "sparql/fragment/numbering.h"
 #include "sparql/gather/page_store.h"
 #include "store/read/read_view.h"
 
@@ -24,7 +25,7 @@ class GatheredTerms {
  public:
   // `dictionary` is any local view, or null if there is none. All arguments outlive the object.
   GatheredTerms(const store::ReadView* dictionary, ExecContext* context, PageStore* pages)
-      : dictionary_(dictionary), pages_(pages), charge_(context) {}
+      : dictionary_(dictionary), context_(context), pages_(pages), charge_(context) {}
 
   // Returns the id that the term has already, if any.
   StatusOr<std::optional<TermId>> Find(const rdf::Term& term) const;
@@ -32,9 +33,10 @@ class GatheredTerms {
   StatusOr<TermId> Intern(const rdf::Term& term, bool assumed);
   // The term is encoded (rdf::AppendTerm), has no inline id, and counts as stored.
   StatusOr<TermId> InternEncoded(std::string_view encoded);
-  // This does the same without a search of the dictionary, so the term may have another id as well.
-  // The result may be compared only with other results of this method.
-  StatusOr<TermId> InternCarried(std::string_view encoded);
+  // Sets each of `ids` to what InternEncoded returns for its term, but takes less time. With
+  // `carried` the dictionary is not searched, so a term may have another id as well, and the
+  // results may be compared only with other carried ones.
+  Status InternAll(std::span<const std::string_view> encoded, bool carried, std::span<TermId> ids);
   StatusOr<rdf::Term> Lookup(TermId id) const;
   Status LookupAll(std::span<const TermId> ids, store::EncodedTerms* out) const;
   StatusOr<uint32_t> BucketOfSubject(TermId id) const;
@@ -46,14 +48,24 @@ class GatheredTerms {
     uint32_t offset = 0;
   };
 
-  // The keys are fingerprints. It is never iterated.
-  using Ids = absl::flat_hash_map<Hash128, TermId>;
+  // The id of a term stands at the number of its fingerprint.
+  struct Ids {
+    Numbering<Hash128> fingerprints;
+    std::vector<TermId> ids;
+  };
 
-  StatusOr<TermId> Add(rdf::TermKind kind, std::string_view encoded, bool assumed, Ids* ids);
-  // Returns the encoded term of an id that is gathered or inline.
-  StatusOr<std::string> Encoded(TermId id) const;
+  // Returns the id of a stored term that *ids lacks.
+  StatusOr<TermId> InternNew(std::string_view encoded, const Hash128& fingerprint, Ids* ids);
+  // Gives a gathered id to a term that *ids lacks.
+  StatusOr<TermId> Add(rdf::TermKind kind, std::string_view encoded, const Hash128& fingerprint,
+                       bool assumed, Ids* ids);
+  Status Remember(const Hash128& fingerprint, TermId id, Ids* ids);
+  // Returns the encoded term of an id that is gathered or inline. It is valid until *holder changes
+  // or a term or a page is added.
+  StatusOr<std::string_view> Encoded(TermId id, PageStore::Bytes* holder) const;
 
   const store::ReadView* const dictionary_;
+  ExecContext* const context_;
   PageStore* const pages_;
   MemoryCharge charge_;
   Ids ids_, carried_ids_;
@@ -61,6 +73,8 @@ class GatheredTerms {
   std::vector<Place> places_;
   std::vector<uint32_t> page_numbers_;
   std::string open_page_;
+  // This keeps its buffers from one search of the dictionary to the next.
+  rdf::Term searched_;
 };
 
 }  // namespace quadraft::sparql

@@ -28,6 +28,8 @@ class PageStore {
   // Returns the number of the new page, counted from zero. After an error no page can be added.
   StatusOr<uint32_t> Add(std::string bytes);
   StatusOr<Bytes> Get(uint32_t number);
+  // Returns null if the page is on disk. The pointer is valid until the next Add.
+  const std::string* FindInMemory(uint32_t number) const { return pages_[number].bytes.get(); }
 
   uint32_t size() const { return static_cast<uint32_t>(pages_.size()); }
 
