@@ -6,11 +6,10 @@
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "sparql/algebra/clone.h"
+#include "sparql/distributed/central_evaluation.h"
 #include "sparql/distributed/join_report.h"
-#include "sparql/distributed/row_partitioner.h"
 #include "sparql/distributed/step_inputs.h"
 #include "sparql/fragment/fragment_limits.h"
-#include "sparql/gather/gathered_view.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -299,17 +298,11 @@ RowRouting JoinAttempt::RoutingOf(const JoinStep& step) const {
 }
 
 Status JoinAttempt::Upload(const JoinStep& step) {
-  QueryLimits limits = task_.budget->limits();
-  HeldBytes().Add(*task_.budget).SubtractFrom(&limits);
-  const auto view =
-      NewTermsView({std::shared_ptr<void>(), task_.terms}, options_.shards->timestamp());
-  QR_ASSIGN_OR_RETURN(const auto solutions, Solutions::Open(*step.pattern, plan_.variables, {},
-                                                            view, limits, step.columns));
-  auto output = std::make_unique<StepOutput>(limits, sites_.size(), page_bytes_);
-  RowPartitioner partitioner(solutions.get(), step.columns.size(), RoutingOf(step),
-                             options_.shards->partitioner());
-  QR_RETURN_IF_ERROR(partitioner.Fill(output.get(), kStepRequestBytesMax));
-  if (!partitioner.ended()) return TooLargeForRequest();
+  CentralEvaluation evaluation(*options_.shards, *task_.budget, task_.terms);
+  QR_RETURN_IF_ERROR(evaluation.Open(*step.pattern, plan_.variables, step.columns));
+  QR_ASSIGN_OR_RETURN(auto output,
+                      evaluation.Partition(RoutingOf(step), page_bytes_, kStepRequestBytesMax));
+  if (output == nullptr) return TooLargeForRequest();
   const uint64_t rows = SumOfCounts(output->rows());
   results_.back() = {static_cast<double>(rows), static_cast<double>(output->bytes())};
   report_.children.back().rows = rows;

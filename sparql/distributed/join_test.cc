@@ -243,6 +243,19 @@ TEST_F(DistributedJoinTest, NestedExistsGetsKeys) {
   EXPECT_EQ(shards_->counts().quads, 0u);
 }
 
+TEST_F(DistributedJoinTest, SubqueriesSupplyTheKeysThatTheyComputeOrSelect) {
+  Load(600);
+  Check("SELECT * { ?m :tag ?t { SELECT (MAX(?y) AS ?m) { ?x :kind :k7 ; :next ?y } } }",
+        "keys of ?m (about 1)", 7);
+  Check(
+      "SELECT * { { SELECT ?k { ?y :kind ?k } GROUP BY ?k ORDER BY COUNT(*) ?k LIMIT 2 } ?x :kind "
+      "?k }",
+      "keys of ?k (about 2)", 324);
+  Check("SELECT * { ?x :kind :k7 ; :next/:next ?y OPTIONAL { ?y :tag ?t } } ORDER BY ?x LIMIT 3",
+        "keys of ?y (about 3)", 27);
+  EXPECT_EQ(shards_->counts().quads, 0u);
+}
+
 TEST_F(DistributedJoinTest, OneRequestServesAllShardsOfANode) {
   Load(600);
   Rows("SELECT ?k (COUNT(*) AS ?n) { ?x :kind ?k } GROUP BY ?k");

@@ -54,11 +54,15 @@ Status IssuedTickets::Issue(uint64_t site, const QueryLimits& limits, std::vecto
     ids_ = std::make_unique<PageStore>(budget_.get(),
                                        budget_->limits().memory_bytes_max / kTicketShare);
   }
-  std::string bytes(reinterpret_cast<const char*>(column->data()), column->size() * sizeof(TermId));
-  QR_ASSIGN_OR_RETURN(const uint64_t page, ids_->Add(std::move(bytes)));
-  for (uint64_t ticket = (site << kTicketBits) + page * kBatchRows; TermId & id : *column) {
-    if (NeedsTicket(id)) id = store::MakeTermId(store::IdTag::kInteger, ticket);
-    ++ticket;
+  for (size_t first = 0; first < column->size(); first += kBatchRows) {
+    const std::span<TermId> ids(column->data() + first,
+                                std::min(kBatchRows, column->size() - first));
+    std::string bytes(reinterpret_cast<const char*>(ids.data()), ids.size_bytes());
+    QR_ASSIGN_OR_RETURN(const uint64_t page, ids_->Add(std::move(bytes)));
+    for (uint64_t ticket = (site << kTicketBits) + page * kBatchRows; TermId & id : ids) {
+      if (NeedsTicket(id)) id = store::MakeTermId(store::IdTag::kInteger, ticket);
+      ++ticket;
+    }
   }
   return OkStatus();
 }

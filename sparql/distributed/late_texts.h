@@ -34,7 +34,7 @@ class IssuedTickets {
  private:
   std::mutex mutex_;
   std::unique_ptr<ExecContext> budget_;
-  // Each page has the ids of one call of Issue.
+  // Each page has the ids of up to kBatchRows rows.
   std::unique_ptr<PageStore> ids_;
 };
 

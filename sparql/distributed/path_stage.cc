@@ -152,6 +152,10 @@ bool LeadsToConstant(const Stage& stage) {
          std::holds_alternative<rdf::Term>(triple.object);
 }
 
+bool BeginsAt(const Stage& stage, Var variable) {
+  return BasicPatternOf(stage)->triples.front().subject == VarOrTerm(variable);
+}
+
 Task<Status> PreparePathStage(std::shared_ptr<StageRun> run, std::optional<size_t> listed,
                               const Dataset& dataset, Gatherer& gatherer) {
   const auto path =

@@ -23,6 +23,8 @@ inline constexpr size_t kTriedPathKeysMax = 512;
 
 // Returns true if the stage's path leads from a variable to a constant.
 bool LeadsToConstant(const Stage& stage);
+// Returns true if the variable is the subject of the stage's path.
+bool BeginsAt(const Stage& stage, Var variable);
 
 // Joins the stage's pattern with the keys of the column `listed`, if that is set, and fetches the
 // edges of its path. `run` must keep the stages and the gatherer alive. Call it on the event loop.

@@ -8,6 +8,7 @@
 
 #include "core/base/sim_points.h"
 #include "sparql/algebra/clone.h"
+#include "sparql/distributed/central_evaluation.h"
 #include "sparql/distributed/join_keys.h"
 #include "sparql/distributed/join_task.h"
 #include "sparql/distributed/path_stage.h"
@@ -80,7 +81,8 @@ Pushdown::Pushdown(Query residual, Stage root, std::shared_ptr<Gatherer> gathere
       residual_(std::move(residual)),
       stages_(std::move(root)),
       root_(&stages_),
-      terms_(&gatherer_->data().terms) {
+      terms_(&gatherer_->data().terms),
+      explains_(explains) {
   if (explains) options_.cache = nullptr;
   if (options_.joins == JoinStrategy::kByCost && SIM_MAYBE("small-join-distributed"))
     options_.joins = JoinStrategy::kOwner;
@@ -302,6 +304,7 @@ void Pushdown::AskForEstimates() {
 Status Pushdown::Begin(StageRun* run) {
   Stage& stage = *run->stage;
   if (stage.kind == Stage::Kind::kValues) return CopyValues(run);
+  if (stage.subquery != nullptr) return EvaluateSubquery(run);
   const bool is_path = stage.kind == Stage::Kind::kPath;
   const size_t shards = is_path ? 1 : options_.shards->shard_count();
   const KeyChoice& choice = choice_ =
@@ -357,6 +360,24 @@ Status Pushdown::CopyValues(StageRun* run) {
     QR_RETURN_IF_ERROR(run->table->AddBatch(one));
   }
   return OkStatus();
+}
+
+// The table replaces the pattern, since a second evaluation might choose other rows.
+Status Pushdown::EvaluateSubquery(StageRun* run) {
+  Stage& stage = *run->stage;
+  if (has_split_) QR_RETURN_IF_ERROR(MeasureSkewOfTables(*run));
+  stage.slot = stage.subquery;
+  stage.pattern = std::make_unique<Pattern>(std::exchange(
+      *stage.slot, {.kind = PatternKind::kValues, .value_variables = stage.supplies}));
+  summary_ = SummaryOf(*stage.pattern, residual_.variables);
+  stage.slot->table = run->table =
+      std::make_shared<StageTable>(budget_, run->columns().size(), "subquery rows", summary_);
+  CentralEvaluation evaluation(*options_.shards, *budget_, terms_);
+  if (explains_) evaluation.Measure();
+  QR_RETURN_IF_ERROR(evaluation.Open(*stage.pattern, residual_.variables, run->columns()));
+  samples_.push_back(
+      {.name = "subquery", .details = summary_, .estimated = options_.limits.estimate_only});
+  return evaluation.FillTable(run->table.get(), &samples_.back());
 }
 
 // The gatherer fetches the edges that a run misses, and those behind them (gather/frontier.h).

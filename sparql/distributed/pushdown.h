@@ -53,7 +53,7 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   // If the residual query reads no quads, this returns the view that it must run over. Otherwise it
   // returns null, and the query runs in the gatherer's rounds.
   std::shared_ptr<const store::ReadView> ViewWithoutQuads() const;
-  // Adds a line to a plan for each sample of a star (star_check.h) and each distributed join.
+  // Adds a line to a plan for each sample of a star (star_check.h), subquery and distributed join.
   void DescribeSamples(ReportedOperator* parent) const;
 
  private:
@@ -78,6 +78,7 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   Status Begin(StageRun* run);
   void NewTable(StageRun* run);
   Status CopyValues(StageRun* run);
+  Status EvaluateSubquery(StageRun* run);
   Status EvaluatePath(const GatherRun& gathered);
 
   // This comes first, because the other members give memory back to it.
@@ -90,6 +91,7 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   // Without quads to join with, terms need not be looked up in the node's dictionary.
   std::optional<GatheredTerms> own_terms_;
   GatheredTerms* terms_;
+  const bool explains_;
 
   // The stage whose table is being filled. It is null while estimates are fetched.
   StageRun* current_ = nullptr;

@@ -6,7 +6,7 @@ namespace quadraft::sparql {
 
 RowPartitioner::RowPartitioner(Solutions* solutions, size_t columns, RowRouting routing,
                                const Partitioner& partitioner, Prepare prepare)
-    : solutions_(solutions),
+    : batches_(solutions),
       columns_(columns),
       routing_(std::move(routing)),
       partitioner_(partitioner),
@@ -24,7 +24,7 @@ Status RowPartitioner::Fill(StepOutput* output, uint64_t pause_bytes) {
   std::vector<RowPageWriter> open(routing_.partitions, RowPageWriter(columns_));
   while (!ended_) {
     if (next_row_ == batch_.rows) {
-      QR_RETURN_IF_ERROR(NextBatch());
+      QR_RETURN_IF_ERROR(NextBatch(/*enough_rows=*/pause_bytes / sizeof(TermId)));
       continue;
     }
     if (output->bytes() >= pause_bytes) break;
@@ -40,8 +40,8 @@ Status RowPartitioner::Fill(StepOutput* output, uint64_t pause_bytes) {
   return OkStatus();
 }
 
-Status RowPartitioner::NextBatch() {
-  QR_RETURN_IF_ERROR(solutions_->Next(&batch_).status());
+Status RowPartitioner::NextBatch(uint64_t enough_rows) {
+  QR_RETURN_IF_ERROR(batches_.Next(&batch_, std::max<uint64_t>(1, enough_rows)));
   next_row_ = 0;
   ended_ = batch_.rows == 0;
   if (!ended_ && prepare_) QR_RETURN_IF_ERROR(prepare_(&batch_));

@@ -29,13 +29,13 @@ class RowPartitioner {
  private:
   static constexpr size_t kMemoSlots = 4096;
 
-  Status NextBatch();
+  Status NextBatch(uint64_t enough_rows);
   // All nodes must agree on a row's partition, so no dictionary id decides it.
   StatusOr<size_t> PartitionOf(size_t row);
   // Returns the hash of a key, or the partition of its owner.
   StatusOr<uint64_t> NumberOfKey(size_t column, size_t row);
 
-  Solutions* const solutions_;
+  WideBatches batches_;
   const size_t columns_;
   const RowRouting routing_;
   const Partitioner& partitioner_;

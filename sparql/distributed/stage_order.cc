@@ -41,6 +41,12 @@ double ShareWithKeys(const StageRun& run, size_t column, const KeySources& keys)
   return std::min(1.0, found->second.count / std::max(1.0, run.estimate->distinct[column]));
 }
 
+// From its subject, a path mostly ascends a hierarchy or a thread, and so reaches few nodes.
+double RowsPerPathKey(const StageRun& run, Var variable) {
+  if (run.columns().size() < 2) return 1;
+  return BeginsAt(*run.stage, variable) ? kRowsPerSubject : kRowsPerPathStart;
+}
+
 double RowsOfLeaf(const StageRun& run, const KeySources& keys) {
   const Stage& stage = *run.stage;
   if (stage.subjects) return kRowsPerSubject * static_cast<double>(stage.subjects->size());
@@ -55,9 +61,8 @@ double RowsOfLeaf(const StageRun& run, const KeySources& keys) {
   if (is_path) rows = run.columns().size() < 2 ? kRowsPerPathStart : kRowsOfOpenPath;
   // Such a path mostly descends a hierarchy, so it waits for stages whose keys it could try.
   if (is_path && LeadsToConstant(stage)) rows = kTriedPathKeysMax;
-  const double rows_per_key = run.columns().size() < 2 ? 1 : kRowsPerPathStart;
   for (const auto& [variable, source] : keys) {
-    if (is_path) rows = std::min(rows, rows_per_key * source.count);
+    if (is_path) rows = std::min(rows, RowsPerPathKey(run, variable) * source.count);
     if (stage.center == variable && AreFew(stage, variable, source))
       rows = kRowsPerSubject * source.count;
   }
@@ -66,6 +71,8 @@ double RowsOfLeaf(const StageRun& run, const KeySources& keys) {
 
 // Returns how many rows a stage is expected to begin with.
 double FirstRows(const StageRun& run, const KeySources& offered) {
+  // Nothing can restrict such a subquery, and it may restrict the others.
+  if (run.stage->subquery != nullptr && run.stage->takes.empty()) return 0;
   const KeySources keys = OnlyFor(offered, run.stage->takes);
   double sum = 0, least = kUnestimatedRows;
   switch (run.stage->kind) {
@@ -159,6 +166,7 @@ NextStage FindNextStage(StageRun* root) {
     const bool leads = stage.kind == Stage::Kind::kDependent && &child == &root->children.front();
     if (leads || stage.kind == Stage::Kind::kJoin) Narrow(child.keys, &root->keys);
   }
+  if (stage.subquery != nullptr && root->table == nullptr) return {root};
   if (root->table != nullptr) Narrow(KeysOfTable(*root), &root->keys);
   if (stage.kind == Stage::Kind::kUnion) Narrow(KeysOfUnion(root->children), &root->keys);
   root->keys = OnlyFor(std::move(root->keys), stage.supplies);

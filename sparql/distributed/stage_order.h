@@ -39,7 +39,7 @@ struct StageRun {
   // These are the keys that the stage takes. Once it is done, they are those that it supplies.
   KeySources keys;
   bool begun = false, done = false;
-  // Only stages without children have these two.
+  // Only stages without children, and subqueries, have these two.
   std::optional<StageEstimate> estimate;
   std::shared_ptr<StageTable> table;
 };

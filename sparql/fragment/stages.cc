@@ -87,6 +87,27 @@ Stage RoutedLike(const Partitioner& partitioner, const Pattern& input) {
   return stage;
 }
 
+// Returns the variables for which a stage will supply keys, unless it leaves them unbound.
+VarSet KeyedBy(const Stage& stage) {
+  if (stage.subquery != nullptr) return stage.supplies;
+  VarSet keyed = stage.slot != nullptr ? InScope(*stage.slot) : VarSet();
+  for (const Stage& child : stage.children) {
+    if (stage.kind == StageKind::kJoin || &child == &stage.children.front()) {
+      keyed = Union(keyed, KeyedBy(child));
+    } else if (stage.kind == StageKind::kUnion) {
+      keyed = Intersection(keyed, KeyedBy(child));
+    }
+  }
+  return Intersection(keyed, stage.supplies);
+}
+
+// Returns true if LIMIT or HAVING drops rows, so that the tables below have far more keys.
+bool SelectsRows(const Pattern& pattern, bool filtered = false) {
+  if (pattern.limit || (filtered && pattern.kind == PatternKind::kGroup)) return true;
+  return pattern.children.size() == 1 &&
+         SelectsRows(*pattern.children[0], filtered || pattern.kind == PatternKind::kFilter);
+}
+
 bool HasFragment(const Stage& stage) {
   return stage.kind == StageKind::kFragment || std::ranges::any_of(stage.children, HasFragment);
 }
@@ -217,6 +238,28 @@ class StageCutter {
     return stage;
   }
 
+  // Cuts a pattern whose values are to restrict a partner. If the asking node computes or selects
+  // them, it evaluates the pattern first. Clears *has_keys if the partner would lack keys.
+  Stage CutForKeys(Pattern* pattern, const Demand& demand, const VarSet& partner, bool* has_keys) {
+    const bool direct = SuppliesKeys(partitioner_, *pattern, partner);
+    const VarSet shared = Intersection(InScope(*pattern), partner);
+    Stage stage = Cut(pattern, demand);
+    const bool supplies = direct || IsSubset(shared, KeyedBy(stage));
+    if (shared.empty() || (supplies && !SelectsRows(*pattern))) return stage;
+    const auto is_service = [](const Pattern& part) { return part.kind == PatternKind::kService; };
+    if (demand.stops_early || ReadsQuads(*pattern) || !IsDeterministic(*pattern) ||
+        AnyPattern(*pattern, is_service) || pattern->kind == PatternKind::kValues) {
+      *has_keys = *has_keys && supplies;
+      return stage;
+    }
+    Stage evaluated{.kind = StageKind::kUnion,
+                    .takes = stage.takes,
+                    .supplies = Intersection(InScope(*pattern), demand.variables),
+                    .subquery = pattern};
+    evaluated.children.push_back(std::move(stage));
+    return evaluated;
+  }
+
   Stage CutJoin(Pattern* join, Demand demand) {
     std::vector<Pattern*> operands;
     CollectJoinOperands(partitioner_, join, &operands);
@@ -224,7 +267,9 @@ class StageCutter {
     const auto supplies = [&](const Pattern* operand) {
       return SuppliesKeys(partitioner_, *operand, shared);
     };
-    if (demand.stops_early || !std::ranges::all_of(operands, supplies)) return {};
+    if (demand.stops_early) return {};
+    const OwnedPattern uncut =
+        std::ranges::all_of(operands, supplies) ? nullptr : ClonePattern(*join);
     Stage stage = NewStage(StageKind::kJoin, *join);
     while (const std::optional<LocalJoin> local = TakeLocalJoin(partitioner_, &operands)) {
       // The variables that only these stars share need not leave the shards.
@@ -233,8 +278,12 @@ class StageCutter {
       stage.children.push_back(CutLocalJoin(*local, demand));
     }
     demand.variables = Union(demand.variables, shared);
-    for (Pattern* const operand : operands) stage.children.push_back(Cut(operand, demand));
-    return stage;
+    bool has_keys = true;
+    for (Pattern* const operand : operands)
+      stage.children.push_back(CutForKeys(operand, demand, shared, &has_keys));
+    if (has_keys || uncut == nullptr) return stage;
+    *join = std::move(*uncut);
+    return {};
   }
 
   // The union of both parts takes the place of the hub, and the satellites become empty patterns.
@@ -268,10 +317,10 @@ class StageCutter {
     Pattern *const left = pattern->children[0].get(), *const right = pattern->children[1].get();
     Stage stage = NewStage(StageKind::kDependent, *pattern);
     const VarSet shared = Intersection(InScope(*left), InScope(*right));
-    const bool has_keys = SuppliesKeys(partitioner_, *left, shared) && !above.stops_early;
+    bool has_keys = !above.stops_early;
     Demand demand = WithExpressionsOf(*pattern, above);
     demand.variables = Union(demand.variables, shared);
-    stage.children.push_back(Cut(left, demand));
+    stage.children.push_back(CutForKeys(left, demand, shared, &has_keys));
     if (pattern->kind == PatternKind::kMinus) demand = {.variables = shared, .duplicates = false};
     if (has_keys && !ReadsQuads(*left)) stage.children.push_back(Cut(right, demand));
     return stage;

@@ -68,6 +68,9 @@ struct Stage {
   bool divisible = false;
   // It matters to the residual query how often a row comes.
   bool counts_duplicates = true;
+  // If this is set, the stage is a union of one child, which has all tables of this part of the
+  // residual query. The asking node then turns that part into a table with the columns `supplies`.
+  Pattern* subquery = nullptr;
 };
 
 // If the result has the kind kNone, the query is unchanged. The stages point into its pattern.

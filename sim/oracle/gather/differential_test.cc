@@ -93,6 +93,9 @@ constexpr std::string_view kPlaces[] = {
     "GRAPH ?g { @ } ?b :p# ?x",
     "{ @ ?c :p# ?x } UNION { ?a :p# ?b }",
     "?a :p# ?b { SELECT ?b ?c { @ ?c :p# ?x } }",
+    "{ SELECT ?b (COUNT(*) AS ?c) { @ } GROUP BY ?b } ?a ?q ?c",
+    "{ SELECT ?b { @ } GROUP BY ?b HAVING (COUNT(*) > 1) } OPTIONAL { ?b :p# ?c }",
+    "{ @ ?b :p# ?x BIND(IRI(STR(?x)) AS ?y) } ?y ?q ?z",
 };
 constexpr std::string_view kStars[] = {
     "?a :p# ?b ; :p# ?c .",
