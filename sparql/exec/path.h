@@ -18,12 +18,12 @@
 #include <span>
 #include <vector>
 
+#include "sparql/algebra/path_steps.h"
 #include "sparql/exec/closure.h"
 #include "sparql/exec/operator.h"
 #include "sparql/exec/path_edges.h"
 #include "sparql/exec/quad_source.h"
 #include "sparql/exec/row_table.h"
-#include "sparql/planner/path_steps.h"
 #include "sparql/planner/plan.h"
 
 namespace quadraft::sparql {

@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "sparql/algebra/path_steps.h"
 #include "sparql/algebra/walk.h"
-#include "sparql/planner/path_steps.h"
 
 namespace quadraft::sparql {
 namespace {

@@ -4,10 +4,10 @@
 #include <array>
 #include <variant>
 
+#include "sparql/algebra/path_steps.h"
 #include "sparql/algebra/walk.h"
 #include "sparql/gather/gathered_view.h"
 #include "sparql/gather/id_patterns.h"
-#include "sparql/planner/path_steps.h"
 
 namespace quadraft::sparql {
 

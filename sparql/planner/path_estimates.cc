@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "sparql/algebra/path_steps.h"
 #include "sparql/planner/ordered_plans.h"
-#include "sparql/planner/path_steps.h"
 
 namespace quadraft::sparql {
 namespace {

@@ -1,4 +1,4 @@
-#include "sparql/planner/path_steps.h"
+#include "sparql/algebra/path_steps.h"
 
 #include <algorithm>
 

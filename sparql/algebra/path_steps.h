@@ -1,6 +1,6 @@
 // The single steps that a property path consists of.
-#ifndef QUADRAFT_SPARQL_PLANNER_PATH_STEPS_H_
-#define QUADRAFT_SPARQL_PLANNER_PATH_STEPS_H_
+#ifndef QUADRAFT_SPARQL_ALGEBRA_PATH_STEPS_H_
+#define QUADRAFT_SPARQL_ALGEBRA_PATH_STEPS_H_
 
 #include <vector>
 
@@ -24,4 +24,4 @@ std::vector<PathStep> FirstStepsOf(const Path& path);
 
 }  // namespace quadraft::sparql
 
-#endif  // QUADRAFT_SPARQL_PLANNER_PATH_STEPS_H_
+#endif  // QUADRAFT_SPARQL_ALGEBRA_PATH_STEPS_H_
