@@ -23,16 +23,16 @@ namespace {
 constexpr size_t kAnswerPageBytes = 64u << 10;
 // An answer goes to the spill space when it takes this part of the memory.
 constexpr size_t kAnswerShare = 8;
-// A join below ASK or a small LIMIT gathers so many quads before it begins anew with fragments. With
-// FastPaths::eager it is the second number.
+// A join below ASK or a small LIMIT gathers so many quads before it begins anew with fragments.
+// With FastPaths::eager it is the second number.
 constexpr uint64_t kTrialQuadsMax = 16'384, kEagerTrialQuadsMax = 4;
 
 // What the client wants in return for a query.
 struct AnswerForm {
   ResultFormat format;
   std::optional<ExplainForm> explain;
-  // These are set only if the query learns.
-  QueryTraits traits;
+  // This is null unless the query learns. It is used only while the query is planned.
+  const ShapeMemory* memory = nullptr;
 
   bool IsEstimate(const GatherOptions& options) const {
     return explain && options.limits.estimate_only;
@@ -54,7 +54,7 @@ class QueryInStages : public GatheredQuery, public std::enable_shared_from_this<
         pushdown_(std::make_shared<Pushdown>(std::move(residual), std::move(root), gatherer_,
                                              form.explain.has_value())),
         form_(form) {
-    pushdown_->LearnAs(form.traits);
+    if (form.memory != nullptr && form.memory->may_correct()) pushdown_->LearnIn(*form.memory);
   }
 
   std::string_view content_type() const override { return content_type_; }
@@ -241,12 +241,7 @@ StatusOr<std::shared_ptr<GatheredQuery>> PlanAndStart(Query query, StreamablePat
     running = std::make_shared<QueryInStages>(std::move(query), std::move(root), gatherer, form);
   }
   if (!form.explain) return running;
-  std::optional<Duration> learned_time;
-  if (options.plan_memory != nullptr) {
-    const double time =
-        options.plan_memory->TimesOf(form.traits.shape).Predict(form.traits.instance, 1, 0);
-    if (time > 0) learned_time = Duration(static_cast<int64_t>(time));
-  }
+  const auto learned_time = form.memory != nullptr ? form.memory->PredictTime() : std::nullopt;
   return ExplainGathered(std::move(running), kRemoteMethodNames[static_cast<size_t>(method)],
                          options, *form.explain, learned_time);
 }
@@ -285,12 +280,8 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
     const MonotonicTime start = Now();
     StatusOr<std::string> piece = (*planned_)->NextPiece(bytes_target);
     time_ += Now() - start;
-    const GatherOptions& options = gatherer_->options();
-    if (piece.ok() && done() && options.plan_memory != nullptr && !form_.IsEstimate(options)) {
-      options.plan_memory->Learn(form_.traits.shape, {},
-                                 Observation{.instance = form_.traits.instance,
-                                             .value = static_cast<float>(time_.count())});
-    }
+    if (piece.ok() && done() && memory_ && !form_.IsEstimate(gatherer_->options()))
+      memory_->LearnTime(time_);
     return piece;
   }
   void Rest() override { (*planned_)->Rest(); }
@@ -348,7 +339,7 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   void MakePlan() {
     const GatherOptions& options = gatherer_->options();
     if (options.plan_memory != nullptr && query_.pattern != nullptr)
-      form_.traits = TraitsOfQuery(*query_.pattern, query_.dataset);
+      form_.memory = &memory_.emplace(options.plan_memory, query_);
     RemoteMethod method = RemoteMethod::kRounds;
     planned_ = PlanAndStart(CloneQuery(query_), patterns_, gatherer_, form_, &method);
     may_distribute_ =
@@ -367,6 +358,7 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   const StreamablePatterns patterns_;
   std::shared_ptr<Gatherer> gatherer_;
   AnswerForm form_;
+  std::optional<ShapeMemory> memory_;
   bool may_distribute_ = false;
   // A trial gathers only a few quads, and leaves the query to fragments if those do not suffice.
   bool may_try_ = false, is_trial_ = false;

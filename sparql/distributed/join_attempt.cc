@@ -26,7 +26,8 @@ constexpr double kStepGrowthMax = 4, kUncheckedStepRows = 65'536;
 constexpr size_t kStepRequestBytesMax = 32u << 20;
 // A site's slice has at most these bytes, and this part of the query's memory.
 constexpr uint64_t kSliceBytesMax = 4u << 20, kSliceShare = 32;
-// If a few rows may be enough, the first slice is this small, and each next one so many times larger.
+// If a few rows may be enough, the first slice is this small. Each next one is so many times
+// larger.
 constexpr uint64_t kFirstSliceBytes = 2u << 10, kSliceGrowth = 4;
 // Texts stay at their sites if at most this share of a step's rows should reach the asking node.
 constexpr double kLateTextShareMax = 0.25;

@@ -4,8 +4,8 @@
 //   while (attempt.state() == kRunning)
 //     attempt.Advance(co_await link.Ask(attempt.TakeQuestions()));
 //
-// Successive steps form a pipeline if each reads the one before it in slices. The last of them pulls:
-// a step is resumed only when its consumer has used up the slice before.
+// Successive steps form a pipeline if each reads the one before it in slices. The last of them
+// pulls: a step is resumed only when its consumer has used up the slice before.
 //
 // Nothing of an attempt counts unless all of it succeeds, because other sites would have other
 // partitions. The class waits for nothing, and runs on workers.

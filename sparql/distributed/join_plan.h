@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sparql/distributed/stage_table.h"
+#include "sparql/fragment/page_order.h"
 #include "sparql/fragment/stages.h"
 #include "sparql/gather/shard_link.h"
 
@@ -56,11 +57,6 @@ class PlannedTable : public SolutionTable {
   bool broadcast = false;
   StageEstimate expected;
   std::vector<bool> bound;
-};
-
-struct MergeKey {
-  size_t column = 0;
-  bool descending = false;
 };
 
 struct JoinStep {

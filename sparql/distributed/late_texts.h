@@ -1,8 +1,8 @@
 // Leaves the texts that only the answer needs at their sites until a distributed join has ended.
 //
-// Such a column travels with TICKETS, which are inline integers that name a site and one of its ids.
-// The asking node redeems the few that reach it. The column's own integers get tickets as well, so
-// each integer in it is one.
+// Such a column travels with TICKETS, which are inline integers that name a site and one of its
+// ids. The asking node redeems the few that reach it. The column's own integers get tickets as
+// well, so each integer in it is one.
 #ifndef QUADRAFT_SPARQL_DISTRIBUTED_LATE_TEXTS_H_
 #define QUADRAFT_SPARQL_DISTRIBUTED_LATE_TEXTS_H_
 
@@ -19,8 +19,8 @@
 
 namespace quadraft::sparql {
 
-// Returns the variables that one unfilled stage binds, and that the rest of the query only projects.
-// `query` is as for PlanDistributedJoin.
+// Returns the variables that one unfilled stage binds, and that the rest of the query only
+// projects. `query` is as for PlanDistributedJoin.
 VarSet PassiveVariables(const Query& query);
 
 // The tickets of one site. The workers of several steps may use it at once.

@@ -93,11 +93,6 @@ Pushdown::Pushdown(Query residual, Stage root, std::shared_ptr<Gatherer> gathere
 
 Pushdown::~Pushdown() = default;
 
-void Pushdown::LearnAs(const QueryTraits& traits) {
-  if (options_.plan_memory != nullptr && !traits.pins_plan)
-    learner_.emplace(options_.plan_memory, traits);
-}
-
 std::shared_ptr<const store::ReadView> Pushdown::ViewWithoutQuads() const {
   if (!own_terms_) return nullptr;
   return NewTermsView({shared_from_this(), terms_}, options_.shards->timestamp());

@@ -41,8 +41,8 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   Pushdown(Query residual, Stage root, std::shared_ptr<Gatherer> gatherer, bool explains);
   ~Pushdown();
 
-  // Makes the estimates learn, if the options have a memory. `traits` are those of the uncut query.
-  void LearnAs(const QueryTraits& traits);
+  // Makes the estimates of the stages learn.
+  void LearnIn(const ShapeMemory& memory) { learner_.emplace(memory); }
   // Call it once, on the event loop.
   Task<Status> Run();
 

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "sparql/distributed/solution_writer.h"
-#include "sparql/functions/value.h"
 
 namespace quadraft::sparql {
 namespace {
@@ -52,15 +51,12 @@ class MergedAnswer : public RunningQuery {
   struct Head {
     size_t next_page = 0, page_bytes = 0, row = 0;
     RowPage page;
-    std::vector<Value> keys;
+    RowKeys keys;
   };
 
   bool ComesLater(size_t a, size_t b) const {
-    for (size_t key = 0; key < runs_.keys.size(); ++key) {
-      const std::strong_ordering order = OrderCompare(heads_[a].keys[key], heads_[b].keys[key]);
-      if (std::is_neq(order)) return std::is_gt(order) != runs_.keys[key].descending;
-    }
-    return a > b;
+    const auto order = heads_[a].keys.Compare(runs_.keys, heads_[b].keys);
+    return std::is_eq(order) ? a > b : std::is_gt(order);
   }
 
   Status ReadPage(uint32_t number, Head* head) {
@@ -82,15 +78,7 @@ class MergedAnswer : public RunningQuery {
       if (head.next_page == runs_.runs[run].size()) return OkStatus();
       QR_RETURN_IF_ERROR(ReadPage(runs_.runs[run][head.next_page++], &head));
     }
-    head.keys.resize(runs_.keys.size());
-    for (size_t key = 0; key < runs_.keys.size(); ++key) {
-      const size_t column = runs_.keys[key].column;
-      const TermId cell = head.page.cell(head.row, column);
-      if (head.row > 0 && cell == head.page.cell(head.row - 1, column)) continue;
-      rdf::TermView term;
-      if (cell != kNoTerm) QR_RETURN_IF_ERROR(head.page.Read(cell, &inline_terms_[column], &term));
-      head.keys[key] = cell == kNoTerm ? Value::Error() : ValueFromTerm(term.ToTerm());
-    }
+    QR_RETURN_IF_ERROR(head.keys.Read(runs_.keys, head.page, head.row));
     heap_.push_back(run);
     std::ranges::push_heap(heap_, [this](size_t a, size_t b) { return ComesLater(a, b); });
     return OkStatus();

@@ -10,7 +10,8 @@
 
 namespace quadraft::sparql {
 
-// Copies the limit of `slice`, which is in star form, below such OPTIONALs. Those within a star stay.
+// Copies the limit of `slice`, which is in star form, below such OPTIONALs. Those within a star
+// stay.
 void DelayOptionals(const Partitioner& partitioner, Pattern* slice);
 
 }  // namespace quadraft::sparql
