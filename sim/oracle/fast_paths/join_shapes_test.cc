@@ -35,7 +35,7 @@ class JoinShapesTest : public testing::Test {
 
 TEST_F(JoinShapesTest, ACycleThatMultipliesItsRowsIsJoinedAtOnceIfItFitsIntoMemory) {
   // A smaller graph would not be worth an exhaustive search.
-  constexpr uint64_t kNodes = 5000;
+  constexpr uint64_t kNodes = 8000;
   Random random(1, "citations");
   std::string data;
   for (uint64_t i = 1; i < kNodes; ++i) {

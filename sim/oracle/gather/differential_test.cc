@@ -73,7 +73,8 @@ constexpr std::string_view kReducingForms[] = {
     "SELECT * { @ } ORDER BY ?b LIMIT 3 OFFSET #",
     "SELECT * { @ OPTIONAL { ?b ?r ?e } OPTIONAL { ?f :p# ?a } } ORDER BY ?b DESC(?a) LIMIT 4",
     "SELECT ?q (COUNT(*) AS ?n) (COUNT(?b + 1) AS ?m) { @ } GROUP BY ?q",
-    "SELECT (AVG(IF(isIRI(?a), 2, 5)) AS ?v) (MAX(STRLEN(STR(?r))) AS ?m) { @ ?a ?r ?e . ?e :p# ?f "
+    "SELECT (AVG(IF(isIRI(?a), 2, 5)) AS ?v) (MAX(STRLEN(STR(?r))) AS ?m) { { @ } ?a ?r ?e . ?e "
+    ":p# ?f "
     "}",
 };
 constexpr std::string_view kPlaces[] = {
