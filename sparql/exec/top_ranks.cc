@@ -50,26 +50,73 @@ class TopRanksOperator : public Operator {
         distinct_(sort.distinct_on != nullptr) {}
 
  protected:
+  // Rows are held back, because later ones may push them out. Without that, a descending sort of
+  // times that were stored as they came would read the texts of the last rows of every batch.
   Status Produce(Batch* out) override {
-    while (true) {
+    while (!ended_ && held_.rows < limit_ + kBatchRows) {
       QR_ASSIGN_OR_RETURN(const size_t rows, child_->Next(out));
-      if (rows == 0 || !Pays()) return OkStatus();
-      QR_ASSIGN_OR_RETURN(const bool has_texts, HasStoredTexts(*out));
-      ColumnProgram* const program = has_texts ? nullptr : key_->ProgramFor(rows);
-      if (program == nullptr) return OkStatus();
-      ranks_.clear();
-      QR_RETURN_IF_ERROR(program->Evaluate(*out, [this](size_t, std::span<const Cell> cells) {
-        for (const Cell& cell : cells) ranks_.push_back(RankOf(cell));
-        return OkStatus();
-      }));
-      DropLateRows(out);
-      if (out->rows > 0) return OkStatus();
+      ended_ = rows == 0;
+      if (ended_) break;
+      QR_ASSIGN_OR_RETURN(const bool ranked, Rank(*out));
+      if (!ranked && held_.rows == 0) return OkStatus();
+      if (ranked) DropLateRows(out);
+      if (!ranked) held_ranks_.resize(held_.rows + rows, kNoRank);
+      if (out->rows > 0) Hold(*out);
     }
+    Release(out);
+    return OkStatus();
   }
 
  private:
   // No row with this rank is dropped, and none counts toward the limit.
   static constexpr int64_t kNoRank = INT64_MIN;
+
+  // Sets ranks_, or returns false.
+  StatusOr<bool> Rank(const Batch& batch) {
+    if (!Pays()) return false;
+    QR_ASSIGN_OR_RETURN(const bool has_texts, HasStoredTexts(batch));
+    ColumnProgram* const program = has_texts ? nullptr : key_->ProgramFor(batch.rows);
+    if (program == nullptr) return false;
+    ranks_.clear();
+    QR_RETURN_IF_ERROR(program->Evaluate(batch, [this](size_t, std::span<const Cell> cells) {
+      for (const Cell& cell : cells) ranks_.push_back(RankOf(cell));
+      return OkStatus();
+    }));
+    return true;
+  }
+
+  // Adds rows whose ranks are in held_ranks_, and drops the held rows that have become late.
+  void Hold(const Batch& batch) {
+    held_.columns.resize(batch.columns.size());
+    for (size_t c = 0; c < batch.columns.size(); ++c)
+      held_.columns[c].insert(held_.columns[c].end(), batch.columns[c].begin(),
+                              batch.columns[c].end());
+    held_.rows += batch.rows;
+    KeepWanted(&held_, &held_ranks_);
+  }
+
+  void Release(Batch* out) {
+    out->Reset(vars().size());
+    out->rows = std::min(held_.rows, kBatchRows);
+    const auto rows = static_cast<ptrdiff_t>(out->rows);
+    for (size_t c = 0; std::vector<TermId> & ids : held_.columns) {
+      out->columns[c++].assign(ids.begin(), ids.begin() + rows);
+      ids.erase(ids.begin(), ids.begin() + rows);
+    }
+    held_ranks_.erase(held_ranks_.begin(), held_ranks_.begin() + rows);
+    held_.rows -= out->rows;
+  }
+
+  void KeepWanted(Batch* batch, std::vector<int64_t>* ranks) {
+    kept_.clear();
+    for (uint32_t row = 0; row < batch->rows; ++row) {
+      if ((*ranks)[row] > last_wanted_) continue;
+      (*ranks)[kept_.size()] = (*ranks)[row];
+      kept_.push_back(row);
+    }
+    ranks->resize(kept_.size());
+    if (kept_.size() < batch->rows) batch->Keep(kept_);
+  }
 
   // The operator gives up if its first rows have no rank. Strings cost more to rank than other
   // values, so it also gives up if most of them pass, as they do when they all begin alike.
@@ -104,13 +151,10 @@ class TopRanksOperator : public Operator {
       if (rank < last_wanted_ && rank != kNoRank) best_.push_back(rank);
     }
     if (best_.size() > known) KeepBestRanks();
-    kept_.clear();
-    for (uint32_t row = 0; row < batch->rows; ++row) {
-      if (ranks_[row] <= last_wanted_) kept_.push_back(row);
-    }
     judged_rows_ += batch->rows;
-    kept_rows_ += kept_.size();
-    if (kept_.size() < batch->rows) batch->Keep(kept_);
+    KeepWanted(batch, &ranks_);
+    kept_rows_ += batch->rows;
+    held_ranks_.insert(held_ranks_.end(), ranks_.begin(), ranks_.end());
   }
 
   void KeepBestRanks() {
@@ -135,6 +179,10 @@ class TopRanksOperator : public Operator {
   std::vector<int64_t> best_;
   int64_t last_wanted_ = INT64_MAX;
   size_t judged_rows_ = 0, kept_rows_ = 0;
+  // At most three batches of rows wait here.
+  Batch held_;
+  std::vector<int64_t> held_ranks_;
+  bool ended_ = false;
   // These belong to one batch.
   std::vector<int64_t> ranks_;
   std::vector<uint32_t> kept_;
