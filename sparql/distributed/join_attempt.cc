@@ -274,14 +274,17 @@ void JoinAttempt::ChooseLateColumns(size_t number) {
   const JoinStep& step = plan_.steps[number];
   for (size_t column = 0; column < step.columns.size(); ++column) {
     const Var variable = step.columns[column];
-    bool pays = Contains(passive_, variable);
-    for (size_t other = 0; pays && other < plan_.steps.size(); ++other) {
-      const JoinStep& reader = plan_.steps[other];
-      const bool collects_many = reader.kind == JoinStep::Kind::kCollect && !eager_ &&
-                                 reader.expected.rows > kLateTextShareMax * step.expected.rows;
-      pays = !Contains(reader.columns, variable) || (other >= number && !collects_many);
-    }
-    if (!pays) continue;
+    const auto has = [variable](const JoinStep& other) {
+      return Contains(other.columns, variable);
+    };
+    const auto collects = [&has](const JoinStep& other) {
+      return other.kind == JoinStep::Kind::kCollect && has(other);
+    };
+    const auto last = std::ranges::find_if(plan_.steps, collects);
+    if (!Contains(passive_, variable) || &*std::ranges::find_if(plan_.steps, has) != &step ||
+        last == plan_.steps.end() ||
+        (!eager_ && last->expected.rows > kLateTextShareMax * step.expected.rows))
+      continue;
     late_.push_back(variable);
     runs_[number].late_columns.push_back(column);
     StrAppend(&report_.children[number].details, ", without the texts of ?",

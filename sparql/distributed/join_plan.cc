@@ -218,7 +218,20 @@ class DistributedPlanner {
   }
 
   Relation PlanLimit(OwnedPattern slice, const LimitedInput& limited) {
+    if (OwnedPattern leading = WithLeadingRows(limited, setting_.eager)) {
+      Relation trial = PlanPattern(std::move(leading), limited.demand);
+      // Only a step can tell how many rows the trial has.
+      if (trial.central) mover_.Move(&trial, limited.demand, {});
+      trial = FirstRowsOf(std::move(trial), limited);
+      if (plan_->steps.size() > setting_.finished.size() ||
+          trial.rows >= static_cast<double>(limited.rows))
+        return Below(std::move(slice), limited.input, std::move(trial));
+    }
     Relation input = PlanPattern(TakeNode(limited.input), limited.demand);
+    return Below(std::move(slice), limited.input, FirstRowsOf(std::move(input), limited));
+  }
+
+  Relation FirstRowsOf(Relation input, const LimitedInput& limited) {
     const auto rows = static_cast<double>(limited.rows);
     if (!input.central) {
       const VarSet columns = Intersection(InScope(*input.pattern), limited.demand.variables);
@@ -233,7 +246,7 @@ class DistributedPlanner {
       plan_->steps.back().distinct_rows = limited.distinct;
     }
     input.rows = std::min(input.rows, rows);
-    return Below(std::move(slice), limited.input, std::move(input));
+    return input;
   }
 
   Relation PlanGroup(OwnedPattern top, const Demand& demand, bool is_answer) {
@@ -463,20 +476,6 @@ class DistributedPlanner {
 };
 
 }  // namespace
-
-// DISTINCT can come before the sort only if the answer shows all sort keys.
-Pattern* MergeableOrderOf(const Query& query) {
-  Pattern* node = query.pattern.get();
-  const bool distinct = node->kind == PatternKind::kDistinct;
-  if (query.form != QueryForm::kSelect) return nullptr;
-  if (distinct) node = node->children[0].get();
-  if (node->kind != PatternKind::kProject) return nullptr;
-  Pattern* const order = node->children[0].get();
-  const VarSet shown = DemandOfAnswer(query).variables;
-  const bool fits = order->kind == PatternKind::kOrderBy && shown == InScope(*node) &&
-                    (!distinct || IsSubset(WithExpressionsOf(*order, {}).variables, shown));
-  return fits ? order : nullptr;
-}
 
 JoinPlan PlanDistributedJoin(const Query& query, const JoinSetting& setting) {
   JoinPlan plan{.variables = query.variables};

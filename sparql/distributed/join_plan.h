@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sparql/distributed/stage_table.h"
+#include "sparql/fragment/demand.h"
 #include "sparql/fragment/page_order.h"
 #include "sparql/fragment/stages.h"
 #include "sparql/gather/shard_link.h"
@@ -112,6 +113,11 @@ JoinPlan PlanDistributedJoin(const Query& query, const JoinSetting& setting);
 
 // Returns the ORDER BY of a query whose answer may be a merge of sorted rows, and otherwise null.
 Pattern* MergeableOrderOf(const Query& query);
+
+// If one operand of a sorted and limited join has all sort keys, this returns a copy of the join
+// with only that operand's first rows. All other solutions sort after the copy's, so it has the
+// answer if it reaches the limit. Returns null if that is unlikely.
+OwnedPattern WithLeadingRows(const LimitedInput& limited, bool eager);
 
 }  // namespace quadraft::sparql
 

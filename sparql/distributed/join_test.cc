@@ -135,13 +135,23 @@ TEST_F(DistributedJoinTest, AskGathersOnlyWhileThatIsCheap) {
 TEST_F(DistributedJoinTest, TextsOfTheAnswerAreFetchedLast) {
   constexpr size_t kTagBytes = 500;
   constexpr std::string_view kFirst =
-      "SELECT ?t { ?x :tag ?t ; :next ?y . ?y :next ?z } ORDER BY ?z LIMIT 5";
+      "SELECT ?t { ?x :tag ?t ; :next ?y . ?y :next ?z } ORDER BY ?z ?x LIMIT 5";
   Load(kItems / 2, kTagBytes);
   Check(kFirst, "without the texts of ?t", kItems / 2);
   const uint64_t before = shards_->counts().bytes;
   Rows(kFirst);
   EXPECT_LT(shards_->counts().bytes - before, kItems / 2 * kTagBytes / 20);
   Check("SELECT * { ?x :next ?y OPTIONAL { ?y :tag ?t } } ORDER BY ?x LIMIT 5", "keys of ?y", 60);
+}
+
+TEST_F(DistributedJoinTest, FirstRowsOfTheSortedOperandAreTriedFirst) {
+  Load(kItems);
+  Check("SELECT ?x ?t { ?x :next ?y . ?y :tag ?t } ORDER BY ?x LIMIT 10", "step 2 limit", 1000);
+  // The filter rejects all leading rows, so the whole join follows.
+  Check(
+      "SELECT ?x ?t { ?x :next ?y . ?y :tag ?t FILTER(CONCAT(STR(?x), STR(?t)) > 'urn:n5') } "
+      "ORDER BY ?x LIMIT 10",
+      "step 5", kItems);
 }
 
 TEST_F(DistributedJoinTest, RowsAreGroupedBeforeTheyMove) {

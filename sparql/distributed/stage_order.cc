@@ -18,6 +18,8 @@ constexpr double kUnestimatedRows = std::numeric_limits<double>::infinity();
 // The costs are in bytes. A listed key also costs its shard a lookup, and a filter costs the text
 // of a term for each row.
 constexpr double kCellCost = 12, kListedKeyCost = 24, kFilteredKeyCost = 1, kFilteredRowCost = 4;
+// The keys of a subquery tend to be few, so it goes before stages that are this much smaller.
+constexpr double kSubqueryPrecedence = 4;
 constexpr double kFilteredKeysMax = 8e6;
 
 KeySources OnlyFor(KeySources keys, const VarSet& variables) {
@@ -87,6 +89,7 @@ double FirstRows(const StageRun& run, const KeySources& offered) {
         sum += rows;
         least = std::min(least, rows);
       }
+      if (run.stage->subquery != nullptr) return sum / kSubqueryPrecedence;
       return run.stage->kind == Stage::Kind::kJoin ? least : sum;
   }
 }

@@ -72,6 +72,7 @@ constexpr std::string_view kReducingForms[] = {
     "SELECT DISTINCT ?b ?c { @ } ORDER BY STRLEN(STR(?b)) ?c",
     "SELECT * { @ } ORDER BY ?b LIMIT 3 OFFSET #",
     "SELECT * { @ OPTIONAL { ?b ?r ?e } OPTIONAL { ?f :p# ?a } } ORDER BY ?b DESC(?a) LIMIT 4",
+    "SELECT ?e ?b { { @ } ?b ?r ?e } ORDER BY DESC(?e) ?r LIMIT 2 OFFSET #",
     "SELECT ?q (COUNT(*) AS ?n) (COUNT(?b + 1) AS ?m) { @ } GROUP BY ?q",
     "SELECT (AVG(IF(isIRI(?a), 2, 5)) AS ?v) (MAX(STRLEN(STR(?r))) AS ?m) { { @ } ?a ?r ?e . ?e "
     ":p# ?f "
