@@ -73,7 +73,7 @@ class Proxy:
 
 def found(stack: contextlib.ExitStack, cluster: Cluster) -> dict[tuple[int, int], Proxy]:
     """Starts the nodes, and returns the proxy from each node to each other one."""
-    links = list(itertools.permutations(NODES, 2))
+    links = [(node, peer) for node in NODES for peer in NODES if peer != node]
     taken = {*cluster.http_ports.values(), *cluster.peer_ports.values()}
     free = (port for port in free_ports(len(links) + len(taken)) if port not in taken)
     ports = dict(zip(links, free))

@@ -25,7 +25,7 @@ from collections.abc import Iterable
 
 from lib.digests import digest_of, exported_digest
 from lib.small_disks import enter_mount_namespace, found_on_small_disks
-from real_cluster import MB, Cluster, require, run_checks, say, temporary_folder, write_random_texts
+from real_cluster import MB, Cluster, Json, require, run_checks, say, temporary_folder, write_random_texts
 
 SIX_NODES = (6, "--shards", "12", "--replicas", "3")
 LITERAL_BYTES = 1000
@@ -125,7 +125,7 @@ def check_shares(options: argparse.Namespace, folder: pathlib.Path) -> None:
             say(f"shares: at {size} quads, two hops from each node gather {gathered[-1]} in all")
         require(0 < gathered[1] <= gathered[0], "the query gathers more quads from more data")
 
-        def reported_shards() -> list[dict[str, object]] | None:
+        def reported_shards() -> list[Json] | None:
             shards = cluster.get(1, "/shards")
             return shards if sum(shard["quads"] for shard in shards) == quads else None
 

@@ -232,6 +232,7 @@ def measure_pause(options: argparse.Namespace, quads: int) -> float:
         cluster = Cluster(stack, options.quadraft)
         cluster.found(len(FOUNDERS), "--replicas", "3")
         cluster.text(1, "POST", "/balance/pause")
+        lines: Iterator[str]
         if options.data:
             lines = itertools.islice(stack.enter_context(open(options.data, encoding="utf-8")), quads)
         else:

@@ -89,10 +89,11 @@ def times_under_quota(options: argparse.Namespace, nodes: int) -> dict[str, floa
         for pid in cluster.pids():
             limit_processor(groups, options, pid)
         runs = range(options.runs)
-        return {
+        times = {
             name: statistics.median(time_join(cluster, query, options.pairs) for _ in runs)
             for name, query in JOINS.items()
         }
+    return times
 
 
 def compare_sizes(options: argparse.Namespace) -> None:

@@ -86,7 +86,8 @@ def simulate(options: argparse.Namespace, size: int, loads: list[str], *flags: s
 
 
 def say_table(head: list[str], rows: list[list[object]]) -> None:
-    for row in (head, ["---"] * len(head), *rows):
+    table: list[list[str] | list[object]] = [head, ["---"] * len(head), *rows]
+    for row in table:
         say(f"| {' | '.join(map(str, row))} |")
     say("")
 

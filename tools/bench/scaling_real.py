@@ -129,7 +129,7 @@ def measure_real(program: str, size: int, loads: list[tuple[str, int]]) -> list[
         for load, rate in loads * ROUNDS:
             measure(load, rate, WARM_UP_SECONDS)
             runs[load, rate].append(measure(load, rate, MEASURED_SECONDS))
-        return [
-            {name: statistics.median(one[name] for one in rounds) for name in rounds[0]}
-            for rounds in runs.values()
-        ]
+    return [
+        {name: statistics.median(one[name] for one in rounds) for name in rounds[0]}
+        for rounds in runs.values()
+    ]

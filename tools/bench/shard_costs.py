@@ -28,7 +28,7 @@ INCREMENT = (
     f"DELETE {{ {HOT.format('?a', '?b')} }} INSERT {{ {HOT.format('?c', '?d')} }} "
     f"WHERE {{ {HOT.format('?a', '?b')} BIND(?a + 1 AS ?c) BIND(?b + 1 AS ?d) }}"
 )
-WORKLOADS = {
+WORKLOADS: dict[str, list[str] | None] = {
     "writes of one subject": ["--only", "write"],
     "writes of two subjects": ["--only", "write", "--subjects", "2"],
     "point reads": [],
@@ -100,7 +100,7 @@ def main() -> None:
                 require(len(homes) == min(shards, 2), "the hot subjects lie in one shard")
                 turns[shards].append(run_turn(cluster, options, flags))
         alone = statistics.median(turn[0] for turn in turns[1])
-        rate, entries, messages = map(statistics.median, zip(*turns[7]))
+        rate, entries, messages = (statistics.median(column) for column in zip(*turns[7]))
         counts = "" if flags == [] else f"; {entries:.1f} entries and {messages:.1f} messages"
         say(f"{workload}: {rate:,.0f} a second against {alone:,.0f} ({rate / alone:.2f}){counts}")
 

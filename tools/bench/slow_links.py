@@ -142,13 +142,14 @@ def measure(options: argparse.Namespace, shards: int, lines: list[bytes]) -> Res
             print(answer.text, file=sys.stderr)
         # A query waits until its node has the update, so all bytes have crossed after these.
         counts = [cluster.count(node) for node in NODES]
-        return Result(
+        result = Result(
             status=answer.status,
             seconds=seconds,
             elections=len(cluster.terms()) - terms,
             forwarded_bytes=cluster.forwarded_bytes() - forwarded,
             complete=all(count == len(lines) for count in counts),
         )
+    return result
 
 
 def parse_options() -> argparse.Namespace:

@@ -192,7 +192,8 @@ class Benchmark:
                 query: ask(server.http_port, self.queries[query], as_form=True)[0].count(b"\n")
                 for query in (("Q6", "Q14") if name == "lubm" else ())
             }
-            return seconds, server.disk_bytes(), rows
+            disk_bytes = server.disk_bytes()
+        return seconds, disk_bytes, rows
 
     def measure_loads(self, stack: contextlib.ExitStack) -> None:
         """Measures the rows "size", "spread", "load" and "answers"."""
@@ -263,7 +264,8 @@ class Benchmark:
 
     def first_answer_seconds(self, cluster: Cluster) -> float:
         """Returns the median time from a start of the process to its answer to LUBM's Q1."""
-        port, times = cluster.http_ports[1], []
+        port = cluster.http_ports[1]
+        times: list[float] = []
         expected = sorted(ask(port, self.queries["Q1"])[0].splitlines())
         for _ in range(STARTS):
             cluster.stop(1)

@@ -50,7 +50,7 @@ def unpack_archive(cluster: Cluster, archives: pathlib.Path, name: str) -> Recor
         # The first shard has a new group now, and the shards report their sizes with a delay.
         requests = cluster.folder / "answers"
         requests.write_text(base.with_suffix(".answers").read_text().replace('"group": 1, ', ""))
-        command = [archives / "answers", requests, f"http://{HOST}:{cluster.http_ports[node]}"]
+        command = [str(archives / "answers"), str(requests), f"http://{HOST}:{cluster.http_ports[node]}"]
 
         def answers_alike() -> bool:
             done = subprocess.run(command, capture_output=True, text=True, check=False)

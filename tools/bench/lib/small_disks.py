@@ -28,6 +28,6 @@ def found_on_small_disks(
         folder.mkdir()
         mount = ["mount", "-t", "tmpfs", "-o", f"size={disk_mb}m", "tmpfs", str(folder)]
         subprocess.run(mount, check=True)
-        stack.callback(subprocess.run, ["umount", "--lazy", str(folder)], check=True)
+        stack.callback(subprocess.check_call, ["umount", "--lazy", str(folder)])
     cluster.found(size, *flags)
     return cluster
