@@ -45,8 +45,8 @@ def moved_files(root: str) -> dict[str, str]:
     return dict(re.findall(r'^ +"(.+)": "(.+)",$', text, re.MULTILINE))
 
 
-def added_files(root: str) -> list[str]:
-    """C++ files that the first release does not have, under any path. RuntimeError: the history does not go back so far."""
+def added_paths(root: str) -> list[str]:
+    """Files that the first release does not have, under any path. RuntimeError: the history does not go back so far."""
     git = ["git", "-c", f"safe.directory={root}", "-C", root]
     old = subprocess.run([*git, "ls-tree", "-r", "--name-only", SINCE], capture_output=True, text=True, check=False)
     if old.returncode != 0:
@@ -54,7 +54,12 @@ def added_files(root: str) -> list[str]:
     now = subprocess.run([*git, "ls-files", "-co", "--exclude-standard"], capture_output=True, text=True, check=True)
     moved = moved_files(root)
     new = set(now.stdout.splitlines()) - {moved.get(path, path) for path in old.stdout.splitlines()}
-    return sorted(f for f in new if f.endswith((".h", ".cc")) and os.path.isfile(os.path.join(root, f)))
+    return sorted(f for f in new if os.path.isfile(os.path.join(root, f)))
+
+
+def added_files(root: str) -> list[str]:
+    """The C++ files among added_paths."""
+    return [path for path in added_paths(root) if path.endswith((".h", ".cc"))]
 
 
 def changed_since_release(root: str, files: list[str]) -> list[str]:
@@ -209,7 +214,7 @@ def tidy(root: str, files: list[str]) -> list[str]:
             return [said for said in pool.map(look, plan_units(root, unchecked)) if said]
 
 
-def check(root: str, wanted, only_changed: bool = False) -> int:
+def check(root: str, wanted: Callable[[str], bool], only_changed: bool = False) -> int:
     """Prints what is wrong with new files for which wanted(path) holds; how many those are."""
     files = [path for path in added_files(root) if wanted(path)]
     if only_changed:
