@@ -304,5 +304,21 @@ TEST_F(PushdownTest, ReaderRefusesCutRequestsAndStopsWhenCancelled) {
   EXPECT_TRUE(absl::IsCancelled(ask(fragment.size()).status()));
 }
 
+TEST(GatheredSubjectsTest, FollowThePartitionersFingerprint) {
+  const ShardLayout layout{.partitioner = Partitioner().WithFingerprint([](std::string_view) {
+    return Hash128{0, kShardBucketCount - 1};
+  })};
+  const rdf::Term a = rdf::Term::Iri("urn:a");
+  for (int i = 0; i < 8; ++i) {
+    const std::vector<rdf::Quad> quads = {{rdf::Term::Iri(StrCat("urn:s", i)), a, a, {}}};
+    const auto shards = std::make_shared<MemoryShards>(quads, layout);
+    GatherOptions options = shards->Options();
+    options.pushes = false;
+    Query query = ParseQuery(StrCat("SELECT ?o { <urn:s", i, "> <urn:a> ?o, ?other }"), {}).value();
+    EXPECT_EQ(shards->Answer(std::move(query), options, ResultFormat::kCsv).value(),
+              "o\r\nurn:a\r\n");
+  }
+}
+
 }  // namespace
 }  // namespace quadraft::sparql

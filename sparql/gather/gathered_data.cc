@@ -5,6 +5,7 @@
 
 #include "absl/strings/cord.h"
 #include "sparql/gather/id_patterns.h"
+#include "store/read/gathered_ids.h"
 #include "store/read/restricted_view.h"
 
 namespace quadraft::sparql {
@@ -59,7 +60,9 @@ StatusOr<QuadSelection> GatheredData::SelectionOf(const IdQuad& pattern) const {
 }
 
 StatusOr<std::vector<size_t>> GatheredData::ShardsOf(const IdQuad& pattern) const {
-  if (shards->partitioner().is_hash() && store::TagOf(pattern[kSubjectAt]) == store::IdTag::kIri) {
+  // Only the dictionary is sure to hash as the partitioner does (Partitioner::WithFingerprint).
+  if (shards->partitioner().is_hash() && store::TagOf(pattern[kSubjectAt]) == store::IdTag::kIri &&
+      !store::IsGatheredId(pattern[kSubjectAt])) {
     QR_ASSIGN_OR_RETURN(const uint32_t bucket, terms.BucketOfSubject(pattern[kSubjectAt]));
     return std::vector<size_t>{shards->ShardOfBucket(bucket)};
   }
