@@ -23,9 +23,9 @@ namespace {
 constexpr size_t kAnswerPageBytes = 64u << 10;
 // An answer goes to the spill space when it takes this part of the memory.
 constexpr size_t kAnswerShare = 8;
-// A join below ASK or a small LIMIT gathers so many quads before it begins anew with fragments.
-// With FastPaths::eager it is the second number.
-constexpr uint64_t kTrialQuadsMax = 16'384, kEagerTrialQuadsMax = 4;
+// These bound the trials for a join below ASK or a small LIMIT (UnplannedQuery::TryMethods). With
+// FastPaths::eager, both are the last number.
+constexpr uint64_t kTrialStageRowsMax = 32'768, kTrialQuadsMax = 16'384, kEagerTrialMax = 4;
 
 // What the client wants in return for a query.
 struct AnswerForm {
@@ -33,6 +33,11 @@ struct AnswerForm {
   std::optional<ExplainForm> explain;
   // This is null unless the query learns. It is used only while the query is planned.
   const ShapeMemory* memory = nullptr;
+  // See the methods of Pushdown.
+  std::optional<double> stage_rows_max;
+  bool breaks_ties_last = false;
+  // Methods that were given up have taken this long.
+  std::optional<Duration> spent;
 
   bool IsEstimate(const GatherOptions& options) const {
     return explain && options.limits.estimate_only;
@@ -55,6 +60,8 @@ class QueryInStages : public GatheredQuery, public std::enable_shared_from_this<
                                              form.explain.has_value())),
         form_(form) {
     if (form.memory != nullptr && form.memory->may_correct()) pushdown_->LearnIn(*form.memory);
+    if (form.stage_rows_max) pushdown_->LimitStages(*form.stage_rows_max);
+    if (form.breaks_ties_last) pushdown_->BreakTiesLast();
   }
 
   std::string_view content_type() const override { return content_type_; }
@@ -222,6 +229,7 @@ StatusOr<std::shared_ptr<GatheredQuery>> PlanAndStart(Query query, StreamablePat
                                                       RemoteMethod* chosen = nullptr) {
   const GatherOptions& options = gatherer->options();
   const bool estimates = form.IsEstimate(options);
+  form.breaks_ties_last = !patterns && BreakTies(options.shards->partitioner(), &query);
   Stage root;
   const RemoteMethod method = ChooseMethod(patterns, options, &query, &root);
   if (query.pattern != nullptr) gatherer->FollowClosuresOf(*query.pattern);
@@ -242,8 +250,10 @@ StatusOr<std::shared_ptr<GatheredQuery>> PlanAndStart(Query query, StreamablePat
   }
   if (!form.explain) return running;
   const auto learned_time = form.memory != nullptr ? form.memory->PredictTime() : std::nullopt;
-  return ExplainGathered(std::move(running), kRemoteMethodNames[static_cast<size_t>(method)],
-                         options, *form.explain, learned_time);
+  std::string name = kRemoteMethodNames[static_cast<size_t>(method)];
+  if (form.spent)
+    StrAppend(&name, ", after ", *form.spent / milliseconds(1), " ms in other methods");
+  return ExplainGathered(std::move(running), std::move(name), options, *form.explain, learned_time);
 }
 
 // A limit of the whole node has no such payload, and the client is told to retry.
@@ -297,24 +307,30 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   }
 
   // Nothing is sent before a method has succeeded, so each one begins anew with an empty budget.
+  //
+  // The first rows of a join may take a few quads or all of them. Such a query tries fragments
+  // while those are small, then gathers a few quads, and then takes fragments of any size.
   Task<Status> TryMethods() {
+    const MonotonicTime start = Now();
     const std::vector<size_t> any_shard(1, 0);
     const GatherOptions given = gatherer_->options();
     may_try_ = given.pushes && given.joins != JoinStrategy::kCentral && MayStopEarly() &&
                given.shards->ChooseNodes(any_shard, /*evenly=*/false).front() != 0;
     Status status = co_await PlanAndFill();
     if (!absl::IsResourceExhausted(status)) co_return status;
-    GatherOptions options = given;
-    options.gathers_first_rows = !is_trial_;
-    if (is_trial_) status = co_await BeginAnew(options);
+    GatherOptions options = gatherer_->options();
+    const bool is_trial = std::exchange(form_.stage_rows_max, std::nullopt).has_value();
+    const uint64_t quads = given.limits.fast_paths.eager ? kEagerTrialMax : kTrialQuadsMax;
+    if (is_trial) status = co_await BeginAnew(given, start, quads);
+    if (is_trial && absl::IsResourceExhausted(status)) status = co_await BeginAnew(options, start);
     // Estimates miss skew and long texts, so a central join may turn out too large.
     if (IsOverOwnLimit(status) && may_distribute_) {
       options.joins = JoinStrategy::kNeverCentral;
-      const Status distributed = co_await BeginAnew(options);
+      const Status distributed = co_await BeginAnew(options, start);
       if (!absl::IsResourceExhausted(distributed)) status = distributed;
     }
     // The first rows may fit even if the whole join does not.
-    if (IsOverOwnLimit(status) && is_trial_) status = co_await BeginAnew(given);
+    if (IsOverOwnLimit(status) && is_trial) status = co_await BeginAnew(given, start);
     co_return status;
   }
 
@@ -324,8 +340,11 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
            (query_.pattern != nullptr && AnyPattern(*query_.pattern, limits));
   }
 
-  Task<Status> BeginAnew(const GatherOptions& options) {
+  Task<Status> BeginAnew(const GatherOptions& options, MonotonicTime start,
+                         uint64_t quads_max = kAllRows) {
     gatherer_ = std::make_shared<Gatherer>(options);
+    gatherer_->link().LimitQuads(quads_max);
+    form_.spent = Now() - start;
     return PlanAndFill();
   }
 
@@ -348,10 +367,12 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
     Query residual = CloneQuery(query_);
     const Stage root =
         CutIntoStages(options.shards->partitioner(), &residual, /*gathers_first_rows=*/false);
-    is_trial_ = ReadsOnlyFragments(residual, root);
-    if (is_trial_)
-      gatherer_->link().LimitQuads(options.limits.fast_paths.eager ? kEagerTrialQuadsMax
-                                                                   : kTrialQuadsMax);
+    if (!ReadsOnlyFragments(residual, root)) return;
+    form_.stage_rows_max = options.limits.fast_paths.eager ? kEagerTrialMax : kTrialStageRowsMax;
+    GatherOptions with_fragments = options;
+    with_fragments.gathers_first_rows = false;
+    gatherer_ = std::make_shared<Gatherer>(std::move(with_fragments));
+    MakePlan();
   }
 
   const Query query_;
@@ -360,8 +381,7 @@ class UnplannedQuery : public GatheredQuery, public std::enable_shared_from_this
   AnswerForm form_;
   std::optional<ShapeMemory> memory_;
   bool may_distribute_ = false;
-  // A trial gathers only a few quads, and leaves the query to fragments if those do not suffice.
-  bool may_try_ = false, is_trial_ = false;
+  bool may_try_ = false;
   // This excludes the waits for the client.
   Duration time_{0};
   StatusOr<std::shared_ptr<GatheredQuery>> planned_;

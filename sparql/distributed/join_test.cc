@@ -2,6 +2,7 @@
 // with those of central joins here, and with the oracle in sim/oracle/gather.
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -121,15 +122,41 @@ TEST_F(DistributedJoinTest, StepsStreamWithinTheMemoryOfTheSites) {
 
 TEST_F(DistributedJoinTest, LimitEndsTheStepsBeforeIt) {
   Load(kItems);
-  EXPECT_EQ(Rows("SELECT * { ?x :next ?y . ?y :tag ?t } LIMIT 1001").size(), 1003u);
+  EXPECT_EQ(Rows("SELECT * { ?x :next ?y . ?y :tag ?t } LIMIT 1000").size(), 1002u);
+  EXPECT_EQ(shards_->counts().joins, 1u);
   EXPECT_LT(shards_->counts().rows, kItems / 4);
 }
 
-TEST_F(DistributedJoinTest, AskGathersOnlyWhileThatIsCheap) {
-  Load(kItems);
-  Check("ASK { :n1 :next ?y . ?y :tag ?t }", "in rounds", 0);
-  Check("ASK { ?x :next ?y ; :kind ?k . ?y :tag ?t FILTER(STRSTARTS(STR(?k), STR(?t))) }",
-        "distributed join", 3 * kItems);
+TEST_F(DistributedJoinTest, AskGathersOnlyIfFragmentsAreLargeAndWhileThatIsCheap) {
+  Load(2 * kItems);
+  Check("ASK { :n1 :next ?y . ?y :tag ?t }", "over tables of fragments", 2);
+  Check("ASK { ?x :next ?y . ?y :tag ?t }", "in rounds, after", 0);
+  const auto plan =
+      Ask("ASK { ?x :next ?y ; :kind ?k . ?y :tag ?t FILTER(STRSTARTS(STR(?k), STR(?t))) }",
+          ExplainForm::kText);
+  EXPECT_NE(plan.value().find("over tables of fragments, after"), std::string::npos) << *plan;
+}
+
+// Each page has another plan, and successive joins run on other sites.
+TEST_F(DistributedJoinTest, PagesFitTogether) {
+  constexpr size_t kRows = 2400;
+  Load(kRows);
+  const std::pair<std::string_view, size_t> queries[] = {
+      {"SELECT ?x ?k { ?x :next/:kind ?k }", 1100},
+      {"SELECT ?x (COUNT(*) AS ?n) { ?x :next/:kind ?k } GROUP BY ?x", 500},
+      {"SELECT DISTINCT ?x ?k { ?x :next/:kind ?k } ORDER BY ?k", 500},
+      {"SELECT ?x ?a { ?x :kind ?k OPTIONAL { ?k :area ?a } } ORDER BY ?k", 70},
+      {"SELECT ?x { ?x :next ?y . ?y :kind ?k } ORDER BY ?k", 70}};
+  for (const auto& [text, size] : queries) {
+    std::set<std::string> seen;
+    for (size_t page = 0; page < 5; ++page) {
+      options_.joins = page % 2 == 0 ? JoinStrategy::kHash : JoinStrategy::kCentral;
+      for (const std::string& row : Rows(StrCat(text, " LIMIT ", size, " OFFSET ", page * size)))
+        seen.insert(row);
+    }
+    // The header and the end of the last line count too.
+    EXPECT_EQ(seen.size(), std::min(kRows, 5 * size) + 2) << text;
+  }
 }
 
 TEST_F(DistributedJoinTest, TextsOfTheAnswerAreFetchedLast) {

@@ -114,7 +114,12 @@ Task<Status> Pushdown::Offload(Status (Pushdown::*method)()) {
 }
 
 Task<Status> Pushdown::Run() {
-  if (stages_.kind == Stage::Kind::kNone) co_return OkStatus();
+  if (stages_.kind != Stage::Kind::kNone) QR_CO_RETURN_IF_ERROR(co_await RunStages());
+  if (breaks_ties_) SortByAllVariables(&residual_);
+  co_return OkStatus();
+}
+
+Task<Status> Pushdown::RunStages() {
   std::vector<size_t> shards(options_.shards->shard_count());
   std::iota(shards.begin(), shards.end(), 0);
   nodes_ = options_.shards->ChooseNodes(shards, /*evenly=*/false);
@@ -186,16 +191,21 @@ Status Pushdown::AdvanceJoin() {
   return OkStatus();
 }
 
-// The parts of a split star are joined best by one plan that sees their skew.
-void Pushdown::ConsiderJoin() {
-  if (options_.joins == JoinStrategy::kCentral || has_split_ || IsSampling() ||
-      current_ == nullptr || current_->stage->kind != Stage::Kind::kFragment)
-    return;
+double Pushdown::RowsOfCurrentStage() const {
   double rows = std::max(1.0, KnownRowsOf(*current_));
   // A stage that has not ended is taken to be half done at most.
   if (exchange_)
     rows =
         std::max(rows, 2 * static_cast<double>(current_->table->rows() + exchange_->SpooledRows()));
+  return rows;
+}
+
+// The parts of a split star are joined best by one plan that sees their skew.
+void Pushdown::ConsiderJoin() {
+  if (options_.joins == JoinStrategy::kCentral || has_split_ || IsSampling() ||
+      current_ == nullptr || current_->stage->kind != Stage::Kind::kFragment)
+    return;
+  const double rows = RowsOfCurrentStage();
   if (rows < join_from_rows_) return;
   join_from_rows_ = kJoinRetryGrowth * rows;
   join_task_ = NewJoinTask(residual_, root_, *current_, rows, options_);
@@ -217,6 +227,8 @@ Status Pushdown::Advance() {
   while (true) {
     if (exchange_) QR_RETURN_IF_ERROR(IsSampling() ? TakeSample() : TakeUnits());
     if (exchange_) {
+      if (stage_rows_max_ && current_ != nullptr && RowsOfCurrentStage() > *stage_rows_max_)
+        return ResourceExhausted("a stage has too many rows for a query that may need few");
       ConsiderJoin();
       if (join_task_ == nullptr)
         messages_ = IsSampling() ? check_->Questions() : exchange_->Questions();

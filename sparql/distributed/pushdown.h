@@ -43,6 +43,10 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
 
   // Makes the estimates of the stages learn.
   void LearnIn(const ShapeMemory& memory) { learner_.emplace(memory); }
+  // Makes Run fail with ResourceExhausted when a stage is expected to have more rows.
+  void LimitStages(double rows) { stage_rows_max_ = rows; }
+  // Makes Run end with SortByAllVariables (sparql/fragment/demand.h).
+  void BreakTiesLast() { breaks_ties_ = true; }
   // Call it once, on the event loop.
   Task<Status> Run();
 
@@ -57,6 +61,7 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   void DescribeSamples(ReportedOperator* parent) const;
 
  private:
+  Task<Status> RunStages();
   // Returns true if the join has replaced the residual query. Otherwise the stages go on.
   Task<StatusOr<bool>> RunJoin();
   // Calls a method on a worker, and reports what it has counted.
@@ -66,6 +71,7 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   // or to the end. It and the methods below run on a worker.
   Status Advance();
   Status AdvanceJoin();
+  double RowsOfCurrentStage() const;
   // Sets join_task_ if the current stage is large enough for a distributed join.
   void ConsiderJoin();
   bool NeedsEstimates(const NextStage& next);
@@ -105,7 +111,8 @@ class Pushdown : public std::enable_shared_from_this<Pushdown> {
   // This is null unless the exchange is that of a divisible stage.
   std::unique_ptr<StarCheck> check_;
   std::vector<ReportedOperator> samples_;
-  bool has_split_ = false;
+  bool has_split_ = false, breaks_ties_ = false;
+  std::optional<double> stage_rows_max_;
   // These are the nodes of all shards, as in ShardSource::ChooseNodes.
   std::vector<uint64_t> nodes_;
   // A distributed join is considered when the current stage is expected to reach so many rows.

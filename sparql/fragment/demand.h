@@ -46,6 +46,14 @@ std::optional<LimitedInput> MatchLimit(const Partitioner& partitioner, Pattern* 
 // Sorts by the keys of `order`, unless that is null.
 OwnedPattern SortedLike(OwnedPattern pattern, const Pattern* order);
 
+// The order in which remote rows arrive depends on the plan and on the replicas. So that the pages
+// of a SELECT fit together, these functions make it sort by all its variables.
+//
+// If BreakTies returns true, it has left a part of that to SortByAllVariables, which the caller
+// applies to the residual query. Until then, a short first page can leave most texts unread.
+bool BreakTies(const Partitioner& partitioner, Query* query);
+void SortByAllVariables(Query* query);
+
 }  // namespace quadraft::sparql
 
 #endif  // QUADRAFT_SPARQL_FRAGMENT_DEMAND_H_
