@@ -74,9 +74,7 @@ constexpr std::string_view kReducingForms[] = {
     "SELECT * { @ OPTIONAL { ?b ?r ?e } OPTIONAL { ?f :p# ?a } } ORDER BY ?b DESC(?a) LIMIT 4",
     "SELECT ?e ?b { { @ } ?b ?r ?e } ORDER BY DESC(?e) ?r LIMIT 2 OFFSET #",
     "SELECT ?q (COUNT(*) AS ?n) (COUNT(?b + 1) AS ?m) { @ } GROUP BY ?q",
-    "SELECT (AVG(IF(isIRI(?a), 2, 5)) AS ?v) (MAX(STRLEN(STR(?r))) AS ?m) { { @ } ?a ?r ?e . ?e "
-    ":p# ?f "
-    "}",
+    "SELECT (AVG(IF(isIRI(?a), 2, 5)) AS ?v) (MAX(STR(?r)) AS ?m) { {@} ?a ?r ?e . ?e :p# ?f }",
 };
 constexpr std::string_view kPlaces[] = {
     "@ ?b ?q ?c",
