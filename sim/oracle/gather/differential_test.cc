@@ -30,6 +30,8 @@ namespace {
 
 constexpr uint64_t kCases = 400;
 constexpr size_t kStepsMax = 300'000;
+// A few generated cross products have gigabytes, and far more rows than the oracle has steps.
+constexpr size_t kAnswerBytesMax = 256u << 20;
 constexpr std::string_view kHidden = "urn:q:g1";
 
 // The generator seldom or never makes these. Some have a way of their own through sparql/gather.
@@ -189,6 +191,7 @@ class GatherCase {
       options.pushes = way == "pushed";
       const auto json = way == "local" ? LocalAnswer(query, sparql::ResultFormat::kJson)
                                        : shards_->Answer(sparql::CloneQuery(query), options);
+      if (way == "local" && absl::IsOutOfRange(json.status())) return std::nullopt;
       const auto results = json.ok() ? sparql::ReadJsonResults(*json) : json.status();
       EXPECT_TRUE(results.ok()) << way << ": " << ToString(results.status()) << "\n" << text;
       if (!results.ok()) return std::nullopt;
@@ -240,6 +243,7 @@ class GatherCase {
     while (!local->done()) {
       QR_ASSIGN_OR_RETURN(const std::string piece, local->NextPiece(1 << 16));
       answer += piece;
+      if (answer.size() > kAnswerBytesMax) return absl::OutOfRangeError("the answer is too long");
     }
     return answer;
   }
