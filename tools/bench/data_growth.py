@@ -17,7 +17,7 @@ import statistics
 import subprocess
 import sys
 
-from lib.suites import QUIET_SECONDS_MAX, generate
+from lib.suites import QUIET_SECONDS_MAX, queries_in
 from peers import suites
 from real_cluster import QUERY_HEADERS, Cluster, Failure, await_quiet, require, run_checks, say
 
@@ -26,11 +26,6 @@ LONG_QUERY_MS = 10
 WARMING_RUNS = 2
 WORST_QUERIES = 5
 PIECE_BYTES = 1 << 20
-
-
-def queries_in(options: argparse.Namespace, suite: str, path: pathlib.Path) -> dict[str, str]:
-    prefixes, *parts = generate(options, suite, "--queries", str(path)).split("\n## ")
-    return {name: f"{prefixes}\n{body}" for name, body in (part.split("\n", 1) for part in parts)}
 
 
 class LoadedNode(Cluster):

@@ -28,6 +28,10 @@ def generate(options: argparse.Namespace, suite: str, *flags: str) -> str:
 
 def queries_of(options: argparse.Namespace, suite: str) -> dict[str, str]:
     path = pathlib.Path(__file__).parents[1] / "peers" / f"{suite}.txt"
+    return queries_in(options, suite, path)
+
+
+def queries_in(options: argparse.Namespace, suite: str, path: pathlib.Path) -> dict[str, str]:
     prefixes, *parts = generate(options, suite, "--queries", str(path)).split("\n## ")
     return {name: f"{prefixes}\n{body}" for name, body in (part.split("\n", 1) for part in parts)}
 
