@@ -3,19 +3,18 @@
 // Only whole lines are scanned. Their last byte is CR or LF, which no token may hold, so every
 // inner loop stops there without asking for the end. The four terms are reused: a handler that
 // moves nothing out costs no allocation.
+#include "core/rdf/line_reader.h"
+
 #include <bit>
 #include <cstddef>
 #include <cstring>
 
 #include "core/rdf/escape.h"
 #include "core/rdf/iri.h"
-#include "core/rdf/reader_base.h"
 #include "core/rdf/scan.h"
 
 namespace quadraft::rdf {
 namespace {
-
-constexpr bool IsEndOfLine(char c) { return c == '\n' || c == '\r'; }
 
 // Sixteen bytes, which the compiler compares at once. They are signed, so non-ASCII bytes are below
 // every control character.
@@ -49,6 +48,9 @@ const char* SkipPlainAsciiText(const char* p, const char* end) {
   return SkipBlocks(p, end, [](Block c) -> Block { return (c < ' ') | (c == '"') | (c == '\\'); });
 }
 
+constexpr std::string_view kObjectExpected =
+    "an IRI, a blank node, a literal or a triple term as the object";
+
 // How many bytes of `text` are whole lines.
 size_t WholeLines(std::string_view text) {
   const size_t lf = text.rfind('\n');
@@ -57,40 +59,7 @@ size_t WholeLines(std::string_view text) {
   return cr == std::string_view::npos ? whole : whole + cr + 1;
 }
 
-class LineReader final : public ReaderBase {
- public:
-  LineReader(bool quads, const ReaderOptions& options) : ReaderBase(options), quads_(quads) {}
-
- protected:
-  StatusOr<size_t> Consume(std::string_view text, bool final) override;
-
- private:
-  Status ReadLines(std::string_view lines);
-  // Each answers where it stopped, or null after setting error_.
-  const char* ReadStatement(const char* p);
-  const char* ReadIri(const char* p, std::string* out);
-  const char* ReadBlank(const char* p, Term* term);
-  const char* ReadLiteral(const char* p, Term* term);
-  const char* ReadText(const char* p, Term* term);  // What stands in quotes.
-  const char* ReadLiteralType(const char* p, Term* term);
-  const char* ReadResource(const char* p, Term* term, std::string_view expected);
-  const char* ReadObject(const char* p, Term* term, int depth);
-  const char* ReadTriple(const char* p, Term* term, int depth);  // Behind <<(; `depth` are open.
-  const char* ReadVersion(const char* p);
-  const char* SkipComment(const char* p);
-  const char* SkipSpace(const char* p) const {
-    while (*p == ' ' || *p == '\t') ++p;
-    return p;
-  }
-  // Two forms of the same error: what was found is the character at `p`, or `found`.
-  const char* Fail(const char* p, std::string_view expected);
-  const char* Fail(const char* p, std::string_view found, std::string_view expected);
-
-  const bool quads_;
-  std::string_view lines_;  // Being read; ends with CR or LF.
-  Quad quad_;
-  Status error_;
-};
+}  // namespace
 
 StatusOr<size_t> LineReader::Consume(std::string_view text, bool final) {
   const size_t whole = WholeLines(text);
@@ -126,7 +95,10 @@ const char* LineReader::ReadStatement(const char* p) {
   p = SkipSpace(p);
   if (IsEndOfLine(*p)) return p;
   if (*p == '#') return SkipComment(p);
-  if (*p == 'V') return ReadVersion(p);
+  return *p == 'V' ? ReadVersion(p) : ReadQuad(p);
+}
+
+const char* LineReader::ReadQuad(const char* p) {
   p = ReadResource(p, &quad_.subject, "an IRI or a blank node as the subject");
   if (p == nullptr) return p;
   p = SkipSpace(p);
@@ -174,12 +146,20 @@ const char* LineReader::ReadVersion(const char* p) {
 const char* LineReader::ReadObject(const char* p, Term* term, int depth) {
   if (*p == '"') return ReadLiteral(p, term);
   if (*p != '<' || p[1] != '<') {
-    return ReadResource(p, term, "an IRI, a blank node, a literal or a triple term as the object");
+    if (*p != '<' && *p != '_') return ReadOtherObject(p, term);
+    return ReadResource(p, term, kObjectExpected);
   }
   if (p[2] != '(') return Fail(p + 2, "'(' after '<<'");
   if (depth < kTripleDepthMax) return ReadTriple(p + 3, term, depth + 1);
   error_ = LimitAt(lines_, p, kTooDeep);
   return nullptr;
+}
+
+const char* LineReader::ReadOtherObject(const char* p, Term*) { return Fail(p, kObjectExpected); }
+
+// No absolute IRI begins with an underscore, so ReadIri words the error.
+const char* LineReader::ReadBracketedBlank(const char* p, Term* term) {
+  return ReadIri(p, &term->value);
 }
 
 const char* LineReader::ReadTriple(const char* p, Term* term, int depth) {
@@ -204,6 +184,7 @@ const char* LineReader::ReadResource(const char* p, Term* term, std::string_view
   term->datatype.clear();
   term->language.clear();
   if (*p == '<') {
+    if (p[1] == '_') return ReadBracketedBlank(p, term);
     term->kind = TermKind::kIri;
     return ReadIri(p, &term->value);
   }
@@ -337,8 +318,6 @@ const char* LineReader::Fail(const char* p, std::string_view found, std::string_
   error_ = ErrorAt(lines_, p, found, expected);
   return nullptr;
 }
-
-}  // namespace
 
 std::unique_ptr<Reader> NewLineReader(bool quads, const ReaderOptions& options) {
   return std::make_unique<LineReader>(quads, options);
