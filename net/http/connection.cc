@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "net/http/event_stream.h"
 
 namespace quadraft::http::server_internal {
 namespace {
@@ -153,6 +154,11 @@ void Connection::Dispatch() {
   request.secure = host_.secure();
   request.client = exchange_->peer;
   if (request.secure) request.certificate_names = stream_->certificate_names();
+  if (AcceptsEventStream(Find(request.headers, "accept"))) {
+    std::string body = std::exchange(request.body, {});
+    exchange_->event_stream_request = std::make_unique<Request>(request);
+    request.body = std::move(body);
+  }
   parser_.Reset();
   host_.ReleaseBodyBytes(std::exchange(body_reserved_, 0));  // The handler's from here on.
   SetDeadline(host_.options().write_timeout);

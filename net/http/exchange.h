@@ -5,6 +5,7 @@
 #ifndef QUADRAFT_NET_HTTP_EXCHANGE_H_
 #define QUADRAFT_NET_HTTP_EXCHANGE_H_
 
+#include <memory>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
@@ -31,6 +32,7 @@ struct Exchange {
   bool body_allowed = true;  // By method and status, from StartStream on.
   bool chunk_open = false;   // The line end behind the last chunk's bytes is still owed.
   std::string peer;
+  std::unique_ptr<Request> event_stream_request;
   Headers more_headers;      // Go out with the head, whatever the answer.
   AnswerNotes notes;
   absl::AnyInvocable<void(const AnswerNotes&)> on_done;

@@ -182,6 +182,8 @@ bool ResponseWriter::client_gone() const {
   return exchange_->connection == nullptr && exchange_->state != Exchange::State::kDone;
 }
 
+const Request* ResponseWriter::event_stream_request() const { return exchange_->event_stream_request.get(); }
+
 std::string ResponseWriter::peer() const { return exchange_->peer; }
 
 }  // namespace quadraft::http

@@ -116,6 +116,9 @@ class ResponseWriter {
   // already it is called soon.
   void OnClientGone(absl::AnyInvocable<void()> gone);
   bool client_gone() const;
+  // Returns the request without its body if it accepts text/event-stream, and otherwise null. Such an answer can outlast
+  // the login of its request, which the handler therefore checks again.
+  const Request* event_stream_request() const;
   std::string peer() const;  // "127.0.0.1:41234", for logs.
 
  private:
