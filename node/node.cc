@@ -25,8 +25,8 @@
 #include "node/monitor/monitoring.h"
 #include "node/placement/local_replicas.h"
 #include "node/placement/plan_redaction.h"
-#include "node/placement/recovery_records.h"
 #include "node/shutdown.h"
+#include "node/txn/changes.h"
 #include "sparql/exec/memory_pool.h"
 #include "sparql/exec/spill_space.h"
 #include "sparql/planner/plan_memory.h"
@@ -82,12 +82,6 @@ StatusOr<std::vector<NodeId>> FoundersOf(Disk& disk, const NodeOptions& options)
   std::vector<NodeId> founders;
   for (const auto& [node, contact] : identity->founders) founders.push_back(node);
   return founders;
-}
-
-Task<StatusOr<bool>> RedactMetadata(const Shard& system, ClusterMetadata& metadata, MonotonicTime deadline) {
-  QR_CO_ASSIGN_OR_RETURN(const bool reports, co_await RedactRecoveryReports(system, metadata, deadline));
-  QR_CO_ASSIGN_OR_RETURN(const bool plan, co_await RedactPartitionPlan(system, metadata, deadline));
-  co_return reports || plan;
 }
 
 }  // namespace
@@ -297,19 +291,20 @@ Status Node::MakeClusterParts() {
 }
 
 void Node::MakeServices() {
+  MakeChanges();
   backups_ = std::make_unique<Backups>(env_, *shards_, *replicas_, *snapshots_, options_.replica.snapshot_chunk_bytes,
                                        [this] { return http_->stats().requests; });
   backups_->Use(*remote_shards_, replicas_->throttle());
-  const RangeService::Parts reads{env_, options_.id, tasks_, *rpc_, *shards_, *transactions_, remote_shards_->signatures()};
   if (!storage_->is_witness()) {
-    backups_->Use(std::make_shared<Increments>(Increments::Parts{reads, *oracle_, *metadata_, [this] { ConfigureStates(); }}));
+    backups_->Use(std::make_shared<Increments>(Increments::Parts{*ranges_, *oracle_, *holds_}));
     ConfigureStates();
   }
   scrub_ = std::make_unique<Scrub>(env_, *storage_, options_.scrub, [this](const Status& damage) { Fatal(damage); });
-  const auto redact = [this](MonotonicTime deadline) { return RedactMetadata(shards_->system(), *metadata_, deadline); };
+  const auto redact = [this](const ErasureRequest& request) { return BeforeErasure(request); };
   const auto forget = [this] {
     placement_->ForgetJournaledWrites();
     queries_->shapes().Clear();
+    for (const auto& service : services_) service->ForgetErased();
   };
   const auto renew = [this] { return AdoptPartitionPlan(*storage_, *shards_); };
   compaction_ = std::make_unique<Compaction>(LocalCompaction::Parts{env_, options_.id, *storage_, *replicas_, *shards_, forget, renew}, *rpc_, redact);
@@ -328,7 +323,8 @@ void Node::MakeServices() {
                                                             .remote = *remote_,
                                                             .metrics = metrics_,
                                                             .resources = resources_,
-                                                            .sessions_known = options_.sessions.known});
+                                                            .sessions_known = options_.sessions.known,
+                                                            .changes = changes_.get()});
   members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get(), options_.peer_address);
   newcomers_ = std::make_unique<Newcomers>(env_, options_.id, options_.replica.wire_version, *replicas_, *identity_, *rpc_, tasks_);
   members_->CheckWith([this](const MembersRequest& request) { return newcomers_->Check(request); });
@@ -347,6 +343,7 @@ void Node::StartBackgroundWork() {
   disk_guard_->Start();
   tasks_.Spawn(scrub_->Run());
   monitoring_->Start();
+  for (const auto& service : services_) service->Start();
   if (logins_->admits_first_admin() && !storage_->is_witness())
     tasks_.Spawn(AwaitFirstAdmin(env_, *replicas_, shards_->system(), *access_, *logins_));
   if (same_members_ != nullptr) {
@@ -410,7 +407,7 @@ void Node::Drain(Duration grace, absl::AnyInvocable<void()> done) {
   lifecycle_.leaving = true;
   if (!started()) return env_.executor().Post([done = std::move(done)]() mutable { done(); });
   const ShutdownParts parts{.env = env_, .replicas = *replicas_, .rpc = *rpc_, .server = *http_, .audit = audit_.get(),
-                            .backups = backups_.get()};
+                            .backups = backups_.get(), .services = &services_};
   tasks_.Spawn(ShutDown(parts, live_settings_->Now().stop_delay, grace, std::move(done)));
 }
 

@@ -32,6 +32,7 @@
 #include "node/base/machine_stats.h"
 #include "node/base/metrics.h"
 #include "node/base/rpc.h"
+#include "node/base/service.h"
 #include "node/base/traces.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/draining.h"
@@ -91,6 +92,7 @@ class Node {
   bool started() const { return started_; }
   bool converts() const { return conversion_ != nullptr && conversion_->running(); }
   Storage& storage() { return *storage_; }
+  class Changes& changes() { return *changes_; }
   const class SettingsComparison& settings() const { return *comparison_; }
 
  private:
@@ -123,6 +125,18 @@ class Node {
   void MakeRoutes();
   void AddDataHandlers();
   void AddOperatorHandlers();
+  void MakeChanges();
+  // Each of these four makes a service and its handler, in a file of its own such as node_feeds.cc.
+  void MakeHistory();
+  void MakeInteractive();
+  void MakeFeeds();
+  void MakeSagas();
+  template <typename T, typename... Arguments>
+  T* AddService(Arguments&&... arguments) {
+    return static_cast<T*>(services_.emplace_back(std::make_unique<T>(std::forward<Arguments>(arguments)...)).get());
+  }
+  std::optional<Timestamp> HeldFrom();
+  Task<StatusOr<bool>> BeforeErasure(ErasureRequest request);
   Task<void> AgreeOnShards();
   void Fatal(const Status& status);
   std::unique_ptr<class DetourEnv> MakeDetourEnv(Env& env, const NodeOptions& options);
@@ -176,6 +190,9 @@ class Node {
   std::unique_ptr<Upgrade> upgrade_;
   std::unique_ptr<Draining> draining_;
   std::unique_ptr<PlacementController> placement_;
+  std::unique_ptr<class VersionHolds> holds_;
+  std::unique_ptr<class RangeService> ranges_;
+  std::unique_ptr<class Changes> changes_;
   std::unique_ptr<Backups> backups_;
   std::unique_ptr<Scrub> scrub_;
   std::unique_ptr<class Compaction> compaction_;
@@ -187,6 +204,12 @@ class Node {
   std::unique_ptr<class WitnessLogins> witness_logins_;
   std::unique_ptr<class Authorizer> authorizer_;
   std::unique_ptr<class StoredPrefixes> prefixes_;
+  // It owns the next four. A later service may use an earlier one, but not in its destructor.
+  Services services_;
+  class History* history_ = nullptr;
+  class OpenTransactions* open_transactions_ = nullptr;
+  class Feeds* feeds_ = nullptr;
+  class Sagas* sagas_ = nullptr;
   std::unique_ptr<class Handlers> handlers_;
   std::unique_ptr<class Routes> routes_;
   std::unique_ptr<http::HttpServer> http_;

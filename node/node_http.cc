@@ -40,7 +40,8 @@ void Node::MakeWatchers() {
                            .process_memory_bytes = options_.process_memory_bytes,
                            .certificate_ends = options_.certificate_ends,
                            .compaction = compaction_.get(),
-                           .detours = detour_env_ == nullptr ? nullptr : &detour_env_->network()};
+                           .detours = detour_env_ == nullptr ? nullptr : &detour_env_->network(),
+                           .services = &services_};
   cluster_view_ = std::make_unique<ClusterView>(parts);
   placement_->ForwardNodeReports([this] { return cluster_view_->Report().SerializeAsString(); });
   monitoring_ = std::make_unique<Monitoring>(
@@ -66,6 +67,11 @@ void Node::MakeRoutes() {
   handlers_ = std::make_unique<Handlers>();
   AddDataHandlers();
   AddOperatorHandlers();
+  MakeHistory();
+  MakeInteractive();
+  MakeFeeds();
+  MakeSagas();
+  if (!storage_->is_witness()) ConfigureStates();
   routes_ = std::make_unique<Routes>(Routes::Parts{
       .env = env_,
       .tasks = tasks_,
@@ -196,7 +202,8 @@ void Node::AddOperatorHandlers() {
                                      .cluster_view = *cluster_view_,
                                      .snapshots = *snapshots_,
                                      .remembers_metrics = options_.remembers_metrics,
-                                     .recent_log = options_.recent_log});
+                                     .recent_log = options_.recent_log,
+                                     .services = &services_});
   handlers_->Add<ConsoleHandler>(
       {.id = options_.id, .logins = *logins_, .console = options_.console});
 }

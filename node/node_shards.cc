@@ -89,6 +89,7 @@ void Node::FollowDirectory() {
   disk_guard_->HandOverPromptly();
   ConfigureStates();
   placement_->OnRecordsChanged();
+  for (const auto& service : services_) service->OnShardsChanged();
 }
 
 void Node::FollowFormats() {
@@ -101,6 +102,7 @@ void Node::FollowFormats() {
     if (std::exchange(seen, system.records().summary()) == system.records().summary()) return;
     upgrade_->Follow();
     identity_->Follow();
+    for (const auto& service : services_) service->OnRecordsChanged();
     ConfigureStates();
     placement_->OnRecordsChanged();
   });
@@ -111,7 +113,7 @@ void Node::ConfigureStates() {
   const uint64_t retention = live_settings_->Now().retention;
   const Duration history = elastic ? seconds(live_settings_->Number("history")) : Duration(0);
   const bool timestamped = replicas_->formats() >= replica::kWireVersionElastic;
-  const std::optional<Timestamp> held = backups_ == nullptr ? std::nullopt : backups_->HeldFrom();
+  const std::optional<Timestamp> held = HeldFrom();
   storage_->ConfigureStates([=](store::GraphState& state) {
     state.SetRetention(retention);
     state.HoldVersionsFrom(held);

@@ -8,6 +8,8 @@
 namespace quadraft::node {
 namespace {
 
+// How long the services together may finish their work, such as open transactions.
+constexpr Duration kServicesDrainMax = seconds(10);
 // How long the node goes on answering on the connections that are open.
 constexpr Duration kLastAnswers = milliseconds(500);
 // How long the last audit records get to reach the disk.
@@ -28,6 +30,10 @@ Task<void> ShutDown(ShutdownParts parts, Duration delay, Duration grace,
   Executor& executor = parts.env.executor();
   const Clock& clock = parts.env.clock();
   if (delay > Duration(0)) co_await Sleep(executor, delay);
+  const Services none;
+  const Services& services = parts.services != nullptr ? *parts.services : none;
+  const MonotonicTime drained = clock.Now() + kServicesDrainMax;
+  for (const auto& service : services) co_await service->Drain(drained);
   const MonotonicTime until = clock.Now() + grace;
   co_await HandOverAll(parts, clock.Now() + grace / 2);
   // Closing a connection while its next request is on the way leaves the client in doubt, so the
@@ -36,6 +42,7 @@ Task<void> ShutDown(ShutdownParts parts, Duration delay, Duration grace,
   while (parts.server.stats().connections_open > 0 && clock.Now() < told)
     co_await Sleep(executor, kPollInterval);
   if (parts.backups != nullptr) parts.backups->EndLogStreams();
+  for (const auto& service : services) service->EndStreams();
   co_await Callback<bool>([&](auto stopped) {
     parts.server.Stop(std::max(until - clock.Now(), Duration(0)),
                       [stopped = std::move(stopped)]() mutable { stopped(true); });

@@ -8,6 +8,7 @@
 #include "net/http/server.h"
 #include "node/backup/backups.h"
 #include "node/base/rpc.h"
+#include "node/base/service.h"
 #include "node/http/audit_trail.h"
 
 namespace quadraft::node {
@@ -21,10 +22,13 @@ struct ShutdownParts {
   AuditTrail* audit = nullptr;
   // If this is set, its streams of the log are ended, since they would never finish.
   Backups* backups = nullptr;
+  // This may be null.
+  const Services* services = nullptr;
 };
 
-// Serves for `delay` more, hands over every leadership, finishes the requests of clients and of
-// other nodes, and calls `done`. That is soon after `delay` and `grace` at the latest.
+// Serves for `delay` more, drains the services, hands over every leadership, finishes the requests
+// of clients and of other nodes, and calls `done`. That is soon after `delay` and `grace` at the
+// latest, or up to ten seconds later if a service has unfinished work.
 Task<void> ShutDown(ShutdownParts parts, Duration delay, Duration grace,
                     absl::AnyInvocable<void()> done);
 

@@ -11,6 +11,7 @@
 #include "tools/cli/admin/alerts.h"
 #include "tools/cli/admin/balance.h"
 #include "tools/cli/admin/compact.h"
+#include "tools/cli/applications/commands.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/usage.h"
@@ -344,6 +345,7 @@ struct AllOptions {
   quadraft::cli::AuditOptions audit;
   quadraft::cli::FolderOptions fsck, recover;
   quadraft::cli::GenerateOptions generate;
+  quadraft::cli::CommandRunners others;
 };
 
 void AddCommands(CLI::App* app, AllOptions* all) {
@@ -353,6 +355,10 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   AddQuery(app, &all->query);
   CLI::App* update_command = app->add_subcommand("update", "Run a SPARQL update");
   AddQueryOptions(update_command, &all->update, "The update");
+  quadraft::cli::AddTransactionCommands(app, AddCommon, &all->others);
+  quadraft::cli::AddHistoryCommands(app, AddCommon, &all->others);
+  quadraft::cli::AddFeedCommands(app, AddCommon, &all->others);
+  quadraft::cli::AddSagaCommands(app, AddCommon, &all->others);
   AddStatus(app, &all->status);
   AddMember(app, &all->member);
   AddQueries(app, &all->queries);
@@ -378,6 +384,7 @@ void AddCommands(CLI::App* app, AllOptions* all) {
 }
 
 int RunCommand(CLI::App* app, const std::string& name, const AllOptions& all) {
+  if (const auto found = all.others.find(name); found != all.others.end()) return found->second();
   if (name == "start") return RunStart(all.start);
   if (name == "load") return RunLoad(all.load);
   if (name == "convert") return RunConvert(all.convert);

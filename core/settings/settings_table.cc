@@ -10,6 +10,49 @@ using enum SettingType;
 
 constexpr uint64_t kMegabytesMax = uint64_t{1} << 30;
 
+constexpr uint64_t kHistorySecondsMax = uint64_t{90} * 86400;
+
+constexpr Setting kApplications[] = {
+    {.name = "transaction-timeout",
+     .type = kNumber,
+     .standard = "300",
+     .unit = "s",
+     .min = 1,
+     .max = 86400,
+     .of_cluster = true,
+     .while_running = true,
+     .says = "How long a transaction over several requests may stay open; see transactions.md."},
+    {.name = "max-transactions",
+     .type = kNumber,
+     .standard = "4096",
+     .min = 1,
+     .max = 1'000'000,
+     .while_running = true,
+     .says = "How many transactions over several requests may be open on this node."},
+    {.name = "max-consumers",
+     .type = kNumber,
+     .standard = "1024",
+     .min = 1,
+     .max = 1'000'000,
+     .while_running = true,
+     .says = "How many consumers of the change feed and live queries this node serves at once."},
+    {.name = "feed-hold",
+     .type = kNumber,
+     .standard = "86400",
+     .unit = "s",
+     .min = 1,
+     .max = kHistorySecondsMax,
+     .of_cluster = true,
+     .while_running = true,
+     .says = "How long the replicas keep the changes that a named feed or a trigger has not "
+             "acknowledged; see feeds.md."},
+    {.name = "saga-allow",
+     .type = kList,
+     .of_cluster = true,
+     .while_running = true,
+     .says = "The URLs that the steps of sagas may call. It works like load-allow; see sagas.md."},
+};
+
 constexpr Setting kPlaces[] = {
     {.name = "node",
      .type = kNumber,
@@ -335,11 +378,11 @@ constexpr Setting kPlacement[] = {
      .type = kNumber,
      .standard = "300",
      .unit = "s",
-     .max = 86400,
+     .max = kHistorySecondsMax,
      .of_cluster = true,
      .while_running = true,
-     .says = "How long the replicas of an elastic cluster keep old versions for queries and "
-             "backups."},
+     .says = "How long the replicas keep old versions for reads of the past, diffs, feeds and "
+             "backups; see history.md."},
 };
 
 constexpr Setting kOtherServers[] = {
@@ -575,6 +618,7 @@ constexpr SettingGroup kTable[] = {
     {"Founding and leading", kLeading},
     {"Placement in an elastic cluster", kPlacement},
     {"Other servers, and how queries see the data", kOtherServers},
+    {"Transactions, feeds and sagas", kApplications},
     {"Log and stopping", kLog},
 };
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/txn/read_patterns.h"
 #include "core/base/hash.h"
 
 namespace quadraft::txn {
@@ -26,37 +27,6 @@ bool GetNumber(std::string_view* in, Id* id) {
   if (!GetVarint(in, &value)) return false;
   *id = Id{value};
   return true;
-}
-
-// By position: subject, predicate, object, graph.
-template <typename Pattern>
-auto PositionsOf(Pattern& pattern) {
-  return std::array{&pattern.subject, &pattern.predicate, &pattern.object, &pattern.graph};
-}
-
-void PutPattern(std::string* out, const ReadPattern& pattern) {
-  const auto positions = PositionsOf(pattern);
-  char constants = 0;
-  for (size_t i = 0; i < positions.size(); ++i)
-    constants = static_cast<char>(constants | (positions[i]->has_value() ? 1 << i : 0));
-  out->push_back(constants);
-  for (const auto* term : positions) {
-    if (*term) PutLengthPrefixed(out, rdf::EncodeTerm(**term));
-  }
-}
-
-Status GetPattern(std::string_view* in, ReadPattern* pattern) {
-  if (in->empty() || (in->front() & ~15) != 0) return DataLoss("prepare: malformed read pattern");
-  const char constants = in->front();
-  in->remove_prefix(1);
-  const auto positions = PositionsOf(*pattern);
-  for (size_t i = 0; i < positions.size(); ++i) {
-    if ((constants >> i & 1) == 0) continue;
-    std::string_view term;
-    if (!GetLengthPrefixed(in, &term)) return DataLoss("prepare: malformed read pattern");
-    QR_ASSIGN_OR_RETURN(*positions[i], rdf::DecodeTerm(term));
-  }
-  return OkStatus();
 }
 
 // Of two copies of one update in a session only one may be prepared at a time. No quad has this
@@ -176,7 +146,7 @@ void PutPrepare(std::string* out, const Prepare& prepare) {
   PutVarint(out, prepare.timestamp.value());
   PutLengthPrefixed(out, prepare.writes);
   PutVarint(out, prepare.reads.size());
-  for (const ReadPattern& pattern : prepare.reads) PutPattern(out, pattern);
+  for (const ReadPattern& pattern : prepare.reads) PutReadPattern(out, pattern);
   PutLengthPrefixed(out, prepare.session);
   if (prepare.session.empty()) return;
   PutVarint(out, prepare.inserted);
@@ -199,7 +169,7 @@ Status GetPrepare(std::string_view* in, Prepare* prepare, bool logged) {
                     ": for a shard that does not fit");
   prepare->writes = writes;
   prepare->reads.resize(count);
-  for (ReadPattern& pattern : prepare->reads) QR_RETURN_IF_ERROR(GetPattern(in, &pattern));
+  for (ReadPattern& pattern : prepare->reads) QR_RETURN_IF_ERROR(GetReadPattern(in, &pattern));
   std::string_view session;
   if (!GetLengthPrefixed(in, &session) ||
       (!session.empty() &&

@@ -272,6 +272,7 @@ void Connection::Reject(int status, std::string_view reason) {
 
 void Connection::Linger() {
   if (phase_ == Phase::kLingering || phase_ == Phase::kDead) return;
+  DropRequest();
   phase_ = Phase::kLingering;
   host_.ReleaseBodyBytes(std::exchange(body_reserved_, 0));
   pending_.clear();
@@ -288,9 +289,15 @@ void Connection::Linger() {
 
 void Connection::Die() {
   if (phase_ == Phase::kDead) return;
+  if (phase_ != Phase::kLingering) DropRequest();
   phase_ = Phase::kDead;
   DropExchange();
   host_.Remove(id_);
+}
+
+// The parser is reset whenever a request is dispatched, so any headers are of an incomplete one.
+void Connection::DropRequest() {
+  if (!parser_.message().headers.empty()) host_.NoteBrokenBody(parser_.message());
 }
 
 void Connection::DropExchange() {

@@ -28,6 +28,7 @@ class ConnectionHost {
   virtual bool stopping() const = 0;
   virtual bool secure() const = 0;  // Its connections come over TLS.
   virtual void Handle(Request request, ResponseWriter writer) = 0;
+  virtual void NoteBrokenBody(const Request& request) = 0;
   // Adds to the bytes of bodies held by all connections; false (and nothing added) over bodies_bytes_max.
   virtual bool ReserveBodyBytes(size_t bytes) = 0;
   virtual void ReleaseBodyBytes(size_t bytes) = 0;
@@ -35,10 +36,10 @@ class ConnectionHost {
   virtual void Remove(uint64_t connection_id) = 0;  // Destroys it later, from the loop.
 };
 
-class Connection {
+class Connection final : public Outlet {
  public:
   Connection(ConnectionHost& host, uint64_t id, std::unique_ptr<Stream> stream);
-  ~Connection();  // The exchange under way learns that its client has gone.
+  ~Connection() override;  // The exchange under way learns that its client has gone.
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
@@ -49,12 +50,12 @@ class Connection {
 
   // For ResponseWriter; the exchange is the current one.
   void SendHead(Exchange& exchange, int status, const Headers& headers, Framing framing,
-                std::string body);
-  void SendBody(Exchange& exchange, std::string bytes);
-  void EndExchange(Exchange& exchange);  // The answer is whole.
-  void Break();                          // Ends the connection without ending the answer.
-  size_t unsent_bytes() const { return stream_ == nullptr ? 0 : stream_->unsent_bytes(); }
-  void WaitWritable(Exchange& exchange, absl::AnyInvocable<void(Status)> done);
+                std::string body) override;
+  void SendBody(Exchange& exchange, std::string bytes) override;
+  void EndExchange(Exchange& exchange) override;  // The answer is whole.
+  void Break() override;  // Ends the connection without ending the answer.
+  size_t unsent_bytes() const override { return stream_ == nullptr ? 0 : stream_->unsent_bytes(); }
+  void WaitWritable(Exchange& exchange, absl::AnyInvocable<void(Status)> done) override;
 
  private:
   enum class Phase { kIdle, kHead, kBody, kBusy, kLingering, kDead };
@@ -74,6 +75,7 @@ class Connection {
   void Linger();
   void Die();
   void DropExchange();
+  void DropRequest();
   void EnterReadingPhase();             // Sets phase and deadline by what the parser has seen.
   void SetDeadline(Duration from_now);
   void OnTimer();

@@ -12,11 +12,27 @@
 #include "core/base/status.h"
 #include "core/env/env.h"
 #include "core/http/message.h"
+#include "net/http/encode.h"
 #include "net/http/server.h"
 
 namespace quadraft::http::server_internal {
 
-class Connection;
+struct Exchange;
+
+// Where the answer of an exchange goes: to a client's connection, or to a RelayedResponse.
+class Outlet {
+ public:
+  virtual ~Outlet() = default;
+  virtual void SendHead(Exchange& exchange, int status, const Headers& headers, Framing framing,
+                        std::string body) = 0;
+  virtual void SendBody(Exchange& exchange, std::string bytes) = 0;
+  // The answer is whole.
+  virtual void EndExchange(Exchange& exchange) = 0;
+  // The answer ends before it is whole.
+  virtual void Break() = 0;
+  virtual size_t unsent_bytes() const = 0;
+  virtual void WaitWritable(Exchange& exchange, absl::AnyInvocable<void(Status)> done) = 0;
+};
 
 struct Exchange {
   enum class State { kWaiting, kStreaming, kDone };
@@ -24,7 +40,7 @@ struct Exchange {
   explicit Exchange(Executor& executor) : executor(executor) {}
 
   Executor& executor;
-  Connection* connection = nullptr;
+  Outlet* connection = nullptr;
   State state = State::kWaiting;
   bool head_only = false;    // HEAD: no body goes out.
   bool http_1_0 = false;     // No chunked coding.

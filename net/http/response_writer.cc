@@ -2,15 +2,14 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "net/http/connection.h"
 #include "net/http/exchange.h"
 #include "net/http/server.h"
 
 namespace quadraft::http {
 namespace {
 
-using server_internal::Connection;
 using server_internal::Exchange;
+using server_internal::Outlet;
 
 Status Gone() { return Cancelled("the client has gone"); }
 
@@ -80,7 +79,7 @@ void ResponseWriter::OnDone(absl::AnyInvocable<void(const AnswerNotes&)> done) {
 Status ResponseWriter::Respond(Response response) {
   QR_CHECK(exchange_->state == Exchange::State::kWaiting) << "answered twice";
   const std::shared_ptr<Exchange> exchange = exchange_;
-  Connection* connection = exchange->connection;
+  Outlet* connection = exchange->connection;
   exchange->notes.status = response.status;
   exchange->notes.whole = connection != nullptr;
   Complete(*exchange);
@@ -132,7 +131,7 @@ Status ResponseWriter::Write(std::string piece) {
 Status ResponseWriter::Finish() {
   QR_CHECK(exchange_->state == Exchange::State::kStreaming) << "not a stream";
   const std::shared_ptr<Exchange> exchange = exchange_;
-  Connection* connection = exchange->connection;
+  Outlet* connection = exchange->connection;
   exchange->notes.whole = connection != nullptr;
   Complete(*exchange);
   if (connection == nullptr) return Gone();
@@ -152,7 +151,7 @@ void ResponseWriter::Abort(std::string_view reason) {
                    .body = StrCat(reason, "\n")});
     return;
   }
-  Connection* connection = exchange->connection;
+  Outlet* connection = exchange->connection;
   Complete(*exchange);
   if (connection != nullptr) connection->Break();
 }

@@ -56,6 +56,11 @@ class Core : public ConnectionHost, public std::enable_shared_from_this<Core> {
     });
   }
 
+  void OnBrokenBody(absl::AnyInvocable<void(const Request&)> broken) { on_broken_body_ = std::move(broken); }
+  void NoteBrokenBody(const Request& request) override {
+    if (on_broken_body_) on_broken_body_(request);
+  }
+
   void BreakAll() {
     while (!connections_.empty()) connections_.erase(connections_.begin());
     by_use_.clear();
@@ -148,6 +153,7 @@ class Core : public ConnectionHost, public std::enable_shared_from_this<Core> {
   Env& env_;
   const ServerOptions options_;
   HttpServer::Handler handler_;
+  absl::AnyInvocable<void(const Request&)> on_broken_body_;
   std::unique_ptr<Listener> listener_;
   std::string address_;
   struct Client {
@@ -181,6 +187,8 @@ std::string HttpServer::address() const { return core_->address(); }
 void HttpServer::Stop(Duration grace, absl::AnyInvocable<void()> done) {
   core_->Stop(grace, std::move(done));
 }
+
+void HttpServer::OnBrokenBody(absl::AnyInvocable<void(const Request&)> broken) { core_->OnBrokenBody(std::move(broken)); }
 
 const ServerStats& HttpServer::stats() const { return core_->stats(); }
 

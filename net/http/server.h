@@ -56,6 +56,12 @@ struct ServerStats {
   uint64_t clients_gone = 0;         // Left before their answer was complete.
 };
 
+// What a handler attaches to a request for the code that it passes the request on to.
+class RequestScope {
+ public:
+  virtual ~RequestScope() = default;
+};
+
 // What an answer came to, for those who keep records of requests. The server fills in the first two, handlers the rest.
 struct AnswerNotes {
   int status = 0;
@@ -67,6 +73,7 @@ struct AnswerNotes {
   std::string user;              // Who has logged in by it.
   std::vector<std::string> graphs;  // That its text names; empty for the default one.
   std::shared_ptr<trace::Span> span;  // Null: the request belongs to no trace.
+  std::shared_ptr<RequestScope> scope;  // This is null for most requests.
 };
 
 namespace server_internal {
@@ -136,6 +143,10 @@ class HttpServer {
   // "host:port", port 0 picks one. AlreadyExists: port taken; InvalidArgument: bad address. Once.
   Status Start(std::string_view address, Handler handler);
   std::string address() const;  // As bound.
+
+  // Calls `broken` with each request whose head has arrived and whose body never will, because it
+  // is too large, malformed or too slow, or because its connection has ended.
+  void OnBrokenBody(absl::AnyInvocable<void(const Request&)> broken);
 
   // No new connections; idle ones end, busy ones after their answer; `done` when all have ended, or after `grace`, when
   // the rest are broken. Once, after Start.

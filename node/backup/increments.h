@@ -16,9 +16,9 @@
 #include <string>
 
 #include "node/backup/backup_source.h"
-#include "node/backup/range_service.h"
 #include "node/backup/version_holds.h"
 #include "node/txn/oracle.h"
+#include "node/txn/range_service.h"
 #include "store/backup/record.h"
 
 namespace quadraft::node {
@@ -32,11 +32,9 @@ class Increments {
 
   // The references must outlive this object, and the tasks must be destroyed before it.
   struct Parts {
-    RangeService::Parts reads;
+    RangeService& ranges;
     Oracle& oracle;
-    ClusterMetadata& metadata;
-    // This is called when HeldFrom may have changed although no record has.
-    std::function<void()> hold_expired;
+    VersionHolds& holds;
   };
   explicit Increments(const Parts& parts);
 
@@ -76,12 +74,11 @@ class Increments {
   Task<StatusOr<store::SideTables>> PortableTables();
 
   Env& env_;
-  const NodeId self_;
   Shards& shards_;
   Transactions& transactions_;
   Oracle& oracle_;
-  RangeService ranges_;
-  VersionHolds holds_;
+  RangeService& ranges_;
+  VersionHolds& holds_;
 };
 
 }  // namespace quadraft::node

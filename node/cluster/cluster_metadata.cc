@@ -10,6 +10,14 @@
 namespace quadraft::node {
 namespace {
 
+// Updates wait for a change that may affect rights, and these records never do.
+bool MayChangeRights(const txn::RecordChange& change) {
+  constexpr std::string_view kHarmless[] = {
+      "audit/", "alert/", "backup/hold/", "feed/", "history/", kPrefixRecords, placement::kRecordPrefix};
+  return std::ranges::none_of(
+      kHarmless, [&](std::string_view prefix) { return change.name.starts_with(prefix); });
+}
+
 constexpr Duration kLeaderTimeout = seconds(5);  // Of one request that is passed on.
 // A change is small: what an old leader did not answer at once has an unknown outcome.
 constexpr Duration kOldLeaderTimeout{0};
@@ -91,12 +99,7 @@ Task<Status> ClusterMetadata::Propose(std::string payload, MonotonicTime deadlin
     payload = txn::EncodeRecordChanges(*changes);
   }
   QR_CO_RETURN_IF_ERROR(MayWrite(*changes));
-  // Heads of audit logs, alerts, prefixes and the directory change nobody's rights.
-  const bool of_rights = std::any_of(changes->begin(), changes->end(), [](const auto& change) {
-    return !change.name.starts_with("audit/") && !change.name.starts_with("alert/") &&
-           !change.name.starts_with(kPrefixRecords) &&
-           !change.name.starts_with(placement::kRecordPrefix);
-  });
+  const bool of_rights = std::ranges::any_of(*changes, MayChangeRights);
   std::optional<Shard::RecordChange> under_way;
   if (of_rights) under_way.emplace(shard_);
   const auto applied = co_await Callback<StatusOr<replica::ProposalResult>>(

@@ -23,6 +23,12 @@ Task<StatusOr<std::string>> CallMember(RpcEndpoint& rpc, NodeId node, std::strin
   co_return co_await Callback<StatusOr<std::string>>(call);
 }
 
+ErasureRequest ErasureOf(const CompactionOptions& options, const Clock& clock) {
+  return {.deadline = clock.Now() + Compaction::kSilenceMax,
+          .blocked_timeout = options.blocked_timeout,
+          .force = options.force};
+}
+
 }  // namespace
 
 Compaction::Compaction(const LocalCompaction::Parts& parts, RpcEndpoint& rpc, RedactMetadata redact)
@@ -114,7 +120,7 @@ Task<StatusOr<bool>> Compaction::Attempt(const CompactionOptions& options) {
   request.set_kind(proto::CompactionRequest::BEGIN);
   QR_CO_RETURN_IF_ERROR(co_await AskAll(request));
   if (options.erase) {
-    const StatusOr<bool> redacted = co_await redact_(parts_.env.clock().Now() + kSilenceMax);
+    const StatusOr<bool> redacted = co_await redact_(ErasureOf(options, parts_.env.clock()));
     QR_CO_RETURN_IF_ERROR(redacted.status());
   }
   QR_CO_RETURN_IF_ERROR(co_await CollectFences(&request, options.blocked_timeout));
@@ -137,7 +143,7 @@ Task<StatusOr<bool>> Compaction::Attempt(const CompactionOptions& options) {
   if (!options.erase) co_return true;
   // This node may have lagged when the attempt began, and then missed terms in the metadata.
   QR_CO_ASSIGN_OR_RETURN(const bool missed,
-                         co_await redact_(parts_.env.clock().Now() + kSilenceMax));
+                         co_await redact_(ErasureOf(options, parts_.env.clock())));
   co_return !missed && !received && Members() == members;
 }
 

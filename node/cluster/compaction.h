@@ -22,6 +22,7 @@
 #include "core/base/task.h"
 #include "core/proto/compaction.pb.h"
 #include "node/base/rpc.h"
+#include "node/base/service.h"
 #include "node/cluster/local_compaction.h"
 
 namespace quadraft::node {
@@ -30,6 +31,8 @@ struct CompactionOptions {
   bool erase = false;
   // How long a query, a backup, a transaction or a lagging replica may hold up a node.
   Duration blocked_timeout = seconds(60);
+  // An erasure then does not wait for feeds and sagas that still need the data.
+  bool force = false;
 };
 
 class Compaction {
@@ -40,7 +43,7 @@ class Compaction {
 
   // Removes the terms that the cluster has copied into its metadata, as far as this node has
   // applied it. Returns true if there were any.
-  using RedactMetadata = std::function<Task<StatusOr<bool>>(MonotonicTime deadline)>;
+  using RedactMetadata = std::function<Task<StatusOr<bool>>(const ErasureRequest&)>;
 
   Compaction(const LocalCompaction::Parts& parts, RpcEndpoint& rpc, RedactMetadata redact);
 

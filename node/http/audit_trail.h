@@ -64,6 +64,7 @@ class AuditTrail : private HeadKeeper {
   static std::string HeadsIn(const txn::RecordTable& records);
 
   bool must() const { return options_.log.must; }
+  AuditLog& log() { return *log_; }
   AuditLog::Stats stats() const { return log_->stats(); }
 
  private:

@@ -201,6 +201,7 @@ Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http:
     RespondError(writer, sparql::AsReadError(run.vendor, read.status()), request.accept);
     co_return;
   }
+  run.at = read->content.at;
   run.view = std::move(read->content.view);
   if (run.view == nullptr) run.gathered = std::move(read->content);
   // An export takes as long as its reader does.

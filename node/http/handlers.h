@@ -2,7 +2,7 @@
 #ifndef QUADRAFT_NODE_HTTP_HANDLERS_H_
 #define QUADRAFT_NODE_HTTP_HANDLERS_H_
 
-#include <optional>
+#include <memory>
 #include <tuple>
 #include <utility>
 
@@ -22,25 +22,35 @@
 
 namespace quadraft::node {
 
+// Only the files that add or call these include their headers.
+class FeedHandler;
+class HistoryHandler;
+class SagaHandler;
+class TransactionHandler;
+
 class Handlers {
  public:
   template <typename Handler>
   Handler& Add(typename Handler::Parts parts) {
-    return std::get<std::optional<Handler>>(handlers_).emplace(std::move(parts));
+    auto& handler = std::get<std::shared_ptr<Handler>>(handlers_);
+    handler = std::make_shared<Handler>(std::move(parts));
+    return *handler;
   }
   // The handler must have been added.
   template <typename Handler>
   Handler& Get() {
-    return *std::get<std::optional<Handler>>(handlers_);
+    return *std::get<std::shared_ptr<Handler>>(handlers_);
   }
 
  private:
-  std::tuple<
-      std::optional<QueryHandler>, std::optional<UpdateHandler>, std::optional<SparqlHandler>,
-      std::optional<GraphStoreHandler>, std::optional<OtherStoresHandler>,
-      std::optional<AccountsHandler>, std::optional<AdminHandler>, std::optional<MonitoringHandler>,
-      std::optional<ConsoleHandler>, std::optional<RestoreHandler>, std::optional<PlacementHandler>,
-      std::optional<CompactionHandler>, std::optional<QueryShapesHandler>>
+  // A shared pointer can be destroyed where its type is incomplete.
+  template <typename... Handler>
+  using Pointers = std::tuple<std::shared_ptr<Handler>...>;
+
+  Pointers<QueryHandler, UpdateHandler, SparqlHandler, GraphStoreHandler, OtherStoresHandler,
+           AccountsHandler, AdminHandler, MonitoringHandler, ConsoleHandler, RestoreHandler,
+           PlacementHandler, CompactionHandler, QueryShapesHandler, HistoryHandler,
+           TransactionHandler, FeedHandler, SagaHandler>
       handlers_;
 };
 

@@ -212,6 +212,9 @@ std::string MonitoringHandler::StatusText(const std::optional<DatasetTotals>& to
   if (const std::string id = parts_.backups.ClusterId(); !id.empty()) body.Add("cluster", id);
   body.AddRaw("different_settings", parts_.comparison.Json());  // Of other nodes.
   if (totals) body.AddRaw("sessions", SessionsJson(totals->sessions, totals->outcomes));
+  if (parts_.services != nullptr) {
+    for (const auto& service : *parts_.services) service->AddStatus(&body);
+  }
   return body.Text();
 }
 

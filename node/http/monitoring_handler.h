@@ -39,6 +39,8 @@ class MonitoringHandler {
     bool remembers_metrics = false;
     // Returns the last lines of the log. May be null.
     std::function<std::string()> recent_log;
+    // This may be null.
+    const Services* services = nullptr;
   };
   explicit MonitoringHandler(Parts parts) : parts_(std::move(parts)) {}
 

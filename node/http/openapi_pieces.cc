@@ -1,6 +1,8 @@
 // The parameters, request bodies and responses that the rows of path_table.cc name.
 #include "node/http/openapi_pieces.h"
 
+#include "node/http/api_parts.h"
+
 namespace quadraft::node::openapi {
 namespace {
 
@@ -196,6 +198,7 @@ constexpr Placeholder kPlaceholders[] = {
 };
 
 constexpr RequestBody kRequestBodies[] = {
+    {"RdfPatch", "The quads to delete and to add, as RDF Patch.", "application/rdf-patch"},
     {"Sparql", "The body is a query or an update, either directly or as a field of a form.",
      "@sparql"},
     {"Rdf",
@@ -391,11 +394,17 @@ constexpr ResponseHeader kResponseHeaders[] = {
 
 }  // namespace
 
-std::span<const Parameter> Parameters() { return kParameters; }
-std::span<const RequestBody> RequestBodies() { return kRequestBodies; }
-std::span<const Response> Responses() { return kResponses; }
-std::span<const ResponseHeader> ResponseHeaders() { return kResponseHeaders; }
-std::span<const Group> Groups() { return kGroups; }
-std::span<const Placeholder> Placeholders() { return kPlaceholders; }
-
 }  // namespace quadraft::node::openapi
+
+namespace quadraft::node {
+
+ApiPart CorePieces() {
+  return {.parameters = openapi::kParameters,
+          .bodies = openapi::kRequestBodies,
+          .responses = openapi::kResponses,
+          .headers = openapi::kResponseHeaders,
+          .groups = openapi::kGroups,
+          .placeholders = openapi::kPlaceholders};
+}
+
+}  // namespace quadraft::node

@@ -48,6 +48,7 @@ struct Operation {
 constexpr Operation OnGet(std::string_view summary = {}) { return {"GET", summary}; }
 constexpr Operation OnPut(std::string_view summary = {}) { return {"PUT", summary}; }
 constexpr Operation OnPost(std::string_view summary = {}) { return {"POST", summary}; }
+constexpr Operation OnPatch(std::string_view summary = {}) { return {"PATCH", summary}; }
 constexpr Operation OnDelete(std::string_view summary = {}) { return {"DELETE", summary}; }
 
 struct Parameter {

@@ -1,5 +1,5 @@
 // The JSON objects in requests and responses. openapi_pieces.h explains the notation.
-#include "node/http/openapi_pieces.h"
+#include "node/http/api_parts.h"
 
 namespace quadraft::node::openapi {
 namespace {
@@ -332,6 +332,10 @@ constexpr Schema kSchemas[] = {
 
 }  // namespace
 
-std::span<const Schema> Schemas() { return kSchemas; }
-
 }  // namespace quadraft::node::openapi
+
+namespace quadraft::node {
+
+ApiPart CoreSchemas() { return {.schemas = openapi::kSchemas}; }
+
+}  // namespace quadraft::node

@@ -1,23 +1,18 @@
-// The table of all HTTP paths (paths.h). A new path is a row here and a method of a handler.
+// The HTTP paths that belong to no other part of the API (api_parts.h).
+// A new path is a row here and a method of a handler.
 // The row also describes the path for /openapi.json and docs/http.md. The names in With(), Takes()
 // and Returns() refer to the shared pieces in openapi_pieces.cc.
 #include <utility>
 
-#include "node/http/handlers.h"
 #include "node/http/openapi_operations.h"
-#include "node/http/paths.h"
+#include "node/http/path_rows.h"
 
 namespace quadraft::node {
 namespace {
 
-template <typename Handler>
-Handler& OwnerOf(void (Handler::*)(http::Request, http::ResponseWriter), Handlers& handlers) {
-  return handlers.Get<Handler>();
-}
-
-template <auto kMethod>
-void Call(Handlers& handlers, http::Request request, http::ResponseWriter writer) {
-  (OwnerOf(kMethod, handlers).*kMethod)(std::move(request), std::move(writer));
+void StoreOrPatch(Handlers& handlers, http::Request request, http::ResponseWriter writer) {
+  if (request.method == "PATCH") return PatchStore(handlers, std::move(request), std::move(writer));
+  handlers.Get<GraphStoreHandler>().Store(std::move(request), std::move(writer));
 }
 
 using auth::kAdmin, auth::kOpen, auth::kOperate, auth::kReadData, auth::kReadOrWrite, auth::kSee,
@@ -25,9 +20,6 @@ using auth::kAdmin, auth::kOpen, auth::kOperate, auth::kReadData, auth::kReadOrW
 
 namespace api = openapi;
 using openapi::OnDelete, openapi::OnGet, openapi::OnPost, openapi::OnPut;
-
-// The values of Path::has_conditions.
-constexpr bool kConditional = true, kPlain = false;
 
 // The formatter would put each field of a row on a line of its own.
 // clang-format off
@@ -41,10 +33,12 @@ constexpr Path kPaths[] = {
     {"/update", "GET, POST", kReadData, kReadOrWrite, Call<&SparqlHandler::Sparql>,
      "Serves the SPARQL Protocol exactly as `/sparql` does.", kConditional,
      {api::kQueryByGet, api::kQueryOrUpdate}},
-    {"/store", "GET, PUT, POST, DELETE", kReadData, kWriteData, Call<&GraphStoreHandler::Store>,
+    {"/store", "GET, PUT, POST, PATCH, DELETE", kReadData, kWriteData, StoreOrPatch,
      "Reads and writes graphs by the Graph Store Protocol.", kConditional,
      {api::kReadGraph.With("@target"), api::kReplaceGraph.With("@target"),
       api::kAddToGraph.With("@target").Takes("RdfOrFilesOrWriteSet"),
+      api::OnPatch("Applies an RDF Patch to the dataset as one update.")
+          .With("timeout dry-run @write").Takes("RdfPatch").Returns("GraphChanged @written").See("history.md"),
       api::kDeleteGraph.With("@target")}},
     {"/store/...", "GET, PUT, POST, DELETE", kReadData, kWriteData,
      Call<&GraphStoreHandler::Store>,
@@ -267,10 +261,6 @@ constexpr Path kPaths[] = {
      kConditional,
      {api::kReadGraph.With("@target"), api::kReplaceGraph.With("@target"),
       api::kAddToGraph.With("@target"), api::kDeleteGraph.With("@target")}},
-    {"/repositories/ID/transactions", "POST", kWriteData, kWriteData,
-     Call<&OtherStoresHandler::Rdf4jRefuse>,
-     "Refuses to open an RDF4J transaction, because a transaction is one update.", kPlain,
-     {OnPost().Returns("501")}},
     {"/whoami", "GET, PUT", kSee, kSee, Call<&AccountsHandler::AccountsPage>,
      "Shows the caller's identity and changes the caller's password.", kPlain,
      {OnGet("Returns the caller's name, roles and rights.").Returns("Identity").See("security.md"),
@@ -352,6 +342,6 @@ constexpr Path kPaths[] = {
 
 }  // namespace
 
-std::span<const Path> Paths() { return kPaths; }
+ApiPart CorePaths() { return {.paths = kPaths}; }
 
 }  // namespace quadraft::node

@@ -34,9 +34,9 @@ struct Path {
   // that has one is refused.
   bool has_conditions = false;
   // The description of each of `methods`, in the same order. The other elements stay empty.
-  openapi::Operation operations[4] = {};
+  openapi::Operation operations[5] = {};
 };
-// The rows of path_table.cc. The first row that fits a request counts.
+// The rows of all parts of the API (api_parts.h). The first row that fits a request counts.
 std::span<const Path> Paths();
 // Returns "try /sparql, /query, ...", for a client that has asked for another path. The list has
 // the paths of one segment, but no files such as /openapi.json.

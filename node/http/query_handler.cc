@@ -48,6 +48,14 @@ void QueryHandler::Query(sparql::ProtocolRequest request, std::string base, bool
 void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, bool head_only,
                           http::ResponseWriter writer, std::string preamble) {
   if (parts_.audited) writer.notes().graphs = GraphsIn(query);
+  if (live_ && request.accept.starts_with("text/event-stream")) {
+    QueryRequest live = NewQuery(sparql::ResultFormat::kJson, request.options);
+    live.by = std::move(request.by);
+    live.accept = std::move(request.accept);
+    live.text = std::move(request.text);
+    live.explain = request.options.explain;
+    return live_(std::move(query), std::move(live), std::move(writer));
+  }
   const auto format = sparql::NegotiateFormat(query.form, request.accept);
   if (!format.ok()) return RespondError(writer, format.status(), request.accept);
   if (request.options.estimate && query.pattern != nullptr && sparql::HasService(*query.pattern)) {

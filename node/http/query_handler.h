@@ -3,6 +3,7 @@
 #ifndef QUADRAFT_NODE_HTTP_QUERY_HANDLER_H_
 #define QUADRAFT_NODE_HTTP_QUERY_HANDLER_H_
 
+#include <functional>
 #include <string>
 
 #include "core/base/task.h"
@@ -40,6 +41,10 @@ class QueryHandler {
   // give.
   QueryRequest NewQuery(sparql::ResultFormat format, const sparql::RequestOptions& options) const;
 
+  // `serve` answers the queries that accept text/event-stream. Their requests have no format.
+  using LiveQueries = std::function<void(sparql::Query, QueryRequest, http::ResponseWriter)>;
+  void ServeLiveQueriesWith(LiveQueries serve) { live_ = std::move(serve); }
+
   void QueriesPage(http::Request request, http::ResponseWriter writer);
 
  private:
@@ -47,6 +52,7 @@ class QueryHandler {
                                http::ResponseWriter writer);
 
   const Parts parts_;
+  LiveQueries live_;
 };
 
 }  // namespace quadraft::node

@@ -61,7 +61,7 @@ http::Response SuccessResponse(const proto::MutationResponse& response, const Su
                                bool counted, std::string_view outcome, std::string_view accept) {
   const int status = success.StatusFor(response);
   http::Response done{.status = status};
-  done.headers.reserve(3);
+  done.headers.reserve(4);
   if (status == 200) {
     JsonObject body;
     if (counted) {
@@ -78,6 +78,8 @@ http::Response SuccessResponse(const proto::MutationResponse& response, const Su
   if (!success.etag.empty() && known) done.headers.emplace_back("etag", success.etag);
   if (!success.location.empty()) done.headers.emplace_back("location", success.location);
   if (counted) done.headers.emplace_back("quadraft-inserted", StrCat(response.inserted()));
+  if (response.log_index() != 0)
+    done.headers.emplace_back("quadraft-timestamp", StrCat(response.log_index()));
   return done;
 }
 

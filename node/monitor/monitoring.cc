@@ -139,6 +139,9 @@ std::vector<Gauge> Monitoring::GaugesNow() const {
     AddPlacementGauges(parts_.shards, *summary, &out);
     AddVerdictGauges(VerdictOfReports(parts_), &out);
   }
+  if (parts_.services != nullptr) {
+    for (const auto& service : *parts_.services) service->AddGauges(&out);
+  }
   Add(&out, "quadraft_settings_differ",
       "Members whose settings differ from this node's where they must be equal.",
       parts_.comparison.MembersThatDiffer());

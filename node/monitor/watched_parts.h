@@ -18,6 +18,7 @@
 #include "node/base/machine_stats.h"
 #include "node/base/metrics.h"
 #include "node/base/rpc.h"
+#include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/cluster/draining.h"
 #include "node/cluster/settings_comparison.h"
@@ -69,6 +70,8 @@ struct WatchedParts {
   const Compaction* compaction = nullptr;
   // This is null if the node takes no detours.
   const Detours* detours = nullptr;
+  // This may be null.
+  const Services* services = nullptr;
 };
 
 }  // namespace quadraft::node

@@ -79,6 +79,7 @@ struct Queries::Answering {
   Duration waited{0};  // For its client to read.
   // What the query has exchanged with remote shards. It is null if the query has read none.
   std::shared_ptr<sparql::ShapeCounts> moved = nullptr;
+  Timestamp at = request.at;
 
   // Returns what the finished query adds to the counts of its shape.
   sparql::ShapeCounts Counts(Duration took, bool failed) const {
@@ -268,6 +269,7 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
     // A stream reaches its last shard only when its client has read all others.
     const bool opens_all = snapshots_.uses_read_set() && !lookup && sparql::IsStreamed(query);
     QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all));
+    a.at = content.at;
     // To pass over what is hidden may take long.
     lookup = lookup && (content.rights == nullptr || content.rights->graphs.Everywhere(auth::kRead));
     if (!lookup && !has_service && a.request.learns) a.limits.plan_memory = resources_.PlanMemoryFor(query, content);
@@ -324,6 +326,7 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   const bool named = !a.request.content_type.empty() && !a.request.explain;
   http::Headers headers;
   headers.emplace_back("content-type", named ? a.request.content_type : a.step->content_type);
+  headers.emplace_back("quadraft-timestamp", StrCat(a.at));
   a.step->encoder.AddHeaders(&headers);
   if (a.request.not_found_when_empty && a.step->done && a.running.progress->rows == 0) {
     co_return NotFound("the graph does not exist");

@@ -56,6 +56,8 @@ struct QueryRequest {
   std::string preamble;
   // The planner must not learn from rows that need other rights than those on graphs.
   bool learns = true;
+  // The timestamp of `view` or `gathered`, for the header Quadraft-Timestamp.
+  Timestamp at;
 };
 
 class Queries {

@@ -50,6 +50,8 @@ struct DatasetView {
   uint64_t sessions = 0, outcomes = 0;
   // If this is false, a replica behind `shards` runs an older program, and may only send quads.
   bool allows_fragments = true;
+  // The highest timestamp that the view may reflect. ReadSnapshots sets it.
+  Timestamp at;
   static DatasetView Of(const store::GraphState& state) {
     return {state.LatestView(), state.content_digest(), state.quad_count()};
   }

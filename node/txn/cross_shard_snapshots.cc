@@ -68,8 +68,9 @@ void CrossShardSnapshots::CountAccesses(const Asked& asked) {
   }
 }
 
-Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPattern> reads,
-                                                       MonotonicTime deadline, bool opens_all) {
+Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeAt(std::optional<Timestamp> past,
+                                                         std::vector<txn::ReadPattern> reads,
+                                                         MonotonicTime deadline, bool opens_all) {
   auto locks = std::make_shared<txn::Footprint>();
   locks->AddReads(reads);
   // A local replica may be far behind. In an elastic cluster the others can be read instead.
@@ -78,7 +79,9 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPatt
   Status cause;
   while (true) {
     const MonotonicTime begun = env_.clock().Now();
-    QR_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await oracle_.AllocateTimestamp(deadline));
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp fresh, co_await oracle_.AllocateTimestamp(deadline));
+    const Timestamp at = past.value_or(fresh);
+    if (at > fresh) co_return InvalidArgument("the cluster has not reached timestamp ", at);
     const MonotonicTime until = std::min(deadline, env_.clock().Now() + kAttemptTimeout);
     const uint64_t generation = shards_.generation(), reroutes = shards_.reroutes();
     const Asked asked = ShardsOf(reads, begun >= distrusts_from);
@@ -88,7 +91,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPatt
     if (shards_.generation() != generation) views = Unavailable("shards were split or merged");
     if (views.ok()) CountAccesses(asked);
     if (views.ok() && asked.remote.empty()) {
-      if (ReadsWholeDataset(reads) && (!whole_ || whole_->asked < begun))
+      if (!past && ReadsWholeDataset(reads) && (!whole_ || whole_->asked < begun))
         whole_ = Whole{.at = at, .asked = begun};
       co_return ReadSnapshot{.at = at, .dataset = ContentOf(*std::move(views), at)};
     }
@@ -98,6 +101,7 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::Take(std::vector<txn::ReadPatt
       if (taken.ok()) co_return taken;
       failed = taken.status();
     }
+    if (past && absl::IsFailedPrecondition(failed)) co_return failed;
     // A timestamp that is no longer kept is replaced by a newer one.
     if (!absl::IsUnavailable(failed) && !absl::IsFailedPrecondition(failed)) co_return failed;
     if (AwaitsLostShard(failed)) co_return failed;

@@ -68,7 +68,14 @@ class CrossShardSnapshots {
   // other subjects may be of any age. Returns Unavailable if some shard could not be read in time.
   // `opens_all` is that of ReadRequest.
   Task<StatusOr<ReadSnapshot>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline,
-                                    bool opens_all = false);
+                                    bool opens_all = false) {
+    return TakeAt(std::nullopt, std::move(reads), deadline, opens_all);
+  }
+  // Like Take, at the timestamp `past` if that is set. Returns InvalidArgument if the cluster has
+  // not reached it, and FailedPrecondition if its versions are gone.
+  Task<StatusOr<ReadSnapshot>> TakeAt(std::optional<Timestamp> past,
+                                      std::vector<txn::ReadPattern> reads, MonotonicTime deadline,
+                                      bool opens_all);
   // Like Take, for reads of one shard of a classic cluster, which need no timestamp. The snapshot
   // has only that shard. Returns nullopt for other reads, and if one attempt is not enough.
   Task<std::optional<ReadSnapshot>> TakeOfOneShard(const std::vector<txn::ReadPattern>& reads,

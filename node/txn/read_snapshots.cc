@@ -12,6 +12,22 @@ namespace {
 // How long a read waits for the directory of a cluster that is being founded.
 constexpr Duration kDirectoryTimeout = seconds(3);
 
+StatusOr<ReadSnapshot> SnapshotOf(const store::GraphState& state, std::optional<Timestamp> past) {
+  const Timestamp at = past.value_or(state.newest());
+  if (at > state.newest()) return InvalidArgument("the cluster has not reached timestamp ", at);
+  ReadSnapshot snapshot{.at = at};
+  if (at == state.newest()) {
+    snapshot.dataset = DatasetView::Of(state);
+  } else {
+    QR_ASSIGN_OR_RETURN(snapshot.dataset.view, state.ViewAt(at));
+    snapshot.dataset.digest = Fingerprint(StrCat("moment ", at));
+    snapshot.dataset.quads = state.quad_count();
+    snapshot.dataset.exact = false;
+  }
+  snapshot.dataset.at = at;
+  return snapshot;
+}
+
 }  // namespace
 
 Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
@@ -42,14 +58,14 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
     if (!shards_.elastic()) {
       Shard& system = shards_.system();
       system.CountRead();
-      co_return ReadSnapshot{.at = system.state().newest(),
-                             .dataset = DatasetView::Of(system.state())};
+      co_return SnapshotOf(system.state(), request.freshness.at);
     }
     // The cluster has become elastic during the wait, and the caller may have left the read set
     // out.
     request.read_set = WholeDataset();
   }
   QR_CO_ASSIGN_OR_RETURN(ReadSnapshot snapshot, co_await TakeStamped(request));
+  snapshot.dataset.at = snapshot.at;
   if (!shards_.elastic() || request.restores) co_return snapshot;
   // A restore closes the cluster and raises the reserved timestamps in one entry, before it writes.
   // So a node that has applied this timestamp's reservation knows of any restore that it shows.
@@ -69,6 +85,8 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::TakeStamped(ReadRequest& request) {
     co_return co_await cross_shard_->TakeLatest(std::move(reads), request.opens_all);
   MonotonicTime until = request.deadline;
   if (request.retry_timeout) until = std::min(until, env_.clock().Now() + *request.retry_timeout);
+  if (const std::optional<Timestamp> at = request.freshness.at)
+    co_return co_await cross_shard_->TakeAt(at, std::move(reads), until, request.opens_all);
   if (consistency == sparql::Consistency::kBounded) {
     co_return co_await cross_shard_->TakeRecent(std::move(reads), request.freshness.bound, until,
                                                 request.opens_all);

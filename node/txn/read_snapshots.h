@@ -29,6 +29,8 @@ struct Freshness {
   sparql::Consistency consistency = sparql::Consistency::kLinearizable;
   // The greatest age that kBounded allows.
   Duration bound{0};
+  // If this is set, the snapshot has exactly the commits up to this timestamp.
+  std::optional<Timestamp> at;
   static Freshness Of(const sparql::RequestOptions& options) {
     return {options.consistency, milliseconds(options.max_staleness_ms)};
   }

@@ -180,7 +180,8 @@ Task<StatusOr<LogIndex>> ShardLeader::CloseTimestamp(Timestamp snapshot, Monoton
                                                      std::optional<LogIndex> confirmed) {
   const RaftTerm confirmed_in = shard_.term();
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
-  if (shard_.is_frozen() && QR_MUTANT("range-checked-before-barrier"))
+  if (shard_.is_frozen() &&
+      (QR_MUTANT("range-checked-before-barrier") || QR_MUTANT("frozen-source-promises")))
     co_return co_await shard_.FreshIndex();
   const LeadPtr lead = Current();
   if (lead == nullptr) co_return NotLeading();
@@ -191,8 +192,9 @@ Task<StatusOr<LogIndex>> ShardLeader::CloseTimestamp(Timestamp snapshot, Monoton
   if (!confirmed || lead->term != confirmed_in) {
     QR_CO_ASSIGN_OR_RETURN(confirmed, co_await shard_.FreshIndex());
   }
+  const bool awaits_proposals = !QR_MUTANT("changes-ignore-proposed");
   while (lead == Current() &&
-         ((!lead->open.empty() && *lead->open.begin() <= last) ||
+         ((awaits_proposals && !lead->open.empty() && *lead->open.begin() <= last) ||
           !lead->machine.HasEndedBefore(ticket) || shard_.state().applied_index() < *confirmed)) {
     if (env_.clock().Now() >= deadline)
       co_return Unavailable("earlier writes were not applied in time");

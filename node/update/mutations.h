@@ -62,6 +62,8 @@ class Mutations {
     const QueryResources& resources;
     // SessionOptions::known.
     bool sessions_known = true;
+    // Validates the reads of an optimistic commit (optimistic_commit.h).
+    class Changes* changes = nullptr;
   };
   explicit Mutations(Parts parts);
 

@@ -75,6 +75,10 @@ class ClusterScenario : public Scenario {
  protected:
   const Settings& settings() const { return settings_; }
   Cluster& cluster() { return cluster_; }
+  World& world() { return *world_; }
+  Checkers& checkers() { return checkers_; }
+  // The checkers own the history, and replace it when the run moves to a new cluster.
+  History* committed() const { return committed_; }
   // A workload of type T, whose clients come after those before them.
   template <typename T, typename Options>
   void Add(Options options) {

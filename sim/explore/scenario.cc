@@ -1,9 +1,12 @@
 #include "sim/explore/scenario.h"
 
-namespace quadraft::sim {
+#include "sim/applications/scenarios.h"
 
-const std::vector<ScenarioRow>& ScenarioTable() {
-  static const auto& table = *new std::vector<ScenarioRow>{
+namespace quadraft::sim {
+namespace {
+
+std::vector<ScenarioRow> AllScenarios() {
+  std::vector<ScenarioRow> table{
       {"log", "Raft, replica host and write-ahead log under a list in memory: quick", 5, 30,
        LogSettings, MakeLogScenario},
       {"register", "whole nodes; quad registers and sets over HTTP and SPARQL", 4, 12,
@@ -40,6 +43,15 @@ const std::vector<ScenarioRow>& ScenarioTable() {
       {"backups", "as elastic, or with classic shards, while increments are taken; restores at drawn moments equal the history", 3, 6,
        BackupsSettings, MakeBackupsScenario},
   };
+  for (const auto& more : {PastScenarios(), InteractiveScenarios(), FeedScenarios(), SagaScenarios()})
+    table.insert(table.end(), more.begin(), more.end());
+  return table;
+}
+
+}  // namespace
+
+const std::vector<ScenarioRow>& ScenarioTable() {
+  static const auto& table = *new std::vector<ScenarioRow>(AllScenarios());
   return table;
 }
 

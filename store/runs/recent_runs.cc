@@ -75,6 +75,8 @@ void SortByRadix(const std::vector<QuadChange>& changes, RecentRun* run) {
 std::shared_ptr<RecentRun> Sorted(const std::vector<QuadChange>& changes, uint64_t graph) {
   auto run = std::make_shared<RecentRun>();
   run->graph = graph;
+  run->newest = 0;
+  for (const QuadChange& change : changes) run->newest = std::max(run->newest, change.at.value());
   if (changes.size() >= kRadixSortedFrom || (changes.size() > 2 && SIM_MAYBE("small-radix-sort"))) {
     SortByRadix(changes, run.get());
   } else {
@@ -95,6 +97,7 @@ const std::vector<Row>& RowsOf(const RecentRun& run, Permutation order, std::vec
 std::shared_ptr<const RecentRun> Merged(const RecentRun& a, const RecentRun& b) {
   auto out = std::make_shared<RecentRun>();
   out->graph = a.graph == b.graph ? a.graph : 0;
+  out->newest = std::max(a.newest, b.newest);
   std::vector<Row> derived_a, derived_b;
   for (int i = 0; i < kOrderCount; ++i) {
     const auto order = static_cast<Permutation>(i);

@@ -18,6 +18,7 @@
 #include "core/shard/bucket.h"
 #include "store/kv/keys.h"
 #include "store/kv/kv_store.h"
+#include "store/runs/block_times.h"
 #include "store/runs/bucket_memo.h"
 #include "store/runs/lazy_filter.h"
 #include "store/runs/orders.h"
@@ -44,6 +45,7 @@ inline constexpr size_t kFencesPerPiece = 8u << 10;  // In one value of the stor
 struct RecentRun {
   std::array<std::vector<Row>, kOrderCount> rows;  // The same rows in each order that it holds.
   uint64_t graph = 0;  // If it is not zero, all rows have this graph (orders.h).
+  uint64_t newest = UINT64_MAX;  // No row has a higher timestamp.
   bool Holds(Permutation order) const { return graph == 0 || IsGraphFirst(order); }
   size_t size() const { return rows[static_cast<size_t>(graph == 0 ? Permutation::kSpog : Permutation::kGspo)].size(); }
 };
@@ -107,6 +109,8 @@ struct StoredRun : std::enable_shared_from_this<StoredRun> {
   uint32_t filter_piece_words = 0;
   std::unique_ptr<LazyFilter> lazy_filter;  // It is set for a packed run that LoadRuns returned.
   uint64_t cache_owner = 0;                 // It names the run's blocks in the store's cache.
+
+  mutable BlockTimes block_times;
 
   // It is set if this is a share. Then `rows` and `subjects` are estimates, and only whole() has
   // blocks, fences and a filter.

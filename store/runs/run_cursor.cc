@@ -160,7 +160,9 @@ StatusOr<std::shared_ptr<const LoadedBlock>> RunCursor::ReadBlock(size_t block) 
 Status RunCursor::LoadFrom(size_t block, std::span<const uint64_t> target) {
   at_ = end_ = nullptr;
   for (; block < block_end_; ++block) {
+    if (skips_up_to_ != 0 && stored_->block_times.EndsBy(block, skips_up_to_)) continue;
     QR_ASSIGN_OR_RETURN(loaded_, ReadBlock(block));
+    if (skips_up_to_ != 0) stored_->block_times.Note(block, loaded_->rows);
     const Row* const end = loaded_->rows.data() + loaded_->rows.size();
     const Row* const first = LowerBound(loaded_->rows.data(), end, target);
     const Row* const last = EndOfPrefix(first, end, prefix_);

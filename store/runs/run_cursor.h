@@ -33,6 +33,10 @@ class RunCursor {
   // Makes the cursor of a share return the rows of all buckets. Call it before SeekTo.
   void IgnoreBuckets() { share_ = nullptr; }
 
+  // Lets a cursor over a stored run in the order SPOG leave out blocks that have no row above
+  // `timestamp`. Call it before SeekTo.
+  void SkipBlocksUpTo(Timestamp timestamp) { skips_up_to_ = timestamp.value(); }
+
   // The row at hand; nullptr before the first SeekTo and behind the last row. Good until the next
   // move.
   const Row* row() const { return at_ == end_ ? nullptr : at_; }
@@ -93,6 +97,7 @@ class RunCursor {
   const StoredRun* share_ = nullptr;
   uint32_t skipped_rows_ = 0;  // It counts only if the cursor is paced (RunMerge::AddPaced).
   bool paced_ = false;
+  uint64_t skips_up_to_ = 0;
 };
 
 class RunMerge {

@@ -88,6 +88,7 @@ void RunWriter::AddToFilter() {
 Status RunWriter::FlushBlock() {
   if (permutation_ == 0) AddToFilter();
   auto& fences = run_->fences[static_cast<size_t>(order())];
+  if (permutation_ == 0 && shape_.permutations > 1) run_->block_times.Note(fences.size(), block_);
   const CodedColumns coded = shape_.permutations == 1 ? CodedColumns() : CodedColumnsOf(order());
   batch_.Put(BlockKey(run_->space, run_->id, permutation_, static_cast<uint32_t>(fences.size())),
              run_->packed ? EncodePackedBlock(block_, coded) : EncodeBlock(block_));

@@ -67,12 +67,17 @@ StatusOr<BaseParts> GraphState::UsableBase(BaseParts base, const SnapshotSource&
 }
 
 SnapshotSource GraphState::SourceNow(std::shared_ptr<StateStats> stats) const {
+  SnapshotSource source = RowsNow(std::move(stats));
+  tables_.CopyTo(&source);
+  return source;
+}
+
+SnapshotSource GraphState::RowsNow(std::shared_ptr<StateStats> stats) const {
   SnapshotSource source{.meta = meta_,
                         .runs = index_->runs(),
                         .snapshot = kv_.Snapshot(),
                         .dictionary = terms_->dictionary(),
                         .stats = std::move(stats)};
-  tables_.CopyTo(&source);
   source.dense = source.dictionary->layout() == Layout::kDense;
   source.sort = {.memory_bytes = options_.snapshot_sort_bytes,
                  .disk = &kv_.env().disk(),
@@ -113,13 +118,22 @@ StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::ReadOut(
   return ReadSnapshot(std::move(source), std::move(parts));
 }
 
+Timestamp GraphState::OldestKept() const {
+  Timestamp oldest = horizon();
+  const std::vector<RetiredSpace>& retired = retention_.retired();
+  for (auto space = retired.rbegin(); space != retired.rend() && space->until.Next() >= oldest; ++space)
+    oldest = std::min(oldest, space->from);
+  return oldest;
+}
+
 StatusOr<VersionSource> GraphState::VersionsBetween(Timestamp from, Timestamp to) const {
   QR_RETURN_IF_ERROR(failed_);
-  SnapshotSource now = SourceNow(stats_);
+  SnapshotSource now = RowsNow(stats_);
   VersionSource source{.dictionary = std::move(now.dictionary),
                        .latest = {meta_.digest, meta_.quad_count},
                        .sort = now.sort,
-                       .work_per_chunk = now.work_per_chunk};
+                       .work_per_chunk = now.work_per_chunk,
+                       .cache = kv_.cache()};
   const Timestamp next = retention_.AddRetiredBetween(from, to, &source);
   if (next > to) return source;
   if (next < horizon()) {

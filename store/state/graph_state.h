@@ -202,6 +202,8 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   void HoldVersionsFrom(std::optional<Timestamp> held) { retention_.HoldFrom(held); }
   // Returns the rows for range_reader.h, or FailedPrecondition if some of those versions are gone.
   StatusOr<VersionSource> VersionsBetween(Timestamp from, Timestamp to) const;
+  // Returns the lowest timestamp from which all versions are kept.
+  Timestamp OldestKept() const;
   // Returns the bytes that the quads take on disk, with recent rows at the size that they will have
   // there, plus term_bytes().
   uint64_t stored_bytes() const { return budget_.stored_bytes(); }
@@ -316,6 +318,7 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   BaseParts OwnBase(bool timestamped) const;
   Timestamp ChangesSince(const BasePart& part) const;
   StatusOr<BaseParts> UsableBase(BaseParts base, const SnapshotSource& source) const;
+  SnapshotSource RowsNow(std::shared_ptr<StateStats> stats) const;  // Without the side tables.
   SnapshotSource SourceNow(std::shared_ptr<StateStats> stats) const;
   StatusOr<std::unique_ptr<replica::SnapshotReader>> ReadOut(std::string_view base, std::shared_ptr<StateStats> stats) const;
   // graph_snapshot.cc

@@ -220,6 +220,7 @@ bool QuadWriter::Stamp(Timestamp at) {
   if (stamped_ == sorted_.size()) return true;
   // Nobody else has seen the run yet.
   RecentRun& run = *std::const_pointer_cast<RecentRun>(sorted_[stamped_++]);
+  run.newest = at.value();
   for (size_t p = 0; p < run.rows.size(); ++p) {
     const auto corrected = [&](const Row& row) { return corrected_.contains(QuadOf(row.ids, static_cast<Permutation>(p))); };
     if (!corrected_.empty()) std::erase_if(run.rows[p], corrected);

@@ -35,26 +35,76 @@ uint64_t RangeSortKey(uint32_t bucket, uint64_t ordinal) {
 // Visits the quads of all spaces in the order of their ids, as if they lay in one space.
 class RangeReader::Scan {
  public:
-  // With `only_changes`, runs that end at or before `since` are not read.
-  Scan(const VersionSource& source, bool only_changes, Timestamp since, Timestamp until)
-      : source_(source), since_(since.value()), until_(until.value()) {
-    const bool may_skip = only_changes && source.spaces.size() == 1;
-    for (const VersionSource::Space& space : source.spaces) {
-      RunMerge& merge = cursors_.emplace_back().merge;
-      for (const auto& run : space.runs->recent) merge.Add(RunCursor(*run, Permutation::kSpog, {}));
-      for (const auto& run : space.runs->stored) {
-        const bool skipped = may_skip && run->newest <= since;
-        skips_runs_ |= skipped;
-        if (!skipped) merge.AddPaced(RunCursor(*run, *space.snapshot, Permutation::kSpog, {}));
-      }
-    }
+  // With `only_changes`, runs and blocks that end at or before `since` are not read. The scan has
+  // the key ranges of `filter`, or all quads if that is null, but it does not apply the filter.
+  Scan(const VersionSource& source, bool only_changes, Timestamp since, Timestamp until,
+       const QuadFilter* filter = nullptr)
+      : source_(source),
+        since_(since.value()),
+        until_(until.value()),
+        may_skip_(only_changes && source.spaces.size() == 1 && since != Timestamp()),
+        order_(filter == nullptr ? Permutation::kSpog : filter->order()),
+        prefixes_(filter == nullptr ? std::vector<KeyPrefix>(1) : filter->prefixes()) {
+    if (may_skip_ && source.cache != nullptr) cache_.emplace(source.cache);
   }
 
   // Returns false after the last quad.
   StatusOr<bool> Next() {
+    while (true) {
+      QR_ASSIGN_OR_RETURN(const bool found, NextOfRange());
+      if (found || next_prefix_ == prefixes_.size()) return found;
+      QR_RETURN_IF_ERROR(OpenRange(prefixes_[next_prefix_++]));
+    }
+  }
+
+  // Returns how many rows of other shards were passed over in shared runs since the last call.
+  uint64_t TakeSkippedRows() {
+    uint64_t rows = 0;
+    for (Cursor& cursor : cursors_) rows += cursor.merge.TakeSkippedRows();
+    return rows;
+  }
+
+  IdQuad quad() const { return QuadOf(key_, order_); }
+  // The quad's toggles in (since, until], without pairs of equal ones.
+  const Toggles& toggles() const { return toggles_; }
+  StatusOr<bool> IsThereInTheEnd() {
+    if (!skips_rows_) return odd_;
+    const VersionSource::Space& space = source_.spaces.front();
+    return IsThere(*space.runs, *space.snapshot, quad(), Timestamp(until_),
+                   cache_ ? &*cache_ : nullptr);
+  }
+
+ private:
+  struct Cursor {
+    RunMerge merge;
+    bool taken = true, has_quad = false;
+  };
+
+  Status OpenRange(const KeyPrefix& prefix) {
+    cursors_.clear();
+    skips_rows_ = false;
+    for (const VersionSource::Space& space : source_.spaces) {
+      RunMerge& merge = cursors_.emplace_back().merge;
+      for (const auto& run : space.runs->recent) {
+        const bool skipped = may_skip_ && run->newest <= since_;
+        skips_rows_ |= skipped;
+        if (!skipped) merge.Add(RunCursor(*run, order_, prefix));
+      }
+      for (const auto& run : space.runs->stored) {
+        skips_rows_ |= may_skip_;
+        if (may_skip_ && run->newest.value() <= since_) continue;
+        RunCursor cursor(*run, *space.snapshot, order_, prefix);
+        if (may_skip_) cursor.SkipBlocksUpTo(Timestamp(since_));
+        merge.AddPaced(std::move(cursor));
+      }
+      QR_RETURN_IF_ERROR(merge.SeekTo(prefix));
+    }
+    return OkStatus();
+  }
+
+  StatusOr<bool> NextOfRange() {
     const KeyIds* least = nullptr;
     for (Cursor& cursor : cursors_) {
-      if (!std::exchange(cursor.begun, true)) QR_RETURN_IF_ERROR(cursor.merge.SeekTo({}));
       if (std::exchange(cursor.taken, false)) {
         QR_ASSIGN_OR_RETURN(cursor.has_quad, cursor.merge.Next());
       }
@@ -67,28 +117,6 @@ class RangeReader::Scan {
     KeepInterval();
     return true;
   }
-
-  // Returns how many rows of other shards were passed over in shared runs since the last call.
-  uint64_t TakeSkippedRows() {
-    uint64_t rows = 0;
-    for (Cursor& cursor : cursors_) rows += cursor.merge.TakeSkippedRows();
-    return rows;
-  }
-
-  IdQuad quad() const { return QuadOf(key_, Permutation::kSpog); }
-  // The quad's toggles in (since, until], without pairs of equal ones.
-  const Toggles& toggles() const { return toggles_; }
-  StatusOr<bool> IsThereInTheEnd() const {
-    if (!skips_runs_) return odd_;
-    const VersionSource::Space& space = source_.spaces.front();
-    return IsThere(*space.runs, *space.snapshot, quad(), Timestamp(until_));
-  }
-
- private:
-  struct Cursor {
-    RunMerge merge;
-    bool begun = false, taken = true, has_quad = false;
-  };
 
   // When a space ends, all of its quads go, and those that stay come again in the next space.
   void JoinSpaces() {
@@ -125,8 +153,14 @@ class RangeReader::Scan {
 
   const VersionSource& source_;
   const uint64_t since_, until_;
+  const bool may_skip_;
+  const Permutation order_;
+  const std::vector<KeyPrefix> prefixes_;
+  size_t next_prefix_ = 0;
+  std::optional<BlockCache> cache_;
+  // These two describe the range of the present prefix.
   std::vector<Cursor> cursors_;
-  bool skips_runs_ = false;
+  bool skips_rows_ = false;
   KeyIds key_{};
   Toggles all_, toggles_;
   // The runs that are read have an odd number of the quad's rows up to `until_`.
@@ -165,23 +199,31 @@ RangeReader::RangeReader(VersionSource source, const Request& request)
 RangeReader::~RangeReader() = default;
 
 StatusOr<std::string> RangeReader::NextChunk(size_t bytes_target) {
-  const bool changes = request_.since != Timestamp();
   ReadBudget budget(source_.work_per_chunk);
   while (!done() && !budget.spent() && chunk_.bytes() < std::max<size_t>(bytes_target, 1)) {
     budget.Spend(1);
-    if (!sorter_) {
-      sorter_.emplace(source_.sort, pass_from_, RangeSortKey(request_.buckets.end, 0));
-      const Timestamp since = changes ? request_.since : request_.until;
-      scan_ = std::make_unique<Scan>(source_, changes, since, request_.until);
-      ordinal_ = 0;
-    }
+    if (!sorter_) QR_RETURN_IF_ERROR(BeginPass());
     QR_RETURN_IF_ERROR(scan_ != nullptr ? SortOne(&budget) : ReadSorted());
   }
   const ChunkBuilder::Encoded encoded = chunk_.Take();
   QuadChunk chunk{.number = chunks_++, .through = through_, .writes = encoded.writes};
-  if (changes) chunk.since = request_.since;
+  if (request_.wants_toggles()) chunk.since = request_.since;
   chunk.toggles = encoded.toggles;
   return EncodeQuadChunk(chunk);
+}
+
+Status RangeReader::BeginPass() {
+  const bool changes = request_.wants_toggles();
+  if (request_.patterns && !filter_) {
+    QR_ASSIGN_OR_RETURN(filter_,
+                        QuadFilter::For(*request_.patterns, *source_.dictionary, !changes));
+  }
+  sorter_.emplace(source_.sort, pass_from_, RangeSortKey(request_.end(), 0));
+  const Timestamp since = changes ? request_.since : request_.until;
+  scan_ = std::make_unique<Scan>(source_, changes, since, request_.until,
+                                 filter_ ? &*filter_ : nullptr);
+  ordinal_ = 0;
+  return OkStatus();
 }
 
 Status RangeReader::SortOne(ReadBudget* budget) {
@@ -200,10 +242,10 @@ Status RangeReader::SortOne(ReadBudget* budget) {
   ++ordinal_;
   budget->Spend(scan_->TakeSkippedRows());
   bool wanted = !scan_->toggles().empty();
-  if (request_.since == Timestamp()) {
+  if (!request_.wants_toggles()) {
     QR_ASSIGN_OR_RETURN(wanted, scan_->IsThereInTheEnd());
   }
-  if (!wanted) return OkStatus();
+  if (!wanted || (filter_ && !filter_->Matches(scan_->quad()))) return OkStatus();
   QR_ASSIGN_OR_RETURN(const uint32_t bucket,
                       source_.dictionary->BucketOfQuad(scan_->quad(), &buckets_));
   if (!request_.buckets.Contains(bucket)) {
@@ -233,7 +275,7 @@ Status RangeReader::EncodeQuadAtHand() {
     }
     PutLengthPrefixed(&record_, term);
   }
-  if (request_.since != Timestamp()) PutToggles(&record_, request_.since, scan_->toggles());
+  if (request_.wants_toggles()) PutToggles(&record_, request_.since, scan_->toggles());
   return OkStatus();
 }
 

@@ -1,5 +1,5 @@
-// Reads a stamped state for a backup, in the order of buckets: its quads at one timestamp, or every
-// toggle between two timestamps (store/FORMAT.md, section 4).
+// Reads a state for a backup or for a stream of changes, in the order of buckets: its quads at one
+// timestamp, or every toggle between two timestamps (store/FORMAT.md, section 4).
 //
 //   QR_ASSIGN_OR_RETURN(VersionSource source, state.VersionsBetween(since, until));
 //   RangeReader reader(std::move(source), {.buckets = shard, .since = since, .until = until});
@@ -11,6 +11,7 @@
 #ifndef QUADRAFT_STORE_STATE_RANGE_READER_H_
 #define QUADRAFT_STORE_STATE_RANGE_READER_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -23,6 +24,7 @@
 #include "store/kv/kv_store.h"
 #include "store/runs/run.h"
 #include "store/state/content_history.h"
+#include "store/state/quad_filter.h"
 #include "store/state/snapshot_chunk_builder.h"
 #include "store/state/snapshot_part_reader.h"
 #include "store/state/snapshot_sorter.h"
@@ -47,6 +49,8 @@ struct VersionSource {
   SnapshotSortOptions sort;
   // A chunk ends after this much work (ReadBudget), even if it is empty.
   uint64_t work_per_chunk = 0;
+  // The store's cache serves the look-ups of changed quads. It may be null.
+  std::shared_ptr<SharedCache> cache;
 };
 
 // Returns the content at `at`, by taking back the later toggles. `source` must reach from `at` to
@@ -63,6 +67,15 @@ class RangeReader {
     // were toggled in (since, until], with those timestamps.
     Timestamp since;
     Timestamp until;
+    // If this is true, a `since` of zero also asks for toggles.
+    bool toggles_from_zero = false;
+    // If this is not zero, the reading ends before this bucket.
+    uint32_t to = 0;
+    // If this is set, only the quads that match one of the patterns are read (quad_filter.h).
+    std::optional<std::vector<txn::ReadPattern>> patterns = std::nullopt;
+
+    bool wants_toggles() const { return toggles_from_zero || since != Timestamp(); }
+    uint32_t end() const { return to == 0 ? buckets.end : std::min(to, buckets.end); }
   };
 
   RangeReader(VersionSource source, const Request& request);
@@ -73,12 +86,13 @@ class RangeReader {
   // Returns a QuadChunk, which may be empty. Its `through` is the first bucket that is not
   // complete. Returns Aborted if the state has a quad outside its buckets.
   StatusOr<std::string> NextChunk(size_t bytes_target);
-  bool done() const { return through_ == request_.buckets.end; }
+  bool done() const { return through_ == request_.end(); }
 
  private:
   class Scan;
   friend StatusOr<ContentSum> SumAt(const VersionSource& source, Timestamp at);
 
+  Status BeginPass();
   Status SortOne(ReadBudget* budget);
   Status EncodeQuadAtHand();
   Status ReadSorted();
@@ -89,6 +103,7 @@ class RangeReader {
   uint64_t chunks_ = 0;
   // All lower sort keys have been read. A sorter without a disk needs several passes.
   uint64_t pass_from_;
+  std::optional<QuadFilter> filter_;
   // A pass has both until its scan has ended, and then only the sorter.
   std::unique_ptr<Scan> scan_;
   std::optional<SnapshotSorter> sorter_;

@@ -39,8 +39,13 @@ NODE_ROOMS = {
     "recovery": ["base", "shard", "cluster", "txn", "placement", "backup"],
     "query": ["base", "shard", "cluster", "txn", "auth"],
     "update": ["base", "shard", "cluster", "txn", "auth", "query"],
+    "history": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update"],
+    "interactive": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update", "history"],
+    "feed": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update", "history"],
+    "saga": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed"],
     "monitor": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update"],
-    "http": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update", "monitor"],
+    "http": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update", "monitor",
+             "history", "interactive", "feed", "saga"],
 }
 for room, below in NODE_ROOMS.items():
     LAYERS[f"node/{room}"] = ["core", "store", "sparql", "net/http"] + [f"node/{one}" for one in [room, *below]]
@@ -50,6 +55,7 @@ CLI_ROOMS = {
     "common": [],
     "server": ["common"],
     "data": ["common"],
+    "applications": ["common"],
     "backup": ["common"],
     "gen": ["common"],
     "partition": ["common"],

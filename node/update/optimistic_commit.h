@@ -1,0 +1,50 @@
+// A commit whose reads were made earlier, at a snapshot and without locks. Transactions over several
+// requests and the steps of sagas commit in this way.
+//
+//   OptimisticCommit commit{.snapshot = at, .reads = reads, .internal_writes = transition};
+//   proto::MutationRequest request = MutationOf(commit);
+//   EncodeBy(*by, client, request.mutable_by());
+//   auto response = co_await mutations.Run(std::move(request), deadline, leader_timeout);
+//
+// Its evaluation at a new snapshot requires that no quad of `reads` differs between the two. It then
+// returns the writes and the whole read set, which the usual route validates from there on.
+#ifndef QUADRAFT_NODE_UPDATE_OPTIMISTIC_COMMIT_H_
+#define QUADRAFT_NODE_UPDATE_OPTIMISTIC_COMMIT_H_
+
+#include <string>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/base/status.h"
+#include "core/proto/rpc.pb.h"
+#include "core/txn/write_set.h"
+
+namespace quadraft::node {
+
+struct OptimisticCommit {
+  Timestamp snapshot;
+  // Only differences in graphs that the user may read count, and those in the internal graphs that
+  // a pattern names.
+  std::vector<txn::ReadPattern> reads;
+  // These writes are final, and need the user's rights.
+  txn::WriteSet writes;
+  // These go to internal graphs. They need no rights, and the response does not count them.
+  txn::WriteSet internal_writes;
+  // If this has an `update`, that text is an ASK query which must be true after `writes`. Its
+  // `dialect` may bind variables.
+  proto::MutationRequest requirement;
+  // These updates are evaluated at the commit, in order and after `writes`, with the user's rights.
+  std::vector<proto::MutationRequest> tail;
+};
+
+// The caller adds the user, and may add a session.
+proto::MutationRequest MutationOf(const OptimisticCommit& commit);
+
+// These recognize the final errors of such a commit, after which nothing was done. The first has
+// the HTTP status 409, and names a quad that has changed.
+bool IsChangedRead(const Status& status);
+bool IsUnmetRequirement(const Status& status);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_UPDATE_OPTIMISTIC_COMMIT_H_

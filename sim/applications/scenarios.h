@@ -1,0 +1,18 @@
+// The scenarios of the features for applications. They are rows of ScenarioTable.
+#ifndef QUADRAFT_SIM_APPLICATIONS_SCENARIOS_H_
+#define QUADRAFT_SIM_APPLICATIONS_SCENARIOS_H_
+
+#include <vector>
+
+#include "sim/explore/scenario.h"
+
+namespace quadraft::sim {
+
+std::vector<ScenarioRow> PastScenarios();
+std::vector<ScenarioRow> InteractiveScenarios();
+std::vector<ScenarioRow> FeedScenarios();
+std::vector<ScenarioRow> SagaScenarios();
+
+}  // namespace quadraft::sim
+
+#endif  // QUADRAFT_SIM_APPLICATIONS_SCENARIOS_H_
