@@ -180,8 +180,9 @@ Task<StatusOr<LogIndex>> ShardLeader::CloseTimestamp(Timestamp snapshot, Monoton
                                                      std::optional<LogIndex> confirmed) {
   const RaftTerm confirmed_in = shard_.term();
   QR_CO_RETURN_IF_ERROR(co_await shard_.WaitUntilReady(deadline));
-  if (shard_.is_frozen() &&
-      (QR_MUTANT("range-checked-before-barrier") || QR_MUTANT("frozen-source-promises")))
+  if (shard_.is_frozen() && QR_MUTANT("frozen-source-promises"))
+    co_return shard_.state().applied_index();
+  if (shard_.is_frozen() && QR_MUTANT("range-checked-before-barrier"))
     co_return co_await shard_.FreshIndex();
   const LeadPtr lead = Current();
   if (lead == nullptr) co_return NotLeading();
