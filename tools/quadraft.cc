@@ -292,6 +292,8 @@ void AddQueryOptions(CLI::App* command, quadraft::cli::QueryOptions* options, co
   AddCommon(command, &options->common);
   command->add_option("text", options->text, what);
   command->add_option("--file,-f", options->file, "Read the text from a file; - is standard input");
+  command->add_option("--transaction", options->transaction, "Run it inside the transaction with this id (`quadraft transaction begin`)")
+      ->envname("QUADRAFT_TRANSACTION");
 }
 
 void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
@@ -304,6 +306,10 @@ void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
   query_command->add_option("--max-staleness-ms", query->max_staleness_ms,
                             "How stale the answer may be; any node that knows it is within this bound answers at once")
       ->check(CLI::Range(1, 86'400'000))->excludes("--consistency");
+  query_command->add_option("--at", query->at, "Read the data as it was at this time (2027-01-05T10:00:00Z) or timestamp")
+      ->excludes("--consistency")->excludes("--max-staleness-ms");
+  query_command->add_option("--after", query->after, "With a stale read: the answer must reflect at least this timestamp, such as the log_index of an update")
+      ->excludes("--at");
   query_command->add_flag("--union-default-graph", query->union_default_graph, "Patterns outside GRAPH match in all graphs, not in the default graph alone");
   query_command->add_flag("--explain", query->explain, "Run it and show its plan: rows expected and rows seen, and the time in each operator (-o json for programs, html or svg for a picture)");
   query_command->add_flag("--estimate", query->estimate, "Show its plan with the expected rows and cost, without running it");

@@ -22,8 +22,8 @@ class ChangeReader : public Changes {
   // A stream reads this many ranges at once, and asks each for chunks of this size.
   static constexpr size_t kRangesAtOnce = 8;
   static constexpr size_t kChunkBytes = 64u << 10;
-  // A stream sorts this many toggles on the event loop. For more it takes a worker and kSortBytes of
-  // the queries' memory, and half of that is the sorter's buffer.
+  // A stream sorts this many toggles on the event loop. For more it takes a worker and kSortBytes
+  // of the queries' memory, and half of that is the sorter's buffer.
   static constexpr size_t kSortedOnLoopMax = 2048;
   static constexpr size_t kSortBytes = 8u << 20;
   // A stream remembers this many quads of an incomplete bucket, so that another replica can go on

@@ -1,5 +1,6 @@
 // The sort key of a toggle is the distance of its timestamp from `since`, followed by its ordinal.
-// Its record is one byte that says whether the quad was added, and the four terms with their lengths.
+// Its record is one byte that says whether the quad was added, and the four terms with their
+// lengths.
 #include "node/txn/change_sorter.h"
 
 #include <algorithm>

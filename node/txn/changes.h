@@ -42,10 +42,11 @@ struct Toggle {
 enum class ChangeOrder : uint8_t {
   // Every toggle comes once, in any order.
   kAny,
-  // Every toggle comes once, and the timestamps ascend. The stream reads all shards before its first
-  // batch, and sorts by way of spill files if it must. A batch may end inside a timestamp.
+  // Every toggle comes once, and the timestamps ascend. The stream reads all shards before its
+  // first batch, and sorts by way of spill files if it must. A batch may end inside a timestamp.
   kByTimestamp,
-  // Each quad that differs between `since` and `until` comes once with its last toggle, in any order.
+  // Each quad that differs between `since` and `until` comes once with its last toggle, in any
+  // order.
   kNet,
 };
 

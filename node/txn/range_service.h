@@ -1,11 +1,11 @@
-// Reads ranges of buckets for backups and for streams of changes, from this node's replicas and from
-// those of other nodes. range_walk.h decides which replica is asked.
+// Reads ranges of buckets for backups and for streams of changes, from this node's replicas and
+// from those of other nodes. range_walk.h decides which replica is asked.
 //
 // A reading goes from one bucket to the end of the shard that has it. Its first request takes the
 // same steps as any read at the timestamp: the leader closes it, and the replica waits for the
 // prepared transactions. The replica then keeps its rows, sends a backup the shard's tables, and
-// sends the quads in the order of their buckets (store/state/range_reader.h). After any failure the caller
-// begins a new reading at the first bucket that it lacks. Use this on the event loop only.
+// sends the quads in the order of their buckets (store/state/range_reader.h). After any failure the
+// caller begins a new reading at the first bucket that it lacks. Use this on the event loop only.
 #ifndef QUADRAFT_NODE_TXN_RANGE_SERVICE_H_
 #define QUADRAFT_NODE_TXN_RANGE_SERVICE_H_
 

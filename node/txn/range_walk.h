@@ -38,7 +38,8 @@ class RangeWalk {
   // All lower buckets are complete.
   uint32_t bucket() const { return read_.bucket(); }
   bool done() const { return bucket() >= options_.end; }
-  // Returns true if a reading broke off during the last Next, so that the quads of one bucket may come again.
+  // Returns true if a reading broke off during the last Next, so that the quads of one bucket may
+  // come again.
   bool resumed() const { return resumed_; }
 
   // Returns the next answer, whose chunk is empty while a replica sorts. The errors are those of

@@ -29,7 +29,7 @@ StatusOr<QuadFilter> QuadFilter::For(std::span<const txn::ReadPattern> patterns,
     if (has_unknown_term) continue;
     auto shape = std::ranges::find(filter.shapes_, pattern.named, &Shape::named);
     if (shape == filter.shapes_.end()) shape = filter.shapes_.insert(shape, {pattern.named, {}});
-    if (shape->patterns.insert(pattern.ids).second) known.push_back(pattern);
+    if (shape->keys.insert(pattern.ids).second) known.push_back(pattern);
   }
   filter.ChooseRanges(known, any_order);
   return filter;
@@ -64,7 +64,7 @@ bool QuadFilter::Matches(const IdQuad& quad) const {
   return std::ranges::any_of(shapes_, [&](const Shape& shape) {
     KeyIds key{};
     for (size_t i = 0; i < key.size(); ++i) key[i] = shape.named[i] ? quad[i].value() : 0;
-    return (!internal || shape.named[kGraphColumn]) && shape.patterns.contains(key);
+    return (!internal || shape.named[kGraphColumn]) && shape.keys.contains(key);
   });
 }
 

@@ -1,8 +1,8 @@
-// Turns the patterns of a reader of changes into ids, and chooses the key ranges that can have their
-// quads (range_reader.h).
+// Turns the patterns of a reader of changes into ids, and chooses the key ranges that can have
+// their quads (range_reader.h).
 //
 //   QR_ASSIGN_OR_RETURN(QuadFilter filter, QuadFilter::For(patterns, dictionary, any_order));
-//   for (const KeyPrefix& prefix : filter.prefixes()) ... scan filter.order() ... filter.Matches(quad)
+//   for (each quad of filter.prefixes() in filter.order()) if (filter.Matches(quad)) ...
 #ifndef QUADRAFT_STORE_STATE_QUAD_FILTER_H_
 #define QUADRAFT_STORE_STATE_QUAD_FILTER_H_
 
@@ -35,7 +35,7 @@ class QuadFilter {
   // The patterns that name the same positions. An absent position has the id zero.
   struct Shape {
     std::array<bool, 4> named{};
-    absl::flat_hash_set<KeyIds> patterns;
+    absl::flat_hash_set<KeyIds> keys;
   };
   struct Pattern {
     std::array<bool, 4> named{};

@@ -58,6 +58,9 @@ struct QueryOptions {
   bool union_default_graph = false;  // Patterns outside GRAPH match in all graphs, whatever the node's own rule is.
   bool explain = false;           // The plan with true rows and times; the rows themselves are not shown.
   bool estimate = false;          // The query is only planned, and the plan shows its expected rows and cost.
+  std::string at;                 // If set, the query reads the data of this time or timestamp.
+  uint64_t after = 0;             // If set, a stale answer reflects at least this timestamp.
+  std::string transaction;        // If set, the request runs inside the transaction with this id.
 };
 int RunQuery(const QueryOptions& options);
 int RunUpdate(const QueryOptions& options);

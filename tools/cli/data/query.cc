@@ -1,6 +1,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -162,6 +163,8 @@ int RunRequest(const QueryOptions& options, bool update) {
   if (IsPicture(options.output) && !wants_plan) {
     return Complain(InvalidArgument("-o ", options.output, " shows a plan: say --explain or --estimate, too")), 2;
   }
+  if (!std::ranges::all_of(options.transaction, [](char c) { return c > ' ' && c <= '~'; }))
+    return Complain(InvalidArgument("--transaction: give the id that `quadraft transaction begin` has printed")), 2;
   auto text = TextOf(options);
   if (!text.ok()) return Complain(text.status()), 2;
   auto endpoints = ParseEndpoints(options.common.endpoint);
@@ -172,14 +175,17 @@ int RunRequest(const QueryOptions& options, bool update) {
   request.query = StrCat("timeout=", options.common.timeout_s * 1000);
   if (!update && options.max_staleness_ms > 0) {
     StrAppend(&request.query, "&max-staleness=", options.max_staleness_ms);
-  } else if (!update) {
+  } else if (!update && (options.consistency != "linearizable" || (options.at.empty() && options.transaction.empty()))) {
     StrAppend(&request.query, "&consistency=", options.consistency);
   }
+  if (!options.at.empty()) StrAppend(&request.query, "&at=", http::PercentEncode(options.at));
+  if (options.after != 0) StrAppend(&request.query, "&after=", options.after);
   if (!update && options.union_default_graph) request.query += "&union-default-graph=true";
   if (!update && wants_plan) StrAppend(&request.query, "&explain=", PlanForm(options.output));
   if (!update && options.estimate) request.query += "&estimate=true";
   request.headers = {{"content-type", update ? "application/sparql-update" : "application/sparql-query"}};
   if (!update) request.headers.emplace_back("accept", IsPicture(options.output) ? "*/*" : AcceptHeader(options.output));
+  if (!options.transaction.empty()) request.headers.emplace_back("quadraft-transaction", options.transaction);
   request.body = *std::move(text);
   return RunFlow(options.common, [&](Env& env) { return Ask(env, *endpoints, request, options, update); });
 }
