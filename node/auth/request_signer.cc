@@ -30,6 +30,9 @@ std::string SignedText(const proto::MutationRequest& request) {
             Fingerprint(request.session().SerializeAsString()).ToHex(),
             Fingerprint(request.condition().SerializeAsString()).ToHex());
   if (request.has_dialect()) text += Fingerprint(request.dialect().SerializeAsString()).ToHex();
+  if (!request.optimistic().empty())
+    StrAppend(&text, "optimistic", Fingerprint(request.optimistic()).ToHex());
+  if (request.restores()) text += "restores";
   return text;
 }
 

@@ -2,6 +2,7 @@
 #ifndef QUADRAFT_NODE_HTTP_GRAPH_STORE_H_
 #define QUADRAFT_NODE_HTTP_GRAPH_STORE_H_
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -42,6 +43,8 @@ struct Success {
   bool missing_when_unchanged = false;   // DELETE of a graph: 404 when it had no quad.
   std::string location;                  // Of a new graph.
   std::string etag;                      // Of what is there now.
+  // If this is set, it learns the outcome before the client does, and whether the client may see the counts.
+  std::function<void(const StatusOr<proto::MutationResponse>&, bool counted)> on_outcome = nullptr;
   int StatusFor(const proto::MutationResponse& done) const;
 };
 

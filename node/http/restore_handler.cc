@@ -13,6 +13,7 @@
 #include "node/backup/restore_batches.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
+#include "node/base/service.h"
 #include "node/http/responses.h"
 #include "node/shard/write_set_shard.h"
 #include "sparql/protocol/form.h"
@@ -150,6 +151,7 @@ Task<Status> RestoreHandler::WriteQuads(RestoredContent content, http::Request& 
   for (std::string& writes : **batches) {
     proto::MutationRequest mutation;
     mutation.set_write_set(std::move(writes));
+    mutation.set_restores(parts_.cluster.shards.system().formats() >= kFormatsWithApplications);
     if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
     QR_CO_ASSIGN_OR_RETURN(
         const proto::MutationResponse written,

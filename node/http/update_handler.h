@@ -49,9 +49,17 @@ class UpdateHandler {
   // Runs a SPARQL update, or its dry run.
   Task<void> Update(sparql::ProtocolRequest decoded, http::Request request,
                     http::ResponseWriter writer);
-  // Runs `request` and responds as `success` says.
+  // Runs `request` and responds as `success` says. If the writer belongs to a transaction over
+  // several requests, that transaction takes the update instead.
   Task<void> Mutate(proto::MutationRequest request, UpdateTime time, std::string accept,
                     Success success, http::ResponseWriter writer);
+  // Responds with what `request` would change. `warning` must outlive the task, and may be empty.
+  Task<void> Preview(proto::MutationRequest request, PrincipalPtr by, MonotonicTime deadline,
+                     std::string accept, std::string_view warning, http::ResponseWriter writer);
+  // Sends the answer to an update. `counted` says whether the client may learn how many quads have
+  // changed.
+  void Respond(const StatusOr<proto::MutationResponse>& response, const Success& success,
+               bool counted, std::string_view accept, http::ResponseWriter& writer);
   // Returns the time limits for an update of `bytes`. Unless the request sets a timeout, plain data
   // gets only the time to find a leader and to travel, and an `evaluated` update gets more.
   UpdateTime TimeOf(const sparql::RequestOptions& options, size_t bytes, bool evaluated) const;
@@ -63,11 +71,6 @@ class UpdateHandler {
   void Submit(UpdateText& text, const http::Request& request, http::ResponseWriter writer);
   void NoteDuration(Duration took, const StatusOr<proto::MutationResponse>& response,
                     const std::string& text);
-  // `counted` says whether the client may learn how many quads have changed.
-  void Respond(const StatusOr<proto::MutationResponse>& response, const Success& success,
-               bool counted, std::string_view accept, http::ResponseWriter& writer);
-  Task<void> Preview(proto::MutationRequest request, PrincipalPtr by, MonotonicTime deadline,
-                     std::string accept, std::string_view warning, http::ResponseWriter writer);
   Task<void> ChangeSession(proto::SessionRequest session, http::Request from,
                            http::ResponseWriter writer);
 

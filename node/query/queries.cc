@@ -36,6 +36,8 @@ std::string MoreTimeAdvice(sparql::Vendor vendor) {
 }
 
 Status NotFreshEnough(const Freshness& freshness, const Status& why) {
+  // The moment that the request names has not come yet, or is gone.
+  if (absl::IsInvalidArgument(why) || absl::IsFailedPrecondition(why)) return why;
   if (freshness.consistency == sparql::Consistency::kBounded) {
     return Unavailable("what this node has may be more than ", freshness.bound / milliseconds(1), " ms behind: ", why.message(),
                        "; retry, allow a longer max-staleness, or ask with consistency=local");
@@ -185,7 +187,13 @@ Task<StatusOr<DatasetView>> Queries::Read(Freshness freshness, MonotonicTime dea
   sparql::QueryLimits limits;
   limits.clock = &env_.clock();
   limits.deadline = deadline;
-  co_return co_await ReadFor(std::move(by), freshness, limits, nullptr, WholeDataset(), opens_all);
+  co_return co_await ReadFor(std::move(by), freshness, limits, nullptr, WholeDataset(), opens_all, !opens_all);
+}
+
+Task<StatusOr<DatasetView>> Queries::ReadPart(std::vector<txn::ReadPattern> read_set, Freshness freshness, MonotonicTime deadline,
+                                              PrincipalPtr by, bool opens_all) {
+  const sparql::QueryLimits limits{.clock = &env_.clock(), .deadline = deadline};
+  co_return co_await ReadFor(std::move(by), freshness, limits, nullptr, std::move(read_set), opens_all, /*only_view=*/false);
 }
 
 bool Queries::BeginsAnew(const Status& status, int snapshots, MonotonicTime deadline) const {
@@ -201,7 +209,8 @@ sparql::QueryLimits Queries::LimitsOver(const DatasetView& dataset, MonotonicTim
 }
 
 Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits,
-                                             std::shared_ptr<Wakeup> wakeup, std::vector<txn::ReadPattern> read_set, bool opens_all) {
+                                             std::shared_ptr<Wakeup> wakeup, std::vector<txn::ReadPattern> read_set, bool opens_all,
+                                             bool only_view) {
   const auto request = [&](std::vector<txn::ReadPattern> patterns) {
     return ReadRequest{.read_set = std::move(patterns),
                        .freshness = freshness,
@@ -210,7 +219,7 @@ Task<StatusOr<DatasetView>> Queries::ReadFor(PrincipalPtr by, Freshness freshnes
                        .cancelled = limits.cancelled,
                        .wakeup = wakeup,
                        .opens_all = opens_all,
-                       .only_view = !opens_all};
+                       .only_view = only_view};
   };
   const bool local = freshness.consistency == sparql::Consistency::kLocal;
   auto snapshot = co_await snapshots_.Take(request(std::move(read_set)));
@@ -268,7 +277,7 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
     if (snapshots_.uses_read_set()) read_set = ReadSetOf(query, snapshots_.shard_count());
     // A stream reaches its last shard only when its client has read all others.
     const bool opens_all = snapshots_.uses_read_set() && !lookup && sparql::IsStreamed(query);
-    QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all));
+    QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all));
     a.at = content.at;
     // To pass over what is hidden may take long.
     lookup = lookup && (content.rights == nullptr || content.rights->graphs.Everywhere(auth::kRead));

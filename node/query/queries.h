@@ -76,6 +76,9 @@ class Queries {
   // The dataset as fresh as that, as far as `by` may read it; or why it is not to be had in time.
   // For `opens_all`, see ReadRequest.
   Task<StatusOr<DatasetView>> Read(Freshness freshness, MonotonicTime deadline, PrincipalPtr by, bool opens_all = false);
+  // The same for a reader that looks only at `read_set`, and needs the timestamp of its snapshot.
+  Task<StatusOr<DatasetView>> ReadPart(std::vector<txn::ReadPattern> read_set, Freshness freshness, MonotonicTime deadline,
+                                       PrincipalPtr by, bool opens_all = false);
 
   template <typename T>
   using DatasetUse = std::function<Task<StatusOr<T>>(DatasetView)>;
@@ -132,7 +135,7 @@ class Queries {
   bool BeginsAnew(const Status& status, int snapshots, MonotonicTime deadline) const;
   // Takes a snapshot within `limits`, and restricts it to what `by` may read.
   Task<StatusOr<DatasetView>> ReadFor(PrincipalPtr by, Freshness freshness, const sparql::QueryLimits& limits, std::shared_ptr<Wakeup> wakeup,
-                                      std::vector<txn::ReadPattern> read_set, bool opens_all);
+                                      std::vector<txn::ReadPattern> read_set, bool opens_all, bool only_view);
   // These consume `query`, except AnswerServices, which replaces its SERVICE patterns by their results.
   Task<Status> Answer(sparql::Query& query, bool lookup, Answering& answering);
   // Takes a snapshot and makes the first piece, whose error is in the step.

@@ -15,6 +15,13 @@ namespace quadraft::node {
 // with more reads the whole dataset, which then costs less than one view for each subject.
 inline constexpr size_t kReadSetSubjectsMax = 64;
 
+// Returns patterns such that only a quad that matches one of them can change the query's answer.
+// They have every term that the query fixes, and are at most sparql::kReadPatternsMax.
+std::vector<txn::ReadPattern> PatternsReadBy(const sparql::Query& query);
+
+// Returns only the subjects of `patterns`, or the whole dataset if those are unknown or too many.
+std::vector<txn::ReadPattern> SubjectsOf(std::vector<txn::ReadPattern> patterns, size_t shards);
+
 std::vector<txn::ReadPattern> ReadSetOf(const sparql::Query& query, size_t shards = 1);
 
 }  // namespace quadraft::node

@@ -7,7 +7,7 @@ namespace quadraft::node {
 namespace {
 
 bool IsSmallWriteSet(const proto::MutationRequest& request) {
-  return request.update().empty() && !request.has_condition() &&
+  return request.update().empty() && request.optimistic().empty() && !request.has_condition() &&
          request.write_set().size() <= BlindWrites::kBytesMax;
 }
 

@@ -64,7 +64,8 @@ Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
     QR_CO_RETURN_IF_ERROR(co_await shard_.sessions().CheckMembers(*format, deadline));
   }
   const Change* const change = update_.change->ok() ? (*update_.change)->get() : nullptr;
-  if (change != nullptr && (!IsDataOnly(change->update) || request_.has_condition())) {
+  if (change != nullptr &&
+      (!IsDataOnly(change->update) || request_.has_condition() || change->optimistic != nullptr)) {
     if (!turn_) turn_.emplace(env_.executor(), &shard_.evaluating(), &shard_.latches());
     if (!co_await turn_->Begin()) {
       co_return ResourceExhausted("more than ", FifoLock::kWaitingMax,
@@ -86,8 +87,9 @@ Task<StatusOr<DatasetView>> LatchedUpdate::Begin() {
     pinned_ = state.applied_index();
     shard_.latches().Pin(*pinned_);
   }
-  if (change == nullptr || !ReadsDataset(*change)) co_return DatasetView();
+  if (change == nullptr || !ReadsDataset(*change)) co_return DatasetView{.at = state.newest()};
   DatasetView dataset = DatasetView::Of(state);
+  dataset.at = state.newest();
   if (QR_MUTANT("update-reads-earlier-view") && state.applied_index() > LogIndex{1}) {
     const auto earlier = state.ViewAt(Timestamp(state.applied_index().value() - 1));
     if (earlier.ok()) dataset.view = *earlier;

@@ -10,8 +10,10 @@
 #include "node/base/traces.h"
 #include "node/shard/session_http.h"
 #include "node/shard/write_set_shard.h"
+#include "node/txn/changes.h"
 #include "node/update/cross_shard_update.h"
 #include "node/update/latched_update.h"
+#include "node/update/prepared_commit.h"
 #include "node/update/session_change.h"
 #include "node/update/shard_update.h"
 #include "node/update/update_parts.h"
@@ -25,7 +27,7 @@ constexpr std::string_view kNoDirectory = "this node does not know yet where the
 bool ChangesSession(const proto::MutationRequest& request) { return request.has_session() && !InSession(request); }
 
 bool IsPlainWriteSet(const proto::MutationRequest& request) {
-  return request.update().empty() && !request.has_session() && !request.has_condition();
+  return request.update().empty() && request.optimistic().empty() && !request.has_session() && !request.has_condition();
 }
 
 // That this try did nothing is not the whole truth when an earlier one may yet be done.
@@ -164,7 +166,8 @@ Task<Status> Mutations::Route(PendingUpdate& update) {
     if (!map || read_set->empty() || (read_set->front().subject && !families)) return;
     if (const auto position = OnlyPositionOf(change->request->write_set(), *map)) *range = map->RangeAt(*position);
   };
-  co_await RunOverWriteSets(parts_.env.executor(), update.request->write_set().size(), std::move(find));
+  co_await RunOverWriteSets(parts_.env.executor(), update.request->write_set().size() + update.request->optimistic().size(),
+                            std::move(find));
   update.read_set = std::move(*read_set);
   std::optional<ShardRef> only = OnlyShardOf(*change, update.read_set, parts_.shards);
   if (const std::optional<BucketRange> found = *range) {
@@ -195,7 +198,8 @@ StatusOr<Shard*> Mutations::ShardOf(const PendingUpdate& update) const {
 }
 
 Task<Mutations::Response> Mutations::Dispatch(PendingUpdate& update) {
-  parts_.shards.system().ExpectUpdateOf(update.request->write_set().size() + update.request->update().size());
+  parts_.shards.system().ExpectUpdateOf(update.request->write_set().size() + update.request->update().size() +
+                                        update.request->optimistic().size());
   if (parts_.shards.awaits_directory()) co_return Unavailable(kNoDirectory);
   // An update that went to the system shard is routed once the cluster has become elastic. A new
   // session is routed again, so that it does not depend on the shard that it drew first. So is an
@@ -290,6 +294,9 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     QR_CO_ASSIGN_OR_RETURN(DatasetView dataset, co_await attempt.Begin());
     if (auto known = attempt.KnownAnswer()) co_return *std::move(known);
     StatusOr<DatasetView> allowed = change.ok() ? Authorize(**change, std::move(dataset)) : change.status();
+    if (allowed.ok() && (*change)->optimistic != nullptr) {
+      if (Status same = co_await CheckEarlierReads(update, *allowed); !same.ok()) allowed = std::move(same);
+    }
     StatusOr<Evaluated> result;
     if (allowed.ok()) {
       result = co_await evaluation_.Evaluate(*change, *std::move(allowed), update.deadline, needed);
@@ -322,7 +329,21 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
   }
 }
 
+// The leader of one shard among several evaluates at a state that has no timestamp. Any later timestamp
+// serves as well, because the leader then also checks that nothing was written in between.
+Task<Status> Mutations::CheckEarlierReads(const PendingUpdate& update, const DatasetView& dataset) {
+  const OptimisticCommit& commit = (**update.change)->optimistic->commit;
+  if (commit.abandoned) co_return TransactionAborted("its node was lost, or has forgotten it, before it had committed");
+  if (commit.reads.empty() || QR_MUTANT("old-reads-not-compared")) co_return OkStatus();
+  Timestamp until = dataset.at;
+  if (update.route == UpdateRoute::kOneShard) {
+    QR_CO_ASSIGN_OR_RETURN(until, co_await parts_.changes->Now(update.deadline));
+  }
+  co_return co_await CheckReadsUnchanged(*parts_.changes, parts_.env.clock(), commit, until, dataset.rights, update.deadline);
+}
+
 StatusOr<DatasetView> Mutations::Authorize(const Change& change, DatasetView dataset) const {
+  if (!change.request->has_by() && change.optimistic != nullptr && change.optimistic->IsOnlyInternal()) return dataset;
   QR_ASSIGN_OR_RETURN(Access::RightsPtr rights, parts_.resources.access->RightsFor(*change.request));
   if (rights == nullptr) return dataset;
   if (change.clear && !MayClear(rights)) return Unavailable("the user's rights have changed since the update was prepared");

@@ -95,6 +95,9 @@ class Mutations {
   Task<Response> Execute(PendingUpdate& update, UpdateAttempt& attempt);
   // Returns `dataset` with the rights of the update's user.
   StatusOr<DatasetView> Authorize(const Change& change, DatasetView dataset) const;
+  // Returns an error for which IsChangedRead is true if what an optimistic commit has read is
+  // different in `dataset`.
+  Task<Status> CheckEarlierReads(const PendingUpdate& update, const DatasetView& dataset);
   Status Admit(const PendingUpdate& update, const StatusOr<Evaluated>& result) const;
   Status CheckRoom(const txn::WriteSet& writes) const;
   Status CheckRoomOfShards(const std::vector<rdf::Quad>& inserts) const;

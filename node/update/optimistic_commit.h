@@ -1,17 +1,18 @@
-// A commit whose reads were made earlier, at a snapshot and without locks. Transactions over several
-// requests and the steps of sagas commit in this way.
+// A commit whose reads were made earlier, at a snapshot and without locks. Transactions over
+// several requests and the steps of sagas commit in this way.
 //
 //   OptimisticCommit commit{.snapshot = at, .reads = reads, .internal_writes = transition};
 //   proto::MutationRequest request = MutationOf(commit);
 //   EncodeBy(*by, client, request.mutable_by());
 //   auto response = co_await mutations.Run(std::move(request), deadline, leader_timeout);
 //
-// Its evaluation at a new snapshot requires that no quad of `reads` differs between the two. It then
-// returns the writes and the whole read set, which the usual route validates from there on.
+// Its evaluation at a new snapshot requires that no quad of `reads` differs between the two. It
+// then returns the writes and the whole read set, which the usual route validates from there on.
 #ifndef QUADRAFT_NODE_UPDATE_OPTIMISTIC_COMMIT_H_
 #define QUADRAFT_NODE_UPDATE_OPTIMISTIC_COMMIT_H_
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -35,15 +36,24 @@ struct OptimisticCommit {
   proto::MutationRequest requirement;
   // These updates are evaluated at the commit, in order and after `writes`, with the user's rights.
   std::vector<proto::MutationRequest> tail;
+  // If this is true, the commit fails like one whose reads have changed. In a session it records
+  // that outcome unless there is one already, so no other copy of the commit can follow.
+  bool abandoned = false;
 };
 
-// The caller adds the user, and may add a session.
+// The caller adds the user, and may add a session. A commit with only reads and internal writes
+// needs no user. No update of the tail may have a condition.
 proto::MutationRequest MutationOf(const OptimisticCommit& commit);
+// Returns the commit that MutationOf has put into `request`.
+StatusOr<OptimisticCommit> OptimisticCommitOf(const proto::MutationRequest& request);
 
 // These recognize the final errors of such a commit, after which nothing was done. The first has
 // the HTTP status 409, and names a quad that has changed.
 bool IsChangedRead(const Status& status);
 bool IsUnmetRequirement(const Status& status);
+// These make such errors.
+Status TransactionAborted(std::string_view why);
+Status UnmetRequirement();
 
 }  // namespace quadraft::node
 

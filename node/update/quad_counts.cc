@@ -8,6 +8,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/functional/function_ref.h"
+#include "core/rdf/internal_graph.h"
 #include "node/shard/quad_lookup.h"
 #include "node/update/clear_update.h"
 #include "sparql/exec/context.h"
@@ -63,6 +64,7 @@ StatusOr<QuadCounts> Tally(const Evaluated& evaluated, uint64_t cleared,
   absl::flat_hash_set<Hash128> inserted, deleted;
   for (size_t i = 0; i < writes.inserts.size(); ++i) {
     const rdf::Quad& quad = writes.inserts[i];
+    if (rdf::IsInternalGraph(quad.graph)) continue;
     if (!inserted.insert(rdf::QuadFingerprint(quad)).second) continue;
     QR_ASSIGN_OR_RETURN(const bool there, is_there(i));
     counts.inserted += !there;
@@ -70,7 +72,7 @@ StatusOr<QuadCounts> Tally(const Evaluated& evaluated, uint64_t cleared,
   }
   for (size_t i = 0; i < writes.deletes.size(); ++i) {
     const rdf::Quad& quad = writes.deletes[i];
-    if (clear && clear->Empties(quad.graph)) continue;
+    if (rdf::IsInternalGraph(quad.graph) || (clear && clear->Empties(quad.graph))) continue;
     const Hash128 fingerprint = rdf::QuadFingerprint(quad);
     if (inserted.contains(fingerprint) || !deleted.insert(fingerprint).second) continue;
     QR_ASSIGN_OR_RETURN(const bool there, is_there(writes.inserts.size() + i));
@@ -122,12 +124,18 @@ Task<StatusOr<QuadCounts>> CountChangesOnShards(std::shared_ptr<const Evaluated>
     QR_CO_ASSIGN_OR_RETURN(cleared, co_await CountClearedOnShards(*clear, options));
   }
   const txn::WriteSet& writes = evaluated->effect.writes;
-  const size_t written = writes.inserts.size() + writes.deletes.size();
-  std::function<const rdf::Quad&(size_t)> quad_at = [evaluated](size_t number) -> const rdf::Quad& {
-    return WrittenQuad(evaluated->effect.writes, number);
+  std::vector<bool> present(writes.inserts.size() + writes.deletes.size());
+  const auto asked = std::make_shared<std::vector<size_t>>();
+  for (size_t number = 0; number < present.size(); ++number) {
+    if (!rdf::IsInternalGraph(WrittenQuad(writes, number).graph)) asked->push_back(number);
+  }
+  std::function<const rdf::Quad&(size_t)> quad_at = [evaluated,
+                                                     asked](size_t i) -> const rdf::Quad& {
+    return WrittenQuad(evaluated->effect.writes, (*asked)[i]);
   };
-  QR_CO_ASSIGN_OR_RETURN(std::vector<bool> present,
-                         co_await sparql::FindPresent(options, written, std::move(quad_at)));
+  QR_CO_ASSIGN_OR_RETURN(const std::vector<bool> found,
+                         co_await sparql::FindPresent(options, asked->size(), std::move(quad_at)));
+  for (size_t i = 0; i < found.size(); ++i) present[(*asked)[i]] = found[i];
   const auto counts = std::make_shared<StatusOr<QuadCounts>>();
   Closure tally = [counts, evaluated, cleared, present = std::move(present)] {
     *counts = Tally(*evaluated, cleared,

@@ -6,6 +6,7 @@
 #include "core/base/sim_points.h"
 #include "node/txn/awaited_shard.h"
 #include "node/txn/starvation_guard.h"
+#include "node/update/prepared_commit.h"
 #include "node/update/update_parts.h"
 
 namespace quadraft::node {
@@ -40,11 +41,13 @@ std::optional<ShardRef> OnlyShardOf(const Change& change,
     return std::nullopt;
   // A forwarded update travels as text, so the shard's leader would lack the fetched data.
   if (change.fetched) return std::nullopt;
+  // This route does not validate a refusal, and a prepared transaction may meet the requirement.
+  if (change.optimistic != nullptr && change.optimistic->requirement) return std::nullopt;
   std::optional<ShardRef> only;
   for (const txn::ReadPattern& pattern : read_set) {
     if (!pattern.subject) return std::nullopt;
     // A blank node of the text gets its name, and so its shard, when it is written.
-    if (pattern.subject->is_blank() && !change.update.operations.empty()) return std::nullopt;
+    if (pattern.subject->is_blank() && ReadsDataset(change)) return std::nullopt;
     for (const BucketRange& one : shards.map().BucketsOf(pattern)) {
       const ShardRef shard = shards.OfBucket(one.begin).ref();
       if (only && *only != shard) return std::nullopt;

@@ -1,11 +1,13 @@
 #include "node/update/update_counts.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "core/txn/write_set.h"
 #include "node/auth/rights_check.h"
+#include "node/update/optimistic_commit.h"
 #include "node/update/update_text.h"
 
 namespace quadraft::node {
@@ -26,6 +28,16 @@ bool AllGraphsAreReadable(const std::vector<rdf::Quad>& quads, const auth::Graph
 bool WritesReadableGraphsOnly(const proto::MutationRequest& request,
                               const auth::GraphRights& rights) {
   if (rights.ReadsWhereverItWrites()) return true;
+  if (!request.optimistic().empty()) {
+    const auto commit = OptimisticCommitOf(request);
+    const auto is_readable = [&rights](const proto::MutationRequest& step) {
+      return WritesReadableGraphsOnly(step, rights);
+    };
+    // A commit that only asks its session for the outcome does not say what was written.
+    return commit.ok() && !commit->abandoned && std::ranges::all_of(commit->tail, is_readable) &&
+           AllGraphsAreReadable(commit->writes.inserts, rights) &&
+           AllGraphsAreReadable(commit->writes.deletes, rights);
+  }
   if (!request.update().empty()) {
     const auto update = ParseRequest(request);
     if (!update.ok() || !TargetsAreReadable(*update, rights)) return false;

@@ -5,11 +5,14 @@
 
 #include "core/base/bytes.h"
 #include "core/base/sim_points.h"
+#include "core/rdf/internal_graph.h"
 #include "node/auth/write_rights.h"
+#include "node/base/service.h"
 #include "node/base/traces.h"
 #include "node/query/dataset_work.h"
 #include "node/query/system_graph_name.h"
 #include "node/update/clear_update.h"
+#include "node/update/prepared_commit.h"
 #include "node/update/update_text.h"
 #include "sparql/federation/virtual_graph.h"
 
@@ -40,8 +43,7 @@ std::shared_ptr<txn::Footprint> FootprintOf(const txn::WriteSet& writes,
 // the request's write set are unique already and stay as they are.
 StatusOr<Evaluated> Together(StatusOr<sparql::UpdateEffect> effect, const Change& change) {
   QR_RETURN_IF_ERROR(effect.status());
-  Evaluated done{.effect = *std::move(effect), .clear = change.clear};
-  txn::WriteSet& writes = done.effect.writes;
+  txn::WriteSet& writes = effect->writes;
   if (const std::string& added = change.request->write_set(); !added.empty()) {
     QR_ASSIGN_OR_RETURN(txn::WriteSet more, txn::DecodeWriteSet(added));
     if (!more.deletes.empty())
@@ -49,10 +51,7 @@ StatusOr<Evaluated> Together(StatusOr<sparql::UpdateEffect> effect, const Change
     writes.inserts.insert(writes.inserts.end(), std::make_move_iterator(more.inserts.begin()),
                           std::make_move_iterator(more.inserts.end()));
   }
-  done.encoded = txn::EncodeWriteSet(writes);
-  done.footprint = FootprintOf(writes, change.clear);
-  if (change.clear) done.encoded = txn::EncodeClear(*change.clear, done.encoded);
-  return done;
+  return WithPayload(*std::move(effect), change.clear);
 }
 
 // Looks at each term of the write set once, and at its quads only as numbers.
@@ -82,22 +81,52 @@ StatusOr<Evaluated> AsItCame(const Change& change, QuadsNeeded needed) {
   return done;
 }
 
+// A client may delete from a graph with a reserved name, which an earlier release may have made.
+Status CheckNotInternal(const txn::WriteSet& writes) {
+  const auto refusal = [](const rdf::Term& graph) {
+    return InvalidArgument("nothing was done: <", graph.value,
+                           "> is among the graph names that are reserved for the cluster's own "
+                           "state; choose another name");
+  };
+  for (const rdf::Quad& quad : writes.inserts) {
+    if (rdf::IsInternalGraph(quad.graph) || rdf::IsReservedGraphName(quad.graph))
+      return refusal(quad.graph);
+  }
+  for (const rdf::Quad& quad : writes.deletes) {
+    if (rdf::IsInternalGraph(quad.graph)) return refusal(quad.graph);
+  }
+  return OkStatus();
+}
+
 }  // namespace
+
+Evaluated WithPayload(sparql::UpdateEffect effect, const std::optional<txn::GraphClear>& clear) {
+  Evaluated done{.effect = std::move(effect), .clear = clear};
+  done.encoded = txn::EncodeWriteSet(done.effect.writes);
+  done.footprint = FootprintOf(done.effect.writes, clear);
+  if (clear) done.encoded = txn::EncodeClear(*clear, done.encoded);
+  return done;
+}
 
 bool IsShortData(const Change& change) {
   const proto::MutationRequest& request = *change.request;
+  if (change.optimistic != nullptr)
+    return !change.clear && !ReadsDataset(change) &&
+           request.optimistic().size() <= kShortDataBytesMax;
   return !change.clear && !change.fetched && !request.has_condition() &&
          IsDataOnly(change.update) &&
          request.update().size() + request.write_set().size() <= kShortDataBytesMax;
 }
 
 bool ReadsDataset(const Change& change) {
+  if (change.optimistic != nullptr) return change.optimistic->ReadsAtCommit();
   return !change.update.operations.empty() || change.request->has_condition();
 }
 
 StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& dataset,
                                    std::string_view blank_prefix, const sparql::QueryLimits& limits,
                                    QuadsNeeded needed) {
+  if (change.optimistic != nullptr) return EvaluateCommit(change, dataset, blank_prefix, limits);
   std::vector<txn::ReadPattern> reads;
   QR_RETURN_IF_ERROR(CheckCondition(change.request->condition(), dataset, &reads));
   auto done =
@@ -111,6 +140,7 @@ StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& data
     if (!change.update.operations.empty() && quad.graph.value == kSystemGraph)
       return SystemGraphInUpdate();
   }
+  if (change.guards_internal_graphs) QR_RETURN_IF_ERROR(CheckNotInternal(done->effect.writes));
   if (dataset.rights != nullptr)
     QR_RETURN_IF_ERROR(CheckWrites(done->effect.writes, change.clear, dataset.rights->graphs));
   done->effect.reads.insert(done->effect.reads.end(), reads.begin(), reads.end());
@@ -134,9 +164,14 @@ UpdateEvaluation::UpdateEvaluation(Env& env, Shards& shards, Remote& remote,
       blank_random_(env.random("blank")),
       query_random_(env.random("query")) {}
 
-Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
+bool UpdateEvaluation::GuardsInternalGraphs(const proto::MutationRequest& request) const {
+  return shards_.system().formats() >= kFormatsWithApplications && !request.restores();
+}
+
+Task<StatusOr<std::shared_ptr<Change>>> UpdateEvaluation::PrepareStep(
     std::shared_ptr<const proto::MutationRequest> request, MonotonicTime deadline) {
-  const auto change = std::make_shared<Change>(Change{.request = request});
+  const auto change = std::make_shared<Change>(
+      Change{.request = request, .guards_internal_graphs = GuardsInternalGraphs(*request)});
   if (request->update().empty()) co_return change;
   QR_CO_ASSIGN_OR_RETURN(change->update, ParseRequest(*request));
   for (const sparql::UpdateOperation& operation : change->update.operations) {
@@ -150,32 +185,86 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
     QR_CO_RETURN_IF_ERROR(co_await remote_.Prepare(
         std::shared_ptr<sparql::Update>(change, &change->update), std::move(limits), &traced));
   }
-  auto rights = resources_.access->RightsFor(*request);
+  co_return change;
+}
+
+Task<StatusOr<bool>> UpdateEvaluation::MayClearUnread(const proto::MutationRequest& request,
+                                                      MonotonicTime deadline) {
+  auto rights = resources_.access->RightsFor(request);
   if (!rights.ok()) {
     // This node may not have applied the latest accounts yet.
     QR_CO_RETURN_IF_ERROR(co_await shards_.system().Freshen(deadline));
-    rights = resources_.access->RightsFor(*request);
+    rights = resources_.access->RightsFor(request);
   }
   QR_CO_RETURN_IF_ERROR(rights.status());
   // Every program that knows several shards can empty graphs in the state.
   const bool known = shards_.stamped() || shards_.system().AllSpeak(replica::kWireVersionPieces);
-  if (known && MayClear(*rights)) change->clear = TakeClear(&change->update);
-  if (!change->clear) co_return change;
-  // The size of a remote shard is checked when the update is cut into parts.
+  co_return known&& MayClear(*rights);
+}
+
+// The size of a remote shard is checked when the update is cut into parts.
+Status UpdateEvaluation::CheckClearOfLocalShards(const txn::GraphClear& clear) const {
   for (const Shards::Part& part : shards_.all()) {
-    if (part.shard->is_local())
-      QR_CO_RETURN_IF_ERROR(CheckClear(*change->clear, part.shard->state()));
+    if (part.shard->is_local()) QR_RETURN_IF_ERROR(CheckClear(clear, part.shard->state()));
   }
+  return OkStatus();
+}
+
+Task<StatusOr<ChangePtr>> UpdateEvaluation::Prepare(
+    std::shared_ptr<const proto::MutationRequest> request, MonotonicTime deadline) {
+  if (!request->optimistic().empty())
+    co_return co_await PrepareOptimistic(std::move(request), deadline);
+  if (request->update().empty()) {
+    co_return std::make_shared<Change>(
+        Change{.request = request, .guards_internal_graphs = GuardsInternalGraphs(*request)});
+  }
+  QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Change> change,
+                         co_await PrepareStep(request, deadline));
+  QR_CO_ASSIGN_OR_RETURN(const bool may_clear, co_await MayClearUnread(*request, deadline));
+  if (may_clear) change->clear = TakeClear(&change->update);
+  if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change->clear));
+  co_return change;
+}
+
+Task<StatusOr<ChangePtr>> UpdateEvaluation::PrepareOptimistic(
+    std::shared_ptr<const proto::MutationRequest> request, MonotonicTime deadline) {
+  const auto decoded = std::make_shared<StatusOr<OptimisticCommit>>();
+  Closure decode = [decoded, request] { *decoded = OptimisticCommitOf(*request); };
+  co_await RunOverWriteSets(env_.executor(), request->optimistic().size(), std::move(decode));
+  QR_CO_RETURN_IF_ERROR(decoded->status());
+  const auto prepared = std::make_shared<PreparedCommit>();
+  const auto change = std::make_shared<Change>(Change{.request = request, .optimistic = prepared});
+  std::vector<proto::MutationRequest> tail = std::exchange((*decoded)->tail, {});
+  prepared->commit = *std::move(*decoded);
+  QR_CO_ASSIGN_OR_RETURN(prepared->requirement, ParseRequirement(prepared->commit.requirement));
+  std::shared_ptr<Change> first;
+  bool only_data_follows = true;
+  for (proto::MutationRequest& one : tail) {
+    auto shared = std::make_shared<const proto::MutationRequest>(std::move(one));
+    QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Change> step,
+                           co_await PrepareStep(std::move(shared), deadline));
+    change->fetched |= step->fetched;
+    only_data_follows &= first == nullptr || IsDataOnly(step->update);
+    if (first == nullptr) first = step;
+    prepared->tail.push_back(step);
+  }
+  if (first == nullptr) co_return change;
+  QR_CO_ASSIGN_OR_RETURN(const bool may_clear, co_await MayClearUnread(*request, deadline));
+  if (may_clear && only_data_follows && prepared->commit.writes.empty() && !prepared->requirement)
+    change->clear = TakeClear(&first->update);
+  if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change->clear));
   co_return change;
 }
 
 Task<StatusOr<Evaluated>> UpdateEvaluation::Evaluate(ChangePtr change, DatasetView dataset,
                                                      MonotonicTime deadline, QuadsNeeded needed) {
-  const std::string prefix = change->update.operations.empty() ? std::string() : FreshBlankPrefix();
+  const bool has_text = !change->update.operations.empty() ||
+                        (change->optimistic != nullptr && change->optimistic->ReadsAtCommit());
+  const std::string prefix = has_text ? FreshBlankPrefix() : std::string();
   if (!ReadsDataset(*change)) dataset.shards = nullptr;
   if (IsShortData(*change) && dataset.shards == nullptr) {
     sparql::QueryLimits limits;
-    if (!change->update.operations.empty()) limits.now = env_.clock().WallNow();
+    if (has_text) limits.now = env_.clock().WallNow();
     co_return EvaluateChange(*change, dataset, prefix, limits, needed);
   }
   sparql::QueryLimits limits = Limits(deadline);

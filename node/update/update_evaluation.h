@@ -45,6 +45,8 @@ enum class QuadsNeeded : uint8_t {
   kRepresentatives,
 };
 
+struct PreparedCommit;
+
 // A prepared update. It empties the graphs of `clear`, does `update`, and then inserts the
 // request's write set. Workers share it, since they may outlive the coroutine that waits for them.
 struct Change {
@@ -53,6 +55,10 @@ struct Change {
   sparql::Update update;
   // Whether `update` holds what its LOAD and SERVICE fetched, which the text of `request` lacks.
   bool fetched = false;
+  // If this is set, it takes the place of `update` and of the write set (prepared_commit.h).
+  std::shared_ptr<const PreparedCommit> optimistic = nullptr;
+  // Whether the change must stay out of the graphs whose names are reserved for the node.
+  bool guards_internal_graphs = false;
 };
 using ChangePtr = std::shared_ptr<const Change>;
 
@@ -68,6 +74,9 @@ StatusOr<Evaluated> EvaluateChange(const Change& change, const DatasetView& data
                                    std::string_view blank_prefix, const sparql::QueryLimits& limits,
                                    QuadsNeeded needed = QuadsNeeded::kAll);
 
+// Adds the payload for the log and the footprint to an effect that follows `clear`.
+Evaluated WithPayload(sparql::UpdateEffect effect, const std::optional<txn::GraphClear>& clear);
+
 // Runs `work` over write sets of `bytes` in all, on a worker if it would hold up the event loop.
 // The closure must own what it touches.
 Task<void> RunOverWriteSets(Executor& executor, size_t bytes, Closure work);
@@ -80,6 +89,9 @@ class UpdateEvaluation {
   // off it (clear_update.h). None of this depends on the data.
   Task<StatusOr<ChangePtr>> Prepare(std::shared_ptr<const proto::MutationRequest> request,
                                     MonotonicTime deadline);
+  // The same for one update among others, whose CLEAR or DROP stays in its place.
+  Task<StatusOr<std::shared_ptr<Change>>> PrepareStep(
+      std::shared_ptr<const proto::MutationRequest> request, MonotonicTime deadline);
   // As EvaluateChange, on a worker unless the change is short data. Aborted means that the WHERE
   // part did not finish in time, and Unavailable that a remote shard could not be read.
   Task<StatusOr<Evaluated>> Evaluate(ChangePtr change, DatasetView dataset, MonotonicTime deadline,
@@ -93,6 +105,14 @@ class UpdateEvaluation {
   void Free(std::vector<txn::WriteSet> large);
 
  private:
+  Task<StatusOr<ChangePtr>> PrepareOptimistic(std::shared_ptr<const proto::MutationRequest> request,
+                                              MonotonicTime deadline);
+  // Returns true if the request's user may empty graphs without reading them.
+  Task<StatusOr<bool>> MayClearUnread(const proto::MutationRequest& request,
+                                      MonotonicTime deadline);
+  Status CheckClearOfLocalShards(const txn::GraphClear& clear) const;
+  bool GuardsInternalGraphs(const proto::MutationRequest& request) const;
+
   Env& env_;
   Shards& shards_;
   Remote& remote_;

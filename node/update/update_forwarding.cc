@@ -28,6 +28,10 @@ constexpr size_t kShardHeadBytesMax = 20;
 
 // An older program refuses a method that it does not know, so each feature has its own.
 RpcMethod MethodFor(const proto::MutationRequest& request, UpdateRoute route) {
+  if (!request.optimistic().empty()) {
+    return route == UpdateRoute::kOneShard ? RpcMethod::kMutateShardOptimistic
+                                           : RpcMethod::kMutateOptimistic;
+  }
   if (route == UpdateRoute::kOneShard) {
     return request.has_dialect() ? RpcMethod::kMutateShardInDialect : RpcMethod::kMutateShard;
   }
@@ -35,6 +39,23 @@ RpcMethod MethodFor(const proto::MutationRequest& request, UpdateRoute route) {
   if (request.has_by()) return RpcMethod::kMutateBy;
   if (request.has_condition()) return RpcMethod::kMutateIf;
   return request.has_session() ? RpcMethod::kMutateInSession : RpcMethod::kMutate;
+}
+
+// The node's own commits have no principal. Where logins are required, they must still prove that
+// a node has sent them.
+bool NeedsNodeSignature(const proto::MutationRequest& request, Access& access) {
+  return !request.has_by() && !request.optimistic().empty() && access.required();
+}
+
+std::string SignedTextOfCommit(const proto::MutationRequest& request) {
+  return StrCat("optimistic commit ", request.optimistic());
+}
+
+Status CheckSignature(const proto::MutationRequest& request, const QueryResources& resources) {
+  if (!NeedsNodeSignature(request, *resources.access)) return resources.signer->Check(request);
+  if (resources.signer->IsSignedRead(SignedTextOfCommit(request), request.node_signature()))
+    return OkStatus();
+  return Unavailable("nothing was done: no node of this cluster has signed the commit");
 }
 
 Duration FormerLeaderTimeout(const proto::MutationRequest& request, size_t bytes) {
@@ -53,6 +74,7 @@ std::string EncodeForwarded(const proto::MutationRequest& request, std::optional
   PassOn(traced, &additions);
   additions.set_timeout_ms(left_ms > 2 * kForwardMarginMs ? left_ms - kForwardMarginMs : left_ms);
   if (request.has_by()) additions.mutable_by()->set_signature(signature);
+  if (!request.has_by()) additions.set_node_signature(signature);
   std::string bytes;
   bytes.reserve(request.ByteSizeLong() + additions.ByteSizeLong() + kShardHeadBytesMax);
   if (shard) {
@@ -80,7 +102,8 @@ UpdateForwarding::UpdateForwarding(Env& env, Shards& shards, RpcEndpoint& rpc, T
     methods.insert(methods.end(), {RpcMethod::kMutateInSession, RpcMethod::kMutateIf,
                                    RpcMethod::kMutateBy, RpcMethod::kMutateInDialect});
   }
-  methods.insert(methods.end(), {RpcMethod::kMutateShard, RpcMethod::kMutateShardInDialect});
+  methods.insert(methods.end(), {RpcMethod::kMutateShard, RpcMethod::kMutateShardInDialect,
+                                 RpcMethod::kMutateOptimistic, RpcMethod::kMutateShardOptimistic});
   for (const RpcMethod method : methods) {
     rpc.Handle(method, [this, method](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
       Receive(method, bytes, std::move(reply));
@@ -103,6 +126,10 @@ Task<StatusOr<proto::MutationResponse>> UpdateForwarding::Forward(const PendingU
   std::string signature;
   if (request->has_by())
     QR_CO_RETURN_IF_ERROR(co_await resources_.signer->Sign(*request, &signature, update.deadline));
+  if (NeedsNodeSignature(*request, *resources_.access)) {
+    QR_CO_ASSIGN_OR_RETURN(signature, co_await resources_.signer->SignRead(
+                                          SignedTextOfCommit(*request), update.deadline));
+  }
   std::optional<uint64_t> shard_number;
   if (update.route == UpdateRoute::kOneShard) shard_number = shards_.WireNumberOf(shard);
   std::string bytes = EncodeForwarded(*request, shard_number, left, span.context(), signature);
@@ -126,8 +153,9 @@ Task<StatusOr<proto::MutationResponse>> UpdateForwarding::Forward(const PendingU
 }
 
 void UpdateForwarding::Receive(RpcMethod method, std::string_view bytes, RpcEndpoint::Reply reply) {
-  const bool names_shard =
-      method == RpcMethod::kMutateShard || method == RpcMethod::kMutateShardInDialect;
+  const bool names_shard = method == RpcMethod::kMutateShard ||
+                           method == RpcMethod::kMutateShardInDialect ||
+                           method == RpcMethod::kMutateShardOptimistic;
   if (names_shard && !shards_.stamped())
     return reply(Unavailable("this node has not heard yet that the cluster is elastic"));
   uint64_t number = 0, timeout_ms = 0;
@@ -149,11 +177,11 @@ void UpdateForwarding::Receive(RpcMethod method, std::string_view bytes, RpcEndp
 
 Task<void> UpdateForwarding::Answer(proto::MutationRequest request, PendingUpdate update,
                                     RpcEndpoint::Reply reply) {
-  Status signed_by = resources_.signer->Check(request);
+  Status signed_by = CheckSignature(request, resources_);
   if (!signed_by.ok()) {
     // The cluster's key may be among the entries that this node has not applied yet.
     const auto fresh = co_await shards_.system().FreshIndex();
-    signed_by = fresh.ok() ? resources_.signer->Check(request) : fresh.status();
+    signed_by = fresh.ok() ? CheckSignature(request, resources_) : fresh.status();
   }
   if (!signed_by.ok()) co_return reply(std::move(signed_by));
   trace::Span span(resources_.tracer, TraceOf(request), "forwarded update",

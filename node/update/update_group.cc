@@ -64,6 +64,7 @@ class GroupBuilder {
 bool MayJoinGroup(const Change& change) {
   const proto::MutationRequest& request = *change.request;
   return !change.clear && !change.fetched && !request.has_session() && !request.has_condition() &&
+         change.optimistic == nullptr &&
          request.update().size() + request.write_set().size() <= kGroupedRequestBytesMax;
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/cord.h"
 #include "core/base/check.h"
 #include "node/txn/read_snapshots.h"
+#include "node/update/prepared_commit.h"
 #include "node/update/update_text.h"
 #include "sparql/own_limit.h"
 #include "sparql/update/read_patterns.h"
@@ -22,6 +23,7 @@ class LookedAtSubjects {
       : with_predicates_(with_predicates), subjects_max_(subjects_max) {}
 
   bool AddChange(const Change& change) {
+    if (change.optimistic != nullptr) return AddCommit(*change.optimistic);
     const std::string& added = change.request->write_set();
     return std::ranges::all_of(change.update.operations,
                                [this](const auto& one) { return AddOperation(one); }) &&
@@ -40,23 +42,37 @@ class LookedAtSubjects {
     return reads_.size() <= subjects_max_;
   }
 
+  bool AddQuads(const std::vector<rdf::Quad>& quads) {
+    return std::ranges::all_of(
+        quads, [this](const rdf::Quad& quad) { return Add(&quad.subject, &quad.predicate); });
+  }
+
+  bool AddPatterns(const std::vector<txn::ReadPattern>& patterns) {
+    return std::ranges::all_of(patterns, [this](const txn::ReadPattern& pattern) {
+      return pattern.subject &&
+             Add(&*pattern.subject, pattern.predicate ? &*pattern.predicate : nullptr);
+    });
+  }
+
+  bool AddCommit(const PreparedCommit& prepared) {
+    const OptimisticCommit& commit = prepared.commit;
+    for (const txn::WriteSet* writes : {&commit.writes, &commit.internal_writes}) {
+      if (!AddQuads(writes->deletes) || !AddQuads(writes->inserts)) return false;
+    }
+    if (prepared.requirement && !AddPatterns(PatternsReadBy(*prepared.requirement))) return false;
+    return AddPatterns(commit.reads) &&
+           std::ranges::all_of(prepared.tail, [this](const auto& one) { return AddChange(*one); });
+  }
+
   bool AddOperation(const sparql::UpdateOperation& operation) {
-    const auto add_quad = [this](const rdf::Quad& quad) {
-      return Add(&quad.subject, &quad.predicate);
-    };
-    if (IsData(operation)) return std::ranges::all_of(operation.quads, add_quad);
+    if (IsData(operation)) return AddQuads(operation.quads);
     if (operation.kind != sparql::UpdateKind::kModify) return false;
     sparql::ReadPatterns where;
     where.AddWhere(*operation.where, operation.dataset);
-    const auto add_pattern = [this](const txn::ReadPattern& pattern) {
-      return pattern.subject &&
-             Add(&*pattern.subject, pattern.predicate ? &*pattern.predicate : nullptr);
-    };
     const auto add_template = [this](const sparql::QuadTemplate& quad) {
       return Add(std::get_if<rdf::Term>(&quad.subject), std::get_if<rdf::Term>(&quad.predicate));
     };
-    return std::ranges::all_of(where.Take(), add_pattern) &&
-           std::ranges::all_of(operation.deletes, add_template) &&
+    return AddPatterns(where.Take()) && std::ranges::all_of(operation.deletes, add_template) &&
            std::ranges::all_of(operation.inserts, add_template);
   }
 

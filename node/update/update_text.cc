@@ -5,6 +5,7 @@
 #include "core/txn/write_set.h"
 #include "node/auth/rights_check.h"
 #include "node/query/system_graph_name.h"
+#include "node/update/optimistic_commit.h"
 #include "node/update/update_dialect.h"
 #include "sparql/engine.h"
 #include "sparql/federation/federation.h"
@@ -57,7 +58,7 @@ bool IsOutcome(const Status& status) {
     case absl::StatusCode::kUnimplemented:
       return true;
     default:
-      return status.ok();
+      return status.ok() || IsChangedRead(status);
   }
 }
 

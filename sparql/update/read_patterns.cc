@@ -1,9 +1,11 @@
 #include "sparql/update/read_patterns.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/txn/read_patterns.h"
 #include "sparql/algebra/foreign_vocabulary.h"
 #include "sparql/algebra/graph_sets.h"
 
@@ -136,6 +138,12 @@ bool HasPattern(const std::vector<txn::ReadPattern>& patterns, const txn::ReadPa
     return one.subject == pattern.subject && one.predicate == pattern.predicate &&
            one.object == pattern.object && one.graph == pattern.graph;
   });
+}
+
+Hash128 PatternFingerprint(const txn::ReadPattern& pattern) {
+  std::string bytes;
+  txn::PutReadPattern(&bytes, pattern);
+  return Fingerprint(bytes);
 }
 
 bool MatchesNoQuad(const txn::ReadPattern& pattern) {

@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "core/base/hash.h"
 #include "core/txn/write_set.h"
 #include "sparql/algebra/algebra.h"
 
@@ -15,6 +16,9 @@ inline constexpr size_t kReadPatternsMax = 1024;
 
 // Returns true if `patterns` has one that equals `pattern`.
 bool HasPattern(const std::vector<txn::ReadPattern>& patterns, const txn::ReadPattern& pattern);
+
+// Equal patterns have equal fingerprints.
+Hash128 PatternFingerprint(const txn::ReadPattern& pattern);
 
 // Returns true if the pattern's subject is a literal or a triple term. No update can write such a
 // quad, so the pattern needs no lock and concerns no shard.

@@ -27,35 +27,42 @@ std::optional<txn::ReadPattern> Overlap(const txn::ReadPattern& a, const txn::Re
 
 std::unique_ptr<store::QuadScan> ScanRecorder::Scan(const store::ScanSpec& spec) const {
   store::ColumnBatch rows;
-  if (QR_MUTANT("empty-scan-not-locked") && base()->Scan(spec)->Next(&rows).value_or(0) == 0)
+  if ((QR_MUTANT("empty-scan-not-locked") || QR_MUTANT("empty-scan-not-recorded")) &&
+      base()->Scan(spec)->Next(&rows).value_or(0) == 0)
     return base()->Scan(spec);
   std::array<TermId, 4> ids;
   for (size_t column = 0; column < spec.prefix.size(); ++column)
     ids[static_cast<size_t>(store::PermutationColumns(spec.permutation)[column])] =
         spec.prefix[column];
-  // A join may bind the subject to a literal. Such scans must not count towards the bound either.
-  const auto reads_nothing = [&] {
-    if (ids[0] == store::kNoTerm) return false;
-    StatusOr<rdf::Term> subject = base()->Lookup(ids[0]);
-    return subject.ok() && MatchesNoQuad({.subject = *std::move(subject)});
-  };
-  if (scans_.size() <= kReadPatternsMax && !scans_.contains(ids) && !reads_nothing())
-    scans_.insert(ids);
+  if (scans_->is_complete() && !seen_.contains(ids)) Record(ids);
   return base()->Scan(spec);
 }
 
+void ScanRecorder::Record(const std::array<TermId, 4>& ids) const {
+  txn::ReadPattern scan;
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (ids[i] == store::kNoTerm) continue;
+    StatusOr<rdf::Term> term = base()->Lookup(ids[i]);
+    if (!term.ok()) return scans_->AddUnknown();
+    scan.*kLockedPositions[i] = *std::move(term);
+    // A join may bind the subject to a literal. Such scans must not count towards the bound either.
+    if (MatchesNoQuad(scan)) return;
+  }
+  seen_.insert(ids);
+  scans_->Add(std::move(scan));
+}
+
+void RecordedScans::Add(txn::ReadPattern scan) {
+  if (unknown_ || !fingerprints_.insert(PatternFingerprint(scan)).second) return;
+  scans_.push_back(std::move(scan));
+  unknown_ = scans_.size() > kReadPatternsMax;
+}
+
 // A change outside the scans leaves this evaluation as it is, and one outside `reads` leaves any.
-std::vector<txn::ReadPattern> ScanRecorder::Narrow(std::vector<txn::ReadPattern> reads) const {
-  if (scans_.size() > kReadPatternsMax) return reads;
+std::vector<txn::ReadPattern> RecordedScans::Narrow(std::vector<txn::ReadPattern> reads) const {
+  if (unknown_) return reads;
   std::vector<txn::ReadPattern> narrowed;
-  for (const std::array<TermId, 4>& ids : scans_) {
-    txn::ReadPattern scan;
-    for (size_t i = 0; i < ids.size(); ++i) {
-      if (ids[i] == store::kNoTerm) continue;
-      StatusOr<rdf::Term> term = base()->Lookup(ids[i]);
-      if (!term.ok()) return reads;
-      scan.*kLockedPositions[i] = *std::move(term);
-    }
+  for (const txn::ReadPattern& scan : scans_) {
     for (const txn::ReadPattern& read : reads) {
       if (auto both = Overlap(scan, read)) narrowed.push_back(*std::move(both));
     }

@@ -1,0 +1,84 @@
+#include "node/update/optimistic_commit.h"
+
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "core/proto/interactive.pb.h"
+#include "core/rdf/internal_graph.h"
+#include "core/txn/read_patterns.h"
+#include "sparql/protocol/errors.h"
+
+namespace quadraft::node {
+namespace {
+
+// A session keeps only the code and the message of an error, so the message has to tell its kind.
+constexpr std::string_view kAborted = "the transaction was aborted, and nothing was done: ";
+constexpr std::string_view kUnmet = "nothing was done: the requirement does not hold";
+
+StatusOr<txn::WriteSet> DecodeWrites(const std::string& encoded, bool internal) {
+  if (encoded.empty()) return txn::WriteSet();
+  QR_ASSIGN_OR_RETURN(txn::WriteSet writes, txn::DecodeWriteSet(encoded));
+  for (const auto* quads : {&writes.deletes, &writes.inserts}) {
+    for (const rdf::Quad& quad : *quads) {
+      if (rdf::IsInternalGraph(quad.graph) != internal)
+        return InvalidArgument("nothing was done: a commit mixes internal and other writes");
+    }
+  }
+  return writes;
+}
+
+}  // namespace
+
+proto::MutationRequest MutationOf(const OptimisticCommit& commit) {
+  proto::OptimisticCommit encoded;
+  encoded.set_snapshot(commit.snapshot.value());
+  encoded.set_reads(txn::EncodeReadPatterns(commit.reads));
+  if (!commit.writes.empty()) encoded.set_writes(txn::EncodeWriteSet(commit.writes));
+  if (!commit.internal_writes.empty())
+    encoded.set_internal_writes(txn::EncodeWriteSet(commit.internal_writes));
+  encoded.set_requirement(commit.requirement.SerializeAsString());
+  for (const proto::MutationRequest& step : commit.tail) encoded.add_tail(step.SerializeAsString());
+  encoded.set_abandoned(commit.abandoned);
+  proto::MutationRequest request;
+  request.set_optimistic(encoded.SerializeAsString());
+  return request;
+}
+
+StatusOr<OptimisticCommit> OptimisticCommitOf(const proto::MutationRequest& request) {
+  const auto malformed = [] { return InvalidArgument("nothing was done: a commit is malformed"); };
+  proto::OptimisticCommit encoded;
+  OptimisticCommit commit;
+  if (!encoded.ParseFromString(request.optimistic()) ||
+      !commit.requirement.ParseFromString(encoded.requirement()))
+    return malformed();
+  commit.snapshot = Timestamp(encoded.snapshot());
+  commit.abandoned = encoded.abandoned();
+  QR_ASSIGN_OR_RETURN(commit.reads, txn::DecodeReadPatterns(encoded.reads()));
+  QR_ASSIGN_OR_RETURN(commit.writes, DecodeWrites(encoded.writes(), /*internal=*/false));
+  QR_ASSIGN_OR_RETURN(commit.internal_writes,
+                      DecodeWrites(encoded.internal_writes(), /*internal=*/true));
+  for (const std::string& bytes : encoded.tail()) {
+    proto::MutationRequest& step = commit.tail.emplace_back();
+    if (!step.ParseFromString(bytes) || step.has_condition() || step.restores() ||
+        !step.optimistic().empty())
+      return malformed();
+  }
+  return commit;
+}
+
+Status TransactionAborted(std::string_view why) {
+  return sparql::WithAdvice(Aborted(kAborted, why),
+                            "Begin a new transaction, and repeat all of its requests.");
+}
+
+Status UnmetRequirement() { return FailedPrecondition(kUnmet); }
+
+bool IsChangedRead(const Status& status) {
+  return absl::IsAborted(status) && absl::StartsWith(status.message(), Absl(kAborted));
+}
+
+bool IsUnmetRequirement(const Status& status) {
+  return absl::IsFailedPrecondition(status) && status.message() == Absl(kUnmet);
+}
+
+}  // namespace quadraft::node
