@@ -259,9 +259,15 @@ Task<ClientWorkload::Answer> ClientWorkload::Client::Send(http::Request request)
     Pick().Send(std::move(request), std::move(options), std::move(done));
   });
   const int status = response.ok() ? response->status : 0;
-  if (status >= 400 && status < 500 && status != 409 && status != 429)
-    co_return Answer{Outcome::kFail, status, response->body};
-  co_return Judge(response, what, /*may_miss=*/false);
+  const bool refused = status >= 400 && status < 500 && status != 409 && status != 429;
+  Answer answer{Outcome::kFail, status, refused ? response->body : std::string()};
+  if (!refused) answer = Judge(response, what, /*may_miss=*/false);
+  if (response.ok()) answer.headers = response->headers;
+  co_return answer;
+}
+
+void ClientWorkload::Client::ChangeServer() {
+  for (const size_t last = server_; server_ == last && workload_.asked_.size() > 1;) PickAnother();
 }
 
 Task<ClientWorkload::Answer> ClientWorkload::Client::Update(std::string text, bool may_miss) {

@@ -90,6 +90,8 @@ class ClientWorkload : public Workload {
     int status = 0;  // HTTP's; 0: none came.
     std::string body;
     bool repeated = false;  // Of a copy that was done before.
+    // Only Client::Send fills these.
+    http::Headers headers = {};
     bool ok() const { return outcome == Outcome::kOk; }
   };
   class Client;
@@ -156,6 +158,8 @@ class ClientWorkload::Client : public Program {
   Task<Answer> QueryPatiently(std::string text, std::string accept = "text/csv");
   // Any other request. Refusals are its caller's to judge: each 4xx but 409 and 429 has outcome kFail.
   Task<Answer> Send(http::Request request);
+  // The next request goes to another server than the last one, if there is any.
+  void ChangeServer();
   // What it shows as `Authorization` from now on; empty: nothing. That a login may not do something (401, 403) is an answer then, with
   // outcome kFail.
   void LogIn(std::string_view authorization) { authorization_ = authorization; }
