@@ -1,2 +1,17 @@
 // The planted bugs of reads of the past, in order of name.
 // These are rows of the table in mutant_table.cc, which describes the columns.
+{"after-ignored-by-reused-snapshot",
+ "a stale read reuses a closed timestamp that is below its `after`, and misses its client's write",
+ "past", "", "//sim/applications:past_mutant_test"},
+{"complete-despite-prepared",
+ "a replica that serves a closed timestamp without its leader does not wait for prepared transactions",
+ "past", "", "//sim/applications:past_mutant_test"},
+{"future-timestamp-closed",
+ "a read closes a timestamp above the oracle's, so later writes are hidden from later reads",
+ "past", "", "//sim/applications:past_mutant_test"},
+{"mark-after-the-time",
+ "a time is resolved to the next mark, so the answer has updates from after that time",
+ "past", "", "//sim/applications:past_mutant_test"},
+{"past-uses-old-rights",
+ "a read of the past is judged by accounts that are only as new as its timestamp",
+ "past", "", "//sim/applications:past_mutant_test"},

@@ -4,6 +4,7 @@
 
 #include "core/rdf/term.h"
 #include "store/read/term_id.h"
+#include "sparql/protocol/moment.h"
 
 namespace quadraft::node {
 namespace {
@@ -118,6 +119,13 @@ Status CheckCondition(const proto::Condition& condition, const DatasetView& cont
         none_match.front() == sparql::kAnyTag ? " is there already" : " has a matching ETag");
   }
   return OkStatus();
+}
+
+void AddMomentHeaders(Timestamp at, const ReadMoment* moment, http::Headers* headers) {
+  if (moment != nullptr && moment->highest > at) at = moment->highest;
+  headers->emplace_back("quadraft-timestamp", StrCat(at));
+  if (moment != nullptr && moment->mark)
+    headers->emplace_back("quadraft-mark", sparql::FormatMomentTime(*moment->mark));
 }
 
 }  // namespace quadraft::node

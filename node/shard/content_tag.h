@@ -17,6 +17,8 @@
 #include "core/auth/rights.h"
 #include "core/base/hash.h"
 #include "core/base/status.h"
+#include "core/env/time.h"
+#include "core/http/message.h"
 #include "core/proto/rpc.pb.h"
 #include "core/rdf/term.h"
 #include "core/txn/write_set.h"
@@ -30,6 +32,19 @@ namespace quadraft::node {
 inline constexpr uint64_t kTaggedQuadsMax = 10'000;
 // The corresponding limit on the total size of those quads' terms.
 inline constexpr uint64_t kTaggedBytesMax = 16u << 20;
+
+// What some reads know about their moment beyond its timestamp. Use it on the event loop only.
+struct ReadMoment {
+  // A read without a closed timestamp raises this to the newest write of each remote shard that it
+  // opens.
+  Timestamp highest;
+  // The time of the mark that stood for the time which the client named (node/txn/marks.h).
+  std::optional<WallTime> mark;
+};
+
+// Adds Quadraft-Timestamp and Quadraft-Mark for an answer that was read at `at`. `moment` may be
+// null.
+void AddMomentHeaders(Timestamp at, const ReadMoment* moment, http::Headers* headers);
 
 // A view of the dataset at one index, with everything that a tag is computed from. It may be handed
 // to an Offload worker.
@@ -52,6 +67,8 @@ struct DatasetView {
   bool allows_fragments = true;
   // The highest timestamp that the view may reflect. ReadSnapshots sets it.
   Timestamp at;
+  // This is null for most reads.
+  std::shared_ptr<const ReadMoment> moment = nullptr;
   static DatasetView Of(const store::GraphState& state) {
     return {state.LatestView(), state.content_digest(), state.quad_count()};
   }

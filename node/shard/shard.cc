@@ -90,6 +90,7 @@ void Shard::Detach() {
   state_->OnChange(nullptr);
   state_->OnCommit(nullptr);
   state_ = nullptr;
+  closed_ = Timestamp();
   sessions_ = nullptr;
   changed_.Notify();
 }

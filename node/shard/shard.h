@@ -129,6 +129,11 @@ class Shard {
   // The same, but it gives up soon after `deadline`.
   Task<bool> ConfirmLeader(MonotonicTime deadline);
 
+  // The local replica has applied every write up to this timestamp, and the prepare of every
+  // transaction that may still commit at or below it. It serves such reads without its leader.
+  Timestamp closed() const { return closed_; }
+  void NoteClosed(Timestamp at) { closed_ = at > closed_ ? at : closed_; }
+
   // These count the views that this node has taken of the shard, and the entries it has proposed.
   void CountRead() { ++reads_; }
   uint64_t reads() const { return reads_; }
@@ -248,6 +253,7 @@ class Shard {
   mutable LeaderHint hint_;
   std::vector<std::function<void()>> observers_;
   CommitObserver on_commit_;
+  Timestamp closed_;
   uint64_t reads_ = 0, writes_ = 0;
   Latches latches_;
   EvaluationLine evaluating_;

@@ -8,16 +8,12 @@
 #include "core/base/sim_points.h"
 #include "core/raft/lease.h"
 #include "node/txn/awaited_shard.h"
+#include "node/txn/changes.h"
+#include "node/txn/marks.h"
 #include "store/index/union_view.h"
 
 namespace quadraft::node {
 namespace {
-
-bool ReadsWholeDataset(const std::vector<txn::ReadPattern>& reads) {
-  return std::any_of(reads.begin(), reads.end(), [](const txn::ReadPattern& pattern) {
-    return !pattern.subject && !pattern.predicate && !pattern.object && !pattern.graph;
-  });
-}
 
 DatasetView Described(const ShardSummary& sum, Timestamp at) {
   return {.digest = sum.exact ? sum.digest : Fingerprint(StrCat("moment ", at)),
@@ -29,10 +25,25 @@ DatasetView Described(const ShardSummary& sum, Timestamp at) {
 
 }  // namespace
 
+bool CrossShardSnapshots::ReadsWholeDataset(const std::vector<txn::ReadPattern>& reads) {
+  return std::any_of(reads.begin(), reads.end(), [](const txn::ReadPattern& pattern) {
+    return !pattern.subject && !pattern.predicate && !pattern.object && !pattern.graph;
+  });
+}
+
+void CrossShardSnapshots::Asked::TreatAllAsRemote(const Shards& shards) {
+  remote.insert(remote.end(), local.begin(), local.end());
+  local.clear();
+  std::ranges::sort(remote, {}, [&shards](ShardRef ref) { return shards.PositionOf(ref.id); });
+}
+
 void CrossShardSnapshots::FollowShards() {
   partial_commits_.FollowShards();
   // A replica that has just come may lack writes below that timestamp.
   whole_.reset();
+  std::map<ShardId, Recent> kept;
+  for (const Shards::Part& part : shards_.all()) kept.insert(recent_.extract(part.id));
+  recent_ = std::move(kept);
 }
 
 CrossShardSnapshots::Asked CrossShardSnapshots::ShardsOf(const std::vector<txn::ReadPattern>& reads,
@@ -71,20 +82,50 @@ void CrossShardSnapshots::CountAccesses(const Asked& asked) {
 Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeAt(std::optional<Timestamp> past,
                                                          std::vector<txn::ReadPattern> reads,
                                                          MonotonicTime deadline, bool opens_all) {
+  // The replicas take zero for a read without a timestamp. Nothing was written at zero, so it is
+  // enough that they still keep the timestamp after it.
+  const bool of_nothing = past == Timestamp();
+  const Wanted wanted{.past = of_nothing ? Timestamp(1) : past, .stale = false};
+  auto taken = co_await TakeWanted(wanted, std::move(reads), deadline, opens_all || of_nothing);
+  if (!taken.ok() || !of_nothing) co_return taken;
+  const Shard& system = shards_.system();
+  ShardView empty = ShardView::Latest(system.state());
+  if (system.holds_data()) {
+    QR_CO_ASSIGN_OR_RETURN(empty, ShardView::At(system.state(), Timestamp()));
+  }
+  co_return ReadSnapshot{.dataset = {.view = std::move(empty.view)}};
+}
+
+Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeWanted(Wanted wanted,
+                                                             std::vector<txn::ReadPattern> reads,
+                                                             MonotonicTime deadline,
+                                                             bool opens_all) {
+  const std::optional<Timestamp> past = wanted.past;
   auto locks = std::make_shared<txn::Footprint>();
   locks->AddReads(reads);
   // A local replica may be far behind. In an elastic cluster the others can be read instead.
   const MonotonicTime distrusts_from =
       shards_.elastic() ? env_.clock().Now() + kAttemptTimeout : MonotonicTime::max();
+  // Other replicas may keep what the local ones have dropped. If none does, opening all shards
+  // finds the oldest timestamp that is left.
+  bool asks_all = past && *past <= remote_.refused_as_old();
   Status cause;
   while (true) {
     const MonotonicTime begun = env_.clock().Now();
-    QR_CO_ASSIGN_OR_RETURN(const Timestamp fresh, co_await oracle_.AllocateTimestamp(deadline));
-    const Timestamp at = past.value_or(fresh);
-    if (at > fresh) co_return InvalidArgument("the cluster has not reached timestamp ", at);
+    Timestamp at = past.value_or(Timestamp());
+    if (!past || at > granted_) {
+      QR_CO_ASSIGN_OR_RETURN(const Timestamp fresh, co_await oracle_.AllocateTimestamp(deadline));
+      NoteGranted(fresh);
+      // Closing a higher timestamp would push the shards' later writes ahead of the oracle.
+      if (at > fresh && !QR_MUTANT("future-timestamp-closed")) co_return NotReached(at, fresh);
+      at = past.value_or(fresh);
+    }
+    const Timestamp start = past ? HistoryStartIn(shards_.system().state().records()) : at;
+    if (at < start) co_return HistoryGone(at, start);
     const MonotonicTime until = std::min(deadline, env_.clock().Now() + kAttemptTimeout);
     const uint64_t generation = shards_.generation(), reroutes = shards_.reroutes();
-    const Asked asked = ShardsOf(reads, begun >= distrusts_from);
+    Asked asked = ShardsOf(reads, begun >= distrusts_from);
+    if (asks_all) asked.TreatAllAsRemote(shards_);
     StatusOr<ShardViews> views =
         co_await TakeShardViews(env_, shards_, transactions_, asked.local, at, locks, until);
     // The views are put together by the present map, so they must be of its shards.
@@ -97,11 +138,16 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeAt(std::optional<Timestamp
     }
     Status failed = views.status();
     if (views.ok()) {
-      auto taken = co_await WithRemote(*std::move(views), asked.remote, at, reads, opens_all);
+      const RemoteShards::ReadOptions options{.past = past.has_value(), .stale = wanted.stale};
+      auto taken = co_await WithRemote(*std::move(views), asked.remote, at, reads,
+                                       opens_all || asks_all, options);
       if (taken.ok()) co_return taken;
       failed = taken.status();
     }
-    if (past && absl::IsFailedPrecondition(failed)) co_return failed;
+    if (past && absl::IsFailedPrecondition(failed)) {
+      if (wanted.stale || std::exchange(asks_all, true)) co_return failed;
+      continue;
+    }
     // A timestamp that is no longer kept is replaced by a newer one.
     if (!absl::IsUnavailable(failed) && !absl::IsFailedPrecondition(failed)) co_return failed;
     if (AwaitsLostShard(failed)) co_return failed;
@@ -136,7 +182,7 @@ Task<std::optional<ReadSnapshot>> CrossShardSnapshots::TakeOfOneShard(
 
 Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
     ShardViews views, std::vector<ShardRef> remote, Timestamp at,
-    const std::vector<txn::ReadPattern>& reads, bool opens_all) {
+    const std::vector<txn::ReadPattern>& reads, bool opens_all, RemoteShards::ReadOptions options) {
   SIM_SOMETIMES(true, "read-of-remote-shards");
   opens_all |= remote_.may_have_older_replicas();
   ShardSummary sum{.exact = opens_all, .written = opens_all ? Timestamp{} : at};
@@ -156,12 +202,16 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::WithRemote(
     local.push_back(std::move(one));
   }
   const RemoteShards::RemoteReadPtr reading = remote_.Begin(at, reads, positions);
+  // Each replica serves what it has when it is opened, which may be newer than all local shards.
+  if (at == Timestamp{}) options.moment = std::make_shared<ReadMoment>();
+  RemoteShards::SetOptions(*reading, options);
   if (opens_all) {
     QR_CO_ASSIGN_OR_RETURN(const ShardSummary more, co_await remote_.OpenAll(reading, remote));
     sum.Add(more);
   }
   const Timestamp newest = at == Timestamp{} ? sum.written : at;
   DatasetView content = Described(sum, newest);
+  content.moment = options.moment;
   content.allows_fragments = !RemoteShards::HasOlderReplica(*reading);
   content.shards = remote_.SourceOf(reading, std::move(local), sum.written);
   co_return ReadSnapshot{.at = newest, .dataset = std::move(content)};
@@ -233,26 +283,6 @@ Task<void> CrossShardSnapshots::TakeWhole() {
   renewing_ = false;
 }
 
-Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeRecent(std::vector<txn::ReadPattern> reads,
-                                                             Duration bound, MonotonicTime deadline,
-                                                             bool opens_all) {
-  if (const std::optional<Whole> whole = whole_) {
-    const Duration age = env_.clock().Now() - whole->asked;
-    if (age <= raft::LocalBound(bound, clock_drift_ppm_max_)) {
-      StatusOr<DatasetView> content = ContentAt(whole->at);
-      if (content.ok() && content->exact) {
-        if (age > bound / 2) Renew();
-        if (shards_.elastic()) CountAccesses(ShardsOf(reads));
-        ++reused_;
-        co_return ReadSnapshot{.at = whole->at, .dataset = *std::move(content)};
-      }
-    }
-  }
-  // A narrow read does not wait for the shards and transactions that it does not look at.
-  if (!ReadsWholeDataset(reads)) Renew();
-  co_return co_await Take(std::move(reads), deadline, opens_all);
-}
-
 Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeLatest(std::vector<txn::ReadPattern> reads,
                                                              bool opens_all) {
   for (int attempt = 1;; ++attempt) {
@@ -265,7 +295,9 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeLatest(std::vector<txn::Re
       QR_CO_ASSIGN_OR_RETURN(const Shard* const shard, shards_.Find(ref));
       views[ref.id] = ShardView::Latest(shard->state());
     }
-    auto taken = co_await WithRemote(std::move(views), asked.remote, Timestamp{}, reads, opens_all);
+    const RemoteShards::ReadOptions options;
+    auto taken =
+        co_await WithRemote(std::move(views), asked.remote, Timestamp{}, reads, opens_all, options);
     if (taken.ok() || shards_.generation() == generation || attempt == kLatestAttemptsMax)
       co_return taken;
   }

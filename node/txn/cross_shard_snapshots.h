@@ -69,10 +69,10 @@ class CrossShardSnapshots {
   // `opens_all` is that of ReadRequest.
   Task<StatusOr<ReadSnapshot>> Take(std::vector<txn::ReadPattern> reads, MonotonicTime deadline,
                                     bool opens_all = false) {
-    return TakeAt(std::nullopt, std::move(reads), deadline, opens_all);
+    return TakeWanted(Wanted(), std::move(reads), deadline, opens_all);
   }
   // Like Take, at the timestamp `past` if that is set. Returns InvalidArgument if the cluster has
-  // not reached it, and FailedPrecondition if its versions are gone.
+  // not reached it, and HistoryGone (changes.h) if its versions are gone.
   Task<StatusOr<ReadSnapshot>> TakeAt(std::optional<Timestamp> past,
                                       std::vector<txn::ReadPattern> reads, MonotonicTime deadline,
                                       bool opens_all);
@@ -82,9 +82,18 @@ class CrossShardSnapshots {
                                                    MonotonicTime deadline);
   // Like Take, but the snapshot may miss what was committed within the last `bound`. It returns the
   // last snapshot of the whole dataset at once if that is recent enough, and renews it in the
-  // background after half of the bound. A node that lacks a shard always takes a new snapshot.
+  // background after half of the bound. Otherwise it does the same with the last timestamps at
+  // which it has read the shards of `reads`, whose replicas then need not ask their leaders. The
+  // snapshot's timestamp is at least `after`.
   Task<StatusOr<ReadSnapshot>> TakeRecent(std::vector<txn::ReadPattern> reads, Duration bound,
-                                          MonotonicTime deadline, bool opens_all = false);
+                                          MonotonicTime deadline, bool opens_all = false,
+                                          Timestamp after = {});
+  // Returns a snapshot at a closed timestamp of at least `after`. It is a recent one if the
+  // cluster can give that, and otherwise of any age.
+  Task<StatusOr<ReadSnapshot>> TakeAfter(Timestamp after, std::vector<txn::ReadPattern> reads,
+                                         MonotonicTime deadline, bool opens_all);
+  // Says that the oracle has handed out this timestamp, so that a read of it needs no new one.
+  void NoteGranted(Timestamp granted) { granted_ = granted > granted_ ? granted : granted_; }
   // Returns what this node has applied, without waiting, at the highest timestamp that shows no
   // transaction in part. A shard that lags lacks whole updates. If some shard no longer keeps that
   // timestamp, each shard is read as it is.
@@ -109,13 +118,39 @@ class CrossShardSnapshots {
     MonotonicTime asked;
   };
 
+  // The last timestamp at which this node has read one shard for a stale read.
+  struct Recent {
+    Whole grant;
+    bool renewing = false;
+  };
+
+  // The timestamp that a reader wants. By default that is a new one.
+  struct Wanted {
+    std::optional<Timestamp> past;
+    // The reader has taken `past` from `recent_`, and takes a new timestamp if it fails.
+    bool stale;
+  };
+
   // The shards that a reader looks at.
   struct Asked {
     std::vector<ShardRef> local, remote;
     // The buckets of the subjects that the reader names.
     std::vector<uint32_t> buckets;
+
+    void TreatAllAsRemote(const Shards& shards);
   };
 
+  static bool ReadsWholeDataset(const std::vector<txn::ReadPattern>& reads);
+  Task<StatusOr<ReadSnapshot>> TakeWanted(Wanted wanted, std::vector<txn::ReadPattern> reads,
+                                          MonotonicTime deadline, bool opens_all);
+  // These four are in stale_snapshots.cc.
+  std::optional<ReadSnapshot> ReuseWhole(const std::vector<txn::ReadPattern>& reads, Duration bound,
+                                         Timestamp after);
+  Task<std::optional<ReadSnapshot>> ReuseRecent(std::vector<txn::ReadPattern> reads, Duration bound,
+                                                Timestamp after, MonotonicTime deadline,
+                                                bool opens_all);
+  Task<void> RenewRecent(ShardRef shard, Duration bound);
+  Task<bool> CloseForStaleReads(ShardRef shard, Timestamp at, Duration bound);
   void Renew();
   Task<void> TakeWhole();
   StatusOr<DatasetView> ContentAt(Timestamp at) const;
@@ -125,7 +160,7 @@ class CrossShardSnapshots {
   void CountAccesses(const Asked& asked);
   Task<StatusOr<ReadSnapshot>> WithRemote(ShardViews views, std::vector<ShardRef> remote,
                                           Timestamp at, const std::vector<txn::ReadPattern>& reads,
-                                          bool opens_all);
+                                          bool opens_all, RemoteShards::ReadOptions options);
   // Returns the position of the first shard of each part of a snapshot, ascending from zero.
   std::vector<size_t> PartsFor(const ShardViews& views, const std::vector<ShardRef>& remote) const;
   ShardView Unread(const Shard& shard, Timestamp at) const;
@@ -140,6 +175,9 @@ class CrossShardSnapshots {
   const int64_t clock_drift_ppm_max_;
   PartialCommits partial_commits_;
   std::optional<Whole> whole_;
+  std::map<ShardId, Recent> recent_;
+  // The highest timestamp that the oracle is known to have handed out.
+  Timestamp granted_;
   bool renewing_ = false;
   uint64_t reused_ = 0;
 };

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "core/base/mutant.h"
+#include "node/base/service.h"
 #include "node/shard/restore_mark.h"
+#include "node/txn/marks.h"
 
 namespace quadraft::node {
 
@@ -12,14 +14,17 @@ namespace {
 // How long a read waits for the directory of a cluster that is being founded.
 constexpr Duration kDirectoryTimeout = seconds(3);
 
-StatusOr<ReadSnapshot> SnapshotOf(const store::GraphState& state, std::optional<Timestamp> past) {
-  const Timestamp at = past.value_or(state.newest());
-  if (at > state.newest()) return InvalidArgument("the cluster has not reached timestamp ", at);
+// Returns the snapshot of a cluster with one shard, whose timestamps are log indexes.
+StatusOr<ReadSnapshot> SnapshotOf(const store::GraphState& state, const Freshness& freshness) {
+  const Timestamp at = freshness.at.value_or(state.newest());
+  const Timestamp needed = std::max(at, freshness.after);
+  if (needed > state.newest()) return NotReached(needed, state.newest());
   ReadSnapshot snapshot{.at = at};
   if (at == state.newest()) {
     snapshot.dataset = DatasetView::Of(state);
   } else {
-    QR_ASSIGN_OR_RETURN(snapshot.dataset.view, state.ViewAt(at));
+    QR_ASSIGN_OR_RETURN(ShardView past, ShardView::At(state, at));
+    snapshot.dataset.view = std::move(past.view);
     snapshot.dataset.digest = Fingerprint(StrCat("moment ", at));
     snapshot.dataset.quads = state.quad_count();
     snapshot.dataset.exact = false;
@@ -28,9 +33,15 @@ StatusOr<ReadSnapshot> SnapshotOf(const store::GraphState& state, std::optional<
   return snapshot;
 }
 
+// The planted bug takes accounts that are as new as the data for new enough.
+bool KeepsOldRights(const Freshness& freshness) {
+  return freshness.at.has_value() && QR_MUTANT("past-uses-old-rights");
+}
+
 }  // namespace
 
 Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
+  if (request.freshness.at_time) co_return co_await TakeAtTime(std::move(request));
   const sparql::Consistency consistency = request.freshness.consistency;
   // A witness has nothing, however little is asked for. Its read barrier says so.
   const bool witness = !has_data();
@@ -44,8 +55,13 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
     caught_up_ = nullptr;
   }
   if (!shards_.stamped() || witness) {
-    if (!local && !QR_MUTANT("read-without-barrier"))
+    const Timestamp needed =
+        std::max(request.freshness.at.value_or(Timestamp()), request.freshness.after);
+    if (needed != Timestamp() && !witness && needed > shards_.system().state().newest()) {
+      QR_CO_RETURN_IF_ERROR(co_await AwaitTimestamp(needed, request));
+    } else if (!local && !QR_MUTANT("read-without-barrier") && !KeepsOldRights(request.freshness)) {
       QR_CO_RETURN_IF_ERROR(co_await AwaitSystemShard(request));
+    }
     if (shards_.awaits_directory()) {
       const MonotonicTime until =
           std::min(request.deadline, env_.clock().Now() + kDirectoryTimeout);
@@ -58,7 +74,7 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
     if (!shards_.elastic()) {
       Shard& system = shards_.system();
       system.CountRead();
-      co_return SnapshotOf(system.state(), request.freshness.at);
+      co_return SnapshotOf(system.state(), request.freshness);
     }
     // The cluster has become elastic during the wait, and the caller may have left the read set
     // out.
@@ -66,6 +82,9 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
   }
   QR_CO_ASSIGN_OR_RETURN(ReadSnapshot snapshot, co_await TakeStamped(request));
   snapshot.dataset.at = snapshot.at;
+  // No timestamp that was reused is below `after`, so this one is fresh.
+  if (snapshot.at < request.freshness.after && !QR_MUTANT("after-ignored-by-reused-snapshot"))
+    co_return NotReached(request.freshness.after, snapshot.at);
   if (!shards_.elastic() || request.restores) co_return snapshot;
   // A restore closes the cluster and raises the reserved timestamps in one entry, before it writes.
   // So a node that has applied this timestamp's reservation knows of any restore that it shows.
@@ -78,20 +97,49 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::Take(ReadRequest request) {
   co_return snapshot;
 }
 
+Task<StatusOr<ReadSnapshot>> ReadSnapshots::TakeAtTime(ReadRequest request) {
+  const WallTime time = *std::exchange(request.freshness.at_time, std::nullopt);
+  Shard& system = shards_.system();
+  // The marks are logged in order, so a later one shows that this node has all before it.
+  const bool settled = has_data() && Marks(system.state().records()).After(time).has_value();
+  if (!settled && (request.freshness.consistency != sparql::Consistency::kLocal || !has_data()))
+    QR_CO_RETURN_IF_ERROR(co_await AwaitSystemShard(request));
+  QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(system.formats(), "reads at a time"));
+  QR_CO_ASSIGN_OR_RETURN(const Mark mark,
+                         Marks(system.state().records()).Resolve(time, env_.clock().WallNow()));
+  cross_shard_->NoteGranted(mark.at);
+  request.freshness.at = mark.at;
+  QR_CO_ASSIGN_OR_RETURN(ReadSnapshot snapshot, co_await Take(std::move(request)));
+  snapshot.dataset.moment = std::make_shared<ReadMoment>(ReadMoment{.mark = mark.time});
+  co_return snapshot;
+}
+
+// Only a full barrier tells a log index that this node lacks from one that does not exist.
+Task<Status> ReadSnapshots::AwaitTimestamp(Timestamp needed, ReadRequest request) {
+  const bool local = request.freshness.consistency == sparql::Consistency::kLocal;
+  request.freshness = Freshness();
+  const Status barrier = co_await AwaitSystemShard(request);
+  co_return local&& absl::IsUnavailable(barrier) ? NotReachedHere(needed, barrier) : barrier;
+}
+
 Task<StatusOr<ReadSnapshot>> ReadSnapshots::TakeStamped(ReadRequest& request) {
   const sparql::Consistency consistency = request.freshness.consistency;
   std::vector<txn::ReadPattern>& reads = request.read_set;
-  if (consistency == sparql::Consistency::kLocal)
+  const Timestamp after = request.freshness.after;
+  const bool local = consistency == sparql::Consistency::kLocal;
+  if (local && !request.freshness.at && after == Timestamp())
     co_return co_await cross_shard_->TakeLatest(std::move(reads), request.opens_all);
   MonotonicTime until = request.deadline;
   if (request.retry_timeout) until = std::min(until, env_.clock().Now() + *request.retry_timeout);
   if (const std::optional<Timestamp> at = request.freshness.at)
     co_return co_await cross_shard_->TakeAt(at, std::move(reads), until, request.opens_all);
+  if (local)
+    co_return co_await cross_shard_->TakeAfter(after, std::move(reads), until, request.opens_all);
   if (consistency == sparql::Consistency::kBounded) {
     co_return co_await cross_shard_->TakeRecent(std::move(reads), request.freshness.bound, until,
-                                                request.opens_all);
+                                                request.opens_all, after);
   }
-  if (request.only_view) {
+  if (request.only_view && after == Timestamp()) {
     std::optional<ReadSnapshot> latest = co_await cross_shard_->TakeOfOneShard(reads, until);
     if (latest) co_return *std::move(latest);
   }
@@ -101,7 +149,7 @@ Task<StatusOr<ReadSnapshot>> ReadSnapshots::TakeStamped(ReadRequest& request) {
 Task<Status> ReadSnapshots::AwaitAccounts(ReadRequest request) {
   // With one shard, accounts and quads are applied together.
   if (!shards_.stamped() || request.freshness.consistency == sparql::Consistency::kLocal ||
-      QR_MUTANT("rights-older-than-grant")) {
+      QR_MUTANT("rights-older-than-grant") || KeepsOldRights(request.freshness)) {
     co_return OkStatus();
   }
   request.freshness = Freshness();

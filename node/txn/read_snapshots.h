@@ -31,8 +31,13 @@ struct Freshness {
   Duration bound{0};
   // If this is set, the snapshot has exactly the commits up to this timestamp.
   std::optional<Timestamp> at;
+  // If this is set, the last mark at or before this time (marks.h) takes the place of `at`.
+  std::optional<WallTime> at_time;
+  // Unless this is zero, the snapshot has a closed timestamp that is at least as high.
+  Timestamp after;
   static Freshness Of(const sparql::RequestOptions& options) {
-    return {options.consistency, milliseconds(options.max_staleness_ms)};
+    return {options.consistency, milliseconds(options.max_staleness_ms), options.at,
+            options.at_time, options.after};
   }
 };
 
@@ -65,7 +70,9 @@ class ReadSnapshots {
   ReadSnapshots(Env& env, Shards& shards, CrossShardSnapshots* cross_shard)
       : env_(env), shards_(shards), cross_shard_(cross_shard) {}
 
-  // Returns Unavailable if no snapshot as fresh as that can be had in time, and on a witness.
+  // Returns Unavailable if no snapshot as fresh as that can be had in time, and on a witness. It
+  // returns InvalidArgument for a moment that the cluster has not reached, and HistoryGone
+  // (changes.h) for one that it no longer keeps.
   Task<StatusOr<ReadSnapshot>> Take(ReadRequest request);
   // Waits until this node's accounts are no older than the data of a snapshot that Take has
   // returned for a request with the same freshness.
@@ -86,6 +93,8 @@ class ReadSnapshots {
 
  private:
   Task<Status> AwaitSystemShard(const ReadRequest& request);
+  Task<Status> AwaitTimestamp(Timestamp needed, ReadRequest request);
+  Task<StatusOr<ReadSnapshot>> TakeAtTime(ReadRequest request);
   Task<StatusOr<ReadSnapshot>> TakeStamped(ReadRequest& request);
 
   Env& env_;

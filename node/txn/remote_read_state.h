@@ -2,6 +2,7 @@
 #ifndef QUADRAFT_NODE_TXN_REMOTE_READ_STATE_H_
 #define QUADRAFT_NODE_TXN_REMOTE_READ_STATE_H_
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -9,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "node/shard/content_tag.h"
 #include "node/txn/remote_shards.h"
 
 namespace quadraft::node {
@@ -31,10 +33,15 @@ struct RemoteShards::RemoteRead {
   // This is set while the source exists, if there is one. Open requests end once it has expired.
   std::optional<std::weak_ptr<const void>> source;
   bool has_older_replica = false;
+  ReadOptions options;
   // The nodes that have failed as sites, and the number of the last distributed join.
   std::set<NodeId> failed_sites;
   uint64_t joins = 0;
 
+  void NoteWritten(const proto::ShardReadAnswer& answer) const {
+    if (options.moment != nullptr)
+      options.moment->highest = std::max(options.moment->highest, Timestamp(answer.written()));
+  }
   bool abandoned() const { return source && source->expired(); }
 };
 

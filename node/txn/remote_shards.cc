@@ -7,8 +7,11 @@
 #include "core/base/sim_points.h"
 #include "core/base/task_group.h"
 #include "core/replica/codec.h"
+#include "node/base/parallel_steps.h"
+#include "node/shard/content_tag.h"
 #include "node/shard/side_table_proposal.h"
 #include "node/txn/awaited_shard.h"
+#include "node/txn/changes.h"
 #include "node/txn/remote_read_state.h"
 #include "sparql/fragment/protocol.h"
 
@@ -43,6 +46,17 @@ ShardSummary SummaryIn(const proto::ShardReadAnswer& answer) {
           .written = Timestamp(answer.written()),
           .sessions = answer.session_count(),
           .outcomes = answer.outcome_count()};
+}
+
+Status NoReplicaRead(ShardId shard, const Status& last) {
+  return Unavailable("no replica of shard ", shard, " could be read (", last.message(), ")");
+}
+
+Task<Status> NoteSuccess(Task<StatusOr<proto::ShardReadAnswer>> request,
+                         std::shared_ptr<bool> succeeded) {
+  const StatusOr<proto::ShardReadAnswer> answer = co_await std::move(request);
+  *succeeded |= answer.ok();
+  co_return answer.status();
 }
 
 }  // namespace
@@ -95,10 +109,31 @@ bool RemoteShards::may_have_older_replicas() const {
 
 bool RemoteShards::HasOlderReplica(const RemoteRead& reading) { return reading.has_older_replica; }
 
+void RemoteShards::SetOptions(RemoteRead& reading, ReadOptions options) {
+  reading.options = std::move(options);
+}
+
+Task<bool> RemoteShards::CloseOnReplicas(ShardRef shard, Timestamp at) {
+  if (!shards_.Find(shard).ok()) co_return false;
+  const Addressee to{shard, shards_.BucketsOf(shard)};
+  // The replicas keep no view for a read without a number.
+  proto::ShardRead read = ReadOfKind(proto::ShardRead::OPEN);
+  to.Set(&read);
+  read.set_timestamp(at.value());
+  const auto closed = std::make_shared<bool>(false);
+  ParallelSteps openings(env_, tasks_);
+  for (const NodeId node : ReplicasToAsk(RemoteRead(), to))
+    openings.Add(NoteSuccess(AskNode(node, read, kFirstAttemptTimeout), closed));
+  (co_await openings.AwaitAll(kFirstAttemptTimeout)).IgnoreError();
+  co_return *closed;
+}
+
 Task<StatusOr<ShardSummary>> RemoteShards::OpenAll(RemoteReadPtr reading,
                                                    std::vector<ShardRef> shards) {
   struct Opening {
     ShardSummary sum;
+    // The error of the shard with the shortest history, if any has lost the timestamp.
+    Status gone;
     TaskGroup requests;
   };
   for (const ShardRef shard : shards) QR_CO_RETURN_IF_ERROR(shards_.Find(shard).status());
@@ -107,6 +142,7 @@ Task<StatusOr<ShardSummary>> RemoteShards::OpenAll(RemoteReadPtr reading,
   const auto add = [opening, reading](const Answer& answer) {
     if (answer.ok()) reading->has_older_replica |= IsFromOlderProgram(*answer);
     if (answer.ok()) opening->sum.Add(SummaryIn(*answer));
+    if (OldestLeft(answer.status()) > OldestLeft(opening->gone)) opening->gone = answer.status();
     opening->requests.Finish(answer.status());
   };
   for (const ShardRef shard : shards) {
@@ -114,6 +150,7 @@ Task<StatusOr<ShardSummary>> RemoteShards::OpenAll(RemoteReadPtr reading,
     tasks_.Spawn(Deliver(reading, to, ReadOfKind(proto::ShardRead::OPEN), add));
   }
   co_await opening->requests.Wait();
+  QR_CO_RETURN_IF_ERROR(opening->gone);
   QR_CO_RETURN_IF_ERROR(opening->requests.status());
   co_return opening->sum;
 }
@@ -220,8 +257,8 @@ std::vector<NodeId> RemoteShards::ReplicasToAsk(const RemoteRead& reading,
     };
     if (all(holds)) add(node);
   }
-  // Lookups of subjects move too little for that to matter.
-  if (reading.number != 0 && reading.subjects.empty())
+  // Lookups of subjects move too little for that to matter, unless no replica needs the leader.
+  if (reading.number != 0 && (reading.subjects.empty() || reading.options.stale))
     PreferNearAndIdle(std::span(nodes).subspan(preferred));
   // The only replica of a new shard may be about to open here.
   if (nodes.empty() && all([](const Shard& shard) { return shard.belongs_here(); })) add(self_);
@@ -268,6 +305,7 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
     read.mutable_subjects()->Add(named->second.begin(), named->second.end());
   Status last = Unavailable("no node holds all of it");
   std::map<NodeId, Duration> timeouts;
+  std::optional<Timestamp> oldest_left;
   while (true) {
     if (read.kind() != proto::ShardRead::QUESTION)
       QR_CO_RETURN_IF_ERROR(shards_.Find(ref).status());
@@ -292,6 +330,7 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
       if (reading->abandoned()) co_return Cancelled("the reader has gone");
       if (answer.ok()) {
         reading->served_by[ref.id] = node;
+        reading->NoteWritten(*answer);
         co_return answer;
       }
       SIM_SOMETIMES(true, "remote-read-retried");
@@ -300,6 +339,8 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
       last = std::move(answer).status();
       if (AwaitsLostShard(last)) co_return last;
       too_old += absl::IsFailedPrecondition(last) ? 1 : 0;
+      if (const auto left = OldestLeft(last))
+        oldest_left = std::min(*left, oldest_left.value_or(*left));
       slow += absl::IsDeadlineExceeded(last) || absl::IsResourceExhausted(last) ? 1 : 0;
       // A node that still had the view would have used it.
       if (const auto open = reading->served_by.find(ref.id);
@@ -318,10 +359,21 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
     // hope of a replica that has not answered so far.
     const bool hopeless =
         reading->at == Timestamp{} && slow == nodes.size() && !shards_.system().leader();
-    if (too_old == nodes.size() || hopeless || env_.clock().Now() >= begun + patience) break;
+    // A read of the past does not wait for a minority that might still keep the timestamp.
+    if (2 * too_old > nodes.size() && (reading->options.past || too_old == nodes.size()))
+      co_return RefusedAsOld(*reading, ref.id, last, oldest_left);
+    if (nodes.empty() || hopeless || env_.clock().Now() >= begun + patience) break;
     co_await shards_.AwaitReroute(reroutes, kRetryDelay);
   }
-  co_return Unavailable("no replica of shard ", ref.id, " could be read (", last.message(), ")");
+  co_return NoReplicaRead(ref.id, last);
+}
+
+Status RemoteShards::RefusedAsOld(const RemoteRead& reading, ShardId shard, const Status& last,
+                                  std::optional<Timestamp> oldest_left) {
+  refused_as_old_ = std::max(refused_as_old_, reading.at);
+  if (!reading.options.past) return NoReplicaRead(shard, last);
+  // An older program does not say what it has left.
+  return HistoryGone(reading.at, oldest_left.value_or(reading.at.Next()));
 }
 
 Task<RemoteShards::Answer> RemoteShards::AskNode(NodeId node, proto::ShardRead read,

@@ -21,6 +21,8 @@
 
 namespace quadraft::node {
 
+struct ReadMoment;
+
 class RemoteShards {
  public:
   // The time that a replica gets for the first attempt of a request. It doubles with each timeout,
@@ -58,6 +60,23 @@ class RemoteShards {
   // up to the next position, and must be a single shard if it is read.
   RemoteReadPtr Begin(Timestamp at, const std::vector<txn::ReadPattern>& read_set,
                       const std::vector<size_t>& positions);
+
+  // What a reading may differ in.
+  struct ReadOptions {
+    // No other timestamp would do, so replicas that no longer keep it give HistoryGone (changes.h).
+    bool past = false;
+    // The replicas are likely to have the timestamp closed, so the leader is not preferred.
+    bool stale = false;
+    // A reading without a timestamp reports here what it has seen.
+    std::shared_ptr<ReadMoment> moment = nullptr;
+  };
+  static void SetOptions(RemoteRead& reading, ReadOptions options);
+  // Returns the highest timestamp that the replicas of some shard have refused as too old.
+  Timestamp refused_as_old() const { return refused_as_old_; }
+
+  // Has every replica of the shard close `at`, so that each can serve it without the leader.
+  // Returns true if any did.
+  Task<bool> CloseOnReplicas(ShardRef shard, Timestamp at);
 
   // Opens the shards at once, and returns the sum of their summaries. Returns Unavailable if one of
   // them is split or merged first.
@@ -108,6 +127,8 @@ class RemoteShards {
 
   // Returns Unavailable if no replica answered.
   Task<Answer> Ask(RemoteReadPtr reading, Addressee to, proto::ShardRead read);
+  Status RefusedAsOld(const RemoteRead& reading, ShardId shard, const Status& last,
+                      std::optional<Timestamp> oldest_left);
   Task<Answer> AskNode(NodeId node, proto::ShardRead read, Duration timeout);
   std::vector<NodeId> ReplicasToAsk(const RemoteRead& reading, const Addressee& to) const;
   void ProbeIfAvoided(NodeId node);
@@ -135,6 +156,7 @@ class RemoteShards {
   std::map<NodeId, MonotonicTime> avoided_until_;
   // The number of this node's questions that each node has not answered yet, unless it is zero.
   std::map<NodeId, size_t> open_questions_;
+  Timestamp refused_as_old_;
   // KeepLeases is running.
   bool keeps_leases_ = false;
 };

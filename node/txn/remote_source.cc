@@ -148,6 +148,7 @@ Task<void> RemoteShards::DeliverToSite(RemoteReadPtr reading, NodeId node, proto
   if (absl::IsDeadlineExceeded(answer.status()))
     avoided_until_[node] = env_.clock().Now() + kAvoidedFor;
   co_await Sleep(env_.executor(), Duration(0));
+  if (answer.ok()) reading->NoteWritten(*answer);
   if (answer.ok()) co_return done(std::move(*answer->mutable_body()));
   reading->failed_sites.insert(node);
   done(answer.status());

@@ -37,6 +37,19 @@ void CountReadSubjects(const Shards& shards, const proto::ShardRead& read, Bucke
   }
 }
 
+// Returns a timestamp that no write in the views of a site's shards is above.
+Timestamp NewestWriteOfParts(const Shards& shards, const proto::ShardRead& read) {
+  Timestamp newest;
+  for (const proto::ShardRead& asked : read.parts()) {
+    const BucketRange buckets{asked.first_bucket(), asked.end_bucket()};
+    if (buckets.begin >= buckets.end || buckets.end > kShardBucketCount) continue;
+    for (const Shards::Part& part : shards.Overlapping(buckets)) {
+      if (part.shard->holds_data()) newest = std::max(newest, part.shard->state().newest());
+    }
+  }
+  return newest;
+}
+
 void SetSummary(const ShardSummary& summary, proto::ShardReadAnswer* answer) {
   answer->set_digest_high(summary.digest.high);
   answer->set_digest_low(summary.digest.low);
@@ -197,6 +210,8 @@ Task<StatusOr<proto::ShardReadAnswer>> ShardReadService::Answer(NodeId from,
   if (read.kind() == proto::ShardRead::SITE_QUESTION ||
       read.kind() == proto::ShardRead::JOIN_PAGES) {
     QR_CO_ASSIGN_OR_RETURN(*answer.mutable_body(), co_await AskSite(from, read));
+    // The reader of the latest state learns how new its answer may be.
+    if (read.timestamp() == 0) answer.set_written(NewestWriteOfParts(shards_, read).value());
     co_return answer;
   }
   QR_CO_ASSIGN_OR_RETURN(const OpenShardPtr open, co_await Open(from, read));
@@ -205,6 +220,7 @@ Task<StatusOr<proto::ShardReadAnswer>> ShardReadService::Answer(NodeId from,
   } else if (read.kind() == proto::ShardRead::QUESTION) {
     std::string question = std::move(*read.mutable_body());
     QR_CO_ASSIGN_OR_RETURN(*answer.mutable_body(), co_await AskReader(open, std::move(question)));
+    if (read.timestamp() == 0) answer.set_written(open->summary.written.value());
   } else {
     QR_CO_RETURN_IF_ERROR(ReadSideTable(read, &answer));
   }
@@ -363,9 +379,14 @@ Task<StatusOr<ShardView>> ShardReadService::ViewFor(const proto::ShardRead& read
   if (parts.size() == 1 && parts.front().buckets == buckets)
     co_return std::move(views.begin()->second);
   SIM_SOMETIMES(true, "read-of-former-shard");
-  for (size_t i = 0; i < parts.size(); ++i) parts[i].view = std::move(views[asked[i].id].view);
+  Timestamp written;
+  for (size_t i = 0; i < parts.size(); ++i) {
+    ShardView& one = views[asked[i].id];
+    written = std::max(written, one.summary.written);
+    parts[i].view = std::move(one.view);
+  }
   co_return ShardView{.view = ViewOfRange(std::move(parts), buckets, shards_.partitioner()),
-                      .summary = {.exact = false}};
+                      .summary = {.exact = false, .written = written}};
 }
 
 Task<StatusOr<std::string>> ShardReadService::AskReader(OpenShardPtr open, std::string question) {

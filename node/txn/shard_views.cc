@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/txn/replica_read.h"
 #include "node/txn/awaited_shard.h"
+#include "node/txn/changes.h"
 
 namespace quadraft::node {
 namespace {
@@ -22,6 +24,7 @@ Task<StatusOr<ShardView>> ViewOnceApplied(Env& env, const Shards& shards, Shard&
   while (shard.holds_data()) {
     const store::GraphState& state = shard.state();
     const bool applied = state.applied_index() >= index;
+    if (applied) shard.NoteClosed(at);
     const auto awaited = applied ? read.WaitsFor(state.transactions()) : std::nullopt;
     if (applied && !awaited) {
       shard.CountRead();
@@ -67,8 +70,10 @@ void ShardSummary::Add(const ShardSummary& other) {
 }
 
 StatusOr<ShardView> ShardView::At(const store::GraphState& state, Timestamp at) {
-  QR_ASSIGN_OR_RETURN(auto view, state.ViewAt(at));
-  return ShardView{std::move(view), ShardSummary::Of(state, at)};
+  auto view = state.ViewAt(at);
+  if (absl::IsFailedPrecondition(view.status())) return HistoryGone(at, state.OldestKept());
+  QR_RETURN_IF_ERROR(view.status());
+  return ShardView{*std::move(view), ShardSummary::Of(state, at)};
 }
 
 ShardView ShardView::Latest(const store::GraphState& state) {
@@ -83,16 +88,30 @@ Task<StatusOr<ShardViews>> TakeShardViews(Env& env, Shards& shards, Transactions
   if (asked.empty()) co_return views;
   // Each index belongs to the log of one group. Its replica can be read even once it is frozen.
   std::vector<Shard*> replicas;
+  // The leaders of `open` are asked. The other replicas have closed the timestamp by their applied
+  // index, which a replica that is deleted and added again during a wait must reach again.
+  std::vector<ShardRef> open;
+  std::vector<LogIndex> closed_at;
   for (const ShardRef ref : asked) {
-    QR_CO_ASSIGN_OR_RETURN(replicas.emplace_back(), shards.Find(ref));
+    QR_CO_ASSIGN_OR_RETURN(Shard* const shard, shards.Find(ref));
+    if (at == Timestamp{} || at > shard->closed()) open.push_back(ref);
+    closed_at.push_back(shard->is_local() ? shard->state().applied_index() : LogIndex{});
+    replicas.push_back(shard);
   }
-  QR_CO_ASSIGN_OR_RETURN(const std::vector<LogIndex> indexes,
-                         co_await transactions.read_indexes().Ask(asked, at, deadline));
-  for (size_t i = 0; i < asked.size(); ++i) {
+  std::vector<LogIndex> indexes;
+  if (!open.empty()) {
+    QR_CO_ASSIGN_OR_RETURN(indexes, co_await transactions.read_indexes().Ask(open, at, deadline));
+  }
+  for (size_t i = 0, next_open = 0; i < asked.size(); ++i) {
     Shard* const shard = replicas[i];
+    const bool was_open = next_open < open.size() && open[next_open] == asked[i];
+    const LogIndex index = was_open ? indexes[next_open++] : closed_at[i];
+    auto awaited = locks;
+    if (!was_open && QR_MUTANT("complete-despite-prepared"))
+      awaited = std::make_shared<txn::Footprint>();
     QR_CO_ASSIGN_OR_RETURN(
         views[asked[i].id],
-        co_await ViewOnceApplied(env, shards, *shard, indexes[i], locks, at, deadline));
+        co_await ViewOnceApplied(env, shards, *shard, index, std::move(awaited), at, deadline));
   }
   co_return views;
 }

@@ -37,7 +37,8 @@ struct ShardView {
   std::shared_ptr<const store::ReadView> view;
   ShardSummary summary;
 
-  // Returns FailedPrecondition if `state` no longer keeps the versions of `at`.
+  // Returns HistoryGone (changes.h), which is FailedPrecondition, if `state`
+  // no longer keeps the versions of `at`.
   static StatusOr<ShardView> At(const store::GraphState& state, Timestamp at);
   static ShardView Latest(const store::GraphState& state);
 };
@@ -47,6 +48,9 @@ using ShardViews = std::map<ShardId, ShardView>;
 // Has the leaders of `asked` close the timestamp, and waits until the local replicas have applied
 // the earlier writes and the decisions of the prepared transactions that `locks` reads. Returns
 // Unavailable if that takes too long, or if this node has no replica of one of the shards.
+//
+// A replica that has closed the timestamp before (Shard::closed) does not ask its leader. It still
+// waits for the prepared transactions.
 //
 // At timestamp zero it reads the latest state of one shard, and returns Unavailable instead of
 // waiting for a transaction, since new ones might keep coming.

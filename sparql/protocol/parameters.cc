@@ -38,6 +38,8 @@ constexpr Row kParameters[] = {
     {"timeout", kAll},
     {"consistency", kAll},
     {"max-staleness", kAll},
+    {"at", kQuery | kGraphRead},
+    {"after", kQuery | kGraphRead},
 };
 
 // They speak of the form of the answer or of caches, and clients send them with every request

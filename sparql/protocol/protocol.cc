@@ -6,6 +6,7 @@
 #include "core/rdf/chars.h"
 #include "core/rdf/iri.h"
 #include "sparql/protocol/form.h"
+#include "sparql/protocol/moment.h"
 #include "sparql/protocol/multipart.h"
 #include "sparql/protocol/parameters.h"
 
@@ -45,17 +46,27 @@ struct OwnFields {
   std::optional<bool> union_default_graph;
   bool dry_run = false;
   bool estimate = false;
+  Moment at;
+  std::optional<Timestamp> after;
 };
 
 // True when the field was one of our own.
 StatusOr<bool> DecodeOption(std::string_view name, const std::string& value, OwnFields* fields) {
   if (name == "timeout") {
-    if (value.empty() || value == "0") return true;  // Not said.
-    QR_ASSIGN_OR_RETURN(fields->timeout_ms, DecodeMilliseconds(name, value));
+    QR_ASSIGN_OR_RETURN(const std::optional<int64_t> timeout_ms, DecodeTimeout(value));
+    if (timeout_ms) fields->timeout_ms = timeout_ms;
     return true;
   }
   if (name == "max-staleness") {
     QR_ASSIGN_OR_RETURN(fields->max_staleness_ms, DecodeMilliseconds(name, value));
+    return true;
+  }
+  if (name == "at") {
+    QR_ASSIGN_OR_RETURN(fields->at, DecodeMoment(name, value));
+    return true;
+  }
+  if (name == "after") {
+    QR_ASSIGN_OR_RETURN(fields->after, DecodeTimestamp(name, value));
     return true;
   }
   if (name == "explain") {
@@ -97,6 +108,11 @@ StatusOr<RequestOptions> Combine(const OwnFields& fields) {
   RequestOptions options{.timeout_ms = fields.timeout_ms, .explain = fields.explain, .dry_run = fields.dry_run, .union_default_graph = fields.union_default_graph};
   options.estimate = fields.estimate;
   if (options.estimate && !options.explain) options.explain = ExplainForm::kText;
+  if (fields.after && (fields.at.timestamp || fields.at.time))
+    return InvalidArgument("the parameter at names the moment exactly: leave out after");
+  options.at = fields.at.timestamp;
+  options.at_time = fields.at.time;
+  options.after = fields.after.value_or(Timestamp());
   const bool bounded = fields.max_staleness_ms.has_value();
   options.consistency =
       fields.consistency.value_or(bounded ? Consistency::kBounded : Consistency::kLinearizable);
@@ -304,6 +320,26 @@ Status DecodeTarget(const http::Request& request, GraphStoreRequest* decoded) {
 }
 
 }  // namespace
+
+StatusOr<std::optional<int64_t>> DecodeTimeout(const std::string& value) {
+  std::optional<int64_t> timeout_ms;
+  if (value.empty() || value == "0") return timeout_ms;
+  QR_ASSIGN_OR_RETURN(timeout_ms, DecodeMilliseconds("timeout", value));
+  return timeout_ms;
+}
+
+StatusOr<RequestOptions> DecodePatchOptions(const http::Request& request) {
+  QR_ASSIGN_OR_RETURN(const FormFields fields, DecodeForm(request.query));
+  OwnFields own_fields;
+  for (const auto& [name, value] : fields) {
+    if (name != "timeout" && name != "dry-run") {
+      return InvalidArgument("nothing was done: a patch has no parameter '", name,
+                             "'; it takes timeout and dry-run, and its rows name their graphs");
+    }
+    QR_RETURN_IF_ERROR(DecodeOption(name, value, &own_fields).status());
+  }
+  return Combine(own_fields);
+}
 
 std::string RequestUrl(const http::Request& request) {
   const std::string_view host = http::Find(request.headers, "host");

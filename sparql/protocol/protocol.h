@@ -9,7 +9,8 @@
 // of our own: `timeout` in milliseconds, `consistency` = linearizable (default), bounded or local,
 // `max-staleness` in milliseconds: how far behind a bounded read may be (it implies bounded); `explain`
 // = text, json, svg or html: a query's plan with true rows and times in place of its answer;
-// `estimate` = true: the plan with the planner's estimates, without running the query.
+// `estimate` = true: the plan with the planner's estimates, without running the query;
+// `at` = a timestamp or a time (moment.h): the dataset of that moment; `after` = a timestamp that a stale read must cover.
 // What becomes of parameters that nobody knows: sparql/protocol/parameters.h. What the client says nothing about (`timeout=0`,
 // `default-graph-uri=`, as the forms of other stores send it) is as if it were not there.
 #ifndef QUADRAFT_SPARQL_PROTOCOL_PROTOCOL_H_
@@ -22,7 +23,9 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/ids.h"
 #include "core/base/status.h"
+#include "core/env/time.h"
 #include "core/http/content_encoder.h"
 #include "core/http/message.h"
 #include "core/rdf/syntax.h"
@@ -51,7 +54,18 @@ struct RequestOptions {
   bool estimate = false;
   // The header Accept-Encoding decides this for a query or a read of the Graph Store.
   http::CodingChoice coding;
+  // The parameter `at` sets one of these two.
+  std::optional<Timestamp> at;
+  std::optional<WallTime> at_time;
+  // This is zero without the parameter `after`.
+  Timestamp after;
 };
+
+// Reads the value of the parameter `timeout`. It returns nullopt for an empty one and for zero.
+StatusOr<std::optional<int64_t>> DecodeTimeout(const std::string& value);
+
+// Returns the options of PATCH /store, which names no graph: the rows of a patch name their own.
+StatusOr<RequestOptions> DecodePatchOptions(const http::Request& request);
 
 // "http://HOST/path", over TLS "https://HOST/path", as the client wrote them: relative IRIs of its text are resolved against it. Empty
 // when the request names no host.

@@ -1,0 +1,41 @@
+// What a request for /diff asks for. This is pure.
+//
+//   /diff?from=1041&to=now&graph=IRI&pred=IRI
+//
+// Unlike a query, a diff refuses parameters that it does not know. Its answer may be applied as a
+// patch, so a misspelt filter must not widen it.
+#ifndef QUADRAFT_NODE_HISTORY_DIFF_REQUEST_H_
+#define QUADRAFT_NODE_HISTORY_DIFF_REQUEST_H_
+
+#include <cstddef>
+#include <string_view>
+#include <vector>
+
+#include "core/base/status.h"
+#include "core/http/message.h"
+#include "core/rdf/term.h"
+#include "core/txn/write_set.h"
+#include "sparql/protocol/moment.h"
+#include "sparql/protocol/protocol.h"
+
+namespace quadraft::node {
+
+inline constexpr size_t kDiffGraphsMax = 256;
+
+struct DiffRequest {
+  sparql::Moment from, to;
+  // A quad must match one of these.
+  std::vector<txn::ReadPattern> patterns;
+  // Only the timeout and the coding are set.
+  sparql::RequestOptions options;
+};
+
+StatusOr<DiffRequest> DecodeDiffRequest(const http::Request& request);
+
+// Reads the value of a filter's parameter: an absolute IRI, or any term as in N-Triples. A blank
+// node label is read as answers show it.
+StatusOr<rdf::Term> DecodeFilterTerm(std::string_view parameter, std::string_view text);
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_HISTORY_DIFF_REQUEST_H_

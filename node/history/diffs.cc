@@ -1,0 +1,270 @@
+#include "node/history/diffs.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "core/rdf/patch.h"
+#include "node/base/errors.h"
+#include "node/base/wakeup.h"
+#include "node/query/answer_encoder.h"
+#include "node/txn/marks.h"
+#include "sparql/protocol/errors.h"
+
+namespace quadraft::node {
+namespace {
+
+// The node waits at most this long for a leader before a diff begins.
+constexpr Duration kDiffLeaderTimeout = seconds(5);
+// Fewer toggles cost less to write than two switches between threads.
+constexpr size_t kTogglesWrittenOnLoopMax = 64;
+
+bool MayReadGraphOf(const auth::Rights& rights, const rdf::Quad& quad) {
+  const rdf::Term& graph = quad.graph;
+  return rights.graphs.Judge(auth::kRead, graph.is_blank() ? "_:" + graph.value : graph.value)
+      .allowed;
+}
+
+}  // namespace
+
+// One of the two moments of a diff.
+struct Diffs::End {
+  Timestamp at;
+  ReadMoment moment;
+
+  void AppendHeaders(std::string_view name, std::string* out) const {
+    rdf::AppendPatchHeader(out, name, rdf::Term::Literal(StrCat(at)));
+    if (!moment.mark) return;
+    rdf::AppendPatchHeader(out, StrCat(name, "-mark"),
+                           rdf::Term::Literal(sparql::FormatMomentTime(*moment.mark)));
+  }
+};
+
+// The part of a diff that a worker shares.
+struct Diffs::Patch {
+  Patch(http::CodingChoice coding, const std::shared_ptr<sparql::MemoryPool>& memory)
+      : encoder(coding, memory) {}
+
+  void Append(const std::vector<Toggle>& toggles, const auth::Rights* rights) {
+    const bool reads_all = rights == nullptr || rights->graphs.Everywhere(auth::kRead);
+    for (const Toggle& toggle : toggles) {
+      if (!reads_all && !MayReadGraphOf(*rights, toggle.quad)) continue;
+      rdf::AppendPatchChange(&unsent, toggle.added != backwards, toggle.quad);
+      ++rows;
+    }
+  }
+
+  AnswerEncoder encoder;
+  // The diff goes from the later moment to the earlier one.
+  bool backwards = false;
+  std::string unsent;
+  uint64_t rows = 0;
+  bool complete = false;
+};
+
+struct Diffs::Running {
+  const DiffRequest& request;
+  const PrincipalPtr by;
+  const bool head_only;
+  http::ResponseWriter& writer;
+  const MonotonicTime started;
+  const std::shared_ptr<Patch> patch;
+  const std::shared_ptr<Wakeup> wakeup;
+  MonotonicTime deadline = MonotonicTime::max();
+  End from = {}, to = {};
+  // The rights at the beginning, which are null if no login is required.
+  Access::RightsPtr rights = nullptr;
+  bool erased = false;
+  // Part of the answer is on its way, so an error can only break it off.
+  bool begun = false;
+};
+
+Task<void> Diffs::Serve(DiffRequest request, PrincipalPtr by, std::string accept, bool head_only,
+                        http::ResponseWriter writer) {
+  if (running_.size() >= kRunningMax) {
+    const Status full =
+        ResourceExhausted("this node runs ", kRunningMax, " diffs; retry later or elsewhere");
+    co_return RespondError(writer, full, accept);
+  }
+  ++served_;
+  Running diff{.request = request,
+               .by = std::move(by),
+               .head_only = head_only,
+               .writer = writer,
+               .started = parts_.env.clock().Now(),
+               .patch = std::make_shared<Patch>(request.options.coding, parts_.memory),
+               .wakeup = std::make_shared<Wakeup>(parts_.env)};
+  const auto place = running_.insert(running_.end(), &diff);
+  const absl::Cleanup leave = [this, place] { running_.erase(place); };
+  const Status status = co_await Answer(diff);
+  if (status.ok()) co_return;
+  writer.notes().reason = Message(status);
+  if (diff.begun) co_return writer.Abort(Message(status));
+  RespondError(writer, status, accept);
+}
+
+StatusOr<Diffs::End> Diffs::EndAt(const sparql::Moment& moment, Timestamp now) const {
+  const Shard& system = parts_.shards.system();
+  End end{.at = moment.timestamp.value_or(now)};
+  if (moment.time) {
+    QR_ASSIGN_OR_RETURN(
+        const Mark mark,
+        Marks(system.state().records()).Resolve(*moment.time, parts_.env.clock().WallNow()));
+    end = {.at = mark.at, .moment = {.mark = mark.time}};
+  } else if (end.at > now) {
+    return NotReached(end.at, now);
+  }
+  const Timestamp start = HistoryStartIn(system.state().records());
+  if (end.at < start) return HistoryGone(end.at, start);
+  return end;
+}
+
+// The barrier follows the timestamp, so the marks and the rights are at least as new as the data.
+Task<Status> Diffs::Resolve(Running& diff) {
+  Shard& system = parts_.shards.system();
+  const MonotonicTime until = std::min(diff.deadline, diff.started + kDiffLeaderTimeout);
+  if (system.is_witness()) co_return Unavailable("this node is a witness, which has no data");
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await parts_.changes.Now(until));
+  QR_CO_RETURN_IF_ERROR(co_await system.Freshen(until));
+  QR_CO_RETURN_IF_ERROR(parts_.shards.CheckServesData());
+  QR_CO_RETURN_IF_ERROR(CheckApplicationFormats(system.formats(), "diffs"));
+  if (diff.by != nullptr) diff.rights = parts_.access.RightsOf(*diff.by);
+  QR_CO_RETURN_IF_ERROR(CheckMayGoOn(diff));
+  QR_CO_ASSIGN_OR_RETURN(diff.from, EndAt(diff.request.from, now));
+  QR_CO_ASSIGN_OR_RETURN(diff.to, EndAt(diff.request.to, now));
+  co_return OkStatus();
+}
+
+Status Diffs::CheckMayGoOn(const Running& diff) {
+  if (diff.erased) return Unavailable("an erasure has ended this diff; send it again");
+  if (diff.writer.client_gone()) return Cancelled("the client has gone");
+  if (parts_.env.clock().Now() >= diff.deadline) {
+    return sparql::WithAdvice(DeadlineExceeded("the diff was not complete in time"),
+                              "Nothing was changed. Allow more time, or ask for less.");
+  }
+  if (diff.by == nullptr && parts_.access.required())
+    return Status(absl::StatusCode::kUnauthenticated, "this request needs a login");
+  QR_RETURN_IF_ERROR(parts_.access.Check(diff.by, auth::kReadData));
+  const uint64_t most = parts_.access.LimitsOf(diff.by).rows;
+  if (most == 0 || diff.patch->rows <= most) return OkStatus();
+  return sparql::UnprocessableContent(StrCat("the diff has more rows than the ", most,
+                                             " that the roles of ", diff.by->name, " allow"));
+}
+
+Task<Status> Diffs::Answer(Running& diff) {
+  // Like an export, a diff takes as long as its client does, unless something sets a limit.
+  if (const std::optional<int64_t> timeout_ms = diff.request.options.timeout_ms)
+    diff.deadline = diff.started + milliseconds(*timeout_ms);
+  if (const uint64_t allowed = parts_.access.LimitsOf(diff.by).seconds; allowed != 0)
+    diff.deadline = std::min(diff.deadline, diff.started + seconds(allowed));
+  QR_CO_RETURN_IF_ERROR(co_await Resolve(diff));
+  Patch& patch = *diff.patch;
+  patch.backwards = diff.to.at < diff.from.at;
+  diff.from.AppendHeaders("from", &patch.unsent);
+  diff.to.AppendHeaders("to", &patch.unsent);
+  patch.unsent += rdf::kPatchBegin;
+  std::unique_ptr<ChangeStream> stream;
+  if (diff.from.at != diff.to.at) {
+    stream = parts_.changes.Read({.since = std::min(diff.from.at, diff.to.at),
+                                  .until = std::max(diff.from.at, diff.to.at),
+                                  .patterns = diff.request.patterns,
+                                  .order = ChangeOrder::kNet});
+  }
+  while (!patch.complete && !(diff.begun && diff.head_only)) {
+    QR_CO_RETURN_IF_ERROR(co_await ReadMore(diff, stream.get()));
+    QR_CO_RETURN_IF_ERROR(CheckMayGoOn(diff));
+    if (patch.complete || patch.unsent.size() > kWholeBytesMax)
+      QR_CO_RETURN_IF_ERROR(co_await Send(diff));
+  }
+  if (diff.begun) diff.writer.Finish().IgnoreError();
+  co_return OkStatus();
+}
+
+Task<Status> Diffs::ReadMore(Running& diff, ChangeStream* stream) {
+  if (parts_.env.clock().Now() - diff.started >= kHoldAfter) {
+    // Without the hold the diff goes on, and fails only if its versions do go.
+    (co_await parts_.holds.Hold(std::min(diff.from.at, diff.to.at))).IgnoreError();
+  }
+  std::vector<Toggle> toggles;
+  if (stream != nullptr) {
+    QR_CO_ASSIGN_OR_RETURN(toggles, co_await stream->Next());
+  }
+  if (toggles.empty()) {
+    diff.patch->unsent += rdf::kPatchCommit;
+    diff.patch->complete = true;
+    co_return OkStatus();
+  }
+  const uint64_t before = diff.patch->rows;
+  const bool few = toggles.size() <= kTogglesWrittenOnLoopMax;
+  Closure append = [patch = diff.patch, toggles = std::move(toggles), rights = diff.rights] {
+    patch->Append(toggles, rights.get());
+  };
+  if (few) {
+    append();
+  } else {
+    co_await RunOffloaded(parts_.env.executor(), std::move(append));
+  }
+  rows_ += diff.patch->rows - before;
+  co_return OkStatus();
+}
+
+Task<Status> Diffs::Send(Running& diff) {
+  Patch& patch = *diff.patch;
+  http::ResponseWriter& writer = diff.writer;
+  Closure encode = [shared = diff.patch] {
+    shared->encoder.Encode(&shared->unsent, shared->complete);
+  };
+  if (diff.begun || patch.encoder.Compresses(patch.unsent.size())) {
+    co_await RunOffloaded(parts_.env.executor(), std::move(encode));
+  } else {
+    encode();
+  }
+  writer.notes().rows = patch.rows;
+  std::string piece = std::exchange(patch.unsent, {});
+  if (!diff.begun) {
+    http::Headers headers;
+    headers.emplace_back("content-type", rdf::kPatchMediaType);
+    AddMomentHeaders(diff.to.at, &diff.to.moment, &headers);
+    patch.encoder.AddHeaders(&headers);
+    if (patch.complete) {
+      writer.Respond({.status = 200, .headers = std::move(headers), .body = std::move(piece)})
+          .IgnoreError();
+      co_return OkStatus();
+    }
+    diff.begun = true;
+    QR_CO_RETURN_IF_ERROR(writer.StartStream(200, std::move(headers)));
+  }
+  if (!piece.empty()) QR_CO_RETURN_IF_ERROR(writer.Write(std::move(piece)));
+  if (patch.complete || writer.unsent_bytes() <= kStreamBufferBytes) co_return OkStatus();
+  const auto writable = std::make_shared<bool>(false);
+  writer.WhenWritable([writable, wakeup = diff.wakeup](const Status&) {
+    *writable = true;
+    wakeup->Wake();
+  });
+  while (!*writable) {
+    QR_CO_RETURN_IF_ERROR(CheckMayGoOn(diff));
+    co_await diff.wakeup->Until(diff.deadline);
+  }
+  co_return OkStatus();
+}
+
+void Diffs::ForgetErased() {
+  std::vector<std::shared_ptr<Wakeup>> wakeups;
+  for (Running* const diff : running_) {
+    diff->erased = true;
+    wakeups.push_back(diff->wakeup);
+  }
+  for (const auto& wakeup : wakeups) wakeup->Wake();
+}
+
+void Diffs::AddGauges(std::vector<Gauge>* out) const {
+  out->push_back(GaugeOf("quadraft_diffs_running", "Diffs that this node is answering.",
+                         static_cast<double>(running_.size())));
+  out->push_back(GaugeOf("quadraft_diffs_total", "Diffs that this node has begun.",
+                         static_cast<double>(served_)));
+  out->push_back(GaugeOf("quadraft_diff_rows_total", "Added and deleted quads in those diffs.",
+                         static_cast<double>(rows_)));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,109 @@
+#include "node/http/history_handler.h"
+
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/rdf/patch.h"
+#include "node/base/errors.h"
+#include "node/history/diffs.h"
+#include "node/history/patch_writes.h"
+#include "node/http/responses.h"
+#include "node/http/update_handler.h"
+#include "node/shard/session_http.h"
+#include "sparql/own_limit.h"
+
+namespace quadraft::node {
+namespace {
+
+// An audit record names no more graphs than this. With more, it says that any may be affected.
+constexpr size_t kAuditedPatchGraphsMax = 64;
+
+// The body of a PATCH, which a worker reads.
+struct PatchBody {
+  void Read() {
+    fingerprint = Fingerprint64(text, fingerprint);
+    const StatusOr<txn::WriteSet> writes = WritesOfPatch(text);
+    text = std::string();
+    status = sparql::AsOwnLimit(writes.status());
+    if (!writes.ok()) return;
+    write_set = txn::EncodeWriteSet(*writes);
+    for (const auto* quads : {&writes->deletes, &writes->inserts}) {
+      for (const rdf::Quad& quad : *quads) {
+        if (graphs.size() <= kAuditedPatchGraphsMax) graphs.insert(quad.graph.value);
+      }
+    }
+    if (graphs.size() > kAuditedPatchGraphsMax) graphs.clear();
+  }
+
+  std::string text;
+  // A session refuses a sequence number that comes again with another fingerprint.
+  uint64_t fingerprint = 0;
+  Status status;
+  std::string write_set;
+  std::set<std::string> graphs;
+};
+
+}  // namespace
+
+void HistoryHandler::Diff(http::Request request, http::ResponseWriter writer) {
+  std::string accept = AcceptOf(request);
+  StatusOr<DiffRequest> diff = DecodeDiffRequest(request);
+  if (!diff.ok()) return RespondError(writer, diff.status(), accept);
+  for (const txn::ReadPattern& pattern : diff->patterns) {
+    if (parts_.audited && pattern.graph) writer.notes().graphs.push_back(pattern.graph->value);
+  }
+  parts_.tasks.Spawn(parts_.diffs.Serve(*std::move(diff), request.by, std::move(accept),
+                                        request.method == "HEAD", std::move(writer)));
+}
+
+void HistoryHandler::Patch(http::Request request, http::ResponseWriter writer) {
+  parts_.tasks.Spawn(ServePatch(std::move(request), std::move(writer)));
+}
+
+Task<void> HistoryHandler::ServePatch(http::Request request, http::ResponseWriter writer) {
+  const Status status = co_await ApplyPatch(request, writer);
+  if (!status.ok()) RespondError(writer, status, AcceptOf(request));
+}
+
+Task<Status> HistoryHandler::ApplyPatch(http::Request& request, http::ResponseWriter& writer) {
+  const std::string_view type = http::Find(request.headers, "content-type");
+  if (sparql::MediaTypeOf(type) != rdf::kPatchMediaType || !sparql::CharsetIsUtf8(type))
+    co_return sparql::UnsupportedMediaType(type, StrCat(rdf::kPatchMediaType, " in UTF-8"));
+  QR_CO_ASSIGN_OR_RETURN(const sparql::RequestOptions options, sparql::DecodePatchOptions(request));
+  QR_CO_ASSIGN_OR_RETURN(const auto conditions, sparql::DecodePreconditions(request));
+  QR_CO_ASSIGN_OR_RETURN(const auto session, DecodeSessionHeaders(request.headers));
+  const UpdateTime time = parts_.updates.TimeOf(options, request.body.size(), /*evaluated=*/false);
+  const auto body = std::make_shared<PatchBody>();
+  body->text = std::move(request.body);
+  body->fingerprint = Fingerprint64(StrCat("patch if ", FingerprintOf(conditions)));
+  Closure read = [body] { body->Read(); };
+  co_await RunOffloaded(parts_.env.executor(), std::move(read));
+  QR_CO_RETURN_IF_ERROR(body->status);
+  if (parts_.audited) writer.notes().graphs.assign(body->graphs.begin(), body->graphs.end());
+
+  proto::MutationRequest mutation;
+  mutation.set_write_set(std::move(body->write_set));
+  if (session) {
+    *mutation.mutable_session() = *session;
+    mutation.mutable_session()->set_fingerprint(body->fingerprint);
+  }
+  if (request.by != nullptr) EncodeBy(*request.by, request.client, mutation.mutable_by());
+  if (!conditions.empty()) *mutation.mutable_condition() = ConditionOf(conditions, std::nullopt);
+  std::string accept = AcceptOf(request);
+  if (options.dry_run) {
+    const std::string_view no_warning;
+    co_await parts_.updates.Preview(std::move(mutation), request.by, time.deadline,
+                                    std::move(accept), no_warning, std::move(writer));
+  } else {
+    Success with_counts;
+    co_await parts_.updates.Mutate(std::move(mutation), time, std::move(accept),
+                                   std::move(with_counts), std::move(writer));
+  }
+  co_return OkStatus();
+}
+
+}  // namespace quadraft::node
