@@ -6,6 +6,7 @@ import { usePoll } from "../../ui/poll";
 import { Alerts } from "./alerts";
 import type { AlertList } from "./alerts_api";
 import { ask, type Balance, type Cluster, type PlacedNode, type Placement, type Shard } from "./api";
+import { Applications } from "./applications";
 import { Charts } from "./charts";
 import "./cluster.css";
 import { Members } from "./members";
@@ -21,6 +22,7 @@ const parts = [
   { part: "nodes", title: "Nodes" },
   { part: "alerts", title: "Alerts" },
   { part: "queries", title: "Queries" },
+  { part: "applications", title: "Applications" },
   { part: "charts", title: "Charts" },
   { part: "members", title: "Members" },
 ];
@@ -88,6 +90,7 @@ export default function ClusterPage() {
           <Slow />
         </>
       )}
+      {now.part === "applications" && <Applications />}
       {now.part === "charts" && <Charts cluster={cluster} hours={params["hours"]} />}
       {now.part === "members" && cluster && <Members cluster={cluster} />}
     </div>
