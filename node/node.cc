@@ -304,6 +304,7 @@ void Node::MakeServices() {
   const auto forget = [this] {
     placement_->ForgetJournaledWrites();
     queries_->shapes().Clear();
+    ranges_->DropChangeReadings();
     for (const auto& service : services_) service->ForgetErased();
   };
   const auto renew = [this] { return AdoptPartitionPlan(*storage_, *shards_); };

@@ -56,6 +56,13 @@ class RangeService {
   // may succeed.
   Task<StatusOr<proto::RangeReadAnswer>> Ask(NodeId node, proto::RangeRead read, Duration timeout);
   static bool LacksVersions(const Status& status);
+  // Drops a reading of changes that this node has opened on itself.
+  void Release(uint64_t reading) { change_readings_.Drop({parts_.self, reading}); }
+  // Drops all readings of changes, so that an erasure need not wait for their rows. Their walks
+  // begin new ones.
+  void DropChangeReadings() {
+    while (change_readings_.size() > 0) change_readings_.DropLeastRecentlyUsed();
+  }
 
  private:
   struct RangeRead;

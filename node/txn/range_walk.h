@@ -34,6 +34,12 @@ class RangeWalk {
   };
   // `read` has the first bucket, the timestamps and the patterns. `ranges` must outlive the walk.
   RangeWalk(RangeService& ranges, proto::RangeRead read, const Options& options);
+  RangeWalk(const RangeWalk&) = delete;
+  RangeWalk& operator=(const RangeWalk&) = delete;
+  // An unfinished reading on another node stays until it has been idle for RangeService::kIdleMax.
+  ~RangeWalk() {
+    if (is_open_ && node_ == parts_.self) ranges_.Release(open_.reading());
+  }
 
   // All lower buckets are complete.
   uint32_t bucket() const { return read_.bucket(); }
