@@ -185,6 +185,16 @@ constexpr StandardRule kAlerts[] = {
      "Run quadraft alerts list to see the last error, and quadraft alerts test to send a test "
      "message.",
      "alerts.md#receivers"},
+    {"QuadraftFeedBehind", "max by (job) (quadraft_feed_hold_used_ratio) > 0.5", "1m", "warning",
+     "A named feed has used {{ $value | humanizePercentage }} of its hold",
+     "Its consumer has stopped acknowledging changes, and must start again once feed-hold has "
+     "passed. Run quadraft feed list to find the feed, and restart its consumer or drop it.",
+     "feeds.md"},
+    {"QuadraftSagaStuck", "sum by (job) (quadraft_sagas_stuck) > 0", "1m", "warning",
+     "{{ $value }} sagas cannot undo one of their steps",
+     "Run quadraft saga list --state stuck to find them. Repair the service or the data, and then "
+     "run quadraft saga retry, or give the undo up with quadraft saga skip.",
+     "sagas.md"},
     {"QuadraftRulesFail", "max by (job) (quadraft_alert_rules_failing) > 0", "5m", "warning",
      "{{ $value }} of the alerting rules cannot be evaluated",
      "The problems that these rules watch for go unnoticed. Run quadraft alerts list to see which "

@@ -68,6 +68,21 @@ void PrintProblems(const json& health) {
     std::cerr << "quadraft: " << Printable(StrCat(Cell(problem, "what"), " ", Cell(problem, "next")), TextLayout::kLines) << "\n";
 }
 
+// Each node counts the sagas of the shards that it leads.
+void PrintSagaProblems(const json& nodes) {
+  uint64_t stuck = 0;
+  bool paused = false;
+  for (const json& node : nodes) {
+    const auto sagas = node.find("sagas");
+    if (sagas == node.end() || !sagas->is_object()) continue;
+    const auto count = sagas->find("stuck");
+    if (count != sagas->end() && count->is_number_unsigned()) stuck += count->get<uint64_t>();
+    paused = paused || Cell(*sagas, "paused") == "true";
+  }
+  if (paused) std::cerr << "quadraft: sagas and triggers are paused after a restore or a recovery. `quadraft saga resume` lets them go on.\n";
+  if (stuck > 0) std::cerr << "quadraft: " << stuck << (stuck == 1 ? " saga is" : " sagas are") << " stuck. See `quadraft saga list --state stuck`.\n";
+}
+
 Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusOptions& options) {
   json nodes = json::array();
   int unreachable = 0;
@@ -112,6 +127,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
       if (node.contains("error")) std::cerr << "quadraft: " << Cell(node, "endpoint") << ": " << Cell(node, "error") << "\n";
     }
     if (health.is_object()) PrintProblems(health);
+    PrintSagaProblems(nodes);
   }
   if (wants_login) Complain(Status(absl::StatusCode::kUnauthenticated, "log in to see the status"));
   co_return unreachable == 0 ? 0 : 1;
