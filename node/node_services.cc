@@ -20,6 +20,8 @@ void Node::MakeChanges() {
 }
 
 std::optional<Timestamp> Node::HeldFrom() {
+  // Nothing may be dropped before the marks have been read.
+  if (history_ == nullptr) return Timestamp();
   std::optional<Timestamp> oldest = holds_ == nullptr ? std::nullopt : holds_->Oldest();
   for (const auto& service : services_) {
     if (const std::optional<Timestamp> held = service->HeldFrom())

@@ -4,6 +4,11 @@
 #include "node/placement/local_replicas.h"
 
 namespace quadraft::node {
+namespace {
+
+constexpr Duration kTimedHistoryMax = seconds(300);
+
+}  // namespace
 
 void Node::MakeShards() {
   std::vector<Shards::Part> parts;
@@ -111,7 +116,9 @@ void Node::FollowFormats() {
 void Node::ConfigureStates() {
   const bool elastic = shards_ != nullptr && shards_->elastic();
   const uint64_t retention = live_settings_->Now().retention;
-  const Duration history = elastic ? seconds(live_settings_->Number("history")) : Duration(0);
+  Duration history = elastic ? seconds(live_settings_->Number("history")) : Duration(0);
+  // The marks hold a longer history. This timer would keep everything for as long after each start.
+  if (replicas_->formats() >= kFormatsWithApplications) history = std::min<Duration>(history, kTimedHistoryMax);
   const bool timestamped = replicas_->formats() >= replica::kWireVersionElastic;
   const std::optional<Timestamp> held = HeldFrom();
   storage_->ConfigureStates([=](store::GraphState& state) {

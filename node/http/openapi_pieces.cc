@@ -8,7 +8,7 @@ namespace {
 
 constexpr Group kGroups[] = {
     // Parameters.
-    {"@freshness", "consistency max-staleness"},
+    {"@freshness", "consistency max-staleness at after"},
     {"@query",
      "default-graph-uri named-graph-uri union-default-graph explain estimate @freshness "
      "Accept-Encoding"},
@@ -23,8 +23,8 @@ constexpr Group kGroups[] = {
     {"@callback", "code.provider state iss error"},
     // Responses.
     {"@login", "401 403 429 503"},
-    {"@read", "400 404 406 422 501 502 504"},
-    {"@rdf4j-read", "400 404 406 422 501 502"},
+    {"@read", "400 404 406 410 412 422 501 502 504"},
+    {"@rdf4j-read", "400 404 406 410 412 422 501 502"},
     {"@commit", "409 412 504 507"},
     {"@written", "400 404 410 413 415 422 501 502 @commit"},
     // Media types.
@@ -249,25 +249,27 @@ constexpr Response kResponses[] = {
      "request has `explain` or `estimate`. The defaults are SPARQL JSON and Turtle. As "
      "`application/json`, RDF is JSON-LD. Only a graph that is read at `/ds` has an ETag.",
      "@results application/json=SparqlResults|Plan|EstimatedPlan|object[]",
-     "ETag Content-Encoding"},
+     "ETag Quadraft-Timestamp Quadraft-Mark Content-Encoding"},
     {"QueryOrUpdateResult", 200,
      "A query gets the same body as with GET. An update gets its counts as JSON after it has been "
      "committed.",
      "@results application/json=SparqlResults|Plan|EstimatedPlan|object[]|UpdateResult",
-     "Quadraft-Outcome Quadraft-Inserted Content-Encoding"},
+     "Quadraft-Outcome Quadraft-Inserted Quadraft-Timestamp Quadraft-Mark Content-Encoding"},
     {"UpdateResult", 200, "The update has been committed, unless it was a dry run.",
-     "application/json=UpdateResult", "Quadraft-Outcome Quadraft-Inserted"},
+     "application/json=UpdateResult", "Quadraft-Outcome Quadraft-Inserted Quadraft-Timestamp"},
     {"Table", 200, "The body is the list, as the result of a SELECT query.",
-     "@tables application/json=SparqlResults", "Content-Encoding"},
+     "@tables application/json=SparqlResults", "Quadraft-Timestamp Quadraft-Mark Content-Encoding"},
     {"Graph", 200,
      "The body is the RDF data. The Graph Store sends one graph as Turtle by default, and the "
      "whole dataset as N-Quads, TriG or JSON-LD.",
-     "@graphs text/plain application/json=object[]", "ETag Content-Encoding"},
-    {"NotModified", 304, "The target still has an ETag that `If-None-Match` names.", "", "ETag"},
+     "@graphs text/plain application/json=object[]",
+     "ETag Quadraft-Timestamp Quadraft-Mark Content-Encoding"},
+    {"NotModified", 304, "The target still has an ETag that `If-None-Match` names.", "",
+     "ETag Quadraft-Mark"},
     {"GraphCreated", 201, "The write has been committed and has created the graph.", "",
-     "Location ETag Quadraft-Outcome Quadraft-Inserted"},
+     "Location ETag Quadraft-Outcome Quadraft-Inserted Quadraft-Timestamp"},
     {"GraphChanged", 204, "The write has been committed.", "",
-     "ETag Quadraft-Outcome Quadraft-Inserted"},
+     "ETag Quadraft-Outcome Quadraft-Inserted Quadraft-Timestamp"},
     {"SessionOpened", 201, "The session is open.", "application/json=Session"},
     {"RunningQueries", 200, "The body lists the running queries.",
      "application/json=RunningQuery[]"},
@@ -346,13 +348,13 @@ constexpr Response kResponses[] = {
     {"401", 401, "The request has no valid credentials.", "@error", "WWW-Authenticate"},
     {"403", 403, "The caller lacks a right, or the node does not allow this access.", "@error"},
     {"404", 404, "The named resource does not exist, or the feature is turned off.", "@error",
-     "Quadraft-Outcome Quadraft-Inserted"},
+     "Quadraft-Outcome Quadraft-Inserted Quadraft-Timestamp"},
     {"406", 406, "The node can send none of the media types in `Accept`.", "@error"},
     {"409", 409, "The request conflicts with another one, or what it creates exists already.",
      "@error", "Quadraft-Outcome"},
     {"410", 410,
-     "The session has ended, or no longer keeps the outcome of this sequence number. An earlier "
-     "copy of the request may have been applied.",
+     "The history no longer has the moment of a read. For a write, the session has ended or no "
+     "longer keeps the outcome of this sequence number, and an earlier copy may have been applied.",
      "@error", "Quadraft-Outcome"},
     {"412", 412, "A conditional header does not hold, or the cluster's state forbids the request.",
      "@error", "Quadraft-Outcome"},

@@ -45,9 +45,9 @@ TEST(PathsTest, PatternsAndNeedlessEscapes) {
 
 TEST(PathsTest, Methods) {
   const Path& store = *FindPath("/store").path;
-  EXPECT_EQ(AllowOf(store), "GET, HEAD, PUT, POST, DELETE, OPTIONS");
+  EXPECT_EQ(AllowOf(store), "GET, HEAD, PUT, POST, PATCH, DELETE, OPTIONS");
   EXPECT_TRUE(Takes(store, "HEAD"));
-  EXPECT_FALSE(Takes(store, "PATCH"));
+  EXPECT_FALSE(Takes(*FindPath("/sparql").path, "PATCH"));
   EXPECT_FALSE(Takes(store, "GET, PUT"));
   EXPECT_FALSE(Takes(*FindPath("/sessions").path, "HEAD"));
 }

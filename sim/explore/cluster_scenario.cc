@@ -56,7 +56,7 @@ SettingTable ElasticRows() {
        [](Random& random) { return random.Between(50, 250); }},
       {"elastic.dead-after-s", "the replicas of a node that is silent for so long are rebuilt", 1, 10, 3,
        [](Random& random) { return random.Between(1, 4); }},
-      {"elastic.history-s", "for which replicas keep old versions", 0, 300, 300,
+      {"elastic.history-s", "for which replicas keep old versions, in classic clusters too", 0, 300, 300,
        [](Random& random) { return random.OneIn(2) ? 300 : random.Between(0, 2); }},
       {"elastic.cuts", "1: splits, merges and moves are among the faults in any case", 0, 1, 0, [](Random& random) { return int64_t{random.OneIn(4)}; }},
       {"elastic.calm", "1: there are no other faults than these three, and clients may get no errors", 0, 1, 0, nullptr},
@@ -71,14 +71,15 @@ SettingTable ElasticRows() {
 }
 
 ElasticOptions MakeElasticOptions(const Settings& settings) {
-  if (!settings.IsElastic()) return {};
+  const auto history_s = static_cast<uint64_t>(settings["elastic.history-s"]);
+  if (!settings.IsElastic()) return {.history_s = history_s};
   return {.replicas = static_cast<uint32_t>(settings["replicas"]),
           .grows = settings["elastic.grow-ms"] != 0,
           .zones = static_cast<uint64_t>(settings["elastic.zones"]),
           .weightless = settings["elastic.weightless"] != 0 && settings["nodes"] > settings["replicas"],
           .report_interval = milliseconds(settings["elastic.report-ms"]),
           .dead_after_s = static_cast<uint64_t>(settings["elastic.dead-after-s"]),
-          .history_s = static_cast<uint64_t>(settings["elastic.history-s"]),
+          .history_s = history_s,
           .shard_quads = static_cast<uint64_t>(settings["elastic.shard-quads"]),
           .shard_load = static_cast<uint64_t>(settings["elastic.shard-load"]),
           .merge_after_s = static_cast<uint64_t>(settings["elastic.merge-after-s"]),
