@@ -1,2 +1,15 @@
 // The planted bugs of internal graphs and of the stored history, in order of name.
 // These are rows of the table in mutant_table.cc, which describes the columns.
+{"cut-drops-internal",
+ "the shards of a split or a merge get no shares of the runs of internal graphs", "elastic", "",
+ "//store/state:history_mutant_test"},
+{"drop-all-drops-internal", "DROP ALL also removes the quads of internal graphs", "register", "",
+ "//store/state:history_mutant_test"},
+{"internal-quad-visible", "a user's view reads the stored runs of internal graphs too", "register", "",
+ "//store/state:history_mutant_test"},
+{"merge-keeps-lower-horizon",
+ "a merged shard takes the lower horizon of its sources, and serves timestamps that one has lost",
+ "elastic", "", "//store/state:history_mutant_test"},
+{"restart-drops-emptied-history",
+ "a restart sweeps the versions that a shard had before DROP ALL, although they are held", "register",
+ "", "//store/state:history_mutant_test"},

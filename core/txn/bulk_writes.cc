@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "core/base/hash.h"
+#include "core/txn/lock_hash.h"
 
 namespace quadraft::txn {
 namespace {
@@ -27,7 +27,7 @@ uint64_t KeyOfQuad(const BulkWrites::Terms& quad) {
 BulkWrites::BulkWrites(const WriteSetParts& parts) {
   std::vector<uint64_t> hashes;
   hashes.reserve(parts.terms.size());
-  for (const std::string_view term : parts.terms) hashes.push_back(Fingerprint64(term));
+  for (const std::string_view term : parts.terms) hashes.push_back(LockHashOf(term));
   // Bit i is set for a term that occurs at position i.
   std::vector<uint8_t> positions(hashes.size());
   quads_.reserve(parts.deletes.size() + parts.inserts.size());
@@ -57,7 +57,8 @@ bool BulkWrites::MayMatch(uint8_t constants, const Terms& terms) const {
   for (size_t at = 0; at < 4; ++at) {
     if ((constants >> at & 1) != 0 && !keys_.contains(KeyOfTermAt(at, terms[at]))) return false;
   }
-  return !quads_.empty();
+  return IsInternalLockHash(terms[kGraphPosition]) ||
+         !std::ranges::all_of(graphs_, IsInternalLockHash);
 }
 
 bool BulkWrites::Has(const Terms& quad) const { return keys_.contains(KeyOfQuad(quad)); }

@@ -24,7 +24,7 @@ namespace quadraft::txn {
 
 class BulkWrites {
  public:
-  // The Fingerprint64 of the encoded subject, predicate, object and graph.
+  // The LockHashOf the encoded subject, predicate, object and graph.
   using Terms = std::array<uint64_t, 4>;
 
   explicit BulkWrites(const WriteSetParts& parts);

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "core/base/status.h"
+#include "core/rdf/internal_graph.h"
 #include "core/rdf/term.h"
 
 namespace quadraft::txn {
@@ -20,6 +21,7 @@ struct GraphClear {
   rdf::Term graph;  // Of kGraph.
 
   bool Empties(const rdf::Term& name) const {
+    if (rdf::IsInternalGraph(name)) return false;
     return target == Target::kAll || (target == Target::kNamed ? !name.is_default_graph() : name == graph);
   }
 };

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/base/hash.h"
+#include "core/txn/lock_hash.h"
 
 namespace quadraft::txn {
 namespace {
@@ -13,14 +13,12 @@ namespace {
 constexpr int kGraph = 3;  // Its position in a quad.
 constexpr uint8_t kAllConstant = 15;
 
-uint64_t HashBytes(std::string_view encoded) { return Fingerprint64(encoded); }
-
 class TermHasher {
  public:
   uint64_t operator()(const rdf::Term& term) {
     bytes_.clear();
     rdf::AppendTerm(&bytes_, term);
-    return HashBytes(bytes_);
+    return LockHashOf(bytes_);
   }
 
  private:
@@ -34,7 +32,7 @@ uint64_t DefaultGraphHash() {
 
 // The key of a pattern, or of what a quad has where such a pattern has constants.
 uint64_t Key(uint8_t shape, const Footprint::Terms& terms) {
-  uint64_t key = shape + 1;
+  uint64_t key = shape + 1 + (IsInternalLockHash(terms[kGraph]) ? kAllConstant + 1 : 0);
   for (int i = 0; i < 4; ++i) {
     if ((shape >> i & 1) == 0) continue;
     key = (key ^ terms[i]) * 0x9e3779b97f4a7c15;
@@ -84,6 +82,7 @@ bool Overlap(const Footprint::Clear& a, const Footprint::Clear& b) {
 }  // namespace
 
 bool Footprint::Clear::Empties(uint64_t name) const {
+  if (IsInternalLockHash(name)) return false;
   if (target == GraphClear::Target::kAll) return true;
   return target == GraphClear::Target::kNamed ? name != DefaultGraphHash() : name == graph;
 }
@@ -112,6 +111,11 @@ void Footprint::AddReads(const std::vector<ReadPattern>& patterns) {
   }
 }
 
+void Footprint::AddReadOfEverything() {
+  reads.emplace_back();
+  reads.emplace_back().terms[kGraph] = kInternalLockBit;
+}
+
 void Footprint::SetClear(const GraphClear& emptied) {
   clear = Clear{.target = emptied.target};
   if (emptied.target == GraphClear::Target::kGraph) clear->graph = TermHasher()(emptied.graph);
@@ -128,7 +132,7 @@ Status Footprint::AddEncodedWrites(std::string_view encoded) {
   QR_ASSIGN_OR_RETURN(const WriteSetParts parts, ParseWriteSet(encoded));
   std::vector<uint64_t> terms;
   terms.reserve(parts.terms.size());
-  for (const std::string_view term : parts.terms) terms.push_back(HashBytes(term));
+  for (const std::string_view term : parts.terms) terms.push_back(LockHashOf(term));
   writes.reserve(writes.size() + parts.deletes.size() + parts.inserts.size());
   for (const auto* quads : {&parts.deletes, &parts.inserts}) {
     for (const WriteSetParts::Numbers& quad : *quads)

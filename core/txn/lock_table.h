@@ -12,6 +12,8 @@
 // however many locks are held. Written quads are indexed under the shapes that were looked up since
 // the table was last empty. Most tables see two or three shapes.
 //
+// Only a pattern that names an internal graph matches its quads, and no clear empties it.
+//
 // The quads of a large write set are not indexed. Each search asks its BulkWrites instead.
 //
 // Terms are compared by 64-bit hashes. Equal terms have equal hashes, so no conflict is missed, and
@@ -64,6 +66,8 @@ struct Footprint {
 
   void AddWrites(const WriteSet& set);
   void AddReads(const std::vector<ReadPattern>& patterns);
+  // Adds reads that match the quads of users and those of every internal graph.
+  void AddReadOfEverything();
   void SetClear(const GraphClear& emptied);
   // Adds the output of EncodeWriteSet or EncodeClear. Returns DataLoss if `encoded` is neither.
   Status AddEncodedWrites(std::string_view encoded);

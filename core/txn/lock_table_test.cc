@@ -183,5 +183,29 @@ TEST(LockTableTest, AnEncodingHasTheFootprintOfWhatItEncodes) {
   EXPECT_TRUE(absl::IsDataLoss(Footprint().AddEncodedWrites("nothing of ours")));
 }
 
+TEST(InternalLocksTest, OnlyAPatternThatNamesAnInternalGraphMeetsItsQuads) {
+  const rdf::Quad quad{Term::Iri("urn:s"), Term::Iri("urn:p"), Term::Iri("urn:o"),
+                       rdf::InternalGraph("saga")};
+  const Plain writer{.writes = {.inserts = {quad}}};
+  const Plain user{.reads = {{}, {.object = quad.object}, {.graph = Term::Iri(quad.graph.value)}},
+                   .clear = GraphClear{.target = GraphClear::Target::kAll}};
+  const Plain driver{.reads = {{.subject = quad.subject, .graph = quad.graph}}};
+  Footprint backup;
+  backup.AddReadOfEverything();
+  EXPECT_FALSE(WritesWhatIsRead(writer, user));
+  for (const auto& written : {writer.Print(), writer.BulkPrint()}) {
+    LockTable writers, readers;
+    writers.Hold(1, written);
+    EXPECT_EQ(writers.FindConflict(*user.Print()), std::nullopt);
+    EXPECT_EQ(writers.FindWriter(*driver.Print()), 1u);
+    EXPECT_EQ(writers.FindWriter(backup), 1u);
+    readers.Hold(1, user.Print());
+    EXPECT_EQ(readers.FindConflict(*written), std::nullopt);
+    EXPECT_EQ(readers.FindWriter(*driver.Print()), std::nullopt);
+    readers.Hold(2, driver.Print());
+    EXPECT_EQ(readers.FindReader(*written), 2u);
+  }
+}
+
 }  // namespace
 }  // namespace quadraft::txn

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/rdf/internal_graph.h"
 #include "core/txn/write_set_builder.h"
 
 namespace quadraft::txn {
@@ -121,7 +122,7 @@ StatusOr<WriteSet> RepresentativeQuads(const WriteSetParts& parts) {
 
 bool ReadPattern::Matches(const rdf::Quad& quad) const {
   return (!subject || *subject == quad.subject) && (!predicate || *predicate == quad.predicate) &&
-         (!object || *object == quad.object) && (!graph || *graph == quad.graph);
+         (!object || *object == quad.object) && (graph ? *graph == quad.graph : !rdf::IsInternalGraph(quad.graph));
 }
 
 }  // namespace quadraft::txn

@@ -49,7 +49,7 @@ StatusOr<WriteSetParts> ParseWriteSet(std::string_view bytes);  // DataLoss when
 // term as an object if `parts` has one. Returns DataLoss if any term of `parts` is no encoding.
 StatusOr<WriteSet> RepresentativeQuads(const WriteSetParts& parts);
 
-// What an update read: every quad that matches; an absent position matches anything. A pattern is a predicate lock.
+// What an update read: every quad that matches; an absent position matches anything but an internal graph. A pattern is a predicate lock.
 struct ReadPattern {
   std::optional<rdf::Term> subject, predicate, object, graph;
   bool Matches(const rdf::Quad& quad) const;

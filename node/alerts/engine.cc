@@ -28,7 +28,7 @@ std::optional<NodeId> StandInAmong(const Answers& answers) {
 
 void AddMarks(const store::GraphState& state, proto::AlertPollAnswer::Marks* out) {
   std::vector<store::DigestMark> marks = state.digest_marks().All();
-  if (marks.empty()) marks.push_back({state.applied_index(), state.content_digest()});
+  if (marks.empty()) marks.push_back({state.applied_index(), state.whole_content().digest});
   for (const store::DigestMark& mark : marks) {
     out->add_indexes(mark.index.value());
     out->add_digests(mark.digest.low);

@@ -11,7 +11,9 @@
 #include "node/backup/backup_source.h"
 #include "node/backup/increments.h"
 #include "node/backup/portable_records.h"
+#include "node/backup/whole_content.h"
 #include "node/base/errors.h"
+#include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/txn/remote_shards.h"
 #include "sparql/protocol/form.h"
@@ -178,6 +180,17 @@ Task<StatusOr<Backups::Source>> Backups::Open(std::string base, std::string clus
 
 Task<StatusOr<Backups::Source>> Backups::OpenShards(ReadSnapshot snapshot, MonotonicTime deadline) {
   Shard& system = shards_.system();
+  if (ranges_ != nullptr && replicas_.formats() >= kFormatsWithApplications) {
+    if (!snapshot.dataset.exact)
+      co_return Unavailable("the shards cannot be counted now: try again");
+    QR_CO_ASSIGN_OR_RETURN(const store::ContentSum whole,
+                           co_await WholeContentAt(*ranges_, snapshot.at));
+    if (whole.quads != snapshot.dataset.quads) {
+      co_return FailedPrecondition(
+          "a backup of this older kind would lack the state of the cluster's sagas: take it with "
+          "`quadraft backup create` of this release");
+    }
+  }
   // The snapshot has not waited for the system group of an elastic cluster, which is no shard.
   if (shards_.elastic()) QR_CO_RETURN_IF_ERROR(co_await system.Freshen(deadline));
   txn::RecordTable records = system.state().records();

@@ -32,6 +32,7 @@ namespace quadraft::node {
 
 class BackupSource;
 class Increments;
+class RangeService;
 class RemoteShards;
 
 struct BackupRequest {
@@ -71,6 +72,8 @@ class Backups {
     throttle_ = &throttle;
   }
 
+  // With this, GET /backup refuses a stamped cluster that has internal quads, which no view shows.
+  void Use(RangeService& ranges) { ranges_ = &ranges; }
   // Without this call the node sends no increments.
   void Use(std::shared_ptr<Increments> increments) { increments_ = std::move(increments); }
   // Returns the lowest timestamp whose versions this node's replicas must keep for backups.
@@ -143,6 +146,7 @@ class Backups {
   const std::function<uint64_t()> requests_;
   RemoteShards* remote_shards_ = nullptr;
   replica::Throttle* throttle_ = nullptr;
+  RangeService* ranges_ = nullptr;
   std::shared_ptr<Increments> increments_;
   std::list<const Sending*> sending_;
   bool ends_log_streams_ = false;

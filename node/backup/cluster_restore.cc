@@ -8,6 +8,8 @@
 #include "core/base/bytes.h"
 #include "core/txn/session_table.h"
 #include "node/backup/portable_records.h"
+#include "node/backup/whole_content.h"
+#include "node/base/service.h"
 #include "node/shard/restore_mark.h"
 #include "node/shard/side_table_proposal.h"
 #include "node/txn/oracle.h"
@@ -93,17 +95,28 @@ Task<Status> ClusterRestore::Expect(RestoredContent content, Phase expected) {
   co_return FailedPrecondition("the restore of this backup ", kStates[static_cast<size_t>(phase)]);
 }
 
-Task<StatusOr<DatasetView>> ClusterRestore::ReadDataset() {
+Task<StatusOr<ReadSnapshot>> ClusterRestore::ReadDataset() {
   ReadRequest read{
       .read_set = WholeDataset(), .deadline = Deadline(), .opens_all = true, .restores = true};
-  QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot snapshot,
-                         co_await parts_.snapshots.Take(std::move(read)));
-  co_return snapshot.dataset;
+  co_return co_await parts_.snapshots.Take(std::move(read));
+}
+
+Task<StatusOr<store::ContentSum>> ClusterRestore::WholeContentOf(const ReadSnapshot& snapshot) {
+  if (parts_.ranges == nullptr || parts_.shards.system().formats() < kFormatsWithApplications)
+    co_return store::ContentSum{snapshot.dataset.digest, snapshot.dataset.quads};
+  co_return co_await WholeContentAt(*parts_.ranges, snapshot.at);
 }
 
 Task<Status> ClusterRestore::CheckEmpty() {
-  QR_CO_ASSIGN_OR_RETURN(const DatasetView dataset, co_await ReadDataset());
-  if (dataset.quads == 0 && dataset.exact) co_return OkStatus();
+  QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot snapshot, co_await ReadDataset());
+  const DatasetView& dataset = snapshot.dataset;
+  if (dataset.quads == 0 && dataset.exact) {
+    QR_CO_ASSIGN_OR_RETURN(const store::ContentSum whole, co_await WholeContentOf(snapshot));
+    if (whole.quads == 0) co_return OkStatus();
+    co_return FailedPrecondition(
+        "this cluster has the state of sagas, which DROP ALL does not remove, and a backup is "
+        "restored only into an empty one: start a new cluster");
+  }
   if (dataset.quads == 0) co_return Unavailable("clients are writing to this cluster");
   co_return FailedPrecondition("this cluster has ", dataset.quads,
                                dataset.quads == 1 ? " quad" : " quads",
@@ -147,7 +160,7 @@ Task<StatusOr<bool>> ClusterRestore::Begin(RestoredContent content) {
   QR_CO_ASSIGN_OR_RETURN(const Phase phase, co_await PhaseOf(content));
   if (phase == Phase::kVerified) co_return true;
   if (phase == Phase::kLoading) {
-    QR_CO_ASSIGN_OR_RETURN(const DatasetView partial, co_await ReadDataset());
+    QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot partial, co_await ReadDataset());
     co_return false;
   }
   // This is made before any wait, so that it cannot replace the mark of a concurrent restore.
@@ -173,8 +186,9 @@ Task<Status> ClusterRestore::Verify(RestoredContent content) {
   if (phase == Phase::kVerified) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await Expect(content, Phase::kLoading));
   std::vector<txn::RecordChange> changes = {MarkAs(StrCat(MarkOf(content), kVerifiedSuffix))};
-  QR_CO_ASSIGN_OR_RETURN(const DatasetView dataset, co_await ReadDataset());
-  if (!dataset.exact) co_return Unavailable("quads are still being written");
+  QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot snapshot, co_await ReadDataset());
+  if (!snapshot.dataset.exact) co_return Unavailable("quads are still being written");
+  QR_CO_ASSIGN_OR_RETURN(const store::ContentSum dataset, co_await WholeContentOf(snapshot));
   if (dataset.quads != content.quads || dataset.digest.ToHex() != content.digest) {
     co_return FailedPrecondition("the cluster has ", dataset.quads, " quads with digest ",
                                  dataset.digest.ToHex(), ", and the backup has ", content.quads,
@@ -277,12 +291,16 @@ bool ClusterRestore::IsRestored(std::string_view record) const {
 Task<Status> ClusterRestore::Finish(RestoredContent content, std::string records) {
   QR_CO_ASSIGN_OR_RETURN(const Phase phase, co_await PhaseOf(content));
   if (phase == Phase::kFinished) co_return OkStatus();
+  QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot loaded, co_await ReadDataset());
   QR_CO_RETURN_IF_ERROR(co_await Expect(content, Phase::kVerified));
   auto changes = txn::DecodeRecordChanges(records);
   if (!changes.ok()) co_return Malformed(changes.status());
   std::erase_if(*changes, [this](const txn::RecordChange& change) {
     return !change.value || change.replaces || !IsRestored(change.name);
   });
+  // The history begins here, so that no reader of the past sees a part of the backup.
+  if (parts_.shards.system().formats() >= kFormatsWithApplications)
+    changes->push_back({"placement/restored-at", StrCat(loaded.at)});
   changes->push_back(MarkAs(std::nullopt));
   changes->push_back({std::string(kRestoredRecord), MarkOf(content)});
   co_return co_await Change(*std::move(changes));

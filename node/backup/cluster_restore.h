@@ -30,12 +30,14 @@
 
 namespace quadraft::node {
 
+class RangeService;
+
 // Identifies the state that is being restored.
 struct RestoredContent {
   // The backup's log index or timestamp.
   uint64_t index = 0;
   uint64_t quads = 0;
-  // The digest of the quads, in hexadecimal.
+  // The digest of the quads, in hexadecimal. Like their number, it includes the internal ones.
   std::string digest;
 };
 
@@ -54,6 +56,8 @@ class ClusterRestore {
     ReadSnapshots& snapshots;
     ClusterMetadata& metadata;
     LiveSettings& settings;
+    // Without this, only the quads of users are counted.
+    RangeService* ranges = nullptr;
   };
   explicit ClusterRestore(Parts parts);
   ClusterRestore(const ClusterRestore&) = delete;
@@ -82,7 +86,8 @@ class ClusterRestore {
   Task<StatusOr<Phase>> PhaseOf(RestoredContent content);
   Task<Status> Expect(RestoredContent content, Phase expected);
   Task<Status> CheckEmpty();
-  Task<StatusOr<DatasetView>> ReadDataset();
+  Task<StatusOr<ReadSnapshot>> ReadDataset();
+  Task<StatusOr<store::ContentSum>> WholeContentOf(const ReadSnapshot& snapshot);
   // Returns the change that sets the mark, or removes it, unless it has changed in the meantime.
   txn::RecordChange MarkAs(std::optional<std::string> value) const;
   Task<Status> Change(std::vector<txn::RecordChange> changes);

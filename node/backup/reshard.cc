@@ -151,7 +151,7 @@ Task<Status> Reshard(Env& env, ReshardOptions options, const store::GraphState& 
   Storage& storage = **opened;
   const LogIndex start = RestoredLogStart(from);
   std::vector<uint32_t> begins;
-  const std::shared_ptr<const store::ReadView> view = from.LatestView();
+  const std::shared_ptr<const store::ReadView> view = from.WholeView();
   const size_t chunk_bytes = std::min(kChunkBytesMax, kOpenChunkBytesMax / storage.shards().size());
   std::vector<Part> parts;
   for (const auto& shard : storage.shards()) {

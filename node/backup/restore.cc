@@ -153,8 +153,8 @@ Status Restore::SkipTo(LogIndex index) {
   QR_RETURN_IF_ERROR(writer->AddChunk(store::EncodeSnapshotChunk({number++, std::move(start)})));
   const store::GraphMeta meta{.applied_index = index,
                               .applied_term = state.applied_term(),
-                              .quad_count = state.quad_count(),
-                              .digest = state.content_digest()};
+                              .quad_count = state.whole_content().quads,
+                              .digest = state.whole_content().digest};
   for (const std::string& chunk : store::EncodeSnapshotTail(state.tables(), meta, &number))
     QR_RETURN_IF_ERROR(writer->AddChunk(chunk));
   return writer->Commit();
@@ -178,8 +178,8 @@ Status Restore::MakeOwn(const std::string& cluster) {
 StatusOr<Restored> Restore::Result() const {
   if (!whole_) return DataLoss("the backup has no whole state: it was not finished");
   return Restored{.index = state().applied_index(),
-                  .quads = state().quad_count(),
-                  .digest = state().content_digest(),
+                  .quads = state().whole_content().quads,
+                  .digest = state().whole_content().digest,
                   .cluster = NewClusterId(env_),
                   .log_ended = !reached_,
                   .last_time_ms = last_time_ms_,

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "node/base/errors.h"
+#include "node/base/service.h"
+#include "node/http/reserved_graphs.h"
 #include "node/http/responses.h"
 #include "node/http/settings_page.h"
 #include "node/http/shards_page.h"
@@ -127,8 +129,14 @@ void AdminHandler::UpgradePage(http::Request request, http::ResponseWriter write
 }
 
 Task<void> AdminHandler::FinalizeUpgrade(std::string accept, http::ResponseWriter writer) {
-  const Status done =
-      co_await parts_.upgrade.Finalize(parts_.env.clock().Now() + parts_.leader_timeout);
+  Status done;
+  if (parts_.queries != nullptr && !parts_.storage.is_witness() &&
+      parts_.replicas.formats() < kFormatsWithApplications) {
+    const MonotonicTime deadline = parts_.env.clock().Now() + kReservedGraphsTimeout;
+    done = co_await CheckNoReservedGraph(*parts_.queries, deadline);
+  }
+  if (done.ok())
+    done = co_await parts_.upgrade.Finalize(parts_.env.clock().Now() + parts_.leader_timeout);
   if (!done.ok()) {
     RespondError(writer, done, accept);
     co_return;

@@ -23,6 +23,8 @@
 
 namespace quadraft::node {
 
+class Queries;
+
 class AdminHandler {
  public:
   struct Parts {
@@ -44,6 +46,8 @@ class AdminHandler {
     std::function<StatusOr<std::string>()> reload;
     // Describes the shards of an elastic cluster. Without it, only the local ones are listed.
     PlacementController* placement = nullptr;
+    // Without this, an upgrade is finalized whatever graphs there are.
+    Queries* queries = nullptr;
   };
   explicit AdminHandler(Parts parts) : parts_(std::move(parts)) {}
 

@@ -30,7 +30,7 @@ Status ApplyLogTail(const std::vector<raft::Entry>& entries, store::GraphState* 
 // `rows` are all shards of the cluster, as `map` has them.
 Status FindMisplacedIn(const Storage& storage, const std::vector<meta::ShardRow>& rows,
                        const ShardMap& map, size_t shard, Placement* placement) {
-  const auto view = storage.state(rows[shard].group).LatestView();
+  const auto view = storage.state(rows[shard].group).WholeView();
   const auto scan = view->Scan({.permutation = store::Permutation::kSpog});
   store::ColumnBatch batch;
   const auto find = [&](TermId subject, TermId predicate) -> StatusOr<store::QuadBucket> {

@@ -202,6 +202,7 @@ void Storage::ConfigureStates(std::function<void(store::GraphState&)> configure)
 Status Storage::OpenState(GroupId group) {
   if (states_.contains(group)) return OkStatus();
   store::GraphState::Options options = options_.state;
+  options.awaits_hold = true;
   options.stamped |= group != meta::MetaData::kFirstGroup;
   QR_ASSIGN_OR_RETURN(auto state, store::GraphState::Open(*kv_, group, options));
   if (configure_) configure_(*state);

@@ -65,6 +65,7 @@ Status AddPiece(node::Restore& restore, const std::string& piece, uint64_t numbe
 Status Compare(const store::GraphState& original, const store::GraphState& restored) {
   const bool same = original.quad_count() == restored.quad_count() &&
                     original.content_digest() == restored.content_digest() &&
+                    original.internal_content() == restored.internal_content() &&
                     original.sessions().summary() == restored.sessions().summary() &&
                     original.records().summary() == restored.records().summary();
   if (same) return restored.CheckConsistency();

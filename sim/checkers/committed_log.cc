@@ -30,12 +30,16 @@ Status CommittedLog::StartAfter(LogIndex index, const txn::SessionTable& session
   QR_RETURN_IF_ERROR(sessions_.Load(sessions));
   session_summary_ = sessions_.Summary();
   entries_[0].digest = digest_;
+  for (const rdf::Quad& quad : internal_data().Quads())
+    entries_[0].internal_digest.Add(rdf::QuadFingerprint(quad));
   entries_[0].sessions = session_summary_;
   return OkStatus();
 }
 
 Status CommittedLog::Append(const raft::Entry& entry) {
+  const Hash128 internal_digest = entries_.back().internal_digest;
   Entry& done = entries_.emplace_back();
+  done.internal_digest = internal_digest;
   done.digest = digest_;
   done.sessions = session_summary_;
   const std::optional<std::string> payload = PayloadOf(entry);
@@ -51,6 +55,8 @@ Status CommittedLog::Append(const raft::Entry& entry) {
   for (const rdf::Quad& quad : done.erased) digest_.Subtract(rdf::QuadFingerprint(quad));
   for (const rdf::Quad& quad : done.inserted) digest_.Add(rdf::QuadFingerprint(quad));
   done.digest = digest_;
+  for (const rdf::Quad& quad : done.internal_erased) done.internal_digest.Subtract(rdf::QuadFingerprint(quad));
+  for (const rdf::Quad& quad : done.internal_inserted) done.internal_digest.Add(rdf::QuadFingerprint(quad));
   if (command) {
     sessions_.Record(*command, {.index = entry.index,
                                 .fingerprint = command->fingerprint,

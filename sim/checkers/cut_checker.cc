@@ -110,6 +110,7 @@ Status CutChecker::Found(const placement::ShardRow& row, const std::vector<Group
                          const node::ShardMap& map) {
   Estate estate{.voters = row.voters, .versions = OldDigestsIn(history_, map, row.buckets)};
   estate.digest = DigestIn(history_.data(), map, row.buckets, &estate.quads);
+  estate.internal_digest = DigestIn(history_.internal_data(), map, row.buckets);
   for (const GroupId id : retired) {
     const Group& source = groups_.at(id);
     if (!source.frozen || !source.row.buckets.Overlaps(row.buckets)) continue;
@@ -216,6 +217,8 @@ Status CutChecker::CheckInheritance(NodeId node, const Group& target, const Esta
       return Internal("its ", state.quad_count(), " quads are not the ", estate.quads,
                       " that the committed entries leave in its range");
     }
+    if (state.internal_content().digest != estate.internal_digest)
+      return Internal("its internal quads are not those that the committed entries leave there");
     const BucketRange buckets = target.row.buckets;
     QR_RETURN_IF_ERROR(
         CheckInheritedSessions(state.sessions(), buckets, estate.sessions, grown_at_));

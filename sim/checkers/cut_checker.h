@@ -43,7 +43,7 @@ class CutChecker : public Checker {
     std::vector<txn::SessionTable> sessions;
     std::vector<txn::TransactionTable> transactions;
     uint64_t quads = 0;
-    Hash128 digest;
+    Hash128 digest, internal_digest;
     // The digests of some old versions.
     std::map<Timestamp, Hash128> versions;
   };

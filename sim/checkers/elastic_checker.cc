@@ -172,13 +172,18 @@ Status ElasticChecker::AtEnd() {
       newest = node;
   }
   if (newest == nullptr) return Internal("full copies: no node has a directory");
-  oracle::Dataset data;
+  oracle::Dataset data, internal;
   std::set<LogIndex> sessions;
   for (const placement::ShardRow& row : newest->shards().directory().shards) {
     const auto [shards, position] = BestHolder(row.group);
     if (shards == nullptr) return Internal("full copies: no node holds shard ", row.id);
-    QR_RETURN_IF_ERROR(ReadShard(*shards, position, &data));
+    QR_RETURN_IF_ERROR(ReadShard(*shards, position, &data, &internal));
     QR_RETURN_IF_ERROR(CheckSessions(*shards, position, &sessions));
+  }
+  if (committed_ != nullptr && internal != committed_->internal_data()) {
+    return Internal("digests: the shards hold ", internal.size(),
+                    " internal quads, which are not the ", committed_->internal_data().size(),
+                    " that the committed entries amount to");
   }
   if (committed_ == nullptr || data == committed_->data()) return OkStatus();
   return Internal("digests: the shards hold ", data.size(), " quads, which are not the ",

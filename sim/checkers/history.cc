@@ -4,6 +4,7 @@
 #include <set>
 
 #include "core/base/strings.h"
+#include "core/rdf/internal_graph.h"
 #include "core/txn/clear.h"
 
 namespace quadraft::sim {
@@ -43,10 +44,14 @@ void History::Do(const txn::WriteSet& writes, Entry* done) {
     done->marks.push_back(id);
   }
   for (const rdf::Quad& quad : writes.deletes) {
-    if (data_.Erase(quad)) done->erased.push_back(quad);
+    const bool internal = rdf::IsInternalGraph(quad.graph);
+    if ((internal ? internal_ : data_).Erase(quad))
+      (internal ? done->internal_erased : done->erased).push_back(quad);
   }
   for (const rdf::Quad& quad : writes.inserts) {
-    if (data_.Insert(quad)) done->inserted.push_back(quad);
+    const bool internal = rdf::IsInternalGraph(quad.graph);
+    if ((internal ? internal_ : data_).Insert(quad))
+      (internal ? done->internal_inserted : done->inserted).push_back(quad);
   }
 }
 
@@ -59,6 +64,27 @@ Status History::Tell(LogIndex index, const Entry& entry) const {
 void History::Undo(LogIndex index, oracle::Dataset* data) const {
   for (const rdf::Quad& quad : at(index).inserted) data->Erase(quad);
   for (const rdf::Quad& quad : at(index).erased) data->Insert(quad);
+}
+
+void History::UndoWhole(LogIndex index, oracle::Dataset* data) const {
+  Undo(index, data);
+  for (const rdf::Quad& quad : at(index).internal_inserted) data->Erase(quad);
+  for (const rdf::Quad& quad : at(index).internal_erased) data->Insert(quad);
+}
+
+oracle::Dataset History::WholeDataAt(LogIndex index) const {
+  oracle::Dataset data = data_;
+  for (const rdf::Quad& quad : internal_.Quads()) data.Insert(quad);
+  for (LogIndex later = commit(); later > index; later = Before(later)) UndoWhole(later, &data);
+  return data;
+}
+
+void History::Succeed(const History& old, oracle::Dataset data) {
+  listeners_ = old.listeners_;
+  data_ = std::move(data);
+  for (const rdf::Quad& quad : data_.Quads()) {
+    if (rdf::IsInternalGraph(quad.graph) && data_.Erase(quad)) internal_.Insert(quad);
+  }
 }
 
 oracle::Dataset History::DataAt(LogIndex index) const {

@@ -27,6 +27,9 @@ class History {
  public:
   struct Entry {
     std::vector<rdf::Quad> inserted, erased;  // That were not, and were, there.
+    // The same for internal graphs, which are in neither those two nor `digest`.
+    std::vector<rdf::Quad> internal_inserted, internal_erased;
+    Hash128 internal_digest;
     std::vector<uint64_t> marks;
     std::vector<txn::RecordChange> records;  // Of a log only: what was asked for.
     Hash128 digest;                // Of all quads after it; of a log only, as the next one.
@@ -40,6 +43,10 @@ class History {
   virtual LogIndex Before(LogIndex index) const = 0;
   const oracle::Dataset& data() const { return data_; }  // All that was ever done.
   oracle::Dataset DataAt(LogIndex index) const;
+  // Those two have only the quads of users. These have the internal ones, and then both.
+  const oracle::Dataset& internal_data() const { return internal_; }
+  oracle::Dataset WholeDataAt(LogIndex index) const;
+  void UndoWhole(LogIndex index, oracle::Dataset* data) const;
   // Takes back what the version at `index` did; *data is as it was just after it.
   void Undo(LogIndex index, oracle::Dataset* data) const;
   // What is wrong about an answer that names a place and these numbers of quads, by its row in
@@ -49,12 +56,9 @@ class History {
   // For each version with marks, once data() has it. Not OK: a violation.
   using Listener = std::function<Status(LogIndex index, const Entry& entry)>;
   void Listen(Listener listener) { listeners_.push_back(std::move(listener)); }
-  // Makes this history, which is still empty, that of a new cluster that begins with `data`. It
-  // takes over the listeners of the old cluster's history.
-  void Succeed(const History& old, oracle::Dataset data) {
-    listeners_ = old.listeners_;
-    data_ = std::move(data);
-  }
+  // Makes this history, which is still empty, that of a new cluster that begins with `data`, which
+  // may have internal quads. It takes over the listeners of the old cluster's history.
+  void Succeed(const History& old, oracle::Dataset data);
 
   static std::string MarkText(uint64_t id);  // An update operation.
 
@@ -65,7 +69,7 @@ class History {
   Status Tell(LogIndex index, const Entry& entry) const;
 
  private:
-  oracle::Dataset data_;
+  oracle::Dataset data_, internal_;
   std::vector<Listener> listeners_;
 };
 

@@ -141,11 +141,11 @@ IncrementChecker::IncrementChecker(World* world, const Cluster* cluster, Options
 IncrementChecker::~IncrementChecker() { process_.Crash(CrashKind::kKill); }
 
 Status IncrementChecker::CheckHeads(const History& history) const {
-  oracle::Dataset data = history.data();
+  oracle::Dataset data = history.WholeDataAt(history.commit());
   LogIndex version = history.commit();
   for (auto link = links_.rbegin(); link != links_.rend(); ++link) {
     for (; version > ShardHistory::LastVersionAt(link->until()); version = history.Before(version))
-      history.Undo(version, &data);
+      history.UndoWhole(version, &data);
     const store::IncrementHead& head = link->progress.head;
     const Status same = CompareWithHistory({head.digest, head.quads}, data);
     if (!same.ok()) return Annotate(same, StrCat("the increment up to ", link->until()));
@@ -184,7 +184,7 @@ Status IncrementChecker::CheckRestore(const History& history, size_t last, Times
   for (const std::string& chunk : tables) QR_RETURN_IF_ERROR(install(chunk));
   QR_ASSIGN_OR_RETURN(const node::Restored restored, restore->Result());
   return CompareWithHistory({restored.digest, restored.quads},
-                            history.DataAt(ShardHistory::LastVersionAt(at)));
+                            history.WholeDataAt(ShardHistory::LastVersionAt(at)));
 }
 
 Status IncrementChecker::Check(const History& history) const {

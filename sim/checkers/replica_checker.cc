@@ -1,5 +1,8 @@
 #include "sim/checkers/replica_checker.h"
 
+#include <algorithm>
+
+#include "core/rdf/internal_graph.h"
 namespace quadraft::sim {
 namespace {
 
@@ -23,8 +26,9 @@ StatusOr<std::vector<rdf::Quad>> QuadsOfView(const store::ReadView& view) {
 }  // namespace
 
 ReplicaContent ContentOf(const store::GraphState& state) {
-  return {state.quad_count(), state.content_digest(), state.sessions().summary(),
-          state.transactions().summary(), state.records().summary()};
+  const store::ContentSum content = state.whole_content();
+  return {content.quads, content.digest, state.sessions().summary(), state.transactions().summary(),
+          state.records().summary()};
 }
 
 StatusOr<Hash128> DigestOf(const store::ReadView& view) {
@@ -34,24 +38,31 @@ StatusOr<Hash128> DigestOf(const store::ReadView& view) {
   return digest;
 }
 
-Status ReadShard(const node::Shards& shards, size_t position, oracle::Dataset* data) {
-  const auto view = shards[position].state().LatestView();
-  QR_ASSIGN_OR_RETURN(const std::vector<rdf::Quad> quads, QuadsOfView(*view));
+Status ReadShard(const node::Shards& shards, size_t position, oracle::Dataset* data,
+                 oracle::Dataset* internal) {
+  const store::GraphState& state = shards[position].state();
+  QR_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads, QuadsOfView(*state.LatestView()));
+  const auto is_internal = [](const rdf::Quad& quad) { return rdf::IsInternalGraph(quad.graph); };
+  if (std::ranges::any_of(quads, is_internal))
+    return Internal("digests: a view of shard ", position + 1, " shows an internal quad");
+  if (state.internal_content().quads > 0) {
+    QR_ASSIGN_OR_RETURN(quads, QuadsOfView(*state.WholeView()));
+  }
   for (const rdf::Quad& quad : quads) {
     if (const size_t home = shards.map().Of(quad); home != position) {
       return Internal("placement: a quad about ", quad.subject.value, " lies in shard ",
                       position + 1, " and belongs to shard ", home + 1);
     }
-    data->Insert(quad);
+    if (oracle::Dataset* const into = is_internal(quad) ? internal : data) into->Insert(quad);
   }
   return OkStatus();
 }
 
-StatusOr<oracle::Dataset> ReadDataset(node::Node& node) {
+StatusOr<oracle::Dataset> ReadDataset(node::Node& node, oracle::Dataset* internal) {
   oracle::Dataset data;
   const node::Shards& shards = node.shards();
   for (size_t i = 0; i < shards.size(); ++i) {
-    if (shards[i].is_local()) QR_RETURN_IF_ERROR(ReadShard(shards, i, &data));
+    if (shards[i].is_local()) QR_RETURN_IF_ERROR(ReadShard(shards, i, &data, internal));
   }
   return data;
 }

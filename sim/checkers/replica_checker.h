@@ -48,12 +48,13 @@ class ReplicaChecker : public Checker {
 StatusOr<Hash128> DigestOf(const store::ReadView& view);
 
 // Adds the quads of the local shard at `position` to `data`. It is a violation if one belongs to
-// another shard.
-Status ReadShard(const node::Shards& shards, size_t position, oracle::Dataset* data);
+// another shard. Internal quads go to `internal` instead, unless that is null.
+Status ReadShard(const node::Shards& shards, size_t position, oracle::Dataset* data,
+                 oracle::Dataset* internal = nullptr);
 
 // All quads that `node` has applied, in any number of shards. It is a violation if one lies in
 // another shard than that of its subject.
-StatusOr<oracle::Dataset> ReadDataset(node::Node& node);
+StatusOr<oracle::Dataset> ReadDataset(node::Node& node, oracle::Dataset* internal = nullptr);
 
 }  // namespace quadraft::sim
 

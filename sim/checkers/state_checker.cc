@@ -48,6 +48,11 @@ Status StateChecker::AfterEvent(const EventRecord& event) {
                     " has content digest ", node->state().content_digest().ToHex(),
                     "; the committed entries up to there give ", expected.ToHex());
   }
+  const Hash128 internal = applied == LogIndex{} ? Hash128{} : committed_->at(applied).internal_digest;
+  if (node->state().internal_content().digest != internal) {
+    return Internal("digests: node ", event.node, " at applied index ", applied,
+                    " has other internal quads than the committed entries up to there give");
+  }
   if (!node->state().failed().ok()) return OkStatus();
   if (!node->storage().is_dense()) {
     bucketed_.insert(event.node);

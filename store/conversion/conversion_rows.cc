@@ -66,6 +66,7 @@ StatusOr<std::unique_ptr<GroupConversion>> GroupConversion::Begin(KvStore& kv, G
   GraphMeta& meta = conversion->meta_;
   meta.quad_count = 0;
   meta.digest = {};
+  meta.internal = {};
   QR_ASSIGN_OR_RETURN(conversion->old_runs_,
                       LoadRuns(kv, old.space, kQuadShape, kRunKind, options.shared_runs.get()));
   for (const auto& run : conversion->old_runs_) meta.horizon = std::max(meta.horizon, run->horizon);
@@ -139,6 +140,7 @@ Status GroupConversion::AddToContent(std::span<const TermId> ids) {
   QR_ASSIGN_OR_RETURN(const RangeSum sum, SumOfQuads(terms_, ids));
   meta_.quad_count += sum.quads;
   meta_.digest.Add(sum.digest);
+  meta_.internal.Add(sum.internal);
   meta_.literal_bytes += sum.literal_bytes;
   return OkStatus();
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 
 namespace quadraft::store {
@@ -56,7 +57,8 @@ std::shared_ptr<const RunSet> QuadIndex::runs() const {
   std::shared_ptr<const RunSet> under;
   if (under_ != nullptr) under = under_->runs();
   if (taken_ == nullptr || taken_under_ != under) {
-    RunSet set{fold_ ? fold_->inputs().recent : RecentRuns(), stored_->runs()};
+    RunSet set{.stored = stored_->runs()};
+    for (const RunCopier& fold : folds_) set.recent.insert(set.recent.end(), fold.inputs().recent.begin(), fold.inputs().recent.end());
     set.recent.insert(set.recent.end(), recent_.begin(), recent_.end());
     if (under != nullptr) {
       set.recent.insert(set.recent.end(), under->recent.begin(), under->recent.end());
@@ -68,8 +70,25 @@ std::shared_ptr<const RunSet> QuadIndex::runs() const {
   return taken_;
 }
 
+const std::shared_ptr<const RunSet>& QuadIndex::user_runs() const {
+  if (taken_for_users_ == nullptr || under_ != nullptr) taken_for_users_ = UserRunsOf(runs());
+  return taken_for_users_;
+}
+
+std::shared_ptr<const RunSet> UserRunsOf(std::shared_ptr<const RunSet> runs) {
+  const auto internal = [](const auto& run) { return IsInternal(*run); };
+  if (std::ranges::none_of(runs->recent, internal) && std::ranges::none_of(runs->stored, internal)) return runs;
+  RunSet set = *runs;
+  std::erase_if(set.recent, internal);
+  if (!QR_MUTANT("internal-quad-visible")) std::erase_if(set.stored, internal);
+  return std::make_shared<const RunSet>(std::move(set));
+}
+
 void QuadIndex::Add(const std::vector<QuadChange>& changes) {
-  if (!changes.empty()) Add(CompactRunOf(changes));
+  if (changes.empty()) return;
+  recent_rows_ += changes.size();
+  AddRecentChanges(changes, &recent_);
+  Changed();
 }
 
 void QuadIndex::Add(std::shared_ptr<const RecentRun> run) {
@@ -79,35 +98,45 @@ void QuadIndex::Add(std::shared_ptr<const RecentRun> run) {
 }
 
 Status QuadIndex::BeginFold() {
-  QR_CHECK(!fold_) << "a fold is under way";
+  QR_CHECK(!folding()) << "a fold is under way";
   QR_RETURN_IF_ERROR(failed());
-  RunWriter writer = stored_->NewRun(ContentsOf(recent_));
-  fold_.emplace(RunSet{.recent = std::move(recent_)}, nullptr, std::move(writer), stored_->droppable());
+  const auto begin = [this](RecentRuns runs) {
+    RunWriter writer = stored_->NewRun(ContentsOf(runs));
+    folds_.emplace_back(RunSet{.recent = std::move(runs)}, nullptr, std::move(writer), stored_->droppable());
+  };
+  const auto users = std::ranges::find_if_not(recent_, [](const auto& run) { return IsInternal(*run); });
+  if (users != recent_.begin()) begin({recent_.begin(), users});
+  if (users != recent_.end() || folds_.empty()) begin({users, recent_.end()});
   recent_.clear();
   recent_rows_ = 0;
   DrawFoldRows();
   Changed();
-  failed_ = fold_->writer().Begin();
-  return failed_;
+  for (RunCopier& fold : folds_) QR_RETURN_IF_ERROR(failed_ = fold.writer().Begin());
+  return OkStatus();
 }
 
 StatusOr<bool> QuadIndex::FoldSlice() {
   QR_RETURN_IF_ERROR(failed());
   const size_t rows_max = options_.folded_rows_per_slice;
-  failed_ = fold_->CopySome(SIM_MAYBE("short-fold-slice") ? std::min<size_t>(rows_max, 16) : rows_max).status();
+  RunCopier& fold = folds_.front().writer().complete() ? folds_.back() : folds_.front();
+  failed_ = fold.CopySome(SIM_MAYBE("short-fold-slice") ? std::min<size_t>(rows_max, 16) : rows_max).status();
   QR_RETURN_IF_ERROR(failed_);
-  return fold_->writer().complete();
+  return folds_.back().writer().complete();
 }
 
 Status QuadIndex::FinishFold(KvBatch* more) {
-  QR_CHECK(fold_ && fold_->writer().complete());
+  QR_CHECK(folding() && folds_.back().writer().complete());
   QR_RETURN_IF_ERROR(failed());
-  uint64_t rows = 0;
-  for (const auto& run : fold_->inputs().recent) rows += run->size();
-  dropped_rows_ += rows - std::min(rows, fold_->writer().rows());
-  failed_ = stored_->Add(&fold_->writer(), more);
+  std::vector<RunWriter*> writers;
+  for (RunCopier& fold : folds_) {
+    uint64_t rows = 0;
+    for (const auto& run : fold.inputs().recent) rows += run->size();
+    dropped_rows_ += rows - std::min(rows, fold.writer().rows());
+    writers.push_back(&fold.writer());
+  }
+  failed_ = stored_->AddAll(writers, more);
   QR_RETURN_IF_ERROR(failed_);  // The rows stay in memory: views go on to tell the truth.
-  fold_.reset();
+  folds_.clear();
   Changed();
   return OkStatus();
 }
@@ -126,7 +155,7 @@ Status QuadIndex::Fold(KvBatch* more) {
 }
 
 Status QuadIndex::Adopt(QuadIndex* staged, KvBatch* more) {
-  QR_CHECK(recent_.empty() && !fold_ && staged->recent_.empty() && !staged->fold_);
+  QR_CHECK(recent_.empty() && !folding() && staged->recent_.empty() && !staged->folding());
   QR_RETURN_IF_ERROR(failed());
   failed_ = stored_->Adopt(staged->stored_.get(), more);
   return failed_;

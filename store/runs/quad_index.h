@@ -8,7 +8,7 @@
 // Recent runs are merged like the digits of a counter, as stored ones are.
 //
 // Invariants: 1. every row is in exactly one run of runs(); 2. a RunSet once taken never changes, and a snapshot
-// of the store taken with it has its blocks.
+// of the store taken with it has its blocks; 3. no run has rows of both users' and internal graphs.
 #ifndef QUADRAFT_STORE_RUNS_QUAD_INDEX_H_
 #define QUADRAFT_STORE_RUNS_QUAD_INDEX_H_
 
@@ -37,6 +37,10 @@ std::shared_ptr<const RecentRun> RunOf(const std::vector<QuadChange>& changes);
 std::shared_ptr<const RecentRun> CompactRunOf(const std::vector<QuadChange>& changes);
 // Merges the last of `runs` into `run` as a counter carries its digits, and no more than kRecentRowsTogether rows at once.
 void AddRecent(std::shared_ptr<const RecentRun> run, RecentRuns* runs);
+// The same for changes, of which those of internal graphs get a run of their own. Internal runs stand first in `runs`.
+void AddRecentChanges(const std::vector<QuadChange>& changes, RecentRuns* runs);
+// Returns `runs` without the internal ones.
+std::shared_ptr<const RunSet> UserRunsOf(std::shared_ptr<const RunSet> runs);
 inline constexpr size_t kRecentRowsTogether = 64u << 10;
 
 class QuadIndex {
@@ -65,6 +69,8 @@ class QuadIndex {
   SpaceId space() const { return stored_->space(); }
   // As of now; cheap when nothing changed since the last call.
   std::shared_ptr<const RunSet> runs() const;
+  // The same without the internal runs. Views read these.
+  const std::shared_ptr<const RunSet>& user_runs() const;
   // What was there before this may be missing from the runs.
   Timestamp horizon() const { return stored_->horizon(); }
 
@@ -80,7 +86,7 @@ class QuadIndex {
   StatusOr<bool> FoldSlice();  // True: all is written, and FinishFold may be called.
   // In one write with `more` (the state's own record of how far it was when the fold began).
   Status FinishFold(KvBatch* more);
-  bool folding() const { return fold_.has_value(); }
+  bool folding() const { return !folds_.empty(); }
   // The three in one; not while another one is under way. OK: nothing is recent.
   Status Fold(KvBatch* more);
 
@@ -119,7 +125,10 @@ class QuadIndex {
     DrawFoldRows();
   }
 
-  void Changed() { taken_.reset(); }
+  void Changed() {
+    taken_.reset();
+    taken_for_users_.reset();
+  }
   void DrawFoldRows() {
     fold_rows_ = options_.recent_rows_max - random_.Below(options_.recent_rows_max / 2 + 1);
   }
@@ -132,12 +141,13 @@ class QuadIndex {
   uint64_t dropped_rows_ = 0;
   Random random_;
   size_t fold_rows_ = 0;  // When the next fold is wanted.
-  std::optional<RunCopier> fold_;
+  std::vector<RunCopier> folds_;  // A fold writes one run of internal rows, one of users' rows, or both.
   std::unique_ptr<RunStore> stored_;
   BlockCache blocks_{kv_.cache()};
   const QuadIndex* under_ = nullptr;
   mutable std::shared_ptr<const RunSet> taken_;  // The last that runs() gave, while it holds,
   mutable std::shared_ptr<const RunSet> taken_under_;  // and what `under` gave then.
+  mutable std::shared_ptr<const RunSet> taken_for_users_;
   Status failed_;
 };
 

@@ -127,12 +127,31 @@ std::shared_ptr<const RecentRun> CompactRunOf(const std::vector<QuadChange>& cha
 }
 
 void AddRecent(std::shared_ptr<const RecentRun> run, RecentRuns* runs) {
-  while (!runs->empty() && runs->back()->size() < kRecentRatio * run->size() &&
-         runs->back()->size() + run->size() <= kRecentRowsTogether) {
-    run = Merged(*runs->back(), *run);
-    runs->pop_back();
+  const bool internal = IsInternal(*run);
+  auto end = internal ? std::ranges::find_if_not(
+                            *runs, [](const auto& other) { return IsInternal(*other); })
+                      : runs->end();
+  while (end != runs->begin()) {
+    const RecentRun& last = **std::prev(end);
+    if (last.size() >= kRecentRatio * run->size() ||
+        last.size() + run->size() > kRecentRowsTogether || IsInternal(last) != internal)
+      break;
+    run = Merged(last, *run);
+    end = runs->erase(std::prev(end));
   }
-  runs->push_back(std::move(run));
+  runs->insert(end, std::move(run));
+}
+
+void AddRecentChanges(const std::vector<QuadChange>& changes, RecentRuns* runs) {
+  const auto is_internal = [](const QuadChange& change) {
+    return IsInternalGraphId(change.quad[static_cast<size_t>(Position::kGraph)]);
+  };
+  if (std::ranges::none_of(changes, is_internal)) return AddRecent(CompactRunOf(changes), runs);
+  std::vector<QuadChange> internal, of_users;
+  std::ranges::partition_copy(changes, std::back_inserter(internal), std::back_inserter(of_users),
+                              is_internal);
+  AddRecent(CompactRunOf(internal), runs);
+  if (!of_users.empty()) AddRecent(CompactRunOf(of_users), runs);
 }
 
 }  // namespace quadraft::store

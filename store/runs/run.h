@@ -18,6 +18,7 @@
 #include "core/shard/bucket.h"
 #include "store/kv/keys.h"
 #include "store/kv/kv_store.h"
+#include "store/read/term_id.h"
 #include "store/runs/block_times.h"
 #include "store/runs/bucket_memo.h"
 #include "store/runs/lazy_filter.h"
@@ -137,6 +138,18 @@ struct RunSet {
   std::vector<std::shared_ptr<const RecentRun>> recent;
   std::vector<std::shared_ptr<const StoredRun>> stored;  // By id.
 };
+
+// Only an internal graph has a literal as its name (core/rdf/internal_graph.h).
+constexpr bool IsInternalGraphId(TermId graph) { return TagOf(graph) == IdTag::kLiteral; }
+// Either all rows of a run are of internal graphs, or none is.
+inline bool IsInternal(const RecentRun& run) {
+  const std::vector<Row>& rows = run.rows[static_cast<size_t>(Permutation::kGspo)];
+  return !rows.empty() && IsInternalGraphId(TermId(rows.front().ids[0]));
+}
+inline bool IsInternal(const StoredRun& run) {
+  const std::vector<KeyIds>& fences = run.whole().fences[static_cast<size_t>(Permutation::kGspo)];
+  return !fences.empty() && IsInternalGraphId(TermId(fences.front()[0]));
+}
 
 // What a stored run says about itself (key 'u'); fences and filter have keys of their own.
 std::string EncodeRunMeta(const StoredRun& run);

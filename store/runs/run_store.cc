@@ -38,6 +38,14 @@ RunContents ContentsOf(const StoredRuns& runs) {
   return contents;
 }
 
+// Returns the users' runs and then the internal ones, without a kind that has none.
+std::vector<StoredRuns> ByKind(const StoredRuns& runs) {
+  std::vector<StoredRuns> kinds(2);
+  for (const auto& run : runs) kinds[IsInternal(*run) ? 1 : 0].push_back(run);
+  std::erase(kinds, StoredRuns());
+  return kinds;
+}
+
 // A run records the horizon of the versions that were dropped on the way to it. If no rows are left
 // to make a run, a dense store records it in this key, which is swept with the space.
 std::string HorizonKey(SpaceId space) { return SpacePrefix(kNextRunKind, space) + 'h'; }
@@ -116,37 +124,54 @@ RunWriter RunStore::NewRun(uint32_t level, const RunContents& contents, Timestam
                    options_.shape, contents.rows, block_rows);
 }
 
-Status RunStore::Add(RunWriter* writer, KvBatch* more) {
+Status RunStore::Add(RunWriter* writer, KvBatch* more) { return AddAll({&writer, 1}, more); }
+
+Status RunStore::AddAll(std::span<RunWriter* const> writers, KvBatch* more) {
   QR_RETURN_IF_ERROR(failed_);
-  const RunId id = writer->id();
-  const Timestamp horizon = writer->horizon();
-  std::shared_ptr<const StoredRun> run;
+  struct Written {
+    RunId id;
+    int orders;
+    std::shared_ptr<const StoredRun> run;  // It is null if the writer has no rows.
+  };
+  std::vector<Written> written;
+  Timestamp horizon = horizon_;
   KvBatch batch;
-  if (writer->rows() > 0) run = writer->Finish(&batch);
-  if (run == nullptr) PutHorizon(space_, options_.shape, std::max(horizon_, horizon), &batch);
+  for (RunWriter* const writer : writers) {
+    horizon = std::max(horizon, writer->horizon());
+    Written& one = written.emplace_back(Written{writer->id(), writer->orders(), nullptr});
+    KvBatch own;
+    if (writer->rows() > 0) one.run = writer->Finish(&own);
+    batch.Append(own);
+    if (one.run == nullptr) PutHorizon(space_, options_.shape, horizon, &batch);
+  }
   if (QR_MUTANT("applied-index-written-apart")) QR_RETURN_IF_ERROR(failed_ = kv_.Write(more, false));
   batch.Append(*more);
   failed_ = kv_.Write(&batch, false);
   QR_RETURN_IF_ERROR(failed_);
-  if (run != nullptr) {
-    const auto behind = [id](const auto& stored) { return stored->id > id; };
-    stored_.insert(std::find_if(stored_.begin(), stored_.end(), behind), run);
-  } else {
-    SIM_SOMETIMES(true, "fold-left-nothing");
-    hooks_.on_old_run(space_, id);
+  loading_ = false;
+  for (const Written& one : written) {
+    if (one.run == nullptr) {
+      SIM_SOMETIMES(true, "fold-left-nothing");
+      hooks_.on_old_run(space_, one.id);
+      continue;
+    }
+    const auto behind = [&one](const auto& stored) { return stored->id > one.id; };
+    stored_.insert(std::find_if(stored_.begin(), stored_.end(), behind), one.run);
+    loading_ |= one.run->packed && one.run->rows >= kBulkRunRows;
   }
-  horizon_ = std::max(horizon_, horizon);
+  horizon_ = horizon;
   hooks_.on_change();
-  loading_ = run != nullptr && run->packed && run->rows >= kBulkRunRows;
   PickMerges();
   AwaitIdleness();
-  return run != nullptr ? PayFor(*run, writer->orders()) : failed_;
+  uint64_t rows = 0;
+  for (const Written& one : written) rows += one.run == nullptr ? 0 : one.run->rows * static_cast<uint64_t>(one.orders);
+  return rows > 0 ? PayFor(rows) : failed_;
 }
 
-Status RunStore::PayFor(const StoredRun& added, int orders) {
+Status RunStore::PayFor(uint64_t added_rows) {
   uint32_t levels = 1;
   for (const auto& run : stored_) levels = std::max(levels, run->level + 1);
-  const uint64_t owed = added.rows * static_cast<uint64_t>(orders) * levels;
+  const uint64_t owed = added_rows * levels;
   rows_owed_ += owed;
   rows_owed_max_ = kRunsOwedMax * owed;
   uint64_t paid = 0;
@@ -216,7 +241,10 @@ void RunStore::MergeAll() {
   SIM_SOMETIMES(!merges_.empty(), "merge-given-up");
   all_merged_at_ = droppable_;
   GiveUpMerges();
-  StartMerge(stored_, 0, /*all=*/true);
+  rows_of_finished_kinds_ = 0;
+  for (StoredRuns& runs : ByKind(stored_)) {
+    if (failed_.ok()) StartMerge(std::move(runs), 0, /*all=*/true);
+  }
 }
 
 void RunStore::AwaitIdleness() {
@@ -236,13 +264,17 @@ void RunStore::MergeIfScattered() {
   }
   awaits_idleness_ = loading_ = false;
   if (stored_.size() < 2 || !failed_.ok()) return;
-  const uint64_t rows = ContentsOf(stored_).rows;
-  uint64_t largest = 0;
-  for (const auto& run : stored_) largest = std::max(largest, run->rows);
-  const bool scattered = rows >= kBulkRunRows && rows - largest >= largest / kScatteredPart;
-  if (!(scattered || SIM_MAYBE("eager-idle-merge")) || !HasRoomToMerge(stored_)) return PickMerges();
-  SIM_SOMETIMES(true, "idle-runs-merged");
-  StartMerge(stored_, LevelOfRows(rows), /*all=*/false);
+  for (StoredRuns& runs : ByKind(stored_)) {
+    if (runs.size() < 2 || !failed_.ok()) continue;
+    const uint64_t rows = ContentsOf(runs).rows;
+    uint64_t largest = 0;
+    for (const auto& run : runs) largest = std::max(largest, run->rows);
+    const bool scattered = rows >= kBulkRunRows && rows - largest >= largest / kScatteredPart;
+    if (!(scattered || SIM_MAYBE("eager-idle-merge")) || !HasRoomToMerge(runs)) continue;
+    SIM_SOMETIMES(true, "idle-runs-merged");
+    StartMerge(std::move(runs), LevelOfRows(rows), /*all=*/false);
+  }
+  PickMerges();
 }
 
 bool RunStore::ReviewDeadRows(Timestamp horizon) {
@@ -268,6 +300,11 @@ Timestamp RunStore::Newest() const {
 }
 
 void RunStore::PickMerges() {
+  for (const StoredRuns& runs : ByKind(stored_)) PickMergesOf(runs);
+  if (merges_.empty()) rows_owed_ = 0;
+}
+
+void RunStore::PickMergesOf(const StoredRuns& runs) {
   const auto merged = [this](const auto& run) {
     return std::any_of(merges_.begin(), merges_.end(), [&run](const auto& merge) {
       return std::find(merge->inputs.begin(), merge->inputs.end(), run) != merge->inputs.end();
@@ -275,7 +312,7 @@ void RunStore::PickMerges() {
   };
   std::vector<StoredRuns> levels;
   StoredRuns shares;
-  for (const auto& run : stored_) {
+  for (const auto& run : runs) {
     if (merged(run)) continue;
     if (run->share != nullptr) {
       shares.push_back(run);
@@ -295,7 +332,6 @@ void RunStore::PickMerges() {
   if (rewrites_shares_ && !shares.empty() && failed_.ok()) {
     HasRoomToMerge(shares) ? StartMerge(std::move(shares), 0, /*all=*/false) : LookForRoomLater();
   }
-  if (merges_.empty()) rows_owed_ = 0;
 }
 
 void RunStore::StartMerge(StoredRuns inputs, uint32_t level, bool all) {
@@ -320,7 +356,7 @@ void RunStore::StartMerge(StoredRuns inputs, uint32_t level, bool all) {
 }
 
 uint64_t RunStore::BytesOfRows(uint64_t rows) const {
-  const bool one_graph = !stored_.empty() && ContentsOf(stored_).graph != 0;
+  const bool one_graph = !stored_.empty() && ContentsOf(ByKind(stored_).front()).graph != 0;
   const uint64_t orders = one_graph ? kGraphFirstOrders.size() : static_cast<uint64_t>(options_.shape.permutations);
   return rows * orders * (options_.shape.packed ? kPackedRowBytes : kStoredRowBytes);
 }
@@ -445,8 +481,11 @@ Status RunStore::FinishMerge() {
   } else {
     hooks_.on_old_run(space_, id);
   }
-  if (task->all) rows_after_all_ = run_rows;
-  full_merges_ += task->all;
+  if (task->all) rows_of_finished_kinds_ += run_rows;
+  if (task->all && !merging_all()) {
+    rows_after_all_ = rows_of_finished_kinds_;
+    ++full_merges_;
+  }
   dropped_rows_ += task->rows - std::min(task->rows, run_rows);
   horizon_ = std::max(horizon_, horizon);
   hooks_.on_change();

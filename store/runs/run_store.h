@@ -16,6 +16,8 @@
 // So a run of a level is merged before the next four are there, and nobody ever waits for a long merge to end.
 // A merge writes all that it merges before the old runs go: on a disk without room for that it waits.
 //
+// Internal runs (run.h) are merged only with each other, so a merge of all runs is one of each kind.
+//
 // The shares of other spaces' runs (shared_runs.h) are merged into one ordinary run kShareRewriteDelay after the store is opened.
 //
 // Invariants: 1. the permutations of a run hold the same rows; 2. what runs() gave once never changes, and a
@@ -25,6 +27,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -110,6 +113,8 @@ class RunStore {
   // What `writer` wrote, complete, becomes a run (or nothing, when it has no rows), in one write with `more`.
   // An error is final.
   Status Add(RunWriter* writer, KvBatch* more);
+  // The same for several writers, in one write.
+  Status AddAll(std::span<RunWriter* const> writers, KvBatch* more);
   // All runs of `staged`, of the same space, become runs of this one, in one write with `more`. An error is final.
   Status Adopt(RunStore* staged, KvBatch* more);
   // The runs of a staged store are of no use any more: once `batch` is written, say so by SweepAll.
@@ -143,6 +148,7 @@ class RunStore {
   Status Collect(MergeTask& task);
   bool WorthMergingAll(uint64_t live_rows) const;
   void PickMerges();
+  void PickMergesOf(const StoredRuns& runs);
   void AwaitRewriteOfShares();
   Status Retire(const StoredRuns& inputs, KvBatch* batch) const;
   void StartMerge(StoredRuns inputs, uint32_t level, bool all);
@@ -154,7 +160,7 @@ class RunStore {
   void ScheduleMerge();
   Status MergeSlice();
   Status FinishMerge();
-  Status PayFor(const StoredRun& added, int orders);
+  Status PayFor(uint64_t added_rows);  // Of all permutations together.
   std::string KeyOf(RunId run) const {
     return options_.staged ? StagedRunKey(space_, run) : RunKey(space_, run);
   }
@@ -172,6 +178,7 @@ class RunStore {
   // Of the last merge of all runs: its horizon, and the rows that it left or was to leave.
   Timestamp all_merged_at_;
   uint64_t rows_after_all_ = 0;
+  uint64_t rows_of_finished_kinds_ = 0;  // What the merge of all runs that is under way has left so far.
   std::vector<std::unique_ptr<MergeTask>> merges_;  // No run is in two of them. By rows; the first is worked at.
   uint64_t rows_owed_ = 0;      // Of all permutations together, as in a slice.
   uint64_t rows_owed_max_ = 1;

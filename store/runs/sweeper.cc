@@ -129,6 +129,10 @@ void Sweeper::Add(SpaceId space) {
   Schedule();
 }
 
+void Sweeper::Keep(SpaceId space) {
+  std::erase_if(jobs_, [space](const Job& job) { return job.space == space && job.run == 0; });
+}
+
 void Sweeper::AddRun(SpaceId space, RunId run) {
   Job job{.marker = OldRunKey(group_, space, run), .space = space, .run = run};
   for (const char kind : {kBlockKind, kFilterKind, kFencesKind})

@@ -36,6 +36,8 @@ class Sweeper {
   };
   Status Resume(const Kept& kept);  // At start: all else that is marked.
   void Add(SpaceId space);  // Its marker is written.
+  // Takes back what Resume has begun for `space`, in the same turn of the loop. The marker stays.
+  void Keep(SpaceId space);
   void AddRun(SpaceId space, RunId run);
   // Adds to `batch` what makes `heir` the owner of this group's markers in `space`, and drops the
   // jobs for them. The heir's sweeper finds them in Resume.

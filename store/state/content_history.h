@@ -20,6 +20,10 @@ struct ContentSum {
   Hash128 digest;
   uint64_t quads = 0;  // Counted modulo 2^64, so that a difference is a ContentSum as well.
 
+  void Add(const ContentSum& other) {
+    digest.Add(other.digest);
+    quads += other.quads;
+  }
   void Subtract(const ContentSum& other) {
     digest.Subtract(other.digest);
     quads -= other.quads;

@@ -10,6 +10,7 @@ namespace quadraft::store {
 namespace {
 
 constexpr std::string_view kFrozenWord = "frozen ", kThawedWord = "thawed ";
+constexpr std::string_view kInternalWord = " internal ";
 
 std::string EntryThatSets(const CutRecord& record) {
   return txn::EncodeRecordChanges(
@@ -22,12 +23,20 @@ std::optional<CutRecord> ParseCutRecord(std::string_view value) {
     if (!attempt) return std::nullopt;
     return CutRecord{.attempt = attempt->front()};
   }
+  ContentSum internal;
+  if (const size_t word = value.find(kInternalWord); word != std::string_view::npos) {
+    const auto sum = ParseDecimals<3>(value.substr(word + kInternalWord.size()));
+    if (!sum) return std::nullopt;
+    internal = {.digest = {(*sum)[1], (*sum)[2]}, .quads = (*sum)[0]};
+    value = value.substr(0, word);
+  }
   if (!value.starts_with(kFrozenWord)) return std::nullopt;
   const auto numbers = ParseDecimals<6>(value.substr(kFrozenWord.size()));
   if (!numbers) return std::nullopt;
   const auto [attempt, bucket, quads, high, low, literal_bytes] = *numbers;
   if (bucket >= kShardBucketCount) return std::nullopt;
-  const Frozen frozen{attempt, static_cast<uint32_t>(bucket), {quads, {high, low}, literal_bytes}};
+  const RangeSum upper{quads, {high, low}, literal_bytes, internal};
+  const Frozen frozen{attempt, static_cast<uint32_t>(bucket), upper};
   return CutRecord{attempt, frozen};
 }
 
@@ -40,8 +49,13 @@ std::string EncodeThaw(uint64_t attempt) { return EntryThatSets({.attempt = atte
 std::string EncodeCutRecord(const CutRecord& record) {
   if (!record.frozen) return StrCat(kThawedWord, record.attempt);
   const RangeSum& upper = record.frozen->upper;
-  return StrCat(kFrozenWord, record.attempt, " ", record.frozen->bucket, " ", upper.quads, " ",
-                upper.digest.high, " ", upper.digest.low, " ", upper.literal_bytes);
+  std::string value =
+      StrCat(kFrozenWord, record.attempt, " ", record.frozen->bucket, " ", upper.quads, " ",
+             upper.digest.high, " ", upper.digest.low, " ", upper.literal_bytes);
+  if (const ContentSum& internal = upper.internal; internal != ContentSum{})
+    StrAppend(&value, kInternalWord, internal.quads, " ", internal.digest.high, " ",
+              internal.digest.low);
+  return value;
 }
 
 StatusOr<CutRecord> DecodeCutRecord(std::string_view value) {

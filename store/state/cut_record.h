@@ -25,6 +25,7 @@
 #include "core/base/hash.h"
 #include "core/base/status.h"
 #include "core/txn/records.h"
+#include "store/state/content_history.h"
 
 namespace quadraft::store {
 
@@ -38,16 +39,20 @@ struct RangeSum {
   Hash128 digest;
   // What GraphMeta::literal_bytes is for these quads in a dense store.
   uint64_t literal_bytes = 0;
+  // The part of `quads` and `digest` that lies in internal graphs.
+  ContentSum internal = {};
 
   void Add(const RangeSum& other) {
     quads += other.quads;
     digest.Add(other.digest);
     literal_bytes += other.literal_bytes;
+    internal.Add(other.internal);
   }
   void Subtract(const RangeSum& other) {
     quads -= other.quads;
     digest.Subtract(other.digest);
     literal_bytes -= other.literal_bytes;
+    internal.Subtract(other.internal);
   }
   friend bool operator==(const RangeSum&, const RangeSum&) = default;
 };

@@ -10,12 +10,14 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/txn/session.h"
 #include "core/txn/stamp.h"
 #include "store/state/graph_state.h"
 #include "store/state/quad_sums.h"
 #include "store/state/quad_writer.h"
+#include "store/state/term_collector.h"
 #include "store/state/write_set_applier.h"
 
 namespace quadraft::store {
@@ -57,6 +59,10 @@ StatusOr<uint64_t> QuadsOfGraph(const ReadView& view, TermId graph, uint64_t all
   return std::min(std::max(estimate, inside), at_most);
 }
 
+std::shared_ptr<const ReadView> ViewToClear(const GraphState& state) {
+  return QR_MUTANT("drop-all-drops-internal") ? state.WholeView() : state.LatestView();
+}
+
 // The timestamp that it brings along, taken off `payload`; else its index.
 Timestamp TakeTimestamp(const raft::Entry& entry, std::string_view* payload) {
   return txn::TakeStamp(payload).value_or(Timestamp(entry.index.value()));
@@ -76,9 +82,9 @@ struct GraphState::Ahead {
     if (index == LogIndex{}) writer.BeginEarly();
     if (!state.counters_.empty()) writer.ReportTo(&changes.emplace());
     if (fresh != nullptr) {
-      applier.MoveTheRestFrom(state.LatestView(), state.meta_.quad_count);
+      applier.MoveTheRestFrom(state.LatestView(), state.quad_count(), state.index_->runs(), state.kv_.Snapshot());
     } else if (applier.clear()) {
-      applier.See(state.LatestView());
+      applier.See(ViewToClear(state));
     }
   }
 
@@ -135,20 +141,26 @@ void GraphState::DropAhead() {
 
 StatusOr<uint64_t> GraphState::QuadsIn(const txn::GraphClear& clear) const {
   using Target = txn::GraphClear::Target;
-  if (clear.target == Target::kAll) return meta_.quad_count;
+  if (clear.target == Target::kAll) return quad_count();
   const auto view = LatestView();
   QR_ASSIGN_OR_RETURN(const auto graph, view->Find(clear.target == Target::kNamed ? rdf::Term::DefaultGraph() : clear.graph));
   uint64_t quads = 0;
   if (graph) {
-    QR_ASSIGN_OR_RETURN(quads, QuadsOfGraph(*view, *graph, meta_.quad_count));
+    QR_ASSIGN_OR_RETURN(quads, QuadsOfGraph(*view, *graph, quad_count()));
   }
-  quads = std::min(quads, meta_.quad_count);
-  return clear.target == Target::kNamed ? meta_.quad_count - quads : quads;
+  quads = std::min(quads, quad_count());
+  return clear.target == Target::kNamed ? quad_count() - quads : quads;
 }
 
 StatusOr<bool> GraphState::MovesTheRest(const txn::GraphClear& clear) const {
   QR_ASSIGN_OR_RETURN(const uint64_t quads, QuadsIn(clear));
   return quads >= meta_.quad_count - quads && (quads >= options_.moved_from || SIM_MAYBE("small-apply-batch"));
+}
+
+// A retired space has stored runs only. They must be stored before the entry is applied, because a fold also records the applied index.
+Status GraphState::PrepareRetirement() {
+  if (!IsMoving() || !retention_.WantsRetirement(ahead_->writing.at)) return OkStatus();
+  return Annotate(FoldNow(), StrCat("group ", group_));
 }
 
 // The space that has what the entry left, and what it brought, becomes the state, by one write.
@@ -160,11 +172,15 @@ Status GraphState::MoveInto(Ahead* ahead) {
   while (ahead->fresh->folding()) QR_RETURN_IF_ERROR(ahead->FoldSlice());
   GraphMeta meta = meta_;
   meta.space = ahead->fresh->space();
-  meta.horizon = newest();  // It has no older versions.
+  const Timestamp at = ahead->writing.at;
+  meta.horizon = std::max(at, horizon());  // It has no older versions.
   tables_.Summarize(&meta);
-  std::vector<RetiredSpace> retired = retention_.TakeRetiredWithPresent(ahead->writing.at);
   KvBatch batch;
-  QR_RETURN_IF_ERROR(InstallSpace(meta, std::move(ahead->fresh), tables_, &batch, /*in_log=*/true));
+  if (!retention_.WantsRetirement(at) || !index_->runs()->recent.empty())
+    return InstallSpace(meta, std::move(ahead->fresh), tables_, &batch, /*in_log=*/true);
+  budget_.NoteDroppedRows(RowCountOf(*index_->runs()));
+  RetiredSpaces retired = retention_.TakeRetiredWithPresent(at, meta, &batch);
+  QR_RETURN_IF_ERROR(SwitchSpace(meta, std::move(ahead->fresh), tables_, &batch, /*in_log=*/true));
   retention_.SetRetired(std::move(retired));
   return OkStatus();
 }
@@ -274,11 +290,13 @@ Status GraphState::Finish(Ahead* ahead, QuadWriter* writer) {
     ahead->writer.Write();
     meta_.quad_count = meta_.literal_bytes = 0;
     meta_.digest = Hash128();
+    meta_.internal = {};
   }
   writer->Write();  // Nothing yet: but from here on it looks at an index that has this entry's quads, and terms.
   meta_.quad_count += ahead->meta.quad_count;
   meta_.literal_bytes += ahead->meta.literal_bytes;
   meta_.digest.Add(ahead->meta.digest);
+  meta_.internal.Add(ahead->meta.internal);
   if (ahead->changes) ReportToCounters(*ahead->changes, /*from_empty=*/ahead->fresh != nullptr);
   ahead->applied = true;
   return OkStatus();
@@ -286,7 +304,7 @@ Status GraphState::Finish(Ahead* ahead, QuadWriter* writer) {
 
 StatusOr<ApplyResult> GraphState::ApplyWrites(const raft::Entry& entry, const Writing& writing, QuadWriter* writer,
                                               Status* fatal) {
-  const ContentSum before{meta_.digest, meta_.quad_count};
+  const ContentSum before = user_content(), internal_before = meta_.internal;
   if (ahead_ == nullptr && early_ != nullptr && entry.payload == early_payload_) {
     *fatal = WriteInOrder(writer);
     QR_RETURN_IF_ERROR(*fatal);
@@ -298,7 +316,7 @@ StatusOr<ApplyResult> GraphState::ApplyWrites(const raft::Entry& entry, const Wr
   if (whole.clear()) {
     *fatal = WriteInOrder(writer);  // All that was applied before is to be seen.
     QR_RETURN_IF_ERROR(*fatal);
-    whole.See(LatestView());
+    whole.See(ViewToClear(*this));
   }
   std::optional<BucketChanges> changes;
   if (!counters_.empty()) writer->ReportTo(&changes.emplace());
@@ -315,7 +333,8 @@ StatusOr<ApplyResult> GraphState::ApplyWrites(const raft::Entry& entry, const Wr
       retention_.NoteLateWrite(writing.at);
     }
     tables_.transactions().Wrote(writing.at);
-    history_.Add(writing.at, before, {meta_.digest, meta_.quad_count});
+    history_.Add(writing.at, before, user_content());
+    internal_history_.Add(writing.at, internal_before, meta_.internal);
   }
   const QuadWriter& wrote = known ? ahead_->writer : *writer;
   return ApplyResult{applier.inserted() + wrote.more_inserted(), applier.deleted() + wrote.more_deleted()};

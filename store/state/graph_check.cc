@@ -23,6 +23,8 @@ StatusOr<Contents> ReadPermutation(RunCursor cursor, Permutation permutation, Ti
     if (last && row < *last) return DataLoss("index: rows out of order");  // Two changes at one timestamp cancel out.
     if (row.at == 0 || row.at > applied.value())
       return DataLoss("index: a row at ", row.at, ", applied is ", applied);
+    const auto is_internal = [permutation](const Row& some) { return IsInternalGraphId(QuadOf(some.ids, permutation)[3]); };
+    if (last && is_internal(row) != is_internal(*last)) return DataLoss("index: a run has both internal rows and those of users");
     std::string bytes;
     for (const TermId id : QuadOf(row.ids, permutation)) PutFixed<uint64_t>(&bytes, id.value());
     PutFixed<uint64_t>(&bytes, row.at);
@@ -54,6 +56,7 @@ Status CheckRun(CursorOf cursor_of, int orders, std::string_view what, Timestamp
 Status CheckContent(const RunSet& runs, const KvSnapshot& snapshot, const Dictionary& dictionary,
                     const GraphMeta& meta, Timestamp newest, BlockCache* blocks) {
   Hash128 digest;
+  ContentSum internal;
   uint64_t quads = 0, literal_bytes = 0;
   RunMerge merge;
   for (const auto& run : runs.recent) merge.Add(RunCursor(*run, Permutation::kSpog, {}));
@@ -74,7 +77,9 @@ Status CheckContent(const RunSet& runs, const KvSnapshot& snapshot, const Dictio
     if (there != (toggles % 2 == 1))
       return DataLoss("index: a filter hides a run that has rows of a quad");
     if (!there) continue;
-    digest.Add(rdf::QuadFingerprint(quad));
+    const Hash128 fingerprint = rdf::QuadFingerprint(quad);
+    digest.Add(fingerprint);
+    if (IsInternalGraphId(ids[3])) internal.Add({fingerprint, 1});
     literal_bytes += LiteralBytesOf(ids[2], rdf::EncodeTerm(quad.object).size());
     ++quads;
   }
@@ -84,6 +89,10 @@ Status CheckContent(const RunSet& runs, const KvSnapshot& snapshot, const Dictio
     return DataLoss("state: ", literal_bytes, " bytes of literals, expected ", meta.literal_bytes);
   if (digest != meta.digest) {
     return DataLoss("state: digest ", digest.ToHex(), ", expected ", meta.digest.ToHex());
+  }
+  if (internal != meta.internal) {
+    return DataLoss("state: ", internal.quads, " internal quads with digest ", internal.digest.ToHex(), ", expected ", meta.internal.quads,
+                    " with ", meta.internal.digest.ToHex());
   }
   return OkStatus();
 }
@@ -134,7 +143,9 @@ Status GraphState::CheckOwnConsistency() const {
         [&](Permutation permutation) { return RunCursor(*run, permutation, {}); }, kOrderCount, "recent run",
         applied));
   }
-  for (const auto& run : runs->stored) {
+  StoredRuns stored = runs->stored;
+  for (const RetiredSpace& space : retention_.retired()) stored.insert(stored.end(), space.runs->stored.begin(), space.runs->stored.end());
+  for (const auto& run : stored) {
     if (run->share != nullptr) QR_RETURN_IF_ERROR(CheckHolder(kv_, *run));
     QR_RETURN_IF_ERROR(CheckRun(
         [&](Permutation permutation) { return RunCursor(*run, *snapshot, permutation, {}); },

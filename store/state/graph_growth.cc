@@ -41,6 +41,7 @@ Status GraphState::Remove() {
   QR_RETURN_IF_ERROR(failed_);
   auto index = AbandonWork();
   QR_RETURN_IF_ERROR(failed_ = index.status());
+  retention_.DropRetired();
   budget_.NoteDroppedRows(RowCountOf(*index_->runs()));
   KvBatch batch;
   batch.Delete(GroupKey(group_));
@@ -125,6 +126,7 @@ Status GraphState::PutHeir(GroupId heir, KvBatch* batch) {
     if (table->traits().owner != TableOwner::kGroup) continue;
     for (const std::string& key : table->Keys(meta.space)) batch->Delete(key);
   }
+  QR_RETURN_IF_ERROR(retention_.HandRetiredTo(heir, batch));
   // A merge that is under way ends with the index, and the heir sweeps what it has written.
   return sweeper_.HandOver(meta.space, heir, batch);
 }

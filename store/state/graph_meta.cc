@@ -6,7 +6,8 @@
 namespace quadraft::store {
 namespace {
 
-constexpr uint32_t kFormatWithKeyedTables = 8;
+constexpr uint32_t kFormatWithInternalQuads = 9;
+constexpr uint32_t kFormatWithKeyedTables = 8;  // The same without their sum.
 constexpr uint32_t kFormatOfDense = 7;  // The same without their summary.
 constexpr uint32_t kFormat = 6;  // The same without the bytes of literals.
 constexpr uint32_t kFormatWithoutRecords = 5;  // The same without the last part.
@@ -16,6 +17,7 @@ constexpr uint32_t kFormatWithoutRuns = 2;  // The same record; the quads are ke
 constexpr uint32_t kFormatWithoutConfiguration = 1;
 
 uint32_t FormatOf(const GraphMeta& meta) {
+  if (meta.internal != ContentSum{}) return kFormatWithInternalQuads;
   if (meta.keyed != KeyedSummary{}) return kFormatWithKeyedTables;
   if (meta.literal_bytes != 0) return kFormatOfDense;
   if (meta.records != txn::RecordSummary{}) return kFormat;
@@ -51,6 +53,8 @@ std::string EncodeGraphMeta(const GraphMeta& meta) {
   for (const uint64_t number : {meta.records.count, meta.records.digest.high, meta.records.digest.low}) PutFixed<uint64_t>(&out, number);
   if (format >= kFormatOfDense) PutFixed<uint64_t>(&out, meta.literal_bytes);
   if (format >= kFormatWithKeyedTables) PutKeyedSummary(&out, meta.keyed);
+  if (format < kFormatWithInternalQuads) return out;
+  for (const uint64_t number : {meta.internal.quads, meta.internal.digest.high, meta.internal.digest.low}) PutFixed<uint64_t>(&out, number);
   return out;
 }
 
@@ -58,9 +62,9 @@ StatusOr<GraphMeta> DecodeGraphMeta(std::string_view bytes) {
   uint32_t format = 0, space = 0;
   uint64_t index = 0, term = 0, quads = 0, high = 0, low = 0, horizon = 0, configuration = 0;
   std::string_view payload;
-  if (!GetFixed(&bytes, &format) || format < kFormatWithoutConfiguration || format > kFormatWithKeyedTables)
+  if (!GetFixed(&bytes, &format) || format < kFormatWithoutConfiguration || format > kFormatWithInternalQuads)
     return DataLoss("group state: format ", format, "; this program knows ", kFormatWithoutConfiguration,
-                    " to ", kFormatWithKeyedTables);
+                    " to ", kFormatWithInternalQuads);
   if (!GetFixed(&bytes, &space) || !GetFixed(&bytes, &index) || !GetFixed(&bytes, &term) ||
       !GetFixed(&bytes, &quads) || !GetFixed(&bytes, &high) || !GetFixed(&bytes, &low) ||
       !GetFixed(&bytes, &horizon)) {
@@ -89,7 +93,12 @@ StatusOr<GraphMeta> DecodeGraphMeta(std::string_view bytes) {
   uint64_t literal_bytes = 0;
   if (format >= kFormatOfDense && !GetFixed(&bytes, &literal_bytes)) return DataLoss("group state: malformed");
   KeyedSummary keyed;
-  if ((format >= kFormatWithKeyedTables && !GetKeyedSummary(&bytes, &keyed)) || !bytes.empty()) return DataLoss("group state: malformed");
+  if (format >= kFormatWithKeyedTables && !GetKeyedSummary(&bytes, &keyed)) return DataLoss("group state: malformed");
+  ContentSum internal;
+  if (format >= kFormatWithInternalQuads &&
+      (!GetFixed(&bytes, &internal.quads) || !GetFixed(&bytes, &internal.digest.high) || !GetFixed(&bytes, &internal.digest.low)))
+    return DataLoss("group state: malformed");
+  if (!bytes.empty()) return DataLoss("group state: malformed");
   return GraphMeta{LogIndex(index),
                    RaftTerm(term),
                    quads,
@@ -103,7 +112,8 @@ StatusOr<GraphMeta> DecodeGraphMeta(std::string_view bytes) {
                    /*open_pieces=*/{},
                    /*has_runs=*/format >= kFormatWithoutSessions,
                    literal_bytes,
-                   keyed};
+                   keyed,
+                   internal};
 }
 
 void PutGraphMeta(GroupId group, const GraphMeta& meta, KvBatch* batch) {

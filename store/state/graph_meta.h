@@ -16,6 +16,7 @@
 #include "store/kv/keys.h"
 #include "store/kv/kv_store.h"
 #include "store/read/term_id.h"
+#include "store/state/content_history.h"
 #include "store/state/side_table_id.h"
 
 namespace quadraft::store {
@@ -38,6 +39,8 @@ struct GraphMeta {
   // The sum of LiteralBytesOf over the objects of the quads that are there. It is zero in a bucketed store.
   uint64_t literal_bytes = 0;
   KeyedSummary keyed = {};
+  // The part of `quad_count` and `digest` that lies in internal graphs.
+  ContentSum internal = {};
   friend bool operator==(const GraphMeta&, const GraphMeta&) = default;
 };
 // Returns what an object adds to GraphMeta::literal_bytes: the size of its encoding if it is a literal or a triple term in the

@@ -52,7 +52,7 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     }
     GraphMeta meta = MetaNow();
     meta.horizon = state_.TimestampOf(index_, meta.transactions);  // A snapshot carries no older versions,
-    if (sender_) {                                                 // unless it is timestamped.
+    if (sender_ && staging_->timestamped) {                        // unless it is timestamped.
       meta.horizon = std::max(staging_->meta.horizon, staging_->on_state ? state_.horizon() : Timestamp());
     }
     meta.configuration = configuration_;
@@ -100,7 +100,8 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
 
   Status Start(const SnapshotStart& start) {
     sender_ = start.timestamped;
-    if (sender_ && !state_.UsesTimestampedSnapshots()) return Aborted("snapshot: it is timestamped, which is not allowed here");
+    if (sender_ && state_.options_.stamped && !state_.UsesTimestampedSnapshots())
+      return Aborted("snapshot: it is timestamped, which is not allowed here");
     QR_ASSIGN_OR_RETURN(staging_, state_.StageUpon(start, index_));
     const bool some_whole = std::ranges::any_of(start.base, [](const BasePart& part) { return part.version == LogIndex(); });
     if (sender_ && some_whole) staging_->meta.horizon = std::max(staging_->meta.horizon, sender_->horizon);
@@ -121,24 +122,25 @@ class GraphSnapshotWriter : public replica::SnapshotWriter {
     QR_RETURN_IF_ERROR(chunk.since ? SetVersions(*chunk.since, chunk.toggles, times, &applier, &writer)
                                    : applier.Step(&writer, at(), SIZE_MAX));
     QR_RETURN_IF_ERROR(applier.malformed());
-    if (!chunk.through && applier.inserted() != applier.writes().inserts.size())
+    if (!chunk.through && applier.inserted() + applier.internal_inserted() != applier.writes().inserts.size())
       return DataLoss("snapshot: chunk ", chunk.number, " holds a quad twice");
     writer.Write();
     if (chunk.through) {
       through_ = *chunk.through;
-      AdvanceBase(&staging_->base, through_, index_, times);
+      AdvanceBase(&staging_->base, through_, index_, state_.options_.stamped ? times : BaseTimes());
     }
     return state_.MaybeFoldStaged();
   }
 
-  static Status SetVersions(Timestamp since, std::string_view encoded, const BaseTimes& times, WriteSetApplier* applier,
-                            QuadWriter* writer) {
+  Status SetVersions(Timestamp since, std::string_view encoded, const BaseTimes& times, WriteSetApplier* applier,
+                     QuadWriter* writer) const {
     // A state that was restored has its rows at timestamp 1 before anything is written.
     const uint64_t last = std::max<uint64_t>(times.last.value(), 1);
     Toggles toggles;
     const auto next = [&]() -> StatusOr<std::span<const uint64_t>> {
       if (!GetToggles(&encoded, since, &toggles)) return DataLoss("snapshot chunk: malformed timestamps");
       if (!toggles.empty() && toggles.back() > last) return DataLoss("snapshot: a row at ", toggles.back(), ", above the last timestamp ", last);
+      if (!state_.options_.stamped && !toggles.empty() && QR_MUTANT("snapshot-seen-too-late")) toggles.back() = last + 1;
       return std::span<const uint64_t>(toggles);
     };
     QR_RETURN_IF_ERROR(applier->SetVersions(writer, since, next));
@@ -206,11 +208,14 @@ StatusOr<std::string> GraphState::SnapshotBase() {
   }
   if (staging_ != nullptr) {
     const bool other_state = staging_->on_state && *staging_->on_state != meta_.applied_index;
-    if (other_state || staging_->timestamped != timestamped || staging_->base.empty() || staging_->base.size() > kBasePartsMax)
+    const bool other_kind = options_.stamped && staging_->timestamped != timestamped;
+    if (other_state || other_kind || staging_->base.empty() || staging_->base.size() > kBasePartsMax)
       QR_RETURN_IF_ERROR(failed_ = DropStaging());
   }
   const auto encode = timestamped ? EncodeTimestampedBase : EncodeSnapshotBase;
-  if (begin_anew_) return encode(NoBase());
+  // The sender's rows of that time would have to be compared with those of several spaces.
+  const bool spans_spaces = timestamped && staging_ == nullptr && retention_.NeedsRetired(tables_.transactions().resolved());
+  if (begin_anew_ || spans_spaces) return encode(NoBase());
   return encode(staging_ != nullptr ? staging_->base : OwnBase(timestamped));
 }
 
@@ -249,11 +254,12 @@ StatusOr<std::shared_ptr<SnapshotStaging>> GraphState::StageUpon(const SnapshotS
       return DataLoss("snapshot: at ", index, " it builds upon ", std::max(part.version, part.begun));
   }
   if (base == NoBase()) return StageWhole(base, timestamped);
-  if (staging_ != nullptr && staging_->base == base && staging_->timestamped == timestamped) {
+  if (staging_ != nullptr && staging_->base == base && (staging_->timestamped == timestamped || !options_.stamped)) {
     SIM_SOMETIMES(true, "snapshot-resumed");
+    staging_->timestamped &= timestamped;  // One stream without versions leaves the whole without them.
     return staging_;
   }
-  if (staging_ != nullptr || base != OwnBase(timestamped) ||
+  if (staging_ != nullptr || base != OwnBase(timestamped && options_.stamped) ||
       index <= meta_.applied_index) {
     return Aborted("snapshot: it builds upon a state that this node no longer has");
   }
@@ -350,6 +356,7 @@ Status GraphState::Install(const GraphMeta& meta, SideTables tables) {
 Status GraphState::InstallSpace(const GraphMeta& meta, std::unique_ptr<QuadIndex> index, SideTables tables, KvBatch* batch,
                                 bool in_log) {
   const SpaceId old = meta_.space;
+  retention_.DropRetired();
   batch->Put(OldSpaceKey(group_, old), {});
   // This goes into the store first, so that no crash loses the count.
   budget_.NoteDroppedRows(RowCountOf(*index_->runs()));
@@ -387,8 +394,8 @@ void GraphState::TakeState(const GraphMeta& meta, SideTables tables) {
   tables_.Install(std::move(tables));
   digest_marks_.Clear();
   history_.Reset(newest());
+  internal_history_.Reset(newest());
   no_late_write_after_ = meta.applied_index;
-  retention_.DropRetired();
   hand_over_.DropBequests();
   hand_over_.Read(tables_.records()).IgnoreError();  // The records were checked when they came.
 }

@@ -6,6 +6,9 @@
 // horizon a replica has every row that its entries wrote, including rows that cancel out. A sender
 // that has applied at least as much as the receiver therefore knows each quad in which the
 // two differ.
+//
+// The timestamps of a state that is not stamped are its indexes, so its receiver says its base as
+// ever, and the sender alone decides whether the snapshot is timestamped.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -46,7 +49,7 @@ Timestamp GraphState::ChangesSince(const BasePart& part) const {
 // Returns `base` if a snapshot can build upon it and that is worth it, and NoBase() otherwise.
 StatusOr<BaseParts> GraphState::UsableBase(BaseParts base, const SnapshotSource& source) const {
   // A grown state has no quads, and no rows that would tell the receiver to drop its own.
-  const bool can_tell = !growth() && options_.stamped == source.timestamped.has_value();
+  const bool can_tell = !growth() && (!options_.stamped || source.timestamped);
   for (const BasePart& part : base) {
     const LogIndex index = std::max(part.version, part.begun);
     if (index > meta_.applied_index) {
@@ -91,13 +94,18 @@ SnapshotSource GraphState::RowsNow(std::shared_ptr<StateStats> stats) const {
 
 StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::OpenSnapshot(std::string_view base) {
   QR_RETURN_IF_ERROR(failed_);
-  auto told = DecodeTimestampedBase(base);
-  if (!told.ok() || !UsesTimestampedSnapshots()) return ReadOut(base, stats_);
+  auto told = options_.stamped ? DecodeTimestampedBase(base) : DecodeSnapshotBase(base);
+  const bool allowed =
+      options_.stamped ? UsesTimestampedSnapshots() : retention_.lasting() && !growth();
+  if (!told.ok() || !allowed) return ReadOut(base, stats_);
   SnapshotSource source = SourceNow(stats_);
-  source.timestamped = {.times = OwnBase(/*timestamped=*/true).front().times, .horizon = horizon()};
+  const BaseTimes times = options_.stamped ? OwnBase(/*timestamped=*/true).front().times
+                                           : BaseTimes{newest(), newest()};
+  source.timestamped = {.times = times, .horizon = OldestKept()};
+  source.retired = retention_.retired();
   QR_ASSIGN_OR_RETURN(BaseParts parts, UsableBase(*std::move(told), source));
   for (const BasePart& part : parts)
-    source.since.push_back(part.version == LogIndex() ? horizon() : ChangesSince(part));
+    source.since.push_back(part.version == LogIndex() ? OldestKept() : ChangesSince(part));
   return ReadSnapshot(std::move(source), std::move(parts));
 }
 
@@ -118,13 +126,7 @@ StatusOr<std::unique_ptr<replica::SnapshotReader>> GraphState::ReadOut(
   return ReadSnapshot(std::move(source), std::move(parts));
 }
 
-Timestamp GraphState::OldestKept() const {
-  Timestamp oldest = horizon();
-  const std::vector<RetiredSpace>& retired = retention_.retired();
-  for (auto space = retired.rbegin(); space != retired.rend() && space->until.Next() >= oldest; ++space)
-    oldest = std::min(oldest, space->from);
-  return oldest;
-}
+Timestamp GraphState::OldestKept() const { return retention_.oldest(); }
 
 StatusOr<VersionSource> GraphState::VersionsBetween(Timestamp from, Timestamp to) const {
   QR_RETURN_IF_ERROR(failed_);
@@ -134,11 +136,15 @@ StatusOr<VersionSource> GraphState::VersionsBetween(Timestamp from, Timestamp to
                        .sort = now.sort,
                        .work_per_chunk = now.work_per_chunk,
                        .cache = kv_.cache()};
-  const Timestamp next = retention_.AddRetiredBetween(from, to, &source);
-  if (next > to) return source;
-  if (next < horizon()) {
-    return FailedPrecondition("timestamp ", from, " is older than what is kept, from ", horizon(),
+  if (const Timestamp oldest = OldestKept(); from < oldest) {
+    return FailedPrecondition("timestamp ", from, " is older than what is kept, from ", oldest,
                               " on");
+  }
+  for (const RetiredSpace& space : retention_.retired()) {
+    if (space.until < from) continue;
+    source.spaces.push_back({retention_.RunsBetween(from, space.until), now.snapshot, space.until});
+    if (to <= space.until) return source;
+    from = space.until.Next();
   }
   source.spaces.push_back({std::move(now.runs), std::move(now.snapshot), kEndOfTime});
   return source;

@@ -60,12 +60,17 @@ GraphState::GraphState(KvStore& kv, GroupId group, const Options& options,
                .start_fold = [this] { StartFold(); }}),
       hand_over_(kv, group, meta_, failed_),
       retention_({.kv = kv,
+                  .group = group,
+                  .sweeper = sweeper_,
                   .index = index_,
                   .meta = meta_,
                   .failed = failed_,
                   .newest = [this] { return newest(); },
-                  .rows_dropped = [this] { budget_.NoteDroppedRows(); }},
-                 options.retention, options.retention_of_few) {}
+                  .rows_dropped = [this] { budget_.NoteDroppedRows(); },
+                  .load_runs = [this](SpaceId space) { return LoadRunsOf(space); }},
+                 options.retention, options.retention_of_few) {
+  if (options.awaits_hold) retention_.AwaitHold();
+}
 
 GraphState::~GraphState() {
   DetachCounters();
@@ -101,10 +106,12 @@ StatusOr<std::unique_ptr<GraphState>> GraphState::Open(KvStore& kv, GroupId grou
   state->tables_.Summarize(&state->meta_);  // A table may have corrected its count.
   if (!state->meta_.has_runs) QR_RETURN_IF_ERROR(state->TakeOver());
   state->history_.Reset(state->newest());
+  state->internal_history_.Reset(state->newest());
   state->no_late_write_after_ = state->meta_.applied_index;
   QR_RETURN_IF_ERROR(state->hand_over_.Read(state->records()));
   QR_RETURN_IF_ERROR(state->budget_.Join(state.get()));
-  state->TakeBequest();
+  QR_RETURN_IF_ERROR(state->retention_.Load());
+  QR_RETURN_IF_ERROR(state->TakeBequest());
   state->reclaimer_.Look();
   return state;
 }
@@ -118,6 +125,12 @@ StatusOr<std::unique_ptr<QuadIndex>> GraphState::OpenIndex(SpaceId space) {
                            sweeper_.AddRun(of, run);
                            budget_.NoteDroppedRows();
                          });
+}
+
+StatusOr<std::shared_ptr<const RunSet>> GraphState::LoadRunsOf(SpaceId space) const {
+  const RunShape& shape = layout() == Layout::kDense ? kDenseQuadShape : kQuadShape;
+  QR_ASSIGN_OR_RETURN(StoredRuns runs, LoadRuns(kv_, space, shape, kRunKind, shared_runs_.get()));
+  return std::make_shared<const RunSet>(RunSet{.stored = std::move(runs)});
 }
 
 // Of a format before runs: its quads into a space of their own, which becomes the state by one write. What a
@@ -179,6 +192,7 @@ StatusOr<std::string> GraphState::ApplyOne(const raft::Entry& entry, LogIndex fi
 StatusOr<std::vector<StatusOr<std::string>>> GraphState::Apply(
     std::span<const raft::Entry> entries) {
   QR_RETURN_IF_ERROR(failed_);
+  if (ahead_ != nullptr) QR_RETURN_IF_ERROR(failed_ = PrepareRetirement());
   std::vector<StatusOr<std::string>> results;
   results.reserve(entries.size());
   std::optional<QuadWriter> writer(std::in_place, kv_, *terms_, *index_, &meta_);
@@ -364,25 +378,45 @@ std::shared_ptr<const ReadView> GraphState::LatestView() const {
   return ViewOf(newest());
 }
 
-StatusOr<std::shared_ptr<const ReadView>> GraphState::ViewAt(Timestamp timestamp) const {
+std::shared_ptr<const ReadView> GraphState::WholeView() const { return ViewOfRuns(index_->runs(), newest(), meta_.quad_count); }
+
+Status GraphState::CheckServes(Timestamp timestamp) const {
   if (!options_.stamped && timestamp > newest()) {
     return Unavailable("timestamp ", timestamp, " is not applied yet, only ", meta_.applied_index);
   }
-  if (const Timestamp from = horizon(); timestamp < from) {
-    if (const RetiredSpace* const space = retention_.RetiredAt(timestamp)) {
-      return std::shared_ptr<const ReadView>(std::make_shared<IndexView>(
-          space->snapshot, terms_->dictionary(), budget_.blocks(), budget_.sets(), IndexView::Place{space->runs, timestamp, space->rows}));
-    }
-    return FailedPrecondition("timestamp ", timestamp, " is older than what is kept, from ", from,
-                              " on");
-  }
-  return ViewOf(timestamp);
+  const Timestamp from = OldestKept();
+  if (timestamp >= from) return OkStatus();
+  return FailedPrecondition("timestamp ", timestamp, " is older than what is kept, from ", from, " on");
+}
+
+StatusOr<std::shared_ptr<const ReadView>> GraphState::ViewAt(Timestamp timestamp) const {
+  QR_RETURN_IF_ERROR(CheckServes(timestamp));
+  if (!retention_.NeedsRetired(timestamp)) return ViewOf(timestamp);
+  const std::shared_ptr<const RunSet> runs = UserRunsOf(retention_.RunsBetween(timestamp, timestamp));
+  return ViewOfRuns(runs, timestamp, RowCountOf(*runs));
+}
+
+StatusOr<std::shared_ptr<const ReadView>> GraphState::WholeViewAt(Timestamp timestamp) const {
+  QR_RETURN_IF_ERROR(CheckServes(timestamp));
+  const std::shared_ptr<const RunSet> runs = retention_.RunsBetween(timestamp, timestamp);
+  return ViewOfRuns(runs, timestamp, RowCountOf(*runs));
+}
+
+std::optional<ContentSum> GraphState::WholeContentAt(Timestamp timestamp) const {
+  std::optional<ContentSum> content = ContentAt(timestamp);
+  const std::optional<ContentSum> internal = internal_history_.At(timestamp, meta_.internal);
+  if (!content || !internal) return std::nullopt;
+  content->Add(*internal);
+  return content;
 }
 
 std::shared_ptr<const ReadView> GraphState::ViewOf(Timestamp timestamp) const {
-  return std::make_shared<IndexView>(
-      kv_.Snapshot(), terms_->dictionary(), budget_.blocks(), budget_.sets(),
-      IndexView::Place{index_->runs(), timestamp, meta_.quad_count});
+  return ViewOfRuns(index_->user_runs(), timestamp, quad_count());
+}
+
+std::shared_ptr<const ReadView> GraphState::ViewOfRuns(std::shared_ptr<const RunSet> runs, Timestamp timestamp, uint64_t quads) const {
+  return std::make_shared<IndexView>(kv_.Snapshot(), terms_->dictionary(), budget_.blocks(), budget_.sets(),
+                                     IndexView::Place{std::move(runs), timestamp, quads});
 }
 
 }  // namespace quadraft::store

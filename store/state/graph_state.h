@@ -21,6 +21,9 @@
 // state, in folds and in snapshots exactly where its quads are; 7. so is what the log says of transactions over several shards, and
 // 8. so are the other side tables; 9. a state that has grown (graph_growth.cc) holds nothing but records; 10. no entry changes
 // the quads, sessions or transactions of a frozen state (cut_record.h).
+//
+// Views, counts, digests and results leave out the quads of internal graphs (core/rdf/internal_graph.h), unless their names say
+// "whole". Snapshots, backups, cuts, VersionsBetween and digest_marks include them.
 #ifndef QUADRAFT_STORE_STATE_GRAPH_STATE_H_
 #define QUADRAFT_STORE_STATE_GRAPH_STATE_H_
 
@@ -110,6 +113,8 @@ class GraphState : public replica::StateMachine, private CollectedState, private
     size_t snapshot_sort_bytes = 16u << 20;
     // All states of a store have the same ones. Meeting any other keyed table is FailedPrecondition, and changes nothing.
     KeyedTableKinds keyed_tables = kProductTables;
+    // If this is set, only an erasure or a nearly full disk drops a version before the first call of HoldVersionsFrom.
+    bool awaits_hold = false;
   };
   // `kv` outlives the state. Several groups may share one store; each has one GraphState.
   static StatusOr<std::unique_ptr<GraphState>> Open(KvStore& kv, GroupId group,
@@ -167,6 +172,11 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   // Lets the snapshots of a stamped state resume, send only changes and carry versions, if the other
   // side allows it too. Otherwise they are whole and have no versions.
   void AllowTimestampedSnapshots(bool allowed) { timestamped_snapshots_ = allowed; }
+  // Allows the formats of wire version 16, by which the history survives more: a space that a large deletion has replaced outlasts a
+  // restart, and the snapshots of a state that is not stamped carry versions. It cannot be taken back.
+  void AllowLastingHistory(bool allowed) {
+    if (allowed) retention_.MakeLasting();
+  }
 
   // The highest timestamp of what is applied.
   Timestamp newest() const {
@@ -176,13 +186,19 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   std::shared_ptr<const ReadView> LatestView() const;
   // Unavailable: not applied yet; of a stamped state that is the caller's to know. FailedPrecondition: older than what is kept.
   StatusOr<std::shared_ptr<const ReadView>> ViewAt(Timestamp timestamp) const;
+  // These two also show the internal quads, for those who copy or check all of a state.
+  std::shared_ptr<const ReadView> WholeView() const;
+  StatusOr<std::shared_ptr<const ReadView>> WholeViewAt(Timestamp timestamp) const;
 
   StatusOr<uint64_t> QuadsIn(const txn::GraphClear& clear) const;  // That it would empty, about.
-  Hash128 content_digest() const { return meta_.digest; }
+  Hash128 content_digest() const { return user_content().digest; }
   const DigestMarks& digest_marks() const { return digest_marks_; }  // Since the start, or the last snapshot.
-  uint64_t quad_count() const { return meta_.quad_count; }
+  uint64_t quad_count() const { return meta_.quad_count - meta_.internal.quads; }
+  const ContentSum& internal_content() const { return meta_.internal; }
+  ContentSum whole_content() const { return {meta_.digest, meta_.quad_count}; }
   // Returns the digest and count of ViewAt(timestamp) in a stamped state, or nullopt if they are no longer known.
-  std::optional<ContentSum> ContentAt(Timestamp timestamp) const { return history_.At(timestamp, {meta_.digest, meta_.quad_count}); }
+  std::optional<ContentSum> ContentAt(Timestamp timestamp) const { return history_.At(timestamp, user_content()); }
+  std::optional<ContentSum> WholeContentAt(Timestamp timestamp) const;
   // Once failed(), they may be ahead of applied_index().
   const SideTables& tables() const { return tables_; }
   const txn::SessionTable& sessions() const { return tables_.sessions(); }
@@ -253,6 +269,7 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   StatusOr<SpaceId> AllocateSpace(
       KvBatch* batch);  // Its number is taken once the batch is written.
   StatusOr<std::unique_ptr<QuadIndex>> OpenIndex(SpaceId space);
+  StatusOr<std::shared_ptr<const RunSet>> LoadRunsOf(SpaceId space) const;
   Status TakeOver();
   // `first`: of the entries that are applied together.
   StatusOr<std::string> ApplyOne(const raft::Entry& entry, LogIndex first, QuadWriter* writer, Status* fatal);
@@ -263,13 +280,14 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   Status PutHeir(GroupId heir, KvBatch* batch);
   StatusOr<std::unique_ptr<QuadIndex>> AbandonWork();
   // state_cut.cc
-  void TakeBequest();
+  Status TakeBequest();
   // graph_upkeep.cc
   QuadIndex& quad_index() override { return *index_; }
   RunSet OwnAndStagedRuns() const override;
   const VersionRetention& retention() const override { return retention_; }
   void DropEarlyWork() override { early_ = nullptr; }
   Status PrepareCompaction(bool erase) override;
+  Status PrepareErasure(Timestamp through) override;
   void AddCounter(RangeCounter* counter) override;
   void RemoveCounter(RangeCounter* counter) override;
   Rows RowsToCount() const override;
@@ -281,6 +299,7 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   // graph_ahead.cc
   StatusOr<bool> MovesTheRest(const txn::GraphClear& clear) const;
   bool IsMoving() const;  // What is worked at ahead.
+  Status PrepareRetirement();
   Status MoveInto(Ahead* ahead);
   void DropAhead();
   // Returns true if all work for entries that are not applied yet records its changes for the counters.
@@ -342,7 +361,14 @@ class GraphState : public replica::StateMachine, private CollectedState, private
     return options_.stamped ? transactions.last : Timestamp(index.value());
   }
   Timestamp horizon() const { return retention_.horizon(); }
+  ContentSum user_content() const {
+    ContentSum content = whole_content();
+    content.Subtract(meta_.internal);
+    return content;
+  }
   std::shared_ptr<const ReadView> ViewOf(Timestamp timestamp) const;
+  std::shared_ptr<const ReadView> ViewOfRuns(std::shared_ptr<const RunSet> runs, Timestamp timestamp, uint64_t quads) const;
+  Status CheckServes(Timestamp timestamp) const;
 
   KvStore& kv_;
   const GroupId group_;
@@ -351,7 +377,7 @@ class GraphState : public replica::StateMachine, private CollectedState, private
   GraphMeta meta_;  // But for the summaries of its side tables, which are set when it is written.
   SideTables tables_;
   DigestMarks digest_marks_;
-  ContentHistory history_;
+  ContentHistory history_, internal_history_;
   absl::AnyInvocable<void()> on_change_;
   CommitObserver on_commit_;
   LogIndex stored_index_;  // The applied index of the last fold.

@@ -21,16 +21,25 @@ RunSet GraphState::OwnAndStagedRuns() const {
 }
 
 Status GraphState::PrepareCompaction(bool erase) {
+  if (erase) return PrepareErasure(newest());
   DropEarlyWork();
-  // A retired space holds a snapshot of the store, which would keep every old value in its files.
+  retention_.ForgetExpiredSpaces();
+  QR_RETURN_IF_ERROR(Store(applied_index()));
+  index_->AllowDropBefore(Droppable(), meta_.quad_count);
+  return OkStatus();
+}
+
+// A retired space is never merged, so it goes as a whole. The fold records the new horizon.
+Status GraphState::PrepareErasure(Timestamp through) {
+  QR_RETURN_IF_ERROR(failed_);
+  DropEarlyWork();
   retention_.DropRetired();
   hand_over_.DropBequests();
-  if (erase) {
-    failed_ = DropStaging();
-    QR_RETURN_IF_ERROR(failed_);
-  }
-  QR_RETURN_IF_ERROR(Store(applied_index()));
-  index_->AllowDropBefore(erase ? newest() : Droppable(), quad_count());
+  QR_RETURN_IF_ERROR(failed_ = DropStaging());
+  const Timestamp erased = std::min(through, newest());
+  meta_.horizon = std::max(meta_.horizon, erased);
+  QR_RETURN_IF_ERROR(failed_ = FoldNow());
+  index_->AllowDropBefore(std::max(erased, Droppable()), meta_.quad_count);
   return OkStatus();
 }
 

@@ -81,14 +81,15 @@ TEST_F(KeepVersionsTest, MomentBeforeADropOfEverythingStays) {
   }
   ASSERT_TRUE(log.Result(*machine.state).ok());
   Pass(kHistory - seconds(1));
-  EXPECT_EQ(machine.KeysIn(1), 0u) << "the state has moved to a new space";
+  EXPECT_NE(ReadGraphMeta(*machine.kv, kGroup)->value_or(GraphMeta{.space = 1}).space, 1u);
   EXPECT_EQ(QuadsAt(19), 300);
   EXPECT_EQ(QuadsAt(20), 0);
   Write(15, {.inserts = {NumberedQuad(500)}});
   EXPECT_EQ(QuadsAt(14), 300);
-  EXPECT_EQ(QuadsAt(15), -1) << "the old space lacks the late write";
+  EXPECT_EQ(QuadsAt(15), 301) << "the late write lies in the new space";
   Pass(seconds(5));
   EXPECT_EQ(QuadsAt(14), -1);
+  EXPECT_EQ(machine.KeysIn(1), 0u);
 }
 
 }  // namespace

@@ -33,8 +33,9 @@ struct Growth {
 // What the source of a cut has only in memory, and keeps for a target until that is opened.
 struct Bequest {
   SpaceId space = 0;  // The target's.
-  std::vector<RetiredSpace> retired;
-  ContentHistory content;
+  // The target's retired spaces, without their runs.
+  RetiredSpaces retired;
+  ContentHistory content, internal_content;
   Duration versions_kept{};
 };
 

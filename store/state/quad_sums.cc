@@ -29,8 +29,10 @@ StatusOr<RangeSum> SumOfQuads(const Dictionary& terms, std::span<const TermId> i
       if (at % kIdsPerQuad == kObjectColumn)
         sum.literal_bytes += LiteralBytesOf(ids[at], term.size());
       if (++at % kIdsPerQuad != 0) continue;
-      sum.digest.Add(Fingerprint(quad));
+      const Hash128 fingerprint = Fingerprint(quad);
+      sum.digest.Add(fingerprint);
       ++sum.quads;
+      if (IsInternalGraphId(ids[at - 1])) sum.internal.Add({fingerprint, 1});
       quad.clear();
     }
   }
@@ -43,7 +45,8 @@ void BucketChanges::CountQuad(const Dictionary& terms, bool added, const IdQuad&
   failed_.Update(found.status());
   const uint32_t bucket = found.value_or(0);
   if (changes_.empty() || changes_.back().bucket != bucket) changes_.push_back({.bucket = bucket});
-  const RangeSum quad{.quads = 1, .digest = fingerprint};
+  RangeSum quad{.quads = 1, .digest = fingerprint};
+  if (IsInternalGraphId(ids.back())) quad.internal = {fingerprint, 1};
   RangeSum& difference = changes_.back().difference;
   added ? difference.Add(quad) : difference.Subtract(quad);
 }

@@ -66,6 +66,7 @@ StatusOr<bool> QuadWriter::Delete(const IdQuad& ids, Timestamp at, FingerprintOf
 
 void QuadWriter::Count(bool added, const IdQuad& ids, const Hash128& fingerprint) {
   if (report_ != nullptr) report_->CountQuad(*held_terms_, added, ids, fingerprint);
+  if (IsInternalGraphId(ids[3])) added ? meta_.internal.Add({fingerprint, 1}) : meta_.internal.Subtract({fingerprint, 1});
   if (added) {
     ++meta_.quad_count;
     meta_.digest.Add(fingerprint);
@@ -166,7 +167,7 @@ void QuadWriter::Write() {
 void QuadWriter::Pause() {
   snapshot_.reset();
   if (changes_.size() < kSortedTogether) return;
-  AddRecent(CompactRunOf(changes_), &sorted_);
+  AddRecentChanges(changes_, &sorted_);
   changes_.clear();
 }
 
@@ -196,7 +197,7 @@ Status QuadWriter::Correct(const IdQuad& ids) {
   SIM_SOMETIMES(decision.changes, "early-work-corrected");
   Count(decision.changes == decision.there, ids, rdf::QuadFingerprint(quad));
   CountObject(decision.changes == decision.there, ids[2], quad.object);
-  (decision.there ? more_inserted_ : more_deleted_) += decision.changes ? 1 : ~uint64_t{0};
+  if (!IsInternalGraphId(ids[3])) (decision.there ? more_inserted_ : more_deleted_) += decision.changes ? 1 : ~uint64_t{0};
   if (!corrected_.erase(ids)) corrected_.insert(ids);
   return OkStatus();
 }

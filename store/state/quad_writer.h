@@ -57,6 +57,8 @@ class QuadWriter {
   // Of a quad that is there, or of one that is not, when nothing else speaks of it until the next Write.
   void Remove(const IdQuad& ids, Timestamp at, const Hash128& fingerprint);
   void Add(const IdQuad& ids, Timestamp at, const Hash128& fingerprint);
+  // Adds a row that is not counted. A quad that gets an odd number of rows must get one of them by Add.
+  void AddRow(const IdQuad& ids, Timestamp at) { changes_.push_back({ids, at}); }
   // A caller that changes a quad by its ids must call this next, to maintain GraphMeta::literal_bytes.
   void CountObject(bool added, TermId object, size_t encoded_size);
   void CountObject(bool added, TermId id, const rdf::Term& object);
@@ -80,7 +82,7 @@ class QuadWriter {
   Status ComeBefore(QuadWriter* early) const;
   // Gives some tens of thousands of rows their timestamp. True: all have it. Of a writer that is not early they have it from the start.
   bool Stamp(Timestamp at);
-  // How many more inserts and deletes than it has said were changes, modulo 2^64, since others came before.
+  // How many more inserts and deletes of users' quads than it has said were changes, modulo 2^64, since others came before.
   uint64_t more_inserted() const { return more_inserted_; }
   uint64_t more_deleted() const { return more_deleted_; }
   // Every term gets an id, of deleted quads as well: others may bring a quad with it meanwhile.

@@ -92,7 +92,7 @@ Status PartReader::Read(size_t bytes_target, ReadBudget* budget, ChunkBuilder* c
 
 // Runs that end before the receiver's version say nothing about what has changed since.
 Status PartReader::BeginScan() {
-  RunMerge& merge = merge_.emplace();
+  RunMerge& merge = merge_.emplace().present();
   ordinal_ = 0;
   survey_.rows = 0;
   for (const auto& run : source_.runs->recent) {
@@ -107,9 +107,14 @@ Status PartReader::BeginScan() {
     merge.AddPaced(RunCursor(*run, *source_.snapshot, Permutation::kSpog, {}));
     survey_.rows += run->whole().rows;
   }
+  for (const RetiredSpace& space : source_.retired) {
+    if (space.until.value() < part_.since) continue;
+    merge_->AddRetired(space, *source_.snapshot);
+    for (const auto& run : space.runs->stored) survey_.rows += run->whole().rows;
+  }
   if (sorts_) sorter_.emplace(sort_options_, pass_from_, SortKey(part_.end, 0));
   const uint64_t first[] = {sorts_ ? 0 : uint64_t{part_.base.from} << kPlaceShift};
-  return merge.SeekTo(first);
+  return merge_->SeekTo(first);
 }
 
 StatusOr<bool> PartReader::NextQuad(ReadBudget* budget) {

@@ -24,6 +24,7 @@
 #include "store/state/snapshot_chunk_builder.h"
 #include "store/state/snapshot_reader.h"
 #include "store/state/snapshot_sorter.h"
+#include "store/state/space_merge.h"
 
 namespace quadraft::store {
 
@@ -95,7 +96,7 @@ class PartReader {
   Survey survey_;
   std::string toggles_;
 
-  std::optional<RunMerge> merge_;  // It is set while the rows are scanned.
+  std::optional<SpaceMerge> merge_;  // It is set while the rows are scanned.
   bool merges_all_runs_ = true;
   uint64_t ordinal_ = 0;  // So many quads of the scan were passed.
 

@@ -14,6 +14,7 @@
 #include "store/runs/run.h"
 #include "store/state/graph_meta.h"
 #include "store/state/keyed_table.h"
+#include "store/state/retired_spaces.h"
 #include "store/state/snapshot_base.h"
 #include "store/state/snapshot_chunk.h"
 #include "store/state/snapshot_sorter.h"
@@ -43,6 +44,8 @@ struct SnapshotSource {
   // That takes 5 to 10 ms, and the loop has other things to do.
   uint64_t work_per_chunk = 128u << 10;
   std::vector<KeyedTable> keyed = {};  // Their summary is in `meta`.
+  // The parts of a timestamped snapshot that are sent whole include the rows of these spaces.
+  std::vector<RetiredSpace> retired = {};
 };
 // Whether so much has changed since then that all there is comes cheaper. By a sample.
 StatusOr<bool> MostHasChanged(const SnapshotSource& source, LogIndex since);

@@ -11,11 +11,18 @@ constexpr char kFormat = 1;
 constexpr char kTimestampedFormat = 2;
 // Adding this to either format says that GraphMeta::literal_bytes follows, which a dense store keeps.
 constexpr char kWithLiteralBytes = 2;
+// This byte and GraphMeta::internal stand before the record if internal quads are staged.
+constexpr char kInternalSum = 5;
 
 StatusOr<SnapshotStaging> Decode(std::string_view bytes) {
   SnapshotStaging staging;
   uint64_t space = 0, on_state = 0;
   GraphMeta& meta = staging.meta;
+  if (bytes.starts_with(kInternalSum)) {
+    bytes.remove_prefix(1);
+    if (!GetVarint(&bytes, &meta.internal.quads) || !GetFixed(&bytes, &meta.internal.digest.high) || !GetFixed(&bytes, &meta.internal.digest.low))
+      return DataLoss("snapshot: malformed record");
+  }
   if (bytes.empty() || bytes.front() < kFormat || bytes.front() > kTimestampedFormat + kWithLiteralBytes)
     return DataLoss("snapshot: malformed record");
   const bool with_literal_bytes = bytes.front() > kTimestampedFormat;
@@ -54,9 +61,16 @@ StatusOr<bool> IsWhole(const KvStore& kv, GroupId group, const SnapshotStaging& 
 }  // namespace
 
 std::string EncodeStaging(const SnapshotStaging& staging) {
-  std::string out(1, staging.timestamped ? kTimestampedFormat : kFormat);
+  std::string out;
+  if (const ContentSum& internal = staging.meta.internal; internal != ContentSum{}) {
+    out.push_back(kInternalSum);
+    PutVarint(&out, internal.quads);
+    PutFixed<uint64_t>(&out, internal.digest.high);
+    PutFixed<uint64_t>(&out, internal.digest.low);
+  }
+  out.push_back(staging.timestamped ? kTimestampedFormat : kFormat);
   if (staging.meta.literal_bytes != 0) {
-    out.front() += kWithLiteralBytes;
+    out.back() += kWithLiteralBytes;
     PutVarint(&out, staging.meta.literal_bytes);
   }
   PutVarint(&out, staging.meta.space);

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "store/runs/shared_runs.h"
 #include "store/state/graph_state.h"
@@ -29,9 +30,13 @@ struct RunPart {
   uint64_t rows = 0;
 };
 
+RangeSum WholeSumOf(const GraphMeta& meta) {
+  return {meta.quad_count, meta.digest, meta.literal_bytes, meta.internal};
+}
+
 // Estimates how many of a source's rows belong to the part.
 uint64_t RowsIn(const SourcePart& part, uint64_t rows) {
-  const uint64_t quads = part.state->quad_count();
+  const uint64_t quads = part.state->whole_content().quads;
   if (quads == 0) return rows;
   return static_cast<uint64_t>(static_cast<unsigned __int128>(rows) * part.sum.quads / quads);
 }
@@ -42,26 +47,6 @@ std::optional<RunPart> PartOfRun(const StoredRun& run, const SourcePart& part) {
   const BucketRange both{std::max(own.begin, part.buckets.begin),
                          std::min(own.end, part.buckets.end)};
   return RunPart{both, both == own ? run.rows : std::max<uint64_t>(RowsIn(part, run.rows), 1)};
-}
-
-// Recent runs cannot be shared under a range. They are small, so their rows are copied.
-Status AddRecentRows(const RecentRuns& runs, BucketRange buckets, const Dictionary& terms,
-                     RecentRuns* out) {
-  for (const auto& run : runs) {
-    if (buckets == kAllBuckets) {
-      out->push_back(run);
-      continue;
-    }
-    std::vector<QuadChange> changes;
-    BucketMemo memo;
-    for (const Row& row : run->rows[static_cast<size_t>(Permutation::kGspo)]) {
-      const IdQuad quad = QuadOf(row.ids, Permutation::kGspo);
-      QR_ASSIGN_OR_RETURN(const uint32_t bucket, terms.BucketOfQuad(quad, &memo));
-      if (buckets.Contains(bucket)) changes.push_back({quad, Timestamp(row.at)});
-    }
-    if (!changes.empty()) out->push_back(CompactRunOf(changes));
-  }
-  return OkStatus();
 }
 
 std::string Named(BucketRange range) { return StrCat("[", range.begin, ",", range.end, ")"); }
@@ -127,11 +112,11 @@ class StateCut {
   Status MakeWayFor(GroupId group);
   StatusOr<Plan> PlanHalf(const CutTarget& target) const;
   StatusOr<Plan> PlanUnion(const CutTarget& target) const;
-  StatusOr<std::vector<RetiredSpace>> RetiredOfUnion(const std::vector<SourcePart>& parts) const;
-  Status AddToRetired(const SourcePart& part, const RetiredSpace& from, RetiredSpace* to) const;
   Status Write(std::vector<Plan> plans);
   Status PutTarget(Plan* plan);
-  Status PutShares(const SourcePart& part, RunName* next);
+  StatusOr<SpaceId> AllocateSpace();
+  Status PutRetired(const GraphMeta& target, Plan* plan);
+  Status PutShares(const StoredRuns& runs, const SourcePart& part, RunName* next);
 
   const std::vector<CutSource> sources_;
   const LogIndex grown_at_;
@@ -158,10 +143,10 @@ Status StateCut::Run(std::span<const CutTarget> targets) {
 Status StateCut::Copy(GroupId target) {
   QR_RETURN_IF_ERROR(first_.failed());
   QR_RETURN_IF_ERROR(MakeWayFor(target));
-  const GraphMeta& meta = first_.meta_;
   Plan plan{.group = target, .tables = first_.tables().OwnedBy(TableOwner::kBuckets)};
-  plan.parts.push_back({&first_, kAllBuckets, {meta.quad_count, meta.digest, meta.literal_bytes}});
+  plan.parts.push_back({&first_, kAllBuckets, WholeSumOf(first_.meta_)});
   plan.bequest.content = first_.history_;
+  plan.bequest.internal_content = first_.internal_history_;
   std::vector<Plan> plans;
   plans.push_back(std::move(plan));
   return Write(std::move(plans));
@@ -217,102 +202,81 @@ StatusOr<StateCut::Plan> StateCut::PlanHalf(const CutTarget& target) const {
   SourcePart part{&first_, {frozen_.bucket, kShardBucketCount}, frozen_.upper};
   if (target.buckets.begin != frozen_.bucket) {
     part.buckets = {0, frozen_.bucket};
-    part.sum = {first_.quad_count(), first_.content_digest(), first_.meta_.literal_bytes};
+    part.sum = WholeSumOf(first_.meta_);
     part.sum.Subtract(frozen_.upper);
   }
   Plan plan{.group = target.group, .parts = {part}, .tables = first_.tables().Emptied()};
   for (SideTable* const table : plan.tables.all())
     QR_RETURN_IF_ERROR(table->TakeHalf(first_.tables(), {target.buckets, part.buckets, grown_at_}));
-  for (const RetiredSpace& whole : first_.retention_.retired()) {
-    RetiredSpace half{.from = whole.from, .until = whole.until, .expires = whole.expires};
-    QR_RETURN_IF_ERROR(AddToRetired(part, whole, &half));
-    plan.bequest.retired.push_back(std::move(half));
-  }
   // The source's history does not say which half a write has changed.
   plan.bequest.content.Reset(first_.newest());
+  plan.bequest.internal_content.Reset(first_.newest());
   return plan;
 }
 
 StatusOr<StateCut::Plan> StateCut::PlanUnion(const CutTarget& target) const {
   const GraphState &lower = first_, &upper = *sources_.back().state;
   Plan plan{.group = target.group, .tables = first_.tables().Emptied()};
-  for (const CutSource& source : sources_) {
-    const GraphMeta& meta = source.state->meta_;
-    plan.parts.push_back(
-        {source.state, kAllBuckets, {meta.quad_count, meta.digest, meta.literal_bytes}});
-  }
+  for (const CutSource& source : sources_)
+    plan.parts.push_back({source.state, kAllBuckets, WholeSumOf(source.state->meta_)});
   for (SideTable* const table : plan.tables.all())
     QR_RETURN_IF_ERROR(table->TakeUnion(lower.tables(), upper.tables()));
-  QR_ASSIGN_OR_RETURN(plan.bequest.retired, RetiredOfUnion(plan.parts));
   plan.bequest.content = lower.history_;
   plan.bequest.content.Unite(upper.history_);
+  plan.bequest.internal_content = lower.internal_history_;
+  plan.bequest.internal_content.Unite(upper.internal_history_);
   return plan;
 }
 
-// A view below the union's horizon reads a retired space of one source, together with the space
-// that the other source had at that timestamp.
-StatusOr<std::vector<RetiredSpace>> StateCut::RetiredOfUnion(
-    const std::vector<SourcePart>& parts) const {
-  const auto spaces_of = [this](const GraphState& state) {
-    std::vector<RetiredSpace> spaces = state.retention_.retired();
-    spaces.push_back({.runs = state.index_->runs(),
-                      .snapshot = kv_.Snapshot(),
-                      .rows = state.quad_count(),
-                      .from = state.horizon(),
-                      .until = Timestamp(UINT64_MAX),
-                      .expires = MonotonicTime::max()});
-    return spaces;
-  };
-  const std::vector<RetiredSpace> lower = spaces_of(*parts[0].state);
-  const std::vector<RetiredSpace> upper = spaces_of(*parts[1].state);
-  std::vector<RetiredSpace> united;
-  for (const RetiredSpace& a : lower) {
-    for (const RetiredSpace& b : upper) {
-      RetiredSpace both{.from = std::max(a.from, b.from),
-                        .until = std::min(a.until, b.until),
-                        .expires = std::min(a.expires, b.expires)};
-      if (both.from > both.until || (&a == &lower.back() && &b == &upper.back())) continue;
-      QR_RETURN_IF_ERROR(AddToRetired(parts[0], a, &both));
-      QR_RETURN_IF_ERROR(AddToRetired(parts[1], b, &both));
-      if (united.size() == kRetiredSpacesMax) united.erase(united.begin());
-      united.push_back(std::move(both));
-    }
-  }
-  return united;
+// A number that stays unused does no harm, so it is taken in a write of its own.
+StatusOr<SpaceId> StateCut::AllocateSpace() {
+  KvBatch allocation;
+  QR_ASSIGN_OR_RETURN(const SpaceId space, AllocateSpaceIn(kv_, &allocation));
+  QR_RETURN_IF_ERROR(kv_.Write(&allocation, /*sync=*/false));
+  return space;
 }
 
-Status StateCut::AddToRetired(const SourcePart& part, const RetiredSpace& from,
-                              RetiredSpace* to) const {
-  RunSet runs = to->runs == nullptr ? RunSet() : *to->runs;
-  QR_RETURN_IF_ERROR(
-      AddRecentRows(from.runs->recent, part.buckets, *first_.terms_->dictionary(), &runs.recent));
-  for (const auto& run : from.runs->stored) {
-    const std::optional<RunPart> taken = PartOfRun(*run, part);
-    if (!taken) continue;
-    runs.stored.push_back(
-        first_.shared_runs_->InSnapshot(*run, taken->buckets, taken->rows, from.snapshot));
+// The target gets a retired space of its own for each one of its sources, made of shares too.
+Status StateCut::PutRetired(const GraphMeta& target, Plan* plan) {
+  RetiredSpaces& all = plan->bequest.retired;
+  all = {.present_from = Timestamp(UINT64_MAX), .present_horizon = target.horizon};
+  for (const SourcePart& part : plan->parts) {
+    all.oldest = std::max(all.oldest, part.state->OldestKept());
+    all.present_from = std::min(all.present_from, part.state->retention_.present_from());
   }
-  to->runs = std::make_shared<const RunSet>(std::move(runs));
-  to->snapshot = from.snapshot;
-  to->rows += RowsIn(part, from.rows);
+  for (const SourcePart& part : plan->parts) {
+    for (const RetiredSpace& space : part.state->retention_.retired()) {
+      if (space.until < all.oldest) continue;
+      QR_ASSIGN_OR_RETURN(const SpaceId own, AllocateSpace());
+      RunName next{own, 1};
+      QR_RETURN_IF_ERROR(PutShares(space.runs->stored, part, &next));
+      batch_.Put(OldSpaceKey(plan->group, own), {});
+      all.spaces.push_back({.space = own, .from = space.from, .until = space.until});
+    }
+  }
+  std::ranges::stable_sort(all.spaces, {}, &RetiredSpace::until);
+  if (first_.retention_.lasting()) PutRetiredSpaces(target.space, all, &batch_);
   return OkStatus();
 }
 
 Status StateCut::PutTarget(Plan* plan) {
   GraphMeta meta{.applied_index = LogIndex(1), .applied_term = RaftTerm(1)};
-  // A number that stays unused does no harm, so it is taken in a write of its own.
-  KvBatch allocation;
-  QR_ASSIGN_OR_RETURN(meta.space, AllocateSpaceIn(kv_, &allocation));
-  QR_RETURN_IF_ERROR(kv_.Write(&allocation, /*sync=*/false));
+  QR_ASSIGN_OR_RETURN(meta.space, AllocateSpace());
   RangeSum sum;
   RunName next{meta.space, 1};
   for (const SourcePart& part : plan->parts) {
     sum.Add(part.sum);
     meta.horizon = std::max(meta.horizon, part.state->horizon());
-    QR_RETURN_IF_ERROR(PutShares(part, &next));
+    QR_RETURN_IF_ERROR(PutShares(part.state->index_->stored().runs(), part, &next));
   }
+  if (QR_MUTANT("merge-keeps-lower-horizon")) {
+    for (const SourcePart& part : plan->parts)
+      meta.horizon = std::min(meta.horizon, part.state->horizon());
+  }
+  QR_RETURN_IF_ERROR(PutRetired(meta, plan));
   meta.quad_count = sum.quads;
   meta.digest = sum.digest;
+  meta.internal = sum.internal;
   meta.literal_bytes = first_.layout() == Layout::kDense ? sum.literal_bytes : 0;
   plan->tables.Summarize(&meta);
   plan->tables.PutAll(meta.space, &batch_);
@@ -323,10 +287,10 @@ Status StateCut::PutTarget(Plan* plan) {
 }
 
 // A run's description is copied as it is stored, because it may have a format that is only read.
-Status StateCut::PutShares(const SourcePart& part, RunName* next) {
-  for (const auto& run : part.state->index_->stored().runs()) {
+Status StateCut::PutShares(const StoredRuns& runs, const SourcePart& part, RunName* next) {
+  for (const auto& run : runs) {
     const std::optional<RunPart> taken = PartOfRun(*run, part);
-    if (!taken) continue;
+    if (!taken || (IsInternal(*run) && QR_MUTANT("cut-drops-internal"))) continue;
     ShareMeta meta{.whole = {run->space, run->id}};
     QR_ASSIGN_OR_RETURN(const bool found, kv_.Get(RunKey(run->space, run->id), &meta.whole_meta));
     if (!found) return DataLoss("index: run ", run->id, " of space ", run->space, " is missing");
@@ -364,14 +328,17 @@ Status CopyState(GraphState& source, GroupId target) {
   return StateCut({{&source, kAllBuckets}}, LogIndex()).Copy(target);
 }
 
-void GraphState::TakeBequest() {
+Status GraphState::TakeBequest() {
   for (GraphState* const source : budget_.collector().states()) {
     std::optional<Bequest> bequest = source->hand_over_.TakeBequest(group_, meta_.space);
     if (!bequest) continue;
     history_ = std::move(bequest->content);
-    retention_.SetRetired(std::move(bequest->retired));
+    internal_history_ = std::move(bequest->internal_content);
+    if (retention_.retired().empty())
+      QR_RETURN_IF_ERROR(retention_.Open(std::move(bequest->retired)));
     retention_.KeepFor(bequest->versions_kept);
   }
+  return OkStatus();
 }
 
 }  // namespace quadraft::store

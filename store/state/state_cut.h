@@ -10,7 +10,7 @@
 // The caller then does the following, in this order:
 //
 // 1. It opens the targets as stamped states. While the sources are still open, the targets take
-//    over their loaded runs and the versions that they keep only in memory.
+//    over their loaded runs and what they know only in memory.
 // 2. It calls MakeDurable(LogIndex(1)) on each target before the target's group sends a message.
 //    On a full disk that returns ResourceExhausted, and must be repeated.
 // 3. It deletes the sources.

@@ -32,9 +32,12 @@ class CollectedState {
 class CompactedState {
  public:
   virtual QuadIndex& quad_index() = 0;
-  // Stores all that is applied, and releases whatever would keep old values in the files. With
-  // `erase`, that includes all old versions and the staged snapshot. Errors are the store's.
+  // Stores all that is applied, and releases the versions that are no longer needed. With `erase`,
+  // it releases all old versions and the staged snapshot. Errors are the store's.
   virtual Status PrepareCompaction(bool erase) = 0;
+  // The same with `erase`, but only the versions up to `through` go. From then on the state serves
+  // no earlier timestamp.
+  virtual Status PrepareErasure(Timestamp through) = 0;
 
  protected:
   ~CompactedState() = default;

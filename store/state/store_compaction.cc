@@ -32,7 +32,10 @@ uint64_t RowsToMerge(const StoredRuns& runs, bool of_quads) {
 }  // namespace
 
 StoreCompaction::StoreCompaction(KvStore& kv, bool erase)
-    : erase_(erase), collector_(CollectorOf(kv)) {}
+    : StoreCompaction(kv, erase, Timestamp(UINT64_MAX)) {}
+
+StoreCompaction::StoreCompaction(KvStore& kv, bool erase, Timestamp erased_through)
+    : erase_(erase), erased_through_(erased_through), collector_(CollectorOf(kv)) {}
 
 StatusOr<CompactionProgress> StoreCompaction::Advance() {
   if (collector_->terms().dictionary()->layout() != Layout::kDense)
@@ -76,11 +79,12 @@ StatusOr<CompactionProgress> StoreCompaction::MergeState(GraphState& state) {
   // A snapshot or a large drop may have replaced the space.
   if (merge_ && merge_->space != compacted.quad_index().space()) merge_.reset();
   if (!merge_) {
-    QR_RETURN_IF_ERROR(compacted.PrepareCompaction(erase_));
+    QR_RETURN_IF_ERROR(erase_ ? compacted.PrepareErasure(erased_through_)
+                              : compacted.PrepareCompaction(/*erase=*/false));
     const QuadIndex& index = compacted.quad_index();
     // A shared run also has the rows of other buckets, which may have been deleted since.
     if (!state.shares_runs() && index.runs()->stored.size() <= 1 &&
-        index.stored_rows() == state.quad_count())
+        index.stored_rows() == state.whole_content().quads)
       return CompactionProgress{.finished = true, .step = std::move(step)};
   }
   return MergeAll(compacted.quad_index().stored(), std::move(step));

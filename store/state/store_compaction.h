@@ -45,6 +45,8 @@ class StoreCompaction {
  public:
   // At least one state of `kv` must be open.
   StoreCompaction(KvStore& kv, bool erase);
+  // An erasure keeps the versions above `erased_through`, as far as they are needed.
+  StoreCompaction(KvStore& kv, bool erase, Timestamp erased_through);
 
   // Starts the next step if the last one has ended. Returns FailedPrecondition if the store is not
   // dense, ResourceExhausted if the disk has no room for a merge, and the store's errors.
@@ -69,6 +71,7 @@ class StoreCompaction {
   CompactionProgress AwaitOldRuns();
 
   const bool erase_;
+  const Timestamp erased_through_;
   const std::shared_ptr<TermCollector> collector_;
   Stage stage_ = Stage::kStates;
   // The groups that the stage is done with.

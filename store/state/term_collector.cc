@@ -220,7 +220,7 @@ Status TermCollector::TakeRuns() {
     QR_RETURN_IF_ERROR(state->failed());
     add(state->for_collector().OwnAndStagedRuns(), snapshot);
     for (const RetiredSpace& space : state->for_collector().retention().retired())
-      add(*space.runs, space.snapshot);
+      add(*space.runs, snapshot);
     round_->settled_rows -=
         std::min(round_->settled_rows, state->for_collector().retention().RetiredRows());
   }

@@ -1,7 +1,9 @@
 #include "store/state/version_retention.h"
 
+#include <string>
+
+#include "core/base/mutant.h"
 #include "core/env/disk_room.h"
-#include "store/state/range_reader.h"
 #include "store/state/term_collector.h"
 
 namespace quadraft::store {
@@ -9,44 +11,53 @@ namespace {
 
 // A state has few dead rows while they are at most an eighth of the live ones.
 constexpr uint64_t kFewGonePart = 8;
+// While a state has retired spaces, it looks at least this often whether the disk needs their room.
+constexpr Duration kRetiredReviewInterval = seconds(10);
+
+bool HasAmpleRoom(const KvStore& kv) { return RoomOn(kv.env().disk()) == DiskRoom::kAmple; }
 
 }  // namespace
+
+Timestamp VersionRetention::Needed() const {
+  if (awaits_hold_) return Timestamp();
+  const Timestamp held = held_.value_or(Timestamp(UINT64_MAX));
+  return versions_.enabled() ? std::min(held, versions_.oldest_needed()) : held;
+}
 
 Timestamp VersionRetention::Droppable(Timestamp newest) const {
   const uint64_t applied = newest.value();
   // On a disk that is filling up, space matters more than old versions.
-  if (RoomOn(parts_.kv.env().disk()) != DiskRoom::kAmple) return Timestamp(applied);
+  if (!HasAmpleRoom(parts_.kv)) return Timestamp(applied);
   const uint64_t live = parts_.meta.quad_count;
   const bool few = parts_.index->stored_rows() <= live + live / kFewGonePart;
   const uint64_t kept = few ? std::max(count_, count_of_few_) : count_;
-  const Timestamp by_count =
-      std::min(Timestamp(applied - std::min(applied, kept)), held_.value_or(newest));
-  return versions_.enabled() ? std::min(by_count, versions_.oldest_needed()) : by_count;
+  return std::min(Timestamp(applied - std::min(applied, kept)), Needed());
 }
 
 void VersionRetention::KeepFor(Duration history) {
   if (history == versions_.length()) return;
   versions_.SetLength(history);
   if (versions_.enabled()) return Watch();
-  retired_.clear();
+  ForgetExpiredSpaces();
   parts_.index->AllowDropBefore(Droppable(parts_.newest()), parts_.meta.quad_count);
 }
 
 void VersionRetention::Watch() {
-  if (!versions_.enabled() || std::exchange(versions_watched_, true)) return;
-  parts_.kv.env().executor().RunAfter(versions_.interval(),
-                                      [this, alive = std::weak_ptr<bool>(alive_)] {
-                                        if (alive.expired()) return;
-                                        versions_watched_ = false;
-                                        if (versions_.enabled() && parts_.failed.ok()) Review();
-                                      });
+  if ((!versions_.enabled() && retired().empty()) || std::exchange(versions_watched_, true)) return;
+  Duration pause = versions_.enabled() ? versions_.interval() : kRetiredReviewInterval;
+  if (!retired().empty()) pause = std::min(pause, kRetiredReviewInterval);
+  parts_.kv.env().executor().RunAfter(pause, [this, alive = std::weak_ptr<bool>(alive_)] {
+    if (alive.expired()) return;
+    versions_watched_ = false;
+    if (parts_.failed.ok()) Review();
+  });
 }
 
 void VersionRetention::Review() {
   const MonotonicTime now = parts_.kv.env().clock().Now();
-  versions_.Sample(now, parts_.newest());
-  if (RoomOn(parts_.kv.env().disk()) != DiskRoom::kAmple) retired_.clear();
+  if (versions_.enabled()) versions_.Sample(now, parts_.newest());
   ForgetExpiredSpaces();
+  if (!versions_.enabled()) return Watch();
   // Merging all runs is expensive. It is considered again when the last version that was held has
   // become free, and under steady writes once in each length of the history.
   const bool all_free = versions_.oldest_needed() >= parts_.newest();
@@ -56,68 +67,134 @@ void VersionRetention::Review() {
   const bool reviewed = due && parts_.index->ReviewDeadRows(droppable);
   dead_rows_reviewed_ = reviewed ? now : last_review;
   parts_.index->AllowDropBefore(droppable, parts_.meta.quad_count);
-  if (!all_free || !reviewed || !retired_.empty()) Watch();
-}
-
-// A retired space does not get the rows of a late write, so it can only serve views before them.
-void VersionRetention::NoteLateWrite(Timestamp at) {
-  std::erase_if(retired_, [at](const RetiredSpace& space) { return at <= space.from; });
-  for (RetiredSpace& space : retired_) space.until = std::min(space.until, at.Previous());
+  if (!all_free || !reviewed || !retired().empty()) Watch();
 }
 
 void VersionRetention::HoldFrom(std::optional<Timestamp> held) {
-  if (std::exchange(held_, held) == held || !parts_.failed.ok()) return;
+  const bool first = std::exchange(awaits_hold_, false);
+  const bool changed = std::exchange(held_, held) != held;
+  if (!parts_.failed.ok()) return;
+  // The caller may be about to set the length of the history as well.
+  if (first && !held) return Watch();
+  if (!changed && (!held || HasAmpleRoom(parts_.kv))) return;
   ForgetExpiredSpaces();
-  // A merge during the hold has kept dead rows. With a history, its own timer looks at them again.
-  if (!held && !versions_.enabled()) parts_.index->ReviewDeadRows(Droppable(parts_.newest()));
-  parts_.index->AllowDropBefore(Droppable(parts_.newest()), parts_.meta.quad_count);
+  // A merge of all runs during the hold has kept dead rows. They are looked at again when the hold
+  // has ended, or has passed all that was written before the last look.
+  const Timestamp newest = parts_.newest(), droppable = Droppable(newest);
+  if (held.value_or(newest) >= next_review_ && parts_.index->ReviewDeadRows(droppable))
+    next_review_ = newest;
+  parts_.index->AllowDropBefore(droppable, parts_.meta.quad_count);
   Watch();
 }
 
-void VersionRetention::ForgetExpiredSpaces() {
-  const MonotonicTime now = parts_.kv.env().clock().Now();
-  std::erase_if(retired_, [&](const RetiredSpace& space) {
-    return space.expires <= now && held_.value_or(kEndOfTime) > space.until;
-  });
-  parts_.rows_dropped();  // The rows of a retired space count once it is gone.
-}
-
-std::vector<RetiredSpace> VersionRetention::TakeRetiredWithPresent(Timestamp cleared_at) {
-  std::vector<RetiredSpace> retired = std::exchange(retired_, {});
-  if ((!versions_.enabled() && !held_) || cleared_at <= horizon()) return retired;
-  if (RoomOn(parts_.kv.env().disk()) != DiskRoom::kAmple) return retired;
-  if (retired.size() == kRetiredSpacesMax) retired.erase(retired.begin());
-  retired.push_back({.runs = parts_.index->runs(),
-                     .snapshot = parts_.kv.Snapshot(),
-                     .rows = parts_.index->stored_rows() + parts_.index->recent_rows(),
-                     .from = horizon(),
-                     .until = cleared_at.Previous(),
-                     .expires = parts_.kv.env().clock().Now() + versions_.length()});
-  return retired;
+Timestamp VersionRetention::oldest() const {
+  if (retired().empty() || parts_.meta.horizon > retired_.present_horizon) return horizon();
+  return std::max(retired_.oldest, parts_.index->horizon());
 }
 
 uint64_t VersionRetention::RetiredRows() const {
   uint64_t rows = 0;
-  for (const RetiredSpace& space : retired_) rows += RowCountOf(*space.runs);
+  for (const RetiredSpace& space : retired()) rows += RowCountOf(*space.runs);
   return rows;
 }
 
-const RetiredSpace* VersionRetention::RetiredAt(Timestamp timestamp) const {
-  for (const RetiredSpace& space : retired_) {
-    if (timestamp >= space.from && timestamp <= space.until) return &space;
+std::shared_ptr<const RunSet> VersionRetention::RunsBetween(Timestamp from, Timestamp to) const {
+  RunSet runs = present_from() <= to ? *parts_.index->runs() : RunSet();
+  for (const RetiredSpace& space : retired()) {
+    if (space.from > to || space.until < from) continue;
+    runs.stored.insert(runs.stored.end(), space.runs->stored.begin(), space.runs->stored.end());
   }
-  return nullptr;
+  return std::make_shared<const RunSet>(std::move(runs));
 }
 
-Timestamp VersionRetention::AddRetiredBetween(Timestamp from, Timestamp to,
-                                              VersionSource* source) const {
-  Timestamp next = from;
-  for (const RetiredSpace& space : retired_) {
-    if (next > to || next < space.from || next > space.until) continue;
-    source->spaces.push_back({space.runs, space.snapshot, space.until});
-    next = space.until.Next();
+void VersionRetention::MakeLasting() {
+  if (!std::exchange(lasting_, true) && !retired().empty() && parts_.failed.ok()) StoreRetired();
+}
+
+// A failure of the store is final, and the next write of the state reports it.
+void VersionRetention::StoreRetired() {
+  if (!lasting_) return;
+  KvBatch batch;
+  PutRetiredSpaces(parts_.meta.space, retired_, &batch);
+  parts_.kv.Write(&batch, /*sync=*/false).IgnoreError();
+}
+
+Status VersionRetention::Load() {
+  QR_ASSIGN_OR_RETURN(RetiredSpaces stored, ReadRetiredSpaces(parts_.kv, parts_.meta.space));
+  if (stored.spaces.empty() || QR_MUTANT("restart-drops-emptied-history")) return OkStatus();
+  lasting_ = true;
+  return Open(std::move(stored));
+}
+
+Status VersionRetention::Open(RetiredSpaces retired) {
+  for (RetiredSpace& space : retired.spaces) {
+    std::string marker;
+    QR_ASSIGN_OR_RETURN(const bool marked,
+                        parts_.kv.Get(OldSpaceKey(parts_.group, space.space), &marker));
+    if (!marked) return DataLoss("state: the retired space ", space.space, " is missing");
+    QR_ASSIGN_OR_RETURN(space.runs, parts_.load_runs(space.space));
+    parts_.sweeper.Keep(space.space);
   }
-  return next;
+  SetRetired(std::move(retired));
+  return OkStatus();
+}
+
+bool VersionRetention::WantsRetirement(Timestamp cleared_at) const {
+  return std::max(Needed(), oldest()) < cleared_at && HasAmpleRoom(parts_.kv) &&
+         // An earlier space still shows the graphs that such a late entry empties.
+         !NeedsRetired(cleared_at);
+}
+
+RetiredSpaces VersionRetention::TakeRetiredWithPresent(Timestamp cleared_at, const GraphMeta& next,
+                                                       KvBatch* batch) {
+  const RetiredSpace present{parts_.meta.space, present_from(), cleared_at.Previous(),
+                             parts_.index->runs()};
+  const Timestamp from = oldest();
+  RetiredSpaces all{std::exchange(retired_, {}).spaces, from, cleared_at, next.horizon};
+  all.spaces.push_back(present);
+  batch->Put(OldSpaceKey(parts_.group, present.space), {});
+  if (lasting_) PutRetiredSpaces(next.space, all, batch);
+  return all;
+}
+
+void VersionRetention::SetRetired(RetiredSpaces retired) {
+  retired_ = std::move(retired);
+  Watch();
+}
+
+// The heir finds them through the present space, so it can only take lasting ones.
+Status VersionRetention::HandRetiredTo(GroupId heir, KvBatch* batch) {
+  if (!lasting_) DropRetired();
+  for (const RetiredSpace& space : std::exchange(retired_, {}).spaces) {
+    batch->Delete(OldSpaceKey(parts_.group, space.space));
+    batch->Put(OldSpaceKey(heir, space.space), {});
+    QR_RETURN_IF_ERROR(parts_.sweeper.HandOver(space.space, heir, batch));
+  }
+  return OkStatus();
+}
+
+void VersionRetention::ForgetExpiredSpaces() {
+  if (!retired().empty())
+    HasAmpleRoom(parts_.kv) ? DropRetiredBefore(std::max(Needed(), oldest())) : DropRetired();
+  parts_.rows_dropped();  // The rows of a retired space count once it is gone.
+}
+
+// The store must stop naming a space before its sweep begins.
+void VersionRetention::DropRetiredBefore(Timestamp needed) {
+  std::vector<RetiredSpace>& spaces = retired_.spaces;
+  const auto kept = std::ranges::lower_bound(spaces, needed, {}, &RetiredSpace::until);
+  if (kept == spaces.begin()) return;
+  const std::vector<RetiredSpace> gone(spaces.begin(), kept);
+  spaces.erase(spaces.begin(), kept);
+  retired_.oldest = std::max(retired_.oldest, gone.back().until.Next());
+  StoreRetired();
+  for (const RetiredSpace& space : gone) parts_.sweeper.Add(space.space);
+}
+
+void VersionRetention::NoteLateWrite(Timestamp at) {
+  if (at >= present_from()) return;
+  retired_.present_from = at;
+  StoreRetired();
 }
 
 }  // namespace quadraft::store

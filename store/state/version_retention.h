@@ -1,12 +1,11 @@
 // Decides which old versions a GraphState keeps: those of a number of timestamps, those of a length
-// of time, and those that a backup holds. Use this class on the loop only.
+// of time, and those that are held. Use this class on the loop only.
 //
 // A timer samples the newest timestamp while some version is held only for its age, so applying an
 // entry does not read the clock, and space comes back without further writes.
 //
-// An entry that empties most of the state moves the rest to a new space (graph_ahead.cc). The runs
-// of the old space then stay readable through a snapshot of the store, until their time has passed
-// or the process ends.
+// An entry that empties most of the state moves the rest to a new space (graph_ahead.cc). The old
+// space is then retired (retired_spaces.h), and is swept once none of its versions is needed.
 #ifndef QUADRAFT_STORE_STATE_VERSION_RETENTION_H_
 #define QUADRAFT_STORE_STATE_VERSION_RETENTION_H_
 
@@ -18,36 +17,27 @@
 #include <vector>
 
 #include "store/runs/quad_index.h"
+#include "store/runs/sweeper.h"
 #include "store/state/graph_meta.h"
+#include "store/state/retired_spaces.h"
 #include "store/state/version_history.h"
 
 namespace quadraft::store {
-
-struct VersionSource;
-
-// A state keeps this many replaced spaces for their versions.
-inline constexpr size_t kRetiredSpacesMax = 16;
-
-// A space that a large deletion has replaced. It still serves views in [from, until].
-struct RetiredSpace {
-  std::shared_ptr<const RunSet> runs;
-  std::shared_ptr<const KvSnapshot> snapshot;
-  uint64_t rows = 0;
-  Timestamp from, until;
-  MonotonicTime expires;
-};
 
 class VersionRetention {
  public:
   // The references are members of the state that owns this object.
   struct Parts {
     KvStore& kv;
+    GroupId group;
+    Sweeper& sweeper;
     const std::unique_ptr<QuadIndex>& index;
     const GraphMeta& meta;
     const Status& failed;
     std::function<Timestamp()> newest;
     // This is called when retired spaces may have expired.
     std::function<void()> rows_dropped;
+    std::function<StatusOr<std::shared_ptr<const RunSet>>(SpaceId)> load_runs;
   };
   // The counts are `retention` and `retention_of_few` of GraphState::Options.
   VersionRetention(Parts parts, uint64_t count, uint64_t count_of_few)
@@ -59,6 +49,8 @@ class VersionRetention {
   void KeepCount(uint64_t count) { count_ = count; }
   void KeepFor(Duration history);
   void HoldFrom(std::optional<Timestamp> held);
+  // Holds all versions until the first call of HoldFrom.
+  void AwaitHold() { awaits_hold_ = true; }
   Duration history() const { return versions_.length(); }
   // Forgets the samples of a state whose timestamps begin anew.
   void ResetHistory() { versions_.Reset(); }
@@ -70,32 +62,61 @@ class VersionRetention {
   // Returns the oldest timestamp that the present space can serve.
   Timestamp horizon() const { return std::max(parts_.meta.horizon, parts_.index->horizon()); }
 
-  // The oldest space is first.
-  const std::vector<RetiredSpace>& retired() const { return retired_; }
+  // Returns the oldest timestamp that it can serve together with the retired spaces.
+  Timestamp oldest() const;
+
+  // They are in the order of their `until`.
+  const std::vector<RetiredSpace>& retired() const { return retired_.spaces; }
   uint64_t RetiredRows() const;
-  // Returns the retired space that serves `timestamp`, or null.
-  const RetiredSpace* RetiredAt(Timestamp timestamp) const;
-  // Adds the retired spaces that serve the beginning of [from, to] without a gap, and returns the
-  // first timestamp that they leave to the present space.
-  Timestamp AddRetiredBetween(Timestamp from, Timestamp to, VersionSource* source) const;
-  // Removes and returns the retired spaces, followed by the present one if its versions are wanted.
-  // The caller replaces the present space, and then passes the result to SetRetired.
-  std::vector<RetiredSpace> TakeRetiredWithPresent(Timestamp cleared_at);
-  void SetRetired(std::vector<RetiredSpace> retired) { retired_ = std::move(retired); }
-  void DropRetired() { retired_.clear(); }
+  // The present space has no row below this timestamp.
+  Timestamp present_from() const { return retired().empty() ? Timestamp() : retired_.present_from; }
+  // Returns true if a view at `timestamp` must read a retired space.
+  bool NeedsRetired(Timestamp timestamp) const {
+    return !retired().empty() && timestamp <= retired().back().until;
+  }
+  // Returns the runs of all spaces that views in [from, to] read. No retired space may end in
+  // [from, to).
+  std::shared_ptr<const RunSet> RunsBetween(Timestamp from, Timestamp to) const;
+
+  // From now on the store names the retired spaces, so that they outlast a restart.
+  void MakeLasting();
+  bool lasting() const { return lasting_; }
+  // Both take spaces back from the sweeper, in the turn of the loop in which it was resumed. Load
+  // opens those that the store names. DataLoss means that they are malformed.
+  Status Load();
+  Status Open(RetiredSpaces retired);
+
+  // Returns true if the present space has versions that are needed after an entry at `cleared_at`.
+  bool WantsRetirement(Timestamp cleared_at) const;
+  // Removes and returns the retired spaces, followed by the present one, which has no recent rows.
+  // The caller switches to `next` by writing `batch`, and then passes the result to SetRetired.
+  RetiredSpaces TakeRetiredWithPresent(Timestamp cleared_at, const GraphMeta& next, KvBatch* batch);
+  void SetRetired(RetiredSpaces retired);
+  // Adds to `batch` what gives the retired spaces to the group that gets the present one.
+  Status HandRetiredTo(GroupId heir, KvBatch* batch);
+  void DropRetired() { DropRetiredBefore(Timestamp(UINT64_MAX)); }
+  // Sweeps the retired spaces that are no longer needed, or all if the disk is nearly full.
+  void ForgetExpiredSpaces();
   // Takes note of a write whose timestamp is not above all earlier ones.
   void NoteLateWrite(Timestamp at);
 
  private:
   void Review();
-  void ForgetExpiredSpaces();
+  // Returns the oldest timestamp that the history or a hold needs, or the highest there can be.
+  Timestamp Needed() const;
+  void DropRetiredBefore(Timestamp needed);
+  void StoreRetired();
 
   const Parts parts_;
   uint64_t count_;
   const uint64_t count_of_few_;
   VersionHistory versions_;
   std::optional<Timestamp> held_;
-  std::vector<RetiredSpace> retired_;
+  bool awaits_hold_ = false;
+  // The dead rows are reviewed again when the hold reaches this timestamp.
+  Timestamp next_review_;
+  RetiredSpaces retired_;
+  bool lasting_ = false;
   // A call of Review is scheduled.
   bool versions_watched_ = false;
   std::optional<MonotonicTime> dead_rows_reviewed_;

@@ -1,8 +1,10 @@
 #include "store/state/write_set_applier.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/mutant.h"
 #include "core/base/sim_points.h"
 #include "core/rdf/term.h"
 #include "store/runs/radix_sort.h"
@@ -115,7 +117,7 @@ Status WriteSetApplier::Do(QuadWriter* writer, Timestamp at, size_t item) {
       stays_.insert(IdsOf(writes_.inserts[item]));
       return OkStatus();
     case Part::kClear:
-      return ClearNext(writer, at);
+      return moves_ ? MoveNext(writer, at) : ClearNext(writer, at);
     case Part::kDeletes:
       return Delete(writer, at, writes_.deletes[item]);
     case Part::kInserts:
@@ -150,19 +152,15 @@ Status WriteSetApplier::LookUp(QuadWriter* writer, size_t number) {
   return OkStatus();
 }
 
-// What is emptied, or when the rest moves what is not, in the order of GSPO. False: that is nothing.
+// Scans what is emptied, in the order of GSPO. False: that is nothing.
 StatusOr<bool> WriteSetApplier::OpenScan() {
-  using Target = txn::GraphClear::Target;
-  if (clear_->target == Target::kGraph) {
-    QR_ASSIGN_OR_RETURN(const auto graph, view_->Find(clear_->graph));
-    graph_ = graph.value_or(kNoTerm);
-    if (!moves_ && !graph) return false;
-  }
-  if (moves_ && clear_->target == Target::kAll) return false;
-  if (!moves_ && clear_->target == Target::kGraph) only_ = graph_;
-  if (moves_ && clear_->target == Target::kNamed) only_ = kDefaultGraphId;
   ScanSpec spec{.permutation = Permutation::kGspo};
-  if (only_ != kNoTerm) spec.prefix = {only_};
+  if (clear_->target == txn::GraphClear::Target::kGraph) {
+    QR_ASSIGN_OR_RETURN(const auto graph, view_->Find(clear_->graph));
+    if (!graph) return false;
+    only_ = graph_ = *graph;
+    spec.prefix = {only_};
+  }
   scan_ = view_->Scan(spec);
   return true;
 }
@@ -180,7 +178,7 @@ StatusOr<bool> WriteSetApplier::NextRow() {
     }
     if (only_ != kNoTerm) return true;
     const TermId graph = batch_.columns[0][row_];
-    if (Empties(graph) != moves_) return true;
+    if (Empties(graph)) return true;
     if (batch_.columns[0][rows_ - 1] == graph) {  // The whole graph is passed over.
       row_ = rows_ = 0;
       QR_RETURN_IF_ERROR(scan_->SeekTo({graph.Next()}));
@@ -190,22 +188,28 @@ StatusOr<bool> WriteSetApplier::NextRow() {
   }
 }
 
-// The row at hand as ids_ and quad_. Neighbours share most of their terms.
+// The row at hand as ids_ and quad_.
 Status WriteSetApplier::ReadQuad() {
-  rdf::Term* const terms[] = {&quad_.subject, &quad_.predicate, &quad_.object, &quad_.graph};
   const auto column = [this](size_t i) { return batch_.columns[i][row_]; };
   const IdQuad row = only_ != kNoTerm ? IdQuad{column(0), column(1), column(2), only_} : IdQuad{column(1), column(2), column(3), column(0)};
-  for (size_t i = 0; i < 4; ++i) {
-    if (row[i] == ids_[i]) continue;
-    ids_[i] = row[i];
-    QR_ASSIGN_OR_RETURN(*terms[i], view_->Lookup(row[i]));
-  }
   ++row_;
+  return LookUpQuad(row);
+}
+
+// Neighbours share most of their terms.
+Status WriteSetApplier::LookUpQuad(const IdQuad& ids) {
+  rdf::Term* const terms[] = {&quad_.subject, &quad_.predicate, &quad_.object, &quad_.graph};
+  for (size_t i = 0; i < 4; ++i) {
+    if (ids[i] == ids_[i]) continue;
+    ids_[i] = ids[i];
+    QR_ASSIGN_OR_RETURN(*terms[i], view_->Lookup(ids[i]));
+  }
   return OkStatus();
 }
 
 bool WriteSetApplier::Empties(TermId graph) const {
   using Target = txn::GraphClear::Target;
+  if (IsInternalGraphId(graph) && !QR_MUTANT("drop-all-drops-internal")) return false;
   return clear_->target == Target::kAll || (clear_->target == Target::kNamed ? graph != kDefaultGraphId : graph == graph_);
 }
 
@@ -214,24 +218,72 @@ Status WriteSetApplier::ClearNext(QuadWriter* writer, Timestamp at) {
   if (!found) {
     cleared_ = true;
     scan_ = nullptr;
-    if (moves_) {
-      writer->Write();  // To be seen by what comes.
-    } else {
-      view_ = nullptr;
-    }
+    view_ = nullptr;
     return OkStatus();
   }
   QR_RETURN_IF_ERROR(ReadQuad());
-  if (moves_) {
-    const Timestamp before(std::max<uint64_t>(at.value(), 2) - 1);  // It may yet be deleted, at `at`.
-    writer->Add(ids_, before, rdf::QuadFingerprint(quad_));
-    writer->CountObject(true, ids_[2], quad_.object);
-    --deleted_;
-  } else if (!stays_.contains(ids_)) {
-    writer->Remove(ids_, at, rdf::QuadFingerprint(quad_));
-    writer->CountObject(false, ids_[2], quad_.object);
-    ++deleted_;
+  if (stays_.contains(ids_)) return OkStatus();
+  writer->Remove(ids_, at, rdf::QuadFingerprint(quad_));
+  writer->CountObject(false, ids_[2], quad_.object);
+  ++deleted_;
+  return OkStatus();
+}
+
+void WriteSetApplier::MoveTheRestFrom(std::shared_ptr<const ReadView> view, uint64_t quads, std::shared_ptr<const RunSet> runs,
+                                      std::shared_ptr<const KvSnapshot> snapshot) {
+  view_ = std::move(view);
+  moves_ = true;
+  deleted_ = quads;
+  old_rows_ = std::make_unique<OldRows>(OldRows{.runs = std::move(runs), .snapshot = std::move(snapshot)});
+}
+
+Status WriteSetApplier::BeginMove() {
+  OldRows& old = *old_rows_;
+  if (clear_->target == txn::GraphClear::Target::kGraph) {
+    QR_ASSIGN_OR_RETURN(const auto graph, view_->Find(clear_->graph));
+    graph_ = graph.value_or(kNoTerm);
   }
+  for (const Numbers& quad : writes_.deletes) {
+    if (const IdQuad ids = IdsOf(quad); !stays_.contains(ids)) old.deleted.insert(ids);
+  }
+  const auto add = [&](const auto& run, const auto&... snapshot) {
+    // The graphs of users may be many, so they are not passed over one by one.
+    const bool all_named_go = clear_->target != txn::GraphClear::Target::kGraph && !IsInternal(run);
+    if (all_named_go && Empties(kDefaultGraphId)) return;
+    old.merge.Add(RunCursor(run, snapshot..., Permutation::kGspo, all_named_go ? KeyPrefix{kDefaultGraphId.value()} : KeyPrefix{}));
+  };
+  for (const auto& run : old.runs->recent) add(*run);
+  for (const auto& run : old.runs->stored) add(*run, *old.snapshot);
+  const uint64_t first[] = {kDefaultGraphId.value()};
+  return old.merge.SeekTo(first);
+}
+
+Status WriteSetApplier::MoveNext(QuadWriter* writer, Timestamp at) {
+  if (!std::exchange(old_rows_->begun, true)) QR_RETURN_IF_ERROR(BeginMove());
+  RunMerge& merge = old_rows_->merge;
+  QR_ASSIGN_OR_RETURN(const bool found, merge.Next());
+  if (!found) {
+    cleared_ = true;
+    old_rows_ = nullptr;
+    writer->Write();  // To be seen by what comes.
+    return OkStatus();
+  }
+  const IdQuad ids = QuadOf(merge.ids(), Permutation::kGspo);
+  if (Empties(ids[3])) {
+    const uint64_t next_graph[] = {ids[3].value() + 1};
+    return merge.SeekTo(next_graph);
+  }
+  if (old_rows_->deleted.contains(ids)) return OkStatus();
+  std::vector<uint64_t>& toggles = *merge.mutable_toggles();
+  DropToggles(&toggles, at.value());
+  for (uint64_t& toggle : toggles) toggle = std::max(toggle, at.value());
+  const size_t there = toggles.size() % 2;
+  for (size_t i = there; i < toggles.size(); ++i) writer->AddRow(ids, Timestamp(toggles[i]));
+  if (there == 0) return OkStatus();
+  QR_RETURN_IF_ERROR(LookUpQuad(ids));
+  writer->Add(ids, Timestamp(toggles.front()), rdf::QuadFingerprint(quad_));
+  writer->CountObject(true, ids[2], quad_.object);
+  if (!IsInternalGraphId(ids[3])) --deleted_;
   return OkStatus();
 }
 
@@ -246,7 +298,7 @@ Status WriteSetApplier::Delete(QuadWriter* writer, Timestamp at, const Numbers& 
   if (stays) return OkStatus();
   QR_ASSIGN_OR_RETURN(const bool gone, writer->Delete(ids, at, [&] { return FingerprintOf(quad); }));
   if (gone) writer->CountObject(false, ids[2], writes_.terms[quad[2]].size());
-  deleted_ += gone;
+  deleted_ += gone && !IsInternalGraphId(ids[3]);
   return OkStatus();
 }
 
@@ -260,7 +312,7 @@ Status WriteSetApplier::Insert(QuadWriter* writer, Timestamp at, const Numbers& 
     deleted_ -= was;
     fresh = was == 0;
   }
-  inserted_ += fresh;
+  (IsInternalGraphId(ids[3]) ? internal_inserted_ : inserted_) += fresh;
   return OkStatus();
 }
 

@@ -25,6 +25,7 @@
 #include "core/txn/clear.h"
 #include "core/txn/write_set.h"
 #include "store/read/read_view.h"
+#include "store/runs/run_cursor.h"
 #include "store/state/quad_writer.h"
 
 namespace quadraft::store {
@@ -36,12 +37,10 @@ class WriteSetApplier {
   const std::optional<txn::GraphClear>& clear() const { return clear_; }
   void See(std::shared_ptr<const ReadView> view) { view_ = std::move(view); }
   // Instead of See, when the writer's index is empty and takes the place of that of `view`, which has `quads`: what is not emptied is
-  // written there.
-  void MoveTheRestFrom(std::shared_ptr<const ReadView> view, uint64_t quads) {
-    view_ = std::move(view);
-    moves_ = true;
-    deleted_ = quads;
-  }
+  // written there. `runs` are all runs of that index, and `snapshot` has their blocks. The rows of a quad up to the entry's timestamp
+  // become one row at that timestamp, and later ones stay as they are.
+  void MoveTheRestFrom(std::shared_ptr<const ReadView> view, uint64_t quads, std::shared_ptr<const RunSet> runs,
+                       std::shared_ptr<const KvSnapshot> snapshot);
   // So many terms and quads more, at most. Errors are the store's, and final.
   Status Step(QuadWriter* writer, Timestamp at, size_t items_max);
   // Takes the place of all steps for a chunk of a timestamped snapshot (QuadWriter::SetVersions). `next_toggles` is called for
@@ -52,8 +51,9 @@ class WriteSetApplier {
   bool done() const { return part_ == Part::kDone; }
   // DataLoss: that was no write set. No quad was changed.
   const Status& malformed() const { return malformed_; }
-  uint64_t inserted() const { return inserted_; }  // Quads that were not there before.
-  uint64_t deleted() const { return deleted_; }    // Quads that were.
+  uint64_t inserted() const { return inserted_; }  // Users' quads that were not there before.
+  uint64_t deleted() const { return deleted_; }    // Users' quads that were.
+  uint64_t internal_inserted() const { return internal_inserted_; }
 
  private:
   enum class Part { kTerms, kWhatStays, kClear, kDeletes, kInserts, kDone };
@@ -63,6 +63,14 @@ class WriteSetApplier {
     TermId id = kNoTerm;    // kNoTerm: no quad has it.
 
   };
+  // What the rest is moved from.
+  struct OldRows {
+    std::shared_ptr<const RunSet> runs;
+    std::shared_ptr<const KvSnapshot> snapshot;
+    RunMerge merge = {};
+    bool begun = false;
+    absl::flat_hash_set<IdQuad> deleted = {};  // By the entry itself, so they do not move.
+  };
 
   size_t ItemsOf(Part part) const;
   Status Do(QuadWriter* writer, Timestamp at, size_t item);
@@ -70,10 +78,13 @@ class WriteSetApplier {
   void GroupTerms();
   const Numbers& InsertInTurn(size_t item);
   Status ClearNext(QuadWriter* writer, Timestamp at);
+  Status BeginMove();
+  Status MoveNext(QuadWriter* writer, Timestamp at);
   bool Empties(TermId graph) const;
   StatusOr<bool> OpenScan();
   StatusOr<bool> NextRow();
   Status ReadQuad();
+  Status LookUpQuad(const IdQuad& ids);
   Status Delete(QuadWriter* writer, Timestamp at, const Numbers& quad);
   Status Insert(QuadWriter* writer, Timestamp at, const Numbers& quad);
   IdQuad IdsOf(const Numbers& quad) const;
@@ -89,6 +100,7 @@ class WriteSetApplier {
   // Of what is cleared, or moved: where it is read, the rows at hand, and the last quad with its terms.
   std::optional<txn::GraphClear> clear_;
   bool moves_ = false;
+  std::unique_ptr<OldRows> old_rows_;
   std::shared_ptr<const ReadView> view_;
   std::unique_ptr<QuadScan> scan_;
   bool cleared_ = false;
@@ -98,7 +110,7 @@ class WriteSetApplier {
   size_t row_ = 0, rows_ = 0;
   IdQuad ids_{};
   rdf::Quad quad_;
-  uint64_t inserted_ = 0, deleted_ = 0;
+  uint64_t inserted_ = 0, deleted_ = 0, internal_inserted_ = 0;
   Status malformed_;
   std::string quad_bytes_;
 };

@@ -223,12 +223,12 @@ class Restoration {
   // What the note says, and what the pieces came to.
   Status Compare() const {
     const store::GraphState& state = restore_->state();
-    if (state.quad_count() == plan_.end().quads &&
-        state.content_digest().ToHex() == plan_.end().digest)
+    const store::ContentSum content = state.whole_content();
+    if (content.quads == plan_.end().quads && content.digest.ToHex() == plan_.end().digest)
       return OkStatus();
-    return DataLoss("backup ", plan_.number, " holds ", state.quad_count(), " quads with digest ",
-                    state.content_digest().ToHex(), ", and its note says ", plan_.end().quads,
-                    " with ", plan_.end().digest);
+    return DataLoss("backup ", plan_.number, " holds ", content.quads, " quads with digest ",
+                    content.digest.ToHex(), ", and its note says ", plan_.end().quads, " with ",
+                    plan_.end().digest);
   }
 
   Task<Status> AddLog() {
@@ -395,8 +395,7 @@ Task<StatusOr<node::Restored>> SendAssembled(Restoration& restoration, ClusterTa
   QR_CO_RETURN_IF_ERROR(co_await target.Begin(std::move(content)));
   const store::GraphState& state = restoration.restore().state();
   const auto reader = store::ReadViewAsSnapshot(
-      state.LatestView(),
-      store::SnapshotEncoder(Timestamp(restored.index.value()), state.tables()));
+      state.WholeView(), store::SnapshotEncoder(Timestamp(restored.index.value()), state.tables()));
   while (true) {
     QR_CO_ASSIGN_OR_RETURN(const std::string chunk, reader->NextChunk(kSentChunkBytes));
     if (chunk.empty()) break;
