@@ -296,6 +296,7 @@ void Node::MakeServices() {
                                        [this] { return http_->stats().requests; });
   backups_->Use(*remote_shards_, replicas_->throttle());
   if (!storage_->is_witness()) {
+    backups_->Use(*ranges_);
     backups_->Use(std::make_shared<Increments>(Increments::Parts{*ranges_, *oracle_, *holds_}));
     ConfigureStates();
   }

@@ -164,7 +164,8 @@ void Node::AddOperatorHandlers() {
                                 .backups = *backups_,
                                 .leader_timeout = options_.leader_timeout,
                                 .reload = options_.reload,
-                                .placement = placement_.get()});
+                                .placement = placement_.get(),
+                                .queries = queries_.get()});
   handlers_->Add<PlacementHandler>({.env = env_,
                                     .tasks = tasks_,
                                     .placement = *placement_,
@@ -183,7 +184,8 @@ void Node::AddOperatorHandlers() {
                                               .shards = *shards_,
                                               .snapshots = *snapshots_,
                                               .metadata = *metadata_,
-                                              .settings = *live_settings_},
+                                              .settings = *live_settings_,
+                                              .ranges = ranges_.get()},
                                   .mutations = *mutations_,
                                   .access = *access_,
                                   .leader_timeout = options_.leader_timeout});

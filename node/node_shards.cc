@@ -120,12 +120,14 @@ void Node::ConfigureStates() {
   // The marks hold a longer history. This timer would keep everything for as long after each start.
   if (replicas_->formats() >= kFormatsWithApplications) history = std::min<Duration>(history, kTimedHistoryMax);
   const bool timestamped = replicas_->formats() >= replica::kWireVersionElastic;
+  const bool lasting = replicas_->formats() >= kFormatsWithApplications;
   const std::optional<Timestamp> held = HeldFrom();
   storage_->ConfigureStates([=](store::GraphState& state) {
     state.SetRetention(retention);
     state.HoldVersionsFrom(held);
     state.KeepVersionsFor(history);
     state.AllowTimestampedSnapshots(timestamped);
+    state.AllowLastingHistory(lasting);
   });
   replicas_->throttle().SetRate(live_settings_->Number("move-mb") << 20);
 }

@@ -6,6 +6,7 @@
 
 #include "core/base/mutant.h"
 #include "node/backup/portable_records.h"
+#include "node/backup/whole_content.h"
 #include "node/shard/restore_mark.h"
 #include "node/txn/range_walk.h"
 #include "store/backup/view_snapshot.h"
@@ -16,8 +17,6 @@ namespace {
 constexpr Duration kRangeRetryDelay = milliseconds(20), kCloseAttemptTimeout = seconds(1);
 // A running backup makes sure of its hold this often.
 constexpr Duration kHoldCheckInterval = seconds(10);
-// The shards are counted anew after a merge, and the backup fails after this many merges.
-constexpr int kRecountsMax = 16;
 
 proto::RangeRead BackupRead(uint32_t bucket, Timestamp since, Timestamp until) {
   proto::RangeRead read;
@@ -63,23 +62,9 @@ class Increments::Reader : public BackupSource {
   }
 
   Task<StatusOr<store::IncrementHead>> CountShards() {
-    store::IncrementHead head{.since = since_};
-    int recounts = 0;
-    for (uint32_t bucket = 0; bucket < kShardBucketCount;) {
-      proto::RangeRead read = BackupRead(bucket, Timestamp(), until_);
-      read.set_sum_only(true);
-      QR_CO_ASSIGN_OR_RETURN(const proto::RangeReadAnswer shard,
-                             co_await walk_.AskAny(std::move(read)));
-      if (shard.begin() != bucket) {
-        if (++recounts > kRecountsMax) co_return Unavailable("the shards keep merging");
-        head = {.since = since_};
-        bucket = 0;
-        continue;
-      }
-      head.quads += shard.quads();
-      head.digest.Add({shard.digest_high(), shard.digest_low()});
-      bucket = shard.end();
-    }
+    QR_CO_ASSIGN_OR_RETURN(const store::ContentSum content,
+                           co_await WholeContentAt(owner_.ranges_, until_));
+    store::IncrementHead head{.since = since_, .quads = content.quads, .digest = content.digest};
     head.partitioner = owner_.shards_.partitioner().encoded();
     co_return head;
   }

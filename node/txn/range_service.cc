@@ -190,8 +190,8 @@ Task<Status> RangeService::AwaitWrites(ShardRef shard, const store::RangeReader:
   }
   const bool changes = request.patterns.has_value();
   const auto locks = std::make_shared<txn::Footprint>();
-  if (!(changes ? QR_MUTANT("changes-ignore-prepared") : QR_MUTANT("increment-ignores-prepared")))
-    locks->AddReads(request.patterns.value_or(std::vector<txn::ReadPattern>(1)));
+  if (request.patterns && !QR_MUTANT("changes-ignore-prepared")) locks->AddReads(*request.patterns);
+  if (!changes && !QR_MUTANT("increment-ignores-prepared")) locks->AddReadOfEverything();
   if (changes ? QR_MUTANT("changes-without-promise") : QR_MUTANT("increment-without-promise")) {
     QR_CO_RETURN_IF_ERROR(co_await replica->Freshen(deadline));
     if (replica->holds_data() && replica->state().transactions().Writers(*locks, until).empty())
@@ -209,7 +209,7 @@ Task<Status> RangeService::AwaitWrites(ShardRef shard, const store::RangeReader:
 Task<StatusOr<proto::RangeReadAnswer>> RangeService::Sum(const store::GraphState& state,
                                                          BucketRange buckets, Timestamp at) {
   const auto sum = std::make_shared<StatusOr<store::ContentSum>>();
-  if (const std::optional<store::ContentSum> known = state.ContentAt(at)) {
+  if (const std::optional<store::ContentSum> known = state.WholeContentAt(at)) {
     *sum = *known;
   } else {
     QR_CO_ASSIGN_OR_RETURN(store::VersionSource source,

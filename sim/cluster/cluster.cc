@@ -28,7 +28,6 @@ void SetPlacement(const ElasticOptions& elastic, bool founder, node::NodeOptions
   if (founder && elastic.founds()) options->placement.partitioner = ExamplePartitioner(elastic.partitioner);
   options->placement.report_interval = elastic.report_interval;
   options->settings["dead-after"] = {{StrCat(elastic.dead_after_s)}, "--dead-after"};
-  options->settings["history"] = {{StrCat(elastic.history_s)}, "--history"};
   if (elastic.shard_quads == 0) return;
   options->settings["shard-quads"] = {{StrCat(elastic.shard_quads)}, "--shard-quads"};
   options->settings["shard-load"] = {{StrCat(elastic.shard_load)}, "--shard-load"};
@@ -106,6 +105,7 @@ class Cluster::NodeProgram : public Program {
     // The folder of a restored or recovered node has the number.
     const bool names_shards = cluster->shards() > 1 || cluster->options_.elastic.founds();
     if (founder && !cluster->refounded_ && names_shards) options.shards = cluster->shards();
+    options.settings["history"] = {{StrCat(cluster->options_.elastic.history_s)}, "--history"};
     if (cluster->elastic()) {
       SetPlacement(cluster->options_.elastic, founder, &options);
       options.placement.locality = cluster->LocalityOf(id);

@@ -551,13 +551,15 @@ Status ClusterScenario::MoveToNewCluster(RunClock& clock) {
   QR_RETURN_IF_ERROR(restores ? new_cluster_.Restore(clock, founder, shards == 0 ? cluster_.shards() : shards)
                               : new_cluster_.Recover(clock, founder));
 
-  QR_ASSIGN_OR_RETURN(oracle::Dataset data, ReadDataset(*cluster_.node(founder)));
+  oracle::Dataset internal;
+  QR_ASSIGN_OR_RETURN(oracle::Dataset data, ReadDataset(*cluster_.node(founder), &internal));
   // A survivor under load may have more than was committed, and more of one shard than of another.
   if (restores || loss == Loss::kNothing) QR_RETURN_IF_ERROR(CheckIsVersionOf(*committed_, oldest_kept_, data));
   if (new_cluster_.torn_transactions() > 0) {
     if (loss == Loss::kNothing) return Internal("new cluster: the recovery of a node at rest reports torn transactions");
     loss = Loss::kPartsOfUpdates;
   }
+  for (const rdf::Quad& quad : internal.Quads()) data.Insert(quad);
   QR_RETURN_IF_ERROR(AddCheckers(cluster_.node(founder), std::move(data)));
   AskCurrent();
   for (const auto& workload : workloads_) {
