@@ -40,13 +40,15 @@ StatusOr<SettingValue> DecodeSettingValue(std::string_view bytes) {
 }
 
 Status CheckRule(std::string_view name, const SettingValue& value) {
-  if (name != "service-allow" && name != "load-allow") return OkStatus();
+  if (name != "service-allow" && name != "load-allow" && name != "saga-allow") return OkStatus();
   return Annotate(sparql::AllowList::Parse(value).status(), name);
 }
 
 Status LiveSettings::SetOwn(RuntimeSettings rules, SettingsInForce settings) {
   QR_RETURN_IF_ERROR(sparql::AllowList::Parse(rules.service_allow).status());
   QR_RETURN_IF_ERROR(sparql::AllowList::Parse(rules.load_allow).status());
+  if (const auto calls = settings.find("saga-allow"); calls != settings.end())
+    QR_RETURN_IF_ERROR(CheckRule(calls->first, calls->second.value));
   own_ = std::move(rules);
   settings_ = std::move(settings);
   Refresh();

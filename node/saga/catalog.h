@@ -1,0 +1,118 @@
+// What the cluster metadata says about sagas: the definitions, the triggers, and whether both are
+// paused. Reads see what this node has applied, so a request calls Freshen first.
+//
+//   saga/definition/NAME   The version and the text. A deleted definition keeps only its version.
+//   saga/trigger/NAME      A TriggerRecord.
+//   saga/epoch             The epoch in which sagas may run. A restore or a recovery begins another
+//                          epoch, which pauses them until an operator resumes them.
+#ifndef QUADRAFT_NODE_SAGA_CATALOG_H_
+#define QUADRAFT_NODE_SAGA_CATALOG_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/txn/records.h"
+#include "node/saga/context.h"
+#include "node/saga/definition.h"
+
+namespace quadraft::node::saga {
+
+inline constexpr size_t kDefinitionsMax = 1000;
+inline constexpr size_t kTriggersMax = 100;
+
+struct ParsedDefinition {
+  std::string text, digest;
+  Definition definition;
+};
+using DefinitionPtr = std::shared_ptr<const ParsedDefinition>;
+
+struct DefinitionVersion {
+  std::string name;
+  uint64_t version = 0;
+  // Catalog::Definitions leaves this null.
+  DefinitionPtr parsed;
+};
+
+struct TriggerRecord {
+  std::string name, saga;
+  // The subject, the predicate, the object and the graph in the syntax of N-Triples. An empty text
+  // matches anything, and the graph may be "default".
+  std::array<std::string, 4> pattern;
+  auth::Principal owner;
+  // This is drawn anew whenever the trigger begins at a new timestamp. A cursor with another nonce
+  // is left over from before.
+  std::string nonce;
+  // Every match up to `hold` has its saga. The replicas keep the versions from there on, until
+  // `feed-hold` after `renewed`. The timestamp means nothing in another epoch.
+  std::string epoch;
+  Timestamp hold;
+  WallTime renewed;
+  // The trigger has stopped, because the changes after its cursor are gone.
+  bool lost = false;
+  // It runs again, but the inserts of some period have started no sagas.
+  bool gap = false;
+  // It is to start a saga for each present match that has none, which closes the gap.
+  bool scan = false;
+  // The fingerprint of the record that this was read from, or that of "" for a new trigger.
+  Hash128 read_as = Fingerprint("");
+};
+
+class Catalog {
+ public:
+  // The most parsed definitions that a node caches.
+  static constexpr size_t kCachedMax = 256;
+
+  explicit Catalog(const Context& context) : context_(context) {}
+
+  // Returns once this node has applied every change that was made before the call. The errors also
+  // say that the cluster cannot offer sagas yet, or that this node serves no data.
+  Task<Status> Freshen();
+
+  // Returns true if a saga has ever been defined.
+  bool used() const;
+  bool paused();
+  // Returns true if this node may drive sagas and triggers now.
+  bool running();
+  const std::string& epoch();
+  Task<Status> EndPause();
+
+  // Returns NotFound if there is no such definition.
+  StatusOr<DefinitionVersion> Find(std::string_view name);
+  std::vector<DefinitionVersion> Definitions() const;
+  // Stores `text` as the next version, unless it is the present one. Sets `*created` if the name
+  // had no definition.
+  Task<StatusOr<DefinitionVersion>> Define(std::string name, std::string text, bool* created);
+  Task<Status> Remove(std::string name);
+
+  StatusOr<DefinitionPtr> Parse(std::string_view text);
+  // Returns null unless Parse has seen the text recently.
+  DefinitionPtr Cached(const std::string& digest) const;
+
+  // Returns NotFound if there is no such trigger.
+  StatusOr<TriggerRecord> FindTrigger(std::string_view name) const;
+  std::vector<TriggerRecord> Triggers() const;
+  // Both return Aborted if the record has changed since `trigger` was read.
+  Task<Status> WriteTrigger(TriggerRecord trigger);
+  Task<Status> RemoveTrigger(TriggerRecord trigger);
+
+ private:
+  const txn::RecordTable& records() const;
+  Task<Status> Change(txn::RecordChange change);
+
+  const Context& context_;
+  std::map<std::string, DefinitionPtr> cache_;
+  // The epoch, and the state of the records from which it was computed.
+  std::string epoch_;
+  std::optional<txn::RecordSummary> epoch_of_;
+};
+
+}  // namespace quadraft::node::saga
+
+#endif  // QUADRAFT_NODE_SAGA_CATALOG_H_

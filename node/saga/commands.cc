@@ -1,0 +1,153 @@
+#include "node/saga/commands.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/auth/access.h"
+#include "node/saga/caller.h"
+#include "node/saga/owners.h"
+#include "node/saga/smallest.h"
+#include "node/saga/transitions.h"
+
+namespace quadraft::node::saga {
+namespace {
+
+constexpr Duration kPollPauseMin = milliseconds(5);
+
+// A saga that could call a service, but not undo the call, must not begin.
+Status CheckCallsAllowed(const Context& context, const Definition& definition) {
+  for (const Step& step : definition.steps) {
+    for (const Action* action : {&step.forward, &step.undo}) {
+      if (action->kind == Action::Kind::kCall)
+        QR_RETURN_IF_ERROR(AllowedUrl(context, action->text).status());
+    }
+  }
+  return OkStatus();
+}
+
+Status CheckSameStart(const SagaState& state, const std::string& digest, const User& by) {
+  if (IsOwner(by, state.owner) && (state.erased || state.start_digest == digest)) return OkStatus();
+  return AlreadyExists(
+      "nothing was done: a saga with this id was started with other parameters or by another "
+      "user; choose another id");
+}
+
+}  // namespace
+
+Task<StatusOr<SagaState>> Commands::Start(std::string name, std::string id, std::string json,
+                                          User by, bool* created) {
+  QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
+  QR_CO_RETURN_IF_ERROR(CheckId(id, /*to_start=*/true));
+  QR_CO_ASSIGN_OR_RETURN(const Parameters parameters, ParseParameters(json));
+  QR_CO_ASSIGN_OR_RETURN(const auth::Principal owner, OwnerFor(by));
+  const std::string digest = Fingerprint(ParametersJson(parameters)).ToHex();
+  const rdf::Term subject = SubjectOf(name, id);
+  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
+  Status status;
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
+    StatusOr<StoredSaga> earlier = co_await store_.LoadAt(subject, now);
+    if (earlier.ok()) {
+      QR_CO_RETURN_IF_ERROR(CheckSameStart(earlier->state, digest, by));
+      co_return std::move(earlier->state);
+    }
+    if (!absl::IsNotFound(earlier.status())) co_return earlier.status();
+    QR_CO_ASSIGN_OR_RETURN(const DefinitionVersion defined, catalog_.Find(name));
+    QR_CO_RETURN_IF_ERROR(CheckNeedsAtStart(defined.parsed->definition, parameters));
+    QR_CO_RETURN_IF_ERROR(CheckCallsAllowed(context_, defined.parsed->definition));
+    SagaState state = store_.NewSaga(defined, id, owner, parameters);
+    state.start_digest = digest;
+    OptimisticCommit commit;
+    commit.snapshot = now;
+    commit.reads.push_back(PatternOfSubject(subject));
+    AddNewSaga(state, *defined.parsed, &commit.internal_writes);
+    const StatusOr<Timestamp> committed = co_await store_.Commit(std::move(commit));
+    *created = committed.ok();
+    if (committed.ok()) co_return state;
+    status = committed.status();
+    if (!IsChangedRead(status)) break;
+  }
+  co_return status;
+}
+
+Task<StatusOr<SagaState>> Commands::Show(std::string name, std::string id, User by) {
+  QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
+  QR_CO_RETURN_IF_ERROR(CheckId(id, /*to_start=*/false));
+  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
+  QR_CO_ASSIGN_OR_RETURN(StoredSaga saga, co_await store_.Load(SubjectOf(name, id)));
+  if (!IsOwner(by, saga.state.owner))
+    QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kOperate));
+  co_return std::move(saga.state);
+}
+
+Task<SagaState> Commands::Await(SagaState state, MonotonicTime until,
+                                std::function<bool()> gives_up) {
+  const rdf::Term subject = SubjectOf(state.name, state.id);
+  for (Duration pause = kPollPauseMin;
+       ShelfOf(state.phase()) == Shelf::kOpen && context_.Now() < until && !gives_up();
+       pause = std::min(2 * pause, kPollPauseMax)) {
+    co_await Sleep(context_.env.executor(), std::min(pause, until - context_.Now()));
+    StatusOr<StoredSaga> saga = co_await store_.Load(subject);
+    if (saga.ok() && saga->state.nonce == state.nonce) state = std::move(saga->state);
+  }
+  co_return state;
+}
+
+Task<StatusOr<Page>> Commands::List(ListRequest request, User by) {
+  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
+  if (!catalog_.used()) co_return Page();
+  if (request.phases.empty())
+    request.phases = {Phase::kRunning, Phase::kUndoing, Phase::kStuck, Phase::kDone,
+                      Phase::kUndone};
+  std::vector<Shelf> shelves;
+  for (const Phase phase : request.phases) {
+    if (std::ranges::count(shelves, ShelfOf(phase)) == 0) shelves.push_back(ShelfOf(phase));
+  }
+  const bool sees_all = IsOperator(context_.access, by);
+  Smallest<std::string, SagaState> first(request.limit, /*bytes_max=*/0);
+  SagaStore::Visitor select = [&](SagaState state) {
+    std::string key = StrCat(state.name, "/", state.id);
+    if (key <= request.after || (!request.name.empty() && state.name != request.name) ||
+        std::ranges::count(request.phases, state.phase()) == 0 ||
+        (!sees_all && !IsOwner(by, state.owner)))
+      return OkStatus();
+    state.parameters.clear();
+    for (StepState& step : state.steps) step.error = std::string();
+    first.Add(std::move(key), std::move(state), /*bytes=*/0);
+    return OkStatus();
+  };
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
+  QR_CO_RETURN_IF_ERROR(co_await store_.Visit(std::move(shelves), now, std::move(select)));
+  Page page;
+  for (const auto& [key, entry] : first.entries()) page.sagas.push_back(entry.value);
+  if (first.has_more()) page.next = first.entries().rbegin()->first;
+  co_return page;
+}
+
+Task<StatusOr<SagaState>> Commands::Change(std::string name, std::string id, User by, Edit edit) {
+  QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
+  QR_CO_RETURN_IF_ERROR(CheckId(id, /*to_start=*/false));
+  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
+  Edit checked = [&](SagaState* state) {
+    QR_RETURN_IF_ERROR(CheckMayChange(context_.access, by, state->owner));
+    return edit(state);
+  };
+  co_return co_await Change(SubjectOf(name, id), std::move(checked));
+}
+
+Task<StatusOr<SagaState>> Commands::Change(rdf::Term subject, Edit edit) {
+  Status status;
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    QR_CO_ASSIGN_OR_RETURN(StoredSaga saga, co_await store_.Load(subject));
+    SagaState next = saga.state;
+    QR_CO_RETURN_IF_ERROR(edit(&next));
+    if (next == saga.state) co_return next;
+    Advance(saga.steps(), context_.WallNow(), &next);
+    status = co_await store_.Replace(&saga, std::move(next));
+    if (status.ok()) co_return std::move(saga.state);
+    if (!IsChangedRead(status)) break;
+  }
+  co_return status;
+}
+
+}  // namespace quadraft::node::saga

@@ -1,0 +1,117 @@
+// Finds the unfinished sagas of the shards that this node leads, and gives each a runner.
+//
+// A new leader scans its shard for the open and the stuck sagas. From then on it reads only their
+// changes, and only after its replica has applied a write to an internal graph. That is how starts
+// and commands reach it from any node, so no message can be lost. A split, a merge and a move give
+// a shard a new leader, and need nothing else.
+#ifndef QUADRAFT_NODE_SAGA_DRIVER_H_
+#define QUADRAFT_NODE_SAGA_DRIVER_H_
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "node/base/wakeup.h"
+#include "node/saga/runner.h"
+#include "node/saga/sweeper.h"
+
+namespace quadraft::node {
+class Shard;
+}
+
+namespace quadraft::node::saga {
+
+class Driver {
+ public:
+  // The most sagas that a node keeps track of. It scans for the others once half of these have
+  // ended.
+  static constexpr size_t kTrackedMax = 100'000;
+  // The most runners that work at once. A saga that only waits for its next attempt does not count.
+  static constexpr size_t kActiveMax = 1024;
+  static constexpr size_t kCommitsMax = 64;
+  static constexpr size_t kCallsMax = 256;
+  // A leader reads the changes of a shard's sagas at most this often.
+  static constexpr Duration kReadInterval = milliseconds(5);
+
+  // `on_leading` is called when this node has begun to lead a shard.
+  Driver(const Context& context, Catalog& catalog, SagaStore& store,
+         std::function<void()> on_leading);
+
+  // The records or the shards have changed. It only takes note.
+  void Review();
+
+  size_t tracked() const { return sagas_.size(); }
+  size_t stuck() const;
+  const Counters& counters() const { return counters_; }
+
+ private:
+  // A shard that this node leads in one term.
+  struct Led {
+    GroupId group;
+    RaftTerm term;
+    BucketRange buckets;
+    // The driver knows the shard's sagas up to this timestamp. Without it, it must scan.
+    std::optional<Timestamp> read_until;
+    // The next read is to be a scan.
+    bool rescan = true;
+    // The digest of the replica's internal quads when the last read began.
+    Hash128 digest;
+    bool is_empty = true, dirty = false, reading = false;
+    // The subjects whose runners have ended during the present read, which may still show them.
+    std::set<std::string> ended;
+  };
+  struct Tracked {
+    std::shared_ptr<Runner> runner;
+    std::shared_ptr<Led> shard;
+    bool stuck = false, active = false;
+    // When the runner is to go on, if it is in `queue_`.
+    std::optional<MonotonicTime> due;
+  };
+
+  Task<void> Loop();
+  void Observe(Shard& shard);
+  void OnApplied(const Shard& shard);
+  void ReviewShard(GroupId group);
+  void Forget(GroupId group);
+  bool IsCurrent(const std::shared_ptr<Led>& shard) const;
+  bool MayDrive(const rdf::Term& subject);
+
+  Task<void> Watch(std::shared_ptr<Led> shard);
+  Task<Status> Read(std::shared_ptr<Led> shard);
+  void Notice(const std::shared_ptr<Led>& shard, Toggle toggle, Timestamp at);
+
+  void Schedule(const std::string& subject, Tracked& saga, std::optional<MonotonicTime> due);
+  void Activate(const std::string& subject, Tracked& saga);
+  Task<void> Drive(std::string subject, std::shared_ptr<Runner> runner);
+
+  const Context& context_;
+  Catalog& catalog_;
+  SagaStore& store_;
+  const std::function<void()> on_leading_;
+  Slots commits_, calls_;
+  Counters counters_;
+  const Runner::Parts runner_parts_;
+  Sweeper sweeper_;
+
+  Wakeup wakeup_;
+  bool looping_ = false, review_all_ = false, overflowed_ = false;
+  // The shards that call OnApplied. An entry expires when its Shard is freed.
+  std::map<GroupId, std::weak_ptr<const void>> observed_;
+  std::set<GroupId> touched_;
+  std::map<GroupId, std::shared_ptr<Led>> led_;
+  // The keys of these two are the IRIs of subjects.
+  std::map<std::string, Tracked> sagas_;
+  std::set<std::pair<MonotonicTime, std::string>> queue_;
+  size_t active_ = 0;
+  // The shards outlive the driver, and so do their observers.
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace quadraft::node::saga
+
+#endif  // QUADRAFT_NODE_SAGA_DRIVER_H_

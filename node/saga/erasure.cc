@@ -1,0 +1,122 @@
+#include "node/saga/erasure.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "node/saga/transitions.h"
+#include "node/saga/trigger.h"
+#include "node/shard/shards.h"
+
+namespace quadraft::node::saga {
+
+Task<Status> Erasure::Run() {
+  Shard& system = context_.shards.system();
+  // A witness has no records, and lets another member prepare its erasure.
+  if (system.formats() < kFormatsWithApplications || system.is_witness()) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(co_await system.Freshen(context_.Deadline()));
+  if (!catalog_.used()) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(co_await AdvanceTriggers());
+  if (request_.blocked_timeout == Duration(0)) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(co_await AwaitUnfinished(context_.Now() + request_.blocked_timeout));
+  Status stripped = co_await StripEnded();
+  for (int attempt = 1; attempt < kAttemptsMax && IsChangedRead(stripped); ++attempt)
+    stripped = co_await StripEnded();
+  co_return stripped;
+}
+
+Task<Status> Erasure::AdvanceTriggers() {
+  const MonotonicTime until = context_.Now() + std::max(request_.blocked_timeout, kRequestTimeout);
+  const std::vector<TriggerRecord> triggers = catalog_.Triggers();
+  for (const TriggerRecord& trigger : triggers)
+    QR_CO_RETURN_IF_ERROR(co_await AdvanceTrigger(trigger.name, until));
+  co_return OkStatus();
+}
+
+// This node runs the trigger beside the node that usually does.
+Task<Status> Erasure::AdvanceTrigger(std::string name, MonotonicTime until) {
+  Trigger trigger(context_, catalog_, store_, name);
+  while (true) {
+    const Status status = co_await trigger.CatchUp(/*renew=*/true);
+    StatusOr<TriggerRecord> record = catalog_.FindTrigger(name);
+    if (status.ok() || !record.ok() || HasLostHistory(*record, catalog_)) co_return OkStatus();
+    if (context_.Now() < until) {
+      co_await Sleep(context_.env.executor(), kPollInterval);
+      continue;
+    }
+    if (!request_.force) {
+      co_return Aborted("the trigger '", name, "' has not caught up (", status.message(),
+                        "): mend or drop it, or use --force, after which it has lost its history");
+    }
+    record->lost = true;
+    co_return co_await catalog_.WriteTrigger(*std::move(record));
+  }
+}
+
+Task<Status> Erasure::AwaitUnfinished(MonotonicTime until) {
+  // These map the nonce of each awaited saga to its name and id.
+  std::map<std::string, std::pair<std::string, std::string>> awaited, left;
+  const std::vector<Shelf> unfinished = {Shelf::kOpen, Shelf::kStuck};
+  for (bool first = true;; first = false) {
+    SagaStore::Visitor collect = [&](const SagaState& state) {
+      if (!state.erased && (first || awaited.contains(state.nonce)))
+        left[state.nonce] = {state.name, state.id};
+      if (left.size() <= kAwaitedMax) return OkStatus();
+      return Aborted("more than ", kAwaitedMax, " sagas are unfinished: wait for them to end");
+    };
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
+    QR_CO_RETURN_IF_ERROR(co_await store_.Visit(unfinished, now, std::move(collect)));
+    awaited = std::exchange(left, {});
+    if (awaited.empty()) co_return OkStatus();
+    if (context_.Now() >= until) break;
+    co_await Sleep(context_.env.executor(), kPollInterval);
+  }
+  if (!request_.force) {
+    std::string names;
+    size_t named = 0;
+    for (auto one = awaited.begin(); one != awaited.end() && named < kNamedMax; ++one, ++named)
+      StrAppend(&names, named == 0 ? "" : ", ", one->second.first, "/", one->second.second);
+    co_return Aborted(awaited.size(), " unfinished sagas still need their parameters (", names,
+                      named < awaited.size() ? ", ..." : "",
+                      "): let them end, or use --force, after which their steps must be undone by "
+                      "hand");
+  }
+  const Commands::Edit strip = [](SagaState* state) {
+    EraseTexts(state);
+    return OkStatus();
+  };
+  for (const auto& one : awaited) {
+    rdf::Term subject = SubjectOf(one.second.first, one.second.second);
+    const StatusOr<SagaState> changed = co_await commands_.Change(std::move(subject), strip);
+    QR_CO_RETURN_IF_ERROR(changed.status());
+  }
+  co_return OkStatus();
+}
+
+Task<Status> Erasure::StripEnded() {
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
+  const std::vector<Shelf> ended = {Shelf::kEnded};
+  const std::unique_ptr<ChangeStream> stream = store_.Scan(ended, now);
+  while (true) {
+    QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
+    if (toggles.empty()) co_return OkStatus();
+    OptimisticCommit commit;
+    for (size_t i = 0; i < toggles.size(); ++i) {
+      QR_CO_ASSIGN_OR_RETURN(SagaState state, DecodeState(toggles[i].quad.object.value));
+      if (!state.erased) {
+        EraseTexts(&state);
+        Advance(nullptr, context_.WallNow(), &state);
+        commit.reads.push_back(PatternOfSubject(toggles[i].quad.subject));
+        commit.internal_writes.deletes.push_back(std::move(toggles[i].quad));
+        commit.internal_writes.inserts.push_back(StateQuad(state));
+      }
+      if (commit.reads.empty() || (commit.reads.size() < kBatchMax && i + 1 < toggles.size()))
+        continue;
+      commit.snapshot = now;
+      const StatusOr<Timestamp> replaced = co_await store_.Commit(std::exchange(commit, {}));
+      QR_CO_RETURN_IF_ERROR(replaced.status());
+    }
+  }
+}
+
+}  // namespace quadraft::node::saga

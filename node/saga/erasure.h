@@ -1,0 +1,58 @@
+// What sagas do before an erasure. The erasure does not know which texts were deleted, and any saga
+// may have a copy of one. So it removes the parameters, the id and the error messages of every saga
+// that exists when it begins:
+//
+// 1. The triggers catch up, so that no earlier insert can start a saga afterwards.
+// 2. It waits for the unfinished sagas, which need their parameters. After the timeout it fails and
+//    names them, or with `force` it cancels them and leaves their undos to an operator.
+// 3. It strips the sagas that have ended.
+//
+// The later calls, which have no `blocked_timeout`, only let the triggers catch up again. Their
+// cursors then lie beyond the versions that the replicas give up.
+#ifndef QUADRAFT_NODE_SAGA_ERASURE_H_
+#define QUADRAFT_NODE_SAGA_ERASURE_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "node/base/service.h"
+#include "node/saga/commands.h"
+
+namespace quadraft::node::saga {
+
+class Erasure {
+ public:
+  static constexpr Duration kPollInterval = milliseconds(200);
+  // An erasure fails if more sagas than this are unfinished when it begins.
+  static constexpr size_t kAwaitedMax = 1'000'000;
+  // The most sagas that an error names, and that one transaction strips.
+  static constexpr size_t kNamedMax = 5, kBatchMax = 64;
+  static constexpr int kAttemptsMax = 5;
+
+  Erasure(const Context& context, Catalog& catalog, SagaStore& store, Commands& commands,
+          ErasureRequest request)
+      : context_(context),
+        catalog_(catalog),
+        store_(store),
+        commands_(commands),
+        request_(request) {}
+
+  Task<Status> Run();
+
+ private:
+  Task<Status> AdvanceTriggers();
+  Task<Status> AdvanceTrigger(std::string name, MonotonicTime until);
+  Task<Status> AwaitUnfinished(MonotonicTime until);
+  Task<Status> StripEnded();
+
+  const Context& context_;
+  Catalog& catalog_;
+  SagaStore& store_;
+  Commands& commands_;
+  const ErasureRequest request_;
+};
+
+}  // namespace quadraft::node::saga
+
+#endif  // QUADRAFT_NODE_SAGA_ERASURE_H_

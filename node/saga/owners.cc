@@ -1,0 +1,51 @@
+#include "node/saga/owners.h"
+
+#include "core/rdf/text.h"
+#include "node/auth/access.h"
+#include "node/saga/fields.h"
+
+namespace quadraft::node::saga {
+namespace {
+
+// A token that belongs to no user has a name of its own, which a user may have too.
+bool IsOwnToken(const auth::Principal& by) { return by.proof == "token" && by.limit.empty(); }
+
+}  // namespace
+
+StatusOr<auth::Principal> OwnerFor(const User& by) {
+  if (by == nullptr) return auth::Principal();
+  FieldWriter stored;
+  stored.User(*by);
+  if (!rdf::CheckUtf8(stored.encoded()).ok())
+    return InvalidArgument("the name or a group of this login is not UTF-8, so it can own no saga");
+  return *by;
+}
+
+bool IsOwner(const User& by, const auth::Principal& owner) {
+  return by == nullptr ||
+         (!owner.name.empty() && by->name == owner.name && IsOwnToken(*by) == IsOwnToken(owner));
+}
+
+bool IsOperator(Access& access, const User& by) { return access.Check(by, auth::kOperate).ok(); }
+
+Status CheckMayChange(Access& access, const User& by, const auth::Principal& owner) {
+  if (IsOperator(access, by)) return OkStatus();
+  return access.Check(by, IsOwner(by, owner) ? auth::kWriteData : auth::kOperate);
+}
+
+Status CheckOwnerRight(Access& access, const auth::Principal& owner, auth::Right right) {
+  if (owner.name.empty()) {
+    if (!access.required()) return OkStatus();
+    return absl::PermissionDeniedError("it has no owner, and the cluster now requires a login");
+  }
+  const Access::RightsPtr rights = access.RightsOf(owner);
+  return rights->May(right) ? OkStatus() : Refusal(owner, *rights, right);
+}
+
+bool OwnerMayRead(Access& access, const auth::Principal& owner, const rdf::Term& graph) {
+  if (owner.name.empty()) return !access.required();
+  const std::string name = graph.is_blank() ? StrCat("_:", graph.value) : graph.value;
+  return access.RightsOf(owner)->graphs.Judge(auth::kRead, name).allowed;
+}
+
+}  // namespace quadraft::node::saga

@@ -1,0 +1,28 @@
+// The user who started a saga or created a trigger, and what that user and others may do with it.
+// An owner without a name stands for a request that needed no login.
+#ifndef QUADRAFT_NODE_SAGA_OWNERS_H_
+#define QUADRAFT_NODE_SAGA_OWNERS_H_
+
+#include "core/auth/principal.h"
+#include "core/auth/roles.h"
+#include "core/base/status.h"
+#include "core/rdf/term.h"
+#include "node/saga/context.h"
+
+namespace quadraft::node::saga {
+
+// Returns InvalidArgument if the user's name or groups cannot be stored in a literal.
+StatusOr<auth::Principal> OwnerFor(const User& by);
+// Returns true if `by` is the owner, by whichever login, or if no login was required.
+bool IsOwner(const User& by, const auth::Principal& owner);
+bool IsOperator(Access& access, const User& by);
+// Returns PermissionDenied unless `by` is an operator, or is the owner and may write.
+Status CheckMayChange(Access& access, const User& by, const auth::Principal& owner);
+
+// These two judge by the rights that the owner has now.
+Status CheckOwnerRight(Access& access, const auth::Principal& owner, auth::Right right);
+bool OwnerMayRead(Access& access, const auth::Principal& owner, const rdf::Term& graph);
+
+}  // namespace quadraft::node::saga
+
+#endif  // QUADRAFT_NODE_SAGA_OWNERS_H_

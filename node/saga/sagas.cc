@@ -1,0 +1,80 @@
+#include "node/saga/sagas.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/saga/erasure.h"
+
+namespace quadraft::node {
+
+Sagas::Sagas(saga::Context context, WriteHints& hints)
+    : context_(std::move(context)),
+      triggers_(context_, catalog_, store_, hints),
+      driver_(context_, catalog_, store_, [this] { triggers_.Review(); }) {}
+
+void Sagas::Review() {
+  const bool paused = catalog_.paused();
+  if (!std::exchange(was_paused_, paused) && paused) {
+    context_.env.Log(LogLevel::kWarning,
+                     "sagas and triggers are paused, because the cluster was restored or "
+                     "recovered; `quadraft saga resume` lets them go on");
+  }
+  driver_.Review();
+  triggers_.Review();
+}
+
+Task<StatusOr<bool>> Sagas::BeforeErasure(ErasureRequest request) {
+  saga::Erasure erasure(context_, catalog_, store_, commands_, request);
+  QR_CO_RETURN_IF_ERROR(co_await erasure.Run());
+  // The erasure has read the whole cluster at a fresh timestamp, so it need not begin again.
+  co_return false;
+}
+
+Task<Status> Sagas::Resume(bool scan) {
+  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
+  // The triggers come first, so that they see the inserts of the sagas that go on.
+  QR_CO_RETURN_IF_ERROR(co_await triggers_.Resume(scan));
+  co_return co_await catalog_.EndPause();
+}
+
+size_t Sagas::StoppedTriggers() const {
+  const auto is_stopped = [this](const saga::TriggerRecord& trigger) {
+    return !saga::CheckMayFire(trigger, context_, catalog_).ok();
+  };
+  return static_cast<size_t>(std::ranges::count_if(catalog_.Triggers(), is_stopped));
+}
+
+void Sagas::AddGauges(std::vector<Gauge>* out) const {
+  const auto add = [out](std::string_view name, std::string_view help, uint64_t value) {
+    out->push_back(GaugeOf(name, help, static_cast<double>(value)));
+  };
+  const saga::Counters& counters = driver_.counters();
+  add("quadraft_sagas_unfinished", "Unfinished sagas in the shards that this node leads.",
+      driver_.tracked());
+  add("quadraft_sagas_stuck", "Sagas in the shards that this node leads whose undo keeps failing.",
+      driver_.stuck());
+  add("quadraft_sagas_paused", "1 while sagas are paused after a restore or a recovery.",
+      catalog_.paused() ? 1 : 0);
+  add("quadraft_sagas_done_total", "Sagas whose last step this node has done.", counters.done);
+  add("quadraft_sagas_undone_total", "Sagas that this node has finished undoing.", counters.undone);
+  add("quadraft_saga_calls_total", "Calls that this node has sent for sagas, with repetitions.",
+      counters.calls);
+  add("quadraft_saga_call_failures_total", "Calls for sagas that got no answer with 2xx.",
+      counters.call_failures);
+  add("quadraft_triggers_stopped", "Triggers of the cluster that can start no saga now.",
+      StoppedTriggers());
+  add("quadraft_trigger_starts_total", "Sagas that triggers have started on this node.",
+      triggers_.started());
+}
+
+void Sagas::AddStatus(JsonObject* status) const {
+  if (!catalog_.used()) return;
+  JsonObject sagas;
+  sagas.AddRaw("paused", StrCat(catalog_.paused()));
+  sagas.Add("unfinished", uint64_t{driver_.tracked()});
+  sagas.Add("stuck", uint64_t{driver_.stuck()});
+  sagas.Add("stopped_triggers", uint64_t{StoppedTriggers()});
+  status->AddRaw("sagas", sagas.Text());
+}
+
+}  // namespace quadraft::node

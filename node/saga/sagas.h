@@ -1,0 +1,56 @@
+// The service of sagas and triggers (docs/sagas.md). It owns the parts of this room, and does
+// nothing until a saga has been defined.
+#ifndef QUADRAFT_NODE_SAGA_SAGAS_H_
+#define QUADRAFT_NODE_SAGA_SAGAS_H_
+
+#include <optional>
+#include <vector>
+
+#include "node/base/service.h"
+#include "node/saga/catalog.h"
+#include "node/saga/commands.h"
+#include "node/saga/driver.h"
+#include "node/saga/triggers.h"
+
+namespace quadraft::node {
+
+class Sagas : public Service {
+ public:
+  Sagas(saga::Context context, WriteHints& hints);
+
+  void Start() override { Review(); }
+  void OnRecordsChanged() override { Review(); }
+  void OnShardsChanged() override { Review(); }
+  std::optional<Timestamp> HeldFrom() override { return triggers_.HeldFrom(); }
+  Task<StatusOr<bool>> BeforeErasure(ErasureRequest request) override;
+  void EndStreams() override { stopping_ = true; }
+  void AddGauges(std::vector<Gauge>* out) const override;
+  void AddStatus(JsonObject* status) const override;
+
+  // Ends the pause after a restore or a recovery, as Triggers::Resume describes.
+  Task<Status> Resume(bool scan);
+
+  const saga::Context& context() const { return context_; }
+  saga::Catalog& catalog() { return catalog_; }
+  saga::Commands& commands() { return commands_; }
+  saga::Triggers& triggers() { return triggers_; }
+  // Returns true once requests should no longer wait for sagas.
+  bool stopping() const { return stopping_; }
+
+ private:
+  void Review();
+  size_t StoppedTriggers() const;
+
+  const saga::Context context_;
+  // The catalog keeps caches, which the const hooks may fill.
+  mutable saga::Catalog catalog_{context_};
+  saga::SagaStore store_{context_, catalog_};
+  saga::Commands commands_{context_, catalog_, store_};
+  saga::Triggers triggers_;
+  saga::Driver driver_;
+  bool stopping_ = false, was_paused_ = false;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_SAGA_SAGAS_H_

@@ -1,0 +1,33 @@
+// Records in the audit log what a saga does on its owner's behalf. No request stands for a step, so
+// its record has the method DO or UNDO, and the path /sagas/NAME/ID/STEP.
+#ifndef QUADRAFT_NODE_SAGA_STEP_AUDIT_H_
+#define QUADRAFT_NODE_SAGA_STEP_AUDIT_H_
+
+#include <cstddef>
+
+#include "core/audit/record.h"
+#include "node/saga/context.h"
+#include "node/saga/definition.h"
+#include "node/saga/state.h"
+
+namespace quadraft::node::saga {
+
+class StepAudit {
+ public:
+  StepAudit(const Context& context, const SagaState& state, size_t step, bool undo,
+            const Action& action);
+
+  // If nothing may be done without a record, this returns OK once a record says that the action has
+  // begun. After an error the action must wait.
+  Task<Status> Begin();
+  // `status` is an HTTP status. The reason is left out, because a service's answer may hold data.
+  void End(int status, Timestamp committed = {});
+
+ private:
+  const Context& context_;
+  audit::Record record_;
+};
+
+}  // namespace quadraft::node::saga
+
+#endif  // QUADRAFT_NODE_SAGA_STEP_AUDIT_H_

@@ -1,0 +1,68 @@
+// Creates, drops and resumes triggers, runs those whose cursors lie in the shards that this node
+// leads, and holds the versions that any trigger still needs.
+#ifndef QUADRAFT_NODE_SAGA_TRIGGERS_H_
+#define QUADRAFT_NODE_SAGA_TRIGGERS_H_
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "node/base/wakeup.h"
+#include "node/saga/trigger.h"
+
+namespace quadraft::node {
+class WriteHints;
+}
+
+namespace quadraft::node::saga {
+
+class Triggers {
+ public:
+  // A trigger reads the changes at most this often, and at least that often, since a hint of a
+  // write can be lost.
+  static constexpr Duration kRoundInterval = milliseconds(20);
+  static constexpr Duration kRoundIntervalMax = seconds(10);
+  // A command that races with the trigger's own commits is tried this often.
+  static constexpr int kAttemptsMax = 20;
+
+  Triggers(const Context& context, Catalog& catalog, SagaStore& store, WriteHints& hints)
+      : context_(context), catalog_(catalog), store_(store), hints_(hints), expiry_(context.env) {}
+
+  // The records, the shards or their leaders have changed. It only takes note.
+  void Review();
+  std::optional<Timestamp> HeldFrom() const;
+  uint64_t started() const { return started_; }
+
+  // Returns false if the same trigger exists already, and AlreadyExists if another has the name.
+  // The trigger sees every insert that begins after this has returned.
+  Task<StatusOr<bool>> Create(std::string name, std::string json, User by);
+  Task<Status> Drop(std::string name, User by);
+  // Lets the triggers that have lost their history go on from now. With `scan`, each trigger that
+  // has missed inserts also starts a saga for every present match that has none.
+  Task<Status> Resume(bool scan);
+
+ private:
+  bool IsMine(const std::string& name) const;
+  // Returns until when the trigger holds versions, or nullopt if it no longer does.
+  std::optional<WallTime> HoldEnd(const TriggerRecord& trigger) const;
+  Task<void> Run(std::string name);
+  Task<void> AwaitExpiry();
+  // Makes `trigger` begin at a fresh timestamp.
+  Task<Status> BeginNow(TriggerRecord* trigger);
+  Task<Status> ResumeOne(std::string name, bool scan);
+
+  const Context& context_;
+  Catalog& catalog_;
+  SagaStore& store_;
+  WriteHints& hints_;
+  std::set<std::string> running_;
+  Wakeup expiry_;
+  bool awaits_expiry_ = false;
+  uint64_t started_ = 0;
+};
+
+}  // namespace quadraft::node::saga
+
+#endif  // QUADRAFT_NODE_SAGA_TRIGGERS_H_
