@@ -25,7 +25,7 @@ NODES = 9
 BLOCK = re.compile(r"^( *)```(.*)\n((?:.*\n)*?)\1```$", re.M)
 STEPS = ("sh", "sparql")
 NOT_RUN = re.compile(r'sh not-run="[^"]+"')
-DATA = ("cpp", "http", "json", "nginx", "python", "text", "toml", "turtle", "yaml")
+DATA = ("cpp", "http", "js", "json", "nginx", "python", "text", "toml", "turtle", "yaml")
 # The program writes these pages, so their blocks have no marks.
 GENERATED = ("docs/commands.md",)
 
