@@ -324,6 +324,14 @@ class OpenApiTest : public testing::Test {
     Send("POST", ds + "/transactions", 501);
   }
 
+  void UseThePast() {
+    Send("PATCH", "/store", 200, "application/rdf-patch", "A <urn:s> <urn:p> 9 .");
+    const std::string at(http::Find(Get("/store?all").headers, "quadraft-timestamp"));
+    Get(StrCat("/store?all&at=", at));
+    Get("/store?all&at=2001-01-01T00:00:00Z", 410);
+    Get(StrCat("/diff?from=0&to=", at));
+  }
+
   void UseAccounts() {
     for (const std::string kind : {"/users", "/groups", "/tokens"}) {
       const std::string account = kind + "/a", grant = "allow read default";
@@ -344,6 +352,34 @@ class OpenApiTest : public testing::Test {
     Get("/roles");
     Send("DELETE", "/roles/reader", 200);
     Send("DELETE", "/roles/king", 404);
+  }
+
+  // The second step fails. The undo of the first assigns a parameter, so it fails too.
+  void UseSagas() {
+    const std::string steps = R"({"steps": [
+        {"name": "a", "do": {"update": "INSERT DATA { <urn:s> <urn:saga> 1 }"},
+         "undo": {"update": "INSERT { <urn:s> <urn:saga> ?x } WHERE { BIND(2 AS ?x) }"}},
+        {"name": "b", "after": ["a"], "require": "ASK { FILTER(false) }", "timeout": 5,
+         "do": {"update": "INSERT DATA { <urn:s> <urn:saga> 3 }"}}]})";
+    const std::string trigger = R"({"saga": "order", "predicate": "<urn:ordered>"})";
+    for (const int status : {201, 200}) {
+      Send("PUT", "/sagas/order", status, kJsonType, steps);
+      Send("PUT", "/triggers/orders", status, kJsonType, trigger);
+      Send("PUT", "/sagas/order/1", status, kJsonType, R"({"x": 1})");
+    }
+    Send("PUT", "/sagas/order/2", 201, kJsonType, R"({"x": 1})");
+    Send("PUT", "/sagas/order/2", 409, kJsonType, R"({"x": 2})");
+    Get("/sagas/order");
+    Get("/triggers");
+    Send("DELETE", "/triggers/orders", 204);
+    for (int i = 0; i < 3; ++i) Get("/sagas/order/2?wait=20");
+    Get("/sagas?name=order&state=stuck&limit=1&after=a");
+    Send("POST", "/sagas/order/1/cancel", 200);
+    Send("POST", "/sagas/order/1/retry", 200);
+    Send("POST", "/sagas/order/2/skip?step=a", 200);
+    Send("POST", "/sagas/resume?scan=true", 200);
+    Send("DELETE", "/sagas/order", 204);
+    Get("/sagas/order", 404);
   }
 
   void UseLogins() {
@@ -540,6 +576,8 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   UseRdf4j();
   UseAccounts();
   UseLogins();
+  UseThePast();
+  UseSagas();
   UseMonitoring();
   CancelQuery();
   Administer();
