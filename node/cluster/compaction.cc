@@ -16,9 +16,10 @@ bool IsNodeDone(const proto::NodeCompaction& node) {
   return node.state() == proto::COMPACTION_DONE;
 }
 
-Task<StatusOr<std::string>> CallMember(RpcEndpoint& rpc, NodeId node, std::string request) {
+Task<StatusOr<std::string>> CallMember(RpcEndpoint& rpc, NodeId node, std::string request,
+                                       Duration timeout = kMemberCallTimeout) {
   const auto call = [&](Callback<StatusOr<std::string>>::Done done) {
-    rpc.Call(node, RpcMethod::kCompaction, std::move(request), kMemberCallTimeout, std::move(done));
+    rpc.Call(node, RpcMethod::kCompaction, std::move(request), timeout, std::move(done));
   };
   co_return co_await Callback<StatusOr<std::string>>(call);
 }
@@ -27,6 +28,11 @@ ErasureRequest ErasureOf(const CompactionOptions& options, const Clock& clock) {
   return {.deadline = clock.Now() + Compaction::kSilenceMax,
           .blocked_timeout = options.blocked_timeout,
           .force = options.force};
+}
+
+ErasureRequest ErasureWithoutWait(CompactionOptions options, const Clock& clock) {
+  options.blocked_timeout = Duration(0);
+  return ErasureOf(options, clock);
 }
 
 }  // namespace
@@ -44,6 +50,13 @@ void Compaction::Serve(NodeId from, std::string_view bytes, RpcEndpoint::Reply r
   if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
     return reply(InvalidArgument("a request for a compaction is malformed"));
   if (request.kind() == proto::CompactionRequest::REPORT) return reply(report_.SerializeAsString());
+  if (request.kind() == proto::CompactionRequest::PREPARE_ERASURE) {
+    const CompactionOptions options{
+        .erase = true,
+        .blocked_timeout = milliseconds(static_cast<uint32_t>(request.blocked_timeout_ms())),
+        .force = request.force()};
+    return witness_tasks_.Spawn(PrepareForWitness(options, std::move(reply)));
+  }
   if (request.kind() == proto::CompactionRequest::BEGIN) coordinator_ = from;
   reply(local_.Serve(request).SerializeAsString());
 }
@@ -91,6 +104,7 @@ Task<void> Compaction::Coordinate(CompactionOptions options) {
     break;
   }
   report_.set_state(outcome.ok() ? proto::COMPACTION_DONE : proto::COMPACTION_FAILED);
+  report_.clear_step();
   report_.set_error(std::string(Message(outcome)));
   const std::string_view what = options.erase ? "erasure" : "compaction";
   if (outcome.ok()) {
@@ -120,8 +134,10 @@ Task<StatusOr<bool>> Compaction::Attempt(const CompactionOptions& options) {
   request.set_kind(proto::CompactionRequest::BEGIN);
   QR_CO_RETURN_IF_ERROR(co_await AskAll(request));
   if (options.erase) {
-    const StatusOr<bool> redacted = co_await redact_(ErasureOf(options, parts_.env.clock()));
-    QR_CO_RETURN_IF_ERROR(redacted.status());
+    report_.set_step("waits for named feeds and sagas");
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp through, co_await PrepareErasure(options));
+    request.set_erased_through(through.value());
+    report_.clear_step();
   }
   QR_CO_RETURN_IF_ERROR(co_await CollectFences(&request, options.blocked_timeout));
   request.set_kind(proto::CompactionRequest::RUN);
@@ -142,9 +158,51 @@ Task<StatusOr<bool>> Compaction::Attempt(const CompactionOptions& options) {
   }
   if (!options.erase) co_return true;
   // This node may have lagged when the attempt began, and then missed terms in the metadata.
-  QR_CO_ASSIGN_OR_RETURN(const bool missed,
-                         co_await redact_(ErasureOf(options, parts_.env.clock())));
+  const ErasureRequest after = ErasureWithoutWait(options, parts_.env.clock());
+  QR_CO_ASSIGN_OR_RETURN(const bool missed, co_await redact_(after));
   co_return !missed && !received && Members() == members;
+}
+
+// The first redaction may delete quads, so the timestamp is taken after it. The second lets readers
+// inside the cluster, such as triggers, pass that timestamp.
+Task<StatusOr<Timestamp>> Compaction::PrepareErasure(const CompactionOptions& options) {
+  if (parts_.storage.is_witness()) co_return co_await PrepareErasureElsewhere(options);
+  ErasureRequest request = ErasureOf(options, parts_.env.clock());
+  QR_CO_RETURN_IF_ERROR((co_await redact_(request)).status());
+  if (!await_feeds_) co_return Timestamp();
+  request = ErasureOf(options, parts_.env.clock());
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp through, co_await await_feeds_(request));
+  request = ErasureWithoutWait(options, parts_.env.clock());
+  QR_CO_RETURN_IF_ERROR((co_await redact_(request)).status());
+  co_return through;
+}
+
+// A witness has no cluster metadata, so it asks the first member that has.
+Task<StatusOr<Timestamp>> Compaction::PrepareErasureElsewhere(const CompactionOptions& options) {
+  proto::CompactionRequest request;
+  request.set_kind(proto::CompactionRequest::PREPARE_ERASURE);
+  request.set_blocked_timeout_ms(static_cast<uint64_t>(options.blocked_timeout / milliseconds(1)));
+  request.set_force(options.force);
+  for (const NodeId member : Members()) {
+    if (member == parts_.self) continue;
+    const StatusOr<std::string> bytes = co_await CallMember(
+        rpc_, member, request.SerializeAsString(), 4 * (options.blocked_timeout + kSilenceMax));
+    if (absl::IsNotFound(bytes.status())) continue;
+    QR_CO_RETURN_IF_ERROR(Annotate(bytes.status(), StrCat("node ", member)));
+    // An older program answers with an error in the message, and its cluster has no feeds.
+    proto::NodeCompaction answer;
+    if (answer.ParseFromString(*bytes)) co_return Timestamp(answer.erased_through());
+  }
+  co_return Unavailable("no member with data has answered");
+}
+
+Task<void> Compaction::PrepareForWitness(CompactionOptions options, RpcEndpoint::Reply reply) {
+  if (parts_.storage.is_witness()) co_return reply(NotFound("this node is a witness too"));
+  const StatusOr<Timestamp> through = co_await PrepareErasure(options);
+  if (!through.ok()) co_return reply(through.status());
+  proto::NodeCompaction answer;
+  answer.set_erased_through(through->value());
+  reply(answer.SerializeAsString());
 }
 
 Task<Status> Compaction::CollectFences(proto::CompactionRequest* request, Duration timeout) {

@@ -9,6 +9,9 @@
 // members stayed the same. Otherwise a node that had finished might have been sent old versions by
 // one that had not, and the erasure begins again.
 //
+// An erasure first takes a timestamp, and waits until the named feeds have acknowledged their
+// changes up to it. The replicas keep the later versions, so current consumers of the feed go on.
+//
 // Nothing of this is stored. A restart of a node fails the compaction, and a new compaction
 // replaces one that is running.
 #ifndef QUADRAFT_NODE_CLUSTER_COMPACTION_H_
@@ -17,6 +20,7 @@
 #include <cstdint>
 #include <functional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/task.h"
@@ -42,10 +46,15 @@ class Compaction {
   static constexpr Duration kSilenceMax = seconds(10);
 
   // Removes the terms that the cluster has copied into its metadata, as far as this node has
-  // applied it. Returns true if there were any.
+  // applied it. Returns true if there were any. An attempt calls it before it takes its timestamp,
+  // and then with a `blocked_timeout` of zero both before and after the replicas erase.
   using RedactMetadata = std::function<Task<StatusOr<bool>>(const ErasureRequest&)>;
 
   Compaction(const LocalCompaction::Parts& parts, RpcEndpoint& rpc, RedactMetadata redact);
+
+  // `await_feeds` returns the timestamp up to which an erasure gives up versions, or zero for all.
+  using AwaitFeeds = std::function<Task<StatusOr<Timestamp>>(ErasureRequest)>;
+  void AwaitFeedsWith(AwaitFeeds await_feeds) { await_feeds_ = std::move(await_feeds); }
 
   proto::CompactionReport Start(const CompactionOptions& options);
   // Returns the state of the last compaction that this node took part in, from its coordinator.
@@ -58,6 +67,9 @@ class Compaction {
   Task<void> Coordinate(CompactionOptions options);
   // Returns false if the attempt does not count.
   Task<StatusOr<bool>> Attempt(const CompactionOptions& options);
+  Task<StatusOr<Timestamp>> PrepareErasure(const CompactionOptions& options);
+  Task<StatusOr<Timestamp>> PrepareErasureElsewhere(const CompactionOptions& options);
+  Task<void> PrepareForWitness(CompactionOptions options, RpcEndpoint::Reply reply);
   Task<Status> CollectFences(proto::CompactionRequest* request, Duration timeout);
   // Puts the answers into the report. Returns the first error of a member.
   Task<Status> AskAll(const proto::CompactionRequest& request);
@@ -68,12 +80,16 @@ class Compaction {
   const LocalCompaction::Parts parts_;
   RpcEndpoint& rpc_;
   const RedactMetadata redact_;
+  // This may be null.
+  AwaitFeeds await_feeds_;
   LocalCompaction local_;
   // The node that began the last compaction, or zero.
   NodeId coordinator_;
   // The last compaction that this node coordinated.
   proto::CompactionReport report_;
   TaskScope tasks_;
+  // This has the preparations on behalf of a witness.
+  TaskScope witness_tasks_;
 };
 
 }  // namespace quadraft::node

@@ -81,6 +81,8 @@ proto::NodeCompaction LocalCompaction::Serve(const proto::CompactionRequest& req
     tasks_.DestroyAll();
     status_.clear_fences();
     run_begun_ = true;
+    erased_through_ =
+        Timestamp(request.erased_through() == 0 ? UINT64_MAX : request.erased_through());
     tasks_.Spawn(Run(std::move(fences)));
   }
   return status_;
@@ -193,7 +195,7 @@ Task<Status> LocalCompaction::RunSteps(const Fences& fences) {
     QR_CO_RETURN_IF_ERROR(parts_.renew_copies());
   }
   if (!parts_.storage.is_witness()) {
-    store::StoreCompaction compaction(parts_.storage.kv(), erase_);
+    store::StoreCompaction compaction(parts_.storage.kv(), erase_, erased_through_);
     Step advance = [&] { return compaction.Advance(); };
     QR_CO_RETURN_IF_ERROR(co_await Drive(std::move(advance)));
     status_.set_terms_forgotten(compaction.terms_forgotten());

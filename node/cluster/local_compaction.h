@@ -56,6 +56,8 @@ class LocalCompaction {
   // These describe the job for /tasks, which shows it while it is working.
   bool working() const { return tasks_.size() > 0; }
   bool erases() const { return erase_; }
+  // An erasure that is running gives up the versions up to this timestamp.
+  Timestamp erased_through() const { return erased_through_; }
   const proto::NodeCompaction& status() const { return status_; }
   MonotonicTime since() const { return since_; }
 
@@ -82,6 +84,7 @@ class LocalCompaction {
   const Parts parts_;
   uint64_t job_ = 0;
   bool erase_ = false;
+  Timestamp erased_through_;
   Duration blocked_timeout_{};
   MonotonicTime since_;
   proto::NodeCompaction status_;

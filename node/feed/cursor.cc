@@ -9,6 +9,7 @@
 #include "core/txn/records.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/shard/restore_mark.h"
+#include "node/txn/marks.h"
 #include "node/txn/oracle.h"
 #include "sparql/protocol/errors.h"
 
@@ -59,7 +60,7 @@ uint64_t EpochOf(const txn::RecordTable& records) {
   if (QR_MUTANT("cursor-survives-recovery")) return 1;
   std::string bytes;
   for (const std::string_view name :
-       {kClusterRecord, kRecoveryRecord, kRestoringRecord, kLastRestoreRecord}) {
+       {kClusterRecord, kRecoveryRecord, kRestoringRecord, kLastRestoreRecord, kRestoredAtRecord}) {
     const std::string* const value = records.Find(name);
     PutLengthPrefixed(&bytes, value == nullptr ? std::string_view() : *value);
   }

@@ -42,8 +42,8 @@ struct Cursor {
 // waits for a timestamp, so a new cursor needs the same epoch before and after that wait.
 uint64_t EpochOf(const txn::RecordTable& records);
 
-// Returns an error with the HTTP status 410 if the cursor is of another epoch. A node that is behind
-// may not know the cursor's epoch yet, so the caller freshens the system shard first.
+// Returns an error with the HTTP status 410 if the cursor is of another epoch. A node that is
+// behind may not know the cursor's epoch yet, so the caller freshens the system shard first.
 Status CheckEpoch(const Cursor& cursor, const txn::RecordTable& records);
 
 // Returns an error with the HTTP status 410, which tells a consumer to start again.

@@ -18,9 +18,9 @@ StatusOr<CompactionOptions> DecodeCompactionOptions(std::string_view query) {
   QR_ASSIGN_OR_RETURN(const auto fields, sparql::DecodeForm(query));
   CompactionOptions options;
   for (const auto& [name, value] : fields) {
-    if (name == "erase") {
-      if (value != "true" && value != "false") return InvalidArgument("erase is true or false");
-      options.erase = value == "true";
+    if (name == "erase" || name == "force") {
+      if (value != "true" && value != "false") return InvalidArgument(name, " is true or false");
+      (name == "erase" ? options.erase : options.force) = value == "true";
     } else if (name == "blocked-timeout") {
       uint32_t number = 0;
       const char* const end = value.data() + value.size();
@@ -31,9 +31,10 @@ StatusOr<CompactionOptions> DecodeCompactionOptions(std::string_view query) {
       }
       options.blocked_timeout = seconds(number);
     } else {
-      return InvalidArgument("/compact takes the parameters erase and blocked-timeout");
+      return InvalidArgument("/compact takes the parameters erase, force and blocked-timeout");
     }
   }
+  if (options.force && !options.erase) return InvalidArgument("force applies only with erase=true");
   return options;
 }
 
@@ -72,6 +73,7 @@ std::string CompactionJson(const proto::CompactionReport& report) {
   out.Add("coordinator", uint64_t{report.coordinator()});
   out.Add("started", static_cast<uint64_t>(report.started()));
   out.Add("attempt", uint64_t{report.attempt()});
+  if (!report.step().empty()) out.Add("step", report.step());
   std::string nodes;
   for (const proto::NodeCompaction& node : report.nodes())
     StrAppend(&nodes, nodes.empty() ? "" : ", ", NodeCompactionJson(node));

@@ -22,6 +22,7 @@ constexpr std::string_view kErasedText =
     "  - backups and archived logs: take one with --full, and run `quadraft backup prune`\n"
     "  - audit logs, the nodes' own output, and exported traces\n"
     "  - the file that --partitioner names, and the splitters of a range partitioner\n"
+    "  - the copies of consumers of the change feed\n"
     "  - the disks of nodes that have left the cluster\n"
     "  - the memory of running nodes, including their lists of slow queries\n"
     "  - freed blocks and snapshots of the file system or the device\n"
@@ -31,6 +32,7 @@ std::string CompactionProgressText(const json& report) {
   std::string text;
   if (NumberAt(report, "attempt") > 1)
     StrAppend(&text, "attempt ", NumberAt(report, "attempt"), ", because replicas changed\n");
+  if (report.contains("step")) return StrCat(text, "the erasure ", TextAt(report, "step"), "\n");
   for (const json& node : ArrayAt(report, "nodes")) {
     if (TextAt(node, "state") == "none") continue;
     StrAppend(&text, "node ", NumberAt(node, "node"), ": ",
@@ -113,8 +115,9 @@ Task<StatusOr<PlacementClient::Progress>> LookAtCompaction(PlacementClient& clie
 
 Task<int> Compact(Env& env, std::vector<std::string> endpoints, const CompactOptions& options) {
   PlacementClient client(env, endpoints, options.common);
-  const std::string query = StrCat("erase=", options.erase ? "true" : "false",
-                                   "&blocked-timeout=", options.blocked_timeout_s);
+  const std::string query =
+      StrCat("erase=", options.erase ? "true" : "false",
+             "&blocked-timeout=", options.blocked_timeout_s, options.force ? "&force=true" : "");
   StatusOr<json> report = co_await client.Send("POST", "/compact", query);
   if (!report.ok()) co_return Complain(report.status());
   Status outcome;
@@ -152,11 +155,17 @@ void AddCompact(CLI::App* app, const AddCommonOptions& common, CompactOptions* o
   CLI::App* const command = app->add_subcommand(
       "compact", "Return the space of deleted data on every node, or erase it (docs/erasure.md)");
   common(command, &options->common);
-  command->add_flag("--erase", options->erase,
-                    "Also give up old versions, so that no node's log or state holds deleted data");
+  CLI::Option* const erase = command->add_flag(
+      "--erase", options->erase,
+      "Also give up old versions, so that no node's log or state holds deleted data");
   command
-      ->add_option("--blocked-timeout", options->blocked_timeout_s,
-                   "Seconds for which a query, a backup or a transaction may hold up a node")
+      ->add_flag("--force", options->force,
+                 "Erase even if named feeds or sagas still need the data; such feeds get 410")
+      ->needs(erase);
+  command
+      ->add_option(
+          "--blocked-timeout", options->blocked_timeout_s,
+          "Seconds for which a query, a backup, a transaction or a feed may hold up a node")
       ->capture_default_str()
       ->check(CLI::Range(1, 86'400));
   CLI::Option* const limit =

@@ -16,6 +16,7 @@ struct CompactOptions {
   uint32_t blocked_timeout_s = 60;
   WaitOptions wait;
   std::string output = "table";
+  bool force = false;
 };
 void AddCompact(CLI::App* app, const AddCommonOptions& common, CompactOptions* options);
 int RunCompact(const CompactOptions& options);

@@ -1,0 +1,193 @@
+#include "node/feed/change_consumer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/rdf/patch.h"
+#include "node/backup/version_holds.h"
+#include "node/feed/named_feeds.h"
+
+namespace quadraft::node {
+namespace {
+
+// A consumer that is behind sorts the changes of a window of timestamps at a time. The window grows
+// by this factor while it is empty, and shrinks by it if there is no room to sort.
+constexpr uint64_t kWindowFactor = 8;
+constexpr uint64_t kWindowMin = 64, kWindowMax = uint64_t{1} << 56;
+
+}  // namespace
+
+ChangeConsumer::ChangeConsumer(Context context, NamedFeeds& named, FeedRequest request,
+                               PrincipalPtr by, http::ResponseWriter writer)
+    : Consumer(context, std::move(by), std::move(writer)),
+      request_(std::move(request)),
+      named_(named) {}
+
+void ChangeConsumer::ForgetErased(Timestamp through) {
+  Consumer::ForgetErased(through);
+  if (reads_from_ && *reads_from_ < through)
+    Interrupt(CursorGone("an erasure has removed changes that the consumer had not read"));
+}
+
+Task<StatusOr<Timestamp>> ChangeConsumer::Open() {
+  QR_CO_ASSIGN_OR_RETURN(Cursor present, co_await PresentCursorForRequest(parts_));
+  QR_CO_RETURN_IF_ERROR(co_await CheckLogin());
+  QR_CO_RETURN_IF_ERROR(parts_.access.Check(by_, auth::kReadData));
+  const NamedFeed* feed = nullptr;
+  if (!request_.feed.empty()) {
+    QR_CO_ASSIGN_OR_RETURN(feed, named_.FindOwn(request_.feed, by_));
+    request_.filter = feed->filter;
+  }
+  rights_ = PresentRights();
+  epoch_ = present.epoch;
+  scope_ = present.scope = ScopeOf(request_.filter, rights_.get());
+  FeedStart start = request_.start;
+  if (feed != nullptr && start.kind == FeedStart::Kind::kUnset) {
+    QR_CO_ASSIGN_OR_RETURN(start, feed->Start());
+    // The feed may have been acknowledged since this request got its timestamp.
+    if (start.cursor.epoch == epoch_) present.at = std::max(present.at, start.cursor.at);
+  }
+  QR_CO_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, parts_.records()));
+  if (start.kind != FeedStart::Kind::kInitial) given_ = from.at;
+  position_ = feed == nullptr ? from.at : feed->SkipQuiet(from);
+  co_return std::max(present.at, position_);
+}
+
+Task<Status> ChangeConsumer::Judge() {
+  if (!QR_MUTANT("feed-outlives-right")) {
+    const Status login = co_await CheckLogin();
+    // A user who may read nothing any more has other read grants, which the scope shows below.
+    if (!absl::IsPermissionDenied(login)) QR_CO_RETURN_IF_ERROR(login);
+    Access::RightsPtr rights = PresentRights();
+    if (rights != rights_ && ScopeOf(request_.filter, rights.get()) != scope_)
+      co_return ScopeChanged();
+    rights_ = std::move(rights);
+    QR_CO_RETURN_IF_ERROR(login);
+  }
+  QR_CO_RETURN_IF_ERROR(CheckEpoch(CursorAt(position_), parts_.records()));
+  co_return request_.feed.empty() ? OkStatus() : named_.FindOwn(request_.feed, by_).status();
+}
+
+bool ChangeConsumer::Wants(const rdf::Quad& quad) const {
+  return request_.filter.Matches(quad) && IsGraphReadable(rights_.get(), quad.graph);
+}
+
+bool ChangeConsumer::Give(Timestamp at, Timestamp known, std::string_view row) {
+  if (open_change_ != at) {
+    FinishChange();
+    if (!BeginChange(at, known)) return false;
+    open_change_ = at;
+  }
+  AddRow(row);
+  ++context_.counts.quads;
+  writer_.notes().rows = writer_.notes().rows.value_or(0) + 1;
+  return true;
+}
+
+void ChangeConsumer::FinishChange() {
+  if (!open_change_) return;
+  EndChange(*open_change_);
+  open_change_.reset();
+  ++context_.counts.changes;
+}
+
+void ChangeConsumer::AppendHeaders(std::string* out, Timestamp at) const {
+  const auto iri = [this](Timestamp of) {
+    return rdf::Term::Iri(StrCat(kCursorIriPrefix, CursorAt(of).Text()));
+  };
+  rdf::AppendPatchHeader(out, "id", iri(at));
+  if (given_) rdf::AppendPatchHeader(out, "prev", iri(*given_));
+}
+
+Task<StatusOr<bool>> ChangeConsumer::ReadAlone(ChangesRequest request) {
+  ++context_.counts.own_reads;
+  const Timestamp until = request.until;
+  const bool initial = request.from_nothing;
+  request.patterns = request_.filter.Patterns();
+  reads_from_ = position_;
+  const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
+  bool any = false;
+  std::string row;
+  for (bool more = true; more;) {
+    // Without the hold the stream may end with a 410 status, but it never has a gap.
+    if (initial) (co_await parts_.holds.Hold(until)).IgnoreError();
+    QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> toggles, co_await stream->Next());
+    QR_CO_RETURN_IF_ERROR(co_await Judge());
+    QR_CO_RETURN_IF_ERROR(co_await AwaitClient());
+    more = !toggles.empty();
+    any |= more;
+    for (size_t i = 0; more && i < toggles.size(); ++i) {
+      if (!Wants(toggles[i].quad)) continue;
+      row.clear();
+      rdf::AppendPatchChange(&row, toggles[i].added, toggles[i].quad);
+      more = Give(toggles[i].at, until, row);
+    }
+    if (QR_MUTANT("cursor-inside-timestamp")) FinishChange();
+    Flush();
+  }
+  FinishChange();
+  Flush();
+  reads_from_.reset();
+  co_return any;
+}
+
+Task<Status> ChangeConsumer::SendInitial() {
+  if (given_) co_return OkStatus();
+  ChangesRequest request{.until = position_, .from_nothing = true};
+  const uint64_t changes_before = writer_.notes().rows.value_or(0);
+  QR_CO_RETURN_IF_ERROR((co_await ReadAlone(std::move(request))).status());
+  if (writer_.notes().rows.value_or(0) == changes_before) {
+    BeginChange(position_, position_);
+    EndChange(position_);
+    Flush();
+  }
+  if (QR_MUTANT("gap-after-initial")) {
+    QR_CO_ASSIGN_OR_RETURN(const Cursor later, co_await PresentCursor(parts_));
+    position_ = later.at;
+  }
+  co_return OkStatus();
+}
+
+Task<Status> ChangeConsumer::CatchUp(Timestamp until) {
+  const uint64_t usual = std::max(request_.limit, kWindowMin);
+  uint64_t window = usual;
+  while (position_ < until && !full()) {
+    const uint64_t span = std::min(window, until.value() - position_.value());
+    const Timestamp end(position_.value() + span);
+    const std::optional<uint64_t> rows_before = writer_.notes().rows;
+    ChangesRequest request{.since = position_, .until = end, .order = ChangeOrder::kByTimestamp};
+    const StatusOr<bool> any = co_await ReadAlone(std::move(request));
+    if (absl::IsResourceExhausted(any.status()) && span > 1 &&
+        writer_.notes().rows == rows_before) {
+      window = std::max<uint64_t>(span / kWindowFactor, 1);
+      continue;
+    }
+    QR_CO_RETURN_IF_ERROR(any.status());
+    position_ = end;
+    window = *any ? std::min(2 * window, usual) : std::min(window * kWindowFactor, kWindowMax);
+    OnWindow();
+  }
+  co_return OkStatus();
+}
+
+Task<Status> ChangeConsumer::SendRound(RoundPtr round) {
+  QR_CO_RETURN_IF_ERROR(co_await Judge());
+  const Timestamp until = round->until.at;
+  if (round->until.epoch != epoch_ || until <= position_) co_return OkStatus();
+  if (!subscription().IsServedBy(*round, position_)) {
+    round = nullptr;
+    co_return co_await CatchUp(until);
+  }
+  for (size_t i = 0; i < round->toggles.size(); ++i) {
+    const Toggle& toggle = round->toggles[i];
+    if (toggle.at <= position_ || !Wants(toggle.quad)) continue;
+    if (!Give(toggle.at, until, round->Row(i))) break;
+  }
+  FinishChange();
+  Flush();
+  position_ = until;
+  co_return OkStatus();
+}
+
+}  // namespace quadraft::node

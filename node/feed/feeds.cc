@@ -1,0 +1,114 @@
+#include "node/feed/feeds.h"
+
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "node/feed/change_events.h"
+#include "node/feed/change_page.h"
+#include "node/feed/feed_erasure.h"
+#include "node/feed/live_query.h"
+#include "node/feed/named_feeds.h"
+#include "node/feed/rounds.h"
+
+namespace quadraft::node {
+namespace {
+
+Status FeedNodeStops() { return Unavailable("this node is stopping; reconnect to another node"); }
+
+}  // namespace
+
+Feeds::Feeds(FeedParts parts)
+    : parts_(std::move(parts)),
+      hints_(parts_.env, parts_.tasks, parts_.rpc, parts_.shards),
+      rounds_(std::make_unique<Rounds>(parts_, hints_)),
+      named_(std::make_unique<NamedFeeds>(parts_)),
+      counts_(std::make_unique<FeedCounts>()) {}
+
+Feeds::~Feeds() = default;
+
+void Feeds::ServeChanges(FeedRequest request, PrincipalPtr by, http::ResponseWriter writer) {
+  const Consumer::Context context{parts_, *rounds_, *counts_};
+  if (request.events) {
+    parts_.tasks.Spawn(Serve(std::make_unique<ChangeEvents>(context, *named_, std::move(request),
+                                                            std::move(by), std::move(writer))));
+  } else {
+    parts_.tasks.Spawn(Serve(std::make_unique<ChangePage>(context, *named_, std::move(request),
+                                                          std::move(by), std::move(writer))));
+  }
+}
+
+void Feeds::ServeLiveQuery(sparql::Query query, const QueryRequest& request,
+                           http::ResponseWriter writer) {
+  const Consumer::Context context{parts_, *rounds_, *counts_};
+  parts_.tasks.Spawn(
+      Serve(std::make_unique<LiveQuery>(context, std::move(query), request, std::move(writer))));
+}
+
+Task<void> Feeds::Serve(std::unique_ptr<Consumer> consumer) {
+  if (stopping_) co_return consumer->Refuse(FeedNodeStops());
+  if (const uint64_t limit = parts_.settings.Number("max-consumers"); consumers_.size() >= limit) {
+    co_return consumer->Refuse(
+        ResourceExhausted("this node serves as many consumers as max-consumers allows (", limit,
+                          "); retry later or elsewhere"));
+  }
+  const uint64_t id = ++last_consumer_;
+  consumers_[id] = consumer.get();
+  const absl::Cleanup leave = [this, id] { consumers_.erase(id); };
+  co_await consumer->Serve();
+}
+
+Task<StatusOr<Timestamp>> Feeds::AwaitFeeds(ErasureRequest request) {
+  FeedErasure erasure(parts_, *named_);
+  co_return co_await erasure.AwaitFeeds(request);
+}
+
+void Feeds::OnRecordsChanged() {
+  if (consumers_.empty()) return;
+  const Hash128 accounts = AccountsDigest(parts_.records());
+  const uint64_t epoch = EpochOf(parts_.records());
+  if (accounts == accounts_ && epoch == epoch_) return;
+  accounts_ = accounts;
+  epoch_ = epoch;
+  hints_.Nudge();
+}
+
+std::optional<Timestamp> Feeds::HeldFrom() { return named_->HeldFrom(); }
+
+void Feeds::ForgetErased() {
+  const Timestamp through = parts_.erased_through();
+  rounds_->Forget();
+  for (const auto& [id, consumer] : consumers_) consumer->ForgetErased(through);
+}
+
+Task<void> Feeds::Drain(MonotonicTime) {
+  stopping_ = true;
+  for (const auto& [id, consumer] : consumers_) consumer->Interrupt(FeedNodeStops());
+  co_return;
+}
+
+void Feeds::AddGauges(std::vector<Gauge>* out) const {
+  const auto add = [out](std::string_view name, std::string_view help, uint64_t value) {
+    out->push_back(GaugeOf(name, help, static_cast<double>(value)));
+  };
+  add("quadraft_feed_consumers", "Streams, pages of changes and live queries being served.",
+      consumers_.size());
+  add("quadraft_feed_rounds_total", "Rounds in which this node has looked for new changes.",
+      rounds_->count());
+  add("quadraft_feed_changes_total", "Changes sent to consumers.", counts_->changes);
+  add("quadraft_feed_quads_total", "Added and deleted quads sent to consumers.", counts_->quads);
+  add("quadraft_feed_own_reads_total", "Reads of changes for one consumer that was behind.",
+      counts_->own_reads);
+  add("quadraft_feed_resets_total", "Consumers that were told to start again.", counts_->resets);
+  add("quadraft_feed_live_runs_total", "Runs of live queries.", counts_->live_runs);
+  add("quadraft_feed_named", "Named feeds of the cluster.", named_->all().size());
+  out->push_back(GaugeOf("quadraft_feed_hold_used_ratio",
+                         "The largest share of feed-hold that a named feed has used.",
+                         named_->HoldUsed()));
+}
+
+void Feeds::AddStatus(JsonObject* status) const {
+  status->Add("feed_consumers", uint64_t{consumers_.size()});
+  status->Add("named_feeds", uint64_t{named_->all().size()});
+}
+
+}  // namespace quadraft::node
