@@ -141,8 +141,11 @@ constexpr Parameter kParameters[] = {
     {"bucket", "query", "integer", "The first bucket that the broken stream has not completed."},
     {"erase", "query", "boolean",
      "Also gives up old versions, so that no node's log or state holds deleted data."},
+    {"force.compact", "query", "boolean",
+     "Erases even if named feeds or sagas still need the data. Such feeds then get 410."},
     {"blocked-timeout", "query", "integer",
-     "How many seconds a query, a backup or a transaction may hold up a node. The default is 60."},
+     "How many seconds a query, a backup, a transaction or a named feed may hold up the work. The "
+     "default is 60."},
     {"from", "query", "integer", "The index of the first log entry to send. The default is 1."},
     {"step", "query", "'begin'|'quads'|'verify'|'sessions'|'finish'", "The step of the restore.",
      true},

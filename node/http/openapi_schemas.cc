@@ -276,7 +276,8 @@ constexpr Schema kSchemas[] = {
      "A compaction of all nodes. `started` is in Unix seconds. If there was none, only `state` is "
      "present.",
      "state:'none'|'running'|'done'|'failed' error?:string id?:integer erase?:boolean "
-     "coordinator?:integer started?:integer attempt?:integer nodes?:NodeCompaction[]"},
+     "coordinator?:integer started?:integer attempt?:integer step?:string "
+     "nodes?:NodeCompaction[]"},
     {"NodeCompaction",
      "One node's part of a compaction. `done` and `total` describe the step and count in `unit`.",
      "node:integer state:'none'|'running'|'done'|'failed' error?:string step?:string "

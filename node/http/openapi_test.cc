@@ -332,6 +332,18 @@ class OpenApiTest : public testing::Test {
     Get(StrCat("/diff?from=0&to=", at));
   }
 
+  void UseFeeds() {
+    for (const int status : {201, 200}) Send("PUT", "/feeds/search?pred=urn:p", status);
+    Send("POST", "/update", 200, kUpdateType, kInsertion);
+    const std::string cursor(http::Find(Get("/changes?feed=search").headers, "quadraft-cursor"));
+    Send("POST", "/feeds/search/ack?cursor=" + cursor, 204);
+    Get("/changes?initial=true&graph=default&limit=5");
+    Get("/changes?since=x", 400);
+    Get("/feeds");
+    Get("/feeds/search");
+    Send("DELETE", "/feeds/search", 204);
+  }
+
   void UseAccounts() {
     for (const std::string kind : {"/users", "/groups", "/tokens"}) {
       const std::string account = kind + "/a", grant = "allow read default";
@@ -577,6 +589,7 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   UseAccounts();
   UseLogins();
   UseThePast();
+  UseFeeds();
   UseSagas();
   UseMonitoring();
   CancelQuery();

@@ -175,7 +175,7 @@ constexpr Path kPaths[] = {
      "Returns the space of deleted data on every node, or erases that data.", kPlain,
      {OnGet("Reports the state of the last compaction.").Returns("Compaction").See("erasure.md"),
       OnPost("Begins a compaction of all nodes, in place of one that is running.")
-          .With("erase blocked-timeout").Returns("Compaction 400").See("erasure.md")}},
+          .With("erase force.compact blocked-timeout").Returns("Compaction 400").See("erasure.md")}},
     {"/backup", "GET", kAdmin, kAdmin, Call<&AdminHandler::BackupPage>,
      "Streams a backup of the cluster, as `quadraft backup` reads it.", kPlain,
      {OnGet().With("base cluster").Returns("Backup 400 412 501 504").See("backups.md")}},
