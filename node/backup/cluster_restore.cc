@@ -12,6 +12,7 @@
 #include "node/base/service.h"
 #include "node/shard/restore_mark.h"
 #include "node/shard/side_table_proposal.h"
+#include "node/txn/marks.h"
 #include "node/txn/oracle.h"
 
 namespace quadraft::node {
@@ -300,7 +301,7 @@ Task<Status> ClusterRestore::Finish(RestoredContent content, std::string records
   });
   // The history begins here, so that no reader of the past sees a part of the backup.
   if (parts_.shards.system().formats() >= kFormatsWithApplications)
-    changes->push_back({"placement/restored-at", StrCat(loaded.at)});
+    changes->push_back({std::string(kRestoredAtRecord), StrCat(loaded.at)});
   changes->push_back(MarkAs(std::nullopt));
   changes->push_back({std::string(kRestoredRecord), MarkOf(content)});
   co_return co_await Change(*std::move(changes));

@@ -33,6 +33,7 @@ StatusOr<std::unique_ptr<Restore>> Restore::Begin(Env& env, const RestoreOptions
                                           .voters = {options.id},
                                           .kv = options.kv,
                                           .state = {.keyed_tables = options.keyed_tables}}));
+  restore->storage_->state(kGroup).HoldVersionsFrom(std::nullopt);
   return restore;
 }
 

@@ -17,6 +17,7 @@
 #include "store/runs/sweeper.h"
 #include "store/state/graph_meta.h"
 #include "store/state/graph_state.h"
+#include "store/state/retired_spaces.h"
 
 namespace quadraft::store {
 namespace {
@@ -33,6 +34,8 @@ struct OldGroup {
   GroupId id;
   GraphMeta meta;
   uint64_t rows = 0;
+  // Their rows are copied too, and count in `rows`.
+  RetiredSpaces retired = {};
 };
 
 StatusOr<uint64_t> StoredRowsIn(const KvStore& kv, SpaceId space) {
@@ -62,8 +65,14 @@ StatusOr<std::vector<OldGroup>> ReadOldGroups(const KvStore& kv) {
     QR_ASSIGN_OR_RETURN(GraphMeta meta, DecodeGraphMeta(value));
     if (!meta.has_runs) return FailedPrecondition("group ", id, " must be opened once first");
     QR_ASSIGN_OR_RETURN(meta.open_pieces, ReadOpenPieces(kv, id));
-    QR_ASSIGN_OR_RETURN(const uint64_t rows, StoredRowsIn(kv, meta.space));
-    groups.push_back({id, std::move(meta), rows});
+    QR_ASSIGN_OR_RETURN(uint64_t rows, StoredRowsIn(kv, meta.space));
+    QR_ASSIGN_OR_RETURN(RetiredSpaces retired, ReadRetiredSpaces(kv, meta.space));
+    for (const RetiredSpace& space : retired.spaces) {
+      QR_ASSIGN_OR_RETURN(const uint64_t more, StoredRowsIn(kv, space.space));
+      // Each of its quads gets a row that ends it.
+      rows += 2 * more;
+    }
+    groups.push_back({id, std::move(meta), rows, std::move(retired)});
   }
   return groups;
 }
@@ -139,6 +148,7 @@ Status Conversion::Work::Begin() {
     work_total_ += group.rows * (kWrittenRowWork + kCheckedRowWork);
     QR_RETURN_IF_ERROR(DropStagedSnapshot(kv_, group));
     QR_RETURN_IF_ERROR(StartSweeper(group.id));
+    for (const RetiredSpace& space : group.retired.spaces) sweepers_.at(group.id).Keep(space.space);
   }
   return StartSweeper(kDictionaryGroup);
 }

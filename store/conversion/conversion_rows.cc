@@ -10,6 +10,7 @@
 #include "store/runs/run_cursor.h"
 #include "store/state/keyed_table.h"
 #include "store/state/quad_sums.h"
+#include "store/state/retired_spaces.h"
 
 namespace quadraft::store {
 namespace {
@@ -67,9 +68,7 @@ StatusOr<std::unique_ptr<GroupConversion>> GroupConversion::Begin(KvStore& kv, G
   meta.quad_count = 0;
   meta.digest = {};
   meta.internal = {};
-  QR_ASSIGN_OR_RETURN(conversion->old_runs_,
-                      LoadRuns(kv, old.space, kQuadShape, kRunKind, options.shared_runs.get()));
-  for (const auto& run : conversion->old_runs_) meta.horizon = std::max(meta.horizon, run->horizon);
+  QR_RETURN_IF_ERROR(conversion->LoadOldSpaces(options.shared_runs.get()));
 
   KvBatch batch;
   QR_ASSIGN_OR_RETURN(meta.space, AllocateSpaceIn(kv, &batch));
@@ -79,6 +78,23 @@ StatusOr<std::unique_ptr<GroupConversion>> GroupConversion::Begin(KvStore& kv, G
   const auto sweep = [&sweeper](SpaceId space, RunId run) { sweeper.AddRun(space, run); };
   QR_ASSIGN_OR_RETURN(conversion->index_, QuadIndex::Open(kv, group, meta.space, options, sweep));
   return conversion;
+}
+
+// The rows of retired spaces become ordinary versions of the new space.
+Status GroupConversion::LoadOldSpaces(SharedRuns* shared) {
+  QR_ASSIGN_OR_RETURN(const RetiredSpaces retired, ReadRetiredSpaces(kv_, old_.space));
+  if (!retired.spaces.empty() && old_.horizon <= retired.present_horizon) {
+    meta_.horizon = retired.oldest;
+    for (const RetiredSpace& space : retired.spaces) {
+      QR_ASSIGN_OR_RETURN(StoredRuns runs,
+                          LoadRuns(kv_, space.space, kQuadShape, kRunKind, shared));
+      old_spaces_.push_back({std::move(runs), space.until.Next().value()});
+    }
+  }
+  QR_ASSIGN_OR_RETURN(StoredRuns runs, LoadRuns(kv_, old_.space, kQuadShape, kRunKind, shared));
+  for (const auto& run : runs) meta_.horizon = std::max(meta_.horizon, run->horizon);
+  old_spaces_.push_back({std::move(runs), std::nullopt});
+  return OkStatus();
 }
 
 StatusOr<bool> GroupConversion::Step(size_t items) {
@@ -91,18 +107,22 @@ StatusOr<bool> GroupConversion::Step(size_t items) {
 // Rows are toggles, which may lie in any runs. So each piece becomes a run, whatever the order of
 // its new ids, and the index merges these. It is never allowed to drop a version.
 Status GroupConversion::CopyRows(size_t rows_max) {
+  const OldSpace& space = old_spaces_.back();
   std::vector<QuadChange> changes;
   const auto copy = [&](const KeyIds& old_ids, std::span<const uint64_t> toggles) {
     IdQuad quad = QuadOf(old_ids, Permutation::kSpog);
     for (TermId& id : quad) id = DenseIdOf(id);
-    for (uint64_t at : toggles) {
+    const auto add = [&](uint64_t at) {
       if (QR_MUTANT("conversion-loses-timestamps")) at = 1;
       changes.push_back({quad, Timestamp(at)});
       written_.AddRow({KeyOf(quad, Permutation::kSpog), at});
-    }
+    };
+    for (const uint64_t at : toggles) add(std::min(at, space.end.value_or(at)));
+    if (space.end && toggles.size() % 2 == 1) add(*space.end);
+    rows_read_ += toggles.size();
     return OkStatus();
   };
-  QR_ASSIGN_OR_RETURN(const bool ended, pass_.Next(kv_, old_runs_, rows_max, copy));
+  QR_ASSIGN_OR_RETURN(const bool ended, pass_.Next(kv_, space.runs, rows_max, copy));
   index_->Add(changes);
   KvBatch nothing;
   QR_RETURN_IF_ERROR(index_->Fold(&nothing));
@@ -110,12 +130,14 @@ Status GroupConversion::CopyRows(size_t rows_max) {
 
   // How many rows a share has is not known, so only the content vouches for those.
   uint64_t expected = 0, shared_max = 0;
-  for (const auto& run : std::exchange(old_runs_, {}))
+  for (const auto& run : space.runs)
     (run->share == nullptr ? expected : shared_max) += run->whole().rows;
-  if (written_.count < expected || written_.count > expected + shared_max)
-    return DataLoss("index: the runs have ", written_.count, " rows, expected ", expected);
+  const uint64_t read = std::exchange(rows_read_, 0);
+  if (read < expected || read > expected + shared_max)
+    return DataLoss("index: the runs have ", read, " rows, expected ", expected);
   pass_ = {};
-  stage_ = Stage::kCheckRows;
+  old_spaces_.pop_back();
+  if (old_spaces_.empty()) stage_ = Stage::kCheckRows;
   return OkStatus();
 }
 

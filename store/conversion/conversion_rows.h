@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -62,6 +63,14 @@ class GroupConversion {
   GroupConversion(KvStore& kv, const GraphMeta& old, const Dictionary& terms)
       : kv_(kv), terms_(terms), old_(old), meta_(old) {}
 
+  // One space of the old state.
+  struct OldSpace {
+    StoredRuns runs;
+    // The timestamp at which all quads of a retired space go.
+    std::optional<uint64_t> end;
+  };
+
+  Status LoadOldSpaces(SharedRuns* shared);
   Status CopyRows(size_t rows_max);
   Status CheckRows(size_t rows_max);
   Status AddToContent(std::span<const TermId> ids);
@@ -75,7 +84,9 @@ class GroupConversion {
   // Its count, digest and bytes of literals are summed up from the copy.
   GraphMeta meta_;
   Stage stage_ = Stage::kCopyRows;
-  StoredRuns old_runs_;
+  // The last one is being copied, and so many of its rows have been read.
+  std::vector<OldSpace> old_spaces_;
+  uint64_t rows_read_ = 0;
   std::unique_ptr<QuadIndex> index_;
   RowPass pass_;
   ItemSum written_, read_back_;

@@ -217,6 +217,25 @@ TEST_P(ErasedHistoryTest, OnlyAnErasureShortensTheHistoryAndOnlyUpToItsTimestamp
   machine_.ExpectTidy();
 }
 
+using ConvertedHistoryTest = LastingHistoryTest;
+INSTANTIATE_TEST_SUITE_P(Bucketed, ConvertedHistoryTest, testing::Values(Layout::kBucketed));
+
+TEST_P(ConvertedHistoryTest, DroppedGraphsOutlastAConversionAndOneThatIsGivenUp) {
+  LoadAndDropTwice();
+  Crash();
+  machine_.others.clear();
+  {
+    const auto given_up = Conversion::Begin(*machine_.kv, {});
+    ASSERT_TRUE(given_up.ok()) << ToString(given_up.status());
+    machine_.RunFor(seconds(1));
+  }
+  machine_.Restart();
+  ExpectVersions(state(), model_);
+  ASSERT_TRUE(machine_.Convert().ok());
+  machine_.ExpectTidy();
+  ExpectVersions(state(), model_);
+}
+
 class UnstampedHistoryTest : public testing::Test {
  protected:
   static GraphState::Options SmallOptions() {

@@ -43,7 +43,9 @@ void VersionRetention::KeepFor(Duration history) {
 }
 
 void VersionRetention::Watch() {
-  if ((!versions_.enabled() && retired().empty()) || std::exchange(versions_watched_, true)) return;
+  // A tool that opens a folder never calls HoldFrom, and may wait for all timers to end.
+  const bool watches_spaces = !retired().empty() && !awaits_hold_;
+  if ((!versions_.enabled() && !watches_spaces) || std::exchange(versions_watched_, true)) return;
   Duration pause = versions_.enabled() ? versions_.interval() : kRetiredReviewInterval;
   if (!retired().empty()) pause = std::min(pause, kRetiredReviewInterval);
   parts_.kv.env().executor().RunAfter(pause, [this, alive = std::weak_ptr<bool>(alive_)] {
@@ -75,7 +77,8 @@ void VersionRetention::HoldFrom(std::optional<Timestamp> held) {
   const bool changed = std::exchange(held_, held) != held;
   if (!parts_.failed.ok()) return;
   // The caller may be about to set the length of the history as well.
-  if (first && !held) return Watch();
+  if (first) Watch();
+  if (first && !held) return;
   if (!changed && (!held || HasAmpleRoom(parts_.kv))) return;
   ForgetExpiredSpaces();
   // A merge of all runs during the hold has kept dead rows. They are looked at again when the hold

@@ -17,6 +17,19 @@ constexpr size_t kGroupedFromInserts = 64;
 // read once.
 constexpr size_t kInsertsSortedFrom = 4096, kInsertsSortedTogether = 64u << 10;
 
+StatusOr<std::shared_ptr<const RunSet>> RunsOfView(const ReadView& view) {
+  const std::unique_ptr<QuadScan> scan = view.Scan({.permutation = Permutation::kSpog});
+  RunSet runs;
+  for (ColumnBatch batch;;) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    if (rows == 0) return std::make_shared<const RunSet>(std::move(runs));
+    const auto& columns = batch.columns;
+    std::vector<QuadChange> changes;
+    for (size_t i = 0; i < rows; ++i) changes.push_back({{columns[0][i], columns[1][i], columns[2][i], columns[3][i]}, Timestamp{1}});
+    AddRecentChanges(changes, &runs.recent);
+  }
+}
+
 }  // namespace
 
 WriteSetApplier::WriteSetApplier(std::string_view encoded) {
@@ -239,6 +252,9 @@ void WriteSetApplier::MoveTheRestFrom(std::shared_ptr<const ReadView> view, uint
 
 Status WriteSetApplier::BeginMove() {
   OldRows& old = *old_rows_;
+  if (old.runs == nullptr) {
+    QR_ASSIGN_OR_RETURN(old.runs, RunsOfView(*view_));
+  }
   if (clear_->target == txn::GraphClear::Target::kGraph) {
     QR_ASSIGN_OR_RETURN(const auto graph, view_->Find(clear_->graph));
     graph_ = graph.value_or(kNoTerm);

@@ -41,6 +41,8 @@ class WriteSetApplier {
   // become one row at that timestamp, and later ones stay as they are.
   void MoveTheRestFrom(std::shared_ptr<const ReadView> view, uint64_t quads, std::shared_ptr<const RunSet> runs,
                        std::shared_ptr<const KvSnapshot> snapshot);
+  // The same for a caller that has only the view. Its rows are first read into memory.
+  void MoveTheRestFrom(std::shared_ptr<const ReadView> view, uint64_t quads) { MoveTheRestFrom(std::move(view), quads, nullptr, nullptr); }
   // So many terms and quads more, at most. Errors are the store's, and final.
   Status Step(QuadWriter* writer, Timestamp at, size_t items_max);
   // Takes the place of all steps for a chunk of a timestamped snapshot (QuadWriter::SetVersions). `next_toggles` is called for
