@@ -45,6 +45,8 @@ TEST_F(DiffTest, IsTheNetDifferenceInEitherDirection) {
   Update("DELETE DATA { :a :p 'back' }; INSERT DATA { :c :p 'brief' }");
   Update("INSERT DATA { :a :p 'back' . :d :q 'new' }; DELETE DATA { :c :p 'brief' }");
   const uint64_t to = Update("DROP GRAPH :g");
+  // Without a read between them, the next update could share that timestamp.
+  EXPECT_EQ(Rows(StrCat("from=", to)), "");
   Update("INSERT DATA { :e :p 'later' }");
   EXPECT_EQ(Rows(StrCat("from=", from, "&to=", to)),
             "A <urn:d> <urn:q> \"new\" .\nD <urn:b> <urn:p> \"gone\" <urn:g> .");

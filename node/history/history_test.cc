@@ -136,12 +136,11 @@ TEST_F(HistoryTest, MarksFollowOnlyWritesAndAtMostOnceASecond) {
   const size_t marks = MarksOf(kReader).size();
   EXPECT_GE(marks, 3u);
   EXPECT_LE(marks, 7u);
-  const LogIndex applied = cluster_.node(kReader)->state().applied_index();
   for (int read = 0; read < 10; ++read) {
     EXPECT_NE(client_.Objects(kReader, ""), "");
     Run(seconds(1));
   }
-  EXPECT_EQ(cluster_.node(kReader)->state().applied_index(), applied);
+  EXPECT_EQ(MarksOf(kReader).size(), marks);
   const auto status = nlohmann::json::parse(client_.Send(kReader, "GET", "/status").body);
   EXPECT_EQ(status["history"]["marks"], marks);
 }
