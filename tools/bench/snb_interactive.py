@@ -7,6 +7,10 @@ The 14 complex and 7 short reads run before, among and after the 8 kinds of upda
 must equal PostgreSQL's, including the order of its rows, or the exit code is 1. The table shows
 the servers' mean processor time for each operation of the mix, and its ratio to PostgreSQL's.
 
+Each update is a transaction of several requests, and so are the searches of complex reads 13 and
+14. After the mix, several clients send further updates at once, which gives the share of commits
+that conflict.
+
 The results are not audited, and are not LDBC Benchmark results.
 """
 
@@ -33,12 +37,16 @@ from real_cluster import (
     temporary_folder,
 )
 from snb.clients import Client, Rows, SparqlClient, SqlClient
+from snb.concurrent_updates import insert_concurrently
 from snb.generator import UPDATES, Event, generate
 from snb.reads import COMPLEX_READS, SHORT_READS, Read, answer
 from snb.schema import Row, triples
 from snb.workload import Operation, ReadChooser, first_updates
 
 PERSONS_MIN = 50
+# The goals for the mix and for the concurrent updates.
+MIX_RATIO_MAX = 2
+CONFLICT_SHARE_MAX = 0.01
 
 
 class Run(typing.NamedTuple):
@@ -93,7 +101,22 @@ def report(operations: Sequence[Operation], runs: list[Run]) -> None:
             base, *means = (1000 * sum(run.seconds[name] for name in group) / count for run in runs)
             columns = "".join(f" {mean:9.2f} ms {mean / base:7.2f}" for mean in means)
             say(f"{title:8} {count:6} {base:9.2f} ms{columns}")
-    say("These results are not audited, and are not LDBC Benchmark results.")
+    for run in runs[1:]:
+        ratio = sum(run.seconds.values()) / sum(runs[0].seconds.values())
+        goal = f"the goal is at most {MIX_RATIO_MAX}"
+        say(f"On {run.system}, the mix takes {ratio:.2f} times PostgreSQL's processor time; {goal}.")
+
+
+def count_conflicts(name: str, cluster: Cluster, updates: list[Event], client_count: int) -> str:
+    """Runs the updates concurrently, and returns a line for the report."""
+    clients = [SparqlClient(name, cluster) for _ in range(client_count)]
+    insert_concurrently(clients, updates)
+    commits = sum(client.commits for client in clients)
+    conflicts = sum(client.conflicts for client in clients)
+    return (
+        f"On {name}, {conflicts:,} of {commits:,} commits by {client_count} clients conflict, "
+        f"or {conflicts / commits:.2%}; the goal is under {CONFLICT_SHARE_MAX:.0%}."
+    )
 
 
 def write_triples(path: pathlib.Path, rows: list[Row]) -> int:
@@ -106,18 +129,27 @@ def write_triples(path: pathlib.Path, rows: list[Row]) -> int:
     return count
 
 
+def await_formats(cluster: Cluster) -> None:
+    """Transactions need the newest formats, which a cluster allows itself only before its data."""
+    cluster.wait_for("the formats are new", lambda: cluster.get(ASKED_NODE, "/upgrade")["finalized"])
+
+
 def start_clusters(stack: contextlib.ExitStack, options: argparse.Namespace) -> dict[str, Cluster]:
     clusters = {"one node": Cluster(stack, options.quadraft)}
     clusters["one node"].found(1)
     if options.six_nodes:
         clusters["six nodes"] = Cluster(stack, options.quadraft)
         found_without_moves(clusters["six nodes"])
+    for cluster in clusters.values():
+        await_formats(cluster)
     return clusters
 
 
 def benchmark(stack: contextlib.ExitStack, options: argparse.Namespace) -> None:
     network = generate(options.persons, options.seed)
     rows, updates = network.loaded_rows(), first_updates(network, options.updates)
+    later = network.updates[len(updates):][: options.concurrent_updates]
+    require(later, "the data has no updates left for the concurrent clients; raise --persons")
     data = options.keep_data or temporary_folder(stack) / "snb.nt"
     quads = write_triples(data, rows)
     say(f"The data has {quads:,} quads, or {len(rows):,} rows in SQL.")
@@ -134,6 +166,10 @@ def benchmark(stack: contextlib.ExitStack, options: argparse.Namespace) -> None:
     await_quiet([pid for client in clients for pid in client.pids()], options.settle)
     compare("Before the updates", clients, reads)
     runs = compare(f"Among {len(updates):,} updates", clients, mix)
+    for update in later:
+        reference.insert(update.rows)
+    conflicts = [count_conflicts(*each, later, options.clients) for each in clusters.items()]
+    updates = updates + later
     # These reads ask about the persons and messages that the updates have touched.
     reads = ReadChooser(reference, updates, options.seed).all_reads(options.draws)
     compare("After the updates", clients, reads)
@@ -143,6 +179,9 @@ def benchmark(stack: contextlib.ExitStack, options: argparse.Namespace) -> None:
         ((count,),) = cluster.select(ASKED_NODE, "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }")
         require(int(count) == quads, f"the updates left {count} quads on {name}, not {quads}")
     report(mix, runs)
+    for line in conflicts:
+        say(line)
+    say("These results are not audited, and are not LDBC Benchmark results.")
 
 
 def parse_options() -> argparse.Namespace:
@@ -153,15 +192,17 @@ def parse_options() -> argparse.Namespace:
     add("--quadraft", required=True, help="the program")
     add("--postgres", type=pathlib.Path, default=find_programs(), help="the folder with initdb")
     add("--six-nodes", action="store_true", help="also runs on an elastic cluster of six nodes")
-    add("--persons", type=int, default=1350, help="the size (1,350, for about a million quads)")
+    add("--persons", type=int, default=1425, help="the size (1,425, for over a million quads)")
     add("--seed", type=int, default=1, help="the seed of the data and the parameters (1)")
     add("--updates", type=int, default=1000, help="the least number of updates in the mix (1,000)")
+    add("--concurrent-updates", type=int, default=1000, help="the most after the mix (1,000)")
+    add("--clients", type=int, default=8, help="the clients that send those at once (8)")
     add("--draws", type=int, default=5, help="runs of each read before and after the mix (5)")
     add("--settle", type=float, default=QUIET_SECONDS_MAX, help="seconds to await idle nodes (60)")
     add("--keep-data", type=pathlib.Path, metavar="FILE.nt", help="keeps the loaded triples")
     options = parser.parse_args()
-    if options.persons < PERSONS_MIN or options.draws < 1:
-        parser.error(f"--persons must be at least {PERSONS_MIN}, and --draws at least 1")
+    if options.persons < PERSONS_MIN or min(options.draws, options.clients) < 1:
+        parser.error(f"--persons must be at least {PERSONS_MIN}, and --draws and --clients 1")
     return options
 
 

@@ -1,13 +1,15 @@
 """Sends the workload's queries and updates to QuadRaft and to PostgreSQL."""
 
+import contextlib
 import csv
 import http.client
 import io
+import json
 import pathlib
 import re
 import time
 import typing
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 from lib.postgres import Postgres
 from lib.six_nodes import ASKED_NODE
@@ -17,6 +19,7 @@ from real_cluster import (
     REQUEST_SECONDS,
     UPDATE_HEADERS,
     Cluster,
+    Failure,
     Headers,
     require,
 )
@@ -24,6 +27,8 @@ from snb import schema
 
 # The client replaces a connection that was idle for this long, before the node would close it.
 IDLE_SECONDS_MAX = 5
+# The client gives up on an update after this many conflicts.
+CONFLICTS_MAX = 20
 
 Rows = list[list[str]]
 # A list holds tuples of persons.
@@ -61,14 +66,21 @@ class Client(typing.Protocol):
         """Runs the query of that name."""
 
     def insert(self, rows: list[schema.Row]) -> None:
-        """Adds the rows atomically and durably."""
+        """Adds the rows in a transaction of several requests, which checks their keys."""
+
+    def snapshot(self) -> typing.ContextManager[None]:
+        """Runs the queries inside it in one read-only transaction."""
 
     def pids(self) -> list[int]:
         """Returns the processes whose processor time counts."""
 
 
+class Conflict(Failure):
+    """The node has refused a request with 409."""
+
+
 class SparqlClient:
-    """Each request is a transaction of its own, so a read of several requests has no snapshot."""
+    """Has one connection, and counts the commits of its updates."""
 
     def __init__(self, name: str, cluster: Cluster) -> None:
         self.name, self.cluster = name, cluster
@@ -76,23 +88,52 @@ class SparqlClient:
         port = cluster.http_ports[ASKED_NODE]
         self.connection = http.client.HTTPConnection(HOST, port, timeout=REQUEST_SECONDS)
         self.last_use = time.monotonic()
+        # These headers put a request into the open transaction, if there is one.
+        self.inside: Headers = {}
+        self.commits = self.conflicts = 0
 
-    def post(self, body: str, headers: Headers) -> str:
+    def post(self, path: str, body: str = "", headers: Headers | None = None) -> str:
         if time.monotonic() > self.last_use + IDLE_SECONDS_MAX:
             self.connection.close()
-        self.connection.request("POST", "/sparql", body.encode(), headers)
+        self.connection.request("POST", path, body.encode(), self.inside | (headers or {}))
         response = self.connection.getresponse()
         text = response.read().decode()
         self.last_use = time.monotonic()
-        require(response.status // 100 == 2, f"{self.name}: {response.status} {text}\n{body}")
+        if response.status // 100 != 2:
+            kind = Conflict if response.status == http.HTTPStatus.CONFLICT else Failure
+            raise kind(f"{self.name}: POST {path}: {response.status} {text}\n{body}")
         return text
 
+    @contextlib.contextmanager
+    def transaction(self, parameters: str = "") -> Iterator[None]:
+        identifier = json.loads(self.post("/transactions" + parameters))["transaction"]
+        self.inside = {"Quadraft-Transaction": identifier}
+        try:
+            yield
+        finally:
+            self.inside = {}
+        self.post(f"/transactions/{identifier}/commit")
+
+    def snapshot(self) -> typing.ContextManager[None]:
+        return self.transaction("?read-only=true")
+
+    def rows(self, text: str) -> Rows:
+        return list(csv.reader(io.StringIO(self.post("/sparql", text, QUERY_HEADERS))))[1:]
+
     def select(self, query: str, parameters: Parameters) -> Rows:
-        text = self.post(self.queries.text(query, parameters), QUERY_HEADERS)
-        return list(csv.reader(io.StringIO(text)))[1:]
+        return self.rows(self.queries.text(query, parameters))
 
     def insert(self, rows: list[schema.Row]) -> None:
-        self.post(schema.sparql_update(rows), UPDATE_HEADERS)
+        for _ in range(CONFLICTS_MAX):
+            self.commits += 1
+            with contextlib.suppress(Conflict):
+                with self.transaction():
+                    wrong = self.rows(schema.sparql_check(rows))
+                    require(not wrong, f"{self.name}: {wrong} violates a key of {rows}")
+                    self.post("/sparql", schema.sparql_insert(rows), UPDATE_HEADERS)
+                return
+            self.conflicts += 1
+        raise Failure(f"{self.name}: {CONFLICTS_MAX} commits of {rows} have conflicted")
 
     def pids(self) -> list[int]:
         return self.cluster.pids()
@@ -117,7 +158,14 @@ class SqlClient:
         return self.server.execute(self.queries.text(query, parameters))
 
     def insert(self, rows: list[schema.Row]) -> None:
-        self.server.execute(*schema.sql_inserts(rows))
+        for request in (["BEGIN"], schema.sql_inserts(rows), ["COMMIT"]):
+            self.server.execute(*request)
+
+    @contextlib.contextmanager
+    def snapshot(self) -> Iterator[None]:
+        self.server.execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
+        yield
+        self.server.execute("COMMIT")
 
     def pids(self) -> list[int]:
         return self.server.pids()

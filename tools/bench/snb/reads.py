@@ -80,9 +80,10 @@ def canonical(field: str) -> str:
 def answer(client: Client, read: Read) -> Rows:
     if read.name in PATH_READS:
         start, end = int(read.parameters["Person"]), int(read.parameters["OtherPerson"])
-        paths = shortest_paths(client, start, end)
-        if read.name == "IC14":
-            return weighted_paths(client, paths)
+        with client.snapshot():
+            paths = shortest_paths(client, start, end)
+            if read.name == "IC14":
+                return weighted_paths(client, paths)
         return [[str(len(paths[0]) - 1 if paths else -1)]]
     rows = [list(map(canonical, row)) for row in client.select(read.name, read.parameters)]
     if read.name == "IC7":

@@ -147,12 +147,25 @@ def triples(row: Row) -> Iterator[str]:
         yield f"{cells[0][1]} {vocabulary('knows')} {cells[1][1]} .\n"
 
 
-def sparql_update(rows: list[Row]) -> str:
-    """Inserts the rows if all entities that they refer to exist, as SQL's foreign keys demand."""
+def created_subjects(rows: list[Row]) -> set[str]:
+    return {row_iri(row) for row in rows if TABLES[row.table].shape is not Shape.EDGE}
+
+
+def referenced_entities(rows: list[Row]) -> set[str]:
+    """Returns the entities that must exist before the rows are inserted."""
     targets = {value for row in rows for column, value in terms(row) if column.type in TABLES}
-    checks = "".join(f"{target} a [] .\n" for target in sorted(targets - set(map(row_iri, rows))))
-    inserted = "".join(line for row in rows for line in triples(row))
-    return f"INSERT {{\n{inserted}}} WHERE {{\n{checks}}}"
+    return targets - created_subjects(rows)
+
+
+def sparql_check(rows: list[Row]) -> str:
+    """Returns a query for the subjects that would violate SQL's foreign or primary keys."""
+    needed, new = (" ".join(sorted(find(rows))) for find in (referenced_entities, created_subjects))
+    missing = f"VALUES ?x {{ {needed} }} FILTER NOT EXISTS {{ ?x a [] }}"
+    return f"SELECT ?x {{ {{ {missing} }} UNION {{ VALUES ?x {{ {new} }} ?x ?p [] }} }} LIMIT 1"
+
+
+def sparql_insert(rows: list[Row]) -> str:
+    return "INSERT DATA {\n" + "".join(line for row in rows for line in triples(row)) + "}"
 
 
 def sql_fields(row: Row) -> list[str | None]:
