@@ -134,7 +134,7 @@ TEST_F(ForeignTest, QueriesAndUpdatesOfRdf4j) {
   EXPECT_EQ(Call("GET", "/protocol").body, "12");
   EXPECT_NE(Call("GET", "/repositories").body.find(",ds,QuadRaft,true,true"), std::string::npos);
   EXPECT_EQ(Call("GET", "/repositories/ds/namespaces").body, "prefix,namespace\r\n");
-  EXPECT_EQ(Call("POST", "/repositories/ds/transactions").status, 501);
+  EXPECT_EQ(Call("POST", "/repositories/other/transactions").status, 404);
   EXPECT_EQ(Call("DELETE", "/repositories/ds").status, 405);
 }
 

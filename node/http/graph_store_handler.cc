@@ -9,10 +9,12 @@
 #include "node/base/errors.h"
 #include "node/http/cors.h"
 #include "node/http/responses.h"
+#include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"
 #include "sparql/own_limit.h"
 #include "sparql/protocol/errors.h"
+#include "sparql/protocol/moment.h"
 #include "sparql/protocol/vendor_errors.h"
 #include "sparql/results/result_writer.h"
 
@@ -195,13 +197,18 @@ Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http:
   Queries::DatasetUse<TaggedContent> with_tag = [&](DatasetView content) {
     return WithTag(parts_.queries, std::move(content), Subject(request), run.deadline);
   };
-  auto read = co_await parts_.queries.ReadAndUse<TaggedContent>(
-      run.freshness, run.deadline, run.by, /*opens_all=*/true, std::move(with_tag));
+  std::vector<txn::ReadPattern> graphs(1);
+  graphs.front().graph = Subject(request);
+  auto read = co_await ReadAndUseIn<TaggedContent>(TransactionOf(writer), parts_.queries,
+                                                   std::move(graphs), run.freshness, run.deadline,
+                                                   run.by, /*opens_all=*/true, std::move(with_tag));
   if (!read.ok()) {
     RespondError(writer, sparql::AsReadError(run.vendor, read.status()), request.accept);
     co_return;
   }
   run.at = read->content.at;
+  if (const auto& moment = read->content.moment; moment != nullptr && moment->mark)
+    common.emplace_back("quadraft-mark", sparql::FormatMomentTime(*moment->mark));
   run.view = std::move(read->content.view);
   if (run.view == nullptr) run.gathered = std::move(read->content);
   // An export takes as long as its reader does.
@@ -286,7 +293,7 @@ Task<void> GraphStoreHandler::StoreWrite(sparql::GraphStoreRequest request, std:
   // RDF4J answers every POST with 204. The look comes before the write, so two requests that create
   // a graph at the same time may both get 201; If-None-Match lets only one of them through.
   if (request.method == Method::kPost && request.graph.is_iri() && !request.new_graph &&
-      request.rules.vendor != sparql::Vendor::kRdf4j) {
+      request.rules.vendor != sparql::Vendor::kRdf4j && TransactionOf(writer) == nullptr) {
     const MonotonicTime until = std::min(time.deadline, parts_.env.clock().Now() + kGraphLookMax);
     success.graph_was_missing =
         co_await LookForMissingGraph(parts_.queries, request.graph, request.by, until);

@@ -10,6 +10,7 @@
 #include "node/http/fuseki.h"
 #include "node/http/paths.h"
 #include "node/http/responses.h"
+#include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "sparql/gather/id_patterns.h"
 #include "sparql/gather/shard_counts.h"
@@ -78,7 +79,7 @@ StatusOr<uint64_t> CountOf(const store::ReadView& view, const std::optional<rdf:
 Task<StatusOr<uint64_t>> SizeOf(Queries& queries, DatasetView content,
                                 std::vector<rdf::Term> graphs, MonotonicTime deadline) {
   if (graphs.empty() && content.exact) co_return content.quads;
-  if (content.shards != nullptr) {
+  if (HasPlainRemoteShards(content)) {
     std::vector<sparql::QuadSelection> selections(std::max<size_t>(graphs.size(), 1));
     for (size_t i = 0; i < graphs.size(); ++i) selections[i].terms[sparql::kGraphAt] = graphs[i];
     sparql::GatherOptions options = queries.GatherOptionsFor(content, deadline);
@@ -291,8 +292,9 @@ Task<void> OtherStoresHandler::CountQuads(std::vector<rdf::Term> graphs, Monoton
   Queries::DatasetUse<uint64_t> size = [&](DatasetView content) {
     return SizeOf(parts_.queries, std::move(content), graphs, deadline);
   };
-  const StatusOr<uint64_t> count = co_await parts_.queries.ReadAndUse<uint64_t>(
-      Freshness(), deadline, request.by, /*opens_all=*/graphs.empty(), std::move(size));
+  const StatusOr<uint64_t> count = co_await ReadAndUseIn<uint64_t>(
+      TransactionOf(writer), parts_.queries, WholeDataset(), Freshness(), deadline, request.by,
+      /*opens_all=*/graphs.empty(), std::move(size));
   if (count.ok()) {
     SendResponse(writer, TextResponse(200, StrCat(*count)));
   } else {
@@ -301,10 +303,7 @@ Task<void> OtherStoresHandler::CountQuads(std::vector<rdf::Term> graphs, Monoton
 }
 
 void OtherStoresHandler::Rdf4jRefuse(http::Request request, http::ResponseWriter writer) {
-  RespondError(writer,
-               Unimplemented("transactions over several requests are not supported, and RDF4J's "
-                             "Java client opens one for begin(), remove() and clear(): send one "
-                             "update with all operations, separated by ';'"),
+  RespondError(writer, Unimplemented("this part of RDF4J's protocol is not supported"),
                AcceptOf(request));
 }
 

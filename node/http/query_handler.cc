@@ -7,6 +7,7 @@
 #include "node/base/errors.h"
 #include "node/base/traces.h"
 #include "node/http/responses.h"
+#include "node/query/transaction_scope.h"
 #include "sparql/federation/federation.h"
 #include "sparql/own_limit.h"
 #include "sparql/parser/parser.h"
@@ -49,6 +50,11 @@ void QueryHandler::Answer(sparql::Query query, sparql::ProtocolRequest request, 
                           http::ResponseWriter writer, std::string preamble) {
   if (parts_.audited) writer.notes().graphs = GraphsIn(query);
   if (live_ && request.accept.starts_with("text/event-stream")) {
+    if (TransactionOf(writer) != nullptr) {
+      const Status refusal = InvalidArgument(
+          "a live query cannot be part of a transaction; leave out Quadraft-Transaction");
+      return RespondError(writer, refusal, request.accept);
+    }
     QueryRequest live = NewQuery(sparql::ResultFormat::kJson, request.options);
     live.by = std::move(request.by);
     live.accept = std::move(request.accept);

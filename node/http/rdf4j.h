@@ -3,8 +3,8 @@
 //
 // There is only one repository, kRepository. Any other name would show the same data, and a client
 // that replaced one repository would lose the other. As in RDF4J, queries and updates see all
-// graphs as one (sparql/dialect). A feature without a counterpart here, such as a transaction over
-// several requests, returns Unimplemented and says so. Nothing that would change what is answered
+// graphs as one (sparql/dialect). A feature without a counterpart here, such as a second query
+// language, returns Unimplemented and says so. Nothing that would change what is answered
 // or written is silently ignored.
 #ifndef QUADRAFT_NODE_HTTP_RDF4J_H_
 #define QUADRAFT_NODE_HTTP_RDF4J_H_

@@ -9,6 +9,7 @@
 #include "node/http/cors.h"
 #include "node/http/handlers.h"
 #include "node/http/responses.h"
+#include "node/http/transaction_handler.h"
 #include "sparql/protocol/preconditions.h"
 
 namespace quadraft::node {
@@ -52,6 +53,7 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
     return RespondError(writer, Unimplemented("no path takes the method ", request.method), accept);
   }
   if (request.method == "OPTIONS") return SendResponse(writer, OptionsResponse(request));
+  if (TransactionHandler::Concerns(request)) parts_.handlers.Get<TransactionHandler>().Watch(request, writer);
   FoundPath found = FindPath(request.path);
   if (found.path == nullptr) return RespondError(writer, NotFound("nothing is at ", request.path, "; ", PathsInShort()), accept);
   if (!Takes(*found.path, request.method)) {
@@ -122,8 +124,11 @@ Task<void> Routes::Admit(const Path& path, http::Request request, AuditTrail::Re
 void Routes::Dispatch(const Path& path, http::Request request, http::ResponseWriter writer) {
   const Status open = parts_.handlers.Get<RestoreHandler>().CheckServesData();
   if (!open.ok() && IsOnData(RightFor(path, request.method))) return RespondError(writer, open, AcceptOf(request));
-  if (!RequestDecoder::IsCoded(request)) return path.handle(parts_.handlers, std::move(request), std::move(writer));
-  const auto handle = [this, &path](http::Request plain, http::ResponseWriter to) { path.handle(parts_.handlers, std::move(plain), std::move(to)); };
+  const auto handle = [this, &path](http::Request&& plain, http::ResponseWriter&& to) {
+    if (!TransactionHandler::Concerns(plain)) return path.handle(parts_.handlers, std::move(plain), std::move(to));
+    parts_.handlers.Get<TransactionHandler>().Serve(path, std::move(plain), std::move(to));
+  };
+  if (!RequestDecoder::IsCoded(request)) return handle(std::move(request), std::move(writer));
   parts_.tasks.Spawn(decoder_.Decode(parts_.env.executor(), std::move(request), std::move(writer), handle));
 }
 

@@ -1,22 +1,92 @@
 // The paths of transactions over several requests, and their description.
 #include "node/http/path_rows.h"
+#include "node/http/transaction_handler.h"
 
 namespace quadraft::node {
 namespace {
 
-using auth::kWriteData, openapi::OnPost;
+using auth::kReadOrWrite, auth::kSee;
+using openapi::OnDelete, openapi::OnGet, openapi::OnPost, openapi::OnPut;
 
 // clang-format off
 constexpr Path kTransactionPaths[] = {
-    {"/repositories/ID/transactions", "POST", kWriteData, kWriteData,
-     Call<&OtherStoresHandler::Rdf4jRefuse>,
-     "Refuses to open an RDF4J transaction, because a transaction is one update.", kPlain,
-     {OnPost().Returns("501")}},
+    {"/transactions", "GET, POST", kSee, kReadOrWrite, Call<&TransactionHandler::TransactionsPage>,
+     "Lists and begins transactions over several requests.", kPlain,
+     {OnGet("Lists the caller's open transactions on all nodes, or everybody's for an operator.")
+          .Returns("OpenTransactions").See("transactions.md"),
+      OnPost("Begins a transaction.").With("read-only at.transaction")
+          .Returns("TransactionBegun 400 410 412").See("transactions.md")}},
+    {"/transactions/ID", "DELETE", kSee, kSee, Call<&TransactionHandler::TransactionPage>,
+     "Rolls a transaction back.", kPlain,
+     {OnDelete().Returns("Done 400 404 410").See("transactions.md")}},
+    {"/transactions/ID/commit", "POST", kReadOrWrite, kReadOrWrite,
+     Call<&TransactionHandler::TransactionPage>, "Commits a transaction.", kPlain,
+     {OnPost().With("timeout @session").Returns("UpdateResult @written").See("transactions.md")}},
+    {"/repositories/ID/transactions", "POST", kReadOrWrite, kReadOrWrite,
+     Call<&TransactionHandler::Rdf4jBegin>, "Begins a transaction for RDF4J and GraphDB clients.",
+     kPlain,
+     {OnPost().With("isolation-level").Returns("TransactionBegun 400 404 412")
+          .See("transactions.md")}},
+    {"/repositories/ID/transactions/TRANSACTION", "PUT, POST, DELETE", kReadOrWrite, kReadOrWrite,
+     Call<&TransactionHandler::Rdf4jTransaction>,
+     "Reads, writes, commits and rolls back in a transaction of RDF4J's protocol.", kPlain,
+     {OnPut("Does what `action` says in the transaction.").With("action @pattern baseURI")
+          .Returns("ActionDone 406 @written").See("transactions.md"),
+      OnPost("Does the same as PUT.").With("action @pattern baseURI")
+          .Returns("ActionDone 406 @written").See("transactions.md"),
+      OnDelete("Rolls the transaction back, and succeeds even if it is not open.")
+          .Returns("Done 404").See("transactions.md")}},
+};
+
+constexpr openapi::Parameter kTransactionParameters[] = {
+    {"Quadraft-Transaction", "header", "string",
+     "Runs the request inside this transaction, as `POST /transactions` returned it."},
+    {"read-only", "query", "boolean", "Makes the transaction refuse writes, and record no reads."},
+    {"at.transaction", "query", "string",
+     "The timestamp or the time (RFC 3339) of the data that a read-only transaction sees."},
+    {"isolation-level", "query", "string",
+     "One of RDF4J's isolation levels. Below `SERIALIZABLE`, queries cannot make the commit fail."},
+    {"action", "query",
+     "'ADD'|'DELETE'|'UPDATE'|'QUERY'|'GET'|'SIZE'|'PING'|'PREPARE'|'COMMIT'|'ROLLBACK'",
+     "What the request does. The body has the statements, the update or the query.", true},
+};
+
+constexpr openapi::Response kTransactionResponses[] = {
+    {"TransactionBegun", 201, "The transaction is open.", "application/json=NewTransaction",
+     "Location"},
+    {"OpenTransactions", 200, "The body lists the open transactions.",
+     "application/json=OpenTransactions"},
+    {"WritePending", 204, "The write is part of its transaction, and waits for the commit.", "",
+     "Quadraft-Outcome"},
+    {"ActionDone", 200, "The body is the answer to the action, if that has one.", "*/*",
+     "Quadraft-Outcome Quadraft-Inserted Quadraft-Timestamp Content-Encoding"},
+};
+
+constexpr openapi::Schema kTransactionSchemas[] = {
+    {"NewTransaction", "The id of a transaction, and how long it may be idle and stay open.",
+     "transaction:string idle_timeout_ms:integer timeout_ms:integer"},
+    {"OpenTransactions",
+     "`open` counts the transactions, of which each node lists its oldest thousand. `unreachable` "
+     "has the nodes that did not answer.",
+     "open:integer transactions:OpenTransaction[] unreachable:integer[]"},
+    {"OpenTransaction", "An open transaction. Its `name` is its id without the secret part.",
+     "name:string node:integer user?:string client:string state:'idle'|'busy'|'committing' "
+     "read_only:boolean snapshot?:integer age_ms:integer idle_ms:integer requests:integer"},
+};
+
+constexpr openapi::Placeholder kTransactionPlaceholders[] = {
+    {"transactions", "The id of the transaction. A rollback also accepts its name."},
 };
 // clang-format on
 
 }  // namespace
 
-ApiPart TransactionApi() { return {.paths = kTransactionPaths}; }
+ApiPart TransactionApi() {
+  return {.paths = kTransactionPaths,
+          .parameters = kTransactionParameters,
+          .responses = kTransactionResponses,
+          .schemas = kTransactionSchemas,
+          .placeholders = kTransactionPlaceholders};
+}
 
 }  // namespace quadraft::node

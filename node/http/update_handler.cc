@@ -9,6 +9,7 @@
 #include "node/base/json.h"
 #include "node/base/traces.h"
 #include "node/http/responses.h"
+#include "node/query/transaction_scope.h"
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"
 #include "node/update/dry_run.h"
@@ -83,6 +84,23 @@ http::Response SuccessResponse(const proto::MutationResponse& response, const Su
   return done;
 }
 
+// What the update will change is not known before the commit, so the answer has no counts.
+Task<void> AddToTransaction(std::shared_ptr<TransactionScope> transaction,
+                            proto::MutationRequest request, MonotonicTime deadline,
+                            const Success& success, std::string_view accept,
+                            http::ResponseWriter& writer) {
+  const Status added = co_await transaction->Write(std::move(request), deadline);
+  http::Response answer{.status = transaction->written_status()};
+  if (!added.ok()) {
+    writer.notes().reason = Message(added);
+    answer = ErrorResponse(added, accept);
+  } else if (!success.location.empty()) {
+    answer = {.status = 201, .headers = {{"location", success.location}}};
+  }
+  answer.headers.emplace_back("quadraft-outcome", added.ok() ? "pending" : "none");
+  SendResponse(writer, std::move(answer));
+}
+
 }  // namespace
 
 UpdateTime UpdateHandler::TimeOf(const sparql::RequestOptions& options, size_t bytes,
@@ -155,8 +173,9 @@ Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr b
                                   std::string_view warning, http::ResponseWriter writer) {
   parts_.metrics.dry_runs_total.Add();
   const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &request);
-  const auto tried = co_await DryRun(parts_.env.executor(), parts_.mutations.evaluation(),
-                                     parts_.queries, std::move(request), std::move(by), deadline);
+  const auto tried =
+      co_await DryRun(parts_.env.executor(), parts_.mutations.evaluation(), parts_.queries,
+                      std::move(request), std::move(by), deadline, TransactionOf(writer));
   if (!tried.ok()) {
     RespondError(writer, tried.status(), accept);
     co_return;
@@ -175,6 +194,10 @@ Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr b
 Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time,
                                  std::string accept, Success success, http::ResponseWriter writer) {
   writer.notes().changes = true;
+  if (auto transaction = TransactionOf(writer)) {
+    co_return co_await AddToTransaction(std::move(transaction), std::move(request), time.deadline,
+                                        success, accept, writer);
+  }
   PassOn(TraceOf(writer), &request);
   const MonotonicTime start = parts_.env.clock().Now();
   parts_.metrics.updates_total.Add();
@@ -200,6 +223,7 @@ Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time
   const auto response =
       co_await parts_.mutations.Run(std::move(request), time.deadline, time.leader_timeout, gone);
   NoteDuration(parts_.env.clock().Now() - start, response, text);
+  if (success.on_outcome) success.on_outcome(response, counted);
   if (!answered) Respond(response, success, counted, accept, writer);
 }
 

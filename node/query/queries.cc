@@ -9,6 +9,7 @@
 #include "node/base/traces.h"
 #include "node/query/query_step.h"
 #include "node/query/read_set.h"
+#include "node/query/transaction_scope.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/lookup.h"
 #include "sparql/distributed/gathered_query.h"
@@ -82,6 +83,7 @@ struct Queries::Answering {
   // What the query has exchanged with remote shards. It is null if the query has read none.
   std::shared_ptr<sparql::ShapeCounts> moved = nullptr;
   Timestamp at = request.at;
+  std::shared_ptr<const ReadMoment> moment = nullptr;
 
   // Returns what the finished query adds to the counts of its shape.
   sparql::ShapeCounts Counts(Duration took, bool failed) const {
@@ -273,15 +275,21 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
   DatasetView content = a.request.gathered.value_or(DatasetView{.view = a.request.view});
   if (content.view == nullptr && content.shards == nullptr) {
     const trace::Span span(resources_.tracer, traced, "read barrier");
-    std::vector<txn::ReadPattern> read_set;
-    if (snapshots_.uses_read_set()) read_set = ReadSetOf(query, snapshots_.shard_count());
     // A stream reaches its last shard only when its client has read all others.
     const bool opens_all = snapshots_.uses_read_set() && !lookup && sparql::IsStreamed(query);
-    QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all));
+    const std::shared_ptr<TransactionScope> transaction = TransactionOf(a.writer);
+    if (transaction != nullptr) {
+      QR_CO_ASSIGN_OR_RETURN(content, co_await transaction->Read(PatternsReadBy(query), a.request.freshness, a.limits.deadline, opens_all));
+    } else {
+      std::vector<txn::ReadPattern> read_set;
+      if (snapshots_.uses_read_set()) read_set = ReadSetOf(query, snapshots_.shard_count());
+      QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all));
+    }
     a.at = content.at;
+    a.moment = content.moment;
     // To pass over what is hidden may take long.
     lookup = lookup && (content.rights == nullptr || content.rights->graphs.Everywhere(auth::kRead));
-    if (!lookup && !has_service && a.request.learns) a.limits.plan_memory = resources_.PlanMemoryFor(query, content);
+    if (!lookup && !has_service && a.request.learns && transaction == nullptr) a.limits.plan_memory = resources_.PlanMemoryFor(query, content);
   }
   a.limits.now = env_.clock().WallNow();
 
@@ -335,7 +343,7 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   const bool named = !a.request.content_type.empty() && !a.request.explain;
   http::Headers headers;
   headers.emplace_back("content-type", named ? a.request.content_type : a.step->content_type);
-  headers.emplace_back("quadraft-timestamp", StrCat(a.at));
+  AddMomentHeaders(a.at, a.moment.get(), &headers);
   a.step->encoder.AddHeaders(&headers);
   if (a.request.not_found_when_empty && a.step->done && a.running.progress->rows == 0) {
     co_return NotFound("the graph does not exist");

@@ -6,37 +6,36 @@
 namespace quadraft::node {
 namespace {
 
-Task<StatusOr<QuadCounts>> CountAt(Executor& executor, UpdateEvaluation& evaluation,
-                                   Queries& queries, ChangePtr change, DatasetView dataset,
-                                   MonotonicTime deadline) {
+Task<StatusOr<QuadCounts>> CountAt(UpdateEvaluation& evaluation, Queries& queries, ChangePtr change,
+                                   DatasetView dataset, MonotonicTime deadline) {
   QR_CO_ASSIGN_OR_RETURN(Evaluated done,
                          co_await evaluation.Evaluate(std::move(change), dataset, deadline));
-  if (dataset.shards != nullptr) {
+  if (HasPlainRemoteShards(dataset)) {
     auto shared = std::make_shared<const Evaluated>(std::move(done));
     sparql::GatherOptions options = queries.GatherOptionsFor(dataset, deadline);
     co_return co_await CountChangesOnShards(std::move(shared), std::move(options));
   }
-  const auto counts = std::make_shared<StatusOr<QuadCounts>>();
-  Closure count = [counts, done = std::move(done), view = dataset.view,
-                   limits = evaluation.Limits(deadline)] {
-    *counts = CountChanges(done, *view, limits);
+  DatasetWork<QuadCounts> count = [done = std::move(done)](const DatasetView& content,
+                                                           const sparql::QueryLimits& limits) {
+    return CountChanges(done, *content.view, limits);
   };
-  co_await RunOffloaded(executor, std::move(count));
-  co_return *counts;
+  co_return co_await queries.RunOver<QuadCounts>(dataset, deadline, std::move(count));
 }
 
 }  // namespace
 
-Task<StatusOr<QuadCounts>> DryRun(Executor& executor, UpdateEvaluation& evaluation,
-                                  Queries& queries, proto::MutationRequest request, PrincipalPtr by,
-                                  MonotonicTime deadline) {
+Task<StatusOr<QuadCounts>> DryRun(Executor&, UpdateEvaluation& evaluation, Queries& queries,
+                                  proto::MutationRequest request, PrincipalPtr by,
+                                  MonotonicTime deadline,
+                                  std::shared_ptr<TransactionScope> transaction) {
   const auto shared = std::make_shared<const proto::MutationRequest>(std::move(request));
   QR_CO_ASSIGN_OR_RETURN(const ChangePtr change, co_await evaluation.Prepare(shared, deadline));
   Queries::DatasetUse<QuadCounts> count = [&](DatasetView dataset) {
-    return CountAt(executor, evaluation, queries, change, std::move(dataset), deadline);
+    return CountAt(evaluation, queries, change, std::move(dataset), deadline);
   };
-  co_return co_await queries.ReadAndUse<QuadCounts>(Freshness(), deadline, std::move(by),
-                                                    shared->has_condition(), std::move(count));
+  co_return co_await ReadAndUseIn<QuadCounts>(std::move(transaction), queries, WholeDataset(),
+                                              Freshness(), deadline, std::move(by),
+                                              shared->has_condition(), std::move(count));
 }
 
 }  // namespace quadraft::node

@@ -7,6 +7,7 @@
 #include "core/base/task.h"
 #include "core/proto/rpc.pb.h"
 #include "node/query/queries.h"
+#include "node/query/transaction_scope.h"
 #include "node/update/quad_counts.h"
 #include "node/update/update_evaluation.h"
 
@@ -15,7 +16,8 @@ namespace quadraft::node {
 // The errors are those of the update itself.
 Task<StatusOr<QuadCounts>> DryRun(Executor& executor, UpdateEvaluation& evaluation,
                                   Queries& queries, proto::MutationRequest request, PrincipalPtr by,
-                                  MonotonicTime deadline);
+                                  MonotonicTime deadline,
+                                  std::shared_ptr<TransactionScope> transaction = nullptr);
 
 }  // namespace quadraft::node
 

@@ -23,6 +23,8 @@
 namespace quadraft::node {
 
 struct OptimisticCommit {
+  // A read must have closed this timestamp in the shards of `reads`. The timestamp of a commit does
+  // as well only if every writer of those quads reads them first.
   Timestamp snapshot;
   // Only differences in graphs that the user may read count, and those in the internal graphs that
   // a pattern names.

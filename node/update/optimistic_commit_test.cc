@@ -46,11 +46,14 @@ class OptimisticCommitTest : public testing::Test {
     request.set_update(text);
     return request;
   }
-  // Returns the timestamp of the update.
+  // Returns a snapshot after the update. Later updates may share the update's own timestamp until
+  // a read has closed that.
   Timestamp Update(const char* text) {
     const http::Response response = cluster_.Update(NodeId{1}, text).value();
     EXPECT_EQ(response.status, 200) << response.body;
-    return Timestamp(std::stoull(std::string(http::Find(response.headers, "quadraft-timestamp"))));
+    const http::Response read =
+        cluster_.Call(NodeId{1}, {.method = "GET", .path = "/store"}).value();
+    return Timestamp(std::stoull(std::string(http::Find(read.headers, "quadraft-timestamp"))));
   }
   StatusOr<proto::MutationResponse> Commit(const OptimisticCommit& commit) {
     proto::MutationRequest request = MutationOf(commit);

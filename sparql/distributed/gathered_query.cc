@@ -13,6 +13,7 @@
 #include "sparql/distributed/streamed_fragment.h"
 #include "sparql/distributed/streamed_query.h"
 #include "sparql/exec/context.h"
+#include "sparql/gather/layered_shards.h"
 #include "sparql/gather/page_store.h"
 #include "sparql/own_limit.h"
 
@@ -195,6 +196,7 @@ using StreamablePatterns = std::optional<std::vector<SimplePattern>>;
 // Returns the patterns of a query for which a stream of quads is possible and worthwhile. With
 // OFFSET or LIMIT it always is worthwhile, because the pages of a stream fit together.
 StreamablePatterns PatternsToStream(const Query& query, const GatherOptions& options) {
+  if (LayeredShards::Of(options.shards.get()) != nullptr) return std::nullopt;
   StreamablePatterns patterns = StreamedPatterns(query);
   if (patterns && query.pattern->kind != PatternKind::kSlice &&
       ((options.pushes && ListsOnlySubjects(*patterns)) || SIM_MAYBE("single-pattern-as-fragment")))

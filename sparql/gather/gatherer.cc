@@ -7,6 +7,7 @@
 #include "sparql/gather/frontier.h"
 #include "sparql/gather/gathered_data.h"
 #include "sparql/gather/gathered_view.h"
+#include "sparql/gather/layered_shards.h"
 #include "sparql/gather/rounds.h"
 
 namespace quadraft::sparql {
@@ -32,6 +33,8 @@ GatherRun Gatherer::BeginRun() {
   GatherRun run{.view = NewGatheredView(data_, options().grants),
                 .limits = options().limits,
                 .missed = [data = data_] { return data->coverage.missed(); }};
+  if (const LayeredShards* const layered = LayeredShards::Of(options().shards.get()))
+    run.view = layered->Cover(std::move(run.view));
   run.limits.memory_bytes_max =
       data_->budget.limits().memory_bytes_max - data_->budget.used_bytes();
   run.limits.spill_bytes_max -= data_->budget.spilled_bytes();

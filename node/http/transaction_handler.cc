@@ -1,0 +1,208 @@
+// The part of TransactionHandler that runs on the node that has received a request.
+#include "node/http/transaction_handler.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "node/base/errors.h"
+#include "node/http/cors.h"
+#include "node/http/rdf4j.h"
+#include "node/http/rdf4j_transactions.h"
+#include "node/http/responses.h"
+#include "node/http/transaction_requests.h"
+
+namespace quadraft::node {
+namespace {
+
+// Returns true for the paths whose requests can read or write in a transaction.
+bool RunsInTransactions(std::string_view pattern) {
+  if (pattern.starts_with("/repositories/ID"))
+    return pattern.find("/namespaces") == std::string_view::npos &&
+           pattern.find("/transactions") == std::string_view::npos;
+  return pattern == "/sparql" || pattern == "/query" || pattern == "/update" || pattern == "/ds" ||
+         pattern.starts_with("/ds/") || pattern.starts_with("/store");
+}
+
+// A client may send the header with all its requests. It is refused only where the client could
+// take the request for a part of the transaction.
+bool IgnoresTransactionHeader(const Path& path, std::string_view method) {
+  return !IsOnData(RightFor(path, method)) || path.pattern.starts_with("/sessions") ||
+         path.pattern.find("/transactions") != std::string_view::npos ||
+         (path.pattern.starts_with("/repositories") && method == "GET");
+}
+
+}  // namespace
+
+TransactionHandler::TransactionHandler(const Parts& parts)
+    : parts_(parts),
+      sender_(parts.env, parts.rpc, parts.signer),
+      receiver_(
+          {.env = parts.env,
+           .tasks = parts.tasks,
+           .rpc = parts.rpc,
+           .signer = parts.signer,
+           .system = parts.system,
+           .transactions = parts.transactions,
+           .serve = [this](InteractiveId id, http::Request request, http::ResponseWriter writer) {
+             parts_.tasks.Spawn(ServeAtHome(std::move(id), std::move(request), std::move(writer)));
+           }}) {}
+
+void TransactionHandler::TransactionsPage(http::Request request, http::ResponseWriter writer) {
+  if (request.method != "POST")
+    return parts_.tasks.Spawn(List(std::move(request), std::move(writer)));
+  const StatusOr<BeginParameters> parameters = DecodeBeginParameters(request);
+  if (!parameters.ok()) return RespondError(writer, parameters.status(), AcceptOf(request));
+  std::optional<Freshness> past;
+  if (const std::optional<sparql::Moment>& at = parameters->at) {
+    past.emplace().at = at->timestamp;
+    past->at_time = at->time;
+  }
+  parts_.tasks.Spawn(
+      Begin({.read_only = parameters->read_only}, past, std::move(request), std::move(writer)));
+}
+
+void TransactionHandler::Rdf4jBegin(http::Request request, http::ResponseWriter writer) {
+  const Status known = CheckRepository(request.path);
+  const StatusOr<bool> serializable = known.ok() ? AsksForSerializable(request) : known;
+  if (!serializable.ok()) return RespondError(writer, serializable.status(), AcceptOf(request));
+  parts_.tasks.Spawn(
+      Begin({.serializable = *serializable}, std::nullopt, std::move(request), std::move(writer)));
+}
+
+Task<void> TransactionHandler::Begin(InteractiveOptions options, std::optional<Freshness> past,
+                                     http::Request request, http::ResponseWriter writer) {
+  const MonotonicTime deadline = parts_.env.clock().Now() + parts_.leader_timeout;
+  const StatusOr<InteractiveId> id =
+      co_await parts_.transactions.Begin(options, past, request.by, request.client, deadline);
+  if (!id.ok()) co_return RespondError(writer, id.status(), AcceptOf(request));
+  JsonObject body;
+  body.Add("transaction", id->Text());
+  body.Add("idle_timeout_ms", static_cast<uint64_t>(OpenTransactions::kIdleMax / milliseconds(1)));
+  body.Add("timeout_ms", parts_.settings.Number("transaction-timeout") * 1000);
+  http::Response response = TextResponse(201, body.Text() + "\n", "application/json");
+  // RDF4J's clients need an absolute URL.
+  const std::string url = sparql::RequestUrl(request);
+  response.headers.emplace_back("location",
+                                StrCat(url.empty() ? request.path : url, "/", id->Text()));
+  SendResponse(writer, std::move(response));
+}
+
+Task<void> TransactionHandler::List(http::Request request, http::ResponseWriter writer) {
+  if (parts_.system.is_witness()) {
+    const Status refusal = Unavailable("this node is a witness, which knows no users; ask another");
+    co_return RespondError(writer, refusal, AcceptOf(request));
+  }
+  std::optional<std::string> user;
+  if (!parts_.access.Check(request.by, auth::kOperate).ok()) user = request.by->name;
+  std::vector<NodeId> others;
+  // Before the upgrade is finalized, no node has transactions, and some may not know the question.
+  if (parts_.system.formats() >= kFormatsWithApplications) {
+    const raft::NodeSet members = parts_.replicas.raft(kSystemGroup).configuration().Members();
+    others.assign(members.begin(), members.end());
+    std::erase(others, parts_.self);
+  }
+  std::map<NodeId, proto::TransactionList> lists = co_await sender_.List(others, user);
+  lists[parts_.self] = parts_.transactions.List(user);
+  RespondJson(writer, TransactionsJson(others, lists));
+}
+
+bool TransactionHandler::Concerns(const http::Request& request) {
+  // An empty header must not let the request run outside the transaction that the client meant.
+  const auto is_header = [](const auto& header) { return header.first == kTransactionHeader; };
+  return std::ranges::any_of(request.headers, is_header) || IsOfRdf4jTransaction(request);
+}
+
+void TransactionHandler::Watch(const http::Request& request, http::ResponseWriter& writer) {
+  if (request.method == "OPTIONS" || StepOf(request) != TransactionStep::kWrite) return;
+  StatusOr<InteractiveId> id = TransactionIdOf(request);
+  if (!id.ok()) return;
+  // Many clients send their credentials only after a 401. An answer that reaches no client may be
+  // that of a node that stops.
+  writer.OnDone([this, id = *std::move(id)](const http::AnswerNotes& notes) {
+    if (notes.scope == nullptr && notes.whole && notes.status >= 400 && notes.status != 401)
+      Doom(id, notes.reason);
+  });
+}
+
+void TransactionHandler::NoteBrokenBody(const http::Request& request) {
+  if (!Concerns(request) || StepOf(request) != TransactionStep::kWrite) return;
+  if (const StatusOr<InteractiveId> id = TransactionIdOf(request); id.ok())
+    Doom(*id, "its body was too large, or did not arrive completely");
+}
+
+void TransactionHandler::Doom(const InteractiveId& id, std::string_view reason) {
+  if (id.home == parts_.self) return parts_.transactions.Doom(id, reason);
+  sender_.Doom(id, reason);
+}
+
+void TransactionHandler::Serve(const Path& path, http::Request request,
+                               http::ResponseWriter writer) {
+  if (RunsInTransactions(path.pattern)) return Route(std::move(request), std::move(writer));
+  // The mark tells Watch that a failure from here on is not one of the transaction's writes.
+  writer.notes().scope = std::make_shared<http::RequestScope>();
+  if (!IgnoresTransactionHeader(path, request.method)) {
+    const Status refusal =
+        InvalidArgument("nothing was done: ", request.method, " ", request.path,
+                        " cannot be part of a transaction; leave out Quadraft-Transaction");
+    return RespondError(writer, refusal, AcceptOf(request));
+  }
+  path.handle(parts_.handlers, std::move(request), std::move(writer));
+}
+
+void TransactionHandler::TransactionPage(http::Request request, http::ResponseWriter writer) {
+  Route(std::move(request), std::move(writer));
+}
+
+void TransactionHandler::Rdf4jTransaction(http::Request request, http::ResponseWriter writer) {
+  Status known = CheckRepository(request.path);
+  if (known.ok()) known = Rdf4jActionOf(request).status();
+  if (!known.ok()) return RespondError(writer, known, AcceptOf(request));
+  Route(std::move(request), std::move(writer));
+}
+
+void TransactionHandler::Route(http::Request request, http::ResponseWriter writer) {
+  // The mark tells Watch that the transaction's home now judges a failure.
+  writer.notes().scope = std::make_shared<http::RequestScope>();
+  StatusOr<InteractiveId> id = TransactionIdOf(request);
+  if (!id.ok()) {
+    // A refused rollback would leave the connection of RDF4J's Java client unusable.
+    if (IsOfRdf4jTransaction(request) && StepOf(request) == TransactionStep::kRollback)
+      return SendResponse(writer, http::Response{.status = 204});
+    return RespondError(writer, id.status(), AcceptOf(request));
+  }
+  if (id->home == parts_.self)
+    return parts_.tasks.Spawn(ServeAtHome(*std::move(id), std::move(request), std::move(writer)));
+  parts_.tasks.Spawn(Relay(*std::move(id), std::move(request), std::move(writer)));
+}
+
+Task<void> TransactionHandler::Relay(InteractiveId id, http::Request request,
+                                     http::ResponseWriter writer) {
+  const TransactionStep step = StepOf(request);
+  writer.notes().changes = step == TransactionStep::kCommit;
+  http::Headers common = CommonHeaders(request, parts_.settings.Now().cors_origins);
+  const Status sent = co_await sender_.Forward(id, request, std::move(common), writer);
+  if (sent.ok()) co_return;
+  const std::string why = StrCat("node ", id.home, ", which keeps transaction ", id.Name(),
+                                 ", has not served the request: ", sent.message());
+  if (step == TransactionStep::kCommit) {
+    TransactionEnding lost{.why = Unavailable(why)};
+    co_return co_await AnswerLateCommit(std::move(id), std::move(lost), std::move(request),
+                                        std::move(writer));
+  }
+  if (step == TransactionStep::kRollback && IsOfRdf4jTransaction(request))
+    co_return SendResponse(writer, http::Response{.status = 204});
+  if (step != TransactionStep::kWrite) {
+    const Status error = sparql::WithAdvice(
+        Unavailable(why),
+        "Send the request again in a moment. If that node has stopped, the transaction is lost.");
+    co_return RespondError(writer, error, AcceptOf(request));
+  }
+  sender_.Doom(id, "the node that received it got no answer from the transaction's node");
+  const Status error = sparql::WithAdvice(
+      DeadlineExceeded(why),
+      "The transaction may or may not have this write. Roll it back, and begin a new one.");
+  RespondError(writer, error, AcceptOf(request));
+}
+
+}  // namespace quadraft::node

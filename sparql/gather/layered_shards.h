@@ -1,0 +1,54 @@
+// A source of shards whose reader must see every run through a further view, such as the
+// uncommitted writes of its transaction.
+//
+//   options.shards = std::make_shared<LayeredShards>(shards, [](auto view) { return Wrap(view); });
+//   options.pushes = false;
+//
+// The gatherer applies the layer. Fragments, streams of quads and the counts of shards would bypass
+// it, so they must not be used with such a source.
+#ifndef QUADRAFT_SPARQL_GATHER_LAYERED_SHARDS_H_
+#define QUADRAFT_SPARQL_GATHER_LAYERED_SHARDS_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "sparql/gather/shard_source.h"
+
+namespace quadraft::sparql {
+
+class LayeredShards final : public ShardSource {
+ public:
+  using ViewPtr = std::shared_ptr<const store::ReadView>;
+  // Any thread may call it, and it must return at once.
+  using Layer = std::function<ViewPtr(ViewPtr)>;
+
+  LayeredShards(std::shared_ptr<ShardSource> base, Layer layer)
+      : base_(std::move(base)), layer_(std::move(layer)) {}
+  // Returns null for null and for any other source.
+  static const LayeredShards* Of(const ShardSource* source) {
+    return dynamic_cast<const LayeredShards*>(source);
+  }
+
+  ViewPtr Cover(ViewPtr view) const { return layer_(std::move(view)); }
+
+  Timestamp timestamp() const override { return base_->timestamp(); }
+  size_t shard_count() const override { return base_->shard_count(); }
+  uint64_t IdOf(size_t shard) const override { return base_->IdOf(shard); }
+  const Partitioner& partitioner() const override { return base_->partitioner(); }
+  size_t ShardOfBucket(uint32_t bucket) const override { return base_->ShardOfBucket(bucket); }
+  ViewPtr LocalView(size_t shard) const override { return base_->LocalView(shard); }
+  void Ask(size_t shard, std::string question, Done done) override {
+    base_->Ask(shard, std::move(question), std::move(done));
+  }
+  Route LastRoute(size_t shard) override { return base_->LastRoute(shard); }
+
+ private:
+  const std::shared_ptr<ShardSource> base_;
+  const Layer layer_;
+};
+
+}  // namespace quadraft::sparql
+
+#endif  // QUADRAFT_SPARQL_GATHER_LAYERED_SHARDS_H_
