@@ -90,7 +90,7 @@ class ElasticRun {
   Random random_;
   std::unique_ptr<Cluster> cluster_;
   ClientPool pool_;
-  SessionWorkload workload_{pool_, options_.seed};
+  SessionWorkload workload_{pool_, options_.seed, options_.interactive};
   // The nodes to which the clients send their requests.
   std::set<int> client_nodes_;
   bool expects_errors_ = !options_.nemeses.empty();

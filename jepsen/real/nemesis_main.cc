@@ -21,7 +21,8 @@ constexpr std::string_view kUsage =
 Starts three real nodes on free loopback ports, lets clients work while faults come and go, and judges what they saw.
 
   --quadraft PATH       the binary to test
-  --mode MODE           classic, or elastic: three nodes become six and three again under bank and append, while shards move, split and merge (classic)
+  --mode MODE           classic, or elastic: three nodes become six and three again under bank and append, while shards move, split and merge;
+                        or interactive: the same, in transactions over several requests (classic)
   --quads N             elastic: how many quads are loaded first, for the moves to copy (50000)
   --seconds N           how long the faults last (30)
   --nemesis LIST        names, comma-separated, or all (all); "" for none
@@ -49,10 +50,11 @@ Status SetFlag(std::string_view flag, std::string_view value, RunOptions* option
   } else if (flag == "--folder") {
     options->folder = value;
   } else if (flag == "--mode") {
-    if (value != "classic" && value != "elastic") {
-      return InvalidArgument("--mode needs classic or elastic, not \"", value, "\"");
+    if (value != "classic" && value != "elastic" && value != "interactive") {
+      return InvalidArgument("--mode needs classic, elastic or interactive, not \"", value, "\"");
     }
-    options->elastic = value == "elastic";
+    options->elastic = value != "classic";
+    options->interactive = value == "interactive";
   } else if (flag == "--quads") {
     QR_ASSIGN_OR_RETURN(options->quads, ParseNumber(flag, value, 100'000'000));
   } else if (flag == "--nemesis") {

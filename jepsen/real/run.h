@@ -35,6 +35,8 @@ struct RunOptions {
   // Runs the stages of elastic_run.h instead, after loading so many quads that the moves must copy.
   bool elastic = false;
   int64_t quads = 50'000;
+  // In those stages, each operation of a client is a transaction over several requests.
+  bool interactive = false;
 };
 
 enum class RunVerdict : uint8_t {

@@ -67,23 +67,41 @@ ClientStatistics ClientPool::TakeStatistics() {
   return std::exchange(statistics_, {});
 }
 
-StatusOr<std::string> SessionClient::SendUntilAnswered(const http::Request& request) {
+StatusOr<http::Response> SessionClient::SendOnce(const http::Request& request) {
+  // There may be only one node.
+  constexpr int kDrawsMax = 8;
+  uint16_t port = pool_.AnyPort(random_);
+  for (int draw = 1; draw < kDrawsMax && !transaction_.empty() && port == last_port_; ++draw)
+    port = pool_.AnyPort(random_);
+  last_port_ = port;
+  const uint64_t generation = pool_.generation();
+  if (std::exchange(pool_generation_, generation) != generation) connections_.clear();
+  return connections_.try_emplace(port, port).first->second.Send(request, kAttemptTimeout);
+}
+
+std::string SessionClient::NoteFailure(const StatusOr<http::Response>& response) {
+  std::string error = StrCat("port ", last_port_, ": ",
+                             response.ok() ? StrCat("HTTP ", response->status, ": ", response->body)
+                                           : Message(response.status()));
+  pool_.NoteError(error);
+  return error;
+}
+
+StatusOr<std::string> SessionClient::SendUntilAnswered(const http::Request& request,
+                                                       bool may_abort) {
   const RealClock::time_point begun = RealClock::now();
   while (true) {
-    const uint16_t port = pool_.AnyPort(random_);
-    const uint64_t generation = pool_.generation();
-    if (std::exchange(pool_generation_, generation) != generation) connections_.clear();
-    HttpClient& connection = connections_.try_emplace(port, port).first->second;
-    StatusOr<http::Response> response = connection.Send(request, kAttemptTimeout);
-    if (response.ok() && response->status / 100 == 2) {
+    StatusOr<http::Response> response = SendOnce(request);
+    const bool aborted = may_abort && response.ok() && response->status == 409;
+    if (aborted || (response.ok() && response->status / 100 == 2)) {
       pool_.NoteAnswer(RealClock::now() - begun);
+      if (aborted) return Aborted(response->body);
       return std::move(response->body);
     }
-    const std::string error =
-        StrCat("port ", port, ": ",
-               response.ok() ? StrCat("HTTP ", response->status, ": ", response->body)
-                             : Message(response.status()));
-    pool_.NoteError(error);
+    const std::string error = NoteFailure(response);
+    if (may_abort && response.ok() && response->status == 410 &&
+        response->body.find("nothing of it was done") != std::string::npos)
+      return Aborted(error);
     if (response.ok() && !MayBeRepeated(response->status))
       return DataLoss("a correct request was refused at ", error, "\n  ", request.body);
     if (RealClock::now() > begun + kRequestTimeout) {
@@ -94,29 +112,78 @@ StatusOr<std::string> SessionClient::SendUntilAnswered(const http::Request& requ
   }
 }
 
-Status SessionClient::OpenSession() {
+StatusOr<std::string> SessionClient::SendInTransaction(http::Request request) {
+  request.headers.emplace_back("quadraft-transaction", transaction_);
+  const RealClock::time_point begun = RealClock::now();
+  StatusOr<http::Response> response = SendOnce(request);
+  if (response.ok() && response->status / 100 == 2) {
+    pool_.NoteAnswer(RealClock::now() - begun);
+    return std::move(response->body);
+  }
+  const std::string error = NoteFailure(response);
+  // 410 says that the transaction was lost with its node.
+  if (response.ok() && !MayBeRepeated(response->status) && response->status != 410)
+    return DataLoss("a correct request was refused at ", error, "\n  ", request.body);
+  return Aborted(error);
+}
+
+StatusOr<std::string> SessionClient::Open(std::string path, std::string_view member) {
   QR_ASSIGN_OR_RETURN(const std::string body,
-                      SendUntilAnswered(PostRequest("/sessions", "text/plain", "")));
+                      SendUntilAnswered(PostRequest(path, "text/plain", "")));
   JsonReader reader(body);
   QR_ASSIGN_OR_RETURN(const std::optional<Value> answer, reader.Next());
-  const Value* const session = answer.has_value() ? answer->Find("session") : nullptr;
-  if (session == nullptr) return DataLoss("POST /sessions names no session: ", body);
-  session_ = session->text();
+  const Value* const made = answer.has_value() ? answer->Find(member) : nullptr;
+  if (made == nullptr) return DataLoss("POST ", path, " names no ", member, ": ", body);
+  return std::string(made->text());
+}
+
+Status SessionClient::AddSessionHeaders(http::Request* request) {
+  if (session_.empty()) {
+    QR_ASSIGN_OR_RETURN(session_, Open("/sessions", "session"));
+  }
+  request->headers.emplace_back("quadraft-session", session_);
+  request->headers.emplace_back("quadraft-sequence", StrCat(++sequence_));
   return OkStatus();
 }
 
+Status SessionClient::TryTransaction(const std::function<Status()>& body) {
+  QR_ASSIGN_OR_RETURN(transaction_, Open("/transactions", "transaction"));
+  const std::string path = StrCat("/transactions/", transaction_);
+  if (Status failed = body(); !failed.ok()) {
+    SendOnce({.method = "DELETE", .path = path}).IgnoreError();
+    return failed;
+  }
+  http::Request commit = PostRequest(path + "/commit", "text/plain", "");
+  QR_RETURN_IF_ERROR(AddSessionHeaders(&commit));
+  return SendUntilAnswered(commit, /*may_abort=*/true).status();
+}
+
+Status SessionClient::Transact(const std::function<Status()>& body) {
+  const RealClock::time_point begun = RealClock::now();
+  while (true) {
+    Status done = TryTransaction(body);
+    transaction_.clear();
+    if (!absl::IsAborted(done)) return done;
+    if (RealClock::now() > begun + kRequestTimeout) {
+      return DeadlineExceeded("no transaction committed within ", kRequestTimeout.count(),
+                              " ms, last: ", Message(done));
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(random_.Between(0, kRetryDelay.count())));
+  }
+}
+
 Status SessionClient::Update(std::string text) {
-  if (session_.empty()) QR_RETURN_IF_ERROR(OpenSession());
   http::Request request = PostRequest("/sparql", "application/sparql-update", std::move(text));
-  request.headers.emplace_back("quadraft-session", session_);
-  request.headers.emplace_back("quadraft-sequence", StrCat(++sequence_));
+  if (!transaction_.empty()) return SendInTransaction(std::move(request)).status();
+  QR_RETURN_IF_ERROR(AddSessionHeaders(&request));
   return SendUntilAnswered(request).status();
 }
 
 StatusOr<SessionClient::Rows> SessionClient::Select(std::string text) {
   http::Request request = PostRequest("/sparql", "application/sparql-query", std::move(text));
   request.headers.emplace_back("accept", "text/csv");
-  QR_ASSIGN_OR_RETURN(const std::string body, SendUntilAnswered(request));
+  QR_ASSIGN_OR_RETURN(const std::string body, transaction_.empty() ? SendUntilAnswered(request)
+                                                                   : SendInTransaction(request));
   if (!body.ends_with("\r\n")) return DataLoss("a CSV answer is cut off: ", body);
   const std::vector<std::string> lines = absl::StrSplit(body, "\r\n");
   Rows rows;

@@ -10,6 +10,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -74,10 +75,22 @@ class SessionClient {
   // Returns the rows of the CSV answer without its header. No value may need quotes.
   StatusOr<Rows> Select(std::string text);
 
+  // Runs `body` in a transaction over several requests, and again in a new one until that has
+  // committed. Update and Select belong to the transaction meanwhile, each goes to another node,
+  // and returns Aborted if the transaction cannot go on. The commit carries the session.
+  Status Transact(const std::function<Status()>& body);
+
  private:
-  // Returns the body of the first successful answer.
-  StatusOr<std::string> SendUntilAnswered(const http::Request& request);
-  Status OpenSession();
+  // Returns the body of the first successful answer. With `may_abort`, 409 is an answer too.
+  StatusOr<std::string> SendUntilAnswered(const http::Request& request, bool may_abort = false);
+  StatusOr<std::string> SendInTransaction(http::Request request);
+  StatusOr<http::Response> SendOnce(const http::Request& request);
+  // Counts a failed attempt as an error, and returns its description.
+  std::string NoteFailure(const StatusOr<http::Response>& response);
+  // Sends a request that makes something, and returns the member of the answer that names it.
+  StatusOr<std::string> Open(std::string path, std::string_view member);
+  Status AddSessionHeaders(http::Request* request);
+  Status TryTransaction(const std::function<Status()>& body);
 
   ClientPool& pool_;
   Random random_;
@@ -85,6 +98,9 @@ class SessionClient {
   uint64_t pool_generation_ = 0;
   std::string session_;
   uint64_t sequence_ = 0;
+  // This is empty outside Transact.
+  std::string transaction_;
+  uint16_t last_port_ = 0;
 };
 
 }  // namespace quadraft::jepsen

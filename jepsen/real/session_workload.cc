@@ -54,6 +54,41 @@ StatusOr<NumberedLists> SelectNumberedLists(SessionClient& session, std::string 
   return ParseNumberedLists(rows);
 }
 
+// Returns the numbers in the one object of `subject`, which are none if it has no object.
+StatusOr<std::vector<int64_t>> SelectNumbersOf(SessionClient& session, std::string_view subject) {
+  QR_ASSIGN_OR_RETURN(NumberedLists lists,
+                      SelectNumberedLists(session, StrCat("SELECT (", subject, " AS ?s) ?o { ",
+                                                          subject, " ?p ?o }")));
+  return lists.empty() ? std::vector<int64_t>() : std::move(lists.begin()->second);
+}
+
+StatusOr<int64_t> SelectBalance(SessionClient& session, int64_t account) {
+  QR_ASSIGN_OR_RETURN(const std::vector<int64_t> balance,
+                      SelectNumbersOf(session, StrCat("<urn:account:", account, ">")));
+  if (balance.size() != 1) return DataLoss("account ", account, " has no balance");
+  return balance.front();
+}
+
+Status AddToBalance(SessionClient& session, int64_t account, int64_t amount) {
+  QR_ASSIGN_OR_RETURN(const int64_t before, SelectBalance(session, account));
+  return session.Update(StrCat("DELETE DATA { ", BalanceTriple(account, StrCat(before)),
+                               "} ; INSERT DATA { ",
+                               BalanceTriple(account, StrCat(before + amount)), "}"));
+}
+
+// Reads each balance with a request of its own.
+StatusOr<NumberedLists> SelectBalancesInTransaction(SessionClient& session) {
+  NumberedLists rows;
+  QR_RETURN_IF_ERROR(session.Transact([&]() -> Status {
+    for (int64_t account = 0; account < SessionWorkload::kAccounts; ++account) {
+      QR_ASSIGN_OR_RETURN(const int64_t balance, SelectBalance(session, account));
+      rows[account] = {balance};
+    }
+    return OkStatus();
+  }));
+  return rows;
+}
+
 }  // namespace
 
 Status SessionWorkload::Start() {
@@ -128,9 +163,16 @@ Status SessionWorkload::Transfer(Client& client) {
   const Value transfer = Value::Vector({Value::Int(from), Value::Int(to), Value::Int(amount)});
   const std::string before = BalanceTriple(from, "?a") + BalanceTriple(to, "?b");
   Invoke(&bank_, client.process, "transfer", transfer);
-  QR_RETURN_IF_ERROR(client.session.Update(StrCat(
-      "DELETE { ", before, "} INSERT { ", BalanceTriple(from, "?x"), BalanceTriple(to, "?y"),
-      "} WHERE { ", before, "BIND(?a - ", amount, " AS ?x) BIND(?b + ", amount, " AS ?y) }")));
+  if (interactive_) {
+    QR_RETURN_IF_ERROR(client.session.Transact([&]() -> Status {
+      QR_RETURN_IF_ERROR(AddToBalance(client.session, from, -amount));
+      return AddToBalance(client.session, to, amount);
+    }));
+  } else {
+    QR_RETURN_IF_ERROR(client.session.Update(StrCat(
+        "DELETE { ", before, "} INSERT { ", BalanceTriple(from, "?x"), BalanceTriple(to, "?y"),
+        "} WHERE { ", before, "BIND(?a - ", amount, " AS ?x) BIND(?b + ", amount, " AS ?y) }")));
+  }
   Complete(&bank_, client.process, transfer);
   const std::lock_guard lock(mutex_);
   balances_[from] -= amount;
@@ -142,7 +184,9 @@ StatusOr<SessionWorkload::Balances> SessionWorkload::ReadAccounts(int64_t proces
                                                                   SessionClient& session) {
   Invoke(&bank_, process, "read", Value());
   QR_ASSIGN_OR_RETURN(const NumberedLists rows,
-                      SelectNumberedLists(session, "SELECT ?a ?b { ?a <urn:balance> ?b }"));
+                      interactive_
+                          ? SelectBalancesInTransaction(session)
+                          : SelectNumberedLists(session, "SELECT ?a ?b { ?a <urn:balance> ?b }"));
   Balances balances;
   std::vector<Value> items;
   for (const auto& [account, balance] : rows) {
@@ -182,10 +226,29 @@ Value SessionWorkload::ValueOf(const std::vector<Step>& steps, bool with_results
   return Value::Vector(std::move(operations));
 }
 
+Status SessionWorkload::RunSteps(int64_t process, SessionClient& session,
+                                 std::vector<Step>* steps) {
+  Invoke(&append_, process, "txn", ValueOf(*steps, false));
+  QR_RETURN_IF_ERROR(session.Transact([&]() -> Status {
+    for (Step& step : *steps) {
+      if (step.appended != 0) {
+        QR_RETURN_IF_ERROR(session.Update(AppendOperation(step.list, step.appended)));
+        continue;
+      }
+      QR_ASSIGN_OR_RETURN(step.read,
+                          SelectNumbersOf(session, StrCat("<urn:list:", step.list, ">")));
+    }
+    return OkStatus();
+  }));
+  Complete(&append_, process, ValueOf(*steps, true));
+  return OkStatus();
+}
+
 // An update returns no rows. So it stores what it reads under a subject of its own, and the client
 // looks that up afterwards.
 Status SessionWorkload::UpdateLists(Client& client) {
   std::vector<Step> steps = DrawSteps(client.random, true);
+  if (interactive_) return RunSteps(client.process, client.session, &steps);
   const std::string subject = StrCat("<urn:transaction:", next_transaction_++, ">");
   std::vector<std::string> operations;
   bool reads = false;
@@ -209,6 +272,7 @@ Status SessionWorkload::UpdateLists(Client& client) {
 
 Status SessionWorkload::ReadLists(int64_t process, SessionClient& session,
                                   std::vector<Step>* steps) {
+  if (interactive_) return RunSteps(process, session, steps);
   std::string query = "SELECT DISTINCT ?list ?elements { VALUES ?list {";
   for (const Step& step : *steps) StrAppend(&query, " <urn:list:", step.list, ">");
   query += " } ?list <urn:elements> ?elements }";

@@ -38,7 +38,10 @@ class SessionWorkload {
   static constexpr int64_t kListLengthMax = 24;
   static constexpr uint64_t kStepsMax = 3;
 
-  SessionWorkload(ClientPool& pool, uint64_t seed) : pool_(pool), seed_(seed) {}
+  // With `interactive`, each operation is a transaction over several requests, in which the client
+  // computes its writes from its reads. It is repeated until it commits.
+  SessionWorkload(ClientPool& pool, uint64_t seed, bool interactive = false)
+      : pool_(pool), seed_(seed), interactive_(interactive) {}
   SessionWorkload(const SessionWorkload&) = delete;
   SessionWorkload& operator=(const SessionWorkload&) = delete;
   ~SessionWorkload() { Stop().IgnoreError(); }
@@ -79,6 +82,8 @@ class SessionWorkload {
   std::vector<Step> DrawSteps(Random& random, bool appends);
   Status UpdateLists(Client& client);
   Status ReadLists(int64_t process, SessionClient& session, std::vector<Step>* steps);
+  // Runs the steps in one transaction over several requests.
+  Status RunSteps(int64_t process, SessionClient& session, std::vector<Step>* steps);
   static Value ValueOf(const std::vector<Step>& steps, bool with_results);
   void Invoke(History* history, int64_t process, std::string_view function, Value value);
   void Complete(History* history, int64_t process, Value value);
@@ -86,6 +91,7 @@ class SessionWorkload {
 
   ClientPool& pool_;
   const uint64_t seed_;
+  const bool interactive_;
   const RealClock::time_point start_ = RealClock::now();
   std::atomic<bool> stop_{false};
   std::atomic<int64_t> next_transaction_{0};
