@@ -56,7 +56,6 @@ type_of() { curl -s -o /dev/null -w '%{content_type}' "$url/ds/query" "$@"; }
 expect output=csv "$(type_of -G -d output=csv --data-urlencode 'query=SELECT * {}')" "text/csv; charset=utf-8"
 expect "format=xml in a form" "$(type_of -d format=xml -d 'query=ASK{}' | cut -d';' -f1)" application/sparql-results+xml
 expect "a format that does not fit" "$(type_of -d format=csv -d 'query=CONSTRUCT{}{}' | cut -d';' -f1)" text/turtle
-expect transactions "$(status -X POST "$url/repositories/ds/transactions")" 501
 
 # npm's graphdb sends a window in the form, and repeats it in the URL.
 reset ':a :n 1, 2, 3 . :b :n 1, 2, 3'

@@ -1,8 +1,153 @@
+// `quadraft transaction` begins, commits, rolls back and lists transactions over several requests.
+// `quadraft query` and `quadraft update` run inside one with --transaction.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cctype>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_format.h"
+#include "net/http/percent.h"
 #include "tools/cli/applications/commands.h"
+#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/table.h"
+#include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
+namespace {
+
+// The node ends a commit by itself when its time is over, and gets this long to say why.
+constexpr Duration kCommitAnswerGrace = seconds(1);
+
+struct TransactionCommand {
+  ClientCommon common;
+  std::string verb, id, at;
+  bool read_only = false;
+  std::string output = "table";
+};
+
+Status CheckTransactionCommand(const TransactionCommand& command) {
+  const bool needs_id = command.verb == "commit" || command.verb == "rollback";
+  const auto is_of_id = [](char c) { return c == '-' || std::isxdigit(c & 0xff) != 0; };
+  if (needs_id && (command.id.empty() || !std::ranges::all_of(command.id, is_of_id))) {
+    return InvalidArgument(command.verb,
+                           " needs the id that `quadraft transaction begin` has printed, as an "
+                           "argument or in QUADRAFT_TRANSACTION");
+  }
+  if (command.verb != "begin" && (command.read_only || !command.at.empty()))
+    return InvalidArgument("--read-only and --at belong to `quadraft transaction begin`");
+  return OkStatus();
+}
+
+http::Request TransactionRequestOf(const TransactionCommand& command) {
+  const std::string own = StrCat("/transactions/", command.id);
+  if (command.verb == "list") return {.method = "GET", .path = "/transactions"};
+  if (command.verb == "rollback") return {.method = "DELETE", .path = own};
+  if (command.verb == "commit") {
+    return {.method = "POST",
+            .path = own + "/commit",
+            .query = StrCat("timeout=", command.common.timeout_s * 1000)};
+  }
+  std::string query = StrCat("read-only=", command.read_only ? "true" : "false");
+  if (!command.at.empty()) StrAppend(&query, "&at=", http::PercentEncode(command.at));
+  return {.method = "POST", .path = "/transactions", .query = std::move(query)};
+}
+
+// Returns a string or a number as a cell of a table.
+std::string TransactionCell(const nlohmann::json& row, const char* name) {
+  const auto found = row.find(name);
+  if (found == row.end()) return "-";
+  return found->is_string() ? found->get<std::string>() : found->dump();
+}
+
+std::string TransactionSeconds(const nlohmann::json& row, const char* name) {
+  const auto found = row.find(name);
+  if (found == row.end() || !found->is_number()) return "-";
+  return absl::StrFormat("%.1f s", found->get<double>() / 1000);
+}
+
+void PrintTransactions(nlohmann::json list) {
+  std::vector<std::vector<std::string>> rows = {
+      {"NAME", "USER", "CLIENT", "STATE", "READ-ONLY", "SNAPSHOT", "AGE", "IDLE", "REQUESTS"}};
+  for (const nlohmann::json& row : list["transactions"]) {
+    rows.push_back({TransactionCell(row, "name"), TransactionCell(row, "user"),
+                    TransactionCell(row, "client"), TransactionCell(row, "state"),
+                    TransactionCell(row, "read_only"), TransactionCell(row, "snapshot"),
+                    TransactionSeconds(row, "age_ms"), TransactionSeconds(row, "idle_ms"),
+                    TransactionCell(row, "requests")});
+  }
+  if (rows.size() == 1) {
+    std::cout << "No transaction is open.\n";
+  } else {
+    PrintTable(std::cout, rows);
+  }
+  if (list["open"] != rows.size() - 1)
+    std::cout << "These are the oldest of " << list["open"] << " open transactions.\n";
+  for (const nlohmann::json& node : list["unreachable"])
+    std::cerr << "quadraft: node " << node << " did not answer, so its transactions are missing\n";
+}
+
+Task<int> SendTransactionCommand(Env& env, std::vector<std::string> endpoints,
+                                 const TransactionCommand& command) {
+  ClusterClient client(env, std::move(endpoints));
+  const Duration timeout = seconds(command.common.timeout_s) + kCommitAnswerGrace;
+  const StatusOr<http::Response> response =
+      co_await client.Send(TransactionRequestOf(command), timeout);
+  if (const Status status = response.ok() ? ErrorOf(*response) : response.status(); !status.ok())
+    co_return command.verb == "commit" ? Complain(status) : ComplainOfRead(status);
+  if (command.verb == "commit" || command.verb == "rollback" || command.output == "json") {
+    std::cout << response->body << std::flush;
+    co_return 0;
+  }
+  nlohmann::json answer = nlohmann::json::parse(response->body, nullptr, false);
+  if (!answer.is_object() || !answer.contains(command.verb == "list" ? "open" : "transaction"))
+    co_return ComplainOfRead(DataLoss("the endpoint does not answer as a node of QuadRaft does"));
+  if (command.verb == "list") {
+    PrintTransactions(std::move(answer));
+  } else {
+    std::cout << TransactionCell(answer, "transaction") << '\n';
+  }
+  co_return 0;
+}
+
+int RunTransactionCommand(const TransactionCommand& command) {
+  const Status valid = CheckTransactionCommand(command);
+  const auto endpoints = valid.ok() ? ParseEndpoints(command.common.endpoint) : valid;
+  if (!endpoints.ok()) {
+    Complain(endpoints.status());
+    return 2;
+  }
+  return RunFlow(command.common,
+                 [&](Env& env) { return SendTransactionCommand(env, *endpoints, command); });
+}
+
+}  // namespace
 
 void AddTransactionCommands(CLI::App* app, const AddCommonOptions& common,
-                            CommandRunners* runners) {}
+                            CommandRunners* runners) {
+  const auto command = std::make_shared<TransactionCommand>();
+  CLI::App* const parser = app->add_subcommand(
+      "transaction", "Begin, commit, roll back and list transactions over several requests");
+  common(parser, &command->common);
+  parser->add_option("verb", command->verb, "begin prints the id of a new transaction")
+      ->required()
+      ->check(CLI::IsMember({"begin", "commit", "rollback", "list"}));
+  parser
+      ->add_option(
+          "id", command->id,
+          "The transaction to commit or roll back; a rollback also takes a name of the list")
+      ->envname("QUADRAFT_TRANSACTION");
+  parser->add_flag("--read-only", command->read_only, "begin: the transaction refuses writes");
+  parser->add_option("--at", command->at,
+                     "begin: read the data of this timestamp or time (2027-01-05T10:00:00Z)");
+  parser->add_option("-o,--output", command->output, "The form of the output")
+      ->check(CLI::IsMember({"table", "json"}))
+      ->capture_default_str();
+  (*runners)["transaction"] = [command] { return RunTransactionCommand(*command); };
+}
 
 }  // namespace quadraft::cli
