@@ -45,7 +45,7 @@ void History::Start() {
 
 void History::CountAllAsWritten() {
   for (const Shards::Part& part : parts_.shards.all()) {
-    if (part.shard->holds_data() && (newest_ || part.shard->state().quad_count() > 0))
+    if (part.shard->holds_data() && (newest_ || part.shard->state().whole_content().quads > 0))
       written_ = std::max(written_, part.shard->state().newest());
   }
 }
@@ -86,13 +86,15 @@ void History::OnShardsChanged() {
 
 void History::Watch(Shard& shard) {
   if (!watched_.insert(shard.group()).second) return;
-  const Hash128 digest = shard.is_local() ? shard.state().content_digest() : Hash128();
+  const Hash128 digest = shard.is_local() ? shard.state().whole_content().digest : Hash128();
   shard.OnChange([this, &shard, seen = digest]() mutable { NoteState(shard.state(), &seen); });
 }
 
 // With one shard every entry has a timestamp, also a mark, so only the digest shows a write.
 void History::NoteState(const store::GraphState& state, Hash128* seen) {
-  const bool changed = std::exchange(*seen, state.content_digest()) != state.content_digest();
+  // Internal quads count too, or their old versions would be held for ever.
+  const Hash128 digest = state.whole_content().digest;
+  const bool changed = std::exchange(*seen, digest) != digest;
   written_ = std::max(written_, changed ? state.newest() : state.transactions().summary().last);
   if (!running_) WakeIfDue(interval());
 }

@@ -48,6 +48,23 @@ ShardSummary SummaryIn(const proto::ShardReadAnswer& answer) {
           .outcomes = answer.outcome_count()};
 }
 
+// The errors of one round over the replicas of a shard.
+struct ReplicaFailures {
+  void Add(const Status& error) {
+    too_old += absl::IsFailedPrecondition(error) ? 1 : 0;
+    slow += absl::IsDeadlineExceeded(error) || absl::IsResourceExhausted(error) ? 1 : 0;
+    if (const std::optional<Timestamp> left = OldestLeft(error))
+      oldest_left = std::min(*left, oldest_left.value_or(*left));
+  }
+  // A read of the past does not wait for a minority that might still keep the timestamp.
+  bool AreFinal(size_t replicas, bool past) const {
+    return 2 * too_old > replicas && (past || too_old == replicas);
+  }
+
+  size_t too_old = 0, slow = 0;
+  std::optional<Timestamp> oldest_left;
+};
+
 Status NoReplicaRead(ShardId shard, const Status& last) {
   return Unavailable("no replica of shard ", shard, " could be read (", last.message(), ")");
 }
@@ -305,14 +322,13 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
     read.mutable_subjects()->Add(named->second.begin(), named->second.end());
   Status last = Unavailable("no node holds all of it");
   std::map<NodeId, Duration> timeouts;
-  std::optional<Timestamp> oldest_left;
   while (true) {
     if (read.kind() != proto::ShardRead::QUESTION)
       QR_CO_RETURN_IF_ERROR(shards_.Find(ref).status());
     const uint64_t reroutes = shards_.reroutes();
     const std::vector<NodeId> nodes = ReplicasToAsk(*reading, to);
     for (const NodeId node : nodes) ProbeIfAvoided(node);
-    size_t too_old = 0, slow = 0;
+    ReplicaFailures failed;
     for (const NodeId node : nodes) {
       NoteUse(reading, node);
       Duration& timeout = timeouts.try_emplace(node, kFirstAttemptTimeout).first->second;
@@ -338,30 +354,27 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
       if (QR_MUTANT("retry-at-new-timestamp")) read.set_timestamp(0);
       last = std::move(answer).status();
       if (AwaitsLostShard(last)) co_return last;
-      too_old += absl::IsFailedPrecondition(last) ? 1 : 0;
-      if (const auto left = OldestLeft(last))
-        oldest_left = std::min(*left, oldest_left.value_or(*left));
-      slow += absl::IsDeadlineExceeded(last) || absl::IsResourceExhausted(last) ? 1 : 0;
+      failed.Add(last);
       // A node that still had the view would have used it.
       if (const auto open = reading->served_by.find(ref.id);
           open != reading->served_by.end() && open->second == node && absl::IsUnavailable(last)) {
         reading->served_by.erase(open);
       }
       shards_.OfBucket(to.buckets.begin).shard->DoubtLeader();
-      QR_CO_RETURN_IF_ERROR(majority);
+      // Any single replica may have closed a past timestamp.
+      if (!reading->options.past) QR_CO_RETURN_IF_ERROR(majority);
       if (!absl::IsDeadlineExceeded(last)) continue;
       avoided_until_[node] = env_.clock().Now() + kAvoidedFor;
       timeout *= 2;
     }
-    const Duration patience =
-        slow == nodes.size() ? kSlowRetryFactor * kRetryTimeout : kRetryTimeout;
+    const bool slow = failed.slow == nodes.size();
+    const Duration patience = slow ? kSlowRetryFactor * kRetryTimeout : kRetryTimeout;
     // A local read is for clients that prefer any answer soon. A node without a quorum has little
     // hope of a replica that has not answered so far.
-    const bool hopeless =
-        reading->at == Timestamp{} && slow == nodes.size() && !shards_.system().leader();
-    // A read of the past does not wait for a minority that might still keep the timestamp.
-    if (2 * too_old > nodes.size() && (reading->options.past || too_old == nodes.size()))
-      co_return RefusedAsOld(*reading, ref.id, last, oldest_left);
+    const bool hopeless = reading->at == Timestamp{} && slow && !shards_.system().leader();
+    if (failed.AreFinal(nodes.size(), reading->options.past))
+      co_return RefusedAsOld(*reading, ref.id, last, failed.oldest_left);
+    if (reading->options.past) QR_CO_RETURN_IF_ERROR(shards_.CheckMajority(ref.id));
     if (nodes.empty() || hopeless || env_.clock().Now() >= begun + patience) break;
     co_await shards_.AwaitReroute(reroutes, kRetryDelay);
   }
