@@ -9,20 +9,20 @@ namespace quadraft::node::openapi {
 // The SPARQL Protocol.
 inline constexpr Operation kQueryByGet =
     OnGet("Runs a SPARQL query, or returns the service description if there is no query.")
-        .With("query @query timeout")
+        .With("query @query timeout Quadraft-Transaction")
         .Returns("QueryResult @read")
         .See("usage.md");
 inline constexpr Operation kQueryOrUpdate =
     OnPost("Runs a SPARQL query, or applies a SPARQL update as one transaction.")
         .With("@query @update timeout @write")
         .Takes("Sparql")
-        .Returns("QueryOrUpdateResult @read @written")
+        .Returns("QueryOrUpdateResult WritePending @read @written")
         .See("usage.md");
 
 // The Graph Store Protocol.
 inline constexpr Operation kReadGraph =
     OnGet("Returns the content of a graph, or of all graphs if the request names none.")
-        .With("@freshness timeout @conditions Accept-Encoding")
+        .With("@freshness timeout @conditions Accept-Encoding Quadraft-Transaction")
         .Returns("Graph NotModified 412 @read");
 inline constexpr Operation kReplaceGraph =
     OnPut("Replaces the content of the named target with the body, in one transaction.")
@@ -36,13 +36,13 @@ inline constexpr Operation kAddToGraph =
         .Returns("GraphCreated GraphChanged @written");
 inline constexpr Operation kDeleteGraph =
     OnDelete("Deletes a graph, or all graphs, in one transaction.")
-        .With("timeout @conditions @session")
+        .With("timeout @conditions @session Quadraft-Transaction")
         .Returns("GraphChanged @written");
 
 // Fuseki's dataset URL, which speaks both protocols.
 inline constexpr Operation kFusekiGet =
     OnGet("Runs a SPARQL query, or returns a graph or all graphs if there is no query.")
-        .With("query @query @target output timeout @conditions")
+        .With("query @query @target output timeout @conditions Quadraft-Transaction")
         .Returns("QueryResult NotModified 412 @read");
 inline constexpr Operation kFusekiPost =
     OnPost("Runs a SPARQL query or update, or adds RDF data, depending on the media type.")
@@ -53,15 +53,15 @@ inline constexpr Operation kFusekiPost =
 // RDF4J's REST API.
 inline constexpr Operation kRdf4jQuery =
     OnGet("Runs a SPARQL query, by default on the union of all graphs.")
-        .With("query @query @rdf4j")
+        .With("query @query @rdf4j Quadraft-Transaction")
         .Returns("QueryResult @rdf4j-read");
 inline constexpr Operation kRdf4jQueryOrUpdate =
     OnPost("Runs a SPARQL query or update on the union of all graphs.")
         .With("@query @update @rdf4j @write")
         .Takes("Sparql")
-        .Returns("QueryOrUpdateResult @read @written");
+        .Returns("QueryOrUpdateResult WritePending @read @written");
 inline constexpr Operation kReadStatements = OnGet("Returns the statements that match a pattern.")
-                                                 .With("@pattern")
+                                                 .With("@pattern Quadraft-Transaction")
                                                  .Returns("Graph @rdf4j-read");
 inline constexpr Operation kReplaceStatements =
     OnPut("Replaces the statements of one graph, or of all graphs, with the body.")
@@ -75,8 +75,8 @@ inline constexpr Operation kAddStatements =
         .Returns("UpdateResult GraphChanged @written");
 inline constexpr Operation kDeleteStatements =
     OnDelete("Deletes the statements that match a pattern, or all if there is no pattern.")
-        .With("@pattern @conditions @session")
-        .Returns("UpdateResult @written");
+        .With("@pattern @conditions @session Quadraft-Transaction")
+        .Returns("UpdateResult WritePending @written");
 
 // The grants of a user, a group or a token.
 inline constexpr Operation kGiveGrant =

@@ -16,7 +16,7 @@ constexpr Group kGroups[] = {
     {"@target", "graph default all"},
     {"@conditions", "If-Match If-None-Match"},
     {"@session", "Quadraft-Session Quadraft-Sequence Quadraft-Acknowledged"},
-    {"@write", "@conditions @session Content-Encoding"},
+    {"@write", "@conditions @session Quadraft-Transaction Content-Encoding"},
     {"@rdf4j", "timeout.rdf4j baseURI distinct.rdf4j offset.rdf4j limit.rdf4j"},
     {"@pattern", "subj pred obj context timeout.rdf4j"},
     {"@membership", "add witness promote demote remove update.member vacate transfer"},
@@ -384,9 +384,10 @@ constexpr Response kResponses[] = {
 };
 
 constexpr ResponseHeader kResponseHeaders[] = {
-    {"Quadraft-Outcome", "'done'|'repeated'|'none'|'unknown'",
+    {"Quadraft-Outcome", "'done'|'repeated'|'pending'|'none'|'unknown'",
      "What became of a write. With `done` it was applied, or with a 4xx status in a session "
      "refused for good. With `repeated` the response is that of an earlier copy in the session. "
+     "With `pending` it waits for the commit of its transaction. "
      "With `none` it had no effect, and with `unknown` it may have been applied or may yet be."},
     {"Quadraft-Inserted", "integer",
      "The number of new quads. It is absent if the caller may not read the affected graphs."},

@@ -108,8 +108,8 @@ constexpr Schema kSchemas[] = {
      "commit_index:integer applied_index:integer last_index:integer shards:integer quads?:integer "
      "digest?:string groups:RaftGroup[] version:string commit?:string cluster?:string "
      "different_settings:DifferentSettings[] sessions?:SessionCounts local?:Holdings "
-     "history?:HistoryMarks sagas?:SagaStatus open_transactions?:integer feed_consumers?:integer "
-     "named_feeds?:integer"},
+     "history?:HistoryMarks sagas?:SagaStatus interactive_transactions:integer "
+     "feed_consumers?:integer named_feeds?:integer"},
     {"Holdings", "What a node of an elastic cluster holds itself.",
      "replicas:integer held_quads?:integer held_sessions:integer"},
     {"RaftGroup", "This node's replica of a Raft group. Only the leader reports `peers`.",

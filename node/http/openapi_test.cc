@@ -321,7 +321,23 @@ class OpenApiTest : public testing::Test {
       Get(prefix, 404);
     }
     Send("DELETE", ds + "/namespaces", 204);
-    Send("POST", ds + "/transactions", 501);
+    const std::string begun = Member(Send("POST", ds + "/transactions", 201), "transaction");
+    const std::string transaction = StrCat(ds, "/transactions/", begun);
+    Send("PUT", transaction + "?action=SIZE", 200);
+    Send("POST", transaction + "?action=PING", 200);
+    Send("DELETE", transaction, 204);
+  }
+
+  void UseTransactions() {
+    const std::string id = Member(Send("POST", "/transactions", 201), "transaction");
+    const http::Headers inside = {{"quadraft-transaction", id}};
+    Send("POST", "/sparql", 204, kUpdateType, kInsertion, inside);
+    Get("/store?all", 200, inside);
+    Get("/transactions");
+    Send("POST", StrCat("/transactions/", id, "/commit"), 200);
+    Send("DELETE", "/transactions/" + id, 410);
+    const http::Response reading = Send("POST", "/transactions?read-only=true", 201);
+    Send("DELETE", "/transactions/" + Member(reading, "transaction"), 204);
   }
 
   void UseThePast() {
@@ -586,6 +602,7 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   Get("/store?all");
   UseSessions();
   UseRdf4j();
+  UseTransactions();
   UseAccounts();
   UseLogins();
   UseThePast();
@@ -597,10 +614,9 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   UsePlacement();
   RecoverShard();
 
-  // These operations got only requests that fail. The first never succeeds, the second never ends,
+  // These operations got only requests that fail. The first never ends,
   // and the others need shards or a browser's login, which other tests have.
-  std::set<std::string> failing = {"postRepositoriesIdTransactions",
-                                   "getBackupLog",
+  std::set<std::string> failing = {"getBackupLog",
                                    "getBackupRanges",
                                    "getBackupTimes",
                                    "postRestore",
