@@ -72,6 +72,9 @@ struct VersionSource;
 
 inline constexpr size_t kTakenOverAtOnce = 4096;  // Changes of an older format that are added together.
 
+// A released name. The number of retired spaces has no limit (retired_spaces.h).
+inline constexpr size_t kRetiredSpacesMax = 16;
+
 struct ApplyResult {
   uint64_t inserted = 0;
   uint64_t deleted = 0;

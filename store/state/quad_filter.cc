@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/rdf/internal_graph.h"
+#include "store/runs/run.h"
+
 namespace quadraft::store {
 namespace {
 
@@ -27,6 +30,8 @@ StatusOr<QuadFilter> QuadFilter::For(std::span<const txn::ReadPattern> patterns,
       pattern.ids[i] = id.value_or(TermId()).value();
     }
     if (has_unknown_term) continue;
+    const bool internal = asked.graph && rdf::IsInternalGraph(*asked.graph);
+    (internal ? filter.wants_internal_ : filter.wants_users_) = true;
     auto shape = std::ranges::find(filter.shapes_, pattern.named, &Shape::named);
     if (shape == filter.shapes_.end()) shape = filter.shapes_.insert(shape, {pattern.named, {}});
     if (shape->keys.insert(pattern.ids).second) known.push_back(pattern);
@@ -60,7 +65,7 @@ void QuadFilter::ChooseRanges(const std::vector<Pattern>& patterns, bool any_ord
 }
 
 bool QuadFilter::Matches(const IdQuad& quad) const {
-  const bool internal = TagOf(quad[kGraphColumn]) == IdTag::kLiteral;
+  const bool internal = IsInternalGraphId(quad[kGraphColumn]);
   return std::ranges::any_of(shapes_, [&](const Shape& shape) {
     KeyIds key{};
     for (size_t i = 0; i < key.size(); ++i) key[i] = shape.named[i] ? quad[i].value() : 0;

@@ -30,6 +30,8 @@ class QuadFilter {
   const std::vector<KeyPrefix>& prefixes() const { return prefixes_; }
   // An internal quad matches only a pattern that names its graph.
   bool Matches(const IdQuad& quad) const;
+  // Returns false if no internal quad can match, or with `internal` false no user's quad.
+  bool MayMatchKind(bool internal) const { return internal ? wants_internal_ : wants_users_; }
 
  private:
   // The patterns that name the same positions. An absent position has the id zero.
@@ -45,6 +47,7 @@ class QuadFilter {
   void ChooseRanges(const std::vector<Pattern>& patterns, bool any_order);
 
   std::vector<Shape> shapes_;
+  bool wants_internal_ = false, wants_users_ = false;
   Permutation order_ = Permutation::kSpog;
   std::vector<KeyPrefix> prefixes_;
 };

@@ -36,10 +36,11 @@ uint64_t RangeSortKey(uint32_t bucket, uint64_t ordinal) {
 class RangeReader::Scan {
  public:
   // With `only_changes`, runs and blocks that end at or before `since` are not read. The scan has
-  // the key ranges of `filter`, or all quads if that is null, but it does not apply the filter.
+  // the key ranges of `filter`, or all quads if that is null, but it does not match each quad.
   Scan(const VersionSource& source, bool only_changes, Timestamp since, Timestamp until,
        const QuadFilter* filter = nullptr)
       : source_(source),
+        filter_(filter),
         since_(since.value()),
         until_(until.value()),
         may_skip_(only_changes && source.spaces.size() == 1 && since != Timestamp()),
@@ -80,17 +81,22 @@ class RangeReader::Scan {
     bool taken = true, has_quad = false;
   };
 
+  // Internal quads lie in runs of their own, so a reader of one kind passes over the other.
+  bool Wants(bool internal) const { return filter_ == nullptr || filter_->MayMatchKind(internal); }
+
   Status OpenRange(const KeyPrefix& prefix) {
     cursors_.clear();
     skips_rows_ = false;
     for (const VersionSource::Space& space : source_.spaces) {
       RunMerge& merge = cursors_.emplace_back().merge;
       for (const auto& run : space.runs->recent) {
+        if (!Wants(IsInternal(*run))) continue;
         const bool skipped = may_skip_ && run->newest <= since_;
         skips_rows_ |= skipped;
         if (!skipped) merge.Add(RunCursor(*run, order_, prefix));
       }
       for (const auto& run : space.runs->stored) {
+        if (!Wants(IsInternal(*run))) continue;
         skips_rows_ |= may_skip_;
         if (may_skip_ && run->newest.value() <= since_) continue;
         RunCursor cursor(*run, *space.snapshot, order_, prefix);
@@ -152,6 +158,7 @@ class RangeReader::Scan {
   }
 
   const VersionSource& source_;
+  const QuadFilter* const filter_;
   const uint64_t since_, until_;
   const bool may_skip_;
   const Permutation order_;
