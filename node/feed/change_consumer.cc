@@ -7,6 +7,7 @@
 #include "core/rdf/patch.h"
 #include "node/backup/version_holds.h"
 #include "node/feed/named_feeds.h"
+#include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 namespace {
@@ -15,6 +16,13 @@ namespace {
 // by this factor while it is empty, and shrinks by it if there is no room to sort.
 constexpr uint64_t kWindowFactor = 8;
 constexpr uint64_t kWindowMin = 64, kWindowMax = uint64_t{1} << 56;
+
+Status TooManyInitialQuads(uint64_t rows_max) {
+  return sparql::WithAdvice(
+      sparql::UnprocessableContent(StrCat("there are more initial quads than the ", rows_max,
+                                          " rows that the user's roles allow")),
+      "Use a narrower filter, or ask an administrator for more.");
+}
 
 }  // namespace
 
@@ -27,7 +35,8 @@ ChangeConsumer::ChangeConsumer(Context context, NamedFeeds& named, FeedRequest r
 void ChangeConsumer::ForgetErased(Timestamp through) {
   Consumer::ForgetErased(through);
   if (reads_from_ && *reads_from_ < through)
-    Interrupt(CursorGone("an erasure has removed changes that the consumer had not read"));
+    Interrupt(Unavailable(
+        "an erasure has ended this read of older changes; resume from the last cursor"));
 }
 
 Task<StatusOr<Timestamp>> ChangeConsumer::Open() {
@@ -107,6 +116,8 @@ Task<StatusOr<bool>> ChangeConsumer::ReadAlone(ChangesRequest request) {
   request.patterns = request_.filter.Patterns();
   reads_from_ = position_;
   const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
+  // The initial quads are an export, so the limit on the rows of an answer applies to them.
+  const uint64_t rows_max = initial ? parts_.access.LimitsOf(by_).rows : 0;
   bool any = false;
   std::string row;
   for (bool more = true; more;) {
@@ -119,6 +130,8 @@ Task<StatusOr<bool>> ChangeConsumer::ReadAlone(ChangesRequest request) {
     any |= more;
     for (size_t i = 0; more && i < toggles.size(); ++i) {
       if (!Wants(toggles[i].quad)) continue;
+      if (rows_max != 0 && writer_.notes().rows == rows_max)
+        co_return TooManyInitialQuads(rows_max);
       row.clear();
       rdf::AppendPatchChange(&row, toggles[i].added, toggles[i].quad);
       more = Give(toggles[i].at, until, row);
@@ -135,9 +148,9 @@ Task<StatusOr<bool>> ChangeConsumer::ReadAlone(ChangesRequest request) {
 Task<Status> ChangeConsumer::SendInitial() {
   if (given_) co_return OkStatus();
   ChangesRequest request{.until = position_, .from_nothing = true};
-  const uint64_t changes_before = writer_.notes().rows.value_or(0);
+  const uint64_t rows_before = writer_.notes().rows.value_or(0);
   QR_CO_RETURN_IF_ERROR((co_await ReadAlone(std::move(request))).status());
-  if (writer_.notes().rows.value_or(0) == changes_before) {
+  if (writer_.notes().rows.value_or(0) == rows_before) {
     BeginChange(position_, position_);
     EndChange(position_);
     Flush();

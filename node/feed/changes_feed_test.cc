@@ -1,12 +1,14 @@
 // GET /changes on simulated clusters, as pages and as event streams.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 #include <string>
 
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/feed_clients.h"
 #include "node/testing/variants.h"
+#include "store/testing/file_search.h"
 
 namespace quadraft::node {
 namespace {
@@ -282,6 +284,43 @@ TEST(ChangesFeedRightsTest, StreamWithoutALoginEndsWhenLoginsBecomeRequired) {
   EXPECT_EQ(listener.Count("change"), 0);
 }
 
+TEST(ChangesFeedRightsTest, LimitsOfARoleApplyToInitialQuadsAndLiveQueries) {
+  SimCluster cluster(/*seed=*/1, 3, {}, 0, FeedClients::WithLogins);
+  FeedClients clients(cluster, /*logins=*/true);
+  clients.Write("INSERT DATA { <urn:s> <urn:p> 1, 2 ; <urn:q> 3 }");
+  ASSERT_LT(clients.Ask("PUT", "/roles/reader", "", R"({"rows":2,"queries":1})").status, 300);
+  const std::string reader = clients.NewToken("reader", R"({"role":"reader"})");
+  EXPECT_EQ(clients.Listen(NodeId{1}, "initial=true&pred=urn:p", reader).mirror().size(), 2u);
+  FeedListener& all = clients.Listen(NodeId{1}, "initial=true", reader);
+  EXPECT_EQ(nlohmann::json::parse(all.Last("end"))["status"], 422);
+  EXPECT_EQ(all.Count("change"), 0);
+  EXPECT_EQ(clients.Live(NodeId{1}, "SELECT * { ?s ?p ?o }", reader).status, 422);
+  EXPECT_EQ(clients.Live(NodeId{1}, "SELECT * { ?s <urn:p> ?o }", reader).status, 200);
+  EXPECT_EQ(clients.Live(NodeId{1}, "SELECT * { ?s <urn:q> ?o }", reader).status, 429);
+}
+
+TEST(ChangesFeedAuditTest, FeedsAreAuditedAndPagesAllowOtherOrigins) {
+  SimCluster cluster(/*seed=*/1, 3, {}, 0, [](NodeId, NodeOptions* options) {
+    options->audit.of = AuditTrailOptions::Of::kChanges;
+    options->cors_origins = "*";
+  });
+  FeedClients clients(cluster);
+  ASSERT_EQ(clients.Ask("PUT", "/feeds/logged").status, 201);
+  ASSERT_EQ(clients.Ask("POST", "/feeds/logged/ack", "", clients.CursorNow()).status, 204);
+  cluster.world().RunFor(seconds(2));
+  const auto is_logged = [&](std::string_view path) {
+    return !store::SearchFiles(cluster.process(NodeId{1}).disk(), path).value().empty();
+  };
+  EXPECT_TRUE(is_logged("/feeds/logged"));
+  EXPECT_FALSE(is_logged("/feeds/logged/ack"));
+  const http::Request page{
+      .method = "GET", .path = "/changes", .headers = {{"origin", "http://127.0.0.1:3000"}}};
+  const http::Headers headers = cluster.Call(NodeId{1}, page).value().headers;
+  EXPECT_EQ(http::Find(headers, "access-control-allow-origin"), "*");
+  EXPECT_NE(http::Find(headers, "access-control-expose-headers").find("quadraft-cursor"),
+            std::string_view::npos);
+}
+
 TEST_IN(kOneShardVariant, ChangesFeedUpgradeTest, FeedWaitsForTheFinalizedUpgrade) {
   SimCluster cluster(/*seed=*/1, 3, {}, 0,
                      [](NodeId, NodeOptions* options) { options->replica.wire_version = 15; });
@@ -323,6 +362,41 @@ TEST_IN(kElasticVariant, ChangesFeedElasticTest, HintsFollowSplitsMergesAndNewLe
   cluster.world().RunFor(seconds(2));
   EXPECT_EQ(listener.mirror(), clients.Dataset());
   EXPECT_EQ(listener.copy.surprises, 0);
+}
+
+TEST_IN(kElasticVariant, ChangesFeedElasticTest,
+        LostShardStopsOnlyItsConsumersUntilARecoveryResetsAll) {
+  constexpr NodeId kReader{7};
+  ElasticCluster cluster(/*seed=*/1, {.nodes = 7, .shards = 2, .empty_node = kReader});
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  FeedClients clients(cluster);
+  clients.node = kReader;
+  ASSERT_EQ(clients.Ask("POST", "/balance/pause").status, 200);
+  ASSERT_TRUE(cluster.WaitUntilSettled());
+  ASSERT_EQ(clients.Ask("PUT", "/feeds/named").status, 201);
+  const std::string safe = cluster.SubjectIn(1);
+  FeedListener& all = clients.Listen(kReader, "");
+  FeedListener& narrow = clients.Listen(kReader, "subj=" + http::PercentEncode(safe));
+  const placement::Directory directory = cluster.directory();
+  std::vector<NodeId> voters = directory.shards[0].voters;
+  std::ranges::stable_sort(voters, {}, [&](NodeId id) { return directory.shards[1].HasVoter(id); });
+  for (const NodeId lost : {voters[0], voters[1]}) cluster.process(lost).Crash();
+  cluster.world().RunFor(seconds(5));
+  clients.Write(StrCat("INSERT DATA { ", safe, " <urn:p> 1 }"));
+  cluster.world().RunFor(seconds(25));
+  EXPECT_EQ(narrow.mirror().size(), 1u);
+  EXPECT_FALSE(narrow.ended);
+  EXPECT_EQ(nlohmann::json::parse(all.Last("end"))["status"], 503);
+
+  const http::Response recovery =
+      clients.Ask("POST", StrCat("/shards/", directory.shards[0].id, "/recover"));
+  ASSERT_EQ(recovery.status, 200) << recovery.body;
+  cluster.world().RunFor(seconds(15));
+  all.Connect(kReader);
+  clients.Settle();
+  EXPECT_EQ(all.Count("reset"), 1);
+  EXPECT_EQ(narrow.Count("reset"), 1);
+  EXPECT_EQ(clients.Json("/feeds/named")["state"], "reset");
 }
 
 }  // namespace

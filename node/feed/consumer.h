@@ -45,6 +45,11 @@ class Consumer {
   Consumer& operator=(const Consumer&) = delete;
   virtual ~Consumer() = default;
 
+  // This is null if no login was required.
+  const PrincipalPtr& by() const { return by_; }
+  // Returns true if the limit on a user's concurrent queries applies.
+  virtual bool is_query() const { return false; }
+
   // Answers the request, and returns when the response has ended.
   Task<void> Serve();
   // Answers with `why`, in place of Serve.

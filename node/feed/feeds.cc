@@ -1,5 +1,6 @@
 #include "node/feed/feeds.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
@@ -44,13 +45,26 @@ void Feeds::ServeLiveQuery(sparql::Query query, const QueryRequest& request,
       Serve(std::make_unique<LiveQuery>(context, std::move(query), request, std::move(writer))));
 }
 
-Task<void> Feeds::Serve(std::unique_ptr<Consumer> consumer) {
-  if (stopping_) co_return consumer->Refuse(FeedNodeStops());
+Status Feeds::Admit(const Consumer& consumer) const {
+  if (stopping_) return FeedNodeStops();
   if (const uint64_t limit = parts_.settings.Number("max-consumers"); consumers_.size() >= limit) {
-    co_return consumer->Refuse(
-        ResourceExhausted("this node serves as many consumers as max-consumers allows (", limit,
-                          "); retry later or elsewhere"));
+    return ResourceExhausted("this node serves as many consumers as max-consumers allows (", limit,
+                             "); retry later or elsewhere");
   }
+  const uint64_t most = consumer.is_query() ? parts_.access.LimitsOf(consumer.by()).queries : 0;
+  if (most == 0) return OkStatus();
+  const auto own = std::ranges::count_if(consumers_, [&consumer](const auto& one) {
+    const Consumer& other = *one.second;
+    return other.is_query() && other.by() != nullptr && other.by()->name == consumer.by()->name;
+  });
+  if (static_cast<uint64_t>(own) < most) return OkStatus();
+  return ResourceExhausted("the roles of ", consumer.by()->name, " allow ", most,
+                           " live queries at once on a node");
+}
+
+Task<void> Feeds::Serve(std::unique_ptr<Consumer> consumer) {
+  if (const Status admitted = Admit(*consumer); !admitted.ok())
+    co_return consumer->Refuse(admitted);
   const uint64_t id = ++last_consumer_;
   consumers_[id] = consumer.get();
   const absl::Cleanup leave = [this, id] { consumers_.erase(id); };

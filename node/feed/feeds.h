@@ -53,6 +53,7 @@ class Feeds : public Service {
   void AddStatus(JsonObject* status) const override;
 
  private:
+  Status Admit(const Consumer& consumer) const;
   Task<void> Serve(std::unique_ptr<Consumer> consumer);
 
   const FeedParts parts_;

@@ -8,6 +8,7 @@
 #include "node/base/errors.h"
 #include "node/feed/filter.h"
 #include "node/query/queries.h"
+#include "sparql/exec/memory_pool.h"
 
 namespace quadraft::node {
 
@@ -17,12 +18,29 @@ LiveQuery::LiveQuery(Context context, sparql::Query query, const QueryRequest& r
       query_(std::make_shared<const sparql::Query>(std::move(query))),
       accept_(request.accept),
       timeout_(request.deadline - parts_.env.clock().Now()),
-      has_other_options_(request.explain || request.freshness.at || writer_.notes().scope) {}
+      has_other_options_(request.explain || request.freshness.at || request.freshness.at_time ||
+                         writer_.notes().scope) {}
+
+LiveQuery::~LiveQuery() { parts_.resources.memory->Give(answer_bytes_); }
+
+Status LiveQuery::Keep(std::shared_ptr<const LiveAnswer> answer) {
+  sparql::MemoryPool& memory = *parts_.resources.memory;
+  memory.Give(std::exchange(answer_bytes_, 0));
+  answer_ = nullptr;
+  if (answer == nullptr) return OkStatus();
+  size_t bytes = answer->reads.size() * sizeof(txn::ReadPattern);
+  for (const std::string& row : answer->rows) bytes += sizeof(std::string) + row.size();
+  if (!memory.Take(bytes))
+    return ResourceExhausted("this node has no memory left for the answer of a live query");
+  answer_bytes_ = bytes;
+  answer_ = std::move(answer);
+  return OkStatus();
+}
 
 void LiveQuery::ForgetErased(Timestamp through) {
   Consumer::ForgetErased(through);
   if (!stale_ && position_.at >= through) return;
-  answer_ = nullptr;
+  Keep(nullptr).IgnoreError();
   stale_ = true;
 }
 
@@ -109,7 +127,7 @@ Task<Status> LiveQuery::Refresh() {
     if (outcome.ok()) {
       if (QR_MUTANT("live-read-set-not-renewed") && answer_ != nullptr)
         outcome->answer->reads = answer_->reads;
-      answer_ = std::move(outcome->answer);
+      QR_CO_RETURN_IF_ERROR(Keep(std::move(outcome->answer)));
       stale_ = false;
       writer_.notes().rows = answer_->rows.size();
       if (!begun()) BeginEventStream();

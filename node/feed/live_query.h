@@ -28,6 +28,9 @@ class LiveQuery : public Consumer {
   LiveQuery(Context context, sparql::Query query, const QueryRequest& request,
             http::ResponseWriter writer);
 
+  ~LiveQuery() override;
+
+  bool is_query() const override { return true; }
   void ForgetErased(Timestamp through) override;
 
  private:
@@ -45,6 +48,8 @@ class LiveQuery : public Consumer {
   // Runs the query at `position_` or later, and sends what has changed.
   Task<Status> Refresh();
   Task<StatusOr<Outcome>> Evaluate();
+  // Replaces `answer_`, whose memory counts towards that of the node's queries.
+  Status Keep(std::shared_ptr<const LiveAnswer> answer);
 
   const std::shared_ptr<const sparql::Query> query_;
   const std::string accept_;
@@ -54,6 +59,7 @@ class LiveQuery : public Consumer {
   const bool has_other_options_;
   // The client's answer, or null if the next event must have all rows.
   std::shared_ptr<const LiveAnswer> answer_;
+  size_t answer_bytes_ = 0;
   // Its scope stands for the read grants of the last run. Unless `stale_` is set, `answer_` is the
   // answer at this cursor.
   Cursor position_;

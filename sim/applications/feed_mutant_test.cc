@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/feed_clients.h"
+#include "sim/cluster/folders.h"
 
 namespace quadraft::node {
 namespace {
@@ -100,18 +101,28 @@ TEST(FeedMutantTest, NewRightResetsTheCopy) {
   });
 }
 
-// The other cluster is further on, so only the epoch tells that the cursor is not its own.
-TEST(FeedMutantTest, CursorOfALostClusterIsRefused) {
+// The restored cluster soon passes the cursor's timestamp, so only the epoch shows the loss.
+TEST(FeedMutantTest, RestoreKeepsNamedFeedsAndRefusesOlderCursors) {
   ExpectFeedBugShows("cursor-survives-recovery", [] {
-    // As in production, a new cluster then finalizes its formats, and draws its id.
-    const auto real = [](NodeId, NodeOptions* options) {
+    // As in production, the new cluster then finalizes its formats, and draws its id.
+    SimCluster cluster(/*seed=*/1, /*nodes=*/1, {}, 0, [](NodeId, NodeOptions* options) {
       options->formats_before_upgrade = replica::kWireVersionReleased;
-    };
-    SimCluster lost(/*seed=*/1, /*nodes=*/1, {}, 0, real), other(/*seed=*/2, 1, {}, 0, real);
-    FeedClients before(lost), after(other);
-    before.Write("INSERT DATA { <urn:s> <urn:p> 'lost' }");
-    for (int i = 0; i < 5; ++i) after.Write(StrCat("INSERT DATA { <urn:s> <urn:p> ", i, " }"));
-    return after.Ask("GET", "/changes", "since=" + before.CursorNow()).status == 410;
+    });
+    FeedClients clients(cluster);
+    EXPECT_EQ(clients.Ask("PUT", "/feeds/kept", "pred=urn:p").status, 201);
+    const std::string backup = clients.Ask("GET", "/backup").body;
+    clients.Write("INSERT DATA { <urn:s> <urn:p> 'lost' }");
+    const std::string cursor = clients.CursorNow();
+    sim::Process& process = cluster.process(kFeedNode);
+    process.Crash();
+    process.disk().Restore(sim::RestoredFolder(backup, kFeedNode, 1, /*seed=*/2).value());
+    process.Start();
+    EXPECT_TRUE(cluster.WaitForLeader());
+    for (int i = 0; i < 9; ++i) clients.Write(StrCat("INSERT DATA { <urn:s> <urn:p> ", i, " }"));
+    nlohmann::json feed = clients.Json("/feeds/kept");
+    EXPECT_EQ(feed["filter"]["pred"][0], "<urn:p>");
+    return feed["state"] == "reset" &&
+           clients.Ask("GET", "/changes", "since=" + cursor).status == 410;
   });
 }
 
