@@ -284,9 +284,10 @@ TEST_F(SagasTest, NothingIsWrittenOnceAllSagasHaveEnded) {
   cluster_.world().RunFor(seconds(5));
   Node& driver = *cluster_.node(bed_.DriverOf("order", "1"));
   const Shard& shard = driver.shards()[driver.shards().map().Of(saga::SubjectOf("order", "1"))];
-  const LogIndex applied = shard.state().applied_index();
+  // The applied index would also count the entry of a leader that is moved meanwhile.
+  const Timestamp newest = shard.state().newest();
   cluster_.world().RunFor(seconds(20));
-  EXPECT_EQ(shard.state().applied_index(), applied);
+  EXPECT_EQ(shard.state().newest(), newest);
 }
 
 TEST_IN(kElasticVariant, SagaCutTest, SagasGoOnThroughASplitAMergeAndAMove) {
