@@ -8,6 +8,7 @@
 
 #include "net/http/event_stream.h"
 #include "node/base/json.h"
+#include "node/query/read_set.h"
 #include "node/query/system_graph_name.h"
 #include "sparql/algebra/clone.h"
 #include "sparql/algebra/walk.h"
@@ -15,7 +16,6 @@
 #include "sparql/federation/virtual_graph.h"
 #include "sparql/functions/registry.h"
 #include "sparql/protocol/errors.h"
-#include "sparql/update/read_patterns.h"
 #include "sparql/update/scan_recorder.h"
 
 namespace quadraft::node {
@@ -100,17 +100,10 @@ Status CheckLiveQuery(const sparql::Query& query) {
                          ", because its answer could then change without an update");
 }
 
-std::vector<txn::ReadPattern> LiveQueryPatterns(const sparql::Query& query) {
-  if (query.entailment != sparql::Entailment::kSimple) return {txn::ReadPattern()};
-  sparql::ReadPatterns patterns;
-  patterns.AddWhere(*query.pattern, query.dataset);
-  return patterns.Take();
-}
-
 StatusOr<LiveAnswer> EvaluateLiveQuery(const sparql::Query& query,
                                        std::shared_ptr<const store::ReadView> view,
                                        const sparql::QueryLimits& limits, size_t rows_max) {
-  LiveAnswer answer{.ordered = HasOrderBy(*query.pattern), .reads = LiveQueryPatterns(query)};
+  LiveAnswer answer{.ordered = HasOrderBy(*query.pattern), .reads = PatternsReadBy(query)};
   // Only over a gathered view do the scans alone decide the answer.
   std::shared_ptr<sparql::ScanRecorder> recorder;
   if (view->is_gathered() && query.entailment == sparql::Entailment::kSimple)

@@ -31,8 +31,6 @@ struct LiveAnswer {
 
 // Returns InvalidArgument unless the query is a SELECT whose answer depends on the quads alone.
 Status CheckLiveQuery(const sparql::Query& query);
-// Returns patterns for every quad that the query may read, whatever the data is.
-std::vector<txn::ReadPattern> LiveQueryPatterns(const sparql::Query& query);
 
 // Returns an error with the HTTP status 422 if the answer has more than `rows_max` rows, or more
 // than kLiveBytesMax bytes.

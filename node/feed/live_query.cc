@@ -8,6 +8,7 @@
 #include "node/base/errors.h"
 #include "node/feed/filter.h"
 #include "node/query/queries.h"
+#include "node/query/read_set.h"
 #include "sparql/exec/memory_pool.h"
 
 namespace quadraft::node {
@@ -54,7 +55,7 @@ Task<Status> LiveQuery::Run() {
   const http::Request* const request = writer_.event_stream_request();
   const bool head_only = request != nullptr && request->method == "HEAD";
   // No hint is lost, because every write after the next timestamp comes after the subscription.
-  Subscribe(LiveQueryPatterns(*query_));
+  Subscribe(PatternsReadBy(*query_));
   QR_CO_ASSIGN_OR_RETURN(position_, co_await PresentCursor(parts_));
   QR_CO_RETURN_IF_ERROR(co_await Refresh());
   uint64_t beat = context_.rounds.beat();
@@ -148,8 +149,9 @@ Task<StatusOr<LiveQuery::Outcome>> LiveQuery::Evaluate() {
   const MonotonicTime deadline = clock.Now() + timeout_;
   Freshness freshness;
   freshness.at = position_.at;
+  const std::vector<txn::ReadPattern> read_set = ReadSetOf(*query_, parts_.snapshots.shard_count());
   QR_CO_ASSIGN_OR_RETURN(DatasetView dataset,
-                         co_await parts_.queries.Read(freshness, deadline, by_));
+                         co_await parts_.queries.ReadPart(read_set, freshness, deadline, by_));
   position_.scope = ScopeOf(FeedFilter(), dataset.rights.get());
   const auth::Limits of_user = parts_.access.LimitsOf(by_);
   sparql::QueryLimits limits = parts_.resources.Limits(parts_.env, deadline);

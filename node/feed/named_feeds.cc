@@ -1,6 +1,7 @@
 #include "node/feed/named_feeds.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "node/base/json.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/shard/shards.h"
+#include "node/txn/changes.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
@@ -39,6 +41,13 @@ Status FeedOfOtherUser(std::string_view name) {
 
 Status FeedLostChanges() {
   return CursorGone("an erasure has removed changes that this feed had not acknowledged");
+}
+
+// Returns a 410 status if the changes after `since` are gone.
+Task<Status> CheckFeedHistory(Changes& changes, const FeedFilter& filter, Timestamp since) {
+  const std::unique_ptr<ChangeStream> stream =
+      changes.Read({.since = since, .until = since.Next(), .patterns = filter.Patterns()});
+  co_return (co_await stream->Next()).status();
 }
 
 void NoteFeedLogin(const PrincipalPtr& by, NamedFeed* feed) {
@@ -179,6 +188,11 @@ Task<StatusOr<bool>> NamedFeeds::Create(std::string name, FeedFilter filter, Fee
   QR_CO_ASSIGN_OR_RETURN(Cursor present, co_await Admit(by));
   QR_CO_RETURN_IF_ERROR(parts_.access.Check(by, auth::kReadData));
   present.scope = ScopeOf(filter, by == nullptr ? nullptr : parts_.access.RightsOf(*by).get());
+  if (!all().contains(name)) {
+    QR_CO_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, parts_.records()));
+    if (from.at < present.at)
+      QR_CO_RETURN_IF_ERROR(co_await CheckFeedHistory(parts_.changes, filter, from.at));
+  }
   bool created = false;
   Edit create = [&](std::optional<NamedFeed>* feed) -> Status {
     created = !feed->has_value();

@@ -150,6 +150,7 @@ TEST_F(NamedFeedsTest, ForcedErasureLeavesTheTextInNoFeed) {
   EXPECT_EQ(Consume("late", &mirror), 410);
   EXPECT_EQ(Ack("late", created), 410);
   EXPECT_EQ(clients_.Page("since=" + before, &mirror).status, 410);
+  EXPECT_EQ(clients_.Ask("PUT", "/feeds/new", "since=" + before).status, 410);
 
   // The feed starts again, and its redacted filter matches as before.
   ASSERT_EQ(clients_.Page("feed=late&initial=true", &mirror).status, 200);
