@@ -135,6 +135,11 @@ void SagaHandler::TriggerPage(http::Request request, http::ResponseWriter writer
 
 Task<void> SagaHandler::Serve(Page page, http::Request request, http::ResponseWriter writer) {
   writer.notes().changes = request.method != "GET" && request.method != "HEAD";
+  Status fresh = co_await parts_.sagas.catalog().Freshen();
+  // This node may have admitted the request before it had heard that logins are required.
+  if (fresh.ok() && request.by == nullptr && parts_.sagas.context().access.required())
+    fresh = Unavailable("nothing was done: the cluster now requires a login; send one");
+  if (!fresh.ok()) co_return RespondError(writer, fresh, AcceptOf(request));
   StatusOr<http::Response> response = co_await (this->*page)(request, writer);
   if (!response.ok()) co_return RespondError(writer, response.status(), AcceptOf(request));
   SendResponse(writer, *std::move(response));
@@ -171,7 +176,6 @@ SagaHandler::Answer SagaHandler::Definition(const http::Request& request, http::
                            co_await catalog.Define(url[0], request.body, &created));
     co_return SagaResponse(saga::DefinitionJson(defined), created);
   }
-  QR_CO_RETURN_IF_ERROR(co_await catalog.Freshen());
   Access& access = parts_.sagas.context().access;
   if (!saga::IsOperator(access, request.by))
     QR_CO_RETURN_IF_ERROR(access.Check(request.by, auth::kWriteData));
@@ -219,7 +223,6 @@ SagaHandler::Answer SagaHandler::Command(const http::Request& request, http::Res
 SagaHandler::Answer SagaHandler::Triggers(const http::Request& request, http::ResponseWriter&) {
   QR_CO_RETURN_IF_ERROR(SagaUrlWith(request, "").status());
   Sagas& sagas = parts_.sagas;
-  QR_CO_RETURN_IF_ERROR(co_await sagas.catalog().Freshen());
   co_return SagaResponse(saga::TriggersJson(sagas.context(), sagas.catalog(), request.by));
 }
 

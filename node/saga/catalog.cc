@@ -150,7 +150,6 @@ Task<StatusOr<DefinitionVersion>> Catalog::Define(std::string name, std::string 
                                                   bool* created) {
   QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
   QR_CO_ASSIGN_OR_RETURN(const DefinitionPtr parsed, Parse(rdf::WithoutByteOrderMark(text)));
-  QR_CO_RETURN_IF_ERROR(co_await Freshen());
   const std::string key = StrCat(kDefinitionRecords, name);
   const DefinitionRecord before = DecodeDefinitionRecord(records().Find(key));
   DefinitionVersion defined{name, before.version, parsed};
@@ -165,7 +164,6 @@ Task<StatusOr<DefinitionVersion>> Catalog::Define(std::string name, std::string 
 }
 
 Task<Status> Catalog::Remove(std::string name) {
-  QR_CO_RETURN_IF_ERROR(co_await Freshen());
   QR_CO_ASSIGN_OR_RETURN(const DefinitionVersion found, Find(name));
   for (const TriggerRecord& trigger : Triggers()) {
     if (trigger.saga != name) continue;

@@ -1,5 +1,5 @@
 // What the cluster metadata says about sagas: the definitions, the triggers, and whether both are
-// paused. Reads see what this node has applied, so a request calls Freshen first.
+// paused. Reads see what this node has applied, so the handler calls Freshen first.
 //
 //   saga/definition/NAME   The version and the text. A deleted definition keeps only its version.
 //   saga/trigger/NAME      A TriggerRecord.

@@ -42,7 +42,6 @@ Task<StatusOr<SagaState>> Commands::Start(std::string name, std::string id, std:
   QR_CO_ASSIGN_OR_RETURN(const auth::Principal owner, OwnerFor(by));
   const std::string digest = Fingerprint(ParametersJson(parameters)).ToHex();
   const rdf::Term subject = SubjectOf(name, id);
-  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
   Status status;
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
     QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
@@ -73,7 +72,6 @@ Task<StatusOr<SagaState>> Commands::Start(std::string name, std::string id, std:
 Task<StatusOr<SagaState>> Commands::Show(std::string name, std::string id, User by) {
   QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
   QR_CO_RETURN_IF_ERROR(CheckId(id, /*to_start=*/false));
-  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
   QR_CO_ASSIGN_OR_RETURN(StoredSaga saga, co_await store_.Load(SubjectOf(name, id)));
   if (!IsOwner(by, saga.state.owner))
     QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kOperate));
@@ -94,7 +92,6 @@ Task<SagaState> Commands::Await(SagaState state, MonotonicTime until,
 }
 
 Task<StatusOr<Page>> Commands::List(ListRequest request, User by) {
-  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
   if (!catalog_.used()) co_return Page();
   if (request.phases.empty())
     request.phases = {Phase::kRunning, Phase::kUndoing, Phase::kStuck, Phase::kDone,
@@ -127,7 +124,6 @@ Task<StatusOr<Page>> Commands::List(ListRequest request, User by) {
 Task<StatusOr<SagaState>> Commands::Change(std::string name, std::string id, User by, Edit edit) {
   QR_CO_RETURN_IF_ERROR(CheckName("saga", name));
   QR_CO_RETURN_IF_ERROR(CheckId(id, /*to_start=*/false));
-  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
   Edit checked = [&](SagaState* state) {
     QR_RETURN_IF_ERROR(CheckMayChange(context_.access, by, state->owner));
     return edit(state);

@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "node/saga/owners.h"
+#include "node/shard/shards.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node::saga {
@@ -203,10 +204,14 @@ Task<Status> Runner::Send(size_t step) {
   StepAudit audit(context_, saga_->state, step, undo, ActionOf(step));
   QR_CO_RETURN_IF_ERROR(co_await audit.Begin());
   co_await parts_.calls.Acquire();
-  // Sagas may have been paused during the wait.
-  if (!parts_.may_drive(subject_)) {
+  // A call cannot be taken back, so it must respect every revocation that was acknowledged.
+  Status fresh;
+  if (!saga_->state.owner.name.empty())
+    fresh = co_await context_.shards.system().Freshen(context_.Deadline());
+  // If anything has changed during the waits, the next turn deals with it.
+  if (!fresh.ok() || !parts_.may_drive(subject_) || !CheckMayAct(ActionOf(step)).ok()) {
     parts_.calls.Release();
-    co_return OkStatus();
+    co_return fresh;
   }
   if (!attempts_[step].first_sent) attempts_[step].first_sent = context_.Now();
   const uint32_t failures = attempts_[step].failures;

@@ -31,7 +31,6 @@ Task<StatusOr<bool>> Sagas::BeforeErasure(ErasureRequest request) {
 }
 
 Task<Status> Sagas::Resume(bool scan) {
-  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
   // The triggers come first, so that they see the inserts of the sagas that go on.
   QR_CO_RETURN_IF_ERROR(co_await triggers_.Resume(scan));
   co_return co_await catalog_.EndPause();

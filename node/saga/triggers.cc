@@ -93,7 +93,6 @@ Task<StatusOr<bool>> Triggers::Create(std::string name, std::string json, User b
   QR_CO_ASSIGN_OR_RETURN(TriggerRecord trigger, ParseTrigger(json));
   trigger.name = name;
   QR_CO_ASSIGN_OR_RETURN(trigger.owner, OwnerFor(by));
-  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
   QR_CO_RETURN_IF_ERROR(context_.access.Check(by, auth::kReadData));
   if (const StatusOr<TriggerRecord> other = catalog_.FindTrigger(name); other.ok()) {
     if (other->saga == trigger.saga && other->pattern == trigger.pattern &&
@@ -115,7 +114,6 @@ Task<StatusOr<bool>> Triggers::Create(std::string name, std::string json, User b
 }
 
 Task<Status> Triggers::Drop(std::string name, User by) {
-  QR_CO_RETURN_IF_ERROR(co_await catalog_.Freshen());
   Status status;
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
     const StatusOr<TriggerRecord> record = catalog_.FindTrigger(name);
