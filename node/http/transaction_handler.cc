@@ -94,7 +94,7 @@ Task<void> TransactionHandler::List(http::Request request, http::ResponseWriter 
     co_return RespondError(writer, refusal, AcceptOf(request));
   }
   std::optional<std::string> user;
-  if (!parts_.access.Check(request.by, auth::kOperate).ok()) user = request.by->name;
+  if (!parts_.access.Check(request.by, auth::kOperate).ok()) user = TransactionOwnerOf(request.by);
   std::vector<NodeId> others;
   // Before the upgrade is finalized, no node has transactions, and some may not know the question.
   if (parts_.system.formats() >= kFormatsWithApplications) {

@@ -333,6 +333,16 @@ TEST_F(TransactionRightsTest, HiddenGraphsStayHidden) {
   EXPECT_THAT(done.body, testing::Not(HasSubstr("inserted")));
 }
 
+TEST_F(TransactionRightsTest, ChangedRightToReadAbortsTheCommit) {
+  const TransactionClient transaction(cluster_, kHome, "", LoginOf("ann"));
+  EXPECT_EQ(transaction.Select("SELECT ?o { GRAPH <urn:g> { ?s ?p ?o } }"), "");
+  EXPECT_EQ(transaction.Update(kInsert).status, 204);
+  Grant("deny read graph urn:g");
+  const http::Response done = transaction.Commit();
+  EXPECT_EQ(Outcome(done), "409 none");
+  EXPECT_THAT(done.body, HasSubstr("rights to read have changed"));
+}
+
 TEST_F(TransactionRightsTest, RightsAreJudgedAtEachRequest) {
   const TransactionClient transaction(cluster_, kHome, "", LoginOf("ann"));
   transaction.Update("INSERT DATA { GRAPH <urn:g> { <urn:a> <urn:p> 1 } }");

@@ -22,6 +22,9 @@ class RecordedReads {
 
   void Add(std::vector<txn::ReadPattern> patterns);
   const std::vector<txn::ReadPattern>& patterns() const { return patterns_; }
+  size_t memory_bytes() const {
+    return bytes_ + patterns_.size() * (sizeof(txn::ReadPattern) + sizeof(Hash128));
+  }
 
  private:
   void Insert(txn::ReadPattern pattern);

@@ -20,6 +20,8 @@ namespace {
 
 // Comparing a quad with a pattern takes about as long as scanning this many bytes of a write set.
 constexpr size_t kBytesPerComparison = 8;
+// Stands for reads that were made under different rights. It equals no ReadRightsFingerprint.
+constexpr uint64_t kMixedReadRights = 2;
 
 // Such an error says nothing about the updates, so a later request may evaluate them again.
 bool IsPassingError(const Status& status) {
@@ -76,6 +78,8 @@ Task<StatusOr<DatasetView>> Workspace::TakeSnapshot(const std::vector<txn::ReadP
                          co_await parts_.queries.ReadPart(std::move(subjects), freshness, deadline,
                                                           std::move(by), opens_all));
   snapshot_ = dataset.at;
+  const uint64_t rights = ReadRightsFingerprint(dataset.rights);
+  read_rights_ = read_rights_ == 0 || read_rights_ == rights ? rights : kMixedReadRights;
   if (writes_->changes() > 0) {
     // No committed content has this digest, so an ETag from it matches nothing else.
     dataset.digest = Fingerprint(parts_.evaluation.FreshBlankPrefix());
@@ -124,6 +128,8 @@ Task<StatusOr<DatasetView>> Workspace::Read(std::vector<txn::ReadPattern> patter
 void Workspace::FinishReads() {
   for (OpenRead& read : std::exchange(open_reads_, {}))
     reads_.Add(read.scans->Narrow(std::move(read.patterns)));
+  // The answer has been sent, so a read set that finds no memory becomes the whole dataset.
+  if (!Charge().ok() && !reads_.patterns().empty()) reads_.Add({txn::ReadPattern()});
 }
 
 Task<Status> Workspace::Write(proto::MutationRequest request, PrincipalPtr by,
@@ -221,7 +227,8 @@ Status Workspace::Charge() {
                           " MiB; commit them in several transactions, or use `quadraft load`"),
         413);
   }
-  const size_t bytes = encoded + writes_->entries().size() * sizeof(sparql::NetWrites::Entry);
+  const size_t bytes = encoded + reads_.memory_bytes() +
+                       writes_->entries().size() * sizeof(sparql::NetWrites::Entry);
   if (pool_ == nullptr || bytes <= charged_bytes_) return OkStatus();
   if (!pool_->Take(bytes - charged_bytes_)) {
     return ResourceExhausted("the queries and transactions of this node have used all of their ",
@@ -237,6 +244,7 @@ Task<proto::MutationRequest> Workspace::CommitRequest() const {
   commit.snapshot = snapshot_.value_or(Timestamp());
   // A transaction without writes has its place at its snapshot, whatever has happened since.
   if (has_writes()) commit.reads = reads_.patterns();
+  if (!commit.reads.empty()) commit.read_rights = read_rights_;
   Closure encode = [request, commit = std::move(commit), writes = writes_,
                     pending = pending_]() mutable {
     for (const sparql::NetWrites::Entry& entry : writes->entries())

@@ -103,6 +103,8 @@ class Workspace {
   std::optional<Timestamp> snapshot_;
   MonotonicTime snapshot_taken_;
   RecordedReads reads_;
+  // This is the value for OptimisticCommit::read_rights. It is zero before the first read.
+  uint64_t read_rights_ = 0;
   std::vector<OpenRead> open_reads_;
   // Workers share this, and only one of them at a time uses it.
   const std::shared_ptr<sparql::NetWrites> writes_;

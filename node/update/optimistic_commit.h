@@ -11,6 +11,7 @@
 #ifndef QUADRAFT_NODE_UPDATE_OPTIMISTIC_COMMIT_H_
 #define QUADRAFT_NODE_UPDATE_OPTIMISTIC_COMMIT_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +30,9 @@ struct OptimisticCommit {
   // Only differences in graphs that the user may read count, and those in the internal graphs that
   // a pattern names.
   std::vector<txn::ReadPattern> reads;
+  // Unless this is zero, the commit fails if ReadRightsFingerprint (prepared_commit.h) gives
+  // another value for its user, because `reads` could then not be validated.
+  uint64_t read_rights = 0;
   // These writes are final, and need the user's rights.
   txn::WriteSet writes;
   // These go to internal graphs. They need no rights, and the response does not count them.

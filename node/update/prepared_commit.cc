@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
+#include "core/base/hash.h"
 #include "core/base/mutant.h"
 #include "core/rdf/internal_graph.h"
 #include "core/rdf/syntax.h"
@@ -82,6 +84,18 @@ StatusOr<std::optional<sparql::Query>> ParseRequirement(const proto::MutationReq
   return std::optional(std::move(ask));
 }
 
+uint64_t ReadRightsFingerprint(const Access::RightsPtr& rights) {
+  if (rights == nullptr || rights->graphs.Everywhere(auth::kRead)) return 1;
+  std::set<std::string> grants;
+  for (auth::Grant grant : rights->graphs.grants()) {
+    grant.actions &= auth::kRead | auth::kManage;
+    if (grant.actions != 0) grants.insert(grant.Text());
+  }
+  std::string text;
+  for (const std::string& grant : grants) StrAppend(&text, grant, "\n");
+  return Fingerprint64(text) | 1;
+}
+
 Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
                                  const OptimisticCommit& commit, Timestamp until,
                                  Access::RightsPtr rights, MonotonicTime deadline) {
@@ -123,6 +137,8 @@ StatusOr<Evaluated> EvaluateCommit(const Change& change, const DatasetView& data
   const OptimisticCommit& commit = prepared.commit;
   if (dataset.rights != nullptr && !QR_MUTANT("commit-after-revocation"))
     QR_RETURN_IF_ERROR(CheckWrites(commit.writes, change.clear, dataset.rights->graphs));
+  if (commit.read_rights != 0 && commit.read_rights != ReadRightsFingerprint(dataset.rights))
+    return TransactionAborted("its user's rights to read have changed since it began to read");
   sparql::UpdateEffect effect;
   if (!QR_MUTANT("old-reads-not-locked")) effect.reads = commit.reads;
   if (prepared.tail.empty() && !prepared.requirement) {

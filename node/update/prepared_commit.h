@@ -34,6 +34,9 @@ struct PreparedCommit {
 // Returns nullopt if `requirement` has no text, and InvalidArgument if that is no plain ASK query.
 StatusOr<std::optional<sparql::Query>> ParseRequirement(const proto::MutationRequest& requirement);
 
+// Returns an odd number that changes with the graphs which `rights` allow reading. Null allows all.
+uint64_t ReadRightsFingerprint(const Access::RightsPtr& rights);
+
 // Returns an error for which IsChangedRead is true if a quad that the commit has read differs
 // between its snapshot and `until`. Only the quads that `rights` allow reading count, and null
 // allows all. Unavailable means that the changes could not be read in time.
