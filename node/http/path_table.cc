@@ -4,15 +4,24 @@
 // and Returns() refer to the shared pieces in openapi_pieces.cc.
 #include <utility>
 
+#include "node/base/errors.h"
 #include "node/http/openapi_operations.h"
 #include "node/http/path_rows.h"
+#include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 namespace {
 
 void StoreOrPatch(Handlers& handlers, http::Request request, http::ResponseWriter writer) {
-  if (request.method == "PATCH") return PatchStore(handlers, std::move(request), std::move(writer));
-  handlers.Get<GraphStoreHandler>().Store(std::move(request), std::move(writer));
+  if (request.method != "PATCH")
+    return handlers.Get<GraphStoreHandler>().Store(std::move(request), std::move(writer));
+  if (!request.body.empty() || !http::Find(request.headers, "content-type").empty())
+    return PatchStore(handlers, std::move(request), std::move(writer));
+  // Released programs answer this request with 405, whose Allow tells a client the path's methods.
+  const Status bare =
+      sparql::MethodNotAllowed("PATCH without a body", AllowOf(*FindPath(request.path).path));
+  RespondError(writer, sparql::WithAdvice(bare, "Send a patch of the type application/rdf-patch."),
+               http::Find(request.headers, "accept"));
 }
 
 using auth::kAdmin, auth::kOpen, auth::kOperate, auth::kReadData, auth::kReadOrWrite, auth::kSee,

@@ -45,6 +45,10 @@ const std::set<std::string>& Quiet() {
 
 // In the elastic variant, node 1 gathers quads, and the fourth founder gives up its vote.
 bool IsQuiet(const std::string& name) {
+  // The load uses none of the features for applications, whose own tests read their counters.
+  for (const char* feature : {"diff", "feed_", "interactive_", "live_", "saga", "trigger_"}) {
+    if (name.starts_with(StrCat("quadraft_", feature))) return true;
+  }
   const bool moves_if_elastic = name.starts_with("quadraft_gather") || name == "quadraft_raft_membership_changes_total";
   return Quiet().contains(name) && !(TestIsElastic() && moves_if_elastic);
 }
