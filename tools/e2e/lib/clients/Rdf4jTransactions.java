@@ -11,6 +11,7 @@ import org.eclipse.rdf4j.model.impl.SimpleValueFactory;
 import org.eclipse.rdf4j.query.MalformedQueryException;
 import org.eclipse.rdf4j.query.QueryResults;
 import org.eclipse.rdf4j.query.Update;
+import org.eclipse.rdf4j.query.UpdateExecutionException;
 import org.eclipse.rdf4j.repository.RepositoryConnection;
 import org.eclipse.rdf4j.repository.RepositoryException;
 import org.eclipse.rdf4j.repository.http.HTTPRepository;
@@ -53,7 +54,8 @@ public class Rdf4jTransactions {
     try {
       connection.prepareUpdate("INSERT oops").execute();
       check(false, "a malformed update passed");
-    } catch (MalformedQueryException expected) {
+    } catch (UpdateExecutionException expected) {
+      check(expected.getCause() instanceof MalformedQueryException, "the kind of the error");
       check(connection.size() == 0, "size after clear");
     }
     connection.rollback();
