@@ -96,7 +96,7 @@ def rate_beside(options: argparse.Namespace, shards: int, queries: list[str]) ->
             lambda: cluster.total("quadraft_feed_quads_total") >= wanted,
         )
         require(not consumers.ended, f"{consumers.ended} streams have ended")
-        return rate
+    return rate
 
 
 def median_delay_ms(options: argparse.Namespace, shards: int) -> float:
@@ -131,7 +131,7 @@ def catch_up_factor(options: argparse.Namespace, shards: int) -> float:
 
 def measure(options: argparse.Namespace) -> None:
     filters = [f"subj=urn:watched:{number}" for number in range(FILTERED_CONSUMERS)]
-    loads = {"none": [], "one": [""], "many": filters}
+    loads: dict[str, list[str]] = {"none": [], "one": [""], "many": filters}
     say("shards  writes/s  one (0.9)  many (0.8)  delay ms (50)  catch-up (5)")
     for shards in options.shards:
         runs = [

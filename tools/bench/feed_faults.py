@@ -12,6 +12,7 @@ digest of the cluster's export, without a reset and without a row that changed n
 import argparse
 import concurrent.futures
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -129,7 +130,7 @@ def write(cluster: Cluster, seed: int, stopping: threading.Event) -> int:
 
 def change_shards(cluster: Cluster) -> None:
     def shards() -> Json:
-        return cluster.get(1, "/shards")["shards"]
+        return cluster.get(1, "/shards")
 
     def until_done(what: str, *words: str) -> None:
         cluster.wait_for(what, lambda: cluster.run("shard", *words, "-e", cluster.endpoints()), 1)
@@ -205,7 +206,7 @@ def main() -> int:
     if module is None or shutil.which("node") is None:
         say("SKIPPED: node or Debian's node-eventsource is missing")
         return 1 if os.environ.get("CI") == "true" else 0
-    return run_checks(lambda: check(arguments, module))
+    return run_checks(functools.partial(check, arguments, module))
 
 
 if __name__ == "__main__":
