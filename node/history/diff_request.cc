@@ -22,8 +22,8 @@ struct DiffFilter {
 // Returns false if the parameter does not belong to the filter.
 StatusOr<bool> AddToDiffFilter(const std::string& name, const std::string& value,
                                DiffFilter* filter) {
-  if (name == "default") {
-    if (!value.empty() && value != "true")
+  if (name == "default" || (name == "graph" && value == "default")) {
+    if (name == "default" && !value.empty() && value != "true")
       return InvalidArgument("the parameter default has a value, expected it without one");
     filter->graphs.insert(rdf::Term::DefaultGraph());
     return true;

@@ -66,6 +66,7 @@ TEST_F(DiffTest, FiltersByGraphsAndTerms) {
                     of_h = "A <urn:b> <urn:q> \"x\" <urn:h> .";
   EXPECT_EQ(Rows("from=0&graph=urn:g"), of_g);
   EXPECT_EQ(Rows("from=0&default&graph=%3Curn:h%3E"), plain + "\n" + of_h);
+  EXPECT_EQ(Rows("from=0&graph=default"), plain);
   EXPECT_EQ(Rows("from=0&subj=urn:a"), plain + "\n" + of_g);
   EXPECT_EQ(Rows("from=0&pred=urn:q&obj=%22x%22"), of_h);
   EXPECT_EQ(Rows("from=0&subj=urn:unknown"), "");

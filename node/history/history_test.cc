@@ -96,7 +96,8 @@ TEST_F(HistoryTest, FutureAndMalformedMomentsGet400) {
   }
   EXPECT_EQ(client_.Objects(kReader, "at=" + client_.Time(kReader, seconds(60))), "400");
   EXPECT_EQ(client_.Objects(kReader, "at=yesterday"), "400");
-  EXPECT_EQ(client_.Objects(kReader, "at=1&after=1"), "400");
+  for (const char* twice : {"at=1&after=1", "at=1&at=2", "at=now&at=1", "after=1&after=2"})
+    EXPECT_EQ(client_.Objects(kReader, twice), "400") << twice;
   http::Request update = SimCluster::UpdateRequest("DROP ALL");
   update.query = StrCat("at=", last);
   EXPECT_EQ(client_.Send(kReader, update).status, 400);
@@ -181,6 +182,8 @@ TEST_F(HistoryTest, HistoryOutlastsCompactionsAndRestartsAndThenEnds) {
   ASSERT_EQ(gone.status, 410) << gone.body;
   EXPECT_EQ(client_.Objects(kReader, StrCat("at=", first), "<urn:a> ?p ?o"), "410");
   EXPECT_EQ(client_.Send(kReader, "GET", "/store", StrCat("all&at=", first)).status, 410);
+  const std::string of_zero = client_.Query(kReader, "ASK { ?s ?p ?o }", "at=0").body;
+  EXPECT_NE(of_zero.find("the data of timestamp 0;"), std::string::npos) << of_zero;
   const uint64_t oldest = OldestIn(gone);
   EXPECT_EQ(client_.Query(kReader, "SELECT * { ?s ?p ?o }", StrCat("at=", oldest)).status, 200);
   EXPECT_EQ(client_.Objects(kReader, StrCat("at=", oldest - 1)), "410");

@@ -87,6 +87,8 @@ Task<StatusOr<ReadSnapshot>> CrossShardSnapshots::TakeAt(std::optional<Timestamp
   const bool of_nothing = past == Timestamp();
   const Wanted wanted{.past = of_nothing ? Timestamp(1) : past, .stale = false};
   auto taken = co_await TakeWanted(wanted, std::move(reads), deadline, opens_all || of_nothing);
+  if (const auto oldest = OldestLeft(taken.status()); oldest && of_nothing)
+    co_return HistoryGone(Timestamp(), *oldest);
   if (!taken.ok() || !of_nothing) co_return taken;
   const Shard& system = shards_.system();
   ShardView empty = ShardView::Latest(system.state());

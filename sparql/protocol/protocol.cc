@@ -46,7 +46,7 @@ struct OwnFields {
   std::optional<bool> union_default_graph;
   bool dry_run = false;
   bool estimate = false;
-  Moment at;
+  std::optional<Moment> at;
   std::optional<Timestamp> after;
 };
 
@@ -61,6 +61,8 @@ StatusOr<bool> DecodeOption(std::string_view name, const std::string& value, Own
     QR_ASSIGN_OR_RETURN(fields->max_staleness_ms, DecodeMilliseconds(name, value));
     return true;
   }
+  if ((name == "at" && fields->at) || (name == "after" && fields->after))
+    return InvalidArgument("the parameter ", name, " is given twice, expected it once");
   if (name == "at") {
     QR_ASSIGN_OR_RETURN(fields->at, DecodeMoment(name, value));
     return true;
@@ -108,10 +110,11 @@ StatusOr<RequestOptions> Combine(const OwnFields& fields) {
   RequestOptions options{.timeout_ms = fields.timeout_ms, .explain = fields.explain, .dry_run = fields.dry_run, .union_default_graph = fields.union_default_graph};
   options.estimate = fields.estimate;
   if (options.estimate && !options.explain) options.explain = ExplainForm::kText;
-  if (fields.after && (fields.at.timestamp || fields.at.time))
+  const Moment at = fields.at.value_or(Moment());
+  if (fields.after && (at.timestamp || at.time))
     return InvalidArgument("the parameter at names the moment exactly: leave out after");
-  options.at = fields.at.timestamp;
-  options.at_time = fields.at.time;
+  options.at = at.timestamp;
+  options.at_time = at.time;
   options.after = fields.after.value_or(Timestamp());
   const bool bounded = fields.max_staleness_ms.has_value();
   options.consistency =
