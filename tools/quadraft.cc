@@ -288,12 +288,15 @@ void AddGenerate(CLI::App* app, quadraft::cli::GenerateOptions* options) {
   generate->add_option("--docs", options->docs, "URL of the manual's folder, for links of alerts")->capture_default_str();
 }
 
+// A script passes an empty value when the command that should have printed it has failed.
+std::string NotEmpty(const std::string& value) { return value.empty() ? "the value is empty" : ""; }
+
 void AddQueryOptions(CLI::App* command, quadraft::cli::QueryOptions* options, const char* what) {
   AddCommon(command, &options->common);
   command->add_option("text", options->text, what);
   command->add_option("--file,-f", options->file, "Read the text from a file; - is standard input");
   command->add_option("--transaction", options->transaction, "Run it inside the transaction with this id (`quadraft transaction begin`)")
-      ->envname("QUADRAFT_TRANSACTION");
+      ->envname("QUADRAFT_TRANSACTION")->check(NotEmpty);
 }
 
 void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
@@ -307,7 +310,7 @@ void AddQuery(CLI::App* app, quadraft::cli::QueryOptions* query) {
                             "How stale the answer may be; any node that knows it is within this bound answers at once")
       ->check(CLI::Range(1, 86'400'000))->excludes("--consistency");
   query_command->add_option("--at", query->at, "Read the data as it was at this time (2027-01-05T10:00:00Z) or timestamp")
-      ->excludes("--consistency")->excludes("--max-staleness-ms");
+      ->check(NotEmpty)->excludes("--consistency")->excludes("--max-staleness-ms");
   query_command->add_option("--after", query->after, "With a stale read: the answer must reflect at least this timestamp, such as the log_index of an update")
       ->excludes("--at");
   query_command->add_flag("--union-default-graph", query->union_default_graph, "Patterns outside GRAPH match in all graphs, not in the default graph alone");

@@ -129,6 +129,10 @@ namespace {
 Status ErrorWithCodeOf(const http::Response& response) {
   const Failure failure = FailureOf(response);
   std::string text = failure.detail.empty() ? StrCat("HTTP ", response.status) : failure.detail;
+  // A command asks only for paths that its own program serves.
+  if (response.status == 404 && text.starts_with("nothing is at /")) {
+    return InvalidArgument(text.substr(0, text.find(';')), "\nThe node runs an older program than this command. Upgrade it, or ask another node.");
+  }
   if (!failure.next.empty()) StrAppend(&text, "\n", failure.next);
   if (IsCancelled(response)) return Cancelled(text);
   switch (response.status) {

@@ -73,6 +73,11 @@ class Output {
 
   void Head(const http::Response& head) {
     ok_ = head.status >= 200 && head.status < 300;
+    // An older program ignores these options, and its answer has neither header.
+    const bool needs_new_program = !options_.at.empty() || options_.after != 0 || !options_.transaction.empty();
+    ignored_ = ok_ && needs_new_program && http::Find(head.headers, "quadraft-timestamp").empty() &&
+               http::Find(head.headers, "quadraft-outcome") != "pending";
+    ok_ = ok_ && !ignored_;
     const std::string_view type = http::Find(head.headers, "content-type");
     if (ok_ && options_.output == "table" && type.starts_with("text/tab-separated")) printer_.emplace(std::cout);
     if (ok_ && options_.output == "ttl" && type.starts_with("text/turtle")) turtle_.emplace(PrefixesOf(text_), std::cout);
@@ -99,12 +104,13 @@ class Output {
   }
   const std::string& error() const { return error_; }
   bool began() const { return ok_; }
+  bool ignored_options() const { return ignored_; }
 
  private:
   static constexpr size_t kErrorBytesMax = 64 << 10;
   const QueryOptions& options_;
   const std::string_view text_;
-  bool ok_ = false;
+  bool ok_ = false, ignored_ = false;
   std::string error_;
   std::optional<TablePrinter> printer_;
   std::optional<TurtleOutput> turtle_;
@@ -144,6 +150,10 @@ Task<int> Ask(Env& env, std::vector<std::string> endpoints, http::Request reques
       client.Send(request, std::move(send), std::move(done));
     });
     const Status written = output.Finish();
+    if (output.ignored_options()) {
+      co_return Complain(FailedPrecondition(endpoint, " runs an older program, which ignores --at, --after and --transaction",
+                                            update ? ". It has applied the update at once" : "", "; upgrade that node, or ask another"));
+    }
     if (response.ok()) response->body = output.error();
     Status last = Explained(response, request.body, options, update);
     if (last.ok() && !written.ok()) last = Annotate(written, "the node's answer cannot be read");
@@ -163,6 +173,8 @@ int RunRequest(const QueryOptions& options, bool update) {
   if (IsPicture(options.output) && !wants_plan) {
     return Complain(InvalidArgument("-o ", options.output, " shows a plan: say --explain or --estimate, too")), 2;
   }
+  if (options.transaction.empty() && std::getenv("QUADRAFT_TRANSACTION") != nullptr)
+    return Complain(InvalidArgument("QUADRAFT_TRANSACTION is set but empty: give it an id, or unset it")), 2;
   if (!std::ranges::all_of(options.transaction, [](char c) { return c > ' ' && c <= '~'; }))
     return Complain(InvalidArgument("--transaction: give the id that `quadraft transaction begin` has printed")), 2;
   auto text = TextOf(options);
