@@ -309,7 +309,7 @@ void OpenTransactions::AddGauges(std::vector<Gauge>* out) const {
     out->push_back(GaugeOf("quadraft_interactive_transactions_total",
                            "Transactions over several requests that have ended on this node.",
                            static_cast<double>(endings_[i]),
-                           StrCat("outcome=\"", kEndingNames[i], "\"")));
+                           StrCat("{outcome=\"", kEndingNames[i], "\"}")));
   }
 }
 
