@@ -1,5 +1,6 @@
 // The part of Node that wires its shards, its transactions and its placement.
 #include "node/cluster/cluster_identity.h"
+#include "node/history/history.h"
 #include "node/node.h"
 #include "node/placement/local_replicas.h"
 
@@ -103,8 +104,19 @@ void Node::FollowFormats() {
   ConfigureStates();
   // New formats and new settings both come as records.
   const store::GraphState& system = shards_->system().state();
-  shards_->system().OnChange([this, &system, seen = system.records().summary()]() mutable {
+  const auto without_marks = [&system] {
+    Hash128 digest = system.records().summary().digest;
+    digest.Subtract(system.records().SummaryOf("history/").digest);
+    return digest;
+  };
+  shards_->system().OnChange([this, &system, without_marks, seen = system.records().summary(),
+                              others = without_marks()]() mutable {
     if (std::exchange(seen, system.records().summary()) == system.records().summary()) return;
+    // A mark comes every second under writes, and concerns only the history.
+    if (std::exchange(others, without_marks()) == without_marks() && history_ != nullptr) {
+      history_->OnRecordsChanged();
+      return ConfigureStates();
+    }
     upgrade_->Follow();
     identity_->Follow();
     for (const auto& service : services_) service->OnRecordsChanged();
