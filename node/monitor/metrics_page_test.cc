@@ -45,7 +45,7 @@ const std::set<std::string>& Quiet() {
 
 // In the elastic variant, node 1 gathers quads, and the fourth founder gives up its vote.
 bool IsQuiet(const std::string& name) {
-  // The load uses none of the features for applications, whose own tests read their counters.
+  // The load uses none of the features for applications.
   for (const char* feature : {"diff", "feed_", "interactive_", "live_", "saga", "trigger_"}) {
     if (name.starts_with(StrCat("quadraft_", feature))) return true;
   }
