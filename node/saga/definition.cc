@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/ascii.h"
 #include "core/rdf/iri.h"
@@ -25,9 +26,38 @@ void CollectNeeds(std::string_view text, std::set<std::string>* needs) {
   }
 }
 
-Status CheckStepUpdate(std::string_view text) {
-  QR_ASSIGN_OR_RETURN(const sparql::Update update, sparql::ParseUpdate(text, {}));
+void CollectPlaces(const sparql::UpdateOperation& operation, Action* action) {
+  const auto note = [&operation](const sparql::VarOrTerm& place, std::set<std::string>* names) {
+    if (const sparql::Var* const variable = std::get_if<sparql::Var>(&place))
+      names->insert(operation.variables[variable->index]);
+  };
+  for (const auto* templates : {&operation.deletes, &operation.inserts}) {
+    for (const sparql::QuadTemplate& quad : *templates) {
+      note(quad.subject, &action->nodes);
+      note(quad.graph, &action->nodes);
+      note(quad.predicate, &action->predicates);
+    }
+  }
+}
+
+Status CheckPlaces(const Action& action, const Parameters& parameters) {
+  for (const auto& [name, value] : parameters) {
+    const bool is_value = value.starts_with('"') || value.starts_with("<<");
+    const bool as_predicate = action.predicates.contains(name);
+    if (as_predicate ? !is_value && !value.starts_with("_:")
+                     : !is_value || !action.nodes.contains(name))
+      continue;
+    return InvalidArgument("the parameter ", name, " stands as ",
+                           as_predicate ? "a predicate" : "a subject or a graph",
+                           " and is no IRI; write an IRI in angle brackets, as \"<urn:a>\"");
+  }
+  return OkStatus();
+}
+
+Status ReadStepUpdate(Action* action) {
+  QR_ASSIGN_OR_RETURN(const sparql::Update update, sparql::ParseUpdate(action->text, {}));
   for (const sparql::UpdateOperation& operation : update.operations) {
+    CollectPlaces(operation, action);
     if (operation.kind == sparql::UpdateKind::kLoad ||
         (operation.where != nullptr && sparql::HasService(*operation.where)))
       return InvalidArgument("a step cannot use LOAD or SERVICE; call other systems with \"post\"");
@@ -50,7 +80,7 @@ StatusOr<Action> ParseAction(const JsonValue& json) {
   QR_ASSIGN_OR_RETURN(action.text, json.TextOf(json.children[0].name));
   if (json.children[0].name == "update") {
     action.kind = Action::Kind::kUpdate;
-    QR_RETURN_IF_ERROR(CheckStepUpdate(action.text));
+    QR_RETURN_IF_ERROR(ReadStepUpdate(&action));
     CollectNeeds(action.text, &action.needs);
     return action;
   }
@@ -191,7 +221,7 @@ Status CheckNeeds(const Action& action, const Parameters& parameters) {
     return InvalidArgument("it uses $", name, ", and the saga has no such parameter; write ?", name,
                            " if that is an ordinary variable");
   }
-  return OkStatus();
+  return CheckPlaces(action, parameters);
 }
 
 Status CheckNeedsAtStart(const Definition& definition, const Parameters& parameters) {
@@ -201,7 +231,8 @@ Status CheckNeedsAtStart(const Definition& definition, const Parameters& paramet
     const Step& step = definition.steps[i];
     const bool follows_call = std::ranges::any_of(step.after, is_answered);
     answered[i] = follows_call || step.forward.kind == Action::Kind::kCall;
-    Status needs;
+    Status needs = CheckPlaces(step.forward, parameters);
+    needs.Update(CheckPlaces(step.undo, parameters));
     if (!follows_call) needs.Update(CheckNeeds(step.forward, parameters));
     if (!answered[i]) needs.Update(CheckNeeds(step.undo, parameters));
     QR_RETURN_IF_ERROR(Annotate(needs, StrCat("step '", step.name, "'")));

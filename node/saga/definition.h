@@ -34,6 +34,9 @@ struct Action {
   std::string text;
   // The variables that the text writes as $name. The action fails unless they are parameters.
   std::set<std::string> needs;
+  // The variables that stand as a subject or a graph in a template, and those that stand as a
+  // predicate. SPARQL silently drops a triple with the wrong kind of term in such a place.
+  std::set<std::string> nodes, predicates;
 };
 
 struct Step {
@@ -57,7 +60,8 @@ Status CheckName(std::string_view what, std::string_view name);
 // Returns InvalidArgument, which names the step and the member, for all that is wrong with `json`.
 StatusOr<Definition> ParseDefinition(std::string_view json);
 
-// Returns InvalidArgument if `action` needs a parameter that is missing.
+// Returns InvalidArgument if `action` needs a parameter that is missing, or if a parameter cannot
+// stand where the action writes it.
 Status CheckNeeds(const Action& action, const Parameters& parameters);
 // The same for every action of a saga that is about to start. It passes over the actions whose
 // parameters may still come from the answer to an earlier call.

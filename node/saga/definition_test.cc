@@ -48,6 +48,18 @@ TEST(SagaDefinitionTest, ReadsStepsInAnyOrderAndFindsTheParametersThatTheyNeed) 
   ExpectInvalid(CheckNeedsAtStart(*order, {{"item", ""}}), "step 'reserve': it uses $count");
 }
 
+TEST(SagaDefinitionTest, AParameterMustFitItsPlaceInATemplate) {
+  const Definition definition = *ParseDefinition(StepsJson(
+      PostingStep("a", R"(, "undo": {"update": "DELETE { GRAPH $g { $s $p $o } } WHERE {}"})")));
+  const auto check = [&](std::string_view json) {
+    return CheckNeedsAtStart(definition, *ParseParameters(json));
+  };
+  EXPECT_TRUE(check(R"({"s": "_:b", "p": "<urn:p>", "o": "text", "g": "<urn:g>"})").ok());
+  ExpectInvalid(check(R"({"s": "urn:s"})"), "the parameter s stands as a subject");
+  ExpectInvalid(check(R"({"g": 7})"), "the parameter g stands as a subject or a graph");
+  ExpectInvalid(check(R"({"p": "_:b"})"), "the parameter p stands as a predicate");
+}
+
 TEST(SagaDefinitionTest, ErrorsSayWhereAndWhat) {
   const std::vector<std::pair<std::string, std::string_view>> cases = {
       {"{\n \"steps\": [,]}", "line 2, column 12"},

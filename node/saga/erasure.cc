@@ -9,6 +9,25 @@
 #include "node/shard/shards.h"
 
 namespace quadraft::node::saga {
+namespace {
+
+// This maps the nonce of each saga to its name and its id.
+using AwaitedSagas = std::map<std::string, std::pair<std::string, std::string>>;
+
+// The text goes into the node's log, so it has no id, which the erasure is about to remove.
+std::string CountsByDefinition(const AwaitedSagas& sagas) {
+  std::map<std::string, size_t> counts;
+  for (const auto& one : sagas) ++counts[one.second.first];
+  std::string text;
+  size_t named = 0;
+  for (const auto& [name, count] : counts) {
+    if (named++ == Erasure::kNamedMax) return StrCat(text, ", ...; ", sagas.size(), " in all");
+    StrAppend(&text, text.empty() ? "" : ", ", count, " of '", name, "'");
+  }
+  return text;
+}
+
+}  // namespace
 
 Task<Status> Erasure::Run() {
   Shard& system = context_.shards.system();
@@ -48,14 +67,15 @@ Task<Status> Erasure::AdvanceTrigger(std::string name, MonotonicTime until) {
       co_return Aborted("the trigger '", name, "' has not caught up (", status.message(),
                         "): mend or drop it, or use --force, after which it has lost its history");
     }
+    context_.env.Log(LogLevel::kWarning,
+                     StrCat("a forced erasure takes the history of the trigger '", name, "'"));
     record->lost = true;
     co_return co_await catalog_.WriteTrigger(*std::move(record));
   }
 }
 
 Task<Status> Erasure::AwaitUnfinished(MonotonicTime until) {
-  // These map the nonce of each awaited saga to its name and id.
-  std::map<std::string, std::pair<std::string, std::string>> awaited, left;
+  AwaitedSagas awaited, left;
   const std::vector<Shelf> unfinished = {Shelf::kOpen, Shelf::kStuck};
   for (bool first = true;; first = false) {
     SagaStore::Visitor collect = [&](const SagaState& state) {
@@ -71,16 +91,19 @@ Task<Status> Erasure::AwaitUnfinished(MonotonicTime until) {
     if (context_.Now() >= until) break;
     co_await Sleep(context_.env.executor(), kPollInterval);
   }
+  const std::string counted = CountsByDefinition(awaited);
   if (!request_.force) {
-    std::string names;
-    size_t named = 0;
-    for (auto one = awaited.begin(); one != awaited.end() && named < kNamedMax; ++one, ++named)
-      StrAppend(&names, named == 0 ? "" : ", ", one->second.first, "/", one->second.second);
-    co_return Aborted(awaited.size(), " unfinished sagas still need their parameters (", names,
-                      named < awaited.size() ? ", ..." : "",
-                      "): let them end, or use --force, after which their steps must be undone by "
-                      "hand");
+    co_return Aborted(
+        "unfinished sagas still need their parameters (", counted,
+        "; `quadraft saga list --state unfinished` shows them): ",
+        catalog_.paused() ? "they are paused, so run `quadraft saga resume` and " : "",
+        "let them end, or use --force, which cancels them and leaves their steps to "
+        "be undone by hand");
   }
+  context_.env.Log(LogLevel::kWarning,
+                   StrCat("a forced erasure cancels unfinished sagas (", counted,
+                          "); `quadraft saga list --state stuck` shows those whose steps must be "
+                          "undone by hand"));
   const Commands::Edit strip = [](SagaState* state) {
     EraseTexts(state);
     return OkStatus();

@@ -4,7 +4,7 @@
 //
 // 1. The triggers catch up, so that no earlier insert can start a saga afterwards.
 // 2. It waits for the unfinished sagas, which need their parameters. After the timeout it fails and
-//    names them, or with `force` it cancels them and leaves their undos to an operator.
+//    counts them, or with `force` it cancels them and leaves their undos to an operator.
 // 3. It strips the sagas that have ended.
 //
 // The later calls, which have no `blocked_timeout`, only let the triggers catch up again. Their
@@ -26,7 +26,7 @@ class Erasure {
   static constexpr Duration kPollInterval = milliseconds(200);
   // An erasure fails if more sagas than this are unfinished when it begins.
   static constexpr size_t kAwaitedMax = 1'000'000;
-  // The most sagas that an error names, and that one transaction strips.
+  // The most definitions that an error names, and the most sagas that one transaction strips.
   static constexpr size_t kNamedMax = 5, kBatchMax = 64;
   static constexpr int kAttemptsMax = 5;
 

@@ -269,7 +269,7 @@ TEST_F(SagaFeaturesTest, AnErasureLeavesTheTextInNoSagaAndTriggersGoOn) {
                         "secret of the start", "secret of the open one"};
   for (const char* secret : secrets) EXPECT_GT(Occurrences(secret), 0u) << secret;
 
-  EXPECT_NE(Erase("&blocked-timeout=1").find("parameters (order/open)"), std::string::npos);
+  EXPECT_NE(Erase("&blocked-timeout=1").find("parameters (1 of 'order';"), std::string::npos);
   EXPECT_EQ(bed_->Await("order/open", 0), "running: a=calling");
   const std::string report = Erase("&blocked-timeout=2&force=true");
   ASSERT_TRUE(report.starts_with(R"({"state": "done")")) << report;
