@@ -8,6 +8,7 @@
 #include "core/audit/chain.h"
 #include "net/http/percent.h"
 #include "node/base/small_json.h"
+#include "node/http/transaction_requests.h"
 
 namespace quadraft::node {
 namespace {
@@ -120,7 +121,7 @@ AuditTrail::RecordPtr AuditTrail::Begin(const Path& path, const http::Request& r
   record->node = self_;
   record->from = request.client;
   record->method = request.method;
-  record->path = request.path;
+  record->path = AuditedPathOf(request);
   record->right = auth::NameOf(right);
   record->must_begin = MustBegin(right, request);
   record->claimed = Logins::ClaimedName(request);

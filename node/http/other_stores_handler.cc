@@ -133,6 +133,11 @@ void OtherStoresHandler::Rdf4jList(http::Request request, http::ResponseWriter w
   sparql::ProtocolRequest query = Rdf4jRead(request);
   if (const Status known = CheckRepository(request.path); !known.ok())
     return RespondError(writer, known, query.accept);
+  for (const auto& [name, value] : http::ParseForm(request.query).value_or(http::FormFields())) {
+    if (name != "at" && name != "after") continue;
+    const Status refusal = InvalidArgument("the list of contexts does not take ", name, "; ask /sparql");
+    return RespondError(writer, refusal, query.accept);
+  }
   query.text = "SELECT ?contextID { GRAPH ?contextID {} }";
   parts_.query_handler.Query(std::move(query), {}, request.method == "HEAD", std::move(writer));
 }

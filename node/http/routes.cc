@@ -10,6 +10,7 @@
 #include "node/http/handlers.h"
 #include "node/http/responses.h"
 #include "node/http/transaction_handler.h"
+#include "node/http/transaction_requests.h"
 #include "sparql/protocol/preconditions.h"
 
 namespace quadraft::node {
@@ -55,15 +56,16 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   if (request.method == "OPTIONS") return SendResponse(writer, OptionsResponse(request));
   if (TransactionHandler::Concerns(request)) parts_.handlers.Get<TransactionHandler>().Watch(request, writer);
   FoundPath found = FindPath(request.path);
-  if (found.path == nullptr) return RespondError(writer, NotFound("nothing is at ", request.path, "; ", PathsInShort()), accept);
+  const auto shown = [&request] { return PathWithoutSecret(request.path); };
+  if (found.path == nullptr) return RespondError(writer, NotFound("nothing is at ", shown(), "; ", PathsInShort()), accept);
   if (!Takes(*found.path, request.method)) {
     return RespondError(writer, sparql::MethodNotAllowed(request.method, AllowOf(*found.path)), accept);
   }
   if (const std::string_view header = sparql::FirstPrecondition(request); !header.empty() && !found.path->has_conditions) {
-    return RespondError(writer, FailedPrecondition("nothing was done: ", header, " means nothing at ", request.path, "; leave it out"), accept);
+    return RespondError(writer, FailedPrecondition("nothing was done: ", header, " means nothing at ", shown(), "; leave it out"), accept);
   }
   if (AsksForUnknownDryRun(*found.path, request)) {
-    return RespondError(writer, InvalidArgument("nothing was done: ", request.path, " has no dry run; leave out dry-run"), accept);
+    return RespondError(writer, InvalidArgument("nothing was done: ", shown(), " has no dry run; leave out dry-run"), accept);
   }
   request.path = std::move(found.plain);
   const auth::Right right = RightFor(*found.path, request.method);

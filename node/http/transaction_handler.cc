@@ -27,6 +27,9 @@ bool RunsInTransactions(std::string_view pattern) {
 // A client may send the header with all its requests. It is refused only where the client could
 // take the request for a part of the transaction.
 bool IgnoresTransactionHeader(const Path& path, std::string_view method) {
+  for (const std::string_view refusing : {"/feeds", "/sagas", "/triggers"}) {
+    if (path.pattern.starts_with(refusing)) return false;
+  }
   return !IsOnData(RightFor(path, method)) || path.pattern.starts_with("/sessions") ||
          path.pattern.find("/transactions") != std::string_view::npos ||
          (path.pattern.starts_with("/repositories") && method == "GET");

@@ -23,6 +23,12 @@ Status InProtocolOf(const http::Request& request, const Status& status) {
   return unknown ? sparql::WithHttpStatus(status, 400) : status;
 }
 
+// Tells the client that the error has doomed its transaction.
+Status AsDoom(Status status) {
+  return sparql::WithAdvice(std::move(status),
+                            "This has ended the transaction, and nothing of it was done.");
+}
+
 // RDF4J's Java client sends a request again if its connection breaks, and the protocol has nothing
 // by which to tell that from a second, equal update.
 bool IsResentUpdate(const http::Request& request, Rdf4jAction action,
@@ -55,7 +61,10 @@ class TransactionHandler::Scope : public TransactionScope {
     // The transaction may end during the wait.
     const std::shared_ptr<Workspace> workspace = transaction_->workspace;
     if (workspace == nullptr) co_return transaction_->ending->why;
-    co_return co_await workspace->Read(std::move(patterns), by_, deadline, opens_all);
+    StatusOr<DatasetView> dataset =
+        co_await workspace->Read(std::move(patterns), by_, deadline, opens_all);
+    if (!workspace->failure().ok()) co_return AsDoom(workspace->failure());
+    co_return dataset;
   }
 
   Task<Status> Write(proto::MutationRequest request, MonotonicTime deadline) override {
@@ -64,8 +73,10 @@ class TransactionHandler::Scope : public TransactionScope {
           "nothing was done: in a transaction, only the commit takes Quadraft-Session");
     }
     has_written_ = true;
-    if (const std::shared_ptr<Workspace> workspace = transaction_->workspace)
-      QR_CO_RETURN_IF_ERROR(co_await workspace->Write(std::move(request), by_, deadline));
+    if (const std::shared_ptr<Workspace> workspace = transaction_->workspace) {
+      const Status written = co_await workspace->Write(std::move(request), by_, deadline);
+      if (!written.ok()) co_return AsDoom(written);
+    }
     co_return transaction_->ending == nullptr ? OkStatus() : transaction_->ending->why;
   }
 
@@ -250,10 +261,14 @@ Task<void> TransactionHandler::AnswerLateCommit(InteractiveId id, TransactionEnd
   } else if (unknown && QR_MUTANT("lost-home-means-aborted")) {
     answer = TransactionAborted(Message(ending.why));
   } else if (unknown) {
+    const bool forgotten = sparql::HttpStatusFor(ending.why) == 410;
     answer = sparql::WithAdvice(
         DeadlineExceeded("the outcome is unknown: ", ending.why.message()),
-        "Send the commit again in a moment, or look at the data. A commit that carries a session "
-        "and a sequence from its first try on always learns its outcome.");
+        StrCat(forgotten ? "If this was the first try of the commit, nothing was done. Otherwise "
+                           "look at the data, because no further try can tell more."
+                         : "Send the commit again in a moment, or look at the data.",
+               " A commit that carries a session and a sequence from its first try on always "
+               "learns its outcome."));
   }
   updates.Respond(answer, Success(), ending.counted, accept, writer);
 }

@@ -1,5 +1,7 @@
 #include "node/http/transaction_requests.h"
 
+#include <algorithm>
+
 #include "absl/strings/numbers.h"
 #include "core/base/hash.h"
 #include "node/base/json.h"
@@ -63,6 +65,24 @@ StatusOr<InteractiveId> TransactionIdOf(const http::Request& request) {
     return ParseInteractiveId(http::Find(request.headers, kTransactionHeader));
   const std::string_view rest = std::string_view(request.path).substr(kBelowTransactions.size());
   return ParseInteractiveId(rest.substr(0, rest.find('/')));
+}
+
+std::string PathWithoutSecret(std::string_view path) {
+  const size_t found = path.find(kBelowTransactions);
+  if (found == std::string_view::npos) return std::string(path);
+  const size_t begin = found + kBelowTransactions.size();
+  const size_t end = std::min(path.find('/', begin), path.size());
+  const StatusOr<InteractiveId> id = ParseInteractiveId(path.substr(begin, end - begin));
+  return id.ok() ? StrCat(path.substr(0, begin), id->Name(), path.substr(end)) : std::string(path);
+}
+
+std::string AuditedPathOf(const http::Request& request) {
+  std::string path = PathWithoutSecret(request.path);
+  const std::string_view header = http::Find(request.headers, kTransactionHeader);
+  if (header.empty()) return path;
+  if (const StatusOr<InteractiveId> id = ParseInteractiveId(header); id.ok())
+    StrAppend(&path, ";transaction=", id->Name());
+  return path;
 }
 
 TransactionStep StepOf(const http::Request& request) {

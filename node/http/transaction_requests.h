@@ -25,6 +25,10 @@ enum class TransactionStep : uint8_t { kRead, kWrite, kPing, kPrepare, kCommit, 
 
 // Returns the id in the request's path, or else in its header.
 StatusOr<InteractiveId> TransactionIdOf(const http::Request& request);
+// Returns `path` with the name of a transaction in the place of its id.
+std::string PathWithoutSecret(std::string_view path);
+// Returns the same for the audit log, and adds ";transaction=NAME" if a header names a transaction.
+std::string AuditedPathOf(const http::Request& request);
 // A request counts as a write unless it is known to be none.
 TransactionStep StepOf(const http::Request& request);
 bool IsOfRdf4jTransaction(const http::Request& request);

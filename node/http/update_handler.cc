@@ -13,9 +13,11 @@
 #include "node/shard/content_tag.h"
 #include "node/shard/session_http.h"
 #include "node/update/dry_run.h"
+#include "node/update/optimistic_commit.h"
 #include "node/update/update_counts.h"
 #include "node/update/update_dialect.h"
 #include "node/update/update_text.h"
+#include "sparql/protocol/errors.h"
 #include "sparql/protocol/vendor_errors.h"
 
 namespace quadraft::node {
@@ -244,8 +246,10 @@ void UpdateHandler::Respond(const StatusOr<proto::MutationResponse>& response,
   const std::string_view outcome = OutcomeOf(response);
   metrics.OutcomesOf(outcome).Add();
   http::Response answer;
-  if (const Status failed = response.ok() ? SessionError(*response) : response.status();
-      !failed.ok()) {
+  if (Status failed = response.ok() ? SessionError(*response) : response.status(); !failed.ok()) {
+    // A session keeps no advice, and sending the commit of a transaction again would not help.
+    if (IsChangedRead(failed) || (absl::IsAborted(failed) && success.on_outcome))
+      failed = sparql::WithAdvice(failed, "Begin a new transaction, and repeat all of its requests.");
     metrics.update_errors_total.Add();
     writer.notes().reason = Message(failed);
     answer = ErrorResponse(failed, accept);

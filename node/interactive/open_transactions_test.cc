@@ -146,7 +146,31 @@ TEST_F(OpenTransactionsTest, TransactionDiesWithItsHome) {
   const TransactionClient same_number(cluster_, kHome);
   EXPECT_THAT(transaction.Via(kOther).Select(kCount), HasSubstr("has restarted"));
   EXPECT_EQ(Outcome(transaction.Commit()), "504 unknown");
+  EXPECT_THAT(transaction.Commit().body, HasSubstr("no further try can tell more"));
   EXPECT_EQ(same_number.Select(kCount), "0");
+}
+
+TEST_F(OpenTransactionsTest, ConflictInASessionAdvisesANewTransaction) {
+  const TransactionClient transaction(cluster_, kHome);
+  EXPECT_EQ(transaction.Select(kCount), "0");
+  transaction.Update("INSERT DATA { <urn:b> <urn:p> 2 }");
+  ASSERT_EQ(Call(SimCluster::UpdateRequest(kInsert)).status, 200);
+  const TransactionClient in_session = transaction.With(NewSession());
+  EXPECT_THAT(in_session.Commit().body, HasSubstr("Begin a new transaction"));
+  EXPECT_THAT(in_session.Commit().body, HasSubstr("Begin a new transaction"));
+}
+
+TEST_F(OpenTransactionsTest, RefusalsSayWhetherTheTransactionGoesOn) {
+  const TransactionClient transaction(cluster_, kHome, "read-only=true");
+  for (const char* path : {"/feeds/z", "/triggers/z"})
+    EXPECT_THAT(transaction.Send(RequestTo("PUT", path)).body, HasSubstr("cannot be part of"));
+  const http::Response dry =
+      Call(RequestTo("POST", StrCat("/transactions/", transaction.id(), "/commit?dry-run=true")));
+  EXPECT_EQ(dry.status, 400);
+  EXPECT_THAT(dry.body, testing::Not(HasSubstr(transaction.id())));
+  EXPECT_EQ(Call(RequestTo("GET", "/repositories/ds/contexts?at=0")).status, 400);
+  EXPECT_EQ(transaction.Select(kCount), "0");
+  EXPECT_THAT(transaction.Update(kInsert).body, HasSubstr("has ended the transaction"));
 }
 
 TEST_F(OpenTransactionsTest, TimeLimitsEndATransactionAndSayWhy) {

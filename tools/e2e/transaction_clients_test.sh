@@ -32,8 +32,9 @@ expect "after the commit" "$(values 2)" "o 1"
 if at 2 transaction rollback "$id" 2>"$folder/said"; then fail "a committed transaction was rolled back"; fi
 grep -q 'has committed' "$folder/said" || fail "rollback said: $(cat "$folder/said")"
 has_record() { grep -r "$2" "$folder/data$1/audit" | grep "$3" >/dev/null; }
-eventually has_record 2 /sparql 204
-eventually has_record 3 "/transactions/$id/commit" 200
+eventually has_record 2 "/sparql;transaction=${id%-*}" 204
+eventually has_record 3 "/transactions/${id%-*}/commit" 200
+if grep -rq "${id##*-}" "$folder"/data?/audit; then fail "the audit log has the secret of an id"; fi
 
 id=$(at 1 transaction begin --read-only)
 QUADRAFT_TRANSACTION=$id at 2 transaction rollback
