@@ -11,6 +11,8 @@ namespace {
 
 constexpr Duration kMemberPollInterval = milliseconds(200);
 constexpr Duration kMemberCallTimeout = seconds(2);
+// An erasure that fails anyway gives named feeds this long, to tell which of them are behind.
+constexpr Duration kFeedsAfterRefusal = seconds(2);
 
 bool IsNodeDone(const proto::NodeCompaction& node) {
   return node.state() == proto::COMPACTION_DONE;
@@ -168,9 +170,16 @@ Task<StatusOr<bool>> Compaction::Attempt(const CompactionOptions& options) {
 Task<StatusOr<Timestamp>> Compaction::PrepareErasure(const CompactionOptions& options) {
   if (parts_.storage.is_witness()) co_return co_await PrepareErasureElsewhere(options);
   ErasureRequest request = ErasureOf(options, parts_.env.clock());
-  QR_CO_RETURN_IF_ERROR((co_await redact_(request)).status());
-  if (!await_feeds_) co_return Timestamp();
+  const Status redacted = (co_await redact_(request)).status();
   request = ErasureOf(options, parts_.env.clock());
+  if (absl::IsAborted(redacted) && await_feeds_ && !options.force) {
+    // An operator who adds --force for the first obstacle must know of the feeds too.
+    request.blocked_timeout = std::min(request.blocked_timeout, kFeedsAfterRefusal);
+    const Status feeds = (co_await await_feeds_(request)).status();
+    if (absl::IsAborted(feeds)) co_return Aborted(redacted.message(), ". Also, ", feeds.message());
+  }
+  QR_CO_RETURN_IF_ERROR(redacted);
+  if (!await_feeds_) co_return Timestamp();
   QR_CO_ASSIGN_OR_RETURN(const Timestamp through, co_await await_feeds_(request));
   request = ErasureWithoutWait(options, parts_.env.clock());
   QR_CO_RETURN_IF_ERROR((co_await redact_(request)).status());

@@ -17,11 +17,13 @@ namespace {
 constexpr uint64_t kWindowFactor = 8;
 constexpr uint64_t kWindowMin = 64, kWindowMax = uint64_t{1} << 56;
 
-Status TooManyInitialQuads(uint64_t rows_max) {
+Status TooManyFeedQuads(uint64_t rows_max, bool events) {
   return sparql::WithAdvice(
-      sparql::UnprocessableContent(StrCat("there are more initial quads than the ", rows_max,
+      sparql::UnprocessableContent(StrCat(events ? "a change" : "the page",
+                                          " has more quads than the ", rows_max,
                                           " rows that the user's roles allow")),
-      "Use a narrower filter, or ask an administrator for more.");
+      events ? "Use a narrower filter, or ask an administrator for more."
+             : "Use a lower limit or a narrower filter, or ask an administrator for more.");
 }
 
 }  // namespace
@@ -82,12 +84,15 @@ bool ChangeConsumer::Wants(const rdf::Quad& quad) const {
   return request_.filter.Matches(quad) && IsGraphReadable(rights_.get(), quad.graph);
 }
 
-bool ChangeConsumer::Give(Timestamp at, Timestamp known, std::string_view row) {
+StatusOr<bool> ChangeConsumer::Give(Timestamp at, Timestamp known, std::string_view row) {
   if (open_change_ != at) {
     FinishChange();
     if (!BeginChange(at, known)) return false;
     open_change_ = at;
+    if (request_.events) rows_ = 0;
   }
+  const uint64_t rows_max = rights_ == nullptr ? 0 : rights_->limits.rows;
+  if (rows_max != 0 && ++rows_ > rows_max) return TooManyFeedQuads(rows_max, request_.events);
   AddRow(row);
   ++context_.counts.quads;
   writer_.notes().rows = writer_.notes().rows.value_or(0) + 1;
@@ -116,25 +121,23 @@ Task<StatusOr<bool>> ChangeConsumer::ReadAlone(ChangesRequest request) {
   request.patterns = request_.filter.Patterns();
   reads_from_ = position_;
   const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
-  // The initial quads are an export, so the limit on the rows of an answer applies to them.
-  const uint64_t rows_max = initial ? parts_.access.LimitsOf(by_).rows : 0;
   bool any = false;
   std::string row;
   for (bool more = true; more;) {
     // Without the hold the stream may end with a 410 status, but it never has a gap.
     if (initial) (co_await parts_.holds.Hold(until)).IgnoreError();
-    QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> toggles, co_await stream->Next());
+    const StatusOr<std::vector<Toggle>> batch = co_await stream->Next();
+    QR_CO_RETURN_IF_ERROR(AsFeedError(batch.status()));
+    const std::vector<Toggle>& toggles = *batch;
     QR_CO_RETURN_IF_ERROR(co_await Judge());
     QR_CO_RETURN_IF_ERROR(co_await AwaitClient());
     more = !toggles.empty();
     any |= more;
     for (size_t i = 0; more && i < toggles.size(); ++i) {
       if (!Wants(toggles[i].quad)) continue;
-      if (rows_max != 0 && writer_.notes().rows == rows_max)
-        co_return TooManyInitialQuads(rows_max);
       row.clear();
       rdf::AppendPatchChange(&row, toggles[i].added, toggles[i].quad);
-      more = Give(toggles[i].at, until, row);
+      QR_CO_ASSIGN_OR_RETURN(more, Give(toggles[i].at, until, row));
     }
     if (QR_MUTANT("cursor-inside-timestamp")) FinishChange();
     Flush();
@@ -195,7 +198,8 @@ Task<Status> ChangeConsumer::SendRound(RoundPtr round) {
   for (size_t i = 0; i < round->toggles.size(); ++i) {
     const Toggle& toggle = round->toggles[i];
     if (toggle.at <= position_ || !Wants(toggle.quad)) continue;
-    if (!Give(toggle.at, until, round->Row(i))) break;
+    QR_CO_ASSIGN_OR_RETURN(const bool taken, Give(toggle.at, until, round->Row(i)));
+    if (!taken) break;
   }
   FinishChange();
   Flush();

@@ -61,8 +61,8 @@ class ChangeConsumer : public Consumer {
   // Checks the login, the epoch and the rights.
   Task<Status> Judge();
   bool Wants(const rdf::Quad& quad) const;
-  // Returns false if the consumer is full.
-  bool Give(Timestamp at, Timestamp known, std::string_view row);
+  // Returns false if the consumer is full, and a 422 status if its user may not have so many rows.
+  StatusOr<bool> Give(Timestamp at, Timestamp known, std::string_view row);
   void FinishChange();
   // Returns true if the reader had any toggle.
   Task<StatusOr<bool>> ReadAlone(ChangesRequest request);
@@ -70,6 +70,8 @@ class ChangeConsumer : public Consumer {
   NamedFeeds& named_;
   uint64_t epoch_ = 0, scope_ = 0;
   Access::RightsPtr rights_;
+  // The quads of the page, or of the stream's open change, if the user has a limit on rows.
+  uint64_t rows_ = 0;
   // The timestamp of the change that has begun and not ended.
   std::optional<Timestamp> open_change_;
   // While the consumer reads by itself, its reader has no quads from before this timestamp.

@@ -13,10 +13,9 @@ Task<Status> ChangePage::Run() {
   QR_CO_ASSIGN_OR_RETURN(present_, co_await Open());
   QR_CO_RETURN_IF_ERROR(co_await SendInitial());
   QR_CO_RETURN_IF_ERROR(co_await CatchUp(present_));
-  if (!begun() && request_.wait > Duration(0))
-    QR_CO_RETURN_IF_ERROR(co_await AwaitChange(deadline));
-  if (!begun()) BeginPage(position_);
-  Flush();
+  if (!full() && request_.wait > Duration(0)) QR_CO_RETURN_IF_ERROR(co_await AwaitChange(deadline));
+  if (!full()) BeginPage(position_);
+  SendText();
   co_return OkStatus();
 }
 
@@ -26,7 +25,7 @@ Task<Status> ChangePage::AwaitChange(MonotonicTime deadline) {
   QR_CO_ASSIGN_OR_RETURN(const Cursor present, co_await PresentCursor(parts_));
   present_ = std::max(present_, present.at);
   QR_CO_RETURN_IF_ERROR(co_await CatchUp(present_));
-  while (!begun()) {
+  while (!full()) {
     QR_CO_ASSIGN_OR_RETURN(RoundPtr round, co_await NextRound(deadline));
     if (round == nullptr) break;
     present_ = std::max(present_, round->until.at);
@@ -45,14 +44,11 @@ void ChangePage::End(const Status& why) {
 
 void ChangePage::BeginPage(Timestamp end) {
   end_ = end;
-  Begin({{"content-type", std::string(rdf::kPatchMediaType)},
-         {"quadraft-cursor", CursorAt(end).Text()},
-         {"quadraft-more", end < present_ ? "true" : "false"}});
   AppendHeaders(&text_, end);
 }
 
 bool ChangePage::BeginChange(Timestamp at, Timestamp known) {
-  if (!begun()) BeginPage(std::min(known, Timestamp(at.value() + request_.limit - 1)));
+  if (!full()) BeginPage(std::min(known, Timestamp(at.value() + request_.limit - 1)));
   if (at > end_) return false;
   text_ += rdf::kPatchBegin;
   return true;
@@ -60,6 +56,18 @@ bool ChangePage::BeginChange(Timestamp at, Timestamp known) {
 
 void ChangePage::EndChange(Timestamp) { text_ += rdf::kPatchCommit; }
 
-void ChangePage::Flush() { Send(std::exchange(text_, {}), position_); }
+void ChangePage::Flush() {
+  if (begun() || text_.size() >= kHeldBackBytes) SendText();
+}
+
+void ChangePage::SendText() {
+  if (!begun()) {
+    const Timestamp end = end_.value_or(position_);
+    Begin({{"content-type", std::string(rdf::kPatchMediaType)},
+           {"quadraft-cursor", CursorAt(end).Text()},
+           {"quadraft-more", end < present_ ? "true" : "false"}});
+  }
+  Send(std::exchange(text_, {}), given_.value_or(position_));
+}
 
 }  // namespace quadraft::node

@@ -6,6 +6,7 @@
 #ifndef QUADRAFT_NODE_FEED_CHANGE_PAGE_H_
 #define QUADRAFT_NODE_FEED_CHANGE_PAGE_H_
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,9 @@ namespace quadraft::node {
 
 class ChangePage : public ChangeConsumer {
  public:
+  // The head of the response waits for this many bytes, so that most errors still get a status.
+  static constexpr size_t kHeldBackBytes = 1u << 20;
+
   using ChangeConsumer::ChangeConsumer;
 
  private:
@@ -27,13 +31,14 @@ class ChangePage : public ChangeConsumer {
   void AddRow(std::string_view row) override { text_ += row; }
   void EndChange(Timestamp at) override;
   void Flush() override;
-  bool full() const override { return begun(); }
+  bool full() const override { return end_.has_value(); }
   void BeginPage(Timestamp end);
+  void SendText();
 
   // The newest timestamp that the request knows of.
   Timestamp present_;
   // The timestamp of the page's cursor, once the page has begun.
-  Timestamp end_;
+  std::optional<Timestamp> end_;
   std::string text_;
 };
 

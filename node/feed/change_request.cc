@@ -5,6 +5,7 @@
 
 #include "core/rdf/patch.h"
 #include "net/http/event_stream.h"
+#include "node/txn/changes.h"
 #include "node/txn/marks.h"
 #include "sparql/protocol/errors.h"
 #include "sparql/protocol/form.h"
@@ -61,6 +62,14 @@ Status ScopeChanged() {
   return CursorGone(
       "the cursor was issued for another filter or for other read rights, so the consumer's copy "
       "may lack quads or have too many");
+}
+
+Status AsFeedError(const Status& status) {
+  const std::optional<Timestamp> oldest = OldestLeft(status);
+  if (!oldest) return status;
+  return CursorGone(StrCat("the cluster keeps only the changes after timestamp ", *oldest,
+                           "; earlier ones were older than the setting `history`, or an erasure or "
+                           "a full disk has removed them"));
 }
 
 StatusOr<FeedStart> FeedStart::Parse(std::string_view text) {

@@ -54,6 +54,9 @@ struct FeedRequest {
 
 // Returns the 410 status for a cursor whose scope is not the consumer's.
 Status ScopeChanged();
+// Words history that is gone for a consumer, which must not skip it. Other statuses stay as they
+// are.
+Status AsFeedError(const Status& status);
 
 }  // namespace quadraft::node
 

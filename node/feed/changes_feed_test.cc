@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/feed_clients.h"
@@ -287,13 +288,18 @@ TEST(ChangesFeedRightsTest, StreamWithoutALoginEndsWhenLoginsBecomeRequired) {
 TEST(ChangesFeedRightsTest, LimitsOfARoleApplyToInitialQuadsAndLiveQueries) {
   SimCluster cluster(/*seed=*/1, 3, {}, 0, FeedClients::WithLogins);
   FeedClients clients(cluster, /*logins=*/true);
-  clients.Write("INSERT DATA { <urn:s> <urn:p> 1, 2 ; <urn:q> 3 }");
+  const uint64_t written = clients.Write("INSERT DATA { <urn:s> <urn:p> 1, 2 ; <urn:q> 3 }");
   ASSERT_LT(clients.Ask("PUT", "/roles/reader", "", R"({"rows":2,"queries":1})").status, 300);
   const std::string reader = clients.NewToken("reader", R"({"role":"reader"})");
   EXPECT_EQ(clients.Listen(NodeId{1}, "initial=true&pred=urn:p", reader).mirror().size(), 2u);
   FeedListener& all = clients.Listen(NodeId{1}, "initial=true", reader);
   EXPECT_EQ(nlohmann::json::parse(all.Last("end"))["status"], 422);
   EXPECT_EQ(all.Count("change"), 0);
+  const std::string admin = std::exchange(clients.token, reader);
+  EXPECT_EQ(clients.Ask("GET", "/changes", "initial=true").status, 422);
+  EXPECT_EQ(clients.Ask("GET", "/changes", StrCat("since=", written - 1)).status, 422);
+  EXPECT_EQ(clients.Ask("GET", "/changes", "initial=true&pred=urn:p&default").status, 200);
+  clients.token = admin;
   EXPECT_EQ(clients.Live(NodeId{1}, "SELECT * { ?s ?p ?o }", reader).status, 422);
   EXPECT_EQ(clients.Live(NodeId{1}, "SELECT * { ?s <urn:p> ?o }", reader).status, 200);
   EXPECT_EQ(clients.Live(NodeId{1}, "SELECT * { ?s <urn:q> ?o }", reader).status, 429);

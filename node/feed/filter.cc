@@ -48,10 +48,15 @@ std::string ReadGrantsText(const auth::Rights* rights) {
 }  // namespace
 
 bool FeedFilter::IsParameter(std::string_view name) {
-  return std::ranges::find(kFilterNames, name) != kFilterNames.end();
+  return name == "default" || std::ranges::find(kFilterNames, name) != kFilterNames.end();
 }
 
 Status FeedFilter::Add(std::string_view name, std::string_view text) {
+  if (name == "default") {
+    if (!text.empty() && text != "true")
+      return InvalidArgument("the parameter default takes no value");
+    return Add("graph", "default");
+  }
   size_t count = 0, bytes = text.size();
   for (const std::vector<Value>& values : values_) {
     count += values.size();

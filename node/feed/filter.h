@@ -35,7 +35,7 @@ class FeedFilter {
   // Patterns leaves a position open if its values would make more patterns than this.
   static constexpr size_t kPatternsMax = 64;
 
-  // Returns true for subj, pred, obj and graph.
+  // Returns true for subj, pred, obj and graph, and for default, which means graph=default.
   static bool IsParameter(std::string_view name);
   // `text` is an absolute IRI or a term as in N-Triples, and for a graph it may be "default". The
   // error is InvalidArgument.

@@ -47,7 +47,7 @@ Status FeedLostChanges() {
 Task<Status> CheckFeedHistory(Changes& changes, const FeedFilter& filter, Timestamp since) {
   const std::unique_ptr<ChangeStream> stream =
       changes.Read({.since = since, .until = since.Next(), .patterns = filter.Patterns()});
-  co_return (co_await stream->Next()).status();
+  co_return AsFeedError((co_await stream->Next()).status());
 }
 
 void NoteFeedLogin(const PrincipalPtr& by, NamedFeed* feed) {

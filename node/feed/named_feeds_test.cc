@@ -133,6 +133,19 @@ TEST_F(NamedFeedsTest, ErasureWaitsForTheFeedsThatHaveChanges) {
   EXPECT_EQ(unnamed.mirror(), late.quads);
 }
 
+TEST_F(NamedFeedsTest, RefusalForASagaNamesTheFeedsToo) {
+  clients_.Set("saga-allow", "http://127.0.0.1:9/");
+  const std::string steps = R"({"steps": [{"name": "call", "timeout": 600,
+                                           "do": {"post": "http://127.0.0.1:9/never"}}]})";
+  ASSERT_EQ(clients_.Ask("PUT", "/sagas/slow", "", steps).status, 201);
+  ASSERT_EQ(clients_.Ask("PUT", "/sagas/slow/1", "", "{}").status, 201);
+  ASSERT_EQ(clients_.Ask("PUT", "/feeds/late").status, 201);
+  WriteAndDeleteSecret();
+  const std::string error = clients_.Compact("erase=true&blocked-timeout=1").value("error", "");
+  EXPECT_NE(error.find("saga"), std::string::npos) << error;
+  EXPECT_NE(error.find("data: late. "), std::string::npos) << error;
+}
+
 TEST_F(NamedFeedsTest, ForcedErasureLeavesTheTextInNoFeed) {
   const std::string before = clients_.CursorNow();
   ASSERT_EQ(clients_.Ask("PUT", "/feeds/late", "subj=urn:patient-seventeen").status, 201);
@@ -149,7 +162,9 @@ TEST_F(NamedFeedsTest, ForcedErasureLeavesTheTextInNoFeed) {
   PatchMirror mirror;
   EXPECT_EQ(Consume("late", &mirror), 410);
   EXPECT_EQ(Ack("late", created), 410);
-  EXPECT_EQ(clients_.Page("since=" + before, &mirror).status, 410);
+  const http::Response gone = clients_.Page("since=" + before, &mirror);
+  EXPECT_EQ(gone.status, 410);
+  EXPECT_NE(gone.body.find("start again with initial=true"), std::string::npos) << gone.body;
   EXPECT_EQ(clients_.Ask("PUT", "/feeds/new", "since=" + before).status, 410);
 
   // The feed starts again, and its redacted filter matches as before.

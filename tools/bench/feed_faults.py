@@ -161,6 +161,13 @@ def harm(cluster: Cluster, links: Links, mirror: EventSourceMirror) -> None:
     say(f"killed node {killed}, cut off node {isolated}, split, merged and moved")
 
 
+def check_forced_erasure(cluster: Cluster) -> None:
+    cluster.run("feed", "create", "late", "-e", cluster.endpoints())
+    cluster.text(1, "POST", "/sparql", "INSERT DATA { <urn:late> a 1 }", UPDATE_HEADERS)
+    said = cluster.run("compact", "--erase", "--force", "-e", cluster.endpoints())
+    require("start again:\n  late\n" in said, f"the forced erasure says: {said}")
+
+
 def check(arguments: argparse.Namespace, module: pathlib.Path) -> None:
     with contextlib.ExitStack() as stack:
         cluster = Cluster(stack, arguments.quadraft)
@@ -192,6 +199,7 @@ def check(arguments: argparse.Namespace, module: pathlib.Path) -> None:
         require([feed["state"] for feed in listed["feeds"]] == ["held"], f"the feeds are {listed}")
         cluster.run("compact", "--erase", "-e", cluster.endpoints())
         require(watcher.digest() == digest, "the erasure has disturbed the named feed")
+        check_forced_erasure(cluster)
         say(f"{updates} updates, digest {digest}, mirror {counts}")
 
 

@@ -2,6 +2,7 @@
 
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -94,6 +95,43 @@ void PrintPlanCheck(const json& report) {
   for (const json& iri : unused) std::cout << "  " << iri.dump() << "\n";
 }
 
+// Returns the names of the feeds that still have a valid cursor. A cluster without feeds has none.
+Task<std::set<std::string>> FeedsWithCursor(PlacementClient& client, json* all) {
+  *all = (co_await client.Get("/feeds")).value_or(json::object());
+  std::set<std::string> names;
+  for (const json& feed : ArrayAt(*all, "feeds")) {
+    if (TextAt(feed, "state") != "reset") names.insert(TextAt(feed, "name"));
+  }
+  co_return names;
+}
+
+// Adds `reset_feeds` and `stuck_sagas` to the report of a forced erasure. `before` has the feeds
+// that had a valid cursor.
+Task<void> FindForcedLosses(PlacementClient& client, std::set<std::string> before, json* report) {
+  json feeds, reset = json::array();
+  const std::set<std::string> after = co_await FeedsWithCursor(client, &feeds);
+  for (const json& feed : ArrayAt(feeds, "feeds")) {
+    const std::string name = TextAt(feed, "name");
+    if (before.contains(name) && !after.contains(name)) reset.push_back(name);
+  }
+  (*report)["reset_feeds"] = std::move(reset);
+  const json sagas =
+      (co_await client.Send("GET", "/sagas", "state=stuck&limit=1")).value_or(json::object());
+  (*report)["stuck_sagas"] = !ArrayAt(sagas, "sagas").empty();
+}
+
+void PrintForcedLosses(const json& report) {
+  const json& feeds = ArrayAt(report, "reset_feeds");
+  if (!feeds.empty())
+    std::cout << "--force has reset these feeds, whose consumers must discard their copies and "
+                 "start again:\n";
+  for (const json& name : feeds) std::cout << "  " << name.get<std::string>() << "\n";
+  if (report.value("stuck_sagas", false)) {
+    std::cout << "Some sagas are stuck. --force has cancelled those that were unfinished, and "
+                 "their steps must be undone by hand: see `quadraft saga list --state stuck`.\n";
+  }
+}
+
 // Replaces *report by the present state of the same compaction.
 Task<StatusOr<PlacementClient::Progress>> LookAtCompaction(PlacementClient& client, json* report) {
   QR_CO_ASSIGN_OR_RETURN(json now, co_await client.Get("/compact"));
@@ -118,6 +156,9 @@ Task<int> Compact(Env& env, std::vector<std::string> endpoints, const CompactOpt
   const std::string query =
       StrCat("erase=", options.erase ? "true" : "false",
              "&blocked-timeout=", options.blocked_timeout_s, options.force ? "&force=true" : "");
+  json feeds;
+  std::set<std::string> with_cursor;
+  if (options.force) with_cursor = co_await FeedsWithCursor(client, &feeds);
   StatusOr<json> report = co_await client.Send("POST", "/compact", query);
   if (!report.ok()) co_return Complain(report.status());
   Status outcome;
@@ -133,7 +174,10 @@ Task<int> Compact(Env& env, std::vector<std::string> endpoints, const CompactOpt
     outcome = FailedPrecondition(TextAt(*report, "error"));
   if (outcome.ok() && options.erase && !options.wait.no_wait)
     co_await CheckPlan(env, std::move(endpoints), options, &*report);
+  if (options.force && !options.wait.no_wait)
+    co_await FindForcedLosses(client, with_cursor, &*report);
   if (options.output == "json") std::cout << report->dump(2) << "\n";
+  if (options.output != "json") PrintForcedLosses(*report);
   if (!outcome.ok()) {
     co_return Complain(FailedPrecondition(
         options.erase ? "the erasure is not complete: " : "the compaction is not complete: ",
