@@ -20,7 +20,8 @@ Status HistoryGone(Timestamp wanted, Timestamp oldest) {
   Status gone = sparql::WithAdvice(
       sparql::Gone(StrCat("the cluster no longer keeps the data of timestamp ", wanted,
                           "; the oldest timestamp that is left is ", oldest)),
-      "Nothing was changed. Ask for a later moment, or raise the setting `history` to keep more.");
+      "Nothing was changed. Ask for a later moment. The setting `history` says how much is kept, "
+      "but an erasure, a recovery, a restore or a nearly full disk shortens it.");
   gone.SetPayload(kOldestLeftPayload, absl::Cord(StrCat(oldest)));
   return gone;
 }

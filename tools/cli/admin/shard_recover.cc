@@ -122,6 +122,8 @@ void PrintRecovery(const json& recovery, const ShardOptions& options) {
   } else {
     std::cout << "Shard " << NumberAt(recovery, "shard")
               << (state == "starting" ? " has no leader yet.\n" : " serves again.\n");
+    std::cerr << "quadraft: a recovery ends the history of all shards, resets all feeds, and "
+                 "pauses sagas and triggers until `quadraft saga resume`.\n";
   }
 }
 

@@ -71,15 +71,17 @@ void PrintProblems(const json& health) {
 // Each node counts the sagas of the shards that it leads.
 void PrintSagaProblems(const json& nodes) {
   uint64_t stuck = 0;
-  bool paused = false;
+  bool paused = false, stopped_triggers = false;
   for (const json& node : nodes) {
     const auto sagas = node.find("sagas");
     if (sagas == node.end() || !sagas->is_object()) continue;
     const auto count = sagas->find("stuck");
     if (count != sagas->end() && count->is_number_unsigned()) stuck += count->get<uint64_t>();
     paused = paused || Cell(*sagas, "paused") == "true";
+    stopped_triggers = stopped_triggers || sagas->value("stopped_triggers", json(0)) != 0;
   }
   if (paused) std::cerr << "quadraft: sagas and triggers are paused after a restore or a recovery. `quadraft saga resume` lets them go on.\n";
+  if (stopped_triggers) std::cerr << "quadraft: some triggers cannot start sagas. See `quadraft trigger list`.\n";
   if (stuck > 0) std::cerr << "quadraft: " << stuck << (stuck == 1 ? " saga is" : " sagas are") << " stuck. See `quadraft saga list --state stuck`.\n";
 }
 

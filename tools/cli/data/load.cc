@@ -2,6 +2,7 @@
 //
 // LoadReader parses on threads of its own. The event loop sorts its chunks into batches and sends
 // them, so parsing, sending and the cluster's work overlap.
+#include <cstdlib>
 #include <unistd.h>
 
 #include <algorithm>
@@ -397,6 +398,10 @@ Task<int> LoadInPasses(Env& env, const LoadOptions& options,
 }  // namespace
 
 int RunLoad(const LoadOptions& options) {
+  if (std::getenv("QUADRAFT_TRANSACTION") != nullptr) {
+    return Complain(InvalidArgument("a load commits each batch by itself, and cannot be part of a transaction: unset "
+                                    "QUADRAFT_TRANSACTION, or send the file to /store with the header Quadraft-Transaction")), 2;
+  }
   const auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
   if (const auto graph = rdf::CheckedIri(options.graph); !options.graph.empty() && !graph.ok()) {
