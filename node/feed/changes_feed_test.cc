@@ -230,6 +230,15 @@ TEST_F(ChangesFeedTest, StreamEndsOnANodeThatDrainsStopsOrIsCutOff) {
   EXPECT_TRUE(cluster_.world().RunUntilTrue([&] { return stopped; }, seconds(5)));
 }
 
+TEST_F(ChangesFeedTest, ClientThatHasStoppedReadingDoesNotDelayAStop) {
+  clients_.Listen(kThree, "").Pause(true);
+  clients_.Write(LargeInsert("x", 3));
+  clients_.Settle();
+  bool stopped = false;
+  cluster_.node(kThree)->Drain(seconds(30), [&] { stopped = true; });
+  EXPECT_TRUE(cluster_.world().RunUntilTrue([&] { return stopped; }, seconds(5)));
+}
+
 TEST(ChangesFeedLimitTest, NodeServesAtMostMaxConsumers) {
   SimCluster cluster(/*seed=*/1, 3, {}, 0, [](NodeId, NodeOptions* options) {
     options->settings["max-consumers"].value = {"2"};

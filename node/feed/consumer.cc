@@ -36,6 +36,12 @@ Consumer::Consumer(Context context, PrincipalPtr by, http::ResponseWriter writer
 Task<void> Consumer::Serve() {
   const Status status = co_await Run();
   if (broken_) co_return;
+  // A client that has stopped reading would keep the node from stopping, and it can resume
+  // elsewhere.
+  if (!status.ok() && !interrupted_.ok() && writer_.unsent_bytes() > 0) {
+    writer_.notes().reason = Message(status);
+    co_return writer_.Abort(Message(status));
+  }
   if (!status.ok()) co_return End(status);
   writer_.Finish().IgnoreError();
 }
