@@ -20,6 +20,15 @@ class SagaScenario : public ClusterScenario {
     Add<SagaWorkload>(options);
   }
 
+  // The simulator restores from GET /backup, which a cluster with several shards refuses once it
+  // has sagas. Such a cluster moves only if it can be recovered from a folder.
+  bool MovesToNewCluster() const override {
+    const bool recovers =
+        settings()["new-cluster"] == static_cast<int64_t>(NewClusterKind::kRecovery) &&
+        settings()["state.terms-collide"] == 0 && !settings().IsElastic();
+    return ClusterScenario::MovesToNewCluster() && (recovers || !HasTransactions());
+  }
+
   // A cluster has sagas only once no node runs an older program.
   void Configure(NodeId node, const ServerConfig& server) override {
     ServerConfig current = server;
