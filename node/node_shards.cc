@@ -130,7 +130,8 @@ void Node::ConfigureStates() {
   const uint64_t retention = live_settings_->Now().retention;
   Duration history = elastic ? seconds(live_settings_->Number("history")) : Duration(0);
   // The marks hold a longer history. This timer would keep everything for as long after each start.
-  if (replicas_->formats() >= kFormatsWithApplications) history = std::min<Duration>(history, kTimedHistoryMax);
+  if (replicas_->formats() >= kFormatsWithApplications)
+    history = std::min<Duration>(history, kTimedHistoryMax);
   const bool timestamped = replicas_->formats() >= replica::kWireVersionElastic;
   const bool lasting = replicas_->formats() >= kFormatsWithApplications;
   const std::optional<Timestamp> held = HeldFrom();

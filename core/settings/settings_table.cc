@@ -399,9 +399,10 @@ constexpr Setting kOtherServers[] = {
      .says = "The documents that LOAD may fetch. An IRI that ends in '/' allows everything below "
              "it. Otherwise it works like service-allow."},
     {.name = "remote-logins",
-     .says = "File with the credentials that SERVICE, LOAD and sagas send to other servers, one per "
-             "line: URL basic NAME:PASSWORD, or URL bearer TOKEN. A URL that ends in '/' "
-             "covers everything below it."},
+     .says =
+         "File with the credentials that SERVICE, LOAD and sagas send to other servers, one per "
+         "line: URL basic NAME:PASSWORD, or URL bearer TOKEN. A URL that ends in '/' "
+         "covers everything below it."},
     {.name = "load-folder",
      .says = "Folder whose files LOAD <file:///...> may read, on whichever node leads."},
     {.name = "cors-origin",

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "core/base/bytes.h"
-#include "core/txn/read_patterns.h"
 #include "core/base/hash.h"
+#include "core/txn/read_patterns.h"
 
 namespace quadraft::txn {
 namespace {

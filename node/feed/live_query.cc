@@ -58,8 +58,9 @@ Task<Status> LiveQuery::Run() {
   Subscribe(PatternsReadBy(*query_));
   QR_CO_ASSIGN_OR_RETURN(position_, co_await PresentCursor(parts_));
   QR_CO_RETURN_IF_ERROR(co_await Refresh());
+  if (head_only) co_return OkStatus();
   uint64_t beat = context_.rounds.beat();
-  while (!head_only) {
+  while (true) {
     const MonotonicTime deadline = stale_ ? next_run_ : MonotonicTime::max();
     QR_CO_ASSIGN_OR_RETURN(RoundPtr round, co_await NextRound(deadline));
     const bool beats = round != nullptr && round->beat > beat;
@@ -73,7 +74,6 @@ Task<Status> LiveQuery::Run() {
       http::AppendEvent(&event, "progress", StrCat("{\"timestamp\": ", position_.at, "}"));
     Send(std::move(event), position_.at);
   }
-  co_return OkStatus();
 }
 
 void LiveQuery::End(const Status& why) {

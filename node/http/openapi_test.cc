@@ -616,12 +616,8 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
 
   // These operations got only requests that fail. The first never ends,
   // and the others need shards or a browser's login, which other tests have.
-  std::set<std::string> failing = {"getBackupLog",
-                                   "getBackupRanges",
-                                   "getBackupTimes",
-                                   "postRestore",
-                                   "deleteRestore",
-                                   "getLoginDone",
+  std::set<std::string> failing = {"getBackupLog",    "getBackupRanges", "getBackupTimes",
+                                   "postRestore",     "deleteRestore",   "getLoginDone",
                                    "deleteWhoamiCode"};
   if (TestIsElastic()) failing.insert("postClusterGrow");
   for (const json& item : document_.at("paths")) {

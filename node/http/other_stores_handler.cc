@@ -135,7 +135,8 @@ void OtherStoresHandler::Rdf4jList(http::Request request, http::ResponseWriter w
     return RespondError(writer, known, query.accept);
   for (const auto& [name, value] : http::ParseForm(request.query).value_or(http::FormFields())) {
     if (name != "at" && name != "after") continue;
-    const Status refusal = InvalidArgument("the list of contexts does not take ", name, "; ask /sparql");
+    const Status refusal =
+        InvalidArgument("the list of contexts does not take ", name, "; ask /sparql");
     return RespondError(writer, refusal, query.accept);
   }
   query.text = "SELECT ?contextID { GRAPH ?contextID {} }";

@@ -105,7 +105,8 @@ auth::Right RightFor(const Path& path, std::string_view method) {
 
 std::string AllowOf(const Path& path) {
   std::string allow;
-  for (const std::string_view method : {"GET", "HEAD", "PUT", "POST", "PATCH", "DELETE", "OPTIONS"}) {
+  for (const std::string_view method :
+       {"GET", "HEAD", "PUT", "POST", "PATCH", "DELETE", "OPTIONS"}) {
     if (Takes(path, method)) StrAppend(&allow, allow.empty() ? "" : ", ", method);
   }
   return allow;

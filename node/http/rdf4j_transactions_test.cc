@@ -23,19 +23,25 @@ class Rdf4jTransactionsTest : public testing::Test {
 
   void Begin(std::string_view query = {}, std::string form = {}) {
     const http::Response begun =
-        cluster_.Call(NodeId{1}, RequestTo("POST", StrCat("/repositories/ds/transactions?", query), std::move(form), kForm)).value();
+        cluster_
+            .Call(NodeId{1}, RequestTo("POST", StrCat("/repositories/ds/transactions?", query),
+                                       std::move(form), kForm))
+            .value();
     ASSERT_EQ(begun.status, 201) << begun.body;
     const std::string location(http::Find(begun.headers, "location"));
     ASSERT_THAT(location, testing::StartsWith("http://node1:8000/repositories/ds/transactions/"));
     url_ = location.substr(location.find("/repositories"));
   }
   http::Response Act(std::string_view action, std::string body = {}, std::string type = {}) {
-    http::Request request = RequestTo("PUT", StrCat(url_, "?action=", action), std::move(body), std::move(type));
+    http::Request request =
+        RequestTo("PUT", StrCat(url_, "?action=", action), std::move(body), std::move(type));
     request.headers.emplace_back("accept", "text/csv, application/n-quads");
     return cluster_.Call(NodeId{2}, std::move(request)).value();
   }
   int RollBack() { return cluster_.Call(NodeId{2}, RequestTo("DELETE", url_)).value().status; }
-  void Update(std::string text) { ASSERT_EQ(cluster_.Update(NodeId{3}, std::move(text))->status, 200); }
+  void Update(std::string text) {
+    ASSERT_EQ(cluster_.Update(NodeId{3}, std::move(text))->status, 200);
+  }
 
   SimCluster cluster_{1};
   std::string url_;
@@ -43,12 +49,22 @@ class Rdf4jTransactionsTest : public testing::Test {
 
 TEST_F(Rdf4jTransactionsTest, EveryActionSeesTheEarlierOnes) {
   Begin();
-  EXPECT_EQ(Act("ADD&context=%3Curn:g%3E&baseURI=%3Chttp://example/%3E", "<a> <urn:p> 1 .", "text/turtle").status, 200);
-  EXPECT_EQ(Act("UPDATE&update=&infer=true", "INSERT { ?s <urn:q> 2 } WHERE { ?s <urn:p> 1 }", "application/sparql-update").status, 200);
-  EXPECT_EQ(Act(StrCat("UPDATE&update=", http::PercentEncode("INSERT DATA { <urn:b> <urn:q> 3 }"))).status, 200);
+  EXPECT_EQ(
+      Act("ADD&context=%3Curn:g%3E&baseURI=%3Chttp://example/%3E", "<a> <urn:p> 1 .", "text/turtle")
+          .status,
+      200);
+  EXPECT_EQ(Act("UPDATE&update=&infer=true", "INSERT { ?s <urn:q> 2 } WHERE { ?s <urn:p> 1 }",
+                "application/sparql-update")
+                .status,
+            200);
+  EXPECT_EQ(Act(StrCat("UPDATE&update=", http::PercentEncode("INSERT DATA { <urn:b> <urn:q> 3 }")))
+                .status,
+            200);
   const std::string query = "SELECT ?o { ?s ?p ?o } ORDER BY ?o";
-  EXPECT_EQ(Act("QUERY&query=&queryLn=SPARQL", query, "application/sparql-query").body, "o\r\n1\r\n2\r\n3\r\n");
-  EXPECT_EQ(Act(StrCat("QUERY&%24s=%3Curn:b%3E&query=", http::PercentEncode(query))).body, "o\r\n3\r\n");
+  EXPECT_EQ(Act("QUERY&query=&queryLn=SPARQL", query, "application/sparql-query").body,
+            "o\r\n1\r\n2\r\n3\r\n");
+  EXPECT_EQ(Act(StrCat("QUERY&%24s=%3Curn:b%3E&query=", http::PercentEncode(query))).body,
+            "o\r\n3\r\n");
   EXPECT_THAT(Act("GET&pred=%3Curn:p%3E").body, testing::StartsWith("<http://example/a> <urn:p>"));
   EXPECT_EQ(Act("SIZE").body, "3");
   EXPECT_EQ(Act("SIZE&context=null").body, "2");
@@ -62,8 +78,10 @@ TEST_F(Rdf4jTransactionsTest, EveryActionSeesTheEarlierOnes) {
 }
 
 TEST_F(Rdf4jTransactionsTest, DeleteKnowsWildcardsAndAllGraphs) {
-  Update("INSERT DATA { <urn:a> <urn:p> <urn:1>, <urn:2> GRAPH <urn:g> { <urn:a> <urn:p> <urn:1>, <urn:2> } "
-         "GRAPH <urn:h> { <urn:a> <urn:p> <urn:1> . <urn:b> <urn:p> <urn:1> } }");
+  Update(
+      "INSERT DATA { <urn:a> <urn:p> <urn:1>, <urn:2> GRAPH <urn:g> { <urn:a> <urn:p> <urn:1>, "
+      "<urn:2> } "
+      "GRAPH <urn:h> { <urn:a> <urn:p> <urn:1> . <urn:b> <urn:p> <urn:1> } }");
   const std::string any = "<http://www.openrdf.org/schema/sesame#wildcard> ";
   const std::pair<std::string, const char*> removals[] = {
       {"<urn:a> <urn:p> <urn:1> .", "3"},

@@ -249,7 +249,8 @@ void UpdateHandler::Respond(const StatusOr<proto::MutationResponse>& response,
   if (Status failed = response.ok() ? SessionError(*response) : response.status(); !failed.ok()) {
     // A session keeps no advice, and sending the commit of a transaction again would not help.
     if (IsChangedRead(failed) || (absl::IsAborted(failed) && success.on_outcome))
-      failed = sparql::WithAdvice(failed, "Begin a new transaction, and repeat all of its requests.");
+      failed =
+          sparql::WithAdvice(failed, "Begin a new transaction, and repeat all of its requests.");
     metrics.update_errors_total.Add();
     writer.notes().reason = Message(failed);
     answer = ErrorResponse(failed, accept);

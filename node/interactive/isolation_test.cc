@@ -34,7 +34,8 @@ class IsolationTest : public testing::Test {
   // Returns the status of a commit whose transaction has run `query` before others did `update`.
   int CommitAfter(std::string query, std::string update) {
     const TransactionClient transaction(cluster_, kHome);
-    EXPECT_THAT(transaction.Select(std::move(query)), testing::Not(testing::ContainsRegex("^...: ")));
+    EXPECT_THAT(transaction.Select(std::move(query)),
+                testing::Not(testing::ContainsRegex("^...: ")));
     Update(std::move(update));
     EXPECT_EQ(transaction.Update("INSERT DATA { <urn:log> <urn:entry> [] }").status, 204);
     return transaction.Commit().status;
@@ -63,7 +64,8 @@ TEST_F(IsolationTest, ReadsSeeTheFirstSnapshotUnderTheOwnWrites) {
 
 TEST_F(IsolationTest, CommitAnswersAsAnUpdateDoes) {
   const TransactionClient transaction(cluster_, kHome);
-  transaction.Update("INSERT { <urn:a> <urn:p> ?n } WHERE { <urn:a> <urn:p> ?o BIND(?o + 1 AS ?n) }");
+  transaction.Update(
+      "INSERT { <urn:a> <urn:p> ?n } WHERE { <urn:a> <urn:p> ?o BIND(?o + 1 AS ?n) }");
   EXPECT_EQ(transaction.Select(kValuesOfA), "1 2");
   transaction.Update("DELETE DATA { <urn:a> <urn:p> 1 }");
   transaction.Update("INSERT { <urn:z> <urn:p> ?o } WHERE { <urn:a> <urn:p> ?o }");
@@ -91,7 +93,8 @@ TEST_F(IsolationTest, PhantomsAreConflicts) {
       {"SELECT * { <urn:unknown1> ?p ?o }", "<urn:unknown1> <urn:p> 1"},
       {"SELECT * { ?s <urn:unknown2> ?o . ?o ?p ?v }", "<urn:a> <urn:unknown2> <urn:b>"},
       {"SELECT * { ?s ?p 'unknown3' }", "<urn:a> <urn:q> 'unknown3'"},
-      {"SELECT * { GRAPH <urn:unknown4> { ?s ?p ?o } }", "GRAPH <urn:unknown4> { <urn:a> <urn:p> 1 }"},
+      {"SELECT * { GRAPH <urn:unknown4> { ?s ?p ?o } }",
+       "GRAPH <urn:unknown4> { <urn:a> <urn:p> 1 }"},
       {"SELECT ?g { GRAPH ?g {} }", "GRAPH <urn:unknown5> { <urn:a> <urn:p> 1 }"},
       {"SELECT * { <urn:a> <urn:unknown6>+ ?o }", "<urn:a> <urn:unknown6> <urn:b>"},
       {"SELECT * { <urn:a> <urn:p> ?o FILTER NOT EXISTS { ?x <urn:unknown7> ?o } }",
@@ -121,7 +124,8 @@ TEST_F(IsolationTest, ConflictNamesTheQuadAndChangesNothing) {
 TEST_F(IsolationTest, UpdatesAfterTheLastReadAreEvaluatedAtTheCommit) {
   const TransactionClient transaction(cluster_, kHome);
   transaction.Select("SELECT * { <urn:b> ?p ?o }");
-  transaction.Update("INSERT { <urn:sum> <urn:is> ?n } WHERE { SELECT (SUM(?o) AS ?n) { ?s <urn:p> ?o } }");
+  transaction.Update(
+      "INSERT { <urn:sum> <urn:is> ?n } WHERE { SELECT (SUM(?o) AS ?n) { ?s <urn:p> ?o } }");
   Update("INSERT DATA { <urn:c> <urn:p> 10 }");
   EXPECT_EQ(transaction.Commit().status, 200);
   EXPECT_EQ(Committed("SELECT ?n { <urn:sum> ?p ?n }"), "11");
@@ -129,7 +133,8 @@ TEST_F(IsolationTest, UpdatesAfterTheLastReadAreEvaluatedAtTheCommit) {
 
 TEST_F(IsolationTest, TransactionWithoutWritesCommitsAtItsSnapshot) {
   const TransactionClient transaction(cluster_, kHome);
-  const http::Response read = transaction.Send(SimCluster::QueryRequest(kValuesOfA, "", "text/csv"));
+  const http::Response read =
+      transaction.Send(SimCluster::QueryRequest(kValuesOfA, "", "text/csv"));
   Update("DELETE DATA { <urn:a> <urn:p> 1 }");
   EXPECT_THAT(transaction.Commit().body,
               HasSubstr(StrCat("\"log_index\": ", http::Find(read.headers, "quadraft-timestamp"))));
@@ -151,8 +156,10 @@ TEST_F(IsolationTest, GraphStoreAndOtherProtocolsRunInside) {
   Update("INSERT DATA { GRAPH <urn:g> { <urn:old> <urn:p> 1 } }");
   const TransactionClient transaction = TransactionClient(cluster_, kHome).Via(kOther);
   const auto status = [&](http::Request request) { return transaction.Send(request).status; };
-  EXPECT_EQ(status(RequestTo("PUT", "/store?graph=urn:g", "<urn:x> <urn:p> 2 .", "text/turtle")), 204);
-  EXPECT_EQ(status(RequestTo("POST", "/ds/data?graph=urn:h", "<urn:y> <urn:p> 3 .", "text/turtle")), 204);
+  EXPECT_EQ(status(RequestTo("PUT", "/store?graph=urn:g", "<urn:x> <urn:p> 2 .", "text/turtle")),
+            204);
+  EXPECT_EQ(status(RequestTo("POST", "/ds/data?graph=urn:h", "<urn:y> <urn:p> 3 .", "text/turtle")),
+            204);
   EXPECT_EQ(status(RequestTo("PATCH", "/store", "A <urn:z> <urn:p> <urn:o> <urn:g> .\n",
                              "application/rdf-patch")),
             204);
@@ -179,7 +186,9 @@ TEST_F(IsolationTest, BlankNodesKeepTheirIdentityWithinTheTransaction) {
   const char* const nodes = "SELECT ?s { ?s <urn:tag> ?o } ORDER BY ?o";
   const std::string inside = transaction.Select(nodes);
   transaction.Update("INSERT { ?s <urn:seen> true } WHERE { ?s <urn:tag> ?o }");
-  EXPECT_EQ(transaction.Select("SELECT (COUNT(DISTINCT ?s) AS ?n) { ?s <urn:tag> ?o ; <urn:seen> ?t }"), "3");
+  EXPECT_EQ(
+      transaction.Select("SELECT (COUNT(DISTINCT ?s) AS ?n) { ?s <urn:tag> ?o ; <urn:seen> ?t }"),
+      "3");
   EXPECT_EQ(transaction.Commit().status, 200);
   EXPECT_EQ(Committed(nodes), inside);
 }
@@ -189,7 +198,8 @@ TEST(RecordedReadsTest, WidensInsteadOfGrowing) {
   const rdf::Term predicate = rdf::Term::Iri("urn:p");
   const auto subject = [](size_t i) { return rdf::Term::Iri(StrCat("urn:s", i)); };
   for (size_t i = 0; i < RecordedReads::kPatternsMax; ++i)
-    reads.Add({{.subject = subject(i), .predicate = predicate}, {.subject = subject(0), .predicate = predicate}});
+    reads.Add({{.subject = subject(i), .predicate = predicate},
+               {.subject = subject(0), .predicate = predicate}});
   EXPECT_EQ(reads.patterns().size(), RecordedReads::kPatternsMax);
   reads.Add({{.subject = rdf::Term::Iri("urn:more"), .predicate = predicate}});
   ASSERT_EQ(reads.patterns().size(), 1u);

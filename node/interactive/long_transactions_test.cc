@@ -37,8 +37,10 @@ TEST_IN(kElasticVariant, LongTransactionsTest, DisjointOnesCommitThroughElection
     const placement::ShardRow row = cluster.directory().shards.back();
     NodeId to{1};
     while (std::ranges::find(row.voters, to) != row.voters.end()) to = to.Next();
-    EXPECT_EQ(cluster.Ask(kHome, "POST", StrCat("/shards/", row.id, "/move"),
-                          StrCat("from=", *row.voters.begin(), "&to=", to)).status,
+    EXPECT_EQ(cluster
+                  .Ask(kHome, "POST", StrCat("/shards/", row.id, "/move"),
+                       StrCat("from=", *row.voters.begin(), "&to=", to))
+                  .status,
               200);
   };
 
@@ -47,7 +49,8 @@ TEST_IN(kElasticVariant, LongTransactionsTest, DisjointOnesCommitThroughElection
     std::vector<TransactionClient> transactions;
     for (int i = 0; i < kAccounts; ++i) {
       transactions.emplace_back(cluster, kHome);
-      ASSERT_EQ(transactions.back().Select(StrCat("SELECT ?o { ", balance(i), "?o }")), StrCat(round));
+      ASSERT_EQ(transactions.back().Select(StrCat("SELECT ?o { ", balance(i), "?o }")),
+                StrCat(round));
       transactions.back().Update(StrCat("DELETE DATA { ", balance(i), round, " } ; INSERT DATA { ",
                                         balance(i), round + 1, " }"));
     }
@@ -75,7 +78,8 @@ TEST_IN(kElasticVariant, LongTransactionsTest, DisjointOnesCommitThroughElection
         cluster.world().RunFor(milliseconds(2));
         disturb();
       }
-      ASSERT_TRUE(cluster.world().RunUntilTrue([&] { return answered == kAccounts / 2; }, seconds(30)));
+      ASSERT_TRUE(
+          cluster.world().RunUntilTrue([&] { return answered == kAccounts / 2; }, seconds(30)));
     }
     ASSERT_TRUE(cluster.WaitUntilSettled());
     ++round;

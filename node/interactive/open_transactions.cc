@@ -106,8 +106,7 @@ StatusOr<OpenTransactions::Entry> OpenTransactions::Find(const InteractiveId& id
     return NotFound("nothing was done: there is no transaction with this id; give the whole id ",
                     "that POST /transactions has answered");
   }
-  const bool is_own =
-      TransactionOwnerOf(by) == (is_open ? open->second->user : ended->second.user);
+  const bool is_own = TransactionOwnerOf(by) == (is_open ? open->second->user : ended->second.user);
   const bool operates = by_name && parts_.work.resources.access->Check(by, auth::kOperate).ok() &&
                         (by != nullptr || !parts_.work.resources.access->required());
   if (!is_own && !operates && !QR_MUTANT("transaction-of-other-user")) {

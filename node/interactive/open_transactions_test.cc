@@ -34,8 +34,9 @@ class OpenTransactionsTest : public testing::Test {
     ASSERT_EQ(Call(RequestTo("PUT", StrCat("/settings/", setting), std::move(value))).status, 200);
   }
   http::Headers NewSession() {
-    return {{"quadraft-session", StringMemberOf(Call(RequestTo("POST", "/sessions")).body, "session")},
-            {"quadraft-sequence", "1"}};
+    return {
+        {"quadraft-session", StringMemberOf(Call(RequestTo("POST", "/sessions")).body, "session")},
+        {"quadraft-sequence", "1"}};
   }
   std::string Count() { return TransactionClient(cluster_, kOther).Select(kCount); }
   static std::string Outcome(const http::Response& response) {
@@ -55,7 +56,10 @@ TEST_F(OpenTransactionsTest, SyntaxErrorChangesNothing) {
   const TransactionClient transaction(cluster_, kHome);
   transaction.Update(kInsert);
   EXPECT_EQ(transaction.Update("INSERT DATA { <urn:b> <urn:p> 2 } ; oops").status, 400);
-  EXPECT_EQ(transaction.Send(RequestTo("POST", "/store?default", "<urn:c> <urn:p> 3 . <", "text/turtle")).status, 400);
+  EXPECT_EQ(
+      transaction.Send(RequestTo("POST", "/store?default", "<urn:c> <urn:p> 3 . <", "text/turtle"))
+          .status,
+      400);
   EXPECT_THAT(transaction.Select("SELECT oops"), HasSubstr("400"));
   EXPECT_EQ(transaction.Commit().status, 200);
   EXPECT_EQ(Count(), "1");
@@ -89,7 +93,10 @@ TEST_F(OpenTransactionsTest, AnyOtherFailedWriteDooms) {
 TEST_F(OpenTransactionsTest, WrongIdsAreRefused) {
   const TransactionClient transaction(cluster_, kHome);
   const auto with_id = [&](std::string id) {
-    return transaction.Via(kOther).With({{"quadraft-transaction", std::move(id)}}).Update(kInsert).status;
+    return transaction.Via(kOther)
+        .With({{"quadraft-transaction", std::move(id)}})
+        .Update(kInsert)
+        .status;
   };
   std::string guessed = transaction.id();
   guessed.back() = guessed.back() == '0' ? '1' : '0';
@@ -190,7 +197,9 @@ TEST_F(OpenTransactionsTest, TimeLimitsEndATransactionAndSayWhy) {
 class ShortHistoryTransactionsTest : public OpenTransactionsTest {
  protected:
   ShortHistoryTransactionsTest()
-      : OpenTransactionsTest([](NodeId, NodeOptions* options) { options->state.retention = options->state.retention_of_few = 1; }) {}
+      : OpenTransactionsTest([](NodeId, NodeOptions* options) {
+          options->state.retention = options->state.retention_of_few = 1;
+        }) {}
 };
 
 TEST_F(ShortHistoryTransactionsTest, LongTransactionHoldsItsVersions) {
@@ -215,7 +224,8 @@ TEST_F(ShortHistoryTransactionsTest, LongTransactionHoldsItsVersions) {
 TEST_F(OpenTransactionsTest, LargeBodiesAndAnswersPassThroughAnotherNode) {
   const TransactionClient transaction = TransactionClient(cluster_, kHome).Via(kOther);
   const std::string triples = Triples(30, 100'000);
-  EXPECT_EQ(transaction.Send(RequestTo("POST", "/store?default", triples, "text/turtle")).status, 204);
+  EXPECT_EQ(transaction.Send(RequestTo("POST", "/store?default", triples, "text/turtle")).status,
+            204);
   http::Request get = RequestTo("GET", "/store?default");
   get.headers.emplace_back("accept", "application/n-triples");
   const http::Response all = transaction.Send(get);
@@ -232,9 +242,10 @@ TEST_F(OpenTransactionsTest, UploadWhoseNodeDiesDoomsTheTransaction) {
   std::vector<NodeId> others = cluster_.all_nodes();
   std::erase(others, kHome);
   for (const NodeId other : others) cluster_.world().network().Cut(kHome, other);
-  cluster_.Send(kOther,
-                transaction.Inside(RequestTo("POST", "/store?default", Triples(12, 100'000), "text/turtle")),
-                [](const StatusOr<http::Response>&) {});
+  cluster_.Send(
+      kOther,
+      transaction.Inside(RequestTo("POST", "/store?default", Triples(12, 100'000), "text/turtle")),
+      [](const StatusOr<http::Response>&) {});
   cluster_.world().RunFor(seconds(1));
   cluster_.process(kOther).Crash();
   cluster_.process(kOther).Start();
@@ -279,8 +290,9 @@ TEST_F(OpenTransactionsTest, StoppingNodeWaitsForItsTransactions) {
   const TransactionClient quick(cluster_, kHome), slow(cluster_, kHome);
   quick.Update(kInsert);
   bool stopped = false;
-  cluster_.world().Schedule(Duration(0), sim::EventKind::kPost, cluster_.world().index_of(kHome), 0,
-                            [&] { cluster_.node(kHome)->Drain(seconds(5), [&] { stopped = true; }); });
+  cluster_.world().Schedule(
+      Duration(0), sim::EventKind::kPost, cluster_.world().index_of(kHome), 0,
+      [&] { cluster_.node(kHome)->Drain(seconds(5), [&] { stopped = true; }); });
   cluster_.world().RunFor(seconds(8));
   EXPECT_FALSE(stopped);
   EXPECT_EQ(TransactionClient(cluster_, kHome).begun().status, 503);
@@ -325,19 +337,23 @@ class TransactionRightsTest : public OpenTransactionsTest {
     ASSERT_EQ(AddTestUser(cluster_, "ann", "writer"), 201);
   }
   void Grant(std::string text) {
-    ASSERT_EQ(Call(RequestTo("POST", "/users/ann/grants", std::move(text)), LoginOf("root")).status, 200);
+    ASSERT_EQ(Call(RequestTo("POST", "/users/ann/grants", std::move(text)), LoginOf("root")).status,
+              200);
   }
 };
 
 TEST_F(TransactionRightsTest, OnlyTheOwnerUsesATransaction) {
-  const TransactionClient transaction = TransactionClient(cluster_, kHome, "", LoginOf("ann")).Via(kOther);
+  const TransactionClient transaction =
+      TransactionClient(cluster_, kHome, "", LoginOf("ann")).Via(kOther);
   const TransactionClient of_root(cluster_, kHome, "", LoginOf("root"));
   EXPECT_EQ(transaction.With(LoginOf("root")).Update(kInsert).status, 403);
   EXPECT_EQ(transaction.With(LoginOf("root")).Commit().status, 403);
   EXPECT_EQ(transaction.With(LoginOf("nobody")).Update(kInsert).status, 401);
   EXPECT_EQ(transaction.Update(kInsert).status, 204);
-  EXPECT_THAT(Call(RequestTo("GET", "/transactions"), LoginOf("ann")).body, HasSubstr("\"open\": 1"));
-  EXPECT_THAT(Call(RequestTo("GET", "/transactions"), LoginOf("root")).body, HasSubstr("\"open\": 2"));
+  EXPECT_THAT(Call(RequestTo("GET", "/transactions"), LoginOf("ann")).body,
+              HasSubstr("\"open\": 1"));
+  EXPECT_THAT(Call(RequestTo("GET", "/transactions"), LoginOf("root")).body,
+              HasSubstr("\"open\": 2"));
   const auto by_name = [](const std::string& id) {
     return RequestTo("DELETE", StrCat("/transactions/", id.substr(0, id.rfind('-'))));
   };
@@ -348,10 +364,13 @@ TEST_F(TransactionRightsTest, OnlyTheOwnerUsesATransaction) {
 
 TEST_F(TransactionRightsTest, HiddenGraphsStayHidden) {
   Grant("deny read graph urn:hidden");
-  const TransactionClient transaction = TransactionClient(cluster_, kHome, "", LoginOf("ann")).Via(kOther);
-  EXPECT_EQ(transaction.Update("INSERT DATA { GRAPH <urn:hidden> { <urn:a> <urn:p> 1 } }").status, 204);
+  const TransactionClient transaction =
+      TransactionClient(cluster_, kHome, "", LoginOf("ann")).Via(kOther);
+  EXPECT_EQ(transaction.Update("INSERT DATA { GRAPH <urn:hidden> { <urn:a> <urn:p> 1 } }").status,
+            204);
   EXPECT_EQ(transaction.Select("SELECT * { GRAPH ?g { ?s ?p ?o } }"), "");
-  Call(SimCluster::UpdateRequest("INSERT DATA { GRAPH <urn:hidden> { <urn:b> <urn:p> 2 } }"), LoginOf("root"));
+  Call(SimCluster::UpdateRequest("INSERT DATA { GRAPH <urn:hidden> { <urn:b> <urn:p> 2 } }"),
+       LoginOf("root"));
   const http::Response done = transaction.Commit();
   EXPECT_EQ(done.status, 200) << done.body;
   EXPECT_THAT(done.body, testing::Not(HasSubstr("inserted")));

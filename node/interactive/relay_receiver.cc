@@ -97,7 +97,7 @@ void RelayReceiver::Receive(NodeId from, std::string_view bytes, RpcEndpoint::Re
 }
 
 StatusOr<RelayReceiver::ExchangePtr> RelayReceiver::Open(Key key, std::string encoded_head) {
-  const auto exchange = std::make_shared<Exchange>(parts_.env);
+  auto exchange = std::make_shared<Exchange>(parts_.env);
   if (!exchange->head.ParseFromString(encoded_head))
     return DataLoss("the relayed request could not be decoded");
   QR_ASSIGN_OR_RETURN(exchange->id, ParseInteractiveId(exchange->head.transaction()));

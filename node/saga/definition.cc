@@ -103,7 +103,7 @@ StatusOr<Duration> ParseStepTimeout(const JsonValue& json) {
 }
 
 StatusOr<std::vector<size_t>> ParseAfter(const JsonValue& json, const std::vector<Step>& steps) {
-  const Status malformed = InvalidArgument("\"after\" must be an array of the names of steps");
+  Status malformed = InvalidArgument("\"after\" must be an array of the names of steps");
   if (json.kind != JsonValue::Kind::kArray) return malformed;
   std::set<size_t> positions;
   for (const JsonValue& name : json.children) {

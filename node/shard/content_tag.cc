@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "core/rdf/term.h"
-#include "store/read/term_id.h"
 #include "sparql/protocol/moment.h"
+#include "store/read/term_id.h"
 
 namespace quadraft::node {
 namespace {

@@ -192,7 +192,8 @@ Task<Status> RangeService::AwaitWrites(ShardRef shard, const store::RangeReader:
   const auto locks = std::make_shared<txn::Footprint>();
   if (request.patterns && !QR_MUTANT("changes-ignore-prepared")) locks->AddReads(*request.patterns);
   if (!changes && !QR_MUTANT("increment-ignores-prepared")) locks->AddReadOfEverything();
-  if (changes ? QR_MUTANT("changes-without-promise") : QR_MUTANT("increment-without-promise")) {
+  if ((changes && QR_MUTANT("changes-without-promise")) ||
+      (!changes && QR_MUTANT("increment-without-promise"))) {
     QR_CO_RETURN_IF_ERROR(co_await replica->Freshen(deadline));
     if (replica->holds_data() && replica->state().transactions().Writers(*locks, until).empty())
       co_return OkStatus();

@@ -151,7 +151,8 @@ TEST(InteractiveMutantTest, LostHomeMeansUnknown) {
     transaction.Update(kInsertOfA);
     EXPECT_EQ(transaction.Commit().status, 200);
     cluster.process(kHomeNode).Crash();
-    return std::string(http::Find(transaction.Via(kOtherNode).Commit().headers, "quadraft-outcome"));
+    return std::string(
+        http::Find(transaction.Via(kOtherNode).Commit().headers, "quadraft-outcome"));
   });
 }
 
@@ -162,7 +163,8 @@ TEST(InteractiveMutantTest, ResentUpdateIsNotDoneTwice) {
     const std::string begun = cluster.Call(kHomeNode, RequestTo("POST", base)).value().body;
     const std::string url = StrCat(base, "/", StringMemberOf(begun, "transaction"), "?action=");
     for (const NodeId node : {kHomeNode, kOtherNode}) {
-      cluster.Call(node, RequestTo("PUT", url + "UPDATE", kIncrementOfA, "application/sparql-update"))
+      cluster
+          .Call(node, RequestTo("PUT", url + "UPDATE", kIncrementOfA, "application/sparql-update"))
           .IgnoreError();
     }
     cluster.Call(kHomeNode, RequestTo("PUT", url + "COMMIT")).IgnoreError();

@@ -194,7 +194,7 @@ Task<void> PastWorkload::Undo(Client& client) {
 }
 
 bool PastWorkload::IsAnswered(const Answer& answer, std::string_view request) {
-  const bool by_time = request.find("Z") != std::string_view::npos;
+  const bool by_time = request.find('Z') != std::string_view::npos;
   // A time may be before the first mark, or ahead of the node's clock.
   const bool unmarked = answer.body.find("no record of the time") != std::string::npos ||
                         answer.body.find("is in the future") != std::string::npos;

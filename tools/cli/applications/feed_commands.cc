@@ -36,8 +36,9 @@ http::Request NamedFeedRequest(const NamedFeedOptions& options) {
 
 std::string FeedCell(const nlohmann::json& feed, const char* key) {
   const auto found = feed.find(key);
-  if (found == feed.end() || found->empty() || *found == "") return "-";
-  return found->is_string() ? found->get<std::string>() : found->dump();
+  if (found == feed.end() || found->empty()) return "-";
+  const std::string text = found->is_string() ? found->get<std::string>() : found->dump();
+  return text.empty() ? "-" : text;
 }
 
 void PrintFeeds(const nlohmann::json& page) {
