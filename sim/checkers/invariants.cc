@@ -143,6 +143,14 @@ constexpr InvariantRow kRows[] = {
      "whenever a node has stopped or started, at the end of scenario upkeep", "sim/explore/verdict_checker.cc"},
     {"large update", "an update that takes seconds to cross the links commits whole, without an election, and is sent about once",
      "after the faults, in scenario bulk", "sim/explore/large_update.cc"},
+    {"past", "a read at a past moment, a stale read with `after` and a diff equal the history",
+     "every answer", "sim/applications/past_workload.cc"},
+    {"feed",
+     "a consumer gets each change once and in order, within its present rights, so its mirror "
+     "equals the dataset at every cursor",
+     "every page and event", "sim/applications/feed_mirror.cc"},
+    {"saga", "every saga ends all done or all undone, and each match of a trigger starts one saga",
+     "every answer and call, and at the end", "sim/applications/saga_workload.cc"},
     {"progress",
      "after the faults, every client's write is acknowledged and all servers come to hold the "
      "same, "
