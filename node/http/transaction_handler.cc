@@ -186,8 +186,11 @@ Task<void> TransactionHandler::Relay(InteractiveId id, http::Request request,
   http::Headers common = CommonHeaders(request, parts_.settings.Now().cors_origins);
   const Status sent = co_await sender_.Forward(id, request, std::move(common), writer);
   if (sent.ok()) co_return;
+  // The message of a timeout speaks of an unknown outcome, which a read does not have.
   const std::string why = StrCat("node ", id.home, ", which keeps transaction ", id.Name(),
-                                 ", has not served the request: ", sent.message());
+                                 absl::IsDeadlineExceeded(sent)
+                                     ? std::string(", has not answered")
+                                     : StrCat(", has not served the request: ", sent.message()));
   if (step == TransactionStep::kCommit) {
     TransactionEnding lost{.why = Unavailable(why)};
     co_return co_await AnswerLateCommit(std::move(id), std::move(lost), std::move(request),

@@ -112,7 +112,8 @@ Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
     if (OldestLeft(toggles.status())) {
       co_return TransactionAborted(
           StrCat("the versions of its snapshot at ", commit.snapshot,
-                 " are gone, so its reads cannot be validated; the setting `history` keeps them"));
+                 " are gone, so its reads cannot be validated; they were older than the setting "
+                 "`history`, or a recovery, an erasure or a full disk has ended the history"));
     }
     // DeadlineExceeded would say that the outcome is unknown, and nothing was proposed.
     if (absl::IsDeadlineExceeded(toggles.status())) break;
