@@ -155,6 +155,15 @@ Task<StatusOr<DefinitionVersion>> Catalog::Define(std::string name, std::string 
   DefinitionVersion defined{name, before.version, parsed};
   *created = before.text.empty();
   if (before.text == parsed->text) co_return defined;
+  for (const TriggerRecord& trigger : Triggers()) {
+    if (trigger.saga != name) continue;
+    // Each insert would otherwise be used up by a saga that fails.
+    Parameters given = {{"subject", ""}, {"predicate", ""}, {"object", ""}};
+    if (trigger.pattern.back() != "default") given.push_back({"graph", ""});
+    const std::string why = StrCat("the trigger '", trigger.name,
+                                   "' starts this saga, and gives it only the terms of a quad");
+    QR_CO_RETURN_IF_ERROR(Annotate(CheckNeedsAtStart(parsed->definition, given), why));
+  }
   if (*created && Definitions().size() >= kDefinitionsMax)
     co_return AlreadyExists("the cluster has ", kDefinitionsMax, " definitions; delete one first");
   txn::RecordChange change{key, EncodeDefinitionRecord(++defined.version, parsed->text),

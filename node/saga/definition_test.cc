@@ -145,6 +145,8 @@ TEST(SagaParametersTest, AStartIsStrictAndAnAnswerIsNot) {
   ExpectInvalid(ParseParameters(StrCat(R"({"a": ")", long_text, "\"}")).status(), "may have 128");
   EXPECT_EQ(ParametersJson(ParametersInAnswer(R"({"id": 7, "a-b": 1, "card": {"n": 1}})")),
             R"({"id": 7})");
+  EXPECT_EQ(ParametersInAnswer(R"({"note": "<b>thanks</b>"})"),
+            (Parameters{{"note", R"("<b>thanks</b>")"}}));
   EXPECT_TRUE(ParametersInAnswer("OK").empty());
 }
 

@@ -6,6 +6,7 @@
 #include "node/saga/owners.h"
 #include "node/saga/transitions.h"
 #include "node/saga/trigger.h"
+#include "node/shard/shards.h"
 
 namespace quadraft::node::saga {
 namespace {
@@ -82,7 +83,12 @@ std::string TriggerJson(const TriggerRecord& trigger, const Context& context, Ca
     if (!trigger.pattern[part].empty()) out.Add(kQuadParts[part], trigger.pattern[part]);
   }
   if (!trigger.owner.name.empty()) out.Add("user", trigger.owner.name);
-  const Status fires = CheckMayFire(trigger, context, catalog);
+  Status fires = CheckMayFire(trigger, context, catalog);
+  // A pattern without a subject is read from all shards, so one that is lost holds the trigger up.
+  if (trigger.pattern.front().empty() && !context.shards.partitioner().has_families()) {
+    for (const Shards::Part& part : context.shards.all())
+      fires.Update(context.shards.CheckMajority(part.id));
+  }
   const std::string_view working = trigger.scan ? "scanning" : "active";
   const std::string_view stopped = HasLostHistory(trigger, catalog) ? "lost" : "waiting";
   out.Add("state", fires.ok() ? working : stopped);

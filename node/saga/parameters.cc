@@ -119,8 +119,12 @@ Parameters ParametersInAnswer(std::string_view body) {
   const StatusOr<JsonValue> object = ParseJson(body, kParameterJsonBytesMax);
   if (!object.ok() || object->kind != JsonValue::Kind::kObject) return parameters;
   for (const JsonValue& member : object->children) {
-    if (StatusOr<Parameter> parameter = ParameterOf(member); parameter.ok())
+    if (StatusOr<Parameter> parameter = ParameterOf(member); parameter.ok()) {
       parameters.push_back(*std::move(parameter));
+    } else if (member.kind == JsonValue::Kind::kString && IsParameterName(member.name)) {
+      // A service cannot be asked to quote a text that only begins like a term.
+      parameters.push_back({member.name, TextOfTerm(rdf::Term::Literal(member.text))});
+    }
   }
   return parameters;
 }

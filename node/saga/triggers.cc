@@ -103,9 +103,11 @@ Task<StatusOr<bool>> Triggers::Create(std::string name, std::string json, User b
   QR_CO_ASSIGN_OR_RETURN(const DefinitionVersion defined, catalog_.Find(trigger.saga));
   Parameters given;
   for (const std::string_view part : kQuadParts) given.push_back({std::string(part), ""});
+  // The default graph has no name.
+  if (trigger.pattern.back() == "default") given.pop_back();
   const Status needs = CheckNeedsAtStart(defined.parsed->definition, given);
   QR_CO_RETURN_IF_ERROR(
-      Annotate(needs, "a trigger gives only $subject, $predicate, $object and $graph"));
+      Annotate(needs, "a trigger gives only $subject, $predicate, $object and a named $graph"));
   if (catalog_.Triggers().size() >= kTriggersMax)
     co_return AlreadyExists("the cluster has ", kTriggersMax, " triggers; drop one first");
   QR_CO_RETURN_IF_ERROR(co_await BeginNow(&trigger));

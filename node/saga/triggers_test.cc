@@ -120,6 +120,7 @@ TEST_F(SagaFeaturesTest, ChainedTriggersStartOneSagaForEachInsert) {
   EXPECT_EQ(CreateTrigger("shipped", "ordered"), 409);
   ASSERT_EQ(CreateTrigger("shipped", "packed"), 201);
   EXPECT_EQ(bed_->Ask("DELETE", "/sagas/packed").status, 409);
+  EXPECT_EQ(bed_->Define("packed", {SagaBed::MarkStep("a")}), 400);
   Update("INSERT DATA { <urn:a> <urn:ordered> 1 . _:b <urn:ordered> 1 . <urn:a> <urn:other> 1 }");
   Update("DELETE DATA { <urn:a> <urn:ordered> 1 }");
   Update("INSERT DATA { <urn:a> <urn:ordered> 1 . <urn:early> <urn:ordered> 1 }");
