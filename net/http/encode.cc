@@ -1,7 +1,8 @@
 #include "net/http/encode.h"
 
+#include <algorithm>
 #include <chrono>
-#include <span>
+#include <cstring>
 
 #include "core/base/strings.h"
 
@@ -10,20 +11,37 @@ namespace {
 
 constexpr size_t kHeadRoomBytes = 512;  // Enough for a usual head and a short body behind it.
 
+bool HasControlCharacter(std::string_view text) {
+  constexpr uint64_t kOnes = 0x0101010101010101;
+  if (text.size() < sizeof kOnes) {
+    return std::any_of(text.begin(), text.end(), [](unsigned char c) { return c < ' '; });
+  }
+  const auto is_in_word_at = [text](size_t at) {
+    uint64_t word = 0;
+    std::memcpy(&word, text.data() + at, sizeof word);
+    return ((word - kOnes * ' ') & ~word & kOnes * 0x80) != 0;
+  };
+  // The last word may overlap the one before it.
+  const size_t last = text.size() - sizeof kOnes;
+  for (size_t at = 0; at < last; at += sizeof kOnes) {
+    if (is_in_word_at(at)) return true;
+  }
+  return is_in_word_at(last);
+}
+
 // A line end inside a name or value would let data forge headers: it becomes a space.
+char* CopyClean(std::string_view text, char* to) {
+  char* const end = std::copy(text.begin(), text.end(), to);
+  if (HasControlCharacter(text)) {
+    std::replace_if(to, end, [](char c) { return c == '\r' || c == '\n' || c == '\0'; }, ' ');
+  }
+  return end;
+}
+
 void AppendClean(std::string* out, std::string_view text) {
   const size_t begin = out->size();
-  out->append(text);
-  // Skips the leading words in which no byte is a control character.
-  constexpr uint64_t kOnes = 0x0101010101010101;
-  size_t clean = 0;
-  for (uint64_t word = 0; clean + sizeof word <= text.size(); clean += sizeof word) {
-    std::memcpy(&word, text.data() + clean, sizeof word);
-    if (((word - kOnes * ' ') & ~word & kOnes * 0x80) != 0) break;
-  }
-  for (char& c : std::span(*out).subspan(begin + clean)) {
-    if (static_cast<unsigned char>(c) <= '\r' && (c == '\r' || c == '\n' || c == '\0')) c = ' ';
-  }
+  out->resize(begin + text.size());
+  CopyClean(text, out->data() + begin);
 }
 
 // What may not stand in a target (RFC 3986, appendix A) is percent-encoded: an IRI becomes a URI (RFC 3987, section 3.1).
@@ -45,13 +63,22 @@ bool IsFraming(std::string_view name) {
 }
 
 void AppendHeaders(std::string* out, const Headers& headers) {
+  constexpr size_t kPunctuationBytes = 4;
+  const size_t begin = out->size();
+  size_t room = 0;
+  for (const auto& [name, value] : headers) room += name.size() + value.size() + kPunctuationBytes;
+  out->resize(begin + room);
+  char* end = out->data() + begin;
   for (const auto& [name, value] : headers) {
     if (IsFraming(name)) continue;  // Ours to say.
-    AppendClean(out, name);
-    out->append(": ");
-    AppendClean(out, value);
-    out->append("\r\n");
+    end = CopyClean(name, end);
+    *end++ = ':';
+    *end++ = ' ';
+    end = CopyClean(value, end);
+    *end++ = '\r';
+    *end++ = '\n';
   }
+  out->resize(end - out->data());
 }
 
 }  // namespace

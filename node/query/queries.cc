@@ -341,7 +341,9 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   QR_CO_RETURN_IF_ERROR(CheckRows(a));
 
   const bool named = !a.request.content_type.empty() && !a.request.explain;
+  constexpr size_t kHeadersMax = 5;
   http::Headers headers;
+  headers.reserve(kHeadersMax);
   headers.emplace_back("content-type", named ? a.request.content_type : a.step->content_type);
   AddMomentHeaders(a.at, a.moment.get(), &headers);
   a.step->encoder.AddHeaders(&headers);
