@@ -55,8 +55,11 @@ class BackupsTest : public testing::Test {
   std::vector<typename Maker::Piece> Receive(http::Request request, Maker& maker, size_t crash_at) {
     const NodeId sender = Sender();
     // At this rate the sender pauses after each chunk, so the crash comes before it has sent all.
-    if (crash_at != kNoCrash)
+    // Each change of a record, such as a mark of the history, puts the setting's rate back.
+    const auto slow_down = [&] {
       cluster_->node(sender)->replicas().throttle().SetRate(10 * kChunkBytes);
+    };
+    if (crash_at != kNoCrash) slow_down();
     std::vector<typename Maker::Piece> pieces;
     bool ended = false;
     const auto feed = [&](std::string_view bytes) {
@@ -66,7 +69,11 @@ class BackupsTest : public testing::Test {
     cluster_->Stream(sender, std::move(request), feed, [&](const auto&) { ended = true; });
     sim::World& world = cluster_->world();
     if (crash_at != kNoCrash) {
-      EXPECT_TRUE(world.RunUntilTrue([&] { return maker.bytes_fed() >= crash_at; }, seconds(60)));
+      const auto has_arrived = [&] {
+        slow_down();
+        return maker.bytes_fed() >= crash_at;
+      };
+      EXPECT_TRUE(world.RunUntilTrue(has_arrived, seconds(60)));
       cluster_->process(sender).Crash();
     }
     EXPECT_TRUE(world.RunUntilTrue([&] { return ended; }, seconds(3601)));
