@@ -7,13 +7,12 @@
 
 #include "node/testing/elastic_cluster.h"
 #include "node/testing/transaction_client.h"
-#include "node/testing/variants.h"
 
 namespace quadraft::node {
 namespace {
 
 // Node 5 holds no shard and is never stopped, so all its reads are remote.
-TEST_IN(kElasticVariant, LongTransactionsTest, DisjointOnesCommitThroughElectionsSplitsAndMoves) {
+TEST(LongTransactionsTest, DisjointOnesCommitThroughElectionsSplitsAndMoves) {
   constexpr NodeId kHome{5};
   constexpr int kAccounts = 8;
   ElasticCluster cluster(/*seed=*/1, {.nodes = 5, .shards = 3, .empty_node = kHome});
