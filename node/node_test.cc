@@ -136,14 +136,23 @@ TEST(NodeTest, ReadsMayBeBehindByABoundAndNoFurther) {
 }
 
 // docs/scaling-out.md says what each kind of read means for remote shards.
-TEST_IN(kElasticVariant, NodeTest, BoundedReadsOfRemoteShardsAreLinearizable) {
+TEST_IN(kElasticVariant, NodeTest, BoundedReadsOfRemoteShardsAreBehindByTheBoundAtMost) {
   SimCluster cluster(20);
   ASSERT_TRUE(cluster.WaitForLeader());
   const std::string query = "SELECT (COUNT(*) AS ?n) { ?s ?p ?o }", bounded = "max-staleness=60000";
+  const auto insert = [&cluster](int n) {
+    const auto done = cluster.Update(NodeId{2}, StrCat("INSERT DATA { <http://e/s", n, "> <http://e/p> 1 }"));
+    EXPECT_EQ(HttpStatus(done), 200);
+    return done.ok() ? std::string(http::Find(done->headers, "quadraft-timestamp")) : "";
+  };
   for (int n = 1; n <= 3; ++n) {
-    ASSERT_EQ(HttpStatus(cluster.Update(NodeId{2}, StrCat("INSERT DATA { <http://e/s", n, "> <http://e/p> 1 }"))), 200);
-    EXPECT_EQ(cluster.Select(kShardlessNode, query, bounded), StrCat(n, "\n"));
+    insert(n);
+    cluster.world().RunFor(milliseconds(100));
+    EXPECT_EQ(cluster.Select(kShardlessNode, query, "max-staleness=100"), StrCat(n, "\n"));
   }
+  const std::string written = insert(4);
+  EXPECT_EQ(cluster.Select(kShardlessNode, query, bounded), "3\n") << "it reuses its timestamp";
+  EXPECT_EQ(cluster.Select(kShardlessNode, query, StrCat(bounded, "&after=", written)), "4\n");
   cluster.Isolate(kShardlessNode);
   EXPECT_EQ(cluster.Select(kShardlessNode, query, bounded).substr(0, 3), "503");
   // This read asks silent replicas until its timeout.

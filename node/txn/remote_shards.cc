@@ -375,7 +375,10 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
     if (failed.AreFinal(nodes.size(), reading->options.past))
       co_return RefusedAsOld(*reading, ref.id, last, failed.oldest_left);
     if (reading->options.past) QR_CO_RETURN_IF_ERROR(shards_.CheckMajority(ref.id));
-    if (nodes.empty() || hopeless || env_.clock().Now() >= begun + patience) break;
+    // The client of a stale read is better off at another node than waiting for silent replicas.
+    const bool silent =
+        reading->options.stale && slow && env_.clock().Now() >= begun + kFirstAttemptTimeout;
+    if (nodes.empty() || hopeless || silent || env_.clock().Now() >= begun + patience) break;
     co_await shards_.AwaitReroute(reroutes, kRetryDelay);
   }
   co_return NoReplicaRead(ref.id, last);
