@@ -31,12 +31,9 @@ Status CheckFeedName(std::string_view name) {
                          " ASCII letters, digits, '-', '_' and '.', and does not begin with '.'");
 }
 
+// Other users do not see a feed, so they get this error too.
 Status NoSuchFeed(std::string_view name) {
-  return NotFound("there is no feed '", name, "'; GET /feeds lists them, and PUT creates one");
-}
-
-Status FeedOfOtherUser(std::string_view name) {
-  return absl::PermissionDeniedError(StrCat("the feed '", name, "' belongs to another user"));
+  return NotFound("this user has no feed '", name, "'; GET /feeds lists them, and PUT creates one");
 }
 
 Status FeedLostChanges() {
@@ -111,8 +108,7 @@ bool NamedFeeds::Operates(const PrincipalPtr& by) const {
 
 StatusOr<const NamedFeed*> NamedFeeds::FindOwn(std::string_view name, const PrincipalPtr& by) {
   const auto found = all().find(name);
-  if (found == feeds_.end()) return NoSuchFeed(name);
-  if (!Owns(found->second, by)) return FeedOfOtherUser(name);
+  if (found == feeds_.end() || !Owns(found->second, by)) return NoSuchFeed(name);
   return &found->second;
 }
 
@@ -222,7 +218,7 @@ Task<Status> NamedFeeds::Acknowledge(std::string name, Cursor cursor, PrincipalP
   Edit acknowledge = [&](std::optional<NamedFeed>* found) -> Status {
     if (!*found) return NoSuchFeed(name);
     NamedFeed& feed = **found;
-    if (!Owns(feed, by)) return FeedOfOtherUser(name);
+    if (!Owns(feed, by)) return NoSuchFeed(name);
     present.scope =
         ScopeOf(feed.filter, by == nullptr ? nullptr : parts_.access.RightsOf(*by).get());
     const FeedStart given{FeedStart::Kind::kCursor, cursor};
@@ -243,8 +239,7 @@ Task<Status> NamedFeeds::Acknowledge(std::string name, Cursor cursor, PrincipalP
 Task<Status> NamedFeeds::Drop(std::string name, PrincipalPtr by) {
   QR_CO_RETURN_IF_ERROR((co_await Admit(by)).status());
   Edit drop = [&](std::optional<NamedFeed>* feed) -> Status {
-    if (!*feed) return NoSuchFeed(name);
-    if (!Owns(**feed, by) && !Operates(by)) return FeedOfOtherUser(name);
+    if (!*feed || (!Owns(**feed, by) && !Operates(by))) return NoSuchFeed(name);
     feed->reset();
     return OkStatus();
   };
@@ -256,7 +251,7 @@ Task<StatusOr<std::string>> NamedFeeds::Describe(std::optional<std::string> name
   std::string list;
   for (const auto& [own_name, feed] : all()) {
     const bool visible = Owns(feed, by) || Operates(by);
-    if (name == own_name && !visible) co_return FeedOfOtherUser(own_name);
+    if (name == own_name && !visible) co_return NoSuchFeed(own_name);
     if (name == own_name) co_return JsonOf(own_name, feed, present.at, by);
     if (!name && visible)
       StrAppend(&list, list.empty() ? "" : ", ", JsonOf(own_name, feed, present.at, by));

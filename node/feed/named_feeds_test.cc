@@ -201,7 +201,7 @@ TEST_F(NamedFeedsTest, ErasureDropsWhatASlowConsumerHasNotTaken) {
   }
 }
 
-TEST(NamedFeedsRightsTest, OnlyTheOwnerUsesAFeedAndOperatorsMayDropIt) {
+TEST(NamedFeedsRightsTest, OnlyTheOwnerUsesAFeedAndAdminsMayDropIt) {
   SimCluster cluster(/*seed=*/1, 3, {}, 0, FeedClients::WithLogins);
   FeedClients clients(cluster, /*logins=*/true);
   const std::string admin = clients.token, ann = clients.NewReader("ann", "urn:g");
@@ -212,11 +212,11 @@ TEST(NamedFeedsRightsTest, OnlyTheOwnerUsesAFeedAndOperatorsMayDropIt) {
   const std::string cursor = clients.Json("/feeds/own")["cursor"];
   clients.token = bob;
   EXPECT_EQ(clients.Json("/feeds")["feeds"].size(), 0u);
-  EXPECT_EQ(clients.Ask("GET", "/feeds/own").status, 403);
-  EXPECT_EQ(clients.Ask("GET", "/changes", "feed=own").status, 403);
-  EXPECT_EQ(clients.Ask("POST", "/feeds/own/ack", "", cursor).status, 403);
+  EXPECT_EQ(clients.Ask("GET", "/feeds/own").status, 404);
+  EXPECT_EQ(clients.Ask("GET", "/changes", "feed=own").status, 404);
+  EXPECT_EQ(clients.Ask("POST", "/feeds/own/ack", "", cursor).status, 404);
   EXPECT_EQ(clients.Ask("PUT", "/feeds/own", "pred=urn:p").status, 409);
-  EXPECT_EQ(clients.Ask("DELETE", "/feeds/own").status, 403);
+  EXPECT_EQ(clients.Ask("DELETE", "/feeds/own").status, 404);
 
   // A change that the owner may not read does not hold up an erasure.
   clients.token = admin;
@@ -236,6 +236,8 @@ TEST(NamedFeedsRightsTest, OnlyTheOwnerUsesAFeedAndOperatorsMayDropIt) {
   const nlohmann::json seen = clients.Json("/feeds")["feeds"][0];
   EXPECT_EQ(seen["owner"], "ann");
   EXPECT_FALSE(seen.contains("filter"));
+  EXPECT_EQ(clients.Ask("DELETE", "/feeds/own").status, 403);
+  clients.token = admin;
   EXPECT_EQ(clients.Ask("DELETE", "/feeds/own").status, 204);
 }
 

@@ -5,7 +5,7 @@
 namespace quadraft::node {
 namespace {
 
-// The handler checks the owner of a named feed, and the right to read data.
+// The handler checks the owner of a named feed, and that a user who acknowledges may read data.
 constexpr Path kFeedPaths[] = {
     {"/changes",
      "GET",
@@ -30,7 +30,7 @@ constexpr Path kFeedPaths[] = {
     {"/feeds/NAME",
      "GET, PUT, DELETE",
      auth::kSee,
-     auth::kSee,
+     auth::kReadData,
      Call<&FeedHandler::FeedsPage>,
      "Describes, creates or drops a named feed, whose cursor the cluster keeps.",
      kPlain,
