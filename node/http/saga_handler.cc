@@ -176,9 +176,6 @@ SagaHandler::Answer SagaHandler::Definition(const http::Request& request, http::
                            co_await catalog.Define(url[0], request.body, &created));
     co_return SagaResponse(saga::DefinitionJson(defined), created);
   }
-  Access& access = parts_.sagas.context().access;
-  if (!saga::IsOperator(access, request.by))
-    QR_CO_RETURN_IF_ERROR(access.Check(request.by, auth::kWriteData));
   QR_CO_ASSIGN_OR_RETURN(const saga::DefinitionVersion defined, catalog.Find(url[0]));
   co_return SagaResponse(saga::DefinitionJson(defined));
 }
@@ -233,7 +230,6 @@ SagaHandler::Answer SagaHandler::Trigger(const http::Request& request, http::Res
     QR_CO_RETURN_IF_ERROR(co_await sagas.triggers().Drop(url[0], request.by));
     co_return EmptySagaResponse();
   }
-  QR_CO_RETURN_IF_ERROR(sagas.context().access.Check(request.by, auth::kWriteData));
   QR_CO_ASSIGN_OR_RETURN(const bool created,
                          co_await sagas.triggers().Create(url[0], request.body, request.by));
   QR_CO_ASSIGN_OR_RETURN(const saga::TriggerRecord trigger, sagas.catalog().FindTrigger(url[0]));

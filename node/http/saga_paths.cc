@@ -16,7 +16,7 @@ constexpr Path kSagaPaths[] = {
     {"/sagas/resume", "POST", auth::kOperate, auth::kOperate, Call<&SagaHandler::ResumePage>,
      "Lets sagas and triggers go on after a restore or a recovery.", kPlain,
      {openapi::OnPost().With("scan.saga").Returns("Triggers 400 @commit").See("sagas.md")}},
-    {"/sagas/NAME", "GET, PUT, DELETE", auth::kSee, auth::kAdmin,
+    {"/sagas/NAME", "GET, PUT, DELETE", auth::kWriteData, auth::kAdmin,
      Call<&SagaHandler::DefinitionPage>, "Keeps the definition of a saga.", kPlain,
      {openapi::OnGet("Returns the present version of a definition.")
           .Returns("SagaDefinition 400 404 412").See("sagas.md"),
@@ -42,8 +42,8 @@ constexpr Path kSagaPaths[] = {
     {"/triggers", "GET", auth::kSee, auth::kSee, Call<&SagaHandler::TriggersPage>,
      "Lists the caller's triggers. An operator sees all triggers.", kPlain,
      {openapi::OnGet().Returns("Triggers 400 412").See("sagas.md")}},
-    {"/triggers/NAME", "PUT, DELETE", auth::kSee, auth::kSee, Call<&SagaHandler::TriggerPage>,
-     "Creates and drops a trigger.", kPlain,
+    {"/triggers/NAME", "PUT, DELETE", auth::kWriteData, auth::kWriteData,
+     Call<&SagaHandler::TriggerPage>, "Creates and drops a trigger.", kPlain,
      {openapi::OnPut("Creates a trigger, which starts a saga for each matching insert. The caller "
                      "must be able to read and to write.")
           .Takes("NewTrigger").Returns("Trigger TriggerCreated 400 404 @commit").See("sagas.md"),
