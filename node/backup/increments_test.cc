@@ -167,6 +167,7 @@ TEST_F(IncrementsTest, FullBackupResumesByBucketAfterASplitADeathAndTheEndOfTheH
 
 TEST_F(IncrementsTest, ClassicShardsWhoseHistoryIsGoneAreCopiedWhole) {
   Found(/*shards=*/3, /*replicas=*/0);
+  Set("history", "0");
   Set("retention", "100");
   Change("INSERT", 0, 400);
   Complete();

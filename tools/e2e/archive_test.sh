@@ -75,8 +75,11 @@ works prune "$place" --keep 1
 missed=$(insert e)
 insert f >/dev/null
 start_schedule "$place" 6
-logged=$(insert g)
+last=$(insert g)
 stop_schedule
+# A mark of the history may follow the last update.
+logged=$(sed -n 's/^log: archived up to index //p' "$folder/schedule.log" | tail -1)
+[ "$logged" -ge "$last" ] || fail "the schedule has archived up to $logged, and not the update at $last"
 works restore "$place" --data "$folder/fifth" --to-index "$missed"
 says 'backup 5: 5 quads'
 
