@@ -1,6 +1,7 @@
 #include "net/http/encode.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstring>
 
@@ -44,12 +45,19 @@ void AppendClean(std::string* out, std::string_view text) {
   CopyClean(text, out->data() + begin);
 }
 
+constexpr std::array<bool, 256> kAllowedInTarget = [] {
+  std::array<bool, 256> allowed = {};
+  for (size_t byte = 0x21; byte < 0x7F; ++byte) allowed[byte] = true;
+  for (const unsigned char byte : std::string_view("\"<>\\^`{|}")) allowed[byte] = false;
+  return allowed;
+}();
+
 // What may not stand in a target (RFC 3986, appendix A) is percent-encoded: an IRI becomes a URI (RFC 3987, section 3.1).
 void AppendTarget(std::string* out, std::string_view text) {
   static constexpr char kDigits[] = "0123456789ABCDEF";
   for (const char c : text) {
     const unsigned char byte = static_cast<unsigned char>(c);
-    if (byte > 0x20 && byte < 0x7F && std::string_view("\"<>\\^`{|}").find(c) == std::string_view::npos) {
+    if (kAllowedInTarget[byte]) {
       out->push_back(c);
     } else {
       out->append({'%', kDigits[byte >> 4], kDigits[byte & 15]});

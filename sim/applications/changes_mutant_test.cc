@@ -162,7 +162,11 @@ std::string LoseTheHistoryDuringTheWait() {
   EXPECT_EQ(mirror.CatchUp(), OkStatus());
   cluster.Isolate(follower);
   Change(cluster, leader, "DELETE", 0, 190);
-  for (int i = 0; i < 40; ++i) Change(cluster, leader, i % 2 == 0 ? "INSERT" : "DELETE", 500, 50);
+  const Timestamp deleted = cluster.node(leader)->state().newest();
+  for (int i = 0; i < 40 || cluster.node(leader)->state().OldestKept() < deleted; ++i) {
+    if (i == 400) return "the leader keeps its history";
+    Change(cluster, leader, i % 2 == 0 ? "INSERT" : "DELETE", 500, 50);
+  }
   const Timestamp until = cluster.node(leader)->state().newest();
   cluster.Reconnect(follower);
   const Status status = mirror.CatchUp(until);
