@@ -58,7 +58,7 @@ class NamedFeeds {
   // The pointers and references to feeds are valid until the next wait.
   using Feeds = std::map<std::string, NamedFeed, std::less<>>;
   const Feeds& all();
-  // Returns NotFound, or PermissionDenied if the feed is not that of `by`.
+  // Returns NotFound, also if the feed is not that of `by`.
   StatusOr<const NamedFeed*> FindOwn(std::string_view name, const PrincipalPtr& by);
 
   // Returns false if the same user has created the same feed before, which then stays as it is.

@@ -490,7 +490,7 @@ class OpenApiTest : public testing::Test {
   }
 
   void Administer() {
-    for (const char* target : {"/settings", "/upgrade", "/drain", "/members", "/backup"})
+    for (const char* target : {"/settings", "/upgrade", "/drain", "/members"})
       Get(target);
     Get("/backup/log?from=0", 400);
     Get("/backup/ranges?bucket=1", 400);
@@ -606,6 +606,8 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   UseAccounts();
   UseLogins();
   UseThePast();
+  // A backup of this kind is refused in a cluster with shards once that has sagas.
+  Get("/backup");
   UseFeeds();
   UseSagas();
   UseMonitoring();

@@ -47,7 +47,7 @@ constexpr Path kPaths[] = {
      {api::kReadGraph.With("@target"), api::kReplaceGraph.With("@target"),
       api::kAddToGraph.With("@target").Takes("RdfOrFilesOrWriteSet"),
       api::OnPatch("Applies an RDF Patch to the dataset as one update.")
-          .With("timeout dry-run @write").Takes("RdfPatch").Returns("GraphChanged @written").See("history.md"),
+          .With("timeout dry-run @write").Takes("RdfPatch").Returns("UpdateResult @written").See("history.md"),
       api::kDeleteGraph.With("@target")}},
     {"/store/...", "GET, PUT, POST, DELETE", kReadData, kWriteData,
      Call<&GraphStoreHandler::Store>,

@@ -198,7 +198,7 @@ TEST_F(RemoteTest, BrowsersAskFirst) {
   EXPECT_EQ(HttpStatus(bad), 400);
   EXPECT_EQ(http::Find(bad->headers, "access-control-allow-origin"), "*") << "a page must be able to read why";
   const auto plain = cluster_.Call(NodeId{1}, {.method = "OPTIONS", .path = "/store"});
-  EXPECT_EQ(http::Find(plain->headers, "allow"), "GET, HEAD, PUT, POST, DELETE, OPTIONS");
+  EXPECT_EQ(http::Find(plain->headers, "allow"), "GET, HEAD, PUT, POST, PATCH, DELETE, OPTIONS");
   EXPECT_EQ(http::Find(plain->headers, "access-control-allow-origin"), "");
 }
 
