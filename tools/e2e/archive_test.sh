@@ -47,9 +47,12 @@ start_schedule "$place" 2
 works create "$place" --full
 third=$(insert c)
 stop_schedule
-grep -q "log: the log was not being archived .* and index $untimed" "$folder/schedule.log" || fail "the schedule does not mention its pause"
+# The pause ends at that update, or at a mark of the history that follows it.
+read -r paused resumed < <(sed -n 's/^log: the log was not being archived .* between index \([0-9]*\) and index \([0-9]*\)$/\1 \2/p' "$folder/schedule.log") ||
+  fail "the schedule does not mention its pause"
+((paused < untimed && untimed <= resumed && resumed < third)) || fail "the pause from $paused to $resumed does not end with the update at $untimed"
 works list "$place"
-says "^Untimed: .* and index $untimed"
+says "^Untimed: .* and index $resumed"
 
 # Pruning runs beside a schedule, and also deletes what a killed command has left.
 start_schedule "$place" 4
