@@ -36,8 +36,8 @@ std::vector<promql::Point> PointsOf(const std::string& values, int64_t interval_
   std::istringstream words(values);
   int64_t at_ms = 0;
   for (std::string word, first, step, times; words >> word;) {
-    EXPECT_TRUE(
-        RE2::FullMatch(word, R"((_|stale|-?[\d.]+)(?:\+(\d+))?(?:x(\d+))?)", &first, &step, &times))
+    EXPECT_TRUE(RE2::FullMatch(word, R"((_|stale|-?[\d.]+)(?:\+([\d.]+))?(?:x(\d+))?)", &first,
+                               &step, &times))
         << word;
     const int more = std::stoi("0" + times);
     if (first == "_") {
