@@ -238,6 +238,10 @@ void RpcEndpoint::SendAnswer(NodeId to, proto::RpcFrame answer, StatusOr<std::st
       added->set_type_url(std::string(type_url));
       added->set_payload(std::string(payload));
     });
+    // Abseil varies the order of several payloads with their address.
+    auto& payloads = *answer.mutable_status_payloads();
+    std::sort(payloads.pointer_begin(), payloads.pointer_end(),
+              [](const auto* a, const auto* b) { return a->type_url() < b->type_url(); });
   }
   answer.set_from_incarnation(incarnation_);
   std::string bytes = answer.SerializeAsString();
