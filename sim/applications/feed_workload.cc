@@ -140,11 +140,12 @@ Task<void> FeedWorkload::Write(Client& client) {
     return StrCat("<urn:feed:s", random.OneIn(4) ? 0 : random.Between(0, options_.subjects - 1),
                   ">");
   };
-  std::string text;
+  std::string text, last;
   for (int64_t operations = random.Between(1, 3); operations > 0; --operations) {
     const int number = random.OneIn(2) ? 0 : static_cast<int>(random.Below(kFeedGraphs));
     const std::string graph = StrCat("GRAPH <", FeedGraph(number), ">");
     const std::string first = subject(), second = subject();
+    last = first;
     const int64_t value = int64_t{rights_version_} * kFeedValuesPerVersion +
                           random.Between(0, kFeedValuesPerVersion - 1);
     if (!text.empty()) text += " ; ";
@@ -157,6 +158,9 @@ Task<void> FeedWorkload::Write(Client& client) {
                 second, " <urn:feed:value> ", value, " } }");
     }
   }
+  // Updates of hot subjects may share a transaction, which the history allows only if they read.
+  if (text.find("DELETE WHERE") == std::string::npos && text.find("DROP") == std::string::npos)
+    StrAppend(&text, " ; DELETE WHERE { ", last, " <urn:feed:unused> ?o }");
   const Answer answer = co_await client.Update(std::move(text));
   client.Count(answer.outcome);
   if (answer.ok()) client.Acknowledged();

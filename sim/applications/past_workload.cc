@@ -166,7 +166,10 @@ Task<void> PastWorkload::Write(Client& client) {
   for (int64_t left = random.Between(1, 3); left > 0; --left) {
     const std::string start = StrCat("<", DrawSubject(random), "> <urn:past:p> ");
     const bool named = random.OneIn(2);
-    if (!random.OneIn(3))
+    // Updates of several hot subjects may share a transaction, which the history allows only if
+    // they read.
+    const bool must_read = text.empty() && !inserted.empty();
+    if (!random.OneIn(3) || must_read)
       StrAppend(&text, "DELETE WHERE { ", InPastGraph(named, start + "?o"), "}; ");
     const int64_t value = random.OneIn(2) ? -random.Between(1, 2) : next_value_++;
     inserted += InPastGraph(named, StrCat(start, value));
