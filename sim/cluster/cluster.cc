@@ -8,6 +8,8 @@
 #include "sim/cluster/folders.h"
 #include "sim/cluster/vouched.h"
 #include "store/kv/keys.h"
+#include "store/runs/shared_runs.h"
+#include "store/state/retired_spaces.h"
 
 namespace quadraft::sim {
 namespace {
@@ -53,6 +55,27 @@ Status CheckReplicasOf(NodeId id, node::Node& node, const placement::Directory& 
   return Internal("node ", id, " has a group that the directory does not name");
 }
 
+// Only a retired space may keep its shares. It is never merged, and goes with the history.
+Status CheckNoSharesOn(NodeId id, const store::KvStore& kv) {
+  std::set<store::SpaceId> retired;
+  const auto keys = kv.NewIterator(/*fill_cache=*/false);
+  for (keys->Seek(std::string(1, store::kNextRunKind));
+       keys->Valid() && keys->key().starts_with(store::kNextRunKind); keys->Next()) {
+    const store::SpaceId present = store::LoadBigEndian32(keys->key().data() + 1);
+    QR_ASSIGN_OR_RETURN(const store::RetiredSpaces list, store::ReadRetiredSpaces(kv, present));
+    for (const store::RetiredSpace& old : list.spaces) retired.insert(old.space);
+  }
+  for (keys->Seek(std::string(1, store::kHoldersKind));
+       keys->Valid() && keys->key().starts_with(store::kHoldersKind); keys->Next()) {
+    QR_ASSIGN_OR_RETURN(const auto holders, store::DecodeHolders(keys->value()));
+    for (const store::RunName& holder : holders) {
+      if (!retired.contains(holder.space))
+        return Internal("node ", id, " keeps a run that a cut has shared");
+    }
+  }
+  return OkStatus();
+}
+
 Status CheckCutsEndedOn(NodeId id, node::Node& node) {
   std::set<GroupId> present = {node::kSystemGroup, meta::MetaData::kMetaGroup};
   for (const placement::ShardRow& row : node.shards().directory().shards) {
@@ -72,11 +95,7 @@ Status CheckCutsEndedOn(NodeId id, node::Node& node) {
   }
   const auto& rows = node.shards().directory().shards;
   if (std::ranges::none_of(rows, [](const auto& row) { return row.origin.has_value(); })) return OkStatus();
-  const auto shared = node.storage().kv().NewIterator(/*fill_cache=*/false);
-  shared->Seek(std::string(1, store::kHoldersKind));
-  if (shared->Valid() && shared->key().starts_with(store::kHoldersKind))
-    return Internal("node ", id, " keeps a run that a cut has shared");
-  return OkStatus();
+  return CheckNoSharesOn(id, node.storage().kv());
 }
 
 }  // namespace
