@@ -490,8 +490,7 @@ class OpenApiTest : public testing::Test {
   }
 
   void Administer() {
-    for (const char* target : {"/settings", "/upgrade", "/drain", "/members"})
-      Get(target);
+    for (const char* target : {"/settings", "/upgrade", "/drain", "/members"}) Get(target);
     Get("/backup/log?from=0", 400);
     Get("/backup/ranges?bucket=1", 400);
     Get("/backup/times?since=x", 400);

@@ -97,7 +97,8 @@ accepted 'data = "~/d"'
 
 "$quadraft" start --node 2 2>start.log && fail "a node of a cluster started without addresses"
 grep -q -e '--http, --data are required' start.log || fail "the missing flags are not named together"
-"$quadraft" start --help | grep -q '^ *quadraft start$' || fail "the help has no example"
+"$quadraft" start --help >help.log
+grep -q '^ *quadraft start$' help.log || fail "the help has no example"
 
 # Without flags the ports are fixed, so this part needs a network of its own.
 unshare --net ip link set lo up 2>/dev/null || skip "this user may make no network namespace, or ip is not installed"
