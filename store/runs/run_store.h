@@ -160,7 +160,8 @@ class RunStore {
   void ScheduleMerge();
   Status MergeSlice();
   Status FinishMerge();
-  Status PayFor(uint64_t added_rows);  // Of all permutations together.
+  // `added_rows` counts the rows of all permutations together.
+  Status PayFor(uint64_t added_rows);
   std::string KeyOf(RunId run) const {
     return options_.staged ? StagedRunKey(space_, run) : RunKey(space_, run);
   }
