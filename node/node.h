@@ -126,11 +126,14 @@ class Node {
   void AddDataHandlers();
   void AddOperatorHandlers();
   void MakeChanges();
-  // Each of these four makes a service and its handler, in a file of its own such as node_feeds.cc.
+  // Each of these seven makes a service and its handler, in a file of its own such as node_feeds.cc.
   void MakeHistory();
   void MakeInteractive();
   void MakeFeeds();
   void MakeSagas();
+  void MakeKeys();
+  void MakePrivacy();
+  void MakeCompliance();
   template <typename T, typename... Arguments>
   T* AddService(Arguments&&... arguments) {
     return static_cast<T*>(services_.emplace_back(std::make_unique<T>(std::forward<Arguments>(arguments)...)).get());
@@ -141,6 +144,8 @@ class Node {
   void Fatal(const Status& status);
   std::unique_ptr<class DetourEnv> MakeDetourEnv(Env& env, const NodeOptions& options);
 
+  // This is null if the node has no master key. Otherwise every other part uses its disk.
+  const std::shared_ptr<class SealedEnv> sealed_env_;
   // This is null if the node takes no detours. Otherwise `env_` refers to it.
   const std::unique_ptr<class DetourEnv> detour_env_;
   Env& env_;
@@ -204,12 +209,15 @@ class Node {
   std::unique_ptr<class WitnessLogins> witness_logins_;
   std::unique_ptr<class Authorizer> authorizer_;
   std::unique_ptr<class StoredPrefixes> prefixes_;
-  // It owns the next four. A later service may use an earlier one, but not in its destructor.
+  // It owns the next seven. A later service may use an earlier one, but not in its destructor.
   Services services_;
   class History* history_ = nullptr;
   class OpenTransactions* open_transactions_ = nullptr;
   class Feeds* feeds_ = nullptr;
   class Sagas* sagas_ = nullptr;
+  class Keys* keys_ = nullptr;
+  class Privacy* privacy_ = nullptr;
+  class Compliance* compliance_ = nullptr;
   std::unique_ptr<class Handlers> handlers_;
   std::unique_ptr<class Routes> routes_;
   std::unique_ptr<http::HttpServer> http_;

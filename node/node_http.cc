@@ -71,6 +71,9 @@ void Node::MakeRoutes() {
   MakeInteractive();
   MakeFeeds();
   MakeSagas();
+  MakeKeys();
+  MakePrivacy();
+  MakeCompliance();
   if (!storage_->is_witness()) ConfigureStates();
   routes_ = std::make_unique<Routes>(Routes::Parts{
       .env = env_,

@@ -18,6 +18,7 @@
 #include "tools/cli/common/version.h"
 #include "tools/cli/gen/command_line.h"
 #include "tools/cli/partition/command.h"
+#include "tools/cli/protection/commands.h"
 #include "tools/cli/security/audit.h"
 #include "tools/cli/security/roles.h"
 #include "tools/cli/server/start.h"
@@ -388,11 +389,18 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   AddAudit(app, &all->audit);
   AddFolder(app, &all->fsck, &all->recover);
   AddGenerate(app, &all->generate);
+  quadraft::cli::AddKeysCommands(app, AddCommon, &all->others);
+  quadraft::cli::AddPrivacyCommands(app, AddCommon, &all->others);
+  quadraft::cli::AddComplianceCommands(app, AddCommon, &all->others);
   app->add_subcommand("check", "Check a history for linearizability (quadraft check --help)");
   quadraft::cli::AddExamples(app);
 }
 
 int RunCommand(CLI::App* app, const std::string& name, const AllOptions& all) {
+  for (const CLI::App* subcommand : app->get_subcommand(name)->get_subcommands()) {
+    const auto found = all.others.find(name + " " + subcommand->get_name());
+    if (found != all.others.end()) return found->second();
+  }
   if (const auto found = all.others.find(name); found != all.others.end()) return found->second();
   if (name == "start") return RunStart(all.start);
   if (name == "load") return RunLoad(all.load);

@@ -645,13 +645,17 @@ constexpr Planted kPlanted[] = {
     {"write-without-grant",
      "an update of one shard does not ask for a grant",
      kTransactions, "W:W:w=a Z:W:w=b S:S:r=ab"},
+#include "core/base/backup_key_mutants.inc"
 #include "core/base/changes_mutants.inc"
+#include "core/base/compliance_mutants.inc"
 #include "core/base/cut_mutants.inc"
 #include "core/base/feed_mutants.inc"
 #include "core/base/history_mutants.inc"
 #include "core/base/interactive_mutants.inc"
 #include "core/base/internal_mutants.inc"
+#include "core/base/privacy_mutants.inc"
 #include "core/base/saga_mutants.inc"
+#include "core/base/sealing_mutants.inc"
 };
 
 }  // namespace

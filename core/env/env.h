@@ -5,6 +5,8 @@
 #ifndef QUADRAFT_CORE_ENV_ENV_H_
 #define QUADRAFT_CORE_ENV_ENV_H_
 
+#include <cstddef>
+#include <string>
 #include <string_view>
 
 #include "core/env/disk.h"
@@ -26,6 +28,10 @@ class Env {
   virtual Disk& disk() = 0;
   // The same object for the same name, for the life of the Env. Simulator: seeded by (run seed, node, name).
   virtual Random& random(std::string_view name) = 0;
+  // Returns `bytes` random bytes for a key, a salt or a nonce. In production they come from the
+  // system's secure generator, and any thread may ask. The default draws from the seeded stream
+  // "secrets", which suits only simulations, so an Env that wraps another must forward this call.
+  virtual std::string Secret(size_t bytes);
   // One line for people (no trailing newline). The only output of a node that is not an answer. Loop only.
   virtual void Log(LogLevel level, std::string_view line) = 0;
 };

@@ -60,6 +60,7 @@ class OverlayEnv : public Env {
   Network& network() override { return env_.network(); }
   Disk& disk() override { return disk_; }
   Random& random(std::string_view name) override { return env_.random(name); }
+  std::string Secret(size_t bytes) override { return env_.Secret(bytes); }
   void Log(LogLevel level, std::string_view line) override { env_.Log(level, line); }
 
  private:

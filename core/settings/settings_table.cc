@@ -128,6 +128,7 @@ constexpr Setting kTls[] = {
     {.name = "tls-ca",
      .says = "PEM file with the certificate authorities that SERVICE and LOAD trust for HTTPS "
              "(default: the system's)."},
+#include "core/settings/connection_settings.inc"
 };
 
 constexpr Setting kResources[] = {
@@ -472,6 +473,9 @@ constexpr Setting kAccess[] = {
      .type = kSwitch,
      .standard = "false",
      .says = "Suppress the warning that every client that reaches this node has full access."},
+#include "core/settings/compliance_settings.inc"
+#include "core/settings/sealing_settings.inc"
+#include "core/settings/privacy_settings.inc"
 };
 
 constexpr Setting kLogins[] = {

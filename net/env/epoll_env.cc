@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/env/read_file.h"
 #include "net/env/file_disk.h"
 #include "net/env/address.h"
@@ -145,6 +146,16 @@ Random& EpollEnv::random(std::string_view name) {
   const auto found = randoms_.find(name);
   if (found != randoms_.end()) return found->second;
   return randoms_.emplace(std::string(name), Random(seed_, name)).first->second;
+}
+
+std::string EpollEnv::Secret(size_t bytes) {
+  std::string secret(bytes, '\0');
+  for (size_t filled = 0; filled < bytes;) {
+    const ssize_t got = getrandom(secret.data() + filled, bytes - filled, 0);
+    QR_CHECK(got > 0 || errno == EINTR) << "getrandom: " << errno;
+    if (got > 0) filled += static_cast<size_t>(got);
+  }
+  return secret;
 }
 
 void EpollEnv::Log(LogLevel level, std::string_view line) {

@@ -84,6 +84,7 @@ class EpollEnv : public Env, private Network {
   Network& network() override { return *this; }
   Disk& disk() override { return *disk_; }
   Random& random(std::string_view name) override;
+  std::string Secret(size_t bytes) override;
   void Log(LogLevel level, std::string_view line) override;
 
  private:

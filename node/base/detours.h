@@ -150,6 +150,7 @@ class DetourEnv : public Env {
   Detours& network() override { return detours_; }
   Disk& disk() override { return env_.disk(); }
   Random& random(std::string_view name) override { return env_.random(name); }
+  std::string Secret(size_t bytes) override { return env_.Secret(bytes); }
   void Log(LogLevel level, std::string_view line) override { env_.Log(level, line); }
 
  private:

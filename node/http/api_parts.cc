@@ -10,8 +10,9 @@ template <typename Row, std::span<const Row> ApiPart::*kMember>
 std::span<const Row> RowsOfAllParts() {
   static const auto& all = *new std::vector<Row>([] {
     std::vector<Row> rows;
-    for (const ApiPart& part : {CorePaths(), CorePieces(), CoreSchemas(), HistoryApi(),
-                                TransactionApi(), FeedApi(), SagaApi()}) {
+    for (const ApiPart& part :
+         {CorePaths(), CorePieces(), CoreSchemas(), HistoryApi(), TransactionApi(), FeedApi(),
+          SagaApi(), KeysApi(), PrivacyApi(), ComplianceApi()}) {
       rows.insert(rows.end(), (part.*kMember).begin(), (part.*kMember).end());
     }
     return rows;

@@ -31,6 +31,9 @@ ApiPart HistoryApi();
 ApiPart TransactionApi();
 ApiPart FeedApi();
 ApiPart SagaApi();
+ApiPart KeysApi();
+ApiPart PrivacyApi();
+ApiPart ComplianceApi();
 
 // Serves PATCH /store, whose row is in path_table.cc.
 void PatchStore(Handlers& handlers, http::Request request, http::ResponseWriter writer);

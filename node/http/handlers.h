@@ -23,8 +23,11 @@
 namespace quadraft::node {
 
 // Only the files that add or call these include their headers.
+class ComplianceHandler;
 class FeedHandler;
 class HistoryHandler;
+class KeysHandler;
+class PrivacyHandler;
 class SagaHandler;
 class TransactionHandler;
 
@@ -50,7 +53,8 @@ class Handlers {
   Pointers<QueryHandler, UpdateHandler, SparqlHandler, GraphStoreHandler, OtherStoresHandler,
            AccountsHandler, AdminHandler, MonitoringHandler, ConsoleHandler, RestoreHandler,
            PlacementHandler, CompactionHandler, QueryShapesHandler, HistoryHandler,
-           TransactionHandler, FeedHandler, SagaHandler>
+           TransactionHandler, FeedHandler, SagaHandler, KeysHandler, PrivacyHandler,
+           ComplianceHandler>
       handlers_;
 };
 

@@ -43,9 +43,12 @@ NODE_ROOMS = {
     "interactive": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update", "history"],
     "feed": ["base", "shard", "cluster", "txn", "auth", "backup", "query", "update", "history"],
     "saga": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed"],
+    "keys": ["base", "shard", "audit", "cluster", "auth"],
+    "privacy": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed", "saga"],
+    "compliance": ["base", "shard", "audit", "cluster", "txn", "auth", "query"],
     "monitor": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update"],
     "http": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update", "monitor",
-             "history", "interactive", "feed", "saga"],
+             "history", "interactive", "feed", "saga", "keys", "privacy", "compliance"],
 }
 for room, below in NODE_ROOMS.items():
     LAYERS[f"node/{room}"] = ["core", "store", "sparql", "net/http"] + [f"node/{one}" for one in [room, *below]]
@@ -53,14 +56,16 @@ for room, below in NODE_ROOMS.items():
 # The same for the commands of the program.
 CLI_ROOMS = {
     "common": [],
-    "server": ["common"],
+    "server": ["common", "keys"],
     "data": ["common"],
     "applications": ["common"],
-    "backup": ["common"],
+    "backup": ["common", "keys"],
+    "protection": ["common", "applications", "backup", "keys"],
+    "keys": ["common"],
     "gen": ["common"],
     "partition": ["common"],
-    "admin": ["common", "backup"],
-    "security": ["common", "server"],
+    "admin": ["common", "backup", "keys"],
+    "security": ["common", "server", "keys"],
 }
 for room, below in CLI_ROOMS.items():
     LAYERS[f"tools/cli/{room}"] = ["core", "store", "sparql", "node", "net", "tools/console"] + [f"tools/cli/{one}" for one in [room, *below]]
@@ -69,6 +74,7 @@ for room, below in CLI_ROOMS.items():
 STORE_ROOMS = {
     "read": [],
     "log": [],
+    "seal": [],
     "kv": ["log"],
     "runs": ["read", "kv"],
     "dictionary": ["read", "kv", "runs"],

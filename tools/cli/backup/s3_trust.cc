@@ -20,6 +20,7 @@ class S3TrustEnv : public Env, private Network {
   Network& network() override { return *this; }
   Disk& disk() override { return env_.disk(); }
   Random& random(std::string_view name) override { return env_.random(name); }
+  std::string Secret(size_t bytes) override { return env_.Secret(bytes); }
   void Log(LogLevel level, std::string_view line) override { env_.Log(level, line); }
 
  private:

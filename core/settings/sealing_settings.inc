@@ -1,0 +1,2 @@
+// The settings of encryption at rest.
+// These are rows of the table in settings_table.cc.
