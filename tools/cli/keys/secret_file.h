@@ -1,0 +1,19 @@
+// Reads a file that holds a master key, a PIN or a token.
+#ifndef QUADRAFT_TOOLS_CLI_KEYS_SECRET_FILE_H_
+#define QUADRAFT_TOOLS_CLI_KEYS_SECRET_FILE_H_
+
+#include <string>
+
+#include "core/base/status.h"
+
+namespace quadraft::cli {
+
+// Returns the content without the white space at its end. The file may be a pipe. Returns
+// InvalidArgument if the file cannot be read, is empty or too long, lies inside `protected_folder`,
+// or is open to other users. Its group may read it only if root owns it, which is how systemd and
+// Kubernetes hand secrets to a service.
+StatusOr<std::string> ReadSecretFile(const std::string& path, const std::string& protected_folder);
+
+}  // namespace quadraft::cli
+
+#endif  // QUADRAFT_TOOLS_CLI_KEYS_SECRET_FILE_H_
