@@ -132,6 +132,9 @@ struct NodeOptions {
   // Whether messages go round a broken link (node/base/detours.h). Without that the node behaves as
   // an older program does, which is what tests use this for.
   bool detours = true;
+  // The master keys of encryption at rest (node/keys/sealed_env.h). If this is null, the node
+  // refuses an encrypted folder.
+  std::shared_ptr<const struct MasterKeys> master_keys;
 };
 
 // Returns the settings that the node has until its settings file or the cluster changes them.

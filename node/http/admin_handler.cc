@@ -97,6 +97,10 @@ void AdminHandler::SettingsPage(http::Request request, http::ResponseWriter writ
 
 Task<void> AdminHandler::ChangeSetting(txn::RecordChange change, std::string accept,
                                        http::ResponseWriter writer) {
+  for (const SettingCheck& check : setting_checks_) {
+    const Status allowed = co_await check(change);
+    if (!allowed.ok()) co_return RespondError(writer, allowed, accept);
+  }
   const bool of_auth = change.name == StrCat(kSettingRecords, "auth");
   std::vector<txn::RecordChange> changes;
   changes.push_back(std::move(change));

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/base/task.h"
 #include "core/env/env.h"
@@ -64,6 +65,10 @@ class AdminHandler {
   // Returns the body of GET /shards.
   Task<std::string> AllShardsJson();
 
+  // A check is asked before each change of a cluster setting, and its error refuses the change.
+  using SettingCheck = std::function<Task<Status>(txn::RecordChange)>;
+  void AddSettingCheck(SettingCheck check) { setting_checks_.push_back(std::move(check)); }
+
  private:
   Task<void> ChangeMembers(MembersRequest request, std::string accept, http::ResponseWriter writer);
   Task<void> ChangeSetting(txn::RecordChange change, std::string accept,
@@ -74,6 +79,7 @@ class AdminHandler {
   Task<void> NoteBackup(std::string accept, http::ResponseWriter writer);
 
   const Parts parts_;
+  std::vector<SettingCheck> setting_checks_;
 };
 
 }  // namespace quadraft::node

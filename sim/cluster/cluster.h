@@ -80,6 +80,8 @@ struct ClusterOptions {
   // Whether the nodes route round broken links. By default half of the seeds do, so that the others
   // still show Raft and the transactions a partial partition that lasts.
   std::optional<bool> detours;
+  // Whether the nodes have a master key and encrypt their folders (sealing.h).
+  bool sealed = false;
 };
 
 class Cluster {
@@ -135,6 +137,8 @@ class Cluster {
   // Not OK: a node stopped for a reason that no injected fault explains.
   const Status& violation() const { return violation_; }
   uint64_t self_stops() const { return self_stops_; }
+
+  bool sealed() const { return options_.sealed; }
 
  private:
   class NodeProgram;

@@ -184,6 +184,9 @@ class SimDisk : public SizedDisk {
 
   // Called for each write or name change with a digest of it (the run hash).
   void OnWrite(absl::AnyInvocable<void(uint64_t digest)> fn) { on_write_ = std::move(fn); }
+  // Called with the bytes of each append, before any fault, and with the size of the file so far.
+  using AppendWatcher = absl::AnyInvocable<void(std::string_view path, uint64_t offset, std::string_view bytes)>;
+  void OnAppend(AppendWatcher fn) { on_append_ = std::move(fn); }
   // Called when a synchronous sync stalls the loop.
   void OnStall(absl::AnyInvocable<void(Duration)> fn) { on_stall_ = std::move(fn); }
 
@@ -279,6 +282,7 @@ class SimDisk : public SizedDisk {
   size_t syncs_under_way_ = 0;
   absl::AnyInvocable<void(uint64_t)> on_write_;
   absl::AnyInvocable<void(Duration)> on_stall_;
+  AppendWatcher on_append_;
 };
 
 }  // namespace quadraft::sim

@@ -55,6 +55,7 @@ Duration SimDisk::SyncLatency() {
 }
 
 Status SimDisk::AppendTo(Inode& inode, std::string_view path, std::string_view bytes) {
+  if (on_append_) on_append_(path, inode.data.size(), bytes);
   const Status injected = Inject(kDiskAppend, path);
   Status outcome = injected;
   if (!injected.ok()) {
