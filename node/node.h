@@ -90,12 +90,18 @@ class Node {
   PlacementController& placement() { return *placement_; }
   const SameMembers& same_members() const { return *same_members_; }  // With several shards only.
   bool started() const { return started_; }
+  // This is true while the node waits for the provider of its master key, and has no storage yet.
+  bool awaits_key() const { return awaits_key_; }
+  class SealedEnv* sealed_env() { return sealed_env_.get(); }  // Null without a master key.
   bool converts() const { return conversion_ != nullptr && conversion_->running(); }
   Storage& storage() { return *storage_; }
   class Changes& changes() { return *changes_; }
   const class SettingsComparison& settings() const { return *comparison_; }
 
  private:
+  Status StartSealed();
+  Task<void> Unlock(std::shared_ptr<std::optional<Status>> result);
+  Status StartUnlocked();
   Status StartMember();
   Status AwaitCluster();
   Task<void> Join();
@@ -154,6 +160,7 @@ class Node {
   bool joins_elastic_ = false;  // The cluster that has added this node says so.
   bool joins_dense_ = false;    // It also says whether the store may be dense.
   bool listens_ = false;
+  bool awaits_key_ = false;
   Lifecycle lifecycle_;
   Metrics metrics_;
   // In the order of dependence; tasks_ last, so that waiting flows go first.
