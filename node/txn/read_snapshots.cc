@@ -119,7 +119,8 @@ Task<Status> ReadSnapshots::AwaitTimestamp(Timestamp needed, ReadRequest request
   const bool local = request.freshness.consistency == sparql::Consistency::kLocal;
   request.freshness = Freshness();
   const Status barrier = co_await AwaitSystemShard(request);
-  co_return local&& absl::IsUnavailable(barrier) ? NotReachedHere(needed, barrier) : barrier;
+  if (local && absl::IsUnavailable(barrier)) co_return NotReachedHere(needed, barrier);
+  co_return barrier;
 }
 
 Task<StatusOr<ReadSnapshot>> ReadSnapshots::TakeStamped(ReadRequest& request) {

@@ -48,23 +48,6 @@ ShardSummary SummaryIn(const proto::ShardReadAnswer& answer) {
           .outcomes = answer.outcome_count()};
 }
 
-// The errors of one round over the replicas of a shard.
-struct ReplicaFailures {
-  void Add(const Status& error) {
-    too_old += absl::IsFailedPrecondition(error) ? 1 : 0;
-    slow += absl::IsDeadlineExceeded(error) || absl::IsResourceExhausted(error) ? 1 : 0;
-    if (const std::optional<Timestamp> left = OldestLeft(error))
-      oldest_left = std::min(*left, oldest_left.value_or(*left));
-  }
-  // A read of the past does not wait for a minority that might still keep the timestamp.
-  bool AreFinal(size_t replicas, bool past) const {
-    return 2 * too_old > replicas && (past || too_old == replicas);
-  }
-
-  size_t too_old = 0, slow = 0;
-  std::optional<Timestamp> oldest_left;
-};
-
 Status NoReplicaRead(ShardId shard, const Status& last) {
   return Unavailable("no replica of shard ", shard, " could be read (", last.message(), ")");
 }
@@ -77,6 +60,20 @@ Task<Status> NoteSuccess(Task<StatusOr<proto::ShardReadAnswer>> request,
 }
 
 }  // namespace
+
+// The errors of one round over the replicas of a shard.
+struct RemoteShards::ReplicaFailures {
+  void Add(const Status& error) {
+    ++count;
+    too_old += absl::IsFailedPrecondition(error) ? 1 : 0;
+    slow += absl::IsDeadlineExceeded(error) || absl::IsResourceExhausted(error) ? 1 : 0;
+    if (const std::optional<Timestamp> left = OldestLeft(error))
+      oldest_left = std::min(*left, oldest_left.value_or(*left));
+  }
+
+  size_t count = 0, too_old = 0, slow = 0;
+  std::optional<Timestamp> oldest_left;
+};
 
 RemoteShards::RemoteShards(Env& env, NodeId self, Shards& shards, Transactions& transactions,
                            RpcEndpoint& rpc, TaskScope& tasks)
@@ -367,29 +364,33 @@ Task<RemoteShards::Answer> RemoteShards::Ask(RemoteReadPtr reading, Addressee to
       avoided_until_[node] = env_.clock().Now() + kAvoidedFor;
       timeout *= 2;
     }
-    const bool slow = failed.slow == nodes.size();
-    const Duration patience = slow ? kSlowRetryFactor * kRetryTimeout : kRetryTimeout;
-    // A local read is for clients that prefer any answer soon. A node without a quorum has little
-    // hope of a replica that has not answered so far.
-    const bool hopeless = reading->at == Timestamp{} && slow && !shards_.system().leader();
-    if (failed.AreFinal(nodes.size(), reading->options.past))
-      co_return RefusedAsOld(*reading, ref.id, last, failed.oldest_left);
-    if (reading->options.past) QR_CO_RETURN_IF_ERROR(shards_.CheckMajority(ref.id));
-    // The client of a stale read is better off at another node than waiting for silent replicas.
-    const bool silent =
-        reading->options.stale && slow && env_.clock().Now() >= begun + kFirstAttemptTimeout;
-    if (nodes.empty() || hopeless || silent || env_.clock().Now() >= begun + patience) break;
+    QR_CO_RETURN_IF_ERROR(CheckMayRetry(*reading, ref.id, failed, last, begun));
     co_await shards_.AwaitReroute(reroutes, kRetryDelay);
   }
-  co_return NoReplicaRead(ref.id, last);
 }
 
-Status RemoteShards::RefusedAsOld(const RemoteRead& reading, ShardId shard, const Status& last,
-                                  std::optional<Timestamp> oldest_left) {
-  refused_as_old_ = std::max(refused_as_old_, reading.at);
-  if (!reading.options.past) return NoReplicaRead(shard, last);
-  // An older program does not say what it has left.
-  return HistoryGone(reading.at, oldest_left.value_or(reading.at.Next()));
+Status RemoteShards::CheckMayRetry(const RemoteRead& reading, ShardId shard,
+                                   const ReplicaFailures& failed, const Status& last,
+                                   MonotonicTime begun) {
+  const ReadOptions& options = reading.options;
+  // A read of the past does not wait for a minority that might still keep the timestamp.
+  if (2 * failed.too_old > failed.count && (options.past || failed.too_old == failed.count)) {
+    refused_as_old_ = std::max(refused_as_old_, reading.at);
+    if (!options.past) return NoReplicaRead(shard, last);
+    // An older program does not say what it has left.
+    return HistoryGone(reading.at, failed.oldest_left.value_or(reading.at.Next()));
+  }
+  if (options.past) QR_RETURN_IF_ERROR(shards_.CheckMajority(shard));
+  Duration allowed = kRetryTimeout;
+  if (failed.slow == failed.count) {
+    // The client of a stale read is better off at another node than waiting for silent replicas.
+    allowed = options.stale ? kFirstAttemptTimeout : kSlowRetryFactor * kRetryTimeout;
+    // A local read is for clients that prefer any answer soon. A node without a quorum has little
+    // hope of a replica that has not answered so far.
+    if (reading.at == Timestamp{} && !shards_.system().leader()) allowed = Duration(0);
+  }
+  const bool retries = failed.count > 0 && env_.clock().Now() < begun + allowed;
+  return retries ? OkStatus() : NoReplicaRead(shard, last);
 }
 
 Task<RemoteShards::Answer> RemoteShards::AskNode(NodeId node, proto::ShardRead read,

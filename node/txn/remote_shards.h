@@ -127,8 +127,11 @@ class RemoteShards {
 
   // Returns Unavailable if no replica answered.
   Task<Answer> Ask(RemoteReadPtr reading, Addressee to, proto::ShardRead read);
-  Status RefusedAsOld(const RemoteRead& reading, ShardId shard, const Status& last,
-                      std::optional<Timestamp> oldest_left);
+  // Decides after a round in which no replica has answered. Returns the error of the read, or OK if
+  // it is to go on. It has been without progress since `begun`.
+  struct ReplicaFailures;
+  Status CheckMayRetry(const RemoteRead& reading, ShardId shard, const ReplicaFailures& failed,
+                       const Status& last, MonotonicTime begun);
   Task<Answer> AskNode(NodeId node, proto::ShardRead read, Duration timeout);
   std::vector<NodeId> ReplicasToAsk(const RemoteRead& reading, const Addressee& to) const;
   void ProbeIfAvoided(NodeId node);
