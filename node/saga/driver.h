@@ -34,7 +34,8 @@ class Driver {
   // The most runners that work at once. A saga that only waits for its next attempt does not count.
   static constexpr size_t kActiveMax = 1024;
   static constexpr size_t kCommitsMax = 64;
-  static constexpr size_t kCallsMax = 256;
+  // Three services that hang leave a quarter of the runners and the calls to the others.
+  static constexpr size_t kCallsMax = 1024, kCallsPerServiceMax = 256;
   // A leader reads the changes of a shard's sagas at most this often.
   static constexpr Duration kReadInterval = milliseconds(5);
 
@@ -94,6 +95,7 @@ class Driver {
   SagaStore& store_;
   const std::function<void()> on_leading_;
   Slots commits_, calls_;
+  ServiceShares services_{kCallsPerServiceMax};
   Counters counters_;
   const Runner::Parts runner_parts_;
   Sweeper sweeper_;

@@ -200,6 +200,12 @@ Duration Runner::TimeLeft(size_t step) const {
 Task<Status> Runner::Send(size_t step) {
   if (const Status allowed = CheckMayAct(ActionOf(step)); !allowed.ok())
     co_return co_await Fail(step, /*may_be_done=*/true, Message(allowed));
+  ServiceShares::Ticket ticket = parts_.services.TryTake(ActionOf(step).text);
+  if (ticket == nullptr) {
+    attempts_[step].next = context_.Now() + Backoff(++attempts_[step].deferrals);
+    co_return OkStatus();
+  }
+  attempts_[step].deferrals = 0;
   const bool undo = attempts_[step].work == Work::kUndo;
   StepAudit audit(context_, saga_->state, step, undo, ActionOf(step));
   QR_CO_RETURN_IF_ERROR(co_await audit.Begin());
@@ -220,7 +226,7 @@ Task<Status> Runner::Send(size_t step) {
   http::Request request = RequestOfCall(saga_->state, step, undo);
   if (failures > 0 && QR_MUTANT("key-changes-on-retry"))
     StrAppend(&request.headers.front().second, ".", failures);
-  attempts_[step].copy = std::make_shared<Copy>();
+  attempts_[step].copy = std::make_shared<Copy>(Copy{std::nullopt, std::move(ticket)});
   context_.tasks.Spawn(
       AwaitCopy(shared_from_this(), step, std::move(request), timeout, std::move(audit)));
   co_return OkStatus();
@@ -233,6 +239,7 @@ Task<void> Runner::AwaitCopy(std::shared_ptr<Runner> self, size_t step, http::Re
   ++parts_.counters.calls;
   copy->result = co_await SendCall(context_, ActionOf(step).text, std::move(request), timeout);
   parts_.calls.Release();
+  copy->ticket = nullptr;
   if (copy->result->kind != CallResult::Kind::kAccepted) ++parts_.counters.call_failures;
   audit.End(copy->result->status == 0 ? 504 : copy->result->status);
   self->wakeup_.Wake();

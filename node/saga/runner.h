@@ -17,6 +17,7 @@
 #include "node/base/wakeup.h"
 #include "node/saga/caller.h"
 #include "node/saga/saga_store.h"
+#include "node/saga/service_shares.h"
 #include "node/saga/slots.h"
 #include "node/saga/step_audit.h"
 #include "node/saga/transitions.h"
@@ -44,6 +45,7 @@ class Runner : public std::enable_shared_from_this<Runner> {
     // These bound the commits and the calls that the node's runners have under way.
     Slots& commits;
     Slots& calls;
+    ServiceShares& services;
     Counters& counters;
     // Returns true while this node is to drive the saga with that subject.
     std::function<bool(const rdf::Term&)> may_drive;
@@ -67,11 +69,14 @@ class Runner : public std::enable_shared_from_this<Runner> {
   // One copy of a call. It has no result while it is under way.
   struct Copy {
     std::optional<CallResult> result;
+    ServiceShares::Ticket ticket;
   };
   // What this runner has tried about the present work of one step.
   struct Attempts {
     Work work = Work::kNothing;
     uint32_t failures = 0;
+    // How often in a row the service had too many open calls.
+    uint32_t deferrals = 0;
     MonotonicTime next = MonotonicTime::min();
     // This runner has recorded the call, so no copy was sent before its own first one.
     bool recorded_here = false;

@@ -230,6 +230,30 @@ TEST_F(SagasTest, ALeaderThatIsCutOffDoesNoStepTwice) {
   EXPECT_EQ(bed_.Marks("did-b"), 1);
 }
 
+TEST_IN(kOneShardVariant, SagaServicesTest, AServiceThatHangsDelaysOnlyItsOwnSagas) {
+  SimCluster cluster(/*seed=*/1, 1, {}, 0, SagaBed::AllowShop);
+  SagaBed bed(&cluster);
+  ASSERT_TRUE(cluster.WaitForLeader());
+  bed.answers["/slow"] = SagaBed::kHold;
+  ASSERT_EQ(bed.Define("slow", {SagaBed::CallStep("slow", R"("timeout": 3600)")}), 201);
+  ASSERT_EQ(bed.Define("quick", {R"({"name": "a", "do": {"post": "http://shop:81/a"}})"}), 201);
+  constexpr size_t kSlowSagas = saga::Driver::kActiveMax + 10;
+  size_t started = 0;
+  for (size_t i = 0; i < kSlowSagas; ++i) {
+    cluster.Send(bed.node, bed.RequestFor("PUT", StrCat("/sagas/slow/", i), ""),
+                 [&](const StatusOr<http::Response>& answer) { started += answer->status == 201; });
+  }
+  ASSERT_TRUE(bed.Eventually([&] { return started == kSlowSagas; }));
+  cluster.world().RunFor(milliseconds(500));
+  EXPECT_EQ(bed.calls.size(), saga::Driver::kCallsPerServiceMax);
+  ASSERT_EQ(bed.Start("quick/1"), 201);
+  EXPECT_EQ(bed.Await("quick/1", /*wait_s=*/1), "done: a=done");
+
+  bed.answers.clear();
+  bed.Release(200);
+  EXPECT_TRUE(bed.Eventually([&] { return bed.Ids("state=unfinished").empty(); }));
+}
+
 TEST_F(SagasTest, AFullDiskDelaysASagaAndDoesNotFailIt) {
   ASSERT_EQ(bed_.Define("order", {SagaBed::CallStep("a"), SagaBed::CallStep("b", kAfterA),
                                   SagaBed::MarkStep("c", R"("after": ["a"], "timeout": 1)")}),

@@ -1,4 +1,5 @@
-// A simulated cluster's client for sagas, and a service at http://shop/ for their calls.
+// A simulated cluster's client for sagas, and services at http://shop/ and http://shop:81/ for
+// their calls.
 //
 //   SimCluster cluster(1, 3, {}, 0, SagaBed::AllowShop);
 //   SagaBed bed(&cluster);
@@ -35,13 +36,13 @@ class SagaBed {
   };
 
   static void AllowShop(NodeId, NodeOptions* options) {
-    options->settings["saga-allow"] = {{"http://shop/"}, "--saga-allow"};
+    options->settings["saga-allow"] = {{"http://shop/", "http://shop:81/"}, "--saga-allow"};
   }
 
   explicit SagaBed(SimCluster* cluster) : cluster_(*cluster) {
     struct Server : sim::Program {
-      explicit Server(Env& env) : web(env, {}) {}
-      http::HttpServer web;
+      explicit Server(Env& env) : web(env, {}), other(env, {}) {}
+      http::HttpServer web, other;
     };
     const auto start = [this](Env& env) {
       auto server = std::make_unique<Server>(env);
@@ -49,6 +50,7 @@ class SagaBed {
         Receive(request, std::move(writer));
       };
       QR_CHECK(server->web.Start("shop:80", handle).ok());
+      QR_CHECK(server->other.Start("shop:81", handle).ok());
       return server;
     };
     cluster_.world().AddProcess(kShopId, "shop", start).Start();
