@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/auth/secrets.h"
 #include "core/base/hash.h"
 #include "core/base/task_group.h"
 #include "node/base/wakeup.h"
@@ -48,7 +49,7 @@ void TakeRelayedNotes(const proto::RelayedPiece& last, http::AnswerNotes* notes)
 }  // namespace
 
 std::string SignedTextOfRelayed(std::string_view encoded_head, std::string_view body) {
-  return StrCat("relayed request ", Fingerprint(body).ToHex(), encoded_head);
+  return StrCat("relayed request ", auth::Sha256Hex(body), encoded_head);
 }
 
 Task<StatusOr<proto::RelayedPiece>> RelaySender::Call(Exchange exchange, RelayCall call) {
