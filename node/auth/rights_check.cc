@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "node/auth/readable_graphs.h"
 #include "node/base/json.h"
 #include "sparql/algebra/graph_sets.h"
 #include "sparql/parser/parser.h"
@@ -22,7 +23,7 @@ class Needs {
  public:
   void Add(auth::Action action, const std::optional<rdf::Term>& graph) {
     std::optional<std::string> name;
-    if (graph) name = graph->is_blank() ? StrCat("_:", graph->value) : graph->value;
+    if (graph) name = GrantedNameOf(*graph);
     needs_.emplace(action, std::move(name));
   }
   void AddReads(sparql::ReadPatterns reads) {

@@ -4,14 +4,10 @@
 #include <vector>
 
 #include "core/base/mutant.h"
+#include "node/auth/readable_graphs.h"
 
 namespace quadraft::node {
 namespace {
-
-// A graph that a blank node names is "_:label" to grants.
-std::string NameOf(const rdf::Term& graph) {
-  return graph.is_blank() ? StrCat("_:", graph.value) : graph.value;
-}
 
 Status CheckEach(const std::vector<rdf::Quad>& quads, auth::Action action,
                  const auth::GraphRights& rights) {
@@ -19,7 +15,7 @@ Status CheckEach(const std::vector<rdf::Quad>& quads, auth::Action action,
   const rdf::Term* allowed = nullptr;  // Neighbours are mostly of one graph.
   for (const rdf::Quad& quad : quads) {
     if (allowed != nullptr && quad.graph == *allowed) continue;
-    const std::string name = NameOf(quad.graph);
+    const std::string name = GrantedNameOf(quad.graph);
     if (!rights.Judge(action, name).allowed) return GraphRefusal(rights, action, name);
     allowed = &quad.graph;
   }
@@ -31,7 +27,7 @@ Status CheckEach(const std::vector<rdf::Quad>& quads, auth::Action action,
 Status CheckWrites(const txn::WriteSet& writes, const std::optional<txn::GraphClear>& clear,
                    const auth::GraphRights& rights) {
   if (clear && !rights.Everywhere(auth::kDelete)) {
-    const std::string name = NameOf(clear->graph);
+    const std::string name = GrantedNameOf(clear->graph);
     const bool one = clear->target == txn::GraphClear::Target::kGraph;
     if (!one || !rights.Judge(auth::kDelete, name).allowed)
       return GraphRefusal(rights, auth::kDelete, name);

@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/rdf/patch.h"
+#include "node/auth/readable_graphs.h"
 #include "node/backup/version_holds.h"
 #include "node/feed/named_feeds.h"
 #include "sparql/protocol/errors.h"
@@ -81,7 +82,7 @@ Task<Status> ChangeConsumer::Judge() {
 }
 
 bool ChangeConsumer::Wants(const rdf::Quad& quad) const {
-  return request_.filter.Matches(quad) && IsGraphReadable(rights_.get(), quad.graph);
+  return request_.filter.Matches(quad) && MayReadGraph(rights_.get(), quad.graph);
 }
 
 StatusOr<bool> ChangeConsumer::Give(Timestamp at, Timestamp known, std::string_view row) {

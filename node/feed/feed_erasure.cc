@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "node/auth/readable_graphs.h"
 #include "node/shard/shards.h"
 #include "node/txn/changes.h"
 
@@ -103,7 +104,7 @@ Task<StatusOr<Timestamp>> FeedErasure::FindLastChange(NamedFeed feed, Timestamp 
     QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> toggles, co_await stream->Next());
     if (toggles.empty()) co_return last;
     for (const Toggle& toggle : toggles) {
-      if (feed.filter.Matches(toggle.quad) && IsGraphReadable(rights.get(), toggle.quad.graph))
+      if (feed.filter.Matches(toggle.quad) && MayReadGraph(rights.get(), toggle.quad.graph))
         last = std::max(last, toggle.at);
     }
   }

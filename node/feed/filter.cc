@@ -1,7 +1,6 @@
 #include "node/feed/filter.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -10,6 +9,7 @@
 #include "core/rdf/internal_graph.h"
 #include "core/rdf/portable_labels.h"
 #include "core/rdf/syntax.h"
+#include "node/auth/readable_graphs.h"
 #include "node/base/json.h"
 #include "node/history/diff_request.h"
 
@@ -29,20 +29,6 @@ StatusOr<rdf::Term> ParseFilterValue(std::string_view name, std::string_view tex
   if (name == "obj" || term.is_iri() || (name != "pred" && term.is_blank())) return term;
   return InvalidArgument("no quad can have that term as its ", name, "; expected an IRI",
                          name == "pred" ? "" : " or a blank node");
-}
-
-// Returns the grants that decide on reading in a canonical form, or "" if all may be read.
-std::string ReadGrantsText(const auth::Rights* rights) {
-  if (rights == nullptr || rights->graphs.Everywhere(auth::kRead)) return {};
-  std::set<std::string> grants;
-  for (auth::Grant grant : rights->graphs.grants()) {
-    if ((grant.actions & (grant.deny ? auth::kRead : auth::kRead | auth::kManage)) == 0) continue;
-    grant.actions = auth::kRead;
-    grants.insert(grant.Text());
-  }
-  std::string text = "only\n";
-  for (const std::string& grant : grants) StrAppend(&text, grant, "\n");
-  return text;
 }
 
 }  // namespace
@@ -177,13 +163,6 @@ StatusOr<FeedFilter> FeedFilter::Decode(const proto::NamedFeed& feed) {
     QR_ASSIGN_OR_RETURN(value.term, rdf::DecodeTerm(stored.term()));
   }
   return filter;
-}
-
-bool IsGraphReadable(const auth::Rights* rights, const rdf::Term& graph) {
-  if (rights == nullptr) return true;
-  // Grants call a graph that a blank node names "_:label".
-  if (graph.is_blank()) return rights->graphs.Judge(auth::kRead, "_:" + graph.value).allowed;
-  return rights->graphs.Judge(auth::kRead, graph.value).allowed;
 }
 
 uint64_t ScopeOf(const FeedFilter& filter, const auth::Rights* rights) {

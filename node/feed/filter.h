@@ -1,8 +1,8 @@
-// Says which quads a consumer of the feed wants, and which of them it may read.
+// Says which quads a consumer of the feed wants.
 //
 //   FeedFilter filter;
 //   QR_RETURN_IF_ERROR(filter.Add("pred", "http://example.org/name"));
-//   const bool sent = filter.Matches(quad) && IsGraphReadable(rights.get(), quad.graph);
+//   const bool sent = filter.Matches(quad) && MayReadGraph(rights.get(), quad.graph);
 //
 // A quad matches if each of its positions has one of the values given for that position, if any.
 #ifndef QUADRAFT_NODE_FEED_FILTER_H_
@@ -71,9 +71,8 @@ class FeedFilter {
   std::array<std::vector<Value>, 4> values_;
 };
 
-// In both functions, null rights allow everything.
-bool IsGraphReadable(const auth::Rights* rights, const rdf::Term& graph);
-// Returns the value of Cursor::scope for a consumer with this filter and these rights.
+// Returns the value of Cursor::scope for a consumer with this filter and these rights, which may be
+// null.
 uint64_t ScopeOf(const FeedFilter& filter, const auth::Rights* rights);
 
 }  // namespace quadraft::node

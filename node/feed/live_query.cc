@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "net/http/event_stream.h"
+#include "node/auth/readable_graphs.h"
 #include "node/base/errors.h"
 #include "node/feed/filter.h"
 #include "node/query/queries.h"
@@ -99,7 +100,7 @@ Task<Status> LiveQuery::Follow(RoundPtr round) {
 bool LiveQuery::Reads(const rdf::Quad& quad, const auth::Rights* rights) const {
   const auto matches = [&quad](const txn::ReadPattern& pattern) { return pattern.Matches(quad); };
   return answer_ == nullptr ||
-         (std::ranges::any_of(answer_->reads, matches) && IsGraphReadable(rights, quad.graph));
+         (std::ranges::any_of(answer_->reads, matches) && MayReadGraph(rights, quad.graph));
 }
 
 Task<StatusOr<bool>> LiveQuery::IsTouchedBy(RoundPtr round) {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "core/base/mutant.h"
+#include "node/auth/owner_name.h"
 #include "node/base/json.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/shard/shards.h"
@@ -99,7 +100,8 @@ const NamedFeeds::Feeds& NamedFeeds::all() {
 bool NamedFeeds::Owns(const NamedFeed& feed, const PrincipalPtr& by) const {
   if (by == nullptr) return true;
   const std::string& owner = feed.record.owner();
-  return owner.empty() ? parts_.access.Check(by, auth::kAdmin).ok() : owner == by->name;
+  return owner.empty() ? parts_.access.Check(by, auth::kAdmin).ok()
+                       : owner == OwnerNameOf(by.get());
 }
 
 bool NamedFeeds::Operates(const PrincipalPtr& by) const {
@@ -167,7 +169,7 @@ void NamedFeeds::Move(NamedFeed* feed, const Cursor& to, Timestamp present) cons
 
 Status NamedFeeds::CheckRoom(const PrincipalPtr& by) {
   const auto own = std::ranges::count_if(all(), [&by](const auto& one) {
-    return by != nullptr && one.second.record.owner() == by->name;
+    return by != nullptr && one.second.record.owner() == OwnerNameOf(by.get());
   });
   if (feeds_.size() < kFeedsMax && static_cast<size_t>(own) < kFeedsPerUserMax) return OkStatus();
   return sparql::WithAdvice(
@@ -202,7 +204,7 @@ Task<StatusOr<bool>> NamedFeeds::Create(std::string name, FeedFilter filter, Fee
     QR_ASSIGN_OR_RETURN(const Cursor from, start.Resolve(present, parts_.records()));
     NamedFeed& made = feed->emplace();
     made.filter = filter;
-    if (by != nullptr) made.record.set_owner(by->name);
+    made.record.set_owner(OwnerNameOf(by.get()));
     NoteFeedLogin(by, &made);
     Move(&made, from, present.at);
     made.record.set_acknowledged(from.at.value());
@@ -264,7 +266,7 @@ std::string NamedFeeds::JsonOf(const std::string& name, const NamedFeed& feed, T
                                const PrincipalPtr& by) const {
   JsonObject out;
   out.Add("name", name);
-  out.Add("owner", feed.record.owner());
+  out.Add("owner", ShownOwner(feed.record.owner()));
   // A filter may quote data that an operator must not read.
   if (Owns(feed, by) || parts_.access.CheckReadsAll(by).ok())
     out.AddRaw("filter", feed.filter.Json());

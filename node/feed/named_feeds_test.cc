@@ -218,6 +218,18 @@ TEST(NamedFeedsRightsTest, OnlyTheOwnerUsesAFeedAndAdminsMayDropIt) {
   EXPECT_EQ(clients.Ask("PUT", "/feeds/own", "pred=urn:p").status, 409);
   EXPECT_EQ(clients.Ask("DELETE", "/feeds/own").status, 404);
 
+  // A token without a user is another owner than the user of the same name.
+  clients.token = admin;
+  ASSERT_EQ(clients.Ask("PUT", "/users/namesake", "", R"({"role":"reader"})").status, 201);
+  const std::string of_user = clients.NewToken("key", R"({"role":"reader","user":"namesake"})");
+  const std::string of_nobody = clients.NewToken("namesake", R"({"role":"reader"})");
+  clients.token = of_user;
+  ASSERT_EQ(clients.Ask("PUT", "/feeds/shared").status, 201);
+  clients.token = of_nobody;
+  EXPECT_EQ(clients.Ask("DELETE", "/feeds/shared").status, 404);
+  clients.token = of_user;
+  EXPECT_EQ(clients.Ask("DELETE", "/feeds/shared").status, 204);
+
   // A change that the owner may not read does not hold up an erasure.
   clients.token = admin;
   clients.Write("INSERT DATA { GRAPH <urn:h> { <urn:s> <urn:p> 1 } }");

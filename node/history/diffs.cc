@@ -6,6 +6,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "core/rdf/patch.h"
+#include "node/auth/readable_graphs.h"
 #include "node/base/errors.h"
 #include "node/base/wakeup.h"
 #include "node/query/answer_encoder.h"
@@ -19,12 +20,6 @@ namespace {
 constexpr Duration kDiffLeaderTimeout = seconds(5);
 // Fewer toggles cost less to write than two switches between threads.
 constexpr size_t kTogglesWrittenOnLoopMax = 64;
-
-bool MayReadGraphOf(const auth::Rights& rights, const rdf::Quad& quad) {
-  const rdf::Term& graph = quad.graph;
-  return rights.graphs.Judge(auth::kRead, graph.is_blank() ? "_:" + graph.value : graph.value)
-      .allowed;
-}
 
 }  // namespace
 
@@ -47,9 +42,8 @@ struct Diffs::Patch {
       : encoder(coding, memory) {}
 
   void Append(const std::vector<Toggle>& toggles, const auth::Rights* rights) {
-    const bool reads_all = rights == nullptr || rights->graphs.Everywhere(auth::kRead);
     for (const Toggle& toggle : toggles) {
-      if (!reads_all && !MayReadGraphOf(*rights, toggle.quad)) continue;
+      if (!MayReadGraph(rights, toggle.quad.graph)) continue;
       rdf::AppendPatchChange(&unsent, toggle.added != backwards, toggle.quad);
       ++rows;
     }

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/auth/owner_name.h"
 #include "node/base/errors.h"
 #include "node/http/cors.h"
 #include "node/http/rdf4j.h"
@@ -97,7 +98,7 @@ Task<void> TransactionHandler::List(http::Request request, http::ResponseWriter 
     co_return RespondError(writer, refusal, AcceptOf(request));
   }
   std::optional<std::string> user;
-  if (!parts_.access.Check(request.by, auth::kOperate).ok()) user = TransactionOwnerOf(request.by);
+  if (!parts_.access.Check(request.by, auth::kOperate).ok()) user = OwnerNameOf(request.by.get());
   std::vector<NodeId> others;
   // Before the upgrade is finalized, no node has transactions, and some may not know the question.
   if (parts_.system.formats() >= kFormatsWithApplications) {

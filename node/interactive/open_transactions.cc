@@ -6,6 +6,7 @@
 #include "core/auth/secrets.h"
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
+#include "node/auth/owner_name.h"
 #include "node/shard/session_http.h"
 #include "node/update/optimistic_commit.h"
 #include "sparql/protocol/errors.h"
@@ -24,7 +25,6 @@ constexpr std::string_view kBeginAgain = "Begin a new transaction, and repeat al
 // These are the labels of the metric, in the order of TransactionEnding::Kind.
 constexpr std::string_view kEndingNames[] = {"committed", "conflict", "rolled_back",
                                              "expired",   "failed",   "unknown"};
-constexpr std::string_view kUserPrefix = "user/";
 
 Status TransactionGone(const InteractiveId& id, std::string_view what) {
   return sparql::Gone(StrCat("transaction ", id.Name(), " ", what));
@@ -38,12 +38,6 @@ TransactionEnding Uncommitted(EndingKind kind, const InteractiveId& id, std::str
 uint64_t MillisecondsOf(Duration span) { return static_cast<uint64_t>(span / milliseconds(1)); }
 
 }  // namespace
-
-std::string TransactionOwnerOf(const PrincipalPtr& by) {
-  if (by == nullptr) return {};
-  if (by->proof == "token" && by->limit.empty()) return StrCat("token/", by->name);
-  return StrCat(kUserPrefix, by->name);
-}
 
 Status OpenTransactions::CheckMayBegin() const {
   if (draining_) return Unavailable("nothing was done: this node is stopping; ask another node");
@@ -75,7 +69,7 @@ Task<StatusOr<InteractiveId>> OpenTransactions::Begin(InteractiveOptions options
   const auto transaction = std::make_shared<OpenTransaction>(parts_.work.env.executor());
   transaction->id = {parts_.self, incarnation_, ++last_number_,
                      HexEncode(parts_.secret(InteractiveId::kSecretBytes))};
-  transaction->user = TransactionOwnerOf(by);
+  transaction->user = OwnerNameOf(by.get());
   transaction->client = std::move(client);
   transaction->workspace = std::move(workspace);
   transaction->begun = transaction->idle_since = Now();
@@ -106,7 +100,7 @@ StatusOr<OpenTransactions::Entry> OpenTransactions::Find(const InteractiveId& id
     return NotFound("nothing was done: there is no transaction with this id; give the whole id ",
                     "that POST /transactions has answered");
   }
-  const bool is_own = TransactionOwnerOf(by) == (is_open ? open->second->user : ended->second.user);
+  const bool is_own = OwnerNameOf(by.get()) == (is_open ? open->second->user : ended->second.user);
   const bool operates = by_name && parts_.work.resources.access->Check(by, auth::kOperate).ok() &&
                         (by != nullptr || !parts_.work.resources.access->required());
   if (!is_own && !operates && !QR_MUTANT("transaction-of-other-user")) {
@@ -264,8 +258,7 @@ proto::TransactionList OpenTransactions::List(const std::optional<std::string>& 
     const bool busy = transaction->turn.users() > 0;
     proto::TransactionList::Row* const row = list.add_rows();
     row->set_name(transaction->id.Name());
-    const std::string& owner = transaction->user;
-    row->set_user(owner.starts_with(kUserPrefix) ? owner.substr(kUserPrefix.size()) : owner);
+    row->set_user(ShownOwner(transaction->user));
     row->set_client(transaction->client);
     row->set_state(transaction->committing ? "committing" : busy ? "busy" : "idle");
     row->set_read_only(transaction->workspace->options().read_only);

@@ -54,15 +54,11 @@ struct TransactionEnding {
   uint64_t session = 0;
 };
 
-// Returns the name under which `by` owns transactions, or an empty one if no login was required. It
-// begins with "user/" or "token/", because a token without a user may have a user's name.
-std::string TransactionOwnerOf(const PrincipalPtr& by);
-
 struct OpenTransaction {
   explicit OpenTransaction(Executor& executor) : turn(executor) {}
 
   InteractiveId id;
-  // This comes from TransactionOwnerOf.
+  // This comes from OwnerNameOf.
   std::string user;
   // The address from which the transaction was begun.
   std::string client;
@@ -129,7 +125,7 @@ class OpenTransactions : public Service {
   void NoteCommit(OpenTransaction& transaction, const StatusOr<proto::MutationResponse>& answer,
                   bool counted, uint64_t session);
 
-  // Returns the open transactions, or only those of `user`, as TransactionOwnerOf names it.
+  // Returns the open transactions, or only those of `user`, as OwnerNameOf names it.
   proto::TransactionList List(const std::optional<std::string>& user) const;
 
   void ForgetErased() override;

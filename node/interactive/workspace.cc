@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "node/auth/readable_graphs.h"
 #include "node/query/read_set.h"
 #include "node/shard/quad_lookup.h"
 #include "node/txn/changes.h"
@@ -98,7 +99,7 @@ Task<OwnWrites> Workspace::WritesMatching(std::vector<txn::ReadPattern> patterns
                     rights = std::move(rights)] {
     for (const sparql::NetWrites::Entry& entry : writes->entries()) {
       const auto matches = [&entry](const auto& pattern) { return pattern.Matches(entry.quad); };
-      if (std::ranges::any_of(patterns, matches) && MayReadGraph(rights, entry.quad.graph))
+      if (std::ranges::any_of(patterns, matches) && MayReadGraph(rights.get(), entry.quad.graph))
         matching->push_back(entry);
     }
   };

@@ -2,16 +2,11 @@
 
 #include "core/rdf/text.h"
 #include "node/auth/access.h"
+#include "node/auth/owner_name.h"
+#include "node/auth/readable_graphs.h"
 #include "node/saga/fields.h"
 
 namespace quadraft::node::saga {
-namespace {
-
-// A token that belongs to no user has a name of its own, which a user may have too.
-bool IsOwnToken(const auth::Principal& by) { return by.proof == "token" && by.limit.empty(); }
-
-}  // namespace
-
 StatusOr<auth::Principal> OwnerFor(const User& by) {
   if (by == nullptr) return auth::Principal();
   FieldWriter stored;
@@ -22,8 +17,7 @@ StatusOr<auth::Principal> OwnerFor(const User& by) {
 }
 
 bool IsOwner(const User& by, const auth::Principal& owner) {
-  return by == nullptr ||
-         (!owner.name.empty() && by->name == owner.name && IsOwnToken(*by) == IsOwnToken(owner));
+  return by == nullptr || (!owner.name.empty() && OwnerNameOf(by.get()) == OwnerNameOf(&owner));
 }
 
 bool IsOperator(Access& access, const User& by) { return access.Check(by, auth::kOperate).ok(); }
@@ -44,8 +38,7 @@ Status CheckOwnerRight(Access& access, const auth::Principal& owner, auth::Right
 
 bool OwnerMayRead(Access& access, const auth::Principal& owner, const rdf::Term& graph) {
   if (owner.name.empty()) return !access.required();
-  const std::string name = graph.is_blank() ? StrCat("_:", graph.value) : graph.value;
-  return access.RightsOf(owner)->graphs.Judge(auth::kRead, name).allowed;
+  return MayReadGraph(access.RightsOf(owner).get(), graph);
 }
 
 }  // namespace quadraft::node::saga

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -10,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/rdf/internal_graph.h"
 #include "core/rdf/syntax.h"
+#include "node/auth/readable_graphs.h"
 #include "node/auth/write_rights.h"
 #include "node/query/read_set.h"
 #include "node/txn/changes.h"
@@ -85,15 +85,8 @@ StatusOr<std::optional<sparql::Query>> ParseRequirement(const proto::MutationReq
 }
 
 uint64_t ReadRightsFingerprint(const Access::RightsPtr& rights) {
-  if (rights == nullptr || rights->graphs.Everywhere(auth::kRead)) return 1;
-  std::set<std::string> grants;
-  for (auth::Grant grant : rights->graphs.grants()) {
-    grant.actions &= auth::kRead | auth::kManage;
-    if (grant.actions != 0) grants.insert(grant.Text());
-  }
-  std::string text;
-  for (const std::string& grant : grants) StrAppend(&text, grant, "\n");
-  return Fingerprint64(text) | 1;
+  const std::string grants = ReadGrantsText(rights.get());
+  return grants.empty() ? 1 : Fingerprint64(grants) | 1;
 }
 
 Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
@@ -120,7 +113,8 @@ Task<Status> CheckReadsUnchanged(Changes& changes, const Clock& clock,
     QR_CO_RETURN_IF_ERROR(toggles.status());
     if (toggles->empty()) co_return OkStatus();
     for (const Toggle& toggle : *toggles) {
-      if (!rdf::IsInternalGraph(toggle.quad.graph) && !MayReadGraph(rights, toggle.quad.graph))
+      if (!rdf::IsInternalGraph(toggle.quad.graph) &&
+          !MayReadGraph(rights.get(), toggle.quad.graph))
         continue;
       co_return TransactionAborted(StrCat("another update has ",
                                           toggle.added ? "inserted " : "deleted ",

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/txn/write_set.h"
+#include "node/auth/readable_graphs.h"
 #include "node/auth/rights_check.h"
 #include "node/update/optimistic_commit.h"
 #include "node/update/update_text.h"
@@ -17,10 +18,8 @@ bool AllGraphsAreReadable(const std::vector<rdf::Quad>& quads, const auth::Graph
   const rdf::Term* readable = nullptr;  // Neighbouring quads are mostly in one graph.
   for (const rdf::Quad& quad : quads) {
     if (readable != nullptr && quad.graph == *readable) continue;
-    const rdf::Term& graph = quad.graph;
-    const std::string name = graph.is_blank() ? StrCat("_:", graph.value) : graph.value;
-    if (!rights.Judge(auth::kRead, name).allowed) return false;
-    readable = &graph;
+    if (!rights.Judge(auth::kRead, GrantedNameOf(quad.graph)).allowed) return false;
+    readable = &quad.graph;
   }
   return true;
 }

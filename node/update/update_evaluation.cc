@@ -199,7 +199,8 @@ Task<StatusOr<bool>> UpdateEvaluation::MayClearUnread(const proto::MutationReque
   QR_CO_RETURN_IF_ERROR(rights.status());
   // Every program that knows several shards can empty graphs in the state.
   const bool known = shards_.stamped() || shards_.system().AllSpeak(replica::kWireVersionPieces);
-  co_return known&& MayClear(*rights);
+  if (!known) co_return false;
+  co_return MayClear(*rights);
 }
 
 // The size of a remote shard is checked when the update is cut into parts.

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/env/random.h"
+#include "node/auth/readable_graphs.h"
 #include "sparql/update/overlay_view.h"
 
 namespace quadraft::node {
@@ -14,12 +15,6 @@ struct WriteOverlay::Layer {
   sparql::OverlayTerms terms;
   sparql::OverlayView view{&terms};
 };
-
-bool MayReadGraph(const Access::RightsPtr& rights, const rdf::Term& graph) {
-  if (rights == nullptr || rights->graphs.Everywhere(auth::kRead)) return true;
-  const std::string name = graph.is_blank() ? StrCat("_:", graph.value) : graph.value;
-  return rights->graphs.Judge(auth::kRead, name).allowed;
-}
 
 Status WriteOverlay::Add(txn::WriteSet writes) {
   for (rdf::Quad& quad : writes.deletes) QR_RETURN_IF_ERROR(writes_.Delete(std::move(quad)));
@@ -50,7 +45,7 @@ StatusOr<DatasetView> WriteOverlay::View() {
   if (writes_.changes() == 0) return dataset_;
   if (layer_ == nullptr) layer_ = std::make_shared<Layer>(dataset_.view);
   for (const sparql::NetWrites::Entry* change : writes_.TakeChanged()) {
-    if (MayReadGraph(dataset_.rights, change->quad.graph))
+    if (MayReadGraph(dataset_.rights.get(), change->quad.graph))
       QR_RETURN_IF_ERROR(layer_->view.Apply(*change, &layer_->terms));
   }
   DatasetView written = dataset_;

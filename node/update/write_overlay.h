@@ -21,9 +21,6 @@
 
 namespace quadraft::node {
 
-// Returns true if `rights` allow reading the graph. Null allows everything.
-bool MayReadGraph(const Access::RightsPtr& rights, const rdf::Term& graph);
-
 class WriteOverlay {
  public:
   // `dataset` must be restricted to its rights already. It needs no view unless something reads.
