@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "core/audit/graph_set.h"
 #include "core/auth/secrets.h"
 #include "core/base/escape.h"
 #include "core/base/strings.h"
@@ -137,13 +138,18 @@ Members::Members(const Record& record) : Members("request", record.time, record.
   Add("proof", record.by.proof, kNameBytesMax);
   Add("limit", record.by.limit, kNameBytesMax);
   Add("login", record.by.login, kNameBytesMax);
+  Add("session", record.by.session, kNameBytesMax);
+  Add("purpose", record.by.purpose, kNameBytesMax);
   Add("from", record.from, kNameBytesMax);
+  if (record.tls) Add("over", "tls");
   Add("method", record.method, kNameBytesMax);
   Add("path", record.path, kPathBytesMax);
   Add("right", record.right, kNameBytesMax);
   std::vector<std::string> graphs = record.graphs;
   std::replace(graphs.begin(), graphs.end(), std::string(), std::string(kDefaultGraph));
   AddList("graphs", graphs, kGraphsMax, kIriBytesMax);
+  AddGraphSet("read", record.read);
+  AddGraphSet("written", record.written);
   Add("fingerprint", record.fingerprint, kNameBytesMax);
   Add("text", record.text, kTextBytesMax);
   if (!record.text.empty() && record.text.size() < record.text_bytes)
@@ -152,6 +158,7 @@ Members::Members(const Record& record) : Members("request", record.time, record.
   if (record.status != 0) Add("status", static_cast<uint64_t>(record.status));
   Add("reason", record.reason, kReasonBytesMax);
   if (record.index != LogIndex()) Add("index", record.index.value());
+  if (record.ended) Add("ended", TimeText(*record.ended));
 }
 
 void Members::AddName(std::string_view name) {
@@ -180,6 +187,18 @@ void Members::AddList(std::string_view name, const std::vector<std::string>& tex
   }
   text_ += ']';
   if (texts.size() > count_max) Add(StrCat(name, "_more"), texts.size() - count_max);
+}
+
+// An empty set is written too, because a missing member means that the set is not known.
+void Members::AddGraphSet(std::string_view name, const std::optional<std::string>& set) {
+  if (!set) return;
+  AddName(name);
+  text_ += '[';
+  for (const std::string& entry : GraphSet::Parse(*set).Entries()) {
+    if (text_.back() != '[') text_ += ',';
+    AppendQuoted(&text_, entry);
+  }
+  text_ += ']';
 }
 
 }  // namespace quadraft::audit

@@ -55,6 +55,13 @@ struct Record {
   int status = 0;                   // Of the HTTP answer. Zero: the request has only begun.
   std::string reason;               // Why it was refused or failed.
   LogIndex index;                   // The entry with the change. Zero: nothing was changed.
+  // The graphs that the request could read, and those that it wrote, as texts of graph_set.h. Each
+  // is absent if it is not known.
+  std::optional<std::string> read = std::nullopt, written = std::nullopt;
+  // When the answer ended. This is set only for a request that took long, such as a stream.
+  std::optional<WallTime> ended = std::nullopt;
+  // Whether the request came over TLS.
+  bool tls = false;
 
   // Sets the fingerprint, and keeps the first bytes of the text, at most kTextBytesMax.
   void SetText(std::string_view whole, size_t keep_bytes);
@@ -76,6 +83,7 @@ class Members {
   void AddName(std::string_view name);
   void AddList(std::string_view name, const std::vector<std::string>& texts, size_t count_max,
                size_t bytes_max);
+  void AddGraphSet(std::string_view name, const std::optional<std::string>& set);
 
   std::string text_;
 };

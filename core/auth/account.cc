@@ -43,10 +43,14 @@ std::string Account::Encode() const {
   const auto add = [&object](const char* name, const auto& value) {
     if (!value.empty()) object[name] = value;
   };
-  std::vector<std::string> texts;
-  texts.reserve(grants.size());
-  for (const Grant& grant : grants) texts.push_back(grant.Text());
+  std::vector<std::string> texts, limited;
+  for (Grant grant : grants) {
+    if (grant.IsLimited()) limited.push_back(grant.Text());
+    if (grant.deny) grant.until = 0;
+    if (!grant.IsLimited()) texts.push_back(grant.Text());
+  }
   add("grants", texts);
+  add(kLimitedGrants, limited);
   add("groups", groups);
   add("password", password);
   add("code_secret", code_secret);
@@ -64,6 +68,13 @@ StatusOr<Account> Account::Decode(std::string_view text) {
   account.role = TakeText(&object, "role");
   for (const std::string& grant : TakeTexts(&object, "grants")) {
     QR_ASSIGN_OR_RETURN(account.grants.emplace_back(), Grant::Parse(grant));
+  }
+  for (const std::string& limited : TakeTexts(&object, kLimitedGrants)) {
+    QR_ASSIGN_OR_RETURN(Grant grant, Grant::Parse(limited));
+    std::erase_if(account.grants, [&grant](const Grant& plain) {
+      return plain.deny && plain.SameButForEnd(grant);
+    });
+    account.grants.push_back(std::move(grant));
   }
   account.groups = TakeTexts(&object, "groups");
   account.password = TakeText(&object, "password");

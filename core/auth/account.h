@@ -7,6 +7,10 @@
 //   token/ci     {"role":"writer","hash":"9f86d0...","ends":1798675200}
 //
 // A member that a later program adds is kept when this one writes the account back.
+//
+// Grants with a purpose or an end are in the member "limited_grants", which older programs ignore.
+// A denial with an end is also in "grants" without that end, so an older program never allows more
+// than this one.
 #ifndef QUADRAFT_CORE_AUTH_ACCOUNT_H_
 #define QUADRAFT_CORE_AUTH_ACCOUNT_H_
 
@@ -24,6 +28,11 @@ namespace quadraft::auth {
 inline constexpr size_t kNameBytesMax = 256;
 inline constexpr std::string_view kUserRecords = "user/", kGroupRecords = "group/",
                                   kTokenRecords = "token/";
+
+// The names of the records of browser logins begin with this.
+inline constexpr std::string_view kLoginRecords = "login/";
+// An account whose text lacks this word has no limited grant.
+inline constexpr char kLimitedGrants[] = "limited_grants";
 
 struct Account {
   std::string role = "none";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <utility>
 
 namespace quadraft::auth {
@@ -62,7 +63,74 @@ bool Speaks(const Grant& grant, Action action) {
   return (grant.actions & (grant.deny ? action : action | kManage)) != 0;
 }
 
+// Reads "for PURPOSE" and "until TIME", and returns the word that follows them.
+StatusOr<std::string_view> TakeLimits(std::string_view* text, Grant* grant) {
+  std::string_view word = TakeWord(text);
+  if (word == "for") {
+    if (grant->deny)
+      return InvalidArgument("a denial has no purpose, because a client could state another one");
+    grant->purpose = TakeWord(text);
+    QR_RETURN_IF_ERROR(CheckPurpose(grant->purpose));
+    word = TakeWord(text);
+  }
+  if (word == "until") {
+    const std::string_view time = TakeWord(text);
+    grant->until = ParseUtc(time).value_or(0);
+    if (grant->until == 0)
+      return InvalidArgument("'", time, "' is not a time such as 2027-01-05T10:00:00Z");
+    word = TakeWord(text);
+  }
+  return word;
+}
+
+std::string TwoDigits(int64_t number) { return StrCat(number < 10 ? "0" : "", number); }
+
 }  // namespace
+
+Status CheckPurpose(std::string_view purpose) {
+  // A proxy may join two headers with a comma.
+  const bool plain = std::all_of(purpose.begin(), purpose.end(), [](char c) {
+    return c > ' ' && c <= '~' && c != ',' && c != '"' && c != '\\';
+  });
+  if (plain && !purpose.empty() && purpose.size() <= kPurposeBytesMax) return OkStatus();
+  return InvalidArgument("a purpose is one word or IRI of 1 to ", kPurposeBytesMax,
+                         " ASCII characters, without spaces, commas, quotes and backslashes");
+}
+
+std::string UtcText(uint64_t unix_s) {
+  const std::chrono::sys_seconds instant{std::chrono::seconds(static_cast<int64_t>(unix_s))};
+  const auto midnight = std::chrono::floor<std::chrono::days>(instant);
+  const std::chrono::year_month_day date(midnight);
+  const std::chrono::hh_mm_ss clock(instant - midnight);
+  return StrCat(static_cast<int>(date.year()), "-", TwoDigits(static_cast<unsigned>(date.month())),
+                "-", TwoDigits(static_cast<unsigned>(date.day())), "T",
+                TwoDigits(clock.hours().count()), ":", TwoDigits(clock.minutes().count()), ":",
+                TwoDigits(clock.seconds().count()), "Z");
+}
+
+std::optional<uint64_t> ParseUtc(std::string_view text) {
+  constexpr std::string_view kShape = "0000-00-00T00:00:00Z";
+  constexpr size_t kDayBytes = 10, kMinuteBytes = 16;
+  std::string whole(text);
+  if (text.size() == kDayBytes) whole += kShape.substr(kDayBytes);
+  if (text.size() == kMinuteBytes + 1) whole.insert(kMinuteBytes, ":00");
+  if (whole.size() != kShape.size()) return std::nullopt;
+  for (size_t i = 0; i < whole.size(); ++i) {
+    if (kShape[i] == '0' ? whole[i] < '0' || whole[i] > '9' : whole[i] != kShape[i])
+      return std::nullopt;
+  }
+  const auto two = [&whole](size_t at) { return 10 * (whole[at] - '0') + (whole[at + 1] - '0'); };
+  const int year = 100 * two(0) + two(2);
+  const std::chrono::year_month_day date{std::chrono::year(year),
+                                         std::chrono::month(static_cast<unsigned>(two(5))),
+                                         std::chrono::day(static_cast<unsigned>(two(8)))};
+  if (!date.ok() || year < 1970 || two(11) > 23 || two(14) > 59 || two(17) > 59)
+    return std::nullopt;
+  const std::chrono::sys_seconds time = std::chrono::sys_days(date) + std::chrono::hours(two(11)) +
+                                        std::chrono::minutes(two(14)) +
+                                        std::chrono::seconds(two(17));
+  return static_cast<uint64_t>(time.time_since_epoch().count());
+}
 
 std::string_view NameOf(Action action) {
   for (const auto& [known, name] : kActions) {
@@ -78,7 +146,7 @@ StatusOr<Grant> Grant::Parse(std::string_view text) {
     return InvalidArgument("a grant begins with allow or deny, not with '", verdict, "'");
   grant.deny = verdict == "deny";
   QR_ASSIGN_OR_RETURN(grant.actions, ParseActions(TakeWord(&text)));
-  const std::string_view scope = TakeWord(&text);
+  QR_ASSIGN_OR_RETURN(const std::string_view scope, TakeLimits(&text, &grant));
   const auto* const found = std::find_if(kScopes.begin(), kScopes.end(),
                                          [&](const auto& row) { return row.second == scope; });
   if (found == kScopes.end())
@@ -100,10 +168,17 @@ std::string Grant::Text() const {
     StrAppend(&text, comma, name);
     comma = ",";
   }
+  if (!purpose.empty()) StrAppend(&text, " for ", purpose);
+  if (until != 0) StrAppend(&text, " until ", UtcText(until));
   for (const auto& [known, name] : kScopes) {
     if (known == scope) StrAppend(&text, " ", name);
   }
   return HasIri(scope) ? StrCat(text, " ", iri) : text;
+}
+
+bool Grant::SameButForEnd(const Grant& other) const {
+  return deny == other.deny && actions == other.actions && scope == other.scope &&
+         iri == other.iri && purpose == other.purpose;
 }
 
 GraphRights::Verdict GraphRights::Judge(Action action, std::string_view graph) const {

@@ -7,10 +7,15 @@
 //
 // A graph's right needs a grant that allows it and none that denies it: deny wins, however narrow
 // the other grant is.
+//
+// A grant may be limited to a purpose, and may have an end. RightsOf (rights.h) leaves out the
+// grants that do not count for a request, so GraphRights ignores both limits.
 #ifndef QUADRAFT_CORE_AUTH_GRANTS_H_
 #define QUADRAFT_CORE_AUTH_GRANTS_H_
 
+#include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +29,17 @@ enum Action : uint8_t { kRead = 1, kInsert = 2, kDelete = 4, kManage = 8 };
 inline constexpr uint8_t kAllActions = kRead | kInsert | kDelete | kManage;
 std::string_view NameOf(Action action);  // "read"
 
+// A request states its purpose in this header.
+inline constexpr std::string_view kPurposeHeader = "quadraft-purpose";
+inline constexpr size_t kPurposeBytesMax = 256;
+// A purpose is a word or an IRI. Returns InvalidArgument for any other text.
+Status CheckPurpose(std::string_view purpose);
+
+// These two convert between seconds since 1970 and "2027-01-05T10:00:00Z". The parser also takes
+// "2027-01-05T10:00Z", and "2027-01-05" for the beginning of that day in UTC.
+std::string UtcText(uint64_t unix_s);
+std::optional<uint64_t> ParseUtc(std::string_view text);
+
 struct Grant {
   enum class Scope : uint8_t { kDataset, kDefaultGraph, kGraph, kPrefix };
 
@@ -32,11 +48,20 @@ struct Grant {
   Scope scope = Scope::kDataset;
   std::string iri;     // Of kGraph, and the beginning of those of kPrefix.
   std::string origin;  // Whose grant it is, for people: "role reader", "user alice", "group staff".
+  // The grant counts only for requests that state this purpose. A denial has none.
+  std::string purpose = {};
+  // The grant ends at this time, in seconds since 1970. Zero means that it never ends.
+  uint64_t until = 0;
 
   // "allow read,insert graph IRI", "deny read prefix IRI", "allow read dataset",
-  // "allow read default". InvalidArgument says what is expected.
+  // "allow read default", "allow read for billing until 2027-01-05T10:00:00Z graph IRI".
+  // InvalidArgument says what is expected. The limits stand where older programs expect the scope,
+  // so those programs refuse a limited grant.
   static StatusOr<Grant> Parse(std::string_view text);
   std::string Text() const;  // What Parse reads; without `origin`.
+  bool IsLimited() const { return !purpose.empty() || until != 0; }
+  // An account has at most one of the grants for which this is true.
+  bool SameButForEnd(const Grant& other) const;
   friend bool operator==(const Grant&, const Grant&) = default;
 };
 

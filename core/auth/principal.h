@@ -23,6 +23,11 @@ struct Principal {
   // Name of a role that bounds what this login may do (tokens have one); empty: none.
   std::string limit;
   std::string login;  // Which of several logins of that name: a token's id. For the audit log.
+  // The purpose that the request states (grants.h), or empty if it states none.
+  std::string purpose = {};
+  // The id of the browser login that the request belongs to, or empty. The principal has no rights
+  // once that login has been ended.
+  std::string session = {};
 
   friend bool operator==(const Principal&, const Principal&) = default;
 };

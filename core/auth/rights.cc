@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -10,12 +11,19 @@ namespace {
 
 class Sum {
  public:
+  Sum(std::string_view purpose, uint64_t now_s) : purpose_(purpose), now_s_(now_s) {}
+
   void Add(const Account& account, std::string_view whose) {
     if (const Role* const role = FindRole(account.role)) {
       rights_ |= role->rights;
       AddRole(*role, whose);
     }
     for (Grant grant : account.grants) {
+      const bool ends = !grant.deny && grant.until != 0;
+      if (ends && grant.until <= now_s_) continue;
+      if (ends && (until_ == 0 || grant.until < until_)) until_ = grant.until;
+      if (!grant.purpose.empty()) purposes_.insert(grant.purpose);
+      if (!grant.purpose.empty() && grant.purpose != purpose_) continue;
       grant.origin = whose;
       grants_.push_back(std::move(grant));
     }
@@ -37,7 +45,12 @@ class Sum {
 
   Rights Take(const std::function<Limits(std::string_view role)>& limits_of) {
     const Limits limits = limits_of ? LimitsBy(limits_of) : Limits();
-    return {rights_, GraphRights(std::move(grants_)), std::move(roles_), limits};
+    return {.rights = rights_,
+            .graphs = GraphRights(std::move(grants_)),
+            .roles = std::move(roles_),
+            .limits = limits,
+            .purposes = {purposes_.begin(), purposes_.end()},
+            .until = until_};
   }
 
  private:
@@ -69,6 +82,10 @@ class Sum {
         {.actions = role.actions, .origin = StrCat("role ", role.name, " of ", whose)});
   }
 
+  const std::string_view purpose_;
+  const uint64_t now_s_;
+  std::set<std::string> purposes_;
+  uint64_t until_ = 0;
   uint8_t rights_ = kSee;  // Of everybody who has logged in.
   std::vector<Grant> grants_;
   std::string roles_;
@@ -104,9 +121,9 @@ bool ClaimsLocalAccount(const Principal& principal, const Account* user) {
 
 Rights RightsOf(const Principal& principal,
                 const std::function<const Account*(std::string_view record)>& find,
-                const std::function<Limits(std::string_view role)>& limits_of) {
+                const std::function<Limits(std::string_view role)>& limits_of, uint64_t now_s) {
   if (principal.name.empty()) return {};
-  Sum sum;
+  Sum sum(principal.purpose, now_s);
   std::vector<std::string> groups = principal.groups;
   const bool token_itself = principal.proof == "token" && principal.limit.empty();
   const std::string record = StrCat(token_itself ? kTokenRecords : kUserRecords, principal.name);

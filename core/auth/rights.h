@@ -7,9 +7,11 @@
 #ifndef QUADRAFT_CORE_AUTH_RIGHTS_H_
 #define QUADRAFT_CORE_AUTH_RIGHTS_H_
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/auth/account.h"
 #include "core/auth/grants.h"
@@ -24,6 +26,10 @@ struct Rights {
   GraphRights graphs;
   std::string roles;  // "reader, and writer by group staff", for people.
   Limits limits;      // Of the roles together.
+  // The purposes for which the principal has grants, in sorted order.
+  std::vector<std::string> purposes = {};
+  // The earliest end of a grant that allows something, or zero. The rights are outdated from then.
+  uint64_t until = 0;
 
   bool May(Right right) const;
 };
@@ -37,9 +43,14 @@ bool ClaimsLocalAccount(const Principal& principal, const Account* user);
 // A principal that claims a local account has no rights at all.
 // `find`: the account of a record ("user/alice"), or null. `limits_of`: what admins have set for a
 // role; null: nothing for any.
+//
+// A grant with a purpose counts only if the principal states that purpose. A grant that allows
+// something does not count if it has ended by `now_s`, in seconds since 1970. A denial counts for
+// as long as the account has it.
 Rights RightsOf(const Principal& principal,
                 const std::function<const Account*(std::string_view record)>& find,
-                const std::function<Limits(std::string_view role)>& limits_of = nullptr);
+                const std::function<Limits(std::string_view role)>& limits_of = nullptr,
+                uint64_t now_s = 0);
 
 }  // namespace quadraft::auth
 

@@ -72,6 +72,11 @@ struct AnswerNotes {
   std::string reason;            // Of a refusal.
   std::string user;              // Who has logged in by it.
   std::vector<std::string> graphs;  // That its text names; empty for the default one.
+  // If `audited` is set, the handler notes the graphs that the request could read and those that it
+  // wrote, as texts of core/audit/graph_set.h. Each stays absent if the handler does not know it.
+  bool audited = false;
+  std::optional<std::string> read, written;
+  std::string text;  // If this is not empty, the record shows it instead of the request's text.
   std::shared_ptr<trace::Span> span;  // Null: the request belongs to no trace.
   std::shared_ptr<RequestScope> scope;  // This is null for most requests.
 };

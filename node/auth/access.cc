@@ -1,5 +1,6 @@
 #include "node/auth/access.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/mutant.h"
@@ -14,6 +15,7 @@ std::string KeyOf(const auth::Principal& by) {
   if (QR_MUTANT("rights-of-another-login")) return StrCat(by.proof, "\n", by.limit);
   std::string key = StrCat(by.proof, "\n", by.name, "\n", by.limit, "\n", by.login);
   for (const std::string& group : by.groups) StrAppend(&key, "\n", group);
+  if (!by.purpose.empty() && !QR_MUTANT("purpose-ignored")) key.insert(0, StrCat(by.purpose, " "));
   return key;
 }
 
@@ -48,43 +50,61 @@ const auth::Account* Access::Find(std::string_view record) {
   return kept.get();
 }
 
-bool Access::HasAdmin() {
-  Refresh();
-  if (has_admin_) return *has_admin_;
-  has_admin_ = false;
-  const auto& records = state_.records().records();
+bool HasAdminUser(const txn::RecordTable& table) {
+  const auto& records = table.records();
   for (auto record = records.lower_bound(auth::kUserRecords);
        record != records.end() && record->first.starts_with(auth::kUserRecords); ++record) {
     // Much cheaper than to decode it.
     if (record->second.find("admin") == std::string::npos) continue;
     const auto account = auth::Account::Decode(record->second);
-    if (!account.ok() || account->role != "admin") continue;
-    has_admin_ = true;
-    break;
+    if (account.ok() && account->role == "admin") return true;
   }
+  return false;
+}
+
+bool Access::HasAdmin() {
+  Refresh();
+  if (!has_admin_) has_admin_ = HasAdminUser(state_.records());
   return *has_admin_;
 }
 
+uint64_t Access::NowSeconds() const {
+  if (clock_ == nullptr) return 0;
+  return static_cast<uint64_t>(std::max<int64_t>(clock_->WallNow().unix_us, 0)) / 1'000'000;
+}
+
+bool Access::IsLoggedOut(const auth::Principal& by) const {
+  if (by.session.empty() || QR_MUTANT("ended-login-accepted")) return false;
+  return state_.records().Find(StrCat(auth::kLoginRecords, by.session)) == nullptr;
+}
+
 Access::RightsPtr Access::RightsOf(const auth::Principal& by) {
+  if (IsLoggedOut(by)) return std::make_shared<const auth::Rights>(RightsAt(by, 0));
   Refresh();
   std::string key = KeyOf(by);
-  if (const auto known = rights_.find(key); known != rights_.end()) return known->second;
-  if (rights_.size() >= kKnownMax) rights_.clear();
-  auth::Rights found;
-  if (by.proof == kFirstAdminProof) {
-    if (!HasAdmin())
-      found = {.rights = auth::kSee | auth::kOperate | auth::kAdmin,
-               .roles = "the first admin's token"};
-  } else if (by.proof == "token" && Find(StrCat(auth::kTokenRecords, by.login)) == nullptr &&
-             !QR_MUTANT("removed-token-lets-in")) {
-    // It was taken back after the node that was shown it had heard of it: he may do nothing.
-  } else {
-    found = auth::RightsOf(
-        by, [this](std::string_view record) { return Find(record); },
-        [this](std::string_view role) { return LimitsIn(state_.records(), role); });
+  if (const auto known = rights_.find(key); known != rights_.end()) {
+    const uint64_t until = known->second->until;
+    if (until == 0 || NowSeconds() < until) return known->second;
   }
-  auto rights = std::make_shared<const auth::Rights>(std::move(found));
+  if (rights_.size() >= kKnownMax) rights_.clear();
+  auto rights = std::make_shared<const auth::Rights>(RightsAt(by, NowSeconds()));
   return rights_[std::move(key)] = std::move(rights);
+}
+
+auth::Rights Access::RightsAt(const auth::Principal& by, uint64_t unix_s) {
+  if (IsLoggedOut(by)) return {.roles = "no role, because this login has been ended"};
+  if (by.proof == kFirstAdminProof) {
+    if (HasAdmin()) return {};
+    return {.rights = auth::kSee | auth::kOperate | auth::kAdmin,
+            .roles = "the first admin's token"};
+  }
+  // The node that accepted the token may not have heard yet that it was revoked.
+  if (by.proof == "token" && Find(StrCat(auth::kTokenRecords, by.login)) == nullptr &&
+      !QR_MUTANT("removed-token-lets-in"))
+    return {};
+  return auth::RightsOf(
+      by, [this](std::string_view record) { return Find(record); },
+      [this](std::string_view role) { return LimitsIn(state_.records(), role); }, unix_s);
 }
 
 Status Access::Check(const PrincipalPtr& by, auth::Right right) {
@@ -145,6 +165,8 @@ void EncodeBy(const auth::Principal& by, std::string_view client, proto::Princip
   to->set_limit(by.limit);
   to->set_login(by.login);
   to->set_client(std::string(client));
+  if (!by.purpose.empty()) to->set_purpose(by.purpose);
+  if (!by.session.empty()) to->set_session(by.session);
 }
 
 auth::Principal DecodeBy(const proto::Principal& by) {
@@ -152,12 +174,19 @@ auth::Principal DecodeBy(const proto::Principal& by) {
           .groups = {by.groups().begin(), by.groups().end()},
           .proof = by.proof(),
           .limit = by.limit(),
-          .login = by.login()};
+          .login = by.login(),
+          .purpose = by.purpose(),
+          .session = by.session()};
 }
 
 Status Refusal(const auth::Principal& by, const auth::Rights& rights, auth::Right missing) {
+  std::string purposes;
+  if ((missing & auth::kReadOrWrite) != 0 && !rights.purposes.empty()) {
+    purposes = "; some of its grants count only if Quadraft-Purpose states their purpose:";
+    for (const std::string& purpose : rights.purposes) StrAppend(&purposes, " ", purpose);
+  }
   return Denied(by.name, " lacks the right '", auth::NameOf(missing), "'; has ",
-                rights.roles.empty() ? "no role" : rights.roles);
+                rights.roles.empty() ? "no role" : rights.roles, purposes);
 }
 
 Status GraphRefusal(const auth::GraphRights& rights, auth::Action action, std::string_view graph) {

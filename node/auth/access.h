@@ -11,12 +11,15 @@
 #ifndef QUADRAFT_NODE_AUTH_ACCESS_H_
 #define QUADRAFT_NODE_AUTH_ACCESS_H_
 
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "core/auth/rights.h"
+#include "core/env/env.h"
 #include "core/http/message.h"
 #include "core/proto/rpc.pb.h"
 #include "node/cluster/live_settings.h"
@@ -46,6 +49,10 @@ class Access {
   // `state` is the state of the system shard.
   Access(const store::GraphState& state, LiveSettings& rules) : state_(state), settings_(rules) {}
 
+  // From now on, a grant that allows something stops counting when `clock` reaches its end, even
+  // before the leader has removed it (node/compliance/grant_ends.h).
+  void UseClock(const Clock* clock) { clock_ = clock; }
+
   bool required() { return settings_.Now().auth_required; }
   // Returns null if the account does not exist or cannot be decoded. The pointer is valid until the
   // next call.
@@ -53,6 +60,10 @@ class Access {
   // Returns true if some user has the admin role.
   bool HasAdmin();
   RightsPtr RightsOf(const auth::Principal& by);
+  // Returns the rights that `by` would have at `unix_s` if the accounts stayed as they are.
+  auth::Rights RightsAt(const auth::Principal& by, uint64_t unix_s);
+  // Returns true if `by` belongs to a browser login whose record is gone (login_records.h).
+  bool IsLoggedOut(const auth::Principal& by) const;
   // Returns PermissionDenied if `by` lacks the right. A null principal may do everything.
   Status Check(const PrincipalPtr& by, auth::Right right);
   // Checks that `by` may read every graph.
@@ -71,9 +82,11 @@ class Access {
  private:
   // Brings the caches up to date after the cluster metadata has changed.
   void Refresh();
+  uint64_t NowSeconds() const;
 
   const store::GraphState& state_;
   LiveSettings& settings_;
+  const Clock* clock_ = nullptr;
   txn::RecordSummary seen_;
   // The accounts, by the name of their record.
   std::map<std::string, std::unique_ptr<auth::Account>, std::less<>> accounts_;
@@ -81,6 +94,9 @@ class Access {
   std::map<std::string, RightsPtr, std::less<>> rights_;
   std::optional<bool> has_admin_;
 };
+
+// Returns true if some user in `records` has the admin role.
+bool HasAdminUser(const txn::RecordTable& records);
 
 // These two convert a principal to and from the form in which nodes send it.
 void EncodeBy(const auth::Principal& by, std::string_view client, proto::Principal* to);

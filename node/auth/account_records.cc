@@ -1,6 +1,9 @@
 #include "node/auth/account_records.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "node/base/service.h"
 
 namespace quadraft::node {
 namespace {
@@ -30,12 +33,27 @@ Task<Status> AccountRecords::Change(std::string record, Edit edit) {
   co_return last;
 }
 
+bool AccountRecords::GivesAdmin(const std::optional<auth::Account>& account) const {
+  const auto is_of_admins = [this](const std::string& group) {
+    const std::string* const text = all().Find(StrCat(auth::kGroupRecords, group));
+    return text != nullptr &&
+           auth::Account::Decode(*text).value_or(auth::Account()).role == "admin";
+  };
+  return account &&
+         (account->role == "admin" || std::ranges::any_of(account->groups, is_of_admins));
+}
+
 StatusOr<std::vector<txn::RecordChange>> AccountRecords::WriteBack(
     const std::string& record, const std::optional<auth::Account>& before,
     const std::optional<auth::Account>& after) {
   const txn::RecordTable& all = this->all();
   std::vector<txn::RecordChange> changes = {
       {record, after ? std::optional(after->Encode()) : std::nullopt, all.FingerprintOf(record)}};
+  if (GivesAdmin(after) && !GivesAdmin(before) && HasAdminUser(all) &&
+      formats() >= kFormatsWithApplications) {
+    changes.push_back(
+        {std::string(kAdminAddedRecord), StrCat(env_.clock().WallNow().unix_us / 1'000'000)});
+  }
   const auto is_admin = [&record](const std::optional<auth::Account>& account) {
     return record.starts_with(auth::kUserRecords) && account && account->role == "admin";
   };

@@ -15,6 +15,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/auth/account.h"
@@ -25,6 +26,10 @@
 #include "node/shard/shard.h"
 
 namespace quadraft::node {
+
+// This record says when an account last became an admin, in seconds since 1970. The first admin
+// does not count.
+inline constexpr std::string_view kAdminAddedRecord = "auth/admin-added";
 
 class AccountRecords {
  public:
@@ -44,8 +49,12 @@ class AccountRecords {
   // Waits until this node has applied every change that was acknowledged before the call.
   Task<Status> Freshen(Duration timeout) { return system_.Freshen(env_.clock().Now() + timeout); }
   const txn::RecordTable& all() const { return system_.state().records(); }
+  uint32_t formats() const { return system_.formats(); }
+  ClusterMetadata& metadata() { return records_; }
 
  private:
+  // Returns true if the account has the role admin, or belongs to a group that has it.
+  bool GivesAdmin(const std::optional<auth::Account>& account) const;
   // Returns the changes that write the account back, or an error if they would remove the last
   // admin.
   StatusOr<std::vector<txn::RecordChange>> WriteBack(const std::string& record,

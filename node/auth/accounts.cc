@@ -1,6 +1,7 @@
 #include "node/auth/accounts.h"
 
 #include <algorithm>
+#include <limits>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "net/http/percent.h"
 #include "node/auth/browser_login.h"
 #include "node/base/errors.h"
+#include "node/base/service.h"
 #include "node/base/small_json.h"
 
 namespace quadraft::node {
@@ -131,6 +133,40 @@ bool MayGive(const auth::Rights& rights, const auth::Grant& grant) {
   return true;
 }
 
+// A manager whose own grant has limits passes on only grants within those limits.
+Status CheckMayChangeGrant(Access& access, auth::Principal by, const auth::Grant& grant,
+                           bool takes) {
+  by.purpose = grant.purpose;
+  const Access::RightsPtr now = access.RightsOf(by);
+  if (!MayGive(*now, grant)) {
+    return Annotate(Refusal(by, *now, auth::kAdmin),
+                    "only admins and the managers of a graph may change its grants");
+  }
+  const uint64_t last = grant.until == 0 ? std::numeric_limits<uint64_t>::max() : grant.until - 1;
+  if (takes || MayGive(access.RightsAt(by, last), grant)) return OkStatus();
+  return absl::PermissionDeniedError(
+      StrCat("nothing was done: the right of ", by.name,
+             " to manage this data ends before this grant would; give it an earlier end"));
+}
+
+Status CheckNewGrant(const auth::Grant& grant, uint32_t formats, WallTime now) {
+  // A denial of a name that no graph can have would protect nothing.
+  const bool is_name =
+      grant.iri.empty() || (rdf::IsAbsoluteIri(grant.iri) &&
+                            std::all_of(grant.iri.begin(), grant.iri.end(), rdf::IsIriByte));
+  if (!is_name) {
+    return InvalidArgument(
+        "'", grant.iri,
+        "' is not an absolute IRI, which a graph name must be: http://example.org/x");
+  }
+  if (!grant.IsLimited()) return OkStatus();
+  QR_RETURN_IF_ERROR(CheckApplicationFormats(formats, "grants with a purpose or an end"));
+  if (grant.until == 0 || static_cast<int64_t>(grant.until) > now.unix_us / 1'000'000)
+    return OkStatus();
+  return InvalidArgument("nothing was done: the end ", auth::UtcText(grant.until),
+                         " has passed; `quadraft revoke` ends a grant at once");
+}
+
 }  // namespace
 
 Task<http::Response> Accounts::Answer(http::Request request, std::string* reason) {
@@ -243,17 +279,13 @@ Task<StatusOr<http::Response>> Accounts::ChangeGrants(http::Request request, std
   while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();
   QR_CO_ASSIGN_OR_RETURN(const auth::Grant grant, auth::Grant::Parse(text));
   const Access::RightsPtr rights = request.by == nullptr ? nullptr : access_.RightsOf(*request.by);
-  if (rights != nullptr && !MayGive(*rights, grant))
-    co_return Annotate(Refusal(*request.by, *rights, auth::kAdmin),
-                       "only admins and the managers of a graph may change its grants");
-  // Of a name that no graph can have a denial would protect nothing.
-  const bool is_name =
-      grant.iri.empty() || (rdf::IsAbsoluteIri(grant.iri) &&
-                            std::all_of(grant.iri.begin(), grant.iri.end(), rdf::IsIriByte));
-  if (!take && !is_name)
-    co_return InvalidArgument(
-        "'", grant.iri,
-        "' is not an absolute IRI, which a graph name must be: http://example.org/x");
+  if (rights != nullptr)
+    QR_CO_RETURN_IF_ERROR(CheckMayChangeGrant(access_, *request.by, grant, take));
+  // This node may not have heard yet that the upgrade was finalized.
+  if (grant.IsLimited() && accounts_.formats() < kFormatsWithApplications)
+    QR_CO_RETURN_IF_ERROR(co_await accounts_.Freshen(AccountRecords::kTimeout));
+  if (!take)
+    QR_CO_RETURN_IF_ERROR(CheckNewGrant(grant, accounts_.formats(), env_.clock().WallNow()));
   std::string whose = record;  // "user alice"
   std::replace(whose.begin(), whose.begin() + static_cast<ptrdiff_t>(whose.find('/') + 1), '/',
                ' ');
@@ -269,7 +301,8 @@ Task<StatusOr<http::Response>> Accounts::ChangeGrants(http::Request request, std
       return Status(FailedPrecondition(whose, " speaks for user ", (*account)->user,
                                        ", whose grants count: change those"));
     std::vector<auth::Grant>& grants = (*account)->grants;
-    const auto found = std::find(grants.begin(), grants.end(), grant);
+    const auto found = std::ranges::find_if(
+        grants, [&grant](const auth::Grant& held) { return held.SameButForEnd(grant); });
     if (take && found == grants.end())
       return Status(NotFound(
           whose, " has no grant '", grant.Text(), "'",
@@ -278,6 +311,8 @@ Task<StatusOr<http::Response>> Accounts::ChangeGrants(http::Request request, std
       grants.erase(found);
     } else if (found == grants.end()) {
       grants.push_back(grant);
+    } else {
+      found->until = grant.until;
     }
     *shown = TextsOf(all ? grants : std::vector<auth::Grant>(take ? 0 : 1, grant));
     return OkStatus();
@@ -343,6 +378,8 @@ std::string Accounts::WhoAmI(const http::Request& request) {
     row["groups"] = by->groups;
     row["roles"] = rights->roles;
     row["grants"] = TextsOf(rights->graphs.grants());
+    if (!rights->purposes.empty()) row["purposes"] = rights->purposes;
+    if (!by->session.empty()) row["session"] = by->session;
     const auth::Account* const account = access_.Find(StrCat(auth::kUserRecords, by->name));
     row["code"] = account != nullptr && !account->code_secret.empty();
   }

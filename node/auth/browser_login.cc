@@ -10,7 +10,9 @@
 #include "core/auth/secrets.h"
 #include "net/http/percent.h"
 #include "node/auth/cookies.h"
+#include "node/auth/login_records.h"
 #include "node/base/errors.h"
+#include "node/base/service.h"
 #include "node/base/small_json.h"
 #include "sparql/protocol/protocol.h"
 
@@ -115,7 +117,7 @@ Task<http::Response> BrowserLogin::Answer(http::Request request, std::string* us
 }
 
 Task<StatusOr<http::Response>> BrowserLogin::Do(http::Request request, std::string* user) {
-  if (request.path == "/logout") co_return End(request, user);
+  if (request.path == "/logout") co_return co_await End(std::move(request), user);
   if (request.method == "POST") co_return co_await TakePassword(std::move(request), user);
   if (logins_.issuer().options().client.empty())
     co_return NotFound(
@@ -149,11 +151,9 @@ Task<StatusOr<http::Response>> BrowserLogin::TakePassword(http::Request request,
               "{\"error\": \"this user logs in with a one-time code as well\", \"code\": true}\n"};
     QR_CO_RETURN_IF_ERROR(co_await codes_.Use(by->name, std::move(code)));
   }
-  QR_CO_ASSIGN_OR_RETURN(const std::string session, SealSession(*by));
-  *user = by->name;
   http::Response response{.status = 204};
-  response.headers.push_back(
-      SetCookie(SessionCookie(request.secure), session, kSessionAge, request.secure));
+  QR_CO_RETURN_IF_ERROR(co_await BeginSession(*by, request, &response));
+  *user = by->name;
   co_return response;
 }
 
@@ -161,10 +161,8 @@ Task<http::Response> BrowserLogin::DoneAnew(http::Request request) {
   http::Response response{.status = 204};
   if (FindCookie(request, SessionCookie(request.secure)).empty()) co_return response;
   (co_await accounts_.Freshen(kAccountsTimeout)).IgnoreError();
-  const auto session = SealSession(*request.by);
-  if (session.ok())
-    response.headers.push_back(
-        SetCookie(SessionCookie(request.secure), *session, kSessionAge, request.secure));
+  // The change is done, so without a new session the user only has to log in again.
+  (co_await BeginSession(*request.by, request, &response)).IgnoreError();
   co_return response;
 }
 
@@ -232,10 +230,8 @@ Task<StatusOr<http::Response>> BrowserLogin::Finish(http::Request request, std::
   if (const Status own = logins_.CheckNotLocalAccount(by); !own.ok())
     co_return Refused(Message(own));
   *user = by.name;
-  QR_CO_ASSIGN_OR_RETURN(const std::string session, SealSession(std::move(by)));
   http::Response response = SendTo(begun->substr(space + 1));
-  response.headers.push_back(
-      SetCookie(SessionCookie(request.secure), session, kSessionAge, request.secure));
+  QR_CO_RETURN_IF_ERROR(co_await BeginSession(std::move(by), request, &response));
   co_return response;
 }
 
@@ -281,9 +277,44 @@ Task<StatusOr<auth::Claims>> BrowserLogin::Redeem(std::string code, std::string 
   co_return claims;
 }
 
-StatusOr<std::string> BrowserLogin::SealSession(auth::Principal by) {
-  const WallTime until = In(kSessionAge);
-  if (by.proof == "password") by.login = MarkOf(by.name);
+Task<Status> BrowserLogin::BeginSession(auth::Principal by, const http::Request& request,
+                                        http::Response* response) {
+  std::string replaces = std::exchange(by.session, {});
+  by.purpose.clear();
+  if (by.proof == "password") by.login = CredentialsMarkOf(access_, by.name);
+  Duration age = kSessionAge;
+  if (accounts_.formats() >= kFormatsWithApplications)
+    by.session = HexEncode(logins_.Secret(LoginRecords::kIdBytes));
+  QR_CO_ASSIGN_OR_RETURN(std::string cookie, SealSession(by, age));
+  if (!by.session.empty()) {
+    const auto now_s = static_cast<uint64_t>(env_.clock().WallNow().unix_us / 1'000'000);
+    LoginRecord login{.id = by.session,
+                      .user = by.name,
+                      .proof = by.proof,
+                      .from = Logins::HostOf(request.client),
+                      .agent = std::string(http::Find(request.headers, "user-agent")),
+                      .begun = now_s,
+                      // The record must not be removed while the cookie is still valid.
+                      .ends = now_s + static_cast<uint64_t>(age / seconds(1)) + 1,
+                      .mark = by.login};
+    LoginRecords records(env_, accounts_, access_);
+    const Status stored = co_await records.Add(std::move(login), std::move(replaces),
+                                               env_.clock().Now() + kAccountsTimeout);
+    if (!stored.ok() && !absl::IsUnavailable(stored) && !absl::IsDeadlineExceeded(stored))
+      co_return stored;
+    if (!stored.ok()) {
+      by.session.clear();
+      age = kUnrecordedSessionAge;
+      QR_CO_ASSIGN_OR_RETURN(cookie, SealSession(by, age));
+    }
+  }
+  response->headers.push_back(
+      SetCookie(SessionCookie(request.secure), cookie, age, request.secure));
+  co_return OkStatus();
+}
+
+StatusOr<std::string> BrowserLogin::SealSession(auth::Principal by, Duration age) {
+  const WallTime until = In(age);
   // A session has no client address. That field holds the mark of the groups instead, if any.
   const auto seal = [&](std::string_view groups_mark) {
     proto::Principal message;
@@ -304,22 +335,28 @@ StatusOr<std::string> BrowserLogin::SealSession(auth::Principal by) {
       "the names of this user's groups do not fit into a cookie: the provider has to send fewer");
 }
 
-std::string BrowserLogin::MarkOf(const std::string& user) const {
-  const auth::Account* const account = access_.Find(StrCat(auth::kUserRecords, user));
-  if (account == nullptr) return {};
-  return auth::Sha256Hex(StrCat(account->password, "\n", account->code_secret))
-      .substr(0, kMarkDigits);
-}
-
-StatusOr<http::Response> BrowserLogin::End(const http::Request& request, std::string* user) const {
-  QR_ASSIGN_OR_RETURN(const PrincipalPtr by, Identify(request));
-  if (by != nullptr) *user = by->name;
+Task<StatusOr<http::Response>> BrowserLogin::End(http::Request request, std::string* user) {
   http::Response response{.status = 204};
   const std::string name = SessionCookie(request.secure);
   // A form on another site's page sends no cookie, and must not end the session either.
-  if (!FindCookie(request, name).empty())
-    response.headers.push_back(SetCookie(name, "", Duration(0), request.secure));
-  return response;
+  if (FindCookie(request, name).empty()) co_return response;
+  // This node may not have applied the session's record yet.
+  if (!SessionOf(request)) (co_await accounts_.Freshen(kAccountsTimeout)).IgnoreError();
+  QR_CO_ASSIGN_OR_RETURN(const PrincipalPtr by, Identify(request));
+  if (by != nullptr) *user = by->name;
+  if (by != nullptr && !by->session.empty()) {
+    LoginRecords records(env_, accounts_, access_);
+    // The browser must forget its cookie even without a quorum.
+    const Status removed =
+        co_await records.Remove(by->session, env_.clock().Now() + kAccountsTimeout);
+    if (!removed.ok()) {
+      env_.Log(LogLevel::kWarning,
+               StrCat("the browser of login ", by->session, " has logged out, but the login may ",
+                      "still be valid until `quadraft user logout` ends it: ", Message(removed)));
+    }
+  }
+  response.headers.push_back(SetCookie(name, "", Duration(0), request.secure));
+  co_return response;
 }
 
 std::optional<auth::Principal> BrowserLogin::SessionOf(const http::Request& request) const {
@@ -329,10 +366,12 @@ std::optional<auth::Principal> BrowserLogin::SessionOf(const http::Request& requ
                env_.clock().WallNow());
   proto::Principal by;
   if (!session || !by.ParseFromString(*session)) return std::nullopt;
-  if (by.proof() == "password" && by.login() != MarkOf(by.name())) return std::nullopt;
+  if (by.proof() == "password" && by.login() != CredentialsMarkOf(access_, by.name()))
+    return std::nullopt;
   if (!by.client().empty() && by.client() != MarkOfGroupNames(accounts_.all())) return std::nullopt;
   auth::Principal principal = DecodeBy(by);
-  if (!logins_.CheckNotLocalAccount(principal).ok()) return std::nullopt;
+  if (!logins_.CheckNotLocalAccount(principal).ok() || access_.IsLoggedOut(principal))
+    return std::nullopt;
   return principal;
 }
 

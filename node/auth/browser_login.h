@@ -11,11 +11,14 @@
 // - GET /login/provider tells programs such as `quadraft login` with which provider to log in, and
 //   where.
 //
-// No node stores anything about a login or a session. The browser has both in cookies (cookies.h)
-// that are sealed with cluster-wide keys, so each step may reach a different node. A session only
-// names the user, whose rights are looked up for each request. It ends after kSessionAge or with
-// its cookie. It cannot be ended from elsewhere, except that a new password ends all sessions that
-// the old one began.
+// The browser has the state of a login and its session in cookies (cookies.h) that are sealed with
+// cluster-wide keys, so each step may reach a different node. A session only names the user, whose
+// rights are looked up for each request. It ends after kSessionAge, when its record is removed
+// (login_records.h), or when a new password replaces the one that began it.
+//
+// A session has no record if it begins before the upgrade is finalized, or while the cluster cannot
+// store one. Operators need the console most when there is no quorum, so the login succeeds then,
+// but lasts only for kUnrecordedSessionAge.
 //
 // Browsers also send cookies with requests that the pages of other sites cause. So a request that
 // may change something must carry, in the header kCsrfHeader, a value that only this site's own
@@ -42,6 +45,7 @@ inline constexpr std::string_view kCsrfHeader = "quadraft-csrf";
 class BrowserLogin {
  public:
   static constexpr Duration kSessionAge = std::chrono::hours(8);
+  static constexpr Duration kUnrecordedSessionAge = std::chrono::minutes(15);
   // The longest time from /login to /login/done.
   static constexpr Duration kLoginAge = std::chrono::minutes(10);
   // The most requests that may wait for the provider or for a key.
@@ -79,12 +83,14 @@ class BrowserLogin {
   Task<StatusOr<http::Response>> Begin(http::Request request);
   Task<StatusOr<http::Response>> Finish(http::Request request, std::string* user);
   Task<StatusOr<http::Response>> DescribeProvider();
-  StatusOr<http::Response> End(const http::Request& request, std::string* user) const;
+  Task<StatusOr<http::Response>> End(http::Request request, std::string* user);
   // Returns the provider's claims about the user who has presented `code`.
   Task<StatusOr<auth::Claims>> Redeem(std::string code, std::string redirect, std::string state);
-  StatusOr<std::string> SealSession(auth::Principal by);
-  // Returns a digest of the user's credentials, which changes whenever they do.
-  std::string MarkOf(const std::string& user) const;
+  // Records a session of `by`, which replaces the session that `by` belongs to, and adds its cookie
+  // to `response`.
+  Task<Status> BeginSession(auth::Principal by, const http::Request& request,
+                            http::Response* response);
+  StatusOr<std::string> SealSession(auth::Principal by, Duration age);
   // Returns the principal of a request that has a valid session cookie and no Authorization header.
   std::optional<auth::Principal> SessionOf(const http::Request& request) const;
   // Derives from `text` a value that only the cluster's nodes can compute.

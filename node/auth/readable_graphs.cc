@@ -19,6 +19,8 @@ std::string ReadGrantsText(const auth::Rights* rights) {
   for (auth::Grant grant : rights->graphs.grants()) {
     if ((grant.actions & (grant.deny ? auth::kRead : auth::kRead | auth::kManage)) == 0) continue;
     grant.actions = auth::kRead;
+    // A grant that is extended still allows the same.
+    grant.until = 0;
     grants.insert(grant.Text());
   }
   std::string text = "only\n";

@@ -33,6 +33,11 @@ std::string SignedText(const proto::MutationRequest& request) {
   if (!request.optimistic().empty())
     StrAppend(&text, "optimistic", Fingerprint(request.optimistic()).ToHex());
   if (request.restores()) text += "restores";
+  if (!by.purpose().empty() || !by.session().empty()) {
+    text += "limits";
+    PutLengthPrefixed(&text, by.purpose());
+    PutLengthPrefixed(&text, by.session());
+  }
   return text;
 }
 

@@ -65,7 +65,10 @@ void AccountsHandler::RightsPage(http::Request request, http::ResponseWriter wri
       return InvalidArgument("expected ?text= with a query or an update");
     if (parts_.access.Find(StrCat(auth::kUserRecords, name)) == nullptr)
       return NotFound("there is no user ", name);
-    const auth::Principal user{.name = name, .proof = "password"};
+    const auth::Principal user{
+        .name = name,
+        .proof = "password",
+        .purpose = std::string(http::Find(request.headers, auth::kPurposeHeader))};
     return CheckText(fields.front().second, *parts_.access.RightsOf(user));
   };
   const StatusOr<std::string> answer = check();

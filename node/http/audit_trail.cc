@@ -1,11 +1,13 @@
 #include "node/http/audit_trail.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "core/audit/chain.h"
+#include "core/audit/graph_set.h"
 #include "net/http/percent.h"
 #include "node/base/small_json.h"
 #include "node/http/transaction_requests.h"
@@ -16,6 +18,10 @@ namespace {
 constexpr std::string_view kKeyRecord = "audit/key";
 constexpr std::string_view kFormType = "application/x-www-form-urlencoded";
 constexpr Duration kKeepTimeout = seconds(10);
+// The record of a request that takes longer also says when it ended.
+constexpr Duration kLongRequest = seconds(1);
+// A request during which its user's rights change more often counts as having had all rights.
+constexpr size_t kRightsOfRequestMax = 8;
 
 bool IsRefusal(int status) { return status == 401 || status == 403; }
 bool IsRead(std::string_view method) { return method == "GET" || method == "HEAD"; }
@@ -24,6 +30,42 @@ bool IsRead(std::string_view method) { return method == "GET" || method == "HEAD
 bool HasSecrets(std::string_view path) {
   return path == "/whoami" || path == "/whoami/code" || path == "/login" ||
          (path.starts_with("/users/") && path.find('/', 7) == std::string_view::npos);
+}
+
+// These requests name what must be forgotten, so their records have nothing that the client wrote.
+bool NamesPersonalData(std::string_view path) {
+  return path.starts_with("/erasures") || path.starts_with("/export");
+}
+
+// Returns true if a request may show quads to its client.
+bool MayShowQuads(auth::Right right, std::string_view path) {
+  constexpr std::string_view kWithoutQuads[] = {"/sessions", "/transactions", "/feeds", "/sagas",
+                                                "/triggers"};
+  const auto begins = [path](std::string_view prefix) { return path.starts_with(prefix); };
+  if (path.starts_with("/export")) return true;
+  return IsOnData(right) && std::ranges::none_of(kWithoutQuads, begins) &&
+         !(path.starts_with("/repositories/") && path.find("/namespaces") != path.npos);
+}
+
+// This serves for handlers that do not say what they have read. The parameters of the URL are
+// believed only where they restrict the answer.
+std::string ReadableDuring(const AuditTrail::Begun& record, const std::vector<std::string>& noted) {
+  const auto is_bare = [](const std::string& graph) { return !graph.starts_with('<'); };
+  const bool filters = record.path == "/changes" && std::ranges::all_of(record.graphs, is_bare);
+  const std::vector<std::string>& named = filters ? record.graphs : noted;
+  audit::GraphSet all;
+  for (const Access::RightsPtr& rights : record.rights)
+    all.Unite(audit::GraphSet::Readable(rights == nullptr ? nullptr : &rights->graphs, named));
+  return all.Text();
+}
+
+// Returns nothing if the request may have written graphs that its handler does not know.
+std::optional<std::string> WrittenBy(const http::AnswerNotes& notes) {
+  const bool open = notes.status == 0 || (notes.status >= 500 && notes.status != 503);
+  const bool done = notes.status < 400 && notes.rows.value_or(0) > 0;
+  if (!notes.changes || !(open || done)) return std::string();
+  if (notes.written || open || notes.graphs.size() != 1) return notes.written;
+  return audit::GraphSet::Readable(nullptr, notes.graphs).Text();
 }
 
 // Of browsers (browser_login.h): the only open paths whose requests are recorded.
@@ -125,33 +167,102 @@ AuditTrail::RecordPtr AuditTrail::Begin(const Path& path, const http::Request& r
   record->right = auth::NameOf(right);
   record->must_begin = MustBegin(right, request);
   record->claimed = Logins::ClaimedName(request);
-  const http::FormFields fields = http::ParseForm(request.query).value_or(http::FormFields());
-  for (const auto& [name, value] : fields) {
-    if (name == "graph") record->graphs.push_back(value);
-    if (name == "default") record->graphs.emplace_back();
+  record->needed = right;
+  record->tls = request.secure;
+  record->by.purpose = http::Find(request.headers, auth::kPurposeHeader);
+  if (!NamesPersonalData(request.path)) {
+    const http::FormFields fields = http::ParseForm(request.query).value_or(http::FormFields());
+    for (const auto& [name, value] : fields) {
+      if (name == "graph") record->graphs.push_back(value);
+      if (name == "default") record->graphs.emplace_back();
+    }
+    // Who gave whom which right is no use without its text.
+    std::string storage;
+    record->SetText(TextOf(request, fields, &storage),
+                    options_.text || !IsOnData(right) ? audit::kTextBytesMax : 0);
   }
-  // Who gave whom which right is no use without its text.
-  const bool data = IsOnData(right);
-  std::string storage;
-  record->SetText(TextOf(request, fields, &storage),
-                  options_.text || !data ? audit::kTextBytesMax : 0);
-  writer.OnDone([record, right, method = request.method,
-                 alive = std::weak_ptr<AuditTrail*>(alive_)](const http::AnswerNotes& notes) {
-    const auto self = alive.lock();
-    if (self == nullptr || !(*self)->Counts(right, method, notes)) return;
-    if (notes.status == 401) record->by.login = record->claimed;
-    if (!notes.user.empty()) record->by.name = notes.user;
-    if (record->graphs.empty()) record->graphs = notes.graphs;
-    record->status = notes.status;
-    record->rows = notes.rows;
-    record->index = LogIndex(notes.log_index);
-    record->reason = notes.reason;
-    (*self)->log_->Write(*record);
-  });
+  const uint64_t number = ++requests_;
+  if (MayShowQuads(right, record->path)) under_way_.emplace(number, record);
+  // With `--audit changes` the records of queries are dropped, so their graphs are not needed.
+  writer.notes().audited = options_.of == AuditTrailOptions::Of::kAll;
+  writer.OnDone(
+      [record, number, alive = std::weak_ptr<AuditTrail*>(alive_)](const http::AnswerNotes& notes) {
+        const auto self = alive.lock();
+        if (self == nullptr) return;
+        (*self)->under_way_.erase(number);
+        if ((*self)->Counts(record->needed, record->method, notes)) (*self)->Finish(*record, notes);
+      });
   return record;
 }
 
+void AuditTrail::Identify(Begun& record, const PrincipalPtr& by) {
+  if (by != nullptr) {
+    std::string purpose = std::move(record.by.purpose);
+    record.by = *by;
+    record.by.purpose = std::move(purpose);
+  }
+  NoteRights(record);
+}
+
+void AuditTrail::NoteRights(Begun& record) {
+  if (!MayShowQuads(record.needed, record.path)) return;
+  Access::RightsPtr rights;
+  if (access_ != nullptr && !record.by.name.empty()) rights = access_->RightsOf(record.by);
+  if (!record.rights.empty()) {
+    const Access::RightsPtr& last = record.rights.back();
+    if (last == nullptr || last == rights) return;
+    if (rights != nullptr && last->graphs.grants() == rights->graphs.grants()) return;
+  }
+  record.rights.push_back(record.rights.size() < kRightsOfRequestMax ? std::move(rights) : nullptr);
+}
+
+void AuditTrail::FollowRights() {
+  for (const auto& [number, request] : under_way_) {
+    if (const RecordPtr record = request.lock(); record != nullptr && record->admitted)
+      NoteRights(*record);
+  }
+}
+
+void AuditTrail::Finish(Begun& record, const http::AnswerNotes& notes) {
+  if (notes.status == 401) record.by.login = record.claimed;
+  if (!notes.user.empty()) record.by.name = notes.user;
+  record.read = notes.read;
+  if (!record.read && record.admitted && MayShowQuads(record.needed, record.path)) {
+    NoteRights(record);
+    record.read = ReadableDuring(record, notes.graphs);
+  }
+  if (IsOnData(record.needed)) {
+    if (!record.read || (notes.status >= 400 && notes.status < 500)) record.read = "";
+    record.written = WrittenBy(notes);
+  }
+  if (!notes.graphs.empty() && !NamesPersonalData(record.path)) record.graphs = notes.graphs;
+  if (!notes.text.empty()) record.SetText(notes.text, audit::kTextBytesMax);
+  record.status = notes.status;
+  record.rows = notes.rows;
+  record.index = LogIndex(notes.log_index);
+  record.reason = notes.reason;
+  const WallTime now = env_.clock().WallNow();
+  if (microseconds(now.unix_us - record.time.unix_us) > kLongRequest) record.ended = now;
+  log_->Write(record);
+}
+
+std::vector<audit::Record> AuditTrail::UnderWay() const {
+  std::vector<audit::Record> records;
+  const WallTime now = env_.clock().WallNow();
+  for (const auto& [number, request] : under_way_) {
+    const RecordPtr begun = request.lock();
+    if (begun == nullptr || !begun->admitted ||
+        microseconds(now.unix_us - begun->time.unix_us) <= kLongRequest)
+      continue;
+    audit::Record& record = records.emplace_back(*begun);
+    record.read = ReadableDuring(*begun, {});
+    record.ended = now;
+  }
+  return records;
+}
+
 Task<Status> AuditTrail::Admit(RecordPtr record, MonotonicTime deadline) {
+  record->admitted = true;
   if (!record->must_begin) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(log_->CheckRoom());
   audit::Record begun = *record;

@@ -10,9 +10,12 @@
 #ifndef QUADRAFT_NODE_HTTP_AUDIT_TRAIL_H_
 #define QUADRAFT_NODE_HTTP_AUDIT_TRAIL_H_
 
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/audit/record.h"
 #include "core/base/task.h"
@@ -42,6 +45,11 @@ class AuditTrail : private HeadKeeper {
     std::string claimed;
     // If this is true, nothing may be done before a record of the request is durable.
     bool must_begin = false;
+    auth::Right needed = auth::kOpen;
+    // Whether the request has passed the check of its login.
+    bool admitted = false;
+    // The rights that the user has had during the request. A null element allows everything.
+    std::vector<Access::RightsPtr> rights;
   };
   using RecordPtr = std::shared_ptr<Begun>;
 
@@ -53,6 +61,8 @@ class AuditTrail : private HeadKeeper {
 
   // Returns null if the request gets no record, whatever its outcome.
   RecordPtr Begin(const Path& path, const http::Request& request, http::ResponseWriter& writer);
+  // Notes who has sent the request. `by` is null if the login failed or was not required.
+  void Identify(Begun& record, const PrincipalPtr& by);
   // If nothing may be done without a record, this returns OK once a record says that the request
   // has begun. Reads that get no record do not wait, so that a full disk does not hide the node's
   // health. Returns ResourceExhausted if there is no space for the record.
@@ -63,6 +73,13 @@ class AuditTrail : private HeadKeeper {
   // `quadraft audit verify --heads`.
   static std::string HeadsIn(const txn::RecordTable& records);
 
+  // The node calls this before the first request.
+  void UseAccess(Access* access) { access_ = access; }
+  // Notes the present rights of all requests that are under way, after the accounts have changed.
+  void FollowRights();
+  // Returns records without an outcome for the long requests that have not ended, such as streams.
+  std::vector<audit::Record> UnderWay() const;
+
   bool must() const { return options_.log.must; }
   AuditLog& log() { return *log_; }
   AuditLog::Stats stats() const { return log_->stats(); }
@@ -70,6 +87,8 @@ class AuditTrail : private HeadKeeper {
  private:
   bool Counts(auth::Right right, std::string_view method, const http::AnswerNotes& notes) const;
   bool MustBegin(auth::Right right, const http::Request& request) const;
+  void NoteRights(Begun& record);
+  void Finish(Begun& record, const http::AnswerNotes& notes);
 
   Task<StatusOr<Kept>> Read() override;
   Task<Status> Keep(std::string head) override;
@@ -81,6 +100,10 @@ class AuditTrail : private HeadKeeper {
   ClusterMetadata& records_;
   Logins& logins_;
   std::unique_ptr<AuditLog> log_;
+  Access* access_ = nullptr;
+  // The requests on data that have not ended, in the order of their arrival.
+  std::map<uint64_t, std::weak_ptr<Begun>> under_way_;
+  uint64_t requests_ = 0;
   // Guards the responses that complete after this node is destroyed.
   std::shared_ptr<AuditTrail*> alive_;
 };

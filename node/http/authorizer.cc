@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "core/base/mutant.h"
 #include "node/base/errors.h"
+#include "node/base/service.h"
 #include "node/http/responses.h"
 #include "node/shard/shards.h"
 
@@ -87,6 +88,14 @@ Task<Status> Authorizer::AuthorizeByLocalAccounts(auth::Right needed, http::Requ
   QR_CO_ASSIGN_OR_RETURN(request->by, parts_.browser_login.Identify(*request));
   if (request->by == nullptr) {
     QR_CO_ASSIGN_OR_RETURN(request->by, co_await parts_.logins.Identify(*request, answer));
+  }
+  // An older leader could not verify the signature of a principal with a purpose. No grant has one
+  // before the upgrade is finalized.
+  const std::string_view purpose = http::Find(request->headers, auth::kPurposeHeader);
+  if (!purpose.empty() && parts_.system.formats() >= kFormatsWithApplications) {
+    auto with_purpose = std::make_shared<auth::Principal>(*request->by);
+    with_purpose->purpose = purpose;
+    request->by = std::move(with_purpose);
   }
   const Access::RightsPtr rights = parts_.access.RightsOf(*request->by);
   if (!rights->May(needed)) co_return Refusal(*request->by, *rights, needed);

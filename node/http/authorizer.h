@@ -5,6 +5,9 @@
 #ifndef QUADRAFT_NODE_HTTP_AUTHORIZER_H_
 #define QUADRAFT_NODE_HTTP_AUTHORIZER_H_
 
+#include <cstdint>
+#include <memory>
+
 #include "core/base/task.h"
 #include "core/env/env.h"
 #include "core/replica/replica_host.h"
@@ -42,20 +45,24 @@ class Authorizer {
   bool MustCatchUp(auth::Right needed, const http::Request& request) const;
   // Waits for a short time until this node has the cluster's settings.
   Task<void> CatchUp();
-  // Sets `request->by`, and adds to `answer` the headers that the login wants sent. Returns
-  // Unauthenticated or PermissionDenied for a refusal, and Unavailable if the accounts are needed
-  // and cannot be read.
+  // Sets `request->by` with the request's purpose, and adds to `answer` the headers that the login
+  // wants sent. Returns Unauthenticated or PermissionDenied for a refusal, and Unavailable if the
+  // accounts are needed and cannot be read.
   Task<Status> Authorize(auth::Right needed, http::Request* request, http::Headers* answer);
   // Checks a further right of a user whom Authorize has identified.
   Task<Status> MayDo(auth::Right needed, PrincipalPtr by);
   // Returns the 401 response for a refused login.
   http::Response Challenge(const http::Request& request, const Status& refused) const;
+  // The number of requests that were answered with 403. It is shared, because a response may end
+  // after the node.
+  const std::shared_ptr<uint64_t>& denials() const { return denials_; }
 
  private:
   Task<Status> AuthorizeByLocalAccounts(auth::Right needed, http::Request* request,
                                         http::Headers* answer);
 
   const Parts parts_;
+  const std::shared_ptr<uint64_t> denials_ = std::make_shared<uint64_t>(0);
 };
 
 }  // namespace quadraft::node

@@ -45,6 +45,17 @@ bool AsksForUnknownDryRun(const Path& path, const http::Request& request) {
   return (!known && asks(request.query)) || (has_form && asks(request.body));
 }
 
+// A purpose that cannot be read must not pass for none, because the audit log would lack it.
+Status CheckPurposeHeader(const http::Request& request) {
+  bool seen = false;
+  for (const auto& [name, value] : request.headers) {
+    if (name != auth::kPurposeHeader) continue;
+    if (std::exchange(seen, true)) return InvalidArgument("nothing was done: a request has at most one Quadraft-Purpose");
+    if (const Status valid = auth::CheckPurpose(value); !valid.ok()) return Annotate(valid, "nothing was done: Quadraft-Purpose");
+  }
+  return OkStatus();
+}
+
 }  // namespace
 
 void Routes::Handle(http::Request request, http::ResponseWriter writer) {
@@ -67,6 +78,7 @@ void Routes::Handle(http::Request request, http::ResponseWriter writer) {
   if (AsksForUnknownDryRun(*found.path, request)) {
     return RespondError(writer, InvalidArgument("nothing was done: ", shown(), " has no dry run; leave out dry-run"), accept);
   }
+  if (const Status purpose = CheckPurposeHeader(request); !purpose.ok()) return RespondError(writer, purpose, accept);
   request.path = std::move(found.plain);
   const auth::Right right = RightFor(*found.path, request.method);
   if (parts_.lacks_audit && MayChangeCluster(*found.path, request.method)) {
@@ -102,8 +114,10 @@ Task<void> Routes::Admit(const Path& path, http::Request request, AuditTrail::Re
     if ((absl::IsUnauthenticated(refused) || absl::IsResourceExhausted(refused)) &&
         !http::Find(request.headers, "authorization").empty())
       parts_.metrics.logins_refused_total.Add();
+    // Handlers refuse requests too, so the status decides.
+    writer.OnDone([denials = parts_.authorizer.denials()](const http::AnswerNotes& notes) { *denials += notes.status == 403; });
   }
-  if (record != nullptr && request.by != nullptr) record->by = *request.by;
+  if (record != nullptr) parts_.audit->Identify(*record, request.by);
   if (record != nullptr && refused.ok()) {
     const MonotonicTime deadline = parts_.env.clock().Now() + kRecordTimeout;
     refused = co_await parts_.audit->Admit(std::move(record), deadline);

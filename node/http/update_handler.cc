@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "core/audit/graph_set.h"
 #include "node/base/errors.h"
 #include "node/base/json.h"
 #include "node/base/traces.h"
@@ -149,6 +150,8 @@ void UpdateHandler::Submit(UpdateText& text, const http::Request& request,
   if (!text.status.ok())
     return RespondError(writer, sparql::AsMalformedQuery(text.request.dialect.vendor, text.status),
                         accept);
+  // Until the outcome says more, an update that names no graph may write any.
+  if (parts_.audited && text.graphs.empty()) writer.notes().written = audit::GraphSet::kUnknown;
   writer.notes().graphs = std::move(text.graphs);
   auto session = DecodeSessionHeaders(request.headers);
   if (!session.ok()) return RespondError(writer, session.status(), accept);
@@ -196,11 +199,14 @@ Task<void> UpdateHandler::Preview(proto::MutationRequest request, PrincipalPtr b
 Task<void> UpdateHandler::Mutate(proto::MutationRequest request, UpdateTime time,
                                  std::string accept, Success success, http::ResponseWriter writer) {
   writer.notes().changes = true;
+  if (request.update().empty() && request.optimistic().empty() && !request.has_condition())
+    writer.notes().read = "";
   if (auto transaction = TransactionOf(writer)) {
     co_return co_await AddToTransaction(std::move(transaction), std::move(request), time.deadline,
                                         success, accept, writer);
   }
   PassOn(TraceOf(writer), &request);
+  request.set_wants_graphs(parts_.audited || writer.notes().audited);
   const MonotonicTime start = parts_.env.clock().Now();
   parts_.metrics.updates_total.Add();
   const bool counted = co_await MayLearnCounts(parts_.env.executor(), parts_.access, &request);
@@ -259,6 +265,8 @@ void UpdateHandler::Respond(const StatusOr<proto::MutationResponse>& response,
     metrics.quads_deleted_total.Add(response->deleted());
     writer.notes().rows = response->inserted() + response->deleted();
     writer.notes().log_index = response->log_index();
+    if (response->has_graphs_read()) writer.notes().read = response->graphs_read();
+    if (response->has_graphs_written()) writer.notes().written = response->graphs_written();
     answer = SuccessResponse(*response, success, counted, outcome, accept);
   }
   answer.headers.emplace_back("quadraft-outcome", outcome);

@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "node/auth/graph_use.h"
 #include "node/base/errors.h"
 #include "node/base/traces.h"
 #include "node/query/query_step.h"
@@ -285,6 +286,7 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
       if (snapshots_.uses_read_set()) read_set = ReadSetOf(query, snapshots_.shard_count());
       QR_CO_ASSIGN_OR_RETURN(content, co_await ReadFor(a.request.by, a.request.freshness, a.limits, a.running.wakeup, std::move(read_set), opens_all, !opens_all));
     }
+    if (a.writer.notes().audited) a.writer.notes().read = GraphsReadBy(query, content.rights.get());
     a.at = content.at;
     a.moment = content.moment;
     // To pass over what is hidden may take long.

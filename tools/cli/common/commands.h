@@ -119,6 +119,7 @@ struct AccountOptions {
   std::string graph, prefix;       // On which data it is: one of these,
   bool default_graph = false, all = false;
   bool deny = false;
+  std::string purpose, until;      // The limits of a grant.
   std::string to = "user";         // Of what kind `name` is.
   std::string text;                // Of auth check: a query or an update.
   std::string output = "table";    // table json
