@@ -13,8 +13,9 @@ namespace quadraft::node {
 
 Hash128 AccountsDigest(const txn::RecordTable& records) {
   Hash128 digest;
-  for (const std::string_view folder : {auth::kUserRecords, auth::kGroupRecords,
-                                        auth::kTokenRecords, auth::kRoleRecords, kSettingRecords}) {
+  for (const std::string_view folder :
+       {auth::kUserRecords, auth::kGroupRecords, auth::kTokenRecords, auth::kRoleRecords,
+        auth::kLoginRecords, kSettingRecords}) {
     digest.Add(records.SummaryOf(folder).digest);
   }
   return digest;

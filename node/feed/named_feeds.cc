@@ -51,6 +51,8 @@ Task<Status> CheckFeedHistory(Changes& changes, const FeedFilter& filter, Timest
 void NoteFeedLogin(const PrincipalPtr& by, NamedFeed* feed) {
   proto::Principal login;
   if (by != nullptr) EncodeBy(*by, "", &login);
+  // The feed outlives the browser login that has acknowledged it.
+  login.clear_session();
   feed->record.set_login(login.SerializeAsString());
 }
 

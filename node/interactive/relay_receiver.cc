@@ -18,6 +18,8 @@ void AddRelayedNotes(const http::AnswerNotes& notes, proto::RelayedPiece* last) 
   last->set_log_index(notes.log_index);
   last->set_reason(notes.reason);
   for (const std::string& graph : notes.graphs) last->add_graphs(graph);
+  if (notes.read) last->set_graphs_read(*notes.read);
+  if (notes.written) last->set_graphs_written(*notes.written);
 }
 
 http::Request RequestOfRelayed(const proto::RelayedHead& head, std::string body) {
@@ -127,8 +129,11 @@ Task<void> RelayReceiver::Start(ExchangePtr exchange, std::string signature,
       }
     }
   }
+  http::ResponseWriter writer = exchange->response.NewWriter();
+  // The sender may keep an audit log, even if this node does not.
+  writer.notes().audited = true;
   parts_.serve(exchange->id, RequestOfRelayed(exchange->head, std::move(exchange->body)),
-               exchange->response.NewWriter());
+               std::move(writer));
   co_await Pull(std::move(exchange), std::move(reply));
 }
 

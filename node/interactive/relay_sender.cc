@@ -44,6 +44,8 @@ void TakeRelayedNotes(const proto::RelayedPiece& last, http::AnswerNotes* notes)
   notes->log_index = last.log_index();
   notes->reason = last.reason();
   notes->graphs.assign(last.graphs().begin(), last.graphs().end());
+  if (last.has_graphs_read()) notes->read = last.graphs_read();
+  if (last.has_graphs_written()) notes->written = last.graphs_written();
 }
 
 }  // namespace

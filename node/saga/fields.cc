@@ -5,6 +5,9 @@
 namespace quadraft::node::saga {
 namespace {
 
+// An owner that has stated a purpose has this field and the purpose before its groups.
+constexpr std::string_view kPurposeField = "3:for";
+
 bool ReadDecimal(std::string_view digits, uint64_t* number) {
   const char* const end = digits.data() + digits.size();
   const auto [stop, error] = std::from_chars(digits.data(), end, *number);
@@ -15,6 +18,10 @@ bool ReadDecimal(std::string_view digits, uint64_t* number) {
 
 void FieldWriter::User(const auth::Principal& user) {
   for (const std::string* field : {&user.name, &user.proof, &user.limit, &user.login}) Text(*field);
+  if (!user.purpose.empty()) {
+    out_ += kPurposeField;
+    Text(user.purpose);
+  }
   Number(user.groups.size());
   for (const std::string& group : user.groups) Text(group);
 }
@@ -39,6 +46,10 @@ uint64_t FieldReader::Number(uint64_t most) {
 auth::Principal FieldReader::User() {
   auth::Principal user;
   for (std::string* field : {&user.name, &user.proof, &user.limit, &user.login}) *field = Text();
+  if (rest_.starts_with(kPurposeField)) {
+    rest_.remove_prefix(kPurposeField.size());
+    user.purpose = Text();
+  }
   user.groups.resize(Number(rest_.size()));
   for (std::string& group : user.groups) group = Text();
   return user;

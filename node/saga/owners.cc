@@ -13,7 +13,10 @@ StatusOr<auth::Principal> OwnerFor(const User& by) {
   stored.User(*by);
   if (!rdf::CheckUtf8(stored.encoded()).ok())
     return InvalidArgument("the name or a group of this login is not UTF-8, so it can own no saga");
-  return *by;
+  // A saga keeps its purpose, but outlives the browser login that has started it.
+  auth::Principal owner = *by;
+  owner.session.clear();
+  return owner;
 }
 
 bool IsOwner(const User& by, const auth::Principal& owner) {

@@ -157,6 +157,7 @@ Task<Status> Runner::Apply(size_t step, SagaState next, Effect effect) {
   if (updates) QR_CO_RETURN_IF_ERROR(co_await audit.Begin());
   const Status status = co_await Commit(std::move(next), std::move(effect));
   if (status.ok()) {
+    audit.NoteGraphs(saga_->graphs_read, saga_->graphs_written);
     if (updates) audit.End(200, saga_->at);
     co_return status;
   }

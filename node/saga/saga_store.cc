@@ -142,7 +142,8 @@ Task<Status> SagaStore::Replace(StoredSaga* saga, SagaState next, Effect effect)
   commit.internal_writes.inserts.push_back(quad);
   if (next.has_ended() && saga->parsed != nullptr)
     commit.internal_writes.deletes.push_back(DefinitionQuad(quad.subject, saga->parsed->text));
-  QR_CO_ASSIGN_OR_RETURN(saga->at, co_await Run(RequestFor(commit, next.owner), effect.timeout));
+  QR_CO_ASSIGN_OR_RETURN(saga->at,
+                         co_await Run(RequestFor(commit, next.owner), effect.timeout, saga));
   if (next.has_ended()) saga->parsed = nullptr;
   saga->quad = std::move(quad);
   saga->state = std::move(next);
@@ -153,11 +154,18 @@ Task<StatusOr<Timestamp>> SagaStore::Commit(OptimisticCommit commit) {
   return Run(MutationOf(commit), kRequestTimeout);
 }
 
-Task<StatusOr<Timestamp>> SagaStore::Run(proto::MutationRequest request, Duration timeout) {
+Task<StatusOr<Timestamp>> SagaStore::Run(proto::MutationRequest request, Duration timeout,
+                                         StoredSaga* saga) {
+  request.set_wants_graphs(saga != nullptr && context_.audit != nullptr);
   const MonotonicTime deadline = context_.Now() + timeout;
   QR_CO_ASSIGN_OR_RETURN(
       const proto::MutationResponse response,
       co_await context_.mutations.Run(std::move(request), deadline, kRequestTimeout));
+  if (saga != nullptr) saga->graphs_read = saga->graphs_written = std::nullopt;
+  if (saga != nullptr && response.has_graphs_written()) {
+    saga->graphs_read = response.graphs_read();
+    saga->graphs_written = response.graphs_written();
+  }
   co_return Timestamp(response.log_index());
 }
 

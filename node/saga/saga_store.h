@@ -35,6 +35,8 @@ struct StoredSaga {
   rdf::Quad quad;
   // This is null if the saga has ended.
   DefinitionPtr parsed;
+  // The graphs that the last Replace has read and written, as audit::Record has them.
+  std::optional<std::string> graphs_read = std::nullopt, graphs_written = std::nullopt;
 
   const Definition* steps() const { return parsed == nullptr ? nullptr : &parsed->definition; }
 };
@@ -77,7 +79,9 @@ class SagaStore {
   Task<StatusOr<Timestamp>> Commit(OptimisticCommit commit);
 
  private:
-  Task<StatusOr<Timestamp>> Run(proto::MutationRequest request, Duration timeout);
+  // If `saga` is not null, it gets the graphs that the request has used.
+  Task<StatusOr<Timestamp>> Run(proto::MutationRequest request, Duration timeout,
+                                StoredSaga* saga = nullptr);
 
   const Context& context_;
   Catalog& catalog_;

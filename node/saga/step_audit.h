@@ -4,6 +4,8 @@
 #define QUADRAFT_NODE_SAGA_STEP_AUDIT_H_
 
 #include <cstddef>
+#include <optional>
+#include <string>
 
 #include "core/audit/record.h"
 #include "node/saga/context.h"
@@ -20,6 +22,11 @@ class StepAudit {
   // If nothing may be done without a record, this returns OK once a record says that the action has
   // begun. After an error the action must wait.
   Task<Status> Begin();
+  void NoteGraphs(const std::optional<std::string>& read,
+                  const std::optional<std::string>& written) {
+    record_.read = read;
+    record_.written = written;
+  }
   // `status` is an HTTP status. The reason is left out, because a service's answer may hold data.
   void End(int status, Timestamp committed = {});
 
