@@ -29,6 +29,8 @@ struct MachineStats {
   std::map<NodeId, Traffic> peers;
 
   uint64_t tls_handshakes = 0, tls_handshakes_failed = 0;
+  // The handshakes with other nodes that used CECPQ2.
+  uint64_t tls_handshakes_post_quantum = 0;
   // The time that the node's event loop spent on TLS handshakes.
   Duration tls_handshake_time{0};
 };

@@ -146,6 +146,7 @@ void AddMachine(const MachineStats& s, List* out) {
   each("quadraft_peer_received_bytes_total", "Bytes that came from another node.", &MachineStats::Traffic::received_bytes);
   out->Counter("quadraft_tls_handshakes_total", "TLS handshakes with clients and other nodes.", s.tls_handshakes);
   out->Counter("quadraft_tls_handshakes_failed_total", "TLS handshakes that failed.", s.tls_handshakes_failed);
+  out->Counter("quadraft_tls_handshakes_post_quantum_total", "TLS handshakes with other nodes that used CECPQ2.", s.tls_handshakes_post_quantum);
   out->Counter("quadraft_tls_handshake_busy_seconds_total", "Time that the node's loop spent on TLS handshakes.", Seconds(s.tls_handshake_time));
 }
 
