@@ -77,7 +77,7 @@ std::map<std::string, int64_t> CertificateWatch::Ends() const {
   std::map<std::string, int64_t> ends;
   for (const Watched& watched : all_) {
     if (watched.use.empty()) continue;
-    ends[watched.use] = watched.context->own_end();
+    if (const int64_t own = watched.context->own_end(); own != 0) ends[watched.use] = own;
     const int64_t authorities = watched.context->authorities_end();
     if (authorities != 0) ends[watched.use + "_authority"] = authorities;
   }

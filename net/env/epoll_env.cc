@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "core/base/check.h"
 #include "core/env/read_file.h"
 #include "net/env/file_disk.h"
@@ -92,20 +93,20 @@ Status EpollEnv::FindClusterName() {
 Status EpollEnv::LoadCertificates() {
   const TlsOptions& tls = options_.tls;
   if (!tls.server.certificate.empty()) {
-    QR_ASSIGN_OR_RETURN(tls_server_, TlsContext::Load(tls.server_of_all ? TlsUse::kServerOfAll : TlsUse::kServer, tls.server));
+    QR_ASSIGN_OR_RETURN(tls_server_, TlsContext::Load(tls.server_of_all ? TlsUse::kServerOfAll : TlsUse::kServer, tls.server, tls.policy));
   }
-  if (!tls.peers.certificate.empty()) {
-    QR_ASSIGN_OR_RETURN(tls_peers_, TlsContext::Load(tls.peers_plain_too ? TlsUse::kPeersToBe : TlsUse::kPeers, tls.peers));
+  if (!tls.peers.certificate.empty() || !tls.peers.secret.empty()) {
+    QR_ASSIGN_OR_RETURN(tls_peers_, TlsContext::Load(tls.peers_plain_too ? TlsUse::kPeersToBe : TlsUse::kPeers, tls.peers, tls.policy, options_.node));
     const auto own = ParseHostPort(options_.peer_listen);
     const std::string host = tls.peers_strict && own.ok() ? own->host : "";
     if (const Status fits = tls_peers_->BindToNode(options_.node, host); !fits.ok())
       Log(LogLevel::kError, Message(fits));
     // A file that is refused for the peers must not be shown to clients either.
-    if (tls.server.certificate == tls.peers.certificate)
+    if (tls_server_ != nullptr && tls.server.certificate == tls.peers.certificate)
       tls_server_->BindToNode(options_.node, host).IgnoreError();
   }
   if (tls.client != TlsFiles()) {
-    QR_ASSIGN_OR_RETURN(tls_client_, TlsContext::Load(TlsUse::kClient, tls.client));
+    QR_ASSIGN_OR_RETURN(tls_client_, TlsContext::Load(TlsUse::kClient, tls.client, tls.policy));
   }
   certificates_.Add("clients", tls_server_.get());
   certificates_.Add("nodes", tls_peers_.get());
@@ -120,6 +121,20 @@ void EpollEnv::RenewCertificates() {
   ReadCertificates();
 }
 
+void EpollEnv::ReadCertificates() {
+  certificates_.Read();
+  FollowPeerSecrets();
+}
+
+void EpollEnv::FollowPeerSecrets() {
+  if (tls_peers_ == nullptr || tls_peers_->secret_ids() == peer_secret_ids_) return;
+  peer_secret_ids_ = tls_peers_->secret_ids();
+  const std::string own = tls_peers_->own_secret_id();
+  Log(LogLevel::kInfo, StrCat("peer secrets: this node uses ", own.empty() ? tls_peers_->files().certificate : own, " and accepts ",
+                              absl::StrJoin(peer_secret_ids_, ", ")));
+  mesh_->FollowSecrets();
+}
+
 TlsHandshakes EpollEnv::tls_handshakes() const {
   TlsHandshakes sum;
   for (const TlsContext* const context : {tls_server_.get(), tls_peers_.get(), tls_client_.get()}) {
@@ -128,6 +143,7 @@ TlsHandshakes EpollEnv::tls_handshakes() const {
     sum.done += one.done;
     sum.failed += one.failed;
     sum.busy_ns += one.busy_ns;
+    sum.post_quantum += one.post_quantum;
   }
   return sum;
 }
@@ -198,7 +214,7 @@ bool EpollEnv::StartTls(std::unique_ptr<Stream> plain, ConnectHandler done) {
 }
 Status EpollEnv::LoadClientTls() {
   if (tls_client_ != nullptr) return OkStatus();
-  QR_ASSIGN_OR_RETURN(tls_client_, TlsContext::Load(TlsUse::kClient, options_.tls.client));
+  QR_ASSIGN_OR_RETURN(tls_client_, TlsContext::Load(TlsUse::kClient, options_.tls.client, options_.tls.policy));
   certificates_.Add("", tls_client_.get());
   return OkStatus();
 }

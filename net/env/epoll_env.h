@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "core/env/env.h"
@@ -30,9 +31,11 @@ struct TlsOptions {
   TlsFiles server;  // For Listen("tls://..."); no certificate: there is none.
   bool server_of_all = false;  // As TlsUse::kServerOfAll.
   TlsFiles client;  // For Connect("tls://...").
-  TlsFiles peers;   // For messages between nodes; no certificate: they go as they are.
+  TlsFiles peers;   // For messages between nodes; no certificate and no secret: they go as they are.
   bool peers_plain_too = false;  // As TlsUse::kPeersToBe.
   bool peers_strict = false;     // As MeshOptions::strict_certificates.
+  // This applies to all three kinds of connections.
+  TlsPolicy policy;
 };
 
 // In a data directory that was restored or recovered: the name of the new cluster, so that nodes of the old one keep out.
@@ -70,7 +73,7 @@ class EpollEnv : public Env, private Network {
   EventLoop& loop() { return loop_; }
   Status SetLog(const LogOptions& options) { return log_.Set(options); }  // InvalidArgument: the file.
   std::string RecentLog() const { return log_.Recent(); }
-  void ReadCertificates() { certificates_.Read(); }  // If they have changed. It happens by itself, too, a little later.
+  void ReadCertificates();  // If they have changed. It happens by itself, too, a little later.
   const CertificateWatch& certificates() const { return certificates_; }
 
   const std::string& cluster() const { return options_.cluster; }
@@ -93,6 +96,7 @@ class EpollEnv : public Env, private Network {
   Status LoadCertificates();
   Status LoadClientTls();  // At its first use.
   void RenewCertificates();  // Now and then.
+  void FollowPeerSecrets();
 
   void SetAddress(NodeId node, std::string_view address) override { mesh_->SetPeer(node, address); }
   void Send(NodeId to, Channel channel, std::string payload) override;
@@ -114,6 +118,8 @@ class EpollEnv : public Env, private Network {
   std::map<std::string, Random, std::less<>> randoms_;
   std::unique_ptr<TlsContext> tls_server_, tls_client_, tls_peers_;  // Null: not wanted; that of clients, too: not needed yet.
   CertificateWatch certificates_{*this};
+  // The ids of the peer secrets that FollowPeerSecrets last saw.
+  std::vector<std::string> peer_secret_ids_;
   std::unique_ptr<PeerMesh> mesh_;
 };
 

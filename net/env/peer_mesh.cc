@@ -24,6 +24,7 @@ constexpr StreamTuning kPeerTuning = {.drain_bytes = kWriteAheadBytes / 2, .user
 }  // namespace
 
 // The way to one peer. kIdle -> kConnecting -> kUp -> kPausing -> (something to send) kConnecting ...
+// A connection that is replaced goes from kUp through kClosing to kIdle.
 class PeerMesh::Link {
  public:
   Link(PeerMesh& mesh, NodeId peer, std::string address)
@@ -50,11 +51,25 @@ class PeerMesh::Link {
 
   Status Check() const { return failing_ ? failure_ : OkStatus(); }
 
+  // Replaces an outdated connection as soon as the queue is empty, so that no message is cut in two.
+  void RenewIfOutdated() {
+    if (state_ != State::kUp || renewing_ || mesh_.options_.tls == nullptr) return;
+    if (own_secret_id_ == mesh_.options_.tls->own_secret_id() && !mesh_.RestsOnRemovedSecret(*stream_)) return;
+    renewing_ = true;
+    mesh_.loop_.Cancel(timer_);
+    timer_ = mesh_.loop_.RunAfter(kLinkRenewalTimeout, [this] {
+      stream_ = nullptr;
+      Pause(Unavailable("the connection was ended, because the peer secrets have changed"));
+    });
+    Pump();
+  }
+
  private:
-  enum class State { kIdle, kConnecting, kUp, kPausing };
+  enum class State { kIdle, kConnecting, kUp, kClosing, kPausing };
 
   void Connect() {
     state_ = State::kConnecting;
+    if (mesh_.options_.tls != nullptr) own_secret_id_ = mesh_.options_.tls->own_secret_id();
     TcpConnect(
         mesh_.loop_, address_,
         [alive = alive_](StatusOr<std::unique_ptr<Stream>> stream) {
@@ -88,6 +103,7 @@ class PeerMesh::Link {
       NoteConnected();
     }
     Pump();
+    RenewIfOutdated();
   }
 
   void NoteConnected() {
@@ -108,6 +124,10 @@ class PeerMesh::Link {
       while (batch.size() < kFragmentBytesMax && queue_.PopFragment(&batch)) {
         ++mesh_.stats_.frames_sent;
       }
+      if (batch.empty() && renewing_) {
+        state_ = State::kClosing;
+        stream_->CloseWhenSent();
+      }
       if (batch.empty()) return;
       mesh_.stats_.traffic[peer_].sent_bytes += batch.size();
       stream_->Write(std::move(batch));
@@ -118,11 +138,16 @@ class PeerMesh::Link {
     if (mesh_.env_.clock().Now() - up_since_ > kReconnectPauseMax) pause_ = kReconnectPauseMin;
     // Later: we stand inside the stream's callback.
     mesh_.loop_.Post([stream = std::shared_ptr<Stream>(std::move(stream_))] {});
-    Pause(status.ok() ? Unavailable("the peer ended the connection") : status);
+    if (state_ != State::kClosing || !refusal_.ok()) return Pause(status.ok() ? Unavailable("the peer ended the connection") : status);
+    mesh_.loop_.Cancel(timer_);
+    renewing_ = false;
+    state_ = State::kIdle;
+    if (queue_.bytes() > 0) Connect();
   }
 
   void Pause(const Status& why) {
     mesh_.loop_.Cancel(timer_);
+    renewing_ = false;
     const bool newly_refused = !refusal_.ok() && refusal_ != failure_;
     failure_ = refusal_.ok() ? Unavailable(why.message()) : std::exchange(refusal_, OkStatus());
     if (!failing_ || newly_refused) {  // Once per outage.
@@ -154,6 +179,10 @@ class PeerMesh::Link {
   Status failure_, refusal_;
   bool plain_ = false;  // The next try is without TLS: the last one with it failed, and it may be.
   bool pump_posted_ = false;
+  // The peer secret that this node used when it began to connect.
+  std::string own_secret_id_;
+  // If this is true, the connection ends once the queue is empty, or else when `timer_` fires.
+  bool renewing_ = false;
   TimerId timer_;
   std::shared_ptr<Link*> alive_;
 };
@@ -174,6 +203,7 @@ class PeerMesh::Inbound : public FrameReader {
   ~Inbound() override { mesh_.loop_.Cancel(timer_); }
 
   NodeId from() const { return from_; }
+  const Stream& stream() const { return *stream_; }
   const std::string& cluster_id() const { return cluster_id_; }
   void End() {
     ended_ = true;
@@ -293,11 +323,25 @@ void PeerMesh::SetPeer(NodeId id, std::string_view address) {
 Status PeerMesh::CheckCertificate(const Stream& stream, NodeId node, std::string_view address) const {
   X509* const certificate = CertificateOf(stream);
   if (certificate == nullptr) return OkStatus();  // Without TLS, or while a cluster goes over to it.
+  // The handshake may have begun before the secret was removed.
+  if (RestsOnRemovedSecret(stream)) return Status(absl::StatusCode::kPermissionDenied, "its peer secret is no longer valid");
   if (const std::string missing = MissingUsage(certificate, true, true); !missing.empty()) {
     return Status(absl::StatusCode::kPermissionDenied, Absl(StrCat("its certificate is for a client, not a node: ", missing)));
   }
   const auto parts = ParseHostPort(address);
   return CheckSpeaksFor(certificate, node, parts.ok() ? parts->host : "", options_.strict_certificates);
+}
+
+bool PeerMesh::RestsOnRemovedSecret(const Stream& stream) const {
+  const X509* const certificate = CertificateOf(stream);
+  return certificate != nullptr && options_.tls->IsOfRemovedSecret(*certificate);
+}
+
+void PeerMesh::FollowSecrets() {
+  for (auto& [peer, link] : links_) link->RenewIfOutdated();
+  for (auto& [number, inbound] : inbound_) {
+    if (RestsOnRemovedSecret(inbound->stream())) inbound->End();
+  }
 }
 
 // A node that has moved, or that nobody named so far: it can be answered.

@@ -27,6 +27,8 @@ namespace quadraft::net {
 inline constexpr Duration kReconnectPauseMin = milliseconds(20);
 inline constexpr Duration kReconnectPauseMax = seconds(1);
 inline constexpr Duration kHelloTimeout = seconds(5);
+// How long a connection that is being replaced may take to deliver what was queued for it.
+inline constexpr Duration kLinkRenewalTimeout = seconds(2);
 inline constexpr size_t kPeersMax = 1024;  // Strangers beyond are refused.
 // Each peer has one connection. The rest is for those that have not sent their hello yet.
 inline constexpr size_t kInboundConnectionsMax = kPeersMax + 256;
@@ -70,6 +72,11 @@ class PeerMesh {
   // found without a number. The mesh does not wait for it, and a failure is no news.
   void Greet(std::string_view address);
 
+  // Is called after the peer secrets have changed. It ends the connections of peers that proved a
+  // secret which is no longer valid. It also replaces this node's connections that rest on such a
+  // secret, or on one that this node no longer uses itself, without losing their messages.
+  void FollowSecrets();
+
   // These two are those of Network.
   void SetClusterId(std::string_view id);
   Status CheckPeer(NodeId peer) const;
@@ -83,6 +90,7 @@ class PeerMesh {
   class Inbound;
 
   Status CheckCertificate(const Stream& stream, NodeId node, std::string_view address) const;
+  bool RestsOnRemovedSecret(const Stream& stream) const;
   bool IsOtherCluster(std::string_view id) const;
   std::string HelloTo(NodeId peer) const;
   bool Meet(const proto::Hello& hello);  // False: a stranger.

@@ -83,7 +83,7 @@ StatusOr<std::unique_ptr<LdapLogin>> LdapLogin::Make(LdapOptions options) {
   PrepareLdap();
   QR_RETURN_IF_ERROR(CheckOptions(options));
   StatusOr<std::unique_ptr<TlsContext>> tls =
-      TlsContext::Load(TlsUse::kClient, {.authorities = options.authorities});
+      TlsContext::Load(TlsUse::kClient, {.authorities = options.authorities}, options.tls);
   if (!tls.ok()) return Annotate(tls.status(), "ldap-ca");
   return std::unique_ptr<LdapLogin>(new LdapLogin(std::move(options), *std::move(tls)));
 }

@@ -22,6 +22,7 @@
 #include "core/auth/principal.h"
 #include "core/base/status.h"
 #include "net/login/ldap_connection.h"
+#include "net/tls/policy.h"
 
 namespace quadraft::net {
 
@@ -58,6 +59,8 @@ struct LdapOptions {
   // After a check in which the connections to all servers failed, further checks fail at once for
   // this long, so that they do not all wait for the timeout.
   std::chrono::milliseconds rest{0};
+
+  TlsPolicy tls;
 };
 
 class LdapLogin {

@@ -116,6 +116,14 @@ StatusOr<std::string> TextOfKey(EVP_PKEY* key) {
   return TextOf(text.get());
 }
 
+bool SetValidity(X509* certificate, int days) {
+  ASN1_TIME* const begin = X509_getm_notBefore(certificate);
+  ASN1_TIME* const end = X509_getm_notAfter(certificate);
+  // RFC 5280, section 4.1.2.5, reserves this date for certificates that do not expire.
+  if (days == kWithoutExpiry) return ASN1_TIME_set(begin, 0) != nullptr && ASN1_TIME_set_string(end, "99991231235959Z") == 1;
+  return X509_gmtime_adj(begin, std::min(0L, days * kDayS) - kClockSlackS) != nullptr && X509_gmtime_adj(end, days * kDayS) != nullptr;
+}
+
 // `key`: whose certificate it is.
 StatusOr<std::string> Make(Issuer issuer, EVP_PKEY* key, std::string_view name, int days, const std::vector<std::pair<int, std::string>>& extensions) {
   if (name.empty() || name.size() > kNameBytesMax) return InvalidArgument("'", name, "': a certificate's name has 1 to ", kNameBytesMax, " bytes");
@@ -126,15 +134,16 @@ StatusOr<std::string> Make(Issuer issuer, EVP_PKEY* key, std::string_view name, 
   X509_NAME* const subject = X509_get_subject_name(x);
   bool good = key != nullptr && X509_set_version(x, X509_VERSION_3) == 1 &&
               ASN1_INTEGER_set_uint64(X509_get_serialNumber(x), serial >> 1 | 1) == 1 &&
-              X509_gmtime_adj(X509_getm_notBefore(x), std::min(0L, days * kDayS) - kClockSlackS) != nullptr &&
-              X509_gmtime_adj(X509_getm_notAfter(x), days * kDayS) != nullptr && X509_set_pubkey(x, key) == 1 &&
+              SetValidity(x, days) && X509_set_pubkey(x, key) == 1 &&
               X509_NAME_add_entry_by_NID(subject, NID_commonName, MBSTRING_UTF8, reinterpret_cast<const uint8_t*>(name.data()),
                                          static_cast<int>(name.size()), -1, 0) == 1 &&
               X509_set_issuer_name(x, issuer.certificate == nullptr ? subject : X509_get_subject_name(issuer.certificate)) == 1;
   X509V3_CTX context;
   X509V3_set_ctx(&context, issuer.certificate == nullptr ? x : issuer.certificate, x, nullptr, nullptr, 0);
   for (const auto& [nid, value] : extensions) good = good && Add(x, &context, nid, value);
-  good = good && X509_sign(x, issuer.key == nullptr ? key : issuer.key, EVP_sha256()) > 0;
+  EVP_PKEY* const signer = issuer.key == nullptr ? key : issuer.key;
+  // Ed25519 hashes the message itself.
+  good = good && X509_sign(x, signer, EVP_PKEY_id(signer) == EVP_PKEY_ED25519 ? nullptr : EVP_sha256()) > 0;
   const bssl::UniquePtr<BIO> text(BIO_new(BIO_s_mem()));
   if (!good || PEM_write_bio_X509(text.get(), x) != 1) return InvalidArgument("cannot make a certificate for '", name, "': ", WhatFailed());
   return TextOf(text.get());
@@ -159,17 +168,24 @@ StatusOr<std::string> Sign(const Identity& authority, EVP_PKEY* key, std::string
   return Make({signer.get(), signing_key.get()}, key, name, days, extensions);
 }
 
-}  // namespace
-
-StatusOr<Identity> MakeAuthority(std::string_view name, int days) {
-  const bssl::UniquePtr<EVP_PKEY> key = NewKey();
+StatusOr<Identity> AuthorityWith(EVP_PKEY* key, std::string_view name, int days, const std::string& constraints) {
   Identity made;
-  QR_ASSIGN_OR_RETURN(made.key, TextOfKey(key.get()));
+  QR_ASSIGN_OR_RETURN(made.key, TextOfKey(key));
   QR_ASSIGN_OR_RETURN(
       made.certificate,
-      Make({}, key.get(), name, days,
-           {{NID_basic_constraints, "critical,CA:TRUE"}, {NID_key_usage, "critical,keyCertSign,cRLSign"}, {NID_subject_key_identifier, "hash"}}));
+      Make({}, key, name, days,
+           {{NID_basic_constraints, constraints}, {NID_key_usage, "critical,keyCertSign,cRLSign"}, {NID_subject_key_identifier, "hash"}}));
   return made;
+}
+
+}  // namespace
+
+StatusOr<Identity> MakeAuthority(std::string_view name, int days) { return AuthorityWith(NewKey().get(), name, days, "critical,CA:TRUE"); }
+
+StatusOr<Identity> DeriveAuthority(std::string_view name, std::string_view seed) {
+  const bssl::UniquePtr<EVP_PKEY> key(
+      EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, reinterpret_cast<const uint8_t*>(seed.data()), seed.size()));
+  return AuthorityWith(key.get(), name, kWithoutExpiry, "critical,CA:TRUE,pathlen:0");
 }
 
 StatusOr<Identity> MakeIdentity(const Identity& authority, std::string_view name, const std::vector<std::string>& hosts, int days,

@@ -6,6 +6,7 @@
 #ifndef QUADRAFT_NET_TLS_CERTIFICATE_H_
 #define QUADRAFT_NET_TLS_CERTIFICATE_H_
 
+#include <limits>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,8 +21,14 @@ struct Identity {
   std::string certificate, key;  // PEM
 };
 
+// As a number of `days`, this makes a certificate valid from 1970 on and without an end.
+inline constexpr int kWithoutExpiry = std::numeric_limits<int>::max();
+
 // Signs itself, and others. InvalidArgument: a name that is empty or too long (64 bytes).
 StatusOr<Identity> MakeAuthority(std::string_view name, int days);
+// Returns an authority without expiry whose Ed25519 key has the 32 bytes of `seed`, so that all
+// holders of the seed have the same authority. It cannot sign further authorities.
+StatusOr<Identity> DeriveAuthority(std::string_view name, std::string_view seed);
 // For servers at `hosts` (names, or addresses without brackets; "node:3" for the node of that number), and for clients. InvalidArgument: a name, a host, or `authority` is
 // none. With `days` below 0 it has ended already.
 StatusOr<Identity> MakeIdentity(const Identity& authority, std::string_view name, const std::vector<std::string>& hosts, int days,

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "net/tls/certificate.h"
+#include "net/tls/peer_secret.h"
 #include "net/tls/pem_files.h"
 #include "openssl/err.h"
 #include "openssl/x509.h"
@@ -35,6 +36,8 @@ std::string LastReason() {
   const uint32_t error = ERR_peek_last_error();
   ERR_clear_error();
   if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) == SSL_R_WRONG_VERSION_NUMBER) return "the other end does not speak TLS";
+  if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) == SSL_R_HANDSHAKE_FAILURE_ON_CLIENT_HELLO)
+    return "HANDSHAKE_FAILURE_ON_CLIENT_HELLO: the other end may accept none of the offered cipher suites or groups";
   const char* const reason = error == 0 ? nullptr : ERR_reason_error_string(error);
   return reason == nullptr ? "" : reason;
 }
@@ -66,19 +69,23 @@ Status Believe(SSL_CTX* context, const std::string& authorities) {
 }
 
 int64_t Earlier(int64_t end, const X509* certificate) {
-  if (certificate == nullptr) return end;
+  if (certificate == nullptr || !PeerSecretIdOf(*certificate).empty()) return end;
   const int64_t other = UnixTime(*X509_get0_notAfter(certificate));
   return end == 0 ? other : std::min(end, other);
 }
 
 }  // namespace
 
-StatusOr<std::unique_ptr<TlsContext>> TlsContext::Load(TlsUse use, TlsFiles files) {
+StatusOr<std::unique_ptr<TlsContext>> TlsContext::Load(TlsUse use, TlsFiles files) { return Load(use, std::move(files), {}); }
+
+StatusOr<std::unique_ptr<TlsContext>> TlsContext::Load(TlsUse use, TlsFiles files, TlsPolicy policy, NodeId node) {
+  const bool has_secret = !files.secret.empty();
+  if (has_secret && use != TlsUse::kPeers && use != TlsUse::kPeersToBe) return InvalidArgument("a peer secret serves only between nodes");
   if (use == TlsUse::kClient && files.authorities.empty()) files.authorities = FindSystemAuthorities();
-  if (use != TlsUse::kClient && files.certificate.empty()) return InvalidArgument("TLS needs a certificate and its key");
+  if (use != TlsUse::kClient && files.certificate.empty() && !has_secret) return InvalidArgument("TLS needs a certificate and its key");
   if (files.certificate.empty() && !files.key.empty()) return InvalidArgument("the key ", files.key, " needs its certificate, too");
-  std::unique_ptr<TlsContext> context(new TlsContext(use, std::move(files)));
-  if (context->for_peers() && context->files_.authorities.empty()) {
+  std::unique_ptr<TlsContext> context(new TlsContext(use, std::move(files), std::move(policy), node));
+  if (context->for_peers() && context->files_.authorities.empty() && !has_secret) {
     return InvalidArgument("TLS between nodes needs the authority that signs their certificates");
   }
   if (const TlsFiles& said = context->files_; !said.revoked.empty()) {
@@ -87,30 +94,47 @@ StatusOr<std::unique_ptr<TlsContext>> TlsContext::Load(TlsUse use, TlsFiles file
     QR_RETURN_IF_ERROR(context->revocations_->Read());
   }
   context->stamps_ = context->Stamps();
-  QR_ASSIGN_OR_RETURN(context->context_, context->Make());
+  QR_ASSIGN_OR_RETURN(context->context_, context->Make(&context->secret_ids_));
   return context;
 }
 
-StatusOr<bssl::UniquePtr<SSL_CTX>> TlsContext::Make() const {
+StatusOr<bssl::UniquePtr<SSL_CTX>> TlsContext::Make(std::vector<std::string>* secret_ids) const {
   bssl::UniquePtr<SSL_CTX> made(SSL_CTX_new(TLS_method()));
   if (made == nullptr) return Internal("no TLS context: ", LastReason());
-  SSL_CTX_set_min_proto_version(made.get(), for_peers() ? TLS1_3_VERSION : TLS1_2_VERSION);
   SSL_CTX_set_options(made.get(), SSL_OP_NO_TICKET);
   SSL_CTX_set_session_cache_mode(made.get(), SSL_SESS_CACHE_OFF);
   if (!files_.certificate.empty()) QR_RETURN_IF_ERROR(UseCertificate(made.get(), files_));
+  if (!files_.secret.empty()) QR_RETURN_IF_ERROR(UseSecrets(made.get(), secret_ids));
+  const Status allowed = ApplyTlsPolicy(policy_, for_peers() ? TlsParty::kNodes : TlsParty::kOthers, use_ != TlsUse::kClient, made.get());
+  if (!allowed.ok()) return files_.certificate.empty() ? allowed : Annotate(allowed, files_.certificate);
   const std::string missing = for_peers() ? MissingUsage(SSL_CTX_get0_certificate(made.get()), true, true) : "";
   if (!missing.empty()) {
     return InvalidArgument("the certificate ", files_.certificate, " cannot be used between nodes, which connect to each other: ", missing,
                            "; set a separate one with --peer-cert and --peer-key");
   }
   QR_RETURN_IF_ERROR(CheckBoundNode(*made));
-  if (!files_.authorities.empty()) {
-    QR_RETURN_IF_ERROR(Believe(made.get(), files_.authorities));
+  if (!files_.authorities.empty()) QR_RETURN_IF_ERROR(Believe(made.get(), files_.authorities));
+  if (!files_.authorities.empty() || !files_.secret.empty()) {
     const int needed = use_ == TlsUse::kServerOfAll ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
     SSL_CTX_set_verify(made.get(), SSL_VERIFY_PEER | needed, nullptr);
   }
   if (revocations_ != nullptr) revocations_->Guard(made.get());
   return made;
+}
+
+Status TlsContext::UseSecrets(SSL_CTX* context, std::vector<std::string>* ids) const {
+  QR_ASSIGN_OR_RETURN(const std::vector<PeerSecret> secrets, ReadPeerSecrets(files_.secret));
+  for (const PeerSecret& secret : secrets) ids->push_back(secret.id);
+  QR_RETURN_IF_ERROR(TrustPeerSecrets(secrets, context));
+  return files_.certificate.empty() ? ShowCertificateOf(secrets.front(), secret_node_, context) : OkStatus();
+}
+
+std::string TlsContext::own_secret_id() const { return files_.certificate.empty() && !secret_ids_.empty() ? secret_ids_.front() : ""; }
+
+bool TlsContext::IsOfRemovedSecret(const X509& certificate) const {
+  if (secret_ids_.empty()) return false;
+  const std::string id = PeerSecretIdOf(certificate);
+  return !id.empty() && std::find(secret_ids_.begin(), secret_ids_.end(), id) == secret_ids_.end();
 }
 
 bssl::UniquePtr<SSL> TlsContext::Accept() const {
@@ -133,12 +157,14 @@ bssl::UniquePtr<SSL> TlsContext::Connect(const std::string& host) const {
   return ssl;
 }
 
-std::string TlsContext::Stamps() const { return StampsOf({files_.certificate, files_.key, files_.authorities}); }
+std::string TlsContext::Stamps() const { return StampsOf({files_.certificate, files_.key, files_.authorities, files_.secret}); }
 
 Status TlsContext::Reload() {
   std::string stamps = Stamps();
   if (stamps == stamps_) return OkStatus();
-  QR_ASSIGN_OR_RETURN(context_, Make());
+  std::vector<std::string> secret_ids;
+  QR_ASSIGN_OR_RETURN(context_, Make(&secret_ids));
+  secret_ids_ = std::move(secret_ids);
   stamps_ = std::move(stamps);
   return OkStatus();
 }
@@ -181,10 +207,11 @@ std::string ExplainTls(const SSL* ssl) {
   std::string text = LastReason();
   if (verdict == X509_V_OK || verdict == X509_V_ERR_INVALID_CALL) return text;  // The latter: it did not come so far.
   StrAppend(&text, text.empty() ? "" : ": ", X509_verify_cert_error_string(verdict));
-  if (verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH) {
-    const bssl::UniquePtr<X509> other(SSL_get_peer_certificate(ssl));
-    if (other != nullptr) StrAppend(&text, "; it is for ", NamesOf(*other));
-  }
+  const bssl::UniquePtr<X509> other(SSL_get_peer_certificate(ssl));
+  if (other == nullptr) return text;
+  if (verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH) StrAppend(&text, "; it is for ", NamesOf(*other));
+  if (const std::string id = PeerSecretIdOf(*other); !id.empty())
+    StrAppend(&text, "; the other end uses the peer secret ", id, ", which is not in this node's peer-secret");
   return text;
 }
 
