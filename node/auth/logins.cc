@@ -8,7 +8,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "core/auth/secrets.h"
-#include "core/base/bytes.h"
+#include "node/auth/external_command.h"
+#include "node/auth/external_proxy.h"
 #include "node/base/small_json.h"
 
 namespace quadraft::node {
@@ -26,6 +27,15 @@ Status Unauthenticated(std::string_view what) {
 }
 // One text for all of them: nobody learns which names there are, nor who judges them.
 Status WrongPassword() { return Unauthenticated("the name or the password is wrong"); }
+
+Status UnknownToken() {
+  return Unauthenticated("the token is unknown, has expired, or was revoked");
+}
+
+// A signed JWT has three parts, of which the first is a JSON object in Base64.
+bool LooksLikeJwt(std::string_view token) {
+  return token.starts_with("ey") && std::ranges::count(token, '.') == 2;
+}
 
 // A directory's messages repeat the name that the client typed, which may hold any bytes.
 std::string ForLoginLog(const Status& status) { return absl::Utf8SafeCEscape(status.message()); }
@@ -58,7 +68,9 @@ Logins::Logins(Env& env, Access& access, LoginOptions options)
       access_(access),
       options_(std::move(options)),
       salt_(Secret(auth::kSaltBytes)),
-      issuer_(env, options_.issuer) {}
+      issuer_(env, options_.issuer),
+      command_(options_.command ? std::make_shared<CommandLogins>(env, options_.command)
+                                : nullptr) {}
 
 std::string Logins::HostOf(std::string_view client) {
   return std::string(client.substr(0, client.rfind(':')));
@@ -71,11 +83,7 @@ bool Logins::AsksForCode(const auth::Principal& by) const {
 }
 
 std::string Logins::Secret(size_t bytes) {
-  if (options_.secrets) return options_.secrets(bytes);
-  std::string secret;
-  while (secret.size() < bytes) PutFixed<uint64_t>(&secret, env_.random("secrets").Next());
-  secret.resize(bytes);
-  return secret;
+  return options_.secrets ? options_.secrets(bytes) : env_.Secret(bytes);
 }
 
 Task<StatusOr<PrincipalPtr>> Logins::Identify(const http::Request& request, http::Headers* answer) {
@@ -99,11 +107,15 @@ Status Logins::CheckNotLocalAccount(const auth::Principal& by) const {
 
 Task<StatusOr<PrincipalPtr>> Logins::ByCredentials(const http::Request& request,
                                                    http::Headers* answer) {
+  // A proxy may pass on the credentials that it has checked itself, which mean nothing here.
+  if (ProxyNamesUser(options_.proxy, request)) {
+    QR_CO_ASSIGN_OR_RETURN(auth::Principal by, UserOfProxy(options_.proxy, request));
+    co_return std::make_shared<const auth::Principal>(std::move(by));
+  }
   const std::string_view shown = http::Find(request.headers, "authorization");
   if (const auto token = Behind("bearer", shown)) {
-    const bool own = token->starts_with(auth::kTokenPrefix) || options_.issuer.issuer.empty();
-    if (own) co_return ByToken(*token);
-    co_return co_await issuer_.Identify(std::string(*token));
+    if (token->starts_with(auth::kTokenPrefix)) co_return ByToken(*token);
+    co_return co_await ByBearer(std::string(*token));
   }
   if (const auto basic = Behind("basic", shown)) {
     auto pair = ReadBasic(*basic);
@@ -126,8 +138,58 @@ Task<StatusOr<PrincipalPtr>> Logins::ByCredentials(const http::Request& request,
   }
   if (!shown.empty())
     co_return Unauthenticated("Authorization has a scheme that is not known here");
+  if (!ProxyOf(options_.proxy, request).empty()) {
+    co_return Unauthenticated(StrCat("this request needs a login, and the proxy names no user in ",
+                                     options_.proxy.user_header));
+  }
   if (PrincipalPtr by = ByCertificate(request.certificate_names)) co_return by;
   co_return Unauthenticated("this request needs a login");
+}
+
+Task<StatusOr<PrincipalPtr>> Logins::ByBearer(std::string token) {
+  const bool has_issuer = !options_.issuer.issuer.empty();
+  if (command_ != nullptr && !(has_issuer && LooksLikeJwt(token)))
+    co_return co_await ByCommandToken(std::move(token));
+  if (!has_issuer) co_return ByToken(token);
+  co_return co_await issuer_.Identify(std::move(token));
+}
+
+Task<StatusOr<PrincipalPtr>> Logins::ByCommandToken(std::string token) {
+  const std::string digest = auth::HmacSha256(StrCat(salt_, "token"), token);
+  if (PrincipalPtr known = Recall(digest)) co_return known;
+  // A client that repeats a refused token must not start a process each time.
+  if (!MayTry(digest).ok()) co_return UnknownToken();
+  StatusOr<auth::Principal> said = co_await command_->ByToken(std::move(token));
+  if (absl::IsUnauthenticated(said.status())) {
+    NoteFailure(digest);
+    co_return UnknownToken();
+  }
+  QR_CO_RETURN_IF_ERROR(said.status());
+  failed_.erase(digest);
+  auto by = std::make_shared<const auth::Principal>(*std::move(said));
+  Remember(digest, by, env_.clock().Now() + kDirectoryAge);
+  co_return by;
+}
+
+Task<StatusOr<PrincipalPtr>> Logins::ByCommandPassword(std::string user, std::string password) {
+  StatusOr<auth::Principal> by =
+      co_await command_->ByPassword(std::move(user), std::move(password));
+  if (absl::IsUnauthenticated(by.status())) co_return WrongPassword();
+  QR_CO_RETURN_IF_ERROR(by.status());
+  // The command may answer with another name than the one that was typed.
+  QR_CO_RETURN_IF_ERROR(CheckNotLocalAccount(*by));
+  co_return std::make_shared<const auth::Principal>(*std::move(by));
+}
+
+PrincipalPtr Logins::Recall(const std::string& digest) const {
+  const auto fitted = fitted_.find(digest);
+  if (fitted == fitted_.end() || env_.clock().Now() >= fitted->second.until) return nullptr;
+  return fitted->second.by;
+}
+
+void Logins::Remember(const std::string& digest, PrincipalPtr by, MonotonicTime until) {
+  if (fitted_.size() >= kFittedMax) fitted_.clear();
+  fitted_[digest] = {std::move(by), until};
 }
 
 std::string Logins::ClaimedName(const http::Request& request) {
@@ -159,9 +221,6 @@ Task<StatusOr<PrincipalPtr>> Logins::ByTicket(std::string token, http::Headers* 
 }
 
 StatusOr<PrincipalPtr> Logins::ByToken(std::string_view token) {
-  const auto refused = [] {
-    return Unauthenticated("the token is unknown, has expired, or was revoked");
-  };
   if (!options_.first_admin_token.empty() && auth::SameSecret(token, options_.first_admin_token)) {
     if (access_.HasAdmin())
       return Unauthenticated(
@@ -170,7 +229,7 @@ StatusOr<PrincipalPtr> Logins::ByToken(std::string_view token) {
         auth::Principal{.name = "first-admin", .proof = std::string(kFirstAdminProof)});
   }
   const auto name = auth::NameOfToken(token);
-  if (!name) return refused();
+  if (!name) return UnknownToken();
   const auth::Account* const account = access_.Find(StrCat(auth::kTokenRecords, *name));
   if (account == nullptr && *name == "first-admin" && !access_.HasAdmin()) {
     return Unauthenticated(
@@ -179,15 +238,15 @@ StatusOr<PrincipalPtr> Logins::ByToken(std::string_view token) {
         "--role admin`)");
   }
   if (account == nullptr || !auth::SameSecret(auth::Sha256Hex(token), account->hash))
-    return refused();
+    return UnknownToken();
   if (account->ends != 0 &&
       env_.clock().WallNow() >= WallTime{static_cast<int64_t>(account->ends) * 1'000'000})
-    return refused();
+    return UnknownToken();
   auth::Principal by{.name = std::string(*name), .proof = "token", .login = std::string(*name)};
   if (!account->user.empty()) {
     by.name = account->user;
     by.limit = account->role;
-    if (access_.Find(StrCat(auth::kUserRecords, by.name)) == nullptr) return refused();
+    if (access_.Find(StrCat(auth::kUserRecords, by.name)) == nullptr) return UnknownToken();
   }
   return std::make_shared<const auth::Principal>(std::move(by));
 }
@@ -214,18 +273,19 @@ Task<StatusOr<PrincipalPtr>> Logins::ByPassword(std::string user, std::string pa
   const auth::Account* const account = access_.Find(StrCat(auth::kUserRecords, user));
   std::string kept = account == nullptr ? std::string() : account->password;
   const std::string digest = auth::HmacSha256(salt_, StrCat(user, "\n", kept, "\n", password));
-  const auto fitted = fitted_.find(digest);
-  if (fitted != fitted_.end() && env_.clock().Now() < fitted->second.until &&
-      CheckNotLocalAccount(*fitted->second.by).ok())
-    co_return fitted->second.by;
+  if (PrincipalPtr known = Recall(digest); known != nullptr && CheckNotLocalAccount(*known).ok())
+    co_return known;
   QR_CO_RETURN_IF_ERROR(MayTry(place));
-  const bool here = !kept.empty() || !options_.directory;
-  auto by = co_await Compare(std::move(user), std::move(password), std::move(kept));
+  const bool asks_command = kept.empty() && command_ != nullptr;
+  const bool here = !kept.empty() || (!options_.directory && !asks_command);
+  StatusOr<PrincipalPtr> by = WrongPassword();
+  if (!asks_command || options_.directory) by = co_await Compare(user, password, std::move(kept));
+  if (asks_command && absl::IsUnauthenticated(by.status()))
+    by = co_await ByCommandPassword(std::move(user), std::move(password));
   if (absl::IsUnauthenticated(by.status())) NoteFailure(place);
   if (!by.ok()) co_return by;
   failed_.erase(place);
-  if (fitted_.size() >= kFittedMax) fitted_.clear();
-  fitted_[digest] = {*by, here ? MonotonicTime::max() : env_.clock().Now() + kDirectoryAge};
+  Remember(digest, *by, here ? MonotonicTime::max() : env_.clock().Now() + kDirectoryAge);
   co_return by;
 }
 

@@ -9,11 +9,13 @@
 //   Authorization: Bearer eyJ...       a token that an identity provider has signed (issuer.h)
 //   Authorization: Negotiate ...       a Kerberos ticket
 //   a client certificate               its first name that is a user's, or else its common name
+//   a header of a trusted proxy        the user that it names (external_proxy.h)
 //
 // Browsers that have logged in send a cookie instead (browser_login.h).
 //
-// If a directory is configured, it checks the passwords of names that have no password here. No
-// outside party can log in a user who has a password here (CheckNotLocalAccount).
+// If a directory is configured, it checks the passwords of names that have no password here. A
+// command (external_command.h) checks the passwords and tokens that remain. No outside party can
+// log in a user who has a password here (CheckNotLocalAccount).
 //
 // Passwords are deliberately slow to compare. Workers compare a few at a time, and a match is
 // cached for a while. After wrong passwords, a name has to wait before its next attempt, and longer
@@ -23,8 +25,10 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/task.h"
 #include "core/env/env.h"
@@ -34,9 +38,18 @@
 
 namespace quadraft::node {
 
+class CommandLogins;
+
+struct ProxyLoginOptions {
+  // A client is a trusted proxy if its certificate has one of these names.
+  std::vector<std::string> names;
+  // The names of the headers, in lower case. Without `groups_header` the proxy names no groups.
+  std::string user_header = "x-forwarded-user", groups_header;
+};
+
 struct LoginOptions {
   // Returns `bytes` unguessable bytes for salts, tokens and keys. If this is null, they come from
-  // Env, whose random numbers can be guessed.
+  // Env::Secret.
   std::function<std::string(size_t bytes)> secrets;
   // This token admits the client that creates the first admin, and is invalid afterwards. It is
   // empty if there is no such token.
@@ -60,6 +73,16 @@ struct LoginOptions {
     std::string reply;
   };
   std::function<StatusOr<Ticket>(const std::string& token)> ticket;
+
+  struct CommandAnswer {
+    int exit_code = 0;
+    std::string output, errors;
+  };
+  // Runs the program of auth-command with this standard input. It is called on workers, and must
+  // bound its own time and output. It is null if there is no such program.
+  using RunCommand = std::function<StatusOr<CommandAnswer>(const std::string& input)>;
+  RunCommand command;
+  ProxyLoginOptions proxy;
 };
 
 class Logins {
@@ -67,7 +90,7 @@ class Logins {
   // How many passwords may be hashed at once, and how many may wait for that.
   static constexpr size_t kHashingMax = 2, kHashingWaitMax = 64;
   static constexpr size_t kFittedMax = 10'000, kFailedMax = 10'000;
-  // How long an answer of the directory is cached.
+  // How long an answer of the directory or the command is cached.
   static constexpr Duration kDirectoryAge = seconds(60);
   // How often a name may fail from one address before it has to wait.
   static constexpr int kFreeFailures = 3;
@@ -85,11 +108,13 @@ class Logins {
   // Returns the response headers that ask for the kinds of credentials that this node accepts.
   http::Headers Challenges() const;
 
-  // Returns true if users without a password here can log in through a directory, Kerberos tickets
-  // or an identity provider.
+  // Returns true if users without a password here can log in through a directory, Kerberos tickets,
+  // an identity provider, a command or a proxy.
   bool AsksOthers() const {
-    return options_.directory || options_.ticket || !options_.issuer.issuer.empty();
+    return options_.directory || options_.ticket || !options_.issuer.issuer.empty() ||
+           options_.command || !options_.proxy.names.empty();
   }
+  const ProxyLoginOptions& proxy() const { return options_.proxy; }
   bool admits_first_admin() const { return !options_.first_admin_token.empty(); }
   void TellOfFirstAdmin(bool good) {
     if (options_.on_first_admin) options_.on_first_admin(good);
@@ -105,7 +130,7 @@ class Logins {
                                           std::string client);
   static std::string HostOf(std::string_view client);
   static bool IsByPassword(const auth::Principal& by) {
-    return by.proof == "password" || by.proof == "ldap";
+    return by.proof == "password" || by.proof == "ldap" || by.proof == "command";
   }
   // Returns true if the user needs a one-time code besides the password (one_time_codes.h).
   bool AsksForCode(const auth::Principal& by) const;
@@ -121,6 +146,12 @@ class Logins {
     MonotonicTime wait_until;
   };
   Task<StatusOr<PrincipalPtr>> ByCredentials(const http::Request& request, http::Headers* answer);
+  Task<StatusOr<PrincipalPtr>> ByBearer(std::string token);
+  Task<StatusOr<PrincipalPtr>> ByCommandToken(std::string token);
+  Task<StatusOr<PrincipalPtr>> ByCommandPassword(std::string user, std::string password);
+  // Returns the cached login for this digest of a credential, or null if it has none or it expired.
+  PrincipalPtr Recall(const std::string& digest) const;
+  void Remember(const std::string& digest, PrincipalPtr by, MonotonicTime until);
   StatusOr<PrincipalPtr> ByToken(std::string_view token);
   Task<StatusOr<PrincipalPtr>> ByTicket(std::string token, http::Headers* answer);
   // Returns the principal that the name and password prove, according to the directory or to the
@@ -137,7 +168,7 @@ class Logins {
   // The salt of the keys of `fitted_`.
   const std::string salt_;
   // A cached login with its expiry. Its key is a digest of the name, the password and the stored
-  // hash.
+  // hash, or of a token that the command has accepted.
   struct Fitted {
     PrincipalPtr by;
     MonotonicTime until;
@@ -147,6 +178,8 @@ class Logins {
   std::map<std::string, Failures> failed_;
   size_t hashing_ = 0, waiting_ = 0;
   Issuer issuer_;
+  // This is null if no command is configured.
+  const std::shared_ptr<CommandLogins> command_;
 };
 
 }  // namespace quadraft::node

@@ -8,7 +8,7 @@ import { Rights } from "./rights";
 
 const proofs: Record<string, string> = {
   password: "a password", ldap: "a password of the directory", token: "a token", certificate: "a certificate", jwt: "the identity provider",
-  kerberos: "a Kerberos ticket",
+  kerberos: "a Kerberos ticket", command: "a password that a program checked", "command-token": "a token that a program checked", proxy: "a proxy",
 };
 
 export default function AccountPage() {
@@ -29,7 +29,7 @@ export default function AccountPage() {
       <p class="soft">Logged in with {proofs[me.proof ?? ""] ?? me.proof}.{me.csrf && " A session lasts eight hours."}</p>
       <Rights me={me} />
       {me.proof === "password" && <Password name={me.name} />}
-      {(me.proof === "password" || me.proof === "ldap") && me.csrf && <Codes known={me.code} />}
+      {(me.proof === "password" || me.proof === "ldap" || me.proof === "command") && me.csrf && <Codes known={me.code} />}
     </div>
   );
 }
