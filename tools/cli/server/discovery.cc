@@ -2,24 +2,15 @@
 
 #include <arpa/inet.h>
 #include <arpa/nameser.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
-#include <poll.h>
 #include <resolv.h>
-#include <signal.h>
-#include <spawn.h>
-#include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "core/raft/configuration.h"
-
-extern char** environ;
+#include "net/env/subprocess.h"
 
 namespace quadraft::cli {
 namespace {
@@ -83,67 +74,18 @@ StatusOr<std::vector<std::string>> LookUpServices(const std::string& name) {
   return addresses;
 }
 
-// What the program prints, until it ends.
-StatusOr<std::string> OutputOf(pid_t child, int from) {
-  const auto until = std::chrono::steady_clock::now() + kProgramTimeout;
-  std::string output;
-  Status failed;
-  while (failed.ok()) {
-    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
-                          until - std::chrono::steady_clock::now())
-                          .count();
-    pollfd wait = {.fd = from, .events = POLLIN, .revents = 0};
-    char bytes[4096];
-    if (left <= 0 || poll(&wait, 1, static_cast<int>(left)) == 0) {
-      failed = DeadlineExceeded("it did not end within ", kProgramTimeout.count(), " s");
-    } else if (const ssize_t got = read(from, bytes, sizeof(bytes)); got <= 0) {
-      break;
-    } else if (output.append(bytes, static_cast<size_t>(got)).size() > kOutputBytesMax) {
-      failed = ResourceExhausted("it prints more than ", kOutputBytesMax, " bytes");
-    }
-  }
-  if (!failed.ok()) kill(child, SIGKILL);
-  int status = 0;
-  waitpid(child, &status, 0);
-  QR_RETURN_IF_ERROR(failed);
-  if (status != 0)
-    return Unavailable("it ended with ", WIFEXITED(status) ? StrCat("code ", WEXITSTATUS(status))
-                                                           : StrCat("signal ", WTERMSIG(status)));
-  return output;
-}
-
 StatusOr<std::vector<std::string>> RunProgram(const std::string& command, NodeId node,
                                               const std::string& address) {
-  int pipe_ends[2];
-  if (pipe2(pipe_ends, O_CLOEXEC) != 0) return Unavailable("no pipe: ", strerror(errno));
-  std::vector<std::string> variables = {StrCat("QUADRAFT_NODE=", node),
-                                        StrCat("QUADRAFT_ADVERTISE=", address)};
-  std::vector<char*> environment = {variables[0].data(), variables[1].data()};
-  for (char** one = environ; *one != nullptr; ++one) environment.push_back(*one);
-  environment.push_back(nullptr);
-  std::string shell = "sh", flag = "-c", line = StrCat("exec ", command);
-  char* const arguments[] = {shell.data(), flag.data(), line.data(), nullptr};
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, pipe_ends[1], STDOUT_FILENO);
-  posix_spawnattr_t attributes;  // The node's signals are blocked, the program's are not.
-  posix_spawnattr_init(&attributes);
-  sigset_t none;
-  sigemptyset(&none);
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-  pid_t child = 0;
-  const int error =
-      posix_spawn(&child, "/bin/sh", &actions, &attributes, arguments, environment.data());
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&actions);
-  close(pipe_ends[1]);
-  StatusOr<std::string> output = Unavailable("it cannot be started: ", strerror(error));
-  if (error == 0) output = OutputOf(child, pipe_ends[0]);
-  close(pipe_ends[0]);
-  QR_RETURN_IF_ERROR(output.status());
+  const net::Command program = {
+      .command = StrCat("exec ", command),
+      .variables = {StrCat("QUADRAFT_NODE=", node), StrCat("QUADRAFT_ADVERTISE=", address)},
+      .timeout = kProgramTimeout,
+      .output_bytes_max = kOutputBytesMax,
+      .shares_errors = true};
+  QR_ASSIGN_OR_RETURN(const net::CommandResult result, net::RunCommand(program));
+  if (result.exit_code != 0) return Unavailable("it ended with code ", result.exit_code);
   std::vector<std::string> addresses;
-  for (std::string_view rest = *output; !rest.empty() && addresses.size() < kAddressesMax;) {
+  for (std::string_view rest = result.output; !rest.empty() && addresses.size() < kAddressesMax;) {
     const size_t end = std::min(rest.find('\n'), rest.size());
     const std::string found(rest.substr(0, end));
     rest.remove_prefix(std::min(end + 1, rest.size()));
