@@ -4,6 +4,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
+#include "node/cluster/strict_profile.h"
 
 namespace quadraft::node {
 namespace {
@@ -19,6 +20,11 @@ void ForEachSetting(const txn::RecordTable& table, Do what) {
     // A newer program may know others.
     if (setting != nullptr) what(*setting, DecodeSettingValue(it->second));
   }
+}
+
+// A node that is not strict, or a restored backup, may have given the cluster such a value.
+bool BreaksProfile(const SettingsInForce& own, const Setting& setting, const SettingValue& value) {
+  return HasStrictProfile(own) && !StrictGapOf(setting.name, value).empty();
 }
 
 }  // namespace
@@ -49,6 +55,7 @@ Status LiveSettings::SetOwn(RuntimeSettings rules, SettingsInForce settings) {
   QR_RETURN_IF_ERROR(sparql::AllowList::Parse(rules.load_allow).status());
   if (const auto calls = settings.find("saga-allow"); calls != settings.end())
     QR_RETURN_IF_ERROR(CheckRule(calls->first, calls->second.value));
+  QR_RETURN_IF_ERROR(StrictRefusal(FindStrictGaps(settings)));
   own_ = std::move(rules);
   settings_ = std::move(settings);
   Refresh();
@@ -85,6 +92,7 @@ void LiveSettings::Refresh() {
     if (!good)
       return env_.Log(LogLevel::kError, StrCat("the cluster's value of ", setting.name,
                                                " cannot be read: this node uses its own value"));
+    if (BreaksProfile(settings_, setting, *value)) return;
     SetRule(setting.name, *value, &effective_);
     values_[setting.name] = *value;
   });
@@ -100,8 +108,14 @@ SettingsInForce LiveSettings::InForce() {
       all.try_emplace(std::string(setting.name), SettingInForce{StandardValue(setting), "default"});
   }
   ForEachSetting(state_.records(),
-                 [&all](const Setting& setting, const StatusOr<SettingValue>& value) {
-                   if (value.ok()) all[std::string(setting.name)] = {*value, "cluster"};
+                 [&](const Setting& setting, const StatusOr<SettingValue>& value) {
+                   if (!value.ok()) return;
+                   SettingInForce& shown = all[std::string(setting.name)];
+                   if (BreaksProfile(settings_, setting, *value)) {
+                     shown.origin += " (profile strict disregards the cluster's value)";
+                   } else {
+                     shown = {*value, "cluster"};
+                   }
                  });
   return all;
 }

@@ -37,7 +37,7 @@ class LiveSettings {
       : env_(env), state_(state), changed_(std::move(changed)) {}
 
   // Sets the node's own settings, at its start and on a reload. Returns InvalidArgument and changes
-  // nothing if an allow list is invalid.
+  // nothing if an allow list is invalid, or if the settings break their profile (strict_profile.h).
   Status SetOwn(RuntimeSettings rules, SettingsInForce settings);
 
   const RuntimeSettings& Now();

@@ -26,11 +26,15 @@ bool Climbs(std::string_view rest) {
 
 }  // namespace
 
+std::string_view UrlOfAllowance(std::string_view entry) {
+  const size_t divider = FindDivider(entry);
+  return divider == std::string_view::npos ? entry : entry.substr(divider + 1);
+}
+
 StatusOr<AllowList> AllowList::Parse(const std::vector<std::string>& entries) {
   AllowList list;
   for (const std::string& text : entries) {
-    const size_t divider = FindDivider(text);
-    Entry entry{text.substr(0, divider), divider == std::string::npos ? text : text.substr(divider + 1)};
+    Entry entry{text.substr(0, FindDivider(text)), std::string(UrlOfAllowance(text))};
     if (!rdf::IsAbsoluteIri(entry.iri) || rdf::FindForbiddenInIri(text) != std::string_view::npos) {
       return InvalidArgument("'", text, "' is not an absolute IRI");
     }

@@ -15,6 +15,9 @@
 
 namespace quadraft::sparql {
 
+// Returns the part of an entry that says where to ask.
+std::string_view UrlOfAllowance(std::string_view entry);
+
 class AllowList {
  public:
   // InvalidArgument: no absolute IRI, or one that is neither http nor https without an address to ask instead.

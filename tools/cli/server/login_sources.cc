@@ -5,11 +5,14 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "core/auth/jwt.h"
+#include "net/env/subprocess.h"
 #include "net/http/percent.h"
 #include "net/login/kerberos.h"
 #include "net/login/ldap.h"
+#include "node/base/small_json.h"
 #include "tools/cli/common/login.h"
 
 namespace quadraft::cli {
@@ -17,6 +20,7 @@ namespace {
 
 // While no directory server answers, only one login in this time waits for them.
 constexpr std::chrono::seconds kDirectoryRest{5};
+constexpr std::chrono::seconds kAuthCommandTimeout{5};
 
 // Returns whether the clients' certificates come from another authority than the nodes' own. The
 // nodes' authority can make a node, so it can do everything anyway.
@@ -91,6 +95,7 @@ Status SetDirectory(const StartOptions& options, node::LoginOptions* logins) {
                         .group_filter = options.ldap_group_filter,
                         .group_attribute = options.ldap_group_attribute,
                         .rest = kDirectoryRest};
+  QR_ASSIGN_OR_RETURN(ldap.tls, TlsPolicyOf(options));
   if (!options.ldap_service_password_file.empty()) {
     QR_ASSIGN_OR_RETURN(ldap.service_password, ReadSecret(options.ldap_service_password_file));
   }
@@ -115,6 +120,55 @@ Status SetTickets(const StartOptions& options, node::LoginOptions* logins) {
   return OkStatus();
 }
 
+void SetCommand(const StartOptions& options, node::LoginOptions* logins) {
+  if (options.auth_command.empty()) return;
+  using Answer = node::LoginOptions::CommandAnswer;
+  logins->command = [line = options.auth_command](const std::string& input) -> StatusOr<Answer> {
+    QR_ASSIGN_OR_RETURN(net::CommandResult result,
+                        net::RunCommand({.command = line,
+                                         .input = input,
+                                         .timeout = kAuthCommandTimeout,
+                                         .output_bytes_max = node::kSmallJsonBytesMax}));
+    return Answer{result.exit_code, std::move(result.output), std::move(result.errors)};
+  };
+}
+
+// Returns the header's name in lower case, as requests have it.
+StatusOr<std::string> ProxyHeaderOf(std::string_view flag, const std::string& name) {
+  const std::string lower = absl::AsciiStrToLower(name);
+  if (lower.empty() ||
+      lower.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
+    return InvalidArgument(flag, ": \"", name,
+                           "\" is no name of a header; write one like X-Forwarded-User");
+  }
+  if (lower == "authorization" || lower == "cookie")
+    return InvalidArgument(flag, ": ", name, " carries credentials; choose another header");
+  return lower;
+}
+
+Status SetProxy(const StartOptions& options, node::ProxyLoginOptions* proxy) {
+  if (options.auth_proxy.empty()) {
+    if (options.auth_proxy_groups_header.empty()) return OkStatus();
+    return InvalidArgument("--auth-proxy-groups-header goes with --auth-proxy");
+  }
+  if (options.tls_client_ca.empty()) {
+    return InvalidArgument(
+        "--auth-proxy needs --tls-client-ca, because the node knows a proxy only by its client "
+        "certificate");
+  }
+  // A certificate without a common name has an empty one.
+  if (std::ranges::find(options.auth_proxy, "") != options.auth_proxy.end())
+    return InvalidArgument("--auth-proxy: a name is empty; give a name of the proxy's certificate");
+  proxy->names = options.auth_proxy;
+  QR_ASSIGN_OR_RETURN(proxy->user_header,
+                      ProxyHeaderOf("--auth-proxy-user-header", options.auth_proxy_user_header));
+  if (options.auth_proxy_groups_header.empty()) return OkStatus();
+  QR_ASSIGN_OR_RETURN(proxy->groups_header, ProxyHeaderOf("--auth-proxy-groups-header",
+                                                          options.auth_proxy_groups_header));
+  if (proxy->groups_header != proxy->user_header) return OkStatus();
+  return InvalidArgument("--auth-proxy-groups-header must differ from --auth-proxy-user-header");
+}
+
 }  // namespace
 
 Status SetLoginSources(const StartOptions& options, node::LoginOptions* logins) {
@@ -122,6 +176,8 @@ Status SetLoginSources(const StartOptions& options, node::LoginOptions* logins) 
       !options.tls_client_ca.empty() && HasExternalClientAuthority(options);
   QR_RETURN_IF_ERROR(SetIssuer(options, &logins->issuer));
   QR_RETURN_IF_ERROR(SetDirectory(options, logins));
+  SetCommand(options, logins);
+  QR_RETURN_IF_ERROR(SetProxy(options, &logins->proxy));
   return SetTickets(options, logins);
 }
 

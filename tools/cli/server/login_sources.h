@@ -1,5 +1,5 @@
 // Who else may say who somebody is, as the settings have it: an identity provider, a directory,
-// Kerberos.
+// Kerberos, a command or a proxy.
 #ifndef QUADRAFT_TOOLS_CLI_SERVER_LOGIN_SOURCES_H_
 #define QUADRAFT_TOOLS_CLI_SERVER_LOGIN_SOURCES_H_
 

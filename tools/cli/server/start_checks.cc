@@ -5,11 +5,16 @@
 #include <initializer_list>
 #include <map>
 #include <string_view>
+#include <tuple>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "core/settings/usable.h"
 #include "net/env/address.h"
 #include "node/cluster/live_settings.h"
+#include "node/cluster/strict_profile.h"
+#include "tools/cli/server/start_options.h"
+#include "tools/cli/server/watch_options.h"
 
 namespace quadraft::cli {
 namespace {
@@ -68,9 +73,9 @@ Status CheckListeners(const SettingsInForce& settings, const net::EpollOptions& 
 
 // Loads the files as the node will. `names` are the settings that they may come from.
 Status CheckTlsFiles(const SettingsInForce& settings, net::TlsUse use, const net::TlsFiles& files,
-                     std::initializer_list<std::string_view> names) {
+                     const net::TlsPolicy& policy, std::initializer_list<std::string_view> names) {
   if (files == net::TlsFiles()) return OkStatus();
-  const Status loaded = net::TlsContext::Load(use, files).status();
+  const Status loaded = net::TlsContext::Load(use, files, policy).status();
   if (loaded.ok()) return OkStatus();
   const std::string message = Message(loaded);
   std::string_view culprit;
@@ -87,12 +92,12 @@ Status CheckTlsFiles(const SettingsInForce& settings, net::TlsUse use, const net
 }
 
 Status CheckTlsSettings(const SettingsInForce& settings, const net::TlsOptions& tls) {
-  QR_RETURN_IF_ERROR(CheckTlsFiles(settings, net::TlsUse::kServer, tls.server,
+  QR_RETURN_IF_ERROR(CheckTlsFiles(settings, net::TlsUse::kServer, tls.server, tls.policy,
                                    {"tls-cert", "tls-key", "tls-client-ca", "tls-crl"}));
   QR_RETURN_IF_ERROR(
-      CheckTlsFiles(settings, net::TlsUse::kPeers, tls.peers,
-                    {"peer-cert", "peer-key", "peer-ca", "peer-crl", "tls-cert", "tls-key"}));
-  return CheckTlsFiles(settings, net::TlsUse::kClient, tls.client, {"tls-ca"});
+      CheckTlsFiles(settings, net::TlsUse::kPeers, tls.peers, tls.policy,
+                    {"peer-cert", "peer-key", "peer-ca", "peer-crl", "peer-secret", "tls-cert", "tls-key"}));
+  return CheckTlsFiles(settings, net::TlsUse::kClient, tls.client, tls.policy, {"tls-ca"});
 }
 
 // Permissions are not checked, since the node may run as another user than `config check`.
@@ -149,6 +154,27 @@ Status CheckStartable(const SettingsInForce& settings, const net::EpollOptions& 
   QR_RETURN_IF_ERROR(CheckListeners(settings, env));
   QR_RETURN_IF_ERROR(CheckTlsSettings(settings, env.tls));
   return CheckPaths(settings);
+}
+
+Status CheckProfile(const SettingsInForce& settings) {
+  if (!node::HasStrictProfile(settings)) return OkStatus();
+  std::vector<std::string> gaps = node::FindStrictGaps(settings);
+  StartOptions options = OptionsOf(settings);
+  for (const auto& [name, certificate, key] :
+       {std::tuple("tls-cert", options.tls_cert, options.tls_key),
+        std::tuple("peer-cert", options.peer_cert, options.peer_key)}) {
+    if (certificate.empty()) continue;
+    const auto loaded = net::TlsContext::Load(net::TlsUse::kServer,
+                                              {.certificate = certificate, .key = key},
+                                              {.tls13_only = true, .strong_keys = true});
+    if (!loaded.ok()) gaps.push_back(StrCat(name, ": ", Message(loaded.status())));
+  }
+  // Other faults of the receivers' file are reported later, as under any profile.
+  options.profile.clear();
+  if (const auto alerts = AlertsOf(options); alerts.ok()) {
+    for (std::string& gap : FindPlainReceivers(**alerts)) gaps.push_back(std::move(gap));
+  }
+  return node::StrictRefusal(gaps);
 }
 
 std::vector<Status> FindMistakes(const SettingsInForce& settings, const net::EpollOptions& env) {

@@ -16,6 +16,10 @@ namespace quadraft::cli {
 // message names the setting and where it was given. `env` was made from `settings`.
 Status CheckStartable(const SettingsInForce& settings, const net::EpollOptions& env);
 
+// Returns InvalidArgument with a list of all that `profile strict` misses in the settings and in
+// the files that they name. Returns OK under the standard profile.
+Status CheckProfile(const SettingsInForce& settings);
+
 // Returns an error for each value with which a node starts and then does not work as meant.
 std::vector<Status> FindMistakes(const SettingsInForce& settings, const net::EpollOptions& env);
 

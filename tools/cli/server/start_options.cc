@@ -1,6 +1,7 @@
 #include "tools/cli/server/start_options.h"
 
 #include <charconv>
+#include <utility>
 #include <variant>
 
 #include "core/base/check.h"
@@ -38,7 +39,17 @@ constexpr Row kFields[] = {
     {"peer-strict", &StartOptions::peer_strict},
     {"peer-plain-too", &StartOptions::peer_plain_too},
     {"tls-ca", &StartOptions::tls_ca},
+    {"tls-min-version", &StartOptions::tls_min_version},
+    {"tls-ciphers", &StartOptions::tls_ciphers},
+    {"tls-groups", &StartOptions::tls_groups},
+    {"peer-groups", &StartOptions::peer_groups},
+    {"peer-secret", &StartOptions::peer_secret},
+    {"profile", &StartOptions::profile},
     {"auth", &StartOptions::auth},
+    {"auth-command", &StartOptions::auth_command},
+    {"auth-proxy", &StartOptions::auth_proxy},
+    {"auth-proxy-user-header", &StartOptions::auth_proxy_user_header},
+    {"auth-proxy-groups-header", &StartOptions::auth_proxy_groups_header},
     {"insecure", &StartOptions::insecure},
     {"jwt-issuer", &StartOptions::jwt_issuer},
     {"jwt-audience", &StartOptions::jwt_audience},
@@ -140,6 +151,20 @@ StartOptions OptionsOf(const SettingsInForce& settings) {
     std::visit(Setter{found->second.value, options}, row.field);
   }
   return options;
+}
+
+StatusOr<net::TlsPolicy> TlsPolicyOf(const StartOptions& options) {
+  auto ciphers = net::ParseTlsCiphers(options.tls_ciphers);
+  if (!ciphers.ok()) return Annotate(ciphers.status(), "--tls-ciphers");
+  auto groups = net::ParseTlsGroups(options.tls_groups, net::TlsParty::kOthers);
+  if (!groups.ok()) return Annotate(groups.status(), "--tls-groups");
+  auto peer_groups = net::ParseTlsGroups(options.peer_groups, net::TlsParty::kNodes);
+  if (!peer_groups.ok()) return Annotate(peer_groups.status(), "--peer-groups");
+  return net::TlsPolicy{.tls13_only = options.tls_min_version == "1.3",
+                        .ciphers = *std::move(ciphers),
+                        .groups = *std::move(groups),
+                        .peer_groups = *std::move(peer_groups),
+                        .strong_keys = options.profile == "strict"};
 }
 
 }  // namespace quadraft::cli

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/settings/setting.h"
+#include "net/tls/policy.h"
 
 namespace quadraft::cli {
 
@@ -18,6 +19,7 @@ struct StartOptions {
   bool pin_peers = false;
   std::string tls_cert, tls_key, tls_client_ca, tls_client_cert, tls_ca, tls_crl;
   std::string peer_cert, peer_key, peer_ca, peer_crl;
+  std::string tls_min_version, tls_ciphers, tls_groups, peer_groups, peer_secret, profile;
   bool peer_plain_too = false, peer_strict = false;
   uint64_t cache_mb = 0, query_memory_mb = 0, queries_memory_mb = 0, query_spill_mb = 0,
            spill_mb = 0;
@@ -31,6 +33,8 @@ struct StartOptions {
   bool lease_reads = false, join = false, witness = false;
   std::string auth;
   bool insecure = false;
+  std::string auth_command, auth_proxy_user_header, auth_proxy_groups_header;
+  std::vector<std::string> auth_proxy;
   std::string jwt_issuer, jwt_keys, jwt_name, jwt_groups, oidc_client, oidc_client_secret_file,
       ldap_ca, ldap_user_dn, ldap_user_base, ldap_user_filter, ldap_user_attribute, ldap_service_dn,
       ldap_service_password_file, ldap_group_base, ldap_group_filter, ldap_group_attribute,
@@ -50,6 +54,9 @@ struct StartOptions {
 
 // Every setting has to be in `settings`, with a value that passed CheckSetting.
 StartOptions OptionsOf(const SettingsInForce& settings);
+
+// Returns InvalidArgument, with the name of the flag, for an unknown suite or group.
+StatusOr<net::TlsPolicy> TlsPolicyOf(const StartOptions& options);
 
 }  // namespace quadraft::cli
 

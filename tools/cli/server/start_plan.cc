@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
 #include "core/base/build_info.h"
 #include "net/env/helper_pool.h"
 #include "tools/cli/common/login.h"
@@ -158,19 +159,26 @@ StatusOr<net::TlsOptions> TlsOf(const StartOptions& options) {
     return InvalidArgument(
         "--tls-client-ca needs --tls-cert: a node that requires certificates must present its own");
   }
-  if (options.tls_cert.empty() && options.peer_cert.empty() && !options.peer_ca.empty()) {
+  const bool has_secret = !options.peer_secret.empty();
+  if (options.tls_cert.empty() && options.peer_cert.empty() && !options.peer_ca.empty() &&
+      !has_secret) {
     return InvalidArgument(
         "--peer-ca needs --peer-cert or --tls-cert: a node that requires certificates must present "
         "its own");
   }
   if (options.tls_client_ca.empty() && !options.tls_crl.empty())
     return InvalidArgument("--tls-crl needs --tls-client-ca, the authority whose list it is");
-  if (options.peer_ca.empty() && (options.peer_plain_too || options.peer_strict ||
-                                  !options.peer_cert.empty() || !options.peer_crl.empty())) {
+  const bool has_peer_tls = has_secret || !options.peer_ca.empty();
+  if ((options.peer_ca.empty() && (!options.peer_cert.empty() || !options.peer_crl.empty())) ||
+      (!has_peer_tls && (options.peer_plain_too || options.peer_strict))) {
     return InvalidArgument(
-        "--peer-cert, --peer-crl, --peer-strict and --peer-plain-too go with --peer-ca");
+        "--peer-cert, --peer-crl, --peer-strict and --peer-plain-too go with --peer-ca; the last "
+        "two also work with --peer-secret");
   }
+  if (!has_peer_tls && !options.peer_groups.empty())
+    return InvalidArgument("--peer-groups needs --peer-ca or --peer-secret, which turn TLS on");
   net::TlsOptions tls;
+  QR_ASSIGN_OR_RETURN(tls.policy, TlsPolicyOf(options));
   tls.server = {.certificate = options.tls_cert,
                 .key = options.tls_key,
                 .authorities = options.tls_client_ca,
@@ -179,12 +187,14 @@ StatusOr<net::TlsOptions> TlsOf(const StartOptions& options) {
   tls.client.authorities = options.tls_ca;
   tls.peers_plain_too = options.peer_plain_too;
   tls.peers_strict = options.peer_strict;
-  const bool own = !options.peer_cert.empty();
-  if (!options.peer_ca.empty()) {
+  // With a secret, the node issues its own certificate unless --peer-cert names one.
+  const bool own = !options.peer_cert.empty() || has_secret;
+  if (has_peer_tls) {
     tls.peers = {.certificate = own ? options.peer_cert : options.tls_cert,
                  .key = own ? options.peer_key : options.tls_key,
                  .authorities = options.peer_ca,
-                 .revoked = options.peer_crl};
+                 .revoked = options.peer_crl,
+                 .secret = options.peer_secret};
   }
   return tls;
 }
@@ -321,6 +331,25 @@ void WarnOfOpenDoors(const StartOptions& options, StartPlan* plan) {
   }
 }
 
+void WarnOfWeakTls(const StartOptions& options, StartPlan* plan) {
+  if (!options.tls_cert.empty() && options.peer_ca.empty() && options.peer_secret.empty() &&
+      plan->node.voters.size() + plan->node.others.size() > 1) {
+    plan->warnings.push_back(
+        "clients use TLS, but the traffic between nodes is unencrypted: set --peer-ca to encrypt "
+        "it, or --peer-secret");
+  }
+  const net::TlsPolicy& policy = plan->env.tls.policy;
+  if (policy.tls13_only && !policy.ciphers.empty()) {
+    plan->warnings.push_back(
+        "--tls-ciphers has no effect with --tls-min-version 1.3, because it chooses only among the "
+        "suites of TLS 1.2");
+  } else if (const auto weak = net::WeakCiphersOf(policy); !weak.empty()) {
+    plan->warnings.push_back(
+        StrCat("--tls-ciphers allows weak suites, which lack forward secrecy or an AEAD: ",
+               absl::StrJoin(weak, ", ")));
+  }
+}
+
 Status CheckPeerAddresses(const StartOptions& options, const std::map<NodeId, std::string>& peers) {
   for (const auto& [id, address] : peers) {
     std::string_view flag = "--peers";
@@ -366,12 +395,7 @@ StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
   plan.env.log_first_line = StrCat("quadraft ", build.version,
                                    build.commit.empty() ? "" : StrCat(", commit ", build.commit),
                                    ", ", build.mode, ", begins as node ", self);
-  if (!options.tls_cert.empty() && options.peer_ca.empty() &&
-      plan.node.voters.size() + plan.node.others.size() > 1) {
-    plan.warnings.push_back(
-        "clients use TLS, but the traffic between nodes is unencrypted: set --peer-ca to encrypt "
-        "it");
-  }
+  WarnOfWeakTls(options, &plan);
   plan.node.id = self;
   plan.node.http_address = StrCat(options.tls_cert.empty() ? "" : kTlsScheme, options.http);
   const NodeId witness{options.founding_witness};
@@ -400,6 +424,7 @@ StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
 }  // namespace
 
 StatusOr<StartPlan> PlanStart(const SettingsInForce& settings) {
+  QR_RETURN_IF_ERROR(CheckProfile(settings));
   StatusOr<StartPlan> plan = AssemblePlan(settings);
   if (!plan.ok()) return WithOrigin(plan.status(), settings);
   QR_RETURN_IF_ERROR(CheckStartable(settings, plan->env));

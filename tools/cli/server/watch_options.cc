@@ -7,6 +7,7 @@
 #include "core/alerts/standard_rules.h"
 #include "core/rdf/text.h"
 #include "net/http/post.h"
+#include "node/cluster/strict_profile.h"
 #include "tools/cli/common/login.h"
 
 namespace quadraft::cli {
@@ -53,7 +54,22 @@ StatusOr<std::shared_ptr<const alerts::Config>> AlertsOf(const StartOptions& opt
         ReadInto("--alert-receivers", options.alert_receivers,
                  [&config](std::string_view text) { return config.SetReceivers(text); }));
   }
+  if (options.profile == "strict")
+    QR_RETURN_IF_ERROR(node::StrictRefusal(FindPlainReceivers(config)));
   return std::make_shared<const alerts::Config>(std::move(config));
+}
+
+std::vector<std::string> FindPlainReceivers(const alerts::Config& config) {
+  std::vector<std::string> gaps;
+  for (const alerts::Receiver& receiver : config.receivers) {
+    const bool by_mail = receiver.kind == alerts::Receiver::kMail;
+    if (by_mail && receiver.mail.tls != alerts::MailRoute::kNone) continue;
+    if (!node::IsPlainRemoteAddress(by_mail ? receiver.mail.server : receiver.url.address))
+      continue;
+    gaps.push_back(StrCat("alert-receivers: use TLS for the receiver ", receiver.name,
+                          ", which is on another machine"));
+  }
+  return gaps;
 }
 
 StatusOr<node::TraceOptions> TracesOf(const StartOptions& options) {

@@ -3,6 +3,8 @@
 #define QUADRAFT_TOOLS_CLI_SERVER_WATCH_OPTIONS_H_
 
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "core/base/status.h"
 #include "node/alerts/config.h"
@@ -12,6 +14,8 @@
 namespace quadraft::cli {
 
 StatusOr<std::shared_ptr<const alerts::Config>> AlertsOf(const StartOptions& options);
+// Returns a line for each receiver that is reached without TLS, which `profile strict` forbids.
+std::vector<std::string> FindPlainReceivers(const alerts::Config& config);
 StatusOr<node::TraceOptions> TracesOf(const StartOptions& options);
 
 }  // namespace quadraft::cli
