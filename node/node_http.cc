@@ -3,6 +3,7 @@
 
 #include "node/base/detours.h"
 #include "node/cluster/members.h"
+#include "node/cluster/strict_profile.h"
 #include "node/http/handlers.h"
 #include "node/http/routes.h"
 #include "node/monitor/cluster_view.h"
@@ -169,6 +170,8 @@ void Node::AddOperatorHandlers() {
                                 .reload = options_.reload,
                                 .placement = placement_.get(),
                                 .queries = queries_.get()});
+  handlers_->Get<AdminHandler>().AddSettingCheck(
+      [this](txn::RecordChange change) { return CheckProfileAllows(*live_settings_, std::move(change)); });
   handlers_->Add<PlacementHandler>({.env = env_,
                                     .tasks = tasks_,
                                     .placement = *placement_,

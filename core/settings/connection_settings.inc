@@ -22,16 +22,3 @@
  .choices = "standard, strict",
  .says = "With strict, the node starts only with TLS 1.3, CECPQ2 between nodes, logins, an audit "
          "log and encryption. This is no certification. See hardening.md."},
-{.name = "auth-command",
- .says = "A shell command that judges passwords and tokens which the cluster does not know. It "
-         "reads them on its standard input. See logins.md."},
-{.name = "auth-proxy",
- .type = kList,
- .says = "The names in the client certificates of proxies that may name a request's user in a "
-         "header. It needs tls-client-ca. See logins.md."},
-{.name = "auth-proxy-user-header",
- .standard = "X-Forwarded-User",
- .says = "The header in which a proxy of auth-proxy names the user."},
-{.name = "auth-proxy-groups-header",
- .says = "The header in which a proxy of auth-proxy lists the user's groups, separated by "
-         "commas (default: none is believed)."},

@@ -543,6 +543,19 @@ constexpr Setting kLogins[] = {
     {.name = "kerberos-realm",
      .type = kList,
      .says = "Realms whose users go by their short names."},
+    {.name = "auth-command",
+     .says = "A shell command that judges passwords and tokens which the cluster does not know. It "
+             "reads them on its standard input. See logins.md."},
+    {.name = "auth-proxy",
+     .type = kList,
+     .says = "The names in the client certificates of proxies that may name a request's user in a "
+             "header. It needs tls-client-ca. See logins.md."},
+    {.name = "auth-proxy-user-header",
+     .standard = "X-Forwarded-User",
+     .says = "The header in which a proxy of auth-proxy names the user."},
+    {.name = "auth-proxy-groups-header",
+     .says = "The header in which a proxy of auth-proxy lists the user's groups, separated by "
+             "commas (default: none is believed)."},
 };
 
 constexpr Setting kAudit[] = {
