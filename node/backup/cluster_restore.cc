@@ -115,8 +115,8 @@ Task<Status> ClusterRestore::CheckEmpty() {
     QR_CO_ASSIGN_OR_RETURN(const store::ContentSum whole, co_await WholeContentOf(snapshot));
     if (whole.quads == 0) co_return OkStatus();
     co_return FailedPrecondition(
-        "this cluster has the state of sagas, which DROP ALL does not remove, and a backup is "
-        "restored only into an empty one: start a new cluster");
+        "this cluster has the state of sagas, erasures or expiring graphs, which DROP ALL does not "
+        "remove, and a backup is restored only into an empty one: start a new cluster");
   }
   if (dataset.quads == 0) co_return Unavailable("clients are writing to this cluster");
   co_return FailedPrecondition("this cluster has ", dataset.quads,
@@ -285,6 +285,8 @@ bool ClusterRestore::IsRestored(std::string_view record) const {
   if (!IsPortableRecord(record) || record == kClusterRecord || record == kFormatsRecord ||
       record == "auth/key" || record.starts_with("audit/") || record.starts_with("alert/"))
     return false;
+  // Whether the nodes seal their files is a matter of these nodes and their keys.
+  if (record == StrCat(kSettingRecords, "encryption") || record.starts_with("keys/")) return false;
   // A restore never opens a cluster that requires logins.
   return record != StrCat(kSettingRecords, "auth") || !parts_.settings.Now().auth_required;
 }

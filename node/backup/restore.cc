@@ -1,5 +1,6 @@
 #include "node/backup/restore.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/auth/account.h"
@@ -143,10 +144,23 @@ Status Restore::Apply(const raft::Entry& entry) {
   return storage_->state(kGroup).Apply({&entry, 1}).status();
 }
 
-// The state takes in a snapshot that builds upon itself and has no changes.
+Status Restore::Write(std::string payload) {
+  const raft::Entry entry{.term = std::max(state().applied_term(), RaftTerm{1}),
+                          .index = state().applied_index().Next(),
+                          .kind = raft::EntryKind::kNormal,
+                          .payload = std::make_shared<const std::string>(std::move(payload))};
+  QR_ASSIGN_OR_RETURN(const auto results, storage_->state(kGroup).Apply({&entry, 1}));
+  return results.front().status();
+}
+
 Status Restore::SkipTo(LogIndex index) {
+  return index <= state().applied_index() ? OkStatus() : ReplaceTables(state().tables(), index);
+}
+
+// The state takes in a snapshot that builds upon itself and changes no quad.
+Status Restore::ReplaceTables(const store::SideTables& tables, LogIndex index) {
   store::GraphState& state = storage_->state(kGroup);
-  if (index <= state.applied_index()) return OkStatus();
+  index = std::max(index, state.applied_index().Next());
   QR_ASSIGN_OR_RETURN(const auto writer, state.BeginSnapshot(index, state.applied_term(), {}));
   uint64_t number = 0;
   store::SnapshotStart start;
@@ -156,7 +170,7 @@ Status Restore::SkipTo(LogIndex index) {
                               .applied_term = state.applied_term(),
                               .quad_count = state.whole_content().quads,
                               .digest = state.whole_content().digest};
-  for (const std::string& chunk : store::EncodeSnapshotTail(state.tables(), meta, &number))
+  for (const std::string& chunk : store::EncodeSnapshotTail(tables, meta, &number))
     QR_RETURN_IF_ERROR(writer->AddChunk(chunk));
   return writer->Commit();
 }

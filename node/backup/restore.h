@@ -35,6 +35,15 @@ struct RestoreOptions {
   store::KeyedTableKinds keyed_tables = store::kProductTables;
 };
 
+// What the erasure list and the expiry rules have changed in a restored state.
+struct ErasuresApplied {
+  // The erasures after the restored moment, and the quads that they have removed.
+  uint64_t erasures = 0, erased_quads = 0;
+  // The unfinished sagas that named an erased IRI.
+  uint64_t cancelled_sagas = 0;
+  uint64_t expired_graphs = 0;
+};
+
 struct Restored {
   // The index in the old cluster's log that the restored state corresponds to.
   LogIndex index;
@@ -50,6 +59,7 @@ struct Restored {
   LogIndex behind_gap;
   // True if there are users or tokens, but the cluster's settings leave `auth` to each node.
   bool needs_auth_flag = false;
+  ErasuresApplied erasures = {};
 };
 
 class Restore {
@@ -66,6 +76,12 @@ class Restore {
   // Describes what was restored, with an id for the new cluster. It is for callers that go on with
   // the state instead of this folder (reshard.h).
   StatusOr<Restored> Result() const;
+
+  // These two change the restored state, as erasures need (node/privacy/restore_erasures.h). Each
+  // raises its index. Write applies the payload of a log entry, and returns that entry's error.
+  Status Write(std::string payload);
+  // Replaces the side tables, and raises the index to at least `index`.
+  Status ReplaceTables(const store::SideTables& tables, LogIndex index);
 
   const store::GraphState& state() const { return storage_->state(kGroup); }
 

@@ -93,18 +93,24 @@ Task<StatusOr<proto::CompactionReport>> Compaction::Report() {
   co_return Unavailable("node ", coordinator, " coordinates the compaction and does not answer");
 }
 
-Task<void> Compaction::Coordinate(CompactionOptions options) {
-  Status outcome = Aborted(
+Task<Status> Compaction::AttemptUntilOneCounts(const CompactionOptions& options) {
+  for (uint32_t attempt = 1; attempt <= kAttemptsMax; ++attempt) {
+    report_.set_attempt(attempt);
+    QR_CO_ASSIGN_OR_RETURN(const bool counts, co_await Attempt(options));
+    if (counts) co_return OkStatus();
+  }
+  co_return Aborted(
       "replicas or members kept changing during ", kAttemptsMax,
       " attempts, so old versions may have reached a node that had finished: wait until `quadraft "
       "balance status` shows no moves, splits or merges, and all nodes have caught up");
-  for (uint32_t attempt = 1; attempt <= kAttemptsMax; ++attempt) {
-    report_.set_attempt(attempt);
-    const StatusOr<bool> counts = co_await Attempt(options);
-    if (counts.ok() && !*counts) continue;
-    outcome = counts.status();
-    break;
-  }
+}
+
+Task<void> Compaction::Coordinate(CompactionOptions options) {
+  const bool observed = options.erase && observer_.begins != nullptr;
+  Status outcome;
+  if (observed) outcome = co_await observer_.begins();
+  if (outcome.ok()) outcome = co_await AttemptUntilOneCounts(options);
+  if (outcome.ok() && observed) outcome = co_await observer_.succeeded();
   report_.set_state(outcome.ok() ? proto::COMPACTION_DONE : proto::COMPACTION_FAILED);
   report_.clear_step();
   report_.set_error(std::string(Message(outcome)));

@@ -56,6 +56,13 @@ class Compaction {
   using AwaitFeeds = std::function<Task<StatusOr<Timestamp>>(ErasureRequest)>;
   void AwaitFeedsWith(AwaitFeeds await_feeds) { await_feeds_ = std::move(await_feeds); }
 
+  // The coordinator of an erasure calls `begins` before its first attempt, and `succeeded` before
+  // it reports that it is done. An error of either fails the erasure.
+  struct ErasureObserver {
+    std::function<Task<Status>()> begins, succeeded;
+  };
+  void ObserveErasures(ErasureObserver observer) { observer_ = std::move(observer); }
+
   proto::CompactionReport Start(const CompactionOptions& options);
   // Returns the state of the last compaction that this node took part in, from its coordinator.
   Task<StatusOr<proto::CompactionReport>> Report();
@@ -65,6 +72,7 @@ class Compaction {
  private:
   void Serve(NodeId from, std::string_view bytes, RpcEndpoint::Reply reply);
   Task<void> Coordinate(CompactionOptions options);
+  Task<Status> AttemptUntilOneCounts(const CompactionOptions& options);
   // Returns false if the attempt does not count.
   Task<StatusOr<bool>> Attempt(const CompactionOptions& options);
   Task<StatusOr<Timestamp>> PrepareErasure(const CompactionOptions& options);
@@ -82,6 +90,8 @@ class Compaction {
   const RedactMetadata redact_;
   // This may be null.
   AwaitFeeds await_feeds_;
+  // Its functions may be null.
+  ErasureObserver observer_;
   LocalCompaction local_;
   // The node that began the last compaction, or zero.
   NodeId coordinator_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "node/update/update_text.h"
 #include "sparql/algebra/graph_sets.h"
 
@@ -69,6 +70,10 @@ std::optional<txn::GraphClear> TakeClear(sparql::Update* update) {
 Status CheckClear(const txn::GraphClear& clear, const store::GraphState& state) {
   QR_ASSIGN_OR_RETURN(const uint64_t quads, state.QuadsIn(clear));
   return CheckClear(quads, state.quad_count() - quads);
+}
+
+bool IsClearTooLarge(const Status& status) {
+  return absl::IsInvalidArgument(status) && absl::StrContains(status.message(), " that one transaction deletes; ");
 }
 
 Status CheckClear(uint64_t quads, uint64_t others) {

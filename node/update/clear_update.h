@@ -22,6 +22,8 @@ std::optional<txn::GraphClear> TakeClear(sparql::Update* update);
 Status CheckClear(const txn::GraphClear& clear, const store::GraphState& state);
 // The same for a shard in which an update empties `quads` and leaves `others`.
 Status CheckClear(uint64_t quads, uint64_t others);
+// Recognizes their error, also after it has come from another node.
+bool IsClearTooLarge(const Status& status);
 
 }  // namespace quadraft::node
 

@@ -28,6 +28,11 @@ TEST(ClearUpdateTest, WhatEmptiesGraphs) {
   EXPECT_EQ(Taken("DELETE WHERE { GRAPH ?g { ?s ?p ?o } }"), "named 0");
 }
 
+TEST(ClearUpdateTest, ATooLargeClearIsRecognized) {
+  EXPECT_TRUE(IsClearTooLarge(CheckClear(kClearedQuadsMax + 1, kClearedQuadsMax + 1)));
+  EXPECT_FALSE(IsClearTooLarge(InvalidArgument("nothing was done")));
+}
+
 TEST(ClearUpdateTest, WhatDoesNot) {
   for (const char* text : {"DELETE WHERE { ?s ?p ?s }", "DELETE WHERE { ?s <n:p> ?o }", "DELETE { ?s ?p ?o } WHERE { ?s ?p ?o . ?o ?q ?r }",
                            "DELETE { ?s ?o ?p } WHERE { ?s ?p ?o }", "DELETE { ?s ?p ?o } INSERT { ?s ?p 1 } WHERE { ?s ?p ?o }",

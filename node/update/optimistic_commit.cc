@@ -39,6 +39,7 @@ proto::MutationRequest MutationOf(const OptimisticCommit& commit) {
   encoded.set_requirement(commit.requirement.SerializeAsString());
   for (const proto::MutationRequest& step : commit.tail) encoded.add_tail(step.SerializeAsString());
   encoded.set_abandoned(commit.abandoned);
+  encoded.set_by_cluster(commit.by_cluster);
   encoded.set_read_rights(commit.read_rights);
   proto::MutationRequest request;
   request.set_optimistic(encoded.SerializeAsString());
@@ -54,6 +55,7 @@ StatusOr<OptimisticCommit> OptimisticCommitOf(const proto::MutationRequest& requ
     return malformed();
   commit.snapshot = Timestamp(encoded.snapshot());
   commit.abandoned = encoded.abandoned();
+  commit.by_cluster = encoded.by_cluster();
   commit.read_rights = encoded.read_rights();
   QR_ASSIGN_OR_RETURN(commit.reads, txn::DecodeReadPatterns(encoded.reads()));
   QR_ASSIGN_OR_RETURN(commit.writes, DecodeWrites(encoded.writes(), /*internal=*/false));

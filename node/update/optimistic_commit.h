@@ -45,6 +45,9 @@ struct OptimisticCommit {
   // If this is true, the commit fails like one whose reads have changed. In a session it records
   // that outcome unless there is one already, so no other copy of the commit can follow.
   bool abandoned = false;
+  // The cluster itself makes this commit, as in an erasure. It has no user and needs no rights, and
+  // a nearly full disk does not refuse it. Nothing that a client sends may set this.
+  bool by_cluster = false;
 };
 
 // The caller adds the user, and may add a session. A commit with only reads and internal writes

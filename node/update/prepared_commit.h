@@ -28,7 +28,9 @@ struct PreparedCommit {
   // Returns true if the evaluation needs a view.
   bool ReadsAtCommit() const;
   // Returns true if the commit does nothing that needs a user's rights.
-  bool IsOnlyInternal() const { return commit.writes.empty() && tail.empty() && !requirement; }
+  bool IsOnlyInternal() const {
+    return commit.by_cluster || (commit.writes.empty() && tail.empty() && !requirement);
+  }
 };
 
 // Returns nullopt if `requirement` has no text, and InvalidArgument if that is no plain ASK query.

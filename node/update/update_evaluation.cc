@@ -250,7 +250,10 @@ Task<StatusOr<ChangePtr>> UpdateEvaluation::PrepareOptimistic(
     prepared->tail.push_back(step);
   }
   if (first == nullptr) co_return change;
-  QR_CO_ASSIGN_OR_RETURN(const bool may_clear, co_await MayClearUnread(*request, deadline));
+  bool may_clear = prepared->commit.by_cluster;
+  if (!may_clear) {
+    QR_CO_ASSIGN_OR_RETURN(may_clear, co_await MayClearUnread(*request, deadline));
+  }
   if (may_clear && only_data_follows && prepared->commit.writes.empty() && !prepared->requirement)
     change->clear = TakeClear(&first->update);
   if (change->clear) QR_CO_RETURN_IF_ERROR(CheckClearOfLocalShards(*change->clear));
