@@ -6,6 +6,7 @@
 
 #include "absl/strings/strip.h"
 #include "core/base/mutant.h"
+#include "node/auth/graph_use.h"
 #include "node/auth/write_rights.h"
 #include "node/base/traces.h"
 #include "node/shard/session_http.h"
@@ -69,6 +70,15 @@ std::optional<Status> LostToOthers(const PendingUpdate& update, const Status& at
   if (!did_nothing || update.aborts < kAbortsMin || now < update.deadline) return std::nullopt;
   return Aborted("nothing was done: other updates kept changing what this one reads or writes, or a shard did not answer, in ",
                  update.aborts, " attempts (the last: ", CauseOf(attempt), "); retry, or raise `timeout`");
+}
+
+// Returns the part of the response that the audit log wants, if the request asks for it.
+proto::MutationResponse GraphsUsedBy(const proto::MutationRequest& request, const StatusOr<Evaluated>& result, const auth::Rights* rights) {
+  proto::MutationResponse graphs;
+  if (!request.wants_graphs() || !result.ok()) return graphs;
+  graphs.set_graphs_read(GraphsReadBy(result->effect.reads, rights));
+  graphs.set_graphs_written(GraphsWrittenBy(result->effect.writes, result->clear));
+  return graphs;
 }
 
 // Counts one update for as long as it is set.
@@ -297,6 +307,7 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     if (allowed.ok() && (*change)->optimistic != nullptr) {
       if (Status same = co_await CheckEarlierReads(update, *allowed); !same.ok()) allowed = std::move(same);
     }
+    const Access::RightsPtr rights = allowed.ok() ? allowed->rights : nullptr;
     StatusOr<Evaluated> result;
     if (allowed.ok()) {
       result = co_await evaluation_.Evaluate(*change, *std::move(allowed), update.deadline, needed);
@@ -313,7 +324,9 @@ Task<Mutations::Response> Mutations::Execute(PendingUpdate& update, UpdateAttemp
     if (result.ok()) parts_.shards.system().ExpectUpdateOf(result->encoded.size());
     const MonotonicTime begun = Now();
     trace::Span commit(tracer, traced, "commit");
+    const proto::MutationResponse graphs = GraphsUsedBy(*update.request, result, rights.get());
     Response response = co_await attempt.Commit(std::move(result));
+    if (response.ok() && graphs.has_graphs_written()) response->MergeFrom(graphs);
     if (response.ok()) commit.Set("quadraft.log_index", uint64_t{response->log_index()});
     commit.End(response.status());
     if (response.ok()) {
