@@ -195,6 +195,13 @@ struct BackupOptions {
   uint64_t before = 0;             // prune: the oldest backup that is wanted, or 0.
   bool has_keep = false;           // prune: `keep` was given. Its default never deletes anything.
   bool dry_run = false;            // prune: only report what would be deleted.
+  std::string backup_key;          // The provider of the master key that seals the place, or empty.
+  std::string old_backup_key;      // A provider that only unwraps, or empty.
+  bool plain = false;              // create, schedule: an encrypted cluster may get plain backups.
+  std::string master_key;          // restore: the provider that seals the new folder, or empty.
+  bool erased = false;             // expire: delete all backups that hold erased data.
+  bool foreign = false;            // confirm: the place is that of the cluster that this one was restored from.
+  bool keep_expired = false;       // restore: keep the graphs whose time to live has ended.
 };
 int RunBackup(const BackupOptions& options);
 
