@@ -1,5 +1,5 @@
 // A provider holds a master key, and wraps other keys with it. Nodes use it for their keyrings, and
-// `quadraft backup` for the keys of backups. tools/cli/keys makes the providers that users can name.
+// `quadraft backup` for the keys of backups. tools/cli/keys makes the providers that users name.
 //
 //   QR_CO_ASSIGN_OR_RETURN(const WrappedKey wrapped, co_await WrapKey(env, provider, key));
 //   Store(EncodeWrappedKey(wrapped));

@@ -51,6 +51,8 @@ quadraft load /tmp/people.ttl --quiet
 before=$(hash)
 quadraft backup create /tmp/backups
 quadraft backup verify /tmp/backups
+# Only quadraft-pkcs11 says this, so the package has it and the command finds it.
+quadraft backup create /tmp/sealed --backup-key 'pkcs11:token=t;object=o?module-path=/absent.so' 2>&1 | grep -q 'the module cannot be loaded'
 down
 rm -rf /var/lib/quadraft/*
 setpriv --reuid=quadraft --regid=quadraft --clear-groups quadraft backup restore /tmp/backups --data /var/lib/quadraft
@@ -105,4 +107,6 @@ ready "http://127.0.0.1:${ports[3]}"
 [ -d "$folder/quadraft-data/state" ] || fail "the tarball's node keeps its data elsewhere"
 "$program" update -e "http://127.0.0.1:${ports[3]}" 'INSERT DATA { <http://e/a> <http://e/b> 1 }' >/dev/null
 [ "$("$program" query -e "http://127.0.0.1:${ports[3]}" -o csv 'SELECT ?o { ?s ?p ?o }' | tail -n 1 | tr -d '\r')" = 1 ] || fail "the tarball's node has another answer"
+"$program" backup create "$folder/sealed" -e "http://127.0.0.1:${ports[3]}" --backup-key 'pkcs11:token=t;object=o?module-path=/absent.so' 2>"$folder/pkcs11.log" || true
+grep -q 'the module cannot be loaded' "$folder/pkcs11.log" || fail "the tarball's program does not find quadraft-pkcs11"
 echo "package: ok, $(ls "$folder/packages" | tr '\n' ' ')"

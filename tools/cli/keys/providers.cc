@@ -6,16 +6,22 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "core/keys/memory_key_provider.h"
+#include "tools/cli/keys/command_provider.h"
 #include "tools/cli/keys/secret_file.h"
+#include "tools/cli/keys/transit_provider.h"
 
 namespace quadraft::cli {
 namespace {
 
+bool IsKeyText(std::string_view text) {
+  return text.size() == 2 * crypto::kKeyBytes && std::ranges::all_of(text, absl::ascii_isxdigit);
+}
+
 StatusOr<std::unique_ptr<keys::KeyProvider>> MakeFileProvider(const std::string& path,
                                                               const std::string& protected_folder) {
+  if (IsKeyText(path)) return InvalidArgument("file: takes a path, and never the key itself");
   QR_ASSIGN_OR_RETURN(std::string digits, ReadSecretFile(path, protected_folder));
-  const bool is_key =
-      digits.size() == 2 * crypto::kKeyBytes && std::ranges::all_of(digits, absl::ascii_isxdigit);
+  const bool is_key = IsKeyText(digits);
   const crypto::Key master =
       is_key ? crypto::Key::FromSecret(absl::HexStringToBytes(digits)) : crypto::Key();
   crypto::Wipe(&digits);
@@ -36,6 +42,9 @@ StatusOr<std::unique_ptr<keys::KeyProvider>> MakeKeyProvider(std::string_view te
   const std::string rest(text.substr(std::min(colon + 1, text.size())));
   if (!rest.empty()) {
     if (kind == "file") return MakeFileProvider(rest, protected_folder);
+    if (kind == "command") return MakeCommandProvider(rest);
+    if (kind == "pkcs11") return MakePkcs11Provider(rest, protected_folder);
+    if (kind == "transit") return MakeTransitProvider(rest, protected_folder);
   }
   return InvalidArgument(
       "expected file:PATH, command:PROGRAM, pkcs11:URI or transit:URL, and never the key itself "

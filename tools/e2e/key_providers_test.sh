@@ -1,0 +1,130 @@
+#!/bin/bash
+# The providers pkcs11: and transit:, against a SoftHSM and a Vault that this test sets up.
+#   key_providers_test.sh QUADRAFT
+set -euo pipefail
+source "$(dirname "$0")/lib/real_nodes.sh"
+quadraft=$1
+folder=${TEST_TMPDIR:?}/key-providers
+place=$folder/place
+mkdir -p "$folder"/{tokens,home}
+vault_pid=
+trap 'end_processes $vault_pid' EXIT
+unset "${!VAULT_@}" "${!BAO_@}"
+export HOME=$folder/home
+umask 077
+
+backup() { "$quadraft" backup "$@" -e "$all" --scratch "$folder" >"$folder/out" 2>"$folder/error"; }
+works() { backup "$@" || fail "backup $*: $(cat "$folder/error")"; }
+# Lists the place with that provider, which must fail with that message.
+refused() { # MESSAGE PROVIDER
+  ! backup list "$place" --backup-key "$2" || fail "$2 opens the place"
+  grep -q -- "$1" "$folder/error" || fail "$2 should say '$1': $(cat "$folder/error")"
+}
+# Moves the place from the master key `current` to another, and shows that only this one opens it.
+move_to() { # PROVIDER
+  works rekey "$place" --backup-key "$1" --old-backup-key "$current"
+  refused 'wrong key' "$current"
+  current=$1
+  works create "$place" --backup-key "$current" --full
+  works verify "$place" --backup-key "$current" --number 1
+}
+
+plan_cluster 1
+vault=$(PATH=${QUADRAFT_SERVERS:-}:$PATH command -v vault || true)
+if [ -n "$vault" ]; then
+  "$quadraft" cert "$folder/vault-ca" vault 127.0.0.1 >/dev/null
+  vault_url=https://127.0.0.1:${spare_ports[0]}
+  cat >"$folder/vault.hcl" <<HCL
+storage "inmem" {}
+disable_mlock = true
+disable_clustering = true
+api_addr = "$vault_url"
+listener "tcp" {
+  address = "127.0.0.1:${spare_ports[0]}"
+  cluster_address = "127.0.0.1:${spare_ports[1]}"
+  tls_cert_file = "$folder/vault-ca/vault.crt"
+  tls_key_file = "$folder/vault-ca/vault.key"
+}
+HCL
+  "$vault" server -config="$folder/vault.hcl" >"$folder/vault.log" 2>&1 &
+  vault_pid=$!
+fi
+found_cluster 1
+"$quadraft" update -e "$all" 'INSERT DATA { <urn:a> <urn:p> 1 }' >/dev/null
+od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$folder/file.key"
+current=file:$folder/file.key
+works create "$place" --backup-key "$current"
+
+test_softhsm() {
+  export SOFTHSM2_CONF=$folder/softhsm2.conf
+  printf 'directories.tokendir = %s\nlog.level = ERROR\n' "$folder/tokens" >"$SOFTHSM2_CONF"
+  echo 123456 >"$folder/pin"
+  echo 654321 >"$folder/wrong-pin"
+  softhsm2-util --init-token --free --label 'the token' --pin 123456 --so-pin 87654321 >"$folder/softhsm.log"
+  for id in 01 02; do
+    head -c 32 /dev/urandom >"$folder/aes"
+    softhsm2-util --import "$folder/aes" --aes --token 'the token' --label "key$id" --id "$id" --pin 123456 >>"$folder/softhsm.log"
+  done
+  local uri="pkcs11:token=the%20token;object=key01?module-path=$module&pin-source=file:$folder/pin"
+  move_to "$uri"
+  refused 'wrong key: it was wrapped by pkcs11:token=the token;object=key01' "${uri/key01/key02}"
+  refused 'refuses the PIN' "${uri%pin}wrong-pin"
+  refused 'no secret key key03' "${uri/key01/key03}"
+  refused 'does not answer.*no token with the label' "${uri/the%20token/other}"
+  refused 'the module cannot be loaded' "${uri/$module//absent.so}"
+  move_to "${uri/key01/key02}"
+}
+
+ask_vault() { # PATH JSON
+  curl -fsS --cacert "$folder/vault-ca/ca.crt" -H "X-Vault-Token: ${root:-}" --data "$2" "$vault_url/v1/$1" 2>>"$folder/curl.log"
+}
+from_json() { python3 -c "import json, sys; print(json.load(sys.stdin)$1)"; }
+is_listening() { (exec 3<>"/dev/tcp/127.0.0.1/${spare_ports[0]}") 2>/dev/null; }
+unseal_vault() {
+  ask_vault sys/unseal "{\"key\": \"$unseal_key\"}" >/dev/null
+  eventually curl -fs -o /dev/null --cacert "$folder/vault-ca/ca.crt" "$vault_url/v1/sys/health"
+}
+
+test_vault() {
+  eventually is_listening
+  ask_vault sys/init '{"secret_shares": 1, "secret_threshold": 1}' >"$folder/init.json"
+  root=$(from_json '["root_token"]' <"$folder/init.json") unseal_key=$(from_json '["keys"][0]' <"$folder/init.json")
+  unseal_vault
+  ask_vault sys/mounts/team/transit '{"type": "transit"}'
+  for name in one two; do ask_vault "team/transit/keys/$name" '{}' >/dev/null; done
+  # The token has only the rights that the manual names.
+  local rules='' path
+  for path in {en,de}crypt/{one,two}; do rules+="path \\\"team/transit/$path\\\" { capabilities = [\\\"update\\\"] }\\n"; done
+  ask_vault sys/policies/acl/wrap "{\"policy\": \"$rules\"}"
+  ask_vault auth/token/create '{"policies": ["wrap"]}' | from_json '["auth"]["client_token"]' >"$folder/token"
+  local bare=transit:$vault_url/team/transit/one
+  local url="$bare?token-file=$folder/token&ca=$folder/vault-ca/ca.crt"
+  move_to "$url"
+  VAULT_TOKEN=$(cat "$folder/token") VAULT_CACERT=$folder/vault-ca/ca.crt works list "$place" --backup-key "$bare"
+  refused "wrong key: it was wrapped by $bare" "${url/\/one\?//two?}"
+  refused 'HTTP 403' "$bare?ca=$folder/vault-ca/ca.crt"
+  refused 'names the authority to trust' "$bare?token-file=$folder/token"
+
+  # After a rotation in Vault, rekey moves the place to the new version, and the old one can retire.
+  cp -r "$place" "$folder/stale"
+  ask_vault team/transit/keys/one/rotate '{}' >/dev/null
+  works rekey "$place" --backup-key "$url"
+  ask_vault team/transit/keys/one/config '{"min_decryption_version": 2}' >/dev/null
+  works verify "$place" --backup-key "$url" --number 1
+  place=$folder/stale refused 'wrong key.*too old' "$url"
+
+  ask_vault sys/seal '{}'
+  refused 'does not answer.*HTTP 503' "$url"
+  unseal_vault
+  works list "$place" --backup-key "$url"
+  kill -9 "$vault_pid"
+  wait "$vault_pid" 2>/dev/null || true
+  vault_pid=
+  refused 'does not answer' "$url"
+  ! grep -rqF -f "$folder/token" "$place" "$folder/error" || fail "the token was stored or printed"
+}
+
+module=/usr/lib/softhsm/libsofthsm2.so
+if [ -f "$module" ] && command -v softhsm2-util >/dev/null; then test_softhsm; else skip_part "SoftHSM is not installed: tools/test_services installs it"; fi
+if [ -n "$vault" ]; then test_vault; else skip_part "Vault is not installed: tools/test_services installs it"; fi
+echo "key providers: ok"
