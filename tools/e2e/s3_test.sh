@@ -143,5 +143,24 @@ numbers=$(sed -n 's/^backup \([0-9]*\):.*/\1/p' "$folder"/race[12])
 [[ -n $numbers && -z $(uniq -d <<<"$numbers") ]] || fail "two at once: $(cat "$folder"/race[12])"
 for number in $numbers; do works verify s3://real/race --number "$number"; done
 
+# A sealed place, in which pruning reads the heads of objects and deletes the old key.
+(umask 077 && for name in old new; do od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$folder/$name.key"; done)
+old=file:$folder/old.key new=file:$folder/new.key
+for flag in --full --no-log --full; do works create s3://real/sealed --backup-key "$old" "$flag"; done
+get() {
+  curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 --user key:secret \
+    -H "x-amz-content-sha256: $(sha256sum </dev/null | cut -d' ' -f1)" "http://127.0.0.1:$s3_port/real/sealed/$1" 2>>"$folder/curl.log"
+}
+[[ $(get 000003/end.json) == '{"format": 2, "sealed": '* ]] || fail "a note in the bucket is not sealed"
+refused 'wrong key' list s3://real/sealed --backup-key "$new"
+refused 'needs --backup-key' create s3://real/sealed
+works rekey s3://real/sealed --backup-key "$new" --old-backup-key "$old"
+works verify s3://real/sealed --backup-key "$new" --number 2
+get 000001/key >/dev/null || fail "the first key is not in the bucket"
+works prune s3://real/sealed --backup-key "$new" --keep 1
+! get 000001/key >/dev/null || fail "the key of the pruned backups is still in the bucket"
+works restore s3://real/sealed --backup-key "$new" --data "$folder/unsealed"
+grep -q 'backup 3: 1 quads' "$folder/out" || fail "$(cat "$folder/out")"
+
 refused 'does not list it' create s3://real/double//slash
 echo "s3: ok"

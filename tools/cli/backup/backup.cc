@@ -6,9 +6,12 @@
 #include <filesystem>
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "tools/cli/backup/create.h"
+#include "tools/cli/backup/place.h"
 #include "tools/cli/backup/prune_command.h"
 #include "tools/cli/backup/restore.h"
 #include "tools/cli/backup/schedule.h"
@@ -27,7 +30,7 @@ using nlohmann::ordered_json;
 constexpr int kNice = 19;  // Nodes and their clients on the same machine go first.
 
 Task<int> Create(Env& env, const BackupOptions& options, std::vector<std::string> endpoints) {
-  auto store = OpenBackupStore(env, options.place, /*make=*/true);
+  auto store = OpenPlace(env, options, /*make=*/true);
   if (!store.ok()) co_return Complain(store.status()), 2;
   const auto number = co_await CreateBackup(env, **store, std::move(endpoints), options.full,
                                             isatty(STDERR_FILENO) == 1);
@@ -46,7 +49,8 @@ Task<int> Create(Env& env, const BackupOptions& options, std::vector<std::string
             << backup.end->index << ", "
             << (backup.end->upon == 0 ? std::string("full")
                                       : StrCat("what has changed since backup ", backup.end->upon))
-            << ", " << backup.bytes << " bytes\n";
+            << ", " << backup.bytes << " bytes"
+            << (options.backup_key.empty() ? "\n" : ", sealed\n");
   co_return 0;
 }
 
@@ -115,7 +119,7 @@ void PrintIncrements(const Catalog& catalog, const std::vector<Gap>& gaps) {
 }
 
 Task<int> List(Env& env, const BackupOptions& options) {
-  auto store = OpenBackupStore(env, options.place, /*make=*/false);
+  auto store = OpenPlace(env, options, /*make=*/false);
   if (!store.ok()) co_return Complain(store.status()), 2;
   const auto catalog = co_await ReadCatalog(**store);
   if (!catalog.ok()) co_return ComplainOfRead(catalog.status());
@@ -131,6 +135,10 @@ Task<int> List(Env& env, const BackupOptions& options) {
   }
   const std::vector<Gap> gaps = GapsIn(*catalog, log_end.value_or(LogEnd()));
   AddArchive(*catalog, gaps, &rows);
+  const std::set<std::string> masters = (*store)->MasterKeyNames();
+  if (!masters.empty()) {
+    for (ordered_json& row : rows) row["sealed"] = true;
+  }
   if (options.output == "json") {
     std::cout << rows.dump(2) << "\n";
     co_return 0;
@@ -147,6 +155,8 @@ Task<int> List(Env& env, const BackupOptions& options) {
         {cell("backup"), cell("kind"), cell("time"), cell("index"), cell("quads"), cell("bytes")});
   }
   PrintTable(std::cout, table);
+  if (!masters.empty())
+    std::cout << "The place is sealed, and needs " << absl::StrJoin(masters, " and ") << ".\n";
   PrintIncrements(*catalog, gaps);
   if (catalog->log.empty()) co_return 0;
   const size_t pieces = catalog->log.size();
@@ -168,6 +178,8 @@ Task<int> List(Env& env, const BackupOptions& options) {
 
 // Everything is read, and put together once, in a folder that goes again.
 int Verify(const BackupOptions& options) {
+  const StatusOr<store::BackupKeys> keys = BackupKeysOf(options);
+  if (!keys.ok()) return Complain(keys.status()), 2;
   const StatusOr<std::string> scratch = MakeScratchFolder(options.scratch, "verify");
   if (!scratch.ok()) return Complain(scratch.status()), 2;
   const std::string& folder = *scratch;
@@ -176,7 +188,8 @@ int Verify(const BackupOptions& options) {
                                      .number = options.number,
                                      .with_log = true,
                                      .shows_progress = isatty(STDERR_FILENO) == 1,
-                                     .common = options.common});
+                                     .common = options.common,
+                                     .keys = *keys});
   std::error_code error;
   std::filesystem::remove_all(folder, error);
   if (!result.ok()) return ComplainOfRead(result.status());
@@ -236,11 +249,14 @@ int Restore(const BackupOptions& options) {
                                     "--into the URL of an empty elastic cluster")),
            2;
   }
+  const StatusOr<store::BackupKeys> keys = BackupKeysOf(options);
+  if (!keys.ok()) return Complain(keys.status()), 2;
   RestoreRequest request{.place = options.place,
                          .data = options.data,
                          .number = options.number,
                          .shows_progress = isatty(STDERR_FILENO) == 1,
-                         .common = options.common};
+                         .common = options.common,
+                         .keys = *keys};
   request.into.id = NodeId{options.node};
   if (options.to_index != 0) request.into.until = LogIndex{options.to_index};
   if (!options.to_time.empty()) {
@@ -295,6 +311,8 @@ int RunBackup(const BackupOptions& options) {
   if (options.verb == "verify") return Verify(options);
   if (options.verb == "restore") return Restore(options);
   if (options.verb == "prune") return RunPrune(options);
+  if (options.verb == "rekey")
+    return RunFlow(options.common, [&](Env& env) { return RekeyPlace(env, options); });
   if (options.verb == "list")
     return RunFlow(options.common, [&](Env& env) { return List(env, options); });
   auto endpoints = ParseEndpoints(options.common.endpoint);

@@ -228,6 +228,7 @@ class Creation {
         plan_.first_piece = piece->number;  // The node could not build upon what is here.
         plan_.upon = 0;
         plan_.base.clear();
+        QR_CO_RETURN_IF_ERROR(co_await store_.BeginFullBackup(plan_.number));
       }
       std::string cluster = maker.stream().value_or(store::BackupStream()).cluster;
       QR_CO_RETURN_IF_ERROR(
@@ -241,6 +242,8 @@ class Creation {
       const store::IncrementProgress progress = piece->progress;
       plan_.first_piece = progress.first_piece;
       const bool anew = piece->number == progress.first_piece;
+      if (anew && progress.is_full())
+        QR_CO_RETURN_IF_ERROR(co_await store_.BeginFullBackup(plan_.number));
       QR_CO_RETURN_IF_ERROR(
           co_await Store(piece->number, std::move(piece->bytes), progress.stream.cluster, anew));
       resumable_ = progress.through > 0;
@@ -342,6 +345,7 @@ Task<StatusOr<BackupSources>> SourcesOf(Env& env, std::vector<std::string> endpo
       failures.Add(endpoint, failed.ok() ? DataLoss(endpoint, " is not a QuadRaft node") : failed);
       continue;
     }
+    sources.encrypted |= status.contains("encryption") && status["encryption"] == "on";
     if (status.contains("witness")) continue;
     if (status.contains("cluster")) sources.cluster = status["cluster"].get<std::string>();
     ranked.emplace_back(status.contains("leader") && status["leader"] == status["node"] ? 1 : 0,
@@ -356,6 +360,13 @@ Task<StatusOr<BackupSources>> SourcesOf(Env& env, std::vector<std::string> endpo
   co_return sources;
 }
 
+Status CheckProtection(const BackupStore& store, const BackupSources& sources) {
+  if (!sources.encrypted || store.protection() != store::Protection::kPlain) return OkStatus();
+  return FailedPrecondition(
+      "the cluster is encrypted, and this backup would not be: seal it with --backup-key PROVIDER "
+      "in an empty place, or allow a plain one with --plain");
+}
+
 Task<StatusOr<uint64_t>> CreateBackup(Env& env, BackupStore& store,
                                       std::vector<std::string> endpoints, bool full,
                                       bool shows_progress) {
@@ -364,6 +375,7 @@ Task<StatusOr<uint64_t>> CreateBackup(Env& env, BackupStore& store,
   QR_CO_ASSIGN_OR_RETURN(Plan plan, co_await PlanOf(store, catalog, full));
   QR_CO_ASSIGN_OR_RETURN(BackupSources sources,
                          co_await SourcesOf(env, std::move(endpoints), catalog));
+  QR_CO_RETURN_IF_ERROR(CheckProtection(store, sources));
   const uint64_t number = plan.number;
   if (plan.resumes) {
     std::fprintf(

@@ -24,12 +24,17 @@ struct BackupSources {
   // In the order in which to ask them: followers, then the leader.
   std::vector<std::string> endpoints;
   std::string cluster;  // Its number; empty: not known.
+  // A node has said that the cluster's data is encrypted.
+  bool encrypted = false;
 };
 // FailedPrecondition: the catalog has another cluster's backups, which would be mixed up with this
 // one's, and removed for them.
 // Unavailable: no node answers.
 Task<StatusOr<BackupSources>> SourcesOf(Env& env, std::vector<std::string> endpoints,
                                         const Catalog& catalog);
+
+// Returns FailedPrecondition if an encrypted cluster would get a plain backup without --plain.
+Status CheckProtection(const BackupStore& store, const BackupSources& sources);
 
 }  // namespace quadraft::cli
 

@@ -82,6 +82,20 @@ class FolderStore : public BackupStore {
     co_return std::move(bytes).str();
   }
 
+  Task<StatusOr<std::string>> GetHead(std::string name, size_t bytes) override {
+    const fs::path path = root_ / name;
+    const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT) co_return NotFound(path.string(), " is not there");
+    if (fd < 0) co_return Failed(path, errno);
+    std::string head(bytes, '\0');
+    const ssize_t got = read(fd, head.data(), head.size());
+    const int error = errno;
+    close(fd);
+    if (got < 0) co_return Failed(path, error);
+    head.resize(static_cast<size_t>(got));
+    co_return head;
+  }
+
   Task<Status> Put(std::string name, std::string bytes) override {
     const fs::path path = root_ / name, part = path.string() + std::string(kUnfinished);
     std::error_code error;

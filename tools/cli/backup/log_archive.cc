@@ -69,6 +69,7 @@ Task<Status> LogArchive::Follow() {
   if (!has_gap_) stored_through_ = std::max(stored_through_, LogIndex(end.index));
   QR_CO_ASSIGN_OR_RETURN(const BackupSources sources,
                          co_await SourcesOf(env_, endpoints_, catalog));
+  QR_CO_RETURN_IF_ERROR(CheckProtection(store_, sources));
   const std::string& source = sources.endpoints.front();
   // Pruning deletes a log that ends before the oldest backup, so the archive goes on at the last.
   if (const Backup* const last = catalog.LastWhole(); last != nullptr && catalog.log.empty()) {

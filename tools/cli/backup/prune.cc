@@ -101,8 +101,14 @@ StatusOr<CutLogPiece> CutLogPieceAfter(std::string_view records, uint64_t throug
 // stays as it is.
 Task<StatusOr<bool>> PlanLogTail(BackupStore& store, uint64_t first, const KeptBackups& kept,
                                  bool is_last, PrunePlan* plan) {
-  QR_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await store.Get(LogPieceName(first)));
-  const StatusOr<std::string> records = store::DecodeBackupPiece(bytes, first);
+  const StatusOr<std::string> bytes = co_await store.Get(LogPieceName(first));
+  // A sealed place finds damage itself.
+  if (absl::IsDataLoss(bytes.status())) {
+    plan->unreadable = Message(bytes.status());
+    co_return false;
+  }
+  QR_CO_RETURN_IF_ERROR(bytes.status());
+  const StatusOr<std::string> records = store::DecodeBackupPiece(*bytes, first);
   const StatusOr<CutLogPiece> cut =
       records.ok() ? CutLogPieceAfter(*records, kept.oldest_index) : records.status();
   // One damaged piece must not keep a schedule from ever freeing space.
@@ -192,11 +198,13 @@ Task<Status> CheckFirstWantedBackup(BackupStore& store, const PrunePlan& plan) {
       const std::string name = PieceName(backup->number, piece);
       const StatusOr<std::string> bytes = co_await store.Get(name);
       if (absl::IsNotFound(bytes.status())) co_return OkStatus();
-      QR_CO_RETURN_IF_ERROR(bytes.status());
-      const Status intact = store::DecodeBackupPiece(*bytes, piece).status();
+      if (!absl::IsDataLoss(bytes.status())) QR_CO_RETURN_IF_ERROR(bytes.status());
+      const Status intact =
+          bytes.ok() ? Annotate(store::DecodeBackupPiece(*bytes, piece).status(), name)
+                     : bytes.status();
       if (intact.ok()) continue;
       co_return FailedPrecondition("nothing was deleted, because backup ", plan.first_wanted,
-                                   " cannot be restored: ", name, ": ", Message(intact),
+                                   " cannot be restored: ", Message(intact),
                                    "; take a full backup, or keep an older one");
     }
   }
@@ -215,7 +223,7 @@ Task<Status> Prune(BackupStore& store, const PrunePlan& plan) {
     if (!stored.ok() && !absl::IsAlreadyExists(stored)) co_return stored;
   }
   for (const std::string& name : plan.names) QR_CO_RETURN_IF_ERROR(co_await store.Remove(name));
-  co_return OkStatus();
+  co_return co_await store.RemoveUnusedKeys();
 }
 
 }  // namespace quadraft::cli

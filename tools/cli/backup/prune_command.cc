@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_join.h"
+#include "tools/cli/backup/place.h"
 #include "tools/cli/backup/prune.h"
 #include "tools/cli/common/world.h"
 
@@ -47,7 +48,7 @@ void PrintPrunePlan(const PrunePlan& plan, const BackupOptions& options) {
 }
 
 Task<int> PrunePlace(Env& env, const BackupOptions& options) {
-  auto store = OpenBackupStore(env, options.place, /*make=*/false);
+  auto store = OpenPlace(env, options, /*make=*/false);
   if (!store.ok()) co_return Complain(store.status()), 2;
   const Retention retention{.before = options.before, .keep = options.keep};
   const StatusOr<PrunePlan> plan = co_await PlanPrune(**store, retention);

@@ -13,6 +13,7 @@
 #include "node/backup/reshard.h"
 #include "store/backup/view_snapshot.h"
 #include "tools/cli/backup/cluster_target.h"
+#include "tools/cli/backup/place.h"
 #include "tools/cli/backup/target_folder.h"
 #include "tools/cli/backup/timeline.h"
 #include "tools/cli/common/login.h"
@@ -32,6 +33,10 @@ StatusOr<std::unique_ptr<net::EpollEnv>> WorldOn(const std::string& folder,
       .certificate = common.tls_cert, .key = common.tls_key, .authorities = common.tls_ca};
   options.log_level = LogLevel::kError;
   return net::EpollEnv::Create(std::move(options));
+}
+
+StatusOr<std::unique_ptr<BackupStore>> OpenSource(Env& env, const RestoreRequest& request) {
+  return OpenPlace(env, request.place, request.keys, /*make=*/false);
 }
 
 template <typename T>
@@ -132,7 +137,7 @@ Status CheckArchiveEndIsReached(const Catalog& catalog, const RestoreRequest& re
 }
 
 Task<StatusOr<Plan>> MakePlan(Env& env, const RestoreRequest& request) {
-  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenBackupStore(env, request.place, /*make=*/false));
+  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenSource(env, request));
   QR_CO_ASSIGN_OR_RETURN(const Catalog catalog, co_await ReadCatalog(*store));
   Plan plan;
   QR_CO_ASSIGN_OR_RETURN(plan.number, Choose(catalog, request));
@@ -164,7 +169,7 @@ class Restoration {
       : env_(env), request_(request), plan_(plan) {}
 
   Task<Status> Read() {
-    QR_CO_ASSIGN_OR_RETURN(store_, OpenBackupStore(env_, request_.place, /*make=*/false));
+    QR_CO_ASSIGN_OR_RETURN(store_, OpenSource(env_, request_));
     QR_CO_ASSIGN_OR_RETURN(restore_, node::Restore::Begin(env_, request_.into));
     Task<Status> read = plan_.links.empty() ? AddStatesAndLog() : AddLinks();
     QR_CO_RETURN_IF_ERROR(co_await std::move(read));
@@ -336,7 +341,7 @@ Task<StatusOr<bool>> NeedsLog(Env& env, const RestoreRequest& request, const Pla
   if (!plan.links.empty()) co_return false;
   if (WantsIndex(request) || WantsTime(request)) co_return true;
   if (plan.log.empty()) co_return false;
-  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenBackupStore(env, request.place, /*make=*/false));
+  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenSource(env, request));
   const Catalog only_log{.log = plan.log};
   QR_CO_ASSIGN_OR_RETURN(const LogEnd end, co_await ReadLogEnd(*store, only_log));
   co_return end.index > plan.end().index;
@@ -378,7 +383,7 @@ Task<Status> StreamLinks(BackupStore& store, const Plan& plan, ClusterTarget& ta
 // Sends the full backup and then the changes of each later one, and holds one piece at a time.
 Task<StatusOr<node::Restored>> StreamChain(Env& env, const RestoreRequest& request,
                                            const Plan& plan, ClusterTarget& target) {
-  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenBackupStore(env, request.place, /*make=*/false));
+  QR_CO_ASSIGN_OR_RETURN(const auto store, OpenSource(env, request));
   Task<Status> send =
       plan.links.empty() ? StreamStates(*store, plan, target) : StreamLinks(*store, plan, target);
   QR_CO_RETURN_IF_ERROR(co_await std::move(send));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/backup/restore.h"
+#include "store/backup/place_keys.h"
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/common/commands.h"
 
@@ -22,6 +23,8 @@ struct RestoreRequest {
   std::string cluster_name;  // Of the new cluster; empty: one is made.
   bool shows_progress = false;
   ClientCommon common;  // Its certificates, for a bucket.
+  // These open a sealed place.
+  store::BackupKeys keys;
 };
 
 struct RestoreResult {

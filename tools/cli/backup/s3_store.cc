@@ -25,6 +25,8 @@ struct S3Call {
   std::string name;  // Empty for a call on the bucket itself.
   std::string query;
   std::string body;
+  // The value of the Range header, or empty.
+  std::string range;
   bool only_if_absent = false;
   // Judges the body of a successful answer. An error counts as a failed try.
   std::function<Status(const std::string&)> accept;
@@ -71,6 +73,12 @@ class S3Store : public BackupStore {
 
   Task<StatusOr<std::string>> Get(std::string name) override {
     S3Call call = CallOn("GET", std::move(name), "");
+    co_return co_await Send(call);
+  }
+
+  Task<StatusOr<std::string>> GetHead(std::string name, size_t bytes) override {
+    S3Call call = CallOn("GET", std::move(name), "");
+    call.range = StrCat("bytes=0-", bytes - 1);
     co_return co_await Send(call);
   }
 
@@ -170,6 +178,7 @@ class S3Store : public BackupStore {
         .method = call.method, .path = url.path, .query = call.query, .body = call.body};
     // Buckets with Object Lock refuse an object without a checksum.
     if (call.method == "PUT") request.headers.emplace_back("content-md5", ContentMd5(call.body));
+    if (!call.range.empty()) request.headers.emplace_back("range", call.range);
     if (call.only_if_absent) request.headers.emplace_back("if-none-match", "*");
     SignS3(&request, S3HostHeader(url.address), region_, credentials_, env_.clock().WallNow());
     return request;

@@ -7,6 +7,7 @@
 #include "tools/cli/backup/create.h"
 #include "tools/cli/backup/increment_archive.h"
 #include "tools/cli/backup/log_archive.h"
+#include "tools/cli/backup/place.h"
 #include "tools/cli/backup/prune.h"
 #include "tools/cli/common/world.h"
 
@@ -19,6 +20,8 @@ constexpr Duration kTurnPauseMin = seconds(1);
 constexpr Duration kArchiveBeginTimeout = seconds(30);
 // Below the 30 seconds after which Kubernetes kills a pod.
 constexpr Duration kDrainTimeout = seconds(20);
+// A plain schedule asks this often whether the cluster has been encrypted.
+constexpr Duration kEncryptionLook = seconds(10);
 
 void Say(const std::string& line) {
   std::cout << line << std::endl;
@@ -79,6 +82,21 @@ Task<void> TakeTurns(Env& env, BackupStore& store, const BackupOptions& options,
   }
 }
 
+// Sets `refusal` if no later turn could succeed with these flags. That is so if they do not fit the
+// place, or if the cluster is or becomes encrypted and the place is plain.
+Task<void> WatchProtection(Env& env, BackupStore& store, const std::vector<std::string>& endpoints,
+                           Status* refusal) {
+  const StatusOr<store::ObjectSizes> listed = co_await store.List();
+  if (keys::IsWrongKey(listed.status()) || absl::IsInvalidArgument(listed.status()))
+    *refusal = listed.status();
+  const Catalog none;
+  while (refusal->ok() && store.protection() == store::Protection::kPlain) {
+    const StatusOr<BackupSources> sources = co_await SourcesOf(env, endpoints, none);
+    if (sources.ok()) *refusal = CheckProtection(store, *sources);
+    co_await Sleep(env.executor(), kEncryptionLook);
+  }
+}
+
 // The log can be archived until the cluster turns out to be stamped.
 Task<void> Archive(LogArchive& log, IncrementArchive& increments) {
   co_await log.Run();
@@ -89,7 +107,7 @@ Task<void> Archive(LogArchive& log, IncrementArchive& increments) {
 
 Task<int> RunSchedule(Env& env, const BackupOptions& options, std::vector<std::string> endpoints,
                       std::function<bool()> stop_requested) {
-  auto store = OpenBackupStore(env, options.place, /*make=*/true);
+  auto store = OpenPlace(env, options, /*make=*/true);
   if (!store.ok()) co_return Complain(store.status()), 2;
   const StatusOr<std::shared_ptr<void>> lock = (*store)->LockSchedule();
   if (absl::IsFailedPrecondition(lock.status())) co_return Complain(lock.status());
@@ -98,10 +116,14 @@ Task<int> RunSchedule(Env& env, const BackupOptions& options, std::vector<std::s
     Say(StrCat("cannot prevent a second schedule from running: ", Message(lock.status())));
   LogArchive archive(env, **store, endpoints, Say);
   IncrementArchive increments(env, **store, endpoints, Say);
+  Status refusal;
   TaskScope archiving, turns;
+  turns.Spawn(WatchProtection(env, **store, endpoints, &refusal));
   if (options.log) archiving.Spawn(Archive(archive, increments));
   turns.Spawn(TakeTurns(env, **store, options, endpoints, archive, increments));
-  while (!stop_requested || !stop_requested()) co_await Sleep(env.executor(), kStopLook);
+  while (refusal.ok() && (!stop_requested || !stop_requested()))
+    co_await Sleep(env.executor(), kStopLook);
+  if (!refusal.ok()) co_return Complain(refusal);
   turns.DestroyAll();  // The next run goes on with a backup that is under way.
   if (!options.log) co_return 0;
   const MonotonicTime deadline = env.clock().Now() + kDrainTimeout;

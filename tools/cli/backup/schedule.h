@@ -13,7 +13,8 @@
 namespace quadraft::cli {
 
 // Goes on until `stop_requested` says so; whatever fails is said, and tried again at the next turn.
-// It then archives what the cluster has committed, and returns 1 if that fails.
+// It then archives what the cluster has committed, and returns 1 if that fails. It returns 1 at
+// once if the keys do not fit the place, or if an encrypted cluster would get plain backups.
 Task<int> RunSchedule(Env& env, const BackupOptions& options, std::vector<std::string> endpoints,
                       std::function<bool()> stop_requested = nullptr);
 
