@@ -12,6 +12,7 @@
 #include "tools/cli/admin/balance.h"
 #include "tools/cli/admin/compact.h"
 #include "tools/cli/applications/commands.h"
+#include "tools/cli/backup/flags.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/terminal.h"
 #include "tools/cli/common/usage.h"
@@ -213,8 +214,8 @@ void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli:
 void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
   CLI::App* backup = app->add_subcommand("backup", "Back up a running cluster, or restore a new cluster from a backup (docs/backups.md)");
   AddCommon(backup, &options->common);
-  backup->add_option("verb", options->verb, "create (what has changed since the last one; the first is full); list; verify; restore; schedule (goes on until SIGTERM); prune (deletes old backups)")
-      ->required()->check(CLI::IsMember({"create", "list", "verify", "restore", "schedule", "prune"}));
+  backup->add_option("verb", options->verb, quadraft::cli::BackupVerbsHelp())
+      ->required()->check(CLI::IsMember(quadraft::cli::BackupVerbs()));
   backup->add_option("place", options->place, "A folder, or s3://BUCKET/PREFIX (with AWS_ACCESS_KEY_ID and the like)")->required();
   backup->add_flag("--full", options->full, "create, schedule: take a full backup instead of an incremental one");
   backup->add_option("--number", options->number, "verify, restore: which backup; restore then leaves out the archived log (default: the last, with the log)");
@@ -235,6 +236,7 @@ void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
   backup->add_option("--before", options->before, "prune: delete the backups before this one, unless a later one builds upon them, and their archive")->check(Positive());
   backup->add_flag("--dry-run", options->dry_run, "prune: only say what would be deleted");
   backup->add_flag("--log,!--no-log", options->log, "schedule: archive the log or increments in between, so that any moment can be restored (default: yes)");
+  quadraft::cli::AddBackupProtectionFlags(backup, options);
   backup->add_option("--output,-o", options->output, "list, prune: table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }
