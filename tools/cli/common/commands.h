@@ -212,6 +212,7 @@ struct FolderOptions {
   bool yes = false;                // recover: do it; else it only says what would be.
   std::string report;              // recover: the file that gets the report on this folder.
   std::vector<std::string> with;   // recover: the files with the reports of all survivors.
+  std::string master_key;          // The provider of the key of an encrypted folder.
 };
 int RunFsck(const FolderOptions& options);
 int RunRecover(const FolderOptions& options);
