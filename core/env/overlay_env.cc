@@ -64,6 +64,11 @@ StatusOr<std::unique_ptr<File>> OverlayDisk::Open(std::string_view path, OpenMod
   return std::make_unique<OverlayFile>(std::move(content), mode != OpenMode::kRead, executor_);
 }
 
+// A recovery reads a file before it changes it, and then keeps only the sound beginning.
+StatusOr<std::unique_ptr<File>> OverlayDisk::OpenForRecovery(std::string_view path) {
+  return changed_.contains(path) ? Open(path, OpenMode::kRead) : quadraft::OpenForRecovery(below_, path);
+}
+
 Status OverlayDisk::Remove(std::string_view path) {
   if (!Exists(path)) return NotFound(path, ": no such file");
   changed_[std::string(path)] = nullptr;

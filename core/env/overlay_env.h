@@ -15,14 +15,17 @@
 
 #include "core/env/disk_room.h"
 #include "core/env/env.h"
+#include "core/env/framed_disk.h"
 
 namespace quadraft {
 
-class OverlayDisk : public SizedDisk {
+class OverlayDisk : public SizedDisk, public FramedDisk {
  public:
   OverlayDisk(Disk& below, Executor& executor) : below_(below), executor_(executor) {}
 
   StatusOr<std::unique_ptr<File>> Open(std::string_view path, OpenMode mode) override;
+  StatusOr<std::unique_ptr<File>> OpenForRecovery(std::string_view path) override;
+  size_t frame_bytes() const override { return FrameBytesOf(below_); }
   Status Remove(std::string_view path) override;
   Status Rename(std::string_view from, std::string_view to) override;
   Status Truncate(std::string_view path, uint64_t size) override;

@@ -15,6 +15,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/env/framed_disk.h"
 #include "core/env/read_file.h"
 #include "core/env/replace_file.h"
 
@@ -57,19 +58,23 @@ class RandomReader : public leveldb::RandomAccessFile {
 
 class Writer : public leveldb::WritableFile {
  public:
-  Writer(Adapter* adapter, std::shared_ptr<File> file)
-      : adapter_(adapter), file_(std::move(file)) {}
+  // Until it is synced or closed, the file is appended to in multiples of `unit` bytes.
+  Writer(Adapter* adapter, std::shared_ptr<File> file, size_t unit = 1)
+      : adapter_(adapter), file_(std::move(file)), unit_(unit) {}
   ~Writer() override;
   leveldb::Status Append(const leveldb::Slice& data) override;
-  leveldb::Status Close() override { return Flush(); }
-  leveldb::Status Flush() override;
+  leveldb::Status Close() override { return Write(buffer_.size()); }
+  leveldb::Status Flush() override { return Write(buffer_.size() - buffer_.size() % unit_); }
   leveldb::Status Sync() override;
   void Observe(LevelDbEnv::ManifestObserver observer) { observer_ = std::move(observer); }
   void ContinueIn(std::shared_ptr<File> file) { file_ = std::move(file); }
 
  private:
+  leveldb::Status Write(size_t bytes);
+
   Adapter* adapter_;
   std::shared_ptr<File> file_;
+  const size_t unit_;
   std::string buffer_;
   // Only a manifest has an observer, which has seen `observed_` bytes and lacks `unobserved_`.
   LevelDbEnv::ManifestObserver observer_;
@@ -232,7 +237,7 @@ leveldb::Status Writer::Append(const leveldb::Slice& data) {
   if (buffer_.size() + data.size() > kWriteBufferBytes) {
     if (const leveldb::Status status = Flush(); !status.ok()) return status;
   }
-  if (data.size() >= kWriteBufferBytes) {
+  if (data.size() >= kWriteBufferBytes && unit_ == 1) {
     if (const leveldb::Status status = adapter_->CheckRunning(); !status.ok()) return status;
     return adapter_->Map(file_->Append({data.data(), data.size()}));
   }
@@ -240,16 +245,16 @@ leveldb::Status Writer::Append(const leveldb::Slice& data) {
   return leveldb::Status::OK();
 }
 
-leveldb::Status Writer::Flush() {
-  if (buffer_.empty()) return leveldb::Status::OK();
+leveldb::Status Writer::Write(size_t bytes) {
+  if (bytes == 0) return leveldb::Status::OK();
   if (const leveldb::Status status = adapter_->CheckRunning(); !status.ok()) return status;
-  const leveldb::Status status = adapter_->Map(file_->Append(buffer_));
-  buffer_.clear();
+  const leveldb::Status status = adapter_->Map(file_->Append({buffer_.data(), bytes}));
+  buffer_.erase(0, bytes);
   return status;
 }
 
 leveldb::Status Writer::Sync() {
-  if (const leveldb::Status status = Flush(); !status.ok()) return status;
+  if (const leveldb::Status status = Write(buffer_.size()); !status.ok()) return status;
   // Names first: a manifest that is durable must not speak of tables whose names are not.
   if (const quadraft::Status status = adapter_->SyncNames(); !status.ok())
     return adapter_->Map(status);
@@ -370,11 +375,12 @@ leveldb::Status Adapter::NewWritableFile(const std::string& name, leveldb::Writa
   if (!opened.ok()) return Map(opened.status());
   names_unsynced_ = true;
   std::shared_ptr<File> file = std::move(*opened);
-  if (name.ends_with(".ldb")) {
+  const bool is_table = name.ends_with(".ldb");
+  if (is_table) {
     std::lock_guard lock(mutex_);
     tables_[name] = file;
   }
-  auto* writer = new Writer(this, std::move(file));
+  auto* writer = new Writer(this, std::move(file), is_table ? FrameBytesOf(env_.disk()) : 1);
   if (is_log) {
     log_ = writer;
     new_log_ = true;

@@ -10,6 +10,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/env/framed_disk.h"
 #include "core/env/replace_file.h"
 
 namespace quadraft::store {
@@ -58,7 +59,7 @@ bool RecordBeginsBehind(std::string_view bytes, size_t from) {
 
 // Twice: what is decided here may cut, and a bit that flipped on the way is not on the disk.
 StatusOr<std::string> ReadWhole(Disk& disk, const std::string& path) {
-  QR_ASSIGN_OR_RETURN(const auto file, disk.Open(path, OpenMode::kRead));
+  QR_ASSIGN_OR_RETURN(const auto file, OpenForRecovery(disk, path));
   QR_ASSIGN_OR_RETURN(std::string bytes, file->Read(0, file->size()));
   QR_ASSIGN_OR_RETURN(const std::string again, file->Read(0, file->size()));
   if (again != bytes) return Unavailable(path, ": two reads of the same file gave different bytes");

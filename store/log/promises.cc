@@ -7,7 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/check.h"
 #include "core/base/crc32c.h"
-#include "core/env/read_file.h"
+#include "core/env/framed_disk.h"
 #include "core/env/replace_file.h"
 
 namespace quadraft::store {
@@ -73,7 +73,7 @@ ReadPromisesResult ParsePromises(std::string_view file) {
 StatusOr<ReadPromisesResult> ReadPromises(Disk& disk, const std::string& directory) {
   const std::string path = StrCat(directory, "/", kPromisesName);
   if (!disk.Exists(path)) return ReadPromisesResult{};
-  QR_ASSIGN_OR_RETURN(const std::string bytes, ReadFile(disk, path));
+  QR_ASSIGN_OR_RETURN(const std::string bytes, ReadForRecovery(disk, path));
   return ParsePromises(bytes);
 }
 

@@ -4,6 +4,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/sim_points.h"
+#include "core/env/framed_disk.h"
 #include "core/env/replace_file.h"
 #include "store/log/high_water.h"
 #include "store/log/promises.h"
@@ -15,7 +16,7 @@ namespace {
 constexpr size_t kReadBytes = 1u << 20;
 
 StatusOr<std::string> ReadWhole(Disk& disk, const std::string& path) {
-  QR_ASSIGN_OR_RETURN(const auto file, disk.Open(path, OpenMode::kRead));
+  QR_ASSIGN_OR_RETURN(const auto file, OpenForRecovery(disk, path));
   std::string out;
   out.reserve(file->size());
   while (out.size() < file->size()) {
@@ -187,7 +188,7 @@ class Reader {
     // What the newest segment did not need any more when it was begun: a crash came before its
     // removal. Of a rebuilt log it is all that was damaged.
     for (size_t i = numbers_.size(); i-- > 0;) {
-      QR_ASSIGN_OR_RETURN(const auto file, env_.disk().Open(Path(numbers_[i]), OpenMode::kRead));
+      QR_ASSIGN_OR_RETURN(const auto file, OpenForRecovery(env_.disk(), Path(numbers_[i])));
       QR_ASSIGN_OR_RETURN(const std::string bytes, file->Read(0, kSegmentHeaderBytes));
       const auto header = DecodeSegmentHeader(bytes);
       if (!header.ok() || header->number != numbers_[i]) continue;
