@@ -12,6 +12,7 @@
 #include "node/auth/role_limits.h"
 #include "node/backup/increments.h"
 #include "node/base/detours.h"
+#include "node/base/errors.h"
 #include "node/cluster/cluster_identity.h"
 #include "node/cluster/compaction.h"
 #include "node/cluster/joining.h"
@@ -20,7 +21,10 @@
 #include "node/cluster/settings_comparison.h"
 #include "node/cluster/shard_agreement.h"
 #include "node/http/handlers.h"
+#include "node/http/responses.h"
 #include "node/http/routes.h"
+#include "node/keys/keys.h"
+#include "node/keys/sealed_env.h"
 #include "node/monitor/cluster_view.h"
 #include "node/monitor/monitoring.h"
 #include "node/placement/local_replicas.h"
@@ -34,7 +38,10 @@
 namespace quadraft::node {
 
 Node::Node(Env& env, NodeOptions options)
-    : detour_env_(MakeDetourEnv(env, options)), env_(detour_env_ != nullptr ? *detour_env_ : env), options_(std::move(options)) {}
+    : sealed_env_(options.master_keys == nullptr ? nullptr : std::make_shared<SealedEnv>(env, *options.master_keys)),
+      detour_env_(MakeDetourEnv(sealed_env_ != nullptr ? *sealed_env_ : env, options)),
+      env_(detour_env_ != nullptr ? *detour_env_ : (sealed_env_ != nullptr ? *sealed_env_ : env)),
+      options_(std::move(options)) {}
 
 std::unique_ptr<DetourEnv> Node::MakeDetourEnv(Env& env, const NodeOptions& options) {
   // A node that is held back to an older wire version sends nothing that such a program would not.
@@ -84,6 +91,25 @@ StatusOr<std::vector<NodeId>> FoundersOf(Disk& disk, const NodeOptions& options)
   return founders;
 }
 
+// The node is alive, so that a supervisor does not restart it while its key provider is silent.
+http::Response AnswerWithoutKey(const http::Request& request) {
+  const std::string_view why = "the node waits for the provider of its master key";
+  if (request.path == "/livez") return TextResponse(200, "ok\n");
+  if (request.path == "/readyz") return TextResponse(503, StrCat("[-]storage failed: ", why, "\n"));
+  return ErrorResponse(Unavailable("nothing was done: ", why), http::Find(request.headers, "accept"));
+}
+
+Task<Status> CheckNewMembers(Newcomers& newcomers, Keys& keys, const MembersRequest& request) {
+  QR_CO_RETURN_IF_ERROR(co_await newcomers.Check(request));
+  co_return co_await keys.CheckNewMembers(request.added);
+}
+
+Status CheckHasMasterKey(const SettingsInForce& settings, const NodeOptions& options) {
+  const auto own = settings.find("encryption");
+  if (options.master_keys != nullptr || own == settings.end() || own->second.value.front() != "on") return OkStatus();
+  return InvalidArgument(own->second.origin, ": encryption needs --master-key; `quadraft keys generate` makes a key");
+}
+
 }  // namespace
 
 Status Node::Start() {
@@ -91,6 +117,11 @@ Status Node::Start() {
   options_.log.on_synced = [this](Duration took) { metrics_.sync_seconds.Observe(took); };
   if (options_.traces.collector) tracer_ = std::make_shared<trace::Tracer>(env_.clock(), env_.random("trace"), options_.traces.sampled_ppm);
   http_ = std::make_unique<http::HttpServer>(env_, options_.http);
+  QR_RETURN_IF_ERROR(CheckHasMasterKey(options_.settings, options_));
+  return sealed_env_ != nullptr ? StartSealed() : StartUnlocked();
+}
+
+Status Node::StartUnlocked() {
   AnnounceClusterId(env_, options_.cluster_name);
   const bool asks = options_.voters.empty() && (options_.shards == 0 || options_.placement.replicas > 0) && Storage::IsNew(env_.disk());
   return asks && !QR_MUTANT("joiner-assumes-one-shard") ? AwaitCluster() : StartMember();
@@ -100,6 +131,7 @@ Status Node::AwaitCluster() {
   ConnectPeers({});
   joining_ = std::make_unique<Joining>(env_, options_.id, *rpc_);
   AnswerAsNewcomer(*rpc_, options_.replica.wire_version);
+  AnswerKeyTrials(env_, tasks_, *rpc_, sealed_env_ == nullptr ? nullptr : &sealed_env_->folder());
   QR_RETURN_IF_ERROR(Listen());
   env_.Log(LogLevel::kInfo, StrCat("node ", options_.id, " listens at ", http::UrlOf(http_->address()),
                                    " and waits until `quadraft member add` names it"));
@@ -141,6 +173,7 @@ Status Node::Listen() {
   return http_->Start(options_.http_address, [this](http::Request request, http::ResponseWriter writer) {
     if (lifecycle_.leaving) writer.AlsoSend({{"connection", "close"}});
     if (routes_ != nullptr) return routes_->Handle(std::move(request), std::move(writer));
+    if (awaits_key_) return SendResponse(writer, AnswerWithoutKey(request));
     writer.Respond(joining_ != nullptr ? joining_->Answer(request) : conversion_->Answer(request)).IgnoreError();
   });
 }
@@ -329,7 +362,7 @@ void Node::MakeServices() {
                                                             .changes = changes_.get()});
   members_ = std::make_unique<Members>(env_, options_.id, kSystemGroup, *replicas_, same_members_.get(), options_.peer_address);
   newcomers_ = std::make_unique<Newcomers>(env_, options_.id, options_.replica.wire_version, *replicas_, *identity_, *rpc_, tasks_);
-  members_->CheckWith([this](const MembersRequest& request) { return newcomers_->Check(request); });
+  members_->CheckWith([this](const MembersRequest& request) { return CheckNewMembers(*newcomers_, *keys_, request); });
   placement_->TakeOver(*members_);
 }
 
@@ -377,6 +410,7 @@ Status Node::MakeAccounts() {
 }
 
 Status Node::Follow(RuntimeSettings rules, SettingsInForce settings) {
+  QR_RETURN_IF_ERROR(CheckHasMasterKey(settings, options_));
   if (!started()) {
     reloaded_.emplace(std::move(rules), std::move(settings));
     return OkStatus();
@@ -384,6 +418,7 @@ Status Node::Follow(RuntimeSettings rules, SettingsInForce settings) {
   const bool locks_out = rules.auth_required && !live_settings_->own().auth_required && !access_->HasAdmin();
   if (locks_out) return FailedPrecondition(kNoAdmin);
   QR_RETURN_IF_ERROR(live_settings_->SetOwn(std::move(rules), std::move(settings)));
+  keys_->OnRecordsChanged();
   ShareSettings();
   return OkStatus();
 }

@@ -1,8 +1,76 @@
-// The part of Node that wires the keys of encryption at rest.
+// The part of Node that unlocks its folder, and wires the keys of encryption at rest.
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "node/http/handlers.h"
+#include "node/http/keys_handler.h"
+#include "node/keys/keys.h"
+#include "node/keys/sealed_env.h"
 #include "node/node.h"
 
 namespace quadraft::node {
+namespace {
 
-void Node::MakeKeys() {}
+// A node waits for a silent provider until an operator stops it.
+constexpr Duration kNodePatienceWithProvider = std::chrono::hours(24 * 365);
+
+// Returns "on", "off", or nothing if the node was not given the setting.
+std::string OwnEncryptionSetting(const SettingsInForce& settings) {
+  const auto own = settings.find("encryption");
+  return own == settings.end() || own->second.origin == "default" ? "" : own->second.value.front();
+}
+
+}  // namespace
+
+Status Node::StartSealed() {
+  const auto result = std::make_shared<std::optional<Status>>();
+  tasks_.Spawn(Unlock(result));
+  if (*result) return (*result)->ok() ? StartUnlocked() : **result;
+  awaits_key_ = true;
+  return Listen();
+}
+
+// Sets `result` if the provider answers at once, and otherwise finishes the start by itself.
+Task<void> Node::Unlock(std::shared_ptr<std::optional<Status>> result) {
+  // A node that joins receives data before it learns its cluster's setting.
+  const std::string own = OwnEncryptionSetting(options_.settings);
+  const bool seals = own == "on" || (own.empty() && options_.voters.empty());
+  const bool is_new = Storage::IsNew(env_.disk()) && !env_.disk().Exists("state/CURRENT");
+  const SealedEnv::Start start =
+      seals && is_new ? SealedEnv::Start::kSealNewFolder : SealedEnv::Start::kAsItIs;
+  const Status unlocked = co_await sealed_env_->Unlock(start, kNodePatienceWithProvider);
+  *result = unlocked;
+  if (!awaits_key_ || lifecycle_.leaving) co_return;
+  if (!unlocked.ok()) co_return FinishLateStart(unlocked);
+  const Status started = StartUnlocked();
+  awaits_key_ = !started.ok();
+  FinishLateStart(started);
+  if (started.ok() && !converts() && options_.conversion.on_serving)
+    options_.conversion.on_serving();
+}
+
+void Node::MakeKeys() {
+  const Keys::Parts parts{.node = {.env = env_,
+                                   .self = options_.id,
+                                   .tasks = tasks_,
+                                   .system = shards_->system(),
+                                   .replicas = *replicas_,
+                                   .rpc = *rpc_,
+                                   .settings = *live_settings_,
+                                   .witness = storage_->is_witness(),
+                                   .started_off = OwnEncryptionSetting(options_.settings) == "off"},
+                          .metadata = *metadata_,
+                          .throttle = replicas_->throttle(),
+                          .folder = sealed_env_ == nullptr ? nullptr : &sealed_env_->folder(),
+                          .audit = audit_ == nullptr ? nullptr : &audit_->log(),
+                          .on_fatal = [this](const Status& refusal) { Fatal(refusal); }};
+  keys_ = AddService<Keys>(parts);
+  handlers_->Add<KeysHandler>(
+      {.env = env_, .tasks = tasks_, .keys = *keys_, .leader_timeout = options_.leader_timeout});
+  handlers_->Get<AdminHandler>().AddSettingCheck(
+      [this](txn::RecordChange change) { return keys_->CheckSetting(std::move(change)); });
+}
 
 }  // namespace quadraft::node

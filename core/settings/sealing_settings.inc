@@ -1,2 +1,15 @@
 // The settings of encryption at rest.
 // These are rows of the table in settings_table.cc.
+{.name = "master-key",
+ .says = "The key that protects this node's keyring: file:PATH, command:PROGRAM, pkcs11:URI or "
+         "transit:URL; see encryption.md."},
+{.name = "old-master-key",
+ .says = "The previous master-key, for one start. The node wraps its keyring with the new key, and "
+         "rotates its data keys."},
+{.name = "encryption",
+ .standard = "off",
+ .choices = "on, off",
+ .of_cluster = true,
+ .while_running = true,
+ .says = "Whether the nodes encrypt their folders, for which each needs master-key. Only an explicit "
+         "off decrypts a folder."},

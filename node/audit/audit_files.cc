@@ -5,6 +5,7 @@
 
 #include "core/audit/record.h"
 #include "core/env/disk_room.h"
+#include "core/env/framed_disk.h"
 #include "store/log/durable_directory.h"
 
 namespace quadraft::node {
@@ -46,7 +47,7 @@ StatusOr<std::vector<audit::FileName>> AuditFiles::List() const {
 
 StatusOr<bool> AuditFiles::FindEndIn(const audit::FileName& name, bool newest) {
   const std::string path = PathOf(name.text());
-  QR_ASSIGN_OR_RETURN(const auto file, env_.disk().Open(path, OpenMode::kRead));
+  QR_ASSIGN_OR_RETURN(const auto file, OpenForRecovery(env_.disk(), path));
   const uint64_t size = file->size();
   std::optional<audit::Tail> tail;
   uint64_t from = size;
@@ -154,7 +155,7 @@ StatusOr<std::vector<AuditFiles::Part>> AuditFiles::PartsFrom(uint64_t record) c
     if (i + 1 < names.size() && names[i + 1].first <= record) continue;
     const std::string path = PathOf(names[i].text());
     if (path > newest_) break;  // Begun since.
-    QR_ASSIGN_OR_RETURN(auto file, env_.disk().Open(path, OpenMode::kRead));
+    QR_ASSIGN_OR_RETURN(auto file, OpenForRecovery(env_.disk(), path));
     const uint64_t bytes = path == newest_ ? newest_bytes_ : file->size();
     parts.push_back({.name = names[i].text(), .file = std::move(file), .bytes = bytes});
   }

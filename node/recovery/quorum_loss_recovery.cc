@@ -8,6 +8,7 @@
 #include "core/replica/identity.h"
 #include "node/cluster/cluster_metadata.h"
 #include "node/txn/oracle.h"
+#include "store/seal/sealed_folder.h"
 
 namespace quadraft::node {
 namespace {
@@ -92,6 +93,7 @@ Status DescribeClusterBeforeRecovery(const Storage& storage, const replica::Reco
 }  // namespace
 
 StatusOr<std::unique_ptr<QuorumLossRecovery>> QuorumLossRecovery::Open(Env& env, NodeId id) {
+  QR_RETURN_IF_ERROR(seal::CheckReadable(env.disk()));
   const auto owner = OwnerOf(env.disk());
   if (absl::IsNotFound(owner.status()) || (id == NodeId{} && !owner.ok())) return owner.status();
   if (owner.ok() && id != NodeId{} && id != *owner)

@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "core/env/replace_file.h"
 #include "store/log/durable_directory.h"
+#include "store/seal/folder_files.h"
 
 namespace quadraft::node {
 namespace {
@@ -12,8 +13,7 @@ namespace {
 // Releases cc73618 and eacbf9c stop at both names, and 3195bf9c stops only at the second.
 constexpr std::string_view kDenseGuard =
     "state/DO-NOT-REMOVE-this-data-needs-a-newer-quadraft.copy";
-constexpr std::string_view kFormatsGuard =
-    "state/DO-NOT-REMOVE-this-data-needs-a-newer-quadraft.log.copy";
+constexpr std::string_view kFormatsGuard = seal::kGuardDirectory;
 
 // The file is empty, so it has no bytes that could be damaged.
 Status WriteGuard(Disk& disk, std::string_view guard, std::string_view name) {

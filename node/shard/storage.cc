@@ -10,6 +10,7 @@
 #include "node/shard/format_guard.h"
 #include "store/kv/layout.h"
 #include "store/log/durable_directory.h"
+#include "store/seal/sealed_folder.h"
 
 namespace quadraft::node {
 namespace {
@@ -35,6 +36,7 @@ Status WriteDenseMark(Disk& disk) {
 
 StatusOr<std::unique_ptr<Storage>> Storage::Open(Env& env, Options options) {
   QR_RETURN_IF_ERROR(CheckGuardedFormats(env.disk(), replica::kWireVersion));
+  QR_RETURN_IF_ERROR(seal::CheckReadable(env.disk()));
   std::unique_ptr<Storage> storage(new Storage(env, std::move(options)));
   QR_RETURN_IF_ERROR(storage->ChooseLayout());
   QR_RETURN_IF_ERROR(storage->FindShards());

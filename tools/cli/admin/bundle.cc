@@ -25,7 +25,8 @@ using nlohmann::ordered_json;
 // Values may have logins and keys in their URLs, and in the arguments of programs; a webhook's
 // whole path is one.
 std::string WithoutSecrets(const std::string& name, const std::string& value) {
-  if (value.starts_with("exec:")) {
+  if (value.starts_with("pkcs11:")) return "pkcs11:_";
+  if (value.starts_with("exec:") || value.starts_with("command:")) {
     const size_t end = value.find(' ');
     return end == std::string::npos ? value : value.substr(0, end) + " _";
   }
@@ -53,7 +54,7 @@ std::string SettingsWithoutSecrets(const std::string& body) {
 
 // No line of a log quotes data, but some name the URLs and programs of settings.
 std::string LogWithoutSecrets(const std::string& log) {
-  static const LazyRE2 kValue = {R"((exec:.*|\w+://\S+))"};
+  static const LazyRE2 kValue = {R"((exec:.*|command:.*|pkcs11:\S+|\w+://\S+))"};
   std::string out;
   re2::StringPiece rest = log, value;
   while (RE2::PartialMatch(rest, *kValue, &value)) {

@@ -11,12 +11,14 @@
 #include "core/replica/admission.h"
 #include "net/env/epoll_env.h"
 #include "node/cluster/cluster_metadata.h"
+#include "node/keys/sealed_env.h"
 #include "node/recovery/misplaced_quads.h"
 #include "node/recovery/quorum_loss_recovery.h"
 #include "tools/cli/admin/survivors.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/keys/providers.h"
 
 namespace quadraft::cli {
 namespace {
@@ -32,8 +34,10 @@ uint64_t EntriesBehind(const QuorumLossRecovery& survivor) {
   return entries;
 }
 
+using FolderFlow = absl::AnyInvocable<Task<int>(Env&)>;
+
 // A world on that folder, for one flow; the folder must be there, and no node may run with it.
-int RunOnFolder(const std::string& data, absl::AnyInvocable<Task<int>(Env&)> flow) {
+int RunOnFolder(const std::string& data, FolderFlow flow) {
   std::error_code error;
   if (!std::filesystem::is_directory(data, error))
     return Complain(InvalidArgument(data, " is not a folder")), 2;
@@ -53,6 +57,27 @@ int RunOnFolder(const std::string& data, absl::AnyInvocable<Task<int>(Env&)> flo
   (*env)->loop().Shutdown();
   tasks.DestroyAll();
   return code.value_or(1);
+}
+
+Task<int> UnlockAndRun(node::SealedEnv& env, const FolderOptions& options, FolderFlow& flow) {
+  using Start = node::SealedEnv::Start;
+  const Start start = options.yes ? Start::kAsItIs : Start::kReadOnly;
+  const Status unlocked = co_await env.Unlock(start, seal::kCommandPatience);
+  if (!unlocked.ok()) co_return Complain(Annotate(unlocked, options.data));
+  co_return co_await flow(env);
+}
+
+// Gives the flow a disk that decrypts, if the options have a master key.
+int RunOnUnlockedFolder(const FolderOptions& options, FolderFlow flow) {
+  if (options.master_key.empty()) return RunOnFolder(options.data, std::move(flow));
+  auto master = MakeKeyProvider(options.master_key, options.data);
+  if (!master.ok()) return Complain(Annotate(master.status(), "--master-key")), 2;
+  const node::MasterKeys keys{.master = *std::move(master), .old_master = nullptr};
+  // It must outlive the workers of the world, and holds no file by then.
+  std::optional<node::SealedEnv> sealed;
+  return RunOnFolder(options.data, [&](Env& env) {
+    return UnlockAndRun(sealed.emplace(env, keys), options, flow);
+  });
 }
 
 void PrintHeldShards(const QuorumLossRecovery& survivor) {
@@ -199,11 +224,11 @@ Task<int> Recover(Env& env, const FolderOptions& options) {
 }  // namespace
 
 int RunFsck(const FolderOptions& options) {
-  return RunOnFolder(options.data, [&options](Env& env) { return Check(env, options); });
+  return RunOnUnlockedFolder(options, [&options](Env& env) { return Check(env, options); });
 }
 
 int RunRecover(const FolderOptions& options) {
-  return RunOnFolder(options.data, [&options](Env& env) { return Recover(env, options); });
+  return RunOnUnlockedFolder(options, [&options](Env& env) { return Recover(env, options); });
 }
 
 }  // namespace quadraft::cli

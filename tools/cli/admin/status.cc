@@ -45,6 +45,16 @@ void AddHoldings(const json& nodes, std::vector<std::vector<std::string>>* rows)
   }
 }
 
+void AddEncryption(const json& nodes, std::vector<std::vector<std::string>>* rows) {
+  if (std::none_of(nodes.begin(), nodes.end(), [](const json& node) { return node.contains("encryption_state"); })) return;
+  auto row = rows->begin();
+  row->emplace_back("FOLDER");
+  for (const json& node : nodes) {
+    const bool plain = !node.contains("encryption_state") && !node.contains("error");
+    (++row)->push_back(StrCat(plain ? "plain" : Cell(node, "encryption_state"), node.contains("encryption_stalled") ? ", stalled" : ""));
+  }
+}
+
 // Asks the first of `nodes` that has the cluster's verdict, preferably one that knows a leader. Returns null if none has it, as with
 // older programs.
 Task<json> AskForVerdict(Env& env, const json& nodes, const std::vector<std::string>& endpoints, Duration timeout) {
@@ -124,6 +134,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
                       Cell(node, "commit_index"), Cell(node, "applied_index"), Cell(node, "quads"), Cell(node, "digest").substr(0, 12)});
     }
     AddHoldings(nodes, &rows);
+    AddEncryption(nodes, &rows);
     PrintTable(std::cout, rows);
     for (const json& node : nodes) {
       if (node.contains("error")) std::cerr << "quadraft: " << Cell(node, "endpoint") << ": " << Cell(node, "error") << "\n";

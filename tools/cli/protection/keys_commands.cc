@@ -1,8 +1,176 @@
-// The commands for the keys of encryption at rest.
+// `quadraft keys` makes a master key, rotates the data keys of a cluster, and reports on them.
+#include <CLI/CLI.hpp>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/crypto/aead.h"
+#include "tools/cli/common/cluster_client.h"
+#include "tools/cli/common/table.h"
+#include "tools/cli/common/terminal.h"
+#include "tools/cli/common/world.h"
+#include "tools/cli/keys/providers.h"
 #include "tools/cli/protection/commands.h"
 
 namespace quadraft::cli {
+namespace {
 
-void AddKeysCommands(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners) {}
+constexpr Duration kKeysPollInterval = milliseconds(250);
+// With --wait, a node may be silent or fail for this long, which is when it counts itself as
+// stalled.
+constexpr Duration kKeysWithoutProgressMax = std::chrono::minutes(10);
+constexpr size_t kKeysDateDigits = 10;
+
+struct KeysOptions {
+  ClientCommon common;
+  std::string verb = "status";
+  bool wait = false;
+  std::string output = "table";
+};
+
+std::string KeysCell(const nlohmann::json& object, const char* name) {
+  const auto found = object.find(name);
+  if (found == object.end()) return "-";
+  return found->is_string() ? found->get<std::string>() : found->dump();
+}
+
+nlohmann::json KeysList(const nlohmann::json& object, const char* name) {
+  const auto found = object.find(name);
+  return found != object.end() && found->is_array() ? *found : nlohmann::json::array();
+}
+
+void PrintKeysTable(const nlohmann::json& page) {
+  std::vector<std::vector<std::string>> rows = {
+      {"NODE", "STATE", "DATA KEYS", "NEXT ROTATION", "FILES LEFT", "MASTER KEY"}};
+  for (const nlohmann::json& node : KeysList(page, "nodes")) {
+    std::string ids;
+    for (const nlohmann::json& key : KeysList(node, "data_keys"))
+      StrAppend(&ids, ids.empty() ? "" : " ", KeysCell(key, "id"));
+    rows.push_back(
+        {KeysCell(node, "node"),
+         StrCat(KeysCell(node, "state"), KeysCell(node, "stalled") == "true" ? ", stalled" : ""),
+         ids.empty() ? "-" : ids, KeysCell(node, "next_rotation").substr(0, kKeysDateDigits),
+         KeysCell(node, "files_left"), KeysCell(node, "master_key")});
+  }
+  PrintTable(std::cout, rows);
+}
+
+void PrintKeysProblems(const nlohmann::json& page) {
+  for (const nlohmann::json& node : KeysList(page, "nodes")) {
+    if (!node.contains("problem")) continue;
+    std::cerr << "quadraft: "
+              << Printable(StrCat("node ", KeysCell(node, "node"), ": ", KeysCell(node, "problem")),
+                           TextLayout::kLines)
+              << "\n";
+  }
+}
+
+void PrintKeys(const nlohmann::json& page, const KeysOptions& options) {
+  if (options.output == "json") {
+    std::cout << page.dump(2) << "\n";
+    return;
+  }
+  PrintKeysTable(page);
+  PrintKeysProblems(page);
+  if (KeysCell(page, "done") != "true")
+    std::cout << "Not all nodes are known to be done; `quadraft keys status --wait` waits.\n";
+  for (const nlohmann::json& name : KeysList(page, "destroyable")) {
+    const std::string text = name.is_string() ? name.get<std::string>() : name.dump();
+    std::cout << "No member needs the master key " << Printable(text, TextLayout::kLines)
+              << ". It may be destroyed, unless backups or copies of folders still use it.\n";
+  }
+}
+
+Task<StatusOr<nlohmann::json>> AskForKeys(ClusterClient& client, bool rotates, Duration timeout) {
+  http::Request request;
+  request.method = rotates ? "POST" : "GET";
+  request.path = rotates ? "/keys/rotate" : "/keys";
+  const StatusOr<http::Response> response = co_await client.Send(std::move(request), timeout);
+  QR_CO_RETURN_IF_ERROR(response.ok() ? ErrorOf(*response) : response.status());
+  nlohmann::json page = nlohmann::json::parse(response->body, nullptr, /*allow_exceptions=*/false);
+  if (!page.is_object()) co_return DataLoss("the node's answer is not JSON");
+  co_return page;
+}
+
+bool AnyNodeSays(const nlohmann::json& page, const char* name, std::string_view value) {
+  for (const nlohmann::json& node : KeysList(page, "nodes")) {
+    if (KeysCell(node, name) == value) return true;
+  }
+  return false;
+}
+
+// Nodes may restart meanwhile, so their errors end the wait only if they last.
+Task<Status> AwaitKeys(Env& env, ClusterClient& client, Duration timeout, nlohmann::json* page) {
+  MonotonicTime working_at = env.clock().Now();
+  while (KeysCell(*page, "done") != "true") {
+    if (AnyNodeSays(*page, "stalled", "true"))
+      co_return FailedPrecondition("a node has stalled; it goes on once its problem is solved");
+    if (env.clock().Now() - working_at > kKeysWithoutProgressMax)
+      co_return Unavailable("not all nodes answer; each finishes its part once it runs again");
+    co_await Sleep(env.executor(), kKeysPollInterval);
+    StatusOr<nlohmann::json> next = co_await AskForKeys(client, /*rotates=*/false, timeout);
+    if (absl::IsUnavailable(next.status()) || absl::IsDeadlineExceeded(next.status())) continue;
+    QR_CO_ASSIGN_OR_RETURN(*page, std::move(next));
+    for (const char* const state : {"encrypting", "rotating", "decrypting"}) {
+      if (AnyNodeSays(*page, "state", state)) working_at = env.clock().Now();
+    }
+  }
+  co_return OkStatus();
+}
+
+Task<int> RotateOrReportKeys(Env& env, std::vector<std::string> endpoints,
+                             const KeysOptions& options) {
+  ClusterClient client(env, std::move(endpoints));
+  const Duration timeout = seconds(options.common.timeout_s);
+  const bool rotates = options.verb == "rotate";
+  StatusOr<nlohmann::json> page = co_await AskForKeys(client, rotates, timeout);
+  if (!page.ok()) co_return rotates ? Complain(page.status()) : ComplainOfRead(page.status());
+  Status waited;
+  if (options.wait) waited = co_await AwaitKeys(env, client, timeout, &*page);
+  PrintKeys(*page, options);
+  co_return waited.ok() ? 0 : ComplainOfRead(waited);
+}
+
+Task<int> PrintNewMasterKey(Env& env) {
+  std::string text = MasterKeyText(crypto::Key::FromSecret(env.Secret(crypto::kKeyBytes)));
+  std::cout << text << std::flush;
+  crypto::Wipe(&text);
+  co_return std::cout ? 0 : Complain(Internal("the key could not be written"));
+}
+
+int RunKeys(const KeysOptions& options) {
+  if (options.verb == "generate") {
+    if (options.wait || options.output != "table")
+      return Complain(InvalidArgument("`keys generate` takes no --wait and no --output")), 2;
+    return RunFlow(ClientCommon(), PrintNewMasterKey);
+  }
+  const auto endpoints = ParseEndpoints(options.common.endpoint);
+  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  return RunFlow(options.common,
+                 [&](Env& env) { return RotateOrReportKeys(env, *endpoints, options); });
+}
+
+}  // namespace
+
+void AddKeysCommands(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners) {
+  const auto options = std::make_shared<KeysOptions>();
+  CLI::App* const keys =
+      app->add_subcommand("keys", "Manage the keys of encryption at rest (docs/encryption.md)");
+  common(keys, &options->common);
+  keys->add_option("verb", options->verb,
+                   "status; rotate (every node encrypts its files with a new data key); generate "
+                   "(print a new master key for file:)")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"status", "rotate", "generate"}));
+  keys->add_flag("--wait", options->wait,
+                 "status, rotate: wait until every node is done; fail if one stalls");
+  keys->add_option("--output,-o", options->output, "table or json")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"table", "json"}));
+  (*runners)["keys"] = [options] { return RunKeys(*options); };
+}
 
 }  // namespace quadraft::cli

@@ -53,46 +53,57 @@ StatusOr<std::vector<std::string>> ListFiles(const path& folder) {
   return names;
 }
 
+std::string PathInFolder(std::string_view name) { return StrCat(audit::kFolder, "/", name); }
+
 // Lines of all files, also of those that are written and begun meanwhile.
 class Lines {
  public:
-  explicit Lines(path folder) : folder_(std::move(folder)) {}
+  Lines(path folder, AuditFolder& files) : folder_(std::move(folder)), files_(files) {}
 
   // False: there is no further whole line now. An error: the folder or a file is not readable.
   StatusOr<bool> Next(std::string* line) {
-    while (true) {
-      if (ReadLine(line)) return true;
+    while (buffer_.find('\n', taken_) == std::string::npos) {
+      QR_ASSIGN_OR_RETURN(const bool has_line, ReadLines());
+      if (has_line) break;
+      // The listing comes first, because a file is complete once the next one exists.
       QR_ASSIGN_OR_RETURN(const std::vector<std::string> names, ListFiles(folder_));
+      QR_RETURN_IF_ERROR(files_.Refresh());
+      QR_ASSIGN_OR_RETURN(const bool has_new_line, ReadLines());
+      if (has_new_line) break;
       const auto next = std::upper_bound(names.begin(), names.end(), name_);
       if (next == names.end()) return false;
       name_ = *next;
       at_ = 0;
-      std::error_code error;
-      if (!std::ifstream(folder_ / name_).is_open() &&
-          std::filesystem::exists(folder_ / name_, error))
-        return NotFound((folder_ / name_).string(), " is not readable");
     }
-  }
-
- private:
-  bool ReadLine(std::string* line) {
-    if (!file_.is_open() || open_ != name_) {
-      if (name_.empty()) return false;
-      file_ = std::ifstream(folder_ / name_, std::ios::binary);
-      open_ = name_;
-    }
-    file_.clear();
-    file_.seekg(at_);
-    // Without its newline a line is still being written.
-    if (!std::getline(file_, *line) || file_.eof()) return false;
-    at_ += static_cast<std::streamoff>(line->size()) + 1;
+    const size_t end = buffer_.find('\n', taken_);
+    line->assign(buffer_, taken_, end - taken_);
+    at_ += end + 1 - taken_;
+    taken_ = end + 1;
     return true;
   }
 
+ private:
+  // Without its newline a line is still being written, so its bytes are read again each time.
+  StatusOr<bool> ReadLines() {
+    buffer_.clear();
+    taken_ = 0;
+    while (!name_.empty()) {
+      const auto piece = files_.Read(PathInFolder(name_), at_ + buffer_.size(), kPieceBytes);
+      if (!piece.ok() && !absl::IsNotFound(piece.status())) return piece.status();
+      if (!piece.ok() || piece->empty()) break;
+      buffer_ += *piece;
+      if (piece->find('\n') != std::string::npos) return true;
+    }
+    return false;
+  }
+
   const path folder_;
-  std::string name_, open_;  // The present file, and the one that `file_` is.
-  std::ifstream file_;
-  std::streamoff at_ = 0;
+  AuditFolder& files_;
+  std::string name_;
+  // The next line begins at `at_` in the file `name_`, and at `taken_` in the buffer.
+  uint64_t at_ = 0;
+  std::string buffer_;
+  size_t taken_ = 0;
 };
 
 // ---- Which records
@@ -242,8 +253,8 @@ void PrintCsv(std::ostream& out, const std::function<std::string(const char*)>& 
 
 // ---- Commands
 
-int Show(const AuditOptions& options, const path& folder, std::ostream& out, std::ostream& errors,
-         const std::function<bool()>& more) {
+int Show(const AuditOptions& options, const path& folder, AuditFolder& files, std::ostream& out,
+         std::ostream& errors, const std::function<bool()>& more) {
   const auto wanted = Wanted::From(options);
   if (!wanted.ok()) return ReportError(errors, Message(wanted.status()));
   const bool exports = options.verb == "export", csv = options.output == "csv",
@@ -252,7 +263,7 @@ int Show(const AuditOptions& options, const path& folder, std::ostream& out, std
   if (table)
     PrintRow(out, {"TIME", "USER", "FROM", "REQUEST", "RIGHT", "STATUS", "ROWS", "DETAILS"});
   if (csv) PrintCsv(out, [](const char* column) { return std::string(column); });
-  Lines lines(folder);
+  Lines lines(folder, files);
   std::string line;
   uint64_t unread = 0;
   while (true) {
@@ -304,21 +315,18 @@ StatusOr<std::vector<audit::Head>> ReadHeads(const std::string& name) {
 }
 
 // A file that was removed since it was listed is left out: the log says that it did so.
-Status ReadInto(audit::Verifier& verifier, const path& folder, const std::string& name) {
-  std::ifstream file(folder / name, std::ios::binary);
-  std::error_code error;
-  if (!file.is_open())
-    return std::filesystem::exists(folder / name, error)
-               ? NotFound((folder / name).string(), " is not readable")
-               : OkStatus();
-  verifier.BeginFile(name);
-  std::string piece(kPieceBytes, '\0');
-  while (file.read(piece.data(), static_cast<std::streamsize>(piece.size())) || file.gcount() > 0)
-    verifier.Feed(std::string_view(piece).substr(0, static_cast<size_t>(file.gcount())));
-  return file.bad() ? NotFound((folder / name).string(), " is not readable") : OkStatus();
+Status ReadInto(audit::Verifier& verifier, AuditFolder& files, const std::string& name) {
+  for (uint64_t at = 0;;) {
+    const StatusOr<std::string> piece = files.Read(PathInFolder(name), at, kPieceBytes);
+    if (!piece.ok()) return absl::IsNotFound(piece.status()) ? OkStatus() : piece.status();
+    if (at == 0) verifier.BeginFile(name);
+    if (piece->empty()) return OkStatus();
+    verifier.Feed(*piece);
+    at += piece->size();
+  }
 }
 
-int Verify(const AuditOptions& options, const path& folder, std::ostream& out,
+int Verify(const AuditOptions& options, const path& folder, AuditFolder& files, std::ostream& out,
            std::ostream& errors) {
   for (const std::string& key : options.keys) {
     if (key.size() != audit::kKeyDigits ||
@@ -335,7 +343,7 @@ int Verify(const AuditOptions& options, const path& folder, std::ostream& out,
                             .known = *std::move(heads),
                             .unsigned_max = options.keys.empty() ? Duration(0) : kUnsignedMax});
   for (const std::string& name : *names) {
-    if (const Status read = ReadInto(verifier, folder, name); !read.ok())
+    if (const Status read = ReadInto(verifier, files, name); !read.ok())
       return ReportError(errors, Message(read));
   }
   const audit::Verifier::Report report = verifier.Finish();
@@ -381,8 +389,10 @@ int Audit(const AuditOptions& options, std::ostream& out, std::ostream& errors,
   if (!std::filesystem::is_directory(folder, error))
     return ReportError(errors, StrCat("there is no audit log in ", options.data),
                        "--data names the folder of a node that was started with --audit");
-  return options.verb == "verify" ? Verify(options, folder, out, errors)
-                                  : Show(options, folder, out, errors, more);
+  const auto files = AuditFolder::Open(options.data, options.read_keys);
+  if (!files.ok()) return ReportError(errors, StrCat(options.data, ": ", Message(files.status())));
+  return options.verb == "verify" ? Verify(options, folder, **files, out, errors)
+                                  : Show(options, folder, **files, out, errors, more);
 }
 
 int RunAudit(const AuditOptions& options) {

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "tools/cli/security/audit_folder.h"
+
 namespace quadraft::cli {
 
 struct AuditOptions {
@@ -28,6 +30,9 @@ struct AuditOptions {
 
   bool follow = false;  // Of show: waits for further records, for ever.
   std::string output;   // show: table json; export: json csv. Empty: the first of them.
+
+  // This is null unless a master key was given (audit_keys.h).
+  KeyringReader read_keys = nullptr;
 };
 
 // Returns the exit code. 0: done; for verify, the log is whole. 1: verify names a bad record. 2:

@@ -10,9 +10,11 @@
 #include <utility>
 
 #include "core/settings/usable.h"
+#include "node/keys/sealed_env.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/signal_watch.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/keys/providers.h"
 #include "tools/cli/server/discovery.h"
 #include "tools/cli/server/first_admin.h"
 #include "tools/cli/server/memory_limit.h"
@@ -24,6 +26,23 @@
 
 namespace quadraft::cli {
 namespace {
+
+// Returns null if the setting is empty.
+StatusOr<std::shared_ptr<keys::KeyProvider>> ProviderOf(const SettingInForce& setting, const std::string& data) {
+  if (setting.value.front().empty()) return nullptr;
+  auto provider = MakeKeyProvider(setting.value.front(), data);
+  if (!provider.ok()) return Annotate(provider.status(), setting.origin);
+  return *std::move(provider);
+}
+
+Status SetMasterKeys(const SettingsInForce& settings, const std::string& data, node::NodeOptions* options) {
+  node::MasterKeys keys;
+  QR_ASSIGN_OR_RETURN(keys.master, ProviderOf(settings.at("master-key"), data));
+  QR_ASSIGN_OR_RETURN(keys.old_master, ProviderOf(settings.at("old-master-key"), data));
+  if (keys.master != nullptr) options->master_keys = std::make_shared<const node::MasterKeys>(keys);
+  if (keys.master != nullptr || keys.old_master == nullptr) return OkStatus();
+  return InvalidArgument(settings.at("old-master-key").origin, ": the new key is missing; give it with --master-key");
+}
 
 // The node of this process, and what it goes by.
 class Running {
@@ -105,6 +124,7 @@ node::MachineStats Running::Machine() const {
   const net::TlsHandshakes tls = env_->tls_handshakes();
   stats.tls_handshakes = tls.done;
   stats.tls_handshakes_failed = tls.failed;
+  stats.tls_handshakes_post_quantum = tls.post_quantum;
   stats.tls_handshake_time = Duration(tls.busy_ns);
   return stats;
 }
@@ -133,6 +153,7 @@ int Running::Run(SignalWatch& signals) {
   }
   plan->warnings.insert(plan->warnings.end(), unknown.begin(), unknown.end());
   const std::string data = plan->env.data_dir;
+  if (const Status keys = SetMasterKeys(settings_, data, &plan->node); !keys.ok()) return Complain(keys), 2;
   auto env = net::EpollEnv::Create(std::move(plan->env));
   if (!env.ok()) return Complain(env.status()), absl::IsInvalidArgument(env.status()) ? 2 : 1;
   env_ = *std::move(env);
@@ -157,7 +178,6 @@ int Running::Run(SignalWatch& signals) {
   plan->node.process_memory_bytes = ProcessMemory;
   plan->node.certificate_ends = [this] { return env_->certificates().Ends(); };
   const FirstAdmin first_admin(data);
-  plan->node.logins.secrets = KernelSecret;
   if (plan->node.auth_required) plan->node.logins.first_admin_token = first_admin.token();
   plan->node.logins.on_first_admin = [this, &first_admin](bool good) {
     const Status shown = first_admin.Show(good);
@@ -176,7 +196,7 @@ int Running::Run(SignalWatch& signals) {
   }
   const auto watch = env_->loop().WatchFd(signals.fd(), EPOLLIN, [&](uint32_t) { OnSignal(signals.Next()); });
   discovering.Spawn(discovery.Run());
-  if (!node_->converts()) TellServiceManager("READY=1");
+  if (!node_->converts() && !node_->awaits_key()) TellServiceManager("READY=1");
   env_->Run();
   env_->loop().Shutdown();  // No worker may touch the node while it is destroyed.
   discovering.DestroyAll();

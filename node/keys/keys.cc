@@ -1,0 +1,244 @@
+#include "node/keys/keys.h"
+
+#include <memory>
+#include <utility>
+
+#include "core/audit/record.h"
+#include "core/base/task_group.h"
+#include "node/audit/audit_log.h"
+#include "node/keys/keys_page.h"
+#include "node/shard/shards.h"
+
+namespace quadraft::node {
+namespace {
+
+using proto::KeysPolicy;
+using proto::KeysReport;
+using proto::KeysRequest;
+
+// A trial calls the provider twice.
+constexpr Duration kKeyTrialTimeout = seconds(8);
+constexpr std::string_view kEncryptionFeature = "encryption at rest";
+
+Task<StatusOr<std::string>> TryMasterKey(Env& env, seal::SealedFolder* folder) {
+  if (folder == nullptr)
+    co_return FailedPrecondition("it has no master key; start it with --master-key");
+  const crypto::Key key = crypto::Key::FromSecret(env.Secret(crypto::kKeyBytes));
+  const auto wrapped = co_await keys::WrapKey(env, folder->master(), key);
+  if (wrapped.ok()) co_return std::string();
+  co_return FailedPrecondition("its master key does not work: ", Message(wrapped.status()));
+}
+
+Task<void> ReplyToKeyTrial(Env& env, seal::SealedFolder* folder, RpcEndpoint::Reply reply) {
+  reply(co_await TryMasterKey(env, folder));
+}
+
+StatusOr<KeysRequest::Kind> KindOfKeysRequest(std::string_view bytes) {
+  KeysRequest request;
+  if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return InvalidArgument("a request about keys is malformed");
+  return request.kind();
+}
+
+struct KeysRound {
+  std::map<NodeId, StatusOr<std::string>> answers;
+  TaskGroup calls;
+};
+
+Task<void> KeepKeysAnswer(std::shared_ptr<KeysRound> round, NodeId node,
+                          Task<StatusOr<std::string>> call) {
+  StatusOr<std::string> answer = co_await std::move(call);
+  round->answers[node] = std::move(answer);
+  round->calls.Finish();
+}
+
+StatusOr<KeysReport> ReportIn(const StatusOr<std::string>& answer) {
+  if (absl::IsUnimplemented(answer.status())) return KeysReport();
+  KeysReport report;
+  if (answer.ok() && report.ParseFromString(*answer)) return report;
+  return Unavailable("the node does not answer");
+}
+
+}  // namespace
+
+void AnswerKeyTrials(Env& env, TaskScope& tasks, RpcEndpoint& rpc, seal::SealedFolder* folder) {
+  rpc.Handle(RpcMethod::kKeys,
+             [&env, &tasks, folder](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+               const StatusOr<KeysRequest::Kind> kind = KindOfKeysRequest(request);
+               if (!kind.ok() || *kind != KeysRequest::TRY_MASTER_KEY)
+                 return reply(Unavailable("the node has not joined a cluster yet"));
+               tasks.Spawn(ReplyToKeyTrial(env, folder, std::move(reply)));
+             });
+}
+
+Keys::Keys(const Parts& parts)
+    : parts_(parts),
+      env_(parts.node.env),
+      policy_(parts.node),
+      keeper_({.env = env_,
+               .tasks = parts.node.tasks,
+               .folder = parts.folder,
+               .policy = policy_,
+               .throttle = parts.throttle,
+               .on_change = [this](const std::string& sentence) { NoteChange(sentence); },
+               .on_fatal = parts.on_fatal}) {
+  parts_.node.rpc.Handle(RpcMethod::kKeys,
+                         [this](NodeId, std::string_view request, RpcEndpoint::Reply reply) {
+                           const StatusOr<KeysRequest::Kind> kind = KindOfKeysRequest(request);
+                           if (!kind.ok()) return reply(kind.status());
+                           parts_.node.tasks.Spawn(Serve(*kind, std::move(reply)));
+                         });
+}
+
+void Keys::Start() {
+  started_ = true;
+  if (parts_.node.witness && parts_.folder != nullptr) policy_.MarkOutdated();
+  OnRecordsChanged();
+}
+
+void Keys::OnRecordsChanged() {
+  if (!started_) return;
+  policy_.OnRecordsChanged();
+  keeper_.Wake();
+}
+
+void Keys::NoteChange(const std::string& sentence) {
+  env_.Log(LogLevel::kInfo, sentence);
+  if (parts_.audit == nullptr) return;
+  audit::Record record;
+  record.time = env_.clock().WallNow();
+  record.node = parts_.node.self;
+  record.from = "node";
+  record.method = "ROTATE";
+  record.path = "/keys";
+  record.right = "keys";
+  record.text = sentence;
+  record.status = 200;
+  parts_.audit->Write(record);
+}
+
+Task<StatusOr<std::string>> Keys::Answer(KeysRequest::Kind kind) {
+  if (kind == KeysRequest::TRY_MASTER_KEY) co_return co_await TryMasterKey(env_, parts_.folder);
+  if (kind == KeysRequest::POLICY) {
+    QR_CO_ASSIGN_OR_RETURN(const KeysPolicy policy, co_await policy_.ReadRecords());
+    co_return policy.SerializeAsString();
+  }
+  if (kind == KeysRequest::POLICY_CHANGED && parts_.node.witness) policy_.MarkOutdated();
+  OnRecordsChanged();
+  if (kind == KeysRequest::POLICY_CHANGED) co_return std::string();
+  if (kind == KeysRequest::REPORT) co_return keeper_.Report().SerializeAsString();
+  co_return Unimplemented("this request about keys is of a newer program");
+}
+
+Task<void> Keys::Serve(KeysRequest::Kind kind, RpcEndpoint::Reply reply) {
+  reply(co_await Answer(kind));
+}
+
+std::vector<NodeId> Keys::Members() const {
+  return parts_.node.replicas.raft(kSystemGroup).configuration().Members().nodes();
+}
+
+Task<Keys::Answers> Keys::AskAll(std::vector<NodeId> nodes, KeysRequest::Kind kind,
+                                 Duration timeout) {
+  const auto round = std::make_shared<KeysRound>();
+  round->calls.Add(nodes.size());
+  for (const NodeId node : nodes) {
+    parts_.node.tasks.Spawn(KeepKeysAnswer(
+        round, node,
+        node == parts_.node.self ? Answer(kind) : CallKeys(parts_.node.rpc, node, kind, timeout)));
+  }
+  co_await round->calls.Wait();
+  co_return round->answers;
+}
+
+Task<Status> Keys::TryMasterKeys(std::vector<NodeId> nodes) {
+  const Answers answers =
+      co_await AskAll(std::move(nodes), KeysRequest::TRY_MASTER_KEY, kKeyTrialTimeout);
+  Status silent;
+  for (const auto& [node, answer] : answers) {
+    if (answer.ok()) continue;
+    if (absl::IsFailedPrecondition(answer.status())) {
+      co_return FailedPrecondition("nothing was changed: node ", node,
+                                   " cannot encrypt its folder, because ",
+                                   Message(answer.status()));
+    }
+    silent.Update(Unavailable("nothing was changed: an encrypted cluster must know that node ",
+                              node, " has a master key, and it does not answer; start it with ",
+                              "--master-key, and try again"));
+  }
+  co_return silent;
+}
+
+Task<Status> Keys::CheckSetting(txn::RecordChange change) {
+  if (change.name != kEncryptionRecord || change.value == EncodeSettingValue({"off"}))
+    co_return OkStatus();
+  QR_CO_ASSIGN_OR_RETURN(const KeysPolicy policy, co_await policy_.Confirm());
+  if (!change.value) {
+    if (policy.mode() != KeysPolicy::ON) co_return OkStatus();
+    co_return FailedPrecondition(
+        "nothing was changed: without this setting the folders would stay encrypted; run `quadraft "
+        "config set encryption off` to decrypt them");
+  }
+  if (!policy.finalized()) co_return CheckApplicationFormats(0, kEncryptionFeature);
+  co_return co_await TryMasterKeys(Members());
+}
+
+Task<Status> Keys::CheckNewMembers(std::vector<NodeId> nodes) {
+  const KeysPolicy policy = policy_.Hint();
+  if (nodes.empty() || policy.mode() != KeysPolicy::ON || !policy.finalized()) co_return OkStatus();
+  co_return co_await TryMasterKeys(std::move(nodes));
+}
+
+Task<Status> Keys::RequestRotation(MonotonicTime deadline) {
+  QR_CO_ASSIGN_OR_RETURN(const KeysPolicy policy, co_await policy_.Confirm());
+  if (!policy.finalized()) co_return CheckApplicationFormats(0, kEncryptionFeature);
+  const bool plain = keeper_.Report().state() == KeysReport::PLAIN;
+  if (policy.mode() == KeysPolicy::OFF || (policy.mode() == KeysPolicy::UNSET && plain)) {
+    co_return FailedPrecondition(
+        "nothing was done: the cluster is not encrypted; run `quadraft config set encryption on`");
+  }
+  // Of two concurrent requests, both began before the rotation that either of them causes.
+  std::vector<txn::RecordChange> changes;
+  changes.push_back({std::string(kRotationRecord), StrCat(policy.rotation() + 1)});
+  co_return co_await parts_.metadata.Change(std::move(changes), deadline);
+}
+
+Task<std::string> Keys::Report() {
+  const StatusOr<KeysPolicy> policy = co_await policy_.Confirm();
+  std::vector<NodeId> nodes = Members();
+  const Answers answers = co_await AskAll(std::move(nodes), KeysRequest::REPORT, kKeysCallTimeout);
+  KeysReports reports;
+  for (const auto& [node, answer] : answers) reports[node] = ReportIn(answer);
+  co_return KeysJson(policy.value_or(policy_.Hint()), policy.ok(), reports);
+}
+
+void Keys::AddGauges(std::vector<Gauge>* out) const {
+  const auto add = [out](std::string_view name, std::string_view help, uint64_t value) {
+    out->push_back(GaugeOf(name, help, static_cast<double>(value)));
+  };
+  const KeysReport report = keeper_.Report();
+  const bool encrypted =
+      report.state() == KeysReport::ENCRYPTED || report.state() == KeysReport::ROTATING;
+  const uint64_t created_s = report.data_keys().empty() ? 0 : report.data_keys(0).created_s();
+  add("quadraft_encrypted", "1 while all data in this node's folder is encrypted.", encrypted);
+  add("quadraft_data_keys", "Data keys in this node's keyring.", report.data_keys().size());
+  add("quadraft_data_key_created_seconds",
+      "When this node's oldest data key was drawn, in seconds since 1970, or 0 without one.",
+      created_s);
+  add("quadraft_key_sweep_remaining_bytes", "Bytes that the sweep has found and not yet copied.",
+      report.bytes_left());
+  add("quadraft_key_sweep_bytes_total", "Bytes that the sweep has copied.", keeper_.copied_bytes());
+  add("quadraft_key_rotation_stalled",
+      "1 while a change of this node's encryption has made no progress for ten minutes.",
+      report.stalled());
+}
+
+void Keys::AddStatus(JsonObject* status) const {
+  const KeysReport report = keeper_.Report();
+  if (report.state() == KeysReport::PLAIN && policy_.Hint().mode() != KeysPolicy::ON) return;
+  status->Add("encryption", "on");
+  status->Add("encryption_state", EncryptionStateName(report.state()));
+  if (report.stalled()) status->AddRaw("encryption_stalled", "true");
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,74 @@
+// The service for encryption at rest (docs/encryption.md). It owns the keeper of the node's folder,
+// answers the other nodes, and serves the operator's commands for the whole cluster.
+#ifndef QUADRAFT_NODE_KEYS_KEYS_H_
+#define QUADRAFT_NODE_KEYS_KEYS_H_
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/txn/records.h"
+#include "node/base/service.h"
+#include "node/cluster/cluster_metadata.h"
+#include "node/keys/folder_keeper.h"
+#include "node/keys/key_policy.h"
+
+namespace quadraft::node {
+
+class AuditLog;
+
+// Answers whether the master key works, for a node that waits to be added and has no Keys yet.
+// `folder` is null without a master key.
+void AnswerKeyTrials(Env& env, TaskScope& tasks, RpcEndpoint& rpc, seal::SealedFolder* folder);
+
+class Keys : public Service {
+ public:
+  struct Parts {
+    KeyPolicy::Parts node;
+    ClusterMetadata& metadata;
+    replica::Throttle& throttle;
+    // This is null if the node has no master key.
+    seal::SealedFolder* folder = nullptr;
+    // This is null if the node keeps no audit log.
+    AuditLog* audit = nullptr;
+    std::function<void(const Status&)> on_fatal;
+  };
+  explicit Keys(const Parts& parts);
+
+  void Start() override;
+  void OnRecordsChanged() override;
+  void AddGauges(std::vector<Gauge>* out) const override;
+  void AddStatus(JsonObject* status) const override;
+
+  // Refuses to turn encryption on before the upgrade is finalized, or unless the master key of
+  // every member works. Any other change of a setting passes.
+  Task<Status> CheckSetting(txn::RecordChange change);
+  // Refuses to add `nodes` to an encrypted cluster unless their master keys work.
+  Task<Status> CheckNewMembers(std::vector<NodeId> nodes);
+
+  // Asks all nodes to rotate their data keys, and returns once the request is committed.
+  Task<Status> RequestRotation(MonotonicTime deadline);
+  // Returns the body of GET /keys, even if some members do not answer.
+  Task<std::string> Report();
+
+ private:
+  using Answers = std::map<NodeId, StatusOr<std::string>>;
+
+  Task<StatusOr<std::string>> Answer(proto::KeysRequest::Kind kind);
+  Task<void> Serve(proto::KeysRequest::Kind kind, RpcEndpoint::Reply reply);
+  Task<Answers> AskAll(std::vector<NodeId> nodes, proto::KeysRequest::Kind kind, Duration timeout);
+  Task<Status> TryMasterKeys(std::vector<NodeId> nodes);
+  std::vector<NodeId> Members() const;
+  void NoteChange(const std::string& sentence);
+
+  const Parts parts_;
+  Env& env_;
+  KeyPolicy policy_;
+  FolderKeeper keeper_;
+  bool started_ = false;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_KEYS_KEYS_H_
