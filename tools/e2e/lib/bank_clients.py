@@ -1,0 +1,100 @@
+"""Clients that move money between accounts until a file appears, while nodes may be killed.
+
+    bank_clients.py HOST:PORT,HOST:PORT STOPFILE
+
+Each transfer runs in an exactly-once session, and is repeated until its outcome is known. Every
+read must find the opening total, and in the end each balance must equal the acknowledged transfers.
+The program prints a line when it has opened the accounts, and exits with 1 after any error.
+"""
+
+import concurrent.futures
+import http.client
+import json
+import os
+import random
+import sys
+import time
+
+ACCOUNTS = 40
+OPENING_BALANCE = 100
+CLIENTS = 3
+READ_EVERY = 5
+PATIENCE_SECONDS = 90
+REQUEST_SECONDS = 30
+UPDATE = {"Content-Type": "application/sparql-update"}
+QUERY = {"Content-Type": "application/sparql-query", "Accept": "text/csv"}
+
+
+class Client:
+    def __init__(self, nodes: list[str], number: int) -> None:
+        self.nodes, self.turn, self.sequence = nodes, number, 0
+        self.session = json.loads(self.send("/sessions", "", {}))["session"]
+
+    def send(self, path: str, body: str, headers: dict[str, str]) -> str:
+        """Tries the nodes in turn until one gives a definite answer, which must be a success."""
+        deadline, last = time.monotonic() + PATIENCE_SECONDS, ""
+        while time.monotonic() < deadline:
+            node = self.nodes[self.turn % len(self.nodes)]
+            connection = http.client.HTTPConnection(node, timeout=REQUEST_SECONDS)
+            try:
+                connection.request("POST", path, body, headers)
+                answer = connection.getresponse()
+                last = answer.read().decode()
+                if answer.status < 300:
+                    return last
+                if answer.status not in (503, 504):
+                    raise RuntimeError(f"{node} answered {answer.status}: {last}")
+            except (OSError, http.client.HTTPException) as error:
+                last = repr(error)
+            finally:
+                connection.close()
+            self.turn += 1
+            time.sleep(0.05)
+        raise RuntimeError(f"no node answered for {PATIENCE_SECONDS} s: {last}")
+
+    def update(self, text: str) -> None:
+        self.sequence += 1
+        numbered = {"Quadraft-Session": self.session, "Quadraft-Sequence": str(self.sequence)}
+        self.send("/sparql", text, UPDATE | numbered)
+
+    def balances(self) -> list[int]:
+        text = self.send("/sparql", "SELECT ?a ?b { ?a <urn:balance> ?b }", QUERY)
+        rows = [line.rpartition(":")[2].split(",") for line in text.split()[1:]]
+        return [int(balance) for _, balance in sorted(rows, key=lambda row: int(row[0]))]
+
+
+def transfer_until(nodes: list[str], number: int, stop: str) -> tuple[int, list[int]]:
+    """Returns the number of transfers, and their sum for each account."""
+    client, generator, moved = Client(nodes, number), random.Random(number), [0] * ACCOUNTS
+    while not os.path.exists(stop):
+        source, target = generator.sample(range(ACCOUNTS), 2)
+        amount = generator.randint(1, 9)
+        pair = "<urn:account:%d> <urn:balance> ?%s . <urn:account:%d> <urn:balance> ?%s"
+        old, new = pair % (source, "a", target, "b"), pair % (source, "c", target, "d")
+        sums = f"BIND(?a - {amount} AS ?c) BIND(?b + {amount} AS ?d)"
+        client.update(f"DELETE {{ {old} }} INSERT {{ {new} }} WHERE {{ {old} {sums} }}")
+        moved[source] -= amount
+        moved[target] += amount
+        if client.sequence % READ_EVERY == 0:
+            seen = client.balances()
+            if len(seen) != ACCOUNTS or sum(seen) != ACCOUNTS * OPENING_BALANCE:
+                raise RuntimeError(f"a read found the balances {seen}")
+    return client.sequence, moved
+
+
+def main() -> None:
+    nodes, stop = sys.argv[1].split(","), sys.argv[2]
+    banker = Client(nodes, 0)
+    accounts = (f"<urn:account:{n}> <urn:balance> {OPENING_BALANCE} ." for n in range(ACCOUNTS))
+    banker.update(f"INSERT DATA {{ {' '.join(accounts)} }}")
+    print("opened", flush=True)
+    with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
+        results = list(pool.map(lambda number: transfer_until(nodes, number, stop), range(CLIENTS)))
+    expected = [OPENING_BALANCE + sum(moved[n] for _, moved in results) for n in range(ACCOUNTS)]
+    if (found := banker.balances()) != expected:
+        sys.exit(f"the balances are {found} instead of {expected}")
+    print(f"{sum(count for count, _ in results)} transfers")
+
+
+if __name__ == "__main__":
+    main()
