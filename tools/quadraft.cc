@@ -21,6 +21,7 @@
 #include "tools/cli/partition/command.h"
 #include "tools/cli/protection/commands.h"
 #include "tools/cli/security/audit.h"
+#include "tools/cli/security/audit_keys.h"
 #include "tools/cli/security/roles.h"
 #include "tools/cli/server/start.h"
 
@@ -241,11 +242,15 @@ void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }
 
+constexpr const char* kMasterKeyHelp = "The master key of an encrypted folder, as `start --master-key` names it";
+
 void AddAudit(CLI::App* app, quadraft::cli::AuditOptions* options) {
   CLI::App* audit = app->add_subcommand("audit", "Read the audit log in a node's folder, whether the node runs or not");
   audit->add_option("verb", options->verb, "show; verify (exit code 1 and the first bad record if the log was altered); export")
       ->required()->check(CLI::IsMember({"show", "verify", "export"}));
   audit->add_option("--data", options->data, "The folder that the node's --data named")->required();
+  const auto unlock = [options](const std::string& key) { options->read_keys = quadraft::cli::KeyringReaderOf(key, options->data); };
+  audit->add_option_function<std::string>("--master-key", unlock, kMasterKeyHelp)->envname("QUADRAFT_MASTER_KEY");
   audit->add_option("--user", options->user, "show, export: only the requests of this user");
   audit->add_option("--since", options->since, "show, export: start at this time, in UTC: 2026-12-22 or 2026-12-22T10:47");
   audit->add_option("--until", options->until, "show, export: up to the end of that day, minute or second");
@@ -261,9 +266,11 @@ void AddAudit(CLI::App* app, quadraft::cli::AuditOptions* options) {
 void AddFolder(CLI::App* app, quadraft::cli::FolderOptions* fsck, quadraft::cli::FolderOptions* recover) {
   CLI::App* command = app->add_subcommand("fsck", "Check the integrity of a stopped node's data folder, without changing it");
   command->add_option("data", fsck->data, "The node's data folder, as given to `start --data`")->required();
+  command->add_option("--master-key", fsck->master_key, kMasterKeyHelp)->envname("QUADRAFT_MASTER_KEY");
   command->add_option("--node", fsck->node, "The node's number, if the folder does not record it");
   command = app->add_subcommand("recover", "Create a new cluster from one stopped node, when the majority of its cluster is permanently lost");
   command->add_option("--data", recover->data, "The node's data folder")->required();
+  command->add_option("--master-key", recover->master_key, kMasterKeyHelp)->envname("QUADRAFT_MASTER_KEY");
   command->add_option("--node", recover->node, "The node's number, if the folder does not record it");
   CLI::Option* name = command->add_option("--cluster-name", recover->cluster_name, "The name of the new cluster (default: a generated name)");
   CLI::Option* yes = command->add_flag("--yes", recover->yes, "Carry out the recovery; without this flag, only report what the node has and what may be missing");
