@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "net/env/address.h"
 #include "net/env/send_queue.h"
 #include "net/env/tcp_network.h"
@@ -20,6 +21,8 @@ using proto::kFragmentBytesMax;
 // (TCP_NOTSENT_LOWAT) about 256 KiB.
 constexpr size_t kWriteAheadBytes = 128u << 10;
 constexpr StreamTuning kPeerTuning = {.drain_bytes = kWriteAheadBytes / 2, .user_timeout_ms = kUserTimeoutMs};
+
+bool IsUntrustedCertificate(const Status& failure) { return absl::StrContains(failure.message(), "CERTIFICATE_VERIFY_FAILED"); }
 
 }  // namespace
 
@@ -108,7 +111,7 @@ class PeerMesh::Link {
 
   void NoteConnected() {
     if (failing_) mesh_.env_.Log(LogLevel::kInfo, StrCat("peer ", peer_, " (", address_, "): connected"));
-    failing_ = false;
+    failing_ = distrust_logged_ = false;
     failure_ = OkStatus();
   }
 
@@ -149,8 +152,10 @@ class PeerMesh::Link {
     mesh_.loop_.Cancel(timer_);
     renewing_ = false;
     const bool newly_refused = !refusal_.ok() && refusal_ != failure_;
+    // An outage that begins with a closed connection shows this cause only at the next attempt.
+    const bool newly_untrusted = IsUntrustedCertificate(why) && !std::exchange(distrust_logged_, true);
     failure_ = refusal_.ok() ? Unavailable(why.message()) : std::exchange(refusal_, OkStatus());
-    if (!failing_ || newly_refused) {  // Once per outage.
+    if (!failing_ || newly_refused || newly_untrusted) {  // Once per outage.
       mesh_.env_.Log(LogLevel::kWarning, StrCat("peer ", peer_, " (", address_, "): ", Message(failure_)));
     }
     failing_ = true;
@@ -175,6 +180,8 @@ class PeerMesh::Link {
   MonotonicTime up_since_;
   Duration pause_ = kReconnectPauseMin;
   bool failing_ = false;
+  // Whether the log has said during this outage that the peer's certificate is not trusted.
+  bool distrust_logged_ = false;
   // `failure_` says why the last connection failed, and `refusal_` what the peer has sent on this one.
   Status failure_, refusal_;
   bool plain_ = false;  // The next try is without TLS: the last one with it failed, and it may be.

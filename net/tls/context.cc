@@ -38,6 +38,8 @@ std::string LastReason() {
   if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) == SSL_R_WRONG_VERSION_NUMBER) return "the other end does not speak TLS";
   if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) == SSL_R_HANDSHAKE_FAILURE_ON_CLIENT_HELLO)
     return "HANDSHAKE_FAILURE_ON_CLIENT_HELLO: the other end may accept none of the offered cipher suites or groups";
+  if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) == SSL_R_TLSV1_ALERT_UNKNOWN_CA)
+    return "TLSV1_ALERT_UNKNOWN_CA: the other end does not trust the authority, or the peer secret, that issued this end's certificate";
   const char* const reason = error == 0 ? nullptr : ERR_reason_error_string(error);
   return reason == nullptr ? "" : reason;
 }
