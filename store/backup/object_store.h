@@ -30,7 +30,8 @@ class ObjectStore {
   // Every name, with its size in bytes.
   virtual Task<StatusOr<std::map<std::string, uint64_t>>> List() = 0;
   virtual Task<StatusOr<std::string>> Get(std::string name) = 0;  // NotFound.
-  // Returns at least the first `bytes` bytes of an object that has as many.
+  // Returns at least the first `bytes` bytes of an object that has as many. NotFound means that
+  // the object does not exist, whereas Get may also say so of a file that it cannot open.
   virtual Task<StatusOr<std::string>> GetHead(std::string name, size_t /*bytes*/) {
     return Get(std::move(name));
   }

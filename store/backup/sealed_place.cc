@@ -126,7 +126,7 @@ Task<Status> SealedPlace::SealAnew(ObjectSizes* seen, PlaceKeys::Stored* retirin
     const auto is_retiring = [&] {
       return stored.ok() && retiring->contains(SealingKeyNumber(*stored).value_or(UINT64_MAX));
     };
-    if (is_retiring()) stored = co_await objects_->Get(name);
+    if (is_retiring()) stored = co_await objects_->GetHead(name, size);
     if (!stored.ok() && !absl::IsNotFound(stored.status())) co_return stored.status();
     if (!is_retiring()) continue;
     const uint64_t number = SealingKeyNumber(*stored).value_or(0);
