@@ -80,7 +80,8 @@ Task<StatusOr<PlaceKeys::Stored>> PlaceKeys::Read(const ObjectSizes& names) {
 
 Task<Status> PlaceKeys::CheckPlaceWithoutKeys(const ObjectSizes& names) {
   for (const auto& [name, size] : names) {
-    if (!name.ends_with(".piece") && !name.ends_with(".json")) continue;
+    // Other files, such as a lock or an operator's note, say nothing about the place.
+    if (!name.ends_with(".piece") && !name.ends_with(".json") && !name.ends_with(".list")) continue;
     QR_CO_ASSIGN_OR_RETURN(const std::string head,
                            co_await objects_.GetHead(name, kSealedHeadBytes));
     if (const std::optional<uint64_t> number = SealingKeyNumber(head)) {

@@ -1,5 +1,6 @@
 #!/bin/bash
-# The providers pkcs11: and transit:, against a SoftHSM and a Vault that this test sets up.
+# The providers pkcs11: and transit:, for a node and for backups, against a SoftHSM and a Vault that
+# this test sets up.
 #   key_providers_test.sh QUADRAFT
 set -euo pipefail
 source "$(dirname "$0")/lib/real_nodes.sh"
@@ -20,8 +21,12 @@ refused() { # MESSAGE PROVIDER
   ! backup list "$place" --backup-key "$2" || fail "$2 opens the place"
   grep -q -- "$1" "$folder/error" || fail "$2 should say '$1': $(cat "$folder/error")"
 }
-# Moves the place from the master key `current` to another, and shows that only this one opens it.
+# Moves the node and the place from the master key `current` to another, which alone opens the place.
 move_to() { # PROVIDER
+  stop_node 1
+  cluster_flags=(--master-key "$1")
+  start_node 1 --old-master-key "$current"
+  nodes_ready
   works rekey "$place" --backup-key "$1" --old-backup-key "$current"
   refused 'wrong key' "$current"
   current=$1
@@ -49,10 +54,10 @@ HCL
   "$vault" server -config="$folder/vault.hcl" >"$folder/vault.log" 2>&1 &
   vault_pid=$!
 fi
-found_cluster 1
-"$quadraft" update -e "$all" 'INSERT DATA { <urn:a> <urn:p> 1 }' >/dev/null
-od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$folder/file.key"
+"$quadraft" keys generate >"$folder/file.key"
 current=file:$folder/file.key
+found_cluster 1 --master-key "$current" --encryption on
+"$quadraft" update -e "$all" 'INSERT DATA { <urn:a> <urn:p> 1 }' >/dev/null
 works create "$place" --backup-key "$current"
 
 test_softhsm() {
@@ -109,19 +114,26 @@ test_vault() {
   cp -r "$place" "$folder/stale"
   ask_vault team/transit/keys/one/rotate '{}' >/dev/null
   works rekey "$place" --backup-key "$url"
+  "$quadraft" keys rotate --wait -e "$all" >/dev/null
   ask_vault team/transit/keys/one/config '{"min_decryption_version": 2}' >/dev/null
   works verify "$place" --backup-key "$url" --number 1
   place=$folder/stale refused 'wrong key.*too old' "$url"
 
   ask_vault sys/seal '{}'
   refused 'does not answer.*HTTP 503' "$url"
+  # A node waits for a sealed Vault, and needs none once it runs.
+  stop_node 1
+  start_node 1
+  eventually grep -q 'HTTP 503' "$folder/1.log"
   unseal_vault
+  nodes_ready
   works list "$place" --backup-key "$url"
   kill -9 "$vault_pid"
   wait "$vault_pid" 2>/dev/null || true
   vault_pid=
   refused 'does not answer' "$url"
-  ! grep -rqF -f "$folder/token" "$place" "$folder/error" || fail "the token was stored or printed"
+  "$quadraft" query -e "$all" 'ASK { <urn:a> <urn:p> 1 }' | grep -q true || fail "the node has lost its data"
+  ! grep -rqF -f "$folder/token" "$place" "$folder/error" "$folder/1.log" "$folder"/data1/keyring* || fail "the token was stored or printed"
 }
 
 module=/usr/lib/softhsm/libsofthsm2.so

@@ -144,7 +144,7 @@ numbers=$(sed -n 's/^backup \([0-9]*\):.*/\1/p' "$folder"/race[12])
 for number in $numbers; do works verify s3://real/race --number "$number"; done
 
 # A sealed place, in which pruning reads the heads of objects and deletes the old key.
-(umask 077 && for name in old new; do od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$folder/$name.key"; done)
+(umask 077 && for name in old new; do "$quadraft" keys generate >"$folder/$name.key"; done)
 old=file:$folder/old.key new=file:$folder/new.key
 for flag in --full --no-log --full; do works create s3://real/sealed --backup-key "$old" "$flag"; done
 get() {

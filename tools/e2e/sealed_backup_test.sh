@@ -11,8 +11,8 @@ place=$folder/place
 mkdir -p "$folder/scratch"
 schedule=
 trap 'end_processes $schedule' EXIT
-(umask 077 && for name in old new; do od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$folder/$name.key"; done)
-old=file:$folder/old.key new=file:$folder/new.key
+(umask 077 && for name in old new node; do "$quadraft" keys generate >"$folder/$name.key"; done)
+old=file:$folder/old.key new=file:$folder/new.key master=file:$folder/node.key
 
 backup() { "$quadraft" backup "$@" -e "$all" --scratch "$folder/scratch" >"$folder/out" 2>"$folder/error"; }
 works() { backup "$@" || fail "backup $*: $(cat "$folder/error")"; }
@@ -34,18 +34,20 @@ unpacked() { find "$1" -name '*.piece' | while read -r piece; do tail -c +41 "$p
 start_schedule() { # FLAG...
   "$quadraft" backup schedule "$@" -e "$all" >"$folder/schedule.log" 2>&1 &
   schedule=$!
-  eventually grep -q 'is whole' "$folder/schedule.log"
+  eventually grep -qs 'is whole' "$folder/schedule.log"
 }
 
-found_cluster 1
+found_cluster 1 --master-key "$master"
+# Without these quads most of the data would change, and the second backup would be full.
+"$quadraft" update -e "$all" "INSERT DATA { <urn:s> <urn:p> $(seq -s , 100) }" >/dev/null
 insert first
 works create "$place" --backup-key "$old"
-says 'backup 1: 1 quads .* full, .* sealed'
+says 'backup 1: 101 quads .* full, .* sealed'
 insert second
-start_schedule "$place" --backup-key "$old"
 insert third
 third=$index
 insert fourth
+start_schedule "$place" --backup-key "$old"
 # Another command begins a key while the schedule still archives under the first one.
 works create "$place" --backup-key "$old" --full
 insert fifth
@@ -56,9 +58,11 @@ works list "$place" --backup-key "$old"
 says 'upon 1'
 says "sealed, and needs $old"
 works verify "$place" --backup-key "$old"
-says 'backup 3 is whole: 5 quads'
+says 'backup 3 is whole: 105 quads'
 works restore "$place" --backup-key "$old" --to-index "$third" --data "$folder/at-third"
-says ': 3 quads'
+says ': 103 quads'
+grep -q 'the restored folder is not encrypted' "$folder/error" || fail "a plain restore gives no warning"
+grep -rq marked- "$folder/at-third" || fail "a search does not find the text in a plain folder"
 [ -z "$(unpacked "$place")" ] && ! grep -rq 'marked-\|digest' "$place" || fail "the place shows its content"
 
 python=${QUADRAFT_SERVERS:-}/../../conda/cryptography/bin/python
@@ -67,7 +71,7 @@ if [ -x "$python" ]; then
   unpacked "$folder/decrypted" >"$folder/records"
   for word in first fifth; do grep -aq "marked-$word" "$folder/records" || fail "the decrypted place lacks the $word quad"; done
   works verify "$folder/decrypted"
-  says 'backup 3 is whole: 5 quads'
+  says 'backup 3 is whole: 105 quads'
 else
   skip_part "Python's cryptography is not installed: tools/test_services installs it"
 fi
@@ -84,7 +88,7 @@ refused 'the value is empty' create "$place" --backup-key ''
 refused 'lies inside' create "$folder" --backup-key "$old"
 if find_release newest; then
   quadraft=$released refused 'the note has format 2' create "$place"
-  quadraft=$released refused 'the note has format 2' prune "$place" --keep 1
+  quadraft=$released refused 'the note has format 2' verify "$place"
 fi
 [ "$(contents "$place")" = "$before" ] && [ ! -e "$folder/never" ] || fail "a refused command has written"
 works create "$folder/plain"
@@ -100,16 +104,34 @@ refused 'nothing was deleted' prune "$folder/copy" --backup-key "$old" --keep 1
 works rekey "$place" --backup-key "$new" --old-backup-key "$old"
 says "Rewrapped 2 keys. The place needs $new"
 refused 'wrong key' list "$place" --backup-key "$old"
-# The archive after backup 3 is under the key of backup 1, and outlives it.
+# The archived log after backup 3 is under the key of backup 1, and outlives it.
 works prune "$place" --backup-key "$new" --keep 1
 [ ! -e "$place/000001" ] || fail "the key of the pruned backups is still there"
-works restore "$place" --backup-key "$new" --data "$folder/restored"
-says 'backup 3: 5 quads'
-start_alone 8 "$folder/restored"
+# A failed restore leaves no keyring behind, which would bind the next one to its master key.
+refused renamed restore "$folder/copy" --backup-key "$old" --data "$folder/restored" --master-key "$old"
+for count in 1 2; do
+  [ "$count" = 1 ] || rm -r "$folder/restored"
+  works restore "$place" --backup-key "$new" --data "$folder/restored" --master-key "$master" --shards "$count"
+  says 'backup 3: 105 quads'
+  ! grep -rq marked- "$folder/restored" || fail "the folder with $count shards has plain text"
+done
+start_alone 8 "$folder/restored" --master-key "$master"
 start_alone 9 "$folder/data9" --replicas 1
 works restore "$place" --backup-key "$new" --into "$(url 9)"
 for node in 8 9; do
   "$quadraft" query -e "$(url "$node")" 'ASK { <urn:first> ?p "marked-first" . <urn:fifth> ?p "marked-fifth" }' | grep -q true ||
     fail "node $node lacks the restored quads"
 done
+
+# Turning encryption on ends a plain schedule, and plain backups then need a flag.
+start_schedule "$folder/plain"
+"$quadraft" config set encryption on -e "$all" >/dev/null
+eventually grep -q 'the cluster is encrypted' "$folder/schedule.log"
+! wait "$schedule" || fail "the plain schedule ended with 0"
+for verb in create schedule; do refused 'allow a plain one with --plain' "$verb" "$folder/plain"; done
+works create "$folder/plain" --plain
+insert sixth
+works create "$place" --backup-key "$new"
+works verify "$place" --backup-key "$new"
+says 'backup 4 is whole: 106 quads'
 echo "sealed backup: ok"

@@ -21,6 +21,7 @@
 #include "tools/cli/common/signal_watch.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
+#include "tools/cli/keys/providers.h"
 
 namespace quadraft::cli {
 namespace {
@@ -189,7 +190,8 @@ int Verify(const BackupOptions& options) {
                                      .with_log = true,
                                      .shows_progress = isatty(STDERR_FILENO) == 1,
                                      .common = options.common,
-                                     .keys = *keys});
+                                     .keys = *keys,
+                                     .is_trial = true});
   std::error_code error;
   std::filesystem::remove_all(folder, error);
   if (!result.ok()) return ComplainOfRead(result.status());
@@ -243,6 +245,25 @@ int RestoreInto(const BackupOptions& options, const RestoreRequest& request) {
   return 0;
 }
 
+void PrintHowToStart(const BackupOptions& options, const RestoreResult& result) {
+  const bool is_encrypted = !options.master_key.empty();
+  std::cout << "It is a new cluster with the name " << result.cluster_name
+            << " and one node. Start this node, then add more nodes (docs/backups.md):\n"
+            << "  quadraft start --node " << options.node << " --data " << options.data
+            << (is_encrypted ? " --master-key PROVIDER" : "")
+            << " --listen HOST:PORT --http HOST:PORT\n"
+            << "  quadraft start --node " << options.node + 1 << " --join --cluster-name "
+            << result.cluster_name << " ...\n";
+  if (result.restored.needs_auth_flag) {
+    std::cerr << "Warning: the backup has accounts, but its settings do not require a login. Start "
+                 "every node with --auth required, or the data is open to everyone.\n";
+  }
+  if (!is_encrypted && !options.backup_key.empty()) {
+    std::cerr << "Warning: the backup is sealed, and the restored folder is not encrypted. To keep "
+                 "the data off the disk in plain text, restore with --master-key.\n";
+  }
+}
+
 int Restore(const BackupOptions& options) {
   if (options.data.empty() && options.into.empty()) {
     return Complain(InvalidArgument("backup restore: --data names the folder of the new node, or "
@@ -274,19 +295,15 @@ int Restore(const BackupOptions& options) {
   if (!options.into.empty()) return RestoreInto(options, request);
   request.cluster_name = options.cluster_name;
   request.shards = options.shards;
+  if (!options.master_key.empty()) {
+    auto provider = MakeKeyProvider(options.master_key, options.data);
+    if (!provider.ok()) return Complain(Annotate(provider.status(), "--master-key")), 2;
+    request.master_key = *std::move(provider);
+  }
   const auto result = RestoreBackup(request);
   if (!result.ok()) return ComplainOfRead(result.status());
   PrintRestored(*result);
-  std::cout << "It is a new cluster with the name " << result->cluster_name
-            << " and one node. Start this node, then add more nodes (docs/backups.md):\n"
-            << "  quadraft start --node " << options.node << " --data " << options.data
-            << " --listen HOST:PORT --http HOST:PORT\n"
-            << "  quadraft start --node " << options.node + 1 << " --join --cluster-name "
-            << result->cluster_name << " ...\n";
-  if (result->restored.needs_auth_flag) {
-    std::cerr << "Warning: the backup has accounts, but its settings do not require a login. Start "
-                 "every node with --auth required, or the data is open to everyone.\n";
-  }
+  PrintHowToStart(options, *result);
   return 0;
 }
 
@@ -307,6 +324,11 @@ int Schedule(const BackupOptions& options, const std::vector<std::string>& endpo
 int RunBackup(const BackupOptions& options) {
   if (options.verb != "prune" && (options.before != 0 || options.dry_run))
     return Complain(InvalidArgument("--before and --dry-run go with backup prune only")), 2;
+  if (options.verb != "restore" && !options.master_key.empty()) {
+    return Complain(InvalidArgument("--master-key goes with backup restore only; --backup-key "
+                                    "names the key that seals backups")),
+           2;
+  }
   if (options.verb != "restore") setpriority(PRIO_PROCESS, 0, kNice);
   if (options.verb == "verify") return Verify(options);
   if (options.verb == "restore") return Restore(options);

@@ -60,6 +60,12 @@ void AddBackupProtectionFlags(CLI::App* backup, BackupOptions* options) {
       ->add_flag("--plain", options->plain,
                  "create, schedule: allow backups of an encrypted cluster that are not sealed")
       ->excludes("--backup-key");
+  backup
+      ->add_option("--master-key", options->master_key,
+                   "restore: encrypt the new node's folder under this master key from its first "
+                   "byte")
+      ->check(RefuseEmptyProvider)
+      ->excludes("--into");
 }
 
 }  // namespace quadraft::cli

@@ -14,6 +14,7 @@
 #include "store/backup/view_snapshot.h"
 #include "tools/cli/backup/cluster_target.h"
 #include "tools/cli/backup/place.h"
+#include "tools/cli/backup/restore_world.h"
 #include "tools/cli/backup/target_folder.h"
 #include "tools/cli/backup/timeline.h"
 #include "tools/cli/common/login.h"
@@ -25,30 +26,8 @@ constexpr Duration kProgressInterval = milliseconds(500);
 constexpr size_t kSentChunkBytes = 1u << 20;
 constexpr size_t kNameDigits = 8;  // Of the cluster's number, in its name.
 
-StatusOr<std::unique_ptr<net::EpollEnv>> WorldOn(const std::string& folder,
-                                                 const ClientCommon& common) {
-  net::EpollOptions options;
-  options.data_dir = folder;
-  options.tls.client = {
-      .certificate = common.tls_cert, .key = common.tls_key, .authorities = common.tls_ca};
-  options.log_level = LogLevel::kError;
-  return net::EpollEnv::Create(std::move(options));
-}
-
 StatusOr<std::unique_ptr<BackupStore>> OpenSource(Env& env, const RestoreRequest& request) {
   return OpenPlace(env, request.place, request.keys, /*make=*/false);
-}
-
-template <typename T>
-T RunToEnd(net::EpollEnv& env, Task<T> flow) {
-  std::optional<T> result;
-  TaskScope tasks;
-  tasks.Spawn([](Task<T> flow, std::optional<T>& result) -> Task<void> {
-    result = co_await std::move(flow);
-  }(std::move(flow), result));
-  while (!result) env.RunOnce(milliseconds(100));
-  tasks.DestroyAll();
-  return *std::move(result);
 }
 
 // What is read, in this order.
@@ -165,12 +144,12 @@ Task<StatusOr<Plan>> MakePlan(Env& env, const RestoreRequest& request) {
 
 class Restoration {
  public:
-  Restoration(Env& env, const RestoreRequest& request, const Plan& plan)
-      : env_(env), request_(request), plan_(plan) {}
+  Restoration(RestoreWorld& world, const RestoreRequest& request, const Plan& plan)
+      : env_(world.plain()), folder_env_(world.env()), request_(request), plan_(plan) {}
 
   Task<Status> Read() {
     QR_CO_ASSIGN_OR_RETURN(store_, OpenSource(env_, request_));
-    QR_CO_ASSIGN_OR_RETURN(restore_, node::Restore::Begin(env_, request_.into));
+    QR_CO_ASSIGN_OR_RETURN(restore_, node::Restore::Begin(folder_env_, request_.into));
     Task<Status> read = plan_.links.empty() ? AddStatesAndLog() : AddLinks();
     QR_CO_RETURN_IF_ERROR(co_await std::move(read));
     if (request_.shows_progress) std::fputs("\r\x1b[K", stderr);
@@ -282,6 +261,7 @@ class Restoration {
   }
 
   Env& env_;
+  Env& folder_env_;
   const RestoreRequest& request_;
   const Plan& plan_;
   std::unique_ptr<BackupStore> store_;
@@ -291,37 +271,39 @@ class Restoration {
 };
 
 // With several shards, the undivided state is put together in `scratch` first.
-StatusOr<node::Restored> ReadAndDivide(net::EpollEnv& target, const RestoreRequest& request,
+StatusOr<node::Restored> ReadAndDivide(RestoreWorld& target, const RestoreRequest& request,
                                        const Plan& plan, uint32_t shards,
                                        const std::string& scratch) {
-  QR_ASSIGN_OR_RETURN(const auto env, WorldOn(scratch, request.common));
-  Restoration restoration(*env, request, plan);
-  const Status read = RunToEnd(*env, restoration.Read());
+  QR_ASSIGN_OR_RETURN(const auto world, RestoreWorld::Open(scratch, request));
+  QR_RETURN_IF_ERROR(world->Protect(RestoreWorld::Use::kScratch));
+  Restoration restoration(*world, request, plan);
+  const Status read = world->Run(restoration.Read());
   StatusOr<node::Restored> result = read.ok() ? restoration.restore().Result() : read;
   if (result.ok()) {
     const node::ReshardOptions options{
         .id = request.into.id, .shards = shards, .kv = {}, .cluster = result->cluster};
     const Status divided =
-        RunToEnd(target, node::Reshard(target, options, restoration.restore().state()));
+        target.Run(node::Reshard(target.env(), options, restoration.restore().state()));
     if (!divided.ok()) result = divided;
   }
-  target.loop().Shutdown();
-  env->loop().Shutdown();
+  target.Shutdown();
+  world->Shutdown();
   return result;
 }
 
-StatusOr<node::Restored> ReadAndFinish(net::EpollEnv& target, const RestoreRequest& request,
+StatusOr<node::Restored> ReadAndFinish(RestoreWorld& target, const RestoreRequest& request,
                                        const Plan& plan) {
   Restoration restoration(target, request, plan);
-  const Status read = RunToEnd(target, restoration.Read());
-  StatusOr<node::Restored> result =
-      read.ok() ? RunToEnd(target, restoration.restore().Finish()) : read;
-  target.loop().Shutdown();
+  const Status read = target.Run(restoration.Read());
+  StatusOr<node::Restored> result = read.ok() ? target.Run(restoration.restore().Finish()) : read;
+  target.Shutdown();
   return result;
 }
 
-StatusOr<RestoreResult> FillFolder(net::EpollEnv& target, const RestoreRequest& request,
+StatusOr<RestoreResult> FillFolder(RestoreWorld& target, const RestoreRequest& request,
                                    const Plan& plan, const std::string& scratch) {
+  QR_RETURN_IF_ERROR(
+      target.Protect(request.is_trial ? RestoreWorld::Use::kScratch : RestoreWorld::Use::kNode));
   RestoreResult result = plan.Outline();
   result.shards = request.shards != 0 ? request.shards : static_cast<uint32_t>(plan.end().shards);
   QR_ASSIGN_OR_RETURN(result.restored, result.shards > 1 ? ReadAndDivide(target, request, plan,
@@ -331,7 +313,7 @@ StatusOr<RestoreResult> FillFolder(net::EpollEnv& target, const RestoreRequest& 
                             ? StrCat("restored-", result.restored.cluster.substr(0, kNameDigits))
                             : request.cluster_name;
   QR_RETURN_IF_ERROR(
-      ReplaceFile(target.disk(), "", std::string(net::kClusterNameFile), result.cluster_name)
+      ReplaceFile(target.env().disk(), "", std::string(net::kClusterNameFile), result.cluster_name)
           .status());
   return result;
 }
@@ -414,13 +396,15 @@ Task<StatusOr<node::Restored>> SendAssembled(Restoration& restoration, ClusterTa
 StatusOr<node::Restored> FillCluster(const RestoreRequest& request, const Plan& plan,
                                      const std::vector<std::string>& endpoints,
                                      const std::string& folder) {
-  QR_ASSIGN_OR_RETURN(const auto env, WorldOn(folder, request.common));
-  Restoration restoration(*env, request, plan);
-  ClusterTarget target(*env, endpoints, seconds(request.common.timeout_s), request.shows_progress);
+  QR_ASSIGN_OR_RETURN(const auto world, RestoreWorld::Open(folder, request));
+  if (!folder.empty()) QR_RETURN_IF_ERROR(world->Protect(RestoreWorld::Use::kScratch));
+  Env& env = world->plain();
+  Restoration restoration(*world, request, plan);
+  ClusterTarget target(env, endpoints, seconds(request.common.timeout_s), request.shows_progress);
   StatusOr<node::Restored> result =
-      RunToEnd(*env, folder.empty() ? StreamChain(*env, request, plan, target)
-                                    : SendAssembled(restoration, target));
-  env->loop().Shutdown();
+      world->Run(folder.empty() ? StreamChain(env, request, plan, target)
+                                : SendAssembled(restoration, target));
+  world->Shutdown();
   if (result.ok() || !target.has_begun()) return result;
   return Annotate(result.status(),
                   "the restore is unfinished, and the cluster serves no data until the same "
@@ -442,9 +426,10 @@ StatusOr<RestoreResult> RestoreIntoCluster(const RestoreRequest& request,
                                            const std::vector<std::string>& endpoints,
                                            const std::string& scratch) {
   QR_RETURN_IF_ERROR(LoginHeaders().status());
-  QR_ASSIGN_OR_RETURN(const auto reading, WorldOn("", request.common));
-  QR_ASSIGN_OR_RETURN(const Plan plan, RunToEnd(*reading, MakePlan(*reading, request)));
-  QR_ASSIGN_OR_RETURN(const bool needs_log, RunToEnd(*reading, NeedsLog(*reading, request, plan)));
+  QR_ASSIGN_OR_RETURN(const auto reading, RestoreWorld::Open("", request));
+  QR_ASSIGN_OR_RETURN(const Plan plan, reading->Run(MakePlan(reading->plain(), request)));
+  QR_ASSIGN_OR_RETURN(const bool needs_log,
+                      reading->Run(NeedsLog(reading->plain(), request, plan)));
   std::string folder;
   if (needs_log) {
     QR_ASSIGN_OR_RETURN(folder, MakeScratchFolder(scratch, "restore"));
@@ -461,9 +446,9 @@ StatusOr<RestoreResult> RestoreIntoCluster(const RestoreRequest& request,
 StatusOr<RestoreResult> RestoreBackup(const RestoreRequest& request) {
   const TargetFolder folder(request.data);
   QR_RETURN_IF_ERROR(folder.Check());
-  QR_ASSIGN_OR_RETURN(const auto reading, WorldOn("", request.common));
-  QR_ASSIGN_OR_RETURN(const Plan plan, RunToEnd(*reading, MakePlan(*reading, request)));
-  QR_ASSIGN_OR_RETURN(const auto target, WorldOn(request.data, request.common));  // Locks it.
+  QR_ASSIGN_OR_RETURN(const auto reading, RestoreWorld::Open("", request));
+  QR_ASSIGN_OR_RETURN(const Plan plan, reading->Run(MakePlan(reading->plain(), request)));
+  QR_ASSIGN_OR_RETURN(const auto target, RestoreWorld::Open(request.data, request));  // Locks it.
   QR_RETURN_IF_ERROR(folder.Begin());
   auto result = FillFolder(*target, request, plan, folder.scratch());
   Status ended = folder.End(result.ok());

@@ -3,6 +3,7 @@
 #ifndef QUADRAFT_TOOLS_CLI_BACKUP_RESTORE_H_
 #define QUADRAFT_TOOLS_CLI_BACKUP_RESTORE_H_
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,10 @@ struct RestoreRequest {
   ClientCommon common;  // Its certificates, for a bucket.
   // These open a sealed place.
   store::BackupKeys keys;
+  // If this is not null, the new node's folder is encrypted under it from its first byte.
+  std::shared_ptr<quadraft::keys::KeyProvider> master_key;
+  // The caller removes `data` again, so it counts as a scratch folder.
+  bool is_trial = false;
 };
 
 struct RestoreResult {

@@ -1,6 +1,9 @@
 #include "tools/cli/backup/target_folder.h"
 
+#include <string_view>
 #include <system_error>
+
+#include "store/seal/keyring.h"
 
 namespace quadraft::cli {
 namespace {
@@ -41,6 +44,8 @@ Status TargetFolder::End(bool succeeded) const {
   if (!succeeded) {
     QR_RETURN_IF_ERROR(RemoveTree(path_ / "log"));
     QR_RETURN_IF_ERROR(RemoveTree(path_ / "state"));
+    for (const std::string_view name : seal::kKeyringFiles)
+      QR_RETURN_IF_ERROR(RemoveTree(path_ / name));
   }
   return RemoveTree(scratch());
 }
