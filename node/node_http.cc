@@ -165,6 +165,7 @@ void Node::AddOperatorHandlers() {
                                 .leader_timeout = options_.leader_timeout,
                                 .reload = options_.reload,
                                 .placement = placement_.get(),
+                                .snapshots = snapshots_.get(),
                                 .queries = queries_.get()});
   handlers_->Add<PlacementHandler>({.env = env_,
                                     .tasks = tasks_,

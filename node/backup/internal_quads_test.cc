@@ -12,6 +12,7 @@
 #include "node/testing/backup_chain.h"
 #include "node/testing/change_mirror.h"
 #include "node/testing/elastic_cluster.h"
+#include "node/testing/feed_clients.h"
 #include "sim/world/scratch_env.h"
 
 namespace quadraft::node {
@@ -156,6 +157,31 @@ TEST_F(InternalQuadsTest, FinalizingIsRefusedWhileAUserHasAReservedName) {
             200);
   EXPECT_EQ(cluster_->Ask(kEntry, "POST", "/upgrade").status, 200);
   EXPECT_EQ(CountWhere("GRAPH <urn:mine> { ?s ?p ?o }"), "3\n");
+}
+
+TEST(ReservedGraphsTest, AnOperatorWhoMayReadNothingFinalizesAClusterWithLogins) {
+  uint32_t speaks = replica::kWireVersionElastic;
+  SimCluster cluster(/*seed=*/1, 3, {}, 0, [&speaks](NodeId id, NodeOptions* options) {
+    FeedClients::WithLogins(id, options);
+    options->formats_before_upgrade = replica::kWireVersionElastic;
+    options->replica.wire_version = speaks;
+  });
+  FeedClients clients(cluster, /*logins=*/true);
+  const std::string admin = clients.token, ops = clients.NewToken("ops", R"({"role":"operator"})");
+  clients.Write("INSERT DATA { GRAPH <urn:quadraft:internal:mine> { <urn:a> <urn:p> 1 } }");
+  speaks = replica::kWireVersion;
+  for (const NodeId id : cluster.all_nodes()) {
+    cluster.process(id).Crash();
+    cluster.process(id).Start();
+  }
+  ASSERT_TRUE(cluster.WaitForLeader());
+  cluster.world().RunFor(seconds(2));
+  clients.token = ops;
+  EXPECT_EQ(clients.Ask("POST", "/upgrade").status, 412);
+  clients.token = admin;
+  clients.Write("DROP ALL");
+  clients.token = ops;
+  EXPECT_EQ(clients.Ask("POST", "/upgrade").status, 200);
 }
 
 }  // namespace

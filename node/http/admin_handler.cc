@@ -133,7 +133,7 @@ Task<void> AdminHandler::FinalizeUpgrade(std::string accept, http::ResponseWrite
   if (parts_.queries != nullptr && !parts_.storage.is_witness() &&
       parts_.replicas.formats() < kFormatsWithApplications) {
     const MonotonicTime deadline = parts_.env.clock().Now() + kReservedGraphsTimeout;
-    done = co_await CheckNoReservedGraph(*parts_.queries, deadline);
+    done = co_await CheckNoReservedGraph(*parts_.snapshots, *parts_.queries, deadline);
   }
   if (done.ok())
     done = co_await parts_.upgrade.Finalize(parts_.env.clock().Now() + parts_.leader_timeout);

@@ -24,6 +24,7 @@
 namespace quadraft::node {
 
 class Queries;
+class ReadSnapshots;
 
 class AdminHandler {
  public:
@@ -46,7 +47,8 @@ class AdminHandler {
     std::function<StatusOr<std::string>()> reload;
     // Describes the shards of an elastic cluster. Without it, only the local ones are listed.
     PlacementController* placement = nullptr;
-    // Without this, an upgrade is finalized whatever graphs there are.
+    // Without these, an upgrade is finalized whatever graphs there are.
+    ReadSnapshots* snapshots = nullptr;
     Queries* queries = nullptr;
   };
   explicit AdminHandler(Parts parts) : parts_(std::move(parts)) {}

@@ -6,6 +6,7 @@
 
 #include "core/rdf/internal_graph.h"
 #include "node/query/queries.h"
+#include "node/txn/read_snapshots.h"
 #include "sparql/exec/context.h"
 
 namespace quadraft::node {
@@ -32,15 +33,18 @@ StatusOr<ReservedName> FindReservedName(const DatasetView& dataset,
   }
 }
 
+Task<StatusOr<ReservedName>> ReadReservedName(ReadSnapshots& snapshots, Queries& queries,
+                                              MonotonicTime deadline) {
+  ReadRequest request{.read_set = WholeDataset(), .deadline = deadline};
+  QR_CO_ASSIGN_OR_RETURN(const ReadSnapshot snapshot, co_await snapshots.Take(std::move(request)));
+  co_return co_await queries.RunOver<ReservedName>(snapshot.dataset, deadline, FindReservedName);
+}
+
 }  // namespace
 
-Task<Status> CheckNoReservedGraph(Queries& queries, MonotonicTime deadline) {
-  Queries::DatasetUse<ReservedName> find = [&queries, deadline](DatasetView dataset) {
-    return queries.RunOver<ReservedName>(dataset, deadline, FindReservedName);
-  };
-  const Freshness fresh;
-  const StatusOr<ReservedName> found = co_await queries.ReadAndUse<ReservedName>(
-      fresh, deadline, nullptr, /*opens_all=*/false, std::move(find));
+Task<Status> CheckNoReservedGraph(ReadSnapshots& snapshots, Queries& queries,
+                                  MonotonicTime deadline) {
+  const StatusOr<ReservedName> found = co_await ReadReservedName(snapshots, queries, deadline);
   if (!found.ok()) {
     co_return Annotate(found.status(),
                        "nothing was done, because the names of the graphs could not be checked");

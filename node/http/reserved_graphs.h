@@ -10,12 +10,14 @@
 namespace quadraft::node {
 
 class Queries;
+class ReadSnapshots;
 
 inline constexpr Duration kReservedGraphsTimeout = seconds(30);
 
-// Reads the names of all graphs. Returns FailedPrecondition if one is reserved, and Unavailable if
-// a shard cannot be read by the deadline.
-Task<Status> CheckNoReservedGraph(Queries& queries, MonotonicTime deadline);
+// Reads the names of all graphs, whatever rights the operator has. Returns FailedPrecondition if
+// one is reserved, and Unavailable if a shard cannot be read by the deadline.
+Task<Status> CheckNoReservedGraph(ReadSnapshots& snapshots, Queries& queries,
+                                  MonotonicTime deadline);
 
 }  // namespace quadraft::node
 
