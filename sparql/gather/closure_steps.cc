@@ -33,7 +33,7 @@ class StepCollector {
   void AddWholePath(const Path& path, bool forward) {
     const size_t begin = steps_.size();
     const PathEnds ends = Add(path, forward);
-    if (steps_.size() > kClosureStepsMax) steps_.resize(begin);
+    if (steps_.size() > kClosurePatternsMax) steps_.resize(begin);
     for (size_t i = begin; i < steps_.size(); ++i) {
       steps_[i].first = ends.first.contains(i);
       steps_[i].begin = begin;
@@ -44,7 +44,7 @@ class StepCollector {
  private:
   PathEnds Add(const Path& path, bool forward) {
     PathEnds ends;
-    if (steps_.size() > kClosureStepsMax) return ends;
+    if (steps_.size() > kClosurePatternsMax) return ends;
     switch (path.kind) {
       case PathKind::kLink:
         AddStep({.predicate = path.iri, .forward = forward}, &ends);

@@ -16,7 +16,7 @@
 namespace quadraft::sparql {
 
 // Each missed lookup is compared with all steps, so closures beyond this many steps are left out.
-inline constexpr size_t kClosureStepsMax = 256;
+inline constexpr size_t kClosurePatternsMax = 256;
 
 struct ClosureStep {
   // Without a predicate, the step follows all predicates except the excluded ones.
