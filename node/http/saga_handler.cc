@@ -139,6 +139,11 @@ Task<void> SagaHandler::Serve(Page page, http::Request request, http::ResponseWr
   // This node may have admitted the request before it had heard that logins are required.
   if (fresh.ok() && request.by == nullptr && parts_.sagas.context().access.required())
     fresh = Unavailable("nothing was done: the cluster now requires a login; send one");
+  if (fresh.ok()) {
+    const Status searched = co_await parts_.sagas.PauseUnrecordedSagas();
+    // A request that only reads is still answered while a shard is lost.
+    if (writer.notes().changes) fresh = searched;
+  }
   if (!fresh.ok()) co_return RespondError(writer, fresh, AcceptOf(request));
   StatusOr<http::Response> response = co_await (this->*page)(request, writer);
   if (!response.ok()) co_return RespondError(writer, response.status(), AcceptOf(request));

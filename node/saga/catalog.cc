@@ -121,6 +121,14 @@ Task<Status> Catalog::Change(txn::RecordChange change) {
   co_return co_await context_.metadata.Change(std::move(changes), context_.Deadline());
 }
 
+Task<Status> Catalog::BeginPause() {
+  std::vector<txn::RecordChange> changes = {
+      {std::string(kSagaEpochRecord), "unknown", Fingerprint("")}};
+  const Status changed = co_await context_.metadata.Change(std::move(changes), context_.Deadline());
+  if (!absl::IsAborted(changed)) co_return changed;
+  co_return co_await Freshen();
+}
+
 Task<Status> Catalog::EndPause() {
   if (!paused()) co_return OkStatus();
   txn::RecordChange change{std::string(kSagaEpochRecord), epoch(), std::nullopt};

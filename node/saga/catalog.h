@@ -81,6 +81,8 @@ class Catalog {
   // Returns true if this node may drive sagas and triggers now.
   bool running();
   const std::string& epoch();
+  // BeginPause does nothing if the cluster has a record of sagas already.
+  Task<Status> BeginPause();
   Task<Status> EndPause();
 
   // Returns NotFound if there is no such definition.

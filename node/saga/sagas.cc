@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "node/saga/erasure.h"
+#include "node/shard/shards.h"
+#include "node/txn/changes.h"
 
 namespace quadraft::node {
 
@@ -23,7 +25,24 @@ void Sagas::Review() {
   triggers_.Review();
 }
 
+Task<Status> Sagas::PauseUnrecordedSagas() {
+  const Shard& system = context_.shards.system();
+  if (system.is_witness() || system.formats() < kFormatsWithApplications || catalog_.used() ||
+      !context_.shards.CheckServesData().ok() || searched_epoch_ == catalog_.epoch()) {
+    co_return OkStatus();
+  }
+  std::string epoch = catalog_.epoch();
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
+  const std::unique_ptr<ChangeStream> stream =
+      store_.Scan({saga::Shelf::kOpen, saga::Shelf::kStuck, saga::Shelf::kEnded}, now);
+  QR_CO_ASSIGN_OR_RETURN(const std::vector<Toggle> found, co_await stream->Next());
+  if (!found.empty()) co_return co_await catalog_.BeginPause();
+  searched_epoch_ = std::move(epoch);
+  co_return OkStatus();
+}
+
 Task<StatusOr<bool>> Sagas::BeforeErasure(ErasureRequest request) {
+  QR_CO_RETURN_IF_ERROR(co_await PauseUnrecordedSagas());
   saga::Erasure erasure(context_, catalog_, store_, commands_, request);
   QR_CO_RETURN_IF_ERROR(co_await erasure.Run());
   // The erasure has read the whole cluster at a fresh timestamp, so it need not begin again.

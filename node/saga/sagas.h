@@ -27,6 +27,9 @@ class Sagas : public Service {
   void AddGauges(std::vector<Gauge>* out) const override;
   void AddStatus(JsonObject* status) const override;
 
+  // A restore to a moment has the quads of that moment, but older cluster metadata. If the first
+  // saga was defined in between, nothing says that the cluster has sagas. This finds and pauses them.
+  Task<Status> PauseUnrecordedSagas();
   // Ends the pause after a restore or a recovery, as Triggers::Resume describes.
   Task<Status> Resume(bool scan);
 
@@ -49,6 +52,8 @@ class Sagas : public Service {
   saga::Triggers triggers_;
   saga::Driver driver_;
   bool stopping_ = false, was_paused_ = false;
+  // The epoch in which PauseUnrecordedSagas has found no saga.
+  std::string searched_epoch_;
 };
 
 }  // namespace quadraft::node

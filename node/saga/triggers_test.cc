@@ -10,6 +10,7 @@
 #include "absl/strings/escaping.h"
 #include "node/testing/saga_bed.h"
 #include "node/testing/variants.h"
+#include "node/txn/oracle.h"
 #include "store/testing/file_search.h"
 
 namespace quadraft::node {
@@ -283,6 +284,30 @@ TEST_F(SagaFeaturesTest, AnErasureLeavesTheTextInNoSagaAndTriggersGoOn) {
   EXPECT_EQ(bed_->Await("order/open", 0), "undone: a=skipped");
   Update("INSERT DATA { <urn:b> <urn:ordered> 1 }");
   ExpectMarks("packed", 2);
+}
+
+// A restore to a moment can have the quads of a saga, and the records from before its definition.
+TEST_F(SagaFeaturesTest, ASagaThatTheRecordsDoNotKnowIsListedAndPaused) {
+  Begin();
+  ASSERT_EQ(bed_->Define("order", {SagaBed::CallStep("a", R"("timeout": 600)")}), 201);
+  bed_->answers["/a"] = 503;
+  ASSERT_EQ(bed_->Start("order/1"), 201);
+  const NodeId leader = cluster_->leader().value();
+  sim::World& world = cluster_->world();
+  world.Schedule(Duration(0), sim::EventKind::kPost, world.index_of(leader), 0, [&] {
+    cluster_->node(leader)->shards().system().Propose(
+        txn::EncodeRecordChanges({{"saga/epoch", std::nullopt},
+                                  {"saga/definition/order", std::nullopt},
+                                  {std::string(kRecoveryRecord), "1"}}),
+        [](const auto&) {});
+  });
+  world.RunFor(seconds(1));
+  bed_->answers.clear();
+  DefineMarking("other");
+  EXPECT_EQ(bed_->Ids("state=unfinished"), std::vector<std::string>{"1"});
+  EXPECT_EQ(bed_->Await("order/1", 10), "running: a=calling");
+  ASSERT_EQ(bed_->Ask("POST", "/sagas/resume").status, 200);
+  EXPECT_EQ(bed_->Await("order/1"), "done: a=done");
 }
 
 TEST_F(SagaFeaturesTest, AnErasureWaitsForTheSagasThatAreRunning) {
