@@ -268,7 +268,7 @@ TEST_F(SagasTest, AFullDiskDelaysASagaAndDoesNotFailIt) {
   cluster_.world().RunFor(seconds(3));
   EXPECT_EQ(bed_.Start("order/2"), 507);
   bed_.Release(200);
-  EXPECT_EQ(bed_.Await("order/1", 5), "running: a=calling b=waiting c=waiting");
+  EXPECT_EQ(bed_.Await("order/1", 5), "running: a=done b=done c=waiting");
   cluster_.FreeAllDisks();
   EXPECT_EQ(bed_.Await("order/1"), "done: a=done b=done c=done");
   EXPECT_EQ(bed_.Paths(), "/a /b");

@@ -310,6 +310,25 @@ TEST_F(SagaFeaturesTest, ASagaThatTheRecordsDoNotKnowIsListedAndPaused) {
   EXPECT_EQ(bed_->Await("order/1"), "done: a=done");
 }
 
+TEST_F(SagaFeaturesTest, ANearlyFullDiskStopsNeitherAnErasureNorTheDropOfATrigger) {
+  Begin();
+  DefineMarking("packed");
+  ASSERT_EQ(CreateTrigger("packed", "ordered"), 201);
+  ASSERT_EQ(bed_->Define("order", {SagaBed::CallStep("a")}), 201);
+  ASSERT_EQ(bed_->Start("order/1", R"({"x": "a secret of the start"})"), 201);
+  ASSERT_EQ(bed_->Await("order/1"), "done: a=done");
+  for (const NodeId id : cluster_->all_nodes()) {
+    sim::SimDisk& disk = cluster_->process(id).disk();
+    disk.set_capacity_bytes(disk.used_bytes() + kReserveBytesMax + (32u << 20));
+  }
+  cluster_->world().RunFor(seconds(3));
+  ASSERT_EQ(bed_->Start("order/2"), 507);
+  const std::string report = Erase("");
+  ASSERT_TRUE(report.starts_with(R"({"state": "done")")) << report;
+  EXPECT_EQ(Occurrences("secret of the start"), 0u);
+  EXPECT_EQ(bed_->Ask("DELETE", "/triggers/on-ordered").status, 204);
+}
+
 TEST_F(SagaFeaturesTest, AnErasureWaitsForTheSagasThatAreRunning) {
   Begin();
   ASSERT_EQ(bed_->Define("order", {SagaBed::CallStep("a")}), 201);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/strip.h"
 #include "core/base/mutant.h"
+#include "core/rdf/internal_graph.h"
 #include "node/auth/write_rights.h"
 #include "node/base/traces.h"
 #include "node/shard/session_http.h"
@@ -25,6 +26,12 @@ namespace {
 constexpr std::string_view kNoDirectory = "this node does not know yet where the shards lie";
 
 bool ChangesSession(const proto::MutationRequest& request) { return request.has_session() && !InSession(request); }
+
+// An erasure rewrites the state of sagas, and must do so on the full disk that it is to free.
+bool OnlyReplacesInternalQuads(const txn::WriteSet& writes) {
+  const auto is_internal = [](const rdf::Quad& quad) { return rdf::IsInternalGraph(quad.graph); };
+  return writes.inserts.size() <= std::max<size_t>(writes.deletes.size(), 1) && std::ranges::all_of(writes.inserts, is_internal);
+}
 
 bool IsPlainWriteSet(const proto::MutationRequest& request) {
   return request.update().empty() && request.optimistic().empty() && !request.has_session() && !request.has_condition();
@@ -360,7 +367,7 @@ Status Mutations::Admit(const PendingUpdate& update, const StatusOr<Evaluated>& 
 }
 
 Status Mutations::CheckRoom(const txn::WriteSet& writes) const {
-  if (writes.inserts.empty() || !parts_.resources.check_room) return OkStatus();
+  if (writes.inserts.empty() || !parts_.resources.check_room || OnlyReplacesInternalQuads(writes)) return OkStatus();
   return parts_.shards.elastic() ? CheckRoomOfShards(writes.inserts) : parts_.resources.check_room();
 }
 
