@@ -50,7 +50,7 @@ struct StepState {
   size_t parameter_count = 0;
   // How often the undo has failed. The count stops at kFailuresUntilStuck.
   uint32_t undo_failures = 0;
-  // Why the step or its undo failed last.
+  // Why the step has failed, followed by the last error of an undo that has not succeeded.
   std::string error;
 
   bool has_effect() const { return phase == StepPhase::kDone || phase == StepPhase::kUnknown; }

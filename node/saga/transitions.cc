@@ -10,6 +10,7 @@ namespace quadraft::node::saga {
 namespace {
 
 constexpr std::string_view kErasedText = "(erased)";
+constexpr std::string_view kUndoFailed = "its undo failed: ";
 
 // Services choose some of these texts, and a literal must be UTF-8.
 std::string StorableError(std::string_view error) {
@@ -20,6 +21,13 @@ std::string StorableError(std::string_view error) {
   size_t end = kErrorBytesMax;
   while ((static_cast<unsigned char>(text[end]) & 0xC0) == 0x80) --end;
   return text.substr(0, end) + "...";
+}
+
+// Returns why the step itself has failed, without the error of its undo.
+std::string CauseOf(const StepState& step) {
+  std::string_view cause = std::string_view(step.error).substr(0, step.error.find(kUndoFailed));
+  if (cause.ends_with("; ")) cause.remove_suffix(2);
+  return std::string(cause);
 }
 
 void BeginUndoing(std::string_view reason, SagaState* state) {
@@ -89,12 +97,18 @@ void FailStep(size_t step, bool may_be_done, std::string_view error, SagaState* 
   BeginUndoing(StrCat("step '", failed.name, "' failed"), state);
 }
 
-void FinishUndo(size_t step, SagaState* state) { state->steps[step].phase = StepPhase::kUndone; }
+void FinishUndo(size_t step, SagaState* state) {
+  StepState& undone = state->steps[step];
+  undone.phase = StepPhase::kUndone;
+  undone.error = CauseOf(undone);
+}
 
 void FailUndo(size_t step, std::string_view error, SagaState* state) {
   StepState& failed = state->steps[step];
   failed.undo_failures = std::min(failed.undo_failures + 1, kFailuresUntilStuck);
-  failed.error = StorableError(StrCat("its undo failed: ", state->erased ? kErasedText : error));
+  const std::string cause = CauseOf(failed);
+  failed.error = StrCat(cause, cause.empty() ? "" : "; ",
+                        StorableError(StrCat(kUndoFailed, state->erased ? kErasedText : error)));
   if (failed.is_stuck() && QR_MUTANT("stuck-counts-as-undone")) failed.phase = StepPhase::kUndone;
 }
 

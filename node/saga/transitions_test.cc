@@ -134,6 +134,10 @@ TEST_F(SagaOfOneCallTest, TheTenthFailureOfAnUndoMakesTheSagaStuck) {
   }
   EXPECT_EQ(state_.phase(), Phase::kStuck);
   EXPECT_EQ(WorkOf(definition_, state_, 0), Work::kUndo);
+  EXPECT_EQ(state_.steps[0].error, "late; its undo failed: down");
+  SagaState undone = state_;
+  FinishUndo(0, &undone);
+  EXPECT_EQ(undone.steps[0].error, "late");
   SagaState retried = state_;
   EXPECT_TRUE(RetryUndos(&retried).ok());
   EXPECT_EQ(retried.phase(), Phase::kUndoing);
