@@ -268,7 +268,8 @@ std::string NamedFeeds::JsonOf(const std::string& name, const NamedFeed& feed, T
   out.Add("name", name);
   out.Add("owner", ShownOwner(feed.record.owner()));
   // A filter may quote data that an operator must not read.
-  if (Owns(feed, by) || parts_.access.CheckReadsAll(by).ok())
+  if ((Owns(feed, by) && parts_.access.Check(by, auth::kReadData).ok()) ||
+      parts_.access.CheckReadsAll(by).ok())
     out.AddRaw("filter", feed.filter.Json());
   out.Add("cursor", feed.cursor().Text());
   const bool current = IsCurrent(feed);

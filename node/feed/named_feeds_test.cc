@@ -223,8 +223,12 @@ TEST(NamedFeedsRightsTest, OnlyTheOwnerUsesAFeedAndAdminsMayDropIt) {
   ASSERT_EQ(clients.Ask("PUT", "/users/namesake", "", R"({"role":"reader"})").status, 201);
   const std::string of_user = clients.NewToken("key", R"({"role":"reader","user":"namesake"})");
   const std::string of_nobody = clients.NewToken("namesake", R"({"role":"reader"})");
+  const std::string blind = clients.NewToken("blind", R"({"role":"none","user":"namesake"})");
   clients.token = of_user;
   ASSERT_EQ(clients.Ask("PUT", "/feeds/shared").status, 201);
+  EXPECT_TRUE(clients.Json("/feeds/shared").contains("filter"));
+  clients.token = blind;
+  EXPECT_FALSE(clients.Json("/feeds/shared").contains("filter"));
   clients.token = of_nobody;
   EXPECT_EQ(clients.Ask("DELETE", "/feeds/shared").status, 404);
   clients.token = of_user;

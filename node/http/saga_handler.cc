@@ -79,10 +79,12 @@ http::Response SagaResponse(std::string json, bool created = false) {
 http::Response EmptySagaResponse() { return {.status = 204, .headers = {}, .body = {}}; }
 
 std::string SagaJsonFor(Sagas& sagas, const saga::SagaState& state, const saga::User& by) {
-  // The parameters of a trigger's saga come from the dataset, so they need the right to read it.
+  // A token of the owner with a lower role must not see more than that role. The parameters of a
+  // trigger's saga come from the dataset, so they need the very rights of the owner.
   Access& access = sagas.context().access;
   const bool own = saga::IsOwner(by, state.owner) &&
-                   (state.match.empty() || by == nullptr || by->limit == state.owner.limit);
+                   (by == nullptr || by->limit == state.owner.limit ||
+                    (state.match.empty() && access.Check(by, auth::kReadOrWrite).ok()));
   return saga::SagaJson(state, own || access.CheckReadsAll(by).ok(), sagas.catalog().paused());
 }
 
