@@ -138,7 +138,8 @@ AuditTrail::RecordPtr AuditTrail::Begin(const Path& path, const http::Request& r
   writer.OnDone([record, right, method = request.method,
                  alive = std::weak_ptr<AuditTrail*>(alive_)](const http::AnswerNotes& notes) {
     const auto self = alive.lock();
-    if (self == nullptr || !(*self)->Counts(right, method, notes)) return;
+    // A record that says that a request has begun needs one with its outcome.
+    if (self == nullptr || !(record->must_begin || (*self)->Counts(right, method, notes))) return;
     if (notes.status == 401) record->by.login = record->claimed;
     if (!notes.user.empty()) record->by.name = notes.user;
     if (record->graphs.empty()) record->graphs = notes.graphs;

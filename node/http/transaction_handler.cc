@@ -124,6 +124,8 @@ void TransactionHandler::Watch(const http::Request& request, http::ResponseWrite
   // Many clients send their credentials only after a 401. An answer that reaches no client may be
   // that of a node that stops.
   writer.OnDone([this, id = *std::move(id)](const http::AnswerNotes& notes) {
+    // A witness that cannot judge a login sends its client to another node.
+    if (notes.status == 503 && parts_.system.is_witness()) return;
     if (notes.scope == nullptr && notes.whole && notes.status >= 400 && notes.status != 401)
       Doom(id, notes.reason);
   });
