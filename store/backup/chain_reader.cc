@@ -147,7 +147,8 @@ StatusOr<std::string> ChainReader::Add(size_t link, const BackupRecord& record) 
   if (record.kind == BackupRecordKind::kStream) {
     QR_ASSIGN_OR_RETURN(const BackupStream stream, DecodeBackupStream(record.bytes));
     passes_moment_ = stream.index.value() > moment_.at.value();
-    tables_ = passes_moment_ ? tables_.OwnedBy(TableOwner::kGroup) : tables_.Emptied();
+    keeps_metadata_ = passes_moment_ && !moment_.takes_later_metadata;
+    tables_ = keeps_metadata_ ? tables_.OwnedBy(TableOwner::kGroup) : tables_.Emptied();
   }
   if (record.kind != BackupRecordKind::kChunk) return std::string();
   QR_ASSIGN_OR_RETURN(const std::optional<QuadChunk> quads, ParseQuadChunk(record.bytes));
@@ -185,7 +186,7 @@ Status ChainReader::AddTable(std::string_view chunk) {
   if (!rows) return OkStatus();
   QR_ASSIGN_OR_RETURN(SideTable* const table, tables_.Find(rows->table));
   const SideTable::Traits traits = table->traits();
-  if (!traits.in_backups || (passes_moment_ && traits.owner == TableOwner::kGroup))
+  if (!traits.in_backups || (keeps_metadata_ && traits.owner == TableOwner::kGroup))
     return OkStatus();
   for (const std::string& row : rows->encoded) QR_RETURN_IF_ERROR(table->RestoreFromBackup(row));
   return OkStatus();

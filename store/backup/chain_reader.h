@@ -45,6 +45,8 @@ struct RestoredMoment {
   // If the time of `at` is known only roughly, this is the first known time after it. It is zero
   // otherwise.
   int64_t before_unix_ms = 0;
+  // The system group's tables come from the stream that passes the moment, which is nearer to it.
+  bool takes_later_metadata = false;
 };
 
 class MomentFinder {
@@ -112,8 +114,10 @@ class ChainReader {
   uint64_t next_number_ = 0;
   // The stream at hand ends after the moment.
   bool passes_moment_ = false;
+  // The system group's tables in that stream are passed over.
+  bool keeps_metadata_ = false;
   // The shards' tables come from the stream at hand, and are rewound in the end. The system group's
-  // have no timestamps, so they come from the last stream before the moment.
+  // have no timestamps, so they usually come from the last stream before the moment.
   SideTables tables_;
 };
 

@@ -76,6 +76,24 @@ TEST_F(IncrementTest, TakesBackTheLaterTogglesOnce) {
   EXPECT_EQ(Find(MomentFinder::kNewest)->at, Timestamp{40});
 }
 
+TEST(ChainReaderTest, TakesTheMetadataFromBeforeTheMomentUnlessTheLaterIsNearer) {
+  for (const bool later : {false, true}) {
+    ChainReader reader({.at = Timestamp{20}, .takes_later_metadata = later}, {{}, {}});
+    for (const size_t link : {0, 1}) {
+      const BackupTime end = link == 0 ? kIncrementBegin : kIncrementEnd;
+      const std::string stream = EncodeBackupStream({end.index, RaftTerm{1}, end.unix_ms, 2, "c"});
+      ASSERT_TRUE(reader.Add(link, {BackupRecordKind::kStream, stream}).ok());
+      const std::string user = txn::RecordTable::Encode(link == 0 ? "user/eve" : "user/ann", "{}");
+      const std::string chunk = EncodeSnapshotChunk({0, SnapshotRecords{{user}}});
+      ASSERT_TRUE(reader.Add(link, {BackupRecordKind::kChunk, chunk}).ok());
+    }
+    const std::vector<std::string> chunks = reader.LastChunks().value();
+    const auto records = std::get<SnapshotRecords>(DecodeSnapshotChunk(chunks.at(0))->content);
+    EXPECT_EQ(records.encoded, std::vector<std::string>{txn::RecordTable::Encode(
+                                   later ? "user/ann" : "user/eve", "{}")});
+  }
+}
+
 TEST_F(IncrementTest, TimeStandsForTheLastKnownOneUnlessUpdatesMayBeMissed) {
   EXPECT_EQ(AtTime(1100)->at, Timestamp{10});
   EXPECT_EQ(AtTime(1399)->at, Timestamp{11});

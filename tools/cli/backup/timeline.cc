@@ -182,9 +182,13 @@ Task<StatusOr<store::RestoredMoment>> FindMoment(BackupStore& store, const std::
   BackupTime previous = links.size() > 1 ? links[links.size() - 2].end : BackupTime();
   // If the cluster grew during the last link, the archived log knows a later moment than that.
   const BackupTime logged{log_end.unix_ms, LogIndex(log_end.index)};
+  bool later_is_nearer = false;
   if (logged.index >= previous.index && logged.unix_ms > previous.unix_ms &&
-      logged.index <= last.end.index && !Reaches(logged, wanted))
+      logged.index <= last.end.index && !Reaches(logged, wanted)) {
+    // The accounts of the link before may be hours old, and the log's changes of them are not read.
+    later_is_nearer = last.end.unix_ms - logged.unix_ms < logged.unix_ms - previous.unix_ms;
     previous = logged;
+  }
   if (HasGapAt(last, wanted)) {
     co_return FailedPrecondition("no moment between ", TextOf(previous), ", and ", TextOf(last.end),
                                  ", can be restored, because the cluster no longer had that ",
@@ -197,7 +201,9 @@ Task<StatusOr<store::RestoredMoment>> FindMoment(BackupStore& store, const std::
     Task<Status> read = ReadPiece(store, last.pieces[i], last.first_piece + i, add, done);
     QR_CO_RETURN_IF_ERROR(co_await std::move(read));
   }
-  co_return finder.Result();
+  StatusOr<store::RestoredMoment> moment = finder.Result();
+  if (moment.ok()) moment->takes_later_metadata = later_is_nearer;
+  co_return moment;
 }
 
 Task<Status> ReadChain(BackupStore& store, const std::vector<Link>& links,
