@@ -28,7 +28,7 @@ class Sagas : public Service {
   void AddStatus(JsonObject* status) const override;
 
   // A restore to a moment has the quads of that moment, but older cluster metadata. If the first
-  // saga was defined in between, nothing says that the cluster has sagas. This finds and pauses them.
+  // saga was defined in between, no record says that there are sagas. This finds and pauses them.
   Task<Status> PauseUnrecordedSagas();
   // Ends the pause after a restore or a recovery, as Triggers::Resume describes.
   Task<Status> Resume(bool scan);

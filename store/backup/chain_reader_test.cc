@@ -83,14 +83,15 @@ TEST(ChainReaderTest, TakesTheMetadataFromBeforeTheMomentUnlessTheLaterIsNearer)
       const BackupTime end = link == 0 ? kIncrementBegin : kIncrementEnd;
       const std::string stream = EncodeBackupStream({end.index, RaftTerm{1}, end.unix_ms, 2, "c"});
       ASSERT_TRUE(reader.Add(link, {BackupRecordKind::kStream, stream}).ok());
-      const std::string user = txn::RecordTable::Encode(link == 0 ? "user/eve" : "user/ann", "{}");
+      const std::string user =
+          txn::RecordTable::Encode({link == 0 ? "user/eve" : "user/ann", "{}"});
       const std::string chunk = EncodeSnapshotChunk({0, SnapshotRecords{{user}}});
       ASSERT_TRUE(reader.Add(link, {BackupRecordKind::kChunk, chunk}).ok());
     }
     const std::vector<std::string> chunks = reader.LastChunks().value();
     const auto records = std::get<SnapshotRecords>(DecodeSnapshotChunk(chunks.at(0))->content);
     EXPECT_EQ(records.encoded, std::vector<std::string>{txn::RecordTable::Encode(
-                                   later ? "user/ann" : "user/eve", "{}")});
+                                   {later ? "user/ann" : "user/eve", "{}"})});
   }
 }
 
