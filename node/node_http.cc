@@ -169,9 +169,11 @@ void Node::AddOperatorHandlers() {
                                 .leader_timeout = options_.leader_timeout,
                                 .reload = options_.reload,
                                 .placement = placement_.get(),
+                                .snapshots = snapshots_.get(),
                                 .queries = queries_.get()});
-  handlers_->Get<AdminHandler>().AddSettingCheck(
-      [this](txn::RecordChange change) { return CheckProfileAllows(*live_settings_, std::move(change)); });
+  handlers_->Get<AdminHandler>().AddSettingCheck([this](txn::RecordChange change) {
+    return CheckProfileAllows(*live_settings_, std::move(change));
+  });
   handlers_->Add<PlacementHandler>({.env = env_,
                                     .tasks = tasks_,
                                     .placement = *placement_,

@@ -190,7 +190,9 @@ AuditTrail::RecordPtr AuditTrail::Begin(const Path& path, const http::Request& r
         const auto self = alive.lock();
         if (self == nullptr) return;
         (*self)->under_way_.erase(number);
-        if ((*self)->Counts(record->needed, record->method, notes)) (*self)->Finish(*record, notes);
+        // A record that says that a request has begun needs one with its outcome.
+        if (record->must_begin || (*self)->Counts(record->needed, record->method, notes))
+          (*self)->Finish(*record, notes);
       });
   return record;
 }

@@ -79,10 +79,12 @@ http::Response SagaResponse(std::string json, bool created = false) {
 http::Response EmptySagaResponse() { return {.status = 204, .headers = {}, .body = {}}; }
 
 std::string SagaJsonFor(Sagas& sagas, const saga::SagaState& state, const saga::User& by) {
-  // The parameters of a trigger's saga come from the dataset, so they need the right to read it.
+  // A token of the owner with a lower role must not see more than that role. The parameters of a
+  // trigger's saga come from the dataset, so they need the very rights of the owner.
   Access& access = sagas.context().access;
   const bool own = saga::IsOwner(by, state.owner) &&
-                   (state.match.empty() || by == nullptr || by->limit == state.owner.limit);
+                   (by == nullptr || by->limit == state.owner.limit ||
+                    (state.match.empty() && access.Check(by, auth::kReadOrWrite).ok()));
   return saga::SagaJson(state, own || access.CheckReadsAll(by).ok(), sagas.catalog().paused());
 }
 
@@ -139,6 +141,11 @@ Task<void> SagaHandler::Serve(Page page, http::Request request, http::ResponseWr
   // This node may have admitted the request before it had heard that logins are required.
   if (fresh.ok() && request.by == nullptr && parts_.sagas.context().access.required())
     fresh = Unavailable("nothing was done: the cluster now requires a login; send one");
+  if (fresh.ok()) {
+    const Status searched = co_await parts_.sagas.PauseUnrecordedSagas();
+    // A request that only reads is still answered while a shard is lost.
+    if (writer.notes().changes) fresh = searched;
+  }
   if (!fresh.ok()) co_return RespondError(writer, fresh, AcceptOf(request));
   StatusOr<http::Response> response = co_await (this->*page)(request, writer);
   if (!response.ok()) co_return RespondError(writer, response.status(), AcceptOf(request));
