@@ -1,8 +1,26 @@
 // The part of Node that wires erasures and expiring graphs.
+#include "node/http/handlers.h"
+#include "node/http/privacy_handler.h"
 #include "node/node.h"
+#include "node/privacy/privacy.h"
 
 namespace quadraft::node {
 
-void Node::MakePrivacy() {}
+void Node::MakePrivacy() {
+  const PrivacyParts parts{.env = env_,
+                           .self = options_.id,
+                           .tasks = tasks_,
+                           .rpc = *rpc_,
+                           .replicas = *replicas_,
+                           .shards = *shards_,
+                           .changes = *changes_,
+                           .mutations = *mutations_,
+                           .metadata = *metadata_,
+                           .holds = *holds_,
+                           .compaction = *compaction_,
+                           .audit = audit_ == nullptr ? nullptr : &audit_->log()};
+  privacy_ = AddService<Privacy>(parts);
+  handlers_->Add<PrivacyHandler>({.tasks = tasks_, .privacy = *privacy_, .access = *access_});
+}
 
 }  // namespace quadraft::node

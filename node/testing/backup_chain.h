@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "node/backup/restore.h"
@@ -36,9 +37,14 @@ inline std::vector<store::BackupRecord> BackupRecordsOf(std::string_view bytes) 
   return records;
 }
 
-// Restores `chain` onto the disk of `env`, as of the timestamp `at` in its last increment.
-inline StatusOr<std::unique_ptr<Restore>> RestoreBackupChain(
-    Env& env, const std::vector<ReceivedIncrement>& chain, uint64_t at = UINT64_MAX,
+struct ChainSnapshot {
+  Timestamp at;
+  std::vector<std::string> chunks;
+};
+
+// Reads `chain` as of the timestamp `at` in its last increment.
+inline StatusOr<ChainSnapshot> ReadBackupChain(
+    const std::vector<ReceivedIncrement>& chain, uint64_t at = UINT64_MAX,
     store::KeyedTableKinds keyed_tables = store::kProductTables) {
   store::MomentFinder finder({}, {store::MomentFinder::kNewest.unix_ms, LogIndex(at)});
   for (const auto& record : BackupRecordsOf(chain.back().records))
@@ -57,12 +63,19 @@ inline StatusOr<std::unique_ptr<Restore>> RestoreBackupChain(
   QR_ASSIGN_OR_RETURN(const std::vector<std::string> tables, reader.LastChunks());
   chunks.insert(chunks.end(), tables.begin(), tables.end());
   std::erase(chunks, std::string());
+  return ChainSnapshot{moment.at, std::move(chunks)};
+}
 
+// Restores that snapshot onto the disk of `env`.
+inline StatusOr<std::unique_ptr<Restore>> RestoreBackupChain(
+    Env& env, const std::vector<ReceivedIncrement>& chain, uint64_t at = UINT64_MAX,
+    store::KeyedTableKinds keyed_tables = store::kProductTables) {
+  QR_ASSIGN_OR_RETURN(const ChainSnapshot read, ReadBackupChain(chain, at, keyed_tables));
   QR_ASSIGN_OR_RETURN(auto restore, Restore::Begin(env, {.kv = store::KvOptions::Small(),
                                                          .keyed_tables = keyed_tables}));
-  const std::string head = store::EncodeBackupStream({LogIndex(moment.at.value()), RaftTerm{1}});
+  const std::string head = store::EncodeBackupStream({LogIndex(read.at.value()), RaftTerm{1}});
   QR_RETURN_IF_ERROR(restore->Add({store::BackupRecordKind::kStream, head}));
-  for (const std::string& chunk : chunks)
+  for (const std::string& chunk : read.chunks)
     QR_RETURN_IF_ERROR(restore->Add({store::BackupRecordKind::kChunk, chunk}));
   return restore;
 }

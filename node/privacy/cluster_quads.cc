@@ -1,0 +1,92 @@
+#include "node/privacy/cluster_quads.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "node/backup/version_holds.h"
+#include "node/txn/changes.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr size_t kPatternsReadSinglyMax = 192;
+
+}  // namespace
+
+Task<Status> ClusterQuads::Visit(ChangesRequest request, std::function<Status(Toggle&)> visit) {
+  const MonotonicTime begun = parts_.env.clock().Now();
+  const Timestamp needed = request.from_nothing ? request.until : request.since;
+  const std::unique_ptr<ChangeStream> stream = parts_.changes.Read(std::move(request));
+  while (given_up_ == nullptr || !given_up_()) {
+    // Without the hold the read goes on, and fails only if its versions do go.
+    if (parts_.env.clock().Now() - begun >= kHoldAfter)
+      (co_await parts_.holds.Hold(needed)).IgnoreError();
+    QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
+    if (toggles.empty()) co_return OkStatus();
+    for (Toggle& toggle : toggles) QR_CO_RETURN_IF_ERROR(visit(toggle));
+  }
+  co_return Cancelled("the client has gone");
+}
+
+Task<Status> ClusterQuads::FollowNested(ChangesRequest request) {
+  std::function<Status(Toggle&)> follow = [this](Toggle& toggle) {
+    if (!privacy::NestsAny(toggle.quad, searched_)) return OkStatus();
+    if (toggle.added) {
+      nested_.insert(std::move(toggle.quad));
+    } else {
+      nested_.erase(toggle.quad);
+    }
+    if (nested_.size() <= kQuadsMax) return OkStatus();
+    return ResourceExhausted("more than ", kQuadsMax, " quads name that IRI in triple terms");
+  };
+  const Status followed = co_await Visit(std::move(request), std::move(follow));
+  if (!followed.ok()) {
+    searched_.clear();
+    nested_.clear();
+  }
+  co_return followed;
+}
+
+Task<Status> ClusterQuads::MoveTo(Timestamp at) {
+  const Timestamp since = std::exchange(at_, std::max(at_, at));
+  if (searched_.empty() || since == at_) co_return OkStatus();
+  ChangesRequest request{.since = since, .until = at_, .order = ChangeOrder::kNet};
+  co_return co_await FollowNested(std::move(request));
+}
+
+Task<Status> ClusterQuads::AddMatches(std::vector<txn::ReadPattern> patterns,
+                                      privacy::Selection* selection) {
+  // The store has an index for one pattern, and for a list of subjects. For any other list it
+  // passes over the ids of all quads, which pays only if the list is long.
+  const bool few = patterns.size() <= kPatternsReadSinglyMax;
+  std::vector<std::vector<txn::ReadPattern>> lists(2);
+  for (txn::ReadPattern& pattern : patterns) {
+    const size_t list = pattern.subject ? 0 : (few ? lists.size() : 1);
+    if (list == lists.size()) lists.emplace_back();
+    lists[list].push_back(std::move(pattern));
+  }
+  const std::function<Status(Toggle&)> add = [selection](Toggle& toggle) {
+    return selection->Add(std::move(toggle.quad));
+  };
+  for (std::vector<txn::ReadPattern>& list : lists) {
+    if (list.empty()) continue;
+    ChangesRequest request{.until = at_, .from_nothing = true, .patterns = std::move(list)};
+    QR_CO_RETURN_IF_ERROR(co_await Visit(std::move(request), add));
+  }
+  co_return OkStatus();
+}
+
+Task<Status> ClusterQuads::AddNested(privacy::Selection* selection) {
+  const privacy::TermSet wanted = selection->reached();
+  if (!std::ranges::includes(searched_, wanted)) {
+    searched_.insert(wanted.begin(), wanted.end());
+    ChangesRequest everything{.until = at_, .from_nothing = true};
+    QR_CO_RETURN_IF_ERROR(co_await FollowNested(std::move(everything)));
+  }
+  for (const rdf::Quad& quad : nested_) {
+    if (privacy::NestsAny(quad, wanted)) QR_CO_RETURN_IF_ERROR(selection->Add(quad));
+  }
+  co_return OkStatus();
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,59 @@
+// The quads of a running cluster as the source of a selection (core/privacy/selection.h).
+//
+// No index leads to a term inside a triple term or a datatype, so AddNested reads the whole
+// dataset. This object keeps what it has found, and MoveTo brings that up to a later timestamp by
+// reading only the changes. An erasure that meets a conflict therefore does not read everything
+// again.
+#ifndef QUADRAFT_NODE_PRIVACY_CLUSTER_QUADS_H_
+#define QUADRAFT_NODE_PRIVACY_CLUSTER_QUADS_H_
+
+#include <cstddef>
+#include <functional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "core/privacy/selection.h"
+#include "node/privacy/privacy_store.h"
+
+namespace quadraft::node {
+
+struct ChangesRequest;
+struct Toggle;
+
+class ClusterQuads : public privacy::QuadSource {
+ public:
+  // One selection holds at most this many quads, including those of shared blank nodes.
+  static constexpr size_t kQuadsMax = 250'000;
+  // A read that has run for this long holds its versions, as a backup does.
+  static constexpr Duration kHoldAfter = seconds(5);
+
+  // The reads return Cancelled once `given_up` returns true. It may be null.
+  ClusterQuads(const PrivacyParts& parts, std::function<bool()> given_up)
+      : parts_(parts), given_up_(std::move(given_up)) {}
+
+  // Later reads see the dataset at `at`. This must come before the first read.
+  Task<Status> MoveTo(Timestamp at);
+
+  Task<Status> AddMatches(std::vector<txn::ReadPattern> patterns,
+                          privacy::Selection* selection) override;
+  Task<Status> AddNested(privacy::Selection* selection) override;
+
+  // Returns the quads that nest a term for which AddNested has searched.
+  const std::set<rdf::Quad>& nested() const { return nested_; }
+
+ private:
+  Task<Status> Visit(ChangesRequest request, std::function<Status(Toggle&)> visit);
+  // Applies the request's toggles to `nested_`.
+  Task<Status> FollowNested(ChangesRequest request);
+
+  const PrivacyParts& parts_;
+  const std::function<bool()> given_up_;
+  Timestamp at_;
+  privacy::TermSet searched_;
+  std::set<rdf::Quad> nested_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_PRIVACY_CLUSTER_QUADS_H_

@@ -1,0 +1,192 @@
+#include "node/privacy/eraser.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "node/privacy/cluster_quads.h"
+#include "node/saga/state.h"
+#include "node/txn/changes.h"
+#include "sparql/protocol/errors.h"
+
+namespace quadraft::node {
+namespace {
+
+// A parameter is in the syntax of N-Triples, so it has an IRI or a string in one of these forms.
+bool SagaTextNames(std::string_view text, std::string_view iri) {
+  return text.find(StrCat("<", iri, ">")) != std::string_view::npos ||
+         text.find(StrCat("\"", iri, "\"")) != std::string_view::npos;
+}
+
+Task<Status> CompleteInCluster(ClusterQuads& source, privacy::Selection* selection) {
+  const Status completed = co_await privacy::CompleteSelection(source, selection);
+  if (!absl::IsResourceExhausted(completed)) co_return completed;
+  co_return sparql::WithAdvice(
+      sparql::UnprocessableContent(StrCat("nothing was done: ", completed.message())),
+      "If the IRI names a graph, erase it as a graph. Otherwise first delete a part of those quads "
+      "with an update.");
+}
+
+}  // namespace
+
+// One transaction of an erasure, with its attempts.
+struct Eraser::Round {
+  privacy::TermSet roots;
+  privacy::Selected selected = {};
+  privacy::Erasure entry = {};
+  uint64_t sagas = 0;
+  Timestamp committed = {};
+};
+
+Task<StatusOr<privacy::Selected>> Eraser::Select(std::string iri, std::function<bool()> given_up,
+                                                 Timestamp* at) {
+  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("the export of a subject"));
+  ClusterQuads source(store_.parts(), std::move(given_up));
+  QR_CO_ASSIGN_OR_RETURN(*at, co_await store_.Now());
+  QR_CO_RETURN_IF_ERROR(co_await source.MoveTo(*at));
+  privacy::Selection selection({rdf::Term::Iri(iri)}, ClusterQuads::kQuadsMax);
+  QR_CO_RETURN_IF_ERROR(co_await CompleteInCluster(source, &selection));
+  co_return selection.Finish();
+}
+
+Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
+  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("erasures of an IRI"));
+  EraseOutcome outcome;
+  // The client's absence must not stop an erasure whose first transaction has committed.
+  const auto given_up = [&] {
+    return outcome.committed == Timestamp() && request.given_up != nullptr && request.given_up();
+  };
+  ClusterQuads source(store_.parts(), given_up);
+  privacy::TermSet roots = {rdf::Term::Iri(request.iri)};
+  for (int rounds = 0; rounds < kAttemptsMax; ++rounds) {
+    Round round{.roots = std::move(roots)};
+    const Status ran = co_await RunRound(request, source, &round);
+    if (!ran.ok() && rounds == 0) co_return ran;
+    if (!ran.ok()) break;
+    if (rounds == 0) outcome.entry = round.entry;
+    outcome.committed = round.committed;
+    outcome.quads += round.selected.quads.size();
+    outcome.blank_nodes = round.selected.terms.size() - 1;
+    outcome.sagas += round.sagas;
+    if (request.dry_run) co_return outcome;
+    const Status followed = co_await source.MoveTo(Timestamp(round.committed.value() - 1));
+    if (!followed.ok()) break;
+    const auto has_slipped_in = [&](const rdf::Quad& quad) {
+      return privacy::NestsAny(quad, round.selected.terms) &&
+             !std::ranges::binary_search(round.selected.quads, quad);
+    };
+    if (std::ranges::none_of(source.nested(), has_slipped_in)) co_return outcome;
+    roots = std::move(round.selected.terms);
+    request.rule.reset();
+  }
+  co_return Aborted(
+      "the quads were deleted, but updates in the meantime may have put the IRI into triple terms; "
+      "erase it again");
+}
+
+Task<Status> Eraser::RunRound(const EraseRequest& request, ClusterQuads& source, Round* round) {
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    const Status status = co_await Attempt(request, source, round);
+    // Another erasure's compaction may have ended the history.
+    if (!IsChangedRead(status) && !OldestLeft(status)) co_return status;
+    co_await Sleep(store_.parts().env.executor(), kConflictPause * attempt);
+  }
+  co_return Aborted("nothing was erased: other updates changed the quads of that IRI during ",
+                    kAttemptsMax, " attempts; stop the application that writes them");
+}
+
+Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, Round* round) {
+  const bool drops = request.kind != privacy::ErasureKind::kSubject;
+  OptimisticCommit commit;
+  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
+  QR_CO_RETURN_IF_ERROR(co_await AddSagas(request, &commit));
+  round->sagas = commit.internal_writes.deletes.size();
+  QR_CO_RETURN_IF_ERROR(co_await AddRule(request, &commit));
+
+  QR_CO_RETURN_IF_ERROR(co_await source.MoveTo(commit.snapshot));
+  std::optional<rdf::Term> dropped;
+  if (drops) dropped = rdf::Term::Iri(request.iri);
+  privacy::Selection selection(round->roots, ClusterQuads::kQuadsMax, dropped);
+  QR_CO_RETURN_IF_ERROR(co_await CompleteInCluster(source, &selection));
+  round->selected = selection.Finish();
+  if (request.dry_run) co_return OkStatus();
+  for (txn::ReadPattern& pattern : selection.AllPatterns())
+    commit.reads.push_back(std::move(pattern));
+  commit.writes.deletes = round->selected.quads;
+
+  QR_CO_RETURN_IF_ERROR(co_await AddEntry(request, round, &commit));
+  Task<StatusOr<Timestamp>> run = drops ? store_.CommitWithDrop(std::move(commit), request.iri)
+                                        : store_.Commit(std::move(commit));
+  QR_CO_ASSIGN_OR_RETURN(round->committed, co_await std::move(run));
+  co_return OkStatus();
+}
+
+// The commit does not read the unfinished sagas, which change all the time. One that starts in the
+// meantime holds up the compaction instead.
+Task<Status> Eraser::AddSagas(const EraseRequest& request, OptimisticCommit* commit) {
+  ChangesRequest sagas{.until = commit->snapshot, .from_nothing = true, .patterns = {}};
+  for (const saga::Shelf shelf : {saga::Shelf::kOpen, saga::Shelf::kStuck, saga::Shelf::kEnded})
+    sagas.patterns.push_back(saga::PatternOf(shelf));
+  const std::unique_ptr<ChangeStream> stream = store_.parts().changes.Read(std::move(sagas));
+  const rdf::Term ended = saga::PredicateOf(saga::Shelf::kEnded);
+  size_t unfinished = 0;
+  while (true) {
+    QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
+    if (toggles.empty()) break;
+    for (Toggle& toggle : toggles) {
+      if (!SagaTextNames(toggle.quad.object.value, request.iri)) continue;
+      if (toggle.quad.predicate != ended) {
+        ++unfinished;
+      } else if (commit->internal_writes.deletes.size() < kEndedSagasMax) {
+        // The compaction removes the parameters of any further ones.
+        commit->reads.push_back(saga::PatternOfSubject(toggle.quad.subject));
+        commit->internal_writes.deletes.push_back(std::move(toggle.quad));
+      }
+    }
+  }
+  if (unfinished == 0 || request.force) co_return OkStatus();
+  co_return Aborted("nothing was erased: ", unfinished,
+                    unfinished == 1 ? " unfinished saga names" : " unfinished sagas name",
+                    " that IRI (`quadraft saga list --state unfinished`); wait for the end, or use "
+                    "--force");
+}
+
+Task<Status> Eraser::AddRule(const EraseRequest& request, OptimisticCommit* commit) {
+  commit->reads.push_back(PatternOfExpiryRule(request.iri));
+  QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads,
+                         co_await store_.Read(commit->reads.back(), commit->snapshot));
+  if (request.rule && quads != std::vector{ExpiryQuad(*request.rule)})
+    co_return NotFound("the graph's expiry rule has changed");
+  for (rdf::Quad& quad : quads) commit->internal_writes.deletes.push_back(std::move(quad));
+  co_return OkStatus();
+}
+
+Task<Status> Eraser::AddEntry(const EraseRequest& request, Round* round, OptimisticCommit* commit) {
+  privacy::Erasure& entry = round->entry;
+  QR_CO_ASSIGN_OR_RETURN(entry.key, co_await store_.EnsureKey());
+  QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored,
+                         co_await store_.ReadErasures(commit->snapshot));
+  if (stored.list.size() >= kErasuresMax) {
+    co_return FailedPrecondition("nothing was erased: the erasure list has its ", kErasuresMax,
+                                 " entries; use an update and `quadraft compact --erase`");
+  }
+  Env& env = store_.parts().env;
+  entry.number = stored.last_number() + 1;
+  entry.id = Fingerprint(env.Secret(sizeof(Hash128)));
+  entry.kind = request.kind;
+  entry.cluster = store_.cluster_id();
+  entry.at = commit->snapshot;
+  entry.unix_ms = static_cast<uint64_t>(env.clock().WallNow().unix_us / 1000);
+  entry.quads = round->selected.quads.size();
+  entry.terms = {privacy::KeyedHashOfTerm(entry.key, rdf::Term::Iri(request.iri))};
+  for (const rdf::Term& term : round->selected.terms) {
+    if (term.is_blank()) entry.terms.push_back(privacy::KeyedHashOfTerm(entry.key, term));
+  }
+  // Of two erasures that choose the same number, only one commits.
+  commit->reads.push_back(PatternOfErasure(entry.number));
+  commit->internal_writes.inserts.push_back(ErasureQuad(entry));
+  co_return OkStatus();
+}
+
+}  // namespace quadraft::node

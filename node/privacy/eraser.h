@@ -1,0 +1,79 @@
+// Erases an IRI from the cluster's data, in one transaction that does all of this:
+//
+// 1. It deletes the selected quads (core/privacy/selection.h), and for a graph drops that graph.
+// 2. It deletes the ended sagas that name the IRI, and the IRI's expiry rule.
+// 3. It adds an entry to the erasure list. So a state has the entry exactly if it lacks the quads.
+//
+// The transaction reads the selection's patterns, and begins again if a match has changed. No
+// pattern covers the inside of triple terms, so the eraser afterwards reads the changes up to its
+// commit, and makes a further erasure if such a quad has slipped in.
+//
+// The old versions stay until a compaction erases them. No error of this class names a term.
+#ifndef QUADRAFT_NODE_PRIVACY_ERASER_H_
+#define QUADRAFT_NODE_PRIVACY_ERASER_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "core/privacy/erasure_list.h"
+#include "core/privacy/selection.h"
+#include "node/privacy/privacy_store.h"
+
+namespace quadraft::node {
+
+class ClusterQuads;
+
+struct EraseRequest {
+  privacy::ErasureKind kind = privacy::ErasureKind::kSubject;
+  // The caller has checked that this is a valid IRI.
+  std::string iri;
+  // Unfinished sagas that name the IRI then do not block the erasure.
+  bool force = false;
+  // Nothing is changed, and the outcome has only the counts.
+  bool dry_run = false;
+  // If this is set, the erasure fails with NotFound unless the graph has exactly this rule.
+  std::optional<ExpiryRule> rule = std::nullopt;
+  // The erasure stops before its commit once this returns true. It may be null.
+  std::function<bool()> given_up = nullptr;
+};
+
+struct EraseOutcome {
+  // This is the first entry that was added to the list.
+  privacy::Erasure entry;
+  Timestamp committed;
+  uint64_t quads = 0, blank_nodes = 0, sagas = 0;
+};
+
+class Eraser {
+ public:
+  // This bounds the attempts after conflicts, and also the further erasures.
+  static constexpr int kAttemptsMax = 8;
+  static constexpr Duration kConflictPause = milliseconds(50);
+  static constexpr size_t kEndedSagasMax = 100'000;
+
+  explicit Eraser(PrivacyStore& store) : store_(store) {}
+
+  // Returns Aborted if sagas or conflicts prevent the erasure, and DeadlineExceeded if its outcome
+  // is unknown. An erasure may always be repeated.
+  Task<StatusOr<EraseOutcome>> Erase(EraseRequest request);
+  // Returns what the erasure of a subject would delete now, and sets `at` to that timestamp.
+  Task<StatusOr<privacy::Selected>> Select(std::string iri, std::function<bool()> given_up,
+                                           Timestamp* at);
+
+ private:
+  struct Round;
+
+  Task<Status> RunRound(const EraseRequest& request, ClusterQuads& source, Round* round);
+  Task<Status> Attempt(const EraseRequest& request, ClusterQuads& source, Round* round);
+  Task<Status> AddSagas(const EraseRequest& request, OptimisticCommit* commit);
+  Task<Status> AddRule(const EraseRequest& request, OptimisticCommit* commit);
+  Task<Status> AddEntry(const EraseRequest& request, Round* round, OptimisticCommit* commit);
+
+  PrivacyStore& store_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_PRIVACY_ERASER_H_

@@ -1,0 +1,267 @@
+#include "node/privacy/expiry.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/proto/privacy.pb.h"
+#include "core/replica/replica_host.h"
+#include "node/audit/audit_log.h"
+#include "node/base/parallel_steps.h"
+#include "node/base/rpc.h"
+#include "node/cluster/compaction.h"
+#include "node/shard/shards.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr std::string_view kExpiryFeature = "graphs that expire";
+// The leader looks again no sooner than this, even if a rule is all but due.
+constexpr Duration kExpiryPauseMin = milliseconds(100);
+
+// The value is the voter's wall clock in microseconds since 1970.
+using VoterClocks = std::map<NodeId, uint64_t>;
+
+Task<Status> AskVoterClock(RpcEndpoint& rpc, NodeId voter, std::shared_ptr<VoterClocks> clocks) {
+  const auto call = [&](Callback<StatusOr<std::string>>::Done done) {
+    rpc.Call(voter, RpcMethod::kPrivacy, "", Expiry::kClockTimeout, std::move(done));
+  };
+  QR_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await Callback<StatusOr<std::string>>(call));
+  proto::WallClock answer;
+  if (answer.ParseFromString(bytes)) (*clocks)[voter] = answer.unix_us();
+  co_return OkStatus();
+}
+
+uint64_t OwnClock(Env& env) {
+  return static_cast<uint64_t>(std::max<int64_t>(env.clock().WallNow().unix_us, 1));
+}
+
+void AuditExpiry(const PrivacyParts& parts, const ExpiryRule& rule, const EraseOutcome& outcome) {
+  if (parts.audit == nullptr) return;
+  audit::Record record;
+  record.time = parts.env.clock().WallNow();
+  record.node = parts.self;
+  record.from = "node";
+  record.method = "EXPIRE";
+  record.path = "/expiry";
+  record.right = "erase";
+  if (rule.erase) {
+    record.text = StrCat("erased the expired graph with the hash ", outcome.entry.terms[0].ToHex());
+  } else {
+    record.text = "dropped an expired graph";
+    record.graphs = {rule.graph};
+    record.written = rule.graph;
+  }
+  record.status = 200;
+  record.index = LogIndex(outcome.committed.value());
+  parts.audit->Write(record);
+}
+
+}  // namespace
+
+Expiry::Expiry(PrivacyStore& store, Eraser& eraser)
+    : store_(store), eraser_(eraser), wakeup_(store.parts().env) {
+  const PrivacyParts& parts = store.parts();
+  parts.rpc.Handle(RpcMethod::kPrivacy,
+                   [&env = parts.env](NodeId, std::string_view, RpcEndpoint::Reply reply) {
+                     proto::WallClock answer;
+                     answer.set_unix_us(OwnClock(env));
+                     reply(answer.SerializeAsString());
+                   });
+  // A new leader applies an entry of its own term.
+  parts.shards.system().OnChange([this] { BeginIfLeading(); });
+}
+
+// A voter that does not answer counts against both results.
+Task<StatusOr<Expiry::AgreedTime>> Expiry::AskClocks() {
+  const PrivacyParts& parts = store_.parts();
+  const raft::Configuration voters = parts.replicas.raft(kSystemGroup).configuration();
+  const auto clocks = std::make_shared<VoterClocks>();
+  ParallelSteps steps(parts.env, parts.tasks);
+  for (const NodeId voter : voters.voters()) {
+    if (voter != parts.self) steps.Add(AskVoterClock(parts.rpc, voter, clocks));
+  }
+  (co_await steps.AwaitAll(kClockTimeout)).IgnoreError();
+  (*clocks)[parts.self] = OwnClock(parts.env);
+  const uint64_t reached = voters.QuorumValue([&](NodeId voter) { return (*clocks)[voter]; });
+  if (reached == 0) co_return Unavailable("no majority of the voters has told its time");
+  const uint64_t not_passed = ~voters.QuorumValue(
+      [&](NodeId voter) { return (*clocks)[voter] == 0 ? 0 : ~(*clocks)[voter]; });
+  co_return AgreedTime{{static_cast<int64_t>(reached)}, {static_cast<int64_t>(not_passed)}};
+}
+
+Task<StatusOr<ExpiryRule>> Expiry::Set(std::string graph, Duration lifetime, bool erase) {
+  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kExpiryFeature));
+  QR_CO_ASSIGN_OR_RETURN(const AgreedTime now, co_await AskClocks());
+  const ExpiryRule rule{graph, {now.not_passed.unix_us + lifetime / microseconds(1)}, erase};
+  // The key also tells the backups that their restores have rules to apply.
+  QR_CO_RETURN_IF_ERROR((co_await store_.EnsureKey()).status());
+  QR_CO_RETURN_IF_ERROR(co_await Announce());
+  QR_CO_RETURN_IF_ERROR(co_await Replace(std::move(graph), rule));
+  co_return rule;
+}
+
+Task<Status> Expiry::Cancel(std::string graph) {
+  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kExpiryFeature));
+  co_return co_await Replace(std::move(graph), std::nullopt);
+}
+
+Task<StatusOr<std::vector<ExpiryRule>>> Expiry::List() {
+  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kExpiryFeature));
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
+  QR_CO_ASSIGN_OR_RETURN(const auto quads, co_await store_.Read(PatternOfExpiryRules(), now));
+  co_return DecodeExpiryRules(quads);
+}
+
+Task<Status> Expiry::Announce() {
+  const uint64_t nonce = store_.parts().env.random("privacy/expiry").Next();
+  txn::RecordChange change{std::string(kExpiryRecord), StrCat(nonce), std::nullopt};
+  co_return co_await store_.ChangeRecord(std::move(change));
+}
+
+Task<Status> Expiry::Replace(std::string graph, std::optional<ExpiryRule> rule) {
+  Status replaced = co_await TryReplace(graph, rule);
+  for (int attempt = 1; attempt < Eraser::kAttemptsMax && IsChangedRead(replaced); ++attempt)
+    replaced = co_await TryReplace(graph, rule);
+  if (IsChangedRead(replaced)) co_return Aborted("other requests keep changing that graph's rule");
+  // If this fails, the leader finds the change by its second read.
+  if (replaced.ok()) (co_await Announce()).IgnoreError();
+  co_return replaced;
+}
+
+Task<Status> Expiry::TryReplace(const std::string& graph, const std::optional<ExpiryRule>& rule) {
+  OptimisticCommit commit;
+  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
+  commit.reads.push_back(PatternOfExpiryRule(graph));
+  txn::WriteSet& writes = commit.internal_writes;
+  QR_CO_ASSIGN_OR_RETURN(writes.deletes, co_await store_.Read(commit.reads[0], commit.snapshot));
+  if (writes.deletes.empty()) {
+    if (!rule) co_return NotFound("that graph has no expiry rule; it may have expired already");
+    QR_CO_ASSIGN_OR_RETURN(const auto all,
+                           co_await store_.Read(PatternOfExpiryRules(), commit.snapshot));
+    if (all.size() >= kExpiryRulesMax)
+      co_return AlreadyExists(kExpiryRulesMax, " graphs have an expiry rule; cancel one first");
+  }
+  if (rule) writes.inserts.push_back(ExpiryQuad(*rule));
+  co_return (co_await store_.Commit(std::move(commit))).status();
+}
+
+void Expiry::Review() {
+  const std::string* const announced = store_.records().Find(kExpiryRecord);
+  if (announced == nullptr || *announced == announced_) return;
+  announced_ = *announced;
+  watched_term_ = RaftTerm();
+  BeginIfLeading();
+}
+
+void Expiry::BeginIfLeading() {
+  const PrivacyParts& parts = store_.parts();
+  const Shard& system = parts.shards.system();
+  if (announced_.empty() || !system.leads()) return;
+  if (std::exchange(watched_term_, system.term()) == system.term()) return;
+  stale_ = true;
+  reread_at_ = parts.env.clock().Now() + kSettleTime;
+  if (std::exchange(looping_, true)) return wakeup_.Wake();
+  parts.tasks.Spawn(Loop());
+}
+
+Task<void> Expiry::Loop() {
+  const PrivacyParts& parts = store_.parts();
+  // The loop begins while an entry is applied.
+  co_await Sleep(parts.env.executor(), Duration(0));
+  std::string logged;
+  while (parts.shards.system().leads() &&
+         (stale_ || reread_at_ || wants_compaction_ || !rules_.empty())) {
+    const StatusOr<Duration> pause = co_await Look();
+    const std::string error = Message(pause.status());
+    if (std::exchange(logged, error) != error && !pause.ok())
+      parts.env.Log(LogLevel::kWarning, StrCat("graphs cannot expire now: ", error));
+    co_await wakeup_.Until(parts.env.clock().Now() + pause.value_or(kRetryPause));
+  }
+  rules_.clear();
+  looping_ = false;
+}
+
+Task<Status> Expiry::ReadRules() {
+  QR_CO_ASSIGN_OR_RETURN(rules_, co_await List());
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
+  QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await store_.ReadErasures(now));
+  wants_compaction_ = std::ranges::any_of(stored.list, [&](const privacy::Erasure& erasure) {
+    return erasure.kind == privacy::ErasureKind::kExpiry && !stored.clean.contains(erasure.number);
+  });
+  co_return OkStatus();
+}
+
+Task<StatusOr<Duration>> Expiry::Look() {
+  Clock& clock = store_.parts().env.clock();
+  if (reread_at_ && clock.Now() >= *reread_at_) {
+    reread_at_.reset();
+    stale_ = true;
+  }
+  if (std::exchange(stale_, false) || wants_compaction_) {
+    const Status read = co_await ReadRules();
+    stale_ |= !read.ok();
+    QR_CO_RETURN_IF_ERROR(read);
+  }
+  co_await CompactIfWanted();
+  Duration pause = kLookInterval;
+  if (wants_compaction_ && clock.Now() >= compact_from_) pause = kRetryPause;
+  if (reread_at_) pause = std::min(pause, *reread_at_ - clock.Now());
+  overdue_ = 0;
+  if (rules_.empty()) co_return pause;
+  QR_CO_ASSIGN_OR_RETURN(AgreedTime now, co_await AskClocks());
+  if (QR_MUTANT("one-clock-expires-graph")) now.reached = clock.WallNow();
+  Status failure;
+  for (const ExpiryRule& rule : rules_) {
+    if (rule.due > now.reached) {
+      const int64_t left_us = rule.due.unix_us - now.reached.unix_us;
+      if (left_us < pause / microseconds(1)) pause = microseconds(left_us);
+      break;
+    }
+    const Status expired = co_await Expire(rule);
+    stale_ = true;
+    pause = Duration(0);
+    // NotFound means that the rule has changed, which the next look sees.
+    if (expired.ok() || absl::IsNotFound(expired)) continue;
+    ++overdue_;
+    failure = expired;
+  }
+  QR_CO_RETURN_IF_ERROR(failure);
+  co_return std::max(pause, kExpiryPauseMin);
+}
+
+Task<Status> Expiry::Expire(ExpiryRule rule) {
+  EraseOutcome outcome;
+  if (rule.erase) {
+    EraseRequest request{.kind = privacy::ErasureKind::kExpiry, .iri = rule.graph, .rule = rule};
+    QR_CO_ASSIGN_OR_RETURN(outcome, co_await eraser_.Erase(std::move(request)));
+  } else {
+    OptimisticCommit commit;
+    QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
+    commit.reads.push_back(PatternOfExpiryRule(rule.graph));
+    std::vector<rdf::Quad>& deletes = commit.internal_writes.deletes;
+    QR_CO_ASSIGN_OR_RETURN(deletes, co_await store_.Read(commit.reads[0], commit.snapshot));
+    if (deletes != std::vector{ExpiryQuad(rule)}) co_return NotFound("the rule has changed");
+    const StatusOr<Timestamp> dropped =
+        co_await store_.CommitWithDrop(std::move(commit), rule.graph);
+    if (IsChangedRead(dropped.status())) co_return NotFound("the rule may have changed");
+    QR_CO_ASSIGN_OR_RETURN(outcome.committed, dropped);
+  }
+  ++expired_;
+  AuditExpiry(store_.parts(), rule, outcome);
+  co_return OkStatus();
+}
+
+// A compaction that is running must not be replaced, and may have begun too early to count.
+Task<void> Expiry::CompactIfWanted() {
+  const PrivacyParts& parts = store_.parts();
+  if (!wants_compaction_ || parts.env.clock().Now() < compact_from_) co_return;
+  const StatusOr<proto::CompactionReport> last = co_await parts.compaction.Report();
+  if (last.ok() && last->state() == proto::COMPACTION_RUNNING) co_return;
+  compact_from_ = parts.env.clock().Now() + kCompactionInterval;
+  parts.compaction.Start({.erase = true});
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,93 @@
+// Graphs with a time to live. Any node sets a rule, and the leader of the system group carries it
+// out.
+//
+// One wrong clock must not delete data. So both steps ask the voters of the system group for their
+// wall clocks. A rule counts from a time that the clocks of a majority have not passed, and is due
+// once the clocks of a majority have reached its end. The transaction that drops the graph reads
+// the rule, so it cannot follow a change or a cancellation.
+//
+// The rules are quads, and the leader learns of a change from kExpiryRecord. A writer changes that
+// record before its commit and again after it. In case it dies in between, the leader reads the
+// rules once more when that commit can no longer be running.
+#ifndef QUADRAFT_NODE_PRIVACY_EXPIRY_H_
+#define QUADRAFT_NODE_PRIVACY_EXPIRY_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/base/wakeup.h"
+#include "node/privacy/eraser.h"
+#include "node/privacy/privacy_store.h"
+
+namespace quadraft::node {
+
+class Expiry {
+ public:
+  static constexpr Duration kLifetimeMax = seconds(int64_t{100} * 366 * 24 * 60 * 60);
+  static constexpr Duration kClockTimeout = seconds(2);
+  // While there are rules, the leader compares the clocks at least this often.
+  static constexpr Duration kLookInterval = seconds(300);
+  // The leader waits this long after a failure.
+  static constexpr Duration kRetryPause = seconds(10);
+  // A compaction rewrites every node's store, so one leader begins at most one in this time.
+  static constexpr Duration kCompactionInterval = seconds(3600);
+  static constexpr Duration kSettleTime = 2 * PrivacyStore::kCommitTimeout;
+
+  Expiry(PrivacyStore& store, Eraser& eraser);
+
+  // Sets or replaces the rule of a graph, whose IRI the caller has checked.
+  Task<StatusOr<ExpiryRule>> Set(std::string graph, Duration lifetime, bool erase);
+  // Returns NotFound if the graph has no rule.
+  Task<Status> Cancel(std::string graph);
+  Task<StatusOr<std::vector<ExpiryRule>>> List();
+
+  // The service calls this at the start, and whenever the records have changed.
+  void Review();
+
+  // These count the graphs that this node has dropped, and those that it fails to drop now.
+  uint64_t expired() const { return expired_; }
+  uint64_t overdue() const { return looping_ ? overdue_ : 0; }
+
+ private:
+  // The clocks of a majority have reached the first, and those of a majority have not passed the
+  // second.
+  struct AgreedTime {
+    WallTime reached, not_passed;
+  };
+
+  Task<StatusOr<AgreedTime>> AskClocks();
+  Task<Status> Replace(std::string graph, std::optional<ExpiryRule> rule);
+  Task<Status> TryReplace(const std::string& graph, const std::optional<ExpiryRule>& rule);
+  Task<Status> Announce();
+
+  void BeginIfLeading();
+  Task<void> Loop();
+  // Returns how long the leader may wait.
+  Task<StatusOr<Duration>> Look();
+  Task<Status> ReadRules();
+  Task<Status> Expire(ExpiryRule rule);
+  Task<void> CompactIfWanted();
+
+  PrivacyStore& store_;
+  Eraser& eraser_;
+  Wakeup wakeup_;
+  // The value of kExpiryRecord, which is empty if the cluster has never had a rule.
+  std::string announced_;
+  // The last term in which this node, as the leader, has begun to watch the rules.
+  RaftTerm watched_term_;
+  bool looping_ = false;
+  // The rules must be read now, or at that time.
+  bool stale_ = false;
+  std::optional<MonotonicTime> reread_at_;
+  std::vector<ExpiryRule> rules_;
+  // The traces of an expired graph wait for a compaction, which may begin from that time on.
+  bool wants_compaction_ = false;
+  MonotonicTime compact_from_;
+  uint64_t expired_ = 0, overdue_ = 0;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_PRIVACY_EXPIRY_H_

@@ -1,0 +1,123 @@
+#include "node/privacy/privacy.h"
+
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "node/cluster/compaction.h"
+#include "node/shard/shards.h"
+
+namespace quadraft::node {
+namespace {
+
+constexpr std::string_view kErasureListFeature = "the erasure list";
+
+}  // namespace
+
+Privacy::Privacy(const PrivacyParts& parts) : store_(parts) {
+  parts.compaction.ObserveErasures({.begins = [this] { return OnCompactionBegins(); },
+                                    .succeeded = [this] { return OnCompactionSucceeded(); }});
+}
+
+Status Privacy::CheckMayRun() const {
+  if (running_ < kRunningMax) return OkStatus();
+  return ResourceExhausted("nothing was done: this node runs ", kRunningMax,
+                           " erasures and exports of subjects; retry later");
+}
+
+Task<StatusOr<EraseOutcome>> Privacy::Erase(EraseRequest request) {
+  QR_CO_RETURN_IF_ERROR(CheckMayRun());
+  ++running_;
+  const absl::Cleanup leave = [this] { --running_; };
+  const bool dry_run = request.dry_run;
+  StatusOr<EraseOutcome> outcome = co_await eraser_.Erase(std::move(request));
+  if (outcome.ok() && !dry_run) ++erased_;
+  co_return outcome;
+}
+
+Task<StatusOr<privacy::Selected>> Privacy::Select(std::string iri, std::function<bool()> given_up,
+                                                  Timestamp* at) {
+  QR_CO_RETURN_IF_ERROR(CheckMayRun());
+  ++running_;
+  const absl::Cleanup leave = [this] { --running_; };
+  co_return co_await eraser_.Select(std::move(iri), std::move(given_up), at);
+}
+
+Task<StatusOr<StoredErasures>> Privacy::ReadErasures() {
+  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kErasureListFeature));
+  if (!store_.used()) co_return StoredErasures();
+  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
+  co_return co_await store_.ReadErasures(now);
+}
+
+Task<StatusOr<std::optional<privacy::ErasureList>>> Privacy::ListForPlace(
+    std::optional<uint64_t> known) {
+  const std::optional<privacy::ErasureList> none;
+  if (known && !store_.parts().shards.system().is_witness()) {
+    if (!store_.used()) co_return none;
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
+    QR_CO_ASSIGN_OR_RETURN(const auto next,
+                           co_await store_.Read(PatternOfErasure(*known + 1), now));
+    // A place without entries may not have the empty list yet.
+    if (next.empty() && *known != 0) co_return none;
+  }
+  QR_CO_ASSIGN_OR_RETURN(StoredErasures stored, co_await ReadErasures());
+  if (!store_.used()) co_return none;
+  co_return std::optional(std::move(stored.list));
+}
+
+Task<Status> Privacy::NotePlace(PlaceReport report) {
+  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kErasureListFeature));
+  if (report.cluster.empty()) report.cluster = store_.cluster_id();
+  txn::RecordChange change{PlaceRecordName(report.name), EncodePlaceReport(report), std::nullopt};
+  const std::string* const before = store_.records().Find(change.name);
+  if (before != nullptr && *before == change.value) co_return OkStatus();
+  QR_CO_ASSIGN_OR_RETURN(const std::vector<PlaceReport> places, PlaceReportsIn(store_.records()));
+  if (before == nullptr && places.size() >= kPlacesMax) {
+    co_return AlreadyExists("the cluster knows ", kPlacesMax,
+                            " backup places; remove one with `quadraft erase forget`");
+  }
+  co_return co_await store_.ChangeRecord(std::move(change));
+}
+
+Task<Status> Privacy::ForgetPlace(std::string name) {
+  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kErasureListFeature));
+  txn::RecordChange change{PlaceRecordName(name), std::nullopt, std::nullopt};
+  if (store_.records().Find(change.name) == nullptr)
+    co_return NotFound(
+        "the cluster knows no such backup place; `quadraft erase status` lists them");
+  co_return co_await store_.ChangeRecord(std::move(change));
+}
+
+// A witness has no records, so a compaction that it coordinates leaves the erasures unfinished.
+Task<Status> Privacy::OnCompactionBegins() {
+  compacting_.clear();
+  if (!store_.used()) co_return OkStatus();
+  QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await ReadErasures());
+  for (const privacy::Erasure& erasure : stored.list) {
+    if (!stored.clean.contains(erasure.number)) compacting_.push_back(erasure.number);
+  }
+  co_return OkStatus();
+}
+
+Task<Status> Privacy::OnCompactionSucceeded() {
+  if (compacting_.empty()) co_return OkStatus();
+  OptimisticCommit commit;
+  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
+  for (const uint64_t number : compacting_)
+    commit.internal_writes.inserts.push_back(CleanQuad(number, commit.snapshot));
+  const StatusOr<Timestamp> noted = co_await store_.Commit(std::move(commit));
+  co_return Annotate(noted.status(), "all nodes are done, but the erasure list does not say so");
+}
+
+void Privacy::AddGauges(std::vector<Gauge>* out) const {
+  out->push_back(GaugeOf("quadraft_erasures_total", "IRIs that this node has erased for clients.",
+                         static_cast<double>(erased_)));
+  out->push_back(GaugeOf("quadraft_graphs_expired_total",
+                         "Graphs that this node has dropped at the end of their time to live.",
+                         static_cast<double>(expiry_.expired())));
+  out->push_back(GaugeOf("quadraft_graphs_overdue",
+                         "Expired graphs that this node, as the leader, has failed to drop.",
+                         static_cast<double>(expiry_.overdue())));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,66 @@
+// The service of erasures and expiring graphs (docs/privacy.md). It owns the parts of this room.
+#ifndef QUADRAFT_NODE_PRIVACY_PRIVACY_H_
+#define QUADRAFT_NODE_PRIVACY_PRIVACY_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/base/service.h"
+#include "node/privacy/eraser.h"
+#include "node/privacy/expiry.h"
+#include "node/privacy/places.h"
+#include "node/privacy/privacy_store.h"
+
+namespace quadraft::node {
+
+class Privacy : public Service {
+ public:
+  // A node runs at most this many erasures and exports at once, because each reads all quads.
+  static constexpr size_t kRunningMax = 4;
+
+  explicit Privacy(const PrivacyParts& parts);
+
+  void Start() override { expiry_.Review(); }
+  void OnRecordsChanged() override { expiry_.Review(); }
+  void AddGauges(std::vector<Gauge>* out) const override;
+
+  // These call the eraser. They return ResourceExhausted while kRunningMax others run.
+  Task<StatusOr<EraseOutcome>> Erase(EraseRequest request);
+  Task<StatusOr<privacy::Selected>> Select(std::string iri, std::function<bool()> given_up,
+                                           Timestamp* at);
+
+  // Returns the whole list, which is empty in a cluster that has never had an erasure.
+  Task<StatusOr<StoredErasures>> ReadErasures();
+  // Returns the list that a backup place must keep, or nullopt if it needs none. With `known`, it
+  // also returns nullopt if the list has no entry after that number. That form does not wake a
+  // cluster that has neither erasures nor rules.
+  Task<StatusOr<std::optional<privacy::ErasureList>>> ListForPlace(std::optional<uint64_t> known);
+
+  Task<Status> NotePlace(PlaceReport report);
+  // Returns NotFound if the cluster knows no such place.
+  Task<Status> ForgetPlace(std::string name);
+
+  PrivacyStore& store() { return store_; }
+  Expiry& expiry() { return expiry_; }
+
+ private:
+  Status CheckMayRun() const;
+  Task<Status> OnCompactionBegins();
+  Task<Status> OnCompactionSucceeded();
+
+  PrivacyStore store_;
+  Eraser eraser_{store_};
+  Expiry expiry_{store_, eraser_};
+  size_t running_ = 0;
+  // The numbers of the erasures whose traces the running compaction removes.
+  std::vector<uint64_t> compacting_;
+  uint64_t erased_ = 0;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_PRIVACY_PRIVACY_H_

@@ -1,0 +1,93 @@
+// Reads and writes what erasures and expiring graphs keep in the cluster, on any node that is not a
+// witness. Use this on the event loop only.
+#ifndef QUADRAFT_NODE_PRIVACY_PRIVACY_STORE_H_
+#define QUADRAFT_NODE_PRIVACY_PRIVACY_STORE_H_
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/task.h"
+#include "core/crypto/aead.h"
+#include "core/env/env.h"
+#include "core/txn/records.h"
+#include "node/privacy/stored_forms.h"
+#include "node/update/optimistic_commit.h"
+
+namespace quadraft::replica {
+class ReplicaHost;
+}  // namespace quadraft::replica
+
+namespace quadraft::node {
+
+class AuditLog;
+class Changes;
+class ClusterMetadata;
+class Compaction;
+class Mutations;
+class RpcEndpoint;
+class Shards;
+class VersionHolds;
+
+struct PrivacyParts {
+  Env& env;
+  NodeId self;
+  TaskScope& tasks;
+  RpcEndpoint& rpc;
+  replica::ReplicaHost& replicas;
+  Shards& shards;
+  Changes& changes;
+  Mutations& mutations;
+  ClusterMetadata& metadata;
+  VersionHolds& holds;
+  Compaction& compaction;
+  // This is null if the node keeps no audit log.
+  AuditLog* audit = nullptr;
+};
+
+class PrivacyStore {
+ public:
+  // The first bounds a read or a change of a record, and the second a commit.
+  static constexpr Duration kStepTimeout = seconds(10), kCommitTimeout = seconds(60);
+  // A graph that is too large for one DROP is deleted in commits of this many quads.
+  static constexpr size_t kQuadsPerPart = 50'000;
+
+  explicit PrivacyStore(const PrivacyParts& parts) : parts_(parts) {}
+
+  const PrivacyParts& parts() const { return parts_; }
+  MonotonicTime Deadline() const { return parts_.env.clock().Now() + kStepTimeout; }
+
+  // These three describe the records as far as this node has applied them.
+  const txn::RecordTable& records() const;
+  bool used() const { return records().Find(kErasureKeyRecord) != nullptr; }
+  std::string cluster_id() const;
+
+  // Brings the records up to date. Returns Unavailable on a witness and during a restore, and
+  // FailedPrecondition, which names `feature`, until the upgrade is finalized.
+  Task<Status> Freshen(std::string_view feature);
+  Task<Status> ChangeRecord(txn::RecordChange change);
+  // Returns the key of the list's hashes, and makes one if there is none.
+  Task<StatusOr<crypto::Key>> EnsureKey();
+
+  Task<StatusOr<Timestamp>> Now();
+  Task<StatusOr<std::vector<rdf::Quad>>> Read(txn::ReadPattern pattern, Timestamp at);
+  Task<StatusOr<StoredErasures>> ReadErasures(Timestamp at);
+
+  // Commits without a user, and returns the timestamp. IsChangedRead recognizes a conflict, whose
+  // message names a quad and must therefore not be passed on.
+  Task<StatusOr<Timestamp>> Commit(OptimisticCommit commit);
+  // The same commit also drops `graph`. If that is too large for one transaction, this deletes its
+  // quads in parts instead, each on condition that its expiry rule is unchanged, and then returns a
+  // conflict, so that the caller begins again.
+  Task<StatusOr<Timestamp>> CommitWithDrop(OptimisticCommit commit, std::string graph);
+  // Deletes the quads that `graph` has at `at`, in commits of at most `part_quads`.
+  Task<Status> DeleteInParts(std::string graph, Timestamp at, size_t part_quads);
+
+ private:
+  const PrivacyParts parts_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_PRIVACY_PRIVACY_STORE_H_

@@ -1,0 +1,134 @@
+#include "node/privacy/restored_quads.h"
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "store/read/term_id.h"
+
+namespace quadraft::node {
+namespace {
+
+// Each of these begins with the position that has its index.
+constexpr std::array kOrdersByPosition = {store::Permutation::kSpog, store::Permutation::kPosg,
+                                          store::Permutation::kOspg, store::Permutation::kGspo};
+constexpr size_t kObjectPosition = 2, kGraphPosition = 3;
+
+using RestoredQuadVisitor = absl::FunctionRef<Status(rdf::Quad)>;
+
+Status VisitQuadsWithId(const store::ReadView& view, size_t position, TermId id,
+                        RestoredQuadVisitor visit) {
+  const store::Permutation order = kOrdersByPosition[position];
+  const std::array<store::Position, 4> columns = store::PermutationColumns(order);
+  const std::unique_ptr<store::QuadScan> scan = view.Scan({.permutation = order, .prefix = {id}});
+  store::ColumnBatch batch;
+  while (true) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    if (rows == 0) return OkStatus();
+    for (size_t row = 0; row < rows; ++row) {
+      rdf::Quad quad;
+      const std::array terms = {&quad.subject, &quad.predicate, &quad.object, &quad.graph};
+      for (size_t i = 0; i < columns.size(); ++i) {
+        QR_ASSIGN_OR_RETURN(*terms[static_cast<size_t>(columns[i])],
+                            view.Lookup(i == 0 ? id : batch.columns[i - 1][row]));
+      }
+      QR_RETURN_IF_ERROR(visit(std::move(quad)));
+    }
+  }
+}
+
+Status VisitQuadsWithTerm(const store::ReadView& view, size_t position, const rdf::Term& term,
+                          RestoredQuadVisitor visit) {
+  QR_ASSIGN_OR_RETURN(const std::optional<TermId> id, view.Find(term));
+  return id ? VisitQuadsWithId(view, position, *id, visit) : OkStatus();
+}
+
+// Calls `visit` once for each term in that position.
+Status VisitDistinctTerms(const store::ReadView& view, size_t position,
+                          absl::FunctionRef<void(TermId, const rdf::Term&)> visit) {
+  const auto scan = view.Scan({.permutation = kOrdersByPosition[position]});
+  store::ColumnBatch batch;
+  TermId last = store::kNoTerm;
+  while (true) {
+    QR_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    if (rows == 0) return OkStatus();
+    for (size_t row = 0; row < rows; ++row) {
+      if (std::exchange(last, batch.columns[0][row]) == batch.columns[0][row]) continue;
+      QR_ASSIGN_OR_RETURN(const rdf::Term term, view.Lookup(last));
+      visit(last, term);
+    }
+    // This skips the further rows of a frequent term.
+    QR_RETURN_IF_ERROR(scan->SeekTo({last.Next()}));
+  }
+}
+
+}  // namespace
+
+StatusOr<privacy::TermSet> RestoredQuads::FindErased(const privacy::ErasedTerms& erased) {
+  const std::shared_ptr<const store::ReadView> view = state_.LatestView();
+  privacy::TermSet found;
+  // Neighbouring literals mostly share their datatype, which is then hashed once.
+  rdf::Term last_other;
+  const auto examine = [&](TermId id, const rdf::Term& term) {
+    bool nests = term.is_triple();
+    privacy::AnyNodeIn(term, [&](const rdf::Term& node) {
+      if (node != last_other && erased.Contains(node)) {
+        found.insert(node);
+        nests |= term.is_literal();
+      } else {
+        last_other = node;
+      }
+      return false;
+    });
+    if (nests) nesting_.push_back(id);
+  };
+  for (size_t position = 0; position < kOrdersByPosition.size(); ++position)
+    QR_RETURN_IF_ERROR(VisitDistinctTerms(*view, position, examine));
+  return found;
+}
+
+Task<Status> RestoredQuads::AddMatches(std::vector<txn::ReadPattern> patterns,
+                                       privacy::Selection* selection) {
+  const std::shared_ptr<const store::ReadView> view = state_.LatestView();
+  const auto add = [selection](rdf::Quad quad) { return selection->Add(std::move(quad)); };
+  for (const txn::ReadPattern& pattern : patterns) {
+    const std::array terms = {&pattern.subject, &pattern.predicate, &pattern.object,
+                              &pattern.graph};
+    for (size_t position = 0; position < terms.size(); ++position) {
+      const std::optional<rdf::Term>& term = *terms[position];
+      if (term) QR_CO_RETURN_IF_ERROR(VisitQuadsWithTerm(*view, position, *term, add));
+    }
+  }
+  co_return OkStatus();
+}
+
+Task<Status> RestoredQuads::AddNested(privacy::Selection* selection) {
+  const std::shared_ptr<const store::ReadView> view = state_.LatestView();
+  const auto add = [selection](rdf::Quad quad) { return selection->Add(std::move(quad)); };
+  for (const TermId id : nesting_) {
+    // The dictionary may have forgotten a term whose quads an earlier selection has deleted.
+    const auto scan = view->Scan({.permutation = store::Permutation::kOspg, .prefix = {id}});
+    store::ColumnBatch batch;
+    QR_CO_ASSIGN_OR_RETURN(const size_t rows, scan->Next(&batch));
+    if (rows == 0) continue;
+    rdf::Quad nesting;
+    QR_CO_ASSIGN_OR_RETURN(nesting.object, view->Lookup(id));
+    if (privacy::NestsAny(nesting, selection->reached()))
+      QR_CO_RETURN_IF_ERROR(VisitQuadsWithId(*view, kObjectPosition, id, add));
+  }
+  co_return OkStatus();
+}
+
+StatusOr<std::vector<rdf::Quad>> RestoredQuads::InternalQuads(const rdf::Term& graph) const {
+  std::vector<rdf::Quad> quads;
+  const auto keep = [&quads](rdf::Quad quad) {
+    quads.push_back(std::move(quad));
+    return OkStatus();
+  };
+  QR_RETURN_IF_ERROR(VisitQuadsWithTerm(*state_.WholeView(), kGraphPosition, graph, keep));
+  return quads;
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,39 @@
+// The quads of a state that is being restored, as the source of a selection
+// (core/privacy/selection.h). It also finds the terms that an erasure list has only as hashes.
+#ifndef QUADRAFT_NODE_PRIVACY_RESTORED_QUADS_H_
+#define QUADRAFT_NODE_PRIVACY_RESTORED_QUADS_H_
+
+#include <vector>
+
+#include "core/privacy/erasure_list.h"
+#include "core/privacy/selection.h"
+#include "store/read/read_view.h"
+#include "store/state/graph_state.h"
+
+namespace quadraft::node {
+
+class RestoredQuads : public privacy::QuadSource {
+ public:
+  // The state may lose quads while this object is used, but must not gain users' quads.
+  explicit RestoredQuads(const store::GraphState& state) : state_(state) {}
+
+  // Hashes every IRI and blank node of the users' quads, and returns those that are erased. This
+  // must come before AddNested, which then finds the triple terms and the erased datatypes.
+  StatusOr<privacy::TermSet> FindErased(const privacy::ErasedTerms& erased);
+
+  Task<Status> AddMatches(std::vector<txn::ReadPattern> patterns,
+                          privacy::Selection* selection) override;
+  Task<Status> AddNested(privacy::Selection* selection) override;
+
+  // Returns the quads of an internal graph.
+  StatusOr<std::vector<rdf::Quad>> InternalQuads(const rdf::Term& graph) const;
+
+ private:
+  const store::GraphState& state_;
+  // These objects may have an erased term inside.
+  std::vector<TermId> nesting_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_PRIVACY_RESTORED_QUADS_H_

@@ -1,0 +1,91 @@
+#include "node/privacy/stored_forms.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "core/rdf/internal_graph.h"
+#include "node/saga/fields.h"
+#include "node/saga/state.h"
+
+namespace quadraft::node {
+namespace {
+
+rdf::Term ErasureSubject(uint64_t number) { return saga::InternalIri(StrCat("erasure:", number)); }
+
+rdf::Term ExpirySubject(std::string_view graph) {
+  return saga::InternalIri(StrCat("expiry:", Fingerprint(graph).ToHex()));
+}
+
+}  // namespace
+
+rdf::Quad ErasureQuad(const privacy::Erasure& erasure) {
+  return {ErasureSubject(erasure.number), saga::InternalIri("entry"),
+          rdf::Term::Literal(privacy::EncodeErasure(erasure)), rdf::InternalGraph("erasures")};
+}
+
+rdf::Quad CleanQuad(uint64_t number, Timestamp from) {
+  saga::FieldWriter out;
+  out.Number(number);
+  out.Number(from.value());
+  return {ErasureSubject(number), saga::InternalIri("clean"), rdf::Term::Literal(out.encoded()),
+          rdf::InternalGraph("erasures")};
+}
+
+txn::ReadPattern PatternOfErasures() { return {.graph = rdf::InternalGraph("erasures")}; }
+
+txn::ReadPattern PatternOfErasure(uint64_t number) {
+  return {.subject = ErasureSubject(number), .graph = rdf::InternalGraph("erasures")};
+}
+
+StatusOr<StoredErasures> DecodeStoredErasures(const std::vector<rdf::Quad>& quads) {
+  const rdf::Term entry = saga::InternalIri("entry"), clean = saga::InternalIri("clean");
+  StoredErasures stored;
+  for (const rdf::Quad& quad : quads) {
+    if (quad.predicate == entry) {
+      QR_ASSIGN_OR_RETURN(stored.list.emplace_back(), privacy::DecodeErasure(quad.object.value));
+    } else if (quad.predicate == clean) {
+      saga::FieldReader in(quad.object.value);
+      const uint64_t number = in.Number();
+      const Timestamp from(in.Number());
+      QR_RETURN_IF_ERROR(in.Finish("state of an erasure"));
+      // Two compactions may have covered the erasure.
+      Timestamp& known = stored.clean.try_emplace(number, from).first->second;
+      known = std::min(known, from);
+    }
+  }
+  std::ranges::sort(stored.list, {}, &privacy::Erasure::number);
+  return stored;
+}
+
+rdf::Quad ExpiryQuad(const ExpiryRule& rule) {
+  saga::FieldWriter out;
+  out.Text(rule.graph);
+  out.Number(static_cast<uint64_t>(rule.due.unix_us));
+  out.Number(rule.erase ? 1 : 0);
+  return {ExpirySubject(rule.graph), saga::InternalIri("expires"),
+          rdf::Term::Literal(out.encoded()), rdf::InternalGraph("expiry")};
+}
+
+txn::ReadPattern PatternOfExpiryRules() { return {.graph = rdf::InternalGraph("expiry")}; }
+
+txn::ReadPattern PatternOfExpiryRule(std::string_view graph) {
+  return {.subject = ExpirySubject(graph), .graph = rdf::InternalGraph("expiry")};
+}
+
+StatusOr<std::vector<ExpiryRule>> DecodeExpiryRules(const std::vector<rdf::Quad>& quads) {
+  std::vector<ExpiryRule> rules;
+  for (const rdf::Quad& quad : quads) {
+    saga::FieldReader in(quad.object.value);
+    ExpiryRule& rule = rules.emplace_back();
+    rule.graph = in.Text();
+    rule.due = {static_cast<int64_t>(in.Number(INT64_MAX))};
+    rule.erase = in.Flag();
+    QR_RETURN_IF_ERROR(in.Finish("expiry rule of a graph"));
+  }
+  std::ranges::sort(rules, [](const ExpiryRule& a, const ExpiryRule& b) {
+    return std::tie(a.due.unix_us, a.graph) < std::tie(b.due.unix_us, b.graph);
+  });
+  return rules;
+}
+
+}  // namespace quadraft::node
