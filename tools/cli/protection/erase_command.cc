@@ -1,0 +1,267 @@
+// `quadraft erase` erases subjects and graphs, and reports how far erasures are.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <fstream>
+#include <iostream>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "net/http/percent.h"
+#include "tools/cli/admin/compact.h"
+#include "tools/cli/applications/saga_client.h"
+#include "tools/cli/backup/erasure_place.h"
+#include "tools/cli/common/quantity.h"
+#include "tools/cli/common/table.h"
+#include "tools/cli/common/world.h"
+#include "tools/cli/protection/privacy_commands.h"
+
+namespace quadraft::cli {
+namespace {
+
+constexpr size_t kErasedAtOnceMax = 10'000;
+
+struct EraseOptions {
+  // This also has the endpoints, --force and the times to wait.
+  CompactOptions compact;
+  std::string verb, place;
+  std::vector<std::string> subjects, graphs;
+  std::string subjects_file;
+  bool dry_run = false, no_compact = false;
+  std::string output = "table";
+};
+
+struct EraseTarget {
+  std::string_view kind;
+  std::string iri;
+};
+
+Status AddSubjectsOfFile(const std::string& path, std::vector<EraseTarget>* targets) {
+  std::ifstream file;
+  if (path != "-") file.open(path);
+  std::istream& in = path == "-" ? std::cin : file;
+  size_t number = 0;
+  for (std::string line; targets->size() <= kErasedAtOnceMax && std::getline(in, line);) {
+    ++number;
+    absl::StripAsciiWhitespace(&line);
+    if (line.empty()) continue;
+    const StatusOr<std::string> iri = IriOfArgument(line);
+    QR_RETURN_IF_ERROR(Annotate(iri.status(), StrCat(path, ", line ", number)));
+    targets->push_back({"subject", *iri});
+  }
+  return in.eof() || in.good() ? OkStatus() : InvalidArgument("cannot read ", path);
+}
+
+// All IRIs are checked before the first is erased.
+StatusOr<std::vector<EraseTarget>> TargetsOf(const EraseOptions& options) {
+  std::vector<EraseTarget> targets;
+  for (const bool graphs : {false, true}) {
+    for (const std::string& argument : graphs ? options.graphs : options.subjects) {
+      QR_ASSIGN_OR_RETURN(std::string iri, IriOfArgument(argument));
+      targets.push_back({graphs ? "graph" : "subject", std::move(iri)});
+    }
+  }
+  if (!options.subjects_file.empty())
+    QR_RETURN_IF_ERROR(AddSubjectsOfFile(options.subjects_file, &targets));
+  if (targets.size() > kErasedAtOnceMax)
+    return InvalidArgument("one command erases at most ", kErasedAtOnceMax, " IRIs");
+  return targets;
+}
+
+std::string ErasedText(const EraseTarget& target, const nlohmann::json& answer, bool dry_run) {
+  const auto count = [&answer](const char* name, std::string_view noun) {
+    const bool known = answer.contains(name) && answer[name].is_number_unsigned();
+    return Quantity(known ? answer[name].get<uint64_t>() : 0, noun);
+  };
+  return StrCat(
+      dry_run ? "Would delete " : StrCat("Erasure ", SagaField(answer, "number"), " has deleted "),
+      target.kind == "graph" ? "the graph, and outside it " : "", count("quads", "quad"), " with ",
+      count("blank_nodes", "blank node"), ", and ", count("sagas", "ended saga"), ".",
+      dry_run ? "" : StrCat(" Its hash is ", SagaField(answer, "hash"), "."));
+}
+
+// Leaves the endpoint that has answered at the front. That node is no witness, so a compaction that
+// it coordinates is noted in the erasure list.
+Task<StatusOr<nlohmann::json>> SendErasure(Env& env, const EraseOptions& options,
+                                           const EraseTarget& target,
+                                           std::vector<std::string>* endpoints) {
+  http::Request request = RequestWithIri("/erasures", target.kind, target.iri);
+  request.query = StrCat("force=", options.compact.force, "&dry-run=", options.dry_run);
+  const Duration timeout = seconds(options.compact.wait.wait_s);
+  EndpointFailures failures;
+  for (size_t tried = 0; tried < endpoints->size(); ++tried) {
+    QR_CO_ASSIGN_OR_RETURN(std::vector<std::string> first, ParseEndpoints(endpoints->front()));
+    ClusterClient client(env, std::move(first));
+    const StatusOr<http::Response> response = co_await client.Send(request, timeout);
+    const Status status = response.ok() ? ErrorOf(*response) : response.status();
+    if (status.ok()) co_return nlohmann::json::parse(response->body, nullptr, false);
+    failures.Add(client.endpoints().front(), status);
+    if (!absl::IsUnavailable(status)) break;
+    std::rotate(endpoints->begin(), endpoints->begin() + 1, endpoints->end());
+  }
+  co_return failures.Summary();
+}
+
+Task<int> SendErasures(Env& env, const EraseOptions& options,
+                       const std::vector<EraseTarget>& targets,
+                       std::vector<std::string>* endpoints) {
+  for (size_t done = 0; done < targets.size(); ++done) {
+    const auto answer = co_await SendErasure(env, options, targets[done], endpoints);
+    if (answer.ok()) {
+      std::cout << ErasedText(targets[done], *answer, options.dry_run) << std::endl;
+      continue;
+    }
+    if (done != 0 && !options.dry_run) {
+      std::cerr << "quadraft: the first " << done << " of " << targets.size()
+                << " IRIs are deleted, and wait for a compaction; the command can be repeated\n";
+    }
+    co_return Complain(answer.status());
+  }
+  co_return 0;
+}
+
+std::string ErasureStateText(const nlohmann::json& erasure) {
+  if (SagaField(erasure, "done") == "true") return "done";
+  if (SagaField(erasure, "nodes_done") != "true") return "on the nodes";
+  return SagaArray(erasure, "unconfirmed").empty() ? "in old backups" : "not confirmed";
+}
+
+// Prints what is left to do.
+void PrintErasureDebts(const nlohmann::json& report) {
+  if (SagaField(report, "on_nodes") != "0")
+    std::cout << "The nodes still have traces: run `quadraft compact --erase`.\n";
+  for (const nlohmann::json& place : SagaArray(report, "places")) {
+    const std::string name = SagaField(place, "name");
+    const bool foreign = SagaField(place, "foreign") == "true";
+    if (SagaField(place, "unconfirmed") != "0") {
+      std::cout << name << " has not confirmed " << SagaField(place, "unconfirmed")
+                << " of the erasures, so a restore from there brings that data back: run `quadraft "
+                   "backup confirm"
+                << (foreign ? " --foreign" : "") << "` on it.\n";
+    }
+    if (SagaField(place, "holds") == "0") continue;
+    std::cout << name << " holds the text of " << SagaField(place, "holds")
+              << " of the erasures, from backup " << SagaField(place, "oldest_backup")
+              << (place.contains("oldest_time") ? " of " + SagaField(place, "oldest_time") : "")
+              << (foreign ? " on. It belongs to an earlier cluster: delete it, and run `quadraft "
+                            "erase forget`.\n"
+                          : " on: wait until that is pruned, or run `quadraft backup expire "
+                            "--erased` on it.\n");
+  }
+}
+
+void PrintErasures(const nlohmann::json& report) {
+  std::vector<std::vector<std::string>> rows = {{"ERASURE", "KIND", "HASH", "TIME", "STATE"}};
+  for (const nlohmann::json& one : SagaArray(report, "erasures")) {
+    const std::string time = SagaField(one, "time");
+    rows.push_back({SagaField(one, "number"), SagaField(one, "kind"), SagaField(one, "hash"),
+                    time.substr(0, time.find('.')) + "Z", ErasureStateText(one)});
+  }
+  PrintTable(std::cout, rows);
+  std::vector<std::string> places;
+  for (const nlohmann::json& place : SagaArray(report, "places"))
+    places.push_back(SagaField(place, "name"));
+  std::cout << "Erasures: " << SagaField(report, "count")
+            << ", of which unfinished: " << SagaField(report, "unfinished")
+            << ".\nKnown backup places: " << (places.empty() ? "none" : absl::StrJoin(places, ", "))
+            << ".\n";
+}
+
+Task<StatusOr<int>> ShowErasures(SagaClient& client, const EraseOptions& options) {
+  QR_CO_ASSIGN_OR_RETURN(const nlohmann::json report, co_await client.Send("GET", "/erasures", ""));
+  const bool asked = options.verb == "status";
+  if (options.output == "json") {
+    std::cout << report.dump(2) << "\n";
+  } else {
+    if (asked) PrintErasures(report);
+    PrintErasureDebts(report);
+  }
+  co_return asked&& SagaField(report, "unfinished") != "0" ? 1 : 0;
+}
+
+Task<StatusOr<int>> ForgetPlace(SagaClient& client, const EraseOptions& options) {
+  std::string query = StrCat("name=", http::PercentEncode(PlaceNameOf(options.place)));
+  QR_CO_RETURN_IF_ERROR(
+      (co_await client.Send("DELETE", "/backup/place", std::move(query))).status());
+  std::cout << "Erasures no longer wait for that place.\n";
+  co_return 0;
+}
+
+int RunErase(const EraseOptions& options) {
+  const ClientCommon& common = options.compact.common;
+  const StatusOr<std::vector<EraseTarget>> targets = TargetsOf(options);
+  if (!targets.ok()) return ComplainOfPrivacyUse(targets.status());
+  if (targets->empty() == options.verb.empty() ||
+      options.place.empty() == (options.verb == "forget") ||
+      (options.output == "json" && options.verb != "status")) {
+    return ComplainOfPrivacyUse(InvalidArgument(
+        "give `erase` with --subject, --subjects or --graph, `erase status [-o json]`, or `erase "
+        "forget PLACE`"));
+  }
+  const SagaCommand show = [&](SagaClient& client) { return ShowErasures(client, options); };
+  if (options.verb == "status") return RunSagaCommand(common, /*only_reads=*/true, show);
+  if (options.verb == "forget") {
+    return RunSagaCommand(common, /*only_reads=*/false,
+                          [&](SagaClient& client) { return ForgetPlace(client, options); });
+  }
+  if (const Status valid = ParseEndpoints(common.endpoint).status(); !valid.ok())
+    return ComplainOfPrivacyUse(valid);
+  std::vector<std::string> endpoints = absl::StrSplit(common.endpoint, ',', absl::SkipWhitespace());
+  const int erased =
+      RunFlow(common, [&](Env& env) { return SendErasures(env, options, *targets, &endpoints); });
+  if (erased != 0 || options.dry_run) return erased;
+  CompactOptions compact = options.compact;
+  compact.erase = true;
+  compact.common.endpoint = absl::StrJoin(endpoints, ",");
+  const int compacted = options.no_compact ? 0 : RunCompact(compact);
+  return std::max(compacted, RunSagaCommand(common, /*only_reads=*/true, show));
+}
+
+}  // namespace
+
+void AddEraseCommand(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners) {
+  const auto options = std::make_shared<EraseOptions>();
+  CLI::App* const erase = app->add_subcommand(
+      "erase", "Erase a subject or a graph, so that no restore brings it back (docs/privacy.md)");
+  common(erase, &options->compact.common);
+  erase
+      ->add_option("verb", options->verb,
+                   "None to erase; status (exit code 1 while an erasure is unfinished); forget (a "
+                   "backup place that no longer exists)")
+      ->check(CLI::IsMember({"status", "forget"}));
+  erase->add_option("place", options->place, "forget: the folder or the bucket");
+  erase
+      ->add_option("--subject", options->subjects,
+                   "Delete every quad that names this IRI; it may be given several times")
+      ->allow_extra_args(false);
+  erase->add_option("--subjects", options->subjects_file,
+                    "A file with one such IRI on each line; - is standard input");
+  erase
+      ->add_option("--graph", options->graphs,
+                   "Drop this graph, and delete the quads that name it elsewhere")
+      ->allow_extra_args(false);
+  erase->add_flag("--dry-run", options->dry_run, "Count what would be deleted, and change nothing");
+  erase->add_flag("--no-compact", options->no_compact,
+                  "Leave the traces on the nodes for a later `compact --erase`");
+  erase->add_flag("--force", options->compact.force,
+                  "Erase even if named feeds or sagas still need the data");
+  erase
+      ->add_option("--blocked-timeout", options->compact.blocked_timeout_s,
+                   "Seconds for which a query, a backup, a saga or a feed may hold up a node")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 86'400));
+  erase
+      ->add_option("--wait", options->compact.wait.wait_s,
+                   "Seconds to wait for each deletion, and for the compaction")
+      ->capture_default_str();
+  erase->add_option("--output,-o", options->output, "status: table or json")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"table", "json"}));
+  (*runners)["erase"] = [options] { return RunErase(*options); };
+}
+
+}  // namespace quadraft::cli

@@ -1,0 +1,7 @@
+# Erasures need the newest formats, which a new cluster allows by itself only before it has data.
+set_up() {
+  found_cluster 3
+  eventually is_finalized
+}
+
+is_finalized() { curl -s "$(url 1)/upgrade" | grep '"finalized": true' >/dev/null; }
