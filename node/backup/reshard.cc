@@ -13,6 +13,7 @@
 #include "node/shard/shards.h"
 #include "node/shard/storage.h"
 #include "store/backup/view_snapshot.h"
+#include "store/seal/sealed_folder.h"
 #include "store/state/snapshot_chunk.h"
 #include "store/state/snapshot_chunk_builder.h"
 
@@ -101,7 +102,8 @@ Status FoundMap(uint32_t shards, LogIndex restored, replica::StateMachine* meta)
 }  // namespace
 
 Status CheckFolderIsUnused(Disk& disk) {
-  if (!disk.Exists("log") && !disk.Exists("state")) return OkStatus();
+  if (!disk.Exists("log") && (!disk.Exists("state") || seal::IsNewSealedFolder(disk)))
+    return OkStatus();
   return FailedPrecondition(
       "the folder already belongs to a node: name one that is empty or does not exist");
 }
