@@ -458,6 +458,6 @@ int main(int argc, char** argv) {
   AddCommands(&app, &all);
   if (const auto code = quadraft::cli::ParseCommandLine(&app, argc, argv)) return *code;
   const std::string name = app.get_subcommands().front()->get_name();
-  if (name == "query" || name == "watch" || name == "convert" || name == "audit" || name == "diff") terminal.KeepRedirectedOutputExact();
+  if (name == "query" || name == "watch" || name == "convert" || name == "audit" || name == "diff" || name == "export") terminal.KeepRedirectedOutputExact();
   return RunCommand(&app, name, all);
 }

@@ -60,7 +60,7 @@ CLI_ROOMS = {
     "data": ["common"],
     "applications": ["common"],
     "backup": ["common", "keys"],
-    "protection": ["common", "applications", "backup", "keys"],
+    "protection": ["common", "admin", "applications", "backup", "keys"],
     "keys": ["common"],
     "gen": ["common"],
     "partition": ["common"],
