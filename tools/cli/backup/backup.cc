@@ -11,6 +11,8 @@
 
 #include "absl/strings/str_join.h"
 #include "tools/cli/backup/create.h"
+#include "tools/cli/backup/erasure_commands.h"
+#include "tools/cli/backup/erasure_restore.h"
 #include "tools/cli/backup/place.h"
 #include "tools/cli/backup/prune_command.h"
 #include "tools/cli/backup/restore.h"
@@ -33,8 +35,8 @@ constexpr int kNice = 19;  // Nodes and their clients on the same machine go fir
 Task<int> Create(Env& env, const BackupOptions& options, std::vector<std::string> endpoints) {
   auto store = OpenPlace(env, options, /*make=*/true);
   if (!store.ok()) co_return Complain(store.status()), 2;
-  const auto number = co_await CreateBackup(env, **store, std::move(endpoints), options.full,
-                                            isatty(STDERR_FILENO) == 1);
+  const auto number =
+      co_await CreateBackup(env, **store, endpoints, options.full, isatty(STDERR_FILENO) == 1);
   if (!number.ok()) co_return ComplainOfRead(number.status());
   const auto catalog = co_await ReadCatalog(**store);
   if (!catalog.ok()) co_return ComplainOfRead(catalog.status());
@@ -52,7 +54,7 @@ Task<int> Create(Env& env, const BackupOptions& options, std::vector<std::string
                                       : StrCat("what has changed since backup ", backup.end->upon))
             << ", " << backup.bytes << " bytes"
             << (options.backup_key.empty() ? "\n" : ", sealed\n");
-  co_return 0;
+  co_return co_await CopyErasuresAfterBackup(env, **store, options, std::move(endpoints));
 }
 
 ordered_json RowOf(const Backup& backup) {
@@ -202,6 +204,7 @@ int Verify(const BackupOptions& options) {
     std::cout << "That includes the archive after it. The backup alone has " << result->backup.quads
               << " quads at index " << result->backup.index << ".\n";
   }
+  std::cout << ErasuresAppliedText(result->restored.erasures);
   return 0;
 }
 
@@ -231,7 +234,8 @@ void PrintRestored(const RestoreResult& result) {
             << (restored.last_time_ms == 0
                     ? std::string()
                     : ", with the archived log up to " + TimeText(restored.last_time_ms))
-            << IncrementsReachText(result) << "\n";
+            << IncrementsReachText(result) << "\n"
+            << ErasuresAppliedText(restored.erasures);
 }
 
 int RestoreInto(const BackupOptions& options, const RestoreRequest& request) {
@@ -278,6 +282,7 @@ int Restore(const BackupOptions& options) {
                          .shows_progress = isatty(STDERR_FILENO) == 1,
                          .common = options.common,
                          .keys = *keys};
+  request.keep_expired = options.keep_expired;
   request.into.id = NodeId{options.node};
   if (options.to_index != 0) request.into.until = LogIndex{options.to_index};
   if (!options.to_time.empty()) {
@@ -329,6 +334,7 @@ int RunBackup(const BackupOptions& options) {
                                     "names the key that seals backups")),
            2;
   }
+  if (const Status fit = CheckErasureFlags(options); !fit.ok()) return Complain(fit), 2;
   if (options.verb != "restore") setpriority(PRIO_PROCESS, 0, kNice);
   if (options.verb == "verify") return Verify(options);
   if (options.verb == "restore") return Restore(options);
@@ -340,7 +346,11 @@ int RunBackup(const BackupOptions& options) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
   if (options.verb == "schedule") return Schedule(options, *endpoints);
-  return RunFlow(options.common, [&](Env& env) { return Create(env, options, *endpoints); });
+  return RunFlow(options.common, [&](Env& env) {
+    if (options.verb == "confirm") return ConfirmErasures(env, options, *endpoints);
+    if (options.verb == "expire") return ExpireErasedBackups(env, options, *endpoints);
+    return Create(env, options, *endpoints);
+  });
 }
 
 }  // namespace quadraft::cli

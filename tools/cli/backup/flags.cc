@@ -19,6 +19,8 @@ constexpr BackupVerb kBackupVerbs[] = {
     {"restore", ""},
     {"schedule", "goes on until SIGTERM"},
     {"prune", "deletes old backups"},
+    {"confirm", "copies the erasure list to the place"},
+    {"expire", "takes a full backup, and deletes those that hold erased data"},
     {"rekey", "wraps the keys of a sealed place with another master key"},
 };
 
@@ -66,6 +68,12 @@ void AddBackupProtectionFlags(CLI::App* backup, BackupOptions* options) {
                    "byte")
       ->check(RefuseEmptyProvider)
       ->excludes("--into");
+  backup->add_flag("--erased", options->erased,
+                   "expire: delete all backups that hold erased data (docs/privacy.md)");
+  backup->add_flag("--foreign", options->foreign,
+                   "confirm: the place belongs to the cluster from which this one was restored");
+  backup->add_flag("--keep-expired", options->keep_expired,
+                   "restore: keep the graphs that have expired, and remove their rules");
 }
 
 }  // namespace quadraft::cli

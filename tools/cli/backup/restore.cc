@@ -11,8 +11,8 @@
 #include "core/env/replace_file.h"
 #include "net/env/epoll_env.h"
 #include "node/backup/reshard.h"
-#include "store/backup/view_snapshot.h"
 #include "tools/cli/backup/cluster_target.h"
+#include "tools/cli/backup/erasure_restore.h"
 #include "tools/cli/backup/place.h"
 #include "tools/cli/backup/restore_world.h"
 #include "tools/cli/backup/target_folder.h"
@@ -23,7 +23,6 @@ namespace quadraft::cli {
 namespace {
 
 constexpr Duration kProgressInterval = milliseconds(500);
-constexpr size_t kSentChunkBytes = 1u << 20;
 constexpr size_t kNameDigits = 8;  // Of the cluster's number, in its name.
 
 StatusOr<std::unique_ptr<BackupStore>> OpenSource(Env& env, const RestoreRequest& request) {
@@ -40,6 +39,7 @@ struct Plan {
   std::vector<Link> links;
   store::RestoredMoment moment;
   Status archive_damage;
+  PlannedErasures erasures;
   const BackupEnd& end() const { return *chain.back().end; }
   // Returns what is known of the result before anything is restored.
   RestoreResult Outline() const {
@@ -139,6 +139,7 @@ Task<StatusOr<Plan>> MakePlan(Env& env, const RestoreRequest& request) {
   if (!request.into.stop_at_gap) QR_CO_RETURN_IF_ERROR(plan.archive_damage);
   const LogEnd known_end = log_end.value_or(LogEnd());
   QR_CO_RETURN_IF_ERROR(co_await PlanIncrements(*store, catalog, request, known_end, &plan));
+  QR_CO_ASSIGN_OR_RETURN(plan.erasures, co_await PlanErasures(env, *store, request.keep_expired));
   co_return plan;
 }
 
@@ -154,6 +155,11 @@ class Restoration {
     QR_CO_RETURN_IF_ERROR(co_await std::move(read));
     if (request_.shows_progress) std::fputs("\r\x1b[K", stderr);
     co_return OkStatus();
+  }
+  // Reads everything, and then applies the place's erasure list.
+  Task<StatusOr<node::Restored>> Assemble() {
+    QR_CO_RETURN_IF_ERROR(co_await Read());
+    co_return co_await ResultWithErasures(folder_env_, *restore_, plan_.erasures);
   }
   node::Restore& restore() { return *restore_; }
 
@@ -270,20 +276,21 @@ class Restoration {
   MonotonicTime shown_;
 };
 
-// With several shards, the undivided state is put together in `scratch` first.
+// With several shards or an erasure list, the undivided state is put together in `scratch` first.
 StatusOr<node::Restored> ReadAndDivide(RestoreWorld& target, const RestoreRequest& request,
                                        const Plan& plan, uint32_t shards,
                                        const std::string& scratch) {
   QR_ASSIGN_OR_RETURN(const auto world, RestoreWorld::Open(scratch, request));
   QR_RETURN_IF_ERROR(world->Protect(RestoreWorld::Use::kScratch));
   Restoration restoration(*world, request, plan);
-  const Status read = world->Run(restoration.Read());
-  StatusOr<node::Restored> result = read.ok() ? restoration.restore().Result() : read;
+  StatusOr<node::Restored> result = world->Run(restoration.Assemble());
   if (result.ok()) {
     const node::ReshardOptions options{
         .id = request.into.id, .shards = shards, .kv = {}, .cluster = result->cluster};
+    const store::GraphState& state = restoration.restore().state();
     const Status divided =
-        target.Run(node::Reshard(target.env(), options, restoration.restore().state()));
+        target.Run(shards > 1 ? node::Reshard(target.env(), options, state)
+                              : node::CopyRestored(target.env(), request.into, state, &*result));
     if (!divided.ok()) result = divided;
   }
   target.Shutdown();
@@ -306,9 +313,10 @@ StatusOr<RestoreResult> FillFolder(RestoreWorld& target, const RestoreRequest& r
       target.Protect(request.is_trial ? RestoreWorld::Use::kScratch : RestoreWorld::Use::kNode));
   RestoreResult result = plan.Outline();
   result.shards = request.shards != 0 ? request.shards : static_cast<uint32_t>(plan.end().shards);
-  QR_ASSIGN_OR_RETURN(result.restored, result.shards > 1 ? ReadAndDivide(target, request, plan,
-                                                                         result.shards, scratch)
-                                                         : ReadAndFinish(target, request, plan));
+  QR_ASSIGN_OR_RETURN(result.restored,
+                      result.shards > 1 || plan.erasures
+                          ? ReadAndDivide(target, request, plan, result.shards, scratch)
+                          : ReadAndFinish(target, request, plan));
   result.cluster_name = request.cluster_name.empty()
                             ? StrCat("restored-", result.restored.cluster.substr(0, kNameDigits))
                             : request.cluster_name;
@@ -329,18 +337,19 @@ Task<StatusOr<bool>> NeedsLog(Env& env, const RestoreRequest& request, const Pla
   co_return end.index > plan.end().index;
 }
 
-Task<Status> SendRecord(ClusterTarget& target, store::BackupRecord record) {
-  if (record.kind == store::BackupRecordKind::kStream) co_return co_await target.EndStream();
-  if (record.kind == store::BackupRecordKind::kChunk)
-    co_return co_await target.AddChunk(record.bytes);
+Task<Status> SendRecord(const node::ChunkSink& sink, store::BackupRecord record) {
+  if (record.kind == store::BackupRecordKind::kStream) co_return co_await sink.flush();
+  if (record.kind == store::BackupRecordKind::kChunk) co_return co_await sink.add(record.bytes);
   co_return OkStatus();
 }
 
-Task<Status> StreamStates(BackupStore& store, const Plan& plan, ClusterTarget& target) {
-  const BackupEnd& end = plan.end();
-  node::RestoredContent content{.index = end.index, .quads = end.quads, .digest = end.digest};
-  QR_CO_RETURN_IF_ERROR(co_await target.Begin(std::move(content)));
-  const auto send = [&target](store::BackupRecord record) { return SendRecord(target, record); };
+// Reads the full backup and then the changes of each later one, and holds one piece at a time.
+Task<Status> ReadChunks(BackupStore& store, const Plan& plan, node::ChunkSink sink) {
+  if (!plan.links.empty()) {
+    const ChainSink of_links{.add = sink.add, .flush = sink.flush};
+    co_return co_await ReadChain(store, plan.links, plan.moment, of_links);
+  }
+  const auto send = [&sink](store::BackupRecord record) { return SendRecord(sink, record); };
   for (const Backup& backup : plan.chain) {
     const BackupEnd note = backup.end.value_or(BackupEnd());
     for (uint64_t piece = note.first_piece; piece < note.pieces; ++piece) {
@@ -352,58 +361,50 @@ Task<Status> StreamStates(BackupStore& store, const Plan& plan, ClusterTarget& t
   co_return OkStatus();
 }
 
-Task<Status> StreamLinks(BackupStore& store, const Plan& plan, ClusterTarget& target) {
-  node::RestoredContent content{.index = plan.moment.at.value(),
-                                .quads = plan.moment.content.quads,
-                                .digest = plan.moment.content.digest.ToHex()};
-  QR_CO_RETURN_IF_ERROR(co_await target.Begin(std::move(content)));
-  const ChainSink sink{.add = [&target](std::string_view chunk) { return target.AddChunk(chunk); },
-                       .flush = [&target] { return target.EndStream(); }};
-  co_return co_await ReadChain(store, plan.links, plan.moment, sink);
+node::RestoredContent ContentOf(const Plan& plan) {
+  if (plan.links.empty()) return {plan.end().index, plan.end().quads, plan.end().digest};
+  return {plan.moment.at.value(), plan.moment.content.quads, plan.moment.content.digest.ToHex()};
 }
 
-// Sends the full backup and then the changes of each later one, and holds one piece at a time.
-Task<StatusOr<node::Restored>> StreamChain(Env& env, const RestoreRequest& request,
+// With an erasure list, the folder of `scratch` takes the quads that an erasure can concern.
+Task<StatusOr<node::Restored>> StreamChain(Env& env, Env& scratch, const RestoreRequest& request,
                                            const Plan& plan, ClusterTarget& target) {
   QR_CO_ASSIGN_OR_RETURN(const auto store, OpenSource(env, request));
-  Task<Status> send =
-      plan.links.empty() ? StreamStates(*store, plan, target) : StreamLinks(*store, plan, target);
-  QR_CO_RETURN_IF_ERROR(co_await std::move(send));
+  const node::ChunkSource backup = [&](node::ChunkSink sink) {
+    return ReadChunks(*store, plan, std::move(sink));
+  };
+  if (plan.erasures)
+    co_return co_await StreamWithErasures(scratch, request.into, *plan.erasures, backup, target);
+  QR_CO_RETURN_IF_ERROR(co_await target.Begin(ContentOf(plan)));
+  QR_CO_RETURN_IF_ERROR(co_await backup(SinkOf(target)));
   QR_CO_ASSIGN_OR_RETURN(const store::SnapshotEnd sent, co_await target.Finish());
   co_return node::Restored{.index = sent.index, .quads = sent.quad_count, .digest = sent.digest};
 }
 
 // Puts the backup and its log together in a temporary folder, and sends the resulting state.
 Task<StatusOr<node::Restored>> SendAssembled(Restoration& restoration, ClusterTarget& target) {
-  QR_CO_RETURN_IF_ERROR(co_await restoration.Read());
-  QR_CO_ASSIGN_OR_RETURN(const node::Restored restored, restoration.restore().Result());
+  QR_CO_ASSIGN_OR_RETURN(const node::Restored restored, co_await restoration.Assemble());
   node::RestoredContent content{
       .index = restored.index.value(), .quads = restored.quads, .digest = restored.digest.ToHex()};
   QR_CO_RETURN_IF_ERROR(co_await target.Begin(std::move(content)));
-  const store::GraphState& state = restoration.restore().state();
-  const auto reader = store::ReadViewAsSnapshot(
-      state.WholeView(), store::SnapshotEncoder(Timestamp(restored.index.value()), state.tables()));
-  while (true) {
-    QR_CO_ASSIGN_OR_RETURN(const std::string chunk, reader->NextChunk(kSentChunkBytes));
-    if (chunk.empty()) break;
-    QR_CO_RETURN_IF_ERROR(co_await target.AddChunk(chunk));
-  }
+  const node::ChunkSink sink = SinkOf(target);
+  QR_CO_RETURN_IF_ERROR(co_await node::SendPresentState(restoration.restore().state(), sink.add));
   QR_CO_RETURN_IF_ERROR((co_await target.Finish()).status());
   co_return restored;
 }
 
-// `folder` is empty if the backup is streamed.
+// `folder` is empty if no scratch folder is needed.
 StatusOr<node::Restored> FillCluster(const RestoreRequest& request, const Plan& plan,
                                      const std::vector<std::string>& endpoints,
-                                     const std::string& folder) {
+                                     const std::string& folder, bool needs_log) {
   QR_ASSIGN_OR_RETURN(const auto world, RestoreWorld::Open(folder, request));
   if (!folder.empty()) QR_RETURN_IF_ERROR(world->Protect(RestoreWorld::Use::kScratch));
   Env& env = world->plain();
   Restoration restoration(*world, request, plan);
   ClusterTarget target(env, endpoints, seconds(request.common.timeout_s), request.shows_progress);
   StatusOr<node::Restored> result =
-      world->Run(folder.empty() ? StreamChain(env, request, plan, target)
-                                : SendAssembled(restoration, target));
+      world->Run(needs_log ? SendAssembled(restoration, target)
+                           : StreamChain(env, world->env(), request, plan, target));
   world->Shutdown();
   if (result.ok() || !target.has_begun()) return result;
   return Annotate(result.status(),
@@ -431,12 +432,12 @@ StatusOr<RestoreResult> RestoreIntoCluster(const RestoreRequest& request,
   QR_ASSIGN_OR_RETURN(const bool needs_log,
                       reading->Run(NeedsLog(reading->plain(), request, plan)));
   std::string folder;
-  if (needs_log) {
+  if (needs_log || plan.erasures) {
     QR_ASSIGN_OR_RETURN(folder, MakeScratchFolder(scratch, "restore"));
   }
-  StatusOr<node::Restored> restored = FillCluster(request, plan, endpoints, folder);
+  StatusOr<node::Restored> restored = FillCluster(request, plan, endpoints, folder, needs_log);
   std::error_code error;
-  if (needs_log) std::filesystem::remove_all(folder, error);
+  if (!folder.empty()) std::filesystem::remove_all(folder, error);
   QR_RETURN_IF_ERROR(restored.status());
   RestoreResult result = plan.Outline();
   result.restored = *std::move(restored);

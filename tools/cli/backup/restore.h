@@ -30,6 +30,8 @@ struct RestoreRequest {
   std::shared_ptr<quadraft::keys::KeyProvider> master_key;
   // The caller removes `data` again, so it counts as a scratch folder.
   bool is_trial = false;
+  // Graphs whose time to live has ended are restored, without their rules.
+  bool keep_expired = false;
 };
 
 struct RestoreResult {

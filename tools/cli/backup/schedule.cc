@@ -5,6 +5,7 @@
 
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/backup/create.h"
+#include "tools/cli/backup/erasure_place.h"
 #include "tools/cli/backup/increment_archive.h"
 #include "tools/cli/backup/log_archive.h"
 #include "tools/cli/backup/place.h"
@@ -65,7 +66,7 @@ Task<Status> TakeTurn(Env& env, BackupStore& store, const BackupOptions& options
 
 Task<void> TakeTurns(Env& env, BackupStore& store, const BackupOptions& options,
                      const std::vector<std::string>& endpoints, const LogArchive& archive,
-                     IncrementArchive& increments) {
+                     IncrementArchive& increments, ErasureCopier& erasures) {
   const MonotonicTime deadline = env.clock().Now() + kArchiveBeginTimeout;
   while (options.log && !archive.has_begun() && env.clock().Now() < deadline)
     co_await Sleep(env.executor(), kStopLook);
@@ -74,6 +75,8 @@ Task<void> TakeTurns(Env& env, BackupStore& store, const BackupOptions& options,
     const MonotonicTime next = env.clock().Now() + seconds(options.every_s);
     Status done = co_await TakeTurn(env, store, options, endpoints, increments, &last_taken);
     if (!done.ok()) Say(StrCat("backup: ", Message(done)));
+    // After a failed turn the cluster may be down, and Follow makes the copy when it is back.
+    if (done.ok()) co_await erasures.CopyOrSay();
     co_await Sleep(env.executor(), kTurnPauseMin);
     // A cluster that has just grown, was finalized or has recovered a shard gets a backup out of
     // turn.
@@ -116,17 +119,21 @@ Task<int> RunSchedule(Env& env, const BackupOptions& options, std::vector<std::s
     Say(StrCat("cannot prevent a second schedule from running: ", Message(lock.status())));
   LogArchive archive(env, **store, endpoints, Say);
   IncrementArchive increments(env, **store, endpoints, Say);
+  ErasureCopier erasures(env, **store,
+                         {.place = options.place, .endpoints = endpoints, .say = Say});
   Status refusal;
   TaskScope archiving, turns;
   turns.Spawn(WatchProtection(env, **store, endpoints, &refusal));
   if (options.log) archiving.Spawn(Archive(archive, increments));
-  turns.Spawn(TakeTurns(env, **store, options, endpoints, archive, increments));
+  turns.Spawn(TakeTurns(env, **store, options, endpoints, archive, increments, erasures));
+  turns.Spawn(erasures.Follow());
   while (refusal.ok() && (!stop_requested || !stop_requested()))
     co_await Sleep(env.executor(), kStopLook);
   if (!refusal.ok()) co_return Complain(refusal);
   turns.DestroyAll();  // The next run goes on with a backup that is under way.
-  if (!options.log) co_return 0;
   const MonotonicTime deadline = env.clock().Now() + kDrainTimeout;
+  co_await erasures.CopyIfNewer();
+  if (!options.log) co_return 0;
   Status drained = co_await archive.Drain(deadline);
   if (drained.ok()) drained = co_await increments.Drain(deadline);
   if (!drained.ok()) Say(StrCat("log: ", Message(drained)));
