@@ -179,6 +179,27 @@ constexpr StandardRule kAlerts[] = {
      "A client uses an outdated password or token, or an attacker is guessing passwords. The audit "
      "log has the user names and the addresses.",
      "alerts.md#logins-are-refused"},
+    {"QuadraftRequestsDenied", "increase(quadraft_requests_denied_total[10m]) > 30", "1m",
+     "warning", "NODE denied {{ $value | printf \"%.0f\" }} requests in 10 minutes",
+     "A client has lost a right or states no purpose, or a user is probing for data. Run quadraft "
+     "audit show --outcome 403 on that node to see the users and their requests.",
+     "alerts.md#requests-are-denied"},
+    {"QuadraftAdminAdded",
+     "time() - (max by (job) (quadraft_admin_added_timestamp_seconds) > 0) < 3600", "1m", "warning",
+     "An account became an admin {{ $value | humanizeDuration }} ago",
+     "Run quadraft user list, group list and token list, and check that each admin is expected. "
+     "The audit log says who made the change.",
+     "alerts.md#an-admin-was-added"},
+    {"QuadraftAuditChainBroken", "quadraft_audit_chain_broken == 1", "1m", "critical",
+     "The audit log of NODE was altered or damaged",
+     "Keep a copy of the node's folder. Run quadraft audit verify there to find the first bad "
+     "record, and compare the log with its copies.",
+     "alerts.md#an-audit-chain-is-broken"},
+    {"QuadraftKeyRotationStalled", "quadraft_key_rotation_stalled == 1", "5m", "warning",
+     "The rotation of keys on NODE makes no progress",
+     "Files are still plain or under an old key, so that key cannot be destroyed. Run quadraft "
+     "keys status, and check the node's disk and its key provider.",
+     "alerts.md#a-key-rotation-has-stalled"},
     {"QuadraftAlertsNotDelivered",
      "sum by (job, receiver) (increase(quadraft_alert_messages_total{outcome=\"failed\"}[5m])) > 0",
      "15m", "warning", "Alerts do not reach {{ $labels.receiver }}",

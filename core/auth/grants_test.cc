@@ -79,5 +79,22 @@ TEST(GrantsTest, FindsGraphsThatMayBeWrittenButNotRead) {
       Rights({"allow manage dataset", "deny read,insert graph urn:a"}).ReadsWhereverItWrites());
 }
 
+TEST(GrantsTest, LimitsStandBeforeTheScope) {
+  const std::string text = "allow read for billing until 2027-01-05T10:00:00Z graph urn:g";
+  const StatusOr<Grant> grant = Grant::Parse(text);
+  ASSERT_TRUE(grant.ok()) << grant.status();
+  EXPECT_EQ(grant->purpose, "billing");
+  EXPECT_EQ(grant->until, 1'799'143'200u);
+  EXPECT_EQ(grant->Text(), text);
+  EXPECT_EQ(Grant::Parse("deny read until 2028-02-29 default")->Text(),
+            "deny read until 2028-02-29T00:00:00Z default");
+  EXPECT_EQ(ParseUtc("2027-01-05T10:00Z"), grant->until);
+  for (const std::string_view limits :
+       {"for", "for a,b", "until", "until 2027-02-29", "until 2027-01-05T24:00:00Z",
+        "until 1970-01-01", "until 2027-01-05T10:00:00", "until 2027-01-05 for billing"})
+    EXPECT_FALSE(Grant::Parse(StrCat("allow read ", limits, " dataset")).ok()) << limits;
+  EXPECT_FALSE(Grant::Parse("deny read for billing dataset").ok());
+}
+
 }  // namespace
 }  // namespace quadraft::auth

@@ -18,7 +18,8 @@ struct Principal {
   std::string name;  // "alice". Empty: whoever it is has shown nothing.
   // As the directory or the issuer of a login says, besides the user's own.
   std::vector<std::string> groups;
-  // "password", "token", "certificate", "jwt", "ldap", "kerberos"; "" with no name.
+  // "password", "token", "certificate", "jwt", "ldap", "kerberos", "command" (a password),
+  // "command-token", "proxy"; "" with no name.
   std::string proof;
   // Name of a role that bounds what this login may do (tokens have one); empty: none.
   std::string limit;

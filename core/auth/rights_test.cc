@@ -112,5 +112,41 @@ TEST_F(RightsTest, ExternalIdentityGetsNothingOfAnAccountWithAPassword) {
     EXPECT_TRUE(Of({.name = "root", .proof = proof, .limit = "admin"}).May(kAdmin)) << proof;
 }
 
+Account AccountWithLimitedGrants() {
+  Account account;
+  for (const char* const text : {"allow read graph urn:a", "allow read for billing graph urn:b",
+                                 "allow read until 1970-01-01T00:01:00Z graph urn:c",
+                                 "deny insert until 1970-01-01T00:00:30Z dataset"})
+    account.grants.push_back(*Grant::Parse(text));
+  return account;
+}
+
+TEST(LimitedRightsTest, AnOlderProgramSeesNoLimitedGrantButEveryDenial) {
+  const Account account = AccountWithLimitedGrants();
+  std::string text = account.Encode();
+  EXPECT_EQ(*Account::Decode(text), account);
+  // An older program treats the member like any other that it does not know.
+  text.replace(text.find(kLimitedGrants), 1, "_");
+  const std::vector<Grant> seen = {*Grant::Parse("allow read graph urn:a"),
+                                   *Grant::Parse("deny insert dataset")};
+  EXPECT_EQ(Account::Decode(text)->grants, seen);
+}
+
+TEST(LimitedRightsTest, TheClockEndsWhatAllowsAndNeverADenial) {
+  Account account = AccountWithLimitedGrants();
+  account.grants.push_back(*Grant::Parse("allow insert dataset"));
+  const auto at = [&account](std::string purpose, uint64_t now_s) {
+    return RightsOf(
+        {.name = "alice", .proof = "password", .purpose = std::move(purpose)},
+        [&account](std::string_view) { return &account; }, nullptr, now_s);
+  };
+  EXPECT_FALSE(at("", 59).graphs.Judge(kRead, "urn:b").allowed);
+  EXPECT_TRUE(at("billing", 59).graphs.Judge(kRead, "urn:b").allowed);
+  EXPECT_TRUE(at("billing", 59).graphs.Judge(kRead, "urn:c").allowed);
+  EXPECT_EQ(at("", 59).until, 60u);
+  EXPECT_FALSE(at("", 60).graphs.Judge(kRead, "urn:c").allowed);
+  EXPECT_FALSE(at("", 60).May(kWriteData));
+}
+
 }  // namespace
 }  // namespace quadraft::auth

@@ -4,6 +4,7 @@
 
 #include "core/auth/secrets.h"
 #include "core/base/bytes.h"
+#include "node/auth/external_proxy.h"
 
 namespace quadraft::node {
 namespace {
@@ -14,10 +15,10 @@ constexpr std::string_view kNotRequired = "open";  // The answer where nobody ha
 constexpr std::string_view kGraphsHidden = "restricted";
 
 // What Logins::Identify looks at, and the right.
-std::string EncodeQuestion(const http::Request& request, auth::Right needed) {
+std::string EncodeQuestion(const Logins& logins, const http::Request& request, auth::Right needed) {
   std::string question;
   PutVarint(&question, needed);
-  PutLengthPrefixed(&question, http::Find(request.headers, "authorization"));
+  PutLengthPrefixed(&question, PackCredentials(logins.proxy(), request));
   // Not its port.
   PutLengthPrefixed(&question, request.client.substr(0, request.client.rfind(':')));
   for (const std::string& name : request.certificate_names) PutLengthPrefixed(&question, name);
@@ -29,7 +30,7 @@ bool DecodeQuestion(std::string_view question, http::Request* request, uint64_t*
   if (!GetVarint(&question, needed) || !GetLengthPrefixed(&question, &authorization) ||
       !GetLengthPrefixed(&question, &client))
     return false;
-  if (!authorization.empty()) request->headers = {{"authorization", std::string(authorization)}};
+  if (!UnpackCredentials(authorization, request)) return false;
   request->client = client;
   while (!question.empty()) {
     if (!GetLengthPrefixed(&question, &name)) return false;
@@ -71,7 +72,7 @@ Task<StatusOr<std::string>> WitnessLogins::Answer(std::string question) {
 }
 
 bool WitnessLogins::HidesGraphsFrom(const http::Request& request, auth::Right needed) const {
-  const auto known = known_.find(auth::Sha256Hex(EncodeQuestion(request, needed)));
+  const auto known = known_.find(auth::Sha256Hex(EncodeQuestion(logins_, request, needed)));
   return known != known_.end() && known->second.hides_graphs;
 }
 
@@ -83,7 +84,7 @@ Task<Status> WitnessLogins::Judge(const http::Request& request, auth::Right need
     co_return Unavailable("this node is a witness, which has no data: ask another node");
   // Whoever leads refuses updates of nobody where logins are asked for.
   if (of_data) co_return OkStatus();
-  std::string question = EncodeQuestion(request, needed);
+  std::string question = EncodeQuestion(logins_, request, needed);
   const std::string digest = auth::Sha256Hex(question);
   Status last = Unavailable("no leader is known");
   while (env_.clock().Now() < deadline) {

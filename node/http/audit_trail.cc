@@ -52,7 +52,8 @@ bool MayShowQuads(auth::Right right, std::string_view path) {
 std::string ReadableDuring(const AuditTrail::Begun& record, const std::vector<std::string>& noted) {
   const auto is_bare = [](const std::string& graph) { return !graph.starts_with('<'); };
   const bool filters = record.path == "/changes" && std::ranges::all_of(record.graphs, is_bare);
-  const std::vector<std::string>& named = filters ? record.graphs : noted;
+  std::vector<std::string> named = filters ? record.graphs : noted;
+  std::replace(named.begin(), named.end(), std::string("default"), std::string());
   audit::GraphSet all;
   for (const Access::RightsPtr& rights : record.rights)
     all.Unite(audit::GraphSet::Readable(rights == nullptr ? nullptr : &rights->graphs, named));

@@ -6,6 +6,7 @@
 
 #include "absl/strings/cord.h"
 #include "core/txn/client_write_set.h"
+#include "node/auth/graph_use.h"
 #include "node/base/errors.h"
 #include "node/http/cors.h"
 #include "node/http/responses.h"
@@ -206,6 +207,8 @@ Task<void> GraphStoreHandler::StoreRead(sparql::GraphStoreRequest request, http:
     RespondError(writer, sparql::AsReadError(run.vendor, read.status()), request.accept);
     co_return;
   }
+  if (writer.notes().audited)
+    writer.notes().read = GraphsReadBy(*query, read->content.rights.get());
   run.at = read->content.at;
   if (const auto& moment = read->content.moment; moment != nullptr && moment->mark)
     common.emplace_back("quadraft-mark", sparql::FormatMomentTime(*moment->mark));

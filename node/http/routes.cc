@@ -29,7 +29,7 @@ bool NeedsMembership(const Path& path, auth::Right right, std::string_view metho
   return IsOnData(right) || MayChangeCluster(path, method) || path.pattern.starts_with("/backup");
 }
 
-// The paths of updates and graphs know `dry-run`, and growing and decommissioning know it in the
+// The paths of updates and graphs know `dry-run`, and growing, decommissioning and erasing know it in the
 // query string. Any other request would make the change for real.
 bool AsksForUnknownDryRun(const Path& path, const http::Request& request) {
   if (path.has_conditions) return false;
@@ -41,7 +41,7 @@ bool AsksForUnknownDryRun(const Path& path, const http::Request& request) {
   // curl gives this type to any body, also to JSON, which may hold any text.
   const bool has_form = http::Find(request.headers, "content-type").starts_with("application/x-www-form-urlencoded") && !request.body.starts_with('{');
   const bool known = request.method == "POST" && (path.pattern == "/nodes/ID/decommission" || path.pattern == "/cluster/grow" ||
-                                                  path.pattern == "/shards/ID/recover");
+                                                  path.pattern == "/shards/ID/recover" || path.pattern == "/erasures");
   return (!known && asks(request.query)) || (has_form && asks(request.body));
 }
 

@@ -208,7 +208,7 @@ ClientWorkload::Answer ClientWorkload::Client::Judge(const StatusOr<http::Respon
   if (status >= 200 && status < 300) return {Outcome::kOk, status, response->body, repeated};
   if (status == 404 && may_miss) return {Outcome::kFail, status, {}, repeated};
   if (status == 422 && may_be_too_much_) return {Outcome::kFail, status, {}};
-  if ((status == 401 || status == 403) && !authorization_.empty()) return {Outcome::kFail, status, response->body};
+  if ((status == 401 || status == 403) && !login_.empty()) return {Outcome::kFail, status, response->body};
   PickAnother();
   switch (status) {
     case 409:  // A conflict, nothing was done.
@@ -242,7 +242,7 @@ Task<ClientWorkload::Answer> ClientWorkload::Client::Call(std::string content_ty
         .headers = {{"content-type", std::move(content_type)}, {"accept", std::move(accept)}},
         .body = std::move(body)};
     for (auto& header : more) message.headers.push_back(std::move(header));
-    if (!authorization_.empty()) message.headers.emplace_back("authorization", authorization_);
+    message.headers.insert(message.headers.end(), login_.begin(), login_.end());
     http::SendOptions options;
     options.timeout = workload_.options_.request_timeout;
     Pick().Send(std::move(message), std::move(options), std::move(done));
@@ -252,7 +252,7 @@ Task<ClientWorkload::Answer> ClientWorkload::Client::Call(std::string content_ty
 
 Task<ClientWorkload::Answer> ClientWorkload::Client::Send(http::Request request) {
   const std::string what = StrCat(request.method, " ", request.path, " ", request.body);
-  if (!authorization_.empty()) request.headers.emplace_back("authorization", authorization_);
+  request.headers.insert(request.headers.end(), login_.begin(), login_.end());
   const auto response = co_await Callback<StatusOr<http::Response>>([&](auto done) {
     http::SendOptions options;
     options.timeout = workload_.options_.request_timeout;

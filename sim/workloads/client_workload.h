@@ -23,6 +23,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/task.h"
@@ -161,8 +162,11 @@ class ClientWorkload::Client : public Program {
   // The next request goes to another server than the last one, if there is any.
   void ChangeServer();
   // What it shows as `Authorization` from now on; empty: nothing. That a login may not do something (401, 403) is an answer then, with
-  // outcome kFail.
-  void LogIn(std::string_view authorization) { authorization_ = authorization; }
+  // outcome kFail. It also sends the headers `more`, such as a cookie or a purpose.
+  void LogIn(std::string_view authorization, http::Headers more = {}) {
+    login_ = std::move(more);
+    if (!authorization.empty()) login_.emplace_back("authorization", authorization);
+  }
   // A query or update whose effect or answer the history does not record.
   void Count(Outcome outcome) { ++workload_.outcomes_[static_cast<int>(outcome)]; }
 
@@ -207,7 +211,7 @@ class ClientWorkload::Client : public Program {
   void PickAnother() { server_ = workload_.asked_[random_.Below(workload_.asked_.size())]; }
 
   bool may_be_too_much_ = false;  // Of the query under way.
-  std::string authorization_;
+  http::Headers login_;
   Env& env_;
   ClientWorkload& workload_;
   const int index_;

@@ -11,6 +11,8 @@ namespace {
 
 constexpr Duration kRetryDelay = milliseconds(200);
 constexpr std::string_view kAdmin = "root", kPassword = "correct horse";
+// Requests state only the first of these purposes.
+constexpr std::string_view kPurposes[] = {"billing", "billing", "research"};
 
 http::Request Put(std::string_view path, std::string_view name, std::string_view body) {
   return {.method = "PUT", .path = StrCat(path, name), .body = std::string(body)};
@@ -33,6 +35,10 @@ std::string Escaped(std::string text) {
 
 std::string AdminAuthorization() {
   return StrCat("Basic ", absl::Base64Escape(StrCat(kAdmin, ":", kPassword)));
+}
+
+std::string AdminLoginJson() {
+  return StrCat(R"({"user":")", kAdmin, R"(","password":")", kPassword, "\"}");
 }
 
 Task<void> RightsWorkload::Prepare(Client& client) {
@@ -63,6 +69,7 @@ Task<void> RightsWorkload::Prepare(Client& client) {
 
 Task<void> RightsWorkload::ChangeSomething(Client& client) {
   client.LogIn(accounts_[0].authorization);
+  if (limits_ && client.random().OneIn(6)) co_return co_await ChangeLimits(client);
   std::vector<size_t> changeable;
   for (size_t i = 0; i < accounts_.size(); ++i) {
     if (accounts_[i].changeable) changeable.push_back(i);
@@ -92,6 +99,15 @@ Task<void> RightsWorkload::MakeAccount(Client& client) {
                        .login = name,
                        .authorization = StrCat("Bearer ", TokenIn(made.body)),
                        .rights = RightsOverTime({.role = role}, world()->now())});
+  if (!limits_) co_return;
+  Account& account = accounts_.back();
+  const std::string purpose(kPurposes[0]);
+  Account& twin = accounts_.emplace_back(account);
+  twin.rights = RightsOverTime({.role = role, .purpose = purpose}, world()->now());
+  twin.changeable = false;
+  twin.headers.emplace_back(auth::kPurposeHeader, purpose);
+  twin.purpose = purpose;
+  account.twin = &twin;
 }
 
 auth::Grant RightsWorkload::DrawGrant(Random& random) const {
@@ -111,11 +127,13 @@ auth::Grant RightsWorkload::DrawGrant(Random& random) const {
       grant.scope = auth::Grant::Scope::kGraph;
       grant.iri = Graph(random.Below(static_cast<uint64_t>(options_.graphs)));
   }
+  if (limits_ && !grant.deny && random.OneIn(2)) grant.purpose = kPurposes[random.Below(3)];
   return grant;
 }
 
 Task<void> RightsWorkload::ChangeAccount(Client& client, Account& account) {
   Random& random = client.random();
+  if (limits_ && random.OneIn(8)) co_return co_await GiveEndingGrant(client, account);
   HeldRights after = account.rights.now();
   const std::string path = StrCat("/users/", account.name);
   http::Request request;
@@ -145,14 +163,14 @@ Task<void> RightsWorkload::ChangeAccount(Client& client, Account& account) {
       StrCat(request.method, " ", request.path, " ", request.query, request.body);
   client.Invoke("change", jepsen::Value::String(what));
   const bool removed = after.role == "gone";
-  account.rights.Begin(std::move(after), world()->now());
+  account.Begin(std::move(after), world()->now());
   const Answer answer = co_await client.Send(std::move(request));
   client.Complete(answer.outcome, jepsen::Value::String(what));
   if (answer.status == 404 || answer.status == 401 || answer.status == 403)
     Fail(Internal("rights: an admin was refused ", what, ": ", answer.body));
   if (removed || answer.outcome == Outcome::kUnknown) account.changeable = false;
   if (answer.outcome == Outcome::kUnknown) co_return;
-  account.rights.End(answer.ok(), world()->now());
+  account.End(answer.ok(), world()->now());
   if (answer.ok()) client.Acknowledged();
 }
 

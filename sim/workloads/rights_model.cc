@@ -34,6 +34,7 @@ bool HeldRights::May(auth::Action action, std::string_view graph) const {
   bool allowed = (ActionsOf(role) & action) != 0;
   for (const auth::Grant& grant : grants) {
     if (!Speaks(grant, action, graph)) continue;
+    if (!grant.purpose.empty() && grant.purpose != purpose) continue;
     if (grant.deny) return false;
     allowed = true;
   }
@@ -50,6 +51,10 @@ void RightsOverTime::End(bool done, Duration now) {
   } else {
     eras_.pop_back();
   }
+}
+
+void RightsOverTime::KeepLast(size_t count, Duration now) {
+  for (size_t i = 0; i + count < eras_.size(); ++i) eras_[i].until = std::min(eras_[i].until, now);
 }
 
 bool RightsOverTime::Maybe(auth::Action action, std::string_view graph, Duration begin,

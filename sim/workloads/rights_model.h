@@ -24,6 +24,8 @@ struct HeldRights {
   // Or "reader", "writer", "admin"; "gone": the account or its token was removed.
   std::string role = "none";
   std::vector<auth::Grant> grants;
+  // The purpose that the account's requests state.
+  std::string purpose = {};
 
   bool May(auth::Action action, std::string_view graph) const;
 };
@@ -35,6 +37,8 @@ class RightsOverTime {
 
   void Begin(HeldRights after, Duration now);
   void End(bool done, Duration now);  // Not done: nothing has changed.
+  // From `now` on, only the last `count` rights that Begin was given may be in force.
+  void KeepLast(size_t count, Duration now);
 
   // The latest, or what it will be.
   const HeldRights& now() const { return eras_.back().held; }

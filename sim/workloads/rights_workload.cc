@@ -51,6 +51,7 @@ RightsWorkload::RightsWorkload(WorkloadContext context, const RightsOptions& opt
                        return clients;
                      }()),
       options_(options),
+      limits_(options.limits.value_or(world()->random("rights/limits").OneIn(2))),
       log_(context.committed),
       in_vain_(static_cast<size_t>(options.clients.clients)) {}
 
@@ -69,12 +70,12 @@ Task<void> RightsWorkload::Operate(Client& client) {
     const Account& account = accounts_[reader];
     if (!account.changeable || !ReadingChangedLately(account.rights, graph, world()->now()))
       continue;
-    client.LogIn(account.authorization);
+    LogIn(client, reader);
     (void)co_await Read(client, reader);
     co_return;
   }
   const size_t by = by_admin ? 0 : DrawAccount(random);
-  client.LogIn(accounts_[by].authorization);
+  LogIn(client, by);
   switch (by_admin ? 0 : random.Below(12)) {
     case 0 ... 3:
       co_await Insert(client, by);
@@ -99,7 +100,7 @@ Task<void> RightsWorkload::Operate(Client& client) {
 // Mostly one whose rights change; sometimes the admin, or one who was removed.
 size_t RightsWorkload::DrawAccount(Random& random) const {
   if (random.OneIn(5)) return 0;
-  const auto recent = static_cast<size_t>(options_.accounts) + 2;
+  const size_t recent = (static_cast<size_t>(options_.accounts) + 2) * (limits_ ? 2 : 1);
   const size_t from = accounts_.size() > recent ? accounts_.size() - recent : 0;
   return from + random.Below(accounts_.size() - from);
 }
@@ -139,6 +140,24 @@ void RightsWorkload::Finish(Change& change, const Answer& answer, bool happened,
   }
 }
 
+void RightsWorkload::NoteRead(const Account& by, size_t graph, Duration begin,
+                              const Answer& answer) {
+  if (IsRefusal(answer.status) || answer.status == 404) return;
+  // An answer shows that a browser login was still valid.
+  const bool always =
+      !by.session.empty() || by.rights.Always(auth::kRead, Graph(graph), begin, world()->now());
+  uses_.Note({Graph(graph), by.name, by.purpose, "read"}, answer.ok() && always,
+             by.rights.Maybe(auth::kRead, Graph(graph), begin, world()->now()));
+}
+
+void RightsWorkload::NoteChange(const Account& by, size_t graph, const Answer& answer) {
+  const auto inserted = NumberAfter(answer.body, "\"inserted\":");
+  const bool changed = answer.ok() && inserted &&
+                       *inserted + NumberAfter(answer.body, "\"deleted\":").value_or(0) > 0;
+  uses_.Note({Graph(graph), by.name, by.purpose, "changed"}, changed,
+             answer.outcome == Outcome::kUnknown || (answer.ok() && !inserted));
+}
+
 // A user who may not read the graph that an update writes is not told what the update changed.
 bool RightsWorkload::EndedWithoutCounts(Change& change, const Answer& answer) {
   if (!answer.ok() || NumberAfter(answer.body, "\"inserted\":")) return false;
@@ -154,6 +173,7 @@ Task<void> RightsWorkload::Insert(Client& client, size_t by) {
   const Answer answer = co_await client.Update(
       StrCat("INSERT DATA { ", Quad(graph, StrCat("<", kElement, number, ">")), " }"));
   client.Complete(answer.outcome, value);
+  NoteChange(accounts_[by], graph, answer);
   Finish(elements_[number].write, answer, answer.ok(), auth::kInsert, graph);
   if (answer.ok()) Acknowledged(client);
 }
@@ -177,6 +197,8 @@ Task<void> RightsWorkload::Copy(Client& client, size_t by) {
              Quad(from, StrCat("<", kElement, source, ">")), " }"));
   client.Complete(answer.outcome, value);
   Change& write = elements_[number].write;
+  NoteRead(accounts_[by], from, write.begin, answer);
+  NoteChange(accounts_[by], graph, answer);
   if (EndedWithoutCounts(write, answer)) co_return;
   const bool happened = answer.ok() && NumberAfter(answer.body, "\"inserted\":").value_or(0) > 0;
   Finish(write, answer, happened, auth::kInsert, graph);
@@ -207,6 +229,9 @@ Task<void> RightsWorkload::Erase(Client& client, size_t by) {
   const Answer answer = co_await client.Update(
       StrCat(how, Quad(element.graph, StrCat("<", kElement, number, ">")), " }"));
   client.Complete(answer.outcome, value);
+  if (how.starts_with("DELETE WHERE"))
+    NoteRead(accounts_[by], element.graph, element.erase.begin, answer);
+  NoteChange(accounts_[by], element.graph, answer);
   if (EndedWithoutCounts(element.erase, answer)) co_return;
   const bool happened = answer.ok() && NumberAfter(answer.body, "\"deleted\":").value_or(0) > 0;
   Finish(element.erase, answer, happened, auth::kDelete, element.graph);
@@ -226,6 +251,8 @@ Task<bool> RightsWorkload::Read(Client& client, size_t by) {
   const Answer answer = co_await client.Query(text);
   const Reading reading{accounts_[by], begin, world()->now()};
   client.Complete(answer.outcome, value);
+  for (size_t graph = 0; graph < static_cast<size_t>(options_.graphs); ++graph)
+    NoteRead(reading.by, graph, begin, answer);
   if (!answer.ok()) {
     CheckRefusal(reading, answer);
     co_return IsRefusal(answer.status);
@@ -257,6 +284,7 @@ Task<bool> RightsWorkload::ReadStore(Client& client, size_t by) {
   // That there is no such graph, or none to be seen.
   const bool answered = answer.ok() || answer.status == 404;
   client.Complete(answered ? Outcome::kOk : Outcome::kFail, value);
+  NoteRead(reading.by, graph, begin, answer);
   if (!answered) {
     CheckRefusal(reading, answer);
     co_return IsRefusal(answer.status);
@@ -279,6 +307,8 @@ Task<bool> RightsWorkload::Count(Client& client, size_t by) {
       co_await client.Query("SELECT ?g (COUNT(*) AS ?n) { GRAPH ?g { ?s ?p ?o } } GROUP BY ?g");
   const Reading reading{accounts_[by], begin, world()->now()};
   client.Complete(answer.outcome, value);
+  for (size_t graph = 0; graph < static_cast<size_t>(options_.graphs); ++graph)
+    NoteRead(reading.by, graph, begin, answer);
   if (!answer.ok()) {
     CheckRefusal(reading, answer);
     co_return IsRefusal(answer.status);
@@ -378,7 +408,7 @@ void RightsWorkload::CheckCount(const Reading& reading, size_t graph, size_t cou
 
 Task<void> RightsWorkload::FinalReads(Client& client) {
   for (size_t by = 0; by < accounts_.size(); ++by) {
-    client.LogIn(accounts_[by].authorization);
+    LogIn(client, by);
     for (int tries = 0; tries < kTries && !co_await Read(client, by); ++tries)
       co_await Sleep(client.env().executor(), kRetryDelay);
   }
@@ -391,10 +421,13 @@ Status RightsWorkload::CheckOrder() const {
   txn::RecordTable records;
   const auto held = [&records](const Account& account) {
     const std::string* const text = records.Find(StrCat(auth::kUserRecords, account.name));
-    const bool logged_in = records.Find(StrCat(auth::kTokenRecords, account.login)) != nullptr;
+    const bool logged_in =
+        records.Find(account.session.empty()
+                         ? StrCat(auth::kTokenRecords, account.login)
+                         : StrCat(auth::kLoginRecords, account.session)) != nullptr;
     if (text == nullptr || !logged_in) return HeldRights{.role = "gone"};
     auth::Account known = auth::Account::Decode(*text).value_or(auth::Account());
-    return HeldRights{std::move(known.role), std::move(known.grants)};
+    return HeldRights{std::move(known.role), std::move(known.grants), account.purpose};
   };
   for (LogIndex index = log_->start().Next(); index <= log_->commit(); index = index.Next()) {
     const History::Entry& entry = log_->at(index);

@@ -7,6 +7,8 @@
 // - Somebody who has the right all the time is not refused, and is shown what a linearizable read
 //   must show.
 // - What was written without the right, or was refused, never shows.
+// - With limits, a grant for a purpose counts only for requests that state it. A grant whose end
+//   the admin has seen, and a browser login that the admin has ended, never count again.
 //
 // Element N of graph G is GRAPH <urn:rights:gG> { <urn:rights:e:N> <urn:in> <urn:rights> . }. Each
 // is written once, and deleted once at most. An account whose change has an unknown outcome is
@@ -22,6 +24,7 @@
 
 #include "sim/workloads/client_workload.h"
 #include "sim/workloads/rights_model.h"
+#include "sim/workloads/use_tally.h"
 
 namespace quadraft::sim {
 
@@ -30,6 +33,8 @@ inline constexpr std::string_view kFirstAdminToken = "qr_first-admin_0123456789"
 
 // Returns the `Authorization` of the admin that the workload creates with that token.
 std::string AdminAuthorization();
+// Returns the body of that admin's POST /login.
+std::string AdminLoginJson();
 
 struct RightsOptions {
   ClientOptions clients{.operations_full_speed = 600};
@@ -37,6 +42,8 @@ struct RightsOptions {
   int accounts = 3;  // In use at one time.
   // Then an entry of the log also has to be allowed by the accounts as they are at its place.
   bool one_log = true;
+  // Whether there are purposes, ends and browser logins. By default the world's seed decides.
+  std::optional<bool> limits = std::nullopt;
 };
 
 class RightsWorkload : public ClientWorkload {
@@ -48,6 +55,15 @@ class RightsWorkload : public ClientWorkload {
     return "";
   }  // `quadraft check` has no such model.
 
+  struct LimitsSeen {
+    // The ends of grants that the admin has seen, and the logins that it has ended.
+    int ends = 0, logouts = 0;
+  };
+  const LimitsSeen& limits_seen() const { return limits_seen_; }
+  // What an audit report must say about the graphs.
+  const UseTally& uses() const { return uses_; }
+  std::string Graph(size_t graph) const { return StrCat("urn:rights:g", graph); }
+
  private:
   enum class Fate : uint8_t { kUnknown, kDone, kNot };
   struct Account {
@@ -55,6 +71,21 @@ class RightsWorkload : public ClientWorkload {
     std::string authorization;
     RightsOverTime rights;
     bool changeable = true;
+    // What its requests send besides `authorization`, and the purpose among that.
+    http::Headers headers = {};
+    std::string purpose = {};
+    // The same user and token with a purpose. It follows all changes of this account.
+    Account* twin = nullptr;
+    // It has a grant whose end the admin has yet to see.
+    bool ending = false;
+    // The id of its browser login, if it is one, and whether the admin has yet to end that.
+    std::string session = {};
+    bool logged_in = false;
+
+    // These call the methods of RightsOverTime for the account and its twin.
+    void Begin(HeldRights after, Duration now);
+    void End(bool done, Duration now);
+    void KeepLast(size_t count, Duration now);
   };
   // Writing or deleting an element.
   struct Change {
@@ -87,6 +118,13 @@ class RightsWorkload : public ClientWorkload {
   Task<void> ChangeAccount(Client& client, Account& account);
   auth::Grant DrawGrant(Random& random) const;
 
+  // ---- rights_limits.cc: the first client's, too.
+  Task<void> ChangeLimits(Client& client);
+  Task<void> GiveEndingGrant(Client& client, Account& account);
+  Task<void> LookForEnds(Client& client);
+  Task<void> LogInBrowser(Client& client);
+  Task<void> LogOut(Client& client, Account& account);
+
   Task<void> Insert(Client& client, size_t by);
   Task<void> Copy(Client& client, size_t by);
   Task<void> Erase(Client& client, size_t by);
@@ -99,8 +137,13 @@ class RightsWorkload : public ClientWorkload {
     client.Acknowledged();
     in_vain_[static_cast<size_t>(client.index())] = 0;
   }
+  void LogIn(Client& client, size_t by) const {
+    client.LogIn(accounts_[by].authorization, accounts_[by].headers);
+  }
+  // These two add an answered request to `uses_`.
+  void NoteRead(const Account& by, size_t graph, Duration begin, const Answer& answer);
+  void NoteChange(const Account& by, size_t graph, const Answer& answer);
   size_t DrawAccount(Random& random) const;
-  std::string Graph(size_t graph) const { return StrCat("urn:rights:g", graph); }
   std::string Quad(size_t graph, std::string_view element) const;
   size_t AddElement(size_t graph, size_t by);
   // After an answer. `needed`: the right whose lack is the only excuse for a refusal.
@@ -118,11 +161,14 @@ class RightsWorkload : public ClientWorkload {
   Status CheckOrder() const;
 
   const RightsOptions options_;
+  const bool limits_;
   const History* const log_;
   std::vector<size_t> in_vain_;   // By client: operations since it last wrote something.
   std::deque<Account> accounts_;  // The first is the admin's. They stay where they are.
   std::deque<Element> elements_;  // By number.
   uint64_t next_name_ = 1;
+  LimitsSeen limits_seen_;
+  UseTally uses_;
 };
 
 }  // namespace quadraft::sim

@@ -5,8 +5,10 @@
 #include <iostream>
 #include <iterator>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/escaping.h"
+#include "core/auth/grants.h"
 #include "tools/cli/common/kept_login.h"
 
 namespace quadraft::cli {
@@ -17,7 +19,14 @@ std::string Environment(const char* name) {
   return value == nullptr ? "" : value;
 }
 
+std::string& StatedPurpose() {
+  static auto* const kPurpose = new std::string(Environment("QUADRAFT_PURPOSE"));
+  return *kPurpose;
+}
+
 }  // namespace
+
+void StatePurpose(const std::string& purpose) { StatedPurpose() = purpose; }
 
 StatusOr<std::string> ReadSecret(const std::string& path) {
   std::ifstream file;
@@ -48,6 +57,7 @@ StatusOr<std::string> ReadSecrets(const std::string& path) {
 }
 
 StatusOr<http::Headers> LoginHeaders() {
+  if (!StatedPurpose().empty()) QR_RETURN_IF_ERROR(auth::CheckPurpose(StatedPurpose()));
   const std::string token = Environment("QUADRAFT_TOKEN"), user = Environment("QUADRAFT_USER");
   const std::string password_file = Environment("QUADRAFT_PASSWORD_FILE");
   if (!token.empty()) return http::Headers{{"authorization", StrCat("Bearer ", token)}};
@@ -61,10 +71,11 @@ StatusOr<http::Headers> LoginHeaders() {
 http::ClientOptions ClientOptionsWithLogin(std::string_view endpoint) {
   static const http::Headers* const kHeaders =
       new http::Headers(LoginHeaders().value_or(http::Headers()));
-  if (!kHeaders->empty()) return {.headers = *kHeaders};
-  const std::string token = KeptTokenFor(endpoint);
-  if (token.empty()) return {};
-  return {.headers = {{"authorization", StrCat("Bearer ", token)}}};
+  http::Headers headers = *kHeaders;
+  const std::string token = headers.empty() ? KeptTokenFor(endpoint) : std::string();
+  if (!token.empty()) headers.emplace_back("authorization", StrCat("Bearer ", token));
+  if (!StatedPurpose().empty()) headers.emplace_back(auth::kPurposeHeader, StatedPurpose());
+  return {.headers = std::move(headers)};
 }
 
 }  // namespace quadraft::cli

@@ -24,6 +24,10 @@ StatusOr<std::string> ReadSecrets(const std::string& path);
 // file cannot be read.
 StatusOr<http::Headers> LoginHeaders();
 
+// All later connections state this purpose instead of that of QUADRAFT_PURPOSE. LoginHeaders
+// returns InvalidArgument if the purpose is malformed.
+void StatePurpose(const std::string& purpose);
+
 // Of every connection to the node at `endpoint`, as ParseEndpoints has it. RunFlow has complained
 // by then if the environment is wrong.
 http::ClientOptions ClientOptionsWithLogin(std::string_view endpoint);

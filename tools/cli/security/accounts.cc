@@ -9,6 +9,8 @@
 #include "core/audit/record.h"
 #include "core/auth/grants.h"
 #include "core/auth/roles.h"
+#include "core/promql/parser.h"
+#include "core/rdf/text.h"
 #include "net/http/percent.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
@@ -164,16 +166,74 @@ Task<int> ChangeAccount(Env& env, const AccountOptions& options) {
   co_return 0;
 }
 
-StatusOr<auth::Grant> GrantOf(const AccountOptions& options) {
+Task<int> ListLogins(Env& env, const AccountOptions& options) {
+  http::Request request{.method = "GET", .path = "/logins"};
+  if (!options.name.empty()) request.query = StrCat("user=", http::PercentEncode(options.name));
+  const auto response = co_await Send(env, options, std::move(request));
+  if (!response.ok()) co_return ComplainOfRead(response.status());
+  const json answer = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
+  const json logins = answer.is_object() ? answer.value("logins", json::array()) : json::array();
+  if (options.output == "json") {
+    std::cout << logins.dump(2, ' ', /*ensure_ascii=*/true) << "\n";
+    co_return 0;
+  }
+  std::vector<std::vector<std::string>> table(1);
+  for (const char* const column : {"id", "user", "proof", "from", "begun", "ends", "agent"}) {
+    table.resize(logins.size() + 1);
+    table[0].push_back(absl::AsciiStrToUpper(column));
+    for (size_t i = 0; i < logins.size(); ++i)
+      table[i + 1].push_back(rdf::Visible(Cell(logins[i], column)));
+  }
+  PrintTable(std::cout, table);
+  co_return 0;
+}
+
+Task<int> EndLogin(Env& env, const AccountOptions& options) {
+  http::Request request{.method = "DELETE",
+                        .path = StrCat("/logins/", http::PercentEncode(options.name))};
+  const auto response = co_await Send(env, options, std::move(request));
+  if (!response.ok()) co_return Complain(response.status());
+  const json answer = json::parse(response->body, nullptr, /*allow_exceptions=*/false);
+  if (!answer.contains("ended") || !answer.contains("unconfirmed"))
+    co_return Complain(DataLoss("the endpoint does not answer as a node of QuadRaft does"));
+  std::cout << "login " << options.name << " of " << rdf::Visible(Cell(answer["ended"], "user"))
+            << " ended\n";
+  for (const json& node : answer["unconfirmed"]) {
+    std::cerr << "quadraft: node " << node << " has not confirmed this. Until it reaches the "
+              << "others again, it may accept the login for what needs no quorum\n";
+  }
+  co_return answer["unconfirmed"].empty() ? 0 : 1;
+}
+
+// `text` is a time, or a duration from now.
+StatusOr<std::string> EndOfGrant(const std::string& text, WallTime now) {
+  if (const auto time = auth::ParseUtc(text)) return auth::UtcText(*time);
+  const StatusOr<int64_t> ms = promql::ParseDuration(text);
+  if (ms.ok()) return auth::UtcText(static_cast<uint64_t>((now.unix_us / 1000 + *ms + 999) / 1000));
+  return InvalidArgument("--until: expected a time in UTC, such as 2027-01-05 or ",
+                         "2027-01-05T10:00:00Z, or a duration such as 30d");
+}
+
+StatusOr<auth::Grant> GrantOf(const AccountOptions& options, WallTime now) {
+  std::string limits;
+  if (!options.purpose.empty()) {
+    QR_RETURN_IF_ERROR(auth::CheckPurpose(options.purpose));
+    limits = StrCat(" for ", options.purpose);
+  }
+  if (!options.until.empty()) {
+    QR_ASSIGN_OR_RETURN(const std::string end, EndOfGrant(options.until, now));
+    StrAppend(&limits, " until ", end);
+  }
   const std::string scope = !options.graph.empty()    ? StrCat("graph ", options.graph)
                             : !options.prefix.empty() ? StrCat("prefix ", options.prefix)
                             : options.default_graph   ? std::string("default")
                                                       : std::string("dataset");
-  return auth::Grant::Parse(StrCat(options.deny ? "deny " : "allow ", options.actions, " ", scope));
+  return auth::Grant::Parse(
+      StrCat(options.deny ? "deny " : "allow ", options.actions, limits, " ", scope));
 }
 
 Task<int> ChangeGrants(Env& env, const AccountOptions& options) {
-  const auto grant = GrantOf(options);
+  const auto grant = GrantOf(options, env.clock().WallNow());
   if (!grant.ok()) co_return Complain(grant.status()), 2;
   http::Request request{
       .method = "POST",
@@ -206,7 +266,7 @@ Task<int> WhoAmI(Env& env, const AccountOptions& options) {
   }
   const std::string name = Cell(me, "name");
   std::cout << (name.empty() ? "nobody: logging in is not asked for" : name) << "\n";
-  for (const char* const key : {"proof", "roles", "groups", "rights", "grants"}) {
+  for (const char* const key : {"proof", "roles", "groups", "rights", "grants", "purposes"}) {
     if (me.contains(key)) std::cout << "  " << key << ": " << Cell(me, key) << "\n";
   }
   co_return 0;
@@ -263,9 +323,12 @@ void AddAccount(CLI::App* app, const AddCommonOptions& common, AccountOptions* o
   const std::string make = command == "token" ? "create" : "add";
   std::vector<std::string> verbs = {"list", make, "remove"};
   if (command != "token") verbs.emplace_back("change");
+  if (command == "user") verbs.insert(verbs.end(), {"logins", "logout"});
+  const std::string_view of_logins =
+      command == "user" ? "; logins [NAME] (list browser logins); logout ID (end one)" : "";
   sub->add_option("verb", options->verb,
                   StrCat("list; ", make, " NAME; ", command == "token" ? "" : "change NAME; ",
-                         "remove NAME"))
+                         "remove NAME", of_logins))
       ->required()
       ->check(CLI::IsMember(verbs));
   sub->add_option("name", options->name, "The name of the " + command);
@@ -320,6 +383,19 @@ void AddGrant(CLI::App* app, const AddCommonOptions& common, AccountOptions* opt
   sub->add_flag("--deny", options->deny,
                 command == "grant" ? "Forbid it, whatever other grants and roles say"
                                    : "Take back what `grant --deny` forbade");
+  // An empty shell variable must not turn a limited grant into an unlimited one.
+  const CLI::Validator not_empty(
+      [](const std::string& value) { return std::string(value.empty() ? "it is empty" : ""); }, "");
+  sub->add_option("--purpose", options->purpose,
+                  command == "grant" ? "The grant counts only for requests that state this purpose"
+                                     : "The purpose that the grant has")
+      ->check(not_empty);
+  if (command == "grant") {
+    sub->add_option("--until", options->until,
+                    "The grant ends then: 2027-01-05 (at 00:00 UTC), 2027-01-05T10:00:00Z, or "
+                    "after a time such as 30d")
+        ->check(not_empty);
+  }
   sub->add_option("--to", options->to, "Whether NAME is a user, a group or a token")
       ->capture_default_str()
       ->check(CLI::IsMember({"user", "group", "token"}));
@@ -346,7 +422,12 @@ void AddAccounts(CLI::App* app, const AddCommonOptions& common, AccountOptions* 
 }
 
 int RunAccounts(const AccountOptions& options) {
-  const bool named = options.verb.empty() || options.verb == "list" || !options.name.empty();
+  if (options.verb == "logout" && options.name.empty())
+    return Complain(InvalidArgument(
+               "user logout: the ID is missing; `quadraft user logins` lists them")),
+           2;
+  const bool named = options.verb.empty() || options.verb == "list" || options.verb == "logins" ||
+                     !options.name.empty();
   if (!named)
     return Complain(InvalidArgument(options.command, " ", options.verb, ": the NAME is missing")),
            2;
@@ -364,6 +445,8 @@ int RunAccounts(const AccountOptions& options) {
     if (options.command == "auth") return CheckRights(env, options);
     if (options.command == "grant" || options.command == "revoke")
       return ChangeGrants(env, options);
+    if (options.verb == "logins") return ListLogins(env, options);
+    if (options.verb == "logout") return EndLogin(env, options);
     return ChangeAccount(env, options);
   });
 }

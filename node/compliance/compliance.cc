@@ -1,0 +1,64 @@
+#include "node/compliance/compliance.h"
+
+#include <charconv>
+#include <cstdint>
+#include <utility>
+
+namespace quadraft::node {
+
+Compliance::Compliance(ComplianceContext context)
+    : context_(std::move(context)),
+      ends_(context_),
+      logouts_(context_),
+      scans_(context_),
+      reports_(context_, scans_) {
+  context_.rpc.Handle(RpcMethod::kCompliance,
+                      [this](NodeId, std::string_view bytes, RpcEndpoint::Reply reply) {
+                        context_.tasks.Spawn(Answer(std::string(bytes), std::move(reply)));
+                      });
+}
+
+Task<void> Compliance::Answer(std::string bytes, RpcEndpoint::Reply reply) {
+  proto::ComplianceCall call;
+  if (!call.ParseFromString(bytes)) co_return reply(DataLoss("it could not decode the call"));
+  if (call.kind() == proto::ComplianceCall::SCAN) {
+    StatusOr<std::string> answer = co_await reports_.Serve(std::move(call));
+    co_return reply(std::move(answer));
+  }
+  if (call.kind() != proto::ComplianceCall::CATCH_UP)
+    co_return reply(Unimplemented("it does not know this kind of call"));
+  // A witness accepts no browser logins.
+  Status fresh;
+  if (!context_.system.is_witness())
+    fresh = co_await context_.accounts.Freshen(Logouts::kConfirmTimeout);
+  if (!fresh.ok()) co_return reply(std::move(fresh));
+  reply(std::string());
+}
+
+void Compliance::OnRecordsChanged() {
+  Hash128 accounts;
+  for (const std::string_view folder :
+       {auth::kUserRecords, auth::kGroupRecords, auth::kTokenRecords})
+    accounts.Add(context_.records().SummaryOf(folder).digest);
+  if (std::exchange(accounts_, accounts) == accounts) return;
+  ends_.Review();
+  if (context_.follow_rights) context_.follow_rights();
+}
+
+void Compliance::AddGauges(std::vector<Gauge>* out) const {
+  uint64_t admin_added = 0;
+  if (const std::string* const text = context_.records().Find(kAdminAddedRecord))
+    std::from_chars(text->data(), text->data() + text->size(), admin_added);
+  out->push_back(GaugeOf("quadraft_requests_denied_total",
+                         "Requests that were answered with 403 because a right was missing.",
+                         static_cast<double>(*context_.denials)));
+  out->push_back(GaugeOf("quadraft_admin_added_timestamp_seconds",
+                         "When an account other than the first last became an admin, or 0.",
+                         static_cast<double>(admin_added)));
+  out->push_back(GaugeOf("quadraft_audit_chain_broken",
+                         "1 if this node's audit log failed its verification, at the start or in "
+                         "a report.",
+                         scans_.chain_is_broken() ? 1 : 0));
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,44 @@
+// The service for limited grants, browser logins and audit reports. It owns the parts of this room,
+// answers the calls of other nodes, and exports the series that the alerts on security watch.
+#ifndef QUADRAFT_NODE_COMPLIANCE_COMPLIANCE_H_
+#define QUADRAFT_NODE_COMPLIANCE_COMPLIANCE_H_
+
+#include <string>
+#include <vector>
+
+#include "core/base/hash.h"
+#include "node/base/service.h"
+#include "node/compliance/context.h"
+#include "node/compliance/grant_ends.h"
+#include "node/compliance/local_scans.h"
+#include "node/compliance/logouts.h"
+#include "node/compliance/reports.h"
+
+namespace quadraft::node {
+
+class Compliance : public Service {
+ public:
+  explicit Compliance(ComplianceContext context);
+
+  Logouts& logouts() { return logouts_; }
+  AuditReports& reports() { return reports_; }
+
+  void Start() override { OnRecordsChanged(); }
+  void OnRecordsChanged() override;
+  void AddGauges(std::vector<Gauge>* out) const override;
+
+ private:
+  Task<void> Answer(std::string bytes, RpcEndpoint::Reply reply);
+
+  const ComplianceContext context_;
+  GrantEnds ends_;
+  Logouts logouts_;
+  LocalScans scans_;
+  AuditReports reports_;
+  // The digest of the accounts when they were last reviewed.
+  Hash128 accounts_;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_COMPLIANCE_COMPLIANCE_H_

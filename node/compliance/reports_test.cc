@@ -1,0 +1,142 @@
+// Audit reports over all nodes, and the series for the alerts on security.
+#include <gtest/gtest.h>
+
+#include <map>
+
+#include "node/testing/compliance_bed.h"
+#include "node/testing/feed_clients.h"
+
+namespace quadraft::node {
+namespace {
+
+std::string SeriesOf(ComplianceBed& bed, std::string_view name) {
+  const std::string page = bed.Ask(bed.root, "GET", "/metrics").body;
+  const size_t at = page.find(StrCat("\n", name, " "));
+  if (at == std::string::npos) return "none";
+  const size_t begin = at + name.size() + 2;
+  return page.substr(begin, page.find('\n', begin) - begin);
+}
+
+void RestartNode(ComplianceBed& bed, NodeId node) {
+  bed.cluster.world().RunFor(seconds(2));
+  bed.cluster.process(node).Crash();
+  bed.cluster.process(node).Start();
+  bed.cluster.world().RunFor(seconds(3));
+}
+
+TEST(AuditReportsTest, SaysWhoReadAndChangedAGraphOnAnyNode) {
+  ComplianceBed bed;
+  const http::Headers alice = bed.AddUser("alice", "writer"), bob = bed.AddUser("bob", "reader");
+  bed.Grant("bob", "deny read graph urn:a");
+  bed.node = NodeId{2};
+  EXPECT_EQ(bed.Graphs(For("billing", alice)), "urn:a urn:b");
+  EXPECT_EQ(bed.Graphs(bob), "urn:b");
+  EXPECT_EQ(bed.Select(bob, "SELECT * { GRAPH <urn:a> { ?s ?p ?o } }"), "");
+  bed.node = NodeId{3};
+  EXPECT_EQ(bed.Ask(bob, "DELETE", "/store?graph=urn:b").status, 403);
+  // Only the data says which graph this writes.
+  EXPECT_EQ(bed.Update(alice,
+                       "INSERT { GRAPH ?g { ?s <urn:q> 5 } } "
+                       "WHERE { GRAPH <urn:a> { ?s ?p 1 } BIND(<urn:b> AS ?g) }"),
+            200);
+  EXPECT_EQ(bed.Update(alice, "INSERT DATA { GRAPH <urn:a> { <urn:s> <urn:p> 1 } }"), 200);
+  const std::string id =
+      nlohmann::json::parse(bed.Ask(alice, "POST", "/transactions").body)["transaction"];
+  bed.node = NodeId{1};
+  http::Headers inside = For("repair", alice);
+  inside.emplace_back("quadraft-transaction", id);
+  EXPECT_EQ(bed.Update(inside, "DELETE DATA { GRAPH <urn:a> { <urn:s> <urn:p> 1 } }") / 100, 2);
+  EXPECT_EQ(bed.Ask(For("repair", alice), "POST", StrCat("/transactions/", id, "/commit")).status,
+            200);
+
+  const nlohmann::json a = bed.Report("urn:a"), b = bed.Report("urn:b");
+  EXPECT_EQ(ComplianceBed::GapsIn(a), "");
+  EXPECT_EQ(a["complete"], true);
+  EXPECT_EQ(a["nodes"].size(), bed.cluster.all_nodes().size());
+  EXPECT_EQ(ComplianceBed::UsesIn(a),
+            "alice read 1\nalice billing read 1\nalice repair changed 1\nroot changed 1\n");
+  EXPECT_EQ(ComplianceBed::UsesIn(b),
+            "alice changed 1\nalice billing read 1\nbob read 1\nbob refused 1\nroot changed 1\n");
+  const std::string_view denial = "deny read graph urn:a";
+  for (const char* const part : {"events", "rights"}) {
+    EXPECT_NE(a[part].dump().find(denial), std::string::npos);
+    EXPECT_EQ(b[part].dump().find(denial), std::string::npos);
+  }
+  EXPECT_EQ(ComplianceBed::UsesIn(bed.Report("urn:a", "&since=" + bed.In(1))), "");
+  EXPECT_EQ(bed.Ask(alice, "GET", "/audit/report?graph=urn:a&since=2020-01-01").status, 403);
+  for (const std::string query : {"graph=urn:a", "graph=a&since=2020-01-01", "graph=urn:a&since=1",
+                                  "graph=urn:a&since=2020-01-02&until=2020-01-01"})
+    EXPECT_EQ(bed.Ask(bed.root, "GET", "/audit/report?" + query).status, 400) << query;
+}
+
+TEST(AuditReportsTest, AStreamCountsWhileItIsOpenAndForAllOfItsTime) {
+  ComplianceBed bed;
+  http::Request changes{.method = "GET", .path = "/changes", .query = "graph=urn:a"};
+  changes.headers = bed.AddUser("alice", "reader");
+  changes.headers.emplace_back("accept", "text/event-stream");
+  FeedListener feed(bed.cluster.world(), NodeId{900}, changes);
+  feed.Connect(NodeId{2});
+  bed.cluster.world().RunFor(seconds(5));
+  const std::string since = "&since=" + bed.In(0);
+  EXPECT_EQ(ComplianceBed::UsesIn(bed.Report("urn:a", since)), "alice read 1\n");
+  EXPECT_EQ(ComplianceBed::UsesIn(bed.Report("urn:b", since)), "");
+  feed.Disconnect();
+  bed.cluster.world().RunFor(seconds(20));
+  EXPECT_EQ(ComplianceBed::UsesIn(bed.Report("urn:a", since)), "alice read 1\n");
+}
+
+TEST(AuditReportsTest, NamesThePeriodsInWhichANodeDidNotRecord) {
+  using Of = AuditTrailOptions::Of;
+  std::map<NodeId, Of> modes = {{NodeId{3}, Of::kNothing}};
+  ComplianceBed bed([&modes](NodeId id, NodeOptions* options) {
+    if (modes.contains(id)) options->audit.of = modes[id];
+  });
+  EXPECT_EQ(ComplianceBed::GapsIn(bed.Report("urn:a")), "3: it ran without an audit log\n");
+  for (const Of mode : {Of::kAll, Of::kNothing, Of::kChanges, Of::kAll}) {
+    modes[NodeId{3}] = mode;
+    RestartNode(bed, NodeId{3});
+  }
+  const std::string off = "3: it ran without an audit log\n";
+  const nlohmann::json report = bed.Report("urn:a");
+  EXPECT_EQ(report["complete"], false);
+  EXPECT_EQ(ComplianceBed::GapsIn(report),
+            StrCat(off, off, "3: it recorded no reads (--audit changes)\n"));
+  EXPECT_EQ(ComplianceBed::GapsIn(bed.Report("urn:a", "&since=1970-01-02&only=changes")),
+            off + off);
+  EXPECT_EQ(ComplianceBed::GapsIn(bed.Report("urn:a", "&since=" + bed.In(0))), "");
+}
+
+TEST(AuditReportsTest, AnAlteredLogIsAGapAndRaisesItsGauge) {
+  ComplianceBed bed;
+  EXPECT_EQ(ComplianceBed::GapsIn(bed.Report("urn:a")), "");
+  EXPECT_EQ(SeriesOf(bed, "quadraft_audit_chain_broken"), "0");
+  auto& disk = bed.cluster.process(bed.node).disk();
+  const std::string path = "audit/" + disk.List("audit")->front();
+  ASSERT_TRUE(disk.Overwrite(path, disk.Peek(path).find("\"root\""), "\"toor\"").ok());
+  const nlohmann::json report = bed.Report("urn:a");
+  EXPECT_TRUE(ComplianceBed::GapsIn(report).starts_with("1: its log fails the verification"));
+  EXPECT_EQ(report["nodes"][0]["verified"], false);
+  EXPECT_EQ(ComplianceBed::UsesIn(report), "root changed 1\n");
+  EXPECT_EQ(SeriesOf(bed, "quadraft_audit_chain_broken"), "1");
+}
+
+TEST(AuditReportsTest, DenialsAndNewAdminsShowInTheMetrics) {
+  ComplianceBed bed;
+  constexpr std::string_view kAdded = "quadraft_admin_added_timestamp_seconds";
+  bed.Must("PUT", "/users/alice", R"({"role": "reader"})");
+  bed.Must("PUT", "/groups/admins", R"({"role": "admin"})");
+  const std::string before = SeriesOf(bed, kAdded);
+  bed.cluster.world().RunFor(seconds(2));
+  bed.Must("PUT", "/users/root", R"({"groups": ["staff"]})");
+  const std::string token = bed.Must("PUT", "/tokens/t", R"({"role": "reader"})")["token"];
+  EXPECT_EQ(SeriesOf(bed, kAdded), before);
+  bed.Must("PUT", "/users/alice", R"({"groups": ["admins"]})");
+  EXPECT_GT(std::stod(SeriesOf(bed, kAdded)), std::stod(before));
+
+  EXPECT_EQ(bed.Update({{"authorization", "Bearer " + token}}, "DROP ALL"), 403);
+  EXPECT_EQ(bed.Ask({{"authorization", "Bearer " + token}}, "GET", "/users").status, 403);
+  EXPECT_EQ(SeriesOf(bed, "quadraft_requests_denied_total"), "2");
+}
+
+}  // namespace
+}  // namespace quadraft::node
