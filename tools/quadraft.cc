@@ -245,21 +245,22 @@ void AddBackup(CLI::App* app, quadraft::cli::BackupOptions* options) {
 constexpr const char* kMasterKeyHelp = "The master key of an encrypted folder, as `start --master-key` names it";
 
 void AddAudit(CLI::App* app, quadraft::cli::AuditOptions* options) {
-  CLI::App* audit = app->add_subcommand("audit", "Read the audit log in a node's folder, whether the node runs or not");
-  audit->add_option("verb", options->verb, "show; verify (exit code 1 and the first bad record if the log was altered); export")
-      ->required()->check(CLI::IsMember({"show", "verify", "export"}));
-  audit->add_option("--data", options->data, "The folder that the node's --data named")->required();
+  CLI::App* audit = app->add_subcommand("audit", "Read the audit log in a node's folder, or ask all nodes who has used a graph");
+  audit->add_option("verb", options->verb, "show; verify (exit code 1 and the first bad record if the log was altered); export; report (exit code 1 if a node or a period is missing)")
+      ->required()->check(CLI::IsMember({"show", "verify", "export", "report"}))
+      ->each([audit](const std::string& verb) { audit->get_option("--data")->required(verb != "report"); });
+  audit->add_option("--data", options->data, "show, verify, export: the folder that the node's --data named");
   const auto unlock = [options](const std::string& key) { options->read_keys = quadraft::cli::KeyringReaderOf(key, options->data); };
   audit->add_option_function<std::string>("--master-key", unlock, kMasterKeyHelp)->envname("QUADRAFT_MASTER_KEY");
   audit->add_option("--user", options->user, "show, export: only the requests of this user");
-  audit->add_option("--since", options->since, "show, export: start at this time, in UTC: 2026-12-22 or 2026-12-22T10:47");
-  audit->add_option("--until", options->until, "show, export: up to the end of that day, minute or second");
+  audit->add_option("--since", options->since, "show, export, report: start at this time, in UTC: 2026-12-22 or 2026-12-22T10:47");
+  audit->add_option("--until", options->until, "show, export, report: up to the end of that day, minute or second");
   audit->add_option("--outcome", options->outcome, "show, export: ok, refused, failed, or a status such as 403");
   audit->add_flag("--follow,-f", options->follow, "show: keep printing new records as they are written");
   audit->add_option("--key", options->keys, "verify: the cluster's public key; a signature by another key, or a missing signature, fails the check")
       ->take_all()->expected(1)->allow_extra_args(false);
   audit->add_option("--heads", options->heads, "verify: file with signed heads from elsewhere (the cluster, syslog, the webhook), one per line: they show whether the end was cut off");
-  audit->add_option("--output,-o", options->output, "show: table (default) or json; export: json (default) or csv")
+  audit->add_option("--output,-o", options->output, "show, report: table (default) or json; export: json (default) or csv")
       ->check(CLI::IsMember({"table", "json", "csv"}));
 }
 
@@ -410,6 +411,7 @@ int RunCommand(CLI::App* app, const std::string& name, const AllOptions& all) {
     const auto found = all.others.find(name + " " + subcommand->get_name());
     if (found != all.others.end()) return found->second();
   }
+  if (const auto found = all.others.find("audit " + all.audit.verb); name == "audit" && found != all.others.end()) return found->second();
   if (const auto found = all.others.find(name); found != all.others.end()) return found->second();
   if (name == "start") return RunStart(all.start);
   if (name == "load") return RunLoad(all.load);

@@ -167,6 +167,7 @@ Json OperationJson(const Path& path, const Operation& operation) {
   if (right == auth::kOpen) out["security"] = Json::array();
   for (const std::string_view key : ParametersOf(operation))
     out["parameters"].push_back(Reference("parameters", key));
+  if (IsOnData(right)) out["parameters"].push_back(Reference("parameters", "Quadraft-Purpose"));
   if (!operation.body.empty()) out["requestBody"] = Reference("requestBodies", operation.body);
   for (const Response* response : ResponsesOf(path, operation))
     out["responses"][StrCat(response->status)] = Reference("responses", response->name);

@@ -293,9 +293,10 @@ constexpr Schema kSchemas[] = {
     // Logins and accounts.
     {"Identity",
      "The caller. `name` is empty without a login, `proof` is the method of the login, and `code` "
-     "says whether one-time codes are on. `csrf` is present in a browser's session.",
+     "says whether one-time codes are on. `csrf` is present in a browser's session, and `session` "
+     "is the id of its login. `purposes` lists those for which the caller has grants.",
      "name:string rights:string[] proof?:string groups?:string[] roles?:string grants?:string[] "
-     "code?:boolean csrf?:string"},
+     "code?:boolean csrf?:string session?:string purposes?:string[]"},
     {"NewPassword", "A new password. In a browser's session, `old` must be the current one.",
      "password:string old?:string"},
     {"CodeSetup", "A secret from an earlier response, and a current code made from it.",

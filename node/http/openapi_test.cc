@@ -415,6 +415,11 @@ class OpenApiTest : public testing::Test {
     Send("POST", "/login", 204, kJsonType, login);
     Send("POST", "/login", 401, kJsonType, R"({"user": "nobody", "password": "wrong"})");
     Send("POST", "/logout", 204);
+    const std::string id = json::parse(Get("/logins?user=root").body).at("logins").at(0).at("id");
+    for (const int status : {200, 404}) Send("DELETE", "/logins/" + id, status);
+    Get("/store?all", 200, {{"quadraft-purpose", "billing"}});
+    Get("/audit/report?graph=urn:g&since=2020-01-01&until=2099-01-01&only=changes&timeout=9000");
+    Get("/audit/report", 400);
     Get("/login?return_to=/console/", 303);
     Get("/login/provider");
     Get("/login/done?state=x", 400);

@@ -227,10 +227,10 @@ void PrintRecord(std::ostream& out, const json& record) {
                  Cell(record, "status"), Cell(record, "rows"), details});
 }
 
-constexpr const char* kColumns[] = {"n",      "time",  "node",   "event",  "user",
-                                    "groups", "proof", "limit",  "login",  "from",
-                                    "method", "path",  "right",  "graphs", "fingerprint",
-                                    "text",   "rows",  "status", "reason", "index"};
+constexpr const char* kColumns[] = {
+    "n",      "time",   "node",    "event",   "user",   "groups",      "proof",   "limit", "login",
+    "from",   "method", "path",    "right",   "graphs", "fingerprint", "text",    "rows",  "status",
+    "reason", "index",  "session", "purpose", "over",   "read",        "written", "ended"};
 
 // RFC 4180. Spreadsheets take a cell that begins like a formula for one, quoted or not: an
 // apostrophe makes it text.
