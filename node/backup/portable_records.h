@@ -16,11 +16,11 @@ inline constexpr std::string_view kHoldRecords = "backup/hold/";
 // The directory and the number of replicas describe one cluster's machines. A backup leaves them
 // out, so that it restores into a classic cluster, or into an elastic one of any size. The marks
 // of the history name versions that a backup lacks, and a restore must not revive a browser's
-// login.
+// login. A restored node has no audit log, so an old head would make its chain look broken.
 inline bool IsPortableRecord(std::string_view name) {
   return !name.starts_with(placement::kRecordPrefix) && name != "setting/replicas" &&
          !name.starts_with(kHoldRecords) && !name.starts_with("history/") &&
-         !name.starts_with("login/");
+         !name.starts_with("login/") && !name.starts_with("audit/head/");
 }
 
 // Returns the changes that remove all other records.
