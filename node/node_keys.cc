@@ -14,7 +14,7 @@ namespace quadraft::node {
 namespace {
 
 // A node waits for a silent provider until an operator stops it.
-constexpr Duration kNodePatienceWithProvider = std::chrono::hours(24 * 365);
+constexpr Duration kNodePatienceWithProvider = std::chrono::days(365);
 
 // Returns "on", "off", or nothing if the node was not given the setting.
 std::string OwnEncryptionSetting(const SettingsInForce& settings) {

@@ -316,7 +316,7 @@ TEST_F_IN(kOneShardVariant, KeysTest, AKeyIsRotatedByItsAgeAndAStallIsReported) 
   Insert();
   const NodeId id{1};
   const seal::KeyId key = KeyOf(id);
-  cluster_->process(id).SetWallOffset(std::chrono::hours(89 * 24));
+  cluster_->process(id).SetWallOffset(std::chrono::days(89));
   Restart(id);
   const uint64_t calls = first_->calls();
   cluster_->world().RunFor(seconds(30));
@@ -324,7 +324,7 @@ TEST_F_IN(kOneShardVariant, KeysTest, AKeyIsRotatedByItsAgeAndAStallIsReported) 
   EXPECT_EQ(first_->calls(), calls) << "an idle node leaves the provider alone";
 
   first_->set_silent(true);
-  cluster_->process(id).SetWallOffset(std::chrono::hours(91 * 24));
+  cluster_->process(id).SetWallOffset(std::chrono::days(91));
   EXPECT_TRUE(Has(Ask("GET", "/keys"), "\"done\": false"));
   EXPECT_TRUE(Has(Ask("GET", "/metrics"), "\nquadraft_key_rotation_stalled 0\n"));
   cluster_->world().RunFor(FolderKeeper::kStalledAfter);

@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "core/base/bytes.h"
 #include "core/base/mutant.h"
 #include "core/env/replace_file.h"
 #include "store/log/write_ahead_log.h"
@@ -260,7 +259,7 @@ TEST(SealMutantTest, ANodeRestartsEveryTwoMonths) {
   const auto schedule = [](SealBed& bed) -> std::string {
     SealBed::Expect(bed.TurnOn());
     for (int restart = 0; restart < 2; ++restart) {
-      bed.executor().RunAfter(std::chrono::hours(60 * 24), [] {});
+      bed.executor().RunAfter(std::chrono::days(60), [] {});
       bed.below().RunUntilIdle();
       SealBed::Expect(bed.Start());
     }

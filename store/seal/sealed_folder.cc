@@ -116,7 +116,7 @@ Status SealedFolder::CheckHeaders(const FileKeys& keys) {
       const auto file = env_.disk().Open(path, OpenMode::kRead);
       if (!file.ok()) continue;
       // The reader of a file reports the disk's errors later, and may not need the file at all.
-      const Status header = ReadSealing(**file, path, keys).status();
+      Status header = ReadSealing(**file, path, keys).status();
       if (absl::IsFailedPrecondition(header)) return header;
     }
   }

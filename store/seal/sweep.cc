@@ -16,7 +16,7 @@ constexpr size_t kHeadersPerTurn = 32;
 constexpr int kCatchUpRoundsMax = 4;
 // The sweep rests this many times as long as it has worked, which leaves the loop and the disk to
 // the clients.
-constexpr int kRestFactor = 5;
+constexpr int kRestFactor = 9;
 constexpr Duration kRestMax = seconds(1);
 
 }  // namespace

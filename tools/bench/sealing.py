@@ -132,7 +132,7 @@ def measure(
         # Both clusters write a second time, because the first writes leave work behind.
         second = rate_in_sweeps if flags else write_rate
         figures["writes in a sweep"] = second(options, cluster)
-        return figures
+    return figures
 
 
 def report(plain: list[Figures], sealed: list[Figures]) -> list[str]:
@@ -177,7 +177,8 @@ def main() -> None:
         write_data(data, options.quads // PREDICATES)
         key.touch(mode=0o600)
         key.write_bytes(subprocess.check_output([options.quadraft, "keys", "generate"]))
-        kinds = {"plain": [], "encrypted": ["--master-key", f"file:{key}", "--encryption", "on"]}
+        flags = ["--master-key", f"file:{key}", "--encryption", "on"]
+        kinds: dict[str, list[str]] = {"plain": [], "encrypted": flags}
         figures: dict[str, list[Figures]] = {kind: [] for kind in kinds}
         answers: list[object] = []
         for number in range(options.rounds):
