@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/shard/testing.h"
+#include "sim/cluster/cluster_keys.h"
 #include "sim/cluster/folders.h"
 #include "sim/cluster/vouched.h"
 #include "store/kv/keys.h"
@@ -104,10 +105,15 @@ class Cluster::NodeProgram : public Program {
  public:
   NodeProgram(Env& env, Cluster* cluster, NodeId id) : node_(env, Options(cluster, id)) {
     cluster->servers_.GiveFlags(id, env.network());
+    if (has_wrong_key_) cluster->keys_->BeforeRefusedStart(id);
     const Status started = node_.Start();
+    if (has_wrong_key_) cluster->keys_->AfterRefusedStart(id, started);
     started_ = started.ok();
-    if (!started_) {
-      env.Log(LogLevel::kError, StrCat("start failed: ", ToString(started)));
+    if (!started_) env.Log(LogLevel::kError, StrCat("start failed: ", ToString(started)));
+    if (!started_ && has_wrong_key_) {
+      cluster->process(id).Crash(CrashKind::kKill);
+      cluster->Restart(id, kSupervisorDelay);
+    } else if (!started_) {
       cluster->OnStopped(id, started, /*starting=*/true);
     }
     if (converts()) cluster->MaybeInterruptConversion(id);
@@ -116,7 +122,7 @@ class Cluster::NodeProgram : public Program {
   node::Node* node() { return started_ && node_.started() ? &node_ : nullptr; }
 
  private:
-  static node::NodeOptions Options(Cluster* cluster, NodeId id) {
+  node::NodeOptions Options(Cluster* cluster, NodeId id) {
     node::NodeOptions options;
     options.id = id;
     const bool founder = cluster->servers_.IsFounder(id);
@@ -157,9 +163,12 @@ class Cluster::NodeProgram : public Program {
     options.auth_required = !cluster->options_.first_admin_token.empty();
     options.logins.first_admin_token = cluster->options_.first_admin_token;
     options.on_fatal = [cluster, id](Status status) { cluster->OnStopped(id, status, /*starting=*/false); };
+    if (cluster->sealed()) has_wrong_key_ = cluster->keys_->Configure(id, &options);
     if (cluster->adjust_) cluster->adjust_(&options);
     return options;
   }
+  // Options sets this while `node_` is being constructed.
+  bool has_wrong_key_ = false;
   node::Node node_;
   bool started_ = false;
 };
@@ -167,15 +176,17 @@ class Cluster::NodeProgram : public Program {
 Cluster::Cluster(World* world, ClusterOptions options)
     : world_(world), options_(options), servers_(options_.nodes, options_.spares) {
   if (!options_.detours) options_.detours = world_->random("sim/detours").OneIn(2);
+  if (sealed()) keys_ = std::make_shared<ClusterKeys>(world_, &violation_);
   for (const NodeId id : servers_.all()) {
     world_->AddProcess(id, StrCat("n", id), [this, id](Env& env) -> std::unique_ptr<Program> {
-      if (process(id).broken() && !HarmIsNoticed(process(id).disk())) {
+      if (process(id).broken() && !(sealed() ? keys_->HarmIsNoticed(id) : HarmIsNoticed(process(id).disk()))) {
         process(id).Retire();
         process(id).Crash(CrashKind::kKill);
         return nullptr;
       }
       return std::make_unique<NodeProgram>(env, this, id);
     }).set_peer_address(ServerSet::PeerAddress(id));
+    if (sealed()) keys_->Watch(id);
   }
 }
 
@@ -207,6 +218,7 @@ void Cluster::StartAll() {
   if (options_.first_index != LogIndex{}) {
     const auto folders = AgedFolders(servers_.founders(), shards(), options_.first_index, world_->seed());
     QR_CHECK(folders.ok()) << ToString(folders.status());
+    if (sealed()) keys_->AllowPlainFolders();
     for (const auto& [id, folder] : *folders) process(id).disk().Restore(folder);
   }
   for (const NodeId id : servers_.founders()) process(id).Start();
@@ -220,6 +232,7 @@ void Cluster::Refound(NodeId founder, int joiners, uint32_t shards) {
   options_.elastic = {};
   configured_.clear();
   refounded_ = true;
+  if (sealed()) keys_->AllowPlainFolders();
 }
 
 node::Node* Cluster::node(NodeId node) const {
@@ -322,7 +335,8 @@ Status Cluster::CheckCutsEnded(const std::vector<NodeId>& nodes) const {
 
 void Cluster::OnStopped(NodeId node, const Status& why, bool starting) {
   ++self_stops_;
-  const bool damage = absl::IsDataLoss(why) && process(node).broken();
+  const bool keys_lost = sealed() && starting && absl::IsFailedPrecondition(why) && keys_->HasLostKeyring(node);
+  const bool damage = (absl::IsDataLoss(why) || keys_lost) && process(node).broken();
   const bool lie = absl::IsDataLoss(why) && process(node).disk().lied();
   // A full disk ends no node, but one may have to wait for space to start.
   const bool disk = absl::IsUnavailable(why) || (starting && absl::IsResourceExhausted(why));

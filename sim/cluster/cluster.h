@@ -80,7 +80,7 @@ struct ClusterOptions {
   // Whether the nodes route round broken links. By default half of the seeds do, so that the others
   // still show Raft and the transactions a partial partition that lasts.
   std::optional<bool> detours;
-  // Whether the nodes have a master key and encrypt their folders (sealing.h).
+  // Whether the nodes have a master key and encrypt their folders (cluster_keys.h).
   bool sealed = false;
 };
 
@@ -139,6 +139,8 @@ class Cluster {
   uint64_t self_stops() const { return self_stops_; }
 
   bool sealed() const { return options_.sealed; }
+  // Only a sealed cluster has keys.
+  class ClusterKeys& keys() { return *keys_; }
 
  private:
   class NodeProgram;
@@ -154,6 +156,7 @@ class Cluster {
   Status violation_;
   uint64_t self_stops_ = 0;
   std::function<void(node::NodeOptions*)> adjust_;
+  std::shared_ptr<class ClusterKeys> keys_;
 };
 
 }  // namespace quadraft::sim

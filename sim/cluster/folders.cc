@@ -10,6 +10,7 @@
 #include "node/backup/restore.h"
 #include "node/recovery/quorum_loss_recovery.h"
 #include "node/shard/storage.h"
+#include "sim/cluster/cluster_keys.h"
 #include "sim/cluster/server_set.h"
 #include "sim/world/scratch_env.h"
 #include "store/backup/record.h"
@@ -121,7 +122,10 @@ StatusOr<SimDisk::Image> RestoredFolder(std::string_view backup, NodeId node, ui
 StatusOr<Recovered> RecoveredFolder(const SimDisk::Image& survivor, NodeId node, uint64_t seed) {
   ScratchEnv env(seed);
   env.sim_disk().Restore(survivor);
-  QR_ASSIGN_OR_RETURN(const auto opened, node::QuorumLossRecovery::Open(env, node));
+  node::SealedEnv sealed(env, SimMasterKeys());
+  QR_RETURN_IF_ERROR(RunOnScratch(env, sealed.Unlock(node::SealedEnv::Start::kAsItIs, {})));
+  Env& unlocked = sealed.folder().keyring() ? static_cast<Env&>(sealed) : env;
+  QR_ASSIGN_OR_RETURN(const auto opened, node::QuorumLossRecovery::Open(unlocked, node));
   const size_t torn = opened->transaction_damage().torn.size();
   QR_RETURN_IF_ERROR(RunOnScratch(env, opened->FoundCluster()));
   return Recovered{.image = env.sim_disk().TakeImage(), .torn_transactions = torn};

@@ -15,8 +15,11 @@ constexpr std::string_view kSegmentSuffix = ".log";
 }  // namespace
 
 bool HarmIsNoticed(const SimDisk& disk) {
-  const store::HighWater mark =
-      store::ParseHighWater(disk.Peek(std::string(kLogPrefix).append(store::kHighWaterName)));
+  const std::string path = std::string(kLogPrefix).append(store::kHighWaterName);
+  return HarmIsNoticed(disk, store::ParseHighWater(disk.Peek(path)));
+}
+
+bool HarmIsNoticed(const SimDisk& disk, const store::HighWater& mark) {
   bool log_harmed = false, promises_harmed = false;
   for (const SimDisk::Harm& harm : disk.Harms()) {
     if (!harm.path.starts_with(kLogPrefix)) continue;

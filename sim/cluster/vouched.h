@@ -11,11 +11,14 @@
 #define QUADRAFT_SIM_CLUSTER_VOUCHED_H_
 
 #include "sim/world/disk.h"
+#include "store/log/high_water.h"
 
 namespace quadraft::sim {
 
 // By what lies on the disk now.
 bool HarmIsNoticed(const SimDisk& disk);
+// The same for an encrypted disk. `mark.bytes` is an offset in the segment as it is stored.
+bool HarmIsNoticed(const SimDisk& disk, const store::HighWater& mark);
 
 }  // namespace quadraft::sim
 

@@ -10,6 +10,8 @@
 #include "sim/checkers/replica_checker.h"
 #include "sim/checkers/shard_history.h"
 #include "sim/checkers/state_checker.h"
+#include "sim/cluster/cluster_keys.h"
+#include "sim/explore/key_changes.h"
 #include "sim/explore/large_update.h"
 #include "sim/explore/server_command.h"
 #include "sim/workloads/client_workload.h"
@@ -103,6 +105,7 @@ ClusterOptions MakeOptions(const Settings& settings, std::string_view first_admi
   options.first_admin_token = first_admin_token;
   options.nodes = static_cast<int>(settings["nodes"]);
   options.shards = static_cast<uint32_t>(settings["shards"]);
+  options.sealed = settings["sealed"] != 0;
   options.one_leader = settings["shards.one-leader"] != 0;
   options.first_index = FirstIndex(settings);
   options.elastic = MakeElasticOptions(settings);
@@ -156,6 +159,9 @@ SettingTable WithClusterSettings(SettingTable more) {
       {"layout.step-items", "terms or rows in one step of a conversion", 1, 65'536, 65'536,
        [](Random& random) { return random.Between(32, 512); }},
       {"layout.interrupted", "1: nodes crash during some conversions", 0, 1, 0, [](Random& random) { return int64_t{!random.OneIn(3)}; }},
+      {"sealed", "1: the nodes encrypt their folders", 0, 1, 0, [](Random& random) { return int64_t{random.OneIn(2)}; }},
+      {"sealed.changes", "if they do, an operator 1 rotates their keys, or 2 also turns encryption off and on", 0, 2, 0,
+       [](Random& random) { return random.OneIn(2) ? 0 : random.Between(1, 2); }},
       {"disks.full-ms", "after the repair all disks are nearly full for so long", 0, 60'000, 0,
        [](Random& random) { return random.OneIn(24) ? random.Between(200, 800) : 0; }},
       {"compaction", "an operator asks for compactions: 1 without erasure, 2 with it", 0, 2, 0, nullptr},
@@ -213,6 +219,8 @@ ClusterScenario::ClusterScenario(const ScenarioContext& context, std::string_vie
   std::vector<std::string> authorizations;
   if (logins_) authorizations = {StrCat("Bearer ", first_admin_token), AdminAuthorization()};
   if (settings_["compaction"] != 0) compactions_.emplace(world_, &cluster_, settings_["compaction"] == 2, authorizations);
+  if (cluster_.sealed() && settings_["sealed.changes"] != 0)
+    key_changes_ = std::make_shared<KeyChanges>(world_, &cluster_, settings_["sealed.changes"] == 2, authorizations);
   if (!cluster_.elastic()) return;
   ElasticOperator::Options options{.grow_at = milliseconds(settings_["elastic.grow-ms"]),
                                    .authorizations = std::move(authorizations),
@@ -415,12 +423,14 @@ void ClusterScenario::Configure(NodeId id, const ServerConfig& server) {
   Limit(known, &options.replica);
   if (server.small_memory) options.kv.write_buffer_bytes = options.kv.block_cache_bytes = 16 << 10;
   cluster_.Configure(id, std::move(options));
+  if (cluster_.sealed()) cluster_.keys().SetWrongKey(id, server.wrong_key);
 }
 
 void ClusterScenario::Start() {
   cluster_.StartAll();
   if (cluster_.elastic()) elastic_operator_->Start();
   if (compactions_) compactions_->Start();
+  if (key_changes_) key_changes_->Start();
   if (settings_["elastic.calm"] != 0) world_->After(kFoundedAfter, [this] { calm_ = work_before_.empty(); });
   AskCurrent();
   for (const auto& workload : workloads_) workload->Start();
@@ -435,6 +445,7 @@ Status ClusterScenario::Violation() const {
 
 void ClusterScenario::BeginRepair(const std::vector<NodeId>& core) {
   calm_ = false;
+  if (key_changes_) key_changes_->Stop();
   core_ = core;
   work_before_.clear();
   std::vector<std::string> addresses;
@@ -461,6 +472,7 @@ bool ClusterScenario::Progressed() const {
 
 Status ClusterScenario::Strain(RunClock& clock) {
   if (cluster_.elastic()) QR_RETURN_IF_ERROR(AwaitMoves(clock));
+  if (cluster_.sealed()) QR_RETURN_IF_ERROR(AwaitSweeps(clock, cluster_, core_));
   if (compactions_) QR_RETURN_IF_ERROR(compactions_->Finish(clock, core_.front()));
   if (settings_["large-update.kb"] != 0) {
     QR_RETURN_IF_ERROR(RunLargeUpdate({.world = *world_,

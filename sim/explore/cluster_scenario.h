@@ -132,6 +132,7 @@ class ClusterScenario : public Scenario {
   std::optional<OperatorClient> operator_;  // Only in runs that need it.
   std::unique_ptr<ElasticOperator> elastic_operator_;  // Null unless the first cluster is elastic.
   std::optional<Compactions> compactions_;  // Only in runs that have them.
+  std::shared_ptr<class KeyChanges> key_changes_;  // Only in runs that have them.
   std::unique_ptr<IncrementChecker> increments_;  // Null unless TakeIncrements was called.
   Duration load_before_loss_{0};
   LogIndex oldest_kept_;  // The oldest version that the new cluster may begin with.

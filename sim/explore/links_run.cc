@@ -78,11 +78,12 @@ class PathWriters : public Program {
   std::vector<std::unique_ptr<http::HttpClient>> clients_;
 };
 
-ClusterOptions DrawLinksCluster(LastingFailure failure, Random& random) {
+ClusterOptions DrawLinksCluster(LastingFailure failure, Random& random, bool sealed) {
   ClusterOptions options{.nodes = kLinksNodes,
                          .shards = static_cast<uint32_t>(random.Between(3, 5))};
   options.replica = Settings(&ServerSettings()).ReplicaOptions();
   options.spares = 0;
+  options.sealed = sealed;
   options.detours = failure != LastingFailure::kLinkWithoutDetours;
   if (failure != LastingFailure::kLinks || !random.OneIn(4)) {
     options.elastic = {.replicas = 3, .report_interval = milliseconds(300)};
@@ -103,7 +104,7 @@ class LinksRun : public RunClock {
       : world_(options.seed, {.print_logs = options.print_logs, .print_level = options.log_level}),
         random_(world_.random("sim/links")),
         failure_(DrawLastingFailure(random_)),
-        cluster_(&world_, DrawLinksCluster(failure_, random_)),
+        cluster_(&world_, DrawLinksCluster(failure_, random_, world_.random("sim/sealed").OneIn(2))),
         client_(&world_) {}
 
   RunReport Run() {

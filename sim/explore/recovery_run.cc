@@ -73,13 +73,14 @@ class NumberWriters : public Program {
   std::vector<std::unique_ptr<http::HttpClient>> clients_;
 };
 
-ClusterOptions DrawRecoveryCluster(Random& random) {
+ClusterOptions DrawRecoveryCluster(Random& random, bool sealed) {
   ClusterOptions options{.nodes = kRecoveryNodes,
                          .shards = static_cast<uint32_t>(random.Between(3, 4))};
   options.replica = Settings(&ServerSettings()).ReplicaOptions();
   options.elastic = {.replicas = random.OneIn(3) ? 5u : 3u, .report_interval = milliseconds(300)};
   options.transactions.outcomes_kept = seconds(random.OneIn(4) ? 120 : 1);
   options.spares = 0;
+  options.sealed = sealed;
   return options;
 }
 
@@ -88,7 +89,7 @@ class RecoveryRun : public RunClock {
   explicit RecoveryRun(const RunOptions& options)
       : world_(options.seed, {.print_logs = options.print_logs, .print_level = options.log_level}),
         random_(world_.random("sim/recovery")),
-        cluster_(&world_, DrawRecoveryCluster(random_)),
+        cluster_(&world_, DrawRecoveryCluster(random_, world_.random("sim/sealed").OneIn(2))),
         client_(&world_) {}
 
   RunReport Run() {

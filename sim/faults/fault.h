@@ -41,6 +41,7 @@ struct ServerConfig {
   uint64_t draw = 0;           // Not 0: sizes and bounds are drawn anew from this.
   bool small_memory = false;   // Caches, queues and batches of next to nothing.
   bool older_version = false;  // It speaks the wire version before the present one.
+  bool wrong_key = false;      // Its master key is wrong or missing.
 };
 
 // The hands of a fault. Each fault that begins gets a copy of its own, with its own `random`: what
@@ -231,6 +232,7 @@ Closure BeginSymmetricPartition(FaultContext& context);
 Closure BeginTornWrite(FaultContext& context);
 Closure BeginTruncatedFile(FaultContext& context);
 Closure BeginUnsyncedLoss(FaultContext& context);
+Closure BeginWrongKey(FaultContext& context);
 
 }  // namespace quadraft::sim
 

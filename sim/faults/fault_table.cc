@@ -124,6 +124,7 @@ constexpr FaultRow kRows[] = {
     {"truncated-file", "the medium forgets the end of a file", BeginTruncatedFile, false, kBreaks},
     {"unsynced-loss", "a node loses power and all that it had not synced", BeginUnsyncedLoss, false,
      kCountsItself},
+    {"wrong-key", "a node is started with a wrong master key or with none", BeginWrongKey},
 };
 
 }  // namespace

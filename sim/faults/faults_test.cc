@@ -43,7 +43,8 @@ bool Visible(std::string_view name, const Counts& now, const Counts& healthy, Fa
   if (name == "crash-loop" || name == "crash-in-recovery") return now.starts >= 2;
   if (name == "error-in-recovery") return now.starts >= 1;
   if (name == "rolling-restart") return now.starts == 3;
-  if (name == "other-settings" || name == "memory-limit" || name == "mixed-versions") {
+  if (name == "other-settings" || name == "memory-limit" || name == "mixed-versions" ||
+      name == "wrong-key") {
     return now.starts > 0 && !world.settings.empty();
   }
   if (name == "leader-transfer") return world.commands[ServerCommand::kTransferLeadership] > 0;
