@@ -79,8 +79,8 @@ completes() { # expected offers, words
 completes backup bac
 completes backup help bac
 completes --query-timeout start --query-ti
-completes restore backup re
-completes restore backup -e http : //n1 : 8001 re
+completes 'restore rekey' backup re
+completes 'restore rekey' backup -e http : //n1 : 8001 re
 completes '' backup create re # A file: the shell's default does that.
 completes '' backup --data re
 completes 'table tsv ttl' query -o t
