@@ -66,7 +66,8 @@ StatusOr<std::unique_ptr<File>> OverlayDisk::Open(std::string_view path, OpenMod
 
 // A recovery reads a file before it changes it, and then keeps only the sound beginning.
 StatusOr<std::unique_ptr<File>> OverlayDisk::OpenForRecovery(std::string_view path) {
-  return changed_.contains(path) ? Open(path, OpenMode::kRead) : quadraft::OpenForRecovery(below_, path);
+  return changed_.contains(path) ? Open(path, OpenMode::kRead)
+                                 : quadraft::OpenForRecovery(below_, path);
 }
 
 Status OverlayDisk::Remove(std::string_view path) {

@@ -474,8 +474,8 @@ constexpr Setting kAccess[] = {
      .standard = "false",
      .says = "Suppress the warning that every client that reaches this node has full access."},
 #include "core/settings/compliance_settings.inc"
-#include "core/settings/sealing_settings.inc"
 #include "core/settings/privacy_settings.inc"
+#include "core/settings/sealing_settings.inc"
 };
 
 constexpr Setting kLogins[] = {

@@ -30,7 +30,7 @@ bool CanBePassed(std::string_view credential, size_t bytes_max) {
 
 // The errors quote nothing of the output, in which a faulty program may repeat the credential.
 StatusOr<auth::Principal> ReadCommandOutput(std::string_view output) {
-  const Status malformed = InvalidArgument(
+  Status malformed = InvalidArgument(
       R"(it must print {"user": "NAME"} or {"user": "NAME", "groups": ["GROUP", ...]}, )"
       "with no other member");
   const StatusOr<nlohmann::json> object = ReadSmallObject(output);

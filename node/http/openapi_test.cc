@@ -14,8 +14,10 @@
 #include "absl/strings/escaping.h"
 #include "core/auth/encoding.h"
 #include "core/auth/totp.h"
+#include "core/keys/memory_key_provider.h"
 #include "net/http/percent.h"
 #include "node/alerts/config.h"
+#include "node/keys/sealed_env.h"
 #include "node/testing/sim_cluster.h"
 #include "node/testing/web_receiver.h"
 #include "sparql/protocol/negotiate.h"
@@ -173,6 +175,8 @@ class OpenApiTest : public testing::Test {
                                    "- {name: hook, kind: webhook, url: 'http://receiver/hook'}\n")
                     .ok());
     options->alerts = config;
+    options->master_keys = std::make_shared<const MasterKeys>(MasterKeys{
+        .master = std::make_shared<keys::MemoryKeyProvider>("master"), .old_master = nullptr});
     options->auth_required = true;
     options->logins.first_admin_token = "qr_first-admin_0123";
     options->logins.issuer.issuer = "http://receiver";
@@ -410,6 +414,32 @@ class OpenApiTest : public testing::Test {
     Get("/sagas/order", 404);
   }
 
+  void UseErasures() {
+    constexpr char kFormType[] = "application/x-www-form-urlencoded";
+    Get("/backup/erasures", 204);
+    Send("PUT", "/expiry?graph=urn:g&after=86400&erase=true", 200);
+    Get("/expiry");
+    for (const int status : {204, 404}) Send("DELETE", "/expiry?graph=urn:g", status);
+    Send("PUT",
+         StrCat("/backup/place?name=/backups&last=", Hash128().ToHex(),
+                "&oldest-backup=1&oldest-time=1&oldest-index=1"),
+         204);
+    Send("POST", "/update", 200, kUpdateType, "INSERT DATA { <urn:erased> <urn:p> 1 }");
+    Send("POST", "/export", 200, kFormType, "subject=urn:erased");
+    Send("POST", "/erasures?dry-run=true", 200, kFormType, "subject=urn:erased");
+    Send("POST", "/erasures", 200, kFormType, "subject=urn:erased");
+    Send("POST", "/erasures", 400, kFormType, "");
+    Get("/erasures");
+    Get("/backup/erasures?known=0");
+    for (const int status : {204, 404}) Send("DELETE", "/backup/place?name=/backups", status);
+  }
+
+  void UseKeys() {
+    Send("PUT", "/settings/encryption", 200, kPlainType, "on");
+    Send("POST", "/keys/rotate", 200);
+    Get("/keys");
+  }
+
   void UseLogins() {
     const std::string login = json{{"user", "root"}, {"password", kRootPassword}}.dump();
     Send("POST", "/login", 204, kJsonType, login);
@@ -614,6 +644,8 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   Get("/backup");
   UseFeeds();
   UseSagas();
+  UseErasures();
+  UseKeys();
   UseMonitoring();
   CancelQuery();
   Administer();

@@ -34,7 +34,7 @@ class PrivacyForm {
                                   std::initializer_list<std::string_view> names) {
     std::string known;
     for (const std::string_view name : names) StrAppend(&known, known.empty() ? "" : ", ", name);
-    const Status wrong =
+    Status wrong =
         known.empty()
             ? InvalidArgument("this request takes no parameters in its URL")
             : InvalidArgument("expected URL-encoded fields of up to ", kPrivacyFormBytesMax,
@@ -67,7 +67,7 @@ class PrivacyForm {
   }
 
   StatusOr<std::string> Iri(const std::string& name) const {
-    const std::string text = Text(name);
+    std::string text = Text(name);
     if (rdf::CheckedIri(text).ok()) return text;
     return InvalidArgument(name, " must be an absolute IRI without angle brackets or spaces, such ",
                            "as http://example.org/alice");
@@ -114,7 +114,7 @@ StatusOr<std::optional<uint64_t>> DecodeKnownEntries(std::string_view query) {
 }
 
 StatusOr<PrivacyForm> DecodePlaceQuery(std::string_view query, bool forgets) {
-  QR_ASSIGN_OR_RETURN(const auto form,
+  QR_ASSIGN_OR_RETURN(auto form,
                       forgets ? PrivacyForm::Of(query, {"name"})
                               : PrivacyForm::Of(query, {"name", "cluster", "last", "oldest-backup",
                                                         "oldest-time", "oldest-index"}));

@@ -104,7 +104,8 @@ class LinksRun : public RunClock {
       : world_(options.seed, {.print_logs = options.print_logs, .print_level = options.log_level}),
         random_(world_.random("sim/links")),
         failure_(DrawLastingFailure(random_)),
-        cluster_(&world_, DrawLinksCluster(failure_, random_, world_.random("sim/sealed").OneIn(2))),
+        cluster_(&world_,
+                 DrawLinksCluster(failure_, random_, world_.random("sim/sealed").OneIn(2))),
         client_(&world_) {}
 
   RunReport Run() {

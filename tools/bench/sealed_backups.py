@@ -58,7 +58,7 @@ def compare(cluster: Cluster, options: argparse.Namespace) -> None:
     await_quiet(pids, options.settle)
     key.touch(mode=0o600)
     key.write_text(secrets.token_hex(32), encoding="ascii")
-    kinds = [("plain", []), ("sealed", ["--backup-key", f"file:{key}"])]
+    kinds: list[tuple[str, list[str]]] = [("plain", []), ("sealed", ["--backup-key", f"file:{key}"])]
     samples: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
     for number in range(options.rounds):
         for kind, flags in kinds if number % 2 == 0 else kinds[::-1]:

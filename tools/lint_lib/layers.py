@@ -56,16 +56,16 @@ for room, below in NODE_ROOMS.items():
 # The same for the commands of the program.
 CLI_ROOMS = {
     "common": [],
+    "keys": ["common"],
     "server": ["common", "keys"],
     "data": ["common"],
     "applications": ["common"],
     "backup": ["common", "keys"],
-    "protection": ["common", "admin", "applications", "backup", "keys"],
-    "keys": ["common"],
     "gen": ["common"],
     "partition": ["common"],
     "admin": ["common", "backup", "keys"],
     "security": ["common", "server", "keys"],
+    "protection": ["common", "admin", "applications", "backup", "keys"],
 }
 for room, below in CLI_ROOMS.items():
     LAYERS[f"tools/cli/{room}"] = ["core", "store", "sparql", "node", "net", "tools/console"] + [f"tools/cli/{one}" for one in [room, *below]]

@@ -199,9 +199,9 @@ Task<Status> CheckFirstWantedBackup(BackupStore& store, const PrunePlan& plan) {
       const StatusOr<std::string> bytes = co_await store.Get(name);
       if (absl::IsNotFound(bytes.status())) co_return OkStatus();
       if (!absl::IsDataLoss(bytes.status())) QR_CO_RETURN_IF_ERROR(bytes.status());
-      const Status intact =
-          bytes.ok() ? Annotate(store::DecodeBackupPiece(*bytes, piece).status(), name)
-                     : bytes.status();
+      const Status intact = bytes.ok()
+                                ? Annotate(store::DecodeBackupPiece(*bytes, piece).status(), name)
+                                : bytes.status();
       if (intact.ok()) continue;
       co_return FailedPrecondition("nothing was deleted, because backup ", plan.first_wanted,
                                    " cannot be restored: ", Message(intact),

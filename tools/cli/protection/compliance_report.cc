@@ -16,9 +16,11 @@ using ReportTable = std::vector<std::vector<std::string>>;
 
 std::string ReportCell(const nlohmann::json& row, const char* name) {
   const auto found = row.find(name);
-  if (found == row.end() || *found == "") return "-";
+  if (found == row.end()) return "-";
   if (found->is_boolean()) return *found == true ? "yes" : "no";
-  return found->is_string() ? rdf::Visible(found->get<std::string>()) : found->dump();
+  if (!found->is_string()) return found->dump();
+  const std::string text = found->get<std::string>();
+  return text.empty() ? "-" : rdf::Visible(text);
 }
 
 // Leaves out the fraction of the second.

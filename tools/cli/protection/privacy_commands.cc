@@ -34,7 +34,7 @@ StatusOr<std::string> ExpiryQueryOf(const GraphOptions& options) {
   if (options.iri.empty() || options.after.empty() != options.cancel)
     return InvalidArgument("graph expire takes an IRI, and either --after TIME or --cancel");
   QR_ASSIGN_OR_RETURN(const std::string iri, IriOfArgument(options.iri));
-  const std::string query = StrCat("graph=", http::PercentEncode(iri));
+  std::string query = StrCat("graph=", http::PercentEncode(iri));
   if (options.cancel) return query;
   const StatusOr<int64_t> after_ms = promql::ParseDuration(options.after);
   if (!after_ms.ok() || *after_ms <= 0 || *after_ms % 1000 != 0)

@@ -135,7 +135,7 @@ void SetCommand(const StartOptions& options, node::LoginOptions* logins) {
 
 // Returns the header's name in lower case, as requests have it.
 StatusOr<std::string> ProxyHeaderOf(std::string_view flag, const std::string& name) {
-  const std::string lower = absl::AsciiStrToLower(name);
+  std::string lower = absl::AsciiStrToLower(name);
   if (lower.empty() ||
       lower.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
     return InvalidArgument(flag, ": \"", name,

@@ -94,9 +94,9 @@ Status CheckTlsFiles(const SettingsInForce& settings, net::TlsUse use, const net
 Status CheckTlsSettings(const SettingsInForce& settings, const net::TlsOptions& tls) {
   QR_RETURN_IF_ERROR(CheckTlsFiles(settings, net::TlsUse::kServer, tls.server, tls.policy,
                                    {"tls-cert", "tls-key", "tls-client-ca", "tls-crl"}));
-  QR_RETURN_IF_ERROR(
-      CheckTlsFiles(settings, net::TlsUse::kPeers, tls.peers, tls.policy,
-                    {"peer-cert", "peer-key", "peer-ca", "peer-crl", "peer-secret", "tls-cert", "tls-key"}));
+  QR_RETURN_IF_ERROR(CheckTlsFiles(
+      settings, net::TlsUse::kPeers, tls.peers, tls.policy,
+      {"peer-cert", "peer-key", "peer-ca", "peer-crl", "peer-secret", "tls-cert", "tls-key"}));
   return CheckTlsFiles(settings, net::TlsUse::kClient, tls.client, tls.policy, {"tls-ca"});
 }
 
@@ -164,9 +164,9 @@ Status CheckProfile(const SettingsInForce& settings) {
        {std::tuple("tls-cert", options.tls_cert, options.tls_key),
         std::tuple("peer-cert", options.peer_cert, options.peer_key)}) {
     if (certificate.empty()) continue;
-    const auto loaded = net::TlsContext::Load(net::TlsUse::kServer,
-                                              {.certificate = certificate, .key = key},
-                                              {.tls13_only = true, .strong_keys = true});
+    const auto loaded =
+        net::TlsContext::Load(net::TlsUse::kServer, {.certificate = certificate, .key = key},
+                              {.tls13_only = true, .strong_keys = true});
     if (!loaded.ok()) gaps.push_back(StrCat(name, ": ", Message(loaded.status())));
   }
   // Other faults of the receivers' file are reported later, as under any profile.
