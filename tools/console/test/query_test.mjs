@@ -338,9 +338,12 @@ test("a change of the text withdraws the question about an update", async () => 
   assert.equal(await left(), 5);
 
   // A preview that is still under way when the text changes asks no question either.
-  await page.route(/dry-run/, () => undefined, { times: 1 });
+  let hold;
+  const held = new Promise((resolve) => (hold = resolve));
+  await page.route(/dry-run/, () => hold(), { times: 1 });
   await page.keyboard.press("ControlOrMeta+Enter");
   await page.getByText("Finding out what would change").waitFor();
+  await held; // If the page gave up this request first, the route would hold the next one.
   await page.keyboard.type(" ");
   await page.getByText("The text has changed").waitFor();
 
