@@ -310,6 +310,8 @@ uint64_t Replica::Advance(MonotonicTime now) {
     if (!output_again_) break;
   }
   if (!shared_.fault.ok()) return sync_id;
+  // A new leader's log may reach back far enough. The rest of the snapshot would then be ignored.
+  if (receiver_ && receiver_->index() <= raft_.commit()) receiver_.reset();
   Apply();
   AnswerReads();
   FailLostProposals(now);

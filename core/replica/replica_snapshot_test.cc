@@ -216,6 +216,28 @@ TEST(ReplicaSnapshot, WhatWasTransferredIsNotSentAgain) {
   }
 }
 
+TEST(ReplicaSnapshot, FollowerThatCatchesUpByTheLogDropsAnUnfinishedSnapshot) {
+  Options options = SmallLog();
+  options.snapshot_bytes_per_second_max = 2'000;  // The whole snapshot would take five seconds.
+  TestCluster cluster(3, 8, options);
+  const int leader = cluster.WaitForLeader(), follower = cluster.Follower();
+  const int keeps_log = 6 - leader - follower;
+  cluster.options_of[keeps_log].retained_entries_max = 10'000;
+  cluster.process(keeps_log).Crash();
+  cluster.Restart(keeps_log);
+  cluster.process(follower).Crash();
+  Write(cluster, 1000);
+  cluster.Restart(follower);
+  const auto receives = [&] { return cluster.up(follower) && cluster.host(follower).status(kGroup).snapshot_receiving; };
+  ASSERT_TRUE(cluster.world.RunUntilTrue(receives, seconds(5)));
+  ASSERT_TRUE(cluster.host(leader).TransferLeadership(kGroup, NodeId(keeps_log)).ok());
+  ASSERT_TRUE(cluster.Converge(seconds(5)));
+  cluster.world.RunFor(seconds(1));
+  EXPECT_EQ(cluster.host(follower).counters().snapshots_installed, 0u);
+  EXPECT_FALSE(receives());
+  EXPECT_TRUE(cluster.host(follower).status(kGroup).caught_up);
+}
+
 TEST(ReplicaSnapshot, OlderMembersSendAndGetWholeSnapshots) {
   for (const bool receiver_is_old : {true, false}) {
     SCOPED_TRACE(receiver_is_old);

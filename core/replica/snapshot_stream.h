@@ -113,6 +113,7 @@ class SnapshotReceiver {
   StatusOr<bool> Add(const raft::SnapshotChunk& chunk, MonotonicTime now);
   uint64_t next_offset() const { return next_offset_; }
   NodeId from() const { return from_; }
+  LogIndex index() const { return index_; }
   MonotonicTime begun() const { return begun_; }
   MonotonicTime last_heard() const { return last_heard_; }
   SnapshotWriter& writer() { return *writer_; }
