@@ -26,8 +26,9 @@ using nlohmann::ordered_json;
 // whole path is one.
 std::string WithoutSecrets(const std::string& name, const std::string& value) {
   if (value.starts_with("pkcs11:")) return "pkcs11:_";
-  if (value.starts_with("exec:") || value.starts_with("command:")) {
-    const size_t end = value.find(' ');
+  if (name == "auth-command" || value.starts_with("exec:") || value.starts_with("command:")) {
+    // A shell command may begin with the assignment of a variable.
+    const size_t end = value.find_first_of(" \t\n=");
     return end == std::string::npos ? value : value.substr(0, end) + " _";
   }
   const size_t host = value.find("://");
