@@ -407,10 +407,6 @@ void AddCommands(CLI::App* app, AllOptions* all) {
 }
 
 int RunCommand(CLI::App* app, const std::string& name, const AllOptions& all) {
-  for (const CLI::App* subcommand : app->get_subcommand(name)->get_subcommands()) {
-    const auto found = all.others.find(name + " " + subcommand->get_name());
-    if (found != all.others.end()) return found->second();
-  }
   if (const auto found = all.others.find("audit " + all.audit.verb); name == "audit" && found != all.others.end()) return found->second();
   if (const auto found = all.others.find(name); found != all.others.end()) return found->second();
   if (name == "start") return RunStart(all.start);
