@@ -68,6 +68,9 @@ void Node::MakeRoutes() {
   handlers_ = std::make_unique<Handlers>();
   AddDataHandlers();
   AddOperatorHandlers();
+  handlers_->Get<AdminHandler>().AddSettingCheck([this](txn::RecordChange change) {
+    return CheckProfileAllows(*live_settings_, std::move(change));
+  });
   MakeHistory();
   MakeInteractive();
   MakeFeeds();
@@ -171,9 +174,6 @@ void Node::AddOperatorHandlers() {
                                 .placement = placement_.get(),
                                 .snapshots = snapshots_.get(),
                                 .queries = queries_.get()});
-  handlers_->Get<AdminHandler>().AddSettingCheck([this](txn::RecordChange change) {
-    return CheckProfileAllows(*live_settings_, std::move(change));
-  });
   handlers_->Add<PlacementHandler>({.env = env_,
                                     .tasks = tasks_,
                                     .placement = *placement_,

@@ -197,7 +197,8 @@ Task<Status> Keys::RequestRotation(MonotonicTime deadline) {
     co_return FailedPrecondition(
         "nothing was done: the cluster is not encrypted; run `quadraft config set encryption on`");
   }
-  // Of two concurrent requests, both began before the rotation that either of them causes.
+  // Concurrent requests may write the same number. One rotation then serves them all, because it
+  // begins after each of them was made.
   std::vector<txn::RecordChange> changes;
   changes.push_back({std::string(kRotationRecord), StrCat(policy.rotation() + 1)});
   co_return co_await parts_.metadata.Change(std::move(changes), deadline);

@@ -183,7 +183,7 @@ Task<Status> Eraser::AddEntry(const EraseRequest& request, Round* round, Optimis
   for (const rdf::Term& term : round->selected.terms) {
     if (term.is_blank()) entry.terms.push_back(privacy::KeyedHashOfTerm(entry.key, term));
   }
-  // Of two erasures that choose the same number, only one commits.
+  // If two erasures choose the same number, this read lets only one of them commit.
   commit->reads.push_back(PatternOfErasure(entry.number));
   commit->internal_writes.inserts.push_back(ErasureQuad(entry));
   co_return OkStatus();

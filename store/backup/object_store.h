@@ -56,8 +56,8 @@ class ObjectStore {
   // No other schedule starts there as long as the result lives. Returns FailedPrecondition if one
   // is running. A bucket cannot tell.
   virtual StatusOr<std::shared_ptr<void>> LockSchedule() { return std::shared_ptr<void>(); }
-  // Nobody else takes a backup there as long as what it returns lives. FailedPrecondition: somebody
-  // does. A bucket has no locks: there PutNew stops the second command.
+  // No other command takes a backup there as long as the result lives. Returns FailedPrecondition
+  // if one is doing so. A bucket has no locks, so PutNew stops the second command there.
   virtual StatusOr<std::shared_ptr<void>> Lock() { return std::shared_ptr<void>(); }
 
   // The rest matters only to a store that seals its objects (sealed_place.h).
