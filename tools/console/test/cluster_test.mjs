@@ -46,6 +46,11 @@ test("every node is seen, with what it does and has left", async () => {
   assert.equal(await page.getByRole("link", { name: nodes.http(2) }).getAttribute("href"), `${nodes.http(2)}/console/#/cluster`);
 });
 
+test("a disk with less than a tenth of free space is pointed out", async () => {
+  const page = await open("#/cluster", { at: consoles[0], freeShare: 0.09 });
+  await verdict(page).getByRole("status").getByText("The disk of node 1 is nearly full.").waitFor();
+});
+
 test("a running query is seen with what it takes, and cancelled", async () => {
   const page = await open("#/cluster?part=queries", { at: consoles[0] });
   await page.getByText("No query runs here now.").waitFor();

@@ -26,8 +26,21 @@ after(async () => {
   for (const { errors } of pages) assert.deepEqual(errors, []);
 });
 
+// The nodes report the file system of the machine that runs the tests, and the console warns when
+// that is nearly full. This runs in the page, and gives each disk the same share of free space.
+function fixFreeSpace(share) {
+  const original = globalThis.fetch;
+  globalThis.fetch = async (path, options) => {
+    const response = await original(path, options);
+    if (path !== "/cluster" || !response.ok) return response;
+    const cluster = await response.json();
+    for (const { disk } of cluster.nodes) if (disk?.total_bytes) disk.free_bytes = disk.total_bytes * share;
+    return Response.json(cluster);
+  };
+}
+
 // `at`: another console than the one that the test was given.
-export async function open(place = "", { at = base, width = 1280, height = 800, dark = false } = {}) {
+export async function open(place = "", { at = base, width = 1280, height = 800, dark = false, freeShare = 0.5 } = {}) {
   browser ??= await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium", args: ["--no-sandbox"] });
   const context = await browser.newContext({
     viewport: { width, height },
@@ -35,6 +48,7 @@ export async function open(place = "", { at = base, width = 1280, height = 800, 
     bypassCSP: false,
     permissions: ["clipboard-read", "clipboard-write"],
   });
+  await context.addInitScript(fixFreeSpace, freeShare);
   const page = await context.newPage();
   const errors = [];
   page.on("pageerror", (error) => errors.push(String(error)));
