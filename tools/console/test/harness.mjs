@@ -62,6 +62,13 @@ export async function open(place = "", { at = base, width = 1280, height = 800, 
   return page;
 }
 
+export async function logIn(page, user, password) {
+  const form = page.getByRole("dialog", { name: "Log in" });
+  await form.getByLabel("User").fill(user);
+  await form.getByLabel("Password").fill(password);
+  await form.getByLabel("Password").press("Enter");
+}
+
 export async function accessible(page) {
   // Through the debugger, which the page's policy does not bind.
   await page.evaluate(axe);

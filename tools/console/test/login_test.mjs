@@ -1,9 +1,8 @@
 // People log in, change how they do it, and lose nothing when a session ends.
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { before, test } from "node:test";
-import { accessible, open, shot } from "./harness.mjs";
+import { accessible, logIn as logInWith, open, shot } from "./harness.mjs";
 import { startNodes } from "./nodes.mjs";
 import { readQr } from "./qr_read.mjs";
 
@@ -17,30 +16,16 @@ async function ask(method, path, body) {
   assert.ok(answer.ok, `${method} ${path}: ${await answer.text()}`);
 }
 
-// It is there as soon as the new cluster keeps accounts.
-async function firstToken() {
-  for (;;) {
-    const text = await readFile(`${nodes.data(1)}/admin-token`, "utf8").catch(() => "");
-    if (text) return text.trim();
-    await new Promise((done) => setTimeout(done, 50));
-  }
-}
-
 before(async () => {
   nodes = await startNodes(1, ["--auth", "required"]);
   at = await nodes.console(1);
-  admin = `Bearer ${await firstToken()}`;
+  admin = `Bearer ${await nodes.firstToken(1)}`;
   await ask("PUT", "/users/root", { role: "admin", password });
   admin = `Basic ${btoa(`root:${password}`)}`;
   for (const [name, role] of [["rita", "reader"], ["walter", "writer"], ["otto", "operator"]]) await ask("PUT", `/users/${name}`, { role, password });
 });
 
-async function logIn(page, user, also = password) {
-  const form = page.getByRole("dialog", { name: "Log in" });
-  await form.getByLabel("User").fill(user);
-  await form.getByLabel("Password").fill(also);
-  await form.getByLabel("Password").press("Enter");
-}
+const logIn = (page, user, also = password) => logInWith(page, user, also);
 const code = (page) => page.getByLabel("One-time code");
 
 test("a wrong password is said to be wrong, and the right one leads to the page that was asked for", async () => {

@@ -83,6 +83,15 @@ async function consoleOver(http, log) {
   return `http://127.0.0.1:${port}/console/`;
 }
 
+// The file is there as soon as a new cluster keeps accounts.
+async function firstTokenIn(data) {
+  for (;;) {
+    const text = await readFile(join(data, "admin-token"), "utf8").catch(() => "");
+    if (text) return text.trim();
+    await new Promise((done) => setTimeout(done, 50));
+  }
+}
+
 export async function startSimulator(more = []) {
   assert.ok(process.env.QUADRAFT_SIM, "QUADRAFT_SIM has to name the simulator's program");
   const folder = await newFolder();
@@ -113,6 +122,7 @@ export async function startNodes(count, more = []) {
   return {
     http,
     data,
+    firstToken: (node) => firstTokenIn(data(node)),
     start: (node) => (begin(node), ready(node)),
     kill: (node) => ended(running.get(node)),
     console: (node) => consoleOver(http(node), join(folder, `console${node}.log`)),

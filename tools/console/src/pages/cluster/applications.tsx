@@ -1,36 +1,22 @@
 // Lists the open transactions, the named feeds with their lag, the stuck sagas and the triggers of
 // the whole cluster. A user who is not an operator sees only their own.
-import type { ComponentChildren } from "preact";
 import { count, duration } from "../../ui/format";
-import { usePoll } from "../../ui/poll";
-import { ask } from "./api";
 import type { NamedFeed, OpenTransactions, SagaList, Trigger } from "./applications_api";
-import { Missing, Waiting } from "./missing";
+import { PolledSection } from "./polled_section";
 import { Cell, Row, Table } from "./table";
-import { age, nodes } from "./text";
+import { age, moment, nodes } from "./text";
 
 const everyMs = 2000;
-const timeoutMs = 5000; // The node asks other nodes for these lists.
 const rowsMax = 200;
 
 export function Applications() {
   return (
     <>
-      <Polled id="transactions" title="Open transactions" path="/transactions" show={transactions} />
-      <Polled id="feeds" title="Named feeds" path="/feeds" show={feeds} />
-      <Polled id="sagas" title="Stuck sagas" path={`/sagas?state=stuck&limit=${rowsMax}`} show={sagas} />
-      <Polled id="triggers" title="Triggers" path="/triggers" show={triggers} />
+      <PolledSection id="transactions" title="Open transactions" path="/transactions" everyMs={everyMs} show={transactions} />
+      <PolledSection id="feeds" title="Named feeds" path="/feeds" everyMs={everyMs} show={feeds} />
+      <PolledSection id="sagas" title="Stuck sagas" path={`/sagas?state=stuck&limit=${rowsMax}`} everyMs={everyMs} show={sagas} />
+      <PolledSection id="triggers" title="Triggers" path="/triggers" everyMs={everyMs} show={triggers} />
     </>
-  );
-}
-
-function Polled<T>({ id, title, path, show }: { id: string; title: string; path: string; show: (value: T) => ComponentChildren }) {
-  const { value, error } = usePoll((ended) => ask<T>(path, ended, timeoutMs), everyMs);
-  return (
-    <section aria-labelledby={id}>
-      <h2 id={id}>{title}</h2>
-      {error ? <Missing what={title.toLowerCase()} error={error} /> : value === undefined ? <Waiting /> : show(value)}
-    </section>
   );
 }
 
@@ -102,7 +88,7 @@ function sagas({ paused, sagas: stuck, next }: SagaList) {
                 <Cell title="Saga"><code>{one.name}</code></Cell>
                 <Cell title="Id"><code>{one.id}</code></Cell>
                 <Cell title="User">{one.user || "–"}</Cell>
-                <Cell title="Last change">{new Date(one.changed).toLocaleString("en-GB")}</Cell>
+                <Cell title="Last change">{moment(one.changed)}</Cell>
                 <Cell title="Reason">{one.reason ?? "–"}</Cell>
               </Row>
             ))}

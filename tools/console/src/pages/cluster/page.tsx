@@ -12,6 +12,7 @@ import "./cluster.css";
 import { Members } from "./members";
 import { Nodes } from "./nodes";
 import { Moves, ShardMap } from "./placement";
+import { Protection } from "./protection";
 import { Queries } from "./queries";
 import { Shards } from "./shards";
 import { Slow } from "./slow";
@@ -23,6 +24,7 @@ const parts = [
   { part: "alerts", title: "Alerts" },
   { part: "queries", title: "Queries" },
   { part: "applications", title: "Applications" },
+  { part: "protection", title: "Protection" },
   { part: "charts", title: "Charts" },
   { part: "members", title: "Members" },
 ];
@@ -91,6 +93,7 @@ export default function ClusterPage() {
         </>
       )}
       {now.part === "applications" && <Applications />}
+      {now.part === "protection" && <Protection />}
       {now.part === "charts" && <Charts cluster={cluster} hours={params["hours"]} />}
       {now.part === "members" && cluster && <Members cluster={cluster} />}
     </div>

@@ -25,6 +25,11 @@ export function clock(seconds: number): string {
   return new Date(seconds * 1000).toLocaleTimeString("en-GB");
 }
 
+// Formats a date and time that the node has written as in RFC 3339, in the browser's time zone.
+export function moment(text: string): string {
+  return new Date(text).toLocaleString("en-GB");
+}
+
 // The same page at another node. Addresses come from the cluster, so only such that a browser may follow count.
 export function consoleAt(http: string | undefined, place: string): string | undefined {
   if (!http || !URL.canParse(http)) return undefined;

@@ -1,0 +1,99 @@
+// Shows how the nodes' folders are encrypted, how far erasures are, which graphs expire, and who is
+// logged in with a browser.
+import { who } from "../../api/session";
+import { count } from "../../ui/format";
+import { Logins } from "./logins";
+import { PolledSection } from "./polled_section";
+import type { Erasure, Erasures, ExpiryRule, Keys } from "./protection_api";
+import { Cell, Row, Table } from "./table";
+import { moment } from "./text";
+
+const everyMs = 5000;
+const rowsMax = 200;
+
+export function Protection() {
+  return (
+    <>
+      <PolledSection id="encryption" title="Encryption" path="/keys" needs="operate" everyMs={everyMs} show={encryption} />
+      <PolledSection id="erasures" title="Erasures" path="/erasures" needs="admin" everyMs={everyMs} show={erasures} />
+      <PolledSection id="expiry" title="Graphs that expire" path="/expiry" needs="admin" everyMs={everyMs} show={rules} />
+      {who.value?.name && <Logins everyMs={everyMs} rowsMax={rowsMax} />}
+    </>
+  );
+}
+
+const keyColumns = [{ title: "Node" }, { title: "Folder" }, { title: "Files left", number: true }, { title: "Next rotation" }, { title: "Master key" }];
+
+function encryption({ encryption: setting, nodes, destroyable }: Keys) {
+  if (setting !== "on" && nodes.every(({ state }) => state === "plain"))
+    return <p class="soft">No folder is encrypted. Start the nodes with <code>--master-key</code>, and run <code>quadraft config set encryption on</code>.</p>;
+  return (
+    <>
+      <Table label="Encryption" columns={keyColumns}>
+        {nodes.map((one) => (
+          <Row key={one.node} marked={one.stalled || one.state === "unknown"}>
+            <Cell title="Node">{one.node}</Cell>
+            <Cell title="Folder">{one.state}{one.stalled && ", stalled"}{one.problem && `: ${one.problem}`}</Cell>
+            <Cell title="Files left" number>{one.files_left === undefined ? "–" : count(one.files_left)}</Cell>
+            <Cell title="Next rotation">{one.next_rotation ? moment(one.next_rotation) : "–"}</Cell>
+            <Cell title="Master key" wide><span class="breaks">{one.master_key ?? "–"}</span></Cell>
+          </Row>
+        ))}
+      </Table>
+      {destroyable.map((key) => (
+        <p key={key} class="soft breaks">No member needs the master key {key}. It may be destroyed, unless backups or copies of folders still use it.</p>
+      ))}
+    </>
+  );
+}
+
+const erasureColumns = [{ title: "Erasure" }, { title: "Kind" }, { title: "Time" }, { title: "Quads", number: true }, { title: "State" }];
+
+function erasureState({ nodes_done: nodesDone, unconfirmed, holding }: Erasure) {
+  if (!nodesDone) return <>The nodes still have traces. Run <code>quadraft compact --erase</code>.</>;
+  if (unconfirmed.length > 0) return <>A restore from {unconfirmed.join(" or ")} would bring the data back. Run <code>quadraft backup confirm</code> there.</>;
+  if (holding.length > 0) return <>Older backups in {holding.join(" and ")} hold the text. <code>quadraft backup expire --erased</code> deletes them.</>;
+  return "Done";
+}
+
+function erasures({ count: all, unfinished, erasures: listed }: Erasures) {
+  if (all === 0) return <p class="soft">Nothing has been erased with <code>quadraft erase</code>.</p>;
+  const sorted = [...listed].sort((a, b) => Number(a.done) - Number(b.done) || b.number - a.number);
+  return (
+    <>
+      {unfinished > 0 && <p class="attention">{count(unfinished)} of {count(all)} {unfinished === 1 ? "is" : "are"} unfinished.</p>}
+      <Table label="Erasures" columns={erasureColumns}>
+        {sorted.map((one) => (
+          <Row key={one.number} marked={!one.done}>
+            <Cell title="Erasure">{one.number}</Cell>
+            <Cell title="Kind">{one.kind}</Cell>
+            <Cell title="Time">{moment(one.time)}</Cell>
+            <Cell title="Quads" number>{count(one.quads)}</Cell>
+            <Cell title="State" wide><span class="breaks">{erasureState(one)}</span></Cell>
+          </Row>
+        ))}
+      </Table>
+      {all > sorted.length && <p class="soft">These are the oldest unfinished and the newest of {count(all)} erasures.</p>}
+    </>
+  );
+}
+
+const ruleColumns = [{ title: "Graph" }, { title: "Expires" }, { title: "Action" }];
+
+function rules({ rules: listed }: { rules: ExpiryRule[] }) {
+  if (listed.length === 0) return <p class="soft">No graph expires.</p>;
+  return (
+    <>
+      <Table label="Graphs that expire" columns={ruleColumns}>
+        {listed.slice(0, rowsMax).map((one) => (
+          <Row key={one.graph}>
+            <Cell title="Graph" wide><code class="breaks">{one.graph}</code></Cell>
+            <Cell title="Expires">{moment(one.expires)}</Cell>
+            <Cell title="Action">{one.erase ? "erase" : "drop"}</Cell>
+          </Row>
+        ))}
+      </Table>
+      {listed.length > rowsMax && <p class="soft">These are the next {count(rowsMax)} of {count(listed.length)}. <code>quadraft graph rules</code> lists all.</p>}
+    </>
+  );
+}

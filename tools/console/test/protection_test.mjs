@@ -1,0 +1,60 @@
+// An admin sees keys, erasures, expiring graphs and logins, and ends a login. A reader sees only
+// their own login.
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { writeFile } from "node:fs/promises";
+import { before, test } from "node:test";
+import { accessible, logIn, open, shot } from "./harness.mjs";
+import { newFolder, startNodes } from "./nodes.mjs";
+
+const password = "correct horse";
+let nodes, at, admin;
+
+async function ask(method, path, body) {
+  const answer = await fetch(nodes.http(1) + path, { method, headers: { authorization: admin }, body });
+  assert.ok(answer.ok, `${method} ${path}: ${await answer.text()}`);
+}
+
+before(async () => {
+  const key = `${await newFolder()}/master.key`;
+  await writeFile(key, randomBytes(32).toString("hex"), { mode: 0o600 });
+  nodes = await startNodes(1, ["--auth", "required", "--master-key", `file:${key}`, "--encryption", "on"]);
+  at = await nodes.console(1);
+  admin = `Bearer ${await nodes.firstToken(1)}`;
+  await ask("PUT", "/users/root", JSON.stringify({ role: "admin", password }));
+  admin = `Basic ${btoa(`root:${password}`)}`;
+  await ask("PUT", "/users/rita", JSON.stringify({ role: "reader", password }));
+  await ask("POST", "/upgrade");
+});
+
+const rowOf = (page, table, text) => page.getByRole("table", { name: table }).getByRole("row").filter({ hasText: text });
+
+test("the page shows keys, erasures and expiring graphs, and ends a login", async () => {
+  await ask("POST", "/erasures", new URLSearchParams({ subject: "urn:alice" }));
+  await ask("PUT", `/expiry?graph=urn:visits:${"2027".repeat(30)}&after=86400&erase=true`);
+
+  const reader = await open("#/cluster?part=protection", { at });
+  const asked = [];
+  reader.on("request", (request) => asked.push(new URL(request.url()).pathname));
+  await logIn(reader, "rita", password);
+  await reader.getByText("Not shown: erasures. This needs the right admin.").waitFor();
+  await rowOf(reader, "Browser logins", "rita").waitFor();
+  assert.deepEqual(asked.filter((path) => ["/keys", "/erasures", "/expiry"].includes(path)), []);
+
+  const page = await open("#/cluster?part=protection", { at });
+  await logIn(page, "root", password);
+  await rowOf(page, "Encryption", "master.key").getByText("encrypted").waitFor();
+  await rowOf(page, "Erasures", "subject").getByText("The nodes still have traces.").waitFor();
+  await page.getByText("1 of 1 is unfinished.").waitFor();
+  await rowOf(page, "Graphs that expire", "urn:visits").getByText("erase").waitFor();
+  await rowOf(page, "Browser logins", "root").waitFor();
+  await shot(page, "cluster-protection");
+  await accessible(page);
+  await page.setViewportSize({ width: 360, height: 740 });
+  assert.equal(await page.evaluate(() => document.getElementById("main").scrollWidth), 360);
+
+  await page.getByRole("button", { name: /^End the login of rita/ }).click();
+  await page.getByText("The login of rita has ended.").waitFor();
+  await rowOf(page, "Browser logins", "rita").waitFor({ state: "detached" });
+  await reader.getByRole("dialog", { name: /Log in|session/ }).waitFor();
+});
