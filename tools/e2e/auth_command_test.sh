@@ -25,7 +25,7 @@ case $question in
 esac
 END
 chmod +x "$folder/judge"
-found_cluster 3 --auth required --audit changes --auth-command "$folder/judge"
+found_cluster 3 --auth required --audit changes --auth-command "$folder/judge --key hidden-argument"
 add_root
 as_root group add staff --role writer -e "$all" >/dev/null
 # shellcheck disable=SC2016 # No shell may expand this password.
@@ -67,4 +67,8 @@ is_gone() { ! grep -qsv ') Z ' "/proc/$1/stat"; }
 eventually is_gone "$(cat "$folder/hanging")"
 
 ! grep -rqa s3cret "$folder"/{visible,*.log,data?/audit} || fail "a credential is visible"
+as_root debug zip "$folder/bundle.zip" -e "$all" >/dev/null
+python3 -m zipfile -e "$folder/bundle.zip" "$folder/bundle"
+grep -rq "$folder/judge _" "$folder/bundle" || fail "the bundle lacks the command"
+! grep -r hidden-argument "$folder/bundle" || fail "the bundle has the command's arguments"
 echo "auth-command: ok"
