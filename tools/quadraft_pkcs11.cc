@@ -4,7 +4,8 @@
 //
 // The first line of the input is the PIN, and the second is the text to wrap or unwrap. The PIN and
 // SERIAL may be empty. A wrapping is the IV, the ciphertext and the tag of CKM_AES_GCM, in
-// hexadecimal. The exit codes are those of the provider `command:` (docs/key-providers.md).
+// hexadecimal. The exit codes are those of the provider `command:` (docs/key-providers.md), and
+// EX_NOUSER if the token refuses the PIN.
 //
 // This is a program of its own because modules link OpenSSL, whose symbols clash with those of
 // BoringSSL. For the same reason it uses none of the project's libraries.
@@ -36,7 +37,8 @@ struct Outcome {
 };
 
 // A failure is transient unless it is known to come from the configuration. A wrong PIN must never
-// count as transient, because a token locks itself after a few.
+// count as transient, because a token locks itself after a few. It therefore has a code of its
+// own.
 Outcome Check(const std::string& call, CK_RV result) {
   if (result == CKR_OK) return {};
   char number[32];
@@ -49,7 +51,7 @@ Outcome Check(const std::string& call, CK_RV result) {
     case CKR_PIN_LOCKED:
     case CKR_USER_PIN_NOT_INITIALIZED:
     case CKR_USER_NOT_LOGGED_IN:
-      return {EX_CONFIG, "the token refuses the PIN: " + call + number};
+      return {EX_NOUSER, "the token refuses the PIN: " + call + number};
     case CKR_MECHANISM_INVALID:
     case CKR_MECHANISM_PARAM_INVALID:
     case CKR_KEY_FUNCTION_NOT_PERMITTED:

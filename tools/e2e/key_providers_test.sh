@@ -8,8 +8,8 @@ quadraft=$1
 folder=${TEST_TMPDIR:?}/key-providers
 place=$folder/place
 mkdir -p "$folder"/{tokens,home}
-vault_pid=
-trap 'end_processes $vault_pid' EXIT
+vault_pid= schedule=
+trap 'end_processes $vault_pid $schedule' EXIT
 unset "${!VAULT_@}" "${!BAO_@}"
 export HOME=$folder/home
 umask 077
@@ -60,6 +60,22 @@ found_cluster 1 --master-key "$current" --encryption on
 "$quadraft" update -e "$all" 'INSERT DATA { <urn:a> <urn:p> 1 }' >/dev/null
 works create "$place" --backup-key "$current"
 
+# A schedule tries a wrong PIN once, and goes on when the file has the right one.
+test_wrong_pin() { # PROVIDER
+  printf '#!/bin/sh\necho >>"%s"\nexec "%s" "$@"\n' "$folder/logins" "$(realpath "$quadraft")-pkcs11" >"$folder/counting"
+  chmod +x "$folder/counting"
+  QUADRAFT_PKCS11_PROGRAM=$folder/counting "$quadraft" backup schedule "$folder/scheduled" --backup-key "$1" --every 1 -e "$all" \
+    >"$folder/schedule.log" 2>&1 &
+  schedule=$!
+  has_failed_twice() { [ "$(grep -c '^backup: .*refuses the PIN' "$folder/schedule.log")" -ge 2 ]; }
+  eventually has_failed_twice
+  [ "$(wc -l <"$folder/logins")" = 1 ] || fail "a wrong PIN was tried $(wc -l <"$folder/logins") times"
+  cp "$folder/pin" "$folder/wrong-pin"
+  eventually grep -q 'backup 1 is whole' "$folder/schedule.log"
+  kill "$schedule" && wait "$schedule" || fail "the schedule has failed"
+  schedule=
+}
+
 test_softhsm() {
   export SOFTHSM2_CONF=$folder/softhsm2.conf
   printf 'directories.tokendir = %s\nlog.level = ERROR\n' "$folder/tokens" >"$SOFTHSM2_CONF"
@@ -67,13 +83,15 @@ test_softhsm() {
   echo 654321 >"$folder/wrong-pin"
   softhsm2-util --init-token --free --label 'the token' --pin 123456 --so-pin 87654321 >"$folder/softhsm.log"
   for id in 01 02; do
-    head -c 32 /dev/urandom >"$folder/aes"
+    # softhsm2-util reads the key as a line of text.
+    od -An -N16 -tx1 /dev/urandom | tr -d ' \n' >"$folder/aes"
     softhsm2-util --import "$folder/aes" --aes --token 'the token' --label "key$id" --id "$id" --pin 123456 >>"$folder/softhsm.log"
   done
   local uri="pkcs11:token=the%20token;object=key01?module-path=$module&pin-source=file:$folder/pin"
   move_to "$uri"
   refused 'wrong key: it was wrapped by pkcs11:token=the token;object=key01' "${uri/key01/key02}"
   refused 'refuses the PIN' "${uri%pin}wrong-pin"
+  test_wrong_pin "${uri%pin}wrong-pin"
   refused 'no secret key key03' "${uri/key01/key03}"
   refused 'does not answer.*no token with the label' "${uri/the%20token/other}"
   refused 'the module cannot be loaded' "${uri/$module//absent.so}"

@@ -4,6 +4,8 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <memory>
+#include <mutex>
 #include <system_error>
 #include <utility>
 
@@ -20,9 +22,10 @@ namespace {
 constexpr int kShellSyntaxError = 2, kShellCannotRun = 126, kShellFindsNothing = 127;
 constexpr std::string_view kPkcs11Program = "quadraft-pkcs11";
 
-// Appends the operation to the command's line, and `input` to the command's own.
+// Appends the operation to the command's line, and `input` to the command's own. It sets
+// `exit_code` if that is not null and the command has ended by itself.
 StatusOr<std::string> RunKeyCommand(net::Command command, KeyOperation operation,
-                                    const std::string& input) {
+                                    const std::string& input, int* exit_code = nullptr) {
   command.command += operation == KeyOperation::kWrap ? " wrap" : " unwrap";
   StrAppend(&command.input, input, "\n");
   command.timeout = kProviderTimeout;
@@ -32,6 +35,7 @@ StatusOr<std::string> RunKeyCommand(net::Command command, KeyOperation operation
   if (absl::IsResourceExhausted(result.status())) return InvalidArgument(Message(result.status()));
   if (!result.ok()) return Unavailable(Message(result.status()));
   const int code = result->exit_code;
+  if (exit_code != nullptr) *exit_code = code;
   if (code == 0) return std::move(result->output);
   const std::string errors = SafeErrorText(result->errors);
   const std::string why = StrCat("it ended with code ", code, errors.empty() ? "" : ": ", errors);
@@ -51,6 +55,56 @@ std::string Pkcs11ProgramPath() {
   return !self.empty() && std::filesystem::exists(beside, error) ? beside.string()
                                                                  : std::string(kPkcs11Program);
 }
+
+StatusOr<std::string> ReadPin(const std::string& path, const std::string& protected_folder) {
+  QR_ASSIGN_OR_RETURN(std::string pin, ReadSecretFile(path, protected_folder));
+  if (pin.find('\n') != std::string::npos) return InvalidArgument(path, " has more than one line");
+  return pin;
+}
+
+// Runs quadraft-pkcs11. A token locks itself after a few wrong PINs, so once it has refused one, it
+// is asked again only when the file has another.
+class Pkcs11Calls {
+ public:
+  Pkcs11Calls(net::Command command, std::string pin, std::string pin_file,
+              std::string protected_folder)
+      : command_(std::move(command)),
+        pin_file_(std::move(pin_file)),
+        protected_folder_(std::move(protected_folder)),
+        pin_(std::move(pin)) {}
+
+  StatusOr<std::string> Run(KeyOperation operation, const std::string& input) {
+    const std::lock_guard lock(mutex_);
+    if (!refusal_.ok() && !TakeChangedPin()) return refusal_;
+    // The program reads the PIN from the first line of its input.
+    net::Command command = command_;
+    command.input = pin_ + '\n';
+    int exit_code = 0;
+    StatusOr<std::string> answer = RunKeyCommand(std::move(command), operation, input, &exit_code);
+    if (exit_code != EX_NOUSER) return answer;
+    refusal_ = InvalidArgument(answer.status().message(),
+                               "; put the right PIN into the file that pin-source names");
+    return refusal_;
+  }
+
+ private:
+  // A pipe can be read only once.
+  bool TakeChangedPin() {
+    std::error_code error;
+    if (!std::filesystem::is_regular_file(pin_file_, error)) return false;
+    StatusOr<std::string> pin = ReadPin(pin_file_, protected_folder_);
+    if (!pin.ok() || *pin == pin_) return false;
+    pin_ = *std::move(pin);
+    refusal_ = OkStatus();
+    return true;
+  }
+
+  const net::Command command_;
+  const std::string pin_file_, protected_folder_;
+  std::mutex mutex_;
+  std::string pin_;
+  Status refusal_;
+};
 
 }  // namespace
 
@@ -84,21 +138,20 @@ StatusOr<std::unique_ptr<keys::KeyProvider>> MakePkcs11Provider(
   }
   std::string pin_file = uri["pin-source"];
   if (pin_file.starts_with("file:")) pin_file.erase(0, std::string_view("file:").size());
-  // The program reads the PIN from the first line of its input.
-  net::Command command;
+  std::string pin;
   if (!pin_file.empty()) {
-    QR_ASSIGN_OR_RETURN(command.input, ReadSecretFile(pin_file, protected_folder));
+    QR_ASSIGN_OR_RETURN(pin, ReadPin(pin_file, protected_folder));
   }
-  if (command.input.find('\n') != std::string::npos)
-    return InvalidArgument(pin_file, " has more than one line");
-  command.input += '\n';
+  net::Command command;
   command.command = R"(exec "$QR_PROGRAM" "$QR_MODULE" "$QR_TOKEN" "$QR_SERIAL" "$QR_OBJECT")";
   command.variables = {"QR_PROGRAM=" + Pkcs11ProgramPath(), "QR_MODULE=" + uri["module-path"],
                        "QR_TOKEN=" + uri["token"], "QR_SERIAL=" + uri["serial"],
                        "QR_OBJECT=" + uri["object"]};
+  const auto calls = std::make_shared<Pkcs11Calls>(std::move(command), std::move(pin),
+                                                   std::move(pin_file), protected_folder);
   return MakeExternalProvider("pkcs11", StrCat("token=", uri["token"], ";object=", uri["object"]),
-                              [command](KeyOperation operation, const std::string& input) {
-                                return RunKeyCommand(command, operation, input);
+                              [calls](KeyOperation operation, const std::string& input) {
+                                return calls->Run(operation, input);
                               });
 }
 
