@@ -50,6 +50,13 @@ KeysPolicy KeyPolicy::WithOwnSetting(KeysPolicy policy) const {
 
 KeysPolicy KeyPolicy::Hint() const { return WithOwnSetting(parts_.witness ? heard_ : InRecords()); }
 
+bool KeyPolicy::HasSettingForCluster() const {
+  if (parts_.witness) return false;
+  const KeysPolicy policy = InRecords();
+  return policy.finalized() && policy.mode() == KeysPolicy::UNSET &&
+         WithOwnSetting(policy).mode() == KeysPolicy::ON;
+}
+
 Task<StatusOr<KeysPolicy>> KeyPolicy::ReadRecords() {
   if (parts_.witness) co_return Unavailable("node ", parts_.self, " is a witness");
   QR_CO_RETURN_IF_ERROR(

@@ -58,6 +58,10 @@ class KeyPolicy {
   proto::KeysPolicy Hint() const;
   Task<StatusOr<proto::KeysPolicy>> Confirm();
 
+  // Returns true if this full member was started with encryption on, and its finalized cluster has
+  // no such setting yet.
+  bool HasSettingForCluster() const;
+
   // Returns the current policy of the cluster alone. A witness cannot answer.
   Task<StatusOr<proto::KeysPolicy>> ReadRecords();
 

@@ -1,5 +1,6 @@
 #include "node/keys/keys.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -100,6 +101,44 @@ void Keys::OnRecordsChanged() {
   if (!started_) return;
   policy_.OnRecordsChanged();
   keeper_.Wake();
+  if (!setting_for_cluster_ && policy_.HasSettingForCluster()) {
+    setting_for_cluster_ = true;
+    parts_.node.tasks.Spawn(SetForCluster());
+  }
+}
+
+// Makes this node's `--encryption on` the cluster's setting. The nodes without that flag would
+// otherwise keep plain folders, admit members without a key, and give plain backups.
+Task<void> Keys::SetForCluster() {
+  for (Duration delay(0); policy_.HasSettingForCluster();) {
+    co_await Sleep(env_.executor(), delay);
+    delay = std::clamp(delay * 2, kKeysRetryDelayMin, kKeysRetryDelayMax);
+    if (!policy_.HasSettingForCluster()) break;
+    const Status tried = co_await TryMasterKeys(Members());
+    if (absl::IsFailedPrecondition(tried)) {
+      const Status obstacle = Annotate(tried, "`encryption on` holds for this node only");
+      if (obstacle != obstacle_) env_.Log(LogLevel::kWarning, Message(obstacle));
+      obstacle_ = obstacle;
+    }
+    if (!tried.ok()) continue;
+    std::vector<txn::RecordChange> changes;
+    changes.push_back(
+        {std::string(kEncryptionRecord), EncodeSettingValue({"on"}), Fingerprint("")});
+    const MonotonicTime deadline = env_.clock().Now() + kKeysCallTimeout;
+    // The condition of the loop shows whether this node or another has succeeded.
+    (co_await parts_.metadata.Change(std::move(changes), deadline)).IgnoreError();
+  }
+  setting_for_cluster_ = false;
+  obstacle_ = OkStatus();
+}
+
+KeysReport Keys::OwnReport() const {
+  KeysReport report = keeper_.Report();
+  if (policy_.HasSettingForCluster()) {
+    report.set_busy(true);
+    if (report.problem().empty()) report.set_problem(Message(obstacle_));
+  }
+  return report;
 }
 
 void Keys::NoteChange(const std::string& sentence) {
@@ -126,7 +165,7 @@ Task<StatusOr<std::string>> Keys::Answer(KeysRequest::Kind kind) {
   if (kind == KeysRequest::POLICY_CHANGED && parts_.node.witness) policy_.MarkOutdated();
   OnRecordsChanged();
   if (kind == KeysRequest::POLICY_CHANGED) co_return std::string();
-  if (kind == KeysRequest::REPORT) co_return keeper_.Report().SerializeAsString();
+  if (kind == KeysRequest::REPORT) co_return OwnReport().SerializeAsString();
   co_return Unimplemented("this request about keys is of a newer program");
 }
 
@@ -158,12 +197,11 @@ Task<Status> Keys::TryMasterKeys(std::vector<NodeId> nodes) {
   for (const auto& [node, answer] : answers) {
     if (answer.ok()) continue;
     if (absl::IsFailedPrecondition(answer.status())) {
-      co_return FailedPrecondition("nothing was changed: node ", node,
-                                   " cannot encrypt its folder, because ",
+      co_return FailedPrecondition("node ", node, " cannot encrypt its folder, because ",
                                    Message(answer.status()));
     }
-    silent.Update(Unavailable("nothing was changed: an encrypted cluster must know that node ",
-                              node, " has a master key, and it does not answer; start it with ",
+    silent.Update(Unavailable("an encrypted cluster must know that node ", node,
+                              " has a master key, and it does not answer; start it with ",
                               "--master-key, and try again"));
   }
   co_return silent;
@@ -180,13 +218,15 @@ Task<Status> Keys::CheckSetting(txn::RecordChange change) {
         "config set encryption off` to decrypt them");
   }
   if (!policy.finalized()) co_return CheckApplicationFormats(0, kEncryptionFeature);
-  co_return co_await TryMasterKeys(Members());
+  const Status tried = co_await TryMasterKeys(Members());
+  co_return Annotate(tried, "nothing was changed");
 }
 
 Task<Status> Keys::CheckNewMembers(std::vector<NodeId> nodes) {
   const KeysPolicy policy = policy_.Hint();
   if (nodes.empty() || policy.mode() != KeysPolicy::ON || !policy.finalized()) co_return OkStatus();
-  co_return co_await TryMasterKeys(std::move(nodes));
+  const Status tried = co_await TryMasterKeys(std::move(nodes));
+  co_return Annotate(tried, "nothing was changed");
 }
 
 Task<Status> Keys::RequestRotation(MonotonicTime deadline) {

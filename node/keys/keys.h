@@ -59,6 +59,8 @@ class Keys : public Service {
   Task<void> Serve(proto::KeysRequest::Kind kind, RpcEndpoint::Reply reply);
   Task<Answers> AskAll(std::vector<NodeId> nodes, proto::KeysRequest::Kind kind, Duration timeout);
   Task<Status> TryMasterKeys(std::vector<NodeId> nodes);
+  Task<void> SetForCluster();
+  proto::KeysReport OwnReport() const;
   std::vector<NodeId> Members() const;
   void NoteChange(const std::string& sentence);
 
@@ -67,6 +69,9 @@ class Keys : public Service {
   KeyPolicy policy_;
   FolderKeeper keeper_;
   bool started_ = false;
+  // SetForCluster is running, and this member without a working key is in its way.
+  bool setting_for_cluster_ = false;
+  Status obstacle_;
 };
 
 }  // namespace quadraft::node

@@ -191,6 +191,26 @@ TEST_F_IN(kOneShardVariant, KeysTest, AnExistingFolderWaitsForTheUpgrade) {
   EXPECT_FALSE(ShowsData(NodeId{2}));
 }
 
+TEST_F(KeysTest, TheFlagOfOneNodeBecomesTheSettingOfTheCluster) {
+  keyless_ = {NodeId{3}};
+  Found();
+  Insert();
+  own_setting_ = "on";
+  Restart(NodeId{1});
+  own_setting_.clear();
+  cluster_->world().RunFor(seconds(5));
+  const std::string page = Ask("GET", "/keys", "", "", NodeId{2});
+  EXPECT_TRUE(Has(page, "holds for this node only: node 3 cannot encrypt")) << page;
+  EXPECT_TRUE(Has(page, "\"done\": false")) << page;
+
+  keyless_.clear();
+  Restart(NodeId{3});
+  AwaitDone();
+  for (const NodeId id : cluster_->all_nodes()) EXPECT_FALSE(ShowsData(id)) << id;
+  RestartAll();
+  EXPECT_TRUE(Has(AwaitDone(), "\"encryption\": \"on\""));
+}
+
 TEST_F(KeysTest, WrongKeysOnAllNodesChangeNothing) {
   own_setting_ = "on";
   Found();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/crypto/aead.h"
+#include "tools/cli/admin/placement_client.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/terminal.h"
@@ -31,41 +32,30 @@ struct KeysOptions {
   std::string output = "table";
 };
 
-std::string KeysCell(const nlohmann::json& object, const char* name) {
-  const auto found = object.find(name);
-  if (found == object.end()) return "-";
-  return found->is_string() ? found->get<std::string>() : found->dump();
-}
-
-nlohmann::json KeysList(const nlohmann::json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_array() ? *found : nlohmann::json::array();
-}
-
 void PrintKeysTable(const nlohmann::json& page) {
   std::vector<std::vector<std::string>> rows = {
       {"NODE", "STATE", "DATA KEYS", "NEXT ROTATION", "FILES LEFT", "MASTER KEY"}};
-  for (const nlohmann::json& node : KeysList(page, "nodes")) {
+  for (const nlohmann::json& node : ArrayAt(page, "nodes")) {
     std::string ids;
-    for (const nlohmann::json& key : KeysList(node, "data_keys"))
-      StrAppend(&ids, ids.empty() ? "" : " ", KeysCell(key, "id"));
+    for (const nlohmann::json& key : ArrayAt(node, "data_keys"))
+      StrAppend(&ids, ids.empty() ? "" : " ", TextAt(key, "id"));
     rows.push_back(
-        {KeysCell(node, "node"),
-         StrCat(KeysCell(node, "state"), KeysCell(node, "stalled") == "true" ? ", stalled" : ""),
-         ids.empty() ? "-" : ids, KeysCell(node, "next_rotation").substr(0, kKeysDateDigits),
-         KeysCell(node, "files_left"), KeysCell(node, "master_key")});
+        {TextAt(node, "node"),
+         StrCat(TextAt(node, "state"), TextAt(node, "stalled") == "true" ? ", stalled" : ""),
+         ids.empty() ? "-" : ids, TextAt(node, "next_rotation").substr(0, kKeysDateDigits),
+         TextAt(node, "files_left"), TextAt(node, "master_key")});
   }
   PrintTable(std::cout, rows);
 }
 
-void PrintKeysProblems(const nlohmann::json& page) {
-  for (const nlohmann::json& node : KeysList(page, "nodes")) {
+std::string KeysProblemsText(const nlohmann::json& page) {
+  std::string text;
+  for (const nlohmann::json& node : ArrayAt(page, "nodes")) {
     if (!node.contains("problem")) continue;
-    std::cerr << "quadraft: "
-              << Printable(StrCat("node ", KeysCell(node, "node"), ": ", KeysCell(node, "problem")),
-                           TextLayout::kLines)
-              << "\n";
+    StrAppend(&text, "quadraft: node ", TextAt(node, "node"), ": ",
+              Printable(TextAt(node, "problem"), TextLayout::kLines), "\n");
   }
+  return text;
 }
 
 void PrintKeys(const nlohmann::json& page, const KeysOptions& options) {
@@ -74,10 +64,10 @@ void PrintKeys(const nlohmann::json& page, const KeysOptions& options) {
     return;
   }
   PrintKeysTable(page);
-  PrintKeysProblems(page);
-  if (KeysCell(page, "done") != "true")
+  std::cerr << KeysProblemsText(page);
+  if (TextAt(page, "done") != "true")
     std::cout << "Not all nodes are known to be done; `quadraft keys status --wait` waits.\n";
-  for (const nlohmann::json& name : KeysList(page, "destroyable")) {
+  for (const nlohmann::json& name : ArrayAt(page, "destroyable")) {
     const std::string text = name.is_string() ? name.get<std::string>() : name.dump();
     std::cout << "No member needs the master key " << Printable(text, TextLayout::kLines)
               << ". It may be destroyed, unless backups or copies of folders still use it.\n";
@@ -96,8 +86,8 @@ Task<StatusOr<nlohmann::json>> AskForKeys(ClusterClient& client, bool rotates, D
 }
 
 bool AnyNodeSays(const nlohmann::json& page, const char* name, std::string_view value) {
-  for (const nlohmann::json& node : KeysList(page, "nodes")) {
-    if (KeysCell(node, name) == value) return true;
+  for (const nlohmann::json& node : ArrayAt(page, "nodes")) {
+    if (TextAt(node, name) == value) return true;
   }
   return false;
 }
@@ -105,11 +95,15 @@ bool AnyNodeSays(const nlohmann::json& page, const char* name, std::string_view 
 // Nodes may restart meanwhile, so their errors end the wait only if they last.
 Task<Status> AwaitKeys(Env& env, ClusterClient& client, Duration timeout, nlohmann::json* page) {
   MonotonicTime working_at = env.clock().Now();
-  while (KeysCell(*page, "done") != "true") {
+  std::string said;
+  while (TextAt(*page, "done") != "true") {
+    const std::string problems = KeysProblemsText(*page);
+    if (std::exchange(said, problems) != problems) std::cerr << problems;
     if (AnyNodeSays(*page, "stalled", "true"))
       co_return FailedPrecondition("a node has stalled; it goes on once its problem is solved");
     if (env.clock().Now() - working_at > kKeysWithoutProgressMax)
-      co_return Unavailable("not all nodes answer; each finishes its part once it runs again");
+      co_return Unavailable(
+          "not all nodes are done; each finishes its part once it runs and has a key");
     co_await Sleep(env.executor(), kKeysPollInterval);
     StatusOr<nlohmann::json> next = co_await AskForKeys(client, /*rotates=*/false, timeout);
     if (absl::IsUnavailable(next.status()) || absl::IsDeadlineExceeded(next.status())) continue;
