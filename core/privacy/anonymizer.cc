@@ -30,6 +30,7 @@ std::optional<rdf::Term> Anonymizer::ExportedObject(const rdf::Term& predicate,
     ++counts_.without_rule;
     return std::nullopt;
   }
+  used_rules_.insert(found->first);
   const PredicateRule& rule = found->second;
   if (rule.action == PredicateRule::Action::kHash) return Pseudonym(object);
   if (rule.action != PredicateRule::Action::kKeep) {
@@ -106,11 +107,27 @@ bool Anonymizer::SuppressSmallGroups() {
 
 // Each round but the last suppresses a subject, so their number bounds the rounds.
 void Anonymizer::Finish() {
+  counts_.identifying_values = facts_.size();
   std::ranges::sort(facts_, [](const Fact& a, const Fact& b) {
     return std::tie(a.subject, a.value) < std::tie(b.subject, b.value);
   });
   while (SuppressSmallGroups()) counts_.suppressed_subjects = suppressed_.size();
   facts_ = {};
+}
+
+Status Anonymizer::CheckGroups() const {
+  if (rules_.k <= 1 || counts_.identifying_values > 0 || used_rules_.empty()) return OkStatus();
+  return FailedPrecondition("no subject has a value that fits an identifying rule, so `k ",
+                            rules_.k,
+                            "` would protect nobody; check the predicates of those rules");
+}
+
+std::vector<std::string> Anonymizer::UnusedRules() const {
+  std::vector<std::string> unused;
+  for (const auto& [predicate, rule] : rules_.predicates) {
+    if (!used_rules_.contains(predicate)) unused.push_back(predicate);
+  }
+  return unused;
 }
 
 bool Anonymizer::IsSuppressed(const rdf::Quad& anonymized) const {

@@ -1,8 +1,7 @@
 // Applies the rules of an anonymized export (export_rules.h) to a dataset. It takes two passes, and
 // the second needs only the results of the first, so no source term has to be stored in between.
 //
-//   for (quad : dataset) { QR_ASSIGN_OR_RETURN(auto made, anonymizer.Add(quad)); if (made) Keep();
-// }
+//   for (quad : dataset) if (auto made = *anonymizer.Add(quad)) kept.push_back(*made);
 //   anonymizer.Finish();
 //   for (quad : kept) if (!anonymizer.IsSuppressed(quad)) Print(quad);
 //
@@ -46,7 +45,7 @@ class Anonymizer {
     uint64_t without_rule = 0, unfit = 0;
     // These objects of a rule `keep` were IRIs that are not public, and so became pseudonyms.
     uint64_t kept_as_pseudonym = 0;
-    uint64_t suppressed_subjects = 0;
+    uint64_t identifying_values = 0, suppressed_subjects = 0;
   };
 
   Anonymizer(ExportRules rules, const crypto::Key& key) : rules_(std::move(rules)), key_(key) {}
@@ -58,6 +57,12 @@ class Anonymizer {
   void Finish();
   // Takes a result of Add, and must be called after Finish.
   bool IsSuppressed(const rdf::Quad& anonymized) const;
+
+  // Returns FailedPrecondition if the rules ask for groups and no subject is in one, so that k
+  // would protect nobody. It must be called after Finish.
+  Status CheckGroups() const;
+  // Returns the predicates whose rules have matched no quad, and so may be misspelt.
+  std::vector<std::string> UnusedRules() const;
 
   const Counts& counts() const { return counts_; }
 
@@ -79,6 +84,7 @@ class Anonymizer {
   const ExportRules rules_;
   const crypto::Key key_;
   Counts counts_;
+  std::set<std::string, std::less<>> used_rules_;
   std::vector<Fact> facts_;
   std::set<Hash128> suppressed_;
 };

@@ -75,6 +75,19 @@ std::string CoarseText(const std::optional<rdf::Term>& term) {
   return term ? StrCat(term->value, " ", term->datatype.substr(rdf::kXsd.size())) : "none";
 }
 
+TEST(AnonymizerTest, AMisspeltIdentifyingPredicateIsRefused) {
+  Anonymizer anonymizer(*ParseExportRules("k 2\n<urn:brn> keep identifying\n<urn:born> keep"),
+                        crypto::Key());
+  ASSERT_TRUE(
+      anonymizer
+          .Add(
+              {rdf::Term::Iri("urn:a"), rdf::Term::Iri("urn:born"), rdf::Term::Literal("1970"), {}})
+          .ok());
+  anonymizer.Finish();
+  EXPECT_EQ(anonymizer.UnusedRules(), std::vector<std::string>{"urn:brn"});
+  EXPECT_TRUE(absl::IsFailedPrecondition(anonymizer.CheckGroups()));
+}
+
 TEST(CoarsenTest, Dates) {
   const auto date = [](std::string_view text, std::string_view type, DateUnit unit) {
     return CoarseText(CoarsenDate(rdf::Term::Literal(text, StrCat(rdf::kXsd, type)), unit));

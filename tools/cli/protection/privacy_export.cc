@@ -100,6 +100,9 @@ class AnonymizedExport {
 
   Status Print() {
     anonymizer_.Finish();
+    for (const std::string& predicate : anonymizer_.UnusedRules())
+      std::cerr << "Warning: no quad has the predicate <" << predicate << "> of a rule.\n";
+    QR_RETURN_IF_ERROR(Annotate(anonymizer_.CheckGroups(), "nothing was exported"));
     uint64_t printed = 0;
     QR_RETURN_IF_ERROR(spool_.ReadBack([&](const rdf::Quad& quad) {
       if (anonymizer_.IsSuppressed(quad)) return;
