@@ -23,6 +23,11 @@ bool NeedsAuthFlag(const txn::RecordTable& table) {
          table.Find(StrCat(kSettingRecords, "auth")) == nullptr;
 }
 
+bool NeedsMasterKey(const txn::RecordTable& table) {
+  const std::string* const setting = table.Find(StrCat(kSettingRecords, "encryption"));
+  return setting != nullptr && *setting == EncodeSettingValue({"on"});
+}
+
 }  // namespace
 
 StatusOr<std::unique_ptr<Restore>> Restore::Begin(Env& env, const RestoreOptions& options) {
@@ -199,7 +204,8 @@ StatusOr<Restored> Restore::Result() const {
                   .log_ended = !reached_,
                   .last_time_ms = last_time_ms_,
                   .behind_gap = behind_gap_,
-                  .needs_auth_flag = NeedsAuthFlag(state().records())};
+                  .needs_auth_flag = NeedsAuthFlag(state().records()),
+                  .needs_master_key = NeedsMasterKey(state().records())};
 }
 
 Task<StatusOr<Restored>> Restore::Finish() {

@@ -60,6 +60,8 @@ struct Restored {
   // True if there are users or tokens, but the cluster's settings leave `auth` to each node.
   bool needs_auth_flag = false;
   ErasuresApplied erasures = {};
+  // True if the cluster's settings turn encryption on, so that every node needs a master key.
+  bool needs_master_key = false;
 };
 
 class Restore {

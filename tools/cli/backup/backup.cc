@@ -35,8 +35,10 @@ constexpr int kNice = 19;  // Nodes and their clients on the same machine go fir
 Task<int> Create(Env& env, const BackupOptions& options, std::vector<std::string> endpoints) {
   auto store = OpenPlace(env, options, /*make=*/true);
   if (!store.ok()) co_return Complain(store.status()), 2;
-  const auto number =
-      co_await CreateBackup(env, **store, endpoints, options.full, isatty(STDERR_FILENO) == 1);
+  ErasureCopier erasures(env, **store, CopierOptionsOf(options, endpoints));
+  FirstBackupHook announce = [&erasures] { return erasures.CopyOrSay(); };
+  const auto number = co_await CreateBackup(env, **store, endpoints, options.full,
+                                            isatty(STDERR_FILENO) == 1, std::move(announce));
   if (!number.ok()) co_return ComplainOfRead(number.status());
   const auto catalog = co_await ReadCatalog(**store);
   if (!catalog.ok()) co_return ComplainOfRead(catalog.status());
@@ -238,14 +240,38 @@ void PrintRestored(const RestoreResult& result) {
             << ErasuresAppliedText(restored.erasures);
 }
 
+void WarnOfPlainCopy(const BackupOptions& options, const RestoreResult& result,
+                     std::string_view target, std::string_view advice) {
+  if (options.backup_key.empty() && !result.restored.needs_master_key) return;
+  std::cerr << "Warning: the backup is "
+            << (options.backup_key.empty() ? "of an encrypted cluster" : "sealed")
+            << ", and the restored " << target
+            << " is not encrypted. To keep the data off the disk in plain text, " << advice
+            << ".\n";
+}
+
+// The restore reports a cluster that does not answer.
+Task<int> AskIfEncrypted(Env& env, std::vector<std::string> endpoints, bool* encrypted) {
+  const Catalog none;
+  const StatusOr<BackupSources> nodes = co_await SourcesOf(env, std::move(endpoints), none);
+  *encrypted = nodes.ok() && nodes->encrypted;
+  co_return 0;
+}
+
 int RestoreInto(const BackupOptions& options, const RestoreRequest& request) {
   const auto endpoints = ParseEndpoints(options.into);
   if (!endpoints.ok()) return Complain(Annotate(endpoints.status(), "--into")), 2;
+  // The login for this cluster ends with the restore.
+  bool is_encrypted = false;
+  const int asked = RunFlow(
+      options.common, [&](Env& env) { return AskIfEncrypted(env, *endpoints, &is_encrypted); });
+  if (asked != 0) return asked;
   const auto result = RestoreIntoCluster(request, *endpoints, options.scratch);
   if (!result.ok()) return ComplainOfRead(result.status());
   PrintRestored(*result);
   std::cout << "The cluster serves this data now, with the accounts, sessions and settings of the "
                "backup.\n";
+  if (!is_encrypted) WarnOfPlainCopy(options, *result, "cluster", "restore into an encrypted one");
   return 0;
 }
 
@@ -254,7 +280,7 @@ void PrintHowToStart(const BackupOptions& options, const RestoreResult& result) 
   std::cout << "It is a new cluster with the name " << result.cluster_name
             << " and one node. Start this node, then add more nodes (docs/backups.md):\n"
             << "  quadraft start --node " << options.node << " --data " << options.data
-            << (is_encrypted ? " --master-key PROVIDER" : "")
+            << (is_encrypted || result.restored.needs_master_key ? " --master-key PROVIDER" : "")
             << " --listen HOST:PORT --http HOST:PORT\n"
             << "  quadraft start --node " << options.node + 1 << " --join --cluster-name "
             << result.cluster_name << " ...\n";
@@ -262,10 +288,7 @@ void PrintHowToStart(const BackupOptions& options, const RestoreResult& result) 
     std::cerr << "Warning: the backup has accounts, but its settings do not require a login. Start "
                  "every node with --auth required, or the data is open to everyone.\n";
   }
-  if (!is_encrypted && !options.backup_key.empty()) {
-    std::cerr << "Warning: the backup is sealed, and the restored folder is not encrypted. To keep "
-                 "the data off the disk in plain text, restore with --master-key.\n";
-  }
+  if (!is_encrypted) WarnOfPlainCopy(options, result, "folder", "restore with --master-key");
 }
 
 int Restore(const BackupOptions& options) {

@@ -89,6 +89,8 @@ class Creation {
   Creation(Env& env, BackupStore& store, Plan plan, bool shows_progress)
       : env_(env), store_(store), plan_(std::move(plan)), shows_progress_(shows_progress) {}
 
+  void OnBegun(FirstBackupHook hook) { on_begun_ = std::move(hook); }
+
   Task<Status> Run(std::vector<std::string> sources) {
     Status last = Unavailable("no node was asked");
     std::string said;
@@ -260,6 +262,7 @@ class Creation {
     if (!has_old_note) {
       QR_CO_RETURN_IF_ERROR(co_await store_.PutNew(BeginName(plan_.number), note));
       plan_.resumes = true;
+      if (on_begun_ != nullptr) co_await on_begun_();
     }
     stored_bytes_ += bytes.size();
     QR_CO_RETURN_IF_ERROR(co_await store_.PutNew(PieceName(plan_.number, piece), std::move(bytes)));
@@ -302,6 +305,7 @@ class Creation {
   BackupStore& store_;
   Plan plan_;
   const bool shows_progress_;
+  FirstBackupHook on_begun_;
   size_t tried_ = 0;
   bool stream_counts_ = false;
   // No node has refused to send the backup by ranges.
@@ -369,7 +373,7 @@ Status CheckProtection(const BackupStore& store, const BackupSources& sources) {
 
 Task<StatusOr<uint64_t>> CreateBackup(Env& env, BackupStore& store,
                                       std::vector<std::string> endpoints, bool full,
-                                      bool shows_progress) {
+                                      bool shows_progress, FirstBackupHook on_first) {
   QR_CO_ASSIGN_OR_RETURN(const std::shared_ptr<void> lock, store.Lock());
   QR_CO_ASSIGN_OR_RETURN(const Catalog catalog, co_await ReadCatalog(store));
   QR_CO_ASSIGN_OR_RETURN(Plan plan, co_await PlanOf(store, catalog, full));
@@ -384,6 +388,7 @@ Task<StatusOr<uint64_t>> CreateBackup(Env& env, BackupStore& store,
             .c_str());
   }
   Creation creation(env, store, std::move(plan), shows_progress);
+  if (catalog.backups.empty()) creation.OnBegun(std::move(on_first));
   QR_CO_RETURN_IF_ERROR(co_await creation.Run(sources.endpoints));
   co_await TellCluster(env, std::move(sources.endpoints));
   co_return number;

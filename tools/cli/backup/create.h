@@ -2,6 +2,7 @@
 #ifndef QUADRAFT_TOOLS_CLI_BACKUP_CREATE_H_
 #define QUADRAFT_TOOLS_CLI_BACKUP_CREATE_H_
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -13,12 +14,16 @@ namespace quadraft::cli {
 // A backup takes as long as it takes.
 constexpr Duration kNoDeadline = seconds(30L * 24 * 60 * 60);
 
+// Runs before the first piece of data goes to an empty place, so that the cluster can learn of the
+// place even if the backup never ends.
+using FirstBackupHook = std::function<Task<void>()>;
+
 // Goes on with one that was broken off. Unless `full`, or nothing is there to build upon, it is
 // what has changed since the last one. Errors leave what has come for the next try. Returns its
 // number.
 Task<StatusOr<uint64_t>> CreateBackup(Env& env, BackupStore& store,
                                       std::vector<std::string> endpoints, bool full,
-                                      bool shows_progress);
+                                      bool shows_progress, FirstBackupHook on_first = nullptr);
 
 struct BackupSources {
   // In the order in which to ask them: followers, then the leader.

@@ -2,7 +2,9 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <iostream>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -16,7 +18,6 @@
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
-namespace {
 
 ErasureCopier::Options CopierOptionsOf(const BackupOptions& options,
                                        std::vector<std::string> endpoints) {
@@ -24,6 +25,38 @@ ErasureCopier::Options CopierOptionsOf(const BackupOptions& options,
           .endpoints = std::move(endpoints),
           .say = [](const std::string& line) { std::cerr << "quadraft: " << line << "\n"; },
           .foreign = options.foreign};
+}
+
+namespace {
+
+// A schedule stores a change within ten seconds, plus the time that this takes.
+constexpr Duration kScheduleDelay = seconds(15);
+// A warning names at most this many hashes.
+constexpr size_t kNamedHashesMax = 10;
+
+// A recovery may have lost such entries together with their deletions, or the place's own cluster
+// has erased more since this one was restored. A later erasure of the same IRI makes up for one.
+void WarnOfMissingErasures(const privacy::ErasureList& of_cluster,
+                           const privacy::ErasureList& of_place) {
+  std::map<Hash128, uint64_t> last_erased;
+  for (const privacy::Erasure& erasure : of_cluster) {
+    uint64_t& last = last_erased[erasure.terms.front()];
+    last = std::max(last, erasure.unix_ms);
+  }
+  size_t missing = 0;
+  std::string named;
+  for (const privacy::Erasure& erasure : privacy::MissingErasures(of_cluster, of_place)) {
+    if (last_erased[erasure.terms.front()] > erasure.unix_ms || ++missing > kNamedHashesMax)
+      continue;
+    StrAppend(&named, "\n  ", erasure.terms.front().ToHex(), " of ",
+              TimeText(static_cast<int64_t>(erasure.unix_ms)));
+  }
+  if (missing == 0) return;
+  std::cerr
+      << "Warning: the place has " << Quantity(missing, "erasure")
+      << " that this cluster lacks, so the cluster may have that data. Erase those IRIs again. "
+         "Their hashes "
+      << (missing > kNamedHashesMax ? "include:" : "are:") << named << "\n";
 }
 
 Task<Status> CopyAndNote(ErasureCopier& copier) {
@@ -47,6 +80,7 @@ class BackupExpiry {
       std::cout << "No backup there holds erased data, so nothing was deleted.\n";
       co_return OkStatus();
     }
+    co_await AwaitSchedule();
     QR_CO_ASSIGN_OR_RETURN(const uint64_t number, co_await TakeFullBackup());
     const Retention retention{.before = number};
     QR_CO_ASSIGN_OR_RETURN(const PrunePlan plan, co_await PlanPrune(store_, retention));
@@ -88,6 +122,16 @@ class BackupExpiry {
         co_return place["holds"] != 0;
     }
     co_return Unavailable("the cluster does not list this place; repeat the command");
+  }
+
+  // A schedule may not have stored the changes from before the erasures yet. If it did that after
+  // the backup, they would outlast the pruning. A bucket has no lock that tells whether one is
+  // running.
+  Task<void> AwaitSchedule() {
+    if (store_.LockSchedule().value_or(nullptr) != nullptr) co_return;
+    std::cerr << "quadraft: waiting " << kScheduleDelay / seconds(1)
+              << " s for a running schedule to store its changes\n";
+    co_await Sleep(env_.executor(), kScheduleDelay);
   }
 
   // An unfinished backup is always completed first, and may be older than the erasures.
@@ -149,6 +193,9 @@ Task<int> ConfirmErasures(Env& env, const BackupOptions& options,
   if (!confirmed.ok()) co_return ComplainOfRead(confirmed);
   std::cout << "The place has this cluster's " << Quantity(copier.entries(), "erasure")
             << ", and every restore from there applies them.\n";
+  const auto of_place = co_await ReadPlaceErasures(**store);
+  if (!of_place.ok()) co_return ComplainOfRead(of_place.status());
+  WarnOfMissingErasures(copier.list(), of_place->value_or(privacy::ErasureList()));
   co_return 0;
 }
 

@@ -5,10 +5,15 @@
 #include <string>
 #include <vector>
 
+#include "tools/cli/backup/erasure_place.h"
 #include "tools/cli/backup/store.h"
 #include "tools/cli/common/commands.h"
 
 namespace quadraft::cli {
+
+// Returns the options of a copier for a command, whose warnings go to standard error.
+ErasureCopier::Options CopierOptionsOf(const BackupOptions& options,
+                                       std::vector<std::string> endpoints);
 
 // Returns InvalidArgument if --erased, --foreign or --keep-expired does not fit the verb.
 Status CheckErasureFlags(const BackupOptions& options);

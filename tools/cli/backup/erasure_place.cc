@@ -156,8 +156,14 @@ Task<Status> ErasureCopier::Copy() {
     noted_ = NotFound(options_.place, " has no backup");
     co_return OkStatus();
   }
-  if (!options_.foreign)
-    QR_CO_RETURN_IF_ERROR((co_await SourcesOf(env_, options_.endpoints, catalog)).status());
+  if (!options_.foreign) {
+    const Status own = (co_await SourcesOf(env_, options_.endpoints, catalog)).status();
+    if (absl::IsFailedPrecondition(own))
+      co_return FailedPrecondition(
+          own.message(),
+          "; `backup confirm --foreign` gives the erasures to an earlier cluster's place");
+    QR_CO_RETURN_IF_ERROR(own);
+  }
   Hash128 last;
   if (const std::optional<privacy::ErasureList>& list = *fetched) {
     QR_CO_ASSIGN_OR_RETURN(const auto damaged, co_await AddPlaceErasures(store_, *list));
@@ -165,6 +171,7 @@ Task<Status> ErasureCopier::Copy() {
       options_.say(StrCat(name, " was damaged, and this cluster's erasure list has replaced it"));
     entries_ = list->empty() ? 0 : list->back().number;
     if (!list->empty()) last = list->back().id;
+    list_ = *list;
   }
   std::string query = StrCat("name=", http::PercentEncode(PlaceNameOf(options_.place)),
                              "&last=", last.ToHex(), "&", OldestDataQuery(catalog));

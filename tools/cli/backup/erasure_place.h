@@ -53,6 +53,8 @@ class ErasureCopier {
   const Status& noted() const { return noted_; }
   // Returns the number of entries that the last successful Copy has stored.
   uint64_t entries() const { return entries_.value_or(0); }
+  // Returns the cluster's list, as the last successful Copy has fetched it.
+  const privacy::ErasureList& list() const { return list_; }
 
   // These three are for a schedule, and report errors by `say`. The second copies only if a node
   // has new entries and says so within kPollTimeout. The third does that repeatedly, and never
@@ -71,6 +73,7 @@ class ErasureCopier {
   const Options options_;
   // This is nullopt until a list was stored.
   std::optional<uint64_t> entries_;
+  privacy::ErasureList list_;
   Status noted_;
   // The last error, which is not repeated.
   std::string said_;

@@ -45,7 +45,7 @@ bool ChainIsLong(const Catalog& catalog, uint64_t full_every) {
 // `last_taken` is the number of the last backup that this schedule has taken, or zero.
 Task<Status> TakeTurn(Env& env, BackupStore& store, const BackupOptions& options,
                       const std::vector<std::string>& endpoints, IncrementArchive& increments,
-                      uint64_t* last_taken) {
+                      ErasureCopier& erasures, uint64_t* last_taken) {
   QR_CO_ASSIGN_OR_RETURN(const Catalog catalog, co_await ReadCatalog(store));
   // Only this shows a second schedule at a bucket, which has no locks.
   const Backup* const last = catalog.LastWhole();
@@ -55,8 +55,9 @@ Task<Status> TakeTurn(Env& env, BackupStore& store, const BackupOptions& options
                "schedule, stop one of the two"));
   }
   const bool full = options.full || ChainIsLong(catalog, options.full_every);
-  const StatusOr<uint64_t> created =
-      co_await CreateBackup(env, store, endpoints, full, /*shows_progress=*/false);
+  FirstBackupHook announce = [&erasures] { return erasures.CopyOrSay(); };
+  const StatusOr<uint64_t> created = co_await CreateBackup(
+      env, store, endpoints, full, /*shows_progress=*/false, std::move(announce));
   increments.NoteBackup();
   QR_CO_ASSIGN_OR_RETURN(const uint64_t number, created);
   *last_taken = number;
@@ -73,7 +74,8 @@ Task<void> TakeTurns(Env& env, BackupStore& store, const BackupOptions& options,
   uint64_t last_taken = 0;
   while (true) {
     const MonotonicTime next = env.clock().Now() + seconds(options.every_s);
-    Status done = co_await TakeTurn(env, store, options, endpoints, increments, &last_taken);
+    Status done =
+        co_await TakeTurn(env, store, options, endpoints, increments, erasures, &last_taken);
     if (!done.ok()) Say(StrCat("backup: ", Message(done)));
     // After a failed turn the cluster may be down, and Follow makes the copy when it is back.
     if (done.ok()) co_await erasures.CopyOrSay();
