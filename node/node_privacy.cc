@@ -18,6 +18,7 @@ void Node::MakePrivacy() {
                            .metadata = *metadata_,
                            .holds = *holds_,
                            .compaction = *compaction_,
+                           .sagas = *sagas_,
                            .audit = audit_ == nullptr ? nullptr : &audit_->log()};
   privacy_ = AddService<Privacy>(parts);
   handlers_->Add<PrivacyHandler>({.tasks = tasks_, .privacy = *privacy_, .access = *access_});

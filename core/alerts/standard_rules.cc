@@ -200,6 +200,11 @@ constexpr StandardRule kAlerts[] = {
      "Files are still plain or under an old key, so that key cannot be destroyed. Run quadraft "
      "keys status, and check the node's disk and its key provider.",
      "alerts.md#a-key-rotation-has-stalled"},
+    {"QuadraftGraphExpiryOverdue", "quadraft_graphs_overdue > 0", "10m", "warning",
+     "{{ $value }} expired graphs have not been dropped or erased",
+     "The log of NODE says why. Usually an unfinished saga names the graph, or a trigger has "
+     "stopped. See quadraft saga list --state unfinished, and trigger list.",
+     "alerts.md#an-expired-graph-is-overdue"},
     {"QuadraftAlertsNotDelivered",
      "sum by (job, receiver) (increase(quadraft_alert_messages_total{outcome=\"failed\"}[5m])) > 0",
      "15m", "warning", "Alerts do not reach {{ $labels.receiver }}",

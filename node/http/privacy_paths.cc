@@ -77,8 +77,10 @@ constexpr openapi::Response kPrivacyResponses[] = {
 
 constexpr openapi::Schema kPrivacySchemas[] = {
     {"Erasures",
-     "The state of all erasures. The list has the 100 oldest unfinished ones and the 100 newest.",
-     "count:integer unfinished:integer on_nodes:integer erasures:Erasure[] places:BackupPlace[]"},
+     "The state of all erasures. The list has the 100 oldest unfinished ones and the 100 newest. "
+     "`lost` counts the gaps that recoveries have left in their numbers.",
+     "count:integer lost:integer unfinished:integer on_nodes:integer erasures:Erasure[] "
+     "places:BackupPlace[]"},
     {"Erasure", "One erasure, with the places that lack its entry and those that hold its text.",
      "number:integer kind:'subject'|'graph'|'expiry' hash:string time:string quads:integer "
      "done:boolean nodes_done:boolean unconfirmed:string[] holding:string[]"},
@@ -88,6 +90,10 @@ constexpr openapi::Schema kPrivacySchemas[] = {
     {"Erased", "What an erasure has deleted. The quads of a dropped graph are not counted.",
      "number?:integer hash?:string log_index?:integer quads:integer blank_nodes:integer "
      "sagas:integer"},
+    {"PrivacyStatus",
+     "This is present once the cluster has an erasure list. It counts the expired graphs that this "
+     "node, as the leader, fails to drop or erase.",
+     "overdue_graphs:integer"},
     {"ExpiryRules", "The rules of all graphs that expire.", "rules:ExpiryRule[]"},
     {"ExpiryRule", "When a graph expires.", "graph:string expires:string erase:boolean"},
 };

@@ -10,6 +10,7 @@ namespace quadraft::node {
 namespace {
 
 constexpr size_t kPatternsReadSinglyMax = 192;
+constexpr size_t kRecentTermsMax = 256;
 
 }  // namespace
 
@@ -87,6 +88,23 @@ Task<Status> ClusterQuads::AddNested(privacy::Selection* selection) {
     if (privacy::NestsAny(quad, wanted)) QR_CO_RETURN_IF_ERROR(selection->Add(quad));
   }
   co_return OkStatus();
+}
+
+Task<StatusOr<privacy::TermSet>> ClusterQuads::FindErased(const privacy::ErasedTerms& erased) {
+  privacy::TermSet found;
+  // Neighbouring quads share most of their terms, which are then hashed once.
+  privacy::TermSet recent;
+  std::function<Status(Toggle&)> examine = [&](Toggle& toggle) {
+    if (recent.size() >= kRecentTermsMax) recent.clear();
+    privacy::AnyNodeIn(toggle.quad, [&](const rdf::Term& node) {
+      if (recent.insert(node).second && erased.Contains(node)) found.insert(node);
+      return false;
+    });
+    return OkStatus();
+  };
+  ChangesRequest everything{.until = at_, .from_nothing = true};
+  QR_CO_RETURN_IF_ERROR(co_await Visit(std::move(everything), std::move(examine)));
+  co_return found;
 }
 
 }  // namespace quadraft::node

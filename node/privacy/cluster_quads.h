@@ -39,6 +39,9 @@ class ClusterQuads : public privacy::QuadSource {
                           privacy::Selection* selection) override;
   Task<Status> AddNested(privacy::Selection* selection) override;
 
+  // Reads the whole dataset, and returns the erased terms that its quads name.
+  Task<StatusOr<privacy::TermSet>> FindErased(const privacy::ErasedTerms& erased);
+
   // Returns the quads that nest a term for which AddNested has searched.
   const std::set<rdf::Quad>& nested() const { return nested_; }
 

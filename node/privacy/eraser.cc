@@ -6,18 +6,11 @@
 #include <vector>
 
 #include "node/privacy/cluster_quads.h"
-#include "node/saga/state.h"
-#include "node/txn/changes.h"
+#include "node/privacy/saga_copies.h"
 #include "sparql/protocol/errors.h"
 
 namespace quadraft::node {
 namespace {
-
-// A parameter is in the syntax of N-Triples, so it has an IRI or a string in one of these forms.
-bool SagaTextNames(std::string_view text, std::string_view iri) {
-  return text.find(StrCat("<", iri, ">")) != std::string_view::npos ||
-         text.find(StrCat("\"", iri, "\"")) != std::string_view::npos;
-}
 
 Task<Status> CompleteInCluster(ClusterQuads& source, privacy::Selection* selection) {
   const Status completed = co_await privacy::CompleteSelection(source, selection);
@@ -43,11 +36,17 @@ Task<StatusOr<privacy::Selected>> Eraser::Select(std::string iri, std::function<
                                                  Timestamp* at) {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("the export of a subject"));
   ClusterQuads source(store_.parts(), std::move(given_up));
-  QR_CO_ASSIGN_OR_RETURN(*at, co_await store_.Now());
-  QR_CO_RETURN_IF_ERROR(co_await source.MoveTo(*at));
-  privacy::Selection selection({rdf::Term::Iri(iri)}, ClusterQuads::kQuadsMax);
-  QR_CO_RETURN_IF_ERROR(co_await CompleteInCluster(source, &selection));
-  co_return selection.Finish();
+  privacy::Selected selected;
+  std::function<Task<Status>(Timestamp)> select = [&](Timestamp now) -> Task<Status> {
+    *at = now;
+    QR_CO_RETURN_IF_ERROR(co_await source.MoveTo(now));
+    privacy::Selection selection({rdf::Term::Iri(iri)}, ClusterQuads::kQuadsMax);
+    QR_CO_RETURN_IF_ERROR(co_await CompleteInCluster(source, &selection));
+    selected = selection.Finish();
+    co_return OkStatus();
+  };
+  QR_CO_RETURN_IF_ERROR(co_await store_.ReadPresent(std::move(select)));
+  co_return selected;
 }
 
 Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
@@ -58,7 +57,8 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
     return outcome.committed == Timestamp() && request.given_up != nullptr && request.given_up();
   };
   ClusterQuads source(store_.parts(), given_up);
-  privacy::TermSet roots = {rdf::Term::Iri(request.iri)};
+  privacy::TermSet roots = std::move(request.found);
+  if (!request.iri.empty()) roots.insert(rdf::Term::Iri(request.iri));
   for (int rounds = 0; rounds < kAttemptsMax; ++rounds) {
     Round round{.roots = std::move(roots)};
     const Status ran = co_await RunRound(request, source, &round);
@@ -88,8 +88,7 @@ Task<StatusOr<EraseOutcome>> Eraser::Erase(EraseRequest request) {
 Task<Status> Eraser::RunRound(const EraseRequest& request, ClusterQuads& source, Round* round) {
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
     const Status status = co_await Attempt(request, source, round);
-    // Another erasure's compaction may have ended the history.
-    if (!IsChangedRead(status) && !OldestLeft(status)) co_return status;
+    if (!IsOutdated(status)) co_return status;
     co_await Sleep(store_.parts().env.executor(), kConflictPause * attempt);
   }
   co_return Aborted("nothing was erased: other updates changed the quads of that IRI during ",
@@ -100,9 +99,7 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   const bool drops = request.kind != privacy::ErasureKind::kSubject;
   OptimisticCommit commit;
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
-  QR_CO_RETURN_IF_ERROR(co_await AddSagas(request, &commit));
-  round->sagas = commit.internal_writes.deletes.size();
-  QR_CO_RETURN_IF_ERROR(co_await AddRule(request, &commit));
+  if (!request.iri.empty()) QR_CO_RETURN_IF_ERROR(co_await AddRule(request, &commit));
 
   QR_CO_RETURN_IF_ERROR(co_await source.MoveTo(commit.snapshot));
   std::optional<rdf::Term> dropped;
@@ -110,6 +107,10 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
   privacy::Selection selection(round->roots, ClusterQuads::kQuadsMax, dropped);
   QR_CO_RETURN_IF_ERROR(co_await CompleteInCluster(source, &selection));
   round->selected = selection.Finish();
+  const MonotonicTime until = store_.parts().env.clock().Now() + request.saga_wait;
+  SagaCopies sagas(store_, round->selected.terms,
+                   {.until = until, .force = request.force, .dry_run = request.dry_run});
+  QR_CO_ASSIGN_OR_RETURN(round->sagas, co_await sagas.Settle(&commit));
   if (request.dry_run) co_return OkStatus();
   for (txn::ReadPattern& pattern : selection.AllPatterns())
     commit.reads.push_back(std::move(pattern));
@@ -120,36 +121,6 @@ Task<Status> Eraser::Attempt(const EraseRequest& request, ClusterQuads& source, 
                                         : store_.Commit(std::move(commit));
   QR_CO_ASSIGN_OR_RETURN(round->committed, co_await std::move(run));
   co_return OkStatus();
-}
-
-// The commit does not read the unfinished sagas, which change all the time. One that starts in the
-// meantime holds up the compaction instead.
-Task<Status> Eraser::AddSagas(const EraseRequest& request, OptimisticCommit* commit) {
-  ChangesRequest sagas{.until = commit->snapshot, .from_nothing = true, .patterns = {}};
-  for (const saga::Shelf shelf : {saga::Shelf::kOpen, saga::Shelf::kStuck, saga::Shelf::kEnded})
-    sagas.patterns.push_back(saga::PatternOf(shelf));
-  const std::unique_ptr<ChangeStream> stream = store_.parts().changes.Read(std::move(sagas));
-  const rdf::Term ended = saga::PredicateOf(saga::Shelf::kEnded);
-  size_t unfinished = 0;
-  while (true) {
-    QR_CO_ASSIGN_OR_RETURN(std::vector<Toggle> toggles, co_await stream->Next());
-    if (toggles.empty()) break;
-    for (Toggle& toggle : toggles) {
-      if (!SagaTextNames(toggle.quad.object.value, request.iri)) continue;
-      if (toggle.quad.predicate != ended) {
-        ++unfinished;
-      } else if (commit->internal_writes.deletes.size() < kEndedSagasMax) {
-        // The compaction removes the parameters of any further ones.
-        commit->reads.push_back(saga::PatternOfSubject(toggle.quad.subject));
-        commit->internal_writes.deletes.push_back(std::move(toggle.quad));
-      }
-    }
-  }
-  if (unfinished == 0 || request.force) co_return OkStatus();
-  co_return Aborted("nothing was erased: ", unfinished,
-                    unfinished == 1 ? " unfinished saga names" : " unfinished sagas name",
-                    " that IRI (`quadraft saga list --state unfinished`); wait for the end, or use "
-                    "--force");
 }
 
 Task<Status> Eraser::AddRule(const EraseRequest& request, OptimisticCommit* commit) {
@@ -179,7 +150,12 @@ Task<Status> Eraser::AddEntry(const EraseRequest& request, Round* round, Optimis
   entry.at = commit->snapshot;
   entry.unix_ms = static_cast<uint64_t>(env.clock().WallNow().unix_us / 1000);
   entry.quads = round->selected.quads.size();
-  entry.terms = {privacy::KeyedHashOfTerm(entry.key, rdf::Term::Iri(request.iri))};
+  if (request.repeats != nullptr) {
+    entry.key = request.repeats->key;
+    entry.terms = {request.repeats->terms.front()};
+  } else {
+    entry.terms = {privacy::KeyedHashOfTerm(entry.key, rdf::Term::Iri(request.iri))};
+  }
   for (const rdf::Term& term : round->selected.terms) {
     if (term.is_blank()) entry.terms.push_back(privacy::KeyedHashOfTerm(entry.key, term));
   }

@@ -1,7 +1,7 @@
 // Erases an IRI from the cluster's data, in one transaction that does all of this:
 //
 // 1. It deletes the selected quads (core/privacy/selection.h), and for a graph drops that graph.
-// 2. It deletes the ended sagas that name the IRI, and the IRI's expiry rule.
+// 2. It deletes the ended sagas that name the IRI (saga_copies.h), and the IRI's expiry rule.
 // 3. It adds an entry to the erasure list. So a state has the entry exactly if it lacks the quads.
 //
 // The transaction reads the selection's patterns, and begins again if a match has changed. No
@@ -29,14 +29,20 @@ struct EraseRequest {
   privacy::ErasureKind kind = privacy::ErasureKind::kSubject;
   // The caller has checked that this is a valid IRI.
   std::string iri;
-  // Unfinished sagas that name the IRI then do not block the erasure.
+  // Unfinished sagas that name the IRI are then cancelled, and do not block the erasure.
   bool force = false;
+  // Each attempt waits this long for such sagas, and for triggers that are behind.
+  Duration saga_wait = seconds(10);
   // Nothing is changed, and the outcome has only the counts.
   bool dry_run = false;
   // If this is set, the erasure fails with NotFound unless the graph has exactly this rule.
   std::optional<ExpiryRule> rule = std::nullopt;
   // The erasure stops before its commit once this returns true. It may be null.
   std::function<bool()> given_up = nullptr;
+  // If this is set, the request repeats that erasure for the terms in `found`. They may all be
+  // blank nodes, in which case `iri` is empty.
+  const privacy::Erasure* repeats = nullptr;
+  privacy::TermSet found = {};
 };
 
 struct EraseOutcome {
@@ -51,7 +57,6 @@ class Eraser {
   // This bounds the attempts after conflicts, and also the further erasures.
   static constexpr int kAttemptsMax = 8;
   static constexpr Duration kConflictPause = milliseconds(50);
-  static constexpr size_t kEndedSagasMax = 100'000;
 
   explicit Eraser(PrivacyStore& store) : store_(store) {}
 
@@ -67,7 +72,6 @@ class Eraser {
 
   Task<Status> RunRound(const EraseRequest& request, ClusterQuads& source, Round* round);
   Task<Status> Attempt(const EraseRequest& request, ClusterQuads& source, Round* round);
-  Task<Status> AddSagas(const EraseRequest& request, OptimisticCommit* commit);
   Task<Status> AddRule(const EraseRequest& request, OptimisticCommit* commit);
   Task<Status> AddEntry(const EraseRequest& request, Round* round, OptimisticCommit* commit);
 

@@ -8,7 +8,6 @@
 #include "core/base/mutant.h"
 #include "core/proto/privacy.pb.h"
 #include "core/replica/replica_host.h"
-#include "node/audit/audit_log.h"
 #include "node/base/parallel_steps.h"
 #include "node/base/rpc.h"
 #include "node/cluster/compaction.h"
@@ -38,15 +37,10 @@ uint64_t OwnClock(Env& env) {
   return static_cast<uint64_t>(std::max<int64_t>(env.clock().WallNow().unix_us, 1));
 }
 
-void AuditExpiry(const PrivacyParts& parts, const ExpiryRule& rule, const EraseOutcome& outcome) {
-  if (parts.audit == nullptr) return;
+audit::Record RecordOfExpiry(const ExpiryRule& rule, const EraseOutcome& outcome) {
   audit::Record record;
-  record.time = parts.env.clock().WallNow();
-  record.node = parts.self;
-  record.from = "node";
   record.method = "EXPIRE";
   record.path = "/expiry";
-  record.right = "erase";
   if (rule.erase) {
     record.text = StrCat("erased the expired graph with the hash ", outcome.entry.terms[0].ToHex());
   } else {
@@ -54,9 +48,7 @@ void AuditExpiry(const PrivacyParts& parts, const ExpiryRule& rule, const EraseO
     record.graphs = {rule.graph};
     record.written = rule.graph;
   }
-  record.status = 200;
-  record.index = LogIndex(outcome.committed.value());
-  parts.audit->Write(record);
+  return record;
 }
 
 }  // namespace
@@ -110,8 +102,7 @@ Task<Status> Expiry::Cancel(std::string graph) {
 
 Task<StatusOr<std::vector<ExpiryRule>>> Expiry::List() {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kExpiryFeature));
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
-  QR_CO_ASSIGN_OR_RETURN(const auto quads, co_await store_.Read(PatternOfExpiryRules(), now));
+  QR_CO_ASSIGN_OR_RETURN(const auto quads, co_await store_.ReadNow(PatternOfExpiryRules()));
   co_return DecodeExpiryRules(quads);
 }
 
@@ -123,9 +114,9 @@ Task<Status> Expiry::Announce() {
 
 Task<Status> Expiry::Replace(std::string graph, std::optional<ExpiryRule> rule) {
   Status replaced = co_await TryReplace(graph, rule);
-  for (int attempt = 1; attempt < Eraser::kAttemptsMax && IsChangedRead(replaced); ++attempt)
+  for (int attempt = 1; attempt < Eraser::kAttemptsMax && IsOutdated(replaced); ++attempt)
     replaced = co_await TryReplace(graph, rule);
-  if (IsChangedRead(replaced)) co_return Aborted("other requests keep changing that graph's rule");
+  if (IsOutdated(replaced)) co_return Aborted("other requests keep changing that graph's rule");
   // If this fails, the leader finds the change by its second read.
   if (replaced.ok()) (co_await Announce()).IgnoreError();
   co_return replaced;
@@ -186,8 +177,7 @@ Task<void> Expiry::Loop() {
 
 Task<Status> Expiry::ReadRules() {
   QR_CO_ASSIGN_OR_RETURN(rules_, co_await List());
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
-  QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await store_.ReadErasures(now));
+  QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await store_.ReadErasuresNow());
   wants_compaction_ = std::ranges::any_of(stored.list, [&](const privacy::Erasure& erasure) {
     return erasure.kind == privacy::ErasureKind::kExpiry && !stored.clean.contains(erasure.number);
   });
@@ -232,25 +222,37 @@ Task<StatusOr<Duration>> Expiry::Look() {
   co_return std::max(pause, kExpiryPauseMin);
 }
 
+Task<StatusOr<Timestamp>> Expiry::Drop(const ExpiryRule& rule, bool ends_rule) {
+  OptimisticCommit commit;
+  QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
+  commit.reads.push_back(PatternOfExpiryRule(rule.graph));
+  QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> stored,
+                         co_await store_.Read(commit.reads[0], commit.snapshot));
+  if (stored != std::vector{ExpiryQuad(rule)}) co_return NotFound("the rule has changed");
+  if (ends_rule) commit.internal_writes.deletes = std::move(stored);
+  const StatusOr<Timestamp> dropped = co_await store_.CommitWithDrop(std::move(commit), rule.graph);
+  if (IsChangedRead(dropped.status())) co_return NotFound("the rule may have changed");
+  co_return dropped;
+}
+
 Task<Status> Expiry::Expire(ExpiryRule rule) {
   EraseOutcome outcome;
   if (rule.erase) {
-    EraseRequest request{.kind = privacy::ErasureKind::kExpiry, .iri = rule.graph, .rule = rule};
-    QR_CO_ASSIGN_OR_RETURN(outcome, co_await eraser_.Erase(std::move(request)));
+    EraseRequest request{.kind = privacy::ErasureKind::kExpiry,
+                         .iri = rule.graph,
+                         .saga_wait = kSagaWait,
+                         .rule = rule};
+    const StatusOr<EraseOutcome> erased = co_await eraser_.Erase(std::move(request));
+    // Any user can start a saga that names the graph, so that holds up the erasure but not the
+    // drop.
+    if (absl::IsAborted(erased.status()))
+      QR_CO_RETURN_IF_ERROR((co_await Drop(rule, /*ends_rule=*/false)).status());
+    QR_CO_ASSIGN_OR_RETURN(outcome, erased);
   } else {
-    OptimisticCommit commit;
-    QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
-    commit.reads.push_back(PatternOfExpiryRule(rule.graph));
-    std::vector<rdf::Quad>& deletes = commit.internal_writes.deletes;
-    QR_CO_ASSIGN_OR_RETURN(deletes, co_await store_.Read(commit.reads[0], commit.snapshot));
-    if (deletes != std::vector{ExpiryQuad(rule)}) co_return NotFound("the rule has changed");
-    const StatusOr<Timestamp> dropped =
-        co_await store_.CommitWithDrop(std::move(commit), rule.graph);
-    if (IsChangedRead(dropped.status())) co_return NotFound("the rule may have changed");
-    QR_CO_ASSIGN_OR_RETURN(outcome.committed, dropped);
+    QR_CO_ASSIGN_OR_RETURN(outcome.committed, co_await Drop(rule, /*ends_rule=*/true));
   }
   ++expired_;
-  AuditExpiry(store_.parts(), rule, outcome);
+  store_.Audit(RecordOfExpiry(rule, outcome), outcome.committed);
   co_return OkStatus();
 }
 

@@ -31,6 +31,8 @@ class Expiry {
   static constexpr Duration kLookInterval = seconds(300);
   // The leader waits this long after a failure.
   static constexpr Duration kRetryPause = seconds(10);
+  // The erasure of a graph waits only briefly for sagas, because other graphs may be due.
+  static constexpr Duration kSagaWait = milliseconds(500);
   // A compaction rewrites every node's store, so one leader begins at most one in this time.
   static constexpr Duration kCompactionInterval = seconds(3600);
   static constexpr Duration kSettleTime = 2 * PrivacyStore::kCommitTimeout;
@@ -67,6 +69,7 @@ class Expiry {
   // Returns how long the leader may wait.
   Task<StatusOr<Duration>> Look();
   Task<Status> ReadRules();
+  Task<StatusOr<Timestamp>> Drop(const ExpiryRule& rule, bool ends_rule);
   Task<Status> Expire(ExpiryRule rule);
   Task<void> CompactIfWanted();
 

@@ -79,6 +79,8 @@ std::string ErasuresJson(const StoredErasures& stored, const std::vector<PlaceRe
     rows.push_back(PlaceJson(place, debts_of(&place), place.cluster != cluster));
   JsonObject out;
   out.Add("count", uint64_t{stored.list.size()});
+  out.Add("lost",
+          stored.last_number() - std::min<uint64_t>(stored.list.size(), stored.last_number()));
   out.Add("unfinished", unfinished);
   out.Add("on_nodes", on_nodes);
   out.AddRaw("erasures", saga::JsonArray(listed));

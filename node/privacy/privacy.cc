@@ -18,6 +18,11 @@ Privacy::Privacy(const PrivacyParts& parts) : store_(parts) {
                                     .succeeded = [this] { return OnCompactionSucceeded(); }});
 }
 
+void Privacy::OnRecordsChanged() {
+  expiry_.Review();
+  undone_.Review();
+}
+
 Status Privacy::CheckMayRun() const {
   if (running_ < kRunningMax) return OkStatus();
   return ResourceExhausted("nothing was done: this node runs ", kRunningMax,
@@ -45,8 +50,7 @@ Task<StatusOr<privacy::Selected>> Privacy::Select(std::string iri, std::function
 Task<StatusOr<StoredErasures>> Privacy::ReadErasures() {
   QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kErasureListFeature));
   if (!store_.used()) co_return StoredErasures();
-  QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
-  co_return co_await store_.ReadErasures(now);
+  co_return co_await store_.ReadErasuresNow();
 }
 
 Task<StatusOr<std::optional<privacy::ErasureList>>> Privacy::ListForPlace(
@@ -54,9 +58,7 @@ Task<StatusOr<std::optional<privacy::ErasureList>>> Privacy::ListForPlace(
   const std::optional<privacy::ErasureList> none;
   if (known && !store_.parts().shards.system().is_witness()) {
     if (!store_.used()) co_return none;
-    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await store_.Now());
-    QR_CO_ASSIGN_OR_RETURN(const auto next,
-                           co_await store_.Read(PatternOfErasure(*known + 1), now));
+    QR_CO_ASSIGN_OR_RETURN(const auto next, co_await store_.ReadNow(PatternOfErasure(*known + 1)));
     // A place without entries may not have the empty list yet.
     if (next.empty() && *known != 0) co_return none;
   }
@@ -92,6 +94,9 @@ Task<Status> Privacy::ForgetPlace(std::string name) {
 Task<Status> Privacy::OnCompactionBegins() {
   compacting_.clear();
   if (!store_.used()) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen(kErasureListFeature));
+  compacting_in_ = undone_.Epoch();
+  QR_CO_RETURN_IF_ERROR(co_await undone_.Repeat());
   QR_CO_ASSIGN_OR_RETURN(const StoredErasures stored, co_await ReadErasures());
   for (const privacy::Erasure& erasure : stored.list) {
     if (!stored.clean.contains(erasure.number)) compacting_.push_back(erasure.number);
@@ -103,6 +108,8 @@ Task<Status> Privacy::OnCompactionSucceeded() {
   if (compacting_.empty()) co_return OkStatus();
   OptimisticCommit commit;
   QR_CO_ASSIGN_OR_RETURN(commit.snapshot, co_await store_.Now());
+  if (compacting_in_ != undone_.Epoch())
+    co_return Aborted("a recovery in the meantime may have undone erasures; compact again");
   for (const uint64_t number : compacting_)
     commit.internal_writes.inserts.push_back(CleanQuad(number, commit.snapshot));
   const StatusOr<Timestamp> noted = co_await store_.Commit(std::move(commit));
@@ -115,9 +122,17 @@ void Privacy::AddGauges(std::vector<Gauge>* out) const {
   out->push_back(GaugeOf("quadraft_graphs_expired_total",
                          "Graphs that this node has dropped at the end of their time to live.",
                          static_cast<double>(expiry_.expired())));
-  out->push_back(GaugeOf("quadraft_graphs_overdue",
-                         "Expired graphs that this node, as the leader, has failed to drop.",
-                         static_cast<double>(expiry_.overdue())));
+  out->push_back(
+      GaugeOf("quadraft_graphs_overdue",
+              "Expired graphs that this node, as the leader, has failed to drop or erase.",
+              static_cast<double>(expiry_.overdue())));
+}
+
+void Privacy::AddStatus(JsonObject* status) const {
+  if (!store_.used()) return;
+  JsonObject privacy;
+  privacy.Add("overdue_graphs", expiry_.overdue());
+  status->AddRaw("privacy", privacy.Text());
 }
 
 }  // namespace quadraft::node

@@ -14,6 +14,7 @@
 #include "node/privacy/expiry.h"
 #include "node/privacy/places.h"
 #include "node/privacy/privacy_store.h"
+#include "node/privacy/undone_erasures.h"
 
 namespace quadraft::node {
 
@@ -24,9 +25,10 @@ class Privacy : public Service {
 
   explicit Privacy(const PrivacyParts& parts);
 
-  void Start() override { expiry_.Review(); }
-  void OnRecordsChanged() override { expiry_.Review(); }
+  void Start() override { OnRecordsChanged(); }
+  void OnRecordsChanged() override;
   void AddGauges(std::vector<Gauge>* out) const override;
+  void AddStatus(JsonObject* status) const override;
 
   // These call the eraser. They return ResourceExhausted while kRunningMax others run.
   Task<StatusOr<EraseOutcome>> Erase(EraseRequest request);
@@ -55,9 +57,12 @@ class Privacy : public Service {
   PrivacyStore store_;
   Eraser eraser_{store_};
   Expiry expiry_{store_, eraser_};
+  UndoneErasures undone_{store_, eraser_};
   size_t running_ = 0;
-  // The numbers of the erasures whose traces the running compaction removes.
+  // The numbers of the erasures whose traces the running compaction removes, and the epoch in which
+  // it began.
   std::vector<uint64_t> compacting_;
+  std::string compacting_in_;
   uint64_t erased_ = 0;
 };
 

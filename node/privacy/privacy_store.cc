@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "node/audit/audit_log.h"
 #include "node/backup/version_holds.h"
 #include "node/base/service.h"
 #include "node/cluster/cluster_metadata.h"
@@ -18,6 +19,8 @@ namespace {
 constexpr size_t kPrivacyQuadsMax = 4 * kErasuresMax;
 
 }  // namespace
+
+bool IsOutdated(const Status& status) { return IsChangedRead(status) || OldestLeft(status); }
 
 const txn::RecordTable& PrivacyStore::records() const {
   return parts_.shards.system().state().records();
@@ -62,6 +65,17 @@ Task<StatusOr<crypto::Key>> PrivacyStore::EnsureKey() {
   co_return crypto::Key::FromBytes(*key);
 }
 
+void PrivacyStore::Audit(audit::Record record, Timestamp committed) {
+  if (parts_.audit == nullptr) return;
+  record.time = parts_.env.clock().WallNow();
+  record.node = parts_.self;
+  record.from = "node";
+  record.right = "erase";
+  record.status = 200;
+  record.index = LogIndex(committed.value());
+  parts_.audit->Write(record);
+}
+
 Task<StatusOr<Timestamp>> PrivacyStore::Now() { return parts_.changes.Now(Deadline()); }
 
 Task<StatusOr<std::vector<rdf::Quad>>> PrivacyStore::Read(txn::ReadPattern pattern, Timestamp at) {
@@ -76,6 +90,35 @@ Task<StatusOr<std::vector<rdf::Quad>>> PrivacyStore::Read(txn::ReadPattern patte
 
 Task<StatusOr<StoredErasures>> PrivacyStore::ReadErasures(Timestamp at) {
   QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads, co_await Read(PatternOfErasures(), at));
+  co_return co_await DecodeErasures(std::move(quads));
+}
+
+Task<Status> PrivacyStore::ReadPresent(std::function<Task<Status>(Timestamp)> read) {
+  for (int attempt = 0; attempt < kPresentReadsMax; ++attempt) {
+    QR_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await Now());
+    const Status status = co_await read(now);
+    if (!OldestLeft(status)) co_return status;
+  }
+  co_return Unavailable("the cluster gave up its old versions during each of ", kPresentReadsMax,
+                        " reads; retry once no compaction runs and no disk is nearly full");
+}
+
+Task<StatusOr<std::vector<rdf::Quad>>> PrivacyStore::ReadNow(txn::ReadPattern pattern) {
+  std::vector<rdf::Quad> quads;
+  std::function<Task<Status>(Timestamp)> read = [&](Timestamp now) -> Task<Status> {
+    QR_CO_ASSIGN_OR_RETURN(quads, co_await Read(pattern, now));
+    co_return OkStatus();
+  };
+  QR_CO_RETURN_IF_ERROR(co_await ReadPresent(std::move(read)));
+  co_return quads;
+}
+
+Task<StatusOr<StoredErasures>> PrivacyStore::ReadErasuresNow() {
+  QR_CO_ASSIGN_OR_RETURN(std::vector<rdf::Quad> quads, co_await ReadNow(PatternOfErasures()));
+  co_return co_await DecodeErasures(std::move(quads));
+}
+
+Task<StatusOr<StoredErasures>> PrivacyStore::DecodeErasures(std::vector<rdf::Quad> quads) {
   // The worker shares this, because it may still run when this frame is destroyed.
   const auto stored = std::make_shared<StatusOr<StoredErasures>>();
   Closure decode = [stored, quads = std::move(quads)] { *stored = DecodeStoredErasures(quads); };

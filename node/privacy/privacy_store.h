@@ -4,10 +4,12 @@
 #define QUADRAFT_NODE_PRIVACY_PRIVACY_STORE_H_
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/audit/record.h"
 #include "core/base/task.h"
 #include "core/crypto/aead.h"
 #include "core/env/env.h"
@@ -27,6 +29,7 @@ class ClusterMetadata;
 class Compaction;
 class Mutations;
 class RpcEndpoint;
+class Sagas;
 class Shards;
 class VersionHolds;
 
@@ -42,9 +45,14 @@ struct PrivacyParts {
   ClusterMetadata& metadata;
   VersionHolds& holds;
   Compaction& compaction;
+  Sagas& sagas;
   // This is null if the node keeps no audit log.
   AuditLog* audit = nullptr;
 };
+
+// Returns true if a transaction may begin again after this error, because its reads have changed or
+// a compaction has ended the history of its snapshot.
+bool IsOutdated(const Status& status);
 
 class PrivacyStore {
  public:
@@ -52,6 +60,7 @@ class PrivacyStore {
   static constexpr Duration kStepTimeout = seconds(10), kCommitTimeout = seconds(60);
   // A graph that is too large for one DROP is deleted in commits of this many quads.
   static constexpr size_t kQuadsPerPart = 50'000;
+  static constexpr int kPresentReadsMax = 8;
 
   explicit PrivacyStore(const PrivacyParts& parts) : parts_(parts) {}
 
@@ -70,9 +79,19 @@ class PrivacyStore {
   // Returns the key of the list's hashes, and makes one if there is none.
   Task<StatusOr<crypto::Key>> EnsureKey();
 
+  // Adds a record about something that the cluster has done by itself to the audit log, if the node
+  // has one. The caller sets its method, its path and its text.
+  void Audit(audit::Record record, Timestamp committed);
+
   Task<StatusOr<Timestamp>> Now();
   Task<StatusOr<std::vector<rdf::Quad>>> Read(txn::ReadPattern pattern, Timestamp at);
   Task<StatusOr<StoredErasures>> ReadErasures(Timestamp at);
+  // Calls `read` with the present timestamp. A compaction may end that timestamp's history during
+  // the read, which is then repeated with a later one, up to kPresentReadsMax times.
+  Task<Status> ReadPresent(std::function<Task<Status>(Timestamp)> read);
+  // These two read in that way.
+  Task<StatusOr<std::vector<rdf::Quad>>> ReadNow(txn::ReadPattern pattern);
+  Task<StatusOr<StoredErasures>> ReadErasuresNow();
 
   // Commits without a user, and returns the timestamp. IsChangedRead recognizes a conflict, whose
   // message names a quad and must therefore not be passed on.
@@ -85,6 +104,8 @@ class PrivacyStore {
   Task<Status> DeleteInParts(std::string graph, Timestamp at, size_t part_quads);
 
  private:
+  Task<StatusOr<StoredErasures>> DecodeErasures(std::vector<rdf::Quad> quads);
+
   const PrivacyParts parts_;
 };
 

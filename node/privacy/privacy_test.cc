@@ -122,7 +122,7 @@ TEST_F(PrivacyTest, NoQuadFromBeforeTheCommitSurvives) {
 
 TEST_F(PrivacyTest, EndedSagasGoAndUnfinishedOnesBlock) {
   SagaBed sagas(cluster_.get());
-  sagas.Define("order", {SagaBed::CallStep("a")});
+  sagas.Define("order", {SagaBed::CallStep("a", R"("timeout": 600)")});
   sagas.Start("order/1", R"({"x": "<urn:alice>"})");
   sagas.Start("order/2", R"({"x": "<urn:alice2>"})");
   ASSERT_EQ(sagas.Await("order/1"), "done: a=done");
@@ -185,6 +185,23 @@ TEST_F(PrivacyTest, AnExpiredGraphIsErasedWithoutAnOperator) {
   EXPECT_EQ(bed_->Unfinished(), "0");
   EXPECT_EQ(bed_->List().at(0).kind, privacy::ErasureKind::kExpiry);
   EXPECT_EQ(FilesWith("secret"), 0u);
+}
+
+TEST_F(PrivacyTest, AnUnfinishedSagaHoldsUpTheErasureOfAnExpiredGraphButNotItsDrop) {
+  SagaBed sagas(cluster_.get());
+  sagas.Define("order", {SagaBed::CallStep("a", R"("timeout": 600)")});
+  sagas.answers["/a"] = SagaBed::kHold;
+  sagas.Start("order/1", R"({"x": "<urn:g>"})");
+  ASSERT_EQ(bed_->Insert("GRAPH :g { :a :p 1 }"), 200);
+  ASSERT_EQ(Expire("graph=urn:g&after=1&erase=true"), 200);
+  EXPECT_TRUE(AwaitQuads(0, 5));
+  EXPECT_TRUE(bed_->List().empty());
+  const std::string status =
+      cluster_->Call(*cluster_->leader(), {.method = "GET", .path = "/status"})->body;
+  EXPECT_NE(status.find(R"("overdue_graphs": 1)"), std::string::npos) << status;
+  sagas.Release(200);
+  cluster_->world().RunFor(seconds(12));
+  EXPECT_EQ(bed_->List().size(), 1u);
 }
 
 TEST_F(PrivacyTest, ASlowClockDoesNotShortenALifetime) {

@@ -35,7 +35,8 @@ Task<Status> Erasure::Run() {
   if (system.formats() < kFormatsWithApplications || system.is_witness()) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await system.Freshen(context_.Deadline()));
   if (!catalog_.used()) co_return OkStatus();
-  QR_CO_RETURN_IF_ERROR(co_await AdvanceTriggers());
+  QR_CO_RETURN_IF_ERROR(co_await AdvanceTriggers(
+      context_.Now() + std::max(request_.blocked_timeout, kRequestTimeout)));
   if (request_.blocked_timeout == Duration(0)) co_return OkStatus();
   QR_CO_RETURN_IF_ERROR(co_await AwaitUnfinished(context_.Now() + request_.blocked_timeout));
   Status stripped = co_await StripEnded();
@@ -44,8 +45,7 @@ Task<Status> Erasure::Run() {
   co_return stripped;
 }
 
-Task<Status> Erasure::AdvanceTriggers() {
-  const MonotonicTime until = context_.Now() + std::max(request_.blocked_timeout, kRequestTimeout);
+Task<Status> Erasure::AdvanceTriggers(MonotonicTime until) {
   const std::vector<TriggerRecord> triggers = catalog_.Triggers();
   for (const TriggerRecord& trigger : triggers)
     QR_CO_RETURN_IF_ERROR(co_await AdvanceTrigger(trigger.name, until));

@@ -39,9 +39,10 @@ class Erasure {
         request_(request) {}
 
   Task<Status> Run();
+  // Takes only the first step.
+  Task<Status> AdvanceTriggers(MonotonicTime until);
 
  private:
-  Task<Status> AdvanceTriggers();
   Task<Status> AdvanceTrigger(std::string name, MonotonicTime until);
   Task<Status> AwaitUnfinished(MonotonicTime until);
   Task<Status> StripEnded();

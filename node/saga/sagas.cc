@@ -49,6 +49,13 @@ Task<StatusOr<bool>> Sagas::BeforeErasure(ErasureRequest request) {
   co_return false;
 }
 
+Task<Status> Sagas::CatchUpTriggers(MonotonicTime until, bool force) {
+  ErasureRequest request;
+  request.force = force;
+  saga::Erasure erasure(context_, catalog_, store_, commands_, request);
+  co_return co_await erasure.AdvanceTriggers(until);
+}
+
 Task<Status> Sagas::Resume(bool scan) {
   // The triggers come first, so that they see the inserts of the sagas that go on.
   QR_CO_RETURN_IF_ERROR(co_await triggers_.Resume(scan));

@@ -30,6 +30,9 @@ class Sagas : public Service {
   // A restore to a moment has the quads of that moment, but older cluster metadata. If the first
   // saga was defined in between, no record says that there are sagas. This finds and pauses them.
   Task<Status> PauseUnrecordedSagas();
+  // Lets every trigger start the sagas of all inserts so far. A trigger that has not done so by
+  // `until` makes this return Aborted, or with `force` loses its history.
+  Task<Status> CatchUpTriggers(MonotonicTime until, bool force);
   // Ends the pause after a restore or a recovery, as Triggers::Resume describes.
   Task<Status> Resume(bool scan);
 

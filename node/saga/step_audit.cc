@@ -4,6 +4,23 @@
 
 namespace quadraft::node::saga {
 
+void AuditFiring(const Context& context, const TriggerRecord& trigger,
+                 const audit::GraphSet& graphs, size_t matches) {
+  if (context.audit == nullptr) return;
+  audit::Record record;
+  record.time = context.WallNow();
+  record.node = context.self;
+  record.by = trigger.owner;
+  record.from = "trigger";
+  record.method = "FIRE";
+  record.path = StrCat("/triggers/", trigger.name);
+  record.right = auth::NameOf(auth::kReadData);
+  record.read = graphs.Text();
+  record.rows = matches;
+  record.status = 200;
+  context.audit->Write(record);
+}
+
 StepAudit::StepAudit(const Context& context, const SagaState& state, size_t step, bool undo,
                      const Action& action)
     : context_(context) {

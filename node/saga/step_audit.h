@@ -7,12 +7,19 @@
 #include <optional>
 #include <string>
 
+#include "core/audit/graph_set.h"
 #include "core/audit/record.h"
+#include "node/saga/catalog.h"
 #include "node/saga/context.h"
 #include "node/saga/definition.h"
 #include "node/saga/state.h"
 
 namespace quadraft::node::saga {
+
+// Records that a trigger has read `matches` quads of `graphs` for its owner. The record has the
+// method FIRE, and the path /triggers/NAME.
+void AuditFiring(const Context& context, const TriggerRecord& trigger,
+                 const audit::GraphSet& graphs, size_t matches);
 
 class StepAudit {
  public:

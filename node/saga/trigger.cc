@@ -8,6 +8,7 @@
 #include "node/saga/fields.h"
 #include "node/saga/json_value.h"
 #include "node/saga/owners.h"
+#include "node/saga/step_audit.h"
 #include "node/saga/transitions.h"
 
 namespace quadraft::node::saga {
@@ -242,10 +243,12 @@ Task<Status> Trigger::Start(const Window& window, bool advances) {
     txn::WriteSet starts;
     Position cursor = position_;
     size_t count = 0;
+    audit::GraphSet graphs;
     for (size_t bytes = 0; match != matches.end() && count < kBatchMax && bytes < kBatchBytesMax;
          ++match, ++count) {
       AddNewSaga(SagaFor(defined, match->first, match->second.value), *defined.parsed, &starts);
       bytes += match->second.bytes;
+      graphs.Add(match->second.value.graph.value);
       if (advances) cursor = match->first;
     }
     if (QR_MUTANT("cursor-apart-from-start")) {
@@ -257,6 +260,7 @@ Task<Status> Trigger::Start(const Window& window, bool advances) {
     }
     QR_CO_RETURN_IF_ERROR(co_await CommitWithCursor(std::move(starts), cursor, false));
     started_ += count;
+    AuditFiring(context_, record_, graphs, count);
   }
   co_return OkStatus();
 }

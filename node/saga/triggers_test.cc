@@ -229,6 +229,7 @@ TEST_F(SagaFeaturesTest, ATriggerSeesWhatItsOwnerMayReadAndWaitsWithoutRights) {
   ASSERT_EQ(bed_->Ask("POST", "/sagas/resume?scan=true").status, 200);
   ExpectMarks("packed", 4);
   EXPECT_NE(bed_->Ask("GET", "/triggers").body.find(R"("gap": false)"), std::string::npos);
+  EXPECT_GT(Occurrences(R"("method":"FIRE","path":"/triggers/on-ordered")"), 0u);
 }
 
 TEST_F(SagaFeaturesTest, AWaitingTriggerHoldsVersionsForFeedHoldAndNoLonger) {

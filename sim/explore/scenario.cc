@@ -1,6 +1,7 @@
 #include "sim/explore/scenario.h"
 
 #include "sim/applications/scenarios.h"
+#include "sim/protection/scenarios.h"
 
 namespace quadraft::sim {
 namespace {
@@ -43,7 +44,7 @@ std::vector<ScenarioRow> AllScenarios() {
       {"backups", "as elastic, or with classic shards, while increments are taken; restores at drawn moments equal the history", 3, 6,
        BackupsSettings, MakeBackupsScenario},
   };
-  for (const auto& more : {PastScenarios(), InteractiveScenarios(), FeedScenarios(), SagaScenarios()})
+  for (const auto& more : {PastScenarios(), InteractiveScenarios(), FeedScenarios(), SagaScenarios(), EraseScenarios()})
     table.insert(table.end(), more.begin(), more.end());
   return table;
 }

@@ -60,6 +60,7 @@ into_cluster() { # EXPECTED FLAG...
   start_alone 5 "$folder/restored" --peers "1=$(peer 5)" --replicas 1 --shards 2
   eventually is_finalized 5
   backup restore --into "$(url 5)" "${@:2}"
+  [ -z "$elastic" ] || says "the restored cluster is not encrypted"
   check_restored "$1"
 }
 
@@ -90,6 +91,8 @@ kill "$schedule" && wait "$schedule" || fail "the schedule has failed"
 schedule=
 ends_with 1 "The nodes still have traces" erase status
 ! grep -q "has not confirmed" "$folder/out" || fail "the schedule has not copied the list"
+works status
+says "1 erasure is unfinished"
 ends_with 1 "compact --erase" backup expire "$place" --erased "${sealed[@]}"
 
 echo "An erasure that the place has not heard of"
@@ -129,11 +132,40 @@ echo "Old backups expire"
 backup expire --erased
 says "No backup there holds erased data any more"
 works erase status
+works status
+! grep -q unfinished "$folder/error" || fail "status has: $(cat "$folder/error")"
 into_folder last
 backup expire --erased
 says "nothing was deleted"
 works erase forget "$place"
 ends_with 2 "backup expire --erased" backup expire "$place"
+
+echo "Old backups expire while a schedule has changes to store"
+"$quadraft" backup schedule "$folder/busy" -e "$all" >"$folder/schedule.log" 2>&1 &
+schedule=$!
+eventually grep -q "backup 1 is whole" "$folder/schedule.log"
+insert "<urn:late> <urn:name> 'Late'"
+works erase --subject urn:late
+works backup expire "$folder/busy" --erased
+kill "$schedule" && wait "$schedule" || fail "the schedule has failed"
+schedule=
+works backup confirm "$folder/busy"
+works erase status
+
+echo "A place with an erasure that another cluster lacks"
+backup restore --data "$folder/restored"
+start_alone 5 "$folder/restored"
+"$quadraft" backup confirm "$folder/busy" --foreign -e "$(url 5)" >"$folder/out" 2>"$folder/error" || fail "$(cat "$folder/error")"
+says "the place has 1 erasure that this cluster lacks"
+stop_node 5
+works erase forget "$folder/busy"
+
+echo "A first backup that fails"
+# A folder is in the way of the first piece.
+mkdir -p "$folder/broken/000001/00000000.piece"
+! run backup create "$folder/broken" || fail "the backup has not failed"
+ends_with 1 "$folder/broken holds the text" erase status
+works erase forget "$folder/broken"
 
 echo "A graph expires"
 insert "GRAPH <urn:short> { <urn:a> <urn:p> 1 }"

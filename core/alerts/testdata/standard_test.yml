@@ -154,13 +154,14 @@ tests:
           - {labels: '{alertname="QuadraftLoginsRefused"}', value: 1}
           - {labels: '{alertname="QuadraftRulesFail"}', value: 1}
 
-  - name: denials, a new admin, an altered audit log and a stalled rotation
+  - name: denials, a new admin, an altered audit log, a stalled rotation and an overdue graph
     interval: 4m
     input_series: # A few denials are normal. The admin is added in the 60th minute.
       - {series: 'quadraft_requests_denied_total{job="quadraft",instance="a"}', values: '0+5x15 100+40x20'}
       - {series: 'quadraft_admin_added_timestamp_seconds{job="quadraft",instance="a"}', values: '0x14 3600x21'}
       - {series: 'quadraft_audit_chain_broken{job="quadraft",instance="a"}', values: '0x15 1x20'}
       - {series: 'quadraft_key_rotation_stalled{job="quadraft",instance="a"}', values: '0x15 1x20'}
+      - {series: 'quadraft_graphs_overdue{job="quadraft",instance="a"}', values: '0x15 1x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 55m, exp_samples: []}
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
@@ -170,6 +171,7 @@ tests:
           - {labels: '{alertname="QuadraftAdminAdded"}', value: 1}
           - {labels: '{alertname="QuadraftAuditChainBroken"}', value: 1}
           - {labels: '{alertname="QuadraftKeyRotationStalled"}', value: 1}
+          - {labels: '{alertname="QuadraftGraphExpiryOverdue"}', value: 1}
       - {expr: 'ALERTS{alertname="QuadraftAdminAdded"}', eval_time: 125m, exp_samples: []}
 
   - name: a receiver that fails once, and one that always does

@@ -199,7 +199,7 @@ Task<int> Recover(Env& env, const FolderOptions& options) {
   std::cout << "Node " << id << " has " << (*survivor)->quads() << " quads in its state, and "
             << EntriesBehind(**survivor) << " entries of the log behind it.\n"
             << "Updates that the other nodes had acknowledged without this one are missing: it "
-               "cannot know of them.\n";
+               "cannot know of them. They may include erasures, revoked rights and logouts.\n";
   if ((*survivor)->has_several_shards() && !(*survivor)->is_witness())
     PrintTransactionDamage((*survivor)->transaction_damage());
   if (!options.yes) {

@@ -123,7 +123,8 @@ void PrintRecovery(const json& recovery, const ShardOptions& options) {
     std::cout << "Shard " << NumberAt(recovery, "shard")
               << (state == "starting" ? " has no leader yet.\n" : " serves again.\n");
     std::cerr << "quadraft: a recovery ends the history of all shards, resets all feeds, and "
-                 "pauses sagas and triggers until `quadraft saga resume`.\n";
+                 "pauses sagas and triggers until `quadraft saga resume`. It may have lost recent "
+                 "erasures: check `quadraft erase status` (docs/privacy.md).\n";
   }
 }
 

@@ -95,6 +95,33 @@ void PrintSagaProblems(const json& nodes) {
   if (stuck > 0) std::cerr << "quadraft: " << stuck << (stuck == 1 ? " saga is" : " sagas are") << " stuck. See `quadraft saga list --state stuck`.\n";
 }
 
+// Only an admin may read the erasure list. Another user does not ask for it, because the refusal
+// would be audited and count toward an alert.
+Task<void> PrintPrivacyProblems(Env& env, const json& nodes, const std::vector<std::string>& endpoints, const json& health,
+                                Duration timeout) {
+  std::vector<std::string> asked;
+  uint64_t overdue = 0;
+  for (size_t i = 0; i < endpoints.size(); ++i) {
+    const auto privacy = nodes[i].find("privacy");
+    if (privacy == nodes[i].end() || !privacy->is_object()) continue;
+    asked.push_back(endpoints[i]);
+    overdue += NumberAt(*privacy, "overdue_graphs");
+  }
+  if (overdue > 0) {
+    std::cerr << "quadraft: " << overdue << (overdue == 1 ? " expired graph has" : " expired graphs have")
+              << " not been dropped or erased. The leader's log says why.\n";
+  }
+  if (asked.empty() || !health.is_object() || Cell(health, "state") == "unavailable") co_return;
+  ClusterClient client(env, std::move(asked));
+  const auto me = co_await AskForStatusPage(client, "/whoami", timeout);
+  if (!me.ok() || std::ranges::count(ArrayAt(*me, "rights"), json("admin")) == 0) co_return;
+  const auto erasures = co_await AskForStatusPage(client, "/erasures", timeout);
+  const uint64_t unfinished = erasures.ok() ? NumberAt(*erasures, "unfinished") : 0;
+  if (unfinished == 0) co_return;
+  std::cerr << "quadraft: " << unfinished << (unfinished == 1 ? " erasure is" : " erasures are")
+            << " unfinished. See `quadraft erase status`.\n";
+}
+
 Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusOptions& options) {
   json nodes = json::array();
   int unreachable = 0;
@@ -141,6 +168,7 @@ Task<int> ShowStatus(Env& env, std::vector<std::string> endpoints, const StatusO
     }
     if (health.is_object()) PrintProblems(health);
     PrintSagaProblems(nodes);
+    co_await PrintPrivacyProblems(env, nodes, endpoints, health, timeout);
   }
   if (wants_login) Complain(Status(absl::StatusCode::kUnauthenticated, "log in to see the status"));
   co_return unreachable == 0 ? 0 : 1;

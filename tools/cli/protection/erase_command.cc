@@ -24,6 +24,7 @@ namespace quadraft::cli {
 namespace {
 
 constexpr size_t kErasedAtOnceMax = 10'000;
+constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
 struct EraseOptions {
   // This also has the endpoints, --force and the times to wait.
@@ -47,6 +48,7 @@ Status AddSubjectsOfFile(const std::string& path, std::vector<EraseTarget>* targ
   size_t number = 0;
   for (std::string line; targets->size() <= kErasedAtOnceMax && std::getline(in, line);) {
     ++number;
+    if (number == 1 && line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
     absl::StripAsciiWhitespace(&line);
     if (line.empty()) continue;
     const StatusOr<std::string> iri = IriOfArgument(line);
@@ -67,6 +69,8 @@ StatusOr<std::vector<EraseTarget>> TargetsOf(const EraseOptions& options) {
   }
   if (!options.subjects_file.empty())
     QR_RETURN_IF_ERROR(AddSubjectsOfFile(options.subjects_file, &targets));
+  if (!options.subjects_file.empty() && targets.empty())
+    return InvalidArgument(options.subjects_file, " has no IRI");
   if (targets.size() > kErasedAtOnceMax)
     return InvalidArgument("one command erases at most ", kErasedAtOnceMax, " IRIs");
   return targets;
@@ -113,6 +117,10 @@ Task<int> SendErasures(Env& env, const EraseOptions& options,
     const auto answer = co_await SendErasure(env, options, targets[done], endpoints);
     if (answer.ok()) {
       std::cout << ErasedText(targets[done], *answer, options.dry_run) << std::endl;
+      if (targets[done].kind == "subject" && SagaField(*answer, "quads") == "0") {
+        std::cerr << "quadraft: no quad names IRI " << done + 1 << " of " << targets.size()
+                  << "; check its spelling, and that it is written without a prefix\n";
+      }
       continue;
     }
     if (done != 0 && !options.dry_run) {
@@ -165,6 +173,12 @@ void PrintErasures(const nlohmann::json& report) {
   std::vector<std::string> places;
   for (const nlohmann::json& place : SagaArray(report, "places"))
     places.push_back(SagaField(place, "name"));
+  if (report.contains("lost") && SagaField(report, "lost") != "0") {
+    std::cout
+        << "A recovery has lost the entries of " << SagaField(report, "lost")
+        << " erasures, whose numbers are missing. The audit log has their hashes. Erase those "
+           "IRIs again.\n";
+  }
   std::cout << "Erasures: " << SagaField(report, "count")
             << ", of which unfinished: " << SagaField(report, "unfinished")
             << ".\nKnown backup places: " << (places.empty() ? "none" : absl::StrJoin(places, ", "))

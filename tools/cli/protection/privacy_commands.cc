@@ -38,7 +38,9 @@ StatusOr<std::string> ExpiryQueryOf(const GraphOptions& options) {
   if (options.cancel) return query;
   const StatusOr<int64_t> after_ms = promql::ParseDuration(options.after);
   if (!after_ms.ok() || *after_ms <= 0 || *after_ms % 1000 != 0)
-    return InvalidArgument("--after takes whole seconds with a unit, such as 90s, 12h, 30d or 2y");
+    return InvalidArgument(
+        "--after takes whole seconds with a unit, from 1s to 100y, such as 90s, 15m (minutes), 12h "
+        "or 30d");
   return StrCat(query, "&after=", *after_ms / 1000, "&erase=", options.erase);
 }
 
@@ -86,7 +88,8 @@ void AddGraphCommand(CLI::App* app, const AddCommonOptions& common, CommandRunne
       ->check(CLI::IsMember({"expire", "rules"}));
   graph->add_option("iri", options->iri, "expire: the name of the graph");
   graph->add_option("--after", options->after,
-                    "expire: drop the whole graph after this time from now, such as 12h or 30d");
+                    "expire: drop the whole graph after this time from now, such as 15m (minutes), "
+                    "12h, 30d or 2y");
   graph->add_flag("--erase", options->erase, "expire: erase the graph, also from later restores")
       ->needs("--after");
   graph->add_flag("--cancel", options->cancel, "expire: remove the graph's rule");

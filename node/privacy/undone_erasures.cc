@@ -1,0 +1,129 @@
+#include "node/privacy/undone_erasures.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "node/privacy/cluster_quads.h"
+#include "node/shard/shards.h"
+#include "node/txn/oracle.h"
+
+namespace quadraft::node {
+
+UndoneErasures::UndoneErasures(PrivacyStore& store, Eraser& eraser)
+    : store_(store), eraser_(eraser) {
+  // A new leader applies an entry of its own term.
+  store.parts().shards.system().OnChange([this] { BeginIfLeading(); });
+}
+
+// The recovery of the system group or of a single survivor gives the cluster a new id.
+std::string UndoneErasures::Epoch() const {
+  return StrCat(store_.cluster_id(), " ", LastRecoveryIn(store_.records()));
+}
+
+void UndoneErasures::Review() {
+  if (store_.used()) epoch_ = Epoch();
+  BeginIfLeading();
+}
+
+void UndoneErasures::BeginIfLeading() {
+  const PrivacyParts& parts = store_.parts();
+  if (looping_ || looked_at_ == epoch_ || !parts.shards.system().leads()) return;
+  looping_ = true;
+  parts.tasks.Spawn(Loop());
+}
+
+Task<void> UndoneErasures::Loop() {
+  const PrivacyParts& parts = store_.parts();
+  // The loop begins while an entry is applied.
+  co_await Sleep(parts.env.executor(), Duration(0));
+  Duration pause = kRetryPauseMin;
+  while (parts.shards.system().leads() && looked_at_ != epoch_) {
+    std::string epoch = epoch_;
+    const Status repeated = co_await Repeat();
+    if (repeated.ok()) {
+      looked_at_ = std::move(epoch);
+      continue;
+    }
+    // The first failures are usual, because a recovered shard must first elect its leader.
+    if (pause * 2 == kRetryPauseMax) {
+      parts.env.Log(
+          LogLevel::kWarning,
+          StrCat("the search for erasures that a recovery has undone waits: ", Message(repeated)));
+    }
+    co_await Sleep(parts.env.executor(), pause);
+    pause = std::min(pause * 2, kRetryPauseMax);
+  }
+  looping_ = false;
+}
+
+Task<Status> UndoneErasures::Repeat() {
+  if (QR_MUTANT("recovery-undoes-erasure")) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(co_await store_.Freshen("the erasure list"));
+  const std::string epoch = Epoch(), cluster = store_.cluster_id();
+  const Timestamp recovered_at = LastRecoveryIn(store_.records());
+  const std::string* const repeated = store_.records().Find(kRepeatedErasuresRecord);
+  if (repeated != nullptr && *repeated == epoch) co_return OkStatus();
+  QR_CO_ASSIGN_OR_RETURN(StoredErasures stored, co_await store_.ReadErasuresNow());
+  std::erase_if(stored.list, [&](const privacy::Erasure& erasure) {
+    return stored.clean.contains(erasure.number) ||
+           (erasure.cluster == cluster && erasure.at >= recovered_at);
+  });
+  if (stored.list.empty()) co_return OkStatus();
+  QR_CO_RETURN_IF_ERROR(co_await RepeatAll(std::move(stored.list)));
+  // The quads that are inserted from now on are new data.
+  txn::RecordChange change{std::string(kRepeatedErasuresRecord), epoch, std::nullopt};
+  co_return co_await store_.ChangeRecord(std::move(change));
+}
+
+Task<Status> UndoneErasures::RepeatAll(privacy::ErasureList erasures) {
+  const privacy::ErasedTerms erased(erasures);
+  privacy::TermSet found;
+  std::function<Task<Status>(Timestamp)> search = [&](Timestamp now) -> Task<Status> {
+    ClusterQuads quads(store_.parts(), nullptr);
+    QR_CO_RETURN_IF_ERROR(co_await quads.MoveTo(now));
+    QR_CO_ASSIGN_OR_RETURN(found, co_await quads.FindErased(erased));
+    co_return OkStatus();
+  };
+  QR_CO_RETURN_IF_ERROR(co_await store_.ReadPresent(std::move(search)));
+
+  std::optional<crypto::Key> key;
+  std::map<Hash128, rdf::Term> by_hash;
+  for (const privacy::Erasure& erasure : erasures) {
+    if (key != erasure.key) {
+      key = erasure.key;
+      by_hash.clear();
+      for (const rdf::Term& term : found) by_hash[privacy::KeyedHashOfTerm(*key, term)] = term;
+    }
+    privacy::TermSet its;
+    for (const Hash128& hash : erasure.terms) {
+      if (const auto term = by_hash.extract(hash)) its.insert(term.mapped());
+    }
+    if (!its.empty()) QR_CO_RETURN_IF_ERROR(co_await RepeatOne(erasure, std::move(its)));
+  }
+  co_return OkStatus();
+}
+
+Task<Status> UndoneErasures::RepeatOne(const privacy::Erasure& erasure, privacy::TermSet found) {
+  EraseRequest request{.force = true, .repeats = &erasure};
+  for (const rdf::Term& term : found) {
+    if (!term.is_iri()) continue;
+    request.kind = erasure.kind;
+    request.iri = term.value;
+  }
+  request.found = std::move(found);
+  QR_CO_ASSIGN_OR_RETURN(const EraseOutcome outcome, co_await eraser_.Erase(std::move(request)));
+  audit::Record record;
+  record.method = "ERASE";
+  record.path = "/erasures";
+  record.text = StrCat("erasure ", outcome.entry.number, " has repeated erasure ", erasure.number,
+                       " with the hash ", erasure.terms.front().ToHex(), " after a recovery");
+  store_.parts().env.Log(LogLevel::kWarning, record.text);
+  store_.Audit(std::move(record), outcome.committed);
+  co_return OkStatus();
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,57 @@
+// Repeats the erasures that a recovery may have undone.
+//
+// A recovered shard continues from a replica that may lack the latest updates, so it can have the
+// quads of an erasure whose entry survives in another shard. That cannot happen to an erasure that
+// a compaction has finished, because every replica has applied it. So after a recovery the leader
+// searches the dataset for the hashes of all unfinished erasures, and erases what it finds under
+// new entries. A compaction does the same first, in case the leader has not got to it.
+//
+// The history ends at a recovery, so nothing tells a revived quad from one that was inserted after
+// the erasure. Both are deleted.
+#ifndef QUADRAFT_NODE_PRIVACY_UNDONE_ERASURES_H_
+#define QUADRAFT_NODE_PRIVACY_UNDONE_ERASURES_H_
+
+#include <string>
+#include <string_view>
+
+#include "node/privacy/eraser.h"
+#include "node/privacy/privacy_store.h"
+
+namespace quadraft::node {
+
+// This record has the last value of UndoneErasures::Epoch for which erasures were repeated.
+inline constexpr std::string_view kRepeatedErasuresRecord = "privacy/repeated";
+
+class UndoneErasures {
+ public:
+  // After a failure, such as a second shard that is still lost, the leader waits for a time that
+  // doubles between these two.
+  static constexpr Duration kRetryPauseMin = seconds(1), kRetryPauseMax = seconds(16);
+
+  UndoneErasures(PrivacyStore& store, Eraser& eraser);
+
+  // The service calls this at the start, and whenever the records have changed.
+  void Review();
+
+  // Returns a text that changes with each recovery of a shard, the system group or a survivor.
+  std::string Epoch() const;
+  // Returns OK once no erasure is left that a recovery may have undone.
+  Task<Status> Repeat();
+
+ private:
+  void BeginIfLeading();
+  Task<void> Loop();
+  Task<Status> RepeatAll(privacy::ErasureList erasures);
+  Task<Status> RepeatOne(const privacy::Erasure& erasure, privacy::TermSet found);
+
+  PrivacyStore& store_;
+  Eraser& eraser_;
+  // These are the present epoch, and the one in which this node has last looked for undone
+  // erasures. Both are empty while the cluster has no erasure list.
+  std::string epoch_, looked_at_;
+  bool looping_ = false;
+};
+
+}  // namespace quadraft::node
+
+#endif  // QUADRAFT_NODE_PRIVACY_UNDONE_ERASURES_H_
