@@ -18,6 +18,7 @@ const pages: Page[] = [
   { name: "explore", title: "Explore", load: () => import("./pages/explore/page") },
   { name: "import", title: "Import", load: () => import("./pages/import/page") },
   { name: "cluster", title: "Cluster", load: () => import("./pages/cluster/page") },
+  { name: "manage", title: "Manage", load: () => import("./pages/manage/page") },
 ];
 const simulatorPage: Page = { name: "simulator", title: "Simulator", load: () => import("./pages/simulator/page") };
 const accountPage: Page = { name: "account", title: "Account", load: () => import("./pages/account/page") };

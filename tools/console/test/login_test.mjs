@@ -19,7 +19,7 @@ async function ask(method, path, body) {
 before(async () => {
   nodes = await startNodes(1, ["--auth", "required"]);
   at = await nodes.console(1);
-  admin = `Bearer ${await nodes.firstToken(1)}`;
+  admin = `Bearer ${await nodes.firstToken()}`;
   await ask("PUT", "/users/root", { role: "admin", password });
   admin = `Basic ${btoa(`root:${password}`)}`;
   for (const [name, role] of [["rita", "reader"], ["walter", "writer"], ["otto", "operator"]]) await ask("PUT", `/users/${name}`, { role, password });

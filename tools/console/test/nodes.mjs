@@ -84,9 +84,9 @@ async function consoleOver(http, log) {
 }
 
 // The file is there as soon as a new cluster keeps accounts.
-async function firstTokenIn(data) {
+async function firstTokenIn(folders) {
   for (;;) {
-    const text = await readFile(join(data, "admin-token"), "utf8").catch(() => "");
+    const text = (await Promise.all(folders.map((data) => readFile(join(data, "admin-token"), "utf8").catch(() => "")))).find(Boolean);
     if (text) return text.trim();
     await new Promise((done) => setTimeout(done, 50));
   }
@@ -102,7 +102,8 @@ export async function startSimulator(more = []) {
   return { http, console: () => consoleOver(http, join(folder, "console.log")) };
 }
 
-export async function startNodes(count, more = []) {
+// `founder` is the program of the first start, such as an earlier release.
+export async function startNodes(count, more = [], founder = program) {
   assert.ok(program, "QUADRAFT has to name the program");
   const folder = await newFolder();
   const ports = await freePorts(2 * count);
@@ -112,17 +113,17 @@ export async function startNodes(count, more = []) {
   const running = new Map();
   const http = (node) => `http://127.0.0.1:${ports[count + node - 1]}`;
   const data = (node) => join(folder, `data${node}`);
-  const begin = (node) => {
+  const begin = (node, command = program) => {
     const parts = ["start", "--node", node, "--peers", peers, "--http", new URL(http(node)).host, "--data", data(node), ...shards, ...more];
-    running.set(node, run(program, parts.map(String), openSync(join(folder, `${node}.log`), "a")));
+    running.set(node, run(command, parts.map(String), openSync(join(folder, `${node}.log`), "a")));
   };
   const ready = (node) => answers(`${http(node)}/readyz`, running.get(node), join(folder, `${node}.log`));
-  numbers.forEach(begin);
+  numbers.forEach((node) => begin(node, founder));
   await Promise.all(numbers.map(ready));
   return {
     http,
     data,
-    firstToken: (node) => firstTokenIn(data(node)),
+    firstToken: () => firstTokenIn(numbers.map(data)),
     start: (node) => (begin(node), ready(node)),
     kill: (node) => ended(running.get(node)),
     console: (node) => consoleOver(http(node), join(folder, `console${node}.log`)),

@@ -20,7 +20,7 @@ before(async () => {
   await writeFile(key, randomBytes(32).toString("hex"), { mode: 0o600 });
   nodes = await startNodes(1, ["--auth", "required", "--master-key", `file:${key}`, "--encryption", "on"]);
   at = await nodes.console(1);
-  admin = `Bearer ${await nodes.firstToken(1)}`;
+  admin = `Bearer ${await nodes.firstToken()}`;
   await ask("PUT", "/users/root", JSON.stringify({ role: "admin", password }));
   admin = `Basic ${btoa(`root:${password}`)}`;
   await ask("PUT", "/users/rita", JSON.stringify({ role: "reader", password }));
@@ -54,6 +54,7 @@ test("the page shows keys, erasures and expiring graphs, and ends a login", asyn
   assert.equal(await page.evaluate(() => document.getElementById("main").scrollWidth), 360);
 
   await page.getByRole("button", { name: /^End the login of rita/ }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "End" }).click();
   await page.getByText("The login of rita has ended.").waitFor();
   await rowOf(page, "Browser logins", "rita").waitFor({ state: "detached" });
   await reader.getByRole("dialog", { name: /Log in|session/ }).waitFor();

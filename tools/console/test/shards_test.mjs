@@ -97,6 +97,35 @@ test("an elastic cluster shows where its shards lie, and why a move waits", asyn
   await map.getByText("0–999", { exact: true }).waitFor();
 });
 
+// Fifty real nodes would not fit the machine, so the page gets the answers of such a cluster.
+test("a large cluster has a list of its shards, with those in trouble first", async () => {
+  const page = await open("#/query", { at });
+  const range = (length) => Array.from({ length }, (_, i) => i + 1);
+  const cluster = await (await fetch(`${nodes.http(1)}/cluster`)).json();
+  const health = { ...cluster.health, state: "degraded", under_replicated_shards: [777] };
+  const members = range(50).map((node) => ({ ...cluster.nodes[0], node, certificates: [] }));
+  const shards = range(1000).map((shard) => {
+    const voters = [0, 1, 2].map((i) => ((shard + i) % 50) + 1);
+    return { shard, group: shard + 2, buckets: [shard * 16, shard * 16 + 15], leader: voters[0], members: voters, voters, quads: 1e6, bytes: 4e7 - shard, reads_per_second: shard };
+  });
+  await page.route("**/cluster", (route) => route.fulfill({ json: { ...cluster, elastic: true, health, nodes: members } }));
+  await page.route("**/shards", (route) => route.fulfill({ json: shards }));
+  await page.goto(`${at}#/cluster`);
+  const table = page.getByRole("table", { name: "Shards" });
+  const firstTwo = async () => (await table.getByRole("link").allInnerTexts()).slice(0, 2);
+  await table.getByText("too few replicas").waitFor();
+  assert.deepEqual(await firstTwo(), ["777", "1000"]);
+  await page.getByLabel("Order by").selectOption("size");
+  await page.getByRole("button", { name: "Next" }).click();
+  await page.getByText("Page 2 of 20").waitFor();
+  assert.deepEqual(await firstTwo(), ["50", "51"]);
+  await page.getByLabel(/^On/).selectOption("node 7");
+  await page.getByText("Page 1 of 2, with 60 shards in all").waitFor();
+  await page.getByRole("heading", { name: "Shards" }).scrollIntoViewIfNeeded();
+  await shot(page, "cluster-large");
+  await accessible(page);
+});
+
 test("a silent node without shards is not said to cost a replica", async () => {
   const elastic = await startNodes(5, ["--shards", "1", "--replicas", "1"]);
   const { nodes } = await (await fetch(`${elastic.http(1)}/nodes`)).json();

@@ -42,3 +42,8 @@ function anew(): Promise<never> {
   location.reload();
   return new Promise(() => undefined);
 }
+
+// Returns whether the user has a right. Without logins, everybody has all rights.
+export function may(right: Right): boolean {
+  return !who.value?.name || !!who.value.rights?.includes(right);
+}

@@ -73,6 +73,11 @@ export interface Cut {
   stage?: string;
   share?: number;
   waits_for?: string;
+  // An ended cut has these.
+  outcome?: string;
+  into?: number[];
+  error?: string;
+  ended?: number;
 }
 
 export interface Move {
@@ -85,6 +90,9 @@ export interface Move {
   bytes?: number;
   share?: number;
   waits_for?: string;
+  // An ended move has these.
+  outcome?: string;
+  ended?: number;
 }
 
 export interface PlacedNode {
@@ -93,6 +101,8 @@ export interface PlacedNode {
   zone: string;
   replicas: number;
   bytes: number;
+  decommissioning: boolean;
+  disk_free_bytes?: number;
 }
 
 export interface Balance {
@@ -105,6 +115,8 @@ export interface Balance {
   paused: string[];
   moves: Move[];
   cuts: Cut[];
+  ended: Move[];
+  ended_cuts: Cut[];
   hot_buckets: { bucket: number; shard: number; requests_per_second: number }[];
   waiting: { shard?: number; kind: string; why: string }[];
 }

@@ -10,22 +10,25 @@ export interface Command {
 
 const endpoint = /^https?:\/\/([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:\d+)?$/;
 
+// A command goes on with the next endpoint if one is down, and needs no more than that.
+const endpointsMax = 2;
+
 export function endpointOf(node: ClusterNode | undefined): string {
   return node?.http && endpoint.test(node.http) ? node.http : "ENDPOINT";
 }
 
 function endpoints(cluster: Cluster): string {
   const all = cluster.nodes.filter((one) => one.answers).map(endpointOf).filter((one) => one !== "ENDPOINT");
-  return all.join(",") || "ENDPOINT";
+  return all.slice(0, endpointsMax).join(",") || "ENDPOINT";
 }
 
-export function forCluster(cluster: Cluster): Command[] {
+export function forCluster(cluster: Cluster, hasZones: boolean): Command[] {
   const e = endpoints(cluster);
   const next = Math.max(...cluster.nodes.map(({ node }) => node)) + 1;
   const note = cluster.elastic ? "It gets its share of the shards." : "It gets all data, and has no vote until it is promoted.";
   return [
     { what: "List the members", text: `quadraft ${cluster.elastic ? "node" : "member"} list -e ${e}` },
-    { what: `Start a new node ${next}, on its own machine`, text: `quadraft start --node ${next} --join --listen HOST:PORT --http HOST:PORT --data FOLDER` },
+    { what: `Start a new node ${next}, on its own machine`, text: `quadraft start --node ${next} --join --listen HOST:PORT --http HOST:PORT --data FOLDER${hasZones ? " --zone ZONE" : ""}` },
     { what: `Then add it to the cluster`, text: `quadraft member add ${next} HOST:PORT -e ${e}`, note },
   ];
 }

@@ -1,8 +1,7 @@
 // Lists the user's browser logins, or those of all users for an admin, with a button that ends one.
-import { useRef, useState } from "preact/hooks";
 import { send } from "../../api/http";
+import { ActionButton, changes, type Action } from "../../ui/action";
 import { count } from "../../ui/format";
-import { messageOf, Notice } from "../../ui/notice";
 import { PolledSection } from "./polled_section";
 import type { BrowserLogin } from "./protection_api";
 import { Cell, Row, Table } from "./table";
@@ -10,21 +9,19 @@ import { capital, moment, nodes } from "./text";
 
 const columns = [{ title: "User" }, { title: "From" }, { title: "Browser" }, { title: "Begun" }, { title: "Ends" }, { title: "End", hidden: true }];
 
-export function Logins({ everyMs, rowsMax }: { everyMs: number; rowsMax: number }) {
-  const [said, setSaid] = useState<{ text: string; kind: "info" | "good" | "error" }>();
-  const [changes, setChanges] = useState(0);
-  const outcome = useRef<HTMLDivElement>(null);
-  const end = async ({ id, user }: BrowserLogin) => {
-    outcome.current?.focus(); // The button goes with its row.
-    try {
+function end({ id, user, begun }: BrowserLogin): Action {
+  return {
+    verb: "End",
+    title: `End the login of ${user} from ${moment(begun)}`,
+    preview: () => ({ effects: ["That browser must log in again, and its open streams end."] }),
+    run: async () => {
       const { unconfirmed } = (await (await send("DELETE", `/logins/${encodeURIComponent(id)}`)).json()) as { unconfirmed: number[] };
-      const late = unconfirmed.length > 0 ? ` ${capital(nodes(unconfirmed))} did not confirm that in time.` : "";
-      setSaid({ text: `The login of ${user} has ended.${late}`, kind: late ? "info" : "good" });
-    } catch (failed) {
-      setSaid({ text: messageOf(failed), kind: "error" });
-    }
-    setChanges((before) => before + 1);
+      return `The login of ${user} has ended.${unconfirmed.length > 0 ? ` ${capital(nodes(unconfirmed))} did not confirm that in time.` : ""}`;
+    },
   };
+}
+
+export function Logins({ everyMs, rowsMax }: { everyMs: number; rowsMax: number }) {
   const show = ({ logins }: { logins: BrowserLogin[] }) =>
     logins.length === 0 ? <p class="soft">No browser is logged in.</p> : (
       <>
@@ -36,17 +33,12 @@ export function Logins({ everyMs, rowsMax }: { everyMs: number; rowsMax: number 
               <Cell title="Browser" wide><small class="breaks">{one.agent}</small></Cell>
               <Cell title="Begun">{moment(one.begun)}</Cell>
               <Cell title="Ends">{moment(one.ends)}</Cell>
-              <Cell><button aria-label={`End the login of ${one.user} from ${moment(one.begun)}`} onClick={() => end(one)}>End</button></Cell>
+              <Cell><div class="buttons-cell"><ActionButton needs="see" action={end(one)} /></div></Cell>
             </Row>
           ))}
         </Table>
         {logins.length > rowsMax && <p class="soft">These are the newest {count(rowsMax)} of {count(logins.length)}. <code>quadraft user logins</code> lists all.</p>}
       </>
     );
-  return (
-    <>
-      <PolledSection id="logins" title="Browser logins" path="/logins" everyMs={everyMs} version={changes} show={show} />
-      <div ref={outcome} tabIndex={-1}>{said && <Notice kind={said.kind}>{said.text}</Notice>}</div>
-    </>
-  );
+  return <PolledSection id="logins" title="Browser logins" path="/logins" everyMs={everyMs} version={changes.value} show={show} />;
 }

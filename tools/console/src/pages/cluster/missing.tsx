@@ -1,5 +1,6 @@
 // Why a part of the page has nothing to show. The other parts go on.
 import { ApiError } from "../../api/http";
+import type { Right } from "../../api/session";
 import { messageOf } from "../../ui/notice";
 
 export function Missing({ what, error }: { what: string; error: unknown }) {
@@ -9,6 +10,11 @@ export function Missing({ what, error }: { what: string; error: unknown }) {
     : status === 403 ? `you may not see that. ${messageOf(error)}`
     : messageOf(error);
   return <p class="soft" role="status">Not shown: {what}. {why.charAt(0).toUpperCase() + why.slice(1)}</p>;
+}
+
+// Each refusal is audited and counts toward an alert, so a user without a right asks nothing.
+export function NeedsRight({ what, right }: { what: string; right: Right }) {
+  return <p class="soft">Not shown: {what}. This needs the right {right}.</p>;
 }
 
 export function Waiting() {

@@ -1,7 +1,8 @@
 // How the cluster is. It asks nothing that needs a quorum, and each part goes on when another has no answer.
 import { useState } from "preact/hooks";
-import { who } from "../../api/session";
+import { may } from "../../api/session";
 import { linkTo, place } from "../../router";
+import { ActionHost } from "../../ui/action";
 import { usePoll } from "../../ui/poll";
 import { Alerts } from "./alerts";
 import type { AlertList } from "./alerts_api";
@@ -14,8 +15,11 @@ import { Nodes } from "./nodes";
 import { Moves, ShardMap } from "./placement";
 import { Protection } from "./protection";
 import { Queries } from "./queries";
+import { ShardPage } from "./shard";
+import { ShardList } from "./shard_list";
 import { Shards } from "./shards";
 import { Slow } from "./slow";
+import { Summary } from "./summary";
 import { Tasks } from "./tasks";
 import { Verdict, type Seen } from "./verdict";
 
@@ -35,6 +39,9 @@ const shardsEveryMs = 700;
 const alertsEveryMs = 5000;
 const alertsTimeoutMs = 5000; // Without a leader the node first waits for the newest accounts.
 const placementTimeoutMs = 4000; // A node of an elastic cluster asks the leader before it answers by itself.
+// A cluster with more nodes or shards than these gets a list of its shards instead of a map.
+const mapNodesMax = 12;
+const mapShardsMax = 64;
 const firstGroup = 1; // Its leader is the cluster's.
 
 async function look(ended: AbortSignal): Promise<Seen> {
@@ -59,12 +66,14 @@ export default function ClusterPage() {
   const placement = placed.error ? undefined : placed.value;
   const [changes, setChanges] = useState(0);
   // Each refusal is a record of the audit log, so users without the right ask only on the page of the alerts.
-  const asks = !who.value?.name || who.value.rights?.includes("operate") || params["part"] === "alerts";
+  const asks = may("operate") || params["part"] === "alerts";
   const alerts = usePoll(async (ended) => (asks ? ask<AlertList>("/alerts", ended, alertsTimeoutMs) : undefined), alertsEveryMs, [asks, changes]);
   const first = noShards ? undefined : shards?.find(({ group }) => group === firstGroup);
   const seen = polled.value && first ? { ...polled, value: { ...polled.value, cluster: { ...polled.value.cluster, leader: first.leader } } } : polled;
   const cluster = seen.value?.cluster;
   const now = parts.find(({ part }) => part === params["part"]) ?? parts[0]!;
+  const part = params["part"] === "shard" && elastic ? "shard" : now.part;
+  const fitsMap = (cluster?.nodes.length ?? 0) <= mapNodesMax && (shards?.length ?? 0) <= mapShardsMax;
   return (
     <div class="cluster">
       <header class="row">
@@ -76,26 +85,29 @@ export default function ClusterPage() {
         </nav>
       </header>
       <Verdict seen={seen} shards={shards?.length} alerts={(!alerts.error && alerts.value?.alerts) || []} placement={placement} />
-      {now.part === "nodes" && (
+      <ActionHost />
+      {part === "shard" && cluster && shards && <ShardPage id={Number(params["id"])} cluster={cluster} shards={shards} placement={placement} />}
+      {part === "nodes" && (
         <>
+          {cluster && <Summary cluster={cluster} shards={shards} />}
           {cluster && <Nodes cluster={cluster} shards={(!noShards && shards) || []} />}
           {!elastic && shards && shards.length > 1 && <Shards shards={shards} />}
-          {elastic && cluster && shards && <ShardMap cluster={cluster} shards={shards} placed={placement?.nodes} />}
+          {elastic && cluster && shards && (fitsMap ? <ShardMap cluster={cluster} shards={shards} placed={placement?.nodes} /> : <ShardList cluster={cluster} shards={shards} />)}
           {placement && <Moves balance={placement.balance} />}
           <Tasks />
         </>
       )}
-      {now.part === "alerts" && <Alerts polled={alerts} refresh={() => setChanges((count) => count + 1)} />}
-      {now.part === "queries" && (
+      {part === "alerts" && <Alerts polled={alerts} refresh={() => setChanges((count) => count + 1)} />}
+      {part === "queries" && (
         <>
           <Queries cluster={cluster} />
           <Slow />
         </>
       )}
-      {now.part === "applications" && <Applications />}
-      {now.part === "protection" && <Protection />}
-      {now.part === "charts" && <Charts cluster={cluster} hours={params["hours"]} />}
-      {now.part === "members" && cluster && <Members cluster={cluster} />}
+      {part === "applications" && <Applications />}
+      {part === "protection" && <Protection />}
+      {part === "charts" && <Charts cluster={cluster} hours={params["hours"]} />}
+      {part === "members" && cluster && <Members cluster={cluster} placed={placement?.nodes} />}
     </div>
   );
 }

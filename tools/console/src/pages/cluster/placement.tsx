@@ -1,6 +1,9 @@
 // Where the shards of an elastic cluster lie, and what moves, is split or merged, or waits.
+import { ActionButton } from "../../ui/action";
 import { bytes, count } from "../../ui/format";
 import type { Balance, Cluster, Cut, Move, PlacedNode, Shard } from "./api";
+import { cancelWork, pauseBalancing, resumeBalancing } from "./placement_actions";
+import { ShardLink } from "./shard_link";
 import { Cell, Row, Table } from "./table";
 
 interface Column {
@@ -15,14 +18,14 @@ function columnsOf(cluster: Cluster, placed: PlacedNode[] | undefined): Column[]
   return all.sort((a, b) => (a.zone === b.zone ? a.node - b.node : a.zone < b.zone ? -1 : 1));
 }
 
-function roleOf({ leader, members, voters = members, move }: Shard, node: number): string | undefined {
+export function roleOf({ leader, members, voters = members, move }: Shard, node: number): string | undefined {
   if (move?.from === node) return leader === node ? "leader leaving" : "leaving";
   if (leader === node) return "leader";
   if (move?.to === node) return "arriving";
   return voters.includes(node) ? "replica" : undefined;
 }
 
-function troubleOf({ health }: Cluster, shard: number): string | undefined {
+export function troubleOf({ health }: Cluster, shard: number): string | undefined {
   if (health?.lost_shards.includes(shard)) return "no majority";
   if (health?.stalled_shards.includes(shard)) return "stalled";
   return health?.under_replicated_shards.includes(shard) ? "too few replicas" : undefined;
@@ -69,7 +72,7 @@ export function ShardMap({ cluster, shards, placed }: { cluster: Cluster; shards
               return (
                 <tr key={shard.shard}>
                   <th scope="row">
-                    {shard.shard}
+                    <ShardLink shard={shard.shard} />
                     {trouble && <small class="attention">{trouble}</small>}
                     {shard.cut && <small>{shard.cut.type === "split" ? "splitting" : "merging"}</small>}
                   </th>
@@ -91,8 +94,9 @@ export function ShardMap({ cluster, shards, placed }: { cluster: Cluster; shards
   );
 }
 
-const moveColumns = [{ title: "Move" }, { title: "Shard" }, { title: "From" }, { title: "To" }, { title: "Kind" }, { title: "Progress" }];
-const cutColumns = [{ title: "Number" }, { title: "Shards" }, { title: "What" }, { title: "Kind" }, { title: "Progress" }];
+const actions = { title: "Actions", hidden: true };
+const moveColumns = [{ title: "Move" }, { title: "Shard" }, { title: "From" }, { title: "To" }, { title: "Kind" }, { title: "Progress" }, actions];
+const cutColumns = [{ title: "Number" }, { title: "Shards" }, { title: "What" }, { title: "Kind" }, { title: "Progress" }, actions];
 const waitColumns = [{ title: "Shards" }, { title: "Kind" }, { title: "Waits because" }];
 const shardsNamedMax = 12;
 
@@ -134,6 +138,7 @@ function Cuts({ cuts }: { cuts: Cut[] }) {
               {cut.waits_for && <span class="soft"> It waits: {cut.waits_for}</span>}
             </span>
           </Cell>
+          <Cell><div class="buttons-cell"><ActionButton needs="operate" action={cancelWork(cut.type, cut.id)} /></div></Cell>
         </Row>
       ))}
     </Table>
@@ -145,7 +150,10 @@ export function Moves({ balance }: { balance: Balance }) {
   const waits = waitsOf(balance);
   return (
     <section aria-labelledby="moves" class="moves">
-      <h2 id="moves">Moves, splits and merges</h2>
+      <div class="row">
+        <h2 id="moves">Moves, splits and merges</h2>
+        <ActionButton needs="operate" action={balance.paused.length > 0 ? resumeBalancing : pauseBalancing} />
+      </div>
       {balance.moves.length + balance.cuts.length + waits.length === 0 && <p class="soft">Nothing moves or waits.</p>}
       {balance.paused.length > 0 && <p>These kinds of work are paused: {balance.paused.join(", ")}.</p>}
       {balance.moves.length > 0 && (
@@ -158,6 +166,7 @@ export function Moves({ balance }: { balance: Balance }) {
               <Cell title="To">{node(move.to)}</Cell>
               <Cell title="Kind">{move.kind}</Cell>
               <Cell title="Progress" wide><Progress move={move} /></Cell>
+              <Cell><div class="buttons-cell"><ActionButton needs="operate" action={cancelWork("move", move.id)} /></div></Cell>
             </Row>
           ))}
         </Table>

@@ -1,9 +1,9 @@
 // A section of the cluster's page that asks for one path again and again, and shows the answer.
 import type { ComponentChildren } from "preact";
-import { who, type Right } from "../../api/session";
+import { may, type Right } from "../../api/session";
 import { usePoll } from "../../ui/poll";
 import { ask } from "./api";
-import { Missing, Waiting } from "./missing";
+import { Missing, NeedsRight, Waiting } from "./missing";
 
 const timeoutMs = 5000; // The node asks other nodes for these lists.
 
@@ -13,20 +13,20 @@ interface Props<T> {
   path: string;
   everyMs: number;
   show: (value: T) => ComponentChildren;
-  // Each refusal is audited and counts toward an alert, so a user without this right asks nothing.
+  // A user without this right asks nothing.
   needs?: Right;
   // The section asks again at once when this changes.
   version?: number;
 }
 
 export function PolledSection<T>({ id, title, path, everyMs, show, needs, version }: Props<T>) {
-  const allowed = !needs || !who.value?.name || !!who.value.rights?.includes(needs);
+  const allowed = !needs || may(needs);
   const { value, error } = usePoll(async (ended) => (allowed ? ask<T>(path, ended, timeoutMs) : undefined), everyMs, [allowed, version]);
   const what = title.toLowerCase();
   return (
     <section aria-labelledby={id}>
       <h2 id={id}>{title}</h2>
-      {!allowed ? <p class="soft">Not shown: {what}. This needs the right {needs}.</p>
+      {!allowed ? <NeedsRight what={what} right={needs} />
         : error ? <Missing what={what} error={error} />
         : value === undefined ? <Waiting /> : show(value)}
     </section>

@@ -9,7 +9,7 @@ export function Slow() {
   const { value, error } = usePoll((ended) => ask<SlowQuery[]>("/queries/slow", ended, 5000), 10_000);
   return (
     <section aria-labelledby="slow">
-      <h2 id="slow">Slowest in the last hour</h2>
+      <h2 id="slow">Slowest in the last hour on this node</h2>
       {error ? <Missing what="the slowest queries" error={error} />
         : !value ? <Waiting />
         : value.length === 0 ? <p class="soft">No query was slow.</p>

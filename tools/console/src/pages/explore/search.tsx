@@ -46,7 +46,7 @@ async function find(words: string, from: number, limit: number, options: QueryOp
 // The texts that have the words, without the one by which the name calls it already.
 function Others({ iri, texts }: { iri: string; texts: Term[] }) {
   const label = labelOf(iri).value;
-  return <span class="texts">{texts.filter((text) => text.value !== label).map((text, at) => <Value key={at} term={text} />)}</span>;
+  return <span class="texts">{texts.filter((text) => text.value !== label).map((text, at) => <>{at > 0 && ", "}<Value key={at} term={text} /></>)}</span>;
 }
 
 export function Found({ words }: { words: string }) {
