@@ -270,6 +270,7 @@ class RecoveryRun : public RunClock {
         Ask(SparqlRequest("update", StrCat("INSERT DATA { <", subject, "> <urn:m> 7 }"))));
     if (!client_.succeeded()) return Internal("progress: a write is refused: ", client_.answer());
     ChangeLinks(left_, &SimNetwork::Heal);
+    returned_ = true;
     for (const NodeId node : lost_) {
       cluster_.process(node).Start();
       // With a stalled disk a node hears from the others, and still cannot apply the recovery.
@@ -285,9 +286,17 @@ class RecoveryRun : public RunClock {
   bool IsAtRest() const {
     const placement::Directory all = directory();
     const size_t copies = std::min<size_t>(cluster_.elastic_options().replicas, left_.size());
+    // If a move has saved the shard's majority, nothing is recovered, and the lost nodes that
+    // return keep their replicas.
+    std::vector<NodeId> staying = left_;
+    for (const NodeId id : lost_) {
+      const auto known = all.nodes.find(id);
+      if (returned_ && known != all.nodes.end() && !known->second.decommissioning)
+        staying.push_back(id);
+    }
     const auto rests = [&](const placement::ShardRow& row) {
       size_t whole = 0;
-      for (const NodeId id : left_) {
+      for (const NodeId id : staying) {
         node::Node* const node = cluster_.node(id);
         if (node == nullptr || !row.HasVoter(id) || !node->storage().Holds(row.group)) continue;
         const store::GraphState& state = node->storage().state(row.group);
@@ -353,7 +362,7 @@ class RecoveryRun : public RunClock {
   std::string description_;
   placement::ShardRow row_;
   std::vector<NodeId> lost_, left_;
-  bool crashed_ = false;
+  bool crashed_ = false, returned_ = false;
   std::set<ShardId> asked_;
   // The numbers of the updates that were named as torn.
   std::set<uint64_t> torn_;
