@@ -293,6 +293,7 @@ TEST_F(SagaFeaturesTest, ASagaThatTheRecordsDoNotKnowIsListedAndPaused) {
   ASSERT_EQ(bed_->Define("order", {SagaBed::CallStep("a", R"("timeout": 600)")}), 201);
   bed_->answers["/a"] = 503;
   ASSERT_EQ(bed_->Start("order/1"), 201);
+  ASSERT_TRUE(bed_->AwaitCalls(1));
   const NodeId leader = cluster_->leader().value();
   sim::World& world = cluster_->world();
   world.Schedule(Duration(0), sim::EventKind::kPost, world.index_of(leader), 0, [&] {
