@@ -236,7 +236,7 @@ constexpr Planted kPlanted[] = {
     {"kv-old-log-not-synced",
      "LevelDB's old log is not synced when the next one begins: a hole in the middle after a "
      "power cut",
-     "register"},
+     "register", "", "//store/state:damage_mutant_test"},
     {"kv-sync-skipped",
      "a synced write of the store is not synced (LevelDB's WriteOptions.sync left at its "
      "default)",

@@ -95,5 +95,47 @@ TEST(DamageMutantTest, DamagedBlockIsNotServed) {
   EXPECT_EQ(unchecked.by_iterator.value_or(""), "The value that was written");
 }
 
+// LevelDB begins a second log, and the power fails after a synced write to that one, before the
+// first has become a table. Returns whether the store then opens with all writes.
+bool SurvivesAPowerCutAfterANewLog(uint64_t seed) {
+  MemoryEnv env(seed);
+  const KvOptions options = Tiny();
+  const std::string value(1000, 'v');
+  constexpr int kWrites = 4;
+  auto kv = *KvStore::Open(env, "state", options);
+  for (int i = 1; i <= kWrites; ++i) {
+    if (i == kWrites) {
+      EXPECT_TRUE(kv->BeginFlush().value_or(false));
+    }
+    KvBatch batch;
+    batch.Put(StrCat(i), value);
+    EXPECT_EQ(kv->Write(&batch, /*sync=*/i == kWrites), OkStatus());
+  }
+  Random random(seed, "power cut");
+  env.memory_disk().FailFrom(1);
+  kv.reset();
+  env.Crash(random);
+  const auto opened = KvStore::Open(env, "state", options);
+  std::string found;
+  for (int i = 1; i <= kWrites; ++i) {
+    if (!opened.ok() || !(*opened)->Get(StrCat(i), &found).value_or(false)) return false;
+  }
+  return true;
+}
+
+TEST(DamageMutantTest, ASyncedWriteCoversThoseInTheLogBefore) {
+  constexpr uint64_t kPowerCuts = 8;
+  const auto survived = [] {
+    uint64_t count = 0;
+    for (uint64_t seed = 1; seed <= kPowerCuts; ++seed)
+      count += SurvivesAPowerCutAfterANewLog(seed) ? 1 : 0;
+    return count;
+  };
+  EXPECT_EQ(survived(), kPowerCuts);
+  SetActiveMutants({"kv-old-log-not-synced"});
+  EXPECT_LT(survived(), kPowerCuts);
+  SetActiveMutants({});
+}
+
 }  // namespace
 }  // namespace quadraft::store
