@@ -304,6 +304,7 @@ Status Node::MakeResources() {
                 .fragment_cache = std::make_shared<sparql::FragmentCache>(),
                 .served_fragments = [this] { return remote_shards_->service().running_fragments(); }};
   resources_.plan_memories = std::make_shared<sparql::PlanMemories>();
+  resources_.observe_operators = OperatorObserverOf(metrics_);
   return OkStatus();
 }
 

@@ -81,6 +81,9 @@ class Node {
   // "host:port" as bound. After Start.
   std::string http_address() const { return http_->address(); }
 
+  // Returns what /readyz answers now.
+  http::Response ReadyResponse();
+
   // For the simulator's checkers and for tests, once started() is true.
   const replica::ReplicaHost& replicas() const { return *replicas_; }
   replica::ReplicaHost& replicas() { return *replicas_; }
@@ -132,7 +135,7 @@ class Node {
   void AddDataHandlers();
   void AddOperatorHandlers();
   void MakeChanges();
-  // Each of these seven makes a service and its handler, in a file of its own such as node_feeds.cc.
+  // Each of these eight makes a service and its handler, in a file of its own such as node_feeds.cc.
   void MakeHistory();
   void MakeInteractive();
   void MakeFeeds();
@@ -140,6 +143,7 @@ class Node {
   void MakeKeys();
   void MakePrivacy();
   void MakeCompliance();
+  void MakeOperations();
   template <typename T, typename... Arguments>
   T* AddService(Arguments&&... arguments) {
     return static_cast<T*>(services_.emplace_back(std::make_unique<T>(std::forward<Arguments>(arguments)...)).get());

@@ -78,6 +78,7 @@ void Node::MakeRoutes() {
   MakeKeys();
   MakePrivacy();
   MakeCompliance();
+  MakeOperations();
   if (!storage_->is_witness()) ConfigureStates();
   routes_ = std::make_unique<Routes>(Routes::Parts{
       .env = env_,

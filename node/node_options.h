@@ -110,8 +110,9 @@ struct NodeOptions {
   // Reads the machine's figures for /metrics, which omits them if this is null. It is called on the
   // event loop for each response and each sample.
   std::function<MachineStats()> machine;
-  // Whether to keep samples of /metrics for /metrics/history (node/base/metrics_history.h). In the
-  // simulator this is off unless a test needs it, because its timer would change every run.
+  // Whether to keep samples of /metrics (node/base/metrics_history.h), and the events and the usage
+  // of node/operations. In the simulator this is off unless a test needs it, because its timers
+  // would change every run.
   bool remembers_metrics = false;
   // The alerting rules over those samples, and their receivers (node/alerts). If this is null, the
   // node evaluates no rules.

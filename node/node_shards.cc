@@ -1,4 +1,5 @@
 // The part of Node that wires its shards, its transactions and its placement.
+#include "core/placement/regions.h"
 #include "node/cluster/cluster_identity.h"
 #include "node/history/history.h"
 #include "node/node.h"
@@ -72,7 +73,6 @@ Status Node::MakePlacement() {
       .transactions = *transactions_,
       .options = options_.placement,
       .founding_shards = founding < kFoundedElastic ? 0 : founding - kFoundedElastic,
-      .priority = options_.replica.raft.priority,
       .peer_address = options_.peer_address});
   return local_replicas_->Start();
 }
@@ -143,6 +143,9 @@ void Node::ConfigureStates() {
     state.AllowLastingHistory(lasting);
   });
   replicas_->throttle().SetRate(live_settings_->Number("move-mb") << 20);
+  replicas_->SetPriority(placement::PriorityInRegion(options_.replica.raft.priority,
+                                                     options_.placement.locality.region,
+                                                     live_settings_->Value("preferred-regions")));
 }
 
 }  // namespace quadraft::node

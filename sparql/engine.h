@@ -67,6 +67,12 @@ struct SubjectPlace {
 // Any thread may call it, with an IRI or a blank node.
 using PlaceOfSubject = std::function<SubjectPlace(const rdf::Term&)>;
 
+// The classes of operators whose times a node reports.
+enum class OperatorClass : uint8_t { kScan, kJoin, kPath, kExpression, kAggregate, kSort, kOther };
+inline constexpr size_t kOperatorClasses = 7;
+// Any thread may call it, with the time that one plan has spent in the operators of one class.
+using OperatorObserver = std::function<void(OperatorClass, Duration)>;
+
 struct QueryLimits {
   const std::atomic<bool>* cancelled = nullptr;  // Set from outside: the next step returns Cancelled. May be null.
   const Clock* clock = nullptr;                  // With `deadline`; may be null.
@@ -92,6 +98,9 @@ struct QueryLimits {
   // With this, the planner learns from the rows of the query, and may replace its plan while it runs.
   // All queries that share it must see the same graphs. A query over a gathered view ignores it.
   std::shared_ptr<PlanMemory> plan_memory;
+  // Each plan whose operators were measured reports here when it ends. These are the plans that are
+  // explained, and those that the planner expects to touch many rows. It may be null.
+  std::shared_ptr<const OperatorObserver> observe_operators;
 };
 
 // One query under way. Used from one place at a time (loop or an Offload worker).

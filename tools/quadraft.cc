@@ -18,6 +18,7 @@
 #include "tools/cli/common/usage.h"
 #include "tools/cli/common/version.h"
 #include "tools/cli/gen/command_line.h"
+#include "tools/cli/operations/commands.h"
 #include "tools/cli/partition/command.h"
 #include "tools/cli/protection/commands.h"
 #include "tools/cli/security/audit.h"
@@ -108,10 +109,12 @@ void AddMember(CLI::App* app, quadraft::cli::MemberOptions* options) {
   AddCommon(member, &options->common);
   member->add_option("verb", options->verb, "list; add NODE HOST:PORT (as a learner); promote NODE (to a voter, after waiting for it to catch up); update "
                      "NODE HOST:PORT (change its address); demote NODE; remove NODE; replace OLD NEW HOST:PORT (add, promote when "
-                     "caught up and remove, for a node that lost its disk); transfer NODE (make it the leader)")
-      ->required()->check(CLI::IsMember({"list", "add", "update", "promote", "demote", "remove", "replace", "transfer"}));
+                     "caught up and remove, for a node that lost its disk); transfer NODE (make it the leader); cancel ID (undo a change of "
+                     "a classic cluster that `quadraft tasks` lists)")
+      ->required()->check(CLI::IsMember({"list", "add", "update", "promote", "demote", "remove", "replace", "transfer", "cancel"}));
   member->add_option("nodes", options->words, "Node numbers, each followed by its address where needed; several nodes are changed in one step");
   member->add_flag("--witness", options->witness, "With add: add a witness, which keeps the log but no data, and votes as soon as it has the log");
+  member->add_flag("--dry-run", options->dry_run, "cancel: only say what would be undone");
   AddWait(member, "remove, replace in an elastic cluster", &options->wait);
   member->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
@@ -143,6 +146,8 @@ void AddQueries(CLI::App* app, quadraft::cli::QueriesOptions* options) {
   queries->add_option("verb", options->verb, "list; cancel ID; shapes (the costliest query shapes of the whole cluster)")->check(CLI::IsMember({"list", "cancel", "shapes"}));
   queries->add_option("id", options->id, "The ID of the query to cancel");
   queries->add_flag("--slow", options->slow, "list: the slowest of the last hour, without their literals (-o json has their plans)");
+  queries->add_flag("--all", options->all, "list: the queries of all members, and not only those of the nodes in --endpoint");
+  queries->add_option("--node", options->node, "cancel: the member on which the query runs (default: the node in --endpoint)")->check(Positive());
   queries->add_option("--sort", options->sort, "shapes: the counter by which they are ranked (default: time)")
       ->check(CLI::IsMember({"time", "calls", "errors", "rows", "moved", "spilled"}));
   queries->add_option("--limit", options->limit, "shapes: how many to show (default: 20)")->check(CLI::Range(1, 200));
@@ -172,6 +177,7 @@ void AddShard(CLI::App* app, quadraft::cli::ShardOptions* options) {
   CLI::Option* yes = shard->add_flag("--yes", options->yes, "recover: do it; without this it only says what it would do, and what may be missing (docs/recovery.md)");
   CLI::Option* empty = shard->add_flag("--empty", options->empty, "recover: no replica has survived, and the shard is to come back without its data");
   shard->add_flag("--last", options->last, "recover: only print the report of the shard's last recovery")->excludes(yes)->excludes(empty);
+  shard->add_flag("--dry-run", options->dry_run, "move, split, merge: only say what would happen");
   AddWait(shard, "move, split, merge, recover", &options->wait);
   shard->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
@@ -184,6 +190,7 @@ void AddConfig(CLI::App* app, quadraft::cli::ConfigOptions* options) {
                      "(each node uses its own value again); reload (a node rereads its settings file)")
       ->check(CLI::IsMember({"show", "explain", "check", "set", "unset", "reload"}));
   config->add_option("words", options->words, "The arguments of the verb");
+  config->add_flag("--dry-run", options->dry_run, "set, unset: only say what would change");
   config->add_option("--output,-o", options->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }
@@ -191,13 +198,14 @@ void AddConfig(CLI::App* app, quadraft::cli::ConfigOptions* options) {
 void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli::UpkeepOptions* upgrade) {
   CLI::App* command = app->add_subcommand("node", "Ask whether a node can stop; take it out of service before it is stopped, or back; list and decommission the nodes of an elastic cluster");
   AddCommon(command, &node->common);
-  command->add_option("verb", node->verb, "drain (the node reports that it is not ready, and transfers its leaderships); undrain; list; can-stop NODE "
+  command->add_option("verb", node->verb, "drain [NODE] (the node reports that it is not ready, and transfers its leaderships); undrain [NODE]; list; can-stop NODE "
                       "(exit code 1 if a shard or the system group would have no majority without it; with --wait it asks again until "
                       "none would); decommission NODE... (their replicas move away, and they leave the cluster); recommission NODE... "
                       "(cancel their decommissioning)")
       ->required()->check(CLI::IsMember({"drain", "undrain", "list", "can-stop", "decommission", "recommission"}));
   command->add_option("nodes", node->nodes, "Numbers of nodes")->check(Positive());
-  command->add_flag("--dry-run", node->dry_run, "decommission: only say what would move and what would block it (exit code 1 if anything does)");
+  command->add_flag("--dry-run", node->dry_run, "decommission: only say what would move and what would block it (exit code 1 if anything does). "
+                    "drain NODE: only say what would happen");
   AddWait(command, "decommission", &node->wait);
   CLI::Option* const wait = command->get_option("--wait");
   wait->description(wait->get_description() + ". can-stop: seconds to go on asking (without this flag it asks once)");
@@ -208,6 +216,7 @@ void AddUpkeep(CLI::App* app, quadraft::cli::UpkeepOptions* node, quadraft::cli:
   AddCommon(command, &upgrade->common);
   command->add_option("verb", upgrade->verb, "status; finalize (after which the previous release can no longer run)")
       ->required()->check(CLI::IsMember({"status", "finalize"}));
+  command->add_flag("--dry-run", upgrade->dry_run, "finalize: only say what would happen");
   command->add_option("--output,-o", upgrade->output, "table or json")
       ->capture_default_str()->check(CLI::IsMember({"table", "json"}));
 }
@@ -380,6 +389,7 @@ void AddCommands(CLI::App* app, AllOptions* all) {
   quadraft::cli::AddFeedCommands(app, AddCommon, &all->others);
   quadraft::cli::AddSagaCommands(app, AddCommon, &all->others);
   AddStatus(app, &all->status);
+  quadraft::cli::AddOperationsCommands(app, AddCommon, &all->others);
   AddMember(app, &all->member);
   AddQueries(app, &all->queries);
   AddDebug(app, &all->bundle);

@@ -63,6 +63,7 @@ constexpr std::string_view kUsage = R"(usage: quadraft-sim COMMAND [FLAGS]
            --file docs/mutants.md --rewrite: the same, and writes the table   --accept-survivors: lists new survivors as not killed
   trial NAME  runs an elastic cluster without random faults   --seed N (1)
            scale: --nodes N (100) join, get their share and serve, and then nothing moves   zone-loss: each zone is lost in turn
+           doctor, forecast: score them on --seeds N (24) runs from --seed on (docs/doctor.md, docs/capacity.md)
   scale LOAD[:RATE]...  measures an elastic cluster with one core per node, and prints a line for each load (docs/scaling.md)
            LOAD: idle, read, write, long-write, two-shards, sessions or sessions-in-one-shard
            RATE: requests a second for each data node; without it the clients saturate the cluster

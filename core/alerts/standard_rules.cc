@@ -166,8 +166,8 @@ constexpr StandardRule kAlerts[] = {
     {"QuadraftTooFewNodes",
      "max by (job) (quadraft_cluster_nodes_wanted) > max by (job) (quadraft_cluster_nodes)", "30m",
      "warning", "The cluster needs {{ $value }} nodes, and has fewer",
-     "Its nodes cannot hold all replicas with room to spare. Add nodes, give them larger disks, or "
-     "delete data.",
+     "Its data or its load has outgrown its nodes, and `quadraft forecast` says which. Add nodes, "
+     "or give them larger disks or more processors.",
      "scaling-out.md#autoscaling"},
     {"QuadraftHotBucket", "max by (job, bucket) (quadraft_cluster_hot_bucket_requests) > 0", "10m",
      "warning", "Bucket {{ $labels.bucket }} gets {{ $value | humanize }} requests a second",

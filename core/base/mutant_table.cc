@@ -349,6 +349,9 @@ constexpr Planted kPlanted[] = {
     {"overlapping-replicas",
      "the system group goes on applying writes after it has handed its quads to its heir",
      "elastic", "delay-uniform"},
+    {"overtaken-member-change-cancelled",
+     "a change of the members can still be cancelled after a later one has undone it", "log", "",
+     "//tools/sim:node_mutant_test"},
     {"overwritten-entries-stay-stable",
      "what takes the place of overwritten entries counts as durable because they were (etcd: "
      "async_storage_writes_append_aba_race)",

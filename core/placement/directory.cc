@@ -37,7 +37,7 @@ class Fields {
     const auto begin = static_cast<uint32_t>(Number(kShardBucketCount));
     return {begin, static_cast<uint32_t>(Number(kShardBucketCount))};
   }
-  // The fields of cuts end a record, and are absent until a shard is cut.
+  // The fields of cuts and a node's region end a record, and are absent until they are needed.
   bool more() const { return good_ && !rest_.empty(); }
   bool complete() const { return good_ && rest_.empty(); }
 
@@ -121,6 +121,7 @@ std::string EncodeNode(NodeId node, const NodeRow& row) {
   PutNumbers(&out, {kFormat, node.value(), row.locality.weight, row.decommissioning});
   PutLengthPrefixed(&out, row.locality.zone);
   PutLengthPrefixed(&out, row.locality.rack);
+  if (!row.locality.region.empty()) PutLengthPrefixed(&out, row.locality.region);
   return out;
 }
 
@@ -130,6 +131,7 @@ void DecodeNode(Fields& in, Directory* directory) {
   row.decommissioning = in.Number(1) != 0;
   row.locality.zone = in.Text();
   row.locality.rack = in.Text();
+  if (in.more()) row.locality.region = in.Text();
 }
 
 std::string EncodeBalancer(const Directory& directory) {

@@ -34,6 +34,8 @@ struct Locality {
   std::string zone, rack;
   // The node's share of the data, relative to the other nodes. A node of weight zero holds none.
   uint32_t weight = kDefaultWeight;
+  // Zones of the same name in different regions are different zones. It may be empty.
+  std::string region = {};
 
   friend bool operator==(const Locality&, const Locality&) = default;
 };

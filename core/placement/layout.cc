@@ -31,18 +31,21 @@ void Layout::AddNodes(const Directory& directory, const Observations& observatio
   for (const ShardRow& row : directory.shards) {
     for (const NodeId node : row.voters) rows.try_emplace(node, stranger);
   }
-  std::map<std::string, size_t> zones;
-  std::map<std::pair<size_t, std::string>, size_t> racks;
+  std::map<std::string, size_t> regions;
+  std::map<std::pair<size_t, std::string>, size_t> zones, racks;
   for (const auto& [id, row] : rows) {
     positions_[id] = nodes_.size();
     Node& node = nodes_.emplace_back();
     node.id = id;
     node.state = observations.Of(id);
-    node.zone = zones.try_emplace(row.locality.zone, zones.size()).first->second;
+    node.region = regions.try_emplace(row.locality.region, regions.size()).first->second;
+    node.zone = zones.try_emplace({node.region, row.locality.zone}, zones.size()).first->second;
     node.rack = racks.try_emplace({node.zone, row.locality.rack}, racks.size()).first->second;
     node.weight = static_cast<double>(std::max(row.locality.weight, 1u)) / kDefaultWeight;
     node.leaving = row.decommissioning || row.locality.weight == 0;
+    has_preferred_ |= node.state.preferred;
   }
+  has_regions_ = regions.size() > 1;
 }
 
 void Layout::AddShard(const ShardRow& row, const Observations& observations) {
@@ -82,12 +85,23 @@ bool Layout::Holds(size_t node, size_t shard) const {
 }
 
 Layout::Crowding Layout::CrowdingAt(size_t node, size_t shard, size_t without) const {
-  Crowding crowding;
+  Crowding crowding{.lacks_preferred = has_preferred_ && !nodes_[node].state.preferred};
   for (const size_t other : shards_[shard].voters) {
     if (other == without || other == node) continue;
-    if (nodes_[other].zone == nodes_[node].zone) ++crowding.first;
-    if (nodes_[other].rack == nodes_[node].rack) ++crowding.second;
+    if (has_regions_ && nodes_[other].region == nodes_[node].region) ++crowding.region;
+    if (nodes_[other].state.preferred) crowding.lacks_preferred = false;
+    if (nodes_[other].zone == nodes_[node].zone) ++crowding.zone;
+    if (nodes_[other].rack == nodes_[node].rack) ++crowding.rack;
   }
+  return crowding;
+}
+
+Layout::Crowding Layout::CrowdingBeside(size_t node, size_t shard, size_t without) const {
+  Crowding crowding = CrowdingAt(node, shard, without);
+  if (node == without || !Holds(node, shard)) return crowding;
+  if (has_regions_) ++crowding.region;
+  ++crowding.zone;
+  ++crowding.rack;
   return crowding;
 }
 

@@ -4,6 +4,7 @@
 #ifndef QUADRAFT_CORE_PLACEMENT_LAYOUT_H_
 #define QUADRAFT_CORE_PLACEMENT_LAYOUT_H_
 
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -23,8 +24,8 @@ class Layout {
   struct Node {
     NodeId id;
     NodeState state;
-    // Equal numbers mean the same zone, and the same rack of the same zone.
-    size_t zone = 0, rack = 0;
+    // Equal numbers mean the same region, the same zone of it, and the same rack of that zone.
+    size_t region = 0, zone = 0, rack = 0;
     // The weight relative to the default.
     double weight = 1;
     // The node is being decommissioned, or has the weight zero.
@@ -55,8 +56,17 @@ class Layout {
     // A shard that waits for one operation gets no less urgent one.
     bool waiting = false;
   };
-  // How many other copies of a shard share a node's zone, and how many its rack. Less is better.
-  using Crowding = std::pair<size_t, size_t>;
+  // How well a node suits a copy of a shard, given the other copies. Less is better.
+  struct Crowding {
+    // How many other copies share the node's region. This is zero in a cluster with one region.
+    size_t region = 0;
+    // The cluster has a preferred region, and neither the node nor another copy lies in it.
+    bool lacks_preferred = false;
+    // How many other copies share the node's zone, and how many its rack.
+    size_t zone = 0, rack = 0;
+
+    friend auto operator<=>(const Crowding&, const Crowding&) = default;
+  };
 
   // The arguments must outlive the layout.
   Layout(const Directory& directory, const Observations& observations, const Policy& policy);
@@ -69,6 +79,8 @@ class Layout {
   bool Holds(size_t node, size_t shard) const;
   // Judges `node` as a place for `shard`, whose copy on `without` does not count.
   Crowding CrowdingAt(size_t node, size_t shard, size_t without) const;
+  // Judges another node in the rack of `node` in the same way.
+  Crowding CrowdingBeside(size_t node, size_t shard, size_t without) const;
   // Returns true if the disk is not nearly full even after it has taken the shard.
   bool HasRoom(size_t node, size_t shard) const;
   // Returns true if the disk stays full even after the departures that have begun.
@@ -99,6 +111,7 @@ class Layout {
   std::vector<Node> nodes_;
   std::vector<Shard> shards_;
   std::map<NodeId, size_t> positions_;
+  bool has_regions_ = false, has_preferred_ = false;
 };
 
 }  // namespace quadraft::placement

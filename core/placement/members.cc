@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <tuple>
+#include <utility>
 
 #include "core/placement/layout.h"
 #include "core/placement/placer.h"
@@ -20,18 +21,22 @@ struct Candidate {
   NodeState state;
 };
 
-// Returns up to `count` candidates, each from the zone and the rack that has the fewest so far.
+// Returns up to `count` candidates, each from the region, the zone and the rack that has the fewest
+// so far. The first is from the preferred region.
 std::vector<Candidate> PickSpread(std::vector<Candidate> rest, size_t count) {
   std::vector<Candidate> picked;
   const auto rank = [&picked](const Candidate& candidate) {
-    size_t zone = 0, rack = 0;
+    size_t region = 0, zone = 0, rack = 0;
     for (const Candidate& other : picked) {
+      if (other.locality->region != candidate.locality->region) continue;
+      ++region;
       if (other.locality->zone != candidate.locality->zone) continue;
       ++zone;
       if (other.locality->rack == candidate.locality->rack) ++rack;
     }
-    return std::tuple(zone, rack, !candidate.votes, candidate.state.liveness,
-                      candidate.state.draining, UINT32_MAX - candidate.state.priority);
+    return std::tuple(region, !candidate.state.preferred, zone, rack, !candidate.votes,
+                      candidate.state.liveness, candidate.state.draining,
+                      UINT32_MAX - candidate.state.priority);
   };
   while (picked.size() < count && !rest.empty()) {
     const auto best = std::min_element(
@@ -42,11 +47,17 @@ std::vector<Candidate> PickSpread(std::vector<Candidate> rest, size_t count) {
   return picked;
 }
 
-bool SurvivesAnyZone(const std::vector<Candidate>& voters) {
-  std::map<std::string_view, size_t> zones;
-  return std::all_of(voters.begin(), voters.end(), [&](const Candidate& voter) {
-    return 2 * ++zones[voter.locality->zone] < voters.size();
-  });
+// Returns whether the voters keep a majority without any one region, and without any one zone.
+std::pair<bool, bool> LossesSurvived(const std::vector<Candidate>& voters) {
+  std::map<std::string_view, size_t> regions;
+  std::map<std::pair<std::string_view, std::string_view>, size_t> zones;
+  std::pair<bool, bool> survived(true, true);
+  for (const Candidate& voter : voters) {
+    const Locality& at = *voter.locality;
+    survived.first &= 2 * ++regions[at.region] < voters.size();
+    survived.second &= 2 * ++zones[{at.region, at.zone}] < voters.size();
+  }
+  return survived;
 }
 
 // Takes all copies off the node at `from`, and returns a sentence for each one that has to stay.
@@ -95,7 +106,7 @@ std::vector<NodeId> WantedSystemVoters(const Directory& directory, const Observa
   std::vector<Candidate> picked = PickSpread(candidates, kFewSystemVoters);
   if (candidates.size() >= kManySystemVoters) {
     std::vector<Candidate> more = PickSpread(candidates, kManySystemVoters);
-    if (SurvivesAnyZone(more) || !SurvivesAnyZone(picked)) picked = std::move(more);
+    if (LossesSurvived(more) >= LossesSurvived(picked)) picked = std::move(more);
   }
   std::vector<NodeId> voters;
   voters.reserve(picked.size());

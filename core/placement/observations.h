@@ -30,6 +30,10 @@ struct NodeState {
   uint64_t disk_total_bytes = 0;
   // How much may still be written before the node refuses updates.
   uint64_t disk_free_bytes = 0;
+  // The node lies in the region in which every shard should have a copy.
+  bool preferred = false;
+  // How busy the node's processors have been of late, from 0 to 1.
+  double processor_share = 0;
 };
 
 // The reads and writes per second whose subjects have one of these buckets.
@@ -112,6 +116,10 @@ struct Policy {
   size_t cuts_max = 4;
   Duration split_after = seconds(10), merge_after = seconds(3600);
   Duration measuring_time = seconds(3), failed_cut_pause = seconds(60);
+
+  // The cluster wants enough nodes to keep their mean processor share at this. With zero, the
+  // number of nodes that it wants does not follow the load.
+  double target_processor_share = 0.6;
 };
 
 }  // namespace quadraft::placement

@@ -17,7 +17,6 @@ namespace {
 constexpr size_t kNone = Layout::kNone;
 constexpr std::array<std::string_view, 8> kReasonNames = {
     "operator", "copies", "decommission", "zone", "disk", "size", "load", "merge"};
-constexpr double kWantedDiskFill = 0.7;
 // A replica moves for load only from a node with so many times the load of the target.
 constexpr double kLoadRatio = 2;
 // So many of the busiest nodes are tried as sources of such a move, and of the quietest as targets.
@@ -80,11 +79,11 @@ class Planner {
   NodeId IdOf(size_t node) const { return node == kNone ? NodeId() : nodes_[node].id; }
 
   void Measure() {
-    double needed_bytes = 0, capacity_bytes = 0, disks = 0;
+    Capacity& capacity = plan_.capacity;
     std::vector<double> held_bytes(nodes_.size());
     for (size_t i = 0; i < shards_.size(); ++i) {
       const Layout::Shard& shard = shards_[i];
-      needed_bytes += static_cast<double>(shard.state.bytes) * policy_.replicas;
+      capacity.data_bytes += static_cast<double>(shard.state.bytes) * policy_.replicas;
       total_size_ += shard.size;
       total_load_ += shard.state.load;
       size_t live = 0;
@@ -102,14 +101,16 @@ class Planner {
     for (size_t i = 0; i < nodes_.size(); ++i) {
       const Layout::Node& node = nodes_[i];
       if (node.state.liveness == Liveness::kDead) ++plan_.dead_nodes;
+      // The work of a node that is being decommissioned will fall to the others.
+      if (node.live() && directory_.nodes.contains(node.id) &&
+          directory_.nodes.at(node.id).locality.weight > 0) {
+        capacity.busy_nodes += node.state.processor_share;
+      }
       if (!node.live() || node.leaving || node.state.disk_total_bytes == 0) continue;
-      capacity_bytes += held_bytes[i] + static_cast<double>(node.state.disk_free_bytes);
-      disks += 1;
+      capacity.capacity_bytes += held_bytes[i] + static_cast<double>(node.state.disk_free_bytes);
+      ++capacity.disks;
     }
-    plan_.nodes_wanted = policy_.replicas;
-    if (capacity_bytes <= 0) return;
-    const double wanted = std::ceil(needed_bytes * disks / (kWantedDiskFill * capacity_bytes));
-    plan_.nodes_wanted = std::max(plan_.nodes_wanted, static_cast<uint64_t>(wanted));
+    plan_.nodes_wanted = NodesWanted(capacity, policy_);
   }
 
   void Postpone(size_t shard, Reason reason, std::string_view why) {
@@ -205,10 +206,7 @@ class Planner {
       const Layout::Crowding now = layout_.CrowdingAt(from, shard, kNone);
       if (now == Layout::Crowding()) return;
       const bool improvable = std::any_of(racks_.begin(), racks_.end(), [&](size_t node) {
-        // CrowdingAt leaves out the node itself, which a newcomer to its rack would meet.
-        const size_t own = node != from && layout_.Holds(node, shard) ? 1 : 0;
-        const auto [zone, rack] = layout_.CrowdingAt(node, shard, from);
-        return Layout::Crowding(zone + own, rack + own) < now;
+        return layout_.CrowdingBeside(node, shard, from) < now;
       });
       if (!improvable) continue;
       const size_t to = layout_.BestTarget(shard, from);
@@ -424,6 +422,18 @@ std::optional<Reason> ReasonNamed(std::string_view name) {
   return static_cast<Reason>(found - kReasonNames.begin());
 }
 
+uint64_t NodesWanted(const Capacity& capacity, const Policy& policy) {
+  constexpr double kWantedDiskFill = 0.7;
+  double wanted = policy.replicas;
+  if (capacity.capacity_bytes > 0) {
+    wanted = std::max(wanted, capacity.data_bytes * static_cast<double>(capacity.disks) /
+                                  (kWantedDiskFill * capacity.capacity_bytes));
+  }
+  if (policy.target_processor_share > 0)
+    wanted = std::max(wanted, capacity.busy_nodes / policy.target_processor_share);
+  return static_cast<uint64_t>(std::ceil(wanted));
+}
+
 bool AreSizesKnown(const Observations& observations) {
   return std::ranges::none_of(observations.shards, [](const auto& entry) {
     return entry.second.measuring && entry.second.leader == NodeId();
@@ -432,6 +442,16 @@ bool AreSizesKnown(const Observations& observations) {
 
 Plan MakePlan(const Directory& directory, const Observations& observations, const Policy& policy) {
   return Planner(directory, observations, policy).Run();
+}
+
+bool SpreadsWorse(const Directory& directory, const Observations& observations,
+                  const Policy& policy, ShardId shard, NodeId from, NodeId to) {
+  const Layout layout(directory, observations, policy);
+  const auto position = static_cast<size_t>(
+      std::ranges::find(directory.shards, shard, &ShardRow::id) - directory.shards.begin());
+  const size_t source = layout.PositionOf(from);
+  return layout.CrowdingAt(layout.PositionOf(to), position, source) >
+         layout.CrowdingAt(source, position, kNone);
 }
 
 void PlaceInitially(const Policy& policy, Directory* directory) {

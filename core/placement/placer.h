@@ -52,6 +52,21 @@ struct Wait {
   std::string why;
 };
 
+// What the nodes that may hold shards use together, and what they have.
+struct Capacity {
+  // The bytes of all copies that the policy wants.
+  double data_bytes = 0;
+  // What the live nodes hold and can still write, and how many of them know their disks' sizes.
+  double capacity_bytes = 0;
+  size_t disks = 0;
+  // The sum of the live nodes' processor shares.
+  double busy_nodes = 0;
+};
+
+// Returns how many nodes hold all copies with their disks filled to 70 %, and do the work with
+// their processors as busy as the policy says.
+uint64_t NodesWanted(const Capacity& capacity, const Policy& policy);
+
 struct Plan {
   // A shard appears at most once in these three together.
   std::vector<PlannedMove> moves;
@@ -59,7 +74,7 @@ struct Plan {
   std::vector<LeaderTransfer> transfers;
   std::vector<Wait> waits;
 
-  // So many nodes hold all copies with their disks filled to 70 %.
+  // This is NodesWanted for `capacity`.
   uint64_t nodes_wanted = 0;
   // The shards with fewer live voters than the policy wants, and those without a live majority.
   uint64_t under_replicated_shards = 0, shards_without_majority = 0;
@@ -69,12 +84,19 @@ struct Plan {
   std::vector<PlannedCut> cuts;
   // The ids of cuts that are under way and must end.
   std::vector<uint64_t> cancelled_cuts;
+
+  Capacity capacity;
 };
 
 Plan MakePlan(const Directory& directory, const Observations& observations, const Policy& policy);
 
 // Returns false in the moment after a cut in which its shards have not reported, and seem empty.
 bool AreSizesKnown(const Observations& observations);
+
+// Returns true if moving the shard's copy from one node to the other spreads its copies less well
+// over regions, zones or racks. Both nodes must have rows.
+bool SpreadsWorse(const Directory& directory, const Observations& observations,
+                  const Policy& policy, ShardId shard, NodeId from, NodeId to);
 
 // Gives voters to the shards of `directory`, which have none yet. A shard gets fewer than the
 // policy wants if there are too few nodes with a weight.

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "core/env/random.h"
+#include "core/placement/regions.h"
 #include "gtest/gtest.h"
 
 namespace quadraft::placement {
@@ -108,6 +109,44 @@ TEST(PlacerTest, NodesThatJoinAnEmptyClusterGetTheirShareWithFewMoves) {
     EXPECT_GE(model.Leads(node), 1);
   }
   EXPECT_LE(model.moves, 18);
+}
+
+std::set<std::string> RegionsOf(const Model& model, const ShardRow& row) {
+  std::set<std::string> regions;
+  for (const NodeId node : row.voters)
+    regions.insert(model.directory.nodes.at(node).locality.region);
+  return regions;
+}
+
+TEST(PlacerTest, CopiesGoToDifferentRegionsBeforeDifferentZones) {
+  // The first region has three zones, and the zones of the others have the same names.
+  Model model(7, 20, /*zone_count=*/3);
+  for (auto& [id, row] : model.directory.nodes)
+    row.locality.region = id.value() <= 3 ? "a" : (id.value() <= 5 ? "b" : "c");
+  model.Settle();
+  for (const ShardRow& row : model.directory.shards) EXPECT_EQ(RegionsOf(model, row).size(), 3);
+}
+
+TEST(PlacerTest, EveryShardHasACopyAndItsLeaderInThePreferredRegion) {
+  Model model(10, 20);
+  const std::vector<std::string> preferred = {"r2"};
+  for (auto& [id, row] : model.directory.nodes) {
+    row.locality.region = StrCat("r", id.value() % 5);
+    model.seen.nodes[id].preferred = row.locality.region == "r2";
+    model.seen.nodes[id].priority = PriorityInRegion(100, row.locality.region, preferred);
+  }
+  model.Settle();
+  for (const ShardRow& row : model.directory.shards) EXPECT_EQ(RegionsOf(model, row).size(), 3);
+  EXPECT_EQ(model.Leads(2) + model.Leads(7), 20);
+}
+
+TEST(PlacerTest, TheNodesWantedFollowTheLoad) {
+  Model model(4, 8);
+  EXPECT_EQ(model.Look().nodes_wanted, 3);
+  for (auto& [id, state] : model.seen.nodes) state.processor_share = 0.8;
+  EXPECT_EQ(model.Look().nodes_wanted, 6);
+  model.policy.target_processor_share = 0;
+  EXPECT_EQ(model.Look().nodes_wanted, 3);
 }
 
 TEST(PlacerTest, RandomClustersConvergeAndRestUnderNoisyLoad) {

@@ -13,6 +13,9 @@ namespace quadraft::raft {
 
 inline constexpr uint32_t kPriorityDefault = 100;
 inline constexpr uint32_t kPriorityMax = 1000;
+// A node in a preferred region announces a priority above kPriorityMax, up to this
+// (core/placement/regions.h).
+inline constexpr uint32_t kRaisedPriorityMax = 100'000;
 
 enum class Health : uint8_t {
   kUnwatched,  // Nobody would tell us of its silence, or it does not know what sleeping groups are.

@@ -215,7 +215,11 @@ bool Raft::AcceptTerm(const Message& message) {
     // node stuck in a higher term is freed by answering its leader's Appends below.
     SIM_SOMETIMES(request != nullptr && InLease(), "vote-request-within-lease");
     if (request != nullptr && !request->transfer && InLease()) {
-      if (RemovedAt(message.from) != LogIndex{}) RefuseVote(message.from, request->pre);
+      if (RemovedAt(message.from) != LogIndex{}) {
+        RefuseVote(message.from, request->pre);
+      } else {
+        ++(request->pre ? counters_.pre_votes_ignored : counters_.votes_ignored);
+      }
       return false;
     }
     if (request != nullptr && request->pre) return true;  // Asking changes nothing.

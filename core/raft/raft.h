@@ -169,6 +169,11 @@ struct Counters {
   uint64_t lease_reads = 0;       // Answered as the leader by lease,
   uint64_t quorum_reads = 0;      // and by a round of heartbeats.
   uint64_t commits_held_off = 0;  // Times that as a new leader it waited for others' leases.
+  // How this replica has answered other candidates. It ignores those that ask while it has a leader.
+  uint64_t votes_granted = 0, votes_refused = 0, votes_ignored = 0;
+  uint64_t pre_votes_granted = 0, pre_votes_refused = 0, pre_votes_ignored = 0;
+  // How other voters have answered the real campaigns of this replica.
+  uint64_t votes_won = 0, votes_lost = 0;
 };
 
 class Raft {
@@ -309,6 +314,10 @@ class Raft {
   bool quiesced() const;
   // T: the shortest silence after which we campaign, or would.
   Duration election_timeout() const;
+  // Returns the time between the heartbeats of this replica, or zero if it does not lead.
+  Duration heartbeat_interval() const;
+  // Replaces Options::priority.
+  void SetPriority(uint32_t priority) { options_.priority = priority; }
   const Leader* leader_state() const { return std::get_if<Leader>(&state_); }
   const Follower* follower_state() const { return std::get_if<Follower>(&state_); }
   // It leads and may answer reads by lease, when its clock says so much.
@@ -368,6 +377,7 @@ class Raft {
   bool SendAppend(Leader& leader, Progress& peer);
   void WantSnapshot(Progress& peer);
   void MaybeSendTimeoutNow();
+  Duration HeartbeatIntervalOf(const Leader& leader) const;
   MonotonicTime NextHeartbeat(const Leader& leader) const;
   bool QuorumIsSilent(const Leader& leader) const;
   void TimeRoundTrip(Progress& peer, uint64_t round);
@@ -421,7 +431,7 @@ class Raft {
   void FailReads(Leader& leader);
 
   const NodeId self_;
-  const Options options_;
+  Options options_;
   Random* const random_;
   const PeerHealth* const health_;  // Null: nobody watches.
 

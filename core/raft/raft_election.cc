@@ -150,6 +150,7 @@ void Raft::OnVoteRequest(NodeId from, RaftTerm term, const VoteRequest& request)
     SIM_SOMETIMES(tie, "pre-vote-tie-broken");
     const bool granted = term > term_ && up_to_date && !InLease() && !tie && MayVote();
     SIM_SOMETIMES(!granted, "pre-vote-refused");
+    ++(granted ? counters_.pre_votes_granted : counters_.pre_votes_refused);
     if (!up_to_date && !InLease()) StandInSoon();
     SIM_SOMETIMES(term > term_ && up_to_date && InLease(), "pre-vote-refused-within-lease");
     return SendAs(from, granted ? term : term_,
@@ -163,6 +164,7 @@ void Raft::OnVoteRequest(NodeId from, RaftTerm term, const VoteRequest& request)
   SIM_SOMETIMES(free && up_to_date && repairing(), "vote-refused-while-repairing");
   SIM_SOMETIMES(free && !up_to_date, "vote-refused-log-behind");
   SIM_SOMETIMES(!free, "vote-refused-voted-already");
+  ++(granted ? counters_.votes_granted : counters_.votes_refused);
   if (granted) {
     if (vote_ != from) {
       vote_ = from;
@@ -189,6 +191,7 @@ void Raft::OnVoteReply(NodeId from, RaftTerm term, const VoteReply& reply) {
     if (reply.granted) {
       WaitFor(*candidate, reply.promise_known ? reply.promise : PromiseLeft{.left = kLeaseMax});
     }
+    ++(reply.granted ? counters_.votes_won : counters_.votes_lost);
     CountVote(from, reply.granted);
   }
 }

@@ -136,14 +136,20 @@ void Raft::SetPace(Leader& leader) {
   leader.timeout = election_timeout();  // Within the bounds.
 }
 
-// The first ones follow each other quickly, so that something is measured.
-MonotonicTime Raft::NextHeartbeat(const Leader& leader) const {
+// The first heartbeats follow each other quickly, so that something is measured.
+Duration Raft::HeartbeatIntervalOf(const Leader& leader) const {
   constexpr uint64_t kQuickRounds = 2 * kEstimateSamplesMin;
-  Duration interval = options_.heartbeat_interval_min;
-  if (leader.round > kQuickRounds) {
-    interval = std::clamp(leader.timeout / kHeartbeatsPerTimeout, interval,
-                          std::max(interval, options_.heartbeat_interval_max));
-  }
+  const Duration least = options_.heartbeat_interval_min;
+  if (leader.round <= kQuickRounds) return least;
+  return std::clamp(leader.timeout / kHeartbeatsPerTimeout, least, std::max(least, options_.heartbeat_interval_max));
+}
+
+Duration Raft::heartbeat_interval() const {
+  return leader_state() == nullptr ? Duration(0) : HeartbeatIntervalOf(*leader_state());
+}
+
+MonotonicTime Raft::NextHeartbeat(const Leader& leader) const {
+  const Duration interval = HeartbeatIntervalOf(leader);
   const MonotonicTime next = now_ + interval;
   const Duration grid = std::min(options_.heartbeat_grid, interval);
   return grid <= Duration(0) ? next : next - next.time_since_epoch() % grid;

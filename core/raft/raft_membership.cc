@@ -181,6 +181,7 @@ LogIndex Raft::RemovedAt(NodeId node) const {
 }
 
 void Raft::RefuseVote(NodeId candidate, bool pre) {
+  ++(pre ? counters_.pre_votes_refused : counters_.votes_refused);
   Send(candidate, VoteReply{.pre = pre, .granted = false, .removed_at = RemovedAt(candidate)});
 }
 

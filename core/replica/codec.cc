@@ -419,7 +419,7 @@ Status DecodeBatch(NodeId from, NodeId self, std::string_view bytes, uint32_t ve
       head.relies = scratch->relies();
     }
     if (version >= kWireVersionLease && scratch->priority_plus_one() != 0) {
-      head.priority = std::min(scratch->priority_plus_one() - 1, raft::kPriorityMax);
+      head.priority = std::min(scratch->priority_plus_one() - 1, raft::kRaisedPriorityMax);
       head.leads = scratch->leads();
     }
     on_head(head);

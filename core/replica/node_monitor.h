@@ -62,6 +62,7 @@ class NodeMonitor : public raft::PeerHealth {
   uint64_t incarnation() const { return incarnation_; }
   void SetNow(MonotonicTime now) { now_ = now; }  // For Of.
   void SetLeads(uint32_t groups) { leads_ = groups; }
+  void SetPriority(uint32_t priority) { options_.priority = priority; }
   raft::Health Of(NodeId node) const override;
   uint32_t PriorityOf(NodeId node) const override;
   Duration ExpectedSilenceOf(NodeId node) const override;
@@ -94,7 +95,7 @@ class NodeMonitor : public raft::PeerHealth {
   Duration WantedInterval() const;
   void Arm(MonotonicTime now);
 
-  const raft::Options options_;
+  raft::Options options_;
   const uint32_t speaks_;
   const uint64_t incarnation_;
   Duration interval_ = options_.heartbeat_interval_min;

@@ -211,6 +211,7 @@ class Replica {
 
   GroupId group() const { return group_; }
   const raft::Raft& raft() const { return raft_; }
+  void SetPriority(uint32_t priority) { raft_.SetPriority(priority); }
   LogIndex applied() const { return applied_; }
   GroupStatus status(MonotonicTime now) const;
 

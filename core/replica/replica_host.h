@@ -147,6 +147,10 @@ class ReplicaHost {
   // If off, leadership moves by itself only to a node with a higher priority, and not to one that
   // merely leads fewer groups. It is on by default.
   void BalanceLeadersByCount(bool on) { balance_by_count_ = on; }
+  // Replaces the node's priority for leadership in all groups. Its peers learn it from its next
+  // messages.
+  void SetPriority(uint32_t priority);
+  uint32_t priority() const { return options_.raft.priority; }
 
   // ---- Views; the group must exist (QR_CHECK), but for leader().
   GroupStatus status(GroupId group) const;
@@ -279,7 +283,7 @@ class ReplicaHost {
   void FailAll();
 
   const NodeId self_;
-  const Options options_;
+  Options options_;
   ReplicaShared shared_;
   std::map<GroupId, std::unique_ptr<Replica>> replicas_;
   bool folder_open_ = false;

@@ -20,6 +20,13 @@ void ReplicaHost::NoteLeading(Replica& replica, MonotonicTime now) {
   shared_.monitor.SetLeads(static_cast<uint32_t>(leading_));
 }
 
+void ReplicaHost::SetPriority(uint32_t priority) {
+  if (priority == options_.raft.priority) return;
+  options_.raft.priority = priority;
+  shared_.monitor.SetPriority(priority);
+  for (const auto& [group, replica] : replicas_) replica->SetPriority(priority);
+}
+
 void ReplicaHost::ArmPlacement() {
   if (options_.placement_interval <= Duration(0)) return;
   shared_.env.executor().RunAfter(options_.placement_interval, [this, alive = alive_] {

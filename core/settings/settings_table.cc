@@ -81,8 +81,18 @@ constexpr Setting kPlaces[] = {
     {.name = "data", .says = "Folder of this node's data."},
     {.name = "discover",
      .type = kList,
-     .says = "Where to look for the other nodes: dns:NAME:PORT (all its addresses), srv:NAME (SRV "
-             "records), exec:PROGRAM (prints one HOST:PORT per line); see discovery.md."},
+     .says = "Where to look for the other nodes: dns:NAME:PORT, srv:NAME, consul:SERVICE, mdns, "
+             "ec2:TAG=VALUE:PORT or exec:PROGRAM; see discovery.md."},
+    {.name = "consul-address",
+     .says =
+         "The URL of the Consul agent for discover. Without it, the node uses CONSUL_HTTP_ADDR, "
+         "or else the agent on this machine."},
+    {.name = "consul-token-file",
+     .says = "File with the ACL token for Consul. Without it, the node uses CONSUL_HTTP_TOKEN_FILE "
+             "or CONSUL_HTTP_TOKEN."},
+    {.name = "ec2-endpoint",
+     .says = "The URL of the EC2 API for discover. Without it, the node uses the endpoint of the "
+             "AWS configuration, or else that of the AWS region."},
     {.name = "cluster-name",
      .standard = "quadraft",
      .says = "The cluster's name, which must be the same on all nodes. Nodes with another cluster "
@@ -324,6 +334,16 @@ constexpr Setting kPlacement[] = {
     {.name = "partitioner",
      .says = "How a cluster that is founded with --replicas places quads: hash (the default), "
              "prefix:SEGMENTS, predicate:FAMILIES, or the file of a plan. See partitioning.md."},
+    {.name = "region",
+     .says = "The node's region, which is a group of zones that may fail together. The copies of a "
+             "shard go to different regions first; see regions.md."},
+    {.name = "preferred-regions",
+     .type = kList,
+     .of_cluster = true,
+     .while_running = true,
+     .says =
+         "The regions whose nodes should lead, with the best one first. Each shard keeps a copy "
+         "in the first one."},
     {.name = "zone",
      .says = "The node's failure domain, such as a data center. The copies of a shard go to "
              "different zones."},
@@ -342,6 +362,15 @@ constexpr Setting kPlacement[] = {
      .of_cluster = true,
      .while_running = true,
      .says = "How long a node may be silent before its replicas are rebuilt on other nodes."},
+    {.name = "target-load",
+     .type = kNumber,
+     .standard = "60",
+     .unit = "percent",
+     .max = 100,
+     .of_cluster = true,
+     .while_running = true,
+     .says = "An elastic cluster wants enough nodes to keep their processors this busy on average; "
+             "0: the number of nodes that it wants follows only the data."},
     {.name = "shard-quads",
      .type = kNumber,
      .standard = "10000000",
@@ -612,6 +641,10 @@ constexpr Setting kWatching[] = {
      .while_running = true,
      .says =
          "File that lists the receivers of alerts. Without it, alerts are only logged and shown."},
+    {.name = "health-checks",
+     .while_running = true,
+     .says = "File with ASK queries and rules that must hold for this node to be ready; see "
+             "health-checks.md."},
     {.name = "trace-endpoint",
      .says = "The URL that receives traces by OTLP over HTTP. Its path defaults to /v1/traces. See "
              "traces.md."},

@@ -28,9 +28,23 @@ Status CheckCorsOrigins(std::string_view origins) {
   return OkStatus();
 }
 
+Status CheckPreferredRegions(const SettingValue& regions) {
+  // This is placement::kPreferredRegionsMax.
+  constexpr size_t kRegionsMax = 32;
+  if (regions.size() > kRegionsMax)
+    return InvalidArgument("preferred-regions: name at most ", kRegionsMax, " regions");
+  for (const std::string& region : regions) {
+    if (region.find(',') == std::string::npos) continue;
+    return InvalidArgument("preferred-regions: \"", region,
+                           "\" has a comma; give each region as a value of its own");
+  }
+  return OkStatus();
+}
+
 }  // namespace
 
 Status CheckUsable(std::string_view name, const SettingValue& value) {
+  if (name == "preferred-regions") return CheckPreferredRegions(value);
   if (name == "cors-origin") return CheckCorsOrigins(value.front());
   if (name != "query-timeout" && name != "query-memory-mb") return OkStatus();
   if (value.front().find_first_not_of('0') != std::string::npos) return OkStatus();

@@ -51,11 +51,12 @@ StatusOr<Fd> OpenDirectory(int root, std::string_view directory) {
 class FileOnDisk : public File {
  public:
   FileOnDisk(Fd fd, std::string path, OpenMode mode, std::shared_ptr<SyncThread> sync_thread,
-             std::shared_ptr<DiskReserve> reserve)
+             std::shared_ptr<DiskReserve> reserve, const std::shared_ptr<DiskTraffic>& traffic)
       : file_(std::make_shared<OpenFile>()),
         mode_(mode),
         sync_thread_(std::move(sync_thread)),
-        reserve_(std::move(reserve)) {
+        reserve_(std::move(reserve)),
+        traffic_(traffic, &traffic->AreaOf(path)) {
     file_->fd = std::move(fd);
     file_->path = std::move(path);
   }
@@ -78,6 +79,7 @@ class FileOnDisk : public File {
       }
     }
     out.resize(got);
+    traffic_->read_bytes.fetch_add(got, std::memory_order_relaxed);
     return out;
   }
 
@@ -87,6 +89,7 @@ class FileOnDisk : public File {
       const ssize_t n = reserve_->Use([&] { return write(file_->fd.get(), bytes.data(), bytes.size()); });
       if (n >= 0) {
         bytes.remove_prefix(n);
+        traffic_->written_bytes.fetch_add(n, std::memory_order_relaxed);
       } else if (errno != EINTR) {
         return ErrnoStatus(errno, StrCat("append to ", file_->path));
       }
@@ -109,6 +112,7 @@ class FileOnDisk : public File {
   OpenMode mode_;
   std::shared_ptr<SyncThread> sync_thread_;
   std::shared_ptr<DiskReserve> reserve_;
+  const std::shared_ptr<DiskTraffic::Area> traffic_;
 };
 
 Status MakeDirectories(int root, const std::string& path) {
@@ -186,7 +190,7 @@ StatusOr<std::unique_ptr<File>> FileDisk::Open(std::string_view path, OpenMode m
   if (fstat(fd.get(), &info) != 0) return ErrnoStatus(errno, name);
   if (S_ISDIR(info.st_mode)) return InvalidArgument(name, " is a directory");
   return std::unique_ptr<File>(
-      std::make_unique<FileOnDisk>(std::move(fd), std::move(name), mode, sync_thread_, reserve_));
+      std::make_unique<FileOnDisk>(std::move(fd), std::move(name), mode, sync_thread_, reserve_, traffic_));
 }
 
 Status FileDisk::Remove(std::string_view path) {

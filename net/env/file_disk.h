@@ -17,6 +17,7 @@
 
 #include "core/env/disk_room.h"
 #include "core/env/executor.h"
+#include "net/env/disk_traffic.h"
 #include "net/env/fd.h"
 
 namespace quadraft::net {
@@ -42,6 +43,8 @@ class FileDisk : public SizedDisk {
   StatusOr<DiskSpace> Space() override;
   Status KeepReserve(uint64_t bytes) override;
 
+  const DiskTraffic& traffic() const { return *traffic_; }
+
  private:
   FileDisk(Fd root, Fd lock, Executor& executor);
 
@@ -49,6 +52,7 @@ class FileDisk : public SizedDisk {
   Fd lock_;
   std::shared_ptr<DiskReserve> reserve_;  // Open files share it.
   std::shared_ptr<SyncThread> sync_thread_;
+  const std::shared_ptr<DiskTraffic> traffic_ = std::make_shared<DiskTraffic>();  // Open files share it.
   std::mutex space_mutex_;  // Guards the last reading of Space, which workers call too.
   DiskSpace space_;
   std::chrono::steady_clock::time_point space_read_at_;

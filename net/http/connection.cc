@@ -60,6 +60,7 @@ bool Connection::GiveWay() {
 }
 
 void Connection::OnData(std::string_view bytes) {
+  host_.stats().received_bytes += bytes.size();
   if (phase_ == Phase::kLingering) {  // Else the reset that answers the client's next byte takes our answer with it.
     const Duration left = linger_end_ - host_.env().clock().Now();
     if (left > Duration(0)) SetDeadline(std::min(left, host_.options().linger_timeout));
@@ -187,6 +188,7 @@ void Connection::SendBody(Exchange& exchange, std::string bytes) {
     SetDeadline(host_.options().write_timeout);
   }
   written_bytes_ += bytes.size();
+  host_.stats().sent_bytes += bytes.size();
   stream_->Write(std::move(bytes));
 }
 
@@ -266,6 +268,7 @@ void Connection::Reject(int status, std::string_view reason) {
       EncodeResponseHead(status, headers, {Framing::kLength, body.size()}, /*keep_alive=*/false, host_.env().clock().WallNow());
   bytes += body;
   written_bytes_ += bytes.size();
+  host_.stats().sent_bytes += bytes.size();
   stream_->Write(std::move(bytes));
   Linger();
 }

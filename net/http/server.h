@@ -54,6 +54,8 @@ struct ServerStats {
   uint64_t requests = 0;             // Given to the handler.
   uint64_t rejected = 0;             // Answered by the server itself with 4xx, 5xx.
   uint64_t clients_gone = 0;         // Left before their answer was complete.
+  // The bytes of all requests and responses, with their heads, and without what TLS adds.
+  uint64_t received_bytes = 0, sent_bytes = 0;
 };
 
 // What a handler attaches to a request for the code that it passes the request on to.

@@ -34,6 +34,9 @@ std::vector<std::string_view> KeysOf(Receiver::Kind kind) {
   add(kind == Receiver::kWebhook, {"secret"});
   add(kind == Receiver::kPagerDuty, {"routing_key"});
   add(kind == Receiver::kSms, {"body"});
+  add(kind == Receiver::kSlack, {"channel", "username"});
+  add(kind == Receiver::kSlack || kind == Receiver::kPagerDuty || kind == Receiver::kWebhook,
+      {"link"});
   return keys;
 }
 
@@ -112,7 +115,16 @@ Status ReadHttp(const Yaml& entry, Receiver* receiver) {
 Status ReadOfKind(const Yaml& entry, Receiver* receiver) {
   if (receiver->kind == Receiver::kMail) return ReadMail(entry, &receiver->mail);
   QR_RETURN_IF_ERROR(ReadHttp(entry, receiver));
-  if (receiver->kind == Receiver::kAlertmanager) {
+  QR_ASSIGN_OR_RETURN(receiver->link, entry["link"].Text());
+  if (!receiver->link.empty() && !receiver->link.starts_with("http://") &&
+      !receiver->link.starts_with("https://")) {
+    return entry["link"].Error("expected a URL that begins with http:// or https://");
+  }
+  if (receiver->kind == Receiver::kSlack) {
+    QR_ASSIGN_OR_RETURN(receiver->channel, entry["channel"].Text());
+    QR_ASSIGN_OR_RETURN(const std::string username, entry["username"].Text());
+    if (!username.empty()) receiver->username = username;
+  } else if (receiver->kind == Receiver::kAlertmanager) {
     receiver->repeat_ms = kAlertmanagerRepeatMs;
     std::string& path = receiver->url.path;
     if (path.ends_with('/')) path.pop_back();
@@ -158,6 +170,12 @@ StatusOr<Receiver> ReadReceiver(const Yaml& entry) {
 }  // namespace
 
 std::string_view Receiver::kind_name() const { return kKinds[kind]; }
+
+bool Config::Reads(std::string_view metric) const {
+  return needs.contains(metric) || std::ranges::any_of(checks, [metric](const HealthCheck& check) {
+           return check.rule && check.rule->needs.contains(metric);
+         });
+}
 
 Status Config::AddRules(std::string_view text) {
   QR_ASSIGN_OR_RETURN(std::vector<Rule> more, ParseRules(text));

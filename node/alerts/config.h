@@ -10,6 +10,7 @@
 #define QUADRAFT_NODE_ALERTS_CONFIG_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,8 +45,23 @@ struct Receiver {
   std::string secret;
   // The template of the body that is sent to an SMS gateway.
   Template body;
+  // The page that a message links to. It may be empty.
+  std::string link;
+  // These two are for Slack, and the channel may be empty.
+  std::string channel, username = "QuadRaft";
 
   std::string_view kind_name() const;
+};
+
+// A condition for a node to be ready (node/operations/health_checks.h).
+struct HealthCheck {
+  std::string name;
+  // The check has either an ASK query that must be true, or a rule that must find nothing.
+  std::string ask;
+  std::optional<Rule> rule;
+  int64_t every_ms = 0, timeout_ms = 0;
+  // A check that has passed counts as failed once it has not passed for this long.
+  int64_t for_ms = 0;
 };
 
 struct Config {
@@ -57,7 +73,12 @@ struct Config {
   std::string rules_summary, receivers_summary;
   // The fingerprint of the receivers file, by which a reload detects a change.
   Hash128 receivers_file;
+  std::vector<HealthCheck> checks;
+  // The fingerprint of the file of health checks.
+  Hash128 checks_file;
 
+  // Returns true if a rule or a health check reads the metric.
+  bool Reads(std::string_view metric) const;
   Status AddRules(std::string_view text);
   Status SetReceivers(std::string_view text);
   // Returns null if there is no such receiver.

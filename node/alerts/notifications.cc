@@ -94,7 +94,7 @@ std::string ForWebhook(const Receiver& receiver, const Alert& alert) {
                {"groupLabels", alert.labels},
                {"commonLabels", alert.labels},
                {"commonAnnotations", alert.annotations},
-               {"externalURL", ""},
+               {"externalURL", receiver.link},
                {"alerts", ordered_json::array({one})}});
 }
 
@@ -110,7 +110,8 @@ void Sign(const Receiver& receiver, const Alert& alert, int64_t now_ms,
   notification->headers.emplace_back("webhook-signature", "v1," + absl::Base64Escape(signature));
 }
 
-std::string ForSlack(std::span<const Alert> alerts) {
+// No field is read as Markdown, because labels and annotations may hold any text.
+std::string ForSlack(const Receiver& receiver, std::span<const Alert> alerts) {
   const auto escaped = [](std::string_view text) {
     return absl::StrReplaceAll(Absl(text), {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}});
   };
@@ -123,10 +124,15 @@ std::string ForSlack(std::span<const Alert> alerts) {
          {"fallback", escaped(TitleOf(alert))},
          {"title", escaped(TitleOf(alert))},
          {"text", alert.resolved() ? "" : escaped(ValueOf(alert.annotations, "description"))},
-         {"footer", escaped(promql::LabelsText(alert.labels))}});
-    if (!RunbookOf(alert).empty()) attachments.back()["title_link"] = RunbookOf(alert);
+         {"footer", escaped(promql::LabelsText(alert.labels))},
+         {"callback_id", IdOf(alert.labels)},
+         {"mrkdwn_in", ordered_json::array()}});
+    const std::string_view link = RunbookOf(alert).empty() ? receiver.link : RunbookOf(alert);
+    if (!link.empty()) attachments.back()["title_link"] = link;
   }
-  return Dump({{"attachments", attachments}});
+  ordered_json message = {{"username", receiver.username}, {"attachments", attachments}};
+  if (!receiver.channel.empty()) message["channel"] = receiver.channel;
+  return Dump(message);
 }
 
 // Version 2 of the Events API.
@@ -134,17 +140,24 @@ std::string ForPagerDuty(const Receiver& receiver, const Alert& alert) {
   ordered_json event = {{"routing_key", receiver.secret},
                         {"event_action", alert.resolved() ? "resolve" : "trigger"},
                         {"dedup_key", "quadraft-" + IdOf(alert.labels)}};
-  if (alert.resolved()) return Dump(event);
   const std::string_view severity = ValueOf(alert.labels, "severity");
   const bool known = severity == "critical" || severity == "warning" || severity == "info";
   event["client"] = "QuadRaft";
+  if (!receiver.link.empty()) event["client_url"] = receiver.link;
+  // PagerDuty's rules for events from Alertmanager read these four.
+  const ordered_json details = {{"firing", alert.resolved() ? "" : DetailsOf(alert)},
+                                {"resolved", alert.resolved() ? DetailsOf(alert) : ""},
+                                {"num_firing", alert.resolved() ? "0" : "1"},
+                                {"num_resolved", alert.resolved() ? "1" : "0"},
+                                {"labels", alert.labels},
+                                {"annotations", alert.annotations}};
   event["payload"] = {
       {"summary", TitleOf(alert)},
       {"source", ValueOf(alert.labels, alert.labels.contains("instance") ? "instance" : "cluster")},
       {"severity", known ? severity : "error"},
       {"timestamp", TimeOf(alert.fired_ms)},
       {"class", alert.name()},
-      {"custom_details", {{"labels", alert.labels}, {"annotations", alert.annotations}}}};
+      {"custom_details", details}};
   if (!RunbookOf(alert).empty())
     event["links"].push_back({{"href", RunbookOf(alert)}, {"text", "Runbook"}});
   return Dump(event);
@@ -230,7 +243,7 @@ Notification NotificationOf(const Receiver& receiver, std::span<const Alert> ale
       notification.body = ForMail(receiver, alert, now_ms);
       break;
     case Receiver::kSlack:
-      notification.body = ForSlack(alerts);
+      notification.body = ForSlack(receiver, alerts);
       break;
     case Receiver::kPagerDuty:
       notification.body = ForPagerDuty(receiver, alert);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/strings.h"
 #include "sparql/results/escape.h"
@@ -30,6 +31,28 @@ class JsonObject {
  private:
   std::string text_;
 };
+
+// Returns an array of the values, each of which is JSON already.
+inline std::string JsonRows(const std::vector<std::string>& rows, std::string_view between = ",\n ") {
+  std::string text;
+  for (const std::string& row : rows) StrAppend(&text, text.empty() ? "" : between, row);
+  return StrCat("[", text, "]");
+}
+
+// Returns an array of strings.
+inline std::string JsonStrings(const std::vector<std::string>& texts) {
+  std::vector<std::string> quoted(texts.size());
+  for (size_t i = 0; i < texts.size(); ++i) sparql::AppendJsonString(&quoted[i], texts[i]);
+  return JsonRows(quoted, ", ");
+}
+
+// Returns an array of the numbers of nodes or shards.
+template <typename Id>
+std::string JsonIds(const std::vector<Id>& ids) {
+  std::string text;
+  for (const Id id : ids) StrAppend(&text, text.empty() ? "" : ", ", id);
+  return StrCat("[", text, "]");
+}
 
 }  // namespace quadraft::node
 

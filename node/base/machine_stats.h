@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 
 #include "core/base/ids.h"
 #include "core/env/time.h"
@@ -33,6 +34,17 @@ struct MachineStats {
   uint64_t tls_handshakes_post_quantum = 0;
   // The time that the node's event loop spent on TLS handshakes.
   Duration tls_handshake_time{0};
+
+  // The part of `cpu` that the event loop's thread has used.
+  Duration loop_cpu{0};
+  // The processors that the process may use. Zero means that this is not known.
+  uint64_t cores = 0;
+
+  struct DiskBytes {
+    uint64_t read = 0, written = 0;
+  };
+  // The bytes of the node's files, by the part of its folder (net/env/disk_traffic.h).
+  std::map<std::string, DiskBytes> disk = {};
 };
 
 }  // namespace quadraft::node

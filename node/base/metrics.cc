@@ -43,19 +43,31 @@ std::string Seconds(int64_t micros) {
   return std::string(text, end.ptr);
 }
 
-void EachBucket(const Histogram& histogram, absl::FunctionRef<void(std::string_view labels, uint64_t count)> sink) {
+// `label` is empty, or one pair such as phase="plan".
+using HistogramSink = absl::FunctionRef<void(std::string_view name, std::string_view help, std::string_view label, const Histogram&)>;
+void EachHistogram(const Metrics& metrics, HistogramSink sink) {
+  for (const HistogramRow& row : kHistograms) sink(row.name, row.help, "", metrics.*row.histogram);
+  for (size_t i = 0; i < kQueryPhaseNames.size(); ++i) {
+    sink("quadraft_query_phase_duration_seconds", "Time of each phase of the queries that reach it.",
+         StrCat("phase=\"", kQueryPhaseNames[i], "\""), metrics.phase_seconds[i]);
+  }
+  for (size_t i = 0; i < kOperatorClassNames.size(); ++i) {
+    sink("quadraft_query_operator_duration_seconds", "Time that each large plan or fragment on this node spent in the operators of one class.",
+         StrCat("operator=\"", kOperatorClassNames[i], "\""), (*metrics.operator_seconds)[i].Read());
+  }
+}
+
+void EachValueOf(std::string_view name, std::string_view label, const Histogram& histogram, ValueSink sink) {
+  const std::string bucket = StrCat(name, "_bucket"), start = StrCat("{", label, label.empty() ? "" : ",", "le=\"");
   uint64_t cumulative = 0;
   for (size_t i = 0; i < Histogram::kBoundsMicros.size(); ++i) {
     cumulative += histogram.buckets()[i];
-    sink(StrCat("{le=\"", Seconds(Histogram::kBoundsMicros[i]), "\"}"), cumulative);
+    sink(bucket, StrCat(start, Seconds(Histogram::kBoundsMicros[i]), "\"}"), static_cast<double>(cumulative));
   }
-  sink("{le=\"+Inf\"}", histogram.count());
-}
-
-void AppendHistogram(std::string* out, std::string_view name, const Histogram& histogram) {
-  EachBucket(histogram, [&](std::string_view labels, uint64_t count) { StrAppend(out, name, "_bucket", labels, " ", count, "\n"); });
-  StrAppend(out, name, "_sum ", static_cast<double>(histogram.sum_ns()) / 1e9, "\n");
-  StrAppend(out, name, "_count ", histogram.count(), "\n");
+  sink(bucket, StrCat(start, "+Inf\"}"), static_cast<double>(histogram.count()));
+  const std::string labels = label.empty() ? "" : StrCat("{", label, "}");
+  sink(StrCat(name, "_sum"), labels, static_cast<double>(histogram.sum_ns()) / 1e9);
+  sink(StrCat(name, "_count"), labels, static_cast<double>(histogram.count()));
 }
 
 }  // namespace
@@ -81,13 +93,32 @@ Counter& Metrics::ProposalsFailed(absl::StatusCode code) {
   }
 }
 
-void Histogram::Observe(Duration duration) {
+size_t Histogram::BucketOf(Duration duration) {
   const int64_t micros = duration.count() / 1000;
   size_t bucket = 0;
   while (bucket < kBoundsMicros.size() && micros > kBoundsMicros[bucket]) ++bucket;
-  ++buckets_[bucket];
+  return bucket;
+}
+
+void Histogram::Observe(Duration duration) {
+  ++buckets_[BucketOf(duration)];
   ++count_;
   sum_ns_ += duration.count();
+}
+
+void SharedHistogram::Observe(Duration duration) {
+  buckets_[Histogram::BucketOf(duration)].fetch_add(1, std::memory_order_relaxed);
+  sum_ns_.fetch_add(duration.count(), std::memory_order_relaxed);
+}
+
+Histogram SharedHistogram::Read() const {
+  Histogram copy;
+  for (size_t i = 0; i < buckets_.size(); ++i) {
+    copy.buckets_[i] = buckets_[i].load(std::memory_order_relaxed);
+    copy.count_ += copy.buckets_[i];
+  }
+  copy.sum_ns_ = sum_ns_.load(std::memory_order_relaxed);
+  return copy;
 }
 
 std::string PrometheusText(const Metrics& metrics, const std::vector<Gauge>& gauges) {
@@ -98,10 +129,14 @@ std::string PrometheusText(const Metrics& metrics, const std::vector<Gauge>& gau
     last = row.name;
     StrAppend(&out, row.name, row.labels, " ", (metrics.*row.counter).value(), "\n");
   }
-  for (const HistogramRow& row : kHistograms) {
-    AppendHeader(&out, row.name, row.help, "histogram");
-    AppendHistogram(&out, row.name, metrics.*row.histogram);
-  }
+  EachHistogram(metrics, [&](std::string_view name, std::string_view help, std::string_view label, const Histogram& histogram) {
+    if (name != last) AppendHeader(&out, name, help, "histogram");
+    last = name;
+    EachValueOf(name, label, histogram, [&out](std::string_view series, std::string_view labels, double value) {
+      if (series.ends_with("_sum")) return StrAppend(&out, series, labels, " ", value, "\n");
+      StrAppend(&out, series, labels, " ", static_cast<uint64_t>(value), "\n");
+    });
+  });
   for (const Gauge& gauge : gauges) {
     if (gauge.name != last) AppendHeader(&out, gauge.name, gauge.help, gauge.type);
     last = gauge.name;
@@ -112,13 +147,9 @@ std::string PrometheusText(const Metrics& metrics, const std::vector<Gauge>& gau
 
 void EachValue(const Metrics& metrics, ValueSink sink) {
   for (const CounterRow& row : kCounters) sink(row.name, row.labels, static_cast<double>((metrics.*row.counter).value()));
-  for (const HistogramRow& row : kHistograms) {
-    const Histogram& histogram = metrics.*row.histogram;
-    const std::string bucket = StrCat(row.name, "_bucket");
-    EachBucket(histogram, [&](std::string_view labels, uint64_t count) { sink(bucket, labels, static_cast<double>(count)); });
-    sink(StrCat(row.name, "_count"), "", static_cast<double>(histogram.count()));
-    sink(StrCat(row.name, "_sum"), "", static_cast<double>(histogram.sum_ns()) / 1e9);
-  }
+  EachHistogram(metrics, [&](std::string_view name, std::string_view, std::string_view label, const Histogram& histogram) {
+    EachValueOf(name, label, histogram, sink);
+  });
 }
 
 }  // namespace quadraft::node

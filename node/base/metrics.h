@@ -7,7 +7,9 @@
 #define QUADRAFT_NODE_BASE_METRICS_H_
 
 #include <array>
+#include <atomic>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,10 +40,32 @@ class Histogram {
   int64_t sum_ns() const { return sum_ns_; }
 
  private:
+  friend class SharedHistogram;
+  static size_t BucketOf(Duration duration);
+
   std::array<uint64_t, 15> buckets_{};
   uint64_t count_ = 0;
   int64_t sum_ns_ = 0;
 };
+
+// A histogram that any thread may use.
+class SharedHistogram {
+ public:
+  void Observe(Duration duration);
+  Histogram Read() const;
+
+ private:
+  std::array<std::atomic<uint64_t>, 15> buckets_{};
+  std::atomic<int64_t> sum_ns_{0};
+};
+
+// The phases of a query, in their order. kEvaluate ends with the first piece of the answer, and
+// kStream makes the other pieces, not counting the time in which it waits for the client.
+enum class QueryPhase : uint8_t { kParse, kSnapshot, kPlan, kEvaluate, kStream };
+inline constexpr std::array<std::string_view, 5> kQueryPhaseNames = {"parse", "snapshot", "plan", "evaluate", "stream"};
+// These are in the order of sparql::OperatorClass.
+inline constexpr std::array<std::string_view, 7> kOperatorClassNames = {"scan", "join", "path", "expression", "aggregate", "sort", "other"};
+using OperatorHistograms = std::array<SharedHistogram, kOperatorClassNames.size()>;
 
 struct Metrics {
 #define QR_COUNTER(field, name, labels, help) Counter field;
@@ -50,6 +74,11 @@ struct Metrics {
 #undef QR_COUNTER
 #undef QR_HISTOGRAM
 
+  std::array<Histogram, kQueryPhaseNames.size()> phase_seconds;
+  // Workers share the ownership, because they may end after the node.
+  std::shared_ptr<OperatorHistograms> operator_seconds = std::make_shared<OperatorHistograms>();
+
+  Histogram& SecondsOf(QueryPhase phase) { return phase_seconds[static_cast<size_t>(phase)]; }
   // By the word of Quadraft-Outcome.
   Counter& OutcomesOf(std::string_view outcome);
   Counter& ProposalsFailed(absl::StatusCode code);

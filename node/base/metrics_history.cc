@@ -31,21 +31,6 @@ constexpr int kBytes = sizeof(uint64_t);
 
 double None() { return std::numeric_limits<double>::quiet_NaN(); }
 
-// {peer="2"} is {"peer": "2"}: what Prometheus escapes, JSON escapes alike.
-std::string LabelsJson(std::string_view labels) {
-  std::string json = "{";
-  for (size_t at = 1; at < labels.size() && labels[at] != '}';) {
-    const size_t equals = labels.find('=', at);
-    size_t end = equals + 2;
-    while (end < labels.size() && labels[end] != '"') end += labels[end] == '\\' ? 2 : 1;
-    StrAppend(&json, json.size() > 1 ? ", " : "", "\"", labels.substr(at, equals - at),
-              "\": ", labels.substr(equals + 1, end - equals));
-    at = end + 1;
-    if (at < labels.size() && labels[at] == ',') ++at;
-  }
-  return json + "}";
-}
-
 void AppendSeries(const HistoryRange::Series& series, std::string* out) {
   StrAppend(out, "{\"name\": \"", series.name, "\", \"type\": \"", series.type,
             "\", \"labels\": ", LabelsJson(series.labels), ", \"values\": [");
@@ -61,6 +46,21 @@ void AppendSeries(const HistoryRange::Series& series, std::string* out) {
 }
 
 }  // namespace
+
+// What Prometheus escapes, JSON escapes alike.
+std::string LabelsJson(std::string_view labels) {
+  std::string json = "{";
+  for (size_t at = 1; at < labels.size() && labels[at] != '}';) {
+    const size_t equals = labels.find('=', at);
+    size_t end = equals + 2;
+    while (end < labels.size() && labels[end] != '"') end += labels[end] == '\\' ? 2 : 1;
+    StrAppend(&json, json.size() > 1 ? ", " : "", "\"", labels.substr(at, equals - at),
+              "\": ", labels.substr(equals + 1, end - equals));
+    at = end + 1;
+    if (at < labels.size() && labels[at] == ',') ++at;
+  }
+  return json + "}";
+}
 
 void Column::Add(size_t sample, double value) {
   bytes_.append(sample - samples_, static_cast<char>(kGap));

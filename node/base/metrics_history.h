@@ -40,6 +40,9 @@ inline constexpr size_t kHistoryBytesMax = 12u << 20;
 inline constexpr size_t kHistoryValuesMax = 1000;
 inline constexpr Duration kClockBackMax = seconds(60);
 
+// Turns the labels of a series, such as {peer="2"}, into a JSON object.
+std::string LabelsJson(std::string_view labels);
+
 namespace history_internal {
 
 // The values of one series in one block. It has one value for each sample, up to the last sample

@@ -22,6 +22,10 @@
 #include "node/base/json.h"
 #include "node/base/metrics.h"
 
+namespace quadraft::proto {
+class NodeReport;
+}  // namespace quadraft::proto
+
 namespace quadraft::node {
 
 // The cluster may write the records, entries and messages of the services from these formats on.
@@ -78,6 +82,10 @@ class Service {
   // These add the service's series to /metrics, and its members to /status.
   virtual void AddGauges(std::vector<Gauge>* out) const {}
   virtual void AddStatus(JsonObject* status) const {}
+  // This adds the service's long tasks to /tasks.
+  virtual void AddTasks(proto::NodeReport* report) const {}
+  // This appends lines to the body of /readyz, and returns false if the node is not ready.
+  virtual bool AddReadiness(std::string* lines) const { return true; }
 
  protected:
   // `name` and `help` must be literals. A name that ends in "_total" is a counter.

@@ -29,18 +29,22 @@ Task<void> Draining::HandOverAll() {
   runs_ = false;
 }
 
-std::string Draining::Json() const {
-  uint64_t leads = 0;
-  bool alone = false;
+Draining::Leaderships Draining::CountLeaderships() const {
+  Leaderships leads;
   for (const GroupId group : replicas_.groups()) {
     if (!replicas_.is_leader(group)) continue;
-    ++leads;
-    alone |= !replicas_.Successor(group, {});
+    ++leads.all;
+    if (!replicas_.Successor(group, {})) ++leads.without_successor;
   }
+  return leads;
+}
+
+std::string Draining::Json() const {
+  const Leaderships leads = CountLeaderships();
   JsonObject out;
   out.AddRaw("draining", on_ ? "true" : "false");
-  out.Add("leads", leads);
-  if (on_ && alone) out.Add("waits_for", "no other node can lead now");
+  out.Add("leads", leads.all);
+  if (on_ && leads.without_successor > 0) out.Add("waits_for", "no other node can lead now");
   return out.Text();
 }
 

@@ -24,6 +24,12 @@ class Draining {
   // The last member is present only when it applies.
   std::string Json() const;
 
+  struct Leaderships {
+    // The groups that the node leads, and those of them that no other node can lead now.
+    uint64_t all = 0, without_successor = 0;
+  };
+  Leaderships CountLeaderships() const;
+
  private:
   Task<void> HandOverAll();
 

@@ -164,16 +164,20 @@ Task<Status> Members::Run(MembersRequest request, MonotonicTime deadline) {
   if (check_) QR_CO_RETURN_IF_ERROR(co_await check_(request));
   // Another request may have added one of them during the check.
   QR_CO_RETURN_IF_ERROR(CheckAreNew(request.added));
-  if (delegate_.applies && delegate_.applies()) co_return co_await delegate_.run(std::move(request), deadline);
+  if (request.expected_index != LogIndex{} && request.expected_index != replicas_.raft(group_).configuration_index())
+    co_return Aborted("nothing was done: the members have just changed; look at them, and ask again");
+  if (is_delegated()) co_return co_await delegate_.run(std::move(request), deadline);
   co_return co_await Change(std::move(request.change), deadline);
 }
 
 Task<Status> Members::Change(raft::ConfigurationChange change, MonotonicTime deadline) {
-  auto start = [this, change = std::move(change)](Callback<StatusOr<replica::ProposalResult>>::Done done) mutable {
+  const raft::Configuration before = replicas_.raft(group_).configuration();
+  auto start = [this, change](Callback<StatusOr<replica::ProposalResult>>::Done done) mutable {
     replicas_.ChangeMembership(group_, std::move(change), std::move(done));
   };
   const auto changed = co_await Callback<StatusOr<replica::ProposalResult>>(std::move(start));
   if (!changed.ok()) co_return changed.status();
+  if (note_) co_await note_(before, change, changed->index);
   // A joint configuration is left by whoever leads.
   while (replicas_.raft(group_).configuration().joint()) {
     if (env_.clock().Now() >= deadline) {

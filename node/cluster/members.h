@@ -37,6 +37,8 @@ struct MembersRequest {
   NodeId vacating;
   // The query string that the request was decoded from.
   std::string query;
+  // Unless this is zero, the change is made only if the last configuration has this index.
+  LogIndex expected_index;
 };
 // Of a query string. InvalidArgument says which parameter and why.
 StatusOr<MembersRequest> DecodeMembersRequest(std::string_view query);
@@ -65,10 +67,16 @@ class Members {
     std::function<Task<Status>(std::string, MonotonicTime)> forward;
   };
   void SetDelegate(Delegate delegate) { delegate_ = std::move(delegate); }
+  bool is_delegated() const { return delegate_.applies && delegate_.applies(); }
 
   // The leader makes no change that `check` refuses (newcomers.h).
   using Check = std::function<Task<Status>(const MembersRequest&)>;
   void CheckWith(Check check) { check_ = std::move(check); }
+
+  // In a classic cluster, the leader awaits `note` once it has committed a change. The arguments are
+  // the configuration before the change, the change, and its index.
+  using Note = std::function<Task<void>(raft::Configuration, raft::ConfigurationChange, LogIndex)>;
+  void NoteWith(Note note) { note_ = std::move(note); }
 
  private:
   Task<Status> Change(raft::ConfigurationChange change, MonotonicTime deadline);
@@ -85,6 +93,7 @@ class Members {
   const std::string address_;
   Delegate delegate_;
   Check check_;
+  Note note_;
 };
 
 }  // namespace quadraft::node

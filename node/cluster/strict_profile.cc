@@ -51,6 +51,8 @@ constexpr StrictRule kStrictRules[] = {
     {"jwt-issuer", IsSafeUrl, kNeedsHttps},
     {"jwt-keys", IsSafeUrl, kNeedsHttps},
     {"trace-endpoint", IsSafeUrl, kNeedsHttps},
+    {"consul-address", IsSafeUrl, kNeedsHttps},
+    {"ec2-endpoint", IsSafeUrl, kNeedsHttps},
     {"service-allow", IsSafeAllowance, kNeedsHttps},
     {"load-allow", IsSafeAllowance, kNeedsHttps},
     {"saga-allow", IsSafeAllowance, kNeedsHttps},

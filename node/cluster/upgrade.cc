@@ -177,7 +177,7 @@ std::string Upgrade::JsonWith(const MemberLayouts::Answers& layouts) const {
   return out.Text();
 }
 
-Task<Status> Upgrade::Finalize(MonotonicTime deadline) {
+Task<Status> Upgrade::CheckFinalize() {
   if (layouts_ != nullptr && FormatsIn(shard_.state(), before_) < replica::kWireVersion) {
     for (int call = 1;; ++call) {
       const MemberLayouts::Answers layouts = co_await layouts_->Ask();
@@ -186,6 +186,11 @@ Task<Status> Upgrade::Finalize(MonotonicTime deadline) {
       if (call == kRollCallsMax) co_return ready;
     }
   }
+  co_return OkStatus();
+}
+
+Task<Status> Upgrade::Finalize(MonotonicTime deadline) {
+  QR_CO_RETURN_IF_ERROR(co_await CheckFinalize());
   std::vector<txn::RecordChange> changes = FinalizingChanges(env_, shard_.state());
   co_return co_await records_.Change(std::move(changes), deadline);
 }

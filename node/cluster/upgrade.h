@@ -48,6 +48,8 @@ class Upgrade {
   Task<std::string> Report() const;
   // Returns FailedPrecondition if a member runs an older program or does not answer.
   Task<Status> Finalize(MonotonicTime deadline);
+  // Makes the checks of Finalize, and changes nothing.
+  Task<Status> CheckFinalize();
 
  private:
   bool Said() const { return shard_.state().records().Find(kFormatsRecord) != nullptr; }

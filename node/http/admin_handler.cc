@@ -4,6 +4,8 @@
 
 #include "node/base/errors.h"
 #include "node/base/service.h"
+#include "node/http/dry_runs.h"
+#include "node/http/parameters.h"
 #include "node/http/reserved_graphs.h"
 #include "node/http/responses.h"
 #include "node/http/settings_page.h"
@@ -81,6 +83,8 @@ void AdminHandler::SettingsPage(http::Request request, http::ResponseWriter writ
     return RespondJson(writer, SettingsJson(parts_.settings.InForce()));
   const std::string accept = AcceptOf(request);
   const std::string_view name = std::string_view(request.path).substr(kSettingPrefix.size());
+  const StatusOr<bool> dry_run = AsksForDryRun(request);
+  if (!dry_run.ok()) return RespondError(writer, dry_run.status(), accept);
   if (name == "auth" && request.method == "PUT" && request.body.starts_with("required") &&
       !parts_.access.HasAdmin()) {
     return RespondError(writer, FailedPrecondition(kNoAdmin), accept);
@@ -92,15 +96,17 @@ void AdminHandler::SettingsPage(http::Request request, http::ResponseWriter writ
     if (const Status allowed = CheckReplicasChange(parts_.shards, *change); !allowed.ok())
       return RespondError(writer, allowed, accept);
   }
-  parts_.tasks.Spawn(ChangeSetting(*std::move(change), accept, std::move(writer)));
+  parts_.tasks.Spawn(ChangeSetting(*std::move(change), *dry_run, accept, std::move(writer)));
 }
 
-Task<void> AdminHandler::ChangeSetting(txn::RecordChange change, std::string accept,
+Task<void> AdminHandler::ChangeSetting(txn::RecordChange change, bool dry_run, std::string accept,
                                        http::ResponseWriter writer) {
   for (const SettingCheck& check : setting_checks_) {
     const Status allowed = co_await check(change);
     if (!allowed.ok()) co_return RespondError(writer, allowed, accept);
   }
+  if (dry_run)
+    co_return RespondJson(writer, DryRunOfSetting(change, parts_.settings, parts_.shards).Json());
   const bool of_auth = change.name == StrCat(kSettingRecords, "auth");
   std::vector<txn::RecordChange> changes;
   changes.push_back(std::move(change));
@@ -129,15 +135,22 @@ void AdminHandler::ReloadSettings(http::Request request, http::ResponseWriter wr
 
 void AdminHandler::UpgradePage(http::Request request, http::ResponseWriter writer) {
   if (request.method != "POST") return parts_.tasks.Spawn(ReportUpgrade(std::move(writer)));
-  parts_.tasks.Spawn(FinalizeUpgrade(AcceptOf(request), std::move(writer)));
+  const StatusOr<bool> dry_run = AsksForDryRun(request);
+  if (!dry_run.ok()) return RespondError(writer, dry_run.status(), AcceptOf(request));
+  parts_.tasks.Spawn(FinalizeUpgrade(*dry_run, AcceptOf(request), std::move(writer)));
 }
 
-Task<void> AdminHandler::FinalizeUpgrade(std::string accept, http::ResponseWriter writer) {
+Task<void> AdminHandler::FinalizeUpgrade(bool dry_run, std::string accept,
+                                         http::ResponseWriter writer) {
   Status done;
   if (parts_.queries != nullptr && !parts_.storage.is_witness() &&
       parts_.replicas.formats() < kFormatsWithApplications) {
     const MonotonicTime deadline = parts_.env.clock().Now() + kReservedGraphsTimeout;
     done = co_await CheckNoReservedGraph(*parts_.snapshots, *parts_.queries, deadline);
+  }
+  if (done.ok() && dry_run) {
+    done = co_await parts_.upgrade.CheckFinalize();
+    if (done.ok()) co_return RespondJson(writer, DryRunOfUpgrade(parts_.replicas.formats()).Json());
   }
   if (done.ok())
     done = co_await parts_.upgrade.Finalize(parts_.env.clock().Now() + parts_.leader_timeout);

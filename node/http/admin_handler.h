@@ -73,10 +73,10 @@ class AdminHandler {
 
  private:
   Task<void> ChangeMembers(MembersRequest request, std::string accept, http::ResponseWriter writer);
-  Task<void> ChangeSetting(txn::RecordChange change, std::string accept,
+  Task<void> ChangeSetting(txn::RecordChange change, bool dry_run, std::string accept,
                            http::ResponseWriter writer);
   Task<void> ListShards(http::ResponseWriter writer);
-  Task<void> FinalizeUpgrade(std::string accept, http::ResponseWriter writer);
+  Task<void> FinalizeUpgrade(bool dry_run, std::string accept, http::ResponseWriter writer);
   Task<void> ReportUpgrade(http::ResponseWriter writer);
   Task<void> NoteBackup(std::string accept, http::ResponseWriter writer);
 

@@ -34,6 +34,7 @@ ApiPart SagaApi();
 ApiPart KeysApi();
 ApiPart PrivacyApi();
 ApiPart ComplianceApi();
+ApiPart OperationsApi();
 
 // Serves PATCH /store, whose row is in path_table.cc.
 void PatchStore(Handlers& handlers, http::Request request, http::ResponseWriter writer);

@@ -27,6 +27,7 @@ class ComplianceHandler;
 class FeedHandler;
 class HistoryHandler;
 class KeysHandler;
+class OperationsHandler;
 class PrivacyHandler;
 class SagaHandler;
 class TransactionHandler;
@@ -54,7 +55,7 @@ class Handlers {
            AccountsHandler, AdminHandler, MonitoringHandler, ConsoleHandler, RestoreHandler,
            PlacementHandler, CompactionHandler, QueryShapesHandler, HistoryHandler,
            TransactionHandler, FeedHandler, SagaHandler, KeysHandler, PrivacyHandler,
-           ComplianceHandler>
+           ComplianceHandler, OperationsHandler>
       handlers_;
 };
 

@@ -126,6 +126,10 @@ void MonitoringHandler::Version(http::Request, http::ResponseWriter writer) {
 }
 
 void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
+  SendResponse(writer, ReadyResponse());
+}
+
+http::Response MonitoringHandler::ReadyResponse() {
   std::string_view leaving;
   if (parts_.draining.on())
     leaving = "an operator drains this node: `quadraft node undrain` ends that";
@@ -134,8 +138,13 @@ void MonitoringHandler::Ready(http::Request, http::ResponseWriter writer) {
   if (parts_.shards.LacksRoomForDirectory() || (exhausted && !parts_.shards.system().leads()))
     leaving = "the disk is full, so this node cannot follow the system group: make room on it";
   if (parts_.lifecycle.leaving) leaving = "this node is ending";
-  SendResponse(writer, Readiness(parts_.replicas, !parts_.lifecycle.failed, leaving, &parts_.shards,
-                                 &startup_));
+  http::Response response =
+      Readiness(parts_.replicas, !parts_.lifecycle.failed, leaving, &parts_.shards, &startup_);
+  if (parts_.services == nullptr) return response;
+  for (const auto& service : *parts_.services) {
+    if (!service->AddReadiness(&response.body)) response.status = 503;
+  }
+  return response;
 }
 
 void MonitoringHandler::CanStop(http::Request request, http::ResponseWriter writer) {

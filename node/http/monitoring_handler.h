@@ -55,6 +55,9 @@ class MonitoringHandler {
   void LogPage(http::Request request, http::ResponseWriter writer);
   void AlertsPage(http::Request request, http::ResponseWriter writer);
 
+  // Returns the response of /readyz.
+  http::Response ReadyResponse();
+
  private:
   // `totals` is absent if they are not known.
   std::string StatusText(const std::optional<DatasetTotals>& totals, bool reads_all) const;

@@ -46,12 +46,14 @@ constexpr Schema kSchemas[] = {
      "A query that has been running for `ms` milliseconds. Only a caller who may read all graphs "
      "sees its rows, bytes and `progress`. That is the share of the expected rows that its scans "
      "have read, from 0 to 0.99, and is absent while no rows are expected.",
-     "id:integer ms:integer rows?:integer memory_bytes?:integer spilled_bytes?:integer "
+     "node?:integer id:integer ms:integer rows?:integer memory_bytes?:integer "
+     "spilled_bytes?:integer "
      "progress?:number user?:string query:string"},
     {"SlowQuery",
      "A slow query or update. `ended` is in Unix seconds. Only a caller who may read all graphs "
      "sees its rows, bytes and plan.",
-     "ended:integer ms:integer rows?:integer memory_bytes?:integer spilled_bytes?:integer "
+     "node?:integer ended:integer ms:integer rows?:integer memory_bytes?:integer "
+     "spilled_bytes?:integer "
      "outcome:string query:string plan?:string"},
     {"QueryShapes",
      "The costliest shapes of the `nodes` that answered. `total` counts all their queries, and "
@@ -150,9 +152,15 @@ constexpr Schema kSchemas[] = {
      "name:string ends:integer"},
     {"Tasks", "The long tasks of the cluster. `unknown` lists the nodes that did not report.",
      "tasks:Task[] unknown?:integer[]"},
-    {"Task", "A long task. `done` and `total` count in `unit`, and `started` is in Unix seconds.",
+    {"Task",
+     "A long task. `done` and `total` count in `unit`, and `started` is in Unix seconds. A change "
+     "of the members has an `id`.",
      "kind:string node:integer what:string done?:integer total?:integer unit:string "
-     "started?:integer"},
+     "started?:integer id?:integer cancellable?:boolean"},
+    {"DryRun",
+     "What a change would do, in sentences. A change that would be refused gets that error "
+     "instead.",
+     "dry_run:boolean effects:string[] warnings:string[]"},
     {"History", "Samples that are `step_s` seconds apart. The last is from `end`, in Unix seconds.",
      "step_s:integer end:integer series:Series[]"},
     {"Series", "The samples of one time series. A missing sample is null.",
@@ -168,7 +176,8 @@ constexpr Schema kSchemas[] = {
      "`silent_ms` is the age of its last report; without one, disk and load are absent. "
      "`disk_free_bytes` is what may be written before it refuses updates.",
      "node:integer state:'live'|'draining'|'decommissioning'|'silent'|'dead' "
-     "decommissioning:boolean zone:string rack:string weight:integer address?:string "
+     "decommissioning:boolean region?:string zone:string rack:string weight:integer "
+     "address?:string "
      "system_voter:boolean replicas:integer leaders:integer bytes:integer silent_ms:integer "
      "disk_total_bytes?:integer disk_free_bytes?:integer reads_per_second?:number "
      "writes_per_second?:number"},
@@ -196,7 +205,7 @@ constexpr Schema kSchemas[] = {
     {"MoveBegun", "The id under which `GET /balance` lists the move.", "id:integer"},
     {"Balance",
      "The state of the placement. It is `balanced` if nothing runs or waits, and no node is "
-     "leaving or newly silent. `nodes_wanted` would hold all copies with their disks 70 % full. "
+     "leaving or newly silent. `nodes_wanted` suffices for the data and the load. "
      "`ended` and `ended_cuts` have the last 100 moves and cuts that the present leader has ended, "
      "oldest first. `oversized_shards` exceed `shard-quads` with a single bucket.",
      "balanced:boolean replicas:integer nodes:integer nodes_wanted:integer dead_nodes:integer "

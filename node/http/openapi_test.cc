@@ -522,6 +522,39 @@ class OpenApiTest : public testing::Test {
     ASSERT_EQ(running.size(), 1u);
     Send("DELETE", "/queries/" + running[0].at("id").dump(), 204);
     Send("DELETE", "/queries/0", 404);
+    cluster_.Send(NodeId{2}, NewRequest("GET", "/sparql?query=" + http::PercentEncode(text)),
+                  [](const StatusOr<http::Response>&) {});
+    cluster_.world().network().Cut(NodeId{2}, WebReceiver::kId);
+    cluster_.world().RunFor(milliseconds(500));
+    const json remote = json::parse(Get("/cluster/queries?limit=5").body).at("queries").at(0);
+    Send("DELETE", "/nodes/2/queries/" + remote.at("id").dump(), 204);
+  }
+
+  void OperateMembers() {
+    for (const char* target : {"/cluster/queries/slow", "/events?limit=2&before=99999999999999",
+                               "/forecast?add=2", "/doctor", "/nodes/2/log", "/nodes/2/drain",
+                               "/cluster/history?seconds=60&names=quadraft_query_duration_seconds",
+                               "/cluster/history?names=quadraft_queries_total&by=node&node=2"})
+      Get(target);
+    Get("/events?limit=0", 400);
+    Get("/nodes/9/log", 404);
+    for (const char* target :
+         {"/nodes/2/drain?dry-run=true", "/nodes/2/drain", "/upgrade?dry-run=true"})
+      Send("POST", target, 200);
+    Send("DELETE", "/nodes/2/drain", 200);
+    Send("PUT", "/settings/union-default-graph?dry-run=true", 200, kPlainType, "true");
+    if (TestIsElastic()) {
+      Send("DELETE", "/members/changes/1", 412);
+      return;
+    }
+    cluster_.world().RunFor(seconds(5));
+    const NodeId asked = std::exchange(node_, cluster_.leader().value());
+    Send("POST", "/members?add=9@node9:7000", 200);
+    const std::string id = json::parse(Get("/tasks").body).at("tasks").back().at("id").dump();
+    Send("DELETE", StrCat("/members/changes/", id, "?dry-run=true"), 200);
+    Send("DELETE", "/members/changes/" + id, 200);
+    cluster_.world().RunFor(seconds(5));
+    node_ = asked;
   }
 
   void Administer() {
@@ -583,6 +616,7 @@ class OpenApiTest : public testing::Test {
     Send("DELETE", "/balance/moves/" + move.at("id").dump(), 200);
     cluster_.world().RunFor(seconds(5));
     Send("POST", "/shards/1/split?at=16384", 400);
+    Send("POST", "/shards/1/split?dry-run=true", 200);
     Send("POST", "/shards/1/split", 200);
     for (const char* target : {"/shards", "/balance"}) Get(target);
     cluster_.world().RunFor(seconds(5));
@@ -596,7 +630,7 @@ class OpenApiTest : public testing::Test {
     Send("POST", "/nodes/2/decommission", 412);
     Send("DELETE", "/nodes/3/decommission", 200);
     Send("POST", "/balance/resume", 200);
-    for (const char* target : {"/nodes", "/balance"}) Get(target);
+    for (const char* target : {"/nodes", "/balance", "/forecast", "/events"}) Get(target);
   }
 
   // Each shard has two copies, so the loss of one node stops it.
@@ -645,6 +679,7 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   UseFeeds();
   UseSagas();
   UseErasures();
+  OperateMembers();
   UseKeys();
   UseMonitoring();
   CancelQuery();
@@ -657,7 +692,7 @@ TEST_F(OpenApiTest, EveryOperationAnswersAsDescribed) {
   std::set<std::string> failing = {"getBackupLog",    "getBackupRanges", "getBackupTimes",
                                    "postRestore",     "deleteRestore",   "getLoginDone",
                                    "deleteWhoamiCode"};
-  if (TestIsElastic()) failing.insert("postClusterGrow");
+  if (TestIsElastic()) failing.insert({"postClusterGrow", "deleteMembersChangesId"});
   for (const json& item : document_.at("paths")) {
     for (const json& operation : item) {
       if (!operation.contains("operationId")) continue;

@@ -132,13 +132,13 @@ constexpr Path kPaths[] = {
           .Returns("Decommission 400 404 @commit")}},
     {"/shards/ID/move", "POST", kOperate, kOperate, Call<&PlacementHandler::Command>,
      "Begins to move a replica of a shard to another node.", kPlain,
-     {OnPost().With("from.node to").Returns("MoveBegun 400 404 @commit")}},
+     {OnPost().With("from.node to dry-run.change").Returns("MoveBegun 400 404 @commit")}},
     {"/shards/ID/split", "POST", kOperate, kOperate, Call<&PlacementHandler::Command>,
      "Begins to split a shard in two.", kPlain,
-     {OnPost().With("at").Returns("CutBegun 400 404 @commit")}},
+     {OnPost().With("at dry-run.change").Returns("CutBegun 400 404 @commit")}},
     {"/shards/ID/merge", "POST", kOperate, kOperate, Call<&PlacementHandler::Command>,
      "Begins to merge a shard with a neighbour.", kPlain,
-     {OnPost().With("with").Returns("CutBegun 400 404 @commit")}},
+     {OnPost().With("with dry-run.change").Returns("CutBegun 400 404 @commit")}},
     {"/shards/ID/recover", "GET, POST", kAdmin, kAdmin, Call<&PlacementHandler::Command>,
      "Brings back a shard that has lost the majority of its replicas.", kPlain,
      {OnGet("Describes the shard's last recovery, and names the torn transactions.")
@@ -166,14 +166,15 @@ constexpr Path kPaths[] = {
     {"/settings/NAME", "PUT, DELETE", kAdmin, kAdmin, Call<&AdminHandler::SettingsPage>,
      "Sets or removes the cluster-wide value of a setting.", kPlain,
      {OnPut("Sets the value of a setting for the whole cluster.")
-          .Takes("SettingValue").Returns("Settings 400 404 @commit"),
-      OnDelete("Removes the cluster-wide value of a setting.").Returns("Settings 404 @commit")}},
+          .With("dry-run.change").Takes("SettingValue").Returns("SettingChanged 400 404 @commit"),
+      OnDelete("Removes the cluster-wide value of a setting.")
+          .With("dry-run.change").Returns("SettingChanged 400 404 @commit")}},
     {"/upgrade", "GET, POST", kSee, kOperate, Call<&AdminHandler::UpgradePage>,
      "Shows and finalizes an upgrade of the cluster.", kPlain,
      {OnGet("Reports which formats the cluster writes and each member supports.")
           .Returns("Upgrade"),
       OnPost("Finalizes an upgrade, so that the cluster writes the newest formats.")
-          .Returns("Upgrade @commit").See("operations.md")}},
+          .With("dry-run.change").Returns("Finalized 400 @commit").See("operations.md")}},
     {"/drain", "GET, POST, DELETE", kSee, kOperate, Call<&AdminHandler::DrainPage>,
      "Takes this node out of service, or puts it back.", kPlain,
      {OnGet("Reports whether this node is being drained.").Returns("Drain"),

@@ -4,9 +4,9 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "core/proto/placement.pb.h"
 #include "node/base/errors.h"
+#include "node/http/parameters.h"
 #include "node/http/responses.h"
 #include "sparql/protocol/form.h"
 
@@ -15,17 +15,13 @@ namespace {
 
 using proto::PlacementCommand;
 
-StatusOr<uint64_t> ParsePositive(std::string_view name, std::string_view text) {
-  uint64_t number = 0;
-  if (!absl::SimpleAtoi(Absl(text), &number) || number == 0)
-    return InvalidArgument(name, " \"", text, "\": expected a number, from 1");
-  return number;
-}
-
-StatusOr<bool> ParseTrueOrFalse(std::string_view name, std::string_view text) {
-  if (text != "true" && text != "false")
-    return InvalidArgument(name, "=", text, ": expected true or false");
-  return text == "true";
+// These dry runs have kinds of their own, so that an older leader cannot take them for the real
+// commands. Any other kind is returned as it is.
+PlacementCommand::Kind DryRunKindOf(PlacementCommand::Kind kind) {
+  if (kind == PlacementCommand::GROW) return PlacementCommand::CHECK_GROW;
+  if (kind == PlacementCommand::MOVE) return PlacementCommand::CHECK_MOVE;
+  if (kind == PlacementCommand::SPLIT) return PlacementCommand::CHECK_SPLIT;
+  return kind == PlacementCommand::MERGE ? PlacementCommand::CHECK_MERGE : kind;
 }
 
 // Sets the kind and the id. The path table has matched the path and the method.
@@ -70,8 +66,8 @@ Status DecodePlacementField(const std::string& name, const std::string& value,
   if (name == "kind" && (kind == PlacementCommand::PAUSE || kind == PlacementCommand::RESUME)) {
     command->add_reasons(value);
   } else if (name == "dry-run" &&
-             (kind == PlacementCommand::DECOMMISSION || kind == PlacementCommand::GROW ||
-              kind == PlacementCommand::RECOVER)) {
+             (kind == PlacementCommand::DECOMMISSION || kind == PlacementCommand::RECOVER ||
+              DryRunKindOf(kind) != kind)) {
     QR_ASSIGN_OR_RETURN(const bool dry_run, ParseTrueOrFalse(name, value));
     command->set_dry_run(dry_run);
   } else if (name == "empty" && kind == PlacementCommand::RECOVER) {
@@ -116,8 +112,7 @@ StatusOr<PlacementCommand> DecodePlacementCommand(const http::Request& request) 
     return InvalidArgument("a move needs from=NODE and to=NODE");
   if (command.kind() == PlacementCommand::MERGE && command.with() == 0)
     return InvalidArgument("a merge needs with=SHARD, which names the other shard");
-  if (command.kind() == PlacementCommand::GROW && command.dry_run())
-    command.set_kind(PlacementCommand::CHECK_GROW);
+  if (command.dry_run()) command.set_kind(DryRunKindOf(command.kind()));
   return command;
 }
 

@@ -29,8 +29,8 @@ bool NeedsMembership(const Path& path, auth::Right right, std::string_view metho
   return IsOnData(right) || MayChangeCluster(path, method) || path.pattern.starts_with("/backup");
 }
 
-// The paths of updates and graphs know `dry-run`, and growing, decommissioning and erasing know it in the
-// query string. Any other request would make the change for real.
+// The paths of updates and graphs know `dry-run`, and so does the query string of an operation whose
+// description lists it. Any other request would make the change for real.
 bool AsksForUnknownDryRun(const Path& path, const http::Request& request) {
   if (path.has_conditions) return false;
   if (request.method == "GET" || request.method == "HEAD") return false;
@@ -40,8 +40,9 @@ bool AsksForUnknownDryRun(const Path& path, const http::Request& request) {
   };
   // curl gives this type to any body, also to JSON, which may hold any text.
   const bool has_form = http::Find(request.headers, "content-type").starts_with("application/x-www-form-urlencoded") && !request.body.starts_with('{');
-  const bool known = request.method == "POST" && (path.pattern == "/nodes/ID/decommission" || path.pattern == "/cluster/grow" ||
-                                                  path.pattern == "/shards/ID/recover" || path.pattern == "/erasures");
+  const bool known = std::ranges::any_of(path.operations, [&request](const openapi::Operation& operation) {
+    return operation.method == request.method && operation.parameters.find("dry-run.") != std::string_view::npos;
+  });
   return (!known && asks(request.query)) || (has_form && asks(request.body));
 }
 

@@ -128,6 +128,9 @@ proto::NodeReport ClusterView::Report() const {
                 .scrub = parts_.scrub,
                 .compaction = parts_.compaction},
                &report);
+  if (parts_.services != nullptr) {
+    for (const auto& service : *parts_.services) service->AddTasks(&report);
+  }
   return report;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 #include "core/base/build_info.h"
 #include "core/base/strings.h"
@@ -66,6 +67,25 @@ void AddElections(const raft::Counters& raft, List* out) {
   out->Counter("quadraft_raft_membership_changes_total", "Changes of members proposed here.", raft.changes);
   out->Counter("quadraft_raft_appends_rejected_total", "Append requests rejected because they did not match this node's log.", raft.rejected_appends);
   out->Counter("quadraft_raft_messages_invalid_total", "Messages from peers that were dropped because they violate the Raft protocol.", raft.invalid_messages);
+}
+
+void AddVotes(const raft::Counters& raft, const replica::ReplicaHost& host, List* out) {
+  const std::tuple<std::string_view, std::string_view, uint64_t> answers[] = {
+      {"vote", "granted", raft.votes_granted},         {"vote", "refused", raft.votes_refused},         {"vote", "ignored", raft.votes_ignored},
+      {"pre-vote", "granted", raft.pre_votes_granted}, {"pre-vote", "refused", raft.pre_votes_refused}, {"pre-vote", "ignored", raft.pre_votes_ignored}};
+  for (const auto& [kind, outcome, count] : answers) {
+    out->Counter("quadraft_raft_vote_requests_total", "Requests of other candidates, by this node's answer; it ignores them while it hears a leader.", count,
+                 StrCat("{kind=\"", kind, "\",outcome=\"", outcome, "\"}"));
+  }
+  for (const auto& [outcome, count] : {std::pair("granted", raft.votes_won), std::pair("refused", raft.votes_lost)})
+    out->Counter("quadraft_raft_votes_received_total", "Answers of other voters that reached this node during its campaigns.", count, Label("outcome", outcome));
+  Duration timeout{0}, interval{0};
+  for (const GroupId group : host.groups()) {
+    if (host.raft(group).IsVoter()) timeout = std::max(timeout, host.raft(group).election_timeout());
+    interval = std::max(interval, host.raft(group).heartbeat_interval());
+  }
+  out->Gauge("quadraft_raft_election_timeout_seconds", "The longest adaptive election timeout of the groups in which this node votes.", Seconds(timeout));
+  out->Gauge("quadraft_raft_heartbeat_interval_seconds", "The longest adaptive heartbeat interval of the groups that this node leads; 0 if it leads none.", Seconds(interval));
 }
 
 void AddWork(const replica::GroupStatus& s, List* out) {
@@ -144,6 +164,10 @@ void AddMachine(const MachineStats& s, List* out) {
   };
   each("quadraft_peer_sent_bytes_total", "Bytes sent to another node.", &MachineStats::Traffic::sent_bytes);
   each("quadraft_peer_received_bytes_total", "Bytes that came from another node.", &MachineStats::Traffic::received_bytes);
+  for (const auto& [area, bytes] : s.disk)
+    out->Counter("quadraft_disk_read_bytes_total", "Bytes read from the node's files, including those that the page cache had.", bytes.read, Label("area", area));
+  for (const auto& [area, bytes] : s.disk)
+    out->Counter("quadraft_disk_written_bytes_total", "Bytes written to the node's files.", bytes.written, Label("area", area));
   out->Counter("quadraft_tls_handshakes_total", "TLS handshakes with clients and other nodes.", s.tls_handshakes);
   out->Counter("quadraft_tls_handshakes_failed_total", "TLS handshakes that failed.", s.tls_handshakes_failed);
   out->Counter("quadraft_tls_handshakes_post_quantum_total", "TLS handshakes with other nodes that used CECPQ2.", s.tls_handshakes_post_quantum);
@@ -270,6 +294,8 @@ void AddHttp(const GaugeSources& s, List* out) {
   out->Counter("quadraft_http_connections_displaced_total", "Idle client connections that were closed for a new one.", s.http.connections_displaced);
   out->Counter("quadraft_http_connections_refused_total", "Client connections refused because of the connection limit.", s.http.connections_refused);
   out->Counter("quadraft_http_requests_total", "Requests handed to this node.", s.http.requests);
+  out->Counter("quadraft_http_received_bytes_total", "Bytes of clients' requests, without what TLS adds.", s.http.received_bytes);
+  out->Counter("quadraft_http_sent_bytes_total", "Bytes of responses to clients, without what TLS adds.", s.http.sent_bytes);
   out->Counter("quadraft_http_rejected_total", "Requests that the HTTP server rejected before it had fully parsed them.", s.http.rejected);
   out->Counter("quadraft_http_clients_gone_total", "Clients that disconnected before their response was complete.", s.http.clients_gone);
   out->Gauge("quadraft_backups_running", "Backups and archives of the log that are being read from this node.", s.backups_running);
@@ -316,7 +342,9 @@ void AddCounters(const replica::GroupCounters& from, replica::GroupCounters* to)
   for (uint64_t Counters::*const counter :
        {&Counters::campaigns, &Counters::elections_won, &Counters::leader_changes, &Counters::step_downs, &Counters::transfers,
         &Counters::changes, &Counters::rejected_appends, &Counters::invalid_messages, &Counters::quiesced,
-        &Counters::lease_reads, &Counters::quorum_reads, &Counters::commits_held_off}) {
+        &Counters::lease_reads, &Counters::quorum_reads, &Counters::commits_held_off, &Counters::votes_granted,
+        &Counters::votes_refused, &Counters::votes_ignored, &Counters::pre_votes_granted, &Counters::pre_votes_refused,
+        &Counters::pre_votes_ignored, &Counters::votes_won, &Counters::votes_lost}) {
     to->raft.*counter += from.raft.*counter;
   }
 }
@@ -411,6 +439,7 @@ std::vector<Gauge> Gauges(const GaugeSources& s) {
   List out;
   AddPlaces(sum, apply_lag, &out);
   AddElections(sum.counters.raft, &out);
+  AddVotes(sum.counters.raft, s.replicas, &out);
   out.Counter("quadraft_raft_fell_asleep_total", "Times that a group went to sleep.", sum.counters.raft.quiesced);
   out.Gauge("quadraft_raft_quiesced", "1 when all groups have nothing to do and sleep.", sum.quiesced);
   AddWork(sum, &out);

@@ -83,6 +83,10 @@ std::string LongTaskJson(NodeId node, const proto::LongTask& task) {
   if (task.has_total()) out.Add("total", uint64_t{task.total()});
   out.Add("unit", task.unit());
   if (task.started() > 0) out.Add("started", static_cast<uint64_t>(task.started()));
+  if (task.id() != 0) {
+    out.Add("id", uint64_t{task.id()});
+    out.AddRaw("cancellable", StrCat(task.cancellable()));
+  }
   return out.Text();
 }
 

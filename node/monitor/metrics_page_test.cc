@@ -26,6 +26,8 @@ const std::set<std::string>& Quiet() {
       "quadraft_http_rejected_total",
       "quadraft_alert_messages_total", "quadraft_logins_refused_total", "quadraft_trace_spans_total",
       "quadraft_query_wait_duration_seconds",
+      // Only large and explained plans are timed (node/operations/operations_test.cc).
+      "quadraft_query_operator_duration_seconds",
       "quadraft_peer_batches_invalid_total",     "quadraft_peer_batches_other_version_total",
       "quadraft_peer_messages_unknown_group_total", "quadraft_raft_messages_invalid_total",
       "quadraft_raft_membership_changes_total",  "quadraft_raft_leaders_moved_total",
@@ -93,7 +95,8 @@ class MetricsPageTest : public testing::Test {
                                 .peers = {{NodeId{9}, {.sent_bytes = calls, .received_bytes = calls}}},
                                 .tls_handshakes = calls,
                                 .tls_handshakes_failed = calls,
-                                .tls_handshake_time = microseconds(calls)};
+                                .tls_handshake_time = microseconds(calls),
+                                .disk = {{"log", {.read = calls, .written = calls}}}};
           };
           options->certificate_ends = [] { return std::map<std::string, int64_t>{{"clients", 2'000'000'000}}; };
           options->alerts = std::make_shared<alerts::Config>(alerts::Config{.receivers = {{.name = "nobody"}}});
@@ -128,6 +131,7 @@ class MetricsPageTest : public testing::Test {
     Row& row = rows[name];
     std::string_view rest = line.substr(name.size());
     if (row.type == "histogram" && !rest.starts_with("_count")) return;
+    if (row.type == "histogram") rest.remove_prefix(std::string_view("_count").size());
     if (rest.starts_with("{")) {
       std::string names;
       for (size_t at = 1; at < rest.find('}');) {

@@ -102,6 +102,10 @@ void Monitoring::FollowAlerts(std::shared_ptr<const alerts::Config> config) {
   alerts_->Follow(std::move(config));
 }
 
+std::shared_ptr<const alerts::Config> Monitoring::alerts_config() const {
+  return alerts_ == nullptr ? nullptr : alerts_->config();
+}
+
 Task<StatusOr<std::string>> Monitoring::AnswerAlerts(http::Request request) {
   if (alerts_ == nullptr) co_return NotFound("this node evaluates no alerts");
   co_return co_await alerts_page_->Answer(std::move(request));
@@ -168,8 +172,7 @@ void Monitoring::TakeSample() {
     history_.Add(name, "counter", labels, value);
   });
   for (const Gauge& gauge : GaugesNow()) {
-    if (!IsOfOneGroup(gauge.labels) ||
-        (alerts_ != nullptr && alerts_->config()->needs.contains(gauge.name)))
+    if (!IsOfOneGroup(gauge.labels) || (alerts_ != nullptr && alerts_->config()->Reads(gauge.name)))
       history_.Add(gauge.name, gauge.type, gauge.labels, gauge.value);
   }
 }

@@ -39,7 +39,10 @@ class Monitoring {
   void FollowAlerts(std::shared_ptr<const alerts::Config> config);
 
   std::vector<Gauge> GaugesNow() const;
+  const WatchedParts& parts() const { return parts_; }
   const MetricsHistory& history() const { return history_; }
+  // Returns the configuration that is in force, or null if this node has no alerts.
+  std::shared_ptr<const alerts::Config> alerts_config() const;
   // Answers as alerts::AlertsPage::Answer does. Returns NotFound if this node has no alerts.
   Task<StatusOr<std::string>> AnswerAlerts(http::Request request);
 

@@ -38,7 +38,7 @@ void AddSummary(const placement::Directory& directory, const PlacementSummary& s
   AddRow("quadraft_cluster_nodes", "Nodes that may hold shards, whether they are live or not.",
          placement::CountHolders(directory), out);
   AddRow("quadraft_cluster_nodes_wanted",
-         "Nodes that would hold all replicas with their disks filled to 70 %.",
+         "Nodes that would keep the disks 70 % full and the processors at `target-load`.",
          summary.nodes_wanted, out);
   AddRow("quadraft_cluster_nodes_dead", "Nodes that have been silent for longer than `dead-after`.",
          summary.dead_nodes, out);

@@ -119,6 +119,7 @@ void Balancer::Reconcile(placement::Directory& directory) const {
     if (const proto::PlacementReport* const report = reports_.Of(node))
       row.locality = LocalityOf(*report);
   }
+  context_.FitToFormats(&directory);
   const auto facts = reports_.Facts();
   for (placement::ShardRow& row : directory.shards) {
     const auto found = facts.find(row.group);
@@ -316,6 +317,11 @@ void Balancer::Summarize(const placement::Plan& plan, const placement::Observati
   // The rest would dip for a moment after each cut, and an autoscaler might act on that.
   if (!placement::AreSizesKnown(seen)) return;
   totals_.set_nodes_wanted(plan.nodes_wanted);
+  if (context_.processor_share) {
+    totals_.set_data_bytes(static_cast<uint64_t>(plan.capacity.data_bytes));
+    totals_.set_capacity_bytes(static_cast<uint64_t>(plan.capacity.capacity_bytes));
+    totals_.set_busy_nodes(plan.capacity.busy_nodes);
+  }
   totals_.clear_hot_buckets();
   for (const auto& hot : placement::FindHotBuckets(directory, seen, reports_.policy())) {
     if (totals_.hot_buckets_size() < kHotBucketsNamedMax)

@@ -9,6 +9,7 @@
 #include "core/placement/cuts.h"
 #include "core/placement/placer.h"
 #include "node/base/json.h"
+#include "node/placement/dry_runs.h"
 #include "node/placement/retired_nodes.h"
 
 namespace quadraft::node {
@@ -92,6 +93,12 @@ std::string GrownJson(const PlacementContext& context, uint64_t replicas) {
 
 }  // namespace
 
+bool IsCheckOfShardChange(proto::PlacementCommand::Kind kind) {
+  using Command = proto::PlacementCommand;
+  return kind == Command::CHECK_MOVE || kind == Command::CHECK_SPLIT ||
+         kind == Command::CHECK_MERGE;
+}
+
 Status NotElasticError() {
   return FailedPrecondition(
       "this cluster is not elastic, so every node holds everything: `quadraft cluster grow "
@@ -112,11 +119,12 @@ Task<StatusOr<std::string>> PlacementCommands::Run(proto::PlacementCommand comma
   // The periodic reports are up to an interval old, and a new leader or a cluster that has just
   // grown has none of the shards yet.
   const bool cuts = kind == Command::SPLIT || kind == Command::MERGE;
+  const bool checks = IsCheckOfShardChange(kind);
   // A large cluster shows them all the same, because its pages would cost a call to every node.
   const bool fresh_page =
       (kind == Command::NODES || kind == Command::SHARDS) &&
       !(context_.system().configuration().has_many_learners() && reports_.Complete());
-  if (fresh_page || kind == Command::DECOMMISSION || kind == Command::MOVE || cuts) {
+  if (fresh_page || kind == Command::DECOMMISSION || kind == Command::MOVE || cuts || checks) {
     co_await reporter_.Refresh();
     if (!context_.leads()) co_return Unavailable("node ", context_.self, " no longer leads");
   }
@@ -131,6 +139,7 @@ Task<StatusOr<std::string>> PlacementCommands::Run(proto::PlacementCommand comma
   if (kind == Command::MOVE)
     co_return co_await Move(ShardId(command.id()), NodeId(command.from()), NodeId(command.to()));
   if (cuts) co_return co_await Cut(std::move(command));
+  if (checks) co_return CheckShardChange(command);
   if (kind == Command::CANCEL) {
     QR_CO_RETURN_IF_ERROR(co_await Cancel(command.id()));
   } else if (kind == Command::PAUSE || kind == Command::RESUME) {
@@ -231,15 +240,21 @@ Status PlacementCommands::CheckTarget(const placement::Directory& directory, Sha
   return OkStatus();
 }
 
+StatusOr<uint64_t> PlacementCommands::BeginMove(ShardId shard, NodeId from, NodeId to,
+                                                placement::Directory* directory) const {
+  placement::ShardRow* const row = FindRow(*directory, shard);
+  if (row == nullptr)
+    return NotFound("there is no shard ", shard, ": `quadraft shard list` shows them");
+  QR_RETURN_IF_ERROR(CheckMove(*directory, *row, from, to));
+  const uint64_t id = directory->next_move++;
+  row->move = {.id = id, .from = from, .to = to, .begun_unix_s = context_.UnixSeconds()};
+  return id;
+}
+
 Task<StatusOr<std::string>> PlacementCommands::Move(ShardId shard, NodeId from, NodeId to) {
   uint64_t id = 0;
   auto begin = [&](placement::Directory& directory) -> Status {
-    placement::ShardRow* const row = FindRow(directory, shard);
-    if (row == nullptr)
-      return NotFound("there is no shard ", shard, ": `quadraft shard list` shows them");
-    QR_RETURN_IF_ERROR(CheckMove(directory, *row, from, to));
-    id = directory.next_move++;
-    row->move = {.id = id, .from = from, .to = to, .begun_unix_s = context_.UnixSeconds()};
+    QR_ASSIGN_OR_RETURN(id, BeginMove(shard, from, to, &directory));
     return OkStatus();
   };
   QR_CO_RETURN_IF_ERROR(co_await context_.Edit(begin));
@@ -271,25 +286,48 @@ Status PlacementCommands::CheckCut(const placement::Directory& directory, uint64
                             ": add a node, or merge other shards");
 }
 
-Task<StatusOr<std::string>> PlacementCommands::Cut(proto::PlacementCommand command) {
+StatusOr<placement::ShardRow> PlacementCommands::BeginCut(const proto::PlacementCommand& command,
+                                                          placement::Directory* directory) const {
   constexpr placement::Reason kOperator = placement::Reason::kOperator;
   if (command.at() >= kShardBucketCount) {
-    co_return InvalidArgument("there is no bucket ", command.at(), ": the last one is ",
-                              kShardBucketCount - 1);
+    return InvalidArgument("there is no bucket ", command.at(), ": the last one is ",
+                           kShardBucketCount - 1);
   }
   const ShardId shard(command.id());
   std::optional<uint32_t> at;
   if (command.at() != 0) at = static_cast<uint32_t>(command.at());
+  const int64_t now = context_.UnixSeconds();
+  const bool splits = command.kind() == proto::PlacementCommand::SPLIT ||
+                      command.kind() == proto::PlacementCommand::CHECK_SPLIT;
+  const StatusOr<uint64_t> id =
+      splits ? placement::BeginSplit(shard, at, kOperator, now, directory)
+             : placement::BeginMerge(shard, ShardId(command.with()), kOperator, now, directory);
+  QR_RETURN_IF_ERROR(id.status());
+  QR_RETURN_IF_ERROR(CheckCut(*directory, *id));
+  return *FindRow(*directory, shard);
+}
+
+StatusOr<std::string> PlacementCommands::CheckShardChange(
+    const proto::PlacementCommand& command) const {
+  const placement::Directory& before = context_.shards.directory();
+  placement::Directory after = before;
+  const ShardChangeFacts facts{before, reports_.Observe(), reports_.policy()};
+  if (command.kind() != proto::PlacementCommand::CHECK_MOVE) {
+    QR_ASSIGN_OR_RETURN(const placement::ShardRow row, BeginCut(command, &after));
+    return DryRunOfCut(facts, row.id, row.cut.value_or(placement::Cut())).Json();
+  }
+  const ShardId shard(command.id());
+  const NodeId from(command.from()), to(command.to());
+  QR_RETURN_IF_ERROR(BeginMove(shard, from, to, &after).status());
+  return DryRunOfMove(facts, shard, from, to).Json();
+}
+
+Task<StatusOr<std::string>> PlacementCommands::Cut(proto::PlacementCommand command) {
+  const ShardId shard(command.id());
   placement::ShardRow begun;
   auto begin = [&](placement::Directory& directory) -> Status {
-    const int64_t now = context_.UnixSeconds();
-    const StatusOr<uint64_t> id =
-        command.kind() == proto::PlacementCommand::SPLIT
-            ? placement::BeginSplit(shard, at, kOperator, now, &directory)
-            : placement::BeginMerge(shard, ShardId(command.with()), kOperator, now, &directory);
-    QR_RETURN_IF_ERROR(id.status());
-    begun = *FindRow(directory, shard);
-    return CheckCut(directory, *id);
+    QR_ASSIGN_OR_RETURN(begun, BeginCut(command, &directory));
+    return OkStatus();
   };
   QR_CO_RETURN_IF_ERROR(co_await context_.Edit(begin));
   context_.Log(StrCat(placement::DescribeCut(begun), " begins (operator)"));

@@ -39,6 +39,14 @@ class PlacementCommands {
   Task<StatusOr<std::string>> Move(ShardId shard, NodeId from, NodeId to);
   Status CheckMove(const placement::Directory& directory, const placement::ShardRow& row,
                    NodeId from, NodeId to) const;
+  // These two check an operator's move or cut, and put it into `directory`. They return the move's
+  // id, and the row of the shard that the command names.
+  StatusOr<uint64_t> BeginMove(ShardId shard, NodeId from, NodeId to,
+                               placement::Directory* directory) const;
+  StatusOr<placement::ShardRow> BeginCut(const proto::PlacementCommand& command,
+                                         placement::Directory* directory) const;
+  // Runs the dry run of a move, a split or a merge.
+  StatusOr<std::string> CheckShardChange(const proto::PlacementCommand& command) const;
   // Runs SPLIT or MERGE.
   Task<StatusOr<std::string>> Cut(proto::PlacementCommand command);
   // Returns an error if the cut `id`, which `directory` already has, could not end.
@@ -56,6 +64,9 @@ class PlacementCommands {
   const PlacementPages& pages_;
   Members* members_ = nullptr;
 };
+
+// Returns true for the dry runs of moves, splits and merges.
+bool IsCheckOfShardChange(proto::PlacementCommand::Kind kind);
 
 // The FailedPrecondition with which a classic cluster refuses what only an elastic one can do.
 Status NotElasticError();

@@ -109,7 +109,15 @@ Status NotMemberError(NodeId node) {
 }
 
 placement::Locality LocalityOf(const proto::PlacementReport& report) {
-  return {.zone = report.zone(), .rack = report.rack(), .weight = report.weight()};
+  return {.zone = report.zone(),
+          .rack = report.rack(),
+          .weight = report.weight(),
+          .region = report.region()};
+}
+
+void PlacementContext::FitToFormats(placement::Directory* directory) const {
+  if (replicas.formats() >= kFormatsWithApplications) return;
+  for (auto& [node, row] : directory->nodes) row.locality.region.clear();
 }
 
 }  // namespace quadraft::node

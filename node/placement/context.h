@@ -2,6 +2,7 @@
 #ifndef QUADRAFT_NODE_PLACEMENT_CONTEXT_H_
 #define QUADRAFT_NODE_PLACEMENT_CONTEXT_H_
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -9,6 +10,7 @@
 
 #include "core/placement/directory.h"
 #include "core/proto/placement.pb.h"
+#include "node/base/service.h"
 #include "node/base/signal.h"
 #include "node/placement/controller.h"
 
@@ -50,9 +52,13 @@ class PlacementContext : public PlacementController::Parts {
   using DirectoryEdit = absl::AnyInvocable<Status(placement::Directory&)>;
   Task<Status> Edit(DirectoryEdit edit, const std::vector<txn::RecordChange>* others = nullptr);
   bool editing() const { return editing_; }
+  // Removes what an older program could not read, unless the upgrade has been finalized.
+  void FitToFormats(placement::Directory* directory) const;
 
   // Notifying this makes the leader plan before its next interval.
   Signal wake_leader;
+  // See PlacementController::SetProcessorShare.
+  std::optional<double> processor_share;
 
  private:
   Task<Status> EditAlone(DirectoryEdit edit, const std::vector<txn::RecordChange>* others,

@@ -26,7 +26,8 @@ bool OnlyReads(const proto::PlacementCommand& command) {
   using Command = proto::PlacementCommand;
   const Command::Kind kind = command.kind();
   return kind == Command::NODES || kind == Command::SHARDS || kind == Command::BALANCE ||
-         kind == Command::CHECK_GROW || (kind == Command::DECOMMISSION && command.dry_run());
+         kind == Command::CHECK_GROW || IsCheckOfShardChange(kind) ||
+         (kind == Command::DECOMMISSION && command.dry_run());
 }
 
 }  // namespace
@@ -160,6 +161,12 @@ const PlacementSummary* PlacementController::reported_summary() const {
 
 uint32_t PlacementController::wanted_replicas() const {
   return components_->context.shards.elastic() ? components_->reports.policy().replicas : 0;
+}
+
+placement::Policy PlacementController::policy() const { return components_->reports.policy(); }
+
+void PlacementController::SetProcessorShare(double share) {
+  components_->context.processor_share = share;
 }
 
 Task<StatusOr<std::string>> PlacementController::Run(proto::PlacementCommand command,

@@ -19,6 +19,7 @@
 
 #include "core/base/task.h"
 #include "core/env/env.h"
+#include "core/placement/observations.h"
 #include "core/replica/replica_host.h"
 #include "node/base/json.h"
 #include "node/base/rpc.h"
@@ -55,6 +56,9 @@ struct PlacementSummary {
   // The requests per second of each bucket that has too many for one node, and cannot be split.
   std::map<uint32_t, double> hot_buckets;
   ShardsHealth health;
+  // These three are as in placement::Capacity, and zero if the leader does not send them.
+  uint64_t data_bytes = 0, capacity_bytes = 0;
+  double busy_nodes = 0;
 };
 
 class PlacementController {
@@ -76,7 +80,6 @@ class PlacementController {
     PlacementOptions options;
     // If this is not zero, the folder was founded with --replicas and so many shards.
     uint32_t founding_shards;
-    uint32_t priority;
     // Where this node listens for other nodes. It may be empty.
     std::string peer_address;
   };
@@ -103,6 +106,11 @@ class PlacementController {
   const PlacementSummary* reported_summary() const;
   // Returns how many voters each shard should have, or zero if it has those of the system group.
   uint32_t wanted_replicas() const;
+
+  // Returns the policy by which an elastic cluster places its shards.
+  placement::Policy policy() const;
+  // Sets how busy this node's processors have been of late, from 0 to 1, for its next reports.
+  void SetProcessorShare(double share);
 
   // In a large cluster, each report to the leader carries the encoded NodeReport that `make`
   // returns.

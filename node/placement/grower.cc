@@ -175,6 +175,7 @@ Task<Status> Grower::Write(placement::Directory directory, GroupId heir, uint64_
                            Timestamp reserved) {
   const txn::RecordTable& records = context_.records();
   if (records.Find(store::kGrownRecord) != nullptr) co_return OkStatus();
+  context_.FitToFormats(&directory);
   std::vector<txn::RecordChange> changes = placement::ChangesTo(directory, records);
   changes.push_back(
       {std::string(store::kGrownRecord), StrCat(heir), records.FingerprintOf(store::kGrownRecord)});

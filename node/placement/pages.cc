@@ -10,19 +10,6 @@
 namespace quadraft::node {
 namespace {
 
-std::string JsonRows(const std::vector<std::string>& rows, std::string_view between = ",\n ") {
-  std::string text;
-  for (const std::string& row : rows) StrAppend(&text, text.empty() ? "" : between, row);
-  return StrCat("[", text, "]");
-}
-
-template <typename Id>
-std::string JsonIds(const std::vector<Id>& ids) {
-  std::string text;
-  for (const Id id : ids) StrAppend(&text, text.empty() ? "" : ", ", id);
-  return StrCat("[", text, "]");
-}
-
 std::string JsonHundredths(double number) {
   return StrCat(std::isfinite(number) ? std::round(number * 100) / 100 : 0.0);
 }
@@ -59,12 +46,6 @@ JsonObject CutFields(ShardId shard, const placement::Cut& cut) {
   return out;
 }
 
-std::string JsonStrings(const std::vector<std::string>& texts) {
-  std::vector<std::string> quoted(texts.size());
-  for (size_t i = 0; i < texts.size(); ++i) sparql::AppendJsonString(&quoted[i], texts[i]);
-  return JsonRows(quoted, ", ");
-}
-
 std::string PlacementPages::Nodes() const {
   struct Held {
     uint64_t replicas = 0, leaders = 0, bytes = 0;
@@ -87,6 +68,7 @@ std::string PlacementPages::Nodes() const {
     out.Add("node", node.value());
     out.Add("state", NodeStateName(row, seen.Of(node)));
     out.AddRaw("decommissioning", StrCat(row.decommissioning));
+    if (!row.locality.region.empty()) out.Add("region", row.locality.region);
     out.Add("zone", row.locality.zone);
     out.Add("rack", row.locality.rack);
     out.Add("weight", uint64_t{row.locality.weight});

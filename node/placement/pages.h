@@ -47,9 +47,6 @@ class PlacementPages {
 // Returns the members of the schema Cut that do not change. `shard` is either one of a merge.
 JsonObject CutFields(ShardId shard, const placement::Cut& cut);
 
-// Returns a JSON array of strings.
-std::string JsonStrings(const std::vector<std::string>& texts);
-
 }  // namespace quadraft::node
 
 #endif  // QUADRAFT_NODE_PLACEMENT_PAGES_H_

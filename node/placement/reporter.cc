@@ -118,15 +118,15 @@ proto::PlacementReport PlacementReporter::Describe() {
   report.set_zone(locality.zone);
   report.set_rack(locality.rack);
   report.set_weight(locality.weight);
+  report.set_region(locality.region);
+  report.set_processor_share(static_cast<float>(context_.processor_share.value_or(0)));
   if (!context_.shards.elastic()) report.set_partitioner(context_.options.PartitionerFingerprint());
-  report.set_priority(context_.priority);
+  report.set_priority(context_.replicas.priority());
   report.set_draining(context_.draining.on());
   const DiskSpace& space = context_.disk_guard.space();
-  // Updates are refused once less than two reserves are left (core/env/disk_room.h).
-  const uint64_t left = space.free_bytes + space.reserve_bytes;
   report.set_disk_exhausted(IsExhausted(space));
   report.set_disk_total_bytes(space.total_bytes);
-  report.set_disk_free_bytes(left - std::min(left, 2 * ReserveFor(space.total_bytes)));
+  report.set_disk_free_bytes(context_.disk_guard.usable_bytes());
   if (!context_.shards.elastic()) return report;
   if (node_report_ && context_.shards.has_many_nodes()) report.set_node_report(node_report_());
   std::map<GroupId, uint64_t> incoming;
@@ -230,7 +230,10 @@ Task<Status> PlacementReporter::Send() {
               .shards_without_majority = totals.shards_without_majority(),
               .dead_nodes = totals.dead_nodes(),
               .shards = totals.shards(),
-              .cuts_running = totals.cuts_running()};
+              .cuts_running = totals.cuts_running(),
+              .data_bytes = totals.data_bytes(),
+              .capacity_bytes = totals.capacity_bytes(),
+              .busy_nodes = totals.busy_nodes()};
   for (const proto::BucketRate& hot : totals.hot_buckets())
     summary_.hot_buckets[hot.begin()] = hot.per_second();
   if (totals.grows()) summary_.seconds_until_full = totals.seconds_until_full();

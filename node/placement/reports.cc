@@ -158,15 +158,20 @@ void PlacementReports::AddAccesses(const placement::ShardRow& row,
 placement::Observations PlacementReports::Observe() const {
   placement::Observations seen;
   const placement::Directory& directory = context_.shards.directory();
+  const SettingValue preferred = context_.settings.Value("preferred-regions");
   for (const auto& [node, row] : directory.nodes) {
     placement::NodeState& state = seen.nodes[node];
     state.liveness = LivenessOf(node);
+    state.preferred = !preferred.empty() && !row.locality.region.empty() &&
+                      row.locality.region == preferred.front();
     const proto::PlacementReport* const report = Of(node);
     if (report == nullptr) continue;
     state.draining = report->draining();
     state.priority = report->priority();
     state.disk_total_bytes = report->disk_total_bytes();
     state.disk_free_bytes = report->disk_free_bytes();
+    if (report->processor_share() > 0)
+      state.processor_share = std::min(report->processor_share(), 1.0F);
   }
   const std::map<GroupId, ShardFacts> all = Facts();
   std::vector<ShardMeasures> measures;
@@ -221,6 +226,8 @@ placement::Policy PlacementReports::policy() const {
   if (hot_load != 0) policy.hot_load = static_cast<double>(hot_load);
   policy.merge_after = seconds(static_cast<int64_t>(context_.settings.Number("merge-after")));
   policy.measuring_time = kMeasuringIntervals * context_.options.report_interval;
+  policy.target_processor_share =
+      static_cast<double>(context_.settings.Number("target-load")) / 100;
   return policy;
 }
 

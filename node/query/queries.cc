@@ -74,13 +74,13 @@ class HeldBytes {
 // One query on the loop.
 struct Queries::Answering {
   const QueryRequest& request;
-  const Running& running;
+  Running& running;
   http::ResponseWriter& writer;
   const std::shared_ptr<Step> step;
   QueryTurn turn;
   bool begun = false;  // Part of the answer is on its way, so an error can only break it off.
   sparql::QueryLimits limits = {};
-  Duration waited{0};  // For its client to read.
+  Duration queued{0};  // In the admission queue.
   // What the query has exchanged with remote shards. It is null if the query has read none.
   std::shared_ptr<sparql::ShapeCounts> moved = nullptr;
   Timestamp at = request.at;
@@ -137,7 +137,7 @@ Task<void> Queries::Serve(sparql::Query query, QueryRequest request, http::Respo
     status = co_await Answer(query, lookup, answering);
     if (running.by_operator && absl::IsCancelled(status)) status = Cancelled("the query was cancelled by an operator");
     begun = answering.begun;
-    const Duration took = env_.clock().Now() - start - answering.waited;
+    const Duration took = env_.clock().Now() - start - running.waited;
     const bool left = status.ok() && !step->done && writer.client_gone();
     shapes_.End(shape, answering.Counts(took, left || !status.ok()));
     if (took >= slow && slow_.Wants(took)) {
@@ -273,6 +273,7 @@ sparql::QueryLimits Queries::Limits(const QueryRequest& request, const Running& 
 Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_bytes, Answering& a) {
   const bool has_service = !lookup && query.pattern != nullptr && sparql::HasService(*query.pattern);
   const trace::Context traced = TraceOf(a.writer);
+  const MonotonicTime began = env_.clock().Now();
   DatasetView content = a.request.gathered.value_or(DatasetView{.view = a.request.view});
   if (content.view == nullptr && content.shards == nullptr) {
     const trace::Span span(resources_.tracer, traced, "read barrier");
@@ -294,6 +295,8 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
     if (!lookup && !has_service && a.request.learns && transaction == nullptr) a.limits.plan_memory = resources_.PlanMemoryFor(query, content);
   }
   a.limits.now = env_.clock().WallNow();
+  const MonotonicTime has_snapshot = env_.clock().Now();
+  metrics_.SecondsOf(QueryPhase::kSnapshot).Observe(has_snapshot - began);
 
   if (has_service && content.shards == nullptr) QR_CO_RETURN_IF_ERROR(co_await AnswerServices(query, content.view, a));
   *piece_bytes = SIM_MAYBE("short-result-piece") ? kShortPieceBytes : kPieceBytes;
@@ -314,6 +317,10 @@ Task<Status> Queries::Evaluate(sparql::Query& query, bool lookup, size_t* piece_
   }
   evaluating.Set("quadraft.memory_bytes", a.running.progress->memory_bytes_peak.load());
   evaluating.End(a.step->piece.status());
+  // A query over remote shards plans in several rounds, which count as its evaluation.
+  if (a.step->planning) metrics_.SecondsOf(QueryPhase::kPlan).Observe(*a.step->planning);
+  const Duration apart = std::exchange(a.step->planning, std::nullopt).value_or(Duration(0)) + std::exchange(a.queued, Duration(0));
+  metrics_.SecondsOf(QueryPhase::kEvaluate).Observe(env_.clock().Now() - has_snapshot - apart);
   co_return OkStatus();
 }
 
@@ -358,7 +365,12 @@ Task<Status> Queries::Answer(sparql::Query& query, bool lookup, Answering& a) {
   }
   a.begun = true;
   a.writer.StartStream(200, headers).IgnoreError();
-  if (!a.request.head_only) QR_CO_RETURN_IF_ERROR(co_await Stream(piece_bytes, a));
+  if (!a.request.head_only) {
+    const MonotonicTime began = env_.clock().Now();
+    const Status streamed = co_await Stream(piece_bytes, a);
+    metrics_.SecondsOf(QueryPhase::kStream).Observe(env_.clock().Now() - began - a.running.waited);
+    QR_CO_RETURN_IF_ERROR(streamed);
+  }
   a.writer.notes().rows = a.running.progress->rows.load();
   a.writer.Finish().IgnoreError();
   co_return OkStatus();
@@ -437,7 +449,8 @@ Task<void> Queries::AwaitTurn(Answering& a) {
   const MonotonicTime start = env_.clock().Now();
   const trace::Span span(resources_.tracer, TraceOf(a.writer), "wait for a turn");
   Status turn = co_await a.turn.Wait(a.running.wakeup, a.limits);
-  metrics_.query_wait_seconds.Observe(env_.clock().Now() - start);
+  a.queued = env_.clock().Now() - start;
+  metrics_.query_wait_seconds.Observe(a.queued);
   if (!turn.ok()) a.step->piece = std::move(turn);
 }
 
@@ -451,8 +464,10 @@ Task<Status> Queries::Stream(size_t piece_bytes, Answering& a) {
     if (a.step->done) co_return OkStatus();
     if (a.writer.unsent_bytes() > kStreamBufferBytes) {
       const MonotonicTime full = env_.clock().Now();
+      a.running.waits_since = full;
       const Status writable = co_await WaitForClient(a);
-      a.waited += env_.clock().Now() - full;
+      a.running.waits_since.reset();
+      a.running.waited += env_.clock().Now() - full;
       if (!writable.ok()) co_return writable;
     }
     if (piece_bytes == kPieceBytes) next_bytes = std::min(2 * next_bytes, kPieceBytesMax);

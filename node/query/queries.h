@@ -105,6 +105,18 @@ class Queries {
   // What is running, oldest first: [{"id": 7, "ms": 1250, "rows": ..., "memory_bytes": ..., "spilled_bytes": ..., "progress": 0.42, "user": "alice", "query": "..."}, ...]
   // Without `with_counts`, rows, bytes and progress are left out, as in SlowQueries::Json.
   std::string Json(bool with_counts = true) const;
+  // Returns the elements of that array.
+  std::vector<ListedQuery> List(bool with_counts) const;
+  struct Longest {
+    uint64_t id = 0;
+    // This does not include the time in which the query has waited for its client to read.
+    Duration worked{0};
+    uint64_t memory_bytes = 0;
+    std::string user;
+  };
+  // Returns the running query that has worked for the longest time, with the id zero if none runs.
+  Longest LongestRunning() const;
+  Metrics& metrics() { return metrics_; }
   SlowQueries& slow() { return slow_; }
   sparql::ShapeTable& shapes() { return shapes_; }
   // False: no such query runs. It ends at its next look, whatever it does or waits for, with Cancelled.
@@ -119,6 +131,9 @@ class Queries {
     std::shared_ptr<sparql::QueryProgress> progress = std::make_shared<sparql::QueryProgress>();
     std::shared_ptr<Wakeup> wakeup;
     bool by_operator = false;  // Who cancelled it.
+    // How long it has waited for its client to read, and since when it does so now.
+    Duration waited{0};
+    std::optional<MonotonicTime> waits_since;
   };
   struct Step;
   struct Answering;

@@ -1,6 +1,8 @@
 #include "node/query/queries_json.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "node/base/json.h"
 #include "node/query/queries.h"
@@ -15,8 +17,21 @@ std::optional<std::string> ShareDone(const sparql::QueryProgress& progress) {
   return StrCat("0.", percent / 10, percent % 10);
 }
 
-std::string Queries::Json(bool with_counts) const {
-  std::string out = "[";
+Queries::Longest Queries::LongestRunning() const {
+  Longest longest;
+  const MonotonicTime now = env_.clock().Now();
+  for (const auto& [id, running] : running_) {
+    const Duration worked = running.waits_since.value_or(now) - running.started - running.waited;
+    if (worked > longest.worked)
+      longest = {id, worked, running.progress->memory_bytes.load(), running.user};
+  }
+  return longest;
+}
+
+std::string Queries::Json(bool with_counts) const { return JsonOfQueries(List(with_counts)); }
+
+std::vector<ListedQuery> Queries::List(bool with_counts) const {
+  std::vector<ListedQuery> listed;
   for (const auto& [id, running] : running_) {
     JsonObject item;
     const int64_t ms = (env_.clock().Now() - running.started) / milliseconds(1);
@@ -34,9 +49,9 @@ std::string Queries::Json(bool with_counts) const {
            (static_cast<unsigned char>(running.text[shown]) & 0xC0) == 0x80)
       --shown;
     item.Add("query", std::string_view(running.text).substr(0, shown));
-    StrAppend(&out, out.size() > 1 ? ",\n " : "", item.Text());
+    listed.push_back({static_cast<uint64_t>(ms), std::move(item)});
   }
-  return out + "]";
+  return listed;
 }
 
 }  // namespace quadraft::node

@@ -21,6 +21,7 @@ sparql::QueryLimits QueryResources::Limits(Env& env, MonotonicTime deadline) con
   if (now.query_spill_bytes_max > 0) limits.spill = spill;
   if (SIM_MAYBE("early-spill")) limits.spill_from_bytes = 0;
   limits.helpers = helpers;
+  limits.observe_operators = observe_operators;
   limits.now = env.clock().WallNow();
   return limits;
 }
@@ -40,6 +41,12 @@ void QueryResources::ConfigureFragments(sparql::GatherOptions* options) const {
 std::shared_ptr<sparql::PlanMemory> QueryResources::PlanMemoryFor(const sparql::Query& query, const DatasetView& dataset) const {
   if (plan_memories == nullptr || query.entailment != sparql::Entailment::kSimple || !rules->Switch("query-learning")) return nullptr;
   return plan_memories->For(dataset.rights == nullptr ? nullptr : &dataset.rights->graphs);
+}
+
+std::shared_ptr<const sparql::OperatorObserver> OperatorObserverOf(const Metrics& metrics) {
+  static_assert(kOperatorClassNames.size() == sparql::kOperatorClasses);
+  return std::make_shared<const sparql::OperatorObserver>(
+      [histograms = metrics.operator_seconds](sparql::OperatorClass of, Duration time) { (*histograms)[static_cast<size_t>(of)].Observe(time); });
 }
 
 void Narrow(const auth::Limits& by, const Clock& clock, sparql::QueryLimits* limits) {

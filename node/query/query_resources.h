@@ -40,6 +40,8 @@ struct QueryResources {
   std::function<size_t()> served_fragments;
   // What the planner has learned from this node's queries. It may be null.
   std::shared_ptr<sparql::PlanMemories> plan_memories;
+  // This is the result of OperatorObserverOf, or null.
+  std::shared_ptr<const sparql::OperatorObserver> observe_operators;
 
   // For one that begins now.
   sparql::QueryLimits Limits(Env& env, MonotonicTime deadline) const;
@@ -53,6 +55,9 @@ struct QueryResources {
     limits->fast_paths.eager = eager_fast_paths && random_seed % 2 == 1;
   }
 };
+
+// Returns an observer that adds the times of operators to the histograms of `metrics`.
+std::shared_ptr<const sparql::OperatorObserver> OperatorObserverOf(const Metrics& metrics);
 
 // Takes off what the roles of whoever asks do not allow, from now on.
 void Narrow(const auth::Limits& by, const Clock& clock, sparql::QueryLimits* limits);

@@ -4,6 +4,7 @@
 #define QUADRAFT_NODE_QUERY_QUERY_STEP_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -34,13 +35,17 @@ struct Queries::Step {
   // The plan is kept if the query ends at this time or later.
   MonotonicTime slow_from;
   std::string plan;
+  // The time that Open has taken.
+  std::optional<Duration> planning;
 
   void Open(sparql::Query&& query, std::shared_ptr<const store::ReadView> view,
             const QueryRequest& request, const sparql::QueryLimits& limits) {
+    const MonotonicTime began = clock->Now();
     auto opened =
         request.explain
             ? sparql::StartExplain(std::move(query), std::move(view), *request.explain, limits)
             : sparql::StartQuery(std::move(query), std::move(view), request.format, limits);
+    planning = clock->Now() - began;
     if (!opened.ok()) {
       piece = opened.status();
       return;

@@ -51,9 +51,18 @@ void SlowQueries::Note(SlowQuery query) {
   if (kept_.size() > kKeptMax) kept_.erase(std::prev(kept_.end()));
 }
 
-std::string SlowQueries::Json(bool with_counts) {
+std::string JsonOfQueries(const std::vector<ListedQuery>& queries) {
+  std::vector<std::string> rows;
+  rows.reserve(queries.size());
+  for (const ListedQuery& query : queries) rows.push_back(query.json.Text());
+  return JsonRows(rows);
+}
+
+std::string SlowQueries::Json(bool with_counts) { return JsonOfQueries(List(with_counts)); }
+
+std::vector<ListedQuery> SlowQueries::List(bool with_counts) {
   Forget();
-  std::string rows;
+  std::vector<ListedQuery> listed;
   for (const auto& [took, kept] : kept_) {
     JsonObject row;
     row.Add("ended", static_cast<uint64_t>(kept.ended.unix_us / 1'000'000));
@@ -66,9 +75,9 @@ std::string SlowQueries::Json(bool with_counts) {
     row.Add("outcome", kept.query.outcome);
     row.Add("query", kept.query.text);
     if (with_counts && !kept.query.plan.empty()) row.Add("plan", kept.query.plan);
-    StrAppend(&rows, rows.empty() ? "" : ",\n ", row.Text());
+    listed.push_back({static_cast<uint64_t>(took / milliseconds(1)), std::move(row)});
   }
-  return StrCat("[", rows, "]");
+  return listed;
 }
 
 }  // namespace quadraft::node

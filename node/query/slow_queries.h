@@ -16,11 +16,20 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/status.h"
 #include "core/env/env.h"
+#include "node/base/json.h"
 
 namespace quadraft::node {
+
+// One element of a list of running or slow queries, with the duration by which it is ranked.
+struct ListedQuery {
+  uint64_t ms = 0;
+  JsonObject json;
+};
+std::string JsonOfQueries(const std::vector<ListedQuery>& queries);
 
 struct SlowQuery {
   // The duration, not counting the time spent waiting for the client to read.
@@ -61,6 +70,8 @@ class SlowQueries {
   // Rows, bytes and plans reveal something about the data, so a user who may not read every graph
   // gets the list without them (`with_counts` is false).
   std::string Json(bool with_counts = true);
+  // Returns the elements of that array.
+  std::vector<ListedQuery> List(bool with_counts);
 
   // Returns "ok", "cancelled" (by an operator, or because the client has gone), "timeout", "limit"
   // (of memory, disk or capacity) or "error".

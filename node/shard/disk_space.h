@@ -13,6 +13,7 @@
 #ifndef QUADRAFT_NODE_SHARD_DISK_SPACE_H_
 #define QUADRAFT_NODE_SHARD_DISK_SPACE_H_
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -67,6 +68,11 @@ class DiskGuard {
   // These report the result of the last poll, for metrics.
   const DiskSpace& space() const { return space_; }
   bool read_only() const { return room_ != DiskRoom::kAmple; }
+  // Returns what may still be written. Updates are refused once less than two reserves are left.
+  uint64_t usable_bytes() const {
+    const uint64_t left = space_.free_bytes + space_.reserve_bytes;
+    return left - std::min(left, 2 * ReserveFor(space_.total_bytes));
+  }
 
  private:
   void Poll();

@@ -272,7 +272,8 @@ std::vector<NodeId> RemoteShards::ReplicasToAsk(const RemoteRead& reading,
     if (all(holds)) add(node);
   }
   // Lookups of subjects move too little for that to matter, unless no replica needs the leader.
-  if (reading.number != 0 && (reading.subjects.empty() || reading.options.stale))
+  const bool local_in_region = reading.at == Timestamp{} && !LocalityOf(self_).region.empty();
+  if (reading.number != 0 && (reading.subjects.empty() || reading.options.stale || local_in_region))
     PreferNearAndIdle(std::span(nodes).subspan(preferred));
   // The only replica of a new shard may be about to open here.
   if (nodes.empty() && all([](const Shard& shard) { return shard.belongs_here(); })) add(self_);
@@ -295,15 +296,19 @@ Task<void> RemoteShards::Probe(NodeId node) {
   if (answer.ok()) avoided_until_.erase(node);
 }
 
+const placement::Locality& RemoteShards::LocalityOf(NodeId node) const {
+  static const auto& unknown = *new placement::Locality();
+  const auto row = shards_.directory().nodes.find(node);
+  return row == shards_.directory().nodes.end() ? unknown : row->second.locality;
+}
+
 void RemoteShards::PreferNearAndIdle(std::span<NodeId> nodes) const {
-  const auto zone_of = [this](NodeId node) {
-    const auto row = shards_.directory().nodes.find(node);
-    return row == shards_.directory().nodes.end() ? std::string_view() : row->second.locality.zone;
-  };
+  const placement::Locality& own = LocalityOf(self_);
   std::ranges::stable_sort(nodes, {}, [&](NodeId node) {
+    const placement::Locality& its = LocalityOf(node);
     const auto open = open_questions_.find(node);
-    return std::pair(shards_.elastic() && zone_of(node) != zone_of(self_),
-                     open == open_questions_.end() ? 0 : open->second / kBusierByQuestions);
+    return std::tuple(its.region != own.region, its.region != own.region || its.zone != own.zone,
+                      open == open_questions_.end() ? 0 : open->second / kBusierByQuestions);
   });
 }
 

@@ -136,6 +136,7 @@ class RemoteShards {
   std::vector<NodeId> ReplicasToAsk(const RemoteRead& reading, const Addressee& to) const;
   void ProbeIfAvoided(NodeId node);
   Task<void> Probe(NodeId node);
+  const placement::Locality& LocalityOf(NodeId node) const;
   void PreferNearAndIdle(std::span<NodeId> nodes) const;
   Task<Status> AddSessions(Addressee of, Timestamp at, txn::SessionTable* all);
   Task<Status> AddKeyedRows(Addressee of, Timestamp at, store::SideTables* all);

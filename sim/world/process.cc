@@ -214,7 +214,7 @@ bool ProcessEnv::Cancel(TimerId timer) { return world_->CancelEvent(timer.value(
 void ProcessEnv::Offload(Closure work, Closure done) {
   if (!alive_) return;
   const Duration takes(static_cast<int64_t>(offload_random_.Below(kOffloadMax.count())) + 1000);
-  world_->Schedule(takes, EventKind::kOffload, process_->index_, 0,
+  world_->Schedule(takes + process_->worker_delay_, EventKind::kOffload, process_->index_, 0,
                    [this, work = std::move(work), done = std::move(done)]() mutable {
                      work();
                      Post(std::move(done));
@@ -222,7 +222,8 @@ void ProcessEnv::Offload(Closure work, Closure done) {
 }
 
 void ProcessEnv::Send(NodeId to, Channel channel, std::string payload) {
-  if (alive_) world_->network().Send(process_->index_, to, channel, std::move(payload));
+  if (!alive_ || (process_->forge_ && !process_->forge_(to, channel, &payload))) return;
+  world_->network().Send(process_->index_, to, channel, std::move(payload));
 }
 
 void ProcessEnv::OnMessage(Channel channel, MessageHandler handler) {

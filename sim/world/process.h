@@ -108,6 +108,12 @@ class Process {
   // Every event of the program takes this long.
   void SetEventCost(Duration cost) { event_cost_ns_ = cost.count(), UpdateHooked(); }
   Duration event_cost() const { return Duration(event_cost_ns_); }
+  // Each piece of offloaded work takes this much longer, as on a machine with busy processors.
+  void SetWorkerDelay(Duration delay) { worker_delay_ = delay; }
+  // Lets the program lie: `forge` may change each message that it sends, or return false to drop
+  // it. A null function makes it honest again.
+  using Forger = std::function<bool(NodeId to, Channel channel, std::string* payload)>;
+  void SetForger(Forger forge) { forge_ = std::move(forge); }
   // Calls `fn` after each event of the program, when nothing of it runs: it may crash the process,
   // and end any watch, its own too.
   uint64_t Watch(std::function<void()> fn);
@@ -152,6 +158,8 @@ class Process {
   int64_t clock_world_ns_ = 0, clock_local_ns_ = 0;
   bool hooked_ = false;  // Something is to be done after each event.
   int64_t event_cost_ns_ = 0;
+  Duration worker_delay_{0};
+  Forger forge_;
   using Watchers = std::map<uint64_t, std::function<void()>>;
   Watchers watchers_;
   uint64_t next_watcher_ = 1;

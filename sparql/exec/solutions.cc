@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sparql/exec/builder.h"
+#include "sparql/exec/operator_times.h"
 #include "sparql/exec/query_learner.h"
 #include "sparql/exec/supported.h"
 #include "sparql/planner/ordered_plans.h"
@@ -67,6 +68,8 @@ class PatternSolutions : public Solutions {
   // A query that failed or was broken off has still seen rows.
   ~PatternSolutions() override {
     if (learner_ != nullptr) learner_->Finish(0, Duration(0));
+    const QueryLimits& limits = context_.limits();
+    if (measured_ && !limits.estimate_only && limits.observe_operators != nullptr) ReportOperatorTimes(*plan_, measures_, *limits.observe_operators);
   }
 
   Status Open(const Pattern& pattern, const Dataset& dataset, bool for_any) {

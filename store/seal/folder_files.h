@@ -13,7 +13,8 @@
 namespace quadraft::seal {
 
 // The files directly in these directories are sealed under the keyring's data keys.
-inline constexpr std::string_view kSealedDirectories[] = {"log", "state", "state-damaged", "audit"};
+inline constexpr std::string_view kSealedDirectories[] = {"log", "state", "state-damaged", "audit",
+                                                          "monitoring"};
 
 // Released programs exit before they change any data if this directory is not empty
 // (node/shard/format_guard.h). They would otherwise take sealed files for damage.

@@ -47,8 +47,9 @@ NODE_ROOMS = {
     "privacy": ["base", "shard", "audit", "cluster", "txn", "auth", "backup", "query", "update", "history", "feed", "saga"],
     "compliance": ["base", "shard", "audit", "cluster", "txn", "auth", "query"],
     "monitor": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update"],
+    "operations": ["base", "shard", "cluster", "txn", "placement", "auth", "alerts", "query", "monitor"],
     "http": ["base", "shard", "audit", "cluster", "txn", "placement", "auth", "alerts", "backup", "query", "update", "monitor",
-             "history", "interactive", "feed", "saga", "keys", "privacy", "compliance"],
+             "history", "interactive", "feed", "saga", "keys", "privacy", "compliance", "operations"],
 }
 for room, below in NODE_ROOMS.items():
     LAYERS[f"node/{room}"] = ["core", "store", "sparql", "net/http"] + [f"node/{one}" for one in [room, *below]]
@@ -57,7 +58,8 @@ for room, below in NODE_ROOMS.items():
 CLI_ROOMS = {
     "common": [],
     "keys": ["common"],
-    "server": ["common", "keys"],
+    "discovery": ["common", "backup"],
+    "server": ["common", "keys", "discovery"],
     "data": ["common"],
     "applications": ["common"],
     "backup": ["common", "keys"],
@@ -65,6 +67,7 @@ CLI_ROOMS = {
     "partition": ["common"],
     "admin": ["common", "backup", "keys"],
     "security": ["common", "server", "keys"],
+    "operations": ["common", "admin", "applications", "backup"],
     "protection": ["common", "admin", "applications", "backup", "keys"],
 }
 for room, below in CLI_ROOMS.items():

@@ -12,6 +12,7 @@
 #include "core/base/mutant.h"
 #include "node/base/rpc.h"
 #include "node/testing/elastic_cluster.h"
+#include "node/testing/operations_cluster.h"
 #include "node/testing/sim_cluster.h"
 
 namespace quadraft::node {
@@ -64,6 +65,24 @@ int ExecutionsOfARequestAcrossARestart() {
 TEST(NodeMutantTest, RequestIsNotSentAgainToARestartedNode) {
   EXPECT_EQ(ExecutionsOfARequestAcrossARestart(), 1);
   EXPECT_EQ(WithPlantedBug("rpc-retried-after-restart", ExecutionsOfARequestAcrossARestart), 2);
+}
+
+// A node that does not answer is added and removed. Returns the status of a cancel of the addition.
+int StatusOfCancellingAnOvertakenChange() {
+  OperationsCluster cluster({.nodes = 3, .joiners = 1, .shards = 1, .replicas = 0});
+  cluster.process(NodeId{4}).Crash();
+  const NodeId leader = *cluster.leader();
+  cluster.Page(leader, "/members", "add=4", "POST");
+  const std::string id = cluster.Page(leader, "/tasks")["tasks"].at(0)["id"].dump();
+  cluster.Page(leader, "/members", "remove=4", "POST");
+  return cluster.Ask(leader, "DELETE", "/members/changes/" + id, "dry-run=true").status;
+}
+
+TEST(NodeMutantTest, OvertakenMemberChangeCannotBeCancelled) {
+  EXPECT_EQ(StatusOfCancellingAnOvertakenChange(), 404);
+  EXPECT_EQ(
+      WithPlantedBug("overtaken-member-change-cancelled", StatusOfCancellingAnOvertakenChange),
+      200);
 }
 
 // A follower forwards an update of a session and then hears from no other node, so all its retries

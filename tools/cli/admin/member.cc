@@ -7,6 +7,7 @@
 #include "tools/cli/admin/nodes.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 
@@ -203,11 +204,35 @@ Task<int> Member(Env& env, std::vector<std::string> endpoints, std::vector<std::
   co_return 0;
 }
 
+Task<int> CancelChange(Env& env, std::vector<std::string> endpoints, uint64_t id, const MemberOptions& options) {
+  const std::string path = StrCat("/members/changes/", id);
+  if (options.dry_run) {
+    http::Request request = RequestTo("DELETE", path);
+    co_return co_await ShowDryRun(env, options.common, std::move(request), options.output);
+  }
+  PlacementClient client(env, std::move(endpoints), options.common);
+  const StatusOr<json> view = co_await client.Send("DELETE", path, "");
+  if (!view.ok()) co_return Complain(view.status());
+  if (options.output == "json" || !view->contains("members")) {
+    std::cout << view->dump(2) << "\n";
+  } else {
+    Print(*view);
+  }
+  co_return 0;
+}
+
 }  // namespace
 
 int RunMember(const MemberOptions& options) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  if (options.verb == "cancel") {
+    uint64_t id = 0;
+    if (options.words.size() != 1 || !absl::SimpleAtoi(options.words.front(), &id))
+      return Complain(InvalidArgument("member cancel: expected the ID of a change that `quadraft tasks` lists")), 2;
+    return RunFlow(options.common, [&](Env& env) { return CancelChange(env, *endpoints, id, options); });
+  }
+  if (options.dry_run) return Complain(InvalidArgument("--dry-run goes with member cancel only")), 2;
   auto requests = Requests(options);
   if (!requests.ok()) return Complain(requests.status()), 2;
   return RunFlow(options.common, [&](Env& env) { return Member(env, *endpoints, *requests, options); });

@@ -27,6 +27,16 @@ std::string NodeStateText(const json& node) {
   return IsLeaving(node) ? state + ", decommissioning" : state;
 }
 
+// The table of a cluster without regions has no such column.
+void AddRegionColumn(const json& nodes, std::vector<std::vector<std::string>>* rows) {
+  if (std::ranges::none_of(nodes, [](const json& node) { return node.contains("region"); })) return;
+  constexpr int kColumn = 2;
+  for (size_t i = 0; i < rows->size(); ++i) {
+    std::vector<std::string>& row = (*rows)[i];
+    row.insert(row.begin() + kColumn, i == 0 ? "REGION" : TextAt(nodes[i - 1], "region"));
+  }
+}
+
 Task<int> ListNodes(PlacementClient& client, const UpkeepOptions& options) {
   const StatusOr<json> page = co_await client.Get("/nodes");
   if (!page.ok()) co_return ComplainOfRead(page.status());
@@ -47,6 +57,7 @@ Task<int> ListNodes(PlacementClient& client, const UpkeepOptions& options) {
                     knows_disk ? SizeText(NumberAt(node, "disk_free_bytes")) : "-", role,
                     TextAt(node, "address")});
   }
+  AddRegionColumn(ArrayAt(*page, "nodes"), &rows);
   PrintTable(std::cout, rows);
   co_return 0;
 }

@@ -4,7 +4,9 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/ascii.h"
 #include "net/http/percent.h"
+#include "tools/cli/admin/placement_client.h"
 #include "tools/cli/admin/query_shapes.h"
 #include "tools/cli/backup/catalog.h"
 #include "tools/cli/common/cluster_client.h"
@@ -38,15 +40,39 @@ std::string PercentDone(const json& query) {
   return StrCat(std::lround(100 * share->get<double>()), "%");
 }
 
-// Slowest first, whichever node they come from.
-void PrintSlow(json all) {
+// Slowest first, whichever node they come from. `where` is the field that names the node.
+void PrintSlow(json all, const char* where) {
   std::stable_sort(all.begin(), all.end(), [](const json& a, const json& b) { return a.value("ms", 0) > b.value("ms", 0); });
-  std::vector<std::vector<std::string>> rows = {{"ENDPOINT", "ENDED", "MS", "ROWS", "MEMORY", "OUTCOME", "QUERY"}};
+  std::vector<std::vector<std::string>> rows = {{absl::AsciiStrToUpper(where), "ENDED", "MS", "ROWS", "MEMORY", "OUTCOME", "QUERY"}};
   for (const json& query : all) {
-    rows.push_back({Cell(query, "endpoint"), TimeText(query.value("ended", int64_t{0}) * 1000), Cell(query, "ms"),
+    rows.push_back({Cell(query, where), TimeText(query.value("ended", int64_t{0}) * 1000), Cell(query, "ms"),
                     Cell(query, "rows"), Cell(query, "memory_bytes"), Cell(query, "outcome"), OneLine(Cell(query, "query"))});
   }
   PrintTable(std::cout, rows);
+}
+
+void PrintQueries(json all, const char* where, const QueriesOptions& options) {
+  if (options.output == "json") {
+    std::cout << all.dump(2) << "\n";
+    return;
+  }
+  if (options.slow) return PrintSlow(std::move(all), where);
+  std::vector<std::vector<std::string>> rows = {{absl::AsciiStrToUpper(where), "ID", "MS", "ROWS", "MEMORY", "DONE", "QUERY"}};
+  for (const json& query : all) {
+    rows.push_back({Cell(query, where), Cell(query, "id"), Cell(query, "ms"), Cell(query, "rows"), Cell(query, "memory_bytes"),
+                    PercentDone(query), OneLine(Cell(query, "query"))});
+  }
+  PrintTable(std::cout, rows);
+}
+
+Task<int> ListOfAllMembers(Env& env, std::vector<std::string> endpoints, const QueriesOptions& options) {
+  PlacementClient client(env, std::move(endpoints), options.common);
+  std::string path = options.slow ? "/cluster/queries/slow" : "/cluster/queries";
+  const StatusOr<json> page = co_await client.Send("GET", std::move(path), StrCat("limit=", kClusterRowsMax));
+  if (!page.ok()) co_return ComplainOfRead(page.status());
+  PrintQueries(ArrayAt(*page, "queries"), "node", options);
+  if (const uint64_t omitted = NumberAt(*page, "omitted"); omitted > 0) std::cerr << omitted << " shorter queries are not listed.\n";
+  co_return ReportUnknownNodes(*page) ? 1 : 0;
 }
 
 Task<int> List(Env& env, std::vector<std::string> endpoints, const QueriesOptions& options) {
@@ -70,18 +96,7 @@ Task<int> List(Env& env, std::vector<std::string> endpoints, const QueriesOption
       all.push_back(std::move(query));
     }
   }
-  if (options.output == "json") {
-    std::cout << all.dump(2) << "\n";
-  } else if (options.slow) {
-    PrintSlow(std::move(all));
-  } else {
-    std::vector<std::vector<std::string>> rows = {{"ENDPOINT", "ID", "MS", "ROWS", "MEMORY", "DONE", "QUERY"}};
-    for (const json& query : all) {
-      rows.push_back({query["endpoint"], query["id"].dump(), query["ms"].dump(), Cell(query, "rows"), Cell(query, "memory_bytes"),
-                      PercentDone(query), OneLine(query["query"])});
-    }
-    PrintTable(std::cout, rows);
-  }
+  PrintQueries(std::move(all), "endpoint", options);
   co_return failed ? 1 : 0;
 }
 
@@ -89,7 +104,7 @@ Task<int> Cancel(Env& env, std::vector<std::string> endpoints, const QueriesOpti
   ClusterClient client(env, std::move(endpoints));
   http::Request request;
   request.method = "DELETE";
-  request.path = StrCat("/queries/", options.id);
+  request.path = StrCat(options.node == 0 ? "" : StrCat("/nodes/", options.node), "/queries/", options.id);
   auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
   const Status status = response.ok() ? ErrorOf(*response) : response.status();
   if (!status.ok()) co_return Complain(status);
@@ -103,16 +118,20 @@ int RunQueries(const QueriesOptions& options) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
   const bool ranks = !options.sort.empty() || options.limit != 0;
+  if (options.all && options.verb != "list") return Complain(InvalidArgument("--all applies only to list")), 2;
+  if (options.node != 0 && options.verb != "cancel") return Complain(InvalidArgument("--node applies only to cancel")), 2;
   if (options.verb == "shapes") {
     if (options.slow || options.id != 0) return Complain(InvalidArgument("shapes takes neither an ID nor --slow")), 2;
     if (options.reset && ranks) return Complain(InvalidArgument("--reset clears all shapes, so it takes neither --sort nor --limit")), 2;
     return RunFlow(options.common, [&](Env& env) { return ShowQueryShapes(env, *endpoints, options); });
   }
   if (ranks || options.reset) return Complain(InvalidArgument("--sort, --limit and --reset apply only to `quadraft queries shapes`")), 2;
+  if (options.all) return RunFlow(options.common, [&](Env& env) { return ListOfAllMembers(env, *endpoints, options); });
   if (options.verb == "list") return RunFlow(options.common, [&](Env& env) { return List(env, *endpoints, options); });
   if (options.slow) return Complain(InvalidArgument("--slow applies only to list: a finished query cannot be cancelled")), 2;
   if (options.id == 0) return Complain(InvalidArgument("cancel needs the ID that `quadraft queries` shows")), 2;
-  if (endpoints->size() != 1) return Complain(InvalidArgument("query IDs are local to a node: name exactly one node in --endpoint")), 2;
+  if (endpoints->size() != 1 && options.node == 0)
+    return Complain(InvalidArgument("query IDs are local to a node: name exactly one node in --endpoint, or its number in --node")), 2;
   return RunFlow(options.common, [&](Env& env) { return Cancel(env, *endpoints, options); });
 }
 

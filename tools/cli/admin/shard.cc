@@ -11,6 +11,7 @@
 #include "tools/cli/admin/shard_recover.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 
@@ -185,6 +186,10 @@ Task<int> MoveShard(Env& env, std::vector<std::string> endpoints, uint64_t shard
   PlacementClient client(env, std::move(endpoints), options.common);
   const std::string path = StrCat("/shards/", shard, "/move");
   const std::string query = StrCat("from=", options.from, "&to=", options.to);
+  if (options.dry_run) {
+    http::Request request = RequestTo("POST", path, query);
+    co_return co_await ShowDryRun(env, options.common, std::move(request), options.output);
+  }
   const StatusOr<json> move = co_await client.Send("POST", path, query);
   if (!move.ok()) co_return Complain(move.status());
   const uint64_t id = NumberAt(*move, "id");
@@ -217,6 +222,9 @@ int RunShard(const ShardOptions& options) {
     return Complain(InvalidArgument("only shard merge takes two arguments")), 2;
   if ((options.yes || options.empty || options.last) && options.verb != "recover")
     return Complain(InvalidArgument("--yes, --empty and --last go with shard recover only")), 2;
+  if (options.dry_run && options.verb != "move" && options.verb != "split" &&
+      options.verb != "merge")
+    return Complain(InvalidArgument("--dry-run goes with shard move, split and merge only")), 2;
   if (options.verb == "move") {
     uint64_t shard = 0;
     if (!absl::SimpleAtoi(options.subject, &shard) || options.from == 0 || options.to == 0)

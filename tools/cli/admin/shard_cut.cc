@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "tools/cli/admin/placement_client.h"
+#include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/world.h"
 
 namespace quadraft::cli {
@@ -82,6 +83,10 @@ Task<int> CutShard(Env& env, std::vector<std::string> endpoints, uint64_t shard,
   std::string query;
   if (options.at != 0) query = StrCat("at=", options.at);
   if (options.other != 0) query = StrCat("with=", options.other);
+  if (options.dry_run) {
+    http::Request request = RequestTo("POST", path, query);
+    co_return co_await ShowDryRun(env, options.common, std::move(request), options.output);
+  }
   StatusOr<json> cut = co_await client.Send("POST", path, query);
   if (!cut.ok()) co_return Complain(cut.status());
   if (!options.wait.no_wait) {

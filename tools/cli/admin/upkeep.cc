@@ -8,6 +8,7 @@
 #include "tools/cli/admin/nodes.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 
@@ -39,7 +40,13 @@ Task<int> Drain(Env& env, std::vector<std::string> endpoints, const UpkeepOption
   const Duration timeout = seconds(options.common.timeout_s);
   const MonotonicTime deadline = env.clock().Now() + timeout;
   const std::string method = options.verb == "drain" ? "POST" : "DELETE";
-  auto state = co_await Ask(client, method, "/drain", timeout);
+  const std::string path =
+      options.nodes.empty() ? "/drain" : StrCat("/nodes/", options.nodes.front(), "/drain");
+  if (options.dry_run) {
+    http::Request request = RequestTo(method, path);
+    co_return co_await ShowDryRun(env, options.common, std::move(request), options.output);
+  }
+  auto state = co_await Ask(client, method, path, timeout);
   while (state.ok() && options.verb == "drain" && (*state)["leads"] != 0) {
     if (env.clock().Now() + kLook >= deadline || state->contains("waits_for")) {
       const std::string why =
@@ -48,7 +55,7 @@ Task<int> Drain(Env& env, std::vector<std::string> endpoints, const UpkeepOption
                                             (*state)["leads"].dump(), " groups: ", why));
     }
     co_await Sleep(env.executor(), kLook);
-    state = co_await Ask(client, "GET", "/drain", timeout);
+    state = co_await Ask(client, "GET", path, timeout);
   }
   if (!state.ok()) co_return Complain(state.status());
   std::cout << (options.verb == "drain" ? "drained: it leads nothing and says that it is not "
@@ -164,6 +171,10 @@ Task<StatusOr<json>> AskLeaderAboutUpgrade(Env& env, ClusterClient& client) {
 Task<int> Upgrade(Env& env, std::vector<std::string> endpoints, const UpkeepOptions& options) {
   ClusterClient client(env, std::move(endpoints));
   const std::string method = options.verb == "finalize" ? "POST" : "GET";
+  if (options.dry_run) {
+    http::Request request = RequestTo(method, "/upgrade");
+    co_return co_await ShowDryRun(env, options.common, std::move(request), options.output);
+  }
   auto state = co_await Ask(client, method, "/upgrade", seconds(options.common.timeout_s));
   if (!state.ok()) co_return Complain(state.status());
   auto of_leader = co_await AskLeaderAboutUpgrade(env, client);
@@ -192,21 +203,28 @@ int RunNode(const UpkeepOptions& options) {
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
   const bool takes_nodes = options.verb == "decommission" || options.verb == "recommission" ||
                            options.verb == "can-stop";
-  if (!takes_nodes && !options.nodes.empty())
-    return Complain(InvalidArgument("node ", options.verb, " takes no number of a node")), 2;
-  if (options.dry_run && options.verb != "decommission")
-    return Complain(InvalidArgument("--dry-run goes with node decommission only")), 2;
+  if (options.verb == "list" && !options.nodes.empty())
+    return Complain(InvalidArgument("node list takes no number of a node")), 2;
+  if (!takes_nodes && options.nodes.size() > 1)
+    return Complain(InvalidArgument("node ", options.verb, " takes one node at a time")), 2;
+  const bool drains_member = options.verb == "drain" && !options.nodes.empty();
+  if (options.dry_run && options.verb != "decommission" && !drains_member) {
+    Complain(InvalidArgument("--dry-run goes with node decommission and node drain NODE only"));
+    return 2;
+  }
   if (options.verb == "can-stop") return RunCanStop(*std::move(endpoints), options);
   if (takes_nodes || options.verb == "list")
     return RunNodePlacement(*std::move(endpoints), options);
-  if (endpoints->size() != 1)
-    return Complain(InvalidArgument("name exactly one node in --endpoint")), 2;
+  if (endpoints->size() != 1 && options.nodes.empty())
+    return Complain(InvalidArgument("name exactly one node in --endpoint, or give its number")), 2;
   return RunFlow(options.common, [&](Env& env) { return Drain(env, *endpoints, options); });
 }
 
 int RunUpgrade(const UpkeepOptions& options) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  if (options.dry_run && options.verb != "finalize")
+    return Complain(InvalidArgument("--dry-run goes with upgrade finalize only")), 2;
   return RunFlow(options.common, [&](Env& env) { return Upgrade(env, *endpoints, options); });
 }
 

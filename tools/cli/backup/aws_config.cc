@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "core/base/strings.h"
 
 namespace quadraft::cli {
@@ -80,16 +81,17 @@ S3Credentials CredentialsIn(AwsSection section) {
 
 }  // namespace
 
-StatusOr<AwsConfig> ReadAwsConfig() {
+StatusOr<AwsConfig> ReadAwsConfig(std::string_view service) {
   AwsSection profile = ReadAwsProfile();
   AwsSection services = ReadAwsSection(AwsConfigPath(), "services " + profile["services"]);
   AwsConfig config;
   config.region = FirstNonEmpty({AwsVariable("AWS_REGION"), AwsVariable("AWS_DEFAULT_REGION"),
                                  profile["region"], "us-east-1"});
+  const std::string variable = "AWS_ENDPOINT_URL_" + absl::AsciiStrToUpper(Absl(service));
   config.endpoint =
-      FirstNonEmpty({AwsVariable("AWS_ENDPOINT_URL_S3"), AwsVariable("AWS_ENDPOINT_URL"),
-                     services["s3.endpoint_url"], profile["endpoint_url"],
-                     StrCat("https://s3.", config.region, ".amazonaws.com")});
+      FirstNonEmpty({AwsVariable(variable.c_str()), AwsVariable("AWS_ENDPOINT_URL"),
+                     services[StrCat(service, ".endpoint_url")], profile["endpoint_url"],
+                     StrCat("https://", service, ".", config.region, ".amazonaws.com")});
   config.ca_bundle = FirstNonEmpty({AwsVariable("AWS_CA_BUNDLE"), profile["ca_bundle"]});
   const std::string style = FirstNonEmpty(
       {AwsVariable("AWS_S3_ADDRESSING_STYLE"), profile["s3.addressing_style"], "path"});
@@ -101,7 +103,7 @@ StatusOr<AwsConfig> ReadAwsConfig() {
   return config;
 }
 
-StatusOr<S3Credentials> ReadAwsCredentials() {
+StatusOr<S3Credentials> ReadAwsCredentials(std::string_view service) {
   const std::string path = FirstNonEmpty(
       {AwsVariable("AWS_SHARED_CREDENTIALS_FILE"), AwsVariable("HOME") + "/.aws/credentials"});
   const S3Credentials sources[] = {
@@ -113,7 +115,8 @@ StatusOr<S3Credentials> ReadAwsCredentials() {
     if (!found.key_id.empty() && !found.secret.empty()) return found;
   }
   return InvalidArgument(
-      "s3: there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or write "
+      service,
+      ": there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or write "
       "them to ",
       path, " under [", AwsProfileName(),
       "]. Roles of instances and pods, role_arn, SSO and credential_process are not used");

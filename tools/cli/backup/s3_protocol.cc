@@ -1,7 +1,5 @@
 #include "tools/cli/backup/s3_protocol.h"
 
-#include <expat.h>
-
 #include <charconv>
 #include <optional>
 #include <utility>
@@ -9,58 +7,11 @@
 
 #include "core/base/strings.h"
 #include "core/env/network.h"
+#include "tools/cli/backup/aws_document.h"
 #include "tools/cli/backup/s3_signature.h"
 
 namespace quadraft::cli {
 namespace {
-
-constexpr size_t kS3XmlDepthMax = 16;
-
-// The elements of a document in the order in which they end, each with its path ("/Error/Code")
-// and its text.
-struct S3Document {
-  std::vector<std::pair<std::string, std::string>> elements;
-  bool well_formed = false;
-
-  static S3Document Parse(std::string_view bytes) {
-    struct Reading {
-      XML_Parser parser = nullptr;
-      S3Document document;
-      std::string path, text;
-      size_t depth = 0;
-    } reading;
-    reading.parser = XML_ParserCreate(nullptr);
-    XML_SetUserData(reading.parser, &reading);
-    XML_SetElementHandler(
-        reading.parser,
-        [](void* user, const char* name, const char**) {
-          Reading& self = *static_cast<Reading*>(user);
-          if (++self.depth > kS3XmlDepthMax) XML_StopParser(self.parser, XML_FALSE);
-          StrAppend(&self.path, "/", name);
-          self.text.clear();
-        },
-        [](void* user, const char*) {
-          Reading& self = *static_cast<Reading*>(user);
-          self.document.elements.emplace_back(self.path, std::exchange(self.text, {}));
-          self.path.erase(self.path.rfind('/'));
-          --self.depth;
-        });
-    XML_SetCharacterDataHandler(reading.parser, [](void* user, const char* text, int length) {
-      static_cast<Reading*>(user)->text.append(text, length);
-    });
-    reading.document.well_formed =
-        XML_Parse(reading.parser, bytes.data(), static_cast<int>(bytes.size()), 1) == XML_STATUS_OK;
-    XML_ParserFree(reading.parser);
-    return std::move(reading.document);
-  }
-
-  std::string TextAt(std::string_view path) const {
-    for (const auto& [element, text] : elements) {
-      if (element == path) return text;
-    }
-    return {};
-  }
-};
 
 std::string_view HostNameOf(std::string_view address) {
   if (address.starts_with(kTlsScheme)) address.remove_prefix(kTlsScheme.size());
@@ -124,7 +75,7 @@ StatusOr<http::Url> FollowS3Redirect(std::string_view from, std::string_view loc
 }
 
 StatusOr<S3ListingPage> ParseS3Listing(std::string_view xml, std::string_view prefix) {
-  const S3Document document = S3Document::Parse(xml);
+  const AwsDocument document = AwsDocument::Parse(xml);
   if (!document.well_formed) return Unavailable("the listing is not well-formed XML");
   const std::string truncated = document.TextAt("/ListBucketResult/IsTruncated");
   if (truncated != "true" && truncated != "false")
@@ -151,7 +102,7 @@ StatusOr<S3ListingPage> ParseS3Listing(std::string_view xml, std::string_view pr
 }
 
 S3Error ParseS3Error(std::string_view xml) {
-  const S3Document document = S3Document::Parse(xml);
+  const AwsDocument document = AwsDocument::Parse(xml);
   return {document.TextAt("/Error/Code"), document.TextAt("/Error/Message"),
           document.TextAt("/Error/Region")};
 }

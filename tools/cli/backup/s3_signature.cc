@@ -64,6 +64,11 @@ std::string ContentMd5(std::string_view body) {
 
 void SignS3(http::Request* request, std::string_view host, std::string_view region,
             const S3Credentials& credentials, WallTime now) {
+  SignAws(request, "s3", host, region, credentials, now);
+}
+
+void SignAws(http::Request* request, std::string_view service, std::string_view host,
+             std::string_view region, const S3Credentials& credentials, WallTime now) {
   const std::string date = TimeOf(now, "%Y%m%d"), time = TimeOf(now, "%Y%m%dT%H%M%SZ"),
                     content = Sha256Hex(request->body);
   request->headers.emplace_back("x-amz-content-sha256", content);
@@ -80,11 +85,11 @@ void SignS3(http::Request* request, std::string_view host, std::string_view regi
   }
   const std::string canonical = StrCat(request->method, "\n", request->path, "\n", request->query,
                                        "\n", headers, "\n", names, "\n", content);
-  const std::string scope = StrCat(date, "/", region, "/s3/aws4_request");
+  const std::string scope = StrCat(date, "/", region, "/", service, "/aws4_request");
   const std::string to_sign =
       StrCat(kAlgorithm, "\n", time, "\n", scope, "\n", Sha256Hex(canonical));
   const std::string key =
-      Hmac(Hmac(Hmac(Hmac("AWS4" + credentials.secret, date), region), "s3"), "aws4_request");
+      Hmac(Hmac(Hmac(Hmac("AWS4" + credentials.secret, date), region), service), "aws4_request");
   request->headers.emplace_back(
       "authorization",
       StrCat(kAlgorithm, " Credential=", credentials.key_id, "/", scope, ", SignedHeaders=", names,

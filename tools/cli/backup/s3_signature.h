@@ -21,6 +21,9 @@ struct S3Credentials {
 // they are sent, and the query's parameters are in order.
 void SignS3(http::Request* request, std::string_view host, std::string_view region,
             const S3Credentials& credentials, WallTime now);
+// Does the same for another service of AWS, such as "ec2".
+void SignAws(http::Request* request, std::string_view service, std::string_view host,
+             std::string_view region, const S3Credentials& credentials, WallTime now);
 
 // The value of the header Content-MD5 for this body.
 std::string ContentMd5(std::string_view body);

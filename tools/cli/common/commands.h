@@ -96,6 +96,10 @@ struct QueriesOptions {
   std::string sort;
   uint64_t limit = 0;
   bool reset = false;
+  // One node is asked for the queries of all members.
+  bool all = false;
+  // This is the member on which the query to cancel runs, or 0 for the node of the endpoint.
+  uint64_t node = 0;
 };
 int RunQueries(const QueriesOptions& options);
 
@@ -149,6 +153,7 @@ struct ShardOptions {
   bool yes = false;               // A recovery is made, and not only described.
   bool empty = false;             // It may bring the shard back without its data.
   bool last = false;              // The last recovery is described.
+  bool dry_run = false;           // A move, a split or a merge is only described.
 };
 int RunShard(const ShardOptions& options);
 
@@ -157,6 +162,7 @@ struct ConfigOptions {
   std::string verb = "show";       // show explain check set unset reload
   std::vector<std::string> words;  // The setting and its values, or a file.
   std::string output = "table";    // table json
+  bool dry_run = false;            // A change by set or unset is only described.
 };
 int RunConfig(const ConfigOptions& options);
 
@@ -166,7 +172,7 @@ struct UpkeepOptions {
   // `upgrade` takes status or finalize.
   std::string verb;
   std::string output = "table";    // table json
-  std::vector<uint64_t> nodes;     // The nodes to decommission or recommission.
+  std::vector<uint64_t> nodes;     // The nodes that the verb applies to.
   bool dry_run = false;
   WaitOptions wait;
 };
@@ -236,11 +242,12 @@ int RunGenerate(const GenerateOptions& options, const std::function<std::string(
 
 struct MemberOptions {
   ClientCommon common;            // Of any node or of several; the leader is found.
-  std::string verb = "list";      // list add update promote demote remove replace transfer
+  std::string verb = "list";      // list add update promote demote remove replace transfer cancel
   std::vector<std::string> words;  // Numbers of nodes, and after one of them its address.
   bool witness = false;           // Who is added keeps the log and no data.
   std::string output = "table";   // table json
   WaitOptions wait;               // For the decommission that remove and replace begin in an elastic cluster.
+  bool dry_run = false;           // A cancel is only described.
 };
 int RunMember(const MemberOptions& options);
 

@@ -6,6 +6,7 @@
 #include "net/http/percent.h"
 #include "tools/cli/common/cluster_client.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/dry_run.h"
 #include "tools/cli/common/table.h"
 #include "tools/cli/common/world.h"
 #include "tools/cli/server/settings_file.h"
@@ -16,17 +17,20 @@ namespace {
 
 using nlohmann::json;
 
+http::Request SettingsRequest(std::string method, std::string path, std::string body) {
+  http::Request request = RequestTo(std::move(method), std::move(path));
+  request.body = std::move(body);
+  if (!request.body.empty())
+    request.headers.emplace_back("content-type", "text/plain; charset=utf-8");
+  return request;
+}
+
 Task<StatusOr<json>> Ask(Env& env, const ConfigOptions& options, std::string method,
                          std::string path, std::string body = {}) {
   auto endpoints = ParseEndpoints(options.common.endpoint);
   if (!endpoints.ok()) co_return endpoints.status();
   ClusterClient client(env, *std::move(endpoints));
-  http::Request request;
-  request.method = std::move(method);
-  request.path = std::move(path);
-  request.body = std::move(body);
-  if (!request.body.empty())
-    request.headers.emplace_back("content-type", "text/plain; charset=utf-8");
+  http::Request request = SettingsRequest(std::move(method), std::move(path), std::move(body));
   auto response = co_await client.Send(std::move(request), seconds(options.common.timeout_s));
   if (!response.ok()) co_return response.status();
   if (const Status failed = ErrorOf(*response); !failed.ok()) co_return failed;
@@ -92,6 +96,10 @@ Task<int> Change(Env& env, const ConfigOptions& options) {
   for (size_t i = 1; i < options.words.size(); ++i) StrAppend(&lines, options.words[i], "\n");
   const std::string method = options.verb == "set" ? "PUT" : "DELETE";
   const std::string path = StrCat("/settings/", http::PercentEncode(options.words.front()));
+  if (options.dry_run) {
+    http::Request request = SettingsRequest(method, path, lines);
+    co_return co_await ShowDryRun(env, options.common, std::move(request), options.output);
+  }
   const auto settings = co_await Ask(env, options, method, path, lines);
   if (!settings.ok()) co_return Complain(settings.status());
   Print(*settings, options);
@@ -141,6 +149,8 @@ int Check(const std::string& path) {
 Status CheckWords(const ConfigOptions& options) {
   const size_t words = options.words.size();
   const std::string& verb = options.verb;
+  if (options.dry_run && verb != "set" && verb != "unset")
+    return InvalidArgument("--dry-run goes with config set and config unset only");
   if ((verb == "show" || verb == "reload") && words > 0)
     return InvalidArgument("config ", verb, " takes no further words");
   if (verb == "check" && words != 1) return InvalidArgument("config check: expected one FILE");

@@ -1,158 +1,162 @@
 #include "tools/cli/server/discovery.h"
 
-#include <arpa/inet.h>
-#include <arpa/nameser.h>
-#include <netdb.h>
-#include <resolv.h>
-
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "core/raft/configuration.h"
-#include "net/env/subprocess.h"
+#include "net/env/address.h"
+#include "tools/cli/discovery/consul.h"
+#include "tools/cli/discovery/ec2.h"
+#include "tools/cli/discovery/lookups.h"
+#include "tools/cli/discovery/mdns.h"
 
 namespace quadraft::cli {
 namespace {
 
-constexpr std::string_view kDns = "dns:", kSrv = "srv:", kExec = "exec:";
-constexpr Duration kEagerFor = seconds(60), kEagerPause = seconds(1), kPause = seconds(10);
-constexpr size_t kAddressesMax = 1024;  // Of one source.
-constexpr size_t kOutputBytesMax = 64u << 10;
-constexpr auto kProgramTimeout = std::chrono::seconds(10);
+constexpr Duration kEagerFor = seconds(60);
+constexpr Duration kAnnouncePause = seconds(2);
 
-std::string TextOf(const sockaddr* address, std::string_view port) {
-  char text[INET6_ADDRSTRLEN] = {};
-  if (address->sa_family == AF_INET6) {
-    inet_ntop(AF_INET6, &reinterpret_cast<const sockaddr_in6*>(address)->sin6_addr, text,
-              sizeof(text));
-    return StrCat("[", text, "]:", port);
-  }
-  inet_ntop(AF_INET, &reinterpret_cast<const sockaddr_in*>(address)->sin_addr, text, sizeof(text));
-  return StrCat(text, ":", port);
+// A source is written as KIND:ARGUMENT.
+std::pair<std::string_view, std::string_view> KindAndArgument(std::string_view source) {
+  const size_t colon = std::min(source.find(':'), source.size());
+  return {source.substr(0, colon), source.substr(std::min(colon + 1, source.size()))};
 }
 
-StatusOr<std::vector<std::string>> LookUpAddresses(std::string_view name_and_port) {
-  const size_t colon = name_and_port.rfind(':');
-  const std::string name(name_and_port.substr(0, colon)), port(name_and_port.substr(colon + 1));
-  addrinfo hints = {}, *found = nullptr;
-  hints.ai_socktype = SOCK_STREAM;
-  if (const int error = getaddrinfo(name.c_str(), nullptr, &hints, &found); error != 0)
-    return Unavailable(name, ": ", gai_strerror(error));
-  std::vector<std::string> addresses;
-  for (const addrinfo* one = found; one != nullptr && addresses.size() < kAddressesMax;
-       one = one->ai_next)
-    addresses.push_back(TextOf(one->ai_addr, port));
-  freeaddrinfo(found);
-  return addresses;
+class BlockingSource : public DiscoverySource {
+ public:
+  BlockingSource(Executor& executor, std::string name, DiscoverySelf self)
+      : executor_(executor), name_(std::move(name)), self_(std::move(self)) {}
+
+  Task<Found> Find() override {
+    const auto found = std::make_shared<Found>(std::vector<std::string>());
+    Closure look = [found, name = name_, node = self_.node, address = self_.peer_address] {
+      *found = LookUp(name, node, address);
+    };
+    co_await RunOffloaded(executor_, std::move(look));
+    co_return std::move(*found);
+  }
+
+ private:
+  Executor& executor_;
+  const std::string name_;
+  const DiscoverySelf self_;
+};
+
+MadeSource MakeSource(net::EpollEnv& env, const std::string& name, const DiscoverySelf& self,
+                      const DiscoveryServers& servers) {
+  const auto [kind, argument] = KindAndArgument(name);
+  if (kind == "consul") return MakeConsulSource(env, argument, self, servers);
+  if (kind == "ec2") return MakeEc2Source(env, argument, self, servers);
+  if (kind == "mdns") return MakeMdnsSource(env, argument, self);
+  return std::unique_ptr<DiscoverySource>(
+      std::make_unique<BlockingSource>(env.executor(), name, self));
 }
 
-StatusOr<std::vector<std::string>> LookUpServices(const std::string& name) {
-  struct __res_state resolver = {};
-  if (res_ninit(&resolver) != 0) return Unavailable("the resolver cannot be set up");
-  std::vector<unsigned char> answer(64u << 10);
-  const int length = res_nquery(&resolver, name.c_str(), ns_c_in, ns_t_srv, answer.data(),
-                                static_cast<int>(answer.size()));
-  const int error = resolver.res_h_errno;
-  res_nclose(&resolver);
-  ns_msg message;
-  if (length < 0 || ns_initparse(answer.data(), length, &message) != 0)
-    return Unavailable(name, ": ", hstrerror(error));
-  std::vector<std::string> addresses;
-  for (int i = 0; i < ns_msg_count(message, ns_s_an) && addresses.size() < kAddressesMax; ++i) {
-    ns_rr record;
-    constexpr int kPortAt = 4, kTargetAt = 6;  // Behind priority and weight (RFC 2782).
-    if (ns_parserr(&message, ns_s_an, i, &record) != 0 || ns_rr_type(record) != ns_t_srv ||
-        ns_rr_rdlen(record) <= kTargetAt)
-      continue;
-    char target[NS_MAXDNAME];
-    if (dn_expand(ns_msg_base(message), ns_msg_end(message), ns_rr_rdata(record) + kTargetAt,
-                  target, sizeof(target)) < 0)
-      continue;
-    addresses.push_back(StrCat(target, ":", ns_get16(ns_rr_rdata(record) + kPortAt)));
-  }
-  return addresses;
+Status CheckSource(const std::string& name, const DiscoveryServers& servers) {
+  const auto [kind, argument] = KindAndArgument(name);
+  const std::string where = StrCat("discover: ", name);
+  if (kind == "consul") return Annotate(CheckConsulSource(argument, servers), where);
+  if (kind == "ec2") return Annotate(CheckEc2Source(argument, servers), where);
+  if (kind == "mdns") return Annotate(CheckMdnsSource(argument), where);
+  if (kind == "dns" && raft::CheckAddress(argument).ok()) return OkStatus();
+  if ((kind == "srv" || kind == "exec") && !argument.empty()) return OkStatus();
+  return InvalidArgument("discover: \"", name,
+                         "\" is none of dns:NAME:PORT, srv:NAME, exec:PROGRAM, consul:SERVICE, "
+                         "mdns, ec2:TAG=VALUE:PORT");
 }
 
-StatusOr<std::vector<std::string>> RunProgram(const std::string& command, NodeId node,
-                                              const std::string& address) {
-  const net::Command program = {
-      .command = StrCat("exec ", command),
-      .variables = {StrCat("QUADRAFT_NODE=", node), StrCat("QUADRAFT_ADVERTISE=", address)},
-      .timeout = kProgramTimeout,
-      .output_bytes_max = kOutputBytesMax,
-      .shares_errors = true};
-  QR_ASSIGN_OR_RETURN(const net::CommandResult result, net::RunCommand(program));
-  if (result.exit_code != 0) return Unavailable("it ended with code ", result.exit_code);
-  std::vector<std::string> addresses;
-  for (std::string_view rest = result.output; !rest.empty() && addresses.size() < kAddressesMax;) {
-    const size_t end = std::min(rest.find('\n'), rest.size());
-    const std::string found(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-    if (found.empty()) continue;
-    QR_RETURN_IF_ERROR(
-        Annotate(raft::CheckAddress(found), "it printed a line that is not HOST:PORT"));
-    addresses.push_back(found);
-  }
-  return addresses;
+// A node that listens on all interfaces is reached at the host that its peers use.
+std::string WithoutWildcard(const std::string& http_address, const std::string& peer_address) {
+  const std::string_view scheme = http_address.starts_with(kTlsScheme) ? kTlsScheme : "";
+  const StatusOr<net::HostPort> bound = net::ParseHostPort(http_address.substr(scheme.size()));
+  if (!bound.ok() || (!bound->host.empty() && bound->host != "0.0.0.0" && bound->host != "::"))
+    return http_address;
+  return StrCat(scheme, peer_address.substr(0, peer_address.rfind(':')), ":", bound->port);
 }
 
 }  // namespace
 
-Status CheckDiscovery(const std::vector<std::string>& sources) {
-  for (const std::string& source : sources) {
-    const bool dns = source.starts_with(kDns) &&
-                     raft::CheckAddress(std::string_view(source).substr(kDns.size())).ok();
-    const bool srv = source.starts_with(kSrv) && source.size() > kSrv.size();
-    const bool exec = source.starts_with(kExec) && source.size() > kExec.size();
-    if (!dns && !srv && !exec)
-      return InvalidArgument("discover: \"", source,
-                             "\" is none of dns:NAME:PORT, srv:NAME, exec:PROGRAM");
-  }
+Status CheckDiscovery(const std::vector<std::string>& sources, const DiscoveryServers& servers) {
+  for (const std::string& source : sources) QR_RETURN_IF_ERROR(CheckSource(source, servers));
   return OkStatus();
 }
 
 StatusOr<std::vector<std::string>> LookUp(const std::string& source, NodeId node,
                                           const std::string& address) {
-  StatusOr<std::vector<std::string>> found = InvalidArgument("unknown form");
-  if (source.starts_with(kDns))
-    found = LookUpAddresses(std::string_view(source).substr(kDns.size()));
-  if (source.starts_with(kSrv)) found = LookUpServices(source.substr(kSrv.size()));
-  if (source.starts_with(kExec)) found = RunProgram(source.substr(kExec.size()), node, address);
-  if (!found.ok()) return Annotate(found.status(), StrCat("discover: ", source));
-  return found;
+  const auto [kind, argument] = KindAndArgument(source);
+  if (kind == "dns") return LookUpAddresses(argument);
+  if (kind == "srv") return LookUpServices(std::string(argument));
+  if (kind == "exec") return LookUpByProgram(std::string(argument), node, address);
+  return InvalidArgument(source, " is not a source that can be asked once");
 }
+
+Discovery::Discovery(net::EpollEnv& env, std::vector<std::string> sources, DiscoverySelf self,
+                     DiscoveryServers servers)
+    : env_(env), names_(std::move(sources)), self_(std::move(self)), servers_(std::move(servers)) {
+  self_.http_address = WithoutWildcard(self_.http_address, self_.peer_address);
+  if (self_.readiness == nullptr) self_.readiness = [] { return http::Response(); };
+}
+
+Discovery::Discovery(net::EpollEnv& env, std::vector<std::string> sources, NodeId node,
+                     std::string address)
+    : Discovery(env, std::move(sources), {node, std::move(address), env.cluster()}, {}) {}
 
 Task<void> Discovery::Run() {
-  const MonotonicTime eager_until = env_.clock().Now() + kEagerFor;
-  while (!sources_.empty()) {
-    co_await LookOnce();
-    const Duration pause = env_.clock().Now() < eager_until ? kEagerPause : kPause;
-    co_await Sleep(env_.executor(), pause);
+  for (const std::string& name : names_) {
+    MadeSource source = MakeSource(env_, name, self_, servers_);
+    if (source.ok()) {
+      running_.push_back({name, *std::move(source)});
+    } else {
+      env_.Log(LogLevel::kError, StrCat("discover: ", name, ": ", Message(source.status())));
+    }
+  }
+  // Each source has tasks of its own, so that a slow one holds up no other.
+  for (const Running& running : running_) {
+    tasks_.Spawn(KeepLooking(running));
+    tasks_.Spawn(KeepAnnouncing(running));
+  }
+  co_return;
+}
+
+Task<void> Discovery::Stop() {
+  tasks_.DestroyAll();
+  for (const Running& running : running_) {
+    std::string last;
+    const Status withdrawn = co_await running.source->Withdraw();
+    Report(running, withdrawn, &last);
   }
 }
 
-Task<void> Discovery::LookOnce() {
-  for (const std::string& source : sources_) {
-    const auto found =
-        std::make_shared<StatusOr<std::vector<std::string>>>(std::vector<std::string>());
-    Closure look = [found, source, node = node_, address = address_] {
-      *found = LookUp(source, node, address);
-    };
-    co_await RunOffloaded(env_.executor(), std::move(look));
-    if (!found->ok()) {
-      const std::string why = Message(found->status());
-      if (why != said_) env_.Log(LogLevel::kWarning, why);
-      said_ = why;
-      continue;
+Task<void> Discovery::KeepLooking(const Running& running) {
+  const MonotonicTime eager_until = env_.clock().Now() + kEagerFor;
+  std::set<std::string> known;
+  for (std::string last_failure; true;) {
+    const DiscoverySource::Found found = co_await running.source->Find();
+    Report(running, found.status(), &last_failure);
+    if (found.ok()) {
+      for (const std::string& address : *found) {
+        if (!known.contains(address))
+          env_.Log(LogLevel::kInfo, StrCat("found ", address, " by ", running.name));
+        env_.Greet(address);
+      }
+      known = std::set<std::string>(found->begin(), found->end());
     }
-    said_.clear();
-    for (const std::string& address : **found) {
-      if (found_.insert(address).second)
-        env_.Log(LogLevel::kInfo, StrCat("found ", address, " by ", source));
-      env_.Greet(address);
-    }
+    co_await Sleep(env_.executor(), running.source->Pause(env_.clock().Now() < eager_until));
   }
+}
+
+Task<void> Discovery::KeepAnnouncing(const Running& running) {
+  for (std::string last_failure; true;) {
+    const Status announced = co_await running.source->Announce();
+    Report(running, Annotate(announced, "the node is not registered"), &last_failure);
+    co_await Sleep(env_.executor(), kAnnouncePause);
+  }
+}
+
+void Discovery::Report(const Running& running, const Status& status, std::string* last) {
+  const std::string why(status.ok() ? "" : Message(status));
+  if (std::exchange(*last, why) != why && !status.ok())
+    env_.Log(LogLevel::kWarning, StrCat("discover: ", running.name, ": ", why));
 }
 
 }  // namespace quadraft::cli

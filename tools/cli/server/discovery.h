@@ -1,14 +1,9 @@
-// Finds the other nodes of a cluster when nobody has written down where they are: the setting
-// `discover`.
+// Finds the other nodes of a cluster when nobody has written down where they are. The setting
+// `discover` names the sources (docs/discovery.md), which are in tools/cli/discovery.
 //
-//   dns:NAME:PORT        every address that the name has now (a headless service of Kubernetes)
-//   srv:NAME             every host and port of the SRV records (_quadraft._tcp.example.org)
-//   exec:PROGRAM ARGS    every HOST:PORT that the program prints, a line each (etcd, Consul,
-//                        clouds: docs/discovery/)
-//
-// Whoever is found is told which node this is and where it is reached, and answers; numbers are in
-// no directory. A node that comes back at another address is so found again. Who may belong to the
-// cluster is not decided here.
+// Whoever is found is told which node this is and where it is reached, and answers. A node that
+// comes back at another address is so found again. Who may belong to the cluster is not decided
+// here.
 #ifndef QUADRAFT_TOOLS_CLI_SERVER_DISCOVERY_H_
 #define QUADRAFT_TOOLS_CLI_SERVER_DISCOVERY_H_
 
@@ -19,33 +14,48 @@
 
 #include "core/base/task.h"
 #include "net/env/epoll_env.h"
+#include "tools/cli/discovery/source.h"
 
 namespace quadraft::cli {
 
-// OK, or InvalidArgument: none of the forms above.
-Status CheckDiscovery(const std::vector<std::string>& sources);
-// Waits for name servers and programs: for an Offload worker. `self`: this node's number and
-// address, for programs.
+// Returns InvalidArgument if a source has none of the known forms, or cannot be used.
+Status CheckDiscovery(const std::vector<std::string>& sources,
+                      const DiscoveryServers& servers = {});
+// Looks once in a source of the form dns:, srv: or exec:. It blocks, so it is for an Offload
+// worker.
 StatusOr<std::vector<std::string>> LookUp(const std::string& source, NodeId node,
                                           const std::string& address);
 
 class Discovery {
  public:
-  Discovery(net::EpollEnv& env, std::vector<std::string> sources, NodeId node, std::string address)
-      : env_(env), sources_(std::move(sources)), node_(node), address_(std::move(address)) {}
+  Discovery(net::EpollEnv& env, std::vector<std::string> sources, DiscoverySelf self,
+            DiscoveryServers servers);
+  // This is for sources that publish nothing but the node's number and address.
+  Discovery(net::EpollEnv& env, std::vector<std::string> sources, NodeId node, std::string address);
 
-  // Looks and greets, often at first and then now and then, as long as the process runs.
+  // Starts to look and to announce, which goes on until Stop() or until this object is destroyed.
+  // It looks often at first, and then now and then.
   Task<void> Run();
+  // Takes the node out of all directories, or gives up after a few seconds.
+  Task<void> Stop();
 
  private:
-  Task<void> LookOnce();
+  struct Running {
+    std::string name;
+    std::unique_ptr<DiscoverySource> source;
+  };
+
+  Task<void> KeepLooking(const Running& running);
+  Task<void> KeepAnnouncing(const Running& running);
+  // Logs a failure unless it is `*last`, and sets `*last`.
+  void Report(const Running& running, const Status& status, std::string* last);
 
   net::EpollEnv& env_;
-  const std::vector<std::string> sources_;
-  const NodeId node_;
-  const std::string address_;  // Where the others reach this node.
-  std::set<std::string> found_;
-  std::string said_;  // The last error in the log.
+  const std::vector<std::string> names_;
+  DiscoverySelf self_;
+  const DiscoveryServers servers_;
+  std::vector<Running> running_;
+  TaskScope tasks_;
 };
 
 }  // namespace quadraft::cli

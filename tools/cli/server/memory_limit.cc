@@ -21,6 +21,7 @@ constexpr uint64_t kDefaultBackgroundWorkersMax = 8;
 // With two hundred clients that ask for large sorts, groups and joins at once, some 300 MB are held beside what queries count.
 constexpr uint64_t kNodeBytes = 320u << 20;
 constexpr uint64_t kNodeShare = 16;
+constexpr uint64_t kLogEntriesShare = 16, kWriteBufferShare = 64;
 constexpr uint64_t kBodiesBytesMin = 64u << 20;  // One request of the largest size.
 constexpr uint64_t kBodiesBytesMax = 512u << 20;
 
@@ -40,10 +41,15 @@ void TuneAllocator() {
   mallopt(M_TRIM_THRESHOLD, 8 << 20);
 }
 
+void ReleaseFreeMemory() { malloc_trim(0); }
+
 MemoryShares ShareMemory(uint64_t limit, uint64_t cache_wanted) {
   MemoryShares shares;
-  shares.cache = std::min(cache_wanted, limit / 4);
+  const uint64_t spare = limit - std::min(limit, kNodeBytes);
+  shares.cache = std::min({cache_wanted, limit / 4, std::max(limit / 16, spare * 3 / 8)});
   shares.request_bodies = std::clamp(limit / 8, kBodiesBytesMin, kBodiesBytesMax);
+  shares.log_entries = limit / kLogEntriesShare;
+  shares.write_buffer = limit / kWriteBufferShare;
   const uint64_t taken = shares.cache + kNodeBytes + limit / kNodeShare;
   // Half of what is left: updates, whose write sets nobody counts, may take as much again.
   shares.queries = std::max(limit / 16, limit > taken ? (limit - taken) / 2 : 0);

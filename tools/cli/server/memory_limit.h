@@ -25,19 +25,24 @@ uint64_t DefaultBackgroundWorkers(uint64_t cores);
 // Bytes that this process has in memory now; 0: the system does not say.
 uint64_t ProcessMemory();
 
-// Upper bounds in bytes that a node keeps by itself. Together they are well below the limit: the log's entries in memory, the
+// Upper bounds in bytes that a node keeps by itself. Together they are well below the limit: the
 // store's recent rows, connections, updates under way and the allocator's holes need the rest.
 struct MemoryShares {
   uint64_t cache = 0;           // Blocks of the store.
   uint64_t queries = 0;         // All queries and the WHERE parts of updates together.
   uint64_t request_bodies = 0;  // Requests while they are read.
+  // These two lower the defaults on a small machine. Each may be used twice over for a while.
+  uint64_t log_entries = 0, write_buffer = 0;
 };
-// The cache gets `cache_wanted`, but at most a quarter.
+// The cache gets `cache_wanted`, but at most a quarter, and less than that below 1 GiB.
 MemoryShares ShareMemory(uint64_t limit, uint64_t cache_wanted);
 
 // Has the C library give freed memory back to the system: long-running queries leave by themselves as much unused memory behind
 // as they had. Before the first thread is started.
 void TuneAllocator();
+// Gives the system the free pages in the middle of the heaps, which the allocator keeps by itself.
+// This takes some milliseconds.
+void ReleaseFreeMemory();
 
 }  // namespace quadraft::cli
 

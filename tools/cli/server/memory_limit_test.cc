@@ -58,7 +58,7 @@ TEST(MemoryLimitTest, CoresFollowTheQuotaOfEitherVersion) {
 
 TEST(MemoryLimitTest, DefaultsGrowWithTheMachineUpToACap) {
   constexpr uint64_t kMiB = 1u << 20, kGiB = 1u << 30;
-  EXPECT_EQ(ShareMemory(512 * kMiB, DefaultCacheBytes(512 * kMiB)).cache, 128 * kMiB);
+  EXPECT_EQ(ShareMemory(512 * kMiB, DefaultCacheBytes(512 * kMiB)).cache, 72 * kMiB);
   EXPECT_EQ(DefaultCacheBytes(2 * kGiB), 256 * kMiB);
   EXPECT_EQ(DefaultCacheBytes(6 * kGiB), 384 * kMiB);
   EXPECT_EQ(DefaultCacheBytes(24 * kGiB), 512 * kMiB);
@@ -76,6 +76,7 @@ TEST(MemoryLimitTest, TheSharesLeaveRoomForTheRest) {
     const MemoryShares shares = ShareMemory(limit, 256 * kMiB);
     EXPECT_LE(shares.cache + shares.queries + shares.request_bodies, limit / 4 * 3) << limit / kMiB;
     EXPECT_GE(shares.queries, limit / 16) << limit / kMiB;
+    EXPECT_LE(2 * (shares.log_entries + shares.write_buffer), limit / 6) << limit / kMiB;
   }
   const MemoryShares small = ShareMemory(1024 * kMiB, 256 * kMiB);
   EXPECT_EQ(small.cache, 256 * kMiB);

@@ -29,6 +29,8 @@ void ReadProcess(node::MachineStats* stats) {
   rusage usage = {};
   getrusage(RUSAGE_SELF, &usage);
   stats->cpu = Of(usage.ru_utime) + Of(usage.ru_stime);
+  getrusage(RUSAGE_THREAD, &usage);
+  stats->loop_cpu = Of(usage.ru_utime) + Of(usage.ru_stime);
   rlimit files = {};
   getrlimit(RLIMIT_NOFILE, &files);
   stats->descriptors_max = files.rlim_cur;

@@ -7,7 +7,8 @@
 namespace quadraft::cli {
 
 // Sets the fields of `stats` that are about the process, but for process_started. What cannot be
-// read stays zero. It takes some 30 microseconds, and 100 more with 4,000 connections.
+// read stays zero. It takes some 30 microseconds, and 100 more with 4,000 connections. The
+// calling thread is taken for that of the event loop.
 void ReadProcess(node::MachineStats* stats);
 
 }  // namespace quadraft::cli

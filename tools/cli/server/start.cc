@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/settings/usable.h"
+#include "net/env/file_disk.h"
 #include "node/keys/sealed_env.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/signal_watch.h"
@@ -59,6 +60,8 @@ class Running {
   // the rotation of the log depends on them.
   StatusOr<std::string> ReloadForClient();
   void OnSignal(uint32_t signal);
+  Task<void> Stop();
+  Task<void> RelieveMemory();
   node::MachineStats Machine() const;  // For /metrics.
 
   const SettingSources& sources_;
@@ -66,8 +69,11 @@ class Running {
   std::shared_ptr<const alerts::Config> alerts_;
   std::unique_ptr<net::EpollEnv> env_;
   std::unique_ptr<node::Node> node_;
+  std::unique_ptr<Discovery> discovery_;
+  TaskScope tasks_;
   WallTime began_;
   const uint64_t memory_limit_ = MemoryLimit();
+  const uint64_t cores_ = CoreLimit();
   bool failed_ = false;
   bool stopping_ = false;
 };
@@ -94,7 +100,8 @@ StatusOr<std::string> Running::Reload() {
   QR_RETURN_IF_ERROR(env_->SetLog(log));
   QR_RETURN_IF_ERROR(node_->Follow(std::move(rules), next));
   for (const auto& [name, same_content] : {std::pair("alert-rules", alerts->rules_summary == alerts_->rules_summary),
-                                           std::pair("alert-receivers", alerts->receivers_file == alerts_->receivers_file)}) {
+                                           std::pair("alert-receivers", alerts->receivers_file == alerts_->receivers_file),
+                                           std::pair("health-checks", alerts->checks_file == alerts_->checks_file)}) {
     if (!same_content && next.at(name).value == settings_.at(name).value) changed.emplace_back(name);
   }
   alerts_ = std::move(alerts);
@@ -119,6 +126,11 @@ node::MachineStats Running::Machine() const {
   ReadProcess(&stats);
   stats.process_started = began_;
   stats.memory_limit_bytes = memory_limit_;
+  stats.cores = cores_;
+  if (const auto* disk = dynamic_cast<const net::FileDisk*>(&env_->disk())) {
+    for (const net::DiskTraffic::Area& area : disk->traffic().areas)
+      stats.disk[std::string(area.name)] = {.read = area.read_bytes, .written = area.written_bytes};
+  }
   for (const auto& [node, traffic] : env_->mesh_stats().traffic)
     stats.peers[node] = {.sent_bytes = traffic.sent_bytes, .received_bytes = traffic.received_bytes};
   const net::TlsHandshakes tls = env_->tls_handshakes();
@@ -141,7 +153,28 @@ void Running::OnSignal(uint32_t signal) {
   if (std::exchange(stopping_, true)) return env_->Stop();  // Told twice: now.
   TellServiceManager("STOPPING=1");
   env_->Log(LogLevel::kInfo, "told to stop; finishing what is under way");
-  node_->Drain(seconds(OptionsOf(settings_).stop_grace), [this] { env_->Stop(); });
+  tasks_.Spawn(Stop());
+}
+
+// Each thread's heap keeps the most that it has ever held, so loads and queries that take turns would add up.
+Task<void> Running::RelieveMemory() {
+  constexpr Duration kCalmPause = seconds(1), kPressedPause = milliseconds(100);
+  while (true) {
+    const uint64_t used = ProcessMemory();
+    if (used > memory_limit_ / 10 * 7) env_->loop().OffloadUrgent(ReleaseFreeMemory);
+    co_await Sleep(env_->executor(), used > memory_limit_ / 2 ? kPressedPause : kCalmPause);
+  }
+}
+
+// The node leaves the directories while it drains, so that no new client is sent to it.
+Task<void> Running::Stop() {
+  const auto unfinished = std::make_shared<int>(2);
+  const auto finish = [this, unfinished] {
+    if (--*unfinished == 0) env_->Stop();
+  };
+  node_->Drain(seconds(OptionsOf(settings_).stop_grace), finish);
+  co_await discovery_->Stop();
+  finish();
 }
 
 int Running::Run(SignalWatch& signals) {
@@ -188,18 +221,22 @@ int Running::Run(SignalWatch& signals) {
   plan->node.conversion.on_progress = [](const std::string& text) { TellServiceManager(StrCat("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=", text)); };
   plan->node.conversion.on_serving = [] { TellServiceManager("READY=1\nSTATUS="); };
   const NodeId id = plan->node.id;
-  Discovery discovery(*env_, OptionsOf(settings_).discover, id, plan->node.peer_address);
-  TaskScope discovering;
+  DiscoverySelf self{id, plan->node.peer_address, env_->cluster(), "", [this] { return node_->ReadyResponse(); }};
   node_ = std::make_unique<node::Node>(*env_, std::move(plan->node));
   if (const Status started = node_->Start(); !started.ok()) {
     return Complain(Annotate(started, StrCat("node ", id, " cannot start (data: ", data, ")")));
   }
+  self.http_address = node_->http_address();
+  const StartOptions options = OptionsOf(settings_);
+  discovery_ = std::make_unique<Discovery>(*env_, options.discover, std::move(self), DiscoveryServersOf(options));
   const auto watch = env_->loop().WatchFd(signals.fd(), EPOLLIN, [&](uint32_t) { OnSignal(signals.Next()); });
-  discovering.Spawn(discovery.Run());
+  tasks_.Spawn(discovery_->Run());
+  tasks_.Spawn(RelieveMemory());
   if (!node_->converts() && !node_->awaits_key()) TellServiceManager("READY=1");
   env_->Run();
   env_->loop().Shutdown();  // No worker may touch the node while it is destroyed.
-  discovering.DestroyAll();
+  tasks_.DestroyAll();
+  discovery_.reset();
   return failed_ ? 1 : 0;
 }
 

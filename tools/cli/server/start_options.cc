@@ -26,6 +26,9 @@ constexpr Row kFields[] = {
     {"http", &StartOptions::http},
     {"data", &StartOptions::data},
     {"discover", &StartOptions::discover},
+    {"consul-address", &StartOptions::consul_address},
+    {"consul-token-file", &StartOptions::consul_token_file},
+    {"ec2-endpoint", &StartOptions::ec2_endpoint},
     {"cluster-name", &StartOptions::cluster_name},
     {"tls-cert", &StartOptions::tls_cert},
     {"tls-key", &StartOptions::tls_key},
@@ -106,6 +109,7 @@ constexpr Row kFields[] = {
     {"founding-witness", &StartOptions::founding_witness},
     {"replicas", &StartOptions::replicas},
     {"partitioner", &StartOptions::partitioner},
+    {"region", &StartOptions::region},
     {"zone", &StartOptions::zone},
     {"rack", &StartOptions::rack},
     {"weight", &StartOptions::weight},
@@ -118,6 +122,7 @@ constexpr Row kFields[] = {
     {"union-in-updates", &StartOptions::union_in_updates},
     {"alert-rules", &StartOptions::alert_rules},
     {"alert-receivers", &StartOptions::alert_receivers},
+    {"health-checks", &StartOptions::health_checks},
     {"trace-endpoint", &StartOptions::trace_endpoint},
     {"trace-headers", &StartOptions::trace_headers},
     {"trace-ppm", &StartOptions::trace_ppm},
@@ -151,6 +156,10 @@ StartOptions OptionsOf(const SettingsInForce& settings) {
     std::visit(Setter{found->second.value, options}, row.field);
   }
   return options;
+}
+
+DiscoveryServers DiscoveryServersOf(const StartOptions& options) {
+  return {options.consul_address, options.consul_token_file, options.ec2_endpoint};
 }
 
 StatusOr<net::TlsPolicy> TlsPolicyOf(const StartOptions& options) {

@@ -8,6 +8,7 @@
 
 #include "core/settings/setting.h"
 #include "net/tls/policy.h"
+#include "tools/cli/discovery/source.h"
 
 namespace quadraft::cli {
 
@@ -50,10 +51,14 @@ struct StartOptions {
   uint64_t trace_ppm = 0;
   std::string log_level, log_format, log_file;
   uint64_t stop_delay = 0, stop_grace = 0;
+  std::string region, health_checks;
+  std::string consul_address, consul_token_file, ec2_endpoint;
 };
 
 // Every setting has to be in `settings`, with a value that passed CheckSetting.
 StartOptions OptionsOf(const SettingsInForce& settings);
+
+DiscoveryServers DiscoveryServersOf(const StartOptions& options);
 
 // Returns InvalidArgument, with the name of the flag, for an unknown suite or group.
 StatusOr<net::TlsPolicy> TlsPolicyOf(const StartOptions& options);

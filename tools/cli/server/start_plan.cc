@@ -89,6 +89,8 @@ StatusOr<node::PlacementOptions> PlacementOf(const StartOptions& options,
   constexpr size_t kLocalityBytesMax = 255;
   if (std::max(options.zone.size(), options.rack.size()) > kLocalityBytesMax)
     return InvalidArgument("--zone and --rack may have at most ", kLocalityBytesMax, " bytes");
+  if (options.region.size() > kLocalityBytesMax || options.region.find(',') != std::string::npos)
+    return InvalidArgument("--region may have at most ", kLocalityBytesMax, " bytes and no comma");
   if (options.replicas != 0 && (options.witness || options.founding_witness != 0)) {
     return InvalidArgument(
         "--replicas with a witness: an elastic cluster has none; a node with --weight 0 holds no "
@@ -104,7 +106,8 @@ StatusOr<node::PlacementOptions> PlacementOf(const StartOptions& options,
   }
   node::PlacementOptions placement{
       .replicas = static_cast<uint32_t>(options.replicas),
-      .locality = {options.zone, options.rack, static_cast<uint32_t>(options.weight)}};
+      .locality = {options.zone, options.rack, static_cast<uint32_t>(options.weight),
+                   options.region}};
   if (options.partitioner.empty()) return placement;
   const StatusOr<Partitioner> partitioner = PartitionerNamed(options.partitioner);
   if (!partitioner.ok()) {
@@ -239,7 +242,7 @@ void SetResources(const StartOptions& options, StartPlan* plan) {
   if (shares.cache < options.cache_mb << 20) {
     plan->warnings.push_back(
         StrCat("--cache-mb ", options.cache_mb,
-               " is more than a quarter of the available memory: the cache gets ",
+               " is more than the available memory allows: the cache gets ",
                shares.cache >> 20, " MB"));
   }
   node.http.bodies_bytes_max = shares.request_bodies;
@@ -248,6 +251,10 @@ void SetResources(const StartOptions& options, StartPlan* plan) {
   node.scrub = {.every = seconds(static_cast<int64_t>(options.scrub_days) * kDaySeconds),
                 .bytes_per_second_max = options.scrub_mb << 20};
   node.kv.block_cache_bytes = shares.cache;
+  node.kv.write_buffer_bytes = std::min<uint64_t>(node.kv.write_buffer_bytes, shares.write_buffer);
+  for (size_t* bound :
+       {&node.replica.retained_bytes_max, &node.replica.retained_bytes_per_node_max})
+    *bound = std::min<uint64_t>(*bound, shares.log_entries);
   node.kv.background_workers = options.background_workers > 0
                                    ? options.background_workers
                                    : DefaultBackgroundWorkers(CoreLimit());
@@ -378,7 +385,7 @@ StatusOr<StartPlan> AssemblePlan(const SettingsInForce& settings) {
   for (const auto& [id, address] : peers) {
     if (!founders.contains(id)) plan.node.others.push_back(id);
   }
-  QR_RETURN_IF_ERROR(CheckDiscovery(options.discover));
+  QR_RETURN_IF_ERROR(CheckDiscovery(options.discover, DiscoveryServersOf(options)));
   QR_ASSIGN_OR_RETURN(plan.env.tls, TlsOf(options));
   plan.env.node = self;
   plan.env.data_dir = options.data;

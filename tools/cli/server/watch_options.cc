@@ -8,6 +8,7 @@
 #include "core/rdf/text.h"
 #include "net/http/post.h"
 #include "node/cluster/strict_profile.h"
+#include "node/operations/health_config.h"
 #include "tools/cli/common/login.h"
 
 namespace quadraft::cli {
@@ -53,6 +54,11 @@ StatusOr<std::shared_ptr<const alerts::Config>> AlertsOf(const StartOptions& opt
     QR_RETURN_IF_ERROR(
         ReadInto("--alert-receivers", options.alert_receivers,
                  [&config](std::string_view text) { return config.SetReceivers(text); }));
+  }
+  if (!options.health_checks.empty()) {
+    QR_RETURN_IF_ERROR(ReadInto(
+        "--health-checks", options.health_checks,
+        [&config](std::string_view text) { return node::ReadHealthChecks(text, &config); }));
   }
   if (options.profile == "strict")
     QR_RETURN_IF_ERROR(node::StrictRefusal(FindPlainReceivers(config)));

@@ -1,4 +1,5 @@
-// Reads the files that the settings of alerts and traces name. Errors say setting, file and line.
+// Reads the files that the settings of alerts, health checks and traces name. Errors say setting,
+// file and line.
 #ifndef QUADRAFT_TOOLS_CLI_SERVER_WATCH_OPTIONS_H_
 #define QUADRAFT_TOOLS_CLI_SERVER_WATCH_OPTIONS_H_
 

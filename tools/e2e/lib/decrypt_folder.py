@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCMSIV  # type: ignor
 from cryptography.hazmat.primitives.hashes import SHA256  # type: ignore
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF  # type: ignore
 
-SEALED_DIRECTORIES = ("log", "state", "state-damaged", "audit")
+SEALED_DIRECTORIES = ("log", "state", "state-damaged", "audit", "monitoring")
 PLAIN_FILES = ("log/shards", "log/elastic", "log/dense")
 LEFT_OUT = ("keyring", "keyring-2", "reserve", "encrypted", "sweep.tmp", "truncation.tmp")
 ALL_SEALED = 2

@@ -1,0 +1,34 @@
+// The part of Node that wires the charts, events, forecasts, the doctor and the health checks.
+#include <utility>
+
+#include "node/http/handlers.h"
+#include "node/http/operations_handler.h"
+#include "node/http/responses.h"
+#include "node/monitor/cluster_view.h"
+#include "node/node.h"
+#include "node/operations/operations.h"
+
+namespace quadraft::node {
+
+void Node::MakeOperations() {
+  OperationsContext context{monitoring_->parts(),
+                            *monitoring_,
+                            cluster_view_->stop_check(),
+                            *live_settings_,
+                            *members_,
+                            *snapshots_,
+                            *placement_,
+                            remote_shards_->signatures(),
+                            same_members_.get(),
+                            options_.cluster_name,
+                            options_.recent_log,
+                            options_.remembers_metrics};
+  handlers_->Add<OperationsHandler>({.operations = *AddService<Operations>(std::move(context))});
+}
+
+http::Response Node::ReadyResponse() {
+  if (!started_) return TextResponse(503, "[-]started failed: the node is starting or joining\n");
+  return handlers_->Get<MonitoringHandler>().ReadyResponse();
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,184 @@
+#include "node/operations/forecast_page.h"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "core/capacity/trend.h"
+#include "core/diagnosis/texts.h"
+#include "core/placement/placer.h"
+#include "node/base/json.h"
+
+namespace quadraft::node {
+namespace {
+
+// A resource is idle if less than this share of it is in use even in the busiest hour, and will be
+// for so many days.
+constexpr double kIdleShare = 0.25;
+constexpr double kIdleDays = 30;
+// Below this share of the processors, their time goes to heartbeats and says little about requests.
+constexpr double kTellingShareMin = 0.05;
+constexpr int kByteDigits = 15;
+
+std::optional<capacity::RunOut> RunOutOf(const proto::ResourceUse& use, double limit) {
+  if (!use.has_trend()) return std::nullopt;
+  const proto::ResourceTrend& trend = use.trend();
+  return capacity::WhenReached({.level = trend.level(),
+                                .per_second = trend.per_second(),
+                                .per_second_error = trend.per_second_error()},
+                               limit);
+}
+
+// Returns the most that will be in use within kIdleDays.
+double ExpectedPeak(const proto::ResourceUse& use) {
+  const double growth = use.trend().per_second() > use.trend().per_second_error()
+                            ? use.trend().per_second() * kIdleDays * capacity::kDaySeconds
+                            : 0;
+  return std::max(use.used(), use.peak()) + growth;
+}
+
+std::string ResourceJson(const proto::ResourceUse& use, double limit, bool in_bytes) {
+  const auto amount = [in_bytes](double value) {
+    return in_bytes ? JsonNumber(std::round(value), kByteDigits) : JsonNumber(value, 4);
+  };
+  JsonObject out;
+  out.AddRaw("used", amount(use.used()));
+  out.AddRaw("limit", amount(limit));
+  out.AddRaw("peak", amount(use.peak()));
+  if (use.has_trend()) {
+    out.AddRaw("per_day", amount(use.trend().per_second() * capacity::kDaySeconds));
+    out.AddRaw("per_day_error", amount(use.trend().per_second_error() * capacity::kDaySeconds));
+    out.AddRaw("window_s", StrCat(use.trend().window_s()));
+  }
+  if (const std::optional<capacity::RunOut> when = RunOutOf(use, limit)) {
+    out.Add("runs_out_s", static_cast<uint64_t>(when->expected_s));
+    out.Add("earliest_s", static_cast<uint64_t>(when->earliest_s));
+    out.Add("latest_s", static_cast<uint64_t>(when->latest_s));
+  }
+  return out.Text();
+}
+
+std::string NodeForecastJson(NodeId node, const proto::NodeForecast& own) {
+  JsonObject out;
+  out.Add("node", node.value());
+  out.Add("samples", uint64_t{own.samples()});
+  out.AddRaw("span_s", StrCat(own.span_s()));
+  if (own.has_disk()) out.AddRaw("disk", ResourceJson(own.disk(), own.disk().limit(), true));
+  if (own.has_memory())
+    out.AddRaw("memory", ResourceJson(own.memory(), own.memory().limit(), true));
+  if (own.has_processor()) out.AddRaw("processor", ResourceJson(own.processor(), 1, false));
+  return out.Text();
+}
+
+// Describes the cluster with `added` more nodes that are like the present ones on average.
+std::string ClusterSizeJson(const proto::NodeForecast& totals, double requests, uint64_t added) {
+  const proto::ResourceUse &disk = totals.cluster_disk(), &busy = totals.cluster_processor();
+  const double nodes = busy.limit() + static_cast<double>(added);
+  JsonObject out;
+  out.Add("added", added);
+  out.Add("nodes", static_cast<uint64_t>(nodes));
+  out.AddRaw("disk", ResourceJson(disk, disk.limit() * nodes / busy.limit(), true));
+  out.AddRaw("processor", ResourceJson(busy, nodes, false));
+  if (busy.peak() >= kTellingShareMin * busy.limit() && requests > 0)
+    out.AddRaw("requests_per_second", JsonNumber(requests * nodes / busy.peak(), 3));
+  return out.Text();
+}
+
+std::string IdleJson(std::string_view resource, const std::vector<NodeId>& nodes,
+                     std::string_view what) {
+  JsonObject out;
+  out.Add("resource", resource);
+  out.AddRaw("nodes", JsonIds(nodes));
+  out.Add("what", what);
+  return out.Text();
+}
+
+// Ends a sentence about the future with a warning if the samples lack a whole week's cycle.
+std::string JudgedBy(int64_t span_s) {
+  if (span_s >= 7 * capacity::kDaySeconds) return ".";
+  return StrCat(", judged by only ", diagnosis::TimeText(static_cast<double>(span_s)),
+                " of samples.");
+}
+
+void AddSpareNodes(const proto::NodeForecast& totals, const ForecastCluster& cluster,
+                   std::vector<std::string>* idle) {
+  const auto nodes = static_cast<uint64_t>(totals.cluster_processor().limit());
+  const uint64_t needed =
+      placement::NodesWanted({.data_bytes = ExpectedPeak(totals.cluster_disk()),
+                              .capacity_bytes = totals.cluster_disk().limit(),
+                              .disks = nodes,
+                              .busy_nodes = ExpectedPeak(totals.cluster_processor())},
+                             cluster.policy);
+  if (needed >= nodes) return;
+  idle->push_back(
+      IdleJson("nodes", {},
+               StrCat(needed, " of the ", nodes,
+                      " nodes would suffice for the data and the load of the next ",
+                      diagnosis::NumberText(kIdleDays), " days", JudgedBy(totals.span_s()),
+                      " Keep enough to survive the loss of some.")));
+}
+
+void AddIdleResources(const MemberCalls::Replies& replies, std::vector<std::string>* idle) {
+  using Resource = const proto::ResourceUse& (proto::NodeForecast::*)() const;
+  for (const auto& [name, resource] :
+       {std::pair<std::string_view, Resource>("disk", &proto::NodeForecast::disk),
+        std::pair<std::string_view, Resource>("memory", &proto::NodeForecast::memory),
+        std::pair<std::string_view, Resource>("processor", &proto::NodeForecast::processor)}) {
+    std::vector<NodeId> nodes;
+    double most = 0;
+    int64_t span_s = INT64_MAX;
+    for (const auto& [node, reply] : replies) {
+      if (!reply.ok()) continue;
+      const proto::ResourceUse& use = (reply->forecast().*resource)();
+      if (use.limit() <= 0 || ExpectedPeak(use) >= kIdleShare * use.limit()) continue;
+      nodes.push_back(node);
+      span_s = std::min<int64_t>(span_s, reply->forecast().span_s());
+      most = std::max(most, ExpectedPeak(use) / use.limit());
+    }
+    if (nodes.empty()) continue;
+    idle->push_back(IdleJson(name, nodes,
+                             StrCat("At most ", diagnosis::NumberText(std::ceil(100 * most)),
+                                    " % of the ", name, name == "processor" ? " time" : "", " of ",
+                                    diagnosis::NodesText(nodes), " will be in use within ",
+                                    diagnosis::NumberText(kIdleDays), " days", JudgedBy(span_s))));
+  }
+}
+
+}  // namespace
+
+std::string ForecastJson(const MemberCalls::Replies& replies, const ForecastCluster& cluster,
+                         uint64_t added) {
+  std::vector<std::string> nodes, sizes, idle;
+  const proto::NodeForecast* totals = nullptr;
+  double requests = 0;
+  for (const auto& [node, reply] : replies) {
+    if (!reply.ok()) continue;
+    const proto::NodeForecast& own = reply->forecast();
+    nodes.push_back(NodeForecastJson(node, own));
+    requests += own.requests_per_second();
+    if (own.has_cluster_disk() && own.has_cluster_processor() &&
+        (totals == nullptr || own.span_s() > totals->span_s())) {
+      totals = &own;
+    }
+  }
+  if (totals != nullptr) {
+    const auto present = static_cast<uint64_t>(totals->cluster_processor().limit());
+    const std::set<uint64_t> steps =
+        added != 0 ? std::set<uint64_t>{0, added} : std::set<uint64_t>{0, 1, present / 2, present};
+    for (const uint64_t step : steps) sizes.push_back(ClusterSizeJson(*totals, requests, step));
+    AddSpareNodes(*totals, cluster, &idle);
+  }
+  AddIdleResources(replies, &idle);
+  JsonObject out;
+  if (cluster.nodes_wanted > 0) out.Add("nodes_wanted", cluster.nodes_wanted);
+  out.AddRaw("nodes", JsonRows(nodes));
+  out.AddRaw("sizes", JsonRows(sizes));
+  out.AddRaw("idle", JsonRows(idle));
+  out.AddRaw("unknown", UnknownNodesJson(replies));
+  return out.Text();
+}
+
+}  // namespace quadraft::node

@@ -1,0 +1,95 @@
+#include "tools/cli/operations/commands.h"
+
+#include <CLI/CLI.hpp>
+#include <iostream>
+#include <memory>
+#include <utility>
+
+#include "tools/cli/admin/placement_client.h"
+#include "tools/cli/backup/catalog.h"
+#include "tools/cli/common/world.h"
+#include "tools/cli/operations/reports.h"
+
+namespace quadraft::cli {
+namespace {
+
+// A command that prints one page of the API, whose path is the command's name.
+struct PageCommand {
+  std::string name;
+  void (*print)(const nlohmann::json& page) = nullptr;
+  ClientCommon common = {};
+  std::string output = "table";
+  // The flags of the command add their parameters to this.
+  std::string query = {};
+
+  void AddParameter(std::string_view key, const std::string& value) {
+    StrAppend(&query, query.empty() ? "" : "&", key, "=", value);
+  }
+};
+
+Task<int> ShowPage(Env& env, std::vector<std::string> endpoints, const PageCommand& command) {
+  PlacementClient client(env, std::move(endpoints), command.common);
+  const StatusOr<nlohmann::json> page =
+      co_await client.Send("GET", "/" + command.name, command.query);
+  if (!page.ok()) co_return ComplainOfRead(page.status());
+  if (command.output == "json") {
+    std::cout << page->dump(2) << "\n";
+  } else {
+    command.print(*page);
+    ReportUnknownNodes(*page);
+  }
+  co_return ArrayAt(*page, "findings").empty() ? 0 : 1;
+}
+
+int RunPageCommand(const PageCommand& command) {
+  auto endpoints = ParseEndpoints(command.common.endpoint);
+  if (!endpoints.ok()) return Complain(endpoints.status()), 2;
+  return RunFlow(command.common, [&](Env& env) { return ShowPage(env, *endpoints, command); });
+}
+
+void AddNumberFlag(CLI::App* app, PageCommand* command, const std::string& name,
+                   const std::string& says) {
+  const auto take = [command, name](uint64_t value) { command->AddParameter(name, StrCat(value)); };
+  app->add_option_function<uint64_t>("--" + name, take, says)
+      ->check(CLI::Range(uint64_t{1}, kClusterRowsMax));
+}
+
+void AddBeforeFlag(CLI::App* app, PageCommand* command) {
+  const auto take = [command](const std::string& time) {
+    command->AddParameter("before", StrCat(ParseTimeText(time).value_or(0)));
+  };
+  const auto check = [](const std::string& time) {
+    return ParseTimeText(time) ? "" : "expected a time such as 2027-01-05T10:00:00Z";
+  };
+  app->add_option_function<std::string>("--before", take, "Only the events before this time")
+      ->check(check);
+}
+
+}  // namespace
+
+void AddOperationsCommands(CLI::App* app, const AddCommonOptions& common, CommandRunners* runners) {
+  const auto add = [&](const char* name, void (*print)(const nlohmann::json&), const char* says) {
+    const auto command = std::make_shared<PageCommand>(PageCommand{name, print});
+    CLI::App* const parser = app->add_subcommand(name, says);
+    common(parser, &command->common);
+    parser->add_option("--output,-o", command->output, "table or json")
+        ->capture_default_str()
+        ->check(CLI::IsMember({"table", "json"}));
+    (*runners)[name] = [command] { return RunPageCommand(*command); };
+    return std::pair(parser, command.get());
+  };
+  add("doctor", PrintDiagnosis,
+      "Flag anomalies, and name their likely causes; the exit code is 1 if there are any "
+      "(docs/doctor.md)");
+  const auto forecast = add("forecast", PrintCapacityForecast,
+                            "Show when disks, memory and processors run out, what more nodes would "
+                            "give, and which capacity is idle (docs/capacity.md)");
+  AddNumberFlag(forecast.first, forecast.second, "add", "Show what so many more nodes would give");
+  const auto events = add("events", PrintEvents, "Show what has happened in the cluster");
+  AddNumberFlag(events.first, events.second, "limit", "How many events to show (default: 100)");
+  AddBeforeFlag(events.first, events.second);
+  add("tasks", PrintTasks,
+      "Show the long tasks of all nodes, such as backups, moves and changes of the members");
+}
+
+}  // namespace quadraft::cli
