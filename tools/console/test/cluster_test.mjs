@@ -40,7 +40,7 @@ test("every node is seen, with what it does and has left", async () => {
     assert.match(text, /\d MB[\s\S]*\d GB[\s\S]*\d+\.\d+\.\d+/, "memory, disk and version");
   }
   await rowOf(page, 2).getByRole("button").press("Enter");
-  await page.getByText("6,000").waitFor(); // Its quads.
+  await page.getByRole("table", { name: "Nodes" }).getByText("6,000").waitFor(); // Its quads.
   await shot(page, "cluster-nodes");
   await accessible(page);
   assert.equal(await page.getByRole("link", { name: nodes.http(2) }).getAttribute("href"), `${nodes.http(2)}/console/#/cluster`);
@@ -51,11 +51,11 @@ test("a disk with less than a tenth of free space is pointed out", async () => {
   await verdict(page).getByRole("status").getByText("The disk of node 1 is nearly full.").waitFor();
 });
 
-test("a running query is seen with what it takes, and cancelled", async () => {
+test("a running query of any node is seen with what it takes, and cancelled", async () => {
   const page = await open("#/cluster?part=queries", { at: consoles[0] });
-  await page.getByText("No query runs here now.").waitFor();
+  await page.getByText("No query runs now.").waitFor();
   const query = "SELECT ?a ?b ?c {\n  ?a <urn:test:value> ?x .\n  ?b <urn:test:value> ?y .\n  ?c <urn:test:value> ?z }\nORDER BY ?z ?y";
-  const answer = fetch(`${nodes.http(1)}/sparql`, { method: "POST", headers: { "content-type": "application/sparql-query" }, body: query });
+  const answer = fetch(`${nodes.http(2)}/sparql`, { method: "POST", headers: { "content-type": "application/sparql-query" }, body: query });
   // Its answer begins at once, and nobody reads on.
   const streamed = await fetch(`${nodes.http(1)}/sparql`, {
     method: "POST", headers: { "content-type": "application/sparql-query", "accept-encoding": "identity" }, body: "SELECT * { ?a ?p ?b . ?c ?q ?d . ?e ?r ?f }",
@@ -71,7 +71,7 @@ test("a running query is seen with what it takes, and cancelled", async () => {
   assert.equal((await answer).ok, false);
   await sorts.waitFor({ state: "detached" });
   await running.getByRole("button", { name: /^Cancel query/ }).click();
-  await page.getByText("No query runs here now.").waitFor();
+  await page.getByText("No query runs now.").waitFor();
   await assert.rejects(streamed.text(), "an answer that was cut off is no whole one");
 
   // What it did is known afterwards.
@@ -83,15 +83,31 @@ test("a running query is seen with what it takes, and cancelled", async () => {
   await accessible(page);
 });
 
-test("the charts of the last day fill", async () => {
+test("the charts of all nodes and of one fill", async () => {
   const page = await open("#/cluster?part=charts", { at: consoles[0] });
-  await page.getByRole("link", { name: "Day" }).click();
-  const queries = page.getByRole("slider", { name: "Queries a second" });
-  await queries.waitFor({ timeout: 30_000 }); // A node looks every ten seconds, and a rate needs two looks.
+  await page.getByRole("slider", { name: "Queries a second" }).waitFor({ timeout: 40_000 }); // A rate needs two samples.
+  await page.getByRole("link", { name: "Resources" }).click();
   await page.getByRole("slider", { name: "Memory" }).press("ArrowLeft");
   await page.getByRole("figure").filter({ hasText: "Memory" }).getByText(/\d\d:\d\d:\d\d/).first().waitFor();
-  await shot(page, "cluster-charts");
   await accessible(page);
+  await page.getByRole("link", { name: "Day" }).click();
+  await Promise.all([page.waitForResponse(/seconds=86400.*&node=2$/), page.getByRole("combobox", { name: /^of/ }).selectOption("node 2")]);
+  await page.getByRole("slider", { name: "Memory" }).waitFor();
+});
+
+test("a node is added, and the change is undone after a dry run", async () => {
+  const page = await open("#/cluster?part=members", { at: consoles[(await leader()) - 1] });
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Add a node" }).click();
+  await dialog.getByLabel("Address").fill("127.0.0.1:1");
+  await dialog.getByRole("button", { name: "Preview" }).click();
+  await dialog.getByRole("button", { name: "Add a node" }).click();
+  await page.getByText(/adds node 4; node 4/).waitFor();
+  await page.getByRole("button", { name: /^Undo change/ }).click();
+  await dialog.getByText("The cluster removes node 4.").waitFor();
+  await dialog.getByRole("button", { name: "Undo" }).click();
+  await page.getByText("The cluster has its earlier members again.").waitFor();
+  assert.equal((await (await fetch(`${nodes.http(await leader())}/members`)).json()).members.length, 3);
 });
 
 test("members are changed by commands that are ready to copy", async () => {
@@ -128,7 +144,7 @@ test("many open pages ask for little, and hidden ones for nothing", async () => 
 
 test("it fits a phone, in the dark", async () => {
   const page = await open("#/cluster", { at: consoles[0], width: 360, height: 740, dark: true });
-  for (const part of ["nodes", "queries", "charts", "members"]) {
+  for (const part of ["nodes", "doctor", "queries", "charts", "capacity", "events", "log", "members"]) {
     await page.goto(`${consoles[0]}#/cluster?part=${part}`);
     await verdict(page).getByText("All is well").waitFor();
     await page.waitForFunction(() => !document.querySelector(".waiting"));

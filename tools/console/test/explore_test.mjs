@@ -1,7 +1,7 @@
 // Explore, as people use it. The data is the test's own, in a graph of its own, beside whatever the server has.
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
-import { accessible, base, open, shot } from "./harness.mjs";
+import { accessible, base, open, overlapsIn, shot } from "./harness.mjs";
 
 const graph = "http://explore.test/people";
 const people = `
@@ -49,6 +49,25 @@ test("one goes from a graph to a class, to a resource, and to what points to it"
   await pointing.getByRole("link", { name: "Ada Lovelace" }).click();
   await page.getByRole("heading", { name: "Ada Lovelace" }).waitFor();
   assert.match(await page.title(), /ada/);
+});
+
+test("the neighbours of a resource expand on a click, and their labels do not overlap", async () => {
+  const page = await open(iri("charles"), { height: 900 });
+  await page.getByRole("button", { name: "Show a picture" }).click();
+  const list = page.getByRole("list", { name: "Resources in the picture" });
+  const picture = page.getByRole("img", { name: /^Picture of/ });
+  await list.getByText("Ada Lovelace").waitFor();
+  await page.waitForFunction(() => document.querySelector(".neighbours > div")._cyreg?.cy.nodes("[label ^= 'Ada']").length === 1);
+  const position = await picture.evaluate((element) => element._cyreg.cy.nodes("[label ^= 'Ada']").renderedPosition());
+  await picture.click({ position });
+  await list.getByText(/^Reader \d+$/).first().waitFor();
+  assert.deepEqual(await overlapsIn(picture), []);
+  await shot(page, "explore-neighbours");
+  const before = await list.getByRole("listitem").count();
+  await list.getByRole("button", { name: "Expand http://explore.test/ada", exact: true }).press("Enter");
+  await list.getByRole("listitem").nth(before + 10).waitFor();
+  assert.deepEqual(await overlapsIn(picture), []);
+  await accessible(page);
 });
 
 test("a resource is shown with all that hangs on it", async () => {

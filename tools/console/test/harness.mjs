@@ -82,3 +82,12 @@ export async function shot(page, name) {
   mkdirSync(process.env.SHOTS, { recursive: true });
   await page.screenshot({ path: join(process.env.SHOTS, `${name}.png`) });
 }
+
+// Returns the pairs of nodes in a picture of a graph whose labels overlap.
+export function overlapsIn(picture) {
+  return picture.evaluate((element) => {
+    const boxes = element._cyreg.cy.nodes().map((node) => ({ id: node.id(), ...node.boundingBox({ includeOverlays: false }) }));
+    const overlap = (a, b) => a.x1 < b.x2 && b.x1 < a.x2 && a.y1 < b.y2 && b.y1 < a.y2;
+    return boxes.flatMap((a, i) => boxes.slice(0, i).filter((b) => overlap(a, b)).map((b) => `${a.id} ${b.id}`));
+  });
+}

@@ -105,16 +105,15 @@ test("settings and prefixes are changed, and the audit log names the user", asyn
   await begin("Change query-timeout");
   await fill({ Value: "soon" });
   await press("Preview");
-  await press("Change");
   await dialog().getByRole("alert").getByText("soon").waitFor();
   await press("Cancel");
-  await act({ title: "Change query-timeout", values: { Value: "45" }, previews: "It becomes 45 on all nodes", verb: "Change", says: "was changed" });
+  await act({ title: "Change query-timeout", values: { Value: "45" }, previews: "All nodes use 45 as query-timeout", verb: "Change", says: "was changed" });
   const allowed = ["http://127.0.0.1:1/", "http://127.0.0.1:2/"];
-  await act({ title: "Change load-allow", values: { Value: allowed.join("\n") }, previews: allowed.join(", "), verb: "Change", says: "load-allow was changed" });
+  await act({ title: "Change load-allow", values: { Value: allowed.join("\n") }, previews: allowed[1], verb: "Change", says: "load-allow was changed" });
   assert.deepEqual([(await named("/settings", "query-timeout")).value, (await named("/settings", "load-allow")).value], [45, allowed]);
   await shot(page, "manage-settings");
   await accessible(page);
-  await act({ title: "Unset query-timeout", previews: "the default, which is 60", verb: "Unset", says: "no longer sets" });
+  await act({ title: "Unset query-timeout", previews: "its own value of query-timeout", verb: "Unset", says: "no longer sets" });
   assert.equal((await named("/settings", "query-timeout")).value, 60);
 
   await page.getByRole("link", { name: "Prefixes" }).click();
@@ -137,7 +136,7 @@ test("a shard is split, merged and moved", async () => {
   await page.getByText("These kinds of work are paused").waitFor();
   await page.getByRole("link", { name: "Shard 1", exact: true }).click();
   await page.getByText("nothing", { exact: true }).waitFor();
-  await act({ title: "Split shard 1", values: { "First bucket of the upper half": "1000" }, previews: "0–999, and a new shard takes 1000–8191", verb: "Split", says: "has begun" });
+  await act({ title: "Split shard 1", values: { "First bucket of the upper half": "1000" }, previews: "0 to 999, and a new shard gets the buckets 1000 to 8191", verb: "Split", says: "has begun" });
   await page.getByText("0–999", { exact: true }).waitFor();
   const [lower, upper] = (await ask("GET", "/shards")).sort((a, b) => a.buckets[0] - b.buckets[0]);
   assert.deepEqual([lower.buckets, upper.buckets], [[0, 999], [1000, 8191]]);
@@ -146,22 +145,23 @@ test("a shard is split, merged and moved", async () => {
 
   const from = lower.voters[0];
   const to = [1, 2, 3, 4].find((node) => !lower.voters.includes(node));
-  await act({ title: `Move the replica on node ${from}`, values: { To: String(to) }, previews: `to node ${to}, and then deletes`, verb: "Move", says: /Move \d+ has begun/ });
+  await act({ title: `Move the replica on node ${from}`, values: { To: String(to) }, previews: `Node ${to} gets a copy of shard 1`, verb: "Move", says: /Move \d+ has begun/ });
   await rowOf("History", `move from node ${from} to node ${to}`).getByText("done").waitFor({ timeout: 30_000 });
   await page.getByText("nothing", { exact: true }).waitFor();
   await shot(page, "cluster-shard");
   await accessible(page);
   await page.goto(`${at}#/cluster?part=shard&id=${upper.shard}`);
-  await act({ title: "Merge with shard 1", previews: "First one replica is moved", says: /Merge \d+ has begun/ });
+  await act({ title: "Merge with shard 1", previews: "first moves to node", says: /Merge \d+ has begun/ });
   await page.getByText("It was merged into shard").waitFor({ timeout: 30_000 });
   assert.equal((await ask("GET", "/shards")).length, 2);
 });
 
 test("a node is drained, and decommissioned after a dry run", async () => {
   await page.goto(`${at}#/cluster?part=members`);
-  await act({ title: "Drain node 1", previews: "It keeps its replicas", verb: "Drain", says: "out of service" });
-  assert.equal((await ask("GET", "/drain")).draining, true);
-  await act({ title: "Undrain node 1", previews: "ready again", verb: "Undrain", says: "back in service" });
+  await page.getByLabel("What to do with").selectOption("node 2");
+  await act({ title: "Drain node 2", previews: "It keeps its data", verb: "Drain", says: "out of service" });
+  assert.equal((await fetch(`${nodes.http(2)}/readyz`)).status, 503);
+  await act({ title: "Undrain node 2", previews: "ready again", verb: "Undrain", says: "back in service" });
 
   // At this rate a move takes about fifteen seconds, so there is time to take it back.
   const [shard] = await ask("GET", "/shards");
@@ -194,6 +194,16 @@ test("a node is drained, and decommissioned after a dry run", async () => {
   assert.equal((await ask("GET", "/nodes")).nodes.some((one) => one.decommissioning), false);
 });
 
+test("a node is added to the elastic cluster, and the events tell what was done", async () => {
+  const address = await nodes.startJoiner(5, ["--auth", "required"]);
+  await page.goto(`${at}#/cluster?part=members`);
+  await act({ title: "Add a node", values: { Address: address }, previews: "It gets its share", says: "Node 5 was added." });
+  await page.getByRole("link", { name: "Events" }).click();
+  await rowOf("Events", "The setting query-timeout is now 45.").or(rowOf("Events", "The setting load-allow has changed.")).first().waitFor();
+  await rowOf("Events", "Node 5 has joined the cluster.").waitFor({ timeout: 25_000 });
+  await accessible(page);
+});
+
 test("a user without the rights can change nothing", async () => {
   await ask("PUT", "/users/otto", JSON.stringify({ role: "operator", password }));
   page = await open("#/manage", { at, width: 360, height: 740 });
@@ -207,7 +217,7 @@ test("a user without the rights can change nothing", async () => {
   // The node decides, and not the page, which still believes in the old role.
   await page.goto(`${at}#/cluster?part=members`);
   await begin("Drain node 1");
-  await dialog().getByText("It keeps its replicas").waitFor();
+  await dialog().getByText("It keeps its data").waitFor();
   await ask("PUT", "/users/otto", JSON.stringify({ role: "reader" }));
   await press("Drain");
   await dialog().getByRole("alert").getByText("operate").waitFor();
@@ -216,8 +226,22 @@ test("a user without the rights can change nothing", async () => {
   await page.reload();
   assert.ok(await page.getByRole("button", { name: "Drain node 1" }).isDisabled());
   assert.ok(await page.getByRole("button", { name: "Decommission node 1" }).isDisabled());
+  assert.ok(await page.getByRole("button", { name: "Add a node" }).isDisabled());
   await page.goto(`${at}#/cluster?part=shard&id=2`);
-  assert.ok(await page.getByRole("button", { name: "Split shard 2" }).isDisabled());
+  for (const name of [/^Split shard/, /^Merge with/, /^Move the replica/]) assert.ok(await page.getByRole("button", { name }).first().isDisabled());
+  for (const part of ["doctor", "queries", "events", "log"]) {
+    await page.goto(`${at}#/cluster?part=${part}`);
+    await page.getByText("This needs the right operate.").first().waitFor();
+  }
+  const actions = ["POST /nodes/2/drain", "DELETE /nodes/2/drain", "POST /nodes/2/decommission", "DELETE /nodes/2/decommission", "POST /members?add=9@127.0.0.1:1",
+    "DELETE /members/changes/1", "POST /shards/1/split", "POST /shards/1/merge?with=2", "POST /shards/1/move?from=1&to=2", "POST /balance/pause", "POST /balance/resume",
+    "DELETE /balance/moves/1", "DELETE /nodes/2/queries/1", "POST /upgrade", "PUT /settings/query-timeout", "DELETE /settings/load-allow", "PUT /users/x", "PUT /groups/x",
+    "PUT /tokens/x", "POST /users/otto/grants", "PUT /repositories/ds/namespaces/x", "POST /shards/1/split?dry-run=true"];
+  const statuses = await page.evaluate(async (all) => {
+    const headers = { "quadraft-csrf": (await (await fetch("/whoami")).json()).csrf };
+    return Promise.all(all.map(async (one) => `${one} ${(await fetch(one.split(" ")[1], { method: one.split(" ")[0], headers, body: one.endsWith("/grants") ? "allow read default" : undefined })).status}`));
+  }, actions);
+  assert.deepEqual(statuses, actions.map((one) => `${one} 403`));
   await page.goto(`${at}#/manage?part=prefixes`);
   assert.ok(await page.getByRole("button", { name: "Add a prefix" }).isDisabled());
 });
@@ -230,10 +254,10 @@ test("an upgrade is finalized once every node runs the new program", { skip: !re
   await upgrade(2);
   page = await open("#/manage?part=upgrade", { at: await old.console(1) });
   await begin("Finalize the upgrade");
-  await dialog().getByText("Node 3 is not known to run the new program.").waitFor();
+  await dialog().getByRole("alert").getByText(/node 3/i).waitFor();
   await press("Cancel");
   await upgrade(3);
   await page.waitForFunction(() => document.querySelector("table") && !document.querySelector("tr.marked"), undefined, { timeout: 20_000 });
-  await act({ title: "Finalize the upgrade", previews: "This cannot be undone", verb: "Finalize", says: "The upgrade is finalized." });
+  await act({ title: "Finalize the upgrade", previews: "No node can return to an older program", verb: "Finalize", says: "The upgrade is finalized." });
   assert.equal((await (await fetch(`${old.http(1)}/upgrade`)).json()).finalized, true);
 });

@@ -102,7 +102,7 @@ export async function startSimulator(more = []) {
   return { http, console: () => consoleOver(http, join(folder, "console.log")) };
 }
 
-// `founder` is the program of the first start, such as an earlier release.
+// `founder` is the program of the first start, such as an earlier release. In `more`, {node} stands for the node's number.
 export async function startNodes(count, more = [], founder = program) {
   assert.ok(program, "QUADRAFT has to name the program");
   const folder = await newFolder();
@@ -114,7 +114,7 @@ export async function startNodes(count, more = [], founder = program) {
   const http = (node) => `http://127.0.0.1:${ports[count + node - 1]}`;
   const data = (node) => join(folder, `data${node}`);
   const begin = (node, command = program) => {
-    const parts = ["start", "--node", node, "--peers", peers, "--http", new URL(http(node)).host, "--data", data(node), ...shards, ...more];
+    const parts = ["start", "--node", node, "--peers", peers, "--http", new URL(http(node)).host, "--data", data(node), ...shards, ...more.map((flag) => flag.replace("{node}", node))];
     running.set(node, run(command, parts.map(String), openSync(join(folder, `${node}.log`), "a")));
   };
   const ready = (node) => answers(`${http(node)}/readyz`, running.get(node), join(folder, `${node}.log`));
@@ -125,6 +125,14 @@ export async function startNodes(count, more = [], founder = program) {
     data,
     firstToken: () => firstTokenIn(numbers.map(data)),
     start: (node) => (begin(node), ready(node)),
+    // Starts a node that waits to be added, and returns its address.
+    async startJoiner(node, flags) {
+      const [peer, client] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+      const parts = ["start", "--node", node, "--join", "--listen", peer, "--http", client, "--data", data(node), ...flags];
+      const log = join(folder, `${node}.log`);
+      await answers(`http://${client}/livez`, run(program, parts.map(String), openSync(log, "a")), log);
+      return peer;
+    },
     kill: (node) => ended(running.get(node)),
     console: (node) => consoleOver(http(node), join(folder, `console${node}.log`)),
   };

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { before, test } from "node:test";
-import { accessible, base, open, shot } from "./harness.mjs";
+import { accessible, base, open, overlapsIn, shot } from "./harness.mjs";
 
 const graph = "http://query.test/people";
 const people = `
@@ -212,16 +212,27 @@ test("an answer leaves as text, as a file and as a command", async () => {
   assert.equal(execFileSync("bash", ["-c", `${await copied(page)} -s`], { encoding: "utf8" }), csv);
 });
 
+test("the labels of a picture with many things do not overlap", async () => {
+  const page = await open("#/query");
+  const pairs = Array.from({ length: 55 }, (_, i) => `(<urn:test:a-thing-with-a-name:${i}> <urn:test:a-thing-with-a-name:${(i * i) % 9}>)`);
+  await run(page, `CONSTRUCT { ?s <urn:test:p> ?o } { VALUES (?s ?o) { ${pairs.join(" ")} } }`);
+  await page.waitForFunction(() => document.querySelector(".q-picture")?._cyreg?.cy.nodes().length === 55);
+  await shot(page, "query-graph-large");
+  assert.deepEqual(await overlapsIn(page.locator(".q-picture")), []);
+});
+
 test("the plan says how the node did it", async () => {
   const page = await open("#/query");
   await write(page, names);
   await button(page, "Plan").click();
   const plan = page.getByRole("region", { name: "Plan", exact: true });
+  await plan.getByRole("region", { name: "Tree of the plan" }).getByText(/foaf:name/).first().waitFor();
+  await shot(page, "query-plan");
+  await accessible(page);
+  await button(page, "Picture").click();
   const picture = plan.getByRole("img");
   await picture.waitFor();
   await page.waitForFunction((image) => image.naturalWidth > 0, await picture.elementHandle());
-  await shot(page, "query-plan");
-  await accessible(page);
   await button(page, "Text").click();
   await plan.getByLabel("Text of the plan").getByText(/foaf|name/).waitFor();
   await shot(page, "query-plan-text");

@@ -73,6 +73,17 @@ test("an elastic cluster shows where its shards lie, and why a move waits", asyn
   await map.getByText("leader", { exact: true }).nth(5).waitFor();
   assert.equal(await map.getByText("replica", { exact: true }).count(), 12);
 
+  // A plan has a row for each shard of a fragment, which begins folded.
+  const planned = await open(`#/query?query=${encodeURIComponent("SELECT (COUNT(*) AS ?n) { ?s <urn:test:p> ?o }")}`, { at: await elastic.console(1) });
+  await planned.getByRole("button", { name: "Plan", exact: true }).click();
+  const tree = planned.getByRole("region", { name: "Tree of the plan" });
+  const fragment = tree.locator("summary").filter({ hasText: /in the slowest/ });
+  await fragment.waitFor();
+  assert.equal(await tree.getByText(/on node \d/).first().isVisible(), false);
+  await fragment.click();
+  await tree.getByText(/on node \d/).first().waitFor();
+  await planned.close();
+
   await ask(elastic, "POST", "/balance/pause?kind=decommission");
   await ask(elastic, "POST", "/nodes/4/decommission");
   await page.getByRole("table", { name: "Moves that wait" }).getByText(/paused/).waitFor();

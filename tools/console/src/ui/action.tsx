@@ -13,6 +13,8 @@ import { messageOf, Notice } from "./notice";
 
 export interface Preview {
   effects: string[];
+  // These say what the user may not intend.
+  warnings?: string[];
   // While there is any of these, the change cannot be confirmed.
   blockers?: string[];
 }
@@ -117,11 +119,14 @@ function ActionDialog({ action }: { action: Action }) {
   );
 }
 
-function PreviewText({ preview: { effects, blockers = [] } }: { preview: Preview }) {
+function PreviewText({ preview: { effects, warnings = [], blockers = [] } }: { preview: Preview }) {
   return (
     <div role="status">
       <p class="soft">Nothing has been changed yet.</p>
-      <ul>{effects.map((effect) => <li key={effect}>{effect}</li>)}</ul>
+      <ul>
+        {effects.map((effect) => <li key={effect}>{effect}</li>)}
+        {warnings.map((warning) => <li key={warning}><strong>Warning:</strong> {warning}</li>)}
+      </ul>
       {blockers.length > 0 && <Notice kind="error">This cannot be done now:{blockers.map((blocker) => `\n${blocker}`)}</Notice>}
     </div>
   );

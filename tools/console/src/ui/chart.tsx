@@ -22,7 +22,7 @@ export interface ChartProps {
 const height = 130;
 const colours = ["--accent", "--iri", "--literal", "--soft"];
 const dashes = [[], [6, 3], [2, 3], [10, 3, 2, 3]]; // Lines differ without their colours, too.
-const look = (i: number) => ({ colour: colours[i % colours.length]!, dash: dashes[i % dashes.length]! });
+const look = (i: number) => ({ colour: colours[i % colours.length]!, dash: dashes[(i + Math.floor(i / colours.length)) % dashes.length]! });
 
 export function Chart({ title, span, times, lines, format }: ChartProps) {
   const place = useRef<HTMLDivElement>(null);

@@ -12,3 +12,8 @@ export function Notice({ kind = "info", children }: { kind?: "info" | "error" | 
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
+
+// Shows a node's message, in which commands stand between backquotes.
+export function Sentences({ text }: { text: string }) {
+  return <>{text.split(/`([^`]+)`/).map((part, at) => (at % 2 === 1 ? <code key={at}>{part}</code> : part))}</>;
+}

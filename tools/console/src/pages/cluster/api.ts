@@ -98,6 +98,7 @@ export interface Move {
 export interface PlacedNode {
   node: number;
   state: string;
+  region?: string;
   zone: string;
   replicas: number;
   bytes: number;
@@ -127,7 +128,18 @@ export interface Placement {
   balance: Balance;
 }
 
+// A page about all members names those whose part is missing.
+export interface OfAllNodes {
+  unknown: { node: number; error: string }[];
+}
+
+export interface Queries<T> extends OfAllNodes {
+  queries: T[];
+  omitted: number;
+}
+
 export interface RunningQuery {
+  node: number;
   id: number;
   ms: number;
   rows?: number; // These four are only for a user who may read every graph.
@@ -138,6 +150,7 @@ export interface RunningQuery {
 }
 
 export interface SlowQuery {
+  node: number;
   ended: number;
   ms: number;
   rows?: number;
@@ -156,6 +169,9 @@ export interface LongTask {
   total?: number; // An estimate; without `done`, what remains.
   unit: string;
   started?: number;
+  // A change of the members has these.
+  id?: number;
+  cancellable?: boolean;
 }
 
 const timeoutMs = 1500; // A node that says nothing for so long is not asked for longer: the next question may be luckier.

@@ -1,45 +1,50 @@
-// What this node has measured, in the last hour, six hours or day.
+// What all nodes, or one of them, have measured in the last hour, six hours or day.
 import { useMemo } from "preact/hooks";
-import { linkTo } from "../../router";
+import { go, linkTo } from "../../router";
 import { Chart } from "../../ui/chart";
 import { usePoll } from "../../ui/poll";
 import { ask, type Cluster } from "./api";
-import { chartsOf, names } from "./charts_table";
-import { Missing, Waiting } from "./missing";
-import { timesOf, type History } from "./series";
+import { chartsOf, namesOf, timesOf, topics, type History } from "./charts_table";
+import { Missing, Unanswered, Waiting } from "./missing";
+import { NodeChoice } from "./node_choice";
 
 const spans = [
-  { hours: "1", title: "Last hour", everyMs: 10_000 },
-  { hours: "6", title: "6 hours", everyMs: 30_000 },
+  { hours: "0.25", title: "15 minutes", everyMs: 10_000 },
+  { hours: "1", title: "Hour", everyMs: 15_000 },
+  { hours: "6", title: "6 hours", everyMs: 60_000 },
   { hours: "24", title: "Day", everyMs: 60_000 },
 ];
-const narrowest = 600; // Seconds that a chart is wide at least.
-const timeoutMs = 10_000; // A day of all of them is a megabyte.
+const timeoutMs = 15_000;
+const narrowest = 240; // A chart is at least so many seconds wide.
 
-export function Charts({ cluster, hours }: { cluster: Cluster | undefined; hours: string | undefined }) {
-  const span = spans.find((one) => one.hours === hours) ?? spans[0]!;
-  const path = `/metrics/history?seconds=${Number(span.hours) * 3600}&names=${names.join(",")}`;
-  const { value, error } = usePoll((ended) => ask<History>(path, ended, timeoutMs), span.everyMs, [path]);
+export function Charts({ cluster, params }: { cluster: Cluster | undefined; params: Record<string, string> }) {
+  const span = spans.find(({ hours }) => hours === params["hours"]) ?? spans[0]!;
+  const chosen = topics.find(({ topic }) => topic === params["topic"]) ?? topics[0]!;
+  const node = Number(params["node"]) || 0;
+  const seconds = Number(span.hours) * 3600;
+  const path = `/cluster/history?seconds=${seconds}&names=${namesOf(chosen.rows).join(",")}${node ? `&node=${node}` : ""}`;
+  const { value, error } = usePoll(async (ended) => ({ path, history: await ask<History>(path, ended, timeoutMs) }), span.everyMs, [path]);
+  const history = value?.path === path ? value.history : undefined;
+  const times = useMemo(() => (history ? timesOf(history) : []), [history]);
+  const charts = useMemo(() => (history ? chartsOf(chosen.rows, history) : []), [history]);
+  // A young cluster has less than was asked for.
+  const first = Math.min(...(history?.series ?? []).map(({ values }) => values.findIndex((one) => one !== null)).filter((at) => at >= 0));
+  const width = Math.min(seconds, Math.max(narrowest, (times.at(-1) ?? 0) - (times[first] ?? 0)));
+  const choice = (name: string, one: string, title: string, current: boolean) => (
+    <a key={one} href={linkTo("cluster", { ...params, [name]: one })} aria-current={current ? "true" : undefined}>{title}</a>
+  );
   return (
     <section aria-labelledby="charts">
       <div class="row">
-        <h2 id="charts">{cluster ? `What node ${cluster.node} measured` : "What this node measured"}</h2>
-        <nav aria-label="Time" class="choice">
-          {spans.map((one) => (
-            <a key={one.hours} href={linkTo("cluster", { part: "charts", hours: one.hours })} aria-current={one === span ? "true" : undefined}>{one.title}</a>
-          ))}
+        <h2 id="charts">Charts</h2>
+        <NodeChoice label="of" cluster={cluster} node={node} all choose={(one) => go("cluster", { ...params, node: String(one) })} />
+        <nav aria-label="Topic" class="choice">
+          {topics.filter(({ elastic }) => !elastic || cluster?.elastic).map((one) => choice("topic", one.topic, one.title, one === chosen))}
         </nav>
+        <nav aria-label="Time" class="choice">{spans.map((one) => choice("hours", one.hours, one.title, one === span))}</nav>
       </div>
-      {error ? <Missing what="charts" error={error} /> : null}
-      {value ? <All history={value} span={Number(span.hours) * 3600} /> : error ? null : <Waiting />}
+      {error ? <Missing what="charts" error={error} /> : !history ? <Waiting /> : <Unanswered page={history} />}
+      <div class="charts">{charts.map((one) => <Chart key={one.title} span={width} times={times} {...one} />)}</div>
     </section>
   );
-}
-
-function All({ history, span }: { history: History; span: number }) {
-  const times = useMemo(() => timesOf(history), [history]);
-  const charts = useMemo(() => chartsOf(history), [history]);
-  const measured = (times.at(-1) ?? 0) - (times[0] ?? 0); // A young node has less than was asked for.
-  const width = Math.min(span, Math.max(narrowest, measured));
-  return <div class="charts">{charts.map((one) => <Chart key={one.title} span={width} times={times} {...one} />)}</div>;
 }

@@ -1,80 +1,104 @@
 // The charts and the metrics (docs/metrics.md) that they are made of. A new chart is a row here.
 import type { Line } from "../../ui/chart";
 import { bytes, count, duration } from "../../ui/format";
-import { mean, perSecond, type History, type Values } from "./series";
+import type { OfAllNodes } from "./api";
 
-type Kind = "value" | "rate" | "mean"; // `mean`: of a histogram, in seconds.
-interface Row {
-  title: string;
-  format: (value: number) => string;
-  lines: { label: string; metric: string; kind: Kind }[];
+type Statistic = "sum" | "rate" | "max" | "busy" | "p50" | "p90" | "p99";
+
+export interface History extends OfAllNodes {
+  step_s: number;
+  end: number;
+  series: { name: string; labels: Record<string, string>; statistic: Statistic; values: Line["values"] }[];
 }
+
+// A metric with labels has a line for each of their values, which follow its label here.
+type Source = [label: string, metric: string, statistic: Statistic];
+type Row = [title: string, format: (value: number) => string, sources: Source[]];
 
 const few = (value: number) => (value >= 100 ? count(Math.round(value)) : String(Number(value.toPrecision(2))));
 const seconds = (value: number) => (value < 0.01 ? `${few(value * 1000)} ms` : duration(value * 1000));
+const percent = (value: number) => `${few(100 * value)} %`;
+const percentiles = (metric: string): Source[] => (["p50", "p90", "p99"] as const).map((one) => [one, `quadraft_${metric}_seconds`, one]);
+const rate = (label: string, metric: string): Source => [label, `quadraft_${metric}_total`, "rate"];
+// Every node reports the figures of the cluster, so their sum would count them many times.
+const highest = (label: string, metric: string): Source => [label, `quadraft_${metric}`, "max"];
 
-const rows: Row[] = [
-  { title: "Queries a second", format: few, lines: [{ label: "queries", metric: "quadraft_queries_total", kind: "rate" }] },
-  { title: "Updates a second", format: few, lines: [{ label: "updates", metric: "quadraft_update_duration_seconds", kind: "rate" }] },
+export const topics: { topic: string; title: string; elastic?: boolean; rows: Row[] }[] = [
   {
-    title: "Mean time of queries and updates",
-    format: seconds,
-    lines: [
-      { label: "queries", metric: "quadraft_query_duration_seconds", kind: "mean" },
-      { label: "updates", metric: "quadraft_update_duration_seconds", kind: "mean" },
+    topic: "requests",
+    title: "Requests",
+    rows: [
+      ["Queries a second", few, [rate("queries", "queries")]],
+      ["Updates a second", few, [["updates", "quadraft_update_duration_seconds", "rate"]]],
+      ["Errors a second", few, [rate("queries", "query_errors"), rate("updates", "update_errors")]],
+      ["Time of queries", seconds, percentiles("query_duration")],
+      ["Time of updates", seconds, percentiles("update_duration")],
+      ["Clients' bytes a second", bytes, [rate("received", "http_received_bytes"), rate("sent", "http_sent_bytes")]],
     ],
   },
   {
-    title: "Errors a second",
-    format: few,
-    lines: [
-      { label: "queries", metric: "quadraft_query_errors_total", kind: "rate" },
-      { label: "updates", metric: "quadraft_update_errors_total", kind: "rate" },
+    topic: "engine",
+    title: "Query engine",
+    rows: [
+      ["Phases of queries, median", seconds, [["", "quadraft_query_phase_duration_seconds", "p50"]]],
+      ["Phases of queries, p99", seconds, [["", "quadraft_query_phase_duration_seconds", "p99"]]],
+      ["Time a second in each phase", seconds, [["", "quadraft_query_phase_duration_seconds", "busy"]]],
+      ["Operators of large plans, median", seconds, [["", "quadraft_query_operator_duration_seconds", "p50"]]],
+      ["Operators of large plans, p99", seconds, [["", "quadraft_query_operator_duration_seconds", "p99"]]],
+      ["Time a second in each operator", seconds, [["", "quadraft_query_operator_duration_seconds", "busy"]]],
     ],
   },
   {
-    title: "Mean time of commits and syncs",
-    format: seconds,
-    lines: [
-      { label: "commit", metric: "quadraft_raft_commit_duration_seconds", kind: "mean" },
-      { label: "sync of the log", metric: "quadraft_log_sync_duration_seconds", kind: "mean" },
+    topic: "replication",
+    title: "Replication",
+    rows: [
+      ["Time of commits", seconds, percentiles("raft_commit_duration")],
+      ["Time of the log's syncs", seconds, percentiles("log_sync_duration")],
+      ["Entries that a follower is behind, at most", few, [highest("behind", "raft_peer_lag_entries")]],
+      ["Adaptive times, at most", seconds, [highest("election timeout", "raft_election_timeout_seconds"), highest("heartbeat", "raft_heartbeat_interval_seconds")]],
+      ["Requests for votes a second", few, [rate("", "raft_vote_requests")]],
+      ["Bytes a second between nodes", bytes, [rate("sent", "peer_sent_bytes")]],
     ],
   },
-  { title: "Followers behind, in entries", format: few, lines: [{ label: "node", metric: "quadraft_raft_peer_lag_entries", kind: "value" }] },
-  { title: "Processors in use", format: few, lines: [{ label: "processors", metric: "process_cpu_seconds_total", kind: "rate" }] },
   {
-    title: "Memory",
-    format: bytes,
-    lines: [
-      { label: "all", metric: "process_resident_memory_bytes", kind: "value" },
-      { label: "queries", metric: "quadraft_queries_memory_bytes", kind: "value" },
+    topic: "resources",
+    title: "Resources",
+    rows: [
+      ["Processors in use", few, [["all nodes", "process_cpu_seconds_total", "rate"], ["busiest node", "process_cpu_seconds_total", "max"]]],
+      ["Load of the busiest node", percent, [highest("load", "processor_share")]],
+      ["Memory", bytes, [["all", "process_resident_memory_bytes", "sum"], ["queries", "quadraft_queries_memory_bytes", "sum"], ["largest node", "process_resident_memory_bytes", "max"]]],
+      ["Disk free", bytes, [["free", "quadraft_disk_free_bytes", "sum"]]],
+      ["Bytes written a second", bytes, [rate("", "disk_written_bytes")]],
+      ["Bytes read a second", bytes, [rate("", "disk_read_bytes")]],
     ],
   },
-  { title: "Disk free", format: bytes, lines: [{ label: "free", metric: "quadraft_disk_free_bytes", kind: "value" }] },
+  {
+    topic: "shards",
+    title: "Shards",
+    elastic: true,
+    rows: [
+      ["Shards", few, [highest("shards", "cluster_shards")]],
+      ["Shards in trouble", few, [highest("no majority", "cluster_shards_without_majority"), highest("under-replicated", "cluster_shards_under_replicated")]],
+      ["Moves, splits and merges", few, [highest("moves", "cluster_moves_running"), highest("splits and merges", "cluster_cuts_running"), highest("waiting", "cluster_moves_waiting")]],
+      ["Nodes", few, [highest("present", "cluster_nodes"), highest("wanted", "cluster_nodes_wanted")]],
+      ["Size of all stores", bytes, [["stores", "quadraft_kv_size_bytes", "sum"]]],
+    ],
+  },
 ];
 
-const parts = ({ metric, kind }: Row["lines"][number]) =>
-  kind === "mean" ? [`${metric}_sum`, `${metric}_count`] : metric.endsWith("_seconds") ? [`${metric}_count`] : [metric];
-export const names = [...new Set(rows.flatMap(({ lines }) => lines.flatMap(parts)))];
-
-export function chartsOf(history: History): { title: string; format: Row["format"]; lines: Line[] }[] {
-  return rows.map(({ title, format, lines }) => ({
-    title,
-    format,
-    lines: lines.flatMap((line) => {
-      const [first = "", second = ""] = parts(line);
-      return history.series
-        .filter(({ name }) => name === first)
-        .map(({ values, labels }) => ({
-          label: labels?.["peer"] ? `node ${labels["peer"]}` : line.label,
-          values: shown(line.kind, values, history, second),
-        }));
-    }),
-  }));
+export function namesOf(rows: Row[]): string[] {
+  return [...new Set(rows.flatMap(([, , sources]) => sources.map(([, metric]) => metric)))];
 }
 
-function shown(kind: Kind, values: Values, history: History, second: string): Values {
-  if (kind === "value") return values;
-  if (kind === "rate") return perSecond(values, history.step_s);
-  return mean(values, history.series.find(({ name }) => name === second)?.values ?? []);
+export function timesOf({ series, end, step_s: step }: History): number[] {
+  const length = Math.max(0, ...series.map(({ values }) => values.length));
+  return Array.from({ length }, (_, i) => end - (length - 1 - i) * step);
+}
+
+export function chartsOf(rows: Row[], history: History): { title: string; format: Row[1]; lines: Line[] }[] {
+  const linesOf = ([label, metric, wanted]: Source): Line[] =>
+    history.series
+      .filter(({ name, statistic }) => name === metric && statistic === wanted)
+      .map(({ labels, values }) => ({ label: [label, ...Object.values(labels)].join(" ").trim(), values }));
+  return rows.map(([title, format, sources]) => ({ title, format, lines: sources.flatMap(linesOf) }));
 }

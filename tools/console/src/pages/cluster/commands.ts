@@ -1,6 +1,6 @@
 // Shell commands that change the members (docs/operations.md). What stands in them comes from the cluster and is pasted into somebody's
 // shell, so only addresses that are nothing but addresses go in.
-import type { Cluster, ClusterNode } from "./api";
+import type { Cluster, ClusterNode, PlacedNode } from "./api";
 
 export interface Command {
   what: string;
@@ -22,13 +22,14 @@ function endpoints(cluster: Cluster): string {
   return all.slice(0, endpointsMax).join(",") || "ENDPOINT";
 }
 
-export function forCluster(cluster: Cluster, hasZones: boolean): Command[] {
+export function forCluster(cluster: Cluster, placed: PlacedNode[]): Command[] {
+  const where = `${placed.some(({ region }) => region) ? " --region REGION" : ""}${placed.some(({ zone }) => zone) ? " --zone ZONE" : ""}`;
   const e = endpoints(cluster);
   const next = Math.max(...cluster.nodes.map(({ node }) => node)) + 1;
   const note = cluster.elastic ? "It gets its share of the shards." : "It gets all data, and has no vote until it is promoted.";
   return [
     { what: "List the members", text: `quadraft ${cluster.elastic ? "node" : "member"} list -e ${e}` },
-    { what: `Start a new node ${next}, on its own machine`, text: `quadraft start --node ${next} --join --listen HOST:PORT --http HOST:PORT --data FOLDER${hasZones ? " --zone ZONE" : ""}` },
+    { what: `Start a new node ${next}, on its own machine`, text: `quadraft start --node ${next} --join --listen HOST:PORT --http HOST:PORT --data FOLDER${where}` },
     { what: `Then add it to the cluster`, text: `quadraft member add ${next} HOST:PORT -e ${e}`, note },
   ];
 }

@@ -72,7 +72,7 @@ function placement(balance: Balance): Finding[] {
   for (const { bucket, shard } of balance.hot_buckets)
     found.push({ level: "warn", what: `Bucket ${bucket} of shard ${shard} has too many requests for one node.`, next: "A bucket cannot be split. Spread its requests over more subjects." });
   if (balance.nodes_wanted > balance.nodes)
-    found.push({ level: "warn", what: "The cluster needs more nodes.", next: "Add nodes, or give them larger disks." });
+    found.push({ level: "warn", what: "The cluster needs more nodes.", next: "Its data or its load has outgrown them. The page Capacity says which." });
   return found;
 }
 

@@ -1,11 +1,13 @@
-// Drains and decommissions nodes. The other changes of the members need a shell, so it has their commands.
+// Adds, drains and removes nodes. It also has the commands for all changes of the members.
 import { useState } from "preact/hooks";
 import { who } from "../../api/session";
+import { linkTo } from "../../router";
 import { ActionButton } from "../../ui/action";
 import type { Cluster, ClusterNode, PlacedNode } from "./api";
 import { forCluster, forNode, type Command } from "./commands";
 import { Copy } from "./copy";
-import { decommission, drain, recommission, undrain } from "./placement_actions";
+import { addNode, drain, promote, remove, undrain } from "./member_actions";
+import { decommission, recommission } from "./placement_actions";
 import { consoleAt } from "./text";
 
 export function Members({ cluster, placed }: { cluster: Cluster; placed: PlacedNode[] | undefined }) {
@@ -14,13 +16,17 @@ export function Members({ cluster, placed }: { cluster: Cluster; placed: PlacedN
   const one = cluster.nodes.find(({ node }) => node === chosen) ?? cluster.nodes[0];
   return (
     <section aria-labelledby="members">
-      <h2 id="members">Change the members</h2>
+      <div class="row">
+        <h2 id="members">Change the members</h2>
+        <ActionButton needs="operate" action={addNode(cluster)} />
+        <LeaderLink cluster={cluster} />
+      </div>
       <p class="soft">
-        Run these in a shell. Replace the words in capitals with your own values.
+        The commands are for a shell. Replace the words in capitals with your own values.
         {!cluster.quorum && " Without a quorum the members cannot be changed: start the missing nodes first."}
         {who.value?.rights && !who.value.rights.includes("operate") && " You lack the right operate, which they need."}
       </p>
-      <Commands commands={forCluster(cluster, !!placed?.some(({ zone }) => zone !== ""))} />
+      <Commands commands={forCluster(cluster, placed ?? [])} />
       <div class="row of">
         <label for="member">What to do with</label>
         <select id="member" value={one?.node} onChange={(event) => setChosen(Number(event.currentTarget.value))}>
@@ -33,15 +39,21 @@ export function Members({ cluster, placed }: { cluster: Cluster; placed: PlacedN
   );
 }
 
-// Only a node itself can be asked to drain, so another node has a link to its own console.
+function LeaderLink({ cluster }: { cluster: Cluster }) {
+  const leader = cluster.nodes.find(({ node }) => node === cluster.leader && node !== cluster.node);
+  const there = !cluster.elastic && consoleAt(leader?.http, "#/cluster?part=members");
+  return there ? <a href={there}>Add and remove nodes in the leader's console</a> : null;
+}
+
 function NodeButtons({ one, cluster, placed }: { one: ClusterNode; cluster: Cluster; placed: PlacedNode | undefined }) {
   const { node } = one;
-  const there = node !== cluster.node && one.answers && consoleAt(one.http, "#/cluster?part=members");
   return (
     <>
-      {node === cluster.node && <ActionButton needs="operate" action={one.draining ? undrain(node) : drain(node)} />}
+      {one.answers && <ActionButton needs="operate" action={one.draining ? undrain(node) : drain(node)} />}
       {placed && <ActionButton needs="operate" action={placed.decommissioning ? recommission(node) : decommission(node)} />}
-      {there && <a href={there}>{one.draining ? "Undrain" : "Drain"} it in its own console</a>}
+      {!cluster.elastic && one.votes === false && <ActionButton needs="operate" action={promote(cluster, node)} />}
+      {!cluster.elastic && cluster.nodes.length > 1 && <ActionButton needs="operate" action={remove(cluster, node)} />}
+      {one.answers && <a href={linkTo("cluster", { part: "log", node: String(node) })}>Its log</a>}
     </>
   );
 }

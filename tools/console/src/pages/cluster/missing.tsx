@@ -2,6 +2,8 @@
 import { ApiError } from "../../api/http";
 import type { Right } from "../../api/session";
 import { messageOf } from "../../ui/notice";
+import type { OfAllNodes } from "./api";
+import { nodes } from "./text";
 
 export function Missing({ what, error }: { what: string; error: unknown }) {
   const status = error instanceof ApiError ? error.status : 0;
@@ -19,4 +21,10 @@ export function NeedsRight({ what, right }: { what: string; right: Right }) {
 
 export function Waiting() {
   return <p class="waiting" role="status">Loading…</p>;
+}
+
+export function Unanswered({ page }: { page: OfAllNodes }) {
+  const [first, ...others] = page.unknown;
+  if (!first) return null;
+  return <p class="attention">This is incomplete, because {first.error}.{others.length > 0 && ` It also lacks ${nodes(others.map(({ node }) => node))}.`}</p>;
 }

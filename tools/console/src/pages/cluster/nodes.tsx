@@ -1,10 +1,11 @@
 // Every member: what it does, and what it has left.
 import { useState } from "preact/hooks";
+import { linkTo } from "../../router";
 import { bytes, count } from "../../ui/format";
-import type { Cluster, ClusterNode, Shard } from "./api";
+import type { Cluster, ClusterNode, PlacedNode, Shard } from "./api";
 import { daySeconds, lagMax, renewDays } from "./findings";
 import { Cell, Row, Table } from "./table";
-import { age, capital, consoleAt, day } from "./text";
+import { age, capital, consoleAt, day, placeOf } from "./text";
 
 const columns = [
   { title: "Node" }, { title: "State" }, { title: "Behind", number: true }, { title: "Queries", number: true },
@@ -12,24 +13,35 @@ const columns = [
 ];
 const certified = [...columns, { title: "Certificates end" }]; // Without TLS there are none.
 
-export function Nodes({ cluster, shards }: { cluster: Cluster; shards: Shard[] }) {
+const foldedRows = 12; // A larger cluster shows only so many nodes at first, with those in trouble at the top.
+
+const isLow = ({ disk }: ClusterNode) => !!disk && (!!disk.read_only || (disk.free_bytes ?? Infinity) < (disk.total_bytes ?? 0) / 10);
+const troubleOf = (one: ClusterNode) => (!one.answers ? 2 : Number(isLow(one) || (one.lag ?? 0) > lagMax || !!one.draining));
+
+export function Nodes({ cluster, shards, placed }: { cluster: Cluster; shards: Shard[]; placed: PlacedNode[] }) {
   const [opened, setOpened] = useState<number>();
+  const [unfolded, setUnfolded] = useState(false);
+  const many = cluster.nodes.length > foldedRows;
+  const rows = many && !unfolded ? [...cluster.nodes].sort((a, b) => troubleOf(b) - troubleOf(a)).slice(0, foldedRows) : cluster.nodes;
+  const places = new Map(placed.map((one) => [one.node, placeOf(one)]));
   const shown = cluster.nodes.some((one) => one.certificates?.length) ? certified : columns;
   const toggle = (node: number) => setOpened(opened === node ? undefined : node);
   return (
     <section aria-labelledby="nodes">
       <h2 id="nodes">Nodes</h2>
       <Table label="Nodes" columns={shown}>
-        {cluster.nodes.map((one) => (
-          <NodeRow key={one.node} one={one} cluster={cluster} shards={shards} columns={shown.length} opened={opened === one.node} toggle={() => toggle(one.node)} />
+        {rows.map((one) => (
+          <NodeRow key={one.node} one={one} place={places.get(one.node)} cluster={cluster} shards={shards} columns={shown.length} opened={opened === one.node} toggle={() => toggle(one.node)} />
         ))}
       </Table>
+      {many && <p><button onClick={() => setUnfolded(!unfolded)}>{unfolded ? `Show only ${foldedRows} nodes` : `Show all ${cluster.nodes.length} nodes`}</button></p>}
     </section>
   );
 }
 
 interface RowProps {
   one: ClusterNode;
+  place: string | undefined;
   cluster: Cluster;
   shards: Shard[];
   columns: number;
@@ -37,16 +49,16 @@ interface RowProps {
   toggle: () => void;
 }
 
-function NodeRow({ one, cluster, shards, columns: all, opened, toggle }: RowProps) {
+function NodeRow({ one, place, cluster, shards, columns: all, opened, toggle }: RowProps) {
   const { node, answers, disk, certificates = [] } = one;
   const next = certificates.reduce<number | undefined>((least, { ends }) => Math.min(least ?? ends, ends), undefined);
-  const low = !!disk && (!!disk.read_only || (disk.free_bytes ?? Infinity) < (disk.total_bytes ?? 0) / 10);
   return (
     <>
       <Row marked={!answers}>
         <Cell>
           <button class="quiet opens" aria-expanded={opened} onClick={toggle}>Node {node}</button>
-          {node === cluster.node && <span class="soft"> this one</span>}
+          {place && <small class="soft breaks"> <bdi>{place}</bdi></small>}
+          {node === cluster.node && <span class="soft"> (this one)</span>}
         </Cell>
         <Cell>{stateOf(one, cluster, shards)}</Cell>
         {answers ? (
@@ -55,7 +67,7 @@ function NodeRow({ one, cluster, shards, columns: all, opened, toggle }: RowProp
             <Cell title="Queries" number>{one.queries_running ?? "–"}</Cell>
             <Cell title="Memory" number>{one.memory_bytes === undefined ? "–" : bytes(one.memory_bytes)}</Cell>
             <Cell title="Disk free" number>
-              <Marked when={low}>{disk?.free_bytes === undefined ? "–" : bytes(disk.free_bytes)}</Marked>
+              <Marked when={isLow(one)}>{disk?.free_bytes === undefined ? "–" : bytes(disk.free_bytes)}</Marked>
             </Cell>
             <Cell title="Up" number>{one.uptime_s === undefined ? "–" : age(one.uptime_s)}</Cell>
             <Cell title="Version">{one.version ?? "–"}</Cell>
@@ -101,6 +113,7 @@ function Details({ one }: { one: ClusterNode }) {
   const facts: [string, unknown][] = [
     ["Other nodes reach it at", one.address],
     ["Clients reach it at", place ? <a href={place}>{one.http}</a> : one.http],
+    ["See also", <><a href={linkTo("cluster", { part: "charts", node: String(one.node) })}>its charts</a>, <a href={linkTo("cluster", { part: "log", node: String(one.node) })}>its log</a></>],
     ["Commit of its program", one.commit],
     ["Term", one.term],
     ["Committed up to", one.commit_index === undefined ? undefined : count(one.commit_index)],

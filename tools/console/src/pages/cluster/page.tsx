@@ -1,5 +1,5 @@
 // How the cluster is. It asks nothing that needs a quorum, and each part goes on when another has no answer.
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { may } from "../../api/session";
 import { linkTo, place } from "../../router";
 import { ActionHost } from "../../ui/action";
@@ -8,8 +8,12 @@ import { Alerts } from "./alerts";
 import type { AlertList } from "./alerts_api";
 import { ask, type Balance, type Cluster, type PlacedNode, type Placement, type Shard } from "./api";
 import { Applications } from "./applications";
+import { Capacity } from "./capacity";
 import { Charts } from "./charts";
 import "./cluster.css";
+import { Doctor, doctorEveryMs, FirstFinding, type Diagnosis } from "./doctor";
+import { Events } from "./events";
+import { Log } from "./log";
 import { Members } from "./members";
 import { Nodes } from "./nodes";
 import { Moves, ShardMap } from "./placement";
@@ -25,11 +29,15 @@ import { Verdict, type Seen } from "./verdict";
 
 const parts = [
   { part: "nodes", title: "Nodes" },
+  { part: "doctor", title: "Doctor" },
   { part: "alerts", title: "Alerts" },
   { part: "queries", title: "Queries" },
   { part: "applications", title: "Applications" },
   { part: "protection", title: "Protection" },
   { part: "charts", title: "Charts" },
+  { part: "capacity", title: "Capacity" },
+  { part: "events", title: "Events" },
+  { part: "log", title: "Log" },
   { part: "members", title: "Members" },
 ];
 const everyMs = 1000;
@@ -42,6 +50,9 @@ const placementTimeoutMs = 4000; // A node of an elastic cluster asks the leader
 // A cluster with more nodes or shards than these gets a list of its shards instead of a map.
 const mapNodesMax = 12;
 const mapShardsMax = 64;
+// Each question makes the node ask all others, so the page asks once a second for so many nodes, and less often for more.
+const nodesAtFullPace = 12;
+const doctorTimeoutMs = 15_000;
 const firstGroup = 1; // Its leader is the cluster's.
 
 async function look(ended: AbortSignal): Promise<Seen> {
@@ -59,10 +70,13 @@ async function lookAtPlacement(ended: AbortSignal): Promise<Placement> {
 
 export default function ClusterPage() {
   const { params } = place.value;
-  const polled = usePoll(look, everyMs);
+  const [slowdown, setSlowdown] = useState(1);
+  const polled = usePoll(look, slowdown * everyMs, [slowdown]);
+  const size = polled.value?.cluster.nodes.length ?? 1;
+  useEffect(() => setSlowdown(Math.ceil(size / nodesAtFullPace)), [size]);
   const elastic = !!polled.value?.cluster.elastic;
-  const { value: shards, error: noShards } = usePoll((ended) => ask<Shard[]>("/shards", ended, elastic ? placementTimeoutMs : undefined), shardsEveryMs, [elastic]);
-  const placed = usePoll(async (ended) => (elastic ? lookAtPlacement(ended) : undefined), everyMs, [elastic]);
+  const { value: shards, error: noShards } = usePoll((ended) => ask<Shard[]>("/shards", ended, elastic ? placementTimeoutMs : undefined), slowdown * shardsEveryMs, [elastic, slowdown]);
+  const placed = usePoll(async (ended) => (elastic ? lookAtPlacement(ended) : undefined), slowdown * everyMs, [elastic, slowdown]);
   const placement = placed.error ? undefined : placed.value;
   const [changes, setChanges] = useState(0);
   // Each refusal is a record of the audit log, so users without the right ask only on the page of the alerts.
@@ -73,6 +87,8 @@ export default function ClusterPage() {
   const cluster = seen.value?.cluster;
   const now = parts.find(({ part }) => part === params["part"]) ?? parts[0]!;
   const part = params["part"] === "shard" && elastic ? "shard" : now.part;
+  const examines = may("operate") && part === "nodes";
+  const doctor = usePoll(async (ended) => (examines ? ask<Diagnosis>("/doctor", ended, doctorTimeoutMs) : undefined), slowdown * doctorEveryMs, [examines, slowdown]);
   const fitsMap = (cluster?.nodes.length ?? 0) <= mapNodesMax && (shards?.length ?? 0) <= mapShardsMax;
   return (
     <div class="cluster">
@@ -89,8 +105,9 @@ export default function ClusterPage() {
       {part === "shard" && cluster && shards && <ShardPage id={Number(params["id"])} cluster={cluster} shards={shards} placement={placement} />}
       {part === "nodes" && (
         <>
+          <FirstFinding diagnosis={doctor.error ? undefined : doctor.value} />
           {cluster && <Summary cluster={cluster} shards={shards} />}
-          {cluster && <Nodes cluster={cluster} shards={(!noShards && shards) || []} />}
+          {cluster && <Nodes cluster={cluster} shards={(!noShards && shards) || []} placed={placement?.nodes ?? []} />}
           {!elastic && shards && shards.length > 1 && <Shards shards={shards} />}
           {elastic && cluster && shards && (fitsMap ? <ShardMap cluster={cluster} shards={shards} placed={placement?.nodes} /> : <ShardList cluster={cluster} shards={shards} />)}
           {placement && <Moves balance={placement.balance} />}
@@ -100,14 +117,18 @@ export default function ClusterPage() {
       {part === "alerts" && <Alerts polled={alerts} refresh={() => setChanges((count) => count + 1)} />}
       {part === "queries" && (
         <>
-          <Queries cluster={cluster} />
+          <Queries everyMs={slowdown * everyMs} />
           <Slow />
         </>
       )}
       {part === "applications" && <Applications />}
       {part === "protection" && <Protection />}
-      {part === "charts" && <Charts cluster={cluster} hours={params["hours"]} />}
-      {part === "members" && cluster && <Members cluster={cluster} placed={placement?.nodes} />}
+      {part === "charts" && <Charts cluster={cluster} params={params} />}
+      {part === "doctor" && <Doctor />}
+      {part === "capacity" && <Capacity />}
+      {part === "events" && <Events before={Number(params["before"]) || 0} />}
+      {part === "log" && cluster && <Log cluster={cluster} node={Number(params["node"]) || cluster.node} />}
+      {part === "members" && cluster && <><Members cluster={cluster} placed={placement?.nodes} /><Tasks /></>}
     </div>
   );
 }

@@ -5,6 +5,7 @@ import type { Balance, Cluster, Cut, Move, PlacedNode, Shard } from "./api";
 import { cancelWork, pauseBalancing, resumeBalancing } from "./placement_actions";
 import { ShardLink } from "./shard_link";
 import { Cell, Row, Table } from "./table";
+import { placeOf } from "./text";
 
 interface Column {
   node: number;
@@ -14,7 +15,7 @@ interface Column {
 
 // Without a leader the zones are unknown, and the members still make the columns.
 function columnsOf(cluster: Cluster, placed: PlacedNode[] | undefined): Column[] {
-  const all: Column[] = placed?.map((one) => ({ node: one.node, zone: one.zone, placed: one })) ?? cluster.nodes.map(({ node }) => ({ node, zone: "" }));
+  const all: Column[] = placed?.map((one) => ({ node: one.node, zone: placeOf(one), placed: one })) ?? cluster.nodes.map(({ node }) => ({ node, zone: "" }));
   return all.sort((a, b) => (a.zone === b.zone ? a.node - b.node : a.zone < b.zone ? -1 : 1));
 }
 
@@ -47,7 +48,7 @@ export function ShardMap({ cluster, shards, placed }: { cluster: Cluster; shards
                 <td colSpan={6} />
                 {zones.map((zone) => (
                   <th key={zone} scope="col" class="zone" colSpan={columns.filter((one) => one.zone === zone).length}>
-                    {zone === "" ? "No zone" : <>Zone <bdi>{zone}</bdi></>}
+                    {zone === "" ? "No zone" : <>{placed?.some(({ region }) => region) ? "" : "Zone "}<bdi>{zone}</bdi></>}
                   </th>
                 ))}
               </tr>

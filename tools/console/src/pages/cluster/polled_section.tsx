@@ -5,7 +5,7 @@ import { usePoll } from "../../ui/poll";
 import { ask } from "./api";
 import { Missing, NeedsRight, Waiting } from "./missing";
 
-const timeoutMs = 5000; // The node asks other nodes for these lists.
+const timeoutMs = 15_000; // The node asks other nodes for these lists, and waits for silent ones.
 
 interface Props<T> {
   id: string;
@@ -21,7 +21,7 @@ interface Props<T> {
 
 export function PolledSection<T>({ id, title, path, everyMs, show, needs, version }: Props<T>) {
   const allowed = !needs || may(needs);
-  const { value, error } = usePoll(async (ended) => (allowed ? ask<T>(path, ended, timeoutMs) : undefined), everyMs, [allowed, version]);
+  const { value, error } = usePoll(async (ended) => (allowed ? ask<T>(path, ended, timeoutMs) : undefined), everyMs, [allowed, version, path]);
   const what = title.toLowerCase();
   return (
     <section aria-labelledby={id}>

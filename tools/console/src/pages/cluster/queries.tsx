@@ -1,55 +1,55 @@
-// What runs on this node, the longest first, and a button that ends it.
+// What runs on all nodes, the longest first, and a button that ends it.
 import { useRef, useState } from "preact/hooks";
 import { ApiError, send } from "../../api/http";
 import { bytes, count, duration } from "../../ui/format";
 import { messageOf } from "../../ui/notice";
-import { usePoll } from "../../ui/poll";
-import { ask, type Cluster, type RunningQuery } from "./api";
-import { Missing, Waiting } from "./missing";
+import type { Queries as Listed, RunningQuery } from "./api";
+import { Unanswered } from "./missing";
+import { PolledSection } from "./polled_section";
 import { Cell, Row, Table } from "./table";
-import { consoleAt } from "./text";
 
 const columns = [
-  { title: "Time", number: true }, { title: "Rows", number: true }, { title: "Memory", number: true }, { title: "On disk", number: true },
-  { title: "Done", number: true }, { title: "Query" }, { title: "Cancel", hidden: true },
+  { title: "Node" }, { title: "Time", number: true }, { title: "Rows", number: true }, { title: "Memory", number: true },
+  { title: "On disk", number: true }, { title: "Done", number: true }, { title: "Query" }, { title: "Cancel", hidden: true },
 ];
 
-export function Queries({ cluster }: { cluster: Cluster | undefined }) {
-  const { value, error } = usePoll((ended) => ask<RunningQuery[]>("/queries", ended), 1000);
+export function Queries({ everyMs }: { everyMs: number }) {
   const [said, setSaid] = useState("");
-  const heading = useRef<HTMLHeadingElement>(null);
-  const cancel = async (id: number) => {
+  const status = useRef<HTMLParagraphElement>(null);
+  const cancel = async ({ node, id }: RunningQuery) => {
     try {
-      await send("DELETE", `/queries/${id}`, { signal: AbortSignal.timeout(5000) });
+      await send("DELETE", `/nodes/${node}/queries/${id}`, { signal: AbortSignal.timeout(10_000) });
       setSaid(`Query ${id} was cancelled.`);
     } catch (failed) {
       setSaid(failed instanceof ApiError && failed.status === 404 ? `Query ${id} had ended already.` : `Query ${id} was not cancelled: ${messageOf(failed)}`);
     }
-    heading.current?.focus(); // The button goes with its row.
+    requestAnimationFrame(() => status.current?.focus()); // The button goes with its row.
   };
-  return (
-    <section aria-labelledby="running">
-      <h2 id="running" ref={heading} tabIndex={-1}>Running on this node</h2>
-      <p role="status" class="said">{said}</p>
-      {error ? <Missing what="running queries" error={error} /> : !value ? <Waiting /> : <Running queries={value} cancel={cancel} />}
-      <Elsewhere cluster={cluster} />
-    </section>
+  const show = (page: Listed<RunningQuery>) => (
+    <>
+      <p role="status" class="said" ref={status} tabIndex={-1}>{said}</p>
+      <Unanswered page={page} />
+      <Running queries={page.queries} cancel={cancel} />
+      {page.omitted > 0 && <p class="soft">{count(page.omitted)} shorter queries are not listed.</p>}
+    </>
   );
+  return <PolledSection id="running" title="Running queries of all nodes" path="/cluster/queries" needs="operate" everyMs={everyMs} show={show} />;
 }
 
-function Running({ queries, cancel }: { queries: RunningQuery[]; cancel: (id: number) => Promise<void> }) {
-  if (queries.length === 0) return <p class="soft">No query runs here now.</p>;
+function Running({ queries, cancel }: { queries: RunningQuery[]; cancel: (query: RunningQuery) => Promise<void> }) {
+  if (queries.length === 0) return <p class="soft">No query runs now.</p>;
   return (
     <Table label="Running queries" columns={columns}>
-      {[...queries].sort((a, b) => b.ms - a.ms).map((one) => (
-        <Row key={one.id}>
+      {queries.map((one) => (
+        <Row key={`${one.node} ${one.id}`}>
+          <Cell title="Node">{one.node}</Cell>
           <Cell title="Time" number>{duration(one.ms)}</Cell>
           <Cell title="Rows" number>{one.rows === undefined ? "–" : count(one.rows)}</Cell>
           <Cell title="Memory" number>{one.memory_bytes === undefined ? "–" : bytes(one.memory_bytes)}</Cell>
           <Cell title="On disk" number>{one.spilled_bytes === undefined ? "–" : bytes(one.spilled_bytes)}</Cell>
           <Cell title="Done" number>{one.progress === undefined ? "–" : `${Math.round(100 * one.progress)} %`}</Cell>
           <Cell wide><QueryText text={one.query} /></Cell>
-          <Cell><button onClick={() => void cancel(one.id)} aria-label={`Cancel query ${one.id}`}>Cancel</button></Cell>
+          <Cell><button onClick={() => void cancel(one)} aria-label={`Cancel query ${one.id} on node ${one.node}`}>Cancel</button></Cell>
         </Row>
       ))}
     </Table>
@@ -65,21 +65,5 @@ export function QueryText({ text }: { text: string }) {
       <summary><code>{line.slice(0, 300)}</code></summary>
       <pre tabIndex={0}>{text}</pre>
     </details>
-  );
-}
-
-function Elsewhere({ cluster }: { cluster: Cluster | undefined }) {
-  const others = (cluster?.nodes ?? []).filter((one) => one.node !== cluster?.node && one.answers && one.queries_running);
-  if (others.length === 0) return null;
-  return (
-    <p class="soft">
-      On other nodes:{" "}
-      {others.map(({ node, http, queries_running: running }, i) => {
-        const place = consoleAt(http, "#/cluster?part=queries");
-        const text = `${running} on node ${node}`;
-        return <span key={node}>{i > 0 && ", "}{place ? <a href={place}>{text}</a> : text}</span>;
-      })}
-      .
-    </p>
   );
 }

@@ -7,7 +7,7 @@ import { roleOf, troubleOf } from "./placement";
 import { mergeShards, moveReplica, splitShard, targetsOf, votersOf } from "./placement_actions";
 import { ShardLink } from "./shard_link";
 import { Cell, Row, Table } from "./table";
-import { clock, day } from "./text";
+import { clock, day, placeOf } from "./text";
 
 export function ShardPage({ id, cluster, shards, placement }: { id: number; cluster: Cluster; shards: Shard[]; placement: Placement | undefined }) {
   const shard = shards.find((one) => one.shard === id);
@@ -54,7 +54,7 @@ function Facts({ shard, cluster }: { shard: Shard; cluster: Cluster }) {
   return <dl class="facts card">{Object.entries(facts).map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>;
 }
 
-const replicaColumns = [{ title: "Node" }, { title: "Role" }, { title: "Zone" }, { title: "State of the node" }, { title: "Actions", hidden: true }];
+const replicaColumns = [{ title: "Node" }, { title: "Role" }, { title: "Place" }, { title: "State of the node" }, { title: "Actions", hidden: true }];
 
 function Replicas({ shard, cluster, placed = [] }: { shard: Shard; cluster: Cluster; placed: PlacedNode[] | undefined }) {
   const holders = cluster.nodes.filter(({ node }) => roleOf(shard, node));
@@ -69,7 +69,7 @@ function Replicas({ shard, cluster, placed = [] }: { shard: Shard; cluster: Clus
             <Row key={node} marked={!answers}>
               <Cell title="Node">{node}</Cell>
               <Cell title="Role">{roleOf(shard, node)}</Cell>
-              <Cell title="Zone"><bdi class="breaks">{known?.zone || "–"}</bdi></Cell>
+              <Cell title="Place"><bdi class="breaks">{(known && placeOf(known)) || "–"}</bdi></Cell>
               <Cell title="State of the node">{answers ? known?.state ?? "live" : <span class="attention">does not answer</span>}</Cell>
               <Cell wide><div class="buttons-cell">{movable && votersOf(shard).includes(node) && <ActionButton needs="operate" action={moveReplica(shard, node, placed)} />}</div></Cell>
             </Row>

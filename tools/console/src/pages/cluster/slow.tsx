@@ -1,28 +1,30 @@
 // The slowest queries of the last hour, with the plans by which they ran.
 import { bytes, count, duration } from "../../ui/format";
-import { usePoll } from "../../ui/poll";
-import { ask, type SlowQuery } from "./api";
-import { Missing, Waiting } from "./missing";
+import type { Queries, SlowQuery } from "./api";
+import { Unanswered } from "./missing";
+import { PolledSection } from "./polled_section";
 import { clock } from "./text";
 
-export function Slow() {
-  const { value, error } = usePoll((ended) => ask<SlowQuery[]>("/queries/slow", ended, 5000), 10_000);
+function show(page: Queries<SlowQuery>) {
   return (
-    <section aria-labelledby="slow">
-      <h2 id="slow">Slowest in the last hour on this node</h2>
-      {error ? <Missing what="the slowest queries" error={error} />
-        : !value ? <Waiting />
-        : value.length === 0 ? <p class="soft">No query was slow.</p>
-        : <ol class="slow">{keyed(value).map(([key, one]) => <li key={key}><One one={one} /></li>)}</ol>}
-    </section>
+    <>
+      <Unanswered page={page} />
+      {page.queries.length === 0 ? <p class="soft">No query was slow.</p>
+        : <ol class="slow">{keyed(page.queries).map(([key, one]) => <li key={key}><One one={one} /></li>)}</ol>}
+      {page.omitted > 0 && <p class="soft">{count(page.omitted)} faster ones are not listed.</p>}
+    </>
   );
+}
+
+export function Slow() {
+  return <PolledSection id="slow" title="Slowest in the last hour on all nodes" path="/cluster/queries/slow?limit=30" needs="operate" everyMs={10_000} show={show} />;
 }
 
 // Answers have no ids, and what somebody has opened has to stay open when others come before it.
 function keyed(queries: SlowQuery[]): [string, SlowQuery][] {
   const seen = new Map<string, number>();
   return queries.map((one) => {
-    const key = `${one.ended} ${one.ms} ${one.query}`;
+    const key = `${one.node} ${one.ended} ${one.ms} ${one.query}`;
     const times = (seen.get(key) ?? 0) + 1;
     seen.set(key, times);
     return [`${key} ${times}`, one];
@@ -31,7 +33,7 @@ function keyed(queries: SlowQuery[]): [string, SlowQuery][] {
 
 function One({ one }: { one: SlowQuery }) {
   const facts = [
-    `ended at ${clock(one.ended)}`,
+    `ended on node ${one.node} at ${clock(one.ended)}`,
     one.rows !== undefined && `${count(one.rows)} ${one.rows === 1 ? "row" : "rows"}`,
     one.memory_bytes !== undefined && `${bytes(one.memory_bytes)} of memory`,
     !!one.spilled_bytes && `${bytes(one.spilled_bytes)} on disk`,

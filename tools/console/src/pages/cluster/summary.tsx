@@ -24,6 +24,7 @@ export function Summary({ cluster: { nodes, health }, shards }: { cluster: Clust
   const figures: [string, string | undefined, boolean?][] = [
     ["Nodes that answer", `${answering} of ${nodes.length}`, answering < nodes.length],
     ["Shards", shards && count(shards.length)],
+    ["Quads", shards?.every(({ reported }) => reported !== false) ? count(sumOf(shards.map(({ quads }) => quads))) : undefined],
     ["Unavailable shards", unavailable?.toString(), !!unavailable],
     ["Under-replicated shards", underReplicated?.toString(), !!underReplicated],
     ["Free on their disks", total > 0 ? `${bytes(free)} of ${bytes(total)}` : undefined],

@@ -1,12 +1,14 @@
 // Long work under way: backups, a restore, snapshots, merges.
+import { ActionButton, changes } from "../../ui/action";
 import { bytes, count } from "../../ui/format";
 import { usePoll } from "../../ui/poll";
 import { ask, type LongTask } from "./api";
+import { cancelChange } from "./member_actions";
 import { Missing, Waiting } from "./missing";
 import { age, capital } from "./text";
 
 export function Tasks() {
-  const { value, error } = usePoll((ended) => ask<{ tasks: LongTask[] }>("/tasks", ended), 5000);
+  const { value, error } = usePoll((ended) => ask<{ tasks: LongTask[] }>("/tasks", ended), 5000, [changes.value]);
   return (
     <section aria-labelledby="tasks">
       <h2 id="tasks">Long tasks</h2>
@@ -26,6 +28,7 @@ function Task({ one }: { one: LongTask }) {
       <span>{capital(title)}</span>
       {total && done !== undefined ? <progress value={done} max={total} aria-label={title} /> : null}
       <small class="soft">{howFar(one)}</small>
+      {one.cancellable && one.id !== undefined && <ActionButton needs="operate" action={cancelChange(one.id)} />}
     </>
   );
 }

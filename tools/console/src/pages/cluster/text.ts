@@ -1,8 +1,16 @@
 // Parts of sentences that several parts of the page need.
+const nodesNamedMax = 12;
+
 export function nodes(numbers: number[]): string {
   const last = numbers.at(-1);
   if (numbers.length < 2) return `node ${last}`;
+  if (numbers.length > nodesNamedMax) return `nodes ${numbers.slice(0, nodesNamedMax - 1).join(", ")} and ${numbers.length - nodesNamedMax + 1} others`;
   return `nodes ${numbers.slice(0, -1).join(", ")} and ${last}`;
+}
+
+// Returns "eu / west-1", or as much of that as the node has named.
+export function placeOf({ region, zone }: { region?: string; zone: string }): string {
+  return [region, zone].filter(Boolean).join(" / ");
 }
 
 export function capital(text: string): string {

@@ -7,7 +7,7 @@ import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import { ApiError } from "../../api/http";
 import type { QueryOptions } from "../../api/sparql";
 import { count, duration } from "../../ui/format";
-import { messageOf } from "../../ui/notice";
+import { messageOf, Sentences } from "../../ui/notice";
 
 const firstTimeoutMs = 10_000;
 const timeoutMsMax = 600_000;
@@ -99,7 +99,7 @@ function Failed<T>({ pages, what }: { pages: Pages<T>; what: string }) {
     <div class="rest failed" role="status">
       {late
         ? `Finding the ${what} takes longer than ${duration(pages.timeoutMs)}. `
-        : `The ${what} could not be read: ${messageOf(pages.error)} `}
+        : <details><summary>The {what} could not be read.</summary><Sentences text={messageOf(pages.error)} /></details>}
       <button onClick={() => pages.again(late ? longer : undefined)}>
         {late ? `Ask again, for up to ${duration(longer)}` : "Ask again"}
       </button>

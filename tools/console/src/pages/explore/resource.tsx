@@ -8,6 +8,7 @@ import { Groups } from "./groups";
 import { holdersOf, type Holders } from "./holders";
 import { best, bestLabel, labelPredicates } from "./labels";
 import { Name } from "./name";
+import { Neighbours } from "./neighbours";
 import { blankNodesOf, type BlankNodes } from "./nested";
 import { Roles, Uses } from "./roles";
 import { queryFor, statements, type Statement } from "./statements";
@@ -59,6 +60,7 @@ export function ResourcePage({ iri }: { iri: string }) {
         </p>
       )}
       {complete && graphs.length === 0 && <p>Nothing is stored about this IRI, and nothing points to it.</p>}
+      {graphs.length > 0 && <Neighbours iri={iri} />}
       <Side title="Its properties" pages={out}>
         <Groups iri={iri} direction="out" first={out} blanks={blanks.rows[0]} oneGraph={oneGraph} />
         {blanks.state === "failed" && <Rest pages={blanks} what="contents of blank nodes" />}

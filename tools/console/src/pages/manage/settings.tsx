@@ -1,5 +1,6 @@
 // Lists this node's settings with their origins, and changes those that hold for the whole cluster.
 import { useState } from "preact/hooks";
+import { dryRun } from "../../api/dry_run";
 import { send } from "../../api/http";
 import { ActionButton, changes, type Action } from "../../ui/action";
 import { ChoiceField, choicesOf, LinesField, textOf, TextField } from "../../ui/fields";
@@ -33,30 +34,14 @@ function fieldOf({ value, type, says }: Setting) {
   return <TextField {...common} hint={`${says} Its type is: ${type}.`} />;
 }
 
-// These values do more than their descriptions say.
-const warnings: Record<string, string> = {
-  "auth=none": "Every client that reaches a node then has full access.",
-  "auth=required": "Every client without a login is then refused.",
-  "encryption=off": "Every node then decrypts its folder.",
-};
-
 function change(setting: Setting): Action {
-  const { name, value, origin } = setting;
+  const { name } = setting;
   const bodyIn = (values: FormData) => textOf(values, "value").split(/\s*\n\s*/).join("\n");
   return {
     verb: "Change",
     title: `Change ${name}`,
     fields: fieldOf(setting),
-    preview: (values) => {
-      const warning = warnings[`${name}=${bodyIn(values)}`];
-      return {
-        effects: [
-          `On this node it is ${shown(bodyOf(value))} now (from: ${origin}).`,
-          `It becomes ${shown(bodyIn(values))} on all nodes, whatever their own flags and files say.`,
-          ...(warning ? [warning] : []),
-        ],
-      };
-    },
+    preview: (values) => dryRun("PUT", `/settings/${name}`, bodyIn(values)),
     run: async (values) => {
       await send("PUT", `/settings/${name}`, { body: bodyIn(values) });
       return `The setting ${name} was changed.`;
@@ -64,17 +49,11 @@ function change(setting: Setting): Action {
   };
 }
 
-function unset({ name, default: preset }: Setting): Action {
-  const warning = warnings[`${name}=${bodyOf(preset)}`];
+function unset({ name }: Setting): Action {
   return {
     verb: "Unset",
     title: `Unset ${name}`,
-    preview: () => ({
-      effects: [
-        `Each node goes back to its own flag or file, or else to the default, which is ${shown(bodyOf(preset))}.`,
-        ...(warning ? [`Mind the default. ${warning}`] : []),
-      ],
-    }),
+    preview: () => dryRun("DELETE", `/settings/${name}`),
     run: async () => {
       await send("DELETE", `/settings/${name}`);
       return `The cluster no longer sets ${name}.`;

@@ -1,7 +1,7 @@
 // Shows which formats the members know, and finalizes an upgrade.
-import { getJson, send } from "../../api/http";
+import { dryRun } from "../../api/dry_run";
+import { send } from "../../api/http";
 import { ActionButton, changes, type Action } from "../../ui/action";
-import type { Cluster } from "../cluster/api";
 import { PolledSection } from "../cluster/polled_section";
 import { Cell, Row, Table } from "../cluster/table";
 
@@ -26,16 +26,7 @@ const columns = [{ title: "Node" }, { title: "Knows formats", number: true }, { 
 const finalize: Action = {
   verb: "Finalize",
   title: "Finalize the upgrade",
-  preview: async () => {
-    const [{ formats, newest, members }, cluster] = await Promise.all([getJson<State>("/upgrade"), getJson<Cluster>("/cluster")]);
-    return {
-      effects: [`The cluster may write the formats ${newest} instead of ${formats}.`, "An older program then refuses the nodes' folders. This cannot be undone, so take a backup first."],
-      blockers: [
-        ...cluster.nodes.filter(({ answers }) => !answers).map(({ node }) => `Node ${node} does not answer. Start it, or remove it.`),
-        ...members.filter(({ speaks }) => speaks < newest).map(({ node }) => `Node ${node} is not known to run the new program.`),
-      ],
-    };
-  },
+  preview: () => dryRun("POST", "/upgrade"),
   run: async () => {
     await send("POST", "/upgrade");
     return "The upgrade is finalized.";

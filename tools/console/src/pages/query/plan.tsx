@@ -2,19 +2,20 @@
 import { useEffect, useState } from "preact/hooks";
 import { send } from "../../api/http";
 import { messageOf, Notice } from "../../ui/notice";
+import { declaredPrefixes } from "../../ui/prefixes";
 import { copyText } from "./copy";
 import { parameters, type Options } from "./options";
+import { PlanTree, type Operator } from "./plan_tree";
 
 export interface PlanRequest {
   text: string;
   options: Options;
   estimate: boolean; // The node plans the query and does not run it.
 }
-type Kind = "svg" | "text";
+type Kind = "json" | "svg" | "text";
 
 export function Plan({ request, close }: { request: PlanRequest; close: () => void }) {
-  // The picture is much wider than a phone, and its numbers stand at the far end.
-  const [kind, setKind] = useState<Kind>(matchMedia("(max-width: 40rem)").matches ? "text" : "svg");
+  const [kind, setKind] = useState<Kind>("json");
   const [answer, setAnswer] = useState<{ kind?: Kind; body?: string; error?: string }>({});
   useEffect(() => {
     const abort = new AbortController();
@@ -39,12 +40,17 @@ export function Plan({ request, close }: { request: PlanRequest; close: () => vo
           {request.estimate ? "The query was not run. These are the planner's estimates." : "The query was run to measure it; its answer is not shown."}
         </span>
         <span class="q-end">
-          <Switch choices={[["svg", "Picture"], ["text", "Text"]]} value={kind} change={setKind} label="Form of the plan" />
+          <Switch choices={[["json", "Tree"], ["svg", "Picture"], ["text", "Text"]]} value={kind} change={setKind} label="Form of the plan" />
           <button class="quiet" onClick={close}>Back to the answer</button>
         </span>
       </div>
       {answer.error && <Notice kind="error">{answer.error}</Notice>}
       {!answer.error && !answer.body && <p class="q-line" role="status">{request.estimate ? "The query is being planned…" : "The query is running…"}</p>}
+      {answer.kind === "json" && (
+        <div class="q-plan" tabIndex={0} role="region" aria-label="Tree of the plan">
+          <PlanTree one={JSON.parse(answer.body!) as Operator} own={declaredPrefixes(request.text)} />
+        </div>
+      )}
       {answer.kind === "svg" && (
         <div class="q-plan" tabIndex={0} role="region" aria-label="Picture of the plan">
           <img src={answer.body} alt="The plan as a picture. Choose “Text” for the same in words." />

@@ -1,0 +1,53 @@
+// A plan as a tree whose branches fold. A fragment begins folded, since it has a row for each shard.
+import { bytes, count } from "../../ui/format";
+import { shorten } from "../../ui/prefixes";
+import type { Prefixes } from "./result/cell";
+
+// The schema Plan of docs/http.md. An estimate has no measurements.
+export interface Operator {
+  operator: string;
+  details: string;
+  expected_rows?: number;
+  rows?: number;
+  ms?: number;
+  own_ms?: number;
+  memory_bytes?: number;
+  spilled_bytes?: number;
+  shard?: number;
+  bytes?: number;
+  children: Operator[];
+}
+
+const time = (ms: number) => `${ms >= 100 ? count(Math.round(ms)) : Number(ms.toPrecision(2))} ms`;
+const shardsOf = ({ children }: Operator) => children.filter(({ shard }) => shard !== undefined);
+
+function figuresOf(one: Operator): string {
+  const shards = shardsOf(one);
+  const expected = one.expected_rows === undefined || one.shard !== undefined ? "" : count(Math.round(one.expected_rows));
+  return [
+    one.rows === undefined ? expected && `${expected} rows expected` : `${count(one.rows)} ${one.rows === 1 ? "row" : "rows"}${expected && ` (${expected} expected)`}`,
+    // The shards work before the other operators do, and beside each other.
+    shards.length > 0
+      ? `${shards.length === 1 ? "one shard" : `${shards.length} shards`}, ${time(Math.max(...shards.map(({ ms = 0 }) => ms)))} in the slowest`
+      : one.rows !== undefined && one.own_ms !== undefined && time(one.own_ms),
+    !!one.memory_bytes && `${bytes(one.memory_bytes)} of memory`,
+    !!one.spilled_bytes && `${bytes(one.spilled_bytes)} on disk`,
+  ].filter(Boolean).join(", ");
+}
+
+export function PlanTree({ one, own }: { one: Operator; own: Prefixes }) {
+  const short = (whole: string, iri: string) => (shorten(iri, own) === iri ? whole : shorten(iri, own));
+  const line = (
+    <span class="q-operator">
+      <span><b>{one.operator}</b> <code>{one.details.replace(/<([^<>\s]+)>/g, short)}</code></span>
+      <span class="soft">{figuresOf(one)}</span>
+    </span>
+  );
+  if (one.children.length === 0) return <div class="q-leaf">{line}</div>;
+  return (
+    <details open={shardsOf(one).length === 0}>
+      <summary>{line}</summary>
+      <div class="q-inputs">{one.children.map((child, at) => <PlanTree key={at} one={child} own={own} />)}</div>
+    </details>
+  );
+}
