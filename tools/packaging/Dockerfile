@@ -1,5 +1,7 @@
+# tools/package builds this with buildah. Docker can build it too:
 # docker build -f tools/packaging/Dockerfile --build-arg DEB=quadraft_0.3.0_amd64.deb .quadraft/packages
-FROM debian:12-slim
+ARG BASE=debian:12-slim
+FROM ${BASE}
 ARG DEB
 COPY ${DEB} /tmp/quadraft.deb
 RUN apt-get update && apt-get install -y --no-install-recommends /tmp/quadraft.deb ca-certificates curl && rm -rf /var/lib/apt/lists/* /tmp/quadraft.deb \

@@ -1,6 +1,6 @@
 #!/bin/bash
 # What an operator does first: a fresh Debian 12, the package installed, a node up, data loaded, a backup, the disk wiped, a restore: the same
-# dataset. Then the tarball, in a folder that has nothing else. Packing and installing take most of the time, so one run of this test
+# dataset. Then the tarball, in a folder that has nothing else, and the container image. Packing and installing take most of the time, so one run of this test
 # goes through the first day twice, with one shard and with three.
 #   package_test.sh QUADRAFT SIMULATOR PACKAGE
 set -euo pipefail
@@ -13,6 +13,7 @@ mkdir -p "$folder"
 export PATH=$PATH:/usr/sbin:/sbin # chroot, and what dpkg looks for.
 [ "$(id -u)" -eq 0 ] || skip "only root can install a package"
 command -v mmdebstrap >/dev/null || skip "mmdebstrap is not installed"
+command -v buildah >/dev/null || skip "buildah is not installed"
 "$package" "$folder/packages" "$quadraft" "$simulator" >/dev/null
 
 # The bare system is fetched once for this machine.
@@ -109,4 +110,20 @@ ready "http://127.0.0.1:${ports[3]}"
 [ "$("$program" query -e "http://127.0.0.1:${ports[3]}" -o csv 'SELECT ?o { ?s ?p ?o }' | tail -n 1 | tr -d '\r')" = 1 ] || fail "the tarball's node has another answer"
 "$program" backup create "$folder/sealed" -e "http://127.0.0.1:${ports[3]}" --backup-key 'pkcs11:token=t;object=o?module-path=/absent.so' 2>"$folder/pkcs11.log" || true
 grep -q 'the module cannot be loaded' "$folder/pkcs11.log" || fail "the tarball's program does not find quadraft-pkcs11"
+
+# The image runs its own entry point and command as its own user, in a network of its own, and keeps its data in the volume.
+builder=(buildah --root "$folder/storage" --runroot "$folder/run" --storage-driver vfs)
+container=$("${builder[@]}" from --quiet "oci-archive:$(ls "$folder"/packages/*.oci.tar)")
+mapfile -t command < <("${builder[@]}" inspect "$container" |
+  python3 -c 'import json, sys; config = json.load(sys.stdin)["OCIv1"]["config"]; print(*config["Entrypoint"], *config["Cmd"], sep="\n")')
+install -d -o 10001 -g 10001 "$folder/volume"
+in_container() { # COMMAND...: runs it beside a node of the image.
+  # shellcheck disable=SC2016
+  unshare --net sh -c 'ip link set lo up && exec "$@"' - "${builder[@]}" run --isolation chroot --volume "$folder/volume:/data" "$container" -- sh -ec \
+    "${command[*]}"' & for _ in $(seq 100); do curl -fs http://127.0.0.1:8001/readyz >/dev/null && break; sleep 0.1; done; "$@"; kill $!; wait $!' - "$@"
+}
+in_container quadraft update 'INSERT DATA { <http://e/a> <http://e/b> 7 }' >"$folder/image.log" 2>&1 || fail "the image's node takes no update"
+[ "$(in_container quadraft query -o csv 'SELECT ?o { ?s ?p ?o }' 2>>"$folder/image.log" | tail -n 1 | tr -d '\r')" = 7 ] || fail "the image's node has lost its data"
+[ "$(stat -c %u "$folder/volume/state")" = 10001 ] || fail "the image's node does not run as its user"
+"${builder[@]}" rm "$container" >/dev/null
 echo "package: ok, $(ls "$folder/packages" | tr '\n' ' ')"
