@@ -88,4 +88,4 @@ grep -q "^$quads" "$folder/said" || fail "quads are missing: $(cat "$folder/said
 stop_nodes
 if grep -i 'damaged' "$folder"/[1-9].log; then fail "a node has seen damage"; fi
 for node in "${nodes[@]}"; do run fsck "$folder/data$node" --master-key "file:$folder/new.key"; done
-echo "encryption under load: ok, $(tail -n 1 "$folder/bank.log"), $interrupted first sweeps interrupted"
+echo "encryption under load: ok, $(grep transfers "$folder/bank.log"), $interrupted first sweeps interrupted"

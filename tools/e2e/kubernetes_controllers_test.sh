@@ -189,7 +189,19 @@ YAML
   has_size 10
   follow_manual Autoscaling 2
   await_field statefulset/quadraft .status.replicas 11
-  want_nodes 12
+
+  # A real node's load asks for the twelfth. With this target, one busy node is enough for that.
+  busy=http://127.0.0.1:8901
+  run_node 9 --node 1 --listen 127.0.0.1:7901 --http 127.0.0.1:8901 --data "$folder/busy" --replicas 1 --target-load 1
+  ready $busy
+  seq 300 | sed 's/.*/<urn:s&> <urn:p> "&" ./' | quadraft load --quiet --syntax nt -e $busy -
+  load_wants_twelve() {
+    quadraft query -e $busy 'SELECT (COUNT(*) AS ?n) { ?a ?p ?b . ?c ?q ?d . ?e ?r ?f FILTER(CONCAT(?b, ?d) != ?f) }' --timeout 3 >/dev/null 2>&1 || true
+    wanted=$(curl -fsS $busy/metrics | awk '$1 == "quadraft_cluster_nodes_wanted" { print $2 }')
+    [ "${wanted:-0}" -ge 12 ]
+  }
+  eventually load_wants_twelve
+  want_nodes "$wanted"
   await_field statefulset/quadraft .status.replicas 12
 fi
 echo "kubernetes controllers: ok"

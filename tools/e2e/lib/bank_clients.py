@@ -5,6 +5,7 @@
 Each transfer runs in an exactly-once session, and is repeated until its outcome is known. Every
 read must find the opening total, and in the end each balance must equal the acknowledged transfers.
 The program prints a line when it has opened the accounts, and exits with 1 after any error.
+On standard error it ends with the longest time that one request took, including its retries.
 """
 
 import concurrent.futures
@@ -26,14 +27,16 @@ QUERY = {"Content-Type": "application/sparql-query", "Accept": "text/csv"}
 
 
 class Client:
+    longest_seconds = 0.0
+
     def __init__(self, nodes: list[str], number: int) -> None:
         self.nodes, self.turn, self.sequence = nodes, number, 0
         self.session = json.loads(self.send("/sessions", "", {}))["session"]
 
     def send(self, path: str, body: str, headers: dict[str, str]) -> str:
         """Tries the nodes in turn until one gives a definite answer, which must be a success."""
-        deadline, last = time.monotonic() + PATIENCE_SECONDS, ""
-        while time.monotonic() < deadline:
+        began, last = time.monotonic(), ""
+        while time.monotonic() < began + PATIENCE_SECONDS:
             node = self.nodes[self.turn % len(self.nodes)]
             connection = http.client.HTTPConnection(node, timeout=REQUEST_SECONDS)
             try:
@@ -41,6 +44,7 @@ class Client:
                 answer = connection.getresponse()
                 last = answer.read().decode()
                 if answer.status < 300:
+                    Client.longest_seconds = max(Client.longest_seconds, time.monotonic() - began)
                     return last
                 if answer.status not in (503, 504):
                     raise RuntimeError(f"{node} answered {answer.status}: {last}")
@@ -94,6 +98,7 @@ def main() -> None:
     if (found := banker.balances()) != expected:
         sys.exit(f"the balances are {found} instead of {expected}")
     print(f"{sum(count for count, _ in results)} transfers")
+    print(f"{Client.longest_seconds:.2f} s at most", file=sys.stderr)
 
 
 if __name__ == "__main__":
